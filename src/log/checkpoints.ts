@@ -36,25 +36,25 @@ export class Checkpoints {
   readonly highWatermarks: ReadonlyMap<string, number>;
   readonly cleanerOffsets: ReadonlyMap<string, number>;
   /** The current cleaner offset of each log. The key is not a name, since a new partition may get the name of a deleted one. */
-  private readonly cleanerOffsetByLog = new WeakMap<Log, number>();
+  readonly #cleanerOffsetByLog = new WeakMap<Log, number>();
   /** The logs that the recovery points or the high watermarks on disk may name. */
-  private readonly checkpointedLogs = new WeakSet<Log>();
-  private readonly logsBeingRemoved = new WeakSet<Log>();
-  private readonly options: CheckpointsOptions;
-  private readonly writtenTextByFile = new Map<string, string>();
-  private saveQueue: Promise<void> = Promise.resolve();
+  readonly #checkpointedLogs = new WeakSet<Log>();
+  readonly #logsBeingRemoved = new WeakSet<Log>();
+  readonly #options: CheckpointsOptions;
+  readonly #writtenTextByFile = new Map<string, string>();
+  #saveQueue: Promise<void> = Promise.resolve();
   /** Deleted partitions that the files may still list, each with the value of `deletionCount` after its deletion. */
-  private readonly deletionNumberByPartition = new Map<string, number>();
-  private deletionCount = 0;
+  readonly #deletionNumberByPartition = new Map<string, number>();
+  #deletionCount = 0;
   /** The number of deletions that each file reflects. */
-  private readonly savedDeletionCountByFile = new Map(
+  readonly #savedDeletionCountByFile = new Map(
     [RECOVERY_POINT_FILE, LOG_START_FILE, HIGH_WATERMARK_FILE].map((fileName) => [fileName, 0]),
   );
   /** True while the offsets that were read on startup may include deleted partitions. */
-  private areStartupOffsetsStale = true;
+  #areStartupOffsetsStale = true;
 
   constructor(options: CheckpointsOptions) {
-    this.options = options;
+    this.#options = options;
     const readOffsets = (fileName: string): Map<string, number> =>
       options.isReadable ? readOffsetCheckpoint(options.files, `${options.path}/${fileName}`) : new Map<string, number>();
     this.recoveryPoints = readOffsets(RECOVERY_POINT_FILE);
@@ -64,59 +64,59 @@ export class Checkpoints {
   }
 
   saveRecoveryPoints(): Promise<void> {
-    return this.save(RECOVERY_POINT_FILE, (log) => log.recoveryPoint);
+    return this.#save(RECOVERY_POINT_FILE, (log) => log.recoveryPoint);
   }
 
   saveLogStartOffsets(): Promise<void> {
-    return this.save(LOG_START_FILE, (log) => {
+    return this.#save(LOG_START_FILE, (log) => {
       const firstSegment = log.segmentList()[0];
       return firstSegment !== undefined && log.logStartOffset > firstSegment.baseOffset ? log.logStartOffset : undefined;
     });
   }
 
   saveHighWatermarks(): Promise<void> {
-    return this.save(HIGH_WATERMARK_FILE, (log) => log.highWatermark);
+    return this.#save(HIGH_WATERMARK_FILE, (log) => log.highWatermark);
   }
 
-  private saveCleanerOffsets(): Promise<void> {
-    return this.save(CLEANER_CHECKPOINT_FILE, (log) => this.getCleanedOffset(log));
+  #saveCleanerOffsets(): Promise<void> {
+    return this.#save(CLEANER_CHECKPOINT_FILE, (log) => this.getCleanedOffset(log));
   }
 
   async saveAll(): Promise<void> {
     await this.saveRecoveryPoints();
     await this.saveLogStartOffsets();
     await this.saveHighWatermarks();
-    if (this.cleanerOffsets.size > 0 || this.writtenTextByFile.has(CLEANER_CHECKPOINT_FILE)) await this.saveCleanerOffsets();
-    this.areStartupOffsetsStale = false;
+    if (this.cleanerOffsets.size > 0 || this.#writtenTextByFile.has(CLEANER_CHECKPOINT_FILE)) await this.#saveCleanerOffsets();
+    this.#areStartupOffsetsStale = false;
   }
 
   /** Saves the two files from which a startup concludes that a partition without a folder has lost its log. */
-  private async savePartitionNames(): Promise<void> {
+  async #savePartitionNames(): Promise<void> {
     await this.saveRecoveryPoints();
     await this.saveHighWatermarks();
   }
 
   /** Call it before the folders of these logs go. A broker that dies then may come back to new partitions with these names. */
   async removeLogs(logs: readonly Log[]): Promise<void> {
-    for (const log of logs) this.logsBeingRemoved.add(log);
-    if (logs.some((log) => this.checkpointedLogs.has(log))) await this.savePartitionNames();
-    for (const log of logs) this.checkpointedLogs.delete(log);
+    for (const log of logs) this.#logsBeingRemoved.add(log);
+    if (logs.some((log) => this.#checkpointedLogs.has(log))) await this.#savePartitionNames();
+    for (const log of logs) this.#checkpointedLogs.delete(log);
   }
 
   /** Call it when all logs are open, before other folders go. Without recovery points, the disk may count as replaced. */
   async removeUnopenedLogs(): Promise<void> {
-    const logs = [...this.options.listLogs()];
+    const logs = [...this.#options.listLogs()];
     const openPartitionNames = new Set(logs.map(({ topic, partition }) => formatDirectoryName(topic, partition)));
     const hasUnopenedPartitions = [...this.recoveryPoints.keys(), ...this.highWatermarks.keys()].some(
       (partitionName) => !openPartitionNames.has(partitionName),
     );
-    if (hasUnopenedPartitions) await this.savePartitionNames();
-    else if (this.options.files.stat(`${this.options.path}/${RECOVERY_POINT_FILE}`) === undefined)
+    if (hasUnopenedPartitions) await this.#savePartitionNames();
+    else if (this.#options.files.stat(`${this.#options.path}/${RECOVERY_POINT_FILE}`) === undefined)
       await this.saveRecoveryPoints();
   }
 
   markPartitionDeleted(partitionName: string): void {
-    this.deletionNumberByPartition.set(partitionName, ++this.deletionCount);
+    this.#deletionNumberByPartition.set(partitionName, ++this.#deletionCount);
   }
 
   /**
@@ -127,69 +127,70 @@ export class Checkpoints {
     const wasListedOnStartup = [this.recoveryPoints, this.logStartOffsets, this.highWatermarks, this.cleanerOffsets].some(
       (startupOffsets) => startupOffsets.has(partitionName),
     );
-    if (this.deletionNumberByPartition.has(partitionName) || (this.areStartupOffsetsStale && wasListedOnStartup))
+    if (this.#deletionNumberByPartition.has(partitionName) || (this.#areStartupOffsetsStale && wasListedOnStartup))
       await this.saveAll();
   }
 
   getCleanedOffset(log: Log): number | undefined {
-    return this.cleanerOffsetByLog.get(log);
+    return this.#cleanerOffsetByLog.get(log);
   }
 
   /** Gives a log that was found on startup the cleaner offset of the file, unless it is a future log. */
   registerLoadedLog(log: Log, partitionName: string, isFuture: boolean): void {
-    this.checkpointedLogs.add(log);
+    this.#checkpointedLogs.add(log);
     const offset = this.cleanerOffsets.get(partitionName);
-    if (offset !== undefined && !isFuture) this.cleanerOffsetByLog.set(log, offset);
+    if (offset !== undefined && !isFuture) this.#cleanerOffsetByLog.set(log, offset);
   }
 
   async setCleanedOffset(log: Log, offset: number | undefined): Promise<void> {
-    if (this.cleanerOffsetByLog.get(log) === offset) return;
-    if (offset === undefined) this.cleanerOffsetByLog.delete(log);
-    else this.cleanerOffsetByLog.set(log, offset);
-    await this.saveCleanerOffsets();
+    if (this.#cleanerOffsetByLog.get(log) === offset) return;
+    if (offset === undefined) this.#cleanerOffsetByLog.delete(log);
+    else this.#cleanerOffsetByLog.set(log, offset);
+    await this.#saveCleanerOffsets();
   }
 
   /** Writes an empty file if there is none. Apache Kafka's cleaner writes its file even if it has cleaned nothing. */
   async ensureCleanerFileExists(): Promise<void> {
-    if (this.options.files.stat(`${this.options.path}/${CLEANER_CHECKPOINT_FILE}`) === undefined) await this.saveCleanerOffsets();
+    if (this.#options.files.stat(`${this.#options.path}/${CLEANER_CHECKPOINT_FILE}`) === undefined)
+      await this.#saveCleanerOffsets();
   }
 
   waitForPendingSaves(): Promise<void> {
-    return this.saveQueue;
+    return this.#saveQueue;
   }
 
   /** Forgets the deleted partitions that no file lists any more. */
-  private onFileSaved(fileName: string, deletionCount: number): void {
-    if (!this.savedDeletionCountByFile.has(fileName)) return;
-    this.savedDeletionCountByFile.set(fileName, deletionCount);
-    const minSavedDeletionCount = Math.min(...this.savedDeletionCountByFile.values());
-    for (const [partitionName, deletionNumber] of this.deletionNumberByPartition)
-      if (deletionNumber <= minSavedDeletionCount) this.deletionNumberByPartition.delete(partitionName);
+  #onFileSaved(fileName: string, deletionCount: number): void {
+    if (!this.#savedDeletionCountByFile.has(fileName)) return;
+    this.#savedDeletionCountByFile.set(fileName, deletionCount);
+    const minSavedDeletionCount = Math.min(...this.#savedDeletionCountByFile.values());
+    for (const [partitionName, deletionNumber] of this.#deletionNumberByPartition)
+      if (deletionNumber <= minSavedDeletionCount) this.#deletionNumberByPartition.delete(partitionName);
   }
 
   /** Lists the logs that have an offset. Saves one file at a time, since the temporary files have fixed names. */
-  private save(fileName: string, getOffset: (log: Log) => number | undefined): Promise<void> {
-    const savePromise = this.saveQueue.then(() =>
-      this.options.guardStorage(async () => {
-        const { deletionCount } = this;
+  #save(fileName: string, getOffset: (log: Log) => number | undefined): Promise<void> {
+    const savePromise = this.#saveQueue.then(() =>
+      this.#options.guardStorage(async () => {
+        const deletionCount = this.#deletionCount;
         const lines: string[] = [];
-        const formatSteps = forEachStepwise([...this.options.listLogs()], (log) => {
-          if (this.logsBeingRemoved.has(log)) return;
-          this.checkpointedLogs.add(log);
+        const formatSteps = forEachStepwise([...this.#options.listLogs()], (log) => {
+          if (this.#logsBeingRemoved.has(log)) return;
+          this.#checkpointedLogs.add(log);
           const offset = getOffset(log);
           if (offset !== undefined) lines.push(formatOffsetLine({ topic: log.topic, partition: log.partition, offset }));
         });
-        await runInSlices(formatSteps, new ClockTimeSlicer(this.options.clock));
+        await runInSlices(formatSteps, new ClockTimeSlicer(this.#options.clock));
         const text = formatCheckpoint(lines);
-        const path = `${this.options.path}/${fileName}`;
+        const path = `${this.#options.path}/${fileName}`;
         // The `stat` detects a failed disk even if nothing else is written.
-        if (this.writtenTextByFile.get(fileName) !== text || this.options.files.stat(path) === undefined)
-          await this.options.files.replaceFile(path, text);
-        this.writtenTextByFile.set(fileName, text);
-        this.onFileSaved(fileName, deletionCount);
+        if (this.#writtenTextByFile.get(fileName) !== text || this.#options.files.stat(path) === undefined)
+          await this.#options.files.replaceFile(path, text);
+        this.#writtenTextByFile.set(fileName, text);
+        this.#onFileSaved(fileName, deletionCount);
       }),
     );
-    this.saveQueue = savePromise.catch(() => undefined);
+    this.#saveQueue = savePromise.catch(() => undefined);
     return savePromise;
   }
 }

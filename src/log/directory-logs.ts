@@ -14,105 +14,105 @@ import { TailCacheMemory } from './tail-memory.ts';
 
 export class DirectoryLogs {
   /** Future logs, at most one for each partition. */
-  private readonly futureLogsByPartition = new Map<string, Log>();
-  private readonly disabledTailMemory = new TailCacheMemory(0);
-  private readonly currentLogsByPartition = new Map<string, Log>();
-  private readonly pendingOpensByPartition = new Map<string, Promise<Log>>();
-  private readonly openLog: LogOpener;
-  private readonly tailMemory: TailCacheMemory;
+  readonly #futureLogsByPartition = new Map<string, Log>();
+  readonly #disabledTailMemory = new TailCacheMemory(0);
+  readonly #currentLogsByPartition = new Map<string, Log>();
+  readonly #pendingOpensByPartition = new Map<string, Promise<Log>>();
+  readonly #openLog: LogOpener;
+  readonly #tailMemory: TailCacheMemory;
 
   constructor(openLog: LogOpener, tailMemory: TailCacheMemory) {
-    this.openLog = openLog;
-    this.tailMemory = tailMemory;
+    this.#openLog = openLog;
+    this.#tailMemory = tailMemory;
   }
 
   /** Returns the open log if there is one. Rejects with StorageFailure. */
   open(request: OpenLogRequest): Promise<Log> {
     const key = formatDirectoryName(request.topic, request.partition);
-    const existingLog = this.currentLogsByPartition.get(key);
+    const existingLog = this.#currentLogsByPartition.get(key);
     if (existingLog !== undefined) return Promise.resolve(existingLog);
-    let pendingOpen = this.pendingOpensByPartition.get(key);
+    let pendingOpen = this.#pendingOpensByPartition.get(key);
     if (pendingOpen === undefined) {
-      pendingOpen = this.openLog(key, request, this.tailMemory)
+      pendingOpen = this.#openLog(key, request, this.#tailMemory)
         .then((log) => {
-          this.currentLogsByPartition.set(key, log);
+          this.#currentLogsByPartition.set(key, log);
           return log;
         })
-        .finally(() => this.pendingOpensByPartition.delete(key));
-      this.pendingOpensByPartition.set(key, pendingOpen);
+        .finally(() => this.#pendingOpensByPartition.delete(key));
+      this.#pendingOpensByPartition.set(key, pendingOpen);
     }
     return pendingOpen;
   }
 
   /** Opens a future log in the directory `folderName`. Rejects with an Error if the partition already has another future log. */
   async openFutureLog(request: OpenLogRequest, folderName: string): Promise<Log> {
-    const log = await this.openLog(folderName, request, this.disabledTailMemory);
+    const log = await this.#openLog(folderName, request, this.#disabledTailMemory);
     const key = formatDirectoryName(log.topic, log.partition);
-    const existingFutureLog = this.futureLogsByPartition.get(key);
+    const existingFutureLog = this.#futureLogsByPartition.get(key);
     if (existingFutureLog !== undefined)
       throw new Error(`Duplicate log directories found: ${log.directory}, ${existingFutureLog.directory}; remove one`);
-    this.futureLogsByPartition.set(key, log);
+    this.#futureLogsByPartition.set(key, log);
     return log;
   }
 
   promoteFutureLog(futureLog: Log): void {
     this.unregister(futureLog);
-    futureLog.setTailMemory(this.tailMemory);
-    this.currentLogsByPartition.set(formatDirectoryName(futureLog.topic, futureLog.partition), futureLog);
+    futureLog.setTailMemory(this.#tailMemory);
+    this.#currentLogsByPartition.set(formatDirectoryName(futureLog.topic, futureLog.partition), futureLog);
   }
 
   unregister(log: Log): void {
     const key = formatDirectoryName(log.topic, log.partition);
-    if (this.currentLogsByPartition.get(key) === log) this.currentLogsByPartition.delete(key);
-    if (this.futureLogsByPartition.get(key) === log) this.futureLogsByPartition.delete(key);
+    if (this.#currentLogsByPartition.get(key) === log) this.#currentLogsByPartition.delete(key);
+    if (this.#futureLogsByPartition.get(key) === log) this.#futureLogsByPartition.delete(key);
   }
 
   get(topic: string, partition: number): Log | undefined {
-    return this.currentLogsByPartition.get(formatDirectoryName(topic, partition));
+    return this.#currentLogsByPartition.get(formatDirectoryName(topic, partition));
   }
 
   getFutureLog(topic: string, partition: number): Log | undefined {
-    return this.futureLogsByPartition.get(formatDirectoryName(topic, partition));
+    return this.#futureLogsByPartition.get(formatDirectoryName(topic, partition));
   }
 
   listFutureLogs(): Iterable<Log> {
-    return this.futureLogsByPartition.values();
+    return this.#futureLogsByPartition.values();
   }
 
   /** Like `get`, but waits for a log that is being opened. Rejects if it cannot be opened. */
   async getWhenOpen(topic: string, partition: number): Promise<Log | undefined> {
-    await this.pendingOpensByPartition.get(formatDirectoryName(topic, partition));
+    await this.#pendingOpensByPartition.get(formatDirectoryName(topic, partition));
     return this.get(topic, partition);
   }
 
   async waitForPendingOpens(): Promise<void> {
-    await Promise.allSettled(this.pendingOpensByPartition.values());
+    await Promise.allSettled(this.#pendingOpensByPartition.values());
   }
 
   /** The current logs, including the metadata log. */
   values(): Iterable<Log> {
-    return this.currentLogsByPartition.values();
+    return this.#currentLogsByPartition.values();
   }
 
   /** The current logs of partitions, without the metadata log. */
   *listPartitionLogs(): Iterable<Log> {
-    for (const log of this.currentLogsByPartition.values()) if (log.topic !== CLUSTER_METADATA_TOPIC) yield log;
+    for (const log of this.#currentLogsByPartition.values()) if (log.topic !== CLUSTER_METADATA_TOPIC) yield log;
   }
 
   /** Current and future logs of partitions. The checkpoint files list no others. */
   *listCurrentAndFuturePartitionLogs(): Iterable<Log> {
     yield* this.listPartitionLogs();
-    yield* this.futureLogsByPartition.values();
+    yield* this.#futureLogsByPartition.values();
   }
 
   list(): Log[] {
-    return [...this.currentLogsByPartition.values(), ...this.futureLogsByPartition.values()];
+    return [...this.#currentLogsByPartition.values(), ...this.#futureLogsByPartition.values()];
   }
 
   get replicaCount(): number {
-    const metadataLogCount = this.currentLogsByPartition.has(METADATA_DIRECTORY) ? 1 : 0;
+    const metadataLogCount = this.#currentLogsByPartition.has(METADATA_DIRECTORY) ? 1 : 0;
     return (
-      this.currentLogsByPartition.size + this.pendingOpensByPartition.size + this.futureLogsByPartition.size - metadataLogCount
+      this.#currentLogsByPartition.size + this.#pendingOpensByPartition.size + this.#futureLogsByPartition.size - metadataLogCount
     );
   }
 }

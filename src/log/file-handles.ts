@@ -20,56 +20,56 @@ export interface LazilyCreatingFiles extends Files {
 }
 
 export class FileHandleCache {
-  private readonly files: LazilyCreatingFiles;
-  private readonly capacity: number;
-  private isClosed = false;
+  readonly #files: LazilyCreatingFiles;
+  readonly #capacity: number;
+  #isClosed = false;
   /** Least recently used first. */
-  private readonly handlesByPath = new Map<string, CachedHandle>();
+  readonly #handlesByPath = new Map<string, CachedHandle>();
 
   constructor(files: LazilyCreatingFiles, capacity: number = DEFAULT_CAPACITY) {
-    this.files = files;
-    this.capacity = capacity;
+    this.#files = files;
+    this.#capacity = capacity;
   }
 
   get count(): number {
-    return this.handlesByPath.size;
+    return this.#handlesByPath.size;
   }
 
-  private getOrOpenHandle(path: string, mode: OpenMode = 'write'): CachedHandle {
-    let handle = this.handlesByPath.get(path);
+  #getOrOpenHandle(path: string, mode: OpenMode = 'write'): CachedHandle {
+    let handle = this.#handlesByPath.get(path);
     if (handle === undefined) {
-      if (this.isClosed) throw new StorageFailure('open', path, 'closed');
-      handle = { file: this.files.open(path, mode), referenceCount: 0, shouldCloseWhenUnused: false };
-      this.handlesByPath.set(path, handle);
-      if (this.handlesByPath.size > this.capacity) this.closeOldest(path);
+      if (this.#isClosed) throw new StorageFailure('open', path, 'closed');
+      handle = { file: this.#files.open(path, mode), referenceCount: 0, shouldCloseWhenUnused: false };
+      this.#handlesByPath.set(path, handle);
+      if (this.#handlesByPath.size > this.#capacity) this.#closeOldest(path);
     } else {
-      this.handlesByPath.delete(path);
-      this.handlesByPath.set(path, handle);
+      this.#handlesByPath.delete(path);
+      this.#handlesByPath.set(path, handle);
     }
     return handle;
   }
 
-  private closeOldest(excludedPath: string): void {
-    for (const [path, handle] of this.handlesByPath) {
+  #closeOldest(excludedPath: string): void {
+    for (const [path, handle] of this.#handlesByPath) {
       if (handle.referenceCount > 0 || path === excludedPath) continue;
-      this.handlesByPath.delete(path);
+      this.#handlesByPath.delete(path);
       handle.file.close();
-      if (this.handlesByPath.size <= this.capacity) return;
+      if (this.#handlesByPath.size <= this.#capacity) return;
     }
   }
 
   isOpen(path: string): boolean {
-    return this.handlesByPath.has(path);
+    return this.#handlesByPath.has(path);
   }
 
   /** Creates and opens the file, or delays its creation until it is opened. */
   create(path: string): void {
-    if (this.files.deferCreation?.(path) !== true) this.getOrOpenHandle(path, 'create');
+    if (this.#files.deferCreation?.(path) !== true) this.#getOrOpenHandle(path, 'create');
   }
 
   /** The open file, for synchronous use: it is valid only until control returns to the event loop. */
   getFile(path: string): OpenFile {
-    return this.getOrOpenHandle(path).file;
+    return this.#getOrOpenHandle(path).file;
   }
 
   /** Calls `use` with the open file, and keeps the file open until the returned promise settles. */
@@ -84,7 +84,7 @@ export class FileHandleCache {
 
   /** Keeps the file open until it is given back, even if it is renamed or replaced. */
   acquire(path: string): { readonly file: OpenFile; giveBack(): void } {
-    const handle = this.getOrOpenHandle(path);
+    const handle = this.#getOrOpenHandle(path);
     handle.referenceCount++;
     const releaseFile = (): void => {
       handle.referenceCount--;
@@ -95,15 +95,15 @@ export class FileHandleCache {
 
   /** Files in use are closed when they are given back. No file can be opened afterwards, so waiting reads fail. */
   close(): void {
-    this.isClosed = true;
-    for (const path of [...this.handlesByPath.keys()]) this.closeFile(path);
+    this.#isClosed = true;
+    for (const path of [...this.#handlesByPath.keys()]) this.closeFile(path);
   }
 
   /** Closes the file now, or as soon as its last user is done. */
   closeFile(path: string): void {
-    const handle = this.handlesByPath.get(path);
+    const handle = this.#handlesByPath.get(path);
     if (handle === undefined) return;
-    this.handlesByPath.delete(path);
+    this.#handlesByPath.delete(path);
     if (handle.referenceCount === 0) handle.file.close();
     else handle.shouldCloseWhenUnused = true;
   }

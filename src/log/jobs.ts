@@ -10,26 +10,26 @@ export interface JobSchedulerOptions {
 }
 
 export class JobScheduler {
-  private readonly options: JobSchedulerOptions;
-  private readonly timers = new Set<Timer>();
-  private isStopRequested = false;
+  readonly #options: JobSchedulerOptions;
+  readonly #timers = new Set<Timer>();
+  #isStopRequested = false;
 
   constructor(options: JobSchedulerOptions) {
-    this.options = options;
+    this.#options = options;
   }
 
-  private get isStopped(): boolean {
-    return this.isStopRequested || this.options.isStopped();
+  get #isStopped(): boolean {
+    return this.#isStopRequested || this.#options.isStopped();
   }
 
   scheduleOnce(delayMs: number, run: () => void | Promise<void>): void {
     // A job that is still running when `stop` is called must not schedule its next run.
-    if (this.isStopRequested) return;
-    const timer = this.options.clock.after(delayMs, () => {
-      this.timers.delete(timer);
-      return this.isStopped ? undefined : run();
+    if (this.#isStopRequested) return;
+    const timer = this.#options.clock.after(delayMs, () => {
+      this.#timers.delete(timer);
+      return this.#isStopped ? undefined : run();
     });
-    this.timers.add(timer);
+    this.#timers.add(timer);
   }
 
   /** Runs the job `intervalMs` after the previous run has ended; never if the interval is Number.MAX_SAFE_INTEGER. */
@@ -38,24 +38,24 @@ export class JobScheduler {
     const runAndReschedule = (): Promise<void> =>
       run().then(
         () => this.scheduleOnce(intervalMs, runAndReschedule),
-        (error: unknown) => this.options.onFailure(error),
+        (error: unknown) => this.#options.onFailure(error),
       );
     this.scheduleOnce(initialDelayMs, runAndReschedule);
   }
 
   /** Calls `run` for each element, in slices. After `stop`, the remaining elements are skipped. */
   async forEach<T>(items: Iterable<T>, run: (item: T) => void): Promise<void> {
-    const timeSlicer = new ClockTimeSlicer(this.options.clock, { areItemsLarge: true });
+    const timeSlicer = new ClockTimeSlicer(this.#options.clock, { areItemsLarge: true });
     for (const item of [...items]) {
-      if (this.isStopped) return;
+      if (this.#isStopped) return;
       run(item);
       if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
   }
 
   stop(): void {
-    this.isStopRequested = true;
-    for (const timer of this.timers) timer.cancel();
-    this.timers.clear();
+    this.#isStopRequested = true;
+    for (const timer of this.#timers) timer.cancel();
+    this.#timers.clear();
   }
 }

@@ -28,48 +28,48 @@ const UNKNOWN_EPOCH_END_OFFSET: LeaderEpochEndOffset = { leaderEpoch: -1, endOff
 const NO_ENTRIES: readonly EpochEntry[] = [];
 
 export class LeaderEpochs {
-  private readonly files: Files;
-  private directory: string;
-  private epochEntries: readonly EpochEntry[] = NO_ENTRIES;
-  private pendingWrite: Promise<void> | undefined;
+  readonly #files: Files;
+  #directory: string;
+  #epochEntries: readonly EpochEntry[] = NO_ENTRIES;
+  #pendingWrite: Promise<void> | undefined;
   /** The file does not have the latest changes yet. */
-  private isDirty = false;
-  private failure: StorageFailure | undefined;
-  private failureHandler: { fail(failure: StorageFailure): void } | undefined;
+  #isDirty = false;
+  #failure: StorageFailure | undefined;
+  #failureHandler: { fail(failure: StorageFailure): void } | undefined;
 
   /** `fileMayExist`: false if the caller knows that the file does not exist. */
   constructor(files: Files, directory: string, fileMayExist = true) {
-    this.files = files;
-    this.directory = directory;
+    this.#files = files;
+    this.#directory = directory;
     if (!fileMayExist) return;
-    for (const [epoch, startOffset] of readCheckpoint(files, this.path) ?? []) {
-      this.insert({ epoch: Number(epoch), startOffset: Number(startOffset) });
+    for (const [epoch, startOffset] of readCheckpoint(files, this.#path) ?? []) {
+      this.#insert({ epoch: Number(epoch), startOffset: Number(startOffset) });
     }
   }
 
-  private get path(): string {
-    return `${this.directory}/${LEADER_EPOCH_FILE}`;
+  get #path(): string {
+    return `${this.#directory}/${LEADER_EPOCH_FILE}`;
   }
 
   /** Call it after the directory is renamed. No save may be running: see `waitUntilSaved`. */
   relocate(directory: string): void {
-    this.directory = directory;
+    this.#directory = directory;
   }
 
   get isSaving(): boolean {
-    return this.pendingWrite !== undefined;
+    return this.#pendingWrite !== undefined;
   }
 
   entries(): readonly EpochEntry[] {
-    return this.epochEntries;
+    return this.#epochEntries;
   }
 
   get earliestEntry(): EpochEntry | undefined {
-    return this.epochEntries[0];
+    return this.#epochEntries[0];
   }
 
   get latestEntry(): EpochEntry | undefined {
-    return this.epochEntries[this.epochEntries.length - 1];
+    return this.#epochEntries[this.#epochEntries.length - 1];
   }
 
   /** -1 if there is no entry. */
@@ -81,89 +81,89 @@ export class LeaderEpochs {
   assign(epoch: number, startOffset: number): void {
     const { latestEntry } = this;
     if (latestEntry !== undefined && latestEntry.epoch === epoch && startOffset >= latestEntry.startOffset) return;
-    if (this.insert({ epoch, startOffset })) this.isDirty = true;
+    if (this.#insert({ epoch, startOffset })) this.#isDirty = true;
   }
 
-  private insert(entry: EpochEntry): boolean {
+  #insert(entry: EpochEntry): boolean {
     if (!(entry.epoch >= 0 && entry.startOffset >= 0)) return false;
-    let retainedCount = this.epochEntries.length;
+    let retainedCount = this.#epochEntries.length;
     while (retainedCount > 0) {
-      const lastEntry = this.epochEntries[retainedCount - 1];
+      const lastEntry = this.#epochEntries[retainedCount - 1];
       if (lastEntry === undefined || (lastEntry.epoch <= entry.epoch && lastEntry.startOffset < entry.startOffset)) break;
       retainedCount--;
     }
-    const retainedEntries = this.epochEntries.slice(0, retainedCount);
-    this.epochEntries = retainedEntries.at(-1)?.epoch === entry.epoch ? retainedEntries : [...retainedEntries, entry];
+    const retainedEntries = this.#epochEntries.slice(0, retainedCount);
+    this.#epochEntries = retainedEntries.at(-1)?.epoch === entry.epoch ? retainedEntries : [...retainedEntries, entry];
     return true;
   }
 
   truncateFromEnd(endOffset: number): void {
-    const retainedEntries = this.epochEntries.filter((entry) => entry.startOffset < endOffset);
-    if (retainedEntries.length === this.epochEntries.length) return;
-    this.epochEntries = retainedEntries;
-    this.isDirty = true;
+    const retainedEntries = this.#epochEntries.filter((entry) => entry.startOffset < endOffset);
+    if (retainedEntries.length === this.#epochEntries.length) return;
+    this.#epochEntries = retainedEntries;
+    this.#isDirty = true;
   }
 
   /** Removes the epochs that end at or below `startOffset`. The epoch that contains `startOffset` now begins at this offset. */
   truncateFromStart(startOffset: number): void {
-    const entriesUpToStart = this.epochEntries.filter((entry) => entry.startOffset <= startOffset);
+    const entriesUpToStart = this.#epochEntries.filter((entry) => entry.startOffset <= startOffset);
     const lastEntry = entriesUpToStart[entriesUpToStart.length - 1];
     if (lastEntry === undefined || (entriesUpToStart.length === 1 && lastEntry.startOffset === startOffset)) return;
-    this.epochEntries = [{ epoch: lastEntry.epoch, startOffset }, ...this.epochEntries.slice(entriesUpToStart.length)];
-    this.isDirty = true;
+    this.#epochEntries = [{ epoch: lastEntry.epoch, startOffset }, ...this.#epochEntries.slice(entriesUpToStart.length)];
+    this.#isDirty = true;
   }
 
   clear(): void {
-    if (this.epochEntries.length === 0) return;
-    this.epochEntries = NO_ENTRIES;
-    this.isDirty = true;
+    if (this.#epochEntries.length === 0) return;
+    this.#epochEntries = NO_ENTRIES;
+    this.#isDirty = true;
   }
 
   /** The epoch of the record at `offset`; -1 if unknown. */
   findEpochForOffset(offset: number): number {
-    return this.epochEntries.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
+    return this.#epochEntries.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
   }
 
   /** The largest epoch at or below `epoch` and its end offset; {-1, -1} if unknown. */
   findEpochEndOffset(epoch: number, logEndOffset: number): LeaderEpochEndOffset {
     if (epoch === UNKNOWN_EPOCH_END_OFFSET.leaderEpoch) return UNKNOWN_EPOCH_END_OFFSET;
     if (epoch === this.latestEpoch) return { leaderEpoch: epoch, endOffset: logEndOffset };
-    const nextEntryIndex = this.epochEntries.findIndex((entry) => entry.epoch > epoch);
-    const nextEntry = this.epochEntries[nextEntryIndex];
+    const nextEntryIndex = this.#epochEntries.findIndex((entry) => entry.epoch > epoch);
+    const nextEntry = this.#epochEntries[nextEntryIndex];
     if (nextEntry === undefined) return UNKNOWN_EPOCH_END_OFFSET;
-    const floorEntry = this.epochEntries[nextEntryIndex - 1];
+    const floorEntry = this.#epochEntries[nextEntryIndex - 1];
     return { leaderEpoch: floorEntry?.epoch ?? epoch, endOffset: nextEntry.startOffset };
   }
 
   /** Reports a failed save to `failureHandler`, even if it failed before this call. */
   setFailureHandler(failureHandler: { fail(failure: StorageFailure): void }): void {
-    this.failureHandler = failureHandler;
-    if (this.failure !== undefined) failureHandler.fail(this.failure);
+    this.#failureHandler = failureHandler;
+    if (this.#failure !== undefined) failureHandler.fail(this.#failure);
   }
 
   save(): void {
-    if (this.isDirty) this.pendingWrite ??= this.write();
+    if (this.#isDirty) this.#pendingWrite ??= this.#write();
   }
 
-  private async write(): Promise<void> {
+  async #write(): Promise<void> {
     try {
-      while (this.isDirty) {
-        this.isDirty = false;
-        const lines = this.epochEntries.map(({ epoch, startOffset }) => `${epoch} ${startOffset}`);
-        await this.files.replaceFile(this.path, formatCheckpoint(lines));
+      while (this.#isDirty) {
+        this.#isDirty = false;
+        const lines = this.#epochEntries.map(({ epoch, startOffset }) => `${epoch} ${startOffset}`);
+        await this.#files.replaceFile(this.#path, formatCheckpoint(lines));
       }
     } catch (error) {
       if (!(error instanceof StorageFailure)) throw error;
-      this.failure = error;
-      this.failureHandler?.fail(error);
+      this.#failure = error;
+      this.#failureHandler?.fail(error);
     } finally {
       // This runs synchronously after the last check of `isDirty`, so that a later `save` starts a new write.
-      this.pendingWrite = undefined;
+      this.#pendingWrite = undefined;
     }
   }
 
   /** Resolves when the changes of the last `save` are in the file. */
   async waitUntilSaved(): Promise<void> {
-    await this.pendingWrite;
+    await this.#pendingWrite;
   }
 }

@@ -47,24 +47,24 @@ export class LogDirectory {
   isCordoned = false;
   /** Only among other brokers does a missing log count as lost, so only there must the checkpoints never outlive a folder. */
   hasOtherBrokers = (): boolean => false;
-  private readonly options: LogDirectoryOptions;
-  private readonly folders: LazyPartitionFolders;
-  private readonly handles: FileHandleCache;
-  private readonly unlock: () => void;
-  private readonly logRegistry: DirectoryLogs;
-  private readonly checkpoints: Checkpoints;
-  private dynamicSettings: DynamicLogSettings;
-  private readonly jobs: JobScheduler;
+  readonly #options: LogDirectoryOptions;
+  readonly #folders: LazyPartitionFolders;
+  readonly #handles: FileHandleCache;
+  readonly #unlock: () => void;
+  readonly #logRegistry: DirectoryLogs;
+  readonly #checkpoints: Checkpoints;
+  #dynamicSettings: DynamicLogSettings;
+  readonly #jobs: JobScheduler;
   failure: StorageFailure | undefined;
   /** True when all existing logs have been opened. */
-  private areAllLogsOpened = false;
-  private isStopped = false;
+  #areAllLogsOpened = false;
+  #isStopped = false;
   /** Resolves when the logs of deleted partitions are closed and their directories are renamed. */
-  private renameQueue: Promise<void> = Promise.resolve();
+  #renameQueue: Promise<void> = Promise.resolve();
   /** Resolves when the renamed directories of deleted partitions are synced. */
-  private pendingDeletionSyncs: Promise<void> = Promise.resolve();
+  #pendingDeletionSyncs: Promise<void> = Promise.resolve();
   /** Resolves when the directories of deleted partitions are removed, if their delay has passed. */
-  private removalQueue: Promise<void> = Promise.resolve();
+  #removalQueue: Promise<void> = Promise.resolve();
 
   private constructor(
     options: LogDirectoryOptions,
@@ -74,41 +74,41 @@ export class LogDirectory {
     failure?: StorageFailure,
   ) {
     this.failure = failure;
-    this.options = options;
+    this.#options = options;
     this.path = options.path;
-    this.dynamicSettings = options.dynamicSettings ?? DEFAULT_DYNAMIC_LOG_SETTINGS;
+    this.#dynamicSettings = options.dynamicSettings ?? DEFAULT_DYNAMIC_LOG_SETTINGS;
     this.clusterId = metaProperties.clusterId;
     this.nodeId = metaProperties.nodeId;
     this.directoryId = metaProperties.directoryId;
-    this.unlock = unlock;
+    this.#unlock = unlock;
     this.cleanShutdown = cleanShutdownEpoch !== undefined;
     this.previousBrokerEpoch = cleanShutdownEpoch ?? -1;
-    this.folders = new LazyPartitionFolders(options.files, options.path, options.clock, (run) => this.runUnlessStopped(run));
-    this.handles = new FileHandleCache(this.folders);
-    this.jobs = new JobScheduler({
+    this.#folders = new LazyPartitionFolders(options.files, options.path, options.clock, (run) => this.#runUnlessStopped(run));
+    this.#handles = new FileHandleCache(this.#folders);
+    this.#jobs = new JobScheduler({
       clock: options.clock,
       isStopped: () => this.failure !== undefined,
-      onFailure: (error) => this.failOrRethrow(error),
+      onFailure: (error) => this.#failOrRethrow(error),
     });
-    this.checkpoints = new Checkpoints({
+    this.#checkpoints = new Checkpoints({
       isReadable: failure === undefined,
       files: options.files,
       clock: options.clock,
       path: options.path,
       listLogs: () =>
-        [...this.logRegistry.listCurrentAndFuturePartitionLogs()].filter((log) => this.folders.isCreated(log.directory)),
-      guardStorage: (run) => this.guardStorage(run),
+        [...this.#logRegistry.listCurrentAndFuturePartitionLogs()].filter((log) => this.#folders.isCreated(log.directory)),
+      guardStorage: (run) => this.#guardStorage(run),
     });
     const openLog = createLogOpener({
       directoryOptions: options,
-      folders: this.folders,
-      handles: this.handles,
-      checkpoints: this.checkpoints,
-      onFailure: (storageFailure) => this.fail(storageFailure),
-      onTruncated: (topic, partition, offset) => this.onLogTruncated(topic, partition, offset),
-      getDynamicSettings: () => this.dynamicSettings,
+      folders: this.#folders,
+      handles: this.#handles,
+      checkpoints: this.#checkpoints,
+      onFailure: (storageFailure) => this.#fail(storageFailure),
+      onTruncated: (topic, partition, offset) => this.#onLogTruncated(topic, partition, offset),
+      getDynamicSettings: () => this.#dynamicSettings,
     });
-    this.logRegistry = new DirectoryLogs(openLog, options.tailMemory ?? new TailCacheMemory());
+    this.#logRegistry = new DirectoryLogs(openLog, options.tailMemory ?? new TailCacheMemory());
   }
 
   /** Opens no log yet. Rejects with an Error if the directory is in use or belongs to another node or cluster. */
@@ -139,11 +139,11 @@ export class LogDirectory {
   /** Call it before all other logs are opened. As in Apache Kafka, this log is always scanned. */
   async openMetadataLog(config: LogConfig): Promise<Log> {
     const metadataPartition = { topic: CLUSTER_METADATA_TOPIC, partition: 0, topicId: METADATA_TOPIC_ID };
-    const directoryExisted = this.options.files.stat(`${this.path}/${METADATA_DIRECTORY}`) !== undefined;
-    const log = await this.logRegistry.open({ ...metadataPartition, config, cleanShutdown: false });
+    const directoryExisted = this.#options.files.stat(`${this.path}/${METADATA_DIRECTORY}`) !== undefined;
+    const log = await this.#logRegistry.open({ ...metadataPartition, config, cleanShutdown: false });
     log.setHighWatermark(log.logStartOffset);
     // A killed process may have created the directory without syncing its name.
-    if (directoryExisted) await this.options.files.syncDirectory(this.path);
+    if (directoryExisted) await this.#options.files.syncDirectory(this.path);
     return log;
   }
 
@@ -158,9 +158,14 @@ export class LogDirectory {
     getTopicId: (topic: string) => string | undefined = () => undefined,
     wasDeleted: TopicDeletionCheck = () => Promise.resolve(false),
   ): Promise<void> {
-    const { options, jobs, folders, checkpoints, cleanShutdown, logRegistry } = this;
-    return this.guardStorage(async () => {
-      const scheduleRemoval = (path: string): void => this.scheduleRemoval(path, this.dynamicSettings.directoryDeleteDelayMs);
+    const { cleanShutdown } = this;
+    const options = this.#options;
+    const jobs = this.#jobs;
+    const folders = this.#folders;
+    const checkpoints = this.#checkpoints;
+    const logRegistry = this.#logRegistry;
+    return this.#guardStorage(async () => {
+      const scheduleRemoval = (path: string): void => this.#scheduleRemoval(path, this.#dynamicSettings.directoryDeleteDelayMs);
       const metadataLookups = { getConfig, getTopicId, wasDeleted, hasOtherBrokers: this.hasOtherBrokers() };
       await openPartitions({
         options,
@@ -172,7 +177,7 @@ export class LogDirectory {
         scheduleRemoval,
         ...metadataLookups,
       });
-      this.areAllLogsOpened = true;
+      this.#areAllLogsOpened = true;
       startLogMaintenanceJobs(options, jobs, logRegistry, checkpoints);
     });
   }
@@ -180,84 +185,84 @@ export class LogDirectory {
   /** Creates a log, either empty or from the `receivedLog` files. Returns the existing log if there is one. */
   create(topic: string, partition: number, topicId: string, config: LogConfig, receivedLog?: ReceivedLog): Promise<Log> {
     const { cleanShutdown } = this;
-    return this.guardStorage(() => this.logRegistry.open({ topic, partition, topicId, config, cleanShutdown, receivedLog }));
+    return this.#guardStorage(() => this.#logRegistry.open({ topic, partition, topicId, config, cleanShutdown, receivedLog }));
   }
 
   /** Creates an empty future log, which will replace the partition's log in another directory. */
   createFuture(topic: string, partition: number, topicId: string, config: LogConfig): Promise<Log> {
-    const name = generateFutureDirectoryName(topic, partition, this.options.random);
-    return this.guardStorage(async () => {
-      const futureLog = await this.logRegistry.openFutureLog({ topic, partition, topicId, config, cleanShutdown: true }, name);
+    const name = generateFutureDirectoryName(topic, partition, this.#options.random);
+    return this.#guardStorage(async () => {
+      const futureLog = await this.#logRegistry.openFutureLog({ topic, partition, topicId, config, cleanShutdown: true }, name);
       // The checkpoint files still list an earlier log of this partition.
-      if (this.checkpoints.recoveryPoints.has(formatDirectoryName(topic, partition))) await this.checkpoint();
+      if (this.#checkpoints.recoveryPoints.has(formatDirectoryName(topic, partition))) await this.checkpoint();
       return futureLog;
     });
   }
 
   /** Makes the future log the partition's current log immediately. The log keeps its directory name until `settle`. */
   promoteFutureLog(futureLog: Log): void {
-    this.logRegistry.promoteFutureLog(futureLog);
+    this.#logRegistry.promoteFutureLog(futureLog);
   }
 
   /** Renames the directory of an adopted log to `<topic>-<n>`. Does nothing if the log was released meanwhile. */
   settle(log: Log): Promise<void> {
-    return this.guardStorage(async () => {
-      for (let pendingIo = this.waitIfBusy(log); pendingIo !== undefined; pendingIo = this.waitIfBusy(log)) await pendingIo;
+    return this.#guardStorage(async () => {
+      for (let pendingIo = this.#waitIfBusy(log); pendingIo !== undefined; pendingIo = this.#waitIfBusy(log)) await pendingIo;
       if (this.get(log.topic, log.partition) !== log) return;
       log.rename(`${this.path}/${formatDirectoryName(log.topic, log.partition)}`);
-      await this.options.files.syncDirectory(this.path);
+      await this.#options.files.syncDirectory(this.path);
     });
   }
 
   /** Returns a promise if the directory of the log cannot be renamed now. */
-  private waitIfBusy(log: Log): Promise<void> | undefined {
-    return log.leaderEpochs.isSaving ? log.leaderEpochs.waitUntilSaved() : this.options.files.busy(log.directory);
+  #waitIfBusy(log: Log): Promise<void> | undefined {
+    return log.leaderEpochs.isSaving ? log.leaderEpochs.waitUntilSaved() : this.#options.files.busy(log.directory);
   }
 
   /** The log is no longer the partition's current or future log. Its files stay: see `retire`. */
   unregister(log: Log): void {
-    this.logRegistry.unregister(log);
-    this.folders.stopTracking(log.directory);
+    this.#logRegistry.unregister(log);
+    this.#folders.stopTracking(log.directory);
   }
 
   /** Releases the log and renames its directory to `-delete`, which is removed after log.segment.delete.delay.ms. */
   async retire(log: Log): Promise<void> {
-    const path = await this.closeAndRename(log, 'delete');
-    if (path !== undefined) await this.syncAndRemove(path);
+    const path = await this.#closeAndRename(log, 'delete');
+    if (path !== undefined) await this.#syncAndRemove(path);
   }
 
-  private async syncAndRemove(path: string): Promise<void> {
-    await this.guardStorage(() => this.options.files.syncDirectory(this.path));
-    this.scheduleRemoval(path, this.dynamicSettings.directoryDeleteDelayMs);
+  async #syncAndRemove(path: string): Promise<void> {
+    await this.#guardStorage(() => this.#options.files.syncDirectory(this.path));
+    this.#scheduleRemoval(path, this.#dynamicSettings.directoryDeleteDelayMs);
   }
 
   /** Releases the log and renames its directory to `-stray`. The directory is not removed. */
   async setAside(log: Log): Promise<void> {
-    this.options.onStrayPartition?.(log.directory);
-    const path = await this.closeAndRename(log, 'stray');
-    if (path !== undefined) await this.guardStorage(() => this.options.files.syncDirectory(this.path));
+    this.#options.onStrayPartition?.(log.directory);
+    const path = await this.#closeAndRename(log, 'stray');
+    if (path !== undefined) await this.#guardStorage(() => this.#options.files.syncDirectory(this.path));
   }
 
   /** Renames the directory without a sync. Returns the new path, or undefined if the directory had not been created yet. */
-  private async closeAndRename(log: Log, state: 'delete' | 'stray'): Promise<string | undefined> {
-    const existsOnDisk = !this.folders.cancelCreation(log.directory);
+  async #closeAndRename(log: Log, state: 'delete' | 'stray'): Promise<string | undefined> {
+    const existsOnDisk = !this.#folders.cancelCreation(log.directory);
     this.unregister(log);
-    this.checkpoints.markPartitionDeleted(formatDirectoryName(log.topic, log.partition));
-    const path = `${this.path}/${generateDeletedOrStrayName(log.topic, log.partition, state, this.options.random)}`;
+    this.#checkpoints.markPartitionDeleted(formatDirectoryName(log.topic, log.partition));
+    const path = `${this.path}/${generateDeletedOrStrayName(log.topic, log.partition, state, this.#options.random)}`;
     // Pending responses can be sent from the segments even while the log is being closed.
     try {
       for (const segment of log.segmentList()) segment.markPartitionDeleted(log.directory);
     } catch (error) {
-      this.failOrRethrow(error);
+      this.#failOrRethrow(error);
     }
     await log.close({ isClean: false });
-    await this.enqueueRename(async () => {
-      await this.checkpoints.setCleanedOffset(log, undefined);
+    await this.#enqueueRename(async () => {
+      await this.#checkpoints.setCleanedOffset(log, undefined);
       if (!existsOnDisk) return;
-      if (this.hasOtherBrokers()) await this.checkpoints.removeLogs([log]);
-      for (let pendingIo = this.waitIfBusy(log); pendingIo !== undefined; pendingIo = this.waitIfBusy(log)) await pendingIo;
-      await this.guardStorage(async () => {
-        this.options.files.rename(log.directory, path);
+      if (this.hasOtherBrokers()) await this.#checkpoints.removeLogs([log]);
+      for (let pendingIo = this.#waitIfBusy(log); pendingIo !== undefined; pendingIo = this.#waitIfBusy(log)) await pendingIo;
+      await this.#guardStorage(async () => {
+        this.#options.files.rename(log.directory, path);
         for (const segment of log.segmentList()) segment.markPartitionDeleted(path);
       });
     });
@@ -265,80 +270,80 @@ export class LogDirectory {
   }
 
   /** Runs `remove` after all earlier removals. */
-  private enqueueRename(rename: () => Promise<void>): Promise<void> {
-    const renamePromise = this.renameQueue.then(rename);
-    this.renameQueue = renamePromise.catch(() => undefined);
+  #enqueueRename(rename: () => Promise<void>): Promise<void> {
+    const renamePromise = this.#renameQueue.then(rename);
+    this.#renameQueue = renamePromise.catch(() => undefined);
     return renamePromise;
   }
 
   /** Lets the following calls of `delete` share one write of the checkpoints. */
   async prepareToDelete(partitions: readonly { readonly topic: string; readonly index: number }[]): Promise<void> {
     if (this.hasOtherBrokers())
-      await this.checkpoints.removeLogs(partitions.flatMap(({ topic, index }) => this.get(topic, index) ?? []));
+      await this.#checkpoints.removeLogs(partitions.flatMap(({ topic, index }) => this.get(topic, index) ?? []));
   }
 
   /** Resolves when the directories are renamed, which a killed process cannot undo. See `deletionsSynced`. */
   async delete(topic: string, partition: number): Promise<void> {
-    const log = await this.logRegistry.getWhenOpen(topic, partition);
+    const log = await this.#logRegistry.getWhenOpen(topic, partition);
     for (const logToDelete of [log, this.future(topic, partition)]) {
-      const path = logToDelete === undefined ? undefined : await this.closeAndRename(logToDelete, 'delete');
+      const path = logToDelete === undefined ? undefined : await this.#closeAndRename(logToDelete, 'delete');
       if (path === undefined) continue;
-      const syncPromise = this.syncAndRemove(path).catch((error: unknown) => this.failOrRethrow(error));
-      this.pendingDeletionSyncs = this.pendingDeletionSyncs.then(() => syncPromise);
+      const syncPromise = this.#syncAndRemove(path).catch((error: unknown) => this.#failOrRethrow(error));
+      this.#pendingDeletionSyncs = this.#pendingDeletionSyncs.then(() => syncPromise);
     }
   }
 
   /** Resolves when a power failure can no longer undo the earlier calls of `delete`. */
   deletionsSynced(): Promise<void> {
-    return this.pendingDeletionSyncs;
+    return this.#pendingDeletionSyncs;
   }
 
   future(topic: string, partition: number): Log | undefined {
-    return this.logRegistry.getFutureLog(topic, partition);
+    return this.#logRegistry.getFutureLog(topic, partition);
   }
 
   listFutureLogs(): Iterable<Log> {
-    return this.logRegistry.listFutureLogs();
+    return this.#logRegistry.listFutureLogs();
   }
 
   /** Number of current and future logs of partitions, including logs that are being opened. */
   get partitionCount(): number {
-    return this.logRegistry.replicaCount;
+    return this.#logRegistry.replicaCount;
   }
 
   get(topic: string, partition: number): Log | undefined {
-    return this.logRegistry.get(topic, partition);
+    return this.#logRegistry.get(topic, partition);
   }
 
   listLogs(): Iterable<Log> {
-    return this.logRegistry.values();
+    return this.#logRegistry.values();
   }
 
   /**
    * All current logs except the metadata log. The metadata log is not in the checkpoint files, and is truncated at its snapshots.
    */
   listPartitionLogs(): Iterable<Log> {
-    return this.logRegistry.listPartitionLogs();
+    return this.#logRegistry.listPartitionLogs();
   }
 
   getDiskSpace(): { readonly totalBytes: number; readonly usableBytes: number } {
-    return this.options.files.space(this.path);
+    return this.#options.files.space(this.path);
   }
 
   /** Removes the directory after the delay. Removes one directory at a time, since thousands may be due at the same moment. */
-  private scheduleRemoval(path: string, delayMs: number, isRetry = false): void {
+  #scheduleRemoval(path: string, delayMs: number, isRetry = false): void {
     const remove = async (): Promise<void> => {
-      if (this.isStopped || this.failure !== undefined) return;
-      if (!(await tryRemoveDeletedPath(this.options, path, isRetry))) this.scheduleRemoval(path, REMOVAL_RETRY_MS, true);
+      if (this.#isStopped || this.failure !== undefined) return;
+      if (!(await tryRemoveDeletedPath(this.#options, path, isRetry))) this.#scheduleRemoval(path, REMOVAL_RETRY_MS, true);
     };
-    this.jobs.scheduleOnce(delayMs, () => {
-      this.removalQueue = this.removalQueue.then(remove).catch((error: unknown) => this.failOrRethrow(error));
+    this.#jobs.scheduleOnce(delayMs, () => {
+      this.#removalQueue = this.#removalQueue.then(remove).catch((error: unknown) => this.#failOrRethrow(error));
     });
   }
 
   configure(dynamicSettings: DynamicLogSettings): void {
-    this.dynamicSettings = dynamicSettings;
-    for (const { producerState } of this.logRegistry.list()) {
+    this.#dynamicSettings = dynamicSettings;
+    for (const { producerState } of this.#logRegistry.list()) {
       producerState.expirationMs = dynamicSettings.producerIdExpirationMs;
       producerState.verifiesTransactions = dynamicSettings.verifiesTransactions;
     }
@@ -353,96 +358,96 @@ export class LogDirectory {
   }
 
   /** Lowers the cleaner offset to the offset of the truncation, since new records may be appended there. */
-  private onLogTruncated(topic: string, partition: number, offset: number): void {
+  #onLogTruncated(topic: string, partition: number, offset: number): void {
     const log = this.get(topic, partition);
     if (log === undefined || (this.getCleanedOffset(log) ?? 0) <= offset) return;
-    this.setCleanedOffset(log, offset).catch((error: unknown) => this.failOrRethrow(error));
+    this.setCleanedOffset(log, offset).catch((error: unknown) => this.#failOrRethrow(error));
   }
 
   /** The cleaner offset of the log; undefined if it was never compacted. */
   getCleanedOffset(log: Log): number | undefined {
-    return this.checkpoints.getCleanedOffset(log);
+    return this.#checkpoints.getCleanedOffset(log);
   }
 
   setCleanedOffset(log: Log, offset: number): Promise<void> {
-    return this.checkpoints.setCleanedOffset(log, offset);
+    return this.#checkpoints.setCleanedOffset(log, offset);
   }
 
   /** Whether the checkpoints at startup say that the partition had records here. After a crash, their offsets may be too low. */
   mayHaveHadRecords(name: string): boolean {
-    const offsets = [this.checkpoints.recoveryPoints.get(name), this.checkpoints.highWatermarks.get(name)];
+    const offsets = [this.#checkpoints.recoveryPoints.get(name), this.#checkpoints.highWatermarks.get(name)];
     return offsets.some((offset) => offset !== undefined && (offset > 0 || !this.cleanShutdown));
   }
 
   checkpoint(): Promise<void> {
-    return this.checkpoints.saveAll();
+    return this.#checkpoints.saveAll();
   }
 
-  private async guardStorage<T>(run: () => Promise<T>): Promise<T> {
+  async #guardStorage<T>(run: () => Promise<T>): Promise<T> {
     if (this.failure !== undefined) throw this.failure;
     try {
       return await run();
     } catch (error) {
-      if (error instanceof StorageFailure) this.fail(error);
+      if (error instanceof StorageFailure) this.#fail(error);
       throw error;
     }
   }
 
   /** Returns false if the directory is stopped or has failed. */
-  private runUnlessStopped(run: () => void): boolean {
-    if (this.isStopped || this.failure !== undefined) return false;
+  #runUnlessStopped(run: () => void): boolean {
+    if (this.#isStopped || this.failure !== undefined) return false;
     try {
       run();
     } catch (error) {
-      this.failOrRethrow(error);
+      this.#failOrRethrow(error);
     }
     return true;
   }
 
-  private failOrRethrow(error: unknown): void {
+  #failOrRethrow(error: unknown): void {
     if (!(error instanceof StorageFailure)) throw error;
-    this.fail(error);
+    this.#fail(error);
   }
 
-  private fail(failure: StorageFailure): void {
+  #fail(failure: StorageFailure): void {
     if (this.failure !== undefined) return;
     this.failure = failure;
-    for (const log of this.logRegistry.list()) if (log.failure === undefined) log.fail(failure);
-    this.options.onFailure?.(failure);
+    for (const log of this.#logRegistry.list()) if (log.failure === undefined) log.fail(failure);
+    this.#options.onFailure?.(failure);
   }
 
   /** An unclean shutdown writes nothing, as if the process had crashed. */
   async stop(options: { readonly clean: boolean; readonly brokerEpoch: number; readonly isOnlyBroker?: boolean }): Promise<void> {
-    if (this.isStopped) return;
-    this.isStopped = true;
-    this.jobs.stop();
-    await this.logRegistry.waitForPendingOpens();
-    await this.renameQueue;
-    await this.pendingDeletionSyncs;
-    await this.removalQueue;
+    if (this.#isStopped) return;
+    this.#isStopped = true;
+    this.#jobs.stop();
+    await this.#logRegistry.waitForPendingOpens();
+    await this.#renameQueue;
+    await this.#pendingDeletionSyncs;
+    await this.#removalQueue;
     const isClean = options.clean && this.failure === undefined;
     try {
-      if (isClean) this.folders.createAllPending();
-      const logs = this.logRegistry.list();
+      if (isClean) this.#folders.createAllPending();
+      const logs = this.#logRegistry.list();
       const close = (log: Log): Promise<void> => {
-        const sync = (): Promise<void> => this.folders.syncUnusedFolder(log.directory, options.isOnlyBroker === true);
-        return log.close({ isClean, syncUnusedLog: this.folders.isUntouched(log.directory) ? sync : undefined });
+        const sync = (): Promise<void> => this.#folders.syncUnusedFolder(log.directory, options.isOnlyBroker === true);
+        return log.close({ isClean, syncUnusedLog: this.#folders.isUntouched(log.directory) ? sync : undefined });
       };
       while (logs.length > 0) await Promise.all(logs.splice(0, MAX_CONCURRENT_CLOSES).map(close));
-      await this.checkpoints.waitForPendingSaves();
-      if (isClean) await this.recordCleanShutdown(options.brokerEpoch);
+      await this.#checkpoints.waitForPendingSaves();
+      if (isClean) await this.#recordCleanShutdown(options.brokerEpoch);
     } finally {
-      this.handles.close();
-      this.unlock();
+      this.#handles.close();
+      this.#unlock();
     }
   }
 
   /** If logs were not opened, their checkpoints stay, and they are known to be valid only after an earlier clean shutdown. */
-  private async recordCleanShutdown(brokerEpoch: number): Promise<void> {
-    const { files } = this.options;
-    if (this.areAllLogsOpened || listPartitionFolders(files, this.path).length === 0) await this.checkpoint();
+  async #recordCleanShutdown(brokerEpoch: number): Promise<void> {
+    const { files } = this.#options;
+    if (this.#areAllLogsOpened || listPartitionFolders(files, this.path).length === 0) await this.checkpoint();
     else if (!this.cleanShutdown) return;
-    await this.checkpoints.ensureCleanerFileExists();
+    await this.#checkpoints.ensureCleanerFileExists();
     await writeCleanShutdownFile(files, this.path, brokerEpoch);
     removeFileUnlessInUse(files, `${this.path}/${LOCK_FILE}`);
   }

@@ -54,24 +54,24 @@ type SegmentReadResult = BatchReadResult | SegmentSlice;
 const createEmptyRead = (offset: number): BatchReadResult => ({ chunks: [], sizeInBytes: 0, nextOffset: offset });
 
 export class LogReader {
-  private readonly segments: Segments;
-  private readonly writer: WriterProgress;
-  private readonly batchThread: BatchThread | undefined;
+  readonly #segments: Segments;
+  readonly #writer: WriterProgress;
+  readonly #batchThread: BatchThread | undefined;
   /** Remembered positions of batches, by the offset at which an earlier read has ended. Most logs are never read. */
-  private cachedPositionByOffset: Map<number, SegmentPosition> | undefined;
+  #cachedPositionByOffset: Map<number, SegmentPosition> | undefined;
   /** This many bytes at the end of the active segment are read synchronously if the last write was recent. */
-  private readonly recentBytes: number;
-  private readonly pendingReads = new Set<Promise<unknown>>();
-  private isClosed = false;
+  readonly #recentBytes: number;
+  readonly #pendingReads = new Set<Promise<unknown>>();
+  #isClosed = false;
   /** Created by the first read of older batches. */
-  private readAhead: ReadAhead | undefined;
+  #readAhead: ReadAhead | undefined;
 
   /** `recentBytes` is limited to RECENT_BYTES; 0 makes all reads asynchronous. */
   constructor(segments: Segments, writer: WriterProgress, recentBytes: number, batchThread?: BatchThread) {
-    this.batchThread = batchThread;
-    this.segments = segments;
-    this.writer = writer;
-    this.recentBytes = Math.min(MAX_RECENT_BYTES, recentBytes);
+    this.#batchThread = batchThread;
+    this.#segments = segments;
+    this.#writer = writer;
+    this.#recentBytes = Math.min(MAX_RECENT_BYTES, recentBytes);
   }
 
   /**
@@ -82,114 +82,114 @@ export class LogReader {
   /** Call it when written bytes are changed or removed. */
   invalidateCachedPositions(): void {
     this.generation++;
-    this.cachedPositionByOffset = undefined;
-    this.readAhead?.clearReaders();
+    this.#cachedPositionByOffset = undefined;
+    this.#readAhead?.clearReaders();
   }
 
   /** Running reads and the read-ahead open no more files. */
   close(): void {
-    this.isClosed = true;
-    this.readAhead?.clearReaders();
+    this.#isClosed = true;
+    this.#readAhead?.clearReaders();
   }
 
-  private getWrittenSize(segment: Segment): number {
-    return segment === this.segments.active ? this.writer.writtenSize : segment.size;
+  #getWrittenSize(segment: Segment): number {
+    return segment === this.#segments.active ? this.#writer.writtenSize : segment.size;
   }
 
   /** One past the last possible offset of the segment. */
-  private getSegmentEndOffset(segment: Segment): number {
-    return this.segments.higherSegment(segment.baseOffset)?.baseOffset ?? this.writer.fileEndOffset;
+  #getSegmentEndOffset(segment: Segment): number {
+    return this.#segments.higherSegment(segment.baseOffset)?.baseOffset ?? this.#writer.fileEndOffset;
   }
 
-  private locateOffset(offset: number): SegmentPosition | undefined {
-    const cachedPosition = this.cachedPositionByOffset?.get(offset);
+  #locateOffset(offset: number): SegmentPosition | undefined {
+    const cachedPosition = this.#cachedPositionByOffset?.get(offset);
     if (cachedPosition !== undefined) {
-      this.cachedPositionByOffset?.delete(offset);
+      this.#cachedPositionByOffset?.delete(offset);
       const { segment, position } = cachedPosition;
       const file = segment.handles.getFile(segment.path);
-      if (isBatchInOffsetRange(file, position, this.getWrittenSize(segment), offset, this.getSegmentEndOffset(segment)))
+      if (isBatchInOffsetRange(file, position, this.#getWrittenSize(segment), offset, this.#getSegmentEndOffset(segment)))
         return cachedPosition;
     }
-    let segment: Segment | undefined = this.segments.floorSegment(offset) ?? this.segments.first;
-    for (; segment !== undefined; segment = this.segments.higherSegment(segment.baseOffset)) {
-      const position = segment.findPositionOfOffset(offset, this.getWrittenSize(segment), this.getSegmentEndOffset(segment));
-      if (position < this.getWrittenSize(segment)) return { segment, position };
+    let segment: Segment | undefined = this.#segments.floorSegment(offset) ?? this.#segments.first;
+    for (; segment !== undefined; segment = this.#segments.higherSegment(segment.baseOffset)) {
+      const position = segment.findPositionOfOffset(offset, this.#getWrittenSize(segment), this.#getSegmentEndOffset(segment));
+      if (position < this.#getWrittenSize(segment)) return { segment, position };
     }
     return undefined;
   }
 
-  private cacheEndPosition(segment: Segment, nextOffset: number, position: number): void {
+  #cacheEndPosition(segment: Segment, nextOffset: number, position: number): void {
     // The batch after the last one of a segment is in the next segment.
-    if (this.segments.floorSegment(nextOffset) !== segment) return;
-    this.cachedPositionByOffset ??= new Map();
-    this.cachedPositionByOffset.set(nextOffset, { segment, position });
-    if (this.cachedPositionByOffset.size <= MAX_CACHED_POSITIONS) return;
-    for (const oldestOffset of this.cachedPositionByOffset.keys()) {
-      this.cachedPositionByOffset.delete(oldestOffset);
+    if (this.#segments.floorSegment(nextOffset) !== segment) return;
+    this.#cachedPositionByOffset ??= new Map();
+    this.#cachedPositionByOffset.set(nextOffset, { segment, position });
+    if (this.#cachedPositionByOffset.size <= MAX_CACHED_POSITIONS) return;
+    for (const oldestOffset of this.#cachedPositionByOffset.keys()) {
+      this.#cachedPositionByOffset.delete(oldestOffset);
       return;
     }
   }
 
   /** Notes that the batches in [from, to) are valid, and that the batch with `nextOffset` begins at position `to`. */
-  private readonly onRangeVerified = (segment: Segment, startPosition: number, endPosition: number, nextOffset: number): void => {
+  readonly #onRangeVerified = (segment: Segment, startPosition: number, endPosition: number, nextOffset: number): void => {
     segment.markRangeVerified(startPosition, endPosition);
-    this.onRangeRead(segment, startPosition, endPosition, nextOffset);
+    this.#onRangeRead(segment, startPosition, endPosition, nextOffset);
   };
 
-  private onRangeRead(segment: Segment, startPosition: number, endPosition: number, nextOffset: number): void {
-    this.cacheEndPosition(segment, nextOffset, endPosition);
-    if (this.isClosed || this.isRecent({ segment, position: endPosition })) return;
+  #onRangeRead(segment: Segment, startPosition: number, endPosition: number, nextOffset: number): void {
+    this.#cacheEndPosition(segment, nextOffset, endPosition);
+    if (this.#isClosed || this.#isRecent({ segment, position: endPosition })) return;
     // The segment may have been deleted or replaced during the read.
-    if (this.segments.floorSegment(segment.baseOffset) !== segment) return;
-    this.readAhead ??= new ReadAhead({
-      getWrittenSize: (targetSegment) => this.getWrittenSize(targetSegment),
-      getNextSegment: ({ baseOffset }) => this.segments.higherSegment(baseOffset),
+    if (this.#segments.floorSegment(segment.baseOffset) !== segment) return;
+    this.#readAhead ??= new ReadAhead({
+      getWrittenSize: (targetSegment) => this.#getWrittenSize(targetSegment),
+      getNextSegment: ({ baseOffset }) => this.#segments.higherSegment(baseOffset),
     });
-    this.readAhead.recordRead(segment, startPosition, endPosition);
+    this.#readAhead.recordRead(segment, startPosition, endPosition);
   }
 
   /** Reads batches of one segment, with the limits of `LogTail.read`. The returned memory is lent. Throws CorruptBatch. */
   read(offset: number, limits: ReadLimits, upperBoundOffset: number): SegmentReadResult | Promise<SegmentReadResult> {
     const { generation } = this;
-    const pendingPrefetch = this.prefetchLookupData(offset);
+    const pendingPrefetch = this.#prefetchLookupData(offset);
     const result =
       pendingPrefetch === undefined
-        ? this.readAfterPrefetch(offset, limits, upperBoundOffset)
+        ? this.#readAfterPrefetch(offset, limits, upperBoundOffset)
         : pendingPrefetch.then(() =>
-            this.isCurrentGeneration(generation)
-              ? this.readAfterPrefetch(offset, limits, upperBoundOffset)
+            this.#isCurrentGeneration(generation)
+              ? this.#readAfterPrefetch(offset, limits, upperBoundOffset)
               : createEmptyRead(offset),
           );
     if (!(result instanceof Promise)) return result;
-    const pendingRead = result.finally(() => this.pendingReads.delete(pendingRead));
-    this.pendingReads.add(pendingRead);
+    const pendingRead = result.finally(() => this.#pendingReads.delete(pendingRead));
+    this.#pendingReads.add(pendingRead);
     return pendingRead;
   }
 
   /** Whether a read that has waited for the disk may continue. If the log has changed meanwhile, the caller starts again. */
-  private isCurrentGeneration(generation: number): boolean {
-    return generation === this.generation && !this.isClosed;
+  #isCurrentGeneration(generation: number): boolean {
+    return generation === this.generation && !this.#isClosed;
   }
 
   /** Loads what `locateOffset` reads into the page cache. Returns a promise only if something is missing there. */
-  private prefetchLookupData(offset: number): Promise<unknown> | undefined {
+  #prefetchLookupData(offset: number): Promise<unknown> | undefined {
     const { generation } = this;
-    const cachedPosition = this.cachedPositionByOffset?.get(offset);
-    const segment = cachedPosition?.segment ?? this.segments.floorSegment(offset) ?? this.segments.first;
+    const cachedPosition = this.#cachedPositionByOffset?.get(offset);
+    const segment = cachedPosition?.segment ?? this.#segments.floorSegment(offset) ?? this.#segments.first;
     const prefetchHeaders = (): Promise<unknown> | undefined => {
       const location = cachedPosition ?? { segment, position: segment.indexes.lookup(offset).position };
-      return location.position < 0 || this.isRecent(location)
+      return location.position < 0 || this.#isRecent(location)
         ? undefined
-        : prefetchBatchHeaders(location, this.getWrittenSize(segment));
+        : prefetchBatchHeaders(location, this.#getWrittenSize(segment));
     };
     const indexPrefetch =
-      cachedPosition === undefined && segment !== this.segments.active ? prefetchOffsetIndex(segment) : undefined;
+      cachedPosition === undefined && segment !== this.#segments.active ? prefetchOffsetIndex(segment) : undefined;
     return indexPrefetch === undefined
       ? prefetchHeaders()
-      : indexPrefetch.then(() => (this.isCurrentGeneration(generation) ? prefetchHeaders() : undefined));
+      : indexPrefetch.then(() => (this.#isCurrentGeneration(generation) ? prefetchHeaders() : undefined));
   }
 
-  private readAfterPrefetch(
+  #readAfterPrefetch(
     offset: number,
     limits: ReadLimits,
     upperBoundOffset: number,
@@ -197,10 +197,10 @@ export class LogReader {
     const { maxBytes, minOneBatch, minFileRangeBytes = Number.POSITIVE_INFINITY } = limits;
     // A read that returns less than the requested size ends with a complete batch.
     const allowsPartialLastBatch = limits.allowsPartialLastBatch === true && maxBytes <= MAX_READ_BYTES;
-    const location = this.locateOffset(offset);
+    const location = this.#locateOffset(offset);
     if (location === undefined) return createEmptyRead(offset);
     const { segment, position } = location;
-    const availableBytes = this.getWrittenSize(segment) - position;
+    const availableBytes = this.#getWrittenSize(segment) - position;
     const request: SegmentReadRequest = {
       segment,
       position,
@@ -212,42 +212,42 @@ export class LogReader {
       upperBoundOffset,
       availableBytes,
     };
-    const segmentSlice = this.tryFindSlice(request, false);
+    const segmentSlice = this.#tryFindSlice(request, false);
     if (segmentSlice !== undefined) return segmentSlice;
     const size = computeReadSize(request);
-    if (this.isRecent(location) && size <= Math.max(MAX_SYNC_READ_BYTES, minFileRangeBytes))
-      return readSegmentSync(request, this.onRangeVerified);
-    return size < minFileRangeBytes ? this.readAsync(request) : this.findSliceAsync(request);
+    if (this.#isRecent(location) && size <= Math.max(MAX_SYNC_READ_BYTES, minFileRangeBytes))
+      return readSegmentSync(request, this.#onRangeVerified);
+    return size < minFileRangeBytes ? this.#readAsync(request) : this.#findSliceAsync(request);
   }
 
-  private async readAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
-    return (await readSegmentAsync(request, this.onRangeVerified)) ?? this.findSliceAsync(request);
+  async #readAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
+    return (await readSegmentAsync(request, this.#onRangeVerified)) ?? this.#findSliceAsync(request);
   }
 
   /** Undefined if the records have to be read, or if the headers are not in the page cache. */
-  private tryFindSlice(request: SegmentReadRequest, isInPageCache: boolean): SegmentSlice | undefined {
+  #tryFindSlice(request: SegmentReadRequest, isInPageCache: boolean): SegmentSlice | undefined {
     const { segment, upperBoundOffset, minFileRangeBytes } = request;
     const maxBytes = Math.min(request.maxBytes, MAX_READ_BYTES, request.availableBytes);
-    const endOffset = this.getSegmentEndOffset(segment);
+    const endOffset = this.#getSegmentEndOffset(segment);
     if (maxBytes < minFileRangeBytes || upperBoundOffset < endOffset) return undefined;
     const segmentSlice = findSegmentSlice(request, maxBytes, endOffset, isInPageCache);
     if (segmentSlice !== undefined)
-      this.onRangeRead(segment, segmentSlice.position, segmentSlice.endPosition, segmentSlice.nextOffset);
+      this.#onRangeRead(segment, segmentSlice.position, segmentSlice.endPosition, segmentSlice.nextOffset);
     return segmentSlice;
   }
 
   /** Like `tryFindSlice`, but asynchronous: waits for the disk, and scans the batches if they were not checked before. */
-  private async findSliceAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
+  async #findSliceAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
     const { segment, position, offset, availableBytes, upperBoundOffset } = request;
     const { generation } = this;
     const emptyRead = createEmptyRead(offset);
     const size = computeReadSize(request);
-    const isCached = await this.loadRangeIntoPageCache(request, extendByBatchHeader(size, availableBytes));
-    if (!this.isCurrentGeneration(generation)) return emptyRead;
+    const isCached = await this.#loadRangeIntoPageCache(request, extendByBatchHeader(size, availableBytes));
+    if (!this.#isCurrentGeneration(generation)) return emptyRead;
     if (segment.isVerifiedUpTo(position + size)) {
       if (!isCached) await prefetchSliceHeaders(request, size);
-      if (!this.isCurrentGeneration(generation)) return emptyRead;
-      const segmentSlice = this.tryFindSlice({ ...request, availableBytes: this.getWrittenSize(segment) - position }, true);
+      if (!this.#isCurrentGeneration(generation)) return emptyRead;
+      const segmentSlice = this.#tryFindSlice({ ...request, availableBytes: this.#getWrittenSize(segment) - position }, true);
       if (segmentSlice !== undefined) return segmentSlice;
     }
     return segment.handles.withFile(segment.path, async (file) => {
@@ -255,7 +255,7 @@ export class LogReader {
       if (scannedRange === undefined || generation !== this.generation) return emptyRead;
       const { sizeInBytes, limitBytes, baseOffset, nextOffset } = scannedRange;
       const endPosition = position + sizeInBytes;
-      this.onRangeVerified(segment, position, endPosition, nextOffset);
+      this.#onRangeVerified(segment, position, endPosition, nextOffset);
       const endsWithPartialBatch =
         request.allowsPartialLastBatch &&
         sizeInBytes < limitBytes &&
@@ -272,42 +272,42 @@ export class LogReader {
   }
 
   /** Resolves to whether the bytes are in the page cache now. */
-  private loadRangeIntoPageCache(location: SegmentPosition, size: number): Promise<boolean> {
+  #loadRangeIntoPageCache(location: SegmentPosition, size: number): Promise<boolean> {
     const { segment, position } = location;
     return segment.handles.withFile(segment.path, async (file) => {
-      await this.readAhead?.waitForOverlappingLoads(location, size);
+      await this.#readAhead?.waitForOverlappingLoads(location, size);
       return file.isInMemory(position, size) || file.cacheLater(position, size);
     });
   }
 
   /** Like `read`, but synchronous. Undefined if the batches need an asynchronous read. */
   readRecent(offset: number, maxBytes: number, upperBoundOffset: number): BatchReadResult | undefined {
-    const location = this.locateOffset(offset);
-    if (location === undefined || !this.isRecent(location)) return undefined;
+    const location = this.#locateOffset(offset);
+    if (location === undefined || !this.#isRecent(location)) return undefined;
     const { segment, position } = location;
-    const availableBytes = this.getWrittenSize(segment) - position;
+    const availableBytes = this.#getWrittenSize(segment) - position;
     const defaultLimits = { minOneBatch: true, allowsPartialLastBatch: false, minFileRangeBytes: Number.POSITIVE_INFINITY };
     return readSegmentSync(
       { segment, position, offset, maxBytes, upperBoundOffset, availableBytes, ...defaultLimits },
-      this.onRangeVerified,
+      this.#onRangeVerified,
     );
   }
 
   /** Resolves when no read is running. */
   async waitForPendingReads(): Promise<void> {
-    await Promise.allSettled(this.pendingReads);
-    await this.readAhead?.waitForLoads();
+    await Promise.allSettled(this.#pendingReads);
+    await this.#readAhead?.waitForLoads();
   }
 
-  private isRecent({ segment, position }: SegmentPosition): boolean {
-    const { writtenSize, wroteRecently } = this.writer;
-    return segment === this.segments.active && position >= writtenSize - this.recentBytes && wroteRecently;
+  #isRecent({ segment, position }: SegmentPosition): boolean {
+    const { writtenSize, wroteRecently } = this.#writer;
+    return segment === this.#segments.active && position >= writtenSize - this.#recentBytes && wroteRecently;
   }
 
   /** Those that ended at or after `startOffset` and began before `to`. Searches from the segment that contains `from`. */
   findAbortedTransactions(fromOffset: number, toOffset: number, startOffset: number): AbortedTransaction[] {
     const transactions: AbortedTransaction[] = [];
-    for (const segment of this.segments.listFromOffset(fromOffset)) {
+    for (const segment of this.#segments.listFromOffset(fromOffset)) {
       if (collectOverlappingAbortedTransactions(segment.indexes.getAbortedTransactions(), startOffset, toOffset, transactions))
         break;
     }
@@ -318,11 +318,11 @@ export class LogReader {
   async findOffsetForTimestamp(timestamp: number, startOffset: number): Promise<TimestampedOffset | undefined> {
     const { generation } = this;
     // If the record of an index entry has been removed, the search continues in the next segment.
-    for (const segment of this.segments.values()) {
+    for (const segment of this.#segments.values()) {
       if (segment.getLargestTimestamp() < timestamp) continue;
       const fromOffset = Math.max(segment.indexes.lookupTimestamp(timestamp).offset, startOffset);
-      const size = this.getWrittenSize(segment);
-      const segmentEndOffset = this.getSegmentEndOffset(segment);
+      const size = this.#getWrittenSize(segment);
+      const segmentEndOffset = this.#getSegmentEndOffset(segment);
       let endPosition = segment.findScanStartPosition(fromOffset);
       let previousLastOffset = segment.baseOffset;
       for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
@@ -334,7 +334,7 @@ export class LogReader {
           previousLastOffset = lastOffset;
           if (batch.maxTimestamp < timestamp || lastOffset < startOffset) continue;
           const criteria = { minTimestamp: timestamp, maxTimestamp: Number.POSITIVE_INFINITY, minOffset: startOffset };
-          const record = await findRecordInBatch(segment, endPosition, batch, criteria, this.batchThread);
+          const record = await findRecordInBatch(segment, endPosition, batch, criteria, this.#batchThread);
           if (record !== undefined) return record;
         }
       }
@@ -351,21 +351,21 @@ export class LogReader {
   ): Promise<TimestampedOffset | undefined> {
     const getMaxTimestampEntry = (targetSegment: Segment): TimeIndexEntry =>
       correctedMaxBySegment.get(targetSegment) ?? targetSegment.indexes.getMaxTimestampEntry();
-    let segment = this.segments.first;
-    for (const candidate of this.segments.values()) {
+    let segment = this.#segments.first;
+    for (const candidate of this.#segments.values()) {
       if (getMaxTimestampEntry(candidate).timestamp > getMaxTimestampEntry(segment).timestamp) segment = candidate;
     }
     const { generation } = this;
     const { timestamp, offset } = getMaxTimestampEntry(segment);
     if (timestamp < 0) return undefined;
-    const size = this.getWrittenSize(segment);
+    const size = this.#getWrittenSize(segment);
     let endPosition = segment.findScanStartPosition(offset);
     for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
       for (const batch of batches) {
         endPosition = position + batch.position + batch.sizeInBytes;
         if (batch.maxTimestamp !== timestamp) continue;
         const criteria = { minTimestamp: timestamp, maxTimestamp: timestamp, minOffset: Number.NEGATIVE_INFINITY };
-        const record = await findRecordInBatch(segment, endPosition, batch, criteria, this.batchThread);
+        const record = await findRecordInBatch(segment, endPosition, batch, criteria, this.#batchThread);
         if (record !== undefined) return record;
       }
     }
@@ -383,10 +383,10 @@ export class LogReader {
   /** Segments may be compacted or deleted meanwhile, so each is looked up by the next offset. Throws CorruptBatch. */
   async *readBatchChunks(fromOffset: number): AsyncGenerator<readonly RecordBatch[]> {
     let nextOffset = fromOffset;
-    let segment: Segment | undefined = this.segments.floorSegment(fromOffset) ?? this.segments.first;
+    let segment: Segment | undefined = this.#segments.floorSegment(fromOffset) ?? this.#segments.first;
     while (segment !== undefined) {
       nextOffset = Math.max(nextOffset, segment.baseOffset);
-      const size = this.getWrittenSize(segment);
+      const size = this.#getWrittenSize(segment);
       let endPosition = segment.findPositionOfOffset(nextOffset, size);
       for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
         const lastBatch = batches.at(-1) as RecordBatch;
@@ -394,12 +394,12 @@ export class LogReader {
         endPosition = position + lastBatch.position + lastBatch.sizeInBytes;
         yield batches;
       }
-      const isCurrent = this.segments.floorSegment(segment.baseOffset) === segment;
+      const isCurrent = this.#segments.floorSegment(segment.baseOffset) === segment;
       if (endPosition < size && isCurrent) throw new CorruptBatch(segment.path, endPosition, 'the batch is truncated or missing');
-      const currentSegment = this.segments.floorSegment(nextOffset);
+      const currentSegment = this.#segments.floorSegment(nextOffset);
       segment =
         currentSegment === undefined || currentSegment === segment
-          ? this.segments.higherSegment(segment.baseOffset)
+          ? this.#segments.higherSegment(segment.baseOffset)
           : currentSegment;
     }
   }

@@ -46,10 +46,10 @@ export class Log {
   readonly leaderEpochs: LeaderEpochs;
   readonly producerState: ProducerState;
   readonly compactionGate: CompactionGate;
-  private readonly state: LogState;
+  readonly #state: LogState;
 
   private constructor(state: LogState) {
-    this.state = state;
+    this.#state = state;
     this.topic = state.options.topic;
     this.partition = state.options.partition;
     this.topicId = state.topicId;
@@ -64,74 +64,74 @@ export class Log {
   }
 
   get directory(): string {
-    return this.state.directory;
+    return this.#state.directory;
   }
 
   get config(): LogConfig {
-    return this.state.config;
+    return this.#state.config;
   }
 
   get failure(): StorageFailure | undefined {
-    return this.state.failure;
+    return this.#state.failure;
   }
 
   get isClosed(): boolean {
-    return this.state.isClosed;
+    return this.#state.isClosed;
   }
 
   get logStartOffset(): number {
-    return this.state.startOffset;
+    return this.#state.startOffset;
   }
 
   /** One past the last assigned offset, even if its record is not written yet. */
   get logEndOffset(): number {
-    return this.state.writer.queuedEndOffset;
+    return this.#state.writer.queuedEndOffset;
   }
 
   /** All records below it are written, and synced if flush.messages requires it. Only they are acknowledged and read. */
   get writtenOffset(): number {
-    return this.state.writer.writtenOffset;
+    return this.#state.writer.writtenOffset;
   }
 
   get highWatermark(): number {
-    return this.state.highWatermark;
+    return this.#state.highWatermark;
   }
 
   /** The first offset of the oldest transaction without a replicated marker; the high watermark if there is none. */
   get lastStableOffset(): number {
-    return computeLastStableOffset(this.state);
+    return computeLastStableOffset(this.#state);
   }
 
   /** Where a power failure may have removed records before later ones. A follower has to fetch them again. */
   get gapOffset(): number | undefined {
-    return this.state.gapOffset;
+    return this.#state.gapOffset;
   }
 
   clearGapOffset(): void {
-    this.state.gapOffset = undefined;
+    this.#state.gapOffset = undefined;
   }
 
   /** All records below this offset are synced. */
   get recoveryPoint(): number {
-    return this.state.writer.recoveryPoint;
+    return this.#state.writer.recoveryPoint;
   }
 
   /** Time of the last sync; if there was none, the time when the log was opened. */
   get lastFlushMs(): number {
-    return this.state.writer.lastSyncMs;
+    return this.#state.writer.lastSyncMs;
   }
 
   get sizeInBytes(): number {
-    return this.state.segments.sizeInBytes;
+    return this.#state.segments.sizeInBytes;
   }
 
   get segmentCount(): number {
-    return this.state.segments.count;
+    return this.#state.segments.count;
   }
 
   /** For checks and for the modules of this folder. Other code must not change the segments. */
   segmentList(): readonly Segment[] {
-    return this.state.segments.values();
+    return this.#state.segments.values();
   }
 
   /**
@@ -140,40 +140,40 @@ export class Log {
    * written.
    */
   append(records: Buffer, options: AppendOptions): AppendResult {
-    return appendToLog(this.state, records, options);
+    return appendToLog(this.#state, records, options);
   }
 
   /** Call this before the append of a client's records, and again after each promise that it returns. */
   loadEarlierProducerBatches(records: Buffer): Promise<void> | undefined {
-    return loadEarlierProducerBatches(this.state, records);
+    return loadEarlierProducerBatches(this.#state, records);
   }
 
   /** Validates a large batch in a worker thread, without changing the log. Resolves with undefined if the thread has ended. */
   prevalidate(records: Buffer, options: AppendOptions): Promise<PrevalidationResult | undefined> {
-    return prevalidateRecords(this.state, records, options);
+    return prevalidateRecords(this.#state, records, options);
   }
 
   startVerification(batch: TransactionFirstBatch): ReturnType<ProducerState['startVerification']> {
-    return this.producerState.startVerification(batch, this.state.options.clock.now());
+    return this.producerState.startVerification(batch, this.#state.options.clock.now());
   }
 
   roll(): void {
-    guardStorage(this.state, () => rollSegment(this.state, this.logEndOffset));
+    guardStorage(this.#state, () => rollSegment(this.#state, this.logEndOffset));
   }
 
   /** The listener is called after each change of `writtenOffset`, and once with the failure if the disk fails. */
   onWritten(listener: (failure?: StorageFailure) => void): void {
-    this.state.writeListeners = [...this.state.writeListeners, listener];
+    this.#state.writeListeners = [...this.#state.writeListeners, listener];
   }
 
   /** Takes the log offline after a disk failure: it no longer appends, acknowledges or reads records. */
   fail(failure: StorageFailure): void {
-    this.state.writer.fail(failure);
+    this.#state.writer.fail(failure);
   }
 
   /** Sets the high watermark within [logStartOffset, logEndOffset]. */
   setHighWatermark(offset: number): void {
-    setHighWatermark(this.state, offset);
+    setHighWatermark(this.#state, offset);
   }
 
   /**
@@ -182,22 +182,22 @@ export class Log {
    * if `offset` is at or above the bound. Throws OffsetOutOfRange if `offset` is outside [logStartOffset, logEndOffset].
    */
   read(offset: number, options: LogReadOptions): LogReadResult | Promise<LogReadResult> {
-    return readLog(this.state, offset, options);
+    return readLog(this.#state, offset, options);
   }
 
   /** Writes the queue and syncs up to the current end. Rejects with StorageFailure. */
   flush(): Promise<void> {
-    return this.state.writer.flush();
+    return this.#state.writer.flush();
   }
 
   /** The first record whose timestamp is at least `timestamp`; undefined if there is none. */
   async offsetForTimestamp(timestamp: number): Promise<TimestampedOffset | undefined> {
-    return guardStorageAsync(this.state, () => this.state.reader.findOffsetForTimestamp(timestamp, this.state.startOffset));
+    return guardStorageAsync(this.#state, () => this.#state.reader.findOffsetForTimestamp(timestamp, this.#state.startOffset));
   }
 
   /** The first record with the greatest timestamp. */
   async offsetOfMaxTimestamp(): Promise<TimestampedOffset | undefined> {
-    return guardStorageAsync(this.state, () => this.state.reader.findOffsetOfMaxTimestamp());
+    return guardStorageAsync(this.#state, () => this.#state.reader.findOffsetOfMaxTimestamp());
   }
 
   /** The largest epoch at or below `epoch` and its end offset; {-1, -1} if unknown (KIP-101, KIP-279). */
@@ -207,34 +207,34 @@ export class Log {
 
   /** DeleteRecords: records before `offset` are no longer served. Throws OffsetOutOfRange above the high watermark. */
   advanceLogStartOffset(offset: number): void {
-    advanceLogStartOffset(this.state, offset);
+    advanceLogStartOffset(this.#state, offset);
   }
 
   /** Deletes old segments according to cleanup.policy, but none during a compaction. Returns their number. */
   deleteOldSegments(): number {
     if (this.compactionGate.isCompacting) return 0;
-    return guardStorage(this.state, () => deleteOldSegments(this.state));
+    return guardStorage(this.#state, () => deleteOldSegments(this.#state));
   }
 
   /** Removes all records at or after `offset`. Nothing may be appended during the truncation. */
   truncateTo(offset: number): Promise<void> {
-    return guardStorageAsync(this.state, () =>
-      this.truncateWithCompactionPaused(offset, () => truncateLogTo(this.state, offset)),
+    return guardStorageAsync(this.#state, () =>
+      this.#truncateWithCompactionPaused(offset, () => truncateLogTo(this.#state, offset)),
     );
   }
 
   truncateFullyAndStartAt(offset: number): Promise<void> {
-    return guardStorageAsync(this.state, () =>
-      this.truncateWithCompactionPaused(offset, async () => truncateFullyAndStartAt(this.state, offset)),
+    return guardStorageAsync(this.#state, () =>
+      this.#truncateWithCompactionPaused(offset, async () => truncateFullyAndStartAt(this.#state, offset)),
     );
   }
 
   /** Runs a truncation to `offset` while no compaction is running. */
-  private async truncateWithCompactionPaused(offset: number, truncate: () => Promise<void>): Promise<void> {
+  async #truncateWithCompactionPaused(offset: number, truncate: () => Promise<void>): Promise<void> {
     try {
       await this.compactionGate.pause();
       await truncate();
-      this.state.options.onTruncated?.(this.topic, this.partition, offset);
+      this.#state.options.onTruncated?.(this.topic, this.partition, offset);
     } finally {
       this.compactionGate.resume();
     }
@@ -247,24 +247,24 @@ export class Log {
 
   /** Replaces the segments in `oldSegments` with the synced `.cleaned` files that their compaction has written. */
   replaceSegments(cleanedSegment: { readonly size: number }, oldSegments: readonly Segment[]): Promise<void> {
-    return guardStorageAsync(this.state, () => replaceSegments(this.state, cleanedSegment, oldSegments));
+    return guardStorageAsync(this.#state, () => replaceSegments(this.#state, cleanedSegment, oldSegments));
   }
 
   /** Aborted transactions with records before `toOffset`. The search starts in the segment that contains `fromOffset`. */
   abortedTransactions(fromOffset: number, toOffset: number): AbortedTransaction[] {
-    return guardStorage(this.state, () =>
-      this.state.reader.findAbortedTransactions(fromOffset, toOffset, this.state.startOffset),
+    return guardStorage(this.#state, () =>
+      this.#state.reader.findAbortedTransactions(fromOffset, toOffset, this.#state.startOffset),
     );
   }
 
   /** Also reads queued batches, for the copy to a future log. Undefined if this needs an asynchronous read. */
   readIncludingQueued(offset: number, maxBytes: number): BatchReadResult | undefined {
-    return readQueuedBatches(this.state, offset, maxBytes);
+    return readQueuedBatches(this.#state, offset, maxBytes);
   }
 
   /** See `copyLog`. Throws StorageFailure. If only the copy cannot be written, the log stays online. */
   copyTo(folder: string): LogCopy {
-    return copyLog(this.state, folder);
+    return copyLog(this.#state, folder);
   }
 
   /**
@@ -275,9 +275,9 @@ export class Log {
   rename(directory: string): void {
     if (this.leaderEpochs.isSaving)
       throw new Error(`${this.directory} cannot be renamed while its leader epochs are being saved`);
-    guardStorage(this.state, () => {
-      this.state.options.files.rename(this.directory, directory);
-      this.state.directory = directory;
+    guardStorage(this.#state, () => {
+      this.#state.options.files.rename(this.directory, directory);
+      this.#state.directory = directory;
       for (const segment of this.segmentList()) segment.relocate(directory);
       this.leaderEpochs.relocate(directory);
       this.producerState.snapshots.relocate(directory);
@@ -286,39 +286,39 @@ export class Log {
 
   /** Uses another memory budget for the cache of the newest batches, and empties the cache. */
   setTailMemory(memory: TailCacheMemory): void {
-    this.state.tailCache.switchMemory(memory);
+    this.#state.tailCache.switchMemory(memory);
   }
 
   updateConfig(config: LogConfig): void {
-    const wasCompacted = this.state.config.cleanupPolicy.includes('compact');
+    const wasCompacted = this.#state.config.cleanupPolicy.includes('compact');
     if (wasCompacted && !config.cleanupPolicy.includes('compact')) void this.compactionGate.abort();
-    this.state.config = config;
-    this.state.writer.flushMessages = config.flushMessages;
+    this.#state.config = config;
+    this.#state.writer.flushMessages = config.flushMessages;
   }
 
   /** All written batches in order, starting with the one that contains `fromOffset` (default: the log start offset). */
-  readBatches(fromOffset: number = this.state.startOffset): AsyncIterable<RecordBatch> {
-    return this.state.reader.readBatches(fromOffset);
+  readBatches(fromOffset: number = this.#state.startOffset): AsyncIterable<RecordBatch> {
+    return this.#state.reader.readBatches(fromOffset);
   }
 
   /** The records of a batch of this log. A worker thread decompresses a large batch. Throws or rejects with DecodeError. */
   decodeRecords(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>> {
-    return this.state.options.batchThread?.decodeRecords(batch) ?? iterateBatchRecords(batch);
+    return this.#state.options.batchThread?.decodeRecords(batch) ?? iterateBatchRecords(batch);
   }
 
   removeExpiredProducers(): void {
-    this.producerState.removeExpired(this.state.options.clock.now());
+    this.producerState.removeExpired(this.#state.options.clock.now());
   }
 
   /** Removes a deleted file of the log's directory after file.delete.delay.ms. */
   scheduleFileRemoval(name: string): void {
-    scheduleFileRemoval(this.state, [], [name]);
+    scheduleFileRemoval(this.#state, [], [name]);
   }
 
   /** A clean close leaves the same files as in Apache Kafka. An unclean close drops queued batches, as a crash does. */
   async close(options: LogCloseOptions): Promise<void> {
-    if (this.state.isClosed) return;
+    if (this.#state.isClosed) return;
     await this.compactionGate.pause();
-    await closeLog(this.state, options);
+    await closeLog(this.#state, options);
   }
 }

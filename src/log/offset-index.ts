@@ -47,36 +47,36 @@ export class OffsetIndex {
     this.entries.buffer.writeInt32BE(position, entryPosition + 4);
   }
 
-  private findSlotByOffset(offset: number): number {
+  #findSlotByOffset(offset: number): number {
     const { buffer } = this.entries;
     return findFloorIndex(this.count, (index) => buffer.readInt32BE(index * OFFSET_ENTRY_SIZE), offset - this.baseOffset);
   }
 
-  private findSlotByPosition(position: number): number {
+  #findSlotByPosition(position: number): number {
     const { buffer } = this.entries;
     return findFloorIndex(this.count, (index) => buffer.readInt32BE(index * OFFSET_ENTRY_SIZE + 4), position);
   }
 
   /** The last entry at or below `offset`; the start of the segment if there is none. */
   lookup(offset: number): OffsetIndexEntry {
-    const slot = this.findSlotByOffset(offset);
+    const slot = this.#findSlotByOffset(offset);
     return slot < 0 ? { offset: this.baseOffset, position: 0 } : this.getEntry(slot);
   }
 
   /** The last indexed position at or below `position`; 0 if there is none. */
   findFloorPosition(position: number): number {
-    const slot = this.findSlotByPosition(position);
+    const slot = this.#findSlotByPosition(position);
     return slot < 0 ? 0 : this.getEntry(slot).position;
   }
 
   /** The offset of the first entry at or after `position`, as in OffsetIndex.fetchUpperBoundOffset of Apache Kafka. */
   findUpperBoundOffset(position: number): number | undefined {
-    const slot = this.findSlotByPosition(position - 1) + 1;
+    const slot = this.#findSlotByPosition(position - 1) + 1;
     return slot === this.count ? undefined : this.getEntry(slot).offset;
   }
 
   truncateTo(offset: number): void {
-    this.entries.truncate(this.findSlotByOffset(offset - 1) + 1);
+    this.entries.truncate(this.#findSlotByOffset(offset - 1) + 1);
   }
 
   /** Whether offsets and positions rise and lie within the segment of `segmentSize` bytes. */

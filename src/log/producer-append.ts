@@ -61,10 +61,10 @@ export class ProducerAppendInfo {
   readonly producerId: number;
   readonly updatedEntry: ProducerEntry;
   lastTransactionalBatch: RecordBatch | undefined;
-  private readonly currentEntry: ProducerEntry;
-  private readonly origin: AppendOrigin;
-  private readonly partitionName: string;
-  private readonly verification: TransactionVerification | undefined;
+  readonly #currentEntry: ProducerEntry;
+  readonly #origin: AppendOrigin;
+  readonly #partitionName: string;
+  readonly #verification: TransactionVerification | undefined;
 
   constructor(
     producerId: number,
@@ -75,10 +75,10 @@ export class ProducerAppendInfo {
   ) {
     const baseEntry = currentEntry ?? new ProducerEntry(producerId);
     this.producerId = producerId;
-    this.currentEntry = baseEntry;
-    this.origin = origin;
-    this.partitionName = partitionName;
-    this.verification = verification;
+    this.#currentEntry = baseEntry;
+    this.#origin = origin;
+    this.#partitionName = partitionName;
+    this.#verification = verification;
     this.updatedEntry = new ProducerEntry(
       producerId,
       baseEntry.producerEpoch,
@@ -95,20 +95,17 @@ export class ProducerAppendInfo {
     isAfterSequenceGap: boolean,
   ): StartedTransaction | CompletedTransaction | ProducerValidationError | undefined {
     if (batch.isTransactional) this.lastTransactionalBatch = batch;
-    if (!batch.isControl) return this.addDataBatch(batch, isAfterSequenceGap);
+    if (!batch.isControl) return this.#addDataBatch(batch, isAfterSequenceGap);
     const marker = parseEndMarker(batch);
-    return marker === undefined ? undefined : this.addMarker(batch, marker, transactionVersion);
+    return marker === undefined ? undefined : this.#addMarker(batch, marker, transactionVersion);
   }
 
-  private addDataBatch(
-    batch: RecordBatch,
-    isAfterSequenceGap: boolean,
-  ): StartedTransaction | ProducerValidationError | undefined {
+  #addDataBatch(batch: RecordBatch, isAfterSequenceGap: boolean): StartedTransaction | ProducerValidationError | undefined {
     const { producerEpoch, baseOffset, isTransactional } = batch;
     const validationError =
-      this.checkEpoch(producerEpoch, baseOffset, -1) ??
-      (this.origin === 'client' && !isAfterSequenceGap
-        ? this.checkSequence(producerEpoch, batch.baseSequence, baseOffset)
+      this.#checkEpoch(producerEpoch, baseOffset, -1) ??
+      (this.#origin === 'client' && !isAfterSequenceGap
+        ? this.#checkSequence(producerEpoch, batch.baseSequence, baseOffset)
         : undefined);
     if (validationError !== undefined) return validationError;
     const { updatedEntry } = this;
@@ -116,7 +113,7 @@ export class ProducerAppendInfo {
     if (updatedEntry.currentTxnFirstOffset >= 0 && !isTransactional) {
       return {
         error: ErrorCode.INVALID_TXN_STATE,
-        message: `Expected transactional write from producer ${this.producerId} at offset ${baseOffset} in partition ${this.partitionName}`,
+        message: `Expected transactional write from producer ${this.producerId} at offset ${baseOffset} in partition ${this.#partitionName}`,
       };
     }
     if (updatedEntry.currentTxnFirstOffset < 0 && isTransactional) {
@@ -126,14 +123,14 @@ export class ProducerAppendInfo {
     return undefined;
   }
 
-  private addMarker(
+  #addMarker(
     batch: RecordBatch,
     marker: EndMarker,
     transactionVersion: number,
   ): CompletedTransaction | ProducerValidationError | undefined {
     const { producerEpoch, baseOffset } = batch;
     const validationError =
-      this.checkEpoch(producerEpoch, baseOffset, transactionVersion) ?? this.checkCoordinatorEpoch(marker, baseOffset);
+      this.#checkEpoch(producerEpoch, baseOffset, transactionVersion) ?? this.#checkCoordinatorEpoch(marker, baseOffset);
     if (validationError !== undefined) return validationError;
     const { updatedEntry, producerId } = this;
     const firstOffset = updatedEntry.currentTxnFirstOffset;
@@ -144,7 +141,7 @@ export class ProducerAppendInfo {
     return firstOffset < 0 ? undefined : { producerId, firstOffset, lastOffset: baseOffset, isAborted: marker.aborted };
   }
 
-  private checkEpoch(epoch: number, offset: number, transactionVersion: number): ProducerValidationError | undefined {
+  #checkEpoch(epoch: number, offset: number, transactionVersion: number): ProducerValidationError | undefined {
     const currentEpoch = this.updatedEntry.producerEpoch;
     const requiresEpochBump = transactionVersion >= 2;
     if (requiresEpochBump ? epoch > currentEpoch : epoch >= currentEpoch) return undefined;
@@ -154,19 +151,21 @@ export class ProducerAppendInfo {
       (this.updatedEntry.currentTxnFirstOffset < 0 || epoch === MAX_PRODUCER_EPOCH)
     )
       return undefined;
-    if (this.origin === 'replication') return undefined;
+    if (this.#origin === 'replication') return undefined;
     const comparisonOperator = requiresEpochBump ? '<=' : '<';
     return {
       error: ErrorCode.INVALID_PRODUCER_EPOCH,
       message:
-        `Epoch of producer ${this.producerId} at offset ${offset} in ${this.partitionName} is ${epoch}, ` +
+        `Epoch of producer ${this.producerId} at offset ${offset} in ${this.#partitionName} is ${epoch}, ` +
         `which is ${comparisonOperator} the last seen epoch ${currentEpoch} (TV${transactionVersion})`,
     };
   }
 
-  private checkSequence(epoch: number, firstSequence: number, offset: number): ProducerValidationError | undefined {
-    const { updatedEntry, currentEntry, producerId, partitionName } = this;
-    const validationError = this.checkFirstSequence(firstSequence, offset);
+  #checkSequence(epoch: number, firstSequence: number, offset: number): ProducerValidationError | undefined {
+    const { updatedEntry, producerId } = this;
+    const currentEntry = this.#currentEntry;
+    const partitionName = this.#partitionName;
+    const validationError = this.#checkFirstSequence(firstSequence, offset);
     if (validationError !== undefined) return validationError;
     if (epoch !== updatedEntry.producerEpoch) {
       if (firstSequence === 0 || updatedEntry.producerEpoch < 0) return undefined;
@@ -193,8 +192,11 @@ export class ProducerAppendInfo {
   }
 
   /** While a transaction is being verified (KIP-890), no batch may be appended before the first batch of the transaction. */
-  private checkFirstSequence(firstSequence: number, offset: number): ProducerValidationError | undefined {
-    const { verification, currentEntry, producerId, partitionName } = this;
+  #checkFirstSequence(firstSequence: number, offset: number): ProducerValidationError | undefined {
+    const { producerId } = this;
+    const verification = this.#verification;
+    const currentEntry = this.#currentEntry;
+    const partitionName = this.#partitionName;
     if (verification === undefined) return undefined;
     const buildSequenceError = (messagePrefix: string, messageSuffix: string): ProducerValidationError => ({
       error: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -210,13 +212,13 @@ export class ProducerAppendInfo {
     return buildSequenceError('Out of order', `, ${verification.lowestSequence} (earliest seen sequence)`);
   }
 
-  private checkCoordinatorEpoch(marker: EndMarker, offset: number): ProducerValidationError | undefined {
+  #checkCoordinatorEpoch(marker: EndMarker, offset: number): ProducerValidationError | undefined {
     const currentCoordinatorEpoch = this.updatedEntry.coordinatorEpoch;
-    if (currentCoordinatorEpoch <= marker.coordinatorEpoch || this.origin === 'replication') return undefined;
+    if (currentCoordinatorEpoch <= marker.coordinatorEpoch || this.#origin === 'replication') return undefined;
     return {
       error: ErrorCode.TRANSACTION_COORDINATOR_FENCED,
       message:
-        `Invalid coordinator epoch for producerId ${this.producerId} at offset ${offset} in partition ${this.partitionName}: ` +
+        `Invalid coordinator epoch for producerId ${this.producerId} at offset ${offset} in partition ${this.#partitionName}: ` +
         `${marker.coordinatorEpoch} (zombie), ${currentCoordinatorEpoch} (current)`,
     };
   }

@@ -71,17 +71,17 @@ export class ProducerState {
   expirationMs: number;
   verifiesTransactions: boolean;
   // Each of these fields is created with its first entry, since most logs have no producers.
-  private verifications: TransactionVerifications | undefined;
-  private transactions: UnstableTransactions | undefined;
-  private producers: Map<number, ProducerEntry> = NO_PRODUCERS;
-  private allowedSequenceGap: AllowedSequenceGap | undefined;
+  #verifications: TransactionVerifications | undefined;
+  #transactions: UnstableTransactions | undefined;
+  #producers: Map<number, ProducerEntry> = NO_PRODUCERS;
+  #allowedSequenceGap: AllowedSequenceGap | undefined;
   /** See `resetSequences`. */
-  private deduplicationOnlyEntries: Map<number, ProducerEntry> = NO_PRODUCERS;
+  #deduplicationOnlyEntries: Map<number, ProducerEntry> = NO_PRODUCERS;
   /** Whether any producer was loaded from a snapshot: see `earlier-batches.ts`. */
   isFromSnapshot = false;
   earlierBatchSearches: EarlierBatchSearches | undefined;
   endOffset = 0;
-  private lastSnapshotOffset = 0;
+  #lastSnapshotOffset = 0;
 
   constructor(options: ProducerStateOptions) {
     this.snapshots = options.snapshots ?? new ProducerSnapshots(options.files, options.directory, listFileNames(options));
@@ -91,33 +91,33 @@ export class ProducerState {
   }
 
   entries(): Iterable<ProducerEntry> {
-    return this.producers.values();
+    return this.#producers.values();
   }
 
   get count(): number {
-    return this.producers.size;
+    return this.#producers.size;
   }
 
   get(producerId: number): ProducerEntry | undefined {
-    return this.producers.get(producerId);
+    return this.#producers.get(producerId);
   }
 
   /** The entry that recognises the repeated batches of a producer. */
   getDeduplicationEntry(producerId: number): ProducerEntry | undefined {
-    return this.producers.get(producerId) ?? this.deduplicationOnlyEntries.get(producerId);
+    return this.#producers.get(producerId) ?? this.#deduplicationOnlyEntries.get(producerId);
   }
 
   get isEmpty(): boolean {
-    return this.producers.size === 0 && (this.transactions?.isEmpty ?? true);
+    return this.#producers.size === 0 && (this.#transactions?.isEmpty ?? true);
   }
 
   /** The first offset of the oldest transaction without a replicated marker; undefined if there is none. */
   get firstUnstableOffset(): number | undefined {
-    return this.transactions?.firstOffset;
+    return this.#transactions?.firstOffset;
   }
 
   hasOpenTransaction(producerId: number, producerEpoch: number): boolean {
-    const entry = this.producers.get(producerId);
+    const entry = this.#producers.get(producerId);
     return entry !== undefined && entry.currentTxnFirstOffset >= 0 && entry.producerEpoch === producerEpoch;
   }
 
@@ -130,11 +130,11 @@ export class ProducerState {
     batch: TransactionFirstBatch,
     nowMs: number,
   ): { readonly guard: VerificationGuard | undefined } | ProducerValidationError {
-    const validationError = checkEpochNotStale(batch, this.producers.get(batch.producerId));
+    const validationError = checkEpochNotStale(batch, this.#producers.get(batch.producerId));
     if (validationError !== undefined) return validationError;
     if (this.hasOpenTransaction(batch.producerId, batch.producerEpoch)) return { guard: undefined };
-    this.verifications ??= new TransactionVerifications();
-    return { guard: this.verifications.start(batch, nowMs) };
+    this.#verifications ??= new TransactionVerifications();
+    return { guard: this.#verifications.start(batch, nowMs) };
   }
 
   /**
@@ -142,8 +142,8 @@ export class ProducerState {
    * sequence number if the log has earlier batches of its producer, or if `epochByProducerId` has its epoch for the producer id.
    */
   allowSequenceGap(epochByProducerId: ReadonlyMap<number, number>): void {
-    if (this.producers.size > 0 || epochByProducerId.size > 0)
-      this.allowedSequenceGap = { offset: this.endOffset, epochByProducerId };
+    if (this.#producers.size > 0 || epochByProducerId.size > 0)
+      this.#allowedSequenceGap = { offset: this.endOffset, epochByProducerId };
   }
 
   /**
@@ -151,18 +151,18 @@ export class ProducerState {
    * new. Until they write again, they may still repeat a batch that was unanswered when the copy was made.
    */
   resetSequences(): void {
-    const previousEntries = [...this.producers];
+    const previousEntries = [...this.#producers];
     this.removeExpired(Number.POSITIVE_INFINITY);
     if (previousEntries.length > 0)
-      this.deduplicationOnlyEntries = new Map(previousEntries.filter(([producerId]) => !this.producers.has(producerId)));
+      this.#deduplicationOnlyEntries = new Map(previousEntries.filter(([producerId]) => !this.#producers.has(producerId)));
   }
 
-  private isAfterSequenceGap({ producerId, producerEpoch }: RecordBatch, entry: ProducerEntry | undefined): boolean {
-    if (this.allowedSequenceGap === undefined) return false;
+  #isAfterSequenceGap({ producerId, producerEpoch }: RecordBatch, entry: ProducerEntry | undefined): boolean {
+    if (this.#allowedSequenceGap === undefined) return false;
     const lastBatch = entry?.lastBatch;
     return lastBatch === undefined
-      ? this.allowedSequenceGap.epochByProducerId.get(producerId) === producerEpoch
-      : lastBatch.lastOffset < this.allowedSequenceGap.offset;
+      ? this.#allowedSequenceGap.epochByProducerId.get(producerId) === producerEpoch
+      : lastBatch.lastOffset < this.#allowedSequenceGap.offset;
   }
 
   /** Validates the batches without changing the state. */
@@ -180,8 +180,8 @@ export class ProducerState {
     for (const batch of batches) {
       const { producerId } = batch;
       if (producerId < 0) continue;
-      const entry = this.producers.get(producerId);
-      const isAfterSequenceGap = this.isAfterSequenceGap(batch, entry);
+      const entry = this.#producers.get(producerId);
+      const isAfterSequenceGap = this.#isAfterSequenceGap(batch, entry);
       if (options.origin === 'client') {
         const duplicateBatch = (entry ?? this.getDeduplicationEntry(producerId))?.findDuplicateBatch(batch);
         // In the snapshot of another cluster, the producer id belongs to another producer.
@@ -190,7 +190,7 @@ export class ProducerState {
           return { kind: 'duplicate', batch: duplicateBatch };
       }
       if (options.origin === 'client' || options.origin === 'coordinator') {
-        const validationError = this.checkTransactionVerified(batch, entry, options.verificationGuard);
+        const validationError = this.#checkTransactionVerified(batch, entry, options.verificationGuard);
         if (validationError !== undefined) return validationError;
       }
       let append = appends?.find((existingAppend) => existingAppend.producerId === producerId);
@@ -200,7 +200,7 @@ export class ProducerState {
           entry,
           options.origin,
           this.partitionName,
-          this.verifications?.get(producerId),
+          this.#verifications?.get(producerId),
         );
         if (appends === undefined) appends = [append];
         else appends.push(append);
@@ -219,7 +219,7 @@ export class ProducerState {
   /**
    * A transactional batch needs a transaction that is already open in this log or that its coordinator has confirmed (KIP-890).
    */
-  private checkTransactionVerified(
+  #checkTransactionVerified(
     batch: RecordBatch,
     entry: ProducerEntry | undefined,
     guard: VerificationGuard | undefined,
@@ -228,7 +228,7 @@ export class ProducerState {
     const validationError = checkEpochNotStale(batch, entry);
     if (validationError !== undefined) return { kind: 'refused', ...validationError };
     if (!this.verifiesTransactions || batch.isControl) return undefined;
-    if (guard !== undefined && guard === this.verifications?.get(batch.producerId)) return undefined;
+    if (guard !== undefined && guard === this.#verifications?.get(batch.producerId)) return undefined;
     return { kind: 'refused', error: ErrorCode.INVALID_TXN_STATE, message: 'Record was not part of an ongoing transaction' };
   }
 
@@ -236,9 +236,9 @@ export class ProducerState {
   apply(stagedAppend: StagedAppend, onCompleted: (transaction: CompletedTransaction, lastStableOffset: number) => void): void {
     for (const append of stagedAppend.producers) {
       const { updatedEntry } = append;
-      const existingEntry = this.producers.get(append.producerId);
+      const existingEntry = this.#producers.get(append.producerId);
       if (existingEntry === undefined) {
-        this.add(updatedEntry);
+        this.#add(updatedEntry);
       } else {
         existingEntry.setEpoch(updatedEntry.producerEpoch);
         for (const batch of updatedEntry.batches) existingEntry.addBatch(updatedEntry.producerEpoch, batch);
@@ -246,20 +246,20 @@ export class ProducerState {
         existingEntry.lastTimestamp = updatedEntry.lastTimestamp;
         existingEntry.currentTxnFirstOffset = updatedEntry.currentTxnFirstOffset;
       }
-      if (append.lastTransactionalBatch !== undefined) this.verifications?.onAppended(append.lastTransactionalBatch);
+      if (append.lastTransactionalBatch !== undefined) this.#verifications?.onAppended(append.lastTransactionalBatch);
     }
     for (const transaction of stagedAppend.transactions) {
-      this.transactions ??= new UnstableTransactions();
+      this.#transactions ??= new UnstableTransactions();
       if ('lastOffset' in transaction) {
-        onCompleted(transaction, this.transactions.computeLastStableOffsetAfter(transaction));
-        this.transactions.end(transaction);
-      } else this.transactions.begin(transaction);
+        onCompleted(transaction, this.#transactions.computeLastStableOffsetAfter(transaction));
+        this.#transactions.end(transaction);
+      } else this.#transactions.begin(transaction);
     }
   }
 
-  private add(entry: ProducerEntry): void {
-    if (this.producers === NO_PRODUCERS) this.producers = new Map();
-    this.producers.set(entry.producerId, entry);
+  #add(entry: ProducerEntry): void {
+    if (this.#producers === NO_PRODUCERS) this.#producers = new Map();
+    this.#producers.set(entry.producerId, entry);
   }
 
   /** Replays a batch without checks. It may be corrupt: impossible numbers do not change its producer. */
@@ -277,44 +277,44 @@ export class ProducerState {
   }
 
   onHighWatermark(highWatermark: number): void {
-    this.transactions?.onHighWatermark(highWatermark);
+    this.#transactions?.onHighWatermark(highWatermark);
   }
 
   onLogStartOffset(logStartOffset: number): void {
     this.onHighWatermark(logStartOffset);
     this.endOffset = Math.max(this.endOffset, logStartOffset);
-    this.lastSnapshotOffset = this.snapshots.latestOffset ?? logStartOffset;
+    this.#lastSnapshotOffset = this.snapshots.latestOffset ?? logStartOffset;
   }
 
-  private isExpired(entry: ProducerEntry, nowMs: number): boolean {
+  #isExpired(entry: ProducerEntry, nowMs: number): boolean {
     return entry.currentTxnFirstOffset < 0 && nowMs - entry.lastTimestamp >= this.expirationMs;
   }
 
   removeExpired(nowMs: number): void {
-    for (const producers of [this.producers, this.deduplicationOnlyEntries])
-      for (const [producerId, entry] of producers) if (this.isExpired(entry, nowMs)) producers.delete(producerId);
-    this.verifications?.removeExpired(nowMs, this.expirationMs);
+    for (const producers of [this.#producers, this.#deduplicationOnlyEntries])
+      for (const [producerId, entry] of producers) if (this.#isExpired(entry, nowMs)) producers.delete(producerId);
+    this.#verifications?.removeExpired(nowMs, this.expirationMs);
   }
 
   /** Writes a snapshot without a sync, and returns its path. Undefined if there is already one at this offset. */
   takeSnapshot(): string | undefined {
-    if (this.endOffset <= this.lastSnapshotOffset) return undefined;
-    const path = this.snapshots.write(this.endOffset, this.producers.values());
-    this.lastSnapshotOffset = this.endOffset;
+    if (this.endOffset <= this.#lastSnapshotOffset) return undefined;
+    const path = this.snapshots.write(this.endOffset, this.#producers.values());
+    this.#lastSnapshotOffset = this.endOffset;
     return path;
   }
 
   /** Like `takeSnapshot`, but keeps the snapshot in memory until `dropInMemorySnapshot`, for a caller that reads it again soon. */
   takeInMemorySnapshot(): void {
-    if (this.endOffset <= this.lastSnapshotOffset) return;
-    this.snapshots.keepInMemory(this.endOffset, this.producers.values());
-    this.lastSnapshotOffset = this.endOffset;
+    if (this.endOffset <= this.#lastSnapshotOffset) return;
+    this.snapshots.keepInMemory(this.endOffset, this.#producers.values());
+    this.#lastSnapshotOffset = this.endOffset;
   }
 
   /** Drops the snapshot in memory. It was not written to a file, so the next `takeSnapshot` writes one. */
   dropInMemorySnapshot(logStartOffset: number): void {
     this.snapshots.dropInMemorySnapshot();
-    this.lastSnapshotOffset = this.snapshots.latestOffset ?? logStartOffset;
+    this.#lastSnapshotOffset = this.snapshots.latestOffset ?? logStartOffset;
   }
 
   /** Restores the newest snapshot in (logStartOffset, logEndOffset]; the caller replays from `endOffset`. */
@@ -324,36 +324,36 @@ export class ProducerState {
       this.onLogStartOffset(logStartOffset);
       return;
     }
-    this.clear();
-    this.load(logStartOffset, nowMs);
+    this.#clear();
+    this.#load(logStartOffset, nowMs);
   }
 
-  private clear(): void {
-    this.producers = NO_PRODUCERS;
-    this.deduplicationOnlyEntries = NO_PRODUCERS;
+  #clear(): void {
+    this.#producers = NO_PRODUCERS;
+    this.#deduplicationOnlyEntries = NO_PRODUCERS;
     this.earlierBatchSearches = undefined;
-    this.transactions = undefined;
+    this.#transactions = undefined;
   }
 
-  private load(logStartOffset: number, nowMs: number): void {
+  #load(logStartOffset: number, nowMs: number): void {
     const snapshot = this.snapshots.readLatest();
-    this.lastSnapshotOffset = snapshot?.offset ?? logStartOffset;
-    this.endOffset = this.lastSnapshotOffset;
-    for (const entry of snapshot?.entries ?? []) if (!this.isExpired(entry, nowMs)) this.add(entry);
-    this.isFromSnapshot = this.producers.size > 0;
-    const entriesWithOpenTransaction = [...this.producers.values()].filter((entry) => entry.currentTxnFirstOffset >= 0);
+    this.#lastSnapshotOffset = snapshot?.offset ?? logStartOffset;
+    this.endOffset = this.#lastSnapshotOffset;
+    for (const entry of snapshot?.entries ?? []) if (!this.#isExpired(entry, nowMs)) this.#add(entry);
+    this.isFromSnapshot = this.#producers.size > 0;
+    const entriesWithOpenTransaction = [...this.#producers.values()].filter((entry) => entry.currentTxnFirstOffset >= 0);
     for (const { producerId, currentTxnFirstOffset } of entriesWithOpenTransaction.toSorted(
       (a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset,
     )) {
-      this.transactions ??= new UnstableTransactions();
-      this.transactions.begin({ producerId, firstOffset: currentTxnFirstOffset });
+      this.#transactions ??= new UnstableTransactions();
+      this.#transactions.begin({ producerId, firstOffset: currentTxnFirstOffset });
     }
   }
 
   restartAt(offset: number): void {
-    this.clear();
+    this.#clear();
     this.snapshots.removeAll();
-    this.lastSnapshotOffset = 0;
+    this.#lastSnapshotOffset = 0;
     this.endOffset = offset;
   }
 }

@@ -36,122 +36,123 @@ interface LoadedIndexes {
 }
 
 export class SegmentIndexes {
-  private readonly segment: IndexedSegment;
+  readonly #segment: IndexedSegment;
   /** Set while the segment is active. */
-  private loadedIndexes: LoadedIndexes | undefined;
-  private areIndexesDirty = false;
-  private areFilesSynced = true;
-  private bytesSinceLastEntry = 0;
-  private maxTimestampEntry: TimeIndexEntry | undefined;
+  #loadedIndexes: LoadedIndexes | undefined;
+  #areIndexesDirty = false;
+  #areFilesSynced = true;
+  #bytesSinceLastEntry = 0;
+  #maxTimestampEntry: TimeIndexEntry | undefined;
   /** The greatest offset that `areFilesValid` has found in the index files. */
-  private maxIndexedOffset = -1;
-  private cachedAbortedTransactions: AbortedTransaction[] | undefined;
-  private isTransactionIndexDirty = false;
+  #maxIndexedOffset = -1;
+  #cachedAbortedTransactions: AbortedTransaction[] | undefined;
+  #isTransactionIndexDirty = false;
 
   constructor(segment: IndexedSegment) {
-    this.segment = segment;
+    this.#segment = segment;
   }
 
   /** Starts the indexes of a new segment, which has no files yet. */
   initializeEmpty(): void {
-    const { baseOffset } = this.segment;
-    this.loadedIndexes = { offsets: new OffsetIndex(baseOffset), times: new TimeIndex(baseOffset) };
-    this.areIndexesDirty = true;
+    const { baseOffset } = this.#segment;
+    this.#loadedIndexes = { offsets: new OffsetIndex(baseOffset), times: new TimeIndex(baseOffset) };
+    this.#areIndexesDirty = true;
   }
 
   /** Empties the indexes before the segment is scanned. The next write replaces their files. */
   reset(): void {
     this.initializeEmpty();
-    this.maxIndexedOffset = -1;
-    this.maxTimestampEntry = { timestamp: -1, offset: this.segment.baseOffset };
-    this.bytesSinceLastEntry = 0;
-    this.cachedAbortedTransactions = [];
-    this.isTransactionIndexDirty = true;
+    this.#maxIndexedOffset = -1;
+    this.#maxTimestampEntry = { timestamp: -1, offset: this.#segment.baseOffset };
+    this.#bytesSinceLastEntry = 0;
+    this.#cachedAbortedTransactions = [];
+    this.#isTransactionIndexDirty = true;
   }
 
-  private readIndexFile(suffix: string, entrySize: number): IndexEntries | undefined {
-    return readIndexEntries(this.segment.files, this.segment.pathOf(suffix), entrySize);
+  #readIndexFile(suffix: string, entrySize: number): IndexEntries | undefined {
+    return readIndexEntries(this.#segment.files, this.#segment.pathOf(suffix), entrySize);
   }
 
-  private loadIndexes(): LoadedIndexes {
-    const { baseOffset } = this.segment;
-    const offsetEntries = this.readIndexFile(OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE);
-    const timeEntries = this.readIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE);
-    this.areIndexesDirty = offsetEntries === undefined || timeEntries === undefined;
+  #loadIndexes(): LoadedIndexes {
+    const { baseOffset } = this.#segment;
+    const offsetEntries = this.#readIndexFile(OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE);
+    const timeEntries = this.#readIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE);
+    this.#areIndexesDirty = offsetEntries === undefined || timeEntries === undefined;
     return { offsets: new OffsetIndex(baseOffset, offsetEntries), times: new TimeIndex(baseOffset, timeEntries) };
   }
 
   /** Whether the index files are consistent with a log file of `size` bytes. */
   areFilesValid(size: number): boolean {
-    const { files, baseOffset } = this.segment;
-    const offsetEntries = this.readIndexFile(OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE);
-    const timeEntries = this.readIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE);
+    const { files, baseOffset } = this.#segment;
+    const offsetEntries = this.#readIndexFile(OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE);
+    const timeEntries = this.#readIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE);
     if (offsetEntries === undefined || timeEntries === undefined) return false;
-    const path = this.segment.pathOf(TRANSACTION_INDEX_SUFFIX);
+    const path = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
     if (files.stat(path) !== undefined && parseTransactionIndex(files.readFile(path), baseOffset) === undefined) return false;
     const offsetIndex = new OffsetIndex(baseOffset, offsetEntries);
     const timeIndex = new TimeIndex(baseOffset, timeEntries);
     if (offsetIndex.count + timeIndex.count > 0)
-      this.maxIndexedOffset = Math.max(offsetIndex.lastOffset, timeIndex.lastEntry.offset);
+      this.#maxIndexedOffset = Math.max(offsetIndex.lastOffset, timeIndex.lastEntry.offset);
     return offsetIndex.isValid(size) && timeIndex.isValid();
   }
 
   /** Whether the index files, as read by `areFilesValid`, have offsets at or above `nextOffset`. */
   hasEntriesAtOrAbove(nextOffset: number): boolean {
-    return this.maxIndexedOffset >= nextOffset;
+    return this.#maxIndexedOffset >= nextOffset;
   }
 
   /** The indexes in memory, which are read from their files if necessary. Only for the last segment of a log. */
   get inMemoryIndexes(): LoadedIndexes {
-    this.loadedIndexes ??= this.loadIndexes();
-    return this.loadedIndexes;
+    this.#loadedIndexes ??= this.#loadIndexes();
+    return this.#loadedIndexes;
   }
 
   /** Notes a batch of `size` bytes at `position`. */
   indexBatch(lastOffset: number, maxTimestamp: number, position: number, size: number, indexIntervalBytes: number): void {
     const { offsets, times } = this.inMemoryIndexes;
-    let { maxTimestampEntry } = this;
+    let maxTimestampEntry = this.#maxTimestampEntry;
     maxTimestampEntry ??= this.getMaxTimestampEntry();
     if (maxTimestamp > maxTimestampEntry.timestamp) {
       maxTimestampEntry = { timestamp: maxTimestamp, offset: lastOffset };
-      this.maxTimestampEntry = maxTimestampEntry;
+      this.#maxTimestampEntry = maxTimestampEntry;
     }
-    if (this.bytesSinceLastEntry > indexIntervalBytes) {
+    if (this.#bytesSinceLastEntry > indexIntervalBytes) {
       offsets.append(lastOffset, position);
       times.maybeAppend(maxTimestampEntry.timestamp, maxTimestampEntry.offset);
-      this.bytesSinceLastEntry = 0;
-      this.areIndexesDirty = true;
+      this.#bytesSinceLastEntry = 0;
+      this.#areIndexesDirty = true;
     }
-    this.bytesSinceLastEntry += size;
+    this.#bytesSinceLastEntry += size;
   }
 
   addAbortedTransaction(transaction: AbortedTransaction): void {
-    this.cachedAbortedTransactions ??= [...this.getAbortedTransactions()];
-    this.cachedAbortedTransactions.push(transaction);
-    this.isTransactionIndexDirty = true;
+    this.#cachedAbortedTransactions ??= [...this.getAbortedTransactions()];
+    this.#cachedAbortedTransactions.push(transaction);
+    this.#isTransactionIndexDirty = true;
   }
 
   getAbortedTransactions(): readonly AbortedTransaction[] {
-    if (this.cachedAbortedTransactions !== undefined) return this.cachedAbortedTransactions;
-    const { files, baseOffset } = this.segment;
-    const path = this.segment.pathOf(TRANSACTION_INDEX_SUFFIX);
+    if (this.#cachedAbortedTransactions !== undefined) return this.#cachedAbortedTransactions;
+    const { files, baseOffset } = this.#segment;
+    const path = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
     const entries = files.stat(path) === undefined ? undefined : parseTransactionIndex(files.readFile(path), baseOffset);
     const transactions = clampLastStableOffsets(entries ?? []);
-    if (transactions.length === 0 || this.loadedIndexes !== undefined) this.cachedAbortedTransactions = transactions;
+    if (transactions.length === 0 || this.#loadedIndexes !== undefined) this.#cachedAbortedTransactions = transactions;
     return transactions;
   }
 
   /** The greatest timestamp and the last offset of its batch; (-1, base offset) if no batch has one. */
   getMaxTimestampEntry(): TimeIndexEntry {
-    if (this.maxTimestampEntry !== undefined) return this.maxTimestampEntry;
+    if (this.#maxTimestampEntry !== undefined) return this.#maxTimestampEntry;
     const timeIndex =
-      this.loadedIndexes?.times ?? new TimeIndex(this.segment.baseOffset, this.readIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE));
-    this.maxTimestampEntry = timeIndex.lastEntry;
-    return this.maxTimestampEntry;
+      this.#loadedIndexes?.times ??
+      new TimeIndex(this.#segment.baseOffset, this.#readIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE));
+    this.#maxTimestampEntry = timeIndex.lastEntry;
+    return this.#maxTimestampEntry;
   }
 
   setMaxTimestampEntry(maxTimestampEntry: TimeIndexEntry): void {
-    this.maxTimestampEntry = maxTimestampEntry;
+    this.#maxTimestampEntry = maxTimestampEntry;
   }
 
   areFull(segmentIndexBytes: number): boolean {
@@ -164,48 +165,48 @@ export class SegmentIndexes {
 
   /** The last entry at or below `offset`; the start of the segment if there is none. */
   lookup(offset: number): OffsetIndexEntry {
-    const { baseOffset } = this.segment;
+    const { baseOffset } = this.#segment;
     if (offset <= baseOffset) return { offset: baseOffset, position: 0 };
-    return this.loadOffsetIndexAround(0, offset - baseOffset).lookup(offset);
+    return this.#loadOffsetIndexAround(0, offset - baseOffset).lookup(offset);
   }
 
   /** The last indexed position at or below `position`; 0 if there is none. */
   findFloorPosition(position: number): number {
-    return this.loadOffsetIndexAround(4, position).findFloorPosition(position);
+    return this.#loadOffsetIndexAround(4, position).findFloorPosition(position);
   }
 
   /** The offset of the first entry at or after `position`; undefined if there is none. */
   findUpperBoundOffset(position: number): number | undefined {
-    return this.loadOffsetIndexAround(4, position - 1).findUpperBoundOffset(position);
+    return this.#loadOffsetIndexAround(4, position - 1).findUpperBoundOffset(position);
   }
 
   /** The last entry at or below `timestamp`; (-1, base offset) if there is none. */
   lookupTimestamp(timestamp: number): TimeIndexEntry {
     const timeIndex =
-      this.loadedIndexes?.times ??
-      new TimeIndex(this.segment.baseOffset, this.searchIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE, readInt64, timestamp));
+      this.#loadedIndexes?.times ??
+      new TimeIndex(this.#segment.baseOffset, this.#searchIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE, readInt64, timestamp));
     return timeIndex.lookup(timestamp);
   }
 
   /** The offset index, or the part of its file around `targetKey`. `keyPosition`: 0 for the relative offset, 4 for the position. */
-  private loadOffsetIndexAround(keyPosition: 0 | 4, targetKey: number): OffsetIndex {
-    if (this.loadedIndexes !== undefined) return this.loadedIndexes.offsets;
+  #loadOffsetIndexAround(keyPosition: 0 | 4, targetKey: number): OffsetIndex {
+    if (this.#loadedIndexes !== undefined) return this.#loadedIndexes.offsets;
     const readKey = (bytes: Buffer, position: number): number => bytes.readInt32BE(position + keyPosition);
     return new OffsetIndex(
-      this.segment.baseOffset,
-      this.searchIndexFile(OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE, readKey, targetKey),
+      this.#segment.baseOffset,
+      this.#searchIndexFile(OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE, readKey, targetKey),
     );
   }
 
-  private searchIndexFile(
+  #searchIndexFile(
     suffix: string,
     entrySize: number,
     readKey: (bytes: Buffer, position: number) => number,
     targetKey: number,
   ): IndexEntries | undefined {
-    const path = this.segment.pathOf(suffix);
-    if (this.segment.files.stat(path) === undefined) return undefined;
-    return withFile(this.segment.files, path, 'read', (file) => readIndexEntriesAround(file, entrySize, readKey, targetKey));
+    const path = this.#segment.pathOf(suffix);
+    if (this.#segment.files.stat(path) === undefined) return undefined;
+    return withFile(this.#segment.files, path, 'read', (file) => readIndexEntriesAround(file, entrySize, readKey, targetKey));
   }
 
   /** Removes all entries at or above `nextOffset`, and the greatest timestamp. */
@@ -213,51 +214,51 @@ export class SegmentIndexes {
     const { offsets, times } = this.inMemoryIndexes;
     offsets.truncateTo(nextOffset);
     times.truncateTo(nextOffset);
-    this.cachedAbortedTransactions = this.getAbortedTransactions().filter((transaction) => transaction.lastOffset < nextOffset);
-    this.isTransactionIndexDirty = true;
-    this.areIndexesDirty = true;
-    this.bytesSinceLastEntry = 0;
-    this.maxTimestampEntry = undefined;
+    this.#cachedAbortedTransactions = this.getAbortedTransactions().filter((transaction) => transaction.lastOffset < nextOffset);
+    this.#isTransactionIndexDirty = true;
+    this.#areIndexesDirty = true;
+    this.#bytesSinceLastEntry = 0;
+    this.#maxTimestampEntry = undefined;
   }
 
   /** The segment is rolled: adds the last time index entry, writes the indexes and drops them from memory. */
   deactivate(): void {
     this.appendFinalTimeEntry();
-    this.write();
-    this.loadedIndexes = undefined;
-    if (this.cachedAbortedTransactions !== undefined && this.cachedAbortedTransactions.length > 0)
-      this.cachedAbortedTransactions = undefined;
+    this.#write();
+    this.#loadedIndexes = undefined;
+    if (this.#cachedAbortedTransactions !== undefined && this.#cachedAbortedTransactions.length > 0)
+      this.#cachedAbortedTransactions = undefined;
   }
 
   /** Adds the greatest timestamp to the time index, as Apache Kafka does when a segment is rolled or recovered. */
   appendFinalTimeEntry(): void {
-    if (this.loadedIndexes === undefined || this.maxTimestampEntry === undefined) return;
-    const previousCount = this.loadedIndexes.times.count;
-    this.loadedIndexes.times.maybeAppend(this.maxTimestampEntry.timestamp, this.maxTimestampEntry.offset);
-    if (this.loadedIndexes.times.count !== previousCount) this.areIndexesDirty = true;
+    if (this.#loadedIndexes === undefined || this.#maxTimestampEntry === undefined) return;
+    const previousCount = this.#loadedIndexes.times.count;
+    this.#loadedIndexes.times.maybeAppend(this.#maxTimestampEntry.timestamp, this.#maxTimestampEntry.offset);
+    if (this.#loadedIndexes.times.count !== previousCount) this.#areIndexesDirty = true;
   }
 
   /** Writes the index files, trimmed and unsynced. */
-  private write(): void {
-    const { files } = this.segment;
-    if (this.loadedIndexes !== undefined && this.areIndexesDirty) {
-      files.writeFile(this.segment.pathOf(OFFSET_INDEX_SUFFIX), this.loadedIndexes.offsets.entries.toBuffer());
-      files.writeFile(this.segment.pathOf(TIME_INDEX_SUFFIX), this.loadedIndexes.times.entries.toBuffer());
-      this.areIndexesDirty = false;
-      this.areFilesSynced = false;
+  #write(): void {
+    const { files } = this.#segment;
+    if (this.#loadedIndexes !== undefined && this.#areIndexesDirty) {
+      files.writeFile(this.#segment.pathOf(OFFSET_INDEX_SUFFIX), this.#loadedIndexes.offsets.entries.toBuffer());
+      files.writeFile(this.#segment.pathOf(TIME_INDEX_SUFFIX), this.#loadedIndexes.times.entries.toBuffer());
+      this.#areIndexesDirty = false;
+      this.#areFilesSynced = false;
     }
-    if (this.isTransactionIndexDirty) this.writeTransactionIndex();
+    if (this.#isTransactionIndexDirty) this.#writeTransactionIndex();
   }
 
   /** Appends to the file if possible: a power failure must not remove entries that are already synced. */
-  private writeTransactionIndex(): void {
-    const { files } = this.segment;
-    const path = this.segment.pathOf(TRANSACTION_INDEX_SUFFIX);
-    const content = formatTransactionIndex(this.cachedAbortedTransactions ?? []);
+  #writeTransactionIndex(): void {
+    const { files } = this.#segment;
+    const path = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
+    const content = formatTransactionIndex(this.#cachedAbortedTransactions ?? []);
     const existingContent = files.stat(path) === undefined ? undefined : files.readFile(path);
-    this.isTransactionIndexDirty = false;
+    this.#isTransactionIndexDirty = false;
     if (existingContent?.equals(content) ?? content.length === 0) return;
-    this.areFilesSynced = false;
+    this.#areFilesSynced = false;
     const canAppend = existingContent !== undefined && content.subarray(0, existingContent.length).equals(existingContent);
     if (content.length === 0) files.remove(path);
     else if (canAppend)
@@ -267,25 +268,25 @@ export class SegmentIndexes {
 
   /** Recovery could not rebuild this index, since it does not scan the synced part of the log. */
   async syncTransactionIndex(): Promise<void> {
-    if (!this.isTransactionIndexDirty) return;
-    const { files } = this.segment;
-    const path = this.segment.pathOf(TRANSACTION_INDEX_SUFFIX);
-    this.writeTransactionIndex();
+    if (!this.#isTransactionIndexDirty) return;
+    const { files } = this.#segment;
+    const path = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
+    this.#writeTransactionIndex();
     if (files.stat(path) === undefined) return;
     await syncFile(files, path);
     // The directory may have been renamed meanwhile.
-    const currentPath = this.segment.pathOf(TRANSACTION_INDEX_SUFFIX);
+    const currentPath = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
     await files.syncDirectory(currentPath.slice(0, currentPath.lastIndexOf('/')));
   }
 
   get areUnsynced(): boolean {
-    return !this.areFilesSynced;
+    return !this.#areFilesSynced;
   }
 
   async sync(handles: FileHandleCache): Promise<void> {
-    this.areFilesSynced = true;
-    const paths = INDEX_SUFFIXES.map((suffix) => this.segment.pathOf(suffix));
-    const existingPaths = paths.filter((path) => this.segment.files.stat(path) !== undefined);
+    this.#areFilesSynced = true;
+    const paths = INDEX_SUFFIXES.map((suffix) => this.#segment.pathOf(suffix));
+    const existingPaths = paths.filter((path) => this.#segment.files.stat(path) !== undefined);
     await Promise.all(existingPaths.map((path) => handles.withFile(path, (file) => file.sync())));
     for (const path of paths) handles.closeFile(path);
   }

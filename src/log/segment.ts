@@ -50,42 +50,42 @@ export class Segment {
   readonly files: Files;
   readonly clock: Pick<Clock, 'now'>;
   /** Suffix of all file names while the segment is being compacted. */
-  private suffix: string;
+  #suffix: string;
   /** Size in bytes, including queued batches. */
   size: number;
   /**
    * Earlier writes and reads have shown that the file has valid, adjacent batches up to this position. The rest may be corrupt.
    */
-  private verifiedBytes = 0;
+  #verifiedBytes = 0;
   /** Number of truncations. A file range from before a truncation is invalid, since other bytes may have been appended. */
-  private truncationCount = 0;
+  #truncationCount = 0;
   /** Set when the segment is deleted or replaced. Its files can still be read until they are removed. */
-  private deletionState: { readonly inode: number | undefined; isRemoved: boolean } | undefined;
+  #deletionState: { readonly inode: number | undefined; isRemoved: boolean } | undefined;
   rollJitterMs = 0;
-  private createdMs: number;
+  #createdMs: number;
   /** Greatest timestamp of the first batch; undefined if not read yet. */
-  private firstTimestamp: number | undefined;
+  #firstTimestamp: number | undefined;
 
   constructor(context: SegmentContext, baseOffset: number, size: number, suffix = '') {
     this.files = context.files;
     this.handles = context.handles;
     this.clock = context.clock;
     this.baseOffset = baseOffset;
-    this.suffix = suffix;
+    this.#suffix = suffix;
     this.path = `${context.directory}/${formatOffsetPrefix(baseOffset)}${LOG_SUFFIX}${suffix}`;
     this.size = size;
-    this.createdMs = context.clock.now();
+    this.#createdMs = context.clock.now();
     this.indexes = new SegmentIndexes(this);
   }
 
   pathOf(suffix: string): string {
-    return this.path.slice(0, -LOG_SUFFIX.length - this.suffix.length) + suffix + this.suffix;
+    return this.path.slice(0, -LOG_SUFFIX.length - this.#suffix.length) + suffix + this.#suffix;
   }
 
   /** The directory was renamed: releases the handles of the old paths. */
   relocate(directory: string): void {
     for (const path of this.listFilePaths()) this.handles.closeFile(path);
-    this.path = `${directory}/${formatOffsetPrefix(this.baseOffset)}${LOG_SUFFIX}${this.suffix}`;
+    this.path = `${directory}/${formatOffsetPrefix(this.baseOffset)}${LOG_SUFFIX}${this.#suffix}`;
   }
 
   /** Paths of all files that the segment may have, the log file first. */
@@ -99,32 +99,32 @@ export class Segment {
     const isTaken = (path: string): boolean => this.files.stat(path + deletedSuffix) !== undefined;
     for (let attempt = 1; this.listFilePaths().some(isTaken); attempt++) deletedSuffix = `.${attempt}${DELETED_SUFFIX}`;
     const existingPaths = this.listFilePaths().filter((path) => this.files.stat(path) !== undefined);
-    this.rename(this.suffix + deletedSuffix);
-    this.deletionState = { inode: this.files.stat(this.path)?.inode, isRemoved: false };
+    this.rename(this.#suffix + deletedSuffix);
+    this.#deletionState = { inode: this.files.stat(this.path)?.inode, isRemoved: false };
     return existingPaths.map((path) => path.slice(path.lastIndexOf('/') + 1) + deletedSuffix);
   }
 
   /** Like `renameToDeleted`, but for a whole partition: the files keep their names, and are in `directory` from now on. */
   markPartitionDeleted(directory: string): void {
     this.relocate(directory);
-    this.deletionState ??= { inode: this.files.stat(this.path)?.inode, isRemoved: false };
+    this.#deletionState ??= { inode: this.files.stat(this.path)?.inode, isRemoved: false };
   }
 
   /** The files are being removed and cannot be opened any more. */
   markFilesRemoved(): void {
-    if (this.deletionState !== undefined) this.deletionState.isRemoved = true;
+    if (this.#deletionState !== undefined) this.#deletionState.isRemoved = true;
   }
 
   /** A written range of the file, for a response. The file is opened only when the response is sent. */
   createFileRange(position: number, length: number, isClosed: () => boolean): FileRange {
-    const { truncationCount } = this;
+    const truncationCount = this.#truncationCount;
     return {
       position,
       length,
       hold: () => {
-        if (this.truncationCount !== truncationCount)
+        if (this.#truncationCount !== truncationCount)
           throw new StorageFailure('read', this.path, 'truncated since the read began');
-        if (this.deletionState !== undefined) return this.openDeletedFile(this.deletionState);
+        if (this.#deletionState !== undefined) return this.#openDeletedFile(this.#deletionState);
         if (isClosed()) throw new StorageFailure('read', this.path, 'closed');
         return this.handles.acquire(this.path);
       },
@@ -132,7 +132,7 @@ export class Segment {
   }
 
   /** Opens the file for this reader only: a shared handle would outlive the file. */
-  private openDeletedFile({ inode, isRemoved }: { readonly inode: number | undefined; readonly isRemoved: boolean }): HeldFile {
+  #openDeletedFile({ inode, isRemoved }: { readonly inode: number | undefined; readonly isRemoved: boolean }): HeldFile {
     // By now, another file may have the same name.
     if (isRemoved || inode === undefined || this.files.stat(this.path)?.inode !== inode)
       throw new StorageFailure('read', this.path, 'deleted, and file.delete.delay.ms has passed');
@@ -142,15 +142,15 @@ export class Segment {
 
   /** Renames all files to end with `suffix`, the log file first, unless the segment is deleted. */
   rename(suffix: string): void {
-    if (this.deletionState !== undefined) return;
+    if (this.#deletionState !== undefined) return;
     for (const oldPath of this.listFilePaths()) {
-      const newPath = oldPath.slice(0, oldPath.length - this.suffix.length) + suffix;
+      const newPath = oldPath.slice(0, oldPath.length - this.#suffix.length) + suffix;
       this.handles.closeFile(oldPath);
       this.handles.closeFile(newPath);
       if (this.files.stat(oldPath) !== undefined) this.files.rename(oldPath, newPath);
     }
-    this.path = this.path.slice(0, this.path.length - this.suffix.length) + suffix;
-    this.suffix = suffix;
+    this.path = this.path.slice(0, this.path.length - this.#suffix.length) + suffix;
+    this.#suffix = suffix;
   }
 
   /** Sizes of the two index files, by which segments are grouped for compaction. */
@@ -161,13 +161,13 @@ export class Segment {
 
   /** Greatest timestamp of the first batch; -1 if it has none. */
   getFirstBatchTimestamp(): number {
-    if (this.firstTimestamp === undefined && this.size >= MIN_BATCH_BYTES) {
+    if (this.#firstTimestamp === undefined && this.size >= MIN_BATCH_BYTES) {
       const header = Buffer.alloc(BATCH_OVERHEAD);
       const bytesRead = this.handles.getFile(this.path).read(header, 0);
       const hasHeader = bytesRead >= Math.min(BATCH_OVERHEAD, readBatchSize(header, 0));
-      this.firstTimestamp = hasHeader ? readMaxTimestamp(header, 0) : -1;
+      this.#firstTimestamp = hasHeader ? readMaxTimestamp(header, 0) : -1;
     }
-    return this.firstTimestamp ?? -1;
+    return this.#firstTimestamp ?? -1;
   }
 
   areAllFilesEmpty(): boolean {
@@ -202,15 +202,15 @@ export class Segment {
 
   /** Notes that [from, to) has valid, adjacent batches. */
   markRangeVerified(startPosition: number, endPosition: number): void {
-    if (startPosition <= this.verifiedBytes && endPosition > this.verifiedBytes) this.verifiedBytes = endPosition;
+    if (startPosition <= this.#verifiedBytes && endPosition > this.#verifiedBytes) this.#verifiedBytes = endPosition;
   }
 
   isVerifiedUpTo(endPosition: number): boolean {
-    return endPosition <= this.verifiedBytes;
+    return endPosition <= this.#verifiedBytes;
   }
 
   indexBatch(lastOffset: number, maxTimestamp: number, position: number, size: number, indexIntervalBytes: number): void {
-    if (position === 0) this.firstTimestamp = maxTimestamp;
+    if (position === 0) this.#firstTimestamp = maxTimestamp;
     this.indexes.indexBatch(lastOffset, maxTimestamp, position, size, indexIntervalBytes);
   }
 
@@ -223,11 +223,11 @@ export class Segment {
   /** What segment.ms limits: the time since the first timestamp, or if there is none, the age of the segment. */
   timeWaitedForRoll(timestamp: number): number {
     const firstTimestamp = this.getFirstBatchTimestamp();
-    return firstTimestamp >= 0 ? timestamp - firstTimestamp : this.clock.now() - this.createdMs;
+    return firstTimestamp >= 0 ? timestamp - firstTimestamp : this.clock.now() - this.#createdMs;
   }
 
   getLastModifiedMs(): number {
-    return this.files.stat(this.path)?.modifiedMs ?? this.createdMs;
+    return this.files.stat(this.path)?.modifiedMs ?? this.#createdMs;
   }
 
   /** End position of the last complete batch at or before `position`. `position` may be inside a batch. */
@@ -255,7 +255,7 @@ export class Segment {
     if (position < writtenSize) return position;
     // Either there is no such batch, or it comes after a batch with an invalid length. In the second case, the index may lead to
     // it. (Apache Kafka continues in the next segment.)
-    const laterBatchPosition = this.findBatchViaLaterIndexEntries(offset, writtenSize, upperBoundOffset);
+    const laterBatchPosition = this.#findBatchViaLaterIndexEntries(offset, writtenSize, upperBoundOffset);
     if (
       laterBatchPosition !== undefined &&
       isValidIndexEntry(file, { offset, position: laterBatchPosition }, this.baseOffset, writtenSize)
@@ -269,18 +269,18 @@ export class Segment {
   }
 
   /** Position of a batch whose last offset is in [offset, below), if one of the next index entries points to such a batch. */
-  private findBatchViaLaterIndexEntries(offset: number, writtenSize: number, upperBoundOffset: number): number | undefined {
+  #findBatchViaLaterIndexEntries(offset: number, writtenSize: number, upperBoundOffset: number): number | undefined {
     const file = this.handles.getFile(this.path);
-    let entry = this.findCeilingIndexEntry(offset);
+    let entry = this.#findCeilingIndexEntry(offset);
     for (let tries = 0; entry !== undefined && tries < MAX_INDEX_PROBES; tries++) {
       if (isBatchInOffsetRange(file, entry.position, writtenSize, offset, upperBoundOffset)) return entry.position;
-      entry = this.findCeilingIndexEntry(entry.offset + 1);
+      entry = this.#findCeilingIndexEntry(entry.offset + 1);
     }
     return undefined;
   }
 
   /** The first index entry at or above `offset`. */
-  private findCeilingIndexEntry(offset: number): OffsetIndexEntry | undefined {
+  #findCeilingIndexEntry(offset: number): OffsetIndexEntry | undefined {
     let ceilingEntry = this.indexes.lookup(Number.MAX_SAFE_INTEGER);
     if (ceilingEntry.position === 0 || ceilingEntry.offset < offset) return undefined;
     for (let low = offset; low < ceilingEntry.offset; ) {
@@ -324,17 +324,17 @@ export class Segment {
   }
 
   truncateAtPosition({ position, nextOffset }: SegmentFileEnd): void {
-    this.truncationCount++;
+    this.#truncationCount++;
     this.handles.getFile(this.path).truncate(position);
     this.size = position;
     this.indexes.truncateTo(nextOffset);
-    this.firstTimestamp = undefined;
-    if (position === 0) this.createdMs = this.clock.now();
-    this.recomputeMaxTimestamp();
+    this.#firstTimestamp = undefined;
+    if (position === 0) this.#createdMs = this.clock.now();
+    this.#recomputeMaxTimestamp();
   }
 
   /** Finds the greatest timestamp after the last time index entry. Ignores batches with impossible offsets. */
-  private recomputeMaxTimestamp(): void {
+  #recomputeMaxTimestamp(): void {
     const { lastEntry } = this.indexes.inMemoryIndexes.times;
     let maxTimestampEntry = lastEntry;
     let position = this.findScanStartPosition(maxTimestampEntry.offset);

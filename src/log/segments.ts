@@ -2,79 +2,79 @@
 import type { Segment } from './segment.ts';
 
 export class Segments {
-  private sortedSegments: Segment[] = [];
+  #sortedSegments: Segment[] = [];
 
   get count(): number {
-    return this.sortedSegments.length;
+    return this.#sortedSegments.length;
   }
 
   values(): readonly Segment[] {
-    return this.sortedSegments;
+    return this.#sortedSegments;
   }
 
   get sizeInBytes(): number {
     let size = 0;
-    for (const segment of this.sortedSegments) size += segment.size;
+    for (const segment of this.#sortedSegments) size += segment.size;
     return size;
   }
 
   get first(): Segment {
-    return this.getByIndex(0);
+    return this.#getByIndex(0);
   }
 
   get active(): Segment {
-    return this.getByIndex(this.sortedSegments.length - 1);
+    return this.#getByIndex(this.#sortedSegments.length - 1);
   }
 
-  private getByIndex(index: number): Segment {
-    const segment = this.sortedSegments[index];
+  #getByIndex(index: number): Segment {
+    const segment = this.#sortedSegments[index];
     if (segment === undefined) throw new Error('a log without segments');
     return segment;
   }
 
   /** Replaces a segment with the same base offset. */
   add(segment: Segment): void {
-    const lastSegment = this.sortedSegments[this.sortedSegments.length - 1];
+    const lastSegment = this.#sortedSegments[this.#sortedSegments.length - 1];
     if (lastSegment === undefined) {
       // Do not use `push`: it reserves memory for more segments, but most logs have only one.
-      this.sortedSegments = [segment];
+      this.#sortedSegments = [segment];
       return;
     }
     if (lastSegment.baseOffset < segment.baseOffset) {
-      this.sortedSegments.push(segment);
+      this.#sortedSegments.push(segment);
       return;
     }
-    const otherSegments = this.sortedSegments.filter((otherSegment) => otherSegment.baseOffset !== segment.baseOffset);
-    this.sortedSegments = [...otherSegments, segment].toSorted((a, b) => a.baseOffset - b.baseOffset);
+    const otherSegments = this.#sortedSegments.filter((otherSegment) => otherSegment.baseOffset !== segment.baseOffset);
+    this.#sortedSegments = [...otherSegments, segment].toSorted((a, b) => a.baseOffset - b.baseOffset);
   }
 
   remove(segment: Segment): void {
-    this.sortedSegments = this.sortedSegments.filter((otherSegment) => otherSegment !== segment);
+    this.#sortedSegments = this.#sortedSegments.filter((otherSegment) => otherSegment !== segment);
   }
 
   /** Index of the last segment that begins at or below `offset`; -1 if there is none. */
-  private findFloorIndex(offset: number): number {
+  #findFloorIndex(offset: number): number {
     let low = 0;
-    let high = this.sortedSegments.length;
+    let high = this.#sortedSegments.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.getByIndex(middle).baseOffset <= offset) low = middle + 1;
+      if (this.#getByIndex(middle).baseOffset <= offset) low = middle + 1;
       else high = middle;
     }
     return low - 1;
   }
 
   floorSegment(offset: number): Segment | undefined {
-    return this.sortedSegments[this.findFloorIndex(offset)];
+    return this.#sortedSegments[this.#findFloorIndex(offset)];
   }
 
   /** The first segment that begins above `offset`. */
   higherSegment(offset: number): Segment | undefined {
-    return this.sortedSegments[this.findFloorIndex(offset) + 1];
+    return this.#sortedSegments[this.#findFloorIndex(offset) + 1];
   }
 
   /** The segment that contains `offset` and all later segments. If `offset` is below the first segment, all segments. */
   listFromOffset(offset: number): readonly Segment[] {
-    return this.sortedSegments.slice(Math.max(0, this.findFloorIndex(offset)));
+    return this.#sortedSegments.slice(Math.max(0, this.#findFloorIndex(offset)));
   }
 }

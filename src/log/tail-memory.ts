@@ -41,7 +41,7 @@ export class TailCacheMemory {
   readonly budgetBytes: number;
   usedBytes = 0;
   /** The oldest blocks come first. */
-  private readonly blocks = new Set<CacheBlock>();
+  readonly #blocks = new Set<CacheBlock>();
 
   constructor(budgetBytes: number = DEFAULT_BUDGET_BYTES) {
     this.budgetBytes = budgetBytes;
@@ -49,10 +49,10 @@ export class TailCacheMemory {
 
   /** Called only by LogTail. */
   add(block: CacheBlock): void {
-    this.blocks.add(block);
+    this.#blocks.add(block);
     this.usedBytes += block.bytes.length;
     if (this.usedBytes <= this.budgetBytes) return;
-    for (const oldestBlock of this.blocks) {
+    for (const oldestBlock of this.#blocks) {
       oldestBlock.tail.evictOldestBlock();
       if (this.usedBytes <= this.budgetBytes) return;
     }
@@ -60,47 +60,47 @@ export class TailCacheMemory {
 
   /** Called only by LogTail. */
   remove(block: CacheBlock): void {
-    this.blocks.delete(block);
+    this.#blocks.delete(block);
     this.usedBytes -= block.bytes.length;
     releaseBuffer(block.bytes);
   }
 }
 
 export class LogTailCache {
-  private memory: TailCacheMemory;
-  private blocks: CacheBlock[] = [];
-  private nextBlockBytes = INITIAL_BLOCK_BYTES;
+  #memory: TailCacheMemory;
+  #blocks: CacheBlock[] = [];
+  #nextBlockBytes = INITIAL_BLOCK_BYTES;
 
   constructor(memory: TailCacheMemory) {
-    this.memory = memory;
+    this.#memory = memory;
   }
 
   switchMemory(memory: TailCacheMemory): void {
     this.clear();
-    this.memory = memory;
+    this.#memory = memory;
   }
 
   get firstOffset(): number | undefined {
-    return this.blocks[0]?.firstOffset;
+    return this.#blocks[0]?.firstOffset;
   }
 
   /** Caches the batches just appended to the log. Returns bytes that do not change until the caller releases them. */
   append(records: Buffer, firstOffset: number, endOffset: number): Buffer {
-    if (records.length >= CACHE_BYPASS_THRESHOLD_BYTES || this.memory.budgetBytes === 0) {
-      this.evictAllBlocks();
+    if (records.length >= CACHE_BYPASS_THRESHOLD_BYTES || this.#memory.budgetBytes === 0) {
+      this.#evictAllBlocks();
       retainBuffer(records);
       return records;
     }
-    let block = this.blocks[this.blocks.length - 1];
+    let block = this.#blocks[this.#blocks.length - 1];
     if (block === undefined || block.bytes.length - block.usedBytes < records.length) {
-      const size = Math.max(this.nextBlockBytes, records.length);
+      const size = Math.max(this.#nextBlockBytes, records.length);
       const bytes = size < MIN_POOLED_BLOCK_BYTES ? Buffer.allocUnsafeSlow(size) : allocatePooledBuffer(size);
-      this.nextBlockBytes = Math.min(MAX_BLOCK_BYTES, this.nextBlockBytes * 2);
+      this.#nextBlockBytes = Math.min(MAX_BLOCK_BYTES, this.#nextBlockBytes * 2);
       block = { tail: this, bytes, sparseIndex: [], usedBytes: 0, firstOffset, endOffset };
       retainBuffer(bytes);
-      this.blocks.push(block);
+      this.#blocks.push(block);
       // If the budget is small, this may drop the new block immediately.
-      this.memory.add(block);
+      this.#memory.add(block);
     } else {
       retainBuffer(block.bytes);
     }
@@ -114,23 +114,23 @@ export class LogTailCache {
   }
 
   evictOldestBlock(): void {
-    const block = this.blocks.shift();
-    if (block !== undefined) this.memory.remove(block);
-    if (this.blocks.length === 0) this.nextBlockBytes = INITIAL_BLOCK_BYTES;
+    const block = this.#blocks.shift();
+    if (block !== undefined) this.#memory.remove(block);
+    if (this.#blocks.length === 0) this.#nextBlockBytes = INITIAL_BLOCK_BYTES;
   }
 
   evictBelow(offset: number): void {
-    while ((this.blocks[0]?.firstOffset ?? offset) < offset) this.evictOldestBlock();
+    while ((this.#blocks[0]?.firstOffset ?? offset) < offset) this.evictOldestBlock();
   }
 
   clear(): void {
-    this.evictAllBlocks();
-    this.nextBlockBytes = INITIAL_BLOCK_BYTES;
+    this.#evictAllBlocks();
+    this.#nextBlockBytes = INITIAL_BLOCK_BYTES;
   }
 
-  private evictAllBlocks(): void {
-    for (const block of this.blocks) this.memory.remove(block);
-    this.blocks = [];
+  #evictAllBlocks(): void {
+    for (const block of this.#blocks) this.#memory.remove(block);
+    this.#blocks = [];
   }
 
   /**
@@ -147,13 +147,13 @@ export class LogTailCache {
   ): BatchReadResult | undefined {
     const firstCachedOffset = this.firstOffset;
     if (firstCachedOffset === undefined || offset < firstCachedOffset) return undefined;
-    let index = this.blocks.length - 1;
-    while (index > 0 && (this.blocks[index]?.firstOffset ?? 0) > offset) index--;
+    let index = this.#blocks.length - 1;
+    while (index > 0 && (this.#blocks[index]?.firstOffset ?? 0) > offset) index--;
     const chunks: Buffer[] = [];
     let totalBytes = 0;
     let nextOffset = offset;
     let limitBytes = maxBytes;
-    for (let block = this.blocks[index]; block !== undefined; block = this.blocks[++index]) {
+    for (let block = this.#blocks[index]; block !== undefined; block = this.#blocks[++index]) {
       const startPosition = chunks.length > 0 ? 0 : findPositionInBlock(block, offset);
       if (startPosition === block.usedBytes) continue;
       const upperBoundPosition =

@@ -6,45 +6,45 @@ import type { CompletedTransaction, StartedTransaction } from './producer-append
 
 export class UnstableTransactions {
   /** Producers of the open transactions by first offset, in ascending order. */
-  private readonly openProducerIdByFirstOffset = new Map<number, number>();
+  readonly #openProducerIdByFirstOffset = new Map<number, number>();
   /** Offsets of the markers of completed transactions by first offset. */
-  private readonly markerOffsetByFirstOffset = new Map<number, number>();
+  readonly #markerOffsetByFirstOffset = new Map<number, number>();
 
   get isEmpty(): boolean {
-    return this.openProducerIdByFirstOffset.size === 0 && this.markerOffsetByFirstOffset.size === 0;
+    return this.#openProducerIdByFirstOffset.size === 0 && this.#markerOffsetByFirstOffset.size === 0;
   }
 
   get firstOffset(): number | undefined {
     if (this.isEmpty) return undefined;
     let minOffset = Number.MAX_SAFE_INTEGER;
-    for (const offset of this.openProducerIdByFirstOffset.keys()) {
+    for (const offset of this.#openProducerIdByFirstOffset.keys()) {
       minOffset = offset;
       break;
     }
-    for (const offset of this.markerOffsetByFirstOffset.keys()) if (offset < minOffset) minOffset = offset;
+    for (const offset of this.#markerOffsetByFirstOffset.keys()) if (offset < minOffset) minOffset = offset;
     return minOffset;
   }
 
   begin({ producerId, firstOffset }: StartedTransaction): void {
-    this.openProducerIdByFirstOffset.set(firstOffset, producerId);
+    this.#openProducerIdByFirstOffset.set(firstOffset, producerId);
   }
 
   /** The last stable offset once this transaction has ended and its marker is replicated. */
   computeLastStableOffsetAfter({ producerId, lastOffset }: CompletedTransaction): number {
-    for (const [firstOffset, otherProducerId] of this.openProducerIdByFirstOffset)
+    for (const [firstOffset, otherProducerId] of this.#openProducerIdByFirstOffset)
       if (otherProducerId !== producerId) return firstOffset;
     return lastOffset + 1;
   }
 
   end({ firstOffset, lastOffset }: CompletedTransaction): void {
-    this.openProducerIdByFirstOffset.delete(firstOffset);
-    this.markerOffsetByFirstOffset.set(firstOffset, lastOffset);
+    this.#openProducerIdByFirstOffset.delete(firstOffset);
+    this.#markerOffsetByFirstOffset.set(firstOffset, lastOffset);
   }
 
   /** Removes the completed transactions whose markers are below the high watermark. */
   onHighWatermark(highWatermark: number): void {
-    if (this.markerOffsetByFirstOffset.size === 0) return;
-    for (const [firstOffset, lastOffset] of this.markerOffsetByFirstOffset)
-      if (lastOffset < highWatermark) this.markerOffsetByFirstOffset.delete(firstOffset);
+    if (this.#markerOffsetByFirstOffset.size === 0) return;
+    for (const [firstOffset, lastOffset] of this.#markerOffsetByFirstOffset)
+      if (lastOffset < highWatermark) this.#markerOffsetByFirstOffset.delete(firstOffset);
   }
 }

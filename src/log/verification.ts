@@ -29,19 +29,19 @@ export interface TransactionFirstBatch {
 }
 
 export class TransactionVerifications {
-  private readonly verificationByProducerId = new Map<number, TransactionVerification>();
+  readonly #verificationByProducerId = new Map<number, TransactionVerification>();
 
   get(producerId: number): TransactionVerification | undefined {
-    return this.verificationByProducerId.size === 0 ? undefined : this.verificationByProducerId.get(producerId);
+    return this.#verificationByProducerId.size === 0 ? undefined : this.#verificationByProducerId.get(producerId);
   }
 
   /** Returns the existing guard of this producer, or creates a guard. */
   start(batch: TransactionFirstBatch, nowMs: number): VerificationGuard {
     const { producerId, producerEpoch, baseSequence, supportsEpochBump } = batch;
-    let verification = this.verificationByProducerId.get(producerId);
+    let verification = this.#verificationByProducerId.get(producerId);
     if (verification === undefined) {
       verification = { startedMs: nowMs, supportsEpochBump, lowestSequence: baseSequence, epoch: producerEpoch };
-      this.verificationByProducerId.set(producerId, verification);
+      this.#verificationByProducerId.set(producerId, verification);
     }
     if (
       producerEpoch > verification.epoch ||
@@ -59,12 +59,12 @@ export class TransactionVerifications {
     if (verification === undefined) return;
     const isPreviousTransactionMarker =
       verification.supportsEpochBump && batch.isControl && batch.producerEpoch === verification.epoch;
-    if (!isPreviousTransactionMarker) this.verificationByProducerId.delete(batch.producerId);
+    if (!isPreviousTransactionMarker) this.#verificationByProducerId.delete(batch.producerId);
   }
 
   removeExpired(nowMs: number, expirationMs: number): void {
-    for (const [producerId, { startedMs }] of this.verificationByProducerId) {
-      if (nowMs - startedMs >= expirationMs) this.verificationByProducerId.delete(producerId);
+    for (const [producerId, { startedMs }] of this.#verificationByProducerId) {
+      if (nowMs - startedMs >= expirationMs) this.#verificationByProducerId.delete(producerId);
     }
   }
 }

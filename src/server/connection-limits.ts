@@ -46,41 +46,41 @@ async function resolveOverrides(text: string, network: Network): Promise<Map<str
 }
 
 export class ConnectionLimits {
-  private limits: Omit<ConnectionLimitSettings, 'maxPerSecond'> = {
+  #limits: Omit<ConnectionLimitSettings, 'maxPerSecond'> = {
     maxConnections: Number.POSITIVE_INFINITY,
     maxPerAddress: Number.POSITIVE_INFINITY,
     overrides: new Map(),
   };
-  private readonly countsByAddress = new Map<string, number>();
-  private totalCount = 0;
+  readonly #countsByAddress = new Map<string, number>();
+  #totalCount = 0;
 
   configure(limits: ConnectionLimitSettings): void {
-    this.limits = limits;
+    this.#limits = limits;
   }
 
   get isFull(): boolean {
-    return this.totalCount >= this.limits.maxConnections;
+    return this.#totalCount >= this.#limits.maxConnections;
   }
 
   getAddressLimit(address: string): number {
-    return this.limits.overrides.get(toAddressKey(address)) ?? this.limits.maxPerAddress;
+    return this.#limits.overrides.get(toAddressKey(address)) ?? this.#limits.maxPerAddress;
   }
 
   /** Returns false if the address is at its limit. Otherwise counts the connection until `release` is called. */
   tryAcquire(address: string): boolean {
     const key = toAddressKey(address);
-    const count = this.countsByAddress.get(key) ?? 0;
+    const count = this.#countsByAddress.get(key) ?? 0;
     if (count >= this.getAddressLimit(address)) return false;
-    this.countsByAddress.set(key, count + 1);
-    this.totalCount++;
+    this.#countsByAddress.set(key, count + 1);
+    this.#totalCount++;
     return true;
   }
 
   release(address: string): void {
     const key = toAddressKey(address);
-    const count = (this.countsByAddress.get(key) ?? 0) - 1;
-    if (count > 0) this.countsByAddress.set(key, count);
-    else this.countsByAddress.delete(key);
-    this.totalCount--;
+    const count = (this.#countsByAddress.get(key) ?? 0) - 1;
+    if (count > 0) this.#countsByAddress.set(key, count);
+    else this.#countsByAddress.delete(key);
+    this.#totalCount--;
   }
 }

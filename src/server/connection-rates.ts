@@ -17,49 +17,49 @@ const QUOTA_KEY = 'connection_creation_rate';
 
 export class ConnectionRates {
   maxPerSecond = Number.POSITIVE_INFINITY;
-  private readonly network: Network;
-  private readonly windows: QuotaWindows;
-  private readonly totalRate: WindowedRate;
-  private readonly addressQuota: RateQuota;
-  private configGeneration = 0;
+  readonly #network: Network;
+  readonly #windows: QuotaWindows;
+  readonly #totalRate: WindowedRate;
+  readonly #addressQuota: RateQuota;
+  #configGeneration = 0;
 
   constructor(network: Network, windows: QuotaWindows) {
-    this.network = network;
-    this.windows = windows;
-    this.totalRate = new WindowedRate(windows);
-    this.addressQuota = new RateQuota(new QuotaLimits([], QUOTA_KEY), windows, windows.sizeMs);
+    this.#network = network;
+    this.#windows = windows;
+    this.#totalRate = new WindowedRate(windows);
+    this.#addressQuota = new RateQuota(new QuotaLimits([], QUOTA_KEY), windows, windows.sizeMs);
   }
 
   /** Applies these quotas once their host names are resolved. Returns the host names that do not resolve. */
   async configure(quotas: Iterable<ClientQuotaImage>): Promise<readonly string[]> {
-    const generation = ++this.configGeneration;
+    const generation = ++this.#configGeneration;
     const unresolvedHosts: string[] = [];
     const limits: ClientQuotaImage[] = [];
     for (const { entity, values } of quotas) {
       const host = entity.find(({ entityType }) => entityType === 'ip')?.entityName;
       if (host === undefined) continue;
-      const address = host === null ? null : await this.network.addressOf(host).then(toAddressKey, () => undefined);
+      const address = host === null ? null : await this.#network.addressOf(host).then(toAddressKey, () => undefined);
       if (address === undefined) unresolvedHosts.push(host ?? '');
       // The quota code expects an address in the place of the client id.
       else limits.push({ entity: [{ entityType: 'client-id', entityName: address }], values });
     }
-    if (generation === this.configGeneration) this.addressQuota.limits = new QuotaLimits(limits, QUOTA_KEY);
+    if (generation === this.#configGeneration) this.#addressQuota.limits = new QuotaLimits(limits, QUOTA_KEY);
     return unresolvedHosts;
   }
 
   /** Counts one connection in the total rate. Returns the delay before the connection may be accepted; 0 for no delay. */
   recordAndGetAcceptDelayMs(nowMs: number): number {
-    this.totalRate.record(1, nowMs);
-    return Math.min(this.totalRate.throttleTimeMs(this.maxPerSecond, nowMs), this.windows.sizeMs);
+    this.#totalRate.record(1, nowMs);
+    return Math.min(this.#totalRate.throttleTimeMs(this.maxPerSecond, nowMs), this.#windows.sizeMs);
   }
 
   /** Counts one connection in the rate of its address. Returns the connection's throttle time; 0 if it may be accepted now. */
   recordAndGetThrottleTimeMs(address: string, nowMs: number): number {
     const client = { user: '', clientId: toAddressKey(address) };
-    const throttleTimeMs = this.addressQuota.record(client, 1, nowMs);
+    const throttleTimeMs = this.#addressQuota.record(client, 1, nowMs);
     if (throttleTimeMs > 0) {
-      this.addressQuota.adjust(client, -1, nowMs);
-      this.totalRate.record(-1, nowMs);
+      this.#addressQuota.adjust(client, -1, nowMs);
+      this.#totalRate.record(-1, nowMs);
     }
     return throttleTimeMs;
   }

@@ -5,32 +5,32 @@
  * A single request may therefore exceed the limit.
  */
 export class RequestMemory {
-  private freeBytes: number;
-  private readonly retryCallbacks = new Set<() => void>();
+  #freeBytes: number;
+  readonly #retryCallbacks = new Set<() => void>();
 
   constructor(limitBytes: number) {
-    this.freeBytes = limitBytes > 0 ? limitBytes : Number.POSITIVE_INFINITY;
+    this.#freeBytes = limitBytes > 0 ? limitBytes : Number.POSITIVE_INFINITY;
   }
 
   /** Returns false if no memory is free. In that case, `retry` runs once when memory may be free again. */
   tryAcquire(bytes: number, retry: () => void): boolean {
-    if (this.freeBytes <= 0) {
-      this.retryCallbacks.add(retry);
+    if (this.#freeBytes <= 0) {
+      this.#retryCallbacks.add(retry);
       return false;
     }
-    this.freeBytes -= bytes;
+    this.#freeBytes -= bytes;
     return true;
   }
 
   release(bytes: number): void {
-    this.freeBytes += bytes;
-    if (this.freeBytes <= 0 || this.retryCallbacks.size === 0) return;
-    const retries = [...this.retryCallbacks];
-    this.retryCallbacks.clear();
+    this.#freeBytes += bytes;
+    if (this.#freeBytes <= 0 || this.#retryCallbacks.size === 0) return;
+    const retries = [...this.#retryCallbacks];
+    this.#retryCallbacks.clear();
     for (const retry of retries) retry();
   }
 
   cancelRetry(retry: () => void): void {
-    this.retryCallbacks.delete(retry);
+    this.#retryCallbacks.delete(retry);
   }
 }

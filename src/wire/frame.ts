@@ -38,22 +38,22 @@ export function releaseFrame(frame: Buffer): void {
 }
 
 export class FrameReader {
-  private readonly maxFrameBytes: number;
-  private readonly tryAdmitFrame: (frameBytes: number) => boolean;
+  readonly #maxFrameBytes: number;
+  readonly #tryAdmitFrame: (frameBytes: number) => boolean;
   /** Frames up to this size get all their memory in one allocation. */
-  private readonly maxInitialAllocationBytes: number;
-  private isAdmitted = false;
+  readonly #maxInitialAllocationBytes: number;
+  #isAdmitted = false;
   /** Received bytes that are not in a frame yet. The first chunk is consumed up to `position`. */
-  private readonly chunks: Buffer[] = [];
+  readonly #chunks: Buffer[] = [];
   /** This reader has already copied the first `copiedChunkCount` chunks. */
-  private copiedChunkCount = 0;
-  private position = 0;
-  private unconsumedBytes = 0;
+  #copiedChunkCount = 0;
+  #position = 0;
+  #unconsumedBytes = 0;
   /** Size of the current frame; -1 before it is known. */
-  private frameBytes = -1;
-  private frame: Buffer = EMPTY_BUFFER;
-  private filledBytes = 0;
-  private followsLargeFrame = false;
+  #frameBytes = -1;
+  #frame: Buffer = EMPTY_BUFFER;
+  #filledBytes = 0;
+  #followsLargeFrame = false;
 
   /** `tryAdmitFrame` is called before any allocation for a frame. While it returns false, every `next` calls it again. */
   constructor(
@@ -61,43 +61,43 @@ export class FrameReader {
     tryAdmitFrame: (frameBytes: number) => boolean = () => true,
     maxInitialAllocationBytes = MAX_INITIAL_ALLOCATION_BYTES,
   ) {
-    this.maxFrameBytes = maxFrameBytes;
-    this.tryAdmitFrame = tryAdmitFrame;
-    this.maxInitialAllocationBytes = maxInitialAllocationBytes;
+    this.#maxFrameBytes = maxFrameBytes;
+    this.#tryAdmitFrame = tryAdmitFrame;
+    this.#maxInitialAllocationBytes = maxInitialAllocationBytes;
   }
 
   /** Received bytes that are not in a frame yet. */
   get bufferedBytes(): number {
-    return this.unconsumedBytes;
+    return this.#unconsumedBytes;
   }
 
   /** Size of the current frame once it is admitted; 0 when there is none. */
   get admittedBytes(): number {
-    return this.isAdmitted ? this.frameBytes : 0;
+    return this.#isAdmitted ? this.#frameBytes : 0;
   }
 
   /** Bytes allocated for the current frame. */
   get allocatedBytes(): number {
-    return this.frame.length;
+    return this.#frame.length;
   }
 
   /** Removes and returns the bytes that are not in a frame yet, for another reader. Only call it between frames. */
   takeBufferedBytes(): Buffer {
-    const remainingData = Buffer.concat(this.chunks).subarray(this.position);
-    this.chunks.length = 0;
-    this.copiedChunkCount = 0;
-    this.position = 0;
-    this.unconsumedBytes = 0;
+    const remainingData = Buffer.concat(this.#chunks).subarray(this.#position);
+    this.#chunks.length = 0;
+    this.#copiedChunkCount = 0;
+    this.#position = 0;
+    this.#unconsumedBytes = 0;
     return remainingData;
   }
 
   /** The first int16 of each complete frame that `next` has not returned yet. In a request, this is the API key. */
   peekBufferedApiKeys(): number[] {
-    const remainingData = Buffer.concat(this.chunks).subarray(this.position);
+    const remainingData = Buffer.concat(this.#chunks).subarray(this.#position);
     const apiKeys: number[] = [];
-    let end = this.frameBytes < 0 ? 0 : this.frameBytes - this.filledBytes;
-    if (this.frameBytes >= 0 && end <= remainingData.length)
-      apiKeys.push(Buffer.concat([this.frame.subarray(0, this.filledBytes), remainingData], API_KEY_BYTES).readInt16BE());
+    let end = this.#frameBytes < 0 ? 0 : this.#frameBytes - this.#filledBytes;
+    if (this.#frameBytes >= 0 && end <= remainingData.length)
+      apiKeys.push(Buffer.concat([this.#frame.subarray(0, this.#filledBytes), remainingData], API_KEY_BYTES).readInt16BE());
     while (end + SIZE_FIELD_BYTES <= remainingData.length) {
       const start = end + SIZE_FIELD_BYTES;
       end = start + remainingData.readInt32BE(end);
@@ -110,117 +110,118 @@ export class FrameReader {
   /** Adds received bytes. The caller must not change the memory of `chunk` until it has called `copyBorrowedChunks`. */
   push(chunk: Buffer): void {
     if (chunk.length === 0) return;
-    if (this.unconsumedBytes === 0 && this.wasReadIntoFrame(chunk)) {
-      this.filledBytes += chunk.length;
+    if (this.#unconsumedBytes === 0 && this.#wasReadIntoFrame(chunk)) {
+      this.#filledBytes += chunk.length;
       return;
     }
-    this.chunks.push(chunk);
-    this.unconsumedBytes += chunk.length;
+    this.#chunks.push(chunk);
+    this.#unconsumedBytes += chunk.length;
   }
 
-  private wasReadIntoFrame(chunk: Buffer): boolean {
-    const { frame } = this;
+  #wasReadIntoFrame(chunk: Buffer): boolean {
+    const frame = this.#frame;
     // Reading `buffer` is a call into C++, which most small requests can do without.
-    return frame.length > 0 && chunk.buffer === frame.buffer && chunk.byteOffset === frame.byteOffset + this.filledBytes;
+    return frame.length > 0 && chunk.buffer === frame.buffer && chunk.byteOffset === frame.byteOffset + this.#filledBytes;
   }
 
   /** The memory for the next read, so that the network can read most of a large frame directly into its place. */
   getReadBuffer(): Buffer | undefined {
-    if (this.unconsumedBytes > 0) return undefined;
-    if (this.frameBytes < 0 && this.followsLargeFrame)
+    if (this.#unconsumedBytes > 0) return undefined;
+    if (this.#frameBytes < 0 && this.#followsLargeFrame)
       return (sharedFrameStartBuffer ??= Buffer.allocUnsafeSlow(FRAME_START_BUFFER_BYTES));
-    if (this.filledBytes === 0 || this.frameBytes - this.filledBytes < MIN_DIRECT_READ_BYTES) return undefined;
-    this.ensureCapacity(MIN_DIRECT_READ_BYTES);
-    return this.frame.subarray(this.filledBytes);
+    if (this.#filledBytes === 0 || this.#frameBytes - this.#filledBytes < MIN_DIRECT_READ_BYTES) return undefined;
+    this.#ensureCapacity(MIN_DIRECT_READ_BYTES);
+    return this.#frame.subarray(this.#filledBytes);
   }
 
   /** Copies the remaining bytes, so that the caller can reuse the memory of its chunks. */
   copyBorrowedChunks(): void {
-    if (this.unconsumedBytes === 0) return;
-    const { chunks, position } = this;
-    for (let i = this.copiedChunkCount; i < chunks.length; i++) {
+    if (this.#unconsumedBytes === 0) return;
+    const chunks = this.#chunks;
+    const position = this.#position;
+    for (let i = this.#copiedChunkCount; i < chunks.length; i++) {
       const chunk = chunks[i] as Buffer;
       chunks[i] = Buffer.from(i === 0 ? chunk.subarray(position) : chunk);
-      if (i === 0) this.position = 0;
+      if (i === 0) this.#position = 0;
     }
-    this.copiedChunkCount = chunks.length;
+    this.#copiedChunkCount = chunks.length;
   }
 
   /** The next complete frame, without its size. Throws ImpossibleSize for a size that is negative or above the limit. */
   next(): Buffer | undefined {
-    if (this.frameBytes < 0 && !this.readSize()) return undefined;
-    if (!this.isAdmitted) {
-      if (!this.tryAdmitFrame(this.frameBytes)) return undefined;
-      this.isAdmitted = true;
+    if (this.#frameBytes < 0 && !this.#readSize()) return undefined;
+    if (!this.#isAdmitted) {
+      if (!this.#tryAdmitFrame(this.#frameBytes)) return undefined;
+      this.#isAdmitted = true;
     }
-    if (this.frameBytes === 0) return this.finish(EMPTY_BUFFER);
-    this.fill();
-    return this.filledBytes === this.frameBytes ? this.finish(this.frame) : undefined;
+    if (this.#frameBytes === 0) return this.#finish(EMPTY_BUFFER);
+    this.#fill();
+    return this.#filledBytes === this.#frameBytes ? this.#finish(this.#frame) : undefined;
   }
 
-  private finish(frame: Buffer): Buffer {
-    this.followsLargeFrame = frame.length >= LARGE_FRAME_BYTES;
-    this.frameBytes = -1;
-    this.isAdmitted = false;
-    this.frame = EMPTY_BUFFER;
-    this.filledBytes = 0;
+  #finish(frame: Buffer): Buffer {
+    this.#followsLargeFrame = frame.length >= LARGE_FRAME_BYTES;
+    this.#frameBytes = -1;
+    this.#isAdmitted = false;
+    this.#frame = EMPTY_BUFFER;
+    this.#filledBytes = 0;
     return frame;
   }
 
-  private readSize(): boolean {
-    if (this.unconsumedBytes < SIZE_FIELD_BYTES) return false;
+  #readSize(): boolean {
+    if (this.#unconsumedBytes < SIZE_FIELD_BYTES) return false;
     let size = 0;
     for (let i = 0; i < SIZE_FIELD_BYTES; i++) {
-      const position = this.position;
-      const byte = (this.chunks[0] as Buffer)[position] as number;
-      this.consume(1);
+      const position = this.#position;
+      const byte = (this.#chunks[0] as Buffer)[position] as number;
+      this.#consume(1);
       size = (size << 8) | byte;
     }
     if (size < 0) throw new ImpossibleSize(size, ': a size is never negative');
-    if (size > this.maxFrameBytes)
-      throw new ImpossibleSize(size, `, larger than socket.request.max.bytes = ${this.maxFrameBytes}`);
-    this.frameBytes = size;
+    if (size > this.#maxFrameBytes)
+      throw new ImpossibleSize(size, `, larger than socket.request.max.bytes = ${this.#maxFrameBytes}`);
+    this.#frameBytes = size;
     return true;
   }
 
   /** Consumes `size` bytes of the first chunk, and returns the position after them. */
-  private consume(size: number): number {
-    const end = this.position + size;
-    this.unconsumedBytes -= size;
-    this.position = end;
-    if (end === (this.chunks[0] as Buffer).length) {
-      this.chunks.shift();
-      this.position = 0;
-      if (this.copiedChunkCount > 0) this.copiedChunkCount--;
+  #consume(size: number): number {
+    const end = this.#position + size;
+    this.#unconsumedBytes -= size;
+    this.#position = end;
+    if (end === (this.#chunks[0] as Buffer).length) {
+      this.#chunks.shift();
+      this.#position = 0;
+      if (this.#copiedChunkCount > 0) this.#copiedChunkCount--;
     }
     return end;
   }
 
-  private fill(): void {
-    while (this.filledBytes < this.frameBytes) {
-      const chunk = this.chunks[0];
+  #fill(): void {
+    while (this.#filledBytes < this.#frameBytes) {
+      const chunk = this.#chunks[0];
       if (chunk === undefined) return;
-      const size = Math.min(chunk.length - this.position, this.frameBytes - this.filledBytes);
-      this.ensureCapacity(size);
-      chunk.copy(this.frame, this.filledBytes, this.position, this.position + size);
-      this.filledBytes += size;
-      this.consume(size);
+      const size = Math.min(chunk.length - this.#position, this.#frameBytes - this.#filledBytes);
+      this.#ensureCapacity(size);
+      chunk.copy(this.#frame, this.#filledBytes, this.#position, this.#position + size);
+      this.#filledBytes += size;
+      this.#consume(size);
     }
   }
 
-  private ensureCapacity(size: number): void {
-    const requiredBytes = this.filledBytes + size;
-    if (requiredBytes <= this.frame.length) return;
+  #ensureCapacity(size: number): void {
+    const requiredBytes = this.#filledBytes + size;
+    if (requiredBytes <= this.#frame.length) return;
     const grownCapacity =
-      this.filledBytes < this.maxInitialAllocationBytes
-        ? this.maxInitialAllocationBytes
-        : Math.max(this.maxInitialAllocationBytes * SECOND_ALLOCATION_FACTOR, this.frame.length * 2);
-    const capacity = Math.min(this.frameBytes, Math.max(grownCapacity, requiredBytes));
+      this.#filledBytes < this.#maxInitialAllocationBytes
+        ? this.#maxInitialAllocationBytes
+        : Math.max(this.#maxInitialAllocationBytes * SECOND_ALLOCATION_FACTOR, this.#frame.length * 2);
+    const capacity = Math.min(this.#frameBytes, Math.max(grownCapacity, requiredBytes));
     const frame = capacity < NODE_POOL_THRESHOLD_BYTES ? Buffer.allocUnsafe(capacity) : allocatePooledBuffer(capacity);
-    if (this.frame !== EMPTY_BUFFER) {
-      this.frame.copy(frame, 0, 0, this.filledBytes);
-      releaseBuffer(this.frame);
+    if (this.#frame !== EMPTY_BUFFER) {
+      this.#frame.copy(frame, 0, 0, this.#filledBytes);
+      releaseBuffer(this.#frame);
     }
-    this.frame = frame;
+    this.#frame = frame;
   }
 }

@@ -34,7 +34,7 @@ export class Reader {
     return this.end - this.position;
   }
 
-  private advance(size: number): number {
+  #advance(size: number): number {
     const start = this.position;
     if (size > this.end - start) throw new DecodeError(`${size} bytes wanted, ${this.end - start} left`, start);
     this.position = start + size;
@@ -42,47 +42,47 @@ export class Reader {
   }
 
   bool(): boolean {
-    return this.buffer[this.advance(1)] !== 0;
+    return this.buffer[this.#advance(1)] !== 0;
   }
 
   int8(): number {
-    return this.buffer.readInt8(this.advance(1));
+    return this.buffer.readInt8(this.#advance(1));
   }
 
   int16(): number {
-    return this.buffer.readInt16BE(this.advance(2));
+    return this.buffer.readInt16BE(this.#advance(2));
   }
 
   uint16(): number {
-    return this.buffer.readUInt16BE(this.advance(2));
+    return this.buffer.readUInt16BE(this.#advance(2));
   }
 
   int32(): number {
-    return this.buffer.readInt32BE(this.advance(4));
+    return this.buffer.readInt32BE(this.#advance(4));
   }
 
   uint32(): number {
-    return this.buffer.readUInt32BE(this.advance(4));
+    return this.buffer.readUInt32BE(this.#advance(4));
   }
 
   int64(): bigint {
-    return this.buffer.readBigInt64BE(this.advance(8));
+    return this.buffer.readBigInt64BE(this.#advance(8));
   }
 
   float64(): number {
-    return this.buffer.readDoubleBE(this.advance(8));
+    return this.buffer.readDoubleBE(this.#advance(8));
   }
 
   /** A UUID as 22 characters of unpadded base64url. */
   uuid(): string {
-    return decodeUuid(this.buffer, this.advance(16));
+    return decodeUuid(this.buffer, this.#advance(16));
   }
 
   /** Unsigned varint of at most five bytes. */
   uvarint(): number {
     let value = 0;
     for (let shift = 0; shift < 35; shift += 7) {
-      const byte = this.buffer[this.advance(1)] as number;
+      const byte = this.buffer[this.#advance(1)] as number;
       value |= (byte & 0x7f) << shift;
       if (byte < 0x80) return value >>> 0;
     }
@@ -99,7 +99,7 @@ export class Reader {
   varlong(): bigint {
     let value = 0n;
     for (let shift = 0n; shift < 70n; shift += 7n) {
-      const byte = this.buffer[this.advance(1)] as number;
+      const byte = this.buffer[this.#advance(1)] as number;
       value |= BigInt(byte & 0x7f) << shift;
       if (byte < 0x80) {
         const unsignedValue = BigInt.asUintN(64, value);
@@ -110,86 +110,86 @@ export class Reader {
   }
 
   string(): string {
-    return this.requireNonNull(this.nullableString());
+    return this.#requireNonNull(this.nullableString());
   }
 
   nullableString(): string | null {
-    return this.readStringOfLength(this.int16());
+    return this.#readStringOfLength(this.int16());
   }
 
   compactString(): string {
-    return this.requireNonNull(this.compactNullableString());
+    return this.#requireNonNull(this.compactNullableString());
   }
 
   compactNullableString(): string | null {
-    return this.readStringOfLength(this.readCompactLength());
+    return this.#readStringOfLength(this.#readCompactLength());
   }
 
-  private readStringOfLength(length: number): string | null {
+  #readStringOfLength(length: number): string | null {
     if (length < 0) return null;
     if (length > MAX_STRING_BYTES)
       throw new DecodeError(`string of ${length} bytes, more than ${MAX_STRING_BYTES}`, this.position);
-    const start = this.advance(length);
+    const start = this.#advance(length);
     return this.buffer.toString('utf8', start, start + length);
   }
 
   bytes(): Buffer {
-    return this.requireNonNull(this.nullableBytes());
+    return this.#requireNonNull(this.nullableBytes());
   }
 
   nullableBytes(): Buffer | null {
-    return this.readBytesOfLength(this.int32());
+    return this.#readBytesOfLength(this.int32());
   }
 
   compactBytes(): Buffer {
-    return this.requireNonNull(this.compactNullableBytes());
+    return this.#requireNonNull(this.compactNullableBytes());
   }
 
   compactNullableBytes(): Buffer | null {
-    return this.readBytesOfLength(this.readCompactLength());
+    return this.#readBytesOfLength(this.#readCompactLength());
   }
 
-  private readBytesOfLength(length: number): Buffer | null {
+  #readBytesOfLength(length: number): Buffer | null {
     if (length < 0) return null;
-    const start = this.advance(length);
+    const start = this.#advance(length);
     return this.buffer.subarray(start, start + length);
   }
 
   arrayLength(): number {
-    return this.requireNonNull(this.nullableArrayLength());
+    return this.#requireNonNull(this.nullableArrayLength());
   }
 
   nullableArrayLength(): number | null {
-    return this.checkArrayLength(this.int32());
+    return this.#checkArrayLength(this.int32());
   }
 
   compactArrayLength(): number {
-    return this.requireNonNull(this.compactNullableArrayLength());
+    return this.#requireNonNull(this.compactNullableArrayLength());
   }
 
   compactNullableArrayLength(): number | null {
-    return this.checkArrayLength(this.readCompactLength());
+    return this.#checkArrayLength(this.#readCompactLength());
   }
 
-  private checkArrayLength(length: number): number | null {
+  #checkArrayLength(length: number): number | null {
     if (length < 0) return null;
     if (length > this.remaining)
       throw new DecodeError(`array of ${length} elements with ${this.remaining} bytes left`, this.position);
     return length;
   }
 
-  private readCompactLength(): number {
+  #readCompactLength(): number {
     return (this.uvarint() | 0) - 1;
   }
 
-  private requireNonNull<T>(value: T | null): T {
+  #requireNonNull<T>(value: T | null): T {
     if (value === null) throw new DecodeError('null where the schema allows none', this.position);
     return value;
   }
 
   /** Keeps a tagged field that is not in the schema. `size` is the size of its data. */
   unknownTag(tag: number, size: number, collectedTags: UnknownTag[] | undefined): UnknownTag[] {
-    const start = this.advance(size);
+    const start = this.#advance(size);
     const taggedField = { tag, data: this.buffer.subarray(start, start + size) };
     if (collectedTags === undefined) return [taggedField];
     collectedTags.push(taggedField);

@@ -24,28 +24,28 @@ export type Bytes = Buffer | readonly Buffer[] | FileRange;
 const NO_CHUNKS: Chunk[] = [];
 
 export class Writer {
-  private block: Buffer;
-  private writePosition = 0;
+  #block: Buffer;
+  #writePosition = 0;
   /** Start of the part of `block` that is not in `finishedChunks` yet. */
-  private pendingStart = 0;
-  private finishedChunks: Chunk[] = NO_CHUNKS;
-  private finishedBytes = 0;
+  #pendingStart = 0;
+  #finishedChunks: Chunk[] = NO_CHUNKS;
+  #finishedBytes = 0;
   /** Whether the message contains an error code other than NONE. */
   hasError = false;
 
   constructor(firstBlockBytes = FIRST_BLOCK_BYTES) {
-    this.block = Buffer.allocUnsafe(firstBlockBytes);
+    this.#block = Buffer.allocUnsafe(firstBlockBytes);
   }
 
   get size(): number {
-    return this.finishedBytes + this.writePosition - this.pendingStart;
+    return this.#finishedBytes + this.#writePosition - this.#pendingStart;
   }
 
   /** The finished message. The writer cannot be used afterwards. */
   chunks(): Chunk[] {
-    if (this.finishedChunks.length === 0 && this.writePosition > 0) return [this.block.subarray(0, this.writePosition)];
-    this.finishPendingChunk();
-    return this.finishedChunks;
+    if (this.#finishedChunks.length === 0 && this.#writePosition > 0) return [this.#block.subarray(0, this.#writePosition)];
+    this.#finishPendingChunk();
+    return this.#finishedChunks;
   }
 
   /** The finished message in one buffer; it must not contain file ranges. The writer cannot be used afterwards. */
@@ -54,44 +54,44 @@ export class Writer {
     return chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
   }
 
-  private finishPendingChunk(): void {
-    if (this.writePosition > this.pendingStart) {
-      this.pushChunk(this.block.subarray(this.pendingStart, this.writePosition));
-      this.finishedBytes += this.writePosition - this.pendingStart;
-      this.pendingStart = this.writePosition;
+  #finishPendingChunk(): void {
+    if (this.#writePosition > this.#pendingStart) {
+      this.#pushChunk(this.#block.subarray(this.#pendingStart, this.#writePosition));
+      this.#finishedBytes += this.#writePosition - this.#pendingStart;
+      this.#pendingStart = this.#writePosition;
     }
   }
 
-  private reserve(size: number): number {
-    const position = this.writePosition;
-    if (position + size > this.block.length) return this.grow(size);
-    this.writePosition = position + size;
+  #reserve(size: number): number {
+    const position = this.#writePosition;
+    if (position + size > this.#block.length) return this.#grow(size);
+    this.#writePosition = position + size;
     return position;
   }
 
-  private grow(size: number): number {
-    const pendingBytes = this.writePosition - this.pendingStart;
-    const block = Buffer.allocUnsafe(Math.max(this.block.length * 2, pendingBytes + size));
-    this.block.copy(block, 0, this.pendingStart, this.writePosition);
-    this.block = block;
-    this.pendingStart = 0;
-    this.writePosition = pendingBytes + size;
+  #grow(size: number): number {
+    const pendingBytes = this.#writePosition - this.#pendingStart;
+    const block = Buffer.allocUnsafe(Math.max(this.#block.length * 2, pendingBytes + size));
+    this.#block.copy(block, 0, this.#pendingStart, this.#writePosition);
+    this.#block = block;
+    this.#pendingStart = 0;
+    this.#writePosition = pendingBytes + size;
     return pendingBytes;
   }
 
   bool(value: boolean): void {
-    const position = this.reserve(1);
-    this.block[position] = value ? 1 : 0;
+    const position = this.#reserve(1);
+    this.#block[position] = value ? 1 : 0;
   }
 
   int8(value: number): void {
-    const position = this.reserve(1);
-    this.block.writeInt8(value, position);
+    const position = this.#reserve(1);
+    this.#block.writeInt8(value, position);
   }
 
   int16(value: number): void {
-    const position = this.reserve(2);
-    this.block.writeInt16BE(value, position);
+    const position = this.#reserve(2);
+    this.#block.writeInt16BE(value, position);
   }
 
   errorCode(value: number): void {
@@ -100,51 +100,51 @@ export class Writer {
   }
 
   uint16(value: number): void {
-    const position = this.reserve(2);
-    this.block.writeUInt16BE(value, position);
+    const position = this.#reserve(2);
+    this.#block.writeUInt16BE(value, position);
   }
 
   int32(value: number): void {
-    const position = this.reserve(4);
-    this.block.writeInt32BE(value, position);
+    const position = this.#reserve(4);
+    this.#block.writeInt32BE(value, position);
   }
 
   uint32(value: number): void {
-    const position = this.reserve(4);
-    this.block.writeUInt32BE(value, position);
+    const position = this.#reserve(4);
+    this.#block.writeUInt32BE(value, position);
   }
 
   /** A number must be a safe integer, so that no value is rounded. */
   int64(value: bigint | number): void {
-    const position = this.reserve(8);
+    const position = this.#reserve(8);
     if (typeof value === 'bigint') {
-      this.block.writeBigInt64BE(value, position);
+      this.#block.writeBigInt64BE(value, position);
       return;
     }
     if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is not a safe integer`);
-    this.block.writeInt32BE(Math.floor(value / 0x1_0000_0000), position);
-    this.block.writeUInt32BE(value >>> 0, position + 4);
+    this.#block.writeInt32BE(Math.floor(value / 0x1_0000_0000), position);
+    this.#block.writeUInt32BE(value >>> 0, position + 4);
   }
 
   float64(value: number): void {
-    const position = this.reserve(8);
-    this.block.writeDoubleBE(value, position);
+    const position = this.#reserve(8);
+    this.#block.writeDoubleBE(value, position);
   }
 
   uuid(value: string): void {
-    const position = this.reserve(16);
-    writeUuid(this.block, value, position);
+    const position = this.#reserve(16);
+    writeUuid(this.#block, value, position);
   }
 
   uvarint(value: number): void {
     let remainingBits = value >>> 0;
     while (remainingBits > 0x7f) {
-      const position = this.reserve(1);
-      this.block[position] = (remainingBits & 0x7f) | 0x80;
+      const position = this.#reserve(1);
+      this.#block[position] = (remainingBits & 0x7f) | 0x80;
       remainingBits >>>= 7;
     }
-    const position = this.reserve(1);
-    this.block[position] = remainingBits;
+    const position = this.#reserve(1);
+    this.#block[position] = remainingBits;
   }
 
   varint(value: number): void {
@@ -155,17 +155,17 @@ export class Writer {
     let remainingBits = BigInt.asUintN(64, (value << 1n) ^ (value >> 63n));
     while (remainingBits > 0x7fn) {
       this.bool(false);
-      this.block[this.writePosition - 1] = Number(remainingBits & 0x7fn) | 0x80;
+      this.#block[this.#writePosition - 1] = Number(remainingBits & 0x7fn) | 0x80;
       remainingBits >>= 7n;
     }
-    const position = this.reserve(1);
-    this.block[position] = Number(remainingBits);
+    const position = this.#reserve(1);
+    this.#block[position] = Number(remainingBits);
   }
 
   string(value: string): void {
     const size = measureStringBytes(value);
     this.int16(size);
-    this.writeUtf8(value, size);
+    this.#writeUtf8(value, size);
   }
 
   nullableString(value: string | null): void {
@@ -174,24 +174,24 @@ export class Writer {
   }
 
   compactString(value: string): void {
-    if (value.length <= MAX_SHORT_STRING_LENGTH && this.tryWriteShortAsciiString(value)) return;
+    if (value.length <= MAX_SHORT_STRING_LENGTH && this.#tryWriteShortAsciiString(value)) return;
     const size = measureStringBytes(value);
     this.uvarint(size + 1);
-    this.writeUtf8(value, size);
+    this.#writeUtf8(value, size);
   }
 
   /** Writes the string if it is ASCII. Otherwise writes nothing and returns false. */
-  private tryWriteShortAsciiString(value: string): boolean {
+  #tryWriteShortAsciiString(value: string): boolean {
     const { length } = value;
-    const position = this.reserve(1 + length);
-    this.block[position] = length + 1;
+    const position = this.#reserve(1 + length);
+    this.#block[position] = length + 1;
     for (let index = 0; index < length; index++) {
       const code = value.charCodeAt(index);
       if (code > 0x7f) {
-        this.writePosition = position;
+        this.#writePosition = position;
         return false;
       }
-      this.block[position + 1 + index] = code;
+      this.#block[position + 1 + index] = code;
     }
     return true;
   }
@@ -201,9 +201,9 @@ export class Writer {
     else this.compactString(value);
   }
 
-  private writeUtf8(value: string, size: number): void {
-    const position = this.reserve(size);
-    this.block.write(value, position, size, 'utf8');
+  #writeUtf8(value: string, size: number): void {
+    const position = this.#reserve(size);
+    this.#block.write(value, position, size, 'utf8');
   }
 
   bytes(value: Bytes): void {
@@ -229,25 +229,25 @@ export class Writer {
   /** Bytes without a length. */
   raw(value: Bytes): void {
     if (!Buffer.isBuffer(value)) {
-      if ('hold' in value) this.appendWithoutCopy(value);
+      if ('hold' in value) this.#appendWithoutCopy(value);
       else for (const part of value) this.raw(part);
     } else if (value.length >= MIN_ZERO_COPY_BYTES) {
-      this.appendWithoutCopy(value);
+      this.#appendWithoutCopy(value);
     } else {
-      const position = this.reserve(value.length);
-      value.copy(this.block, position);
+      const position = this.#reserve(value.length);
+      value.copy(this.#block, position);
     }
   }
 
-  private appendWithoutCopy(chunk: Chunk): void {
-    this.finishPendingChunk();
-    this.pushChunk(chunk);
-    this.finishedBytes += chunk.length;
+  #appendWithoutCopy(chunk: Chunk): void {
+    this.#finishPendingChunk();
+    this.#pushChunk(chunk);
+    this.#finishedBytes += chunk.length;
   }
 
-  private pushChunk(chunk: Chunk): void {
-    if (this.finishedChunks.length === 0) this.finishedChunks = [chunk];
-    else this.finishedChunks.push(chunk);
+  #pushChunk(chunk: Chunk): void {
+    if (this.#finishedChunks.length === 0) this.#finishedChunks = [chunk];
+    else this.#finishedChunks.push(chunk);
   }
 
   arrayLength(value: number): void {
@@ -275,15 +275,16 @@ export class Writer {
   /** Inserts the size of the field's data before that data. `tagStart` is the result of `beginTag`. */
   endTag(tagStart: number): void {
     const size = this.size - tagStart;
-    if (this.writePosition - this.pendingStart < size) throw new Error(`a tagged field of ${size} bytes holds a passed-on view`);
+    if (this.#writePosition - this.#pendingStart < size)
+      throw new Error(`a tagged field of ${size} bytes holds a passed-on view`);
     const sizePrefixBytes = size < 0x80 ? 1 : size < 0x4000 ? 2 : size < 0x20_0000 ? 3 : size < 0x1000_0000 ? 4 : 5;
-    this.reserve(sizePrefixBytes);
-    const dataStart = this.writePosition - sizePrefixBytes - size;
-    this.block.copyWithin(dataStart + sizePrefixBytes, dataStart, dataStart + size);
-    const end = this.writePosition;
-    this.writePosition = dataStart;
+    this.#reserve(sizePrefixBytes);
+    const dataStart = this.#writePosition - sizePrefixBytes - size;
+    this.#block.copyWithin(dataStart + sizePrefixBytes, dataStart, dataStart + size);
+    const end = this.#writePosition;
+    this.#writePosition = dataStart;
     this.uvarint(size);
-    this.writePosition = end;
+    this.#writePosition = end;
   }
 
   /** Writes the unknown tagged fields with tags between `previousTag` and `nextTag`, to keep tags in ascending order. */

@@ -49,11 +49,11 @@ class NodeTimer implements Timer {
 export class NodeClock implements Clock {
   /** All pending timers, which the code that moves the clock needs. */
   readonly timers = new Set<NodeTimer>();
-  private endOfTurnCallbacks: (() => void)[] = [];
+  #endOfTurnCallbacks: (() => void)[] = [];
   /** How far `now` is ahead of the machine's time, in whole milliseconds. */
   wallClockOffsetMs = 0;
   /** How far `monotonic` is ahead of the machine's time because of skipped time. */
-  private skippedMs = 0;
+  #skippedMs = 0;
   #steadyClock: Clock | undefined;
 
   get steady(): Clock {
@@ -68,13 +68,13 @@ export class NodeClock implements Clock {
   monotonic(): number {
     // `hrtime` is as fast as performance.now(), which Node.js would have to load at the first call.
     const [seconds, nanoseconds] = hrtime();
-    return seconds * MS_PER_SECOND + nanoseconds / NS_PER_MS + this.skippedMs;
+    return seconds * MS_PER_SECOND + nanoseconds / NS_PER_MS + this.#skippedMs;
   }
 
   /** Moves the clock forward. The caller has to fire the timers that become due, and to rearm all other timers. */
   skip(ms: number): void {
     this.wallClockOffsetMs += ms;
-    this.skippedMs += ms;
+    this.#skippedMs += ms;
   }
 
   resetWallClockOffset(): void {
@@ -100,13 +100,13 @@ export class NodeClock implements Clock {
   }
 
   endOfTurn(run: () => void): void {
-    if (this.endOfTurnCallbacks.push(run) === 1) setImmediate(() => this.runEndOfTurnCallbacks());
+    if (this.#endOfTurnCallbacks.push(run) === 1) setImmediate(() => this.#runEndOfTurnCallbacks());
   }
 
   /** Callbacks that are added meanwhile run at the end of the next turn. If a callback throws, the others still run. */
-  private runEndOfTurnCallbacks(): void {
-    const callbacks = this.endOfTurnCallbacks;
-    this.endOfTurnCallbacks = [];
+  #runEndOfTurnCallbacks(): void {
+    const callbacks = this.#endOfTurnCallbacks;
+    this.#endOfTurnCallbacks = [];
     for (let i = 0; i < callbacks.length; i++) {
       try {
         (callbacks[i] as () => void)();

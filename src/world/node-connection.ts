@@ -102,63 +102,63 @@ export class NodeConnection implements Connection {
   readonly remotePort: number;
   readonly tlsPeer: TlsPeer | undefined;
   /** The socket that the operating system knows. For TLS, this is the socket below the encryption. */
-  private readonly rawSocket: Socket;
-  private readonly socket: Socket;
-  private readonly usesZeroCopyReads: boolean;
-  private events: ConnectionEvents | undefined;
+  readonly #rawSocket: Socket;
+  readonly #socket: Socket;
+  readonly #usesZeroCopyReads: boolean;
+  #events: ConnectionEvents | undefined;
   /** The number of bytes that `writeBuffer` has passed to the socket and that the socket has not yet sent. */
-  private unsentBytes = 0;
-  private needsDrain = false;
+  #unsentBytes = 0;
+  #needsDrain = false;
   /** Set when the first response with a file range is written. */
-  private sendQueue: SocketSendQueue | undefined;
+  #sendQueue: SocketSendQueue | undefined;
 
   constructor(acceptedSocket: Socket | EncryptedSocket, addresses: ConnectionAddresses) {
     const isPlaintext = acceptedSocket instanceof Socket;
     const socket = isPlaintext
       ? createZeroCopySocket(
           acceptedSocket,
-          () => this.events?.target?.() ?? (sharedReadBuffer ??= Buffer.allocUnsafeSlow(READ_BUFFER_BYTES)),
-          (chunk) => this.events?.data(chunk),
+          () => this.#events?.target?.() ?? (sharedReadBuffer ??= Buffer.allocUnsafeSlow(READ_BUFFER_BYTES)),
+          (chunk) => this.#events?.data(chunk),
         )
       : undefined;
-    this.usesZeroCopyReads = socket !== undefined;
-    this.socket = socket ?? (isPlaintext ? acceptedSocket : acceptedSocket.socket);
-    this.rawSocket = isPlaintext ? this.socket : acceptedSocket.rawSocket;
+    this.#usesZeroCopyReads = socket !== undefined;
+    this.#socket = socket ?? (isPlaintext ? acceptedSocket : acceptedSocket.socket);
+    this.#rawSocket = isPlaintext ? this.#socket : acceptedSocket.rawSocket;
     this.tlsPeer = isPlaintext ? undefined : acceptedSocket.peer;
     this.localHost = addresses.localHost;
     this.localPort = addresses.localPort;
     this.remoteHost = addresses.remoteHost;
     this.remotePort = addresses.remotePort;
     // An `error` event is always followed by `close`. If there were no listener, the error would end the process.
-    this.socket.on('error', () => undefined);
+    this.#socket.on('error', () => undefined);
     if (!isPlaintext) return;
-    this.socket.setNoDelay(true);
-    this.socket.setKeepAlive(true);
+    this.#socket.setNoDelay(true);
+    this.#socket.setKeepAlive(true);
   }
 
   start(events: ConnectionEvents): void {
-    const { socket } = this;
+    const socket = this.#socket;
     if (socket.destroyed) {
       queueMicrotask(() => events.closed());
       return;
     }
-    this.events = events;
-    if (!this.usesZeroCopyReads) socket.on('data', (chunk: Buffer) => events.data(chunk));
+    this.#events = events;
+    if (!this.#usesZeroCopyReads) socket.on('data', (chunk: Buffer) => events.data(chunk));
     // While responses wait, the socket drains after each piece of a response, so the event is passed on only when no response
     // waits.
     socket.on('drain', () => {
-      if (this.sendQueue?.isEmpty !== false) events.drain();
+      if (this.#sendQueue?.isEmpty !== false) events.drain();
     });
     if (events.ended !== undefined) {
       socket.allowHalfOpen = true;
-      socket.on('end', () => this.events?.ended?.());
+      socket.on('end', () => this.#events?.ended?.());
     }
-    socket.once('close', () => events.closed(this.sendQueue?.failure));
+    socket.once('close', () => events.closed(this.#sendQueue?.failure));
     socket.resume();
   }
 
   write(chunks: readonly Chunk[], onWritten?: () => void): boolean {
-    const { socket } = this;
+    const socket = this.#socket;
     if (socket.destroyed || socket.writableEnded) return true;
     const done =
       onWritten === undefined
@@ -166,12 +166,12 @@ export class NodeConnection implements Connection {
         : (error?: Error | null): void => {
             if (error === undefined || error === null) onWritten();
           };
-    if (this.sendQueue?.isEmpty === false || !areInMemory(chunks)) return this.enqueue(chunks, done);
-    if (chunks.length === 1 && this.tlsPeer === undefined) return this.writeBuffer(chunks[0] as Buffer, done);
+    if (this.#sendQueue?.isEmpty === false || !areInMemory(chunks)) return this.#enqueue(chunks, done);
+    if (chunks.length === 1 && this.tlsPeer === undefined) return this.#writeBuffer(chunks[0] as Buffer, done);
     let size = 0;
     for (const chunk of chunks) size += chunk.length;
-    if (this.tlsPeer !== undefined && size > MAX_CONCAT_BYTES) return this.enqueue(chunks, done);
-    if (size <= MAX_CONCAT_BYTES) return this.writeBuffer(Buffer.concat(chunks, size), done);
+    if (this.tlsPeer !== undefined && size > MAX_CONCAT_BYTES) return this.#enqueue(chunks, done);
+    if (size <= MAX_CONCAT_BYTES) return this.#writeBuffer(Buffer.concat(chunks, size), done);
     socket.cork();
     let canWriteMore = true;
     for (const [index, chunk] of chunks.entries())
@@ -180,55 +180,55 @@ export class NodeConnection implements Connection {
     return canWriteMore;
   }
 
-  private enqueue(chunks: readonly Chunk[], done: () => void): boolean {
-    this.sendQueue ??= new SocketSendQueue(this.socket, () => this.events?.drain(), this.tlsPeer !== undefined);
-    return this.sendQueue.add(chunks, done);
+  #enqueue(chunks: readonly Chunk[], done: () => void): boolean {
+    this.#sendQueue ??= new SocketSendQueue(this.#socket, () => this.#events?.drain(), this.tlsPeer !== undefined);
+    return this.#sendQueue.add(chunks, done);
   }
 
   /** Works like `socket.write`, but writes directly if the stream buffers nothing. */
-  private writeBuffer(bytes: Buffer, done: (error?: Error | null) => void): boolean {
-    const { socket } = this;
+  #writeBuffer(bytes: Buffer, done: (error?: Error | null) => void): boolean {
+    const socket = this.#socket;
     // Bytes that the stream buffers have to be sent first. TLS accepts a single write at a time, and a second direct write would
     // end the process.
     if (socket.writableLength > 0 || this.tlsPeer !== undefined) return socket.write(bytes, done);
-    this.unsentBytes += bytes.length;
+    this.#unsentBytes += bytes.length;
     writeBypassingStream(socket, bytes, (error) => {
       if (socket.destroyed) return;
-      this.unsentBytes -= bytes.length;
+      this.#unsentBytes -= bytes.length;
       done(error);
       if (error !== undefined && error !== null) socket.destroy();
-      else if (this.needsDrain && this.unsentBytes === 0) {
-        this.needsDrain = false;
-        this.events?.drain();
+      else if (this.#needsDrain && this.#unsentBytes === 0) {
+        this.#needsDrain = false;
+        this.#events?.drain();
       }
     });
-    if (this.unsentBytes < WRITE_HIGH_WATER_MARK_BYTES) return true;
-    this.needsDrain = true;
+    if (this.#unsentBytes < WRITE_HIGH_WATER_MARK_BYTES) return true;
+    this.#needsDrain = true;
     return false;
   }
 
   get takenBytes(): number {
-    return countFlushedBytes(this.rawSocket, this.sendQueue);
+    return countFlushedBytes(this.#rawSocket, this.#sendQueue);
   }
 
   pause(): void {
-    this.socket.pause();
+    this.#socket.pause();
   }
 
   resume(): void {
-    this.socket.resume();
+    this.#socket.resume();
   }
 
   whenQuiet(run: () => void): void {
-    runWhenSocketIdle(this.socket, run);
+    runWhenSocketIdle(this.#socket, run);
   }
 
   end(): void {
-    this.events = undefined;
-    endGracefully(this.socket, this.sendQueue);
+    this.#events = undefined;
+    endGracefully(this.#socket, this.#sendQueue);
   }
 
   destroy(): void {
-    this.socket.destroy();
+    this.#socket.destroy();
   }
 }

@@ -20,31 +20,31 @@ const SERVER_LIMITS = {
 };
 
 export class HttpConnectionServer {
-  private readonly server: Server;
-  private readonly tls: HttpTls | undefined;
+  readonly #server: Server;
+  readonly #tls: HttpTls | undefined;
 
   constructor(handler: HttpHandler, tls?: HttpTls) {
-    this.tls = tls;
+    this.#tls = tls;
     const onRequest = (request: IncomingMessage, response: ServerResponse): void =>
       void serveRequest(handler, request, response, tls);
-    this.server = createServer(SERVER_LIMITS, onRequest);
+    this.#server = createServer(SERVER_LIMITS, onRequest);
     // For a large body, clients wait for "100 Continue", which is sent only if the handler reads the body.
-    this.server.on('checkContinue', onRequest);
+    this.#server.on('checkContinue', onRequest);
     // This event starts the timeout checks. A server that has no listening socket of its own never emits the event itself.
-    this.server.emit('listening');
+    this.#server.emit('listening');
   }
 
   accept(socket: Socket): void {
-    const accept = (readySocket: Socket): void => void this.server.emit('connection', readySocket);
-    if (this.tls === undefined) accept(socket);
-    else this.tls.startHandshake(socket, accept);
+    const accept = (readySocket: Socket): void => void this.#server.emit('connection', readySocket);
+    if (this.#tls === undefined) accept(socket);
+    else this.#tls.startHandshake(socket, accept);
     socket.resume();
   }
 
   close(): void {
-    this.tls?.close();
-    this.server.close();
-    this.server.closeAllConnections();
+    this.#tls?.close();
+    this.#server.close();
+    this.#server.closeAllConnections();
   }
 }
 

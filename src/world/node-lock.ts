@@ -73,69 +73,69 @@ const readText = (path: string): string | undefined => ignoreErrors(() => fs.rea
 
 class HeldLock {
   readonly path: string;
-  private readonly directoryPrefix: string;
-  private readonly descriptor: number;
-  private claim: LockClaim;
-  private claimText = '';
-  private isLost = false;
+  readonly #directoryPrefix: string;
+  readonly #descriptor: number;
+  #claim: LockClaim;
+  #claimText = '';
+  #isLost = false;
   /** If true, the file is removed when it is unlocked, since Windows does not remove locked files. */
   shouldRemoveOnUnlock = false;
-  private lastCheckWallMs = 0;
-  private lastCheckMonotonicMs = 0;
-  private readonly timer: NodeJS.Timeout;
+  #lastCheckWallMs = 0;
+  #lastCheckMonotonicMs = 0;
+  readonly #timer: NodeJS.Timeout;
 
   constructor(path: string, descriptor: number, claimant: LockClaimant) {
     this.path = path;
-    this.directoryPrefix = `${dirname(path)}/`;
-    this.descriptor = descriptor;
-    this.claim = { id: generateRandomToken(), ...claimant, answer: '' };
-    runFsOperation('write', path, () => this.writeClaim());
-    this.timer = setInterval(() => this.checkClaim(), CLAIM_CHECK_INTERVAL_MS);
-    this.timer.unref();
+    this.#directoryPrefix = `${dirname(path)}/`;
+    this.#descriptor = descriptor;
+    this.#claim = { id: generateRandomToken(), ...claimant, answer: '' };
+    runFsOperation('write', path, () => this.#writeClaim());
+    this.#timer = setInterval(() => this.checkClaim(), CLAIM_CHECK_INTERVAL_MS);
+    this.#timer.unref();
   }
 
-  private writeClaim(): void {
-    this.claim = { ...this.claim, answer: generateRandomToken() };
-    this.claimText = formatClaim(this.claim);
-    fs.writeSync(this.descriptor, this.claimText, 0, 'latin1');
-    fs.ftruncateSync(this.descriptor, this.claimText.length);
-    this.recordCheckTime();
+  #writeClaim(): void {
+    this.#claim = { ...this.#claim, answer: generateRandomToken() };
+    this.#claimText = formatClaim(this.#claim);
+    fs.writeSync(this.#descriptor, this.#claimText, 0, 'latin1');
+    fs.ftruncateSync(this.#descriptor, this.#claimText.length);
+    this.#recordCheckTime();
   }
 
-  private recordCheckTime(): void {
-    this.lastCheckWallMs = Date.now();
-    this.lastCheckMonotonicMs = getMonotonicMs();
+  #recordCheckTime(): void {
+    this.#lastCheckWallMs = Date.now();
+    this.#lastCheckMonotonicMs = getMonotonicMs();
   }
 
   /** Responds to questions from other brokers. A missing or unreadable file is no sign of another broker. */
   checkClaim(): void {
     const text = readText(this.path);
-    this.recordCheckTime();
-    if (this.isLost || text === undefined || text === this.claimText) return;
+    this.#recordCheckTime();
+    if (this.#isLost || text === undefined || text === this.#claimText) return;
     const storedClaim = parseClaim(text);
-    if (storedClaim !== undefined && storedClaim.id !== this.claim.id) this.isLost = true;
-    else ignoreErrors(() => this.writeClaim());
+    if (storedClaim !== undefined && storedClaim.id !== this.#claim.id) this.#isLost = true;
+    else ignoreErrors(() => this.#writeClaim());
   }
 
   get isStillOwned(): boolean {
     this.checkClaim();
-    return !this.isLost;
+    return !this.#isLost;
   }
 
   /** Uses both clocks, since the monotonic clock stops while the machine sleeps, and the wall clock can be changed. */
-  private get mayBeLost(): boolean {
-    const elapsedMs = Math.abs(Date.now() - this.lastCheckWallMs);
-    return this.isLost || Math.max(elapsedMs, getMonotonicMs() - this.lastCheckMonotonicMs) > CLAIM_VALIDITY_MS;
+  get #mayBeLost(): boolean {
+    const elapsedMs = Math.abs(Date.now() - this.#lastCheckWallMs);
+    return this.#isLost || Math.max(elapsedMs, getMonotonicMs() - this.#lastCheckMonotonicMs) > CLAIM_VALIDITY_MS;
   }
 
   assertOwned(operation: string, path: string): void {
-    if (!path.startsWith(this.directoryPrefix) || !this.mayBeLost || this.isStillOwned) return;
+    if (!path.startsWith(this.#directoryPrefix) || !this.#mayBeLost || this.isStillOwned) return;
     throw new StorageFailure(operation, path, 'another broker has taken the data directory over while this one was paused');
   }
 
   release(): void {
-    clearInterval(this.timer);
-    if (this.isStillOwned) ignoreErrors(() => fs.ftruncateSync(this.descriptor, 0));
+    clearInterval(this.#timer);
+    if (this.isStillOwned) ignoreErrors(() => fs.ftruncateSync(this.#descriptor, 0));
   }
 }
 

@@ -42,12 +42,12 @@ export class NodeNetwork implements Network {
     post: async (...notice) => (await import('./node-notices.ts')).servePortNotice(...notice),
     read: async (...address) => (await import('./node-notices.ts')).readPortNotice(...address),
   };
-  private readonly backlog: number;
-  private readonly publishedAddress: PublishedAddress | undefined;
+  readonly #backlog: number;
+  readonly #publishedAddress: PublishedAddress | undefined;
 
   constructor(options: NodeNetworkOptions = {}) {
-    this.backlog = options.backlog ?? 511;
-    this.publishedAddress = options.publishedAddress;
+    this.#backlog = options.backlog ?? 511;
+    this.#publishedAddress = options.publishedAddress;
   }
 
   async listen(
@@ -59,7 +59,7 @@ export class NodeNetwork implements Network {
     const createConnection =
       tls === undefined ? createPlaintextConnection : (await import('./node-tls.ts')).createTlsAcceptor(tls);
     const open = (address: string, requestedPort: number): Promise<ListeningSocket> =>
-      this.open(address, requestedPort, (socket, connectionAddresses) => accept(createConnection(socket, connectionAddresses)));
+      this.#open(address, requestedPort, (socket, connectionAddresses) => accept(createConnection(socket, connectionAddresses)));
     if (!isWildcardHost(host)) return listenOnAllAddresses(await resolveBindAddresses(host), port, open);
     const checkLoopbackPortFree = async (): Promise<void> =>
       port === 0 ? undefined : assertPortFree(LOOPBACK_ADDRESSES, port, open);
@@ -99,16 +99,16 @@ export class NodeNetwork implements Network {
       : (await import('./node-tls-caller.ts')).connectTls(socket, host, tls, connectionAddresses, signal);
   }
 
-  private open(
+  #open(
     address: string,
     port: number,
     accept: (socket: Socket, connectionAddresses: ConnectionAddresses) => void,
   ): Promise<ListeningSocket> {
     const isWildcardListener = WILDCARD_ADDRESSES.includes(address);
     const server = createServer({ pauseOnConnect: true }, (socket) => {
-      if (admitSocket(socket)) accept(socket, getConnectionAddresses(socket, isWildcardListener, this.publishedAddress));
+      if (admitSocket(socket)) accept(socket, getConnectionAddresses(socket, isWildcardListener, this.#publishedAddress));
     });
-    return listenOnAddress(server, address, port, this.backlog);
+    return listenOnAddress(server, address, port, this.#backlog);
   }
 
   lookUp(host: string): Promise<readonly string[]> {

@@ -72,139 +72,140 @@ export class SocketSendQueue {
   sentBytes = 0;
   /** The reason why the socket was closed, if a file could not be sent. */
   failure: StorageFailure | undefined;
-  private readonly socket: Socket;
-  private readonly onDrain: () => void;
+  readonly #socket: Socket;
+  readonly #onDrain: () => void;
   /** True for TLS. The socket then has to process all bytes, and copies the bytes that it is given. */
-  private readonly isEncrypted: boolean;
+  readonly #isEncrypted: boolean;
   /** Chunks that are still to be sent. A function in this list runs when its turn comes. */
-  private readonly queuedItems: (Buffer | FileTransfer | (() => void))[] = [];
-  private currentTransfer: FileTransfer | undefined;
+  readonly #queuedItems: (Buffer | FileTransfer | (() => void))[] = [];
+  #currentTransfer: FileTransfer | undefined;
   /**
    * Bytes to encrypt together with the first bytes of the part. A separate write for them would cost as much as a whole piece.
    */
-  private pendingPrefix: Buffer | undefined;
+  #pendingPrefix: Buffer | undefined;
   /** The next piece of the current part, which has already been read. */
-  private prefetchedChunk: FileChunk | undefined;
+  #prefetchedChunk: FileChunk | undefined;
   /** The file from which a piece is currently being read. */
-  private fileBeingRead: HeldFile | undefined;
+  #fileBeingRead: HeldFile | undefined;
   /** The operating system has not yet taken all bytes of the socket. */
-  private isSocketBusy = false;
+  #isSocketBusy = false;
 
   /** `onDrain` is called once the operating system has accepted all bytes, if `add` has returned false. */
   constructor(socket: Socket, onDrain: () => void, isEncrypted = false) {
-    this.socket = socket;
-    this.onDrain = onDrain;
-    this.isEncrypted = isEncrypted;
-    socket.once('close', () => this.discardQueue());
+    this.#socket = socket;
+    this.#onDrain = onDrain;
+    this.#isEncrypted = isEncrypted;
+    socket.once('close', () => this.#discardQueue());
   }
 
   get isEmpty(): boolean {
-    return !this.isSocketBusy && this.currentTransfer === undefined && this.queuedItems.length === 0;
+    return !this.#isSocketBusy && this.#currentTransfer === undefined && this.#queuedItems.length === 0;
   }
 
   /** Returns whether the operating system has accepted all bytes. `onWritten` runs once it has accepted these chunks. */
   add(chunks: readonly Chunk[], onWritten: () => void): boolean {
-    this.runOrDestroySocket(() => {
-      for (const chunk of chunks) this.queuedItems.push(Buffer.isBuffer(chunk) ? chunk : createFileTransfer(chunk));
-      this.queuedItems.push(onWritten);
-      this.processQueue();
+    this.#runOrDestroySocket(() => {
+      for (const chunk of chunks) this.#queuedItems.push(Buffer.isBuffer(chunk) ? chunk : createFileTransfer(chunk));
+      this.#queuedItems.push(onWritten);
+      this.#processQueue();
     });
     return this.isEmpty;
   }
 
   /** Sends the rest, then calls `onWritten`. Keeps all files open until then, because shutdown closes the logs. */
   end(onWritten: () => void): void {
-    this.runOrDestroySocket(() => {
-      if (this.currentTransfer !== undefined) this.currentTransfer.kept ??= this.fileBeingRead;
-      for (const transfer of this.listTransfers()) transfer.kept ??= transfer.range.hold();
+    this.#runOrDestroySocket(() => {
+      if (this.#currentTransfer !== undefined) this.#currentTransfer.kept ??= this.#fileBeingRead;
+      for (const transfer of this.#listTransfers()) transfer.kept ??= transfer.range.hold();
     });
-    if (!this.socket.destroyed) this.add([], onWritten);
+    if (!this.#socket.destroyed) this.add([], onWritten);
   }
 
-  private listTransfers(): FileTransfer[] {
-    const { currentTransfer: transfer, queuedItems } = this;
+  #listTransfers(): FileTransfer[] {
+    const transfer = this.#currentTransfer;
+    const queuedItems = this.#queuedItems;
     const queuedTransfers = queuedItems.filter(
       (item): item is FileTransfer => typeof item !== 'function' && !Buffer.isBuffer(item),
     );
     return transfer === undefined ? queuedTransfers : [transfer, ...queuedTransfers];
   }
 
-  private runOrDestroySocket(run: () => void): void {
+  #runOrDestroySocket(run: () => void): void {
     try {
       run();
     } catch (error) {
       if (!(error instanceof StorageFailure)) throw error;
       this.failure = error;
       // The peer expects the full length, so the connection has to be closed. The log detects a disk failure by itself.
-      this.socket.destroy();
-      this.discardQueue();
+      this.#socket.destroy();
+      this.#discardQueue();
     }
   }
 
-  private processQueue(): void {
-    while (!this.isSocketBusy) {
-      if (this.currentTransfer === undefined) {
-        if (!this.startItem(this.queuedItems.shift())) return;
-      } else if (!this.continueTransfer(this.currentTransfer)) return;
+  #processQueue(): void {
+    while (!this.#isSocketBusy) {
+      if (this.#currentTransfer === undefined) {
+        if (!this.#startItem(this.#queuedItems.shift())) return;
+      } else if (!this.#continueTransfer(this.#currentTransfer)) return;
     }
   }
 
   /** Continues when the socket or the disk is ready. */
-  private resumeProcessing(): void {
-    if (this.socket.destroyed) return;
-    this.runOrDestroySocket(() => this.processQueue());
-    if (this.isEmpty) this.onDrain();
+  #resumeProcessing(): void {
+    if (this.#socket.destroyed) return;
+    this.#runOrDestroySocket(() => this.#processQueue());
+    if (this.isEmpty) this.#onDrain();
   }
 
-  private startItem(nextItem: Buffer | FileTransfer | (() => void) | undefined): boolean {
+  #startItem(nextItem: Buffer | FileTransfer | (() => void) | undefined): boolean {
     if (nextItem === undefined) return false;
     if (typeof nextItem === 'function') nextItem();
     else if (Buffer.isBuffer(nextItem))
-      this.writeToSocket(this.isEncrypted ? this.takeFirstTlsChunk(nextItem) : this.sendPrefixAndGetRemainder(nextItem));
-    else this.currentTransfer = nextItem;
+      this.#writeToSocket(this.#isEncrypted ? this.#takeFirstTlsChunk(nextItem) : this.#sendPrefixAndGetRemainder(nextItem));
+    else this.#currentTransfer = nextItem;
     return true;
   }
 
-  private takeFirstTlsChunk(bytes: Buffer): Buffer {
-    const [nextItem] = this.queuedItems;
+  #takeFirstTlsChunk(bytes: Buffer): Buffer {
+    const [nextItem] = this.#queuedItems;
     if (
       bytes.length <= MAX_PREFIX_BYTES &&
       nextItem !== undefined &&
       typeof nextItem !== 'function' &&
       !Buffer.isBuffer(nextItem)
     ) {
-      this.pendingPrefix = bytes;
+      this.#pendingPrefix = bytes;
       return bytes.subarray(bytes.length);
     }
     if (bytes.length <= READ_CHUNK_BYTES) return bytes;
-    this.queuedItems.unshift(bytes.subarray(READ_CHUNK_BYTES));
+    this.#queuedItems.unshift(bytes.subarray(READ_CHUNK_BYTES));
     return bytes.subarray(0, READ_CHUNK_BYTES);
   }
 
   /** Sends the bytes before a file range with it, so that the peer wakes up once. Returns the rest. */
-  private sendPrefixAndGetRemainder(bytes: Buffer): Buffer {
-    const [nextItem] = this.queuedItems;
-    const { _handle: handle } = this.socket as unknown as SocketInternals;
+  #sendPrefixAndGetRemainder(bytes: Buffer): Buffer {
+    const [nextItem] = this.#queuedItems;
+    const { _handle: handle } = this.#socket as unknown as SocketInternals;
     if (nextItem === undefined || typeof nextItem === 'function' || Buffer.isBuffer(nextItem)) return bytes;
-    if (handle?.fd === undefined || handle.writeQueueSize !== 0 || this.socket.writableLength > 0) return bytes;
+    if (handle?.fd === undefined || handle.writeQueueSize !== 0 || this.#socket.writableLength > 0) return bytes;
     const sentBytes = getSystemCalls()?.sendWithMoreFlag(handle.fd, bytes) ?? 0;
     this.sentBytes += sentBytes;
     return bytes.subarray(sentBytes);
   }
 
   /** Sends the next bytes of the part. Returns false if it has to wait for the disk. */
-  private continueTransfer(transfer: FileTransfer): boolean {
-    if (this.prefetchedChunk !== undefined) this.writeFileChunk(transfer, this.prefetchedChunk);
-    else if (this.fileBeingRead !== undefined) return false;
-    else if (!this.sendFromPageCache(transfer)) {
-      const { pendingPrefix } = this;
-      this.pendingPrefix = undefined;
-      if (pendingPrefix !== undefined) this.writeToSocket(pendingPrefix);
-      else this.readAhead(transfer);
+  #continueTransfer(transfer: FileTransfer): boolean {
+    if (this.#prefetchedChunk !== undefined) this.#writeFileChunk(transfer, this.#prefetchedChunk);
+    else if (this.#fileBeingRead !== undefined) return false;
+    else if (!this.#sendFromPageCache(transfer)) {
+      const pendingPrefix = this.#pendingPrefix;
+      this.#pendingPrefix = undefined;
+      if (pendingPrefix !== undefined) this.#writeToSocket(pendingPrefix);
+      else this.#readAhead(transfer);
       return pendingPrefix !== undefined;
     }
     if (transfer.position < transfer.end) return true;
-    this.currentTransfer = undefined;
+    this.#currentTransfer = undefined;
     transfer.kept?.giveBack();
     return true;
   }
@@ -212,8 +213,8 @@ export class SocketSendQueue {
   /**
    * Sends as many bytes as the socket accepts. Returns false if the bytes are not in the page cache or cannot be sent from there.
    */
-  private sendFromPageCache(transfer: FileTransfer): boolean {
-    if (this.isEncrypted) return this.encryptFromPageCache(transfer);
+  #sendFromPageCache(transfer: FileTransfer): boolean {
+    if (this.#isEncrypted) return this.#encryptFromPageCache(transfer);
     const syscalls = getSystemCalls();
     if (syscalls === null) return false;
     return withFile(transfer, (file) => {
@@ -221,87 +222,87 @@ export class SocketSendQueue {
       const size = Math.min(MAX_SENDFILE_BYTES, endPosition - transfer.position);
       if (!(file instanceof NodeFile) || !file.isInMemory(transfer.position, size)) return false;
       // Looked up last: opening the file may have closed this connection, and the file may have its descriptor now.
-      const socketDescriptor = (this.socket as unknown as SocketInternals)._handle?.fd;
+      const socketDescriptor = (this.#socket as unknown as SocketInternals)._handle?.fd;
       if (socketDescriptor === undefined) return false;
       const sentBytes = syscalls.sendFile(socketDescriptor, file.descriptor, transfer.position, size);
       transfer.position += sentBytes;
       this.sentBytes += sentBytes;
-      if (sentBytes < size) this.writeDrainProbe(transfer, file, size - sentBytes);
+      if (sentBytes < size) this.#writeDrainProbe(transfer, file, size - sentBytes);
       return true;
     });
   }
 
   /** A synchronous read from the page cache costs less than a read in another thread. */
-  private encryptFromPageCache(transfer: FileTransfer): boolean {
+  #encryptFromPageCache(transfer: FileTransfer): boolean {
     return withFile(transfer, (file) => {
-      const prefixBytes = this.pendingPrefix?.length ?? 0;
+      const prefixBytes = this.#pendingPrefix?.length ?? 0;
       const size = Math.min(READ_CHUNK_BYTES - prefixBytes, transfer.end - transfer.position);
       if (!file.isInMemory(transfer.position, size)) return false;
       const memory = sharedPlaintextBuffer ?? Buffer.allocUnsafeSlow(READ_CHUNK_BYTES);
       sharedPlaintextBuffer = undefined;
-      this.pendingPrefix?.copy(memory);
-      this.pendingPrefix = undefined;
+      this.#pendingPrefix?.copy(memory);
+      this.#pendingPrefix = undefined;
       assertFullRead(file, file.read(memory.subarray(prefixBytes, prefixBytes + size), transfer.position), size);
       transfer.position += size;
       const filledBytes =
-        prefixBytes + size + (transfer.position === transfer.end ? this.copyNextQueuedBuffer(memory, prefixBytes + size) : 0);
-      this.writeToSocket(memory.subarray(0, filledBytes), () => (sharedPlaintextBuffer = memory));
+        prefixBytes + size + (transfer.position === transfer.end ? this.#copyNextQueuedBuffer(memory, prefixBytes + size) : 0);
+      this.#writeToSocket(memory.subarray(0, filledBytes), () => (sharedPlaintextBuffer = memory));
       return true;
     });
   }
 
   /** Copies the next buffer to `memory` if there is room for it. Returns the number of bytes copied. */
-  private copyNextQueuedBuffer(memory: Buffer, position: number): number {
-    const [nextItem] = this.queuedItems;
+  #copyNextQueuedBuffer(memory: Buffer, position: number): number {
+    const [nextItem] = this.#queuedItems;
     if (!Buffer.isBuffer(nextItem) || nextItem.length > memory.length - position) return 0;
-    this.queuedItems.shift();
+    this.#queuedItems.shift();
     return nextItem.copy(memory, position);
   }
 
   /** Writes a few bytes of the file through the full socket. When the socket has sent them, it has room for more. */
-  private writeDrainProbe(transfer: FileTransfer, file: GivenFile, cachedBytes: number): void {
+  #writeDrainProbe(transfer: FileTransfer, file: GivenFile, cachedBytes: number): void {
     const bytes = Buffer.allocUnsafeSlow(Math.min(DRAIN_PROBE_BYTES, cachedBytes));
     assertFullRead(file, file.read(bytes, transfer.position), bytes.length);
     transfer.position += bytes.length;
-    this.writeToSocket(bytes);
+    this.#writeToSocket(bytes);
   }
 
-  private writeFileChunk(transfer: FileTransfer, { memory, size }: FileChunk): void {
-    this.prefetchedChunk = undefined;
+  #writeFileChunk(transfer: FileTransfer, { memory, size }: FileChunk): void {
+    this.#prefetchedChunk = undefined;
     transfer.position += size;
-    this.writeToSocket(memory.subarray(0, size), () => {
+    this.#writeToSocket(memory.subarray(0, size), () => {
       if (spareBuffers.length < MAX_SPARE_BUFFERS) spareBuffers.push(memory);
     });
-    if (transfer.position < transfer.end) this.readAhead(transfer);
+    if (transfer.position < transfer.end) this.#readAhead(transfer);
   }
 
   /**
    * Reads the next bytes in another thread. If the system can send files, they are only loaded into the page cache, which saves
    * copies and switches between threads. If they are not in the page cache when it is their turn, they are read as a piece.
    */
-  private readAhead(transfer: FileTransfer): void {
+  #readAhead(transfer: FileTransfer): void {
     const { position, end } = transfer;
     const heldFile = transfer.kept ?? transfer.range.hold();
     const { file } = heldFile;
     const shouldOnlyCache =
-      !this.isEncrypted && position >= transfer.cachedTo && file instanceof NodeFile && getSystemCalls() !== null;
+      !this.#isEncrypted && position >= transfer.cachedTo && file instanceof NodeFile && getSystemCalls() !== null;
     const size = Math.min(shouldOnlyCache ? MAX_SENDFILE_BYTES : READ_CHUNK_BYTES, end - position);
     const pendingRead = shouldOnlyCache
       ? file.cacheLater(position, size).then(() => undefined)
       : readFileChunk(file, position, size);
-    this.fileBeingRead = heldFile;
+    this.#fileBeingRead = heldFile;
     const finishRead = (run: () => void): void => {
-      this.fileBeingRead = undefined;
-      const isDropped = this.currentTransfer !== transfer;
+      this.#fileBeingRead = undefined;
+      const isDropped = this.#currentTransfer !== transfer;
       if (isDropped || heldFile !== transfer.kept) heldFile.giveBack();
-      if (!isDropped) this.runOrDestroySocket(run);
+      if (!isDropped) this.#runOrDestroySocket(run);
     };
     pendingRead.then(
       (fileChunk) =>
         finishRead(() => {
           if (fileChunk === undefined) transfer.cachedTo = position + size;
-          else this.prefetchedChunk = fileChunk;
-          if (!this.isSocketBusy) this.resumeProcessing();
+          else this.#prefetchedChunk = fileChunk;
+          if (!this.#isSocketBusy) this.#resumeProcessing();
         }),
       (error: unknown) =>
         finishRead(() => {
@@ -311,32 +312,32 @@ export class SocketSendQueue {
   }
 
   /** Writes `bytes` to the socket. `done` runs once the memory of `bytes` is free. */
-  private writeToSocket(bytes: Buffer, done?: () => void): void {
-    const { socket } = this;
+  #writeToSocket(bytes: Buffer, done?: () => void): void {
+    const socket = this.#socket;
     if (bytes.length === 0) return;
     let isAsyncCompletion = false;
-    const isCopied = this.isEncrypted && socket.writableLength === 0;
+    const isCopied = this.#isEncrypted && socket.writableLength === 0;
     const onWritten = (error?: Error | null): void => {
-      this.isSocketBusy = false;
+      this.#isSocketBusy = false;
       if (error !== undefined && error !== null) socket.destroy();
       else if (!isCopied) done?.();
-      if (isAsyncCompletion) this.resumeProcessing();
+      if (isAsyncCompletion) this.#resumeProcessing();
     };
-    this.isSocketBusy = true;
+    this.#isSocketBusy = true;
     // Bytes that the stream buffers have to be sent first, and TLS accepts a single write at a time.
-    if (socket.writableLength > 0 || this.isEncrypted) socket.write(bytes, onWritten);
+    if (socket.writableLength > 0 || this.#isEncrypted) socket.write(bytes, onWritten);
     else writeBypassingStream(socket, bytes, onWritten);
     if (isCopied) done?.();
     isAsyncCompletion = true;
   }
 
-  private discardQueue(): void {
+  #discardQueue(): void {
     // A file that is being read is released when the read has finished.
-    for (const { kept } of this.listTransfers()) if (kept !== this.fileBeingRead) kept?.giveBack();
-    this.currentTransfer = undefined;
-    this.prefetchedChunk = undefined;
-    this.pendingPrefix = undefined;
-    this.queuedItems.length = 0;
+    for (const { kept } of this.#listTransfers()) if (kept !== this.#fileBeingRead) kept?.giveBack();
+    this.#currentTransfer = undefined;
+    this.#prefetchedChunk = undefined;
+    this.#pendingPrefix = undefined;
+    this.#queuedItems.length = 0;
   }
 }
 

@@ -38,41 +38,41 @@ const formatClockSkewNote = (aheadMs: number): string =>
 export class VirtualClock implements GivenClock {
   /** @internal */
   readonly steady: Clock = this;
-  private readonly epochMs: number;
-  private elapsedMs = 0;
-  private setBackMs = 0;
-  private order = 0;
-  private readonly waiting = new Set<PendingTimer>();
-  private readonly keepers = new Set<(ms: number) => void>();
-  private readonly atEndOfTurn: (run: () => void) => void;
+  readonly #epochMs: number;
+  #elapsedMs = 0;
+  #setBackMs = 0;
+  #order = 0;
+  readonly #waiting = new Set<PendingTimer>();
+  readonly #keepers = new Set<(ms: number) => void>();
+  readonly #atEndOfTurn: (run: () => void) => void;
 
   /** `atEndOfTurn` runs a function at the end of the current turn; a simulation passes its own implementation. */
   constructor(epochMs = Date.now(), scheduleAtEndOfTurn: (run: () => void) => void = (run) => void setImmediate(run)) {
-    this.epochMs = epochMs;
-    this.atEndOfTurn = scheduleAtEndOfTurn;
+    this.#epochMs = epochMs;
+    this.#atEndOfTurn = scheduleAtEndOfTurn;
   }
 
   now(): number {
-    return Math.floor(this.epochMs + this.aheadMs);
+    return Math.floor(this.#epochMs + this.aheadMs);
   }
 
   monotonic(): number {
-    return this.elapsedMs;
+    return this.#elapsedMs;
   }
 
   after(delayMs: number, run: () => void | Promise<void>): Timer {
-    const entry = { deadlineMs: this.elapsedMs + Math.max(0, delayMs), order: this.order++, run };
-    this.waiting.add(entry);
-    return { cancel: () => void this.waiting.delete(entry) };
+    const entry = { deadlineMs: this.#elapsedMs + Math.max(0, delayMs), order: this.#order++, run };
+    this.#waiting.add(entry);
+    return { cancel: () => void this.#waiting.delete(entry) };
   }
 
   endOfTurn(run: () => void): void {
-    this.atEndOfTurn(run);
+    this.#atEndOfTurn(run);
   }
 
   /** The deadline of the next timer, in the time of `monotonic`; undefined if there is no timer. */
   nextAt(): number | undefined {
-    return this.earliest()?.deadlineMs;
+    return this.#earliest()?.deadlineMs;
   }
 
   /**
@@ -84,10 +84,10 @@ export class VirtualClock implements GivenClock {
   async advance(duration: number | string, { keepMembers = false }: AdvanceOptions = {}): Promise<unknown> {
     const advancedMs = parseDurationMs(duration);
     const extendSessions = (ms: number): void => {
-      if (keepMembers) for (const keepAlive of this.keepers) keepAlive(ms);
+      if (keepMembers) for (const keepAlive of this.#keepers) keepAlive(ms);
     };
     // Connections that clients have closed by now are noticed first.
-    if (keepMembers) for (let turns = 0; turns < 2; turns++) await this.turn();
+    if (keepMembers) for (let turns = 0; turns < 2; turns++) await this.#turn();
     extendSessions(advancedMs);
     await this.move(advancedMs, extendSessions);
     return { now: this.now(), advancedMs, note: formatClockSkewNote(this.aheadMs) } satisfies Advanced;
@@ -95,7 +95,7 @@ export class VirtualClock implements GivenClock {
 
   /** Calls `keepAlive` before each advance that keeps the members of groups. */
   beforeKeeping(keepAlive: (ms: number) => void): void {
-    this.keepers.add(keepAlive);
+    this.#keepers.add(keepAlive);
   }
 
   /** Returns what `now` will be after a duration such as '7d'. */
@@ -105,53 +105,53 @@ export class VirtualClock implements GivenClock {
 
   /** Sets `now` back to the clock's start time. Durations and timers are unaffected. */
   reset(): void {
-    this.setBackMs = this.elapsedMs;
+    this.#setBackMs = this.#elapsedMs;
   }
 
   /** How far `now` is ahead of the clock's start time. */
   protected get aheadMs(): number {
-    return this.elapsedMs - this.setBackMs;
+    return this.#elapsedMs - this.#setBackMs;
   }
 
   /** A clock that also follows the real time reports how much of it passes during the move. */
   protected async move(ms: number, _onRealTime: (ms: number) => void): Promise<void> {
-    const targetMs = this.elapsedMs + ms;
+    const targetMs = this.#elapsedMs + ms;
     let pendingTurn: Promise<void> | undefined;
     for (;;) {
-      const nextTimer = this.earliest();
+      const nextTimer = this.#earliest();
       if (nextTimer === undefined || nextTimer.deadlineMs > targetMs) break;
-      const work = this.fire(nextTimer);
+      const work = this.#fire(nextTimer);
       // The turn is requested before the wait, so that unfinished work gets exactly one turn.
-      pendingTurn ??= this.turn();
+      pendingTurn ??= this.#turn();
       if (await settlesWithinMicrotasks(work)) continue;
       await pendingTurn;
       pendingTurn = undefined;
     }
-    this.elapsedMs = targetMs;
-    await this.turn();
+    this.#elapsedMs = targetMs;
+    await this.#turn();
   }
 
   /** Works like `advance`, but synchronously and without turns in between. It is for owners that run turns themselves. */
   advanceNow(ms: number): void {
-    const targetMs = this.elapsedMs + ms;
+    const targetMs = this.#elapsedMs + ms;
     for (
-      let nextTimer = this.earliest();
+      let nextTimer = this.#earliest();
       nextTimer !== undefined && nextTimer.deadlineMs <= targetMs;
-      nextTimer = this.earliest()
+      nextTimer = this.#earliest()
     )
-      void this.fire(nextTimer);
-    this.elapsedMs = targetMs;
+      void this.#fire(nextTimer);
+    this.#elapsedMs = targetMs;
   }
 
-  private fire(entry: PendingTimer): void | Promise<void> {
-    this.waiting.delete(entry);
-    this.elapsedMs = Math.max(this.elapsedMs, entry.deadlineMs);
+  #fire(entry: PendingTimer): void | Promise<void> {
+    this.#waiting.delete(entry);
+    this.#elapsedMs = Math.max(this.#elapsedMs, entry.deadlineMs);
     return entry.run();
   }
 
-  private earliest(): PendingTimer | undefined {
+  #earliest(): PendingTimer | undefined {
     let earliestTimer: PendingTimer | undefined;
-    for (const entry of this.waiting) {
+    for (const entry of this.#waiting) {
       if (
         earliestTimer === undefined ||
         entry.deadlineMs < earliestTimer.deadlineMs ||
@@ -162,8 +162,8 @@ export class VirtualClock implements GivenClock {
     return earliestTimer;
   }
 
-  private turn(): Promise<void> {
-    return new Promise((resolve) => this.atEndOfTurn(resolve));
+  #turn(): Promise<void> {
+    return new Promise((resolve) => this.#atEndOfTurn(resolve));
   }
 }
 

@@ -18,54 +18,54 @@ interface OngoingAbortedTransaction {
 }
 
 export class CompactedTransactions {
-  private readonly ongoingCommittedProducerIds = new Set<number>();
-  private readonly ongoingAbortedByProducerId = new Map<number, OngoingAbortedTransaction>();
+  readonly #ongoingCommittedProducerIds = new Set<number>();
+  readonly #ongoingAbortedByProducerId = new Map<number, OngoingAbortedTransaction>();
   /** Aborted transactions that begin later in the log, by first offset in descending order. */
-  private upcomingAbortedTransactions: AbortedTransaction[] = [];
+  #upcomingAbortedTransactions: AbortedTransaction[] = [];
   /** Called for each aborted transaction that stays in the index. */
   onRetained: (transaction: AbortedTransaction) => void = () => undefined;
 
   /** Call it before reading the batches of these transactions. */
   addAbortedTransactions(transactions: readonly AbortedTransaction[]): void {
     if (transactions.length > 0)
-      this.upcomingAbortedTransactions = [...this.upcomingAbortedTransactions, ...transactions].toSorted(
+      this.#upcomingAbortedTransactions = [...this.#upcomingAbortedTransactions, ...transactions].toSorted(
         (a, b) => b.firstOffset - a.firstOffset,
       );
   }
 
-  private consumeAbortedTransactionsUpTo(offset: number): void {
+  #consumeAbortedTransactionsUpTo(offset: number): void {
     for (
-      let transaction = this.upcomingAbortedTransactions.at(-1);
+      let transaction = this.#upcomingAbortedTransactions.at(-1);
       transaction !== undefined && transaction.firstOffset <= offset;
-      transaction = this.upcomingAbortedTransactions.at(-1)
+      transaction = this.#upcomingAbortedTransactions.at(-1)
     ) {
-      this.upcomingAbortedTransactions.pop();
-      if (!this.ongoingAbortedByProducerId.has(transaction.producerId))
-        this.ongoingAbortedByProducerId.set(transaction.producerId, { transaction, hasBatches: false });
+      this.#upcomingAbortedTransactions.pop();
+      if (!this.#ongoingAbortedByProducerId.has(transaction.producerId))
+        this.#ongoingAbortedByProducerId.set(transaction.producerId, { transaction, hasBatches: false });
     }
   }
 
   /** Whether the batch belongs to an aborted transaction and can be removed. */
   onBatchRead(batch: RecordBatch): boolean {
-    this.consumeAbortedTransactionsUpTo(batch.lastOffset);
+    this.#consumeAbortedTransactionsUpTo(batch.lastOffset);
     if (!batch.isTransactional) return false;
-    const abortedTransaction = this.ongoingAbortedByProducerId.get(batch.producerId);
-    if (abortedTransaction === undefined) this.ongoingCommittedProducerIds.add(batch.producerId);
+    const abortedTransaction = this.#ongoingAbortedByProducerId.get(batch.producerId);
+    if (abortedTransaction === undefined) this.#ongoingCommittedProducerIds.add(batch.producerId);
     else abortedTransaction.hasBatches = true;
     return abortedTransaction !== undefined;
   }
 
   /** Whether the marker can be removed after its delete horizon: its transaction has no batches left. */
   onControlBatchRead(batch: RecordBatch): boolean {
-    this.consumeAbortedTransactionsUpTo(batch.lastOffset);
+    this.#consumeAbortedTransactionsUpTo(batch.lastOffset);
     const [record] = decodeBatchRecords(batch);
     // An earlier compaction has removed the marker from the batch.
     if (record === undefined) return true;
     const markerType = record.key !== null && record.key.length >= 4 ? record.key.readInt16BE(2) : -1;
-    if (markerType === COMMIT_MARKER_TYPE) return !this.ongoingCommittedProducerIds.delete(batch.producerId);
+    if (markerType === COMMIT_MARKER_TYPE) return !this.#ongoingCommittedProducerIds.delete(batch.producerId);
     if (markerType !== ABORT_MARKER_TYPE) return false;
-    const abortedTransaction = this.ongoingAbortedByProducerId.get(batch.producerId);
-    this.ongoingAbortedByProducerId.delete(batch.producerId);
+    const abortedTransaction = this.#ongoingAbortedByProducerId.get(batch.producerId);
+    this.#ongoingAbortedByProducerId.delete(batch.producerId);
     if (abortedTransaction?.hasBatches !== true) return true;
     this.onRetained(abortedTransaction.transaction);
     return false;

@@ -6,38 +6,38 @@ export interface RunningCompaction {
 }
 
 export class CompactionGate {
-  private runningCompaction: RunningCompaction | undefined;
-  private pauseCount = 0;
+  #runningCompaction: RunningCompaction | undefined;
+  #pauseCount = 0;
 
   get isOpen(): boolean {
-    return this.runningCompaction === undefined && this.pauseCount === 0;
+    return this.#runningCompaction === undefined && this.#pauseCount === 0;
   }
 
   get isCompacting(): boolean {
-    return this.runningCompaction !== undefined;
+    return this.#runningCompaction !== undefined;
   }
 
   /** Until `end`, only `Log.replaceSegments` may change segments. Other code that has to change them must call `abort` first. */
   begin(compaction: RunningCompaction): void {
-    this.runningCompaction = compaction;
+    this.#runningCompaction = compaction;
   }
 
   end(): void {
-    this.runningCompaction = undefined;
+    this.#runningCompaction = undefined;
   }
 
   /** Aborts the running compaction. Afterwards another compaction may start. */
   async abort(): Promise<void> {
-    await this.runningCompaction?.abort();
+    await this.#runningCompaction?.abort();
   }
 
   /** Prevents compactions until `resume` has been called once for each `pause`. Resolves when no compaction is running. */
   async pause(): Promise<void> {
-    this.pauseCount++;
+    this.#pauseCount++;
     await this.abort();
   }
 
   resume(): void {
-    this.pauseCount--;
+    this.#pauseCount--;
   }
 }

@@ -32,110 +32,110 @@ export interface CleanerThreadOptions {
 }
 
 export class CompactionThread {
-  private readonly options: CleanerThreadOptions;
-  private thread: Thread | undefined;
-  private pendingJob: PendingJob | undefined;
-  private isAborting = false;
+  readonly #options: CleanerThreadOptions;
+  #thread: Thread | undefined;
+  #pendingJob: PendingJob | undefined;
+  #isAborting = false;
   /** The time at which the throttle allows the thread to continue. */
-  private waitUntilMs = 0;
+  #waitUntilMs = 0;
   /** Timers of `goOn` messages that the throttle delays. */
-  private readonly throttleTimers = new Set<Timer>();
+  readonly #throttleTimers = new Set<Timer>();
 
   constructor(options: CleanerThreadOptions) {
-    this.options = options;
+    this.#options = options;
   }
 
   buildOffsetMap(job: OffsetMapJob): Promise<OffsetMapResult> {
-    return this.run({ kind: 'map', job }) as Promise<OffsetMapResult>;
+    return this.#run({ kind: 'map', job }) as Promise<OffsetMapResult>;
   }
 
   clean(job: CompactionJob): Promise<CompactionJobResult> {
-    return this.run({ kind: 'clean', job }) as Promise<CompactionJobResult>;
+    return this.#run({ kind: 'clean', job }) as Promise<CompactionJobResult>;
   }
 
-  private run(request: CompactionRequest): Promise<OffsetMapResult | CompactionJobResult> {
-    this.thread ??= this.start();
-    const { thread } = this;
-    this.isAborting = false;
+  #run(request: CompactionRequest): Promise<OffsetMapResult | CompactionJobResult> {
+    this.#thread ??= this.#start();
+    const thread = this.#thread;
+    this.#isAborting = false;
     return new Promise((resolve, reject) => {
-      this.pendingJob = { resolve, reject };
+      this.#pendingJob = { resolve, reject };
       thread.post(request);
     });
   }
 
-  private start(): Thread {
-    const thread = this.options.threads.start();
+  #start(): Thread {
+    const thread = this.#options.threads.start();
     thread.onMessage((message) => {
-      if (thread === this.thread) this.handleReport(thread, message as CompactionReport);
+      if (thread === this.#thread) this.#handleReport(thread, message as CompactionReport);
     });
     thread.onEnd((reason) => {
-      if (thread !== this.thread) return;
-      this.thread = undefined;
-      this.settlePendingJob((pendingJob) => pendingJob.reject(reason));
+      if (thread !== this.#thread) return;
+      this.#thread = undefined;
+      this.#settlePendingJob((pendingJob) => pendingJob.reject(reason));
     });
     return thread;
   }
 
-  private settlePendingJob(settle: (pendingJob: PendingJob) => void): void {
-    const { pendingJob } = this;
-    this.pendingJob = undefined;
+  #settlePendingJob(settle: (pendingJob: PendingJob) => void): void {
+    const pendingJob = this.#pendingJob;
+    this.#pendingJob = undefined;
     if (pendingJob !== undefined) settle(pendingJob);
   }
 
-  private handleReport(thread: Thread, report: CompactionReport): void {
+  #handleReport(thread: Thread, report: CompactionReport): void {
     switch (report.kind) {
       case 'worked':
-        return this.resumeAfterThrottle(thread, report.bytes);
+        return this.#resumeAfterThrottle(thread, report.bytes);
       case 'mapped':
       case 'cleaned':
-        return this.settlePendingJob((pendingJob) => pendingJob.resolve(report.result));
+        return this.#settlePendingJob((pendingJob) => pendingJob.resolve(report.result));
       case 'aborted':
-        return this.settlePendingJob((pendingJob) => pendingJob.reject(new CompactionAborted('the compaction was aborted')));
+        return this.#settlePendingJob((pendingJob) => pendingJob.reject(new CompactionAborted('the compaction was aborted')));
       case 'failed': {
         const { message, storage } = report;
         const reason = storage === undefined ? new Error(message) : new StorageFailure('compaction', storage.path, storage.code);
-        return this.settlePendingJob((pendingJob) => pendingJob.reject(reason));
+        return this.#settlePendingJob((pendingJob) => pendingJob.reject(reason));
       }
     }
   }
 
-  private resumeAfterThrottle(thread: Thread, processedBytes: number): void {
-    const { clock, throttle } = this.options;
+  #resumeAfterThrottle(thread: Thread, processedBytes: number): void {
+    const { clock, throttle } = this.#options;
     const now = clock.monotonic();
-    this.waitUntilMs = Math.max(this.waitUntilMs, now) + throttle.recordAndGetDelayMs(processedBytes);
-    const delayMs = this.waitUntilMs - now;
-    if (delayMs <= 0 || this.isAborting) return thread.post({ kind: 'goOn' });
+    this.#waitUntilMs = Math.max(this.#waitUntilMs, now) + throttle.recordAndGetDelayMs(processedBytes);
+    const delayMs = this.#waitUntilMs - now;
+    if (delayMs <= 0 || this.#isAborting) return thread.post({ kind: 'goOn' });
     const timer = clock.after(delayMs, () => {
-      this.throttleTimers.delete(timer);
+      this.#throttleTimers.delete(timer);
       thread.post({ kind: 'goOn' });
     });
-    this.throttleTimers.add(timer);
+    this.#throttleTimers.add(timer);
   }
 
-  private cancelThrottleTimers(onCancelled: () => void): void {
-    for (const timer of this.throttleTimers) {
+  #cancelThrottleTimers(onCancelled: () => void): void {
+    for (const timer of this.#throttleTimers) {
       timer.cancel();
       onCancelled();
     }
-    this.throttleTimers.clear();
-    this.waitUntilMs = 0;
+    this.#throttleTimers.clear();
+    this.#waitUntilMs = 0;
   }
 
   /** Aborts the running job. Its promise rejects with CompactionAborted, unless the job finishes first. */
   abort(): void {
-    if (this.pendingJob === undefined) return;
-    this.isAborting = true;
-    const { thread } = this;
+    if (this.#pendingJob === undefined) return;
+    this.#isAborting = true;
+    const thread = this.#thread;
     thread?.post({ kind: 'abort' });
-    this.cancelThrottleTimers(() => thread?.post({ kind: 'goOn' }));
+    this.#cancelThrottleTimers(() => thread?.post({ kind: 'goOn' }));
   }
 
   /** Ends the thread, even during a job. */
   async end(): Promise<void> {
-    const { thread } = this;
-    this.thread = undefined;
-    this.cancelThrottleTimers(() => undefined);
-    this.settlePendingJob((pendingJob) => pendingJob.reject(new CompactionAborted('the cleaner has stopped')));
+    const thread = this.#thread;
+    this.#thread = undefined;
+    this.#cancelThrottleTimers(() => undefined);
+    this.#settlePendingJob((pendingJob) => pendingJob.reject(new CompactionAborted('the cleaner has stopped')));
     await thread?.end();
   }
 }

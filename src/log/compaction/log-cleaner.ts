@@ -56,103 +56,103 @@ const THREAD_IDLE_TIMEOUT_MS = 60_000;
 const MAX_OFFSET_MAP_BYTES = 0x7fff_ffff;
 
 export class LogCleaner {
-  private readonly options: LogCleanerOptions;
-  private settings: CleanerSettings;
-  private readonly uncleanableLogs = new WeakSet<Log>();
-  private readonly abortCallbacks = new Set<() => Promise<void>>();
-  private readonly wakeCallbackByTimer = new Map<Timer, () => void>();
-  private workers: Promise<void>[] = [];
-  private areWorkersStopped = false;
+  readonly #options: LogCleanerOptions;
+  #settings: CleanerSettings;
+  readonly #uncleanableLogs = new WeakSet<Log>();
+  readonly #abortCallbacks = new Set<() => Promise<void>>();
+  readonly #wakeCallbackByTimer = new Map<Timer, () => void>();
+  #workers: Promise<void>[] = [];
+  #areWorkersStopped = false;
   /** True after `stop` was called: later changes of the settings are ignored. */
-  private isShutDown = false;
-  private reconfigureQueue: Promise<void> = Promise.resolve();
+  #isShutDown = false;
+  #reconfigureQueue: Promise<void> = Promise.resolve();
 
   constructor(options: LogCleanerOptions) {
-    this.options = options;
-    this.settings = options.settings;
+    this.#options = options;
+    this.#settings = options.settings;
   }
 
   start(): void {
-    const { threads, clock } = this.options;
-    this.areWorkersStopped = false;
-    const throttle = new Throttle(clock, this.settings.maxBytesPerSecond);
-    for (let i = 0; i < this.settings.threads; i++) {
-      this.workers.push(this.runWorker(new CompactionThread({ threads, clock, throttle })));
+    const { threads, clock } = this.#options;
+    this.#areWorkersStopped = false;
+    const throttle = new Throttle(clock, this.#settings.maxBytesPerSecond);
+    for (let i = 0; i < this.#settings.threads; i++) {
+      this.#workers.push(this.#runWorker(new CompactionThread({ threads, clock, throttle })));
     }
   }
 
   /** As in Apache Kafka, running compactions are aborted and start again. Resolves when the new settings apply. */
   reconfigure(settings: CleanerSettings): Promise<void> {
-    this.reconfigureQueue = this.reconfigureQueue.then(async () => {
-      if (this.isShutDown) return;
-      await this.stopWorkers();
-      this.settings = settings;
-      if (!this.isShutDown) this.start();
+    this.#reconfigureQueue = this.#reconfigureQueue.then(async () => {
+      if (this.#isShutDown) return;
+      await this.#stopWorkers();
+      this.#settings = settings;
+      if (!this.#isShutDown) this.start();
     });
-    return this.reconfigureQueue;
+    return this.#reconfigureQueue;
   }
 
   /** Aborts running compactions. Resolves when the cleaner no longer accesses the disk. */
   async stop(): Promise<void> {
-    this.isShutDown = true;
-    await this.reconfigureQueue;
-    await this.stopWorkers();
+    this.#isShutDown = true;
+    await this.#reconfigureQueue;
+    await this.#stopWorkers();
   }
 
-  private async stopWorkers(): Promise<void> {
-    this.areWorkersStopped = true;
-    for (const [timer, wake] of this.wakeCallbackByTimer) {
+  async #stopWorkers(): Promise<void> {
+    this.#areWorkersStopped = true;
+    for (const [timer, wake] of this.#wakeCallbackByTimer) {
       timer.cancel();
       wake();
     }
-    this.wakeCallbackByTimer.clear();
-    await Promise.all([...this.abortCallbacks].map((abort) => abort()));
-    await Promise.all(this.workers);
-    this.workers = [];
+    this.#wakeCallbackByTimer.clear();
+    await Promise.all([...this.#abortCallbacks].map((abort) => abort()));
+    await Promise.all(this.#workers);
+    this.#workers = [];
   }
 
-  private async runWorker(thread: CompactionThread): Promise<void> {
+  async #runWorker(thread: CompactionThread): Promise<void> {
     let idleMs = 0;
-    await this.sleep(0);
-    while (!this.areWorkersStopped) {
-      const hasCleaned = await this.cleanDirtiestLog(thread);
-      this.deleteOldSegments();
-      idleMs = hasCleaned ? 0 : idleMs + this.settings.backoffMs;
+    await this.#sleep(0);
+    while (!this.#areWorkersStopped) {
+      const hasCleaned = await this.#cleanDirtiestLog(thread);
+      this.#deleteOldSegments();
+      idleMs = hasCleaned ? 0 : idleMs + this.#settings.backoffMs;
       if (idleMs >= THREAD_IDLE_TIMEOUT_MS) await thread.end();
-      if (!hasCleaned) await this.sleep(this.settings.backoffMs);
+      if (!hasCleaned) await this.#sleep(this.#settings.backoffMs);
     }
     await thread.end();
   }
 
-  private sleep(delayMs: number): Promise<void> | undefined {
-    if (this.areWorkersStopped) return undefined;
+  #sleep(delayMs: number): Promise<void> | undefined {
+    if (this.#areWorkersStopped) return undefined;
     return new Promise((resolve) => {
-      const timer = this.options.clock.after(delayMs, () => {
-        this.wakeCallbackByTimer.delete(timer);
+      const timer = this.#options.clock.after(delayMs, () => {
+        this.#wakeCallbackByTimer.delete(timer);
         resolve();
       });
-      this.wakeCallbackByTimer.set(timer, resolve);
+      this.#wakeCallbackByTimer.set(timer, resolve);
     });
   }
 
-  private *listCleanableLogs(): Iterable<{ log: Log; directory: LogDirectory }> {
-    for (const directory of this.options.directories) {
+  *#listCleanableLogs(): Iterable<{ log: Log; directory: LogDirectory }> {
+    for (const directory of this.#options.directories) {
       if (directory.failure !== undefined) continue;
       for (const log of directory.listCompactedLogs())
-        if (log.isCleanable && !this.uncleanableLogs.has(log)) yield { log, directory };
+        if (log.isCleanable && !this.#uncleanableLogs.has(log)) yield { log, directory };
     }
   }
 
   /** The log with the highest dirty ratio among those that exceed min.cleanable.dirty.ratio or max.compaction.lag.ms. */
-  private findDirtiestLog(): LogToClean | undefined {
-    const nowMs = this.options.clock.now();
+  #findDirtiestLog(): LogToClean | undefined {
+    const nowMs = this.#options.clock.now();
     let dirtiestLog: LogToClean | undefined;
-    for (const { log, directory } of this.listCleanableLogs()) {
-      this.runCatchingErrors(log, () => {
+    for (const { log, directory } of this.#listCleanableLogs()) {
+      this.#runCatchingErrors(log, () => {
         const range = computeCleanableRange(log, directory.getCleanedOffset(log), nowMs);
         // The caller need not wait for this write, since a disk failure takes the directory offline anyway.
         if (range.isReset)
-          directory.setCleanedOffset(log, range.firstDirtyOffset).catch((error: unknown) => this.handleError(log, error));
+          directory.setCleanedOffset(log, range.firstDirtyOffset).catch((error: unknown) => this.#handleError(log, error));
         const isDue = (range.isOverdue && range.cleanableBytes > 0) || range.dirtyRatio > log.config.minCleanableDirtyRatio;
         if (isDue && range.dirtyRatio >= (dirtiestLog?.range.dirtyRatio ?? 0)) dirtiestLog = { log, directory, range };
       });
@@ -161,28 +161,28 @@ export class LogCleaner {
   }
 
   /** A disk failure takes the directory offline; any other error makes the log uncleanable. */
-  private runCatchingErrors(log: Log, run: () => void): void {
+  #runCatchingErrors(log: Log, run: () => void): void {
     try {
       run();
     } catch (error) {
-      this.handleError(log, error);
+      this.#handleError(log, error);
     }
   }
 
-  private handleError(log: Log, error: unknown): void {
+  #handleError(log: Log, error: unknown): void {
     if (error instanceof CompactionAborted) return;
     if (error instanceof StorageFailure) {
       if (log.failure === undefined) log.fail(error);
       return;
     }
-    this.uncleanableLogs.add(log);
-    this.options.onUncleanable?.(log, asError(error));
+    this.#uncleanableLogs.add(log);
+    this.#options.onUncleanable?.(log, asError(error));
   }
 
   /** Returns false if there was nothing to clean, or if the compaction made no progress, so that a retry would be useless. */
-  private async cleanDirtiestLog(thread: CompactionThread): Promise<boolean> {
-    const logToClean = this.findDirtiestLog();
-    if (logToClean === undefined || this.areWorkersStopped) return false;
+  async #cleanDirtiestLog(thread: CompactionThread): Promise<boolean> {
+    const logToClean = this.#findDirtiestLog();
+    if (logToClean === undefined || this.#areWorkersStopped) return false;
     const { log, directory } = logToClean;
     let hasProgressed = true;
     let isAborted = false;
@@ -194,29 +194,29 @@ export class LogCleaner {
       return completion;
     };
     log.compactionGate.begin({ abort });
-    this.abortCallbacks.add(abort);
+    this.#abortCallbacks.add(abort);
     try {
       const result = await compactLog(log, logToClean.range, {
         thread,
-        ...this.computeMemoryLimits(),
-        nowMs: this.options.clock.now(),
+        ...this.#computeMemoryLimits(),
+        nowMs: this.#options.clock.now(),
         isAborted: () => isAborted,
       });
       hasProgressed = result.endOffset > result.firstDirtyOffset;
       if (!isAborted && hasProgressed) await directory.setCleanedOffset(log, result.endOffset);
-      this.options.onCompacted?.(result);
+      this.#options.onCompacted?.(result);
     } catch (error) {
-      this.handleError(log, error);
+      this.#handleError(log, error);
     } finally {
-      this.abortCallbacks.delete(abort);
+      this.#abortCallbacks.delete(abort);
       log.compactionGate.end();
       resolveCompletion();
     }
     return hasProgressed;
   }
 
-  private computeMemoryLimits(): { readonly maxKeys: number; readonly loadFactor: number; readonly readBufferBytes: number } {
-    const { threads, dedupeBufferBytes, loadFactor, ioBufferBytes } = this.settings;
+  #computeMemoryLimits(): { readonly maxKeys: number; readonly loadFactor: number; readonly readBufferBytes: number } {
+    const { threads, dedupeBufferBytes, loadFactor, ioBufferBytes } = this.#settings;
     const slotCount = Math.floor(Math.min(MAX_OFFSET_MAP_BYTES, Math.floor(dedupeBufferBytes / threads)) / OFFSET_MAP_SLOT_BYTES);
     return {
       // As in Apache Kafka, any number is a valid load factor, even if no key fits into the map with it.
@@ -227,10 +227,10 @@ export class LogCleaner {
   }
 
   /** Applies retention: by log start offset, and also by size and time if cleanup.policy includes delete. */
-  private deleteOldSegments(): void {
-    for (const { log } of [...this.listCleanableLogs()]) {
-      if (this.areWorkersStopped) return;
-      if (log.isCleanable) this.runCatchingErrors(log, () => void log.deleteOldSegments());
+  #deleteOldSegments(): void {
+    for (const { log } of [...this.#listCleanableLogs()]) {
+      if (this.#areWorkersStopped) return;
+      if (log.isCleanable) this.#runCatchingErrors(log, () => void log.deleteOldSegments());
     }
   }
 }

@@ -14,22 +14,24 @@ export class OffsetMap {
   size = 0;
   /** The last mapped offset; -1 if there is none. */
   latestOffset = -1;
-  private readonly digests: Int32Array;
+  readonly #digests: Int32Array;
   /** The offset plus one; 0 for an empty slot. */
-  private readonly offsets: Float64Array;
-  private lastDigest: Int32Array = new Int32Array(DIGEST_WORDS);
+  readonly #offsets: Float64Array;
+  #lastDigest: Int32Array = new Int32Array(DIGEST_WORDS);
 
   constructor(slotCount: number) {
     this.slotCount = slotCount;
-    this.digests = new Int32Array(slotCount * DIGEST_WORDS);
-    this.offsets = new Float64Array(slotCount);
+    this.#digests = new Int32Array(slotCount * DIGEST_WORDS);
+    this.#offsets = new Float64Array(slotCount);
   }
 
   /** The slot that contains the key, or the empty slot where the key has to be put. */
-  private findSlot(bytes: Buffer, keyStart: number, keyEnd: number): number {
+  #findSlot(bytes: Buffer, keyStart: number, keyEnd: number): number {
     const digest = md5(bytes, keyStart, keyEnd);
-    this.lastDigest = digest;
-    const { slotCount, digests, offsets } = this;
+    this.#lastDigest = digest;
+    const { slotCount } = this;
+    const digests = this.#digests;
+    const offsets = this.#offsets;
     let slot = ((digest[0] as number) >>> 0) % slotCount;
     for (let attempt = 1; offsets[slot] !== 0; attempt++) {
       const wordIndex = slot * DIGEST_WORDS;
@@ -48,18 +50,18 @@ export class OffsetMap {
 
   /** The key is `bytes[from, to)`. Throws an Error if the map is full. */
   put(bytes: Buffer, keyStart: number, keyEnd: number, offset: number): void {
-    const slot = this.findSlot(bytes, keyStart, keyEnd);
-    if (this.offsets[slot] === 0) {
+    const slot = this.#findSlot(bytes, keyStart, keyEnd);
+    if (this.#offsets[slot] === 0) {
       if (this.size + 1 >= this.slotCount) throw new Error(`an offset map of ${this.slotCount} slots is full`);
-      this.digests.set(this.lastDigest, slot * DIGEST_WORDS);
+      this.#digests.set(this.#lastDigest, slot * DIGEST_WORDS);
       this.size++;
     }
-    this.offsets[slot] = offset + 1;
+    this.#offsets[slot] = offset + 1;
     this.latestOffset = offset;
   }
 
   /** The latest offset of the key; -1 if the key is not in the map. */
   get(bytes: Buffer, keyStart: number, keyEnd: number): number {
-    return (this.offsets[this.findSlot(bytes, keyStart, keyEnd)] as number) - 1;
+    return (this.#offsets[this.#findSlot(bytes, keyStart, keyEnd)] as number) - 1;
   }
 }

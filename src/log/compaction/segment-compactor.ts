@@ -30,26 +30,26 @@ interface CleaningContext {
 }
 
 export class SegmentCompactor {
-  private readonly files: Files;
+  readonly #files: Files;
   /** Awaited after each run of batches, with the number of bytes read and written. Rejects if the job is aborted. */
-  private readonly throttle: (bytes: number) => Promise<void>;
-  private offsetMap = new OffsetMap(1);
-  private transactions = new CompactedTransactions();
+  readonly #throttle: (bytes: number) => Promise<void>;
+  #offsetMap = new OffsetMap(1);
+  #transactions = new CompactedTransactions();
 
   constructor(files: Files, throttle: (bytes: number) => Promise<void>) {
-    this.files = files;
-    this.throttle = throttle;
+    this.#files = files;
+    this.#throttle = throttle;
   }
 
   /** Each run reuses the memory of the previous run. */
-  private *readBatchChunks(
+  *#readBatchChunks(
     directory: string,
     segment: { baseOffset: number; size: number },
     startPosition: number,
     readBufferBytes: number,
   ) {
     const path = `${directory}/${formatOffsetPrefix(segment.baseOffset)}${LOG_SUFFIX}`;
-    const file = this.files.open(path, 'read');
+    const file = this.#files.open(path, 'read');
     let endPosition = startPosition;
     try {
       for (const chunk of scanBatchChunksSync(file, startPosition, segment.size, readBufferBytes)) {
@@ -76,11 +76,11 @@ export class SegmentCompactor {
     const offsetMap = new OffsetMap((keyCount > 0 ? Math.ceil(keyCount / job.loadFactor) : 0) + 2);
     const transactions = new CompactedTransactions();
     transactions.addAbortedTransactions(job.aborted);
-    this.offsetMap = offsetMap;
-    this.transactions = new CompactedTransactions();
+    this.#offsetMap = offsetMap;
+    this.#transactions = new CompactedTransactions();
     let bytesRead = 0;
     segments: for (const segment of job.segments) {
-      for (const { batches, bytes: chunkBytes } of this.readBatchChunks(
+      for (const { batches, bytes: chunkBytes } of this.#readBatchChunks(
         job.directory,
         segment,
         segment.position,
@@ -88,7 +88,7 @@ export class SegmentCompactor {
       )) {
         for (const batch of batches) if (!addBatchToOffsetMap(batch, offsetMap, transactions, job)) break segments;
         bytesRead += chunkBytes;
-        await this.throttle(chunkBytes);
+        await this.#throttle(chunkBytes);
       }
       offsetMap.latestOffset = segment.endOffset - 1;
     }
@@ -97,7 +97,7 @@ export class SegmentCompactor {
 
   /** Writes the remaining records of the segments into one `.cleaned` segment. */
   async clean(job: CompactionJob): Promise<CompactionJobResult> {
-    const { files } = this;
+    const files = this.#files;
     const handles = new FileHandleCache(files);
     const baseOffset = job.segments[0]?.baseOffset ?? 0;
     const segmentContext = { files, handles, directory: job.directory, clock: { now: () => job.nowMs } };
@@ -106,10 +106,10 @@ export class SegmentCompactor {
     try {
       for (const path of cleanedSegment.listFilePaths()) files.remove(path);
       cleanedSegment.indexes.reset();
-      this.transactions.onRetained = (transaction) => cleanedSegment.indexes.addAbortedTransaction(transaction);
+      this.#transactions.onRetained = (transaction) => cleanedSegment.indexes.addAbortedTransaction(transaction);
       handles.create(cleanedSegment.path);
       const producers = new Map(job.producers.map(([producerId, ...lastRecord]) => [producerId, lastRecord]));
-      for (const segment of job.segments) await this.cleanInto(cleanedSegment, segment, { job, producers, counts });
+      for (const segment of job.segments) await this.#cleanInto(cleanedSegment, segment, { job, producers, counts });
       cleanedSegment.indexes.deactivate();
       await cleanedSegment.sync(true);
       files.setModified(cleanedSegment.path, job.modifiedMs);
@@ -122,13 +122,13 @@ export class SegmentCompactor {
     return { baseOffset, size: cleanedSegment.size, ...counts };
   }
 
-  private async cleanInto(cleanedSegment: Segment, segment: SourceSegment, context: CleaningContext): Promise<void> {
+  async #cleanInto(cleanedSegment: Segment, segment: SourceSegment, context: CleaningContext): Promise<void> {
     const { job, counts } = context;
-    this.transactions.addAbortedTransactions(segment.aborted);
-    for (const { batches, bytes: chunkBytes } of this.readBatchChunks(job.directory, segment, 0, job.readBytes)) {
+    this.#transactions.addAbortedTransactions(segment.aborted);
+    for (const { batches, bytes: chunkBytes } of this.#readBatchChunks(job.directory, segment, 0, job.readBytes)) {
       const retainedBatches: Buffer[] = [];
       for (const batch of batches) {
-        const filteredBatch = this.cleanBatch(batch, segment, context);
+        const filteredBatch = this.#cleanBatch(batch, segment, context);
         if (filteredBatch !== undefined) retainedBatches.push(filteredBatch);
       }
       const outputBytes = Buffer.concat(retainedBatches);
@@ -138,24 +138,20 @@ export class SegmentCompactor {
         cleanedSegment.handles.getFile(cleanedSegment.path).write([outputBytes], position);
       }
       counts.bytesRead += chunkBytes;
-      await this.throttle(chunkBytes + outputBytes.length);
+      await this.#throttle(chunkBytes + outputBytes.length);
     }
   }
 
-  private cleanBatch(
-    batch: RecordBatch,
-    segment: SourceSegment,
-    { job, producers, counts }: CleaningContext,
-  ): Buffer | undefined {
+  #cleanBatch(batch: RecordBatch, segment: SourceSegment, { job, producers, counts }: CleaningContext): Buffer | undefined {
     const isControl = batch.isControl;
     const deleteHorizonMs = batch.deleteHorizonMs;
-    const isDiscardable = isControl ? this.transactions.onControlBatchRead(batch) : this.transactions.onBatchRead(batch);
+    const isDiscardable = isControl ? this.#transactions.onControlBatchRead(batch) : this.#transactions.onBatchRead(batch);
     const isPastDeleteHorizon = deleteHorizonMs !== undefined && deleteHorizonMs <= job.nowMs;
     const shouldDiscard = isDiscardable && (!isControl || isPastDeleteHorizon);
     const emptyBatchRetention =
       isLastBatchOfProducer(batch, producers) || batch.lastOffset + 1 === job.highWatermark ? 'kept' : 'dropped';
     if (shouldDiscard && emptyBatchRetention === 'dropped') return undefined;
-    const { offsetMap } = this;
+    const offsetMap = this.#offsetMap;
     const shouldRetainTombstones =
       batch.magic < 2 ? segment.retainsLegacyTombstones : deleteHorizonMs === undefined || job.nowMs < deleteHorizonMs;
     const newDeleteHorizonMs = job.nowMs + job.deleteRetentionMs;

@@ -7,26 +7,26 @@ const MAX_DELAY_MS = 1e12;
 const CHECK_INTERVAL_MS = 300;
 
 export class Throttle {
-  private readonly clock: Clock;
-  private readonly unitsPerSecond: number;
-  private periodStartMs: number;
-  private unitsInPeriod = 0;
+  readonly #clock: Clock;
+  readonly #unitsPerSecond: number;
+  #periodStartMs: number;
+  #unitsInPeriod = 0;
 
   constructor(clock: Clock, unitsPerSecond: number) {
-    this.clock = clock;
-    this.unitsPerSecond = unitsPerSecond;
-    this.periodStartMs = clock.monotonic();
+    this.#clock = clock;
+    this.#unitsPerSecond = unitsPerSecond;
+    this.#periodStartMs = clock.monotonic();
   }
 
   /** Notes `units` of finished work, and returns how many milliseconds to wait. */
   recordAndGetDelayMs(units: number): number {
-    this.unitsInPeriod += units;
-    const elapsedMs = this.clock.monotonic() - this.periodStartMs;
-    if (elapsedMs <= CHECK_INTERVAL_MS || this.unitsInPeriod <= 0) return 0;
-    const requiredDelayMs = (this.unitsInPeriod * 1000) / this.unitsPerSecond - elapsedMs;
+    this.#unitsInPeriod += units;
+    const elapsedMs = this.#clock.monotonic() - this.#periodStartMs;
+    if (elapsedMs <= CHECK_INTERVAL_MS || this.#unitsInPeriod <= 0) return 0;
+    const requiredDelayMs = (this.#unitsInPeriod * 1000) / this.#unitsPerSecond - elapsedMs;
     const delayMs = requiredDelayMs > 0 ? Math.min(MAX_DELAY_MS, Math.round(requiredDelayMs)) : 0;
-    this.periodStartMs += elapsedMs + delayMs;
-    this.unitsInPeriod = 0;
+    this.#periodStartMs += elapsedMs + delayMs;
+    this.#unitsInPeriod = 0;
     return delayMs;
   }
 }

@@ -47,54 +47,54 @@ export class ClientQuotas {
 
 /** The usage that one request adds to its client's quotas. All times come from one monotonic clock. */
 export class RequestQuotaUsage {
-  private readonly quotas: ClientQuotas;
-  private readonly client: QuotaClient;
-  private readonly now: () => number;
-  private readonly startedAtMs: number;
-  private spentMs: number | undefined;
-  private chargedAtMs: number | undefined;
-  private isTimeCharged = false;
+  readonly #quotas: ClientQuotas;
+  readonly #client: QuotaClient;
+  readonly #now: () => number;
+  readonly #startedAtMs: number;
+  #spentMs: number | undefined;
+  #chargedAtMs: number | undefined;
+  #isTimeCharged = false;
 
   constructor(quotas: ClientQuotas, client: QuotaClient, now: () => number) {
-    this.quotas = quotas;
-    this.client = client;
-    this.now = now;
-    this.startedAtMs = now();
+    this.#quotas = quotas;
+    this.#client = client;
+    this.#now = now;
+    this.#startedAtMs = now();
   }
 
   /** Stops the request's clock, because the request is done or starts to wait. */
   pause(): void {
-    this.spentMs ??= this.now() - this.startedAtMs;
+    this.#spentMs ??= this.#now() - this.#startedAtMs;
   }
 
   /** Does not charge the request's time. */
   exemptFromTimeQuota(): void {
-    this.isTimeCharged = true;
+    this.#isTimeCharged = true;
   }
 
   /** Charges the request's time, once, and returns the client's throttle time. */
   chargeTime(): number {
-    if (this.isTimeCharged) return 0;
-    this.isTimeCharged = true;
+    if (this.#isTimeCharged) return 0;
+    this.#isTimeCharged = true;
     this.pause();
-    this.chargedAtMs = this.now();
-    return this.quotas.request.record(this.client, (this.spentMs ?? 0) * PERCENT_PER_MS, this.chargedAtMs);
+    this.#chargedAtMs = this.#now();
+    return this.#quotas.request.record(this.#client, (this.#spentMs ?? 0) * PERCENT_PER_MS, this.#chargedAtMs);
   }
 
   /** Charges the time spent on sending the response. It counts towards the client's next request. */
   chargeSendTime(): void {
-    if (this.chargedAtMs === undefined) return;
-    const nowMs = this.now();
-    this.quotas.request.adjust(this.client, (nowMs - this.chargedAtMs) * PERCENT_PER_MS, nowMs);
+    if (this.#chargedAtMs === undefined) return;
+    const nowMs = this.#now();
+    this.#quotas.request.adjust(this.#client, (nowMs - this.#chargedAtMs) * PERCENT_PER_MS, nowMs);
   }
 
   chargeProducedBytes(bytes: number): number {
-    return this.quotas.produce.record(this.client, bytes, this.now());
+    return this.#quotas.produce.record(this.#client, bytes, this.#now());
   }
 
   /** Maximum size of a fetch response. A larger response would always exceed the quota. */
   get maxFetchBytes(): number {
-    return this.quotas.fetch.getMaxBurst(this.client);
+    return this.#quotas.fetch.getMaxBurst(this.#client);
   }
 
   /**
@@ -103,17 +103,17 @@ export class RequestQuotaUsage {
    */
   chargeFetchedBytes(bytes: number): number {
     const requestThrottleTimeMs = this.chargeTime();
-    const throttleTimeMs = Math.max(requestThrottleTimeMs, this.quotas.fetch.record(this.client, bytes, this.now()));
-    if (throttleTimeMs > 0) this.quotas.fetch.adjust(this.client, -bytes, this.now());
+    const throttleTimeMs = Math.max(requestThrottleTimeMs, this.#quotas.fetch.record(this.#client, bytes, this.#now()));
+    if (throttleTimeMs > 0) this.#quotas.fetch.adjust(this.#client, -bytes, this.#now());
     return throttleTimeMs;
   }
 
   /** Like `chargeFetchedBytes`, but for a response that the client gets even if it is throttled. */
   chargeDeliveredBytes(bytes: number): number {
-    return Math.max(this.chargeTime(), this.quotas.fetch.record(this.client, bytes, this.now()));
+    return Math.max(this.chargeTime(), this.#quotas.fetch.record(this.#client, bytes, this.#now()));
   }
 
   createMutationQuota(isStrict: boolean): RequestMutationQuota {
-    return this.quotas.mutation.forRequest(this.client, isStrict, this.now);
+    return this.#quotas.mutation.forRequest(this.#client, isStrict, this.#now);
   }
 }

@@ -11,40 +11,40 @@ interface MeterEntry<Meter> {
 }
 
 export class QuotaMeterRegistry<Meter> {
-  private readonly createMeter: () => Meter;
-  private readonly metersByUser = new Map<string, Map<string, MeterEntry<Meter>>>();
-  private lastSweepAtMs = 0;
+  readonly #createMeter: () => Meter;
+  readonly #metersByUser = new Map<string, Map<string, MeterEntry<Meter>>>();
+  #lastSweepAtMs = 0;
 
   constructor(createMeter: () => Meter) {
-    this.createMeter = createMeter;
+    this.#createMeter = createMeter;
   }
 
   getOrCreate({ user, clientId }: QuotaClient, nowMs: number): Meter {
-    let metersByClientId = this.metersByUser.get(user);
+    let metersByClientId = this.#metersByUser.get(user);
     const existingEntry = metersByClientId?.get(clientId);
     if (existingEntry !== undefined) {
       existingEntry.lastUsedAtMs = nowMs;
       return existingEntry.meter;
     }
-    if (nowMs - this.lastSweepAtMs >= SWEEP_INTERVAL_MS) this.removeExpiredMeters(nowMs);
-    metersByClientId = this.metersByUser.get(user) ?? new Map<string, MeterEntry<Meter>>();
-    const newEntry = { meter: this.createMeter(), lastUsedAtMs: nowMs };
-    this.metersByUser.set(user, metersByClientId.set(clientId, newEntry));
+    if (nowMs - this.#lastSweepAtMs >= SWEEP_INTERVAL_MS) this.#removeExpiredMeters(nowMs);
+    metersByClientId = this.#metersByUser.get(user) ?? new Map<string, MeterEntry<Meter>>();
+    const newEntry = { meter: this.#createMeter(), lastUsedAtMs: nowMs };
+    this.#metersByUser.set(user, metersByClientId.set(clientId, newEntry));
     return newEntry.meter;
   }
 
   get size(): number {
     let size = 0;
-    for (const metersByClientId of this.metersByUser.values()) size += metersByClientId.size;
+    for (const metersByClientId of this.#metersByUser.values()) size += metersByClientId.size;
     return size;
   }
 
-  private removeExpiredMeters(nowMs: number): void {
-    this.lastSweepAtMs = nowMs;
-    for (const [user, metersByClientId] of this.metersByUser) {
+  #removeExpiredMeters(nowMs: number): void {
+    this.#lastSweepAtMs = nowMs;
+    for (const [user, metersByClientId] of this.#metersByUser) {
       for (const [clientId, { lastUsedAtMs }] of metersByClientId)
         if (nowMs - lastUsedAtMs > METER_EXPIRY_MS) metersByClientId.delete(clientId);
-      if (metersByClientId.size === 0) this.metersByUser.delete(user);
+      if (metersByClientId.size === 0) this.#metersByUser.delete(user);
     }
   }
 }

@@ -11,18 +11,18 @@ import type { QuotaWindows } from './windowed-rate.ts';
 
 export class MutationQuota {
   limits: QuotaLimits;
-  private readonly meters: QuotaMeterRegistry<TokenBucket>;
+  readonly #meters: QuotaMeterRegistry<TokenBucket>;
 
   constructor(limits: QuotaLimits, windows: QuotaWindows) {
     this.limits = limits;
-    this.meters = new QuotaMeterRegistry(() => new TokenBucket(windows));
+    this.#meters = new QuotaMeterRegistry(() => new TokenBucket(windows));
   }
 
   /** The quota for one request. `now` is called on every change. */
   forRequest(client: QuotaClient, isStrict: boolean, now: () => number): RequestMutationQuota {
     if (this.limits.isEmpty) return UNLIMITED;
     const quotaEntity = this.limits.resolveQuotaEntity(client);
-    const bucket = this.meters.getOrCreate(quotaEntity, now());
+    const bucket = this.#meters.getOrCreate(quotaEntity, now());
     const limitPerSecond = this.limits.getLimit(quotaEntity);
     let throttle = { ms: 0, atMs: 0 };
     /** Returns whether the quota is exceeded. */

@@ -34,10 +34,10 @@ export interface Quota {
 const UNLIMITED = 2 ** 63;
 
 export class QuotaLimits {
-  private readonly quotasByUser = new Map<EntityName, Map<EntityName, Quota>>();
-  private readonly hasClientIdQuotas: boolean;
-  private readonly hasUserQuotas: boolean;
-  private readonly hasUserClientIdQuotas: boolean;
+  readonly #quotasByUser = new Map<EntityName, Map<EntityName, Quota>>();
+  readonly #hasClientIdQuotas: boolean;
+  readonly #hasUserQuotas: boolean;
+  readonly #hasUserClientIdQuotas: boolean;
 
   /** `quotaType` is the quota type, such as producer_byte_rate. */
   constructor(quotas: Iterable<ClientQuotaImage>, quotaType: string) {
@@ -51,51 +51,51 @@ export class QuotaLimits {
       if (user === undefined) hasClientIdQuotas = true;
       else if (clientId === undefined) hasUserQuotas = true;
       else hasUserClientIdQuotas = true;
-      getOrAdd(this.quotasByUser, user, () => new Map()).set(clientId, { user, clientId, limit });
+      getOrAdd(this.#quotasByUser, user, () => new Map()).set(clientId, { user, clientId, limit });
     }
-    this.hasClientIdQuotas = hasClientIdQuotas;
-    this.hasUserQuotas = hasUserQuotas;
-    this.hasUserClientIdQuotas = hasUserClientIdQuotas;
+    this.#hasClientIdQuotas = hasClientIdQuotas;
+    this.#hasUserQuotas = hasUserQuotas;
+    this.#hasUserClientIdQuotas = hasUserClientIdQuotas;
   }
 
   get isEmpty(): boolean {
-    return this.quotasByUser.size === 0;
+    return this.#quotasByUser.size === 0;
   }
 
   resolveQuotaEntity({ user, clientId }: QuotaClient): QuotaClient {
-    if (!this.hasUserQuotas && !this.hasUserClientIdQuotas) return { user: '', clientId };
-    if (!this.hasClientIdQuotas && !this.hasUserQuotas) return { user, clientId };
-    if (!this.hasClientIdQuotas && !this.hasUserClientIdQuotas) return { user, clientId: '' };
+    if (!this.#hasUserQuotas && !this.#hasUserClientIdQuotas) return { user: '', clientId };
+    if (!this.#hasClientIdQuotas && !this.#hasUserQuotas) return { user, clientId };
+    if (!this.#hasClientIdQuotas && !this.#hasUserClientIdQuotas) return { user, clientId: '' };
     for (const name of [user, null]) {
-      if (this.find(name, clientId) !== undefined || this.find(name, null) !== undefined) return { user, clientId };
-      if (this.find(name, undefined) !== undefined) return { user, clientId: '' };
+      if (this.#find(name, clientId) !== undefined || this.#find(name, null) !== undefined) return { user, clientId };
+      if (this.#find(name, undefined) !== undefined) return { user, clientId: '' };
     }
     return { user: '', clientId };
   }
 
   getLimit(quotaEntity: QuotaClient): number {
-    return this.findEntityQuota(quotaEntity)?.limit ?? UNLIMITED;
+    return this.#findEntityQuota(quotaEntity)?.limit ?? UNLIMITED;
   }
 
   /** Returns the quota that applies to a client. */
   findClientQuota(client: QuotaClient): Quota | undefined {
-    return this.findEntityQuota(this.resolveQuotaEntity(client));
+    return this.#findEntityQuota(this.resolveQuotaEntity(client));
   }
 
-  private findEntityQuota({ user, clientId }: QuotaClient): Quota | undefined {
+  #findEntityQuota({ user, clientId }: QuotaClient): Quota | undefined {
     if (user === '' && clientId === '') return undefined;
     const users = user === '' ? [undefined] : [user, null];
     const clientIds = clientId === '' ? [undefined] : [clientId, null];
     for (const name of users) {
       for (const id of clientIds) {
-        const quota = this.find(name, id);
+        const quota = this.#find(name, id);
         if (quota !== undefined) return quota;
       }
     }
     return undefined;
   }
 
-  private find(user: EntityName, clientId: EntityName): Quota | undefined {
-    return this.quotasByUser.get(user)?.get(clientId);
+  #find(user: EntityName, clientId: EntityName): Quota | undefined {
+    return this.#quotasByUser.get(user)?.get(clientId);
   }
 }

@@ -11,35 +11,35 @@ const MAX_THROTTLE_TIME_MS = 0x7fff_ffff;
 
 export class RateQuota {
   limits: QuotaLimits;
-  private readonly windows: QuotaWindows;
-  private readonly meters: QuotaMeterRegistry<WindowedRate>;
-  private readonly maxThrottleTimeMs: number;
+  readonly #windows: QuotaWindows;
+  readonly #meters: QuotaMeterRegistry<WindowedRate>;
+  readonly #maxThrottleTimeMs: number;
 
   constructor(limits: QuotaLimits, windows: QuotaWindows, maxThrottleTimeMs = MAX_THROTTLE_TIME_MS) {
     this.limits = limits;
-    this.windows = windows;
-    this.meters = new QuotaMeterRegistry(() => new WindowedRate(windows));
-    this.maxThrottleTimeMs = maxThrottleTimeMs;
+    this.#windows = windows;
+    this.#meters = new QuotaMeterRegistry(() => new WindowedRate(windows));
+    this.#maxThrottleTimeMs = maxThrottleTimeMs;
   }
 
   /** Records usage and returns the throttle time. */
   record(client: QuotaClient, value: number, nowMs: number): number {
     if (this.limits.isEmpty) return 0;
     const quotaEntity = this.limits.resolveQuotaEntity(client);
-    const rate = this.meters.getOrCreate(quotaEntity, nowMs);
+    const rate = this.#meters.getOrCreate(quotaEntity, nowMs);
     rate.record(value, nowMs);
-    return Math.min(rate.throttleTimeMs(this.limits.getLimit(quotaEntity), nowMs), this.maxThrottleTimeMs);
+    return Math.min(rate.throttleTimeMs(this.limits.getLimit(quotaEntity), nowMs), this.#maxThrottleTimeMs);
   }
 
   /** Records usage without throttling. A negative value takes back earlier usage. */
   adjust(client: QuotaClient, value: number, nowMs: number): void {
-    if (!this.limits.isEmpty) this.meters.getOrCreate(this.limits.resolveQuotaEntity(client), nowMs).record(value, nowMs);
+    if (!this.limits.isEmpty) this.#meters.getOrCreate(this.limits.resolveQuotaEntity(client), nowMs).record(value, nowMs);
   }
 
   /** The largest burst after a long idle time that does not throttle the client. */
   getMaxBurst(client: QuotaClient): number {
     if (this.limits.isEmpty) return Number.POSITIVE_INFINITY;
-    const { count, sizeMs } = this.windows;
+    const { count, sizeMs } = this.#windows;
     return (this.limits.getLimit(this.limits.resolveQuotaEntity(client)) * (count - 1) * sizeMs) / 1000;
   }
 }

@@ -19,36 +19,36 @@ export interface ReplicationThrottleOptions {
 const ALL_REPLICAS = '*';
 
 export class ReplicationThrottle {
-  private readonly options: ReplicationThrottleOptions;
-  private readonly rate: WindowedRate;
+  readonly #options: ReplicationThrottleOptions;
+  readonly #rate: WindowedRate;
   /** The last parsed list of each topic, cached because every fetch needs it. */
-  private readonly parsedListsByTopic = new Map<string, { readonly text: string; readonly replicas: ReadonlySet<string> }>();
+  readonly #parsedListsByTopic = new Map<string, { readonly text: string; readonly replicas: ReadonlySet<string> }>();
 
   constructor(options: ReplicationThrottleOptions) {
-    this.options = options;
-    this.rate = new WindowedRate(options.windows, true);
+    this.#options = options;
+    this.#rate = new WindowedRate(options.windows, true);
   }
 
   /** Whether this broker's replica of the partition is throttled. */
   isThrottled(topic: string, partition: number): boolean {
-    if (this.options.getLimitBytesPerSecond() === undefined) return false;
-    const text = this.options.getThrottledReplicas(topic);
+    if (this.#options.getLimitBytesPerSecond() === undefined) return false;
+    const text = this.#options.getThrottledReplicas(topic);
     if (text === '') return false;
-    let parsedList = this.parsedListsByTopic.get(topic);
+    let parsedList = this.#parsedListsByTopic.get(topic);
     if (parsedList?.text !== text) {
       parsedList = { text, replicas: new Set(text.split(',').map((entry) => entry.trim())) };
-      this.parsedListsByTopic.set(topic, parsedList);
+      this.#parsedListsByTopic.set(topic, parsedList);
     }
-    return parsedList.replicas.has(ALL_REPLICAS) || parsedList.replicas.has(`${partition}:${this.options.nodeId}`);
+    return parsedList.replicas.has(ALL_REPLICAS) || parsedList.replicas.has(`${partition}:${this.#options.nodeId}`);
   }
 
   /** Call it for throttled partitions only. */
   record(bytes: number): void {
-    this.rate.record(bytes, this.options.now());
+    this.#rate.record(bytes, this.#options.now());
   }
 
   get isExceeded(): boolean {
-    const limit = this.options.getLimitBytesPerSecond();
-    return limit !== undefined && this.rate.measureRatePerSecond(this.options.now()) > limit;
+    const limit = this.#options.getLimitBytesPerSecond();
+    return limit !== undefined && this.#rate.measureRatePerSecond(this.#options.now()) > limit;
   }
 }

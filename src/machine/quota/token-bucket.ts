@@ -9,29 +9,29 @@ import type { QuotaWindows } from './windowed-rate.ts';
 const MS_PER_SECOND = 1000;
 
 export class TokenBucket {
-  private readonly windows: QuotaWindows;
+  readonly #windows: QuotaWindows;
   /** A new bucket is full. */
-  private tokens = Number.POSITIVE_INFINITY;
-  private lastRefillAtMs = 0;
+  #tokens = Number.POSITIVE_INFINITY;
+  #lastRefillAtMs = 0;
 
   constructor(windows: QuotaWindows) {
-    this.windows = windows;
+    this.#windows = windows;
   }
 
   take(tokens: number, tokensPerSecond: number, nowMs: number): void {
-    this.refill(tokensPerSecond, nowMs);
-    this.tokens -= tokens;
+    this.#refill(tokensPerSecond, nowMs);
+    this.#tokens -= tokens;
   }
 
   /** Time until the balance is no longer negative; 0 if it is not negative now. */
   throttleTimeMs(tokensPerSecond: number, nowMs: number): number {
-    this.refill(tokensPerSecond, nowMs);
-    return this.tokens >= 0 ? 0 : Math.round((-this.tokens / tokensPerSecond) * MS_PER_SECOND);
+    this.#refill(tokensPerSecond, nowMs);
+    return this.#tokens >= 0 ? 0 : Math.round((-this.#tokens / tokensPerSecond) * MS_PER_SECOND);
   }
 
-  private refill(tokensPerSecond: number, nowMs: number): void {
-    const maxTokens = (this.windows.count * this.windows.sizeMs * tokensPerSecond) / MS_PER_SECOND;
-    this.tokens = Math.min(maxTokens, this.tokens + (tokensPerSecond * (nowMs - this.lastRefillAtMs)) / MS_PER_SECOND);
-    this.lastRefillAtMs = nowMs;
+  #refill(tokensPerSecond: number, nowMs: number): void {
+    const maxTokens = (this.#windows.count * this.#windows.sizeMs * tokensPerSecond) / MS_PER_SECOND;
+    this.#tokens = Math.min(maxTokens, this.#tokens + (tokensPerSecond * (nowMs - this.#lastRefillAtMs)) / MS_PER_SECOND);
+    this.#lastRefillAtMs = nowMs;
   }
 }

@@ -23,55 +23,55 @@ interface Sample {
 const MS_PER_SECOND = 1000;
 
 export class WindowedRate {
-  private readonly windows: QuotaWindows;
-  private readonly allowsSingleWindowSpan: boolean;
-  private readonly samples: Sample[] = [];
-  private currentSampleIndex = 0;
+  readonly #windows: QuotaWindows;
+  readonly #allowsSingleWindowSpan: boolean;
+  readonly #samples: Sample[] = [];
+  #currentSampleIndex = 0;
 
   /** If `allowsSingleWindowSpan` is true, the rate may be computed over as little as one window. */
   constructor(windows: QuotaWindows, allowsSingleWindowSpan = false) {
-    this.windows = windows;
-    this.allowsSingleWindowSpan = allowsSingleWindowSpan;
+    this.#windows = windows;
+    this.#allowsSingleWindowSpan = allowsSingleWindowSpan;
   }
 
   record(value: number, nowMs: number): void {
-    const sample = this.getOrStartSample(nowMs);
+    const sample = this.#getOrStartSample(nowMs);
     sample.sum += value;
     sample.lastRecordedAtMs = nowMs;
   }
 
   measureRatePerSecond(nowMs: number): number {
-    const spanMs = this.computeSpanMs(nowMs);
+    const spanMs = this.#computeSpanMs(nowMs);
     let sum = 0;
-    for (const sample of this.samples) sum += sample.sum;
+    for (const sample of this.#samples) sum += sample.sum;
     return (sum * MS_PER_SECOND) / spanMs;
   }
 
   /** How long the client must stay idle until the rate is back at `limit`; 0 if the rate is not above `limit`. */
   throttleTimeMs(limit: number, nowMs: number): number {
     const rate = this.measureRatePerSecond(nowMs);
-    return rate <= limit ? 0 : Math.round(((rate - limit) / limit) * this.computeSpanMs(nowMs));
+    return rate <= limit ? 0 : Math.round(((rate - limit) / limit) * this.#computeSpanMs(nowMs));
   }
 
-  private getOrStartSample(nowMs: number): Sample {
-    const sample = this.samples[this.currentSampleIndex];
-    if (sample !== undefined && nowMs - sample.startMs < this.windows.sizeMs) return sample;
-    if (sample !== undefined) this.currentSampleIndex = (this.currentSampleIndex + 1) % (this.windows.count + 1);
+  #getOrStartSample(nowMs: number): Sample {
+    const sample = this.#samples[this.#currentSampleIndex];
+    if (sample !== undefined && nowMs - sample.startMs < this.#windows.sizeMs) return sample;
+    if (sample !== undefined) this.#currentSampleIndex = (this.#currentSampleIndex + 1) % (this.#windows.count + 1);
     const newSample = { startMs: nowMs, lastRecordedAtMs: nowMs, sum: 0 };
-    this.samples[this.currentSampleIndex] = newSample;
+    this.#samples[this.#currentSampleIndex] = newSample;
     return newSample;
   }
 
-  private computeSpanMs(nowMs: number): number {
-    const { count, sizeMs } = this.windows;
+  #computeSpanMs(nowMs: number): number {
+    const { count, sizeMs } = this.#windows;
     let oldestStartMs = nowMs;
-    for (const sample of this.samples) {
+    for (const sample of this.#samples) {
       if (nowMs - sample.lastRecordedAtMs >= count * sizeMs)
         Object.assign(sample, { startMs: nowMs, lastRecordedAtMs: nowMs, sum: 0 });
       oldestStartMs = Math.min(oldestStartMs, sample.startMs);
     }
     const elapsedMs = nowMs - oldestStartMs;
-    if (this.allowsSingleWindowSpan) return Math.max(sizeMs, elapsedMs);
+    if (this.#allowsSingleWindowSpan) return Math.max(sizeMs, elapsedMs);
     const missingWindowCount = count - 1 - Math.trunc(elapsedMs / sizeMs);
     return Math.max(1, elapsedMs + Math.max(0, missingWindowCount) * sizeMs);
   }
