@@ -252,7 +252,8 @@ export async function newDirectory(
   more: readonly string[] = [],
   dataDirs: readonly string[] = [join(folder, 'data')],
 ): Promise<Directory> {
-  const [port, controllerPort] = [await freePort(), await freePort()];
+  const port = await freePort();
+  const controllerPort = await freePort();
   const node = {
     id: 1,
     roles: 'broker,controller',

@@ -69,7 +69,8 @@ describe('the unpacked files of an executable', () => {
 
   it('are not used if other users can write to their folder', function () {
     if (uid === undefined) this.skip();
-    const [open, own] = [join(folder, 'open'), join(folder, 'own')];
+    const open = join(folder, 'open');
+    const own = join(folder, 'own');
     mkdirSync(open);
     chmodSync(open, 0o777);
     expect(unpack(program, [open, own], uid)).to.equal(join(own, program.name));

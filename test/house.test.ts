@@ -212,7 +212,8 @@ const VALUES_FOR_CONSOLE = new Set([
 
 function misdirected(one: Import): boolean {
   if (!one.to.startsWith('src/')) return !/^(?:node:|[@a-z])/.test(one.to) || /(?:^|\/)(?:test|protocol|compat)\//.test(one.to);
-  const [from, to] = [roomOf(one.from), roomOf(one.to)];
+  const from = roomOf(one.from);
+  const to = roomOf(one.to);
   if (from === to || to === 'basics') return false;
   const rule = ROOMS[from];
   if (rule === undefined) return true;

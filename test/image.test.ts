@@ -31,7 +31,8 @@ describe('the image', () => {
       { path: 'usr/bin/link', to: 'one' },
       { path: 'data', mode: 0o775 },
     ];
-    const [one, other] = [await layerOf(entries), await layerOf(entries)];
+    const one = await layerOf(entries);
+    const other = await layerOf(entries);
     expect(one.blob.equals(other.blob)).to.equal(true);
     const archive = gunzipSync(one.blob);
     expect(one.diffId).to.equal(digestOf(archive));

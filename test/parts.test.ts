@@ -82,7 +82,8 @@ describe('the parts of the package', function () {
       cluster: (client) => client.call('listPartitionReassignments', { topics: null }, 0, 'test'),
       admin: (client) => client.call('listGroups', {}, 0, 'test'),
     };
-    const [bundled, source] = [await Broker.start({ port: 0 }), await BrokerClass.start({ port: 0 })];
+    const bundled = await Broker.start({ port: 0 });
+    const source = await BrokerClass.start({ port: 0 });
     const clients = [bundled, source].map((broker) => new PlainClient(address(broker.bootstrapServers)));
     try {
       for (const [feature, send] of Object.entries(requests)) {

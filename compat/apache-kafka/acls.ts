@@ -36,7 +36,8 @@ async function directoryIn(folder: string): Promise<{ readonly directory: Direct
 
 async function main(jars: string, requests: number): Promise<number> {
   const folder = temporaryFolder('acls');
-  const [first, second] = [await directoryIn(join(folder, 'kafka')), await directoryIn(join(folder, 'blumfeld'))];
+  const first = await directoryIn(join(folder, 'kafka'));
+  const second = await directoryIn(join(folder, 'blumfeld'));
   const [kafka, blumfeld] = await Promise.all([startApacheKafka(first.directory, jars), startBlumfeld(second.directory)]);
   try {
     const brokers = { kafka: address(kafka.address), blumfeld: address(blumfeld.address) };

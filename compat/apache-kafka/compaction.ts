@@ -78,7 +78,8 @@ await checks.inFolder('compaction beside Apache Kafka', async (folder) => {
   mkdirSync(base);
   await run('Blumfeld', base, load);
   moveTimesAway(join(base, 'data', 'distant-0'));
-  const [theirs, ours] = [join(folder, 'kafka'), join(folder, 'blumfeld')];
+  const theirs = join(folder, 'kafka');
+  const ours = join(folder, 'blumfeld');
   await compacted('Apache Kafka', base, theirs);
   await compacted('Blumfeld', base, ours);
   for (const [cleaning, name] of [

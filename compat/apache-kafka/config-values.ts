@@ -31,7 +31,8 @@ async function alterations(jars: string, folder: string): Promise<void> {
     );
     const shown = (answer: unknown): string => withoutAccepted('config-values', JSON.stringify(answer));
     const different = all.flatMap(({ title }, i) => {
-      const [a, b] = [shown(theirs?.[i]), shown(ours?.[i])];
+      const a = shown(theirs?.[i]);
+      const b = shown(ours?.[i]);
       return a === b ? [] : [`${title}\n  Apache Kafka: ${a}\n  Blumfeld:     ${b}`];
     });
     checks.check(`${all.length} ways to alter a config`, different.length === 0 ? undefined : different.join('\n'));

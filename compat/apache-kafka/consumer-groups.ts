@@ -125,7 +125,8 @@ async function goOn(client: PlainClient, members: readonly Member[]): Promise<st
 }
 
 function firstDifference(before: string, after: string): string | undefined {
-  const [was, is] = [before.split('\n'), after.split('\n')];
+  const was = before.split('\n');
+  const is = after.split('\n');
   const at = was.findIndex((line, index) => line !== is[index]);
   return at < 0 ? undefined : [...was.slice(Math.max(0, at - 6), at + 1), 'became', is[at]].join('\n');
 }
@@ -135,7 +136,8 @@ function recordsAlike(directories: Both<Directory>): string | undefined {
   const lines: string[] = [];
   let count = 0;
   for (const groupId of new Set([...(theirs?.keys() ?? []), ...(ours?.keys() ?? [])])) {
-    const [kafka, blumfeld] = [theirs?.get(groupId) ?? [], ours?.get(groupId) ?? []];
+    const kafka = theirs?.get(groupId) ?? [];
+    const blumfeld = ours?.get(groupId) ?? [];
     count += kafka.length;
     const length = Math.max(kafka.length, blumfeld.length);
     const at = Array.from({ length }, (_, index) => index).find((index) => kafka[index] !== blumfeld[index]);

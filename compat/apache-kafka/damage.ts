@@ -265,7 +265,8 @@ let passed = 0;
 let failed = 0;
 for (const one of CASES) {
   if (!one.title.includes(process.env['ONLY'] ?? '')) continue;
-  const [theirs, ours] = [await viewOf('Apache Kafka', jars, one), await viewOf('Blumfeld', jars, one)];
+  const theirs = await viewOf('Apache Kafka', jars, one);
+  const ours = await viewOf('Blumfeld', jars, one);
   const names = [...new Set([...theirs.keys(), ...ours.keys()])];
   const different = names.flatMap((name) =>
     theirs.get(name) === ours.get(name) ? [] : [`${name}: Apache Kafka ${theirs.get(name)}, Blumfeld ${ours.get(name)}`],

@@ -34,7 +34,8 @@ function compared(name: string, seen: Seen): boolean {
   const lines: string[] = [];
   let isFine = true;
   for (const fact of new Set([...seen.theirs.keys(), ...seen.ours.keys()])) {
-    const [theirs, ours] = [seen.theirs.get(fact), seen.ours.get(fact)];
+    const theirs = seen.theirs.get(fact);
+    const ours = seen.ours.get(fact);
     if (theirs === ours) continue;
     const reason = reasonFor(seen, fact);
     if (reason === undefined) isFine = false;
@@ -75,7 +76,8 @@ async function compare(jars: string, folder: string, base: string, random: Seede
   for (const one of cases) {
     const name = `${one.topic}-${one.partition} after a ${wasKilled ? 'kill' : 'clean stop'}: ${one.damage === undefined ? 'undamaged' : told(one.damage)}`;
     const truth = ours.get(cases.find(({ topic, damage }) => topic === one.topic && damage === undefined) ?? one);
-    const [theirView, ourView] = [theirs.get(one), ours.get(one)];
+    const theirView = theirs.get(one);
+    const ourView = ours.get(one);
     if (truth === undefined || ourView === undefined) throw new Error(`${name} was not read`);
     // If a damaged log prevents Apache Kafka from starting, the case passes because Blumfeld has started.
     const isFine = theirView === undefined || compared(name, { damage: one.damage, theirs: theirView, ours: ourView, truth });

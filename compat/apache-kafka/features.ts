@@ -31,7 +31,9 @@ const COPIER = 'org.apache.kafka.tools.TransactionalMessageCopier';
 const PRODUCER = 'org.apache.kafka.tools.VerifiableProducer';
 const OWNERS = ['Apache Kafka', 'Blumfeld'] as const;
 
-const [UPGRADE, SAFE, UNSAFE] = [1, 2, 3];
+const UPGRADE = 1;
+const SAFE = 2;
+const UNSAFE = 3;
 const METADATA = 'metadata.version';
 const TRANSACTION = 'transaction.version';
 const ELR = 'eligible.leader.replicas.version';
@@ -220,7 +222,8 @@ async function throughReleases(release: string, folder: string, jars: string, to
 
   const third = await Promise.all(directories.map((directory, i) => started(directory, OWNERS[i] ?? 'Blumfeld', jars)));
   try {
-    const [kafka, blumfeld] = [third[0], third[1]];
+    const kafka = third[0];
+    const blumfeld = third[1];
     if (kafka !== undefined && blumfeld !== undefined)
       same(`${release}: both have them back`, await levelsOf(kafka), await levelsOf(blumfeld));
   } finally {

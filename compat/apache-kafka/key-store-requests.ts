@@ -97,7 +97,8 @@ async function answerOf({ resources, validateOnly = false, isLegacy = false }: A
 
 export async function compareStoreRequests(kafka: Side, blumfeld: Side, checks: Checks): Promise<void> {
   for (const asked of ASKED) {
-    const [theirs, ours] = [await answerOf(asked, kafka), await answerOf(asked, blumfeld)];
+    const theirs = await answerOf(asked, kafka);
+    const ours = await answerOf(asked, blumfeld);
     if (process.env['SHOW'] !== undefined) console.log(theirs);
     checks.check(asked.title, theirs === ours ? undefined : `Apache Kafka: ${theirs}\nBlumfeld:     ${ours}`);
   }

@@ -58,7 +58,10 @@ function signedSettings(listener: string, keys: string, options: string): string
 
 async function start(folder: string, name: BrokerName, jars: string, keys: Keys): Promise<Side> {
   const directory = await newDirectory(join(folder, name.replace(' ', '-')));
-  const [port, limitedPort, signedPort, fetchedPort] = [await freePort(), await freePort(), await freePort(), await freePort()];
+  const port = await freePort();
+  const limitedPort = await freePort();
+  const signedPort = await freePort();
+  const fetchedPort = await freePort();
   const allowed = `${ALLOWED_URLS}=${keys.fileUrl},${keys.serverUrl}`;
   const users = Object.entries(USERS).map(([user, password]) => ` user_${user}="${password}"`);
   const lines = ['sasl_plaintext', 'limited'].flatMap((listener) => [
@@ -190,7 +193,9 @@ async function login(client: PlainClient): Promise<string> {
 /** Deletes a user who is connected. Returns the responses that this user gets afterwards. */
 async function revoke({ broker, port, limitedPort }: Side): Promise<string[]> {
   const open = (to: number): PlainClient => new PlainClient({ host: '127.0.0.1', port: to }, 4 * DELAY_MS);
-  const [connected, limited, admin] = [open(port), open(limitedPort), new PlainClient(address(broker.address))];
+  const connected = open(port);
+  const limited = open(limitedPort);
+  const admin = new PlainClient(address(broker.address));
   const heard = [await login(connected), await login(limited)];
   const deletions = [{ name: REVOKED, mechanism: 2 }];
   const { results } = await admin.call('alterUserScramCredentials', { deletions, upsertions: [] }, 0, 'sasl');

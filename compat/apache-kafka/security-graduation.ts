@@ -42,8 +42,10 @@ type Mechanism = keyof typeof HASHES;
 const MECHANISMS = Object.keys(HASHES) as Mechanism[];
 const ITERATIONS = 4096;
 const PATIENCE_MS = 20_000;
-const [TOPIC, CLUSTER_OPERATION_DENIED] = [2, 29];
-const [LITERAL, PREFIXED] = [3, 4];
+const TOPIC = 2;
+const CLUSTER_OPERATION_DENIED = 29;
+const LITERAL = 3;
+const PREFIXED = 4;
 
 interface Token {
   readonly tokenId: string;

@@ -54,7 +54,8 @@ function compare(title: string, kafka: Places = {}, blumfeld: Places = {}): void
 
 try {
   const [kafka, blumfeld] = await Promise.all([played('Apache Kafka', jars, folder), played('Blumfeld', jars, folder)]);
-  const [theirs, ours] = [coordinatorRecords(kafka), coordinatorRecords(blumfeld)];
+  const theirs = coordinatorRecords(kafka);
+  const ours = coordinatorRecords(blumfeld);
   for (const groupId of new Set([...theirs.keys(), ...ours.keys()])) {
     if (groupId !== WATCHER) compare(`records: ${groupId}`, theirs.get(groupId), ours.get(groupId));
   }

@@ -16,7 +16,8 @@ import { jarsOf } from './java.ts';
 async function compare(toolJars: string, brokerJars: string): Promise<Checks> {
   const checks = new Checks();
   const folder = temporaryFolder('beside');
-  const [kafkaFolder, blumfeldFolder] = [join(folder, 'kafka'), join(folder, 'blumfeld')];
+  const kafkaFolder = join(folder, 'kafka');
+  const blumfeldFolder = join(folder, 'blumfeld');
   const [kafka, blumfeld] = await Promise.all([
     startApacheKafka(kafkaFolder, brokerJars),
     startBlumfeld(blumfeldFolder, ['node.id=1', 'group.initial.rebalance.delay.ms=0']),

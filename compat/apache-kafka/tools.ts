@@ -65,7 +65,8 @@ function compared(output: Output, lines: readonly string[]): string | undefined 
   if (output.code !== 0) return `exit code ${output.code}: ${output.stderr}`;
   const records = parsed(output.stdout);
   if (records.length !== lines.length) return `${records.length} of ${lines.length} records came back\n${output.stderr}`;
-  const [sent, received] = [[...lines].sort(), records.map((one) => one.record).sort()];
+  const sent = [...lines].sort();
+  const received = records.map((one) => one.record).sort();
   const wrong = sent.findIndex((text, i) => text !== received[i]);
   if (wrong >= 0) return `sent ${sent[wrong]}\ngot  ${received[wrong]}`;
   const positionOf = new Map(lines.map((text, i) => [text, i]));

@@ -21,7 +21,8 @@ const checks = new Checks();
 const { check } = checks;
 
 const same = (found: unknown, expected: unknown): string | undefined => {
-  const [is, ought] = [JSON.stringify(found), JSON.stringify(expected)];
+  const is = JSON.stringify(found);
+  const ought = JSON.stringify(expected);
   return is === ought ? undefined : `is ${is}, was to be ${ought}`;
 };
 

@@ -186,8 +186,10 @@ async function saidOf(step: Step, side: Side, tools: ToolServer, hangingAt: numb
 
 async function besides(sides: readonly [Side, Side], tools: ToolServer): Promise<void> {
   for (const step of STEPS) {
-    const [kafka, blumfeld] = [await saidOf(step, sides[0], tools, 7), await saidOf(step, sides[1], tools, 7)];
-    const [expected, found] = [kafka.join('\n'), blumfeld.join('\n')];
+    const kafka = await saidOf(step, sides[0], tools, 7);
+    const blumfeld = await saidOf(step, sides[1], tools, 7);
+    const expected = kafka.join('\n');
+    const found = blumfeld.join('\n');
     const odd = expected.split('\n').some((line) => step.says.test(line))
       ? undefined
       : `Apache Kafka says nothing like ${String(step.says)}:\n${expected}`;
@@ -237,7 +239,8 @@ async function copies(side: Side, tools: ToolServer): Promise<void> {
       said.code === 0 ? undefined : `${said.stdout.slice(-500)}${said.stderr.slice(-500)}`,
     );
   }
-  const [input, output] = [await valuesOf(side, 'copier-in'), await valuesOf(side, 'copier-out')];
+  const input = await valuesOf(side, 'copier-in');
+  const output = await valuesOf(side, 'copier-out');
   check(
     `${side.owner}: the copier copies each message once for each run`,
     output === `${input},${input}` ? undefined : `${output.length} characters where twice ${input.length} were to be`,

@@ -31,7 +31,8 @@ const EVERY_BROKER = { includeClusterAuthorizedOperations: false, endpointType: 
 const checks = new Checks();
 
 function check(name: string, expected: unknown, found: unknown): void {
-  const [first, second] = [JSON.stringify(expected), JSON.stringify(found)];
+  const first = JSON.stringify(expected);
+  const second = JSON.stringify(found);
   checks.check(name, first === second ? undefined : `Apache Kafka ${first}\nBlumfeld     ${second}`);
 }
 

@@ -48,7 +48,8 @@ function begin(): number {
 function allocatedBytes(): number {
   let bytes = usedBytes() - bytesBefore;
   for (const { beforeGC, afterGC } of profiler?.stop().statistics ?? []) {
-    const [before, after] = [beforeGC.heapStatistics, afterGC.heapStatistics];
+    const before = beforeGC.heapStatistics;
+    const after = afterGC.heapStatistics;
     bytes += before.usedHeapSize + before.externalMemory - after.usedHeapSize - after.externalMemory;
   }
   return bytes;

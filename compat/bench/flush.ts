@@ -14,7 +14,8 @@ import { type BenchedBroker, remove, startNew } from './brokers.ts';
 import { median } from './samples.ts';
 
 const DOCUMENT = 'docs/reference/acknowledgement.md';
-const [BEGIN, END] = ['<!-- flush -->', '<!-- /flush -->'];
+const BEGIN = '<!-- flush -->';
+const END = '<!-- /flush -->';
 const RECORD_BYTES = 1024;
 const ROUNDS = process.env['QUICK'] === undefined ? 3 : 1;
 
@@ -35,7 +36,8 @@ const LOADS: readonly Load[] = [
 ];
 
 async function oneByOne(broker: BenchedBroker, topic: string): Promise<Figures> {
-  const [warmup, count] = [300, 2000];
+  const warmup = 300;
+  const count = 2000;
   const producer = new Kafka({ brokers: [broker.address], logLevel: logLevel.ERROR }).producer({
     createPartitioner: Partitioners.DefaultPartitioner,
   });
@@ -130,7 +132,8 @@ const text = table(await measure(brokerJars, tools));
 console.log(text);
 if (process.env['QUICK'] === undefined) {
   const document = readFileSync(DOCUMENT, 'utf8');
-  const [begin, end] = [document.indexOf(BEGIN), document.indexOf(END)];
+  const begin = document.indexOf(BEGIN);
+  const end = document.indexOf(END);
   if (begin < 0 || end < begin) throw new Error(`${DOCUMENT} has no ${BEGIN} before ${END}`);
   writeFileSync(DOCUMENT, `${document.slice(0, begin + BEGIN.length)}\n${text}\n${document.slice(end)}`);
 }

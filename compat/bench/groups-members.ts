@@ -161,7 +161,8 @@ export class Members {
   /** Sends `rate` heartbeats per second, for all members in turn. Returns the number of responses. */
   async keepAlive(rate: number, seconds: number): Promise<number> {
     const begun = performance.now();
-    let [sent, answered] = [0, 0];
+    let sent = 0;
+    let answered = 0;
     let failed: number | undefined;
     const arrived = (frame: Buffer): void => {
       answered++;

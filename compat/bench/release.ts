@@ -28,7 +28,8 @@ async function countsIn(checkout: string, label: string): Promise<Counts> {
 
 const [commit = '', folder = ''] = process.argv.slice(2);
 const begun = minuteNow();
-const [release, current] = [{ main: join(folder, 'build/bin/main.cjs') }, { main: MAIN }];
+const release = { main: join(folder, 'build/bin/main.cjs') };
+const current = { main: MAIN };
 // The first startups read the files from the disk.
 for (const variant of [release, current]) await startup(variant);
 const pairs = await compared(release, current, STARTS, startup);

@@ -33,7 +33,8 @@ const MOST_US = 2;
 function row({ name, of }: SecurityFigure): string {
   const [kafka, ours, bare] = ['Apache Kafka', 'Blumfeld', BARE].map((server) => of.get(server) ?? []);
   const ratio = (to: readonly number[] = []): number | undefined => {
-    const [above, below] = [median(ours ?? []), median(to)];
+    const above = median(ours ?? []);
+    const below = median(to);
     return above === undefined || below === undefined ? undefined : above / below;
   };
   const shown = (value: number | undefined): string => (value === undefined ? '' : `**${value.toFixed(2)}**`);
@@ -59,7 +60,9 @@ const BEYOND = [
 function boundRow(figures: readonly SecurityFigure[], { tls, plain }: typeof WRITING | typeof READING): string[] {
   const cpuOf = (what: string, server: string): number | undefined =>
     median(figures.find(({ name }) => name === `${what} | CPU a GB, s`)?.of.get(server) ?? []);
-  const [whole, broker, bare] = [cpuOf(tls, 'Blumfeld'), cpuOf(plain, 'Blumfeld'), cpuOf(tls, BARE)];
+  const whole = cpuOf(tls, 'Blumfeld');
+  const broker = cpuOf(plain, 'Blumfeld');
+  const bare = cpuOf(tls, BARE);
   if (whole === undefined || broker === undefined || bare === undefined) return [];
   const both = broker + bare;
   const values = [broker, bare, both, whole].map(number).join(' | ');

@@ -76,7 +76,8 @@ async function start(name: Server['name'], folder: string, stores: string, jars:
 
 /** Returns the duration of `run`, and the CPU time that the server has used for it, both in seconds. */
 async function measured({ pid }: Server, run: () => Promise<void>): Promise<{ readonly took: number; readonly cpu: number }> {
-  const [before, begun] = [cpuSecondsOf(pid), performance.now()];
+  const before = cpuSecondsOf(pid);
+  const begun = performance.now();
   await run();
   return { took: (performance.now() - begun) / 1000, cpu: cpuSecondsOf(pid) - before };
 }

@@ -67,7 +67,8 @@ export async function withBroker<T>({ main, like }: Variant, use: (running: Runn
 export const startup = (variant: Variant): Promise<Figures> =>
   withBroker(variant, async ({ pid, readyMs, connect }) => {
     await pause(SETTLE_MS);
-    const [cpuMs, idleMb] = [cpuMsOf(pid), residentMbOf(pid)];
+    const cpuMs = cpuMsOf(pid);
+    const idleMb = residentMbOf(pid);
     const begun = performance.now();
     await connect().call('metadata', { topics: [] }, 12, 'bench');
     return {
@@ -132,7 +133,8 @@ export interface RequestLoad {
 /** The loads of which `older-releases/cpu-time.ts` measures the CPU time. All connections stay open between them. */
 export function loadsOf(connect: () => PlainClient): readonly RequestLoad[] {
   const clients = Array.from({ length: CONNECTIONS }, connect);
-  const [writer, reader] = [connect(), connect()];
+  const writer = connect();
+  const reader = connect();
   return [
     {
       name: 'CPU time of a request, 64 clients write a record each, µs',

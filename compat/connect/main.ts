@@ -167,7 +167,8 @@ const folder = temporaryFolder('connect');
 const broker = await startedIn(folder);
 const worker = new Worker(process.argv[2] ?? '', folder, broker.address, await freePort());
 const flow: Flow = { broker, worker, from: join(folder, 'from.txt'), to: join(folder, 'to.txt'), written: 0 };
-let [passed, failed] = [0, 0];
+let passed = 0;
+let failed = 0;
 try {
   await worker.start();
   for (const [name, run] of STEPS) {

@@ -121,8 +121,10 @@ function places(seen: Observations): Anomaly[] {
   const offsets = new Map<string, number>();
   const values = new Map<string, string>();
   for (const { log, offset, value, by } of everyRead(seen)) {
-    const [key, place] = [keyOf(log, value), `${log}@${offset}`];
-    const [before, other] = [offsets.get(key), values.get(place)];
+    const key = keyOf(log, value);
+    const place = `${log}@${offset}`;
+    const before = offsets.get(key);
+    const other = values.get(place);
     if (before !== undefined && before !== offset)
       found.push({ name: 'duplicate', evidence: `${value} at ${log}@${before} and @${offset}, read by ${by}` });
     if (other !== undefined && other !== value)
@@ -170,7 +172,8 @@ function sessions({ history, orders }: Observations): Anomaly[] {
 /** Returns the entries with offsets from `from` up to `to`. Uses binary search, because logs are long. */
 function between<E extends { readonly offset: number }>(order: readonly E[], from: number, to: number): readonly E[] {
   const indexOf = (offset: number): number => {
-    let [low, high] = [0, order.length];
+    let low = 0;
+    let high = order.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if ((order[middle]?.offset ?? 0) < offset) low = middle + 1;
@@ -274,7 +277,8 @@ function timeEdges({ effective }: Observations): Edge<Attempt>[] {
 }
 
 function firstAfter(starts: readonly Attempt[], time: number): number {
-  let [low, high] = [0, starts.length];
+  let low = 0;
+  let high = starts.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if ((starts[middle]?.startedAt ?? 0) <= time) low = middle + 1;
@@ -327,7 +331,8 @@ function groupOffsets({ history, effective }: Observations): Anomaly[] {
   return history.offsets.flatMap(({ group, log, offset }) => {
     const found: Anomaly[] = [];
     const own = moves.filter((move) => move.group === group && move.log === log).sort((a, b) => a.from - b.from || a.to - b.to);
-    let [end, last] = [0, 'the start'];
+    let end = 0;
+    let last = 'the start';
     for (const { from, to, by } of own) {
       const evidence = `${group} at ${log}: ${by} went from ${from} to ${to}, ${last} had come to ${end}`;
       if (from < end) found.push({ name: 'processed-twice', evidence });

@@ -52,7 +52,8 @@ export async function harm(
   restMs: number,
 ): Promise<Map<string, number>> {
   const counts = new Map<string, number>();
-  const [victims, chance] = [{ broker, connections }, draw()];
+  const victims = { broker, connections };
+  const chance = draw();
   if (restMs === Infinity) return counts;
   for (;;) {
     const end = Date.now() + restMs / 2 + chance.below(restMs);

@@ -8,7 +8,8 @@ import { startCommand } from './command.ts';
 import { Network } from './network.ts';
 
 const FIRST_CONTROLLER_ID = 100;
-const [PORT, CONTROLLER_PORT] = [9092, 9093];
+const PORT = 9092;
+const CONTROLLER_PORT = 9093;
 
 /** The broker with this id has two log directories. If one of them fails, it continues with the other. */
 const TWO_DIRECTORIES_ID = 3;

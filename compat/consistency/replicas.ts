@@ -56,7 +56,8 @@ export function compareReplicas(
   }
   const placesOf = (nodes: readonly number[]): string => nodes.toSorted((x, y) => x - y).join() || 'no node';
   for (const name of new Set([...partitions.keys(), ...assigned.keys()])) {
-    const [found, wanted] = [placesOf((partitions.get(name) ?? []).map(({ node }) => node)), placesOf(assigned.get(name) ?? [])];
+    const found = placesOf((partitions.get(name) ?? []).map(({ node }) => node));
+    const wanted = placesOf(assigned.get(name) ?? []);
     if (found !== wanted) differences.push(`${name} is on ${found}, and belongs on ${wanted}`);
   }
   let equal = 0;
@@ -82,7 +83,8 @@ interface Read {
 /** Returns the first difference between two replicas, or undefined if there is none. */
 function difference(a: Read, b: Read): string | undefined {
   for (const key of new Set([...a.found.keys(), ...b.found.keys()])) {
-    const [one, other] = [a.found.get(key), b.found.get(key)];
+    const one = a.found.get(key);
+    const other = b.found.get(key);
     if (one !== other)
       return `${key} is ${one ?? 'nowhere'} on node ${a.replica.node}, ${other ?? 'nowhere'} on node ${b.replica.node}`;
   }

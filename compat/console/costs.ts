@@ -58,7 +58,8 @@ export async function addedPart(
 
 async function partOfCore(broker: Pick<WatchedBroker, 'cpuSeconds'>, windowMs: number): Promise<number> {
   await pause(SETTLE_MS);
-  const [cpuSeconds, startedMs] = [broker.cpuSeconds(), performance.now()];
+  const cpuSeconds = broker.cpuSeconds();
+  const startedMs = performance.now();
   await pause(windowMs);
   return (broker.cpuSeconds() - cpuSeconds) / ((performance.now() - startedMs) / 1000);
 }

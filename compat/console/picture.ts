@@ -48,7 +48,8 @@ async function clusterPicture(browser: Browser): Promise<void> {
 async function groupPicture(browser: Browser): Promise<void> {
   await using broker = await Broker.start({ port: 0, control: true, topics: { orders: 3 } });
   const kafka = client(broker.bootstrapServers);
-  const [producer, consumer] = [kafka.producer(), kafka.consumer({ groupId: 'billing' })];
+  const producer = kafka.producer();
+  const consumer = kafka.consumer({ groupId: 'billing' });
   await Promise.all([producer.connect(), consumer.connect()]);
   await consumer.subscribe({ topics: ['orders'] });
   await consumer.run({ autoCommitInterval: 500, partitionsConsumedConcurrently: 3, eachMessage: () => pause(100) });

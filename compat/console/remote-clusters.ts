@@ -118,7 +118,8 @@ async function clusterOf(ports: readonly Ports[], running: readonly Broker[], se
 
 /** Starts a single broker of the current release. */
 export async function startCurrent(folder: string, jars: string, isSecured: boolean): Promise<RemoteCluster> {
-  const [ports, controllerPort] = [await newPorts(), await freePort()];
+  const ports = await newPorts();
+  const controllerPort = await freePort();
   const controllers = `127.0.0.1:${controllerPort}`;
   const security = isSecured ? await securityIn(folder) : undefined;
   const node = { id: 1, port: ports.own, controllers, controllerPort };

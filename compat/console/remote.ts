@@ -119,7 +119,8 @@ async function copies({ ownServers, servers, login }: RemoteCluster, name: strin
     if (code !== 0 || stderr !== '') return `ended with ${code}: ${stderr}`;
     const ordersOf = async (address: string): Promise<readonly Order[]> =>
       (await runClient(address, ['consume', 'orders', '--json'])).values as Order[];
-    const [all, copied] = [await ordersOf(ownServers), await ordersOf(local.address)];
+    const all = await ordersOf(ownServers);
+    const copied = await ordersOf(local.address);
     if (copied.length !== COPIED) return `${copied.length} records`;
     const masks = new Set(copied.map(({ value }) => /"item":"([^"]*)"/.exec(value)?.[1]));
     if (masks.size !== 1 || masks.has(ITEM)) return `the masks are ${[...masks].join()}`;

@@ -74,7 +74,8 @@ export class RequestProxy {
 }
 
 function requestIn(frame: Buffer): SeenRequest {
-  const [key, version] = [frame.readInt16BE(0), frame.readInt16BE(2)];
+  const key = frame.readInt16BE(0);
+  const version = frame.readInt16BE(2);
   const [name, api] = BY_KEY.get(key) ?? [];
   if (name === undefined || api === undefined) throw new Error(`a request has the unknown API key ${key}`);
   const reader = new Reader(Buffer.from(frame));

@@ -27,7 +27,8 @@ export async function waitMsOf(page: Page, address: string): Promise<number> {
   await page.goto(address);
   await until(`${address} has its data`, () => asked().length > 0 && open === 0 && performance.now() - changedMs > QUIET_MS);
   page.off('request', note);
-  let [waitMs, endMs] = [0, 0];
+  let waitMs = 0;
+  let endMs = 0;
   for (const { startTime, responseStart } of asked().map((request) => request.timing())) {
     waitMs += Math.max(0, startTime + responseStart - Math.max(startTime, endMs));
     endMs = Math.max(endMs, startTime + responseStart);

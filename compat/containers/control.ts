@@ -40,7 +40,8 @@ function ask(port: string, path: string, { method = 'GET', token, host, body }: 
 }
 
 async function fromTheHost(image: string): Promise<void> {
-  const [port, control] = [String(await freePort()), String(await freePort())];
+  const port = String(await freePort());
+  const control = String(await freePort());
   const published = ['--publish', `${port}:9092`, '--publish', `${control}:9080`];
   const settings = [`BLUMFELD_PUBLISHED=localhost:${port}`, `BLUMFELD_CONTROL_HOST=${NAME}`, 'KAFKA_CREATE_TOPICS=orders:1:1'];
   await inContainer(image, [...published, ...settings.flatMap((one) => ['--env', one])], async (name) => {

@@ -84,7 +84,8 @@ async function strikes(cluster: Cluster, clients: readonly Client[]): Promise<Ev
 
 function tell(client: Client, events: readonly Event[]): void {
   const { name, lines } = client;
-  const [writes, reads] = [lines.filter(isAcknowledged), lines.filter((line) => line.op === 'read')];
+  const writes = lines.filter(isAcknowledged);
+  const reads = lines.filter((line) => line.op === 'read');
   const gaps = events.map(({ what, atMs }, i) => {
     const toMs = events[i + 1]?.atMs ?? Number.POSITIVE_INFINITY;
     const [writer, reader] = [writes, reads].map((places) => (longestGapMs(places, atMs, toMs) / 1000).toFixed(1));

@@ -40,7 +40,8 @@ export function withSettings(blocks: readonly Block[], secured: readonly Block[]
     return blocks.map(({ kind, text }) => ({ kind, text: text.replaceAll('kcat -b', `kcat -F ${KCAT} -b`) }));
   }
   const language = blocks.find(({ kind }) => SETTINGS[kind] !== undefined)?.kind ?? '';
-  const [plain, settings] = [SETTINGS[language], secured.find(({ kind }) => kind === language)];
+  const plain = SETTINGS[language];
+  const settings = secured.find(({ kind }) => kind === language);
   if (plain === undefined || settings === undefined) return undefined;
   return blocks.map(({ kind, text }) => ({ kind, text: kind === language ? text.replace(plain, () => settings.text) : text }));
 }

@@ -137,7 +137,9 @@ export async function fuzzHandshakes(seed: number, seconds: number, folder: stri
   const { victim, ports, identities } = await start();
   const findings: string[] = [];
   const recent: string[] = [];
-  let [handshakes, logins, lookAt] = [0, 0, LOOK_EVERY];
+  let handshakes = 0;
+  let logins = 0;
+  let lookAt = LOOK_EVERY;
   const found = (what: string): void => void findings.push(`${what}\nseed ${seed}, after ${handshakes} handshakes`);
   victim.onUnexpected(REFUSAL, (line) => found(`the broker logs: ${line}`));
   const whole = async (what: () => Promise<void>): Promise<void> => {

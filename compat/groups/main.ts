@@ -57,7 +57,8 @@ async function playLibrary(run: Run, library: string): Promise<void> {
   const waiting = Object.entries(SCENARIOS).values();
   const work = async (): Promise<void> => {
     for (const [what, { topics, play, without }] of waiting) {
-      const [name, why] = [`${library}: ${what}`, without?.[library]];
+      const name = `${library}: ${what}`;
+      const why = without?.[library];
       if (why === undefined) await check(run, name, topics, (group) => play(group, library));
       else if (isWanted(name)) console.log(`n/a ${name}: ${why}`);
     }

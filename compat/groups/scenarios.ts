@@ -97,7 +97,8 @@ async function staticMember(group: Group, library: string): Promise<void> {
   const stays = group.join(library, { INSTANCE: 'stays' });
   const restarts = group.join(library, { INSTANCE: 'restarts' });
   await group.shared([stays, restarts]);
-  const [had, changes] = [[...restarts.owned].sort().join(), stays.changes];
+  const had = [...restarts.owned].sort().join();
+  const changes = stays.changes;
   await restarts.leave();
   const again = group.join(library, { INSTANCE: 'restarts' });
   await group.shared([stays, again]);

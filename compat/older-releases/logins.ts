@@ -99,7 +99,8 @@ export async function loginsAt(at: Address): Promise<Map<string, unknown>> {
     const newest = apiKeys.find(({ apiKey }) => apiKey === APIS_WITH_ALL_VERSIONS[name].key)?.maxVersion ?? -1;
     return Array.from({ length: newest + 1 }, (_unused, version) => version);
   };
-  const [handshakes, authentications] = [versionsOf('saslHandshake'), versionsOf('saslAuthenticate')];
+  const handshakes = versionsOf('saslHandshake');
+  const authentications = versionsOf('saslAuthenticate');
   const results = new Map<string, unknown>([['the versions of SASL requests', [handshakes, authentications]]]);
   for (const mechanism of MECHANISMS) {
     await until(

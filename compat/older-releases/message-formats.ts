@@ -123,7 +123,8 @@ export async function compareConversions(to: Address, release: string, checks: C
   const { apiKeys } = await client.call('apiVersions', {}, 0, SUITE);
   const serves = (api: ApiName, version: number): boolean =>
     apiKeys.some(({ apiKey, maxVersion }) => apiKey === APIS[api].key && maxVersion >= version);
-  const [takesZstd, convertsHeaders] = [serves('produce', 7), serves('fetch', 6)];
+  const takesZstd = serves('produce', 7);
+  const convertsHeaders = serves('fetch', 6);
   for (const [name, write] of Object.entries(takesZstd ? { ...LOGS, zstd: ZSTD_LOG } : LOGS)) {
     const topic = `log-${name}`;
     await createTopic(client, topic);

@@ -87,7 +87,8 @@ export async function tools(checks: Checks, jars: string, toolJars: string, fold
     for (const asked of ASKED) {
       const deadline = Date.now() + (asked.changes === true ? 0 : PATIENCE_MS);
       for (;;) {
-        const [theirs, ours] = [await run(asked, 1, '1'), await run(asked, 2, '2')];
+        const theirs = await run(asked, 1, '1');
+        const ours = await run(asked, 2, '2');
         if (process.env['SHOW'] !== undefined) console.log(`### ${asked.main} ${asked.args.join(' ')}\n${ours}`);
         const fault = theirs === ours ? undefined : difference(theirs, ours);
         if (fault !== undefined && Date.now() < deadline) {
@@ -145,7 +146,8 @@ async function requested(nodes: Nodes, at: number, api: ApiName, version: number
 }
 
 function difference(theirs: string, ours: string): string {
-  const [a, b] = [theirs.split('\n'), ours.split('\n')];
+  const a = theirs.split('\n');
+  const b = ours.split('\n');
   const at = Array.from({ length: Math.max(a.length, b.length) }, (_unused, i) => i).find((i) => a[i] !== b[i]) ?? 0;
   return `line ${at + 1}\n    Apache Kafka: ${a[at] ?? '(none)'}\n    Blumfeld:     ${b[at] ?? '(none)'}`;
 }

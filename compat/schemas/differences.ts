@@ -151,7 +151,8 @@ export class Comparison {
 
   /** Returns undefined for equal answers, and a description of differences that are not on the list. */
   compare(request: Request, mine: Answer, peers: Answer): string | undefined {
-    const [ours, theirs] = [this.#ofHistory(mine), this.#ofHistory(peers)];
+    const ours = this.#ofHistory(mine);
+    const theirs = this.#ofHistory(peers);
     if (this.#areEqual(request, ours, theirs)) return undefined;
     const known = KNOWN.find(({ matches }) => matches({ request, ours, theirs, codes: [codeOf(ours), codeOf(theirs)] }));
     if (known === undefined) return `ours:   ${JSON.stringify(ours)}\ntheirs: ${JSON.stringify(theirs)}`;
@@ -171,7 +172,8 @@ export class Comparison {
         (ours.body as number[]).length === (theirs.body as number[]).length &&
         (ours.body as number[]).every((id, index) => this.#isSameId(id, (theirs.body as number[])[index] ?? 0))
       );
-    const [mine, peers] = [this.#plain(ours.body), this.#plain(theirs.body)];
+    const mine = this.#plain(ours.body);
+    const peers = this.#plain(theirs.body);
     if (!isDeepStrictEqual({ ...mine, id: 0 }, { ...peers, id: 0 })) return false;
     return !('id' in mine) || this.#isSameId(idOf(ours), idOf(theirs));
   }

@@ -94,7 +94,10 @@ async function stream(checks: Checks, name: string, send: Send): Promise<void> {
 }
 
 /** Requests are sent 50 at a time, so that the cost of the connection is small. */
-const [ROUNDS, GROUPS, AT_ONCE, BATCH] = [15, 40, 50, 150];
+const ROUNDS = 15;
+const GROUPS = 40;
+const AT_ONCE = 50;
+const BATCH = 150;
 
 /** Prints the broker's CPU time for each record with and without validation, in batches of 150 records of 100 bytes. */
 async function cost(checks: Checks): Promise<void> {
@@ -121,7 +124,8 @@ async function cost(checks: Checks): Promise<void> {
     for (let round = 0; round < ROUNDS; round++) for (const name of ['plain', 'checked'] as const) await load(name);
     client.close();
     // The quickest round is the one that other processes have disturbed least.
-    const [plain, checked] = [Math.min(...times.plain), Math.min(...times.checked)];
+    const plain = Math.min(...times.plain);
+    const checked = Math.min(...times.checked);
     const ratio = checked / plain;
     console.log(`CPU time of a record: ${plain.toFixed(0)} ns, with validation ${checked.toFixed(0)} ns`);
     checks.check('validation costs at most 10 %', ratio <= 1.1 ? undefined : `${((ratio - 1) * 100).toFixed(0)} %`);

@@ -60,7 +60,8 @@ export async function createAcls(client: PlainClient): Promise<void> {
 export async function createUsers(client: PlainClient): Promise<void> {
   for (const mechanism of MECHANISMS) {
     const upsertions = Object.entries(SCRAM_USERS).map(([name, password]) => {
-      const [salt, hash] = [randomBytes(24), HASHES[mechanism]];
+      const salt = randomBytes(24);
+      const hash = HASHES[mechanism];
       const saltedPassword = pbkdf2Sync(password, salt, ITERATIONS, HASH_BYTES[hash], hash);
       return { name, mechanism, iterations: ITERATIONS, salt, saltedPassword };
     });

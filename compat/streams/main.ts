@@ -25,7 +25,8 @@ async function counted(
   const child = endsWithThis(spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'], env }));
   await once(child, 'spawn');
   const exited = once(child, 'exit') as Promise<[number | null]>;
-  let [passed, failed] = [0, 0];
+  let passed = 0;
+  let failed = 0;
   for await (const line of createInterface({ input: child.stdout })) {
     if (line === 'kill the broker') {
       await broker.crash();
@@ -43,7 +44,8 @@ async function counted(
 const folder = temporaryFolder('streams');
 const broker = await startedIn(folder);
 try {
-  let [passed, failed] = [0, 0];
+  let passed = 0;
+  let failed = 0;
   for (const protocol of process.env['PROTOCOL']?.split(',') ?? PROTOCOLS) {
     const counts = await counted(process.argv.slice(2), broker, protocol);
     passed += counts.passed;

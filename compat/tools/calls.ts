@@ -57,7 +57,8 @@ function comparable({ code, stdout, stderr }: Output, address: string): string[]
 
 /** Returns the arguments of a call. The tool ClusterTool expects its options after the command. */
 function argumentsOf({ tool, args }: Scenario, address: string): string[] {
-  const [at, words] = [['--bootstrap-server', address], args === '' ? [] : args.split(' ')];
+  const at = ['--bootstrap-server', address];
+  const words = args === '' ? [] : args.split(' ');
   return tool === 'cluster' ? [...words, ...at] : [...at, ...words];
 }
 

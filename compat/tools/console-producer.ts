@@ -115,7 +115,8 @@ async function storedCodec({ cluster }: Comparison, topic: string, partition: nu
 }
 
 async function compare(comparison: Comparison, name: string, partitionCount: number, call: Call): Promise<string | undefined> {
-  const [theirTopic, ourTopic] = [`${name}-java`, `${name}-blumfeld`];
+  const theirTopic = `${name}-java`;
+  const ourTopic = `${name}-blumfeld`;
   for (const topic of [theirTopic, ourTopic]) await createTopic(comparison, topic, partitionCount, call.topicConfigs);
   const startMs = Date.now();
   const [theirs, ours] = await Promise.all([

@@ -68,7 +68,8 @@ export const quickXz = (content: Buffer, python: string): Promise<Buffer> =>
 /** Separates the parts that are the same as in Node.js. They stay the same in the next build, which finds their archives. */
 function piecesOf(content: Buffer, runtime: Buffer): Buffer[] {
   const isCommon = (page: number): boolean => {
-    const [start, end] = [page * PAGE_BYTES, (page + 1) * PAGE_BYTES];
+    const start = page * PAGE_BYTES;
+    const end = (page + 1) * PAGE_BYTES;
     return content.subarray(start, end).equals(runtime.subarray(start, end));
   };
   const starts = Array.from({ length: Math.ceil(content.length / PAGE_BYTES) }, (_unused, page) => page).filter(

@@ -119,7 +119,8 @@ export function recordOf(known: Rec, definitions: ReadonlyMap<string, KafkaDefin
     return raw && { versions: raw.validVersions, flexible: raw.flexibleVersions ?? 'none', ...sideOf(raw) };
   };
   if (framing === 'key-value') {
-    const [keySchema, valueSchema] = [side('Key'), side('Value')];
+    const keySchema = side('Key');
+    const valueSchema = side('Value');
     const key = definitions.get(`${name}Key`)?.apiKey;
     if (keySchema === undefined || valueSchema === undefined || key === undefined) return undefined;
     return { name, family, framing, key, keySchema, valueSchema } as unknown as Rec;

@@ -14,7 +14,8 @@ const isNamed = (value: Json): value is readonly { readonly name: string }[] =>
 
 export function differences(before: Json, after: Json, place = ''): string[] {
   if (isNamed(before) || isNamed(after)) {
-    const [old, now] = [byName(before), byName(after)];
+    const old = byName(before);
+    const now = byName(after);
     const lines = membersOf(old, now, (name) => `${place === '' ? '' : `${place}.`}${name}`);
     const [oldOrder, newOrder] = [[...old.keys()], [...now.keys()]].map((names) =>
       names.filter((name) => old.has(name) && now.has(name)),
@@ -29,7 +30,8 @@ export function differences(before: Json, after: Json, place = ''): string[] {
     };
     return membersOf(new Map(Object.entries(before)), new Map(Object.entries(after)), join);
   }
-  const [old, now] = [JSON.stringify(before), JSON.stringify(after)];
+  const old = JSON.stringify(before);
+  const now = JSON.stringify(after);
   return old === now ? [] : [`${place}: ${old} is now ${now}`];
 }
 

@@ -70,7 +70,8 @@ export const toNumericAcl = ({ resourceType, patternType, operation, permissionT
 export const createAcl = (acl: NamedAcl, kafka: Kafka): Promise<void> => createAcls([toNumericAcl(acl)], kafka);
 
 export async function deleteAcl(acl: NamedAcl, kafka: Kafka): Promise<void> {
-  const [subject, failureText] = [`the ACL for ${acl.principal}`, 'was not deleted'];
+  const subject = `the ACL for ${acl.principal}`;
+  const failureText = 'was not deleted';
   if ((await deleteMatchingAcls([toNumericAcl(acl)], kafka, subject, failureText)) === 0)
     throw new Refusal('missing', `${subject} ${failureText}: it does not exist; the list of ACLs has all`);
 }

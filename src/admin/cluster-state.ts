@@ -100,7 +100,8 @@ async function probeBrokers(kafka: Kafka) {
       rack: broker.rack,
     });
   }
-  const [leaderCounts, replicaCounts] = [new Map<number, number>(), new Map<number, number>()];
+  const leaderCounts = new Map<number, number>();
+  const replicaCounts = new Map<number, number>();
   for (const { leaderId, replicaNodes } of metadata.topics.flatMap(({ partitions }) => partitions)) {
     leaderCounts.set(leaderId, (leaderCounts.get(leaderId) ?? 0) + 1);
     for (const id of replicaNodes) replicaCounts.set(id, (replicaCounts.get(id) ?? 0) + 1);

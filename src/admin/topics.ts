@@ -156,7 +156,11 @@ function summarizeTopics(
   { startOffsetByPartition, endOffsetByPartition, retentionConfigsByTopic }: TopicStats,
 ) {
   return topics.map(({ name, topicId, isInternal, partitions }) => {
-    let [records, endOffsetSum, bytes, leaderless, underReplicated] = [0, 0, 0, 0, 0];
+    let records = 0;
+    let endOffsetSum = 0;
+    let bytes = 0;
+    let leaderless = 0;
+    let underReplicated = 0;
     for (const { partitionIndex, leaderId, isrNodes, replicaNodes } of partitions) {
       if (leaderId < 0) leaderless++;
       if (isrNodes.length < replicaNodes.length) underReplicated++;

@@ -42,7 +42,8 @@ export async function findBlockedPartitions(
   ]);
   return partitions.flatMap(({ topic, partition }) => {
     const key = toPartitionKey({ topic, partition });
-    const [stableOffset, endOffset] = [lastStableOffsets.get(key), endOffsets.get(key)];
+    const stableOffset = lastStableOffsets.get(key);
+    const endOffset = endOffsets.get(key);
     if (stableOffset === undefined || endOffset === undefined || stableOffset >= endOffset) return [];
     return [{ topic, partition, stableOffset, endOffset }];
   });

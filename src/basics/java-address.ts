@@ -31,7 +31,8 @@ function parseIpv6(text: string): { readonly groups: readonly number[] | undefin
   if (!text.includes(':')) return NO_ADDRESS;
   const [, address = '', zone = ''] = /^\[?([\da-f:.]+)(%[^\]]+)?\]?$/i.exec(text) ?? [];
   const [head = '', tail, ...extraParts] = address.split('::');
-  const [headGroups, tailGroups] = [parseIpv6Groups(head), parseIpv6Groups(tail ?? '')];
+  const headGroups = parseIpv6Groups(head);
+  const tailGroups = parseIpv6Groups(tail ?? '');
   if (headGroups === undefined || tailGroups === undefined || extraParts.length > 0) return NO_ADDRESS;
   const omittedGroupCount = IPV6_GROUP_COUNT - headGroups.length - tailGroups.length;
   if (tail === undefined ? omittedGroupCount !== 0 : omittedGroupCount < 1) return NO_ADDRESS;

@@ -81,8 +81,10 @@ function findConnectionOverridesProblem(layers: ConfigLayers): string | null {
 }
 
 function findIdleTimeoutProblem(layers: ConfigLayers): string | null {
-  const [idleConfigName, delayConfigName] = ['connections.max.idle.ms', 'connection.failed.authentication.delay.ms'] as const;
-  const [idleMs, delayMs] = [getEffectiveBrokerValue(layers, idleConfigName), getEffectiveBrokerValue(layers, delayConfigName)];
+  const idleConfigName = 'connections.max.idle.ms';
+  const delayConfigName = 'connection.failed.authentication.delay.ms';
+  const idleMs = getEffectiveBrokerValue(layers, idleConfigName);
+  const delayMs = getEffectiveBrokerValue(layers, delayConfigName);
   if (Number(idleMs) < 0 || Number(delayMs) < Number(idleMs)) return null;
   return `${delayConfigName}=${delayMs} should always be less than ${idleConfigName}=${idleMs} to prevent failed authentication responses from timing out`;
 }

@@ -42,7 +42,8 @@ export function findListenerChangeProblem(oldLayers: ConfigLayers, newLayers: Co
   if ([...oldEndpoints].sort().join() !== [...newEndpoints].sort().join()) {
     return `${LISTENERS_CONFIG} cannot be changed from ${oldEndpoints.join(',')} while the broker runs; change them in its properties and start it again`;
   }
-  const [oldProtocols, newProtocols] = [parseProtocolMap(oldLayers), parseProtocolMap(newLayers)];
+  const oldProtocols = parseProtocolMap(oldLayers);
+  const newProtocols = parseProtocolMap(newLayers);
   if ('problem' in oldProtocols || 'problem' in newProtocols) return null;
   const changedListener = newEndpoints
     .map(parseListenerName)

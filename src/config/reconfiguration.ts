@@ -75,10 +75,8 @@ function findConnectionLimitProblem(newLayers: ConfigLayers): string | null {
 
 function findThreadCountProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers): string | null {
   for (const name of THREAD_POOL_CONFIGS) {
-    const [oldCount, newCount] = [
-      Number(getEffectiveBrokerValue(oldLayers, name)),
-      Number(getEffectiveBrokerValue(newLayers, name)),
-    ];
+    const oldCount = Number(getEffectiveBrokerValue(oldLayers, name));
+    const newCount = Number(getEffectiveBrokerValue(newLayers, name));
     const messagePrefix = `Dynamic thread count update validation failed for ${name}=${newCount}, value should`;
     if (newCount < Math.trunc(oldCount / 2)) return `${messagePrefix} be at least half the current value ${oldCount}`;
     if (newCount > oldCount * 2) return `${messagePrefix} not be greater than double the current value ${oldCount}`;
@@ -89,10 +87,8 @@ function findThreadCountProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers
 function findCleanerThreadsProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers): string | null {
   const name = 'log.cleaner.threads';
   if (getEffectiveBrokerValue(newLayers, 'log.cleaner.enable') !== 'true') return null;
-  const [oldCount, newCount] = [
-    Number(getEffectiveBrokerValue(oldLayers, name)),
-    Number(getEffectiveBrokerValue(newLayers, name)),
-  ];
+  const oldCount = Number(getEffectiveBrokerValue(oldLayers, name));
+  const newCount = Number(getEffectiveBrokerValue(newLayers, name));
   if (newCount < Math.trunc(oldCount / 2))
     return `Log cleaner threads cannot be reduced to less than half the current value ${oldCount}`;
   return newCount > oldCount * 2
@@ -115,20 +111,16 @@ function findLocalRetentionProblem(oldLayers: ConfigLayers, newLayers: ConfigLay
     getExplicitBrokerConfig(oldLayers, name) !== getExplicitBrokerConfig(newLayers, name);
   if (!RETENTION_CONFIG_NAMES.flat().some(isChanged)) return null;
   for (const [totalConfigName, localConfigName, , topicConfigName] of RETENTION_CONFIG_NAMES) {
-    const [totalRetention, localRetention] = [
-      getEffectiveTopicDefault(newLayers, topicConfigName),
-      BigInt(getEffectiveBrokerValue(newLayers, localConfigName)),
-    ];
+    const totalRetention = getEffectiveTopicDefault(newLayers, topicConfigName);
+    const localRetention = BigInt(getEffectiveBrokerValue(newLayers, localConfigName));
     if (totalRetention < 0n || localRetention === -2n) continue;
     const messagePrefix = `Invalid value ${localRetention} for configuration ${localConfigName}: Value must not be`;
     if (localRetention === -1n) return `${messagePrefix} -1 as ${totalConfigName} value is set as ${totalRetention}.`;
     if (localRetention > totalRetention) return `${messagePrefix} more than ${totalConfigName} property value: ${totalRetention}`;
   }
   for (const [, localConfigName, lagConfigName, topicConfigName] of RETENTION_CONFIG_NAMES) {
-    const [configuredLocalRetention, copyLag] = [
-      BigInt(getEffectiveBrokerValue(newLayers, localConfigName)),
-      BigInt(getEffectiveBrokerValue(newLayers, lagConfigName)),
-    ];
+    const configuredLocalRetention = BigInt(getEffectiveBrokerValue(newLayers, localConfigName));
+    const copyLag = BigInt(getEffectiveBrokerValue(newLayers, lagConfigName));
     const localRetention =
       configuredLocalRetention === -2n ? getEffectiveTopicDefault(newLayers, topicConfigName) : configuredLocalRetention;
     if (copyLag <= 0n || localRetention < 0n || copyLag <= localRetention) continue;

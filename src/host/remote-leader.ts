@@ -42,10 +42,8 @@ export class RemoteLeader implements LeaderEndPoint {
   async fetchOffsetRange(
     partition: Partition,
   ): Promise<{ readonly startOffset: number; readonly endOffset: number } | undefined> {
-    const [startOffset, endOffset] = [
-      await this.#fetchOffset(partition, EARLIEST_LOCAL_TIMESTAMP),
-      await this.#fetchOffset(partition, LATEST_TIMESTAMP),
-    ];
+    const startOffset = await this.#fetchOffset(partition, EARLIEST_LOCAL_TIMESTAMP);
+    const endOffset = await this.#fetchOffset(partition, LATEST_TIMESTAMP);
     return startOffset === undefined || endOffset === undefined ? undefined : { startOffset, endOffset };
   }
 

@@ -45,7 +45,8 @@ export async function countExpiringRecordsByTopic(
   const recordCountByTopic = new Map<string, number>();
   for (const { topic, resolveRetentionRules, countExpiringRecords } of topics) {
     if (INTERNAL_TOPICS.has(topic)) continue;
-    const [currentRules, futureRules] = [resolveRetentionRules(configs), resolveRetentionRules(changedConfigs)];
+    const currentRules = resolveRetentionRules(configs);
+    const futureRules = resolveRetentionRules(changedConfigs);
     if (change !== undefined && serializeRules(currentRules) === serializeRules(futureRules)) continue;
     if (Number.isNaN(futureRules.retentionMs + futureRules.retentionBytes))
       throw new Refusal('invalid', `${change?.config} takes a number, not ${JSON.stringify(change?.value)}`);

@@ -131,7 +131,8 @@ export const createInProcessSender = (
 type SendFrame = (request: Buffer) => Promise<Buffer>;
 
 export function createFrameSender({ services, getInternalDispatch }: LocalBroker): SendFrame {
-  const [dispatch, connection] = [getInternalDispatch(), createInternalConnection(services)];
+  const dispatch = getInternalDispatch();
+  const connection = createInternalConnection(services);
   return async (request) => {
     const head = parseRequestHeader(request);
     const chunks = await dispatch(head, connection);

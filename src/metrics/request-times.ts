@@ -63,11 +63,9 @@ export class RequestTimes {
     let stats = this.#statsByApi.get(key);
     if (stats === undefined) {
       const nowMs = this.#clock.monotonic();
-      const [totalHistogram, localHistogram, remoteHistogram] = [
-        new DurationHistogram(nowMs),
-        new DurationHistogram(nowMs),
-        new DurationHistogram(nowMs),
-      ];
+      const totalHistogram = new DurationHistogram(nowMs);
+      const localHistogram = new DurationHistogram(nowMs);
+      const remoteHistogram = new DurationHistogram(nowMs);
       stats = {
         name: typeof key === 'string' ? key : servedApi.api.name,
         countsByVersion: new Map(),

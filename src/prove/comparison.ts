@@ -37,9 +37,11 @@ export function compareRecords(expected: readonly OutputRecord[], actual: readon
     misplaced: [] as OutputRecord[],
     added: [] as OutputRecord[],
   };
-  const [expectedByKey, actualByKey] = [groupBy(expected, toGroupKey), groupBy(actual, toGroupKey)];
+  const expectedByKey = groupBy(expected, toGroupKey);
+  const actualByKey = groupBy(actual, toGroupKey);
   for (const groupKey of new Set([...expectedByKey.keys(), ...actualByKey.keys()])) {
-    const [expectedRecords, actualRecords] = [expectedByKey.get(groupKey) ?? [], actualByKey.get(groupKey) ?? []];
+    const expectedRecords = expectedByKey.get(groupKey) ?? [];
+    const actualRecords = actualByKey.get(groupKey) ?? [];
     const lostRecords = subtractRecords(expectedRecords, actualRecords);
     const surplusRecords = subtractRecords(actualRecords, expectedRecords);
     const knownValues = new Set(expectedRecords.map(({ value }) => value));

@@ -361,7 +361,8 @@ async function addInputPartitions(trial: Trial, recordsAfter: readonly InputReco
   const lastRecordByTopic = new Map(recordsAfter.map((record) => [record.topic, record]));
   return recordsAfter.map((record) => {
     const { topic, key, partition } = record;
-    const [count, lastRecord] = [partitionCountByTopic.get(topic) ?? 1, lastRecordByTopic.get(topic)];
+    const count = partitionCountByTopic.get(topic) ?? 1;
+    const lastRecord = lastRecordByTopic.get(topic);
     // All records of a key move, as in clients that know the new partition.
     const shouldMove =
       key === null

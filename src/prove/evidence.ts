@@ -6,7 +6,8 @@ import { COMMIT_APIS, parseCommitRequest } from './requests.ts';
 import type { RunResult } from './run.ts';
 
 const REPORTED_APIS = new Set(['Produce', 'OffsetCommit', 'TxnOffsetCommit', 'EndTxn', 'JoinGroup', 'InitProducerId']);
-const [REQUESTS_BEFORE_STRIKE, REQUESTS_AFTER_STRIKE] = [2, 6];
+const REQUESTS_BEFORE_STRIKE = 2;
+const REQUESTS_AFTER_STRIKE = 6;
 const isCommit = ({ api }: RecordedRequest): boolean => COMMIT_APIS.includes(api);
 
 const MAX_REPORTED_RACES = 3;

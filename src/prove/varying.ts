@@ -26,10 +26,8 @@ export function detectVaryingFields(
   secondRecords: readonly OutputRecord[],
   ignoredFields: FieldPathsByTopic = new Map(),
 ): VaryingFieldsResult {
-  const [firstByTopic, secondByTopic] = [
-    groupBy(firstRecords, ({ topic }) => topic),
-    groupBy(secondRecords, ({ topic }) => topic),
-  ];
+  const firstByTopic = groupBy(firstRecords, ({ topic }) => topic);
+  const secondByTopic = groupBy(secondRecords, ({ topic }) => topic);
   const varyingFields = new Map<string, Set<string>>([...ignoredFields].map(([topic, paths]) => [topic, new Set(paths)]));
   const add = (topic: string, path: string): void => {
     getOrAdd(varyingFields, topic, () => new Set()).add(path);
@@ -81,7 +79,8 @@ export function mergeFieldPaths(...fieldMaps: readonly FieldPathsByTopic[]): Fie
  * run has fewer records, other values alone prove nothing: most of them have to differ.
  */
 function findVaryingPaths(firstRecords: readonly OutputRecord[], secondRecords: readonly OutputRecord[]): string[] {
-  const [firstValuesByPath, secondValuesByPath] = [collectValuesByPath(firstRecords), collectValuesByPath(secondRecords)];
+  const firstValuesByPath = collectValuesByPath(firstRecords);
+  const secondValuesByPath = collectValuesByPath(secondRecords);
   return [...firstValuesByPath].flatMap(([path, values]) => {
     const secondValues = secondValuesByPath.get(path);
     if (secondValues === undefined) return [];
@@ -103,7 +102,8 @@ export function collectValuesByPath(records: readonly OutputRecord[]): ReadonlyM
 }
 
 function findDifferingPaths(expected: string | null, actual: string | null): string[] {
-  const [expectedLeaves, actualLeaves] = [new Map(listTextLeaves(expected, 'value')), new Map(listTextLeaves(actual, 'value'))];
+  const expectedLeaves = new Map(listTextLeaves(expected, 'value'));
+  const actualLeaves = new Map(listTextLeaves(actual, 'value'));
   return [...new Set([...expectedLeaves.keys(), ...actualLeaves.keys()])].filter(
     (path) => expectedLeaves.get(path) !== actualLeaves.get(path),
   );

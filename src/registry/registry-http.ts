@@ -91,7 +91,8 @@ function toRegistryError(error: unknown, { log }: RegistryHttpOptions): Registry
 async function handleRequest(request: HttpRequest, { registry, access }: RegistryHttpOptions) {
   const { target } = request;
   const pathEnd = target.includes('?') ? target.indexOf('?') : target.length;
-  const [path, searchParams] = [target.slice(0, pathEnd), new URLSearchParams(target.slice(pathEnd))];
+  const path = target.slice(0, pathEnd);
+  const searchParams = new URLSearchParams(target.slice(pathEnd));
   const { route, parameters } = findRouteWithContext(request.method, splitPath(path), searchParams);
   // Any web page can send simple POST requests to this machine.
   if (route.method !== 'GET' && request.headers['sec-fetch-site'] === 'cross-site')

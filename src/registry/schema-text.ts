@@ -63,16 +63,20 @@ const MAX_LINE_PAIRS = 16_000_000;
 
 /** Returns the lines of both texts in order. The comma after the last field of a record is no difference. */
 export function diffLines(oldText: string, newText: string): readonly DiffLine[] {
-  const [oldLines, newLines] = [oldText.split('\n'), newText.split('\n')];
-  const [oldKeys, newKeys] = [oldLines.map(withoutComma), newLines.map(withoutComma)];
+  const oldLines = oldText.split('\n');
+  const newLines = newText.split('\n');
+  const oldKeys = oldLines.map(withoutComma);
+  const newKeys = newLines.map(withoutComma);
   const isSameLine = (oldIndex: number, newIndex: number): boolean => oldKeys[oldIndex] === newKeys[newIndex];
   let start = 0;
   while (start < Math.min(oldLines.length, newLines.length) && isSameLine(start, start)) start++;
-  let [oldEnd, newEnd] = [oldLines.length, newLines.length];
+  let oldEnd = oldLines.length;
+  let newEnd = newLines.length;
   while (oldEnd > start && newEnd > start && isSameLine(oldEnd - 1, newEnd - 1)) [oldEnd, newEnd] = [oldEnd - 1, newEnd - 1];
 
   // The length of the longest common sequence of lines after each pair of lines.
-  const [rows, columns] = [oldEnd - start + 1, newEnd - start + 1];
+  const rows = oldEnd - start + 1;
+  const columns = newEnd - start + 1;
   const isTooLarge = rows * columns > MAX_LINE_PAIRS;
   const commonLengths = new Uint32Array(isTooLarge ? 0 : rows * columns);
   const getCommonLength = (oldIndex: number, newIndex: number): number =>
@@ -85,7 +89,8 @@ export function diffLines(oldText: string, newText: string): readonly DiffLine[]
           : Math.max(getCommonLength(i + 1, j), getCommonLength(i, j + 1));
 
   const lines: DiffLine[] = newLines.slice(0, start).map((text) => ({ text }));
-  let [oldIndex, newIndex] = [start, start];
+  let oldIndex = start;
+  let newIndex = start;
   while (oldIndex < oldEnd || newIndex < newEnd) {
     if (oldIndex < oldEnd && newIndex < newEnd && isSameLine(oldIndex, newIndex)) {
       lines.push({ text: newLines[newIndex] ?? '' });

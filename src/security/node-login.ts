@@ -28,7 +28,8 @@ export function createNodeLogin(
   if (!isScram && mechanism !== 'PLAIN')
     throw new SettingsError(`${setting}=${mechanism} is not supported; set it to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512`);
   const options = readLoginModule(settings, listenerName, mechanism)?.options;
-  const [username, password] = [options?.get('username'), options?.get('password')];
+  const username = options?.get('username');
+  const password = options?.get('password');
   if (username === undefined || password === undefined) {
     throw new SettingsError(
       `This node has to authenticate to the listener ${listenerName} of other nodes: set username and password in listener.name.${listenerName.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`,

@@ -123,8 +123,10 @@ function findStoreSource(
 }
 
 function loadStore(kind: StoreKind, configs: ListenerConfigReader, files: Files): KeyStoreContents | undefined {
-  const [inlineConfig, locationConfig] = [INLINE_CONFIG_BY_KIND[kind], `ssl.${kind}.location`] as const;
-  const [text, path] = [configs.optional(inlineConfig), configs.optional(locationConfig)];
+  const inlineConfig = INLINE_CONFIG_BY_KIND[kind];
+  const locationConfig = `ssl.${kind}.location` as const;
+  const text = configs.optional(inlineConfig);
+  const path = configs.optional(locationConfig);
   if (text !== null && path !== null)
     throw new TlsConfigError(
       configs.resolveName(inlineConfig),

@@ -148,7 +148,8 @@ function requireKnownNames(
   }
   // A dedicated controller does not use this listener, and Apache Kafka does not check it.
   if (!settings.list('process.roles').includes('broker')) return;
-  const [listenerNameConfig, protocolConfig] = ['inter.broker.listener.name', 'security.inter.broker.protocol'] as const;
+  const listenerNameConfig = 'inter.broker.listener.name';
+  const protocolConfig = 'security.inter.broker.protocol';
   const explicitConfigs = settings.explicit();
   if (explicitConfigs.has(listenerNameConfig) && explicitConfigs.has(protocolConfig)) {
     throw new SettingsError(`Only one of ${listenerNameConfig} and ${protocolConfig} should be set.`);

@@ -45,7 +45,8 @@ const octetsToNumber = (bytes: readonly number[]): number => bytes.reduce((sum, 
 
 function parseIpv6Range(text: string): AddressRangeParseResult {
   const slashIndex = text.indexOf('/');
-  const [address, prefixLengthText] = [text.slice(0, slashIndex), text.slice(slashIndex + 1)];
+  const address = text.slice(0, slashIndex);
+  const prefixLengthText = text.slice(slashIndex + 1);
   const prefixBits = Number(prefixLengthText);
   if (!/^[+-]?\d+$/.test(prefixLengthText) || Math.abs(prefixBits) > 2 ** 31 - 1)
     return { problem: `Could not parse [${text}] - invalid prefix length` };

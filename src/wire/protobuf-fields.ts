@@ -98,7 +98,8 @@ export function* readProtobufFields<Bytes extends Uint8Array>(message: Bytes): G
 function locateField(message: Uint8Array, position: number) {
   const tagEnd = findVarintEnd(message, position);
   const tag = decodeVarintAsNumber(message, position, tagEnd);
-  const [fieldNumber, wireType] = [Math.trunc(tag / 8), tag % 8];
+  const fieldNumber = Math.trunc(tag / 8);
+  const wireType = tag % 8;
   if (fieldNumber === 0) throw new DecodeError('a field has the number 0', position);
   if (tag > MAX_TAG) throw new DecodeError(`a field has the number ${fieldNumber}, which is too large`, position);
   if (wireType === GROUP_START)

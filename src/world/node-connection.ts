@@ -74,10 +74,8 @@ export function getConnectionAddresses(
   isWildcardListener: boolean,
   publishedAddress?: PublishedAddress,
 ): ConnectionAddresses {
-  const [localAddress, remoteAddress] = [
-    unmapIpv4Address(socket.localAddress ?? ''),
-    unmapIpv4Address(socket.remoteAddress ?? ''),
-  ];
+  const localAddress = unmapIpv4Address(socket.localAddress ?? '');
+  const remoteAddress = unmapIpv4Address(socket.remoteAddress ?? '');
   const advertisedAddress = publishedAddress !== undefined && isContainerGateway(remoteAddress) ? publishedAddress : undefined;
   return {
     localHost:

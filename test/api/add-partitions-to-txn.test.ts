@@ -116,7 +116,8 @@ describe('AddPartitionsToTxn', () => {
     }
 
     it('handles each transaction independently', async () => {
-      const [payments, refunds] = [await broker.init('payments'), await broker.init('refunds')];
+      const payments = await broker.init('payments');
+      const refunds = await broker.init('refunds');
       for (const version of [4, 5]) {
         const wrong = { ...refunds, producerEpoch: 7, topics: topics(1) };
         const answer = await ask(version, { ...payments, topics: topics(0, 2) }, wrong);

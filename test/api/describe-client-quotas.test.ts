@@ -5,7 +5,9 @@ import { MetadataChanges } from '../../src/machine/metadata/metadata-change.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { type Ask, handlersOf, versionsOf } from '../support/handlers.ts';
 
-const [EXACT, DEFAULT, SPECIFIED] = [0, 1, 2];
+const EXACT = 0;
+const DEFAULT = 1;
+const SPECIFIED = 2;
 type Component = readonly [entityType: string, matchType: number, match: string | null];
 
 describe('DescribeClientQuotas', () => {

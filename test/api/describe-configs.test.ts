@@ -9,7 +9,10 @@ import { type Ask, handlersOf, versionsOf } from '../support/handlers.ts';
 
 const TOPIC = 2;
 const BROKER = 4;
-const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];
+const SET = 0;
+const DELETE = 1;
+const APPEND = 2;
+const SUBTRACT = 3;
 
 describe('Config requests', () => {
   let broker: Broker;

@@ -59,7 +59,8 @@ describe('InitProducerId', () => {
     });
 
     it('assigns a different producer id to each transactional id', async () => {
-      const [first, second] = [await one.init('payments'), await one.init('refunds')];
+      const first = await one.init('payments');
+      const second = await one.init('refunds');
       expect(second.producerId).to.not.equal(first.producerId);
       expect([first.producerEpoch, second.producerEpoch]).to.deep.equal([0, 0]);
     });

@@ -77,7 +77,8 @@ describe('Metadata', () => {
 
   it('returns authorized operations on request', async () => {
     const request = { ...named(8, 'orders'), includeClusterAuthorizedOperations: true, includeTopicAuthorizedOperations: true };
-    const [asked, notAsked] = [await ask('metadata', 8, request), await ask('metadata', 8, named(8, 'orders'))];
+    const asked = await ask('metadata', 8, request);
+    const notAsked = await ask('metadata', 8, named(8, 'orders'));
     // The operations of a cluster are CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS and
     // IDEMPOTENT_WRITE. The second field has the operations of a topic.
     const bits = (...operations: number[]) => operations.reduce((field, bit) => field + 2 ** bit, 0);
@@ -94,7 +95,8 @@ describe('Metadata', () => {
   describe('if auto.create.topics.enable is true', () => {
     for (const version of versionsOf('metadata')) {
       it(`creates missing topics in version ${version}${version >= 4 ? ' unless the request forbids it' : ''}`, async () => {
-        const [wanted, forbidden] = [`wanted-${version}`, `forbidden-${version}`];
+        const wanted = `wanted-${version}`;
+        const forbidden = `forbidden-${version}`;
         const first = await ask('metadata', version, { topics: [{ name: wanted }], ...creating(version, true) });
         expect(first.topics[0]?.errorCode).to.equal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
         if (version >= 4) await ask('metadata', version, named(version, forbidden));

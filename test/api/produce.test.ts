@@ -205,7 +205,8 @@ describe('Produce', () => {
   it('accepts transactional batches from only one producer, and ignores batches for unknown partitions', async () => {
     const transactional = new TransactionalBroker();
     await transactional.small.createTopic('orders', 2);
-    const [one, other] = [await transactional.init('payments'), await transactional.init('refunds')];
+    const one = await transactional.init('payments');
+    const other = await transactional.init('refunds');
     const errorsOf = async (topics: readonly [string, Producer][]): Promise<number[]> => {
       const topicData = topics.map(([name, { producerId, producerEpoch }], index) => {
         const records = batchOf(['a'], { producerId, producerEpoch, baseSequence: 0, transactional: true });

@@ -11,7 +11,8 @@ import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { type Ask, handlersOf, versionsOf } from '../support/handlers.ts';
 
 const TRANSACTION = 'transaction.version';
-const [UPGRADE, SAFE] = [1, 2];
+const UPGRADE = 1;
+const SAFE = 2;
 
 describe('UpdateFeatures', () => {
   let dataDir = '';

@@ -34,7 +34,8 @@ const OF_BROKERS = {
 };
 const BROKERS = [1, 2] as const;
 const LITERAL = 3;
-const [ANY, ALLOW] = [1, 3];
+const ANY = 1;
+const ALLOW = 3;
 
 describe('ACLs in a cluster', () => {
   let cluster: SmallCluster;

@@ -11,7 +11,8 @@ import { handlersOf } from '../support/handlers.ts';
 import { found } from '../support/voting-cluster.ts';
 
 const BROKER_LOGGER = 8;
-const [SET, DELETE] = [0, 1];
+const SET = 0;
+const DELETE = 1;
 const SOCKETS = 'kafka.network.SocketServer';
 const CLEANER = 'org.apache.kafka.storage.internals.log.LogCleaner';
 

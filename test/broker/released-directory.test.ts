@@ -29,7 +29,8 @@ describe('A data directory of an earlier release', () => {
   /** Returns the committed records and the metadata that clients see. */
   async function told(broker: Broker | Cluster, groupId: string) {
     const kafka = new Kafka({ brokers: broker.bootstrapServers.split(','), logLevel: logLevel.NOTHING });
-    const [admin, consumer] = [kafka.admin(), kafka.consumer({ groupId, maxWaitTimeInMs: 100 })];
+    const admin = kafka.admin();
+    const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 100 });
     await Promise.all([admin.connect(), consumer.connect()]);
     await consumer.subscribe({ topics: ['orders', 'latest'], fromBeginning: true });
     const records: string[] = [];

@@ -54,7 +54,8 @@ describe('A cluster whose nodes have to authenticate', () => {
       'initial.broker.registration.timeout.ms': '500',
     };
     const lines: string[] = [];
-    const [keep, ignore] = [(line: string) => void lines.push(line), () => undefined];
+    const keep = (line: string) => void lines.push(line);
+    const ignore = () => undefined;
     const log = { error: keep, warn: ignore, info: ignore, debug: ignore };
     const failure = await cluster.join(3, settings, undefined, {}, log).catch((error: unknown) => error);
     expect(String(failure))

@@ -13,8 +13,10 @@ const times = { notBeforeMs: Date.now() - DAY_MS, notAfterMs: Date.now() + DAY_M
 const authority = createCertificate({ subject: [{ CN: 'CA' }], isAuthority: true, ...times });
 const issue = (name: string, ...hosts: string[]): CertificateWithKey =>
   createCertificate({ subject: [{ O: 'Example' }, { CN: name }], hosts, issuer: authority, ...times });
-const [server, other] = [issue('broker', 'localhost'), issue('other', 'localhost')];
-const [alice, bob] = [issue('Alice'), issue('Bob')];
+const server = issue('broker', 'localhost');
+const other = issue('other', 'localhost');
+const alice = issue('Alice');
+const bob = issue('Bob');
 
 const shown = ({ certificate, key }: CertificateWithKey): ConnectionOptions => ({ cert: certificate, key });
 

@@ -19,7 +19,8 @@ describe('--add-scram', () => {
   it('creates users that exist when the broker first starts', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'blumfeld-scram-'));
     try {
-      const [data, config] = [join(folder, 'data'), join(folder, 'server.properties')];
+      const data = join(folder, 'data');
+      const config = join(folder, 'server.properties');
       writeFileSync(config, `node.id=1\nlog.dirs=${data}\n`);
       const users = ['SCRAM-SHA-256=[name=alice,password=a=b c]', `SCRAM-SHA-512=[name="bob",iterations=8192,password="secret"]`];
       const args = ['-t', '4L6g3nShT-eMCtK--X86sw', '-c', config, ...users.flatMap((user) => ['--add-scram', user])];

@@ -34,7 +34,8 @@ describe('a cluster of processes', function () {
 
   it('restores a snapshot, and connected clients keep working', async () => {
     const kafka = client(...servers);
-    const [producer, admin] = [kafka.producer({ idempotent: true }), kafka.admin()];
+    const producer = kafka.producer({ idempotent: true });
+    const admin = kafka.admin();
     await Promise.all([producer.connect(), admin.connect()]);
     const send = (value: string) =>
       producer.send({ topic: 'orders', messages: Array.from({ length: 6 }, (_unused, partition) => ({ value, partition })) });

@@ -125,7 +125,8 @@ describe('blumfeld cluster', function () {
 
   it('runs once if it is started twice in one folder, and leaves the files of the running cluster alone', async () => {
     const start = () => runCommand(['cluster', '--brokers', '1', '--port', '0', '--data-dir', folder]);
-    const [one, other] = [start(), start()];
+    const one = start();
+    const other = start();
     const [refused, running] = await Promise.race([one.ended.then(() => [one, other]), other.ended.then(() => [other, one])]);
     expect(await refused?.ended).to.include({ code: 1, stderr: inUse() });
     const port = await running?.port();

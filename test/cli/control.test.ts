@@ -34,7 +34,8 @@ describe('the control interface of the commands', function () {
   }
 
   it('uses the next port if the default port is in use', async () => {
-    const [one, other] = [start([]), runCommand(['start', '--port', '0', '--data-dir', join(folder, 'other')])];
+    const one = start([]);
+    const other = runCommand(['start', '--port', '0', '--data-dir', join(folder, 'other')]);
     const places = await Promise.all(
       [one, other].map(async ({ ready }) => / control at (\S+)\/\?token=(\S+)$/.exec(await ready)),
     );

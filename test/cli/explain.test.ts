@@ -9,7 +9,8 @@ describe('blumfeld explain', () => {
   /** Returns the exit code and the output. */
   async function said(...args: readonly string[]): Promise<string> {
     const written: string[] = [];
-    const [out, err] = [process.stdout.write, process.stderr.write];
+    const out = process.stdout.write;
+    const err = process.stderr.write;
     const take = (text: unknown): boolean => written.push(String(text)) > 0;
     Object.assign(process.stdout, { write: take });
     Object.assign(process.stderr, { write: take });

@@ -147,7 +147,8 @@ orders          0       3    3    0       -     -
       ['topic delete absent --if-exists', '--if-not-exists', 'topic create'],
       ['config unset topic orders retention.ms', '--all', 'config describe'],
     ] as const) {
-      const [words, extra] = [line.split(' '), flag.split(' ')];
+      const words = line.split(' ');
+      const extra = flag.split(' ');
       const warning = `blumfeld: ${extra[0]} has no effect on ${words[1]}; it belongs to blumfeld ${owner}\n`;
       const { stdout } = await run(...words);
       expect(texts(await run(...words, ...extra)), line).to.deep.equal([0, stdout.toString(), warning]);

@@ -53,7 +53,8 @@ describe('kafka-storage format', () => {
   it('accepts any cluster id, which the broker uses with the feature levels when it first starts', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'blumfeld-format-'));
     try {
-      const [data, config] = [join(folder, 'data'), join(folder, 'server.properties')];
+      const data = join(folder, 'data');
+      const config = join(folder, 'server.properties');
       writeFileSync(config, `node.id=1\nlog.dirs=${data}\n`);
       const clusterId = 'my cluster: #1\\ü';
       expect(

@@ -68,7 +68,8 @@ describe('the settings of a schema registry', () => {
   });
 
   it('contain the users of Basic authentication', async () => {
-    const [jaas, users] = [join(folder, 'jaas.conf'), join(folder, 'users')];
+    const jaas = join(folder, 'jaas.conf');
+    const users = join(folder, 'users');
     writeFileSync(jaas, `Props { org.eclipse.jetty.jaas.spi.PropertyFileLoginModule required file="${users}" debug="false"; };`);
     const hashed = 'MD5:5f4dcc3b5aa765d61d8327deb882cf99';
     writeFileSync(

@@ -164,10 +164,8 @@ describe('blumfeld verify', function () {
         isHarmless: false,
       });
       expect((await runCommand(['verify']).ended).code).to.equal(1);
-      const [wrong, away] = [
-        await runCommand(['verify', '--jsno']).ended,
-        await runCommand(['verify', `${directory}/no. 7`]).ended,
-      ];
+      const wrong = await runCommand(['verify', '--jsno']).ended;
+      const away = await runCommand(['verify', `${directory}/no. 7`]).ended;
       expect([wrong.stderr, away.stderr]).to.deep.equal([
         "Unknown option '--jsno'; did you mean --json? See blumfeld verify --help\n",
         `${directory}/no. 7 is not a directory; name a data directory\n`,

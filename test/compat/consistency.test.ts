@@ -163,10 +163,8 @@ describe('the consistency checker', () => {
   }
 
   it('accepts interleaved records of concurrent transactions', () => {
-    const [first, second] = [
-      transaction('t1', 'x', 0, [send(LOG, 0, ['a'], 1), send(OTHER, 4, ['b'], 3)]),
-      transaction('t2', 'y', 0, [send(LOG, 4, ['c'], 3), send(OTHER, 0, ['d'], 1)]),
-    ];
+    const first = transaction('t1', 'x', 0, [send(LOG, 0, ['a'], 1), send(OTHER, 4, ['b'], 3)]);
+    const second = transaction('t2', 'y', 0, [send(LOG, 4, ['c'], 3), send(OTHER, 0, ['d'], 1)]);
     const logs = { [LOG]: [entry(0, 'a'), entry(4, 'c')], [OTHER]: [entry(0, 'd'), entry(4, 'b')] };
     expect(anomaliesOf(history([first, second], logs))).to.deep.equal([]);
   });

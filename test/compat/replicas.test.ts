@@ -33,7 +33,9 @@ function differencesOf(topic: string, replicas: readonly Replica[], nodes = repl
 }
 
 describe('Replicas', () => {
-  const [a, b, c] = [[0, 'k', 'a'] as const, [1, 'k', 'b'] as const, [2, 'k', 'c'] as const];
+  const a = [0, 'k', 'a'] as const;
+  const b = [1, 'k', 'b'] as const;
+  const c = [2, 'k', 'c'] as const;
 
   it('may differ above the high watermark and below the highest log start offset', () => {
     expect(

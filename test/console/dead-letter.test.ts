@@ -14,10 +14,8 @@ describe('a dead letter', () => {
       expect(findDeadLetterOrigin(letter(written)), prefix).to.deep.equal(place);
     }
     for (const prefix of ['kafka_dlt-original-', 'x-original-']) {
-      const [partition, offset] = [
-        [0, 0, 0, 2],
-        [0, 0, 0, 0, 0, 0, 1, 2],
-      ];
+      const partition = [0, 0, 0, 2];
+      const offset = [0, 0, 0, 0, 0, 0, 1, 2];
       const written = { [`${prefix}topic`]: 'orders', [`${prefix}partition`]: partition, [`${prefix}offset`]: offset };
       expect(findDeadLetterOrigin(letter(written)), prefix).to.deep.equal(place);
     }

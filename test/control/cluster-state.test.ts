@@ -103,7 +103,8 @@ describe('a request with Prefer: wait', function () {
   this.timeout(120_000);
   let child: ChildBroker;
   let shown: ConsoleCommand;
-  let [url, pid] = ['', 0];
+  let url = '';
+  let pid = 0;
 
   before(async function () {
     if (process.platform === 'win32') this.skip();
@@ -191,11 +192,9 @@ describe('the timeout of a request', () => {
   });
 
   it('asks a silent node only once, until it answers', async () => {
-    const [questions, timeout, answer] = [
-      new SharedProbes<string>(),
-      { waitMs: 10, unresponsiveBrokerIds: new Set<number>() },
-      latch<string>(),
-    ];
+    const questions = new SharedProbes<string>();
+    const timeout = { waitMs: 10, unresponsiveBrokerIds: new Set<number>() };
+    const answer = latch<string>();
     expect(await questions.probe(1, timeout, () => answer.promise)).to.equal(undefined);
     expect(await questions.probe(1, timeout, () => Promise.resolve('second'))).to.equal(undefined);
     answer.release('first');

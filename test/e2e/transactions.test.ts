@@ -41,7 +41,8 @@ describe('a transactional kafkajs producer', () => {
   });
 
   it('commits offsets only together with the records', async () => {
-    const [from, to] = [await createTopic(kafka, 'from'), await createTopic(kafka, 'to')];
+    const from = await createTopic(kafka, 'from');
+    const to = await createTopic(kafka, 'to');
     const groupId = unique('group');
     const producer = await transactional(unique('tx'));
     const admin = kafka.admin();

@@ -160,7 +160,8 @@ describe('a broker that receives invalid or incomplete frames', function () {
     await victim.memoryIsBack(before + 64 * MIB);
     const chunks: Buffer[] = [];
     const all = new Promise<void>((resolve) => {
-      let [bytes, expected] = [0, Number.POSITIVE_INFINITY];
+      let bytes = 0;
+      let expected = Number.POSITIVE_INFINITY;
       socket.on('data', (chunk: Buffer) => {
         chunks.push(chunk);
         bytes += chunk.length;

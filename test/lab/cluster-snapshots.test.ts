@@ -9,7 +9,8 @@ describe('snapshots of a cluster', function () {
   it('restore records and offsets on all replicas', async () => {
     await using cluster = await Cluster.start({ brokers: 3, topics: { orders: { partitions: 2, replicas: 3 } } });
     const kafka = client(...cluster.bootstrapServers.split(','));
-    const [producer, admin] = [kafka.producer({ idempotent: true }), kafka.admin()];
+    const producer = kafka.producer({ idempotent: true });
+    const admin = kafka.admin();
     await Promise.all([producer.connect(), admin.connect()]);
     const send = (...values: string[]) =>
       producer.send({ topic: 'orders', messages: values.map((value) => ({ value, partition: 0 })) });

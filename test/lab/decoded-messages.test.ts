@@ -49,7 +49,8 @@ describe('messages with a schema', () => {
   };
 
   it('are decoded in Node.js and over HTTP', async () => {
-    const [order, item] = [await register('orders-value', SCHEMAS.order), await register('orders-key', SCHEMAS.item)];
+    const order = await register('orders-value', SCHEMAS.order);
+    const item = await register('orders-key', SCHEMAS.item);
     await produce(
       [
         await encoded(item, SCHEMAS.item, '{"name": "a"}'),

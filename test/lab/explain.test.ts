@@ -355,7 +355,7 @@ describe('explain', function () {
       'till',
     );
     const beat = { groupId: 'billing', memberId: MEMBER, memberEpoch: groups[0]?.members[0]?.memberEpoch ?? 0 };
-    const [partition] = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }];
+    const partition = { partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 };
     const fetching = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 'orders', partitions: [partition] }] };
     fetchTurns.add(async () => {
       const again = new PlainClient(address(broker.bootstrapServers));

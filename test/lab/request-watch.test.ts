@@ -26,7 +26,8 @@ describe('sampled requests', () => {
     const seen = watch.follow(ended.signal);
     const first = seen.next();
     await metadata(50);
-    let [requests, counted] = [0, 0];
+    let requests = 0;
+    let counted = 0;
     for (let next = first; requests + counted < 50; ) {
       const told = await next;
       if (told.done === true) break;

@@ -32,7 +32,8 @@ function ask(broker: Broker, login: string | RequestOptions, line: string, body?
   });
 }
 
-const [ALICE, BOB] = ['alice:secret', 'bob:other'];
+const ALICE = 'alice:secret';
+const BOB = 'bob:other';
 const STRING = { schema: '"string"' };
 
 describe('the schema registry of a secured broker', () => {
@@ -150,7 +151,8 @@ describe('the schema registry of a broker whose clients have certificates', () =
   const times = { notBeforeMs: Date.now() - DAY_MS, notAfterMs: Date.now() + DAY_MS };
   const authorityOf = (name: string): CertificateWithKey =>
     createCertificate({ subject: [{ CN: name }], isAuthority: true, ...times });
-  const [authority, stranger] = [authorityOf('CA'), authorityOf('Other CA')];
+  const authority = authorityOf('CA');
+  const stranger = authorityOf('Other CA');
   const certificateOf = (name: string, issuer = authority): RequestOptions => {
     const { certificate, key } = createCertificate({ subject: [{ CN: name }], issuer, ...times });
     return { cert: certificate, key, ca: authority.certificate };

@@ -264,7 +264,8 @@ describe('LogDirectory', () => {
     disk.writeFile(`${PATH}/replication-offset-checkpoint`, '0\n2\norders 0 9\nsome-topic 11 1\n');
     const again = await open(disk);
     await again.directory.openLogs(() => CONFIG);
-    const [orders, other] = [again.directory.get('orders', 0), again.directory.get('some-topic', 11)];
+    const orders = again.directory.get('orders', 0);
+    const other = again.directory.get('some-topic', 11);
     expect([orders?.highWatermark, orders?.logEndOffset, other?.highWatermark]).to.deep.equal([1, 3, 1]);
   });
 
@@ -469,7 +470,8 @@ describe('LogDirectory', () => {
     const failures: StorageFailure[] = [];
     const { files, directory } = await open(undefined, { onFailure: (failure) => failures.push(failure) });
     await directory.openLogs(() => CONFIG);
-    const [a, b] = [await directory.create('a', 0, TOPIC_ID, CONFIG), await directory.create('b', 0, TOPIC_ID, CONFIG)];
+    const a = await directory.create('a', 0, TOPIC_ID, CONFIG);
+    const b = await directory.create('b', 0, TOPIC_ID, CONFIG);
     put(a, batch());
     files.failAfter(1, 'EIO');
     await turn();

@@ -114,10 +114,8 @@ describe('Splitting an overflowed segment', () => {
     });
 
     it(`also works for the last segment, after ${when}`, async () => {
-      const [two, one] = [
-        [at(0), at(FAR + 1), at(FAR + 3)],
-        [at(0), at(FAR + 1)],
-      ];
+      const two = [at(0), at(FAR + 1), at(FAR + 3)];
+      const one = [at(0), at(FAR + 1)];
       const fixture = await opened(await directoryOf(new Map([[0, two]])), isClean, { cleanupPolicy: ['delete'] });
       expect(await baseOffsets(fixture.log)).to.deep.equal([0, FAR + 1, FAR + 3]);
       expect(segmentsOf(fixture)).to.deep.equal([0, FAR + 1]);

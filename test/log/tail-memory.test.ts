@@ -63,7 +63,8 @@ describe('Tail memory', () => {
 
   it('caches neither large batches nor anything before them', () => {
     const tail = new LogTailCache(new TailCacheMemory());
-    const [small, large] = [batch({ size: 100 }), batch({ size: 100_000 })];
+    const small = batch({ size: 100 });
+    const large = batch({ size: 100_000 });
     tail.append(small, 0, 1);
     expect(tail.append(large, 1, 2).buffer).to.equal(large.buffer);
     expect(tail.firstOffset).to.equal(undefined);

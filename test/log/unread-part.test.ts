@@ -39,7 +39,8 @@ describe('Log: reading file ranges', () => {
       const indexIntervalBytes = [1, 500, 4096][random.below(3)] as number;
       const { log } = await filledLog(sizes, { segmentBytes: 5000 + random.below(40_000), indexIntervalBytes });
       for (let i = 0; i < 60; i++) {
-        const [offset, maxBytes] = [random.below(sizes.length), 1 + random.below(20_000)];
+        const offset = random.below(sizes.length);
+        const maxBytes = 1 + random.below(20_000);
         const seen = await read(log, offset, maxBytes, Number.POSITIVE_INFINITY);
         const found = await read(log, offset, maxBytes);
         const bytes = found.fileRange === undefined ? bytesOf(found.records) : contentOf(found.fileRange);
@@ -104,7 +105,8 @@ describe('Log: reading file ranges', () => {
 
   it('can open the file of a deleted segment until file.delete.delay.ms has passed, but no file of a closed log', async () => {
     const { files, clock, log } = await filledLog([3000, 3000, 3000], { segmentBytes: 3500, fileDeleteDelayMs: 50 });
-    const [first, second] = [(await read(log, 0)).fileRange, (await read(log, 1)).fileRange];
+    const first = (await read(log, 0)).fileRange;
+    const second = (await read(log, 1)).fileRange;
     if (first === undefined || second === undefined) throw new Error('the records were looked at');
     const before = contentOf(first);
     log.advanceLogStartOffset(1);

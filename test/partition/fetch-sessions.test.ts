@@ -392,7 +392,8 @@ describe('Fetch sessions', () => {
     const highWatermarks = Array.from({ length: 8 }, () => below(3));
     const fetched = new Map<number, number>();
     const known = new Map<number, number>();
-    let [id, epoch] = [0, 0];
+    let id = 0;
+    let epoch = 0;
     for (let step = 0; step < 40; step++) {
       const changed = Array.from({ length: below(3) }, () => below(8));
       const dropped = id === 0 ? [] : [...fetched.keys()].filter((index) => !changed.includes(index) && below(6) === 0);

@@ -12,7 +12,8 @@ import { batchOf, idOf, NODE_ID, SmallBroker } from '../support/small-broker.ts'
 import { DISK_FAILURE, noteFetch, ReplicaFixture } from './replica-fixture.ts';
 
 const FOLLOWER = 2;
-const [LATEST, EARLIEST] = [-1, -2];
+const LATEST = -1;
+const EARLIEST = -2;
 
 describe('A new leader whose high watermark is below its epoch start offset', () => {
   let broker: SmallBroker;

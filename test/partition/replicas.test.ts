@@ -5,7 +5,8 @@ import { batchOf } from '../support/small-broker.ts';
 import { Orders } from './orders.ts';
 
 const FEW_PARTITIONS = { 'offsets.topic.num.partitions': '1', 'transaction.state.log.num.partitions': '1' };
-const [GROUP, TRANSACTION] = [0, 1];
+const GROUP = 0;
+const TRANSACTION = 1;
 const ID = 'billing';
 
 /** Asks again until the response has no error. */

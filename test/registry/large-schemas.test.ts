@@ -37,7 +37,8 @@ describe('large schemas', () => {
     const start = performance.now();
     let isDone = false;
     const working = work().finally(() => (isDone = true));
-    let [longest, last] = [0, start];
+    let longest = 0;
+    let last = start;
     while (!isDone) {
       await client.call('metadata', { topics: [] }, 12, 'test');
       const now = performance.now();

@@ -8,8 +8,10 @@ import { randomOf, SEED } from '../support/property.ts';
 
 const { READ, WRITE, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS } = AclOperation;
 const { TOPIC, GROUP } = ResourceType;
-const [LITERAL, PREFIXED] = [3, 4];
-const [DENY, ALLOW] = [2, 3];
+const LITERAL = 3;
+const PREFIXED = 4;
+const DENY = 2;
+const ALLOW = 3;
 const ALL = 2;
 
 const ONE: Acl = {
@@ -169,7 +171,8 @@ describe('StandardAuthorizer', () => {
         authorizer.put(id, acl);
       }
       const requester = from(oneOf(['a', 'b', 'c']), oneOf(['127.0.0.1', '10.1.1.1']));
-      const [name, operation] = [oneOf(names), oneOf([READ, WRITE, DESCRIBE, DESCRIBE_CONFIGS])];
+      const name = oneOf(names);
+      const operation = oneOf([READ, WRITE, DESCRIBE, DESCRIBE_CONFIGS]);
       const wanted = searched([...kept.values()], requester, operation, name);
       expect(may(authorizer, operation, name, requester), JSON.stringify([i, requester, operation, name])).to.equal(wanted);
     }

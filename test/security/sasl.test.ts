@@ -102,7 +102,8 @@ describe('A listener with SASL', () => {
   });
 
   it('serves a deleted user until the user has to authenticate again', async () => {
-    const [admin, client] = [openAt(0), openAt(1)];
+    const admin = openAt(0);
+    const client = openAt(1);
     const scram = new ScramClient('sha256', 'erin', 'erased');
     const saltedPassword = pbkdf2Sync('erased', 'salt', 4096, 32, 'sha256');
     const upsertions = [{ name: 'erin', mechanism: 1, iterations: 4096, salt: Buffer.from('salt'), saltedPassword }];

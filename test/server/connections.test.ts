@@ -393,7 +393,8 @@ describe('Connections', () => {
       network.connect(port, { from }).connection.write([bytes]);
       await turns();
     };
-    const [http, tooLarge] = [Buffer.from('GET / HTTP/1.1'), Buffer.from('000003e9', 'hex')];
+    const http = Buffer.from('GET / HTTP/1.1');
+    const tooLarge = Buffer.from('000003e9', 'hex');
     for (const bytes of [http, http, Buffer.from('160301020001', 'hex'), tooLarge, tooLarge]) await send(bytes);
     expect(
       warnings.map((line) => /HTTP|TLS|1001 bytes, larger than socket.request.max.bytes = 1000/.exec(line)?.[0]),
@@ -582,7 +583,8 @@ describe('Connections', () => {
       cut: (size) => Math.min(size, 10_000),
     });
     serve();
-    const [reading, stuck] = [network.connect(port), network.connect(port)];
+    const reading = network.connect(port);
+    const stuck = network.connect(port);
     for (const { connection } of [reading, stuck]) {
       connection.write([heartbeat(1)]);
       await turns();

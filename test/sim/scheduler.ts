@@ -104,7 +104,8 @@ export class Scheduler {
   }
 
   private push(event: Event): void {
-    let [low, high] = [0, this.events.length];
+    let low = 0;
+    let high = this.events.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if (before(event, this.events[middle] as Event)) low = middle + 1;

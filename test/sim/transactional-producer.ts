@@ -130,7 +130,8 @@ export class TransactionalProducer {
     const { random, world, name } = this.client;
     const { transactions } = this.plan;
     for (let tries = 0; tries < MAX_TRIES; tries++) {
-      const [wasNewest, wasOutdated] = [transactions.isNewest(attempt), this.hasOutdatedCoordinator];
+      const wasNewest = transactions.isNewest(attempt);
+      const wasOutdated = this.hasOutdatedCoordinator;
       this.mayLoseConnection();
       const outcome = await ask();
       if (outcome === 'done') {
@@ -242,7 +243,8 @@ export class TransactionalProducer {
     const { id, protocol, transactions } = plan;
     attempt.isEnding = true;
     for (;;) {
-      const [wasNewest, wasOutdated] = [transactions.isNewest(attempt), this.hasOutdatedCoordinator];
+      const wasNewest = transactions.isNewest(attempt);
+      const wasOutdated = this.hasOutdatedCoordinator;
       const { newest } = id;
       if (ending === 'Commit') attempt.commits++;
       this.mayLoseConnection();

@@ -36,9 +36,13 @@ interface HeapSnapshot {
   readonly strings: string[];
 }
 
-const [EARLY_ROUNDS, ROUNDS, THINGS_OF_ROUND] = [2, 4, 15];
-const [TOPIC, GROUP] = [2, 32];
-const [USER, PASSWORD] = ['admin', 'password-of-admin'];
+const EARLY_ROUNDS = 2;
+const ROUNDS = 4;
+const THINGS_OF_ROUND = 15;
+const TOPIC = 2;
+const GROUP = 32;
+const USER = 'admin';
+const PASSWORD = 'password-of-admin';
 
 const broker = await Broker.start({
   port: 0,
@@ -285,7 +289,8 @@ function holdersIn({ snapshot: { meta }, nodes, edges, strings }: HeapSnapshot) 
     // Node.js 26 shows the weak references of this table as strong ones.
     if (strings[nodes[holder + 1] ?? 0] === '(Internalized strings)') continue;
     for (let left = nodes[holder + edgeCountAt] ?? 0, edge = firstEdges.get(holder) ?? 0; left > 0; left--, edge += 3) {
-      const [type, target] = [edges[edge] ?? 0, edges[edge + 2] ?? 0];
+      const type = edges[edge] ?? 0;
+      const target = edges[edge + 2] ?? 0;
       const reference = INDEXED_EDGES.has(type) ? '[]' : (strings[edges[edge + 1] ?? 0] ?? '');
       if (type !== WEAK_EDGE && !BOUNDED.has(reference) && !holders.has(target)) holders.set(target, { holder, reference });
     }

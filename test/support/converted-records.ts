@@ -83,7 +83,8 @@ export function fetchedBoth(row: FetchedRow): { readonly own: object; readonly t
   const { error, records } = downConvertRecords(stored, row.version < 2 ? 0 : 1, row.fetchOffset, rulesOf(row));
   const received = Buffer.from(row.received, 'hex');
   const isPlain = fetchedBatches(stored).every(({ codec }) => codec === 0);
-  const [own, theirs] = [viewsOf(records), viewsOf(received)];
+  const own = viewsOf(records);
+  const theirs = viewsOf(received);
   // Compressors differ, so the end of the response may tear another message.
   const common = isPlain ? undefined : Math.max(1, Math.min(own.length, theirs.length));
   const told = (code: number, messages: object[], bytes: Buffer): object => ({

@@ -2,8 +2,10 @@
 
 /** Returns `document` with `content` between the marks. */
 export function withPart(document: string, mark: string, content: string): string {
-  const [begin, end] = [`<!-- ${mark} -->`, `<!-- /${mark} -->`];
-  const [from, to] = [document.indexOf(begin), document.indexOf(end)];
+  const begin = `<!-- ${mark} -->`;
+  const end = `<!-- /${mark} -->`;
+  const from = document.indexOf(begin);
+  const to = document.indexOf(end);
   if (from < 0 || to < from) throw new Error(`the document has no ${begin} before ${end}`);
   return `${document.slice(0, from + begin.length)}\n${content}\n${document.slice(to)}`;
 }

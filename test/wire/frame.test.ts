@@ -112,7 +112,8 @@ describe('frames', () => {
   });
 
   it('offer little memory for the read after a large frame, and keep its bytes when another reader uses that memory', () => {
-    const [first, second] = [new FrameReader(200_000), new FrameReader(200_000)];
+    const first = new FrameReader(200_000);
+    const second = new FrameReader(200_000);
     for (const [index, reader] of [first, second].entries()) {
       reader.push(framed(Buffer.alloc(200_000)));
       expect(reader.next()).to.have.length(200_000);

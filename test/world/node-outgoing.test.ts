@@ -97,7 +97,9 @@ describe('A response with file ranges', () => {
   /** The same file, which is not in the page cache until it is loaded. The page cache loses every third load immediately. */
   function uncached(): GivenFile {
     const one = new NodeFile(file.path, (file as NodeFile).descriptor);
-    let [from, to, loads] = [0, 0, 0];
+    let from = 0;
+    let to = 0;
+    let loads = 0;
     return Object.assign(one, {
       isInMemory: (position: number, size: number): boolean => position >= from && position + size <= to,
       cacheLater: async (position: number, size: number): Promise<boolean> => {

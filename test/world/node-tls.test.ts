@@ -126,7 +126,8 @@ describe('NodeNetwork with TLS', () => {
     };
     const sent: Buffer[] = [];
     const chunks = [0, 1, 5, 163_500, 163_519, 163_520, 163_521, 390_000].flatMap((length, index) => {
-      const [head, tail] = [Buffer.alloc(100 + index * 1500, 'h'), Buffer.alloc(3, 't')];
+      const head = Buffer.alloc(100 + index * 1500, 'h');
+      const tail = Buffer.alloc(3, 't');
       sent.push(head, content.subarray(index, index + length), tail, head, content.subarray(index, index + length));
       return [head, rangeOf(index, length, true), tail, head, rangeOf(index, length, false)];
     });

@@ -100,7 +100,8 @@ function lastOffsetIn(folder: string, names: readonly string[]): number {
 
 /** Returns the lines that occur on only one side, or undefined if there are none. */
 export function difference(kafka: readonly string[], blumfeld: readonly string[]): string | undefined {
-  const [theirs, ours] = [new Set(kafka), new Set(blumfeld)];
+  const theirs = new Set(kafka);
+  const ours = new Set(blumfeld);
   const lines = [
     ...kafka.filter((fact) => !ours.has(fact)).map((fact) => `Apache Kafka: ${fact}`),
     ...blumfeld.filter((fact) => !theirs.has(fact)).map((fact) => `Blumfeld:     ${fact}`),

@@ -83,7 +83,8 @@ export async function beat(client: PlainClient, member: Member): Promise<void> {
   if (member.how !== 'classic') return heartbeat(client, member, {});
   const { memberId, epoch: generationId } = member;
   const { errorCode } = await client.call('heartbeat', { groupId: GROUP, memberId, generationId }, 4, CLIENT);
-  const [none, rebalanceInProgress] = [0, 27];
+  const none = 0;
+  const rebalanceInProgress = 27;
   if (errorCode === rebalanceInProgress) return joinAsClassic(client, member);
   if (errorCode !== none) throw new Error(`${memberId} got error ${errorCode}`);
 }

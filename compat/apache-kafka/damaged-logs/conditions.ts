@@ -56,7 +56,8 @@ function isThere({ ours, truth }: Seen, offset: number): boolean {
  * or among the records appended since.
  */
 function isNextRecord(seen: Seen, fact: string): boolean {
-  const [found, undamaged] = [offsetIn(seen.ours, fact), offsetIn(seen.truth, fact)];
+  const found = offsetIn(seen.ours, fact);
+  const undamaged = offsetIn(seen.truth, fact);
   if (found >= offsetIn(seen.ours, 'end')) return true;
   return found >= 0 && isThere(seen, found) && (fact.startsWith('greatest') || found >= undamaged);
 }

@@ -75,7 +75,8 @@ async function idempotent(client: PlainClient, topic: string, round: number, bat
 async function transaction(client: PlainClient, id: string, round: number, number: number, committed?: boolean): Promise<void> {
   const topic = 'transactions';
   await coordinated(client, id, 1);
-  let [producerId, producerEpoch] = [0n, 0];
+  let producerId = 0n;
+  let producerEpoch = 0;
   await settled(`initProducerId of ${id}`, async () => {
     const answer = await client.call('initProducerId', { transactionalId: id, transactionTimeoutMs: 900_000 }, 4, CLIENT);
     [producerId, producerEpoch] = [answer.producerId, answer.producerEpoch];

@@ -109,7 +109,8 @@ export async function fetched(client: PlainClient, topic: string, partition: num
     forgottenTopicsData: [],
     topics: [{ topic, partitions: [wanted] }],
   };
-  const [uncommitted, committed] = [0, 1];
+  const uncommitted = 0;
+  const committed = 1;
   const answers = [];
   for (const isolationLevel of [uncommitted, committed]) {
     const answer = await client.call(

@@ -13,7 +13,9 @@ export interface Known {
   readonly transactionalIds: readonly string[];
 }
 
-const [TOPIC, BROKER, GROUP] = [2, 4, 32];
+const TOPIC = 2;
+const BROKER = 4;
+const GROUP = 32;
 /** The config sources of explicitly set values: topic, dynamic broker, dynamic default broker, and group. */
 const SET_BY_CLIENTS: readonly number[] = [1, 2, 3, 8];
 

@@ -113,7 +113,9 @@ async function createTopics(client: PlainClient, round: number): Promise<void> {
  * because Apache Kafka answers before its brokers have applied them.
  */
 async function alterConfigs(client: PlainClient, round: number): Promise<void> {
-  const [topic, broker, group] = [2, 4, 32];
+  const topic = 2;
+  const broker = 4;
+  const group = 32;
   const set = (resourceType: number, resourceName: string, name: string, value: string) => ({
     resourceType,
     resourceName,
@@ -268,7 +270,8 @@ async function end(client: PlainClient, topic: string, transaction: Left['transa
 async function stay(client: PlainClient, groupId: string): Promise<Left['member']> {
   const groupInstanceId = `${groupId}-member`;
   await coordinated(client, groupId, 0);
-  let [memberId, generationId] = ['', -1];
+  let memberId = '';
+  let generationId = -1;
   const protocol = { protocolType: 'consumer', protocols: [{ name: 'range', metadata: Buffer.from('subscription') }] };
   const timeouts = { sessionTimeoutMs: HALF_AN_HOUR_MS, rebalanceTimeoutMs: 60_000 };
   await settled(`joinGroup of ${groupId}`, async () => {

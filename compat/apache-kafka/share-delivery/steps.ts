@@ -29,7 +29,11 @@ export interface ShareStep {
   readonly acknowledge?: Partial<ShareAcknowledgeRequestDraft>;
 }
 
-const [GAP, ACCEPT, RELEASE, REJECT, RENEW] = [0, 1, 2, 3, 4];
+const GAP = 0;
+const ACCEPT = 1;
+const RELEASE = 2;
+const REJECT = 3;
+const RENEW = 4;
 const range = (firstOffset: number, lastOffset: number, ...acknowledgeTypes: number[]): Batches => [
   { firstOffset, lastOffset, acknowledgeTypes },
 ];

@@ -106,7 +106,8 @@ export async function loseRecords(to: Address): Promise<void> {
 async function lose(to: Address, topic: Topic, { groupId, source = 'ordinary', how }: Losing): Promise<void> {
   const client = new PlainClient(to);
   const member = new ShareMember(client, groupId, 'member');
-  const [partition, count] = [NAMES.indexOf(source), SIZES[source]];
+  const partition = NAMES.indexOf(source);
+  const count = SIZES[source];
   await member.subscribe(topic);
   await member.fetch(topic, partition, count);
   if (how === undefined) await member.acknowledge(topic, partition, [0, count - 1, REJECT]);

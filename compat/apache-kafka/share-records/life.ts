@@ -20,11 +20,9 @@ const PATIENCE_MS = 90_000;
 export async function liveAndDie(to: Address): Promise<void> {
   const client = new PlainClient(to, PATIENCE_MS);
   await configure(client, ConfigResourceType.GROUP, GROUP, { 'share.auto.offset.reset': 'earliest' });
-  const [orders, bills, returns] = [
-    await filled(client, 'orders', 1),
-    await filled(client, 'bills', 2),
-    await filled(client, 'returns', 1),
-  ];
+  const orders = await filled(client, 'orders', 1);
+  const bills = await filled(client, 'bills', 2);
+  const returns = await filled(client, 'returns', 1);
   await coordinated(client, GROUP, 0);
   await awaitCoordinators(client, returns);
   const anna = new ShareMember(client, GROUP, 'anna');

@@ -5,7 +5,11 @@ import type { PlainClient } from '../../../test/support/plain-client.ts';
 import { settled } from '../graduation/calls.ts';
 
 export const CLIENT = 'share-records';
-export const [GAP, ACCEPT, RELEASE, REJECT, RENEW] = [0, 1, 2, 3, 4] as const;
+export const GAP = 0;
+export const ACCEPT = 1;
+export const RELEASE = 2;
+export const REJECT = 3;
+export const RENEW = 4;
 
 export interface Topic {
   readonly name: string;
@@ -16,7 +20,8 @@ export interface Topic {
 /** The first and the last offset, and one type for all records or a type for each record. */
 export type Acknowledged = readonly [number, number, ...number[]];
 
-const [NEW, LAST] = [0, -1];
+const NEW = 0;
+const LAST = -1;
 
 export class ShareMember {
   readonly #client: PlainClient;

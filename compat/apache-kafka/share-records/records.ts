@@ -42,7 +42,8 @@ export function coordinatorRecords(dataDir: string): ReadonlyMap<string, Places>
       const place = 'topicId' in record.key ? `${names.get(record.key.topicId)}-${record.key.partition}` : log;
       const places = found.get(groupId) ?? {};
       found.set(groupId, places);
-      const [about, says] = [named(plain(record.key), names), named(plain(record.value), names)];
+      const about = named(plain(record.key), names);
+      const says = named(plain(record.value), names);
       (places[place] ??= []).push({ kind: record.kind, version, isWhole, key: about, value: says });
     }
   }

@@ -40,7 +40,8 @@ function problemOf(schema: string, record: string): string | undefined {
 
 for (const [draft, uri] of Object.entries(DRAFTS)) {
   const folder = join(suite, 'tests', draft);
-  let [agreed, all] = [0, 0];
+  let agreed = 0;
+  let all = 0;
   for (const file of filesIn(folder).filter((name) => !name.includes('/') || OPTIONAL.includes(name)))
     for (const group of parseJson(readFileSync(join(folder, file), 'utf8')) as readonly JsonObject[]) {
       const written = group.get('schema') as Json;

@@ -41,7 +41,8 @@ console.log(`SEED=${SEED}`);
 for (const [schemaType, command, options] of PEERS) {
   const output = execFileSync(command, [...options, ...numbers], { encoding: 'utf8', maxBuffer: 2 ** 29, stdio: 'pipe' });
   const lines = output.trimEnd().split('\n');
-  let [failed, withDecimals] = [0, 0];
+  let failed = 0;
+  let withDecimals = 0;
   for (const line of lines) {
     const { schema, hex, json, written } = JSON.parse(line) as Printed;
     const known = { decimals: 0 };

@@ -175,7 +175,8 @@ function readCredentials(
   variablePrefix: string,
   { getVariable }: VariableReader,
 ): readonly [name: string, password: string] | undefined {
-  const [name, password] = [getVariable(`${variablePrefix}_USER`), getVariable(`${variablePrefix}_PASSWORD`)];
+  const name = getVariable(`${variablePrefix}_USER`);
+  const password = getVariable(`${variablePrefix}_PASSWORD`);
   return name === undefined || password === undefined ? undefined : [name, password];
 }
 

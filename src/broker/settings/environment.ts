@@ -152,7 +152,8 @@ export function parseTopicSpec(text: string, origin: string): TopicToCreate {
 }
 
 /** The largest numbers that fit into a CreateTopics request. */
-export const [MAX_PARTITIONS, MAX_REPLICAS] = [0x7fff_ffff, 0x7fff];
+export const MAX_PARTITIONS = 0x7fff_ffff;
+export const MAX_REPLICAS = 0x7fff;
 
 function parseCount(text: string | undefined, topicSpec: string, origin: string, fieldName: string, max: number): number {
   if (text === undefined || text === '' || text === '-1') return -1;

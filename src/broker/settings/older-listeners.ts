@@ -37,7 +37,8 @@ function translateLegacyAddresses(sources: readonly SettingsSource[], requestedP
   const host = getSetting('host.name') ?? '';
   const port = requestedPort ?? getSetting('port') ?? DEFAULT_PORT;
   const values = new Map([['listeners', `PLAINTEXT://${host}:${port}`]]);
-  const [advertisedHost, advertisedPort] = [getSetting('advertised.host.name'), getSetting('advertised.port')];
+  const advertisedHost = getSetting('advertised.host.name');
+  const advertisedPort = getSetting('advertised.port');
   if (advertisedHost !== undefined || advertisedPort !== undefined)
     values.set('advertised.listeners', `PLAINTEXT://${advertisedHost ?? host}:${advertisedPort ?? port}`);
   const legacyNames = LEGACY_ADDRESS_SETTINGS.filter((name) => getSetting(name) !== undefined).join(', ');

@@ -19,16 +19,14 @@ export function findIneffectiveSecuritySettings(explicitSettings: ReadonlyMap<st
   const hasAuthorizer = (explicitSettings.get('authorizer.class.name') ?? '').trim() !== '';
   const listIneffective = (isEnabled: boolean, isRelevant: (name: string, text: string) => boolean): string =>
     isEnabled ? '' : [...explicitSettings].flatMap(([name, text]) => (isRelevant(name, text) ? [name] : [])).join(', ');
-  const [saslSettings, tlsSettings, aclSettings] = [
-    listIneffective(hasSasl, (name) =>
-      /(?:^|\.)sasl\.(?:jaas\.config|enabled\.mechanisms|server\.callback\.handler\.class)$/.test(name),
-    ),
-    listIneffective(hasTls, (name, text) => /(?:^|\.)ssl\.client\.auth$/.test(name) && /^\s*requ/i.test(text)),
-    listIneffective(
-      hasAuthorizer,
-      (name, text) => name === 'super.users' || (name === 'allow.everyone.if.no.acl.found' && !/^\s*true\s*$/i.test(text)),
-    ),
-  ];
+  const saslSettings = listIneffective(hasSasl, (name) =>
+    /(?:^|\.)sasl\.(?:jaas\.config|enabled\.mechanisms|server\.callback\.handler\.class)$/.test(name),
+  );
+  const tlsSettings = listIneffective(hasTls, (name, text) => /(?:^|\.)ssl\.client\.auth$/.test(name) && /^\s*requ/i.test(text));
+  const aclSettings = listIneffective(
+    hasAuthorizer,
+    (name, text) => name === 'super.users' || (name === 'allow.everyone.if.no.acl.found' && !/^\s*true\s*$/i.test(text)),
+  );
   return [
     ...(aclSettings === '' ? [] : [`ACLs are not enforced: authorizer.class.name is not set; without effect: ${aclSettings}`]),
     ...(saslSettings === '' ? [] : [`clients do not authenticate: no listener has SASL; without effect: ${saslSettings}`]),

@@ -73,7 +73,8 @@ async function formatClusterClientSettings(
   { bootstrapServers, security }: ClusterProcesses,
 ): Promise<string> {
   const { formatClientSettings } = await import('../start/client-settings.ts');
-  const [userNames, transport] = [Object.keys(users), tls === undefined ? 'PLAINTEXT' : 'SSL'] as const;
+  const userNames = Object.keys(users);
+  const transport = tls === undefined ? 'PLAINTEXT' : 'SSL';
   const securityProtocol = SecurityProtocol[userNames.length > 0 ? (`SASL_${transport}` as const) : transport];
   return formatClientSettings({ bootstrapServers, securityProtocol, caFile: security?.certificates?.caFile, users: userNames });
 }

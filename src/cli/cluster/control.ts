@@ -88,7 +88,8 @@ export class ClusterControl implements Restorable {
 
   /** Writes the settings of a node, and a file through which this process finds the node after a manual restart. */
   async writeNodeFiles(id: number, properties: string): Promise<string> {
-    const [files, file] = [new NodeFiles(), getPropertiesPath(this.#command, id)];
+    const files = new NodeFiles();
+    const file = getPropertiesPath(this.#command, id);
     // The settings may contain passwords.
     await files.replaceFile(file, properties, 'owner');
     await writeNodeControl(files, file, { token: this.#token });

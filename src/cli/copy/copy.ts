@@ -220,7 +220,8 @@ async function copyTopic(
   report: MaskReport,
 ): Promise<void> {
   const sender = await RecordSender.open(target, { topic, partition: undefined });
-  let [copiedCount, skippedCount] = [0, 0];
+  let copiedCount = 0;
+  let skippedCount = 0;
   let firstMaskError = '';
   try {
     for await (const batch of records) {

@@ -30,7 +30,8 @@ const EMAIL_PATTERN = /^[^@\s]+@[^@\s]+\.[^@\s]+$/;
 const EMAIL_LOCAL_PART_LENGTH = 12;
 const UUID_PATTERN = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 /** The positions of the version and the variant in a UUID. */
-const [UUID_VERSION_INDEX, UUID_VARIANT_INDEX] = [14, 19];
+const UUID_VERSION_INDEX = 14;
+const UUID_VARIANT_INDEX = 19;
 
 const DATE_TIME_PATTERN = /^(\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d)?)?)(\.\d+)?(Z|[+-]\d\d(?::?\d\d)?)?$/;
 /** The lowest number and the count of numbers for year, month, day, hour, minute and second. */

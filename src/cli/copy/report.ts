@@ -46,7 +46,8 @@ export class MaskReport {
       [...this.#recordCountByField]
         .filter(([field]) => field.staysReadable === isKept)
         .map(([{ text }, count]) => [text, count] as const);
-    const [maskedCounts, keptCounts] = [listCounts(false), listCounts(true)];
+    const maskedCounts = listCounts(false);
+    const keptCounts = listCounts(true);
     return {
       ...(maskedCounts.length > 0 && { masked: Object.fromEntries(maskedCounts) }),
       ...(keptCounts.length > 0 && { kept: Object.fromEntries(keptCounts) }),

@@ -104,7 +104,8 @@ function buildAvroShape(type: AvroType | undefined): ValueShape {
 /** Other bytes of the same length could have more digits than the precision allows. */
 function buildDecimalShape(props: JsonObject): ValueShape | undefined {
   const readNumberProp = (name: string): number => Number(printJson(props.get(name) ?? new JsonNumber('0')));
-  const [precision, scale] = [readNumberProp('precision'), readNumberProp('scale')];
+  const precision = readNumberProp('precision');
+  const scale = readNumberProp('scale');
   if (props.get('logicalType') !== 'decimal' || !(precision > 0 && scale >= 0 && scale <= precision)) return undefined;
   return {
     mask(text, masks) {

@@ -13,7 +13,8 @@ import type { Random } from '../../world/random.ts';
 type Mechanism = (typeof SCRAM_PARAMETERS_BY_MECHANISM)[keyof typeof SCRAM_PARAMETERS_BY_MECHANISM];
 
 const SCRAM_FIELD_NAMES: ReadonlySet<string> = new Set(['name', 'password', 'salt', 'saltedpassword', 'iterations']);
-const [MIN_ITERATIONS, MAX_ITERATIONS] = [4096, 16384];
+const MIN_ITERATIONS = 4096;
+const MAX_ITERATIONS = 16384;
 const BASE64_PATTERN = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2,3}={0,2})?$/;
 
 /** Throws an Error that names the problem. */

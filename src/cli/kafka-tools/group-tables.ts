@@ -49,11 +49,9 @@ export async function printGroupState(
       : []),
     ['#MEMBERS', 0, members.length],
   ];
-  const [names, widths, cells] = [
-    columns.map(([name]) => name),
-    columns.map(([, width]) => width),
-    columns.map(([, , cell]) => cell),
-  ];
+  const names = columns.map(([name]) => name);
+  const widths = columns.map(([, width]) => width);
+  const cells = columns.map(([, , cell]) => cell);
   await output.write(formatGroupTable(widths, [names, cells], (index) => index < 2));
 }
 

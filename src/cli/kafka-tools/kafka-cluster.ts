@@ -22,7 +22,8 @@ export const KAFKA_CLUSTER: KafkaTool = {
       const { brokers } = await describeCluster(client, options.has('include-fenced-brokers'));
       const getMaxWidth = (texts: readonly (string | null)[], defaultWidth: number): number =>
         Math.max(0, ...texts.map((text) => text?.length ?? 0)) || defaultWidth;
-      const [hosts, racks] = [brokers.map(({ host }) => host), brokers.map(({ rack }) => rack)];
+      const hosts = brokers.map(({ host }) => host);
+      const racks = brokers.map(({ rack }) => rack);
       const widths = [10, getMaxWidth(hosts, 100), 10, getMaxWidth(racks, 10), 10, 15];
       const rows = brokers.map(({ brokerId, host, port, rack, isFenced }) =>
         [brokerId, host, port, rack, isFenced ? 'fenced' : 'unfenced', 'broker'].map(String),

@@ -80,16 +80,13 @@ function logRejectedRecord(topic: string, { key, value }: InputRecord, reason: s
 function createLineParser(properties: ReadonlyMap<string, string>): (line: string) => InputRecord {
   const isEnabled = (name: string): boolean => properties.get(name)?.trim().toLowerCase() === 'true';
   const getProperty = (name: string, defaultValue: string): string => properties.get(name) ?? defaultValue;
-  const [parsesKey, parsesHeaders, ignoresErrors] = [
-    isEnabled('parse.key'),
-    isEnabled('parse.headers'),
-    isEnabled('ignore.error'),
-  ];
-  const [keySeparator, headersDelimiter] = [getProperty('key.separator', '\t'), getProperty('headers.delimiter', '\t')];
-  const [headersSeparator, headerKeySeparator] = [
-    getProperty('headers.separator', ','),
-    getProperty('headers.key.separator', ':'),
-  ];
+  const parsesKey = isEnabled('parse.key');
+  const parsesHeaders = isEnabled('parse.headers');
+  const ignoresErrors = isEnabled('ignore.error');
+  const keySeparator = getProperty('key.separator', '\t');
+  const headersDelimiter = getProperty('headers.delimiter', '\t');
+  const headersSeparator = getProperty('headers.separator', ',');
+  const headerKeySeparator = getProperty('headers.key.separator', ':');
   const nullMarker = properties.get('null.marker');
   const toNullableBytes = (text: string): Buffer | null => (text === nullMarker ? null : Buffer.from(text));
   let lineNumber = 0;

@@ -14,7 +14,9 @@ import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 const TIMEOUT_MS = 60_000;
 /** The values of UpgradeType in UpdateFeatures requests. */
-const [UPGRADE, SAFE_DOWNGRADE, UNSAFE_DOWNGRADE] = [1, 2, 3];
+const UPGRADE = 1;
+const SAFE_DOWNGRADE = 2;
+const UNSAFE_DOWNGRADE = 3;
 
 export const KAFKA_FEATURES: KafkaTool = {
   async run(call) {
@@ -76,7 +78,9 @@ async function updateFeatures(command: string, { client, options, output }: Tool
 }
 
 function parseRequestedLevels(command: string, options: ToolOptions): ReadonlyMap<string, number> {
-  const [release, metadata, features] = [options.value('release-version'), options.value('metadata'), options.values('feature')];
+  const release = options.value('release-version');
+  const metadata = options.value('metadata');
+  const features = options.values('feature');
   if (release !== undefined) {
     if (metadata !== undefined || features.length > 0)
       throw new Error('Can not specify `release-version` with other feature flags.');

@@ -22,7 +22,8 @@ export const KAFKA_GROUPS: KafkaTool = {
 };
 
 function matchesFilters({ type, protocolType }: ListedGroup, options: ToolOptions): boolean {
-  const [requestedType, protocol] = [options.value('group-type')?.toLowerCase(), options.value('protocol')];
+  const requestedType = options.value('group-type')?.toLowerCase();
+  const protocol = options.value('protocol');
   if (requestedType !== undefined || protocol !== undefined)
     return (requestedType === undefined || type === requestedType) && (protocol === undefined || protocolType === protocol);
   const filter = GROUP_TYPE_FLAGS.find((name) => options.has(name));

@@ -26,10 +26,8 @@ export const KAFKA_LEADER_ELECTION: KafkaTool = {
     const results = await electLeaders(ELECTION_TYPES[type], partitions, client);
     const filterByErrorCode = (...codes: readonly number[]): readonly LeaderElectionResult[] =>
       results.filter(({ errorCode }) => codes.includes(errorCode));
-    const [successfulElections, unneededElections] = [
-      filterByErrorCode(ErrorCode.NONE),
-      filterByErrorCode(ErrorCode.ELECTION_NOT_NEEDED),
-    ];
+    const successfulElections = filterByErrorCode(ErrorCode.NONE);
+    const unneededElections = filterByErrorCode(ErrorCode.ELECTION_NOT_NEEDED);
     const failedElections = results.filter(
       (result) => !successfulElections.includes(result) && !unneededElections.includes(result),
     );
@@ -52,7 +50,9 @@ export const KAFKA_LEADER_ELECTION: KafkaTool = {
 function parseSelectedPartitions(options: ToolOptions): readonly TopicPartition[] | undefined {
   if (SCOPE_OPTIONS.filter((name) => options.has(name)).length !== 1)
     throw new Error(`One and only one of the following options is required: ${SCOPE_OPTIONS.join(', ')}`);
-  const [topic, partition, path] = [options.value('topic'), options.int('partition'), options.value('path-to-json-file')];
+  const topic = options.value('topic');
+  const partition = options.int('partition');
+  const path = options.value('path-to-json-file');
   if (topic !== undefined && partition === undefined) throw new Error('Missing required option(s): partition');
   if (topic === undefined && partition !== undefined) throw new Error('Option partition is only allowed if topic is used');
   if (topic !== undefined && partition !== undefined) return [{ topic, partition }];

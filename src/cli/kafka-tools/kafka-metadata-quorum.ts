@@ -15,7 +15,8 @@ export const KAFKA_METADATA_QUORUM: KafkaTool = {
   async run(call) {
     const { options } = call;
     if (options.positionals[0] === 'remove-controller') return removeController(call);
-    const [hasStatus, hasReplication] = [options.has('status'), options.has('replication')];
+    const hasStatus = options.has('status');
+    const hasReplication = options.has('replication');
     if (hasStatus && hasReplication)
       throw new Error('Only one of --status or --replication should be specified with describe sub-command');
     if (!hasStatus && !hasReplication)

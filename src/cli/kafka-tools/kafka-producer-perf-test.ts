@@ -16,7 +16,8 @@ const REPLACEMENT_BY_DEPRECATED_OPTION = { 'producer-props': 'command-property',
 /** The defaults of Java's producer: requests of 16 KiB, five in flight. */
 const DEFAULT_BATCH_BYTES = 16_384;
 const DEFAULT_MAX_IN_FLIGHT_REQUESTS = 5;
-const [CHAR_CODE_A, ALPHABET_SIZE] = [65, 26];
+const CHAR_CODE_A = 65;
+const ALPHABET_SIZE = 26;
 
 interface PerfTestPlan {
   readonly count: number;

@@ -97,7 +97,8 @@ async function runCreate({ client, options, output }: ToolInvocation): Promise<v
       throw new Error('requirement failed: Invalid topic config: all configs to be added must be in the format "key=val".');
     return [key, value];
   });
-  const [replicationFactor, partitions] = [options.int('replication-factor'), options.int('partitions')];
+  const replicationFactor = options.int('replication-factor');
+  const partitions = options.int('partitions');
   if (replicationFactor !== undefined && (replicationFactor < 1 || replicationFactor > 32767))
     throw new Error('The replication factor must be between 1 and 32767 inclusive');
   if (partitions !== undefined && partitions < 1) throw new Error('The partitions must be greater than 0');

@@ -13,7 +13,8 @@ const MEGABYTE = 1024 * 1024;
 export function createLatencyStats(now: () => number): LatencyStats {
   const startMs = now();
   const latenciesMs: number[] = [];
-  let [bytes, latencySumMs] = [0, 0];
+  let bytes = 0;
+  let latencySumMs = 0;
   const computeRates = () => {
     const seconds = Math.max(1, now() - startMs) / 1000;
     return { records: latenciesMs.length / seconds, megabytes: bytes / seconds / MEGABYTE };

@@ -33,11 +33,9 @@ export function createRecordFormatter(properties: ReadonlyMap<string, string>): 
       return Buffer.from(String(read(bytes)));
     };
   };
-  const [formatKey, formatValue, formatHeaderValue] = [
-    createBytesFormatter('key'),
-    createBytesFormatter('value'),
-    createBytesFormatter('headers'),
-  ];
+  const formatKey = createBytesFormatter('key');
+  const formatValue = createBytesFormatter('value');
+  const formatHeaderValue = createBytesFormatter('headers');
   const separator = getPropertyBytes('key.separator', '\t');
   const lineSeparator = getPropertyBytes('line.separator', '\n');
   const headersSeparator = getPropertyBytes('headers.separator', ',');

@@ -164,10 +164,8 @@ function selectEvents(onlyValues: readonly string[], withoutValues: readonly str
           `${flag} ${name} is not an event; ${suggestion === undefined ? 'see' : `did you mean ${suggestion}? See`} blumfeld prove --list`,
         );
       });
-  const [includedNames, excludedNames] = [
-    parseEventNames(onlyValues.length > 0 ? onlyValues : names, '--only'),
-    parseEventNames(withoutValues, '--without'),
-  ];
+  const includedNames = parseEventNames(onlyValues.length > 0 ? onlyValues : names, '--only');
+  const excludedNames = parseEventNames(withoutValues, '--without');
   return PROOF_EVENTS.filter(({ name }) => includedNames.includes(name) && !excludedNames.includes(name));
 }
 

@@ -46,13 +46,12 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
   createAction(values, positionals) {
     if (positionals.length > 0) throw new Error(`What is ${positionals.join(' ')}? See blumfeld schema-registry --help`);
     const settings = readRegistrySettings(process.env);
-    const [listenAddress, { usesTls }, defaultLevel] = [
-      resolveListenAddress(values, settings),
-      parseRegistryListener(settings),
-      parseCompatibilityLevel(settings),
-    ];
+    const listenAddress = resolveListenAddress(values, settings);
+    const { usesTls } = parseRegistryListener(settings);
+    const defaultLevel = parseCompatibilityLevel(settings);
     const topic = values.topic ?? extractKafkaSettings(settings).get('topic');
-    const [readyFile, files] = [values['ready-file'], new NodeFiles()];
+    const readyFile = values['ready-file'];
+    const files = new NodeFiles();
     return async ({ client }) => {
       const stopRequested = new Promise<void>((resolve) => onShutdownSignals(resolve));
       // The other commands for any Kafka cluster are in the same program, and start faster without this code.

@@ -10,7 +10,8 @@ export interface OffsetScale {
 
 /** Shows the newest offsets, and enough older ones to include the replica that is furthest behind. */
 export function computeOffsetScale(offsets: readonly number[]): OffsetScale {
-  const [minOffset, maxOffset] = [Math.min(...offsets), Math.max(0, ...offsets)];
+  const minOffset = Math.min(...offsets);
+  const maxOffset = Math.max(0, ...offsets);
   let offsetsPerBox = 1;
   while (maxOffset - minOffset > (offsetsPerBox * BOXES_PER_REPLICA) / 2) offsetsPerBox *= 2;
   return { firstOffset: Math.max(0, maxOffset - BOXES_PER_REPLICA * offsetsPerBox), offsetsPerBox };

@@ -50,11 +50,10 @@ export function computeQuotaChanges(values: Quota['values'], editedTexts: Readon
   const set = Object.fromEntries(changedEntries.flatMap(([name, text]) => (text === '' ? [] : [[name, Number(text)]])));
   const remove = changedEntries.flatMap(([name, text]) => (text === '' ? [name] : []));
   const changeDescriptions = changedEntries.map(([name, text]) => {
-    const [previousValue, title] = [values[name], QUOTA_LIMITS[name]?.title ?? name];
-    const [oldText, newText] = [
-      previousValue === undefined ? 'unlimited' : formatQuotaValue(name, previousValue),
-      text === '' ? 'unlimited' : formatQuotaValue(name, Number(text)),
-    ];
+    const previousValue = values[name];
+    const title = QUOTA_LIMITS[name]?.title ?? name;
+    const oldText = previousValue === undefined ? 'unlimited' : formatQuotaValue(name, previousValue);
+    const newText = text === '' ? 'unlimited' : formatQuotaValue(name, Number(text));
     return `${title.toLowerCase()} ${newText} (was ${oldText})`;
   });
   return { set, remove, sentences: changeDescriptions };

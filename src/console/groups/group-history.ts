@@ -33,7 +33,8 @@ export function appendSample(
     if (baselineSample === undefined || baselineSample.timestampMs >= timestampMs) return null;
     const offsetDeltas = [...partitions].flatMap(([name, currentOffsets]) => {
       const baselineOffsets = baselineSample.partitions.get(name);
-      const [fromOffset, toOffset] = [baselineOffsets === undefined ? null : offsetOf(baselineOffsets), offsetOf(currentOffsets)];
+      const fromOffset = baselineOffsets === undefined ? null : offsetOf(baselineOffsets);
+      const toOffset = offsetOf(currentOffsets);
       // Another tool may have moved the offsets back.
       return fromOffset === null || toOffset === null ? [] : [Math.max(0, toOffset - fromOffset)];
     });

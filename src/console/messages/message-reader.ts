@@ -12,7 +12,8 @@ const MAX_LIVE_ROWS = 10_000;
 const MAX_PAGED_ROWS = 100_000;
 const MAX_LOADED_VALUE_CHARS = 60_000_000;
 /** A small first page appears quickly. Each further page is twice as long, up to the maximum. */
-const [FIRST_PAGE_SIZE, MAX_PAGE_SIZE] = [500, 5000];
+const FIRST_PAGE_SIZE = 500;
+const MAX_PAGE_SIZE = 5000;
 
 /** A search continues until the list has this number of new rows. */
 const MIN_NEW_ROWS_PER_LOAD = 100;

@@ -15,7 +15,8 @@ import { clearResendOffsets, markDeadLetterResent, loadResendOffsets } from './s
 import { fetchMessagePage, produceRecord } from './source.ts';
 
 /** The letters of one dialog are kept in memory. */
-const [MAX_DEAD_LETTERS, MAX_BYTES] = [10_000, 100_000_000];
+const MAX_DEAD_LETTERS = 10_000;
+const MAX_BYTES = 100_000_000;
 const PAGE_SIZE = 500;
 
 /** Resolves when the latest dialog has sent its last record, which may be after the dialog was closed. */
@@ -118,7 +119,8 @@ async function findDeadLetters(
 ): Promise<DeadLetterSearchResult> {
   const deadLetters: Message[] = [];
   let nextCursor: string | undefined;
-  let [bytes, alreadySentCount] = [0, 0];
+  let bytes = 0;
+  let alreadySentCount = 0;
   do {
     const page = await fetchMessagePage(
       { topic, from: 'earliest' },

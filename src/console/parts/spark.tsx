@@ -1,7 +1,8 @@
 /** A sparkline: a small line chart without axes, next to a number. */
 import type { JSX } from 'preact';
 
-const [WIDTH, HEIGHT] = [64, 16];
+const WIDTH = 64;
+const HEIGHT = 16;
 
 export function Sparkline({ values, label }: { readonly values: readonly number[]; readonly label: string }): JSX.Element {
   const maxValue = Math.max(...values, 1);

@@ -130,7 +130,8 @@ interface MessageFormatOptions {
 
 const DEFAULT_PAGE_LIMIT = 500;
 /** Limits for live messages. People cannot read more than this, and programs can use a consumer. */
-const [LINES_PER_SECOND, MAX_MESSAGES_PER_LINE] = [4, 100];
+const LINES_PER_SECOND = 4;
+const MAX_MESSAGES_PER_LINE = 100;
 /** Number of live messages that a filter examines at once. */
 const MAX_FILTERED_MESSAGES = 5000;
 /**

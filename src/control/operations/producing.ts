@@ -33,7 +33,8 @@ export const PRODUCING_OPERATIONS = [
     run: (kafka, { parameters: { topic }, body }) => {
       const { partition, timestamp, headers = [] } = body;
       const recordHeaders = headers.map(({ key, value }) => ({ key, value: decodeBytes(`the header ${key}`, value) }));
-      const [key, value] = [decodeBytes('key', body.key), decodeBytes('value', body.value)];
+      const key = decodeBytes('key', body.key);
+      const value = decodeBytes('value', body.value);
       const record = { key, value, headers: recordHeaders, timestamp, partition };
       return produce(topic, record, kafka);
     },

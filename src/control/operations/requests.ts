@@ -9,7 +9,8 @@ import { defineOperation, type ResponseValue, defineStreamOperation } from '../o
 
 const DEFAULT_LIMIT = 1000;
 /** Limits of `requests/live`. */
-const [LINES_PER_SECOND, MAX_REQUESTS_PER_LINE] = [10, 1000];
+const LINES_PER_SECOND = 10;
+const MAX_REQUESTS_PER_LINE = 1000;
 /** Limit of `requests/watch`. */
 const SAMPLES_PER_SECOND = 2;
 

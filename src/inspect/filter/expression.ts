@@ -249,7 +249,8 @@ const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
 function areLooselyEqual(left: unknown, right: unknown): boolean {
   if (typeof left === typeof right || isMissing(left) || isMissing(right)) return (left ?? null) === (right ?? null);
   if (typeof left === 'boolean' || typeof right === 'boolean') return String(left) === String(right);
-  const [leftNumber, rightNumber] = [toNumericValue(left), toNumericValue(right)];
+  const leftNumber = toNumericValue(left);
+  const rightNumber = toNumericValue(right);
   return leftNumber !== undefined && rightNumber !== undefined && String(leftNumber) === String(rightNumber);
 }
 
@@ -261,7 +262,8 @@ function compareOrdered(
   compare: (a: NumericValue | string, b: NumericValue | string) => boolean,
 ): boolean {
   if (typeof left === 'string' && typeof right === 'string') return compare(left, right);
-  const [leftNumber, rightNumber] = [toNumericValue(left), toNumericValue(right)];
+  const leftNumber = toNumericValue(left);
+  const rightNumber = toNumericValue(right);
   return leftNumber !== undefined && rightNumber !== undefined && compare(leftNumber, rightNumber);
 }
 

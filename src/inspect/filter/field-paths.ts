@@ -106,7 +106,9 @@ export function intersectMissingFields(lists: readonly (readonly MissingField[] 
 
 /** Suggestions come from the first messages that lack a field. */
 const SAMPLED_MESSAGE_COUNT = 50;
-const [MAX_VISITS, MAX_DEPTH, MAX_NAME_LENGTH] = [2000, 12, 200];
+const MAX_VISITS = 2000;
+const MAX_DEPTH = 12;
+const MAX_NAME_LENGTH = 200;
 
 /** Notes which of some fields none of the messages has. Costs nothing once all of them have been seen. */
 export class MissingFieldTracker {

@@ -16,7 +16,8 @@ const MAX_JSON_LENGTH = Math.min(HEAP_BYTES / 12, constants.MAX_STRING_LENGTH - 
 export const MAX_PAGE_BYTES = Math.min(HEAP_BYTES / 32, 256 * MIB);
 
 /** The objects of a message and of a header, without their contents. */
-const [MESSAGE_OVERHEAD_BYTES, HEADER_OVERHEAD_BYTES] = [600, 300];
+const MESSAGE_OVERHEAD_BYTES = 600;
+const HEADER_OVERHEAD_BYTES = 300;
 /** Objects that a schema decodes are several times as large as their bytes. */
 const DECODED_SIZE_FACTOR = 4;
 

@@ -64,7 +64,8 @@ interface PartitionReader {
 
 const MAX_SEARCHED_RECORDS = 50_000;
 /** Number of records that are read at once from a partition. It grows while few records match. */
-const [INITIAL_BATCH_SIZE, MAX_BATCH_SIZE] = [500, 4000];
+const INITIAL_BATCH_SIZE = 500;
+const MAX_BATCH_SIZE = 4000;
 
 export async function readRecordPage(options: PageOptions): Promise<RecordPage> {
   const {

@@ -7,7 +7,8 @@ import { type TimeSlicer, ClockTimeSlicer } from '../../world/slices.ts';
  * While clients are busy, a search gets this share of the event loop. Its whole cost is higher, because it also reads files and
  * leaves garbage. `compat/console` measures it. A short slice hardly delays a request.
  */
-const [BUSY_SLICE_MS, EVENT_LOOP_SHARE] = [2, 0.02];
+const BUSY_SLICE_MS = 2;
+const EVENT_LOOP_SHARE = 0.02;
 const PAUSE_MS = BUSY_SLICE_MS / EVENT_LOOP_SHARE;
 /** Idle consumers send a few requests a second, which is less than this number in a pause. */
 const BUSY_REQUEST_THRESHOLD = 3;

@@ -16,7 +16,10 @@ const SIZE_PREFIX_BYTES = 4;
 /** Approximate memory of the object without its messages. */
 const OBJECT_OVERHEAD_BYTES = 500;
 /** Positions of the length and the magic byte of a record batch, the bytes up to the end of the length, and the magic. */
-const [BATCH_LENGTH_POSITION, MAGIC_POSITION, LOG_OVERHEAD_BYTES, MAGIC] = [8, 16, 12, 2];
+const BATCH_LENGTH_POSITION = 8;
+const MAGIC_POSITION = 16;
+const LOG_OVERHEAD_BYTES = 12;
+const MAGIC = 2;
 const LARGE_RECORDS_BYTES = 2048;
 
 /** A message: either its bytes, with the size of each record set in place of its contents, or the decoded message. */

@@ -11,7 +11,8 @@ import { deleteRequestAnnotations } from './request-notes.ts';
 const MAX_SAMPLES_PER_API = 20;
 const MAX_SAMPLES_PER_BATCH = 100;
 /** Limits for the requests whose details can still be opened. */
-const [MAX_STORED_REQUESTS, MAX_STORED_BYTES] = [5000, 8 * 1024 * 1024];
+const MAX_STORED_REQUESTS = 5000;
+const MAX_STORED_BYTES = 8 * 1024 * 1024;
 
 /** The number of requests that were not recorded. */
 export interface UnsampledRequestCount {

@@ -41,12 +41,15 @@ export class QuotaLimits {
 
   /** `quotaType` is the quota type, such as producer_byte_rate. */
   constructor(quotas: Iterable<ClientQuotaImage>, quotaType: string) {
-    let [hasClientIdQuotas, hasUserQuotas, hasUserClientIdQuotas] = [false, false, false];
+    let hasClientIdQuotas = false;
+    let hasUserQuotas = false;
+    let hasUserClientIdQuotas = false;
     for (const { entity, values } of quotas) {
       const limit = values.get(quotaType);
       if (limit === undefined) continue;
       const getEntityName = (type: string): EntityName => entity.find(({ entityType }) => entityType === type)?.entityName;
-      const [user, clientId] = [getEntityName('user'), getEntityName('client-id')];
+      const user = getEntityName('user');
+      const clientId = getEntityName('client-id');
       if (user === undefined && clientId === undefined) continue;
       if (user === undefined) hasClientIdQuotas = true;
       else if (clientId === undefined) hasUserQuotas = true;

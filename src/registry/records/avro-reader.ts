@@ -180,7 +180,8 @@ export const looksLikeText = (text: string): boolean =>
 export const getLogicalType = (props: JsonObject): string => {
   const name = props.get('logicalType');
   if (typeof name !== 'string') return '';
-  const [precision, scale] = [precisionOf(props), scaleOf(props)];
+  const precision = precisionOf(props);
+  const scale = scaleOf(props);
   const isValid = precision > 0 && precision <= MAX_DECIMAL_DIGITS && scale >= 0 && scale <= precision;
   return name === 'decimal' && !isValid ? '' : name;
 };

@@ -170,7 +170,8 @@ export class AvroWriter {
 
   /** Writes each candidate on trial. Returns the error of the first one if none can be written. */
   #findBestBranch(type: UnionType, candidates: readonly Branch[], path: string): Branch | Error {
-    const [savedLength, savedLossRank] = [this.#length, this.#lossRank];
+    const savedLength = this.#length;
+    const savedLossRank = this.#lossRank;
     let bestBranch: Branch | Error | undefined;
     let minLossRank = Number.POSITIVE_INFINITY;
     for (const candidate of candidates) {
@@ -338,7 +339,9 @@ function parseBytes(type: BytesType, json: Json, path: string, isDefault: boolea
 
 /** The shortest two's complement of the number without its decimal point. For `fixed`, it has the size of the type. */
 function encodeDecimal(type: BytesType, number: JsonNumber, path: string): Uint8Array {
-  const [scale, precision, size] = [scaleOf(type.props), precisionOf(type.props), 'size' in type ? type.size : undefined];
+  const scale = scaleOf(type.props);
+  const precision = precisionOf(type.props);
+  const size = 'size' in type ? type.size : undefined;
   const value = toUnscaledInteger(number, scale);
   if (value === undefined) throw createMismatchError(path, `a number with at most ${scale} decimal places`, number);
   if (String(value).replace('-', '').length > precision)

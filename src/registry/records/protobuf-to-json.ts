@@ -86,7 +86,8 @@ export class ProtobufPrinter {
   }
 
   #printAny(message: MessageValues, path: string): string {
-    const [url, data] = [message['type_url'] as string, Uint8Array.from(message['value'] as Uint8Array)];
+    const url = message['type_url'] as string;
+    const data = Uint8Array.from(message['value'] as Uint8Array);
     if (url === '' && data.length === 0) return '{}';
     const type = this.#types.resolveTypeUrl(url, joinMemberPath(path, '@type'));
     if (++this.#anyDepth > MAX_ANY_DEPTH)

@@ -31,7 +31,8 @@ const listNestedNames = ({ messages }: Declarations, prefix: string): readonly s
 function getAvroName(schema: unknown): string | undefined {
   if (Array.isArray(schema)) return 'union';
   if (!isObject(schema)) return asString(schema);
-  const [name, namespace] = [asString(schema['name']), asString(schema['namespace'])];
+  const name = asString(schema['name']);
+  const namespace = asString(schema['namespace']);
   if (name === undefined) return asString(schema['type']);
   return name.includes('.') || !namespace ? name : `${namespace}.${name}`;
 }

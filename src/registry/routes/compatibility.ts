@@ -24,7 +24,8 @@ async function collectIncompatibilityMessages(
 ): Promise<readonly string[]> {
   const { registry, state, subject } = request;
   const { parser } = registry;
-  const [content, config] = [parseSchemaRequest(request), getEffectiveConfig(state, subject)];
+  const content = parseSchemaRequest(request);
+  const config = getEffectiveConfig(state, subject);
   if (content.schema.trim() === '') throw invalidSchemaError('Empty schema');
   const parsedSchema = await parser.parse(state, subject, content, { isNew: shouldValidateNewSchemas(config) });
   const candidate = await buildCandidate(parser, state, subject, parsedSchema, shouldNormalize(request));

@@ -64,7 +64,8 @@ export class QueryParameters {
 
   /** Returns the requested page of a list. */
   paginate<T>(items: readonly T[], maxItems = Number.POSITIVE_INFINITY): readonly T[] {
-    const [offset, limit] = [this.#getInteger('offset') ?? 0, this.#getInteger('limit') ?? -1];
+    const offset = this.#getInteger('offset') ?? 0;
+    const limit = this.#getInteger('limit') ?? -1;
     const startIndex = Math.max(0, offset);
     return items.slice(startIndex, startIndex + Math.min(limit <= 0 ? maxItems : limit, maxItems));
   }

@@ -25,7 +25,8 @@ const CONFIG_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
   {
     method: 'GET',
     handle(request) {
-      const [{ state, query }, scope] = [request, requireReadableScope(request)];
+      const { state, query } = request;
+      const scope = requireReadableScope(request);
       const isGlobal = scope === GLOBAL_PREFIX;
       const config =
         query.getBoolean('defaultToGlobal') || isGlobal ? getEffectiveConfig(state, scope) : getExplicitConfig(state, scope);
@@ -37,7 +38,8 @@ const CONFIG_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
     method: 'PUT',
     requiredPermission: 'configure',
     async handle(request) {
-      const [{ registry, body }, scope] = [request, parseScope(request)];
+      const { registry, body } = request;
+      const scope = parseScope(request);
       const { compatibilityLevel, ...otherSettings } = await registry.applyChange((state) => changeConfig(state, scope, body));
       return omitUndefined({ ...otherSettings, compatibility: compatibilityLevel });
     },
@@ -56,7 +58,8 @@ const MODE_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
   {
     method: 'GET',
     handle(request) {
-      const [{ state, query }, scope] = [request, requireReadableScope(request)];
+      const { state, query } = request;
+      const scope = requireReadableScope(request);
       const scopeMode = state.getMode(scope) ?? (scope === undefined || scope === GLOBAL_PREFIX ? DEFAULT_MODE : undefined);
       const mode = query.getBoolean('defaultToGlobal') ? getEffectiveMode(state, scope) : scopeMode;
       if (mode === undefined) throw subjectModeNotConfiguredError(request.subject);
@@ -67,7 +70,8 @@ const MODE_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
     method: 'PUT',
     requiredPermission: 'configure',
     async handle(request) {
-      const [{ registry, query, body }, scope] = [request, parseScope(request)];
+      const { registry, query, body } = request;
+      const scope = parseScope(request);
       return { mode: await registry.applyChange((state) => changeMode(state, scope, body['mode'], query.getBoolean('force'))) };
     },
   },
@@ -75,7 +79,8 @@ const MODE_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
     method: 'DELETE',
     requiredPermission: 'configure',
     async handle(request) {
-      const [{ registry, query }, scope] = [request, parseScope(request)];
+      const { registry, query } = request;
+      const scope = parseScope(request);
       return omitUndefined({
         mode: await registry.applyChange((state) => deleteMode(state, scope, query.getBoolean('recursive'))),
       });

@@ -76,7 +76,8 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
     requiredPermission: 'read',
     async handle(request) {
       const { state, registry, query } = request;
-      const [content, includesDeleted] = [parseSchemaRequest(request), query.getBoolean('deleted')];
+      const content = parseSchemaRequest(request);
+      const includesDeleted = query.getBoolean('deleted');
       if (content.schema.trim() === '') throw schemaOrSubjectNotFoundError(request, includesDeleted);
       for (const subject of listCandidateSubjects(state, request.subject)) {
         const lookup = {
@@ -207,7 +208,9 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
     requiredPermission: 'read',
     async handle(request) {
       const { state, subject, query } = request;
-      const [names, values, includesDeleted] = [query.getAll('key'), query.getAll('value'), query.getBoolean('deleted')];
+      const names = query.getAll('key');
+      const values = query.getAll('value');
+      const includesDeleted = query.getBoolean('deleted');
       const requiredProperties = names.slice(0, values.length).map((name, index) => [name, values[index]] as const);
       const schemaVersion = state.getVersions(subject).findLast(({ isDeleted, metadata }) => {
         if (metadata === undefined || (isDeleted && !includesDeleted)) return false;

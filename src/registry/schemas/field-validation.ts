@@ -8,7 +8,8 @@ const RESERVED_PROPERTY = 'confluent:reserved';
 
 /** A name that was reserved has to stay reserved, and no field may have it. `content` has the canonical text. */
 export function findReservedFieldProblems(content: SchemaContent, previousContent: SchemaContent | undefined): readonly string[] {
-  const [reservedNames, fields] = [listReservedNames(content), listTopLevelFields(content)];
+  const reservedNames = listReservedNames(content);
+  const fields = listTopLevelFields(content);
   if (content.schemaType === 'JSON' && fields.some((name) => name.startsWith('$$')))
     throw invalidSchemaError('Invalid schema of type JSON, details: Field names cannot start with $$ prefix');
   return [

@@ -71,10 +71,8 @@ const hasSameReferences = (
 ): boolean => requestReferences.length === 0 || areEqual(requestReferences, storedReferences);
 
 function hasSameMetadata({ metadata }: SchemaContent, storedVersion: SchemaVersion): boolean {
-  const [requestVersionNumber, storedVersionNumber] = [
-    getConfluentVersion(metadata),
-    getConfluentVersion(storedVersion.metadata),
-  ];
+  const requestVersionNumber = getConfluentVersion(metadata);
+  const storedVersionNumber = getConfluentVersion(storedVersion.metadata);
   if ((requestVersionNumber === undefined) === (storedVersionNumber === undefined))
     return areEqual(metadata, storedVersion.metadata);
   if (requestVersionNumber !== undefined && requestVersionNumber !== storedVersion.version) return false;

@@ -41,7 +41,8 @@ export function parseReferences(value: unknown): readonly SchemaReference[] {
 /** Returns undefined if the value is not a schema. */
 export function parseSchemaValue(key: { readonly subject: string; readonly version: number }, value: unknown, timestamp: number) {
   if (!isObject(value)) return undefined;
-  const [id, schema] = [asInteger(value['id']), asString(value['schema'])];
+  const id = asInteger(value['id']);
+  const schema = asString(value['schema']);
   if (id === undefined || schema === undefined) return undefined;
   const content = {
     schemaType: (asString(value['schemaType']) ?? 'AVRO') as SchemaType,

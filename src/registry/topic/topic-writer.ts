@@ -41,11 +41,9 @@ export class TopicWriter {
   observe(key: string, value: string | null): void {
     const writer = key === WRITER_RECORD_KEY && value !== null ? tryParseJson(value) : undefined;
     if (!isObject(writer)) return;
-    const [name, producerId, producerEpoch] = [
-      asString(writer['writer']),
-      asInteger(writer['producerId']),
-      asInteger(writer['producerEpoch']),
-    ];
+    const name = asString(writer['writer']);
+    const producerId = asInteger(writer['producerId']);
+    const producerEpoch = asInteger(writer['producerEpoch']);
     if (name === undefined || producerId === undefined || producerEpoch === undefined) return;
     this.#currentWriter = { name, producerId, producerEpoch };
   }

@@ -60,7 +60,8 @@ export function buildSecurityOverrides(
 }
 
 function upgradeProtocol(name: string, protocol: string, addsTls: boolean, addsUsers: boolean): string {
-  const [hadTls, hadUsers] = [protocol.endsWith('SSL'), protocol.startsWith('SASL')];
+  const hadTls = protocol.endsWith('SSL');
+  const hadUsers = protocol.startsWith('SASL');
   if (addsTls && hadTls)
     throw new SettingsError(
       `--tls auto makes certificates, and listener ${name} (${protocol}) has its own; leave out --tls auto`,

@@ -57,7 +57,8 @@ function decryptLegacy(oid: string, [salt, rounds]: readonly Asn1Node[], data: B
   const [name, keyBytes] = cipher;
   const deriveBytes = (purpose: number, size: number): Buffer =>
     derivePkcs12Key(password, readNodeBytes(salt), readIterations(rounds), purpose, size);
-  const [key, iv] = [deriveBytes(PURPOSE_KEY, keyBytes), deriveBytes(PURPOSE_IV, IV_BYTES)];
+  const key = deriveBytes(PURPOSE_KEY, keyBytes);
+  const iv = deriveBytes(PURPOSE_IV, IV_BYTES);
   if (name === 'rc2') return decryptRc2(key, iv, data);
   // Triple DES with two keys uses the first key again as the third.
   return decipher(name, Buffer.concat([key, key]).subarray(0, 24), iv, data);

@@ -18,7 +18,8 @@ export const MAX_BLOCK_BYTES = 128 * 1024;
 const MAX_WINDOW_BYTES = 2 ** 27 + 1;
 
 /** Block types. Type 0 is an uncompressed block. */
-const [RLE_BLOCK, COMPRESSED_BLOCK] = [1, 2];
+const RLE_BLOCK = 1;
+const COMPRESSED_BLOCK = 2;
 
 interface ZstdDecoder extends WasmDecoder {
   /** Memory from here on is free for the caller. */

@@ -14,7 +14,8 @@ interface NodeZstd {
 
 const getNodeZstd = (): NodeZstd => loadNodeZlib() as NodeZstd;
 /** ZSTD_c_compressionLevel and ZSTD_c_targetLength. */
-const [LEVEL_PARAMETER, TARGET_LENGTH_PARAMETER] = [100, 106];
+const LEVEL_PARAMETER = 100;
+const TARGET_LENGTH_PARAMETER = 106;
 const DEFAULT_LEVEL = 3;
 
 interface Compressor {

@@ -656,7 +656,8 @@ describe('A cluster like an older release', () => {
     const topic = { name: 'new', numPartitions: 1, replicationFactor: 1, assignments: [] };
     const create = async (name: string, value: string) =>
       client.call('createTopics', { topics: [{ ...topic, configs: [{ name, value }] }], timeoutMs: 5000 }, 0, 'test');
-    const [refused, created] = [await create('max.compaction.lag.ms', '1'), await create('segment.bytes', '100')];
+    const refused = await create('max.compaction.lag.ms', '1');
+    const created = await create('segment.bytes', '100');
     expect([refused, created].map(({ topics }) => topics[0]?.errorCode)).to.deep.equal([
       ErrorCode.INVALID_CONFIG,
       ErrorCode.NONE,

@@ -50,7 +50,8 @@ describe('The topics of an OffsetCommit', () => {
   });
 
   it('are refused in the order of the request, whether they are unknown or hidden', () => {
-    const [nobody, hidden] = ['AAAAAAAAAAAAAAAAAAAAAQ', ID];
+    const nobody = 'AAAAAAAAAAAAAAAAAAAAAQ';
+    const hidden = ID;
     const byId = new OffsetCommitTopics(
       [asked({ topicId: nobody }, 0), asked({ topicId: hidden }, 1, 1)],
       IMAGE,

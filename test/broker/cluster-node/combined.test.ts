@@ -81,7 +81,8 @@ describe('A broker on data of the first release, with a controller listener', ()
     await cluster.restartCombined();
     await cluster.until(() => partitionsAt(cluster.controller).every(({ isr }) => isr.length === 3));
     expect(await produce(2, 'with it')).to.equal(ErrorCode.NONE);
-    const [first, second] = [cluster.brokers.get(1), cluster.brokers.get(2)];
+    const first = cluster.brokers.get(1);
+    const second = cluster.brokers.get(2);
     const endOf = (broker: Broker | undefined) => broker?.services.partitions.find('orders', 0)?.log.logEndOffset;
     expect(endOf(first)).to.equal(endOf(second));
   });

@@ -55,7 +55,8 @@ describe("A change of a listener's key store or trust store", () => {
     settings: Readonly<Record<string, string>> = {},
   ): Promise<(string | null | undefined)[]> {
     const folder = mkdtempSync(join(tmpdir(), 'blumfeld-stores-'));
-    const [notBeforeMs, notAfterMs] = [Date.now() - 60_000, Date.now() + 3_600_000];
+    const notBeforeMs = Date.now() - 60_000;
+    const notAfterMs = Date.now() + 3_600_000;
     const store = (name: string, options: Partial<CertificateOptions> = {}): string => {
       const path = join(folder, `${name}.pem`);
       const usual = { subject: [{ O: 'Example' }, { CN: 'one' }], hosts: ['one.example'], notBeforeMs, notAfterMs };

@@ -132,7 +132,8 @@ describe('Data directories', () => {
     const three = join(folder, 'three');
     cpSync(two, three, { recursive: true });
     expect(await refusal(`${one},${two},${three}`)).to.contain(`Duplicate directory ID ${property(two, 'directory.id')}`);
-    const [other, stranger] = [join(folder, 'other'), join(folder, 'stranger')];
+    const other = join(folder, 'other');
+    const stranger = join(folder, 'stranger');
     await live(`${other},${stranger}`);
     expect(await refusal(`${one},${stranger}`)).to.contain('log.dirs hold data of two clusters');
     expect(await refusal(`${one},${two}`, { 'node.id': '7' })).to.contain('holds the data of node.id=1, not of node.id=7');

@@ -161,8 +161,10 @@ describe('lists in the console', function () {
 
     const widthOf = async (): Promise<number> => (await record.boundingBox())?.width ?? 0;
     const edge = page.getByRole('separator', { name: 'Width of the details' });
-    const [before, box] = [await widthOf(), await edge.boundingBox()];
-    const [x, y] = [(box?.x ?? 0) + 3, (box?.y ?? 0) + 100];
+    const before = await widthOf();
+    const box = await edge.boundingBox();
+    const x = (box?.x ?? 0) + 3;
+    const y = (box?.y ?? 0) + 100;
     await page.mouse.move(x, y);
     await page.mouse.down();
     await page.mouse.move(x - 150, y, { steps: 3 });

@@ -144,7 +144,8 @@ describe('schemas in the console', function () {
     const { page, complaints } = await open('/topics/sales');
     await page.getByRole('button', { name: 'Produce' }).click();
     const dialog = page.getByRole('dialog', { name: 'Produce to sales' });
-    const [value, produce] = [dialog.getByRole('textbox', { name: 'Value' }), dialog.getByRole('button', { name: 'Produce' })];
+    const value = dialog.getByRole('textbox', { name: 'Value' });
+    const produce = dialog.getByRole('button', { name: 'Produce' });
     await dialog.getByText(/^Valid for schema/).waitFor();
     expect(await value.inputValue()).to.equal('{ "id": "", "total": null }');
     await value.fill('{ "id": "a", "total": "much" }');

@@ -9,7 +9,8 @@ describe('GroupThread', () => {
   it('starts a thread for the first computation, and ends the thread after an idle minute', async () => {
     const clock = new VirtualClock();
     const threads = createInlineThreads(clock, serveGroupWork);
-    let [started, ended] = [0, 0];
+    let started = 0;
+    let ended = 0;
     const counted = {
       start: (): Thread => {
         started++;

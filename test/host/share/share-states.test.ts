@@ -35,7 +35,8 @@ describe('The state of share groups in a cluster', () => {
   const NO_ERRORS = Array.from({ length: PARTITIONS }, () => ErrorCode.NONE);
 
   it('is the same on every broker, even after a coordinator has stopped', async () => {
-    const [one, two] = [await stateAt(1), await stateAt(2)];
+    const one = await stateAt(1);
+    const two = await stateAt(2);
     const started = await one.initialize({ groupId: 'g', topics: all({ stateEpoch: 0, startOffset: 1 }) });
     expect(errorsOf(started)).to.deep.equal(NO_ERRORS);
     const leaders = new Set(

@@ -184,7 +184,8 @@ describe('The batch filter', () => {
       const [baseTimestamp = 0n] = timestamps;
       const w = new Writer();
       for (const [index, timestamp] of timestamps.entries()) {
-        const [key, value] = [Buffer.from('abcd'.slice(index, index + 1)), index === 1 ? null : Buffer.from(`${index}`)];
+        const key = Buffer.from('abcd'.slice(index, index + 1));
+        const value = index === 1 ? null : Buffer.from(`${index}`);
         const record = { key, value, timestamp: 0 };
         encodeRecord(w, record, index, BigInt.asIntN(64, timestamp - baseTimestamp));
       }

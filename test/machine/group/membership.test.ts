@@ -7,7 +7,8 @@ import { Groups, classicGroupIn, STATES_WITH_MEMBERS } from './groups.ts';
 describe('SyncGroup', () => {
   function completing(): { groups: Groups; leader: string; follower: string } {
     const groups = new Groups();
-    const [first, second] = [groups.enter(), groups.enter()];
+    const first = groups.enter();
+    const second = groups.enter();
     groups.pass(6000);
     expect(groups.state()).to.equal('CompletingRebalance');
     return { groups, leader: first.memberId, follower: second.memberId };
@@ -160,7 +161,8 @@ describe('LeaveGroup', () => {
 
   it('does not end the initial join phase early', () => {
     const groups = new Groups();
-    const [first, second] = [groups.enter(), groups.enter()];
+    const first = groups.enter();
+    const second = groups.enter();
     groups.leave({ memberId: second.memberId });
     expect(groups.state()).to.equal('PreparingRebalance');
     expect(groups.joined(second.request).errorCode).to.equal(ErrorCode.UNKNOWN_MEMBER_ID);

@@ -4,7 +4,8 @@ import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { balanceLeaders, electUncleanLeaders } from '../../../src/machine/metadata/leader-elections.ts';
 import { Cluster } from './cluster.ts';
 
-const [PREFERRED, UNCLEAN] = [0, 1];
+const PREFERRED = 0;
+const UNCLEAN = 1;
 
 interface Wanted {
   readonly topic: string;

@@ -4,7 +4,8 @@ import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { Cluster } from './cluster.ts';
 
-const [SHA_256, SHA_512] = [1, 2];
+const SHA_256 = 1;
+const SHA_512 = 2;
 const HASHES = new Map([
   [SHA_256, 'sha256'],
   [SHA_512, 'sha512'],

@@ -74,7 +74,8 @@ describe('a quorum with the default timeouts', () => {
     const behind = nodes.leader;
     behind.crash('kill');
     nodes.msUntilCommit();
-    const [intact, lost] = [nodes.leader, nodes.followers.find((node) => node !== behind) as SimulatedVoter];
+    const intact = nodes.leader;
+    const lost = nodes.followers.find((node) => node !== behind) as SimulatedVoter;
     for (const node of [intact, lost]) node.crash('kill');
     return { nodes, behind, intact, empty: new SimulatedVoter(nodes.world, lost.settings) };
   }

@@ -7,10 +7,8 @@ describe('meters', () => {
   it('exist once per holder, and are dropped after an hour without use', () => {
     let made = 0;
     const meters = new QuotaMeterRegistry(() => ++made);
-    const [one, two] = [
-      { user: 'ann', clientId: 'one' },
-      { user: 'ann', clientId: 'two' },
-    ];
+    const one = { user: 'ann', clientId: 'one' };
+    const two = { user: 'ann', clientId: 'two' };
     expect([meters.getOrCreate(one, 0), meters.getOrCreate(two, 0), meters.getOrCreate(one, HOUR_MS)]).to.deep.equal([1, 2, 1]);
     expect(meters.getOrCreate({ user: 'bob', clientId: '' }, HOUR_MS + 1)).to.equal(3);
     expect(meters.size).to.equal(2);

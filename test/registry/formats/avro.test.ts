@@ -150,7 +150,8 @@ describe('Avro schemas', () => {
     }
 
     it('and messages name both schemas', () => {
-      const [older, newer] = [parsed(avroFormat, record([])), parsed(avroFormat, record([a]))];
+      const older = parsed(avroFormat, record([]));
+      const newer = parsed(avroFormat, record([a]));
       expect(avroFormat.findIncompatibilities(newer, older, { reader: 'old', writer: 'new', policy: 'STRICT' })).to.deep.equal([
         "{errorType:'READER_FIELD_MISSING_DEFAULT_VALUE', description:'The field 'a' at path '/fields/0' in the old schema has no default value and is missing in the new schema', additionalInfo:'a'}",
       ]);

@@ -105,10 +105,12 @@ describe('Compatible schemas', () => {
   it('of Avro read the data of older ones', () => {
     let read = 0;
     const property = fc.property(avroSchemas.record, avroSchemas.record, fc.boolean(), (one, other, isChanged) => {
-      const [older, newer] = [named(one), named(isChanged ? other : one)];
+      const older = named(one);
+      const newer = named(isChanged ? other : one);
       checkText(avroFormat, older);
       if (differencesOf(avroFormat, older, newer).length > 0) return;
-      const [writer, reader] = [avsc.Type.forSchema(older), avsc.Type.forSchema(newer)];
+      const writer = avsc.Type.forSchema(older);
+      const reader = avsc.Type.forSchema(newer);
       reader.fromBuffer(writer.toBuffer(writer.random()), reader.createResolver(writer));
       read++;
     });

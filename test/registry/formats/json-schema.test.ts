@@ -6,7 +6,9 @@ import { differencesOf, parsed } from './compared.ts';
 
 const object = (properties: object, more: object = {}): object => ({ type: 'object', properties, ...more });
 const closed = { additionalProperties: false };
-const [string, number, integer] = [{ type: 'string' }, { type: 'number' }, { type: 'integer' }];
+const string = { type: 'string' };
+const number = { type: 'number' };
+const integer = { type: 'integer' };
 const DRAFT_2020 = 'https://json-schema.org/draft/2020-12/schema';
 
 describe('JSON schemas', () => {
@@ -172,7 +174,8 @@ describe('JSON schemas', () => {
     });
 
     it('and messages name both schemas', () => {
-      const [older, newer] = [parsed(jsonSchemaFormat, string), parsed(jsonSchemaFormat, { ...string, minLength: 1 })];
+      const older = parsed(jsonSchemaFormat, string);
+      const newer = parsed(jsonSchemaFormat, { ...string, minLength: 1 });
       expect(
         jsonSchemaFormat.findIncompatibilities(newer, older, { reader: 'new', writer: 'old', policy: 'STRICT' }),
       ).to.deep.equal([

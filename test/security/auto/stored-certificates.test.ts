@@ -57,7 +57,8 @@ describe('The stored certificates of --tls auto', () => {
   it('cause an error if a file is missing or invalid', async () => {
     await startAt(NOW);
     const key = read('tls-ca.key');
-    const [ca, caKey] = [join(folder, 'tls-ca.pem'), join(folder, 'tls-ca.key')];
+    const ca = join(folder, 'tls-ca.pem');
+    const caKey = join(folder, 'tls-ca.key');
     unlinkSync(caKey);
     expect(await refusal()).to.equal(`${caKey} is missing: put it back, or remove ${ca} to get a new CA`);
     writeFileSync(caKey, 'no key');

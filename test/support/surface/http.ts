@@ -57,7 +57,8 @@ async function operationsOf(server: Broker | Cluster): Promise<string[]> {
 export async function httpSurface(): Promise<string[]> {
   await using broker = await Broker.start({ port: 0, control: true, logLevel: 'error' });
   await using cluster = await Cluster.start({ brokers: 1, control: true, logLevel: 'error' });
-  const [ofBroker, ofCluster] = [await operationsOf(broker), await operationsOf(cluster)];
+  const ofBroker = await operationsOf(broker);
+  const ofCluster = await operationsOf(cluster);
   // A cluster wraps the responses of its brokers, whose fields are listed already.
   const shortened = ofCluster.map((line) => line.replace(/(response\.brokers\[\]\.(?:answer|error)).*/, '$1'));
   const routes = [SUBJECT_ROUTES, SCHEMA_ROUTES, COMPATIBILITY_ROUTES, SETTING_ROUTES, SERVER_ROUTES].flat();

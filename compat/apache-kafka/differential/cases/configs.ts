@@ -8,7 +8,10 @@ const BROKER = 4;
 export const BROKER_LOGGER = 8;
 const CLIENT_METRICS = 16;
 const GROUP = 32;
-const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];
+const SET = 0;
+const DELETE = 1;
+const APPEND = 2;
+const SUBTRACT = 3;
 
 export const describe = (
   resourceType: number,

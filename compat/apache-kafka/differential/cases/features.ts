@@ -11,12 +11,17 @@ import { lastAnswer, until } from '../../../until.ts';
 
 export type Updates = readonly (readonly [feature: string, level: number, upgradeType?: number])[];
 
-const [UNKNOWN, UPGRADE, SAFE, UNSAFE] = [0, 1, 2, 3];
+const UNKNOWN = 0;
+const UPGRADE = 1;
+const SAFE = 2;
+const UNSAFE = 3;
 const TRANSACTION = 'transaction.version';
 const METADATA = 'metadata.version';
 const KRAFT = 'kraft.version';
 const MIN_ISR = 'min.insync.replicas';
-const [BROKER, SET, DELETE] = [4, 0, 1];
+const BROKER = 4;
+const SET = 0;
+const DELETE = 1;
 const ELR = 'eligible.leader.replicas.version';
 
 const update = (updates: Updates, validateOnly = false): ApiTypes['updateFeatures']['requestDraft'] => ({

@@ -220,7 +220,8 @@ const SYNCED: readonly Case[] = [
 
 const COMMITTED: readonly Case[] = [
   many('offsetCommit', 'without members', async (x) => {
-    const [topic, groupId] = [await x.topic('a', 2), await x.group('g')];
+    const topic = await x.topic('a', 2);
+    const groupId = await x.group('g');
     await x.call('offsetCommit', committed(groupId, topic, [5, 7]));
     await x.call('offsetFetch', offsetsOf(groupId, topic));
     await x.call('listGroups', {});
@@ -242,7 +243,8 @@ const COMMITTED: readonly Case[] = [
   ),
   one('offsetCommit', 'a partition that is not there', async (x) => committed(await x.group('g'), await x.topic('a'), [1, 2])),
   one('offsetCommit', 'more metadata than may be', async (x) => {
-    const [groupId, topic] = [await x.group('g'), await x.topic('a')];
+    const groupId = await x.group('g');
+    const topic = await x.topic('a');
     const draft = committed(groupId, topic, [1]);
     return {
       ...draft,
@@ -258,7 +260,8 @@ const COMMITTED: readonly Case[] = [
   ),
   one('offsetCommit', 'the empty group', async (x) => committed('', await x.topic('a'), [1])),
   many('offsetCommit', 'a null note', async (x) => {
-    const [groupId, topic] = [await x.group('g'), await x.topic('a')];
+    const groupId = await x.group('g');
+    const topic = await x.topic('a');
     await x.call('offsetCommit', {
       ...committed(groupId, topic, []),
       topics: [
@@ -268,7 +271,8 @@ const COMMITTED: readonly Case[] = [
     await x.call('offsetFetch', offsetsOf(groupId, topic));
   }),
   many('offsetFetch', 'all, some, none', async (x) => {
-    const [topic, groupId] = [await x.topic('a', 3), await x.group('g')];
+    const topic = await x.topic('a', 3);
+    const groupId = await x.group('g');
     await x.quiet('offsetCommit', committed(groupId, topic, [5, 7]));
     await x.call('offsetFetch', offsetsOf(groupId, topic, [0, 1, 2, 9]));
     if (x.version >= 2) await x.call('offsetFetch', offsetsOf(groupId, null));
@@ -291,7 +295,8 @@ const COMMITTED: readonly Case[] = [
     { from: 8 },
   ),
   many('offsetFetch', 'of a topic that is deleted and created again', async (x) => {
-    const [topic, groupId] = [await x.topic('a', 2), await x.group('g')];
+    const topic = await x.topic('a', 2);
+    const groupId = await x.group('g');
     await x.quiet('offsetCommit', committed(groupId, topic, [5, 7]));
     await x.quiet('deleteTopics', { topics: [{ name: topic.name, topicId: ZERO_ID }], timeoutMs: 10_000 });
     // The request identifies the topic by name, because the id of a deleted topic is unknown.
@@ -306,7 +311,8 @@ const COMMITTED: readonly Case[] = [
     await x.call('offsetFetch', offsetsOf(groupId, created));
   }),
   many('offsetDelete', 'of a group without members', async (x) => {
-    const [topic, groupId] = [await x.topic('a', 2), await x.group('g')];
+    const topic = await x.topic('a', 2);
+    const groupId = await x.group('g');
     await x.quiet('offsetCommit', committed(groupId, topic, [5, 7]));
     await x.call('offsetDelete', {
       groupId,
@@ -352,7 +358,8 @@ const LISTED: readonly Case[] = [
   }),
   many('deleteGroups', 'empty, stable and dead', async (x) => {
     const { groupId } = await stable(x);
-    const [topic, empty] = [await x.topic('a'), await x.group('empty')];
+    const topic = await x.topic('a');
+    const empty = await x.group('empty');
     await x.quiet('offsetCommit', committed(empty, topic, [1]));
     await x.call('deleteGroups', { groupsNames: [groupId, empty, x.name('dead')] });
     await x.call('offsetFetch', offsetsOf(empty, topic));

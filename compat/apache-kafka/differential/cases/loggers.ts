@@ -4,7 +4,10 @@ import { listLoggerNames } from '../../../../src/config/logger-names.ts';
 import { type Case, many, one } from '../case.ts';
 import { BROKER_LOGGER, describe, increment } from './configs.ts';
 
-const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];
+const SET = 0;
+const DELETE = 1;
+const APPEND = 2;
+const SUBTRACT = 3;
 const SOCKETS = 'kafka.network.SocketServer';
 
 /** Apache Kafka creates the loggers of these classes only when it first uses the classes. */

@@ -5,8 +5,11 @@
 import { type Case, many } from '../case.ts';
 import type { Conversation } from '../conversation.ts';
 
-const [SHA_256, SHA_512] = [1, 2];
-const [EXACT, DEFAULT, SPECIFIED] = [0, 1, 2];
+const SHA_256 = 1;
+const SHA_512 = 2;
+const EXACT = 0;
+const DEFAULT = 1;
+const SPECIFIED = 2;
 
 interface Upsertion {
   readonly name: string;

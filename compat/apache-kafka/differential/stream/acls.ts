@@ -4,9 +4,14 @@ import type { Chance } from './chance.ts';
 import type { Json, StreamRequest } from './request.ts';
 import { GROUPS, TOPICS } from './values.ts';
 
-const [TOPIC, GROUP, CLUSTER, TRANSACTIONAL_ID] = [2, 3, 4, 5];
-const [LITERAL, PREFIXED] = [3, 4];
-const [DENY, ALLOW] = [2, 3];
+const TOPIC = 2;
+const GROUP = 3;
+const CLUSTER = 4;
+const TRANSACTIONAL_ID = 5;
+const LITERAL = 3;
+const PREFIXED = 4;
+const DENY = 2;
+const ALLOW = 3;
 const ALL = 2;
 
 /** Returns a name for a resource pattern, which is literal or a prefix. Each stream uses only its own names. */

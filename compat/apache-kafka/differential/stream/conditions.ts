@@ -24,7 +24,8 @@ const offsetsOf = (answer: Plain): readonly number[] =>
 
 export const endsBeforeTheLog: AnswersDiffer = ({ body }, kafka, blumfeld) => {
   if (body.isolationLevel !== 1) return false;
-  const [theirs, ours] = [offsetsOf(kafka), offsetsOf(blumfeld)];
+  const theirs = offsetsOf(kafka);
+  const ours = offsetsOf(blumfeld);
   const others = [kafka, blumfeld].map((answer) => JSON.stringify(answer).replaceAll(OFFSET, ''));
   return others[0] === others[1] && theirs.every((offset, i) => offset <= (ours[i] ?? -1));
 };
@@ -49,13 +50,15 @@ export const failsUnexpectedly: AnswersDiffer = (_request, kafka, blumfeld) =>
   UNKNOWN_SERVER_ERROR.test(JSON.stringify(kafka)) && !UNKNOWN_SERVER_ERROR.test(JSON.stringify(blumfeld));
 
 export const listsMoreGroups: AnswersDiffer = (_request, kafka, blumfeld) => {
-  const [theirs, ours] = [resourcesOf(kafka), resourcesOf(blumfeld)];
+  const theirs = resourcesOf(kafka);
+  const ours = resourcesOf(blumfeld);
   return theirs.every((one) => ours.includes(one)) && ours.every((one) => theirs.includes(one) || GROUP.test(one));
 };
 
 export const namesAnotherConfig: AnswersDiffer = ({ api, body }, kafka, blumfeld) => {
   if (!api.endsWith('Configs') || !/"resourceType":4\b[^\]]*"configs":\[\{[^\]]*\},\{/.test(JSON.stringify(body))) return false;
   if (JSON.stringify(kafka).replaceAll(MESSAGE, '') !== JSON.stringify(blumfeld).replaceAll(MESSAGE, '')) return false;
-  const [first, second] = [messagesOf(kafka), messagesOf(blumfeld)];
+  const first = messagesOf(kafka);
+  const second = messagesOf(blumfeld);
   return first.every((text, i) => text === second[i] || (ONE_OF_SEVERAL.test(text) && ONE_OF_SEVERAL.test(second[i] ?? '')));
 };

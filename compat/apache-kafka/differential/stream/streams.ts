@@ -51,7 +51,8 @@ const KEPT = 'compat/apache-kafka/differential/regressions';
 
 /** Runs every stored stream again. */
 export async function playKept(brokers: Brokers): Promise<{ readonly passed: number; readonly failed: number }> {
-  let [passed, failed] = [0, 0];
+  let passed = 0;
+  let failed = 0;
   for (const file of readdirSync(KEPT).filter((name) => name.endsWith('.json'))) {
     const requests = JSON.parse(readFileSync(join(KEPT, file), 'utf8')) as readonly StreamRequest[];
     const differences = await replay(brokers, requests, Date.now() - 60_000);

@@ -78,7 +78,8 @@ class Comparison {
   }
 
   compare(readerOrReference: JsonSchema, writerOrReference: JsonSchema): Differences {
-    const [reader, writer] = [dereference(readerOrReference), dereference(writerOrReference)];
+    const reader = dereference(readerOrReference);
+    const writer = dereference(writerOrReference);
     const cachedDifferences = this.#resultsByPair.get(reader)?.get(writer);
     if (cachedDifferences !== undefined) return cachedDifferences;
     const writersInProgress = getOrAdd(this.#pairsInProgress, reader, () => new Set());
@@ -143,7 +144,8 @@ class Comparison {
       (isSingle[0] && (isSingle[1] || writer.criterion === 'allOf')) ||
       (isSingle[1] && reader.criterion === 'oneOf');
     if (reader.criterion !== writer.criterion && !isExtended) return [createDifference('COMBINED_TYPE_CHANGED')];
-    const [readerSchemas, writerSchemas] = [dedupeSchemas(reader.schemas), dedupeSchemas(writer.schemas)];
+    const readerSchemas = dedupeSchemas(reader.schemas);
+    const writerSchemas = dedupeSchemas(writer.schemas);
     const differences: Difference[] = [];
     if (writerSchemas.length < readerSchemas.length && reader.criterion === 'allOf')
       differences.push(createDifference('PRODUCT_TYPE_EXTENDED'));
@@ -180,7 +182,8 @@ class Comparison {
   }
 
   #compareProperty(name: string, reader: ObjectSchema, writer: ObjectSchema): Differences {
-    const [readerSchema, writerSchema] = [reader.properties.get(name), writer.properties.get(name)];
+    const readerSchema = reader.properties.get(name);
+    const writerSchema = writer.properties.get(name);
     if (readerSchema !== undefined && writerSchema !== undefined) return this.compare(readerSchema, writerSchema);
     if (writerSchema !== undefined) {
       if (hasOpenContentModel(reader)) return [];
@@ -263,7 +266,8 @@ class Comparison {
   }
 
   #compareItem(index: number, reader: ArraySchema, writer: ArraySchema): Differences {
-    const [readerSchema, writerSchema] = [reader.items[index], writer.items[index]];
+    const readerSchema = reader.items[index];
+    const writerSchema = writer.items[index];
     if (readerSchema !== undefined && writerSchema !== undefined) return this.compare(readerSchema, writerSchema);
     if (writerSchema !== undefined) {
       if (hasOpenContentModel(reader)) return [];
@@ -296,7 +300,8 @@ class Comparison {
   }
 
   #compareUnevaluated(reader: ContentModel, writer: ContentModel, memberKind: 'ITEMS' | 'PROPERTIES'): Differences {
-    const [readerSchema, writerSchema] = [reader.unevaluated, writer.unevaluated];
+    const readerSchema = reader.unevaluated;
+    const writerSchema = writer.unevaluated;
     if (readerSchema === undefined || writerSchema?.kind === 'none') return [];
     if (readerSchema.kind === 'none') return [createDifference(`UNEVALUATED_${memberKind}_REMOVED`)];
     if (writerSchema === undefined) return [createDifference(`UNEVALUATED_${memberKind}_NARROWED`)];

@@ -2,7 +2,8 @@
 import type { JsonNumber } from '../json-text.ts';
 
 export function isMultiple(number: JsonNumber, divisor: JsonNumber): boolean {
-  const [dividendDecimal, divisorDecimal] = [parseDecimal(number), parseDecimal(divisor)];
+  const dividendDecimal = parseDecimal(number);
+  const divisorDecimal = parseDecimal(divisor);
   const exponent = Math.min(dividendDecimal.exponent, divisorDecimal.exponent);
   if (Math.max(dividendDecimal.exponent, divisorDecimal.exponent) - exponent > MAX_EXPONENT) return false;
   const toCommonScale = ({ digits, exponent: valueExponent }: Decimal): bigint =>
@@ -12,7 +13,8 @@ export function isMultiple(number: JsonNumber, divisor: JsonNumber): boolean {
 
 /** Returns -1, 0 or 1. */
 export function compareNumbers(leftNumber: JsonNumber, rightNumber: JsonNumber): number {
-  const [a, b] = [parseDecimal(leftNumber), parseDecimal(rightNumber)];
+  const a = parseDecimal(leftNumber);
+  const b = parseDecimal(rightNumber);
   const sign = signOf(a.digits);
   if (sign === 0 || sign !== signOf(b.digits)) return Math.sign(sign - signOf(b.digits));
   const magnitudeDifference = String(a.digits).length + a.exponent - (String(b.digits).length + b.exponent);

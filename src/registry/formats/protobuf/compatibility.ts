@@ -83,7 +83,8 @@ class Comparison {
       (messages) => new Map(messages.map((message) => [message.name, message])),
     ) as [Map<string, ProtoMessage>, Map<string, ProtoMessage>];
     for (const name of sortLikeJavaHashSet([...writerByName.keys()], [...readerByName.keys()])) {
-      const [writerMessage, readerMessage] = [writerByName.get(name), readerByName.get(name)];
+      const writerMessage = writerByName.get(name);
+      const readerMessage = readerByName.get(name);
       const innerLocation = { ...location, message: qualifyName(location.message, name), path: [...location.path, name] };
       if (writerMessage !== undefined && readerMessage !== undefined)
         this.#compareMessages(writerMessage, readerMessage, innerLocation);
@@ -102,12 +103,14 @@ class Comparison {
   }
 
   #compareFields(writerMessage: ProtoMessage, readerMessage: ProtoMessage, location: SchemaLocation): void {
-    const [writerFields, readerFields] = [indexFieldsByNumber(writerMessage), indexFieldsByNumber(readerMessage)];
+    const writerFields = indexFieldsByNumber(writerMessage);
+    const readerFields = indexFieldsByNumber(readerMessage);
     this.#compareOneofs(writerFields, readerMessage, location);
     const removedOneofNames = findRemovedOneofs(writerMessage, readerMessage, readerFields);
     const numbers = [...new Set([...writerFields.keys(), ...readerFields.keys()])].sort((a, b) => a - b);
     for (const number of numbers) {
-      const [writerEntry, readerEntry] = [writerFields.get(number), readerFields.get(number)];
+      const writerEntry = writerFields.get(number);
+      const readerEntry = readerFields.get(number);
       if (writerEntry !== undefined && readerEntry !== undefined) {
         const path = [...location.path, ...(readerEntry.oneof === undefined ? [] : [readerEntry.oneof]), String(number)];
         this.#compareTypes(writerEntry.field, readerEntry.field, { ...location, path });
@@ -132,10 +135,8 @@ class Comparison {
   }
 
   #compareTypes(writerField: TypedField, readerField: TypedField, location: SchemaLocation): void {
-    const [writerType, readerType] = [
-      this.#resolveType(writerField.type, 'writer', location),
-      this.#resolveType(readerField.type, 'reader', location),
-    ];
+    const writerType = this.#resolveType(writerField.type, 'writer', location);
+    const readerType = this.#resolveType(readerField.type, 'reader', location);
     if (writerType.kind !== readerType.kind) this.#addDifference('FIELD_KIND_CHANGED', location);
     else if (writerType.kind === 'map' && readerType.kind === 'map') {
       this.#compareTypes({ type: writerType.key }, { type: readerType.key }, location);
@@ -165,7 +166,8 @@ class Comparison {
   }
 
   #compareMessageTypes(writerType: MessageType, readerType: MessageType, location: SchemaLocation): void {
-    const [writerDeclaration, readerDeclaration] = [writerType.declaration, readerType.declaration];
+    const writerDeclaration = writerType.declaration;
+    const readerDeclaration = readerType.declaration;
     if (writerDeclaration?.message === undefined || readerDeclaration?.message === undefined) {
       if (writerType.typeName !== readerType.typeName) this.#addDifference('FIELD_NAMED_TYPE_CHANGED', location);
       return;

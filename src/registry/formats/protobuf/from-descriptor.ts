@@ -94,10 +94,8 @@ export function decodeDescriptor(bytes: Buffer, types: TypeScope): ProtoFile {
   const file = new DecodedDescriptor(decodeMessage(bytes, type, types));
   const syntax = file.getString('syntax');
   const name = file.getString('package');
-  const [publicIndexes, weakIndexes] = [
-    new Set(file.getNumbers('public_dependency')),
-    new Set(file.getNumbers('weak_dependency')),
-  ];
+  const publicIndexes = new Set(file.getNumbers('public_dependency'));
+  const weakIndexes = new Set(file.getNumbers('weak_dependency'));
   const imports = file.getStrings('dependency');
   const reader = new DescriptorReader(syntax === 'proto3');
   return {
@@ -222,7 +220,8 @@ const readReserved = (descriptor: DecodedDescriptor, endAdjustment: number): Res
 
 /** `endAdjustment`: 1 if the end of a range is exclusive, 0 if it is inclusive. */
 function readRange(range: DecodedDescriptor, endAdjustment: number): number | NumberRange {
-  const [from, to] = [range.getNumber('start'), range.getNumber('end') - endAdjustment];
+  const from = range.getNumber('start');
+  const to = range.getNumber('end') - endAdjustment;
   return from === to ? from : { from, to };
 }
 

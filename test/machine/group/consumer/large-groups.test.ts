@@ -55,7 +55,8 @@ describe('A large consumer group', () => {
   });
 
   it('accepts an assignment that is already outdated, and requests the next one', () => {
-    const [first, second] = [joined('a'), joined('b', 'instance')];
+    const first = joined('a');
+    const second = joined('b', 'instance');
     const behind = asked();
     const third = joined('c');
     second.leave();

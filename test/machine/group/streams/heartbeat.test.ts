@@ -41,7 +41,8 @@ describe('Heartbeats of streams groups', () => {
 
   it('give members that join together their first tasks together', () => {
     const streams = withLines({ initialRebalanceDelayMs: 3000 });
-    const [a, b] = [new StreamsThread(streams, 'a', 'p1'), new StreamsThread(streams, 'b', 'p2')];
+    const a = new StreamsThread(streams, 'a', 'p1');
+    const b = new StreamsThread(streams, 'b', 'p2');
     for (const thread of [a, b]) thread.turn();
     const { status } = streams.beat({ memberId: a.memberId, memberEpoch: a.epoch });
     expect(status?.map(({ statusCode }) => statusCode)).to.deep.equal([StreamsStatusCode.ASSIGNMENT_DELAYED]);
@@ -52,7 +53,8 @@ describe('Heartbeats of streams groups', () => {
 
   it('assign the same tasks as before to a static member that returns', () => {
     const streams = withLines();
-    const [a, b] = [new StreamsThread(streams, 'a', 'p1', 'instance'), new StreamsThread(streams, 'b', 'p2')];
+    const a = new StreamsThread(streams, 'a', 'p1', 'instance');
+    const b = new StreamsThread(streams, 'b', 'p2');
     for (let at = 0; at < 4; at++) for (const thread of [a, b]) thread.turn();
     const before = [...a.running.active].sort();
     a.leave(-2);
@@ -79,7 +81,8 @@ describe('Heartbeats of streams groups', () => {
 
   it('tell all members to shut down the application, until all of them have left', () => {
     const streams = withLines();
-    const [a, b] = [new StreamsThread(streams, 'a', 'p1'), new StreamsThread(streams, 'b', 'p2')];
+    const a = new StreamsThread(streams, 'a', 'p1');
+    const b = new StreamsThread(streams, 'b', 'p2');
     for (const thread of [a, b]) thread.turn();
     streams.beat({ memberId: a.memberId, memberEpoch: -1, shutdownApplication: true });
     const told = streams.beat({ memberId: b.memberId, memberEpoch: b.epoch }).status ?? [];
@@ -112,7 +115,8 @@ describe('Heartbeats of streams groups', () => {
 
   it('do not prevent the removal of a member that fails to revoke its tasks in time', () => {
     const streams = withLines();
-    const [a, b] = [new StreamsThread(streams, 'a', 'p1'), new StreamsThread(streams, 'b', 'p2')];
+    const a = new StreamsThread(streams, 'a', 'p1');
+    const b = new StreamsThread(streams, 'b', 'p2');
     for (let at = 0; at < 3; at++) a.turn();
     b.turn();
     // The member sends heartbeats, but never reports that it has revoked its tasks.

@@ -5,14 +5,16 @@ import { coordinated, producerOf, add, describe } from './acts.ts';
 export const ADMINISTRATION: readonly Case[] = [
   many('describeTransactions', 'open, idle, unknown, without a name', async (x) => {
     const topic = await x.topic('a', 3);
-    const [open, idle] = [await producerOf(x, 'open'), await producerOf(x, 'idle', { transactionTimeoutMs: 12_345 })];
+    const open = await producerOf(x, 'open');
+    const idle = await producerOf(x, 'idle', { transactionTimeoutMs: 12_345 });
     await add(x, open, topic, 1);
     await describe(x, open.transactionalId, idle.transactionalId, await coordinated(x, 'nobody'), '');
     await describe(x);
   }),
   many('listTransactions', 'all, some states, some producers, long ones, by name', async (x) => {
     const topic = await x.topic('a');
-    const [open, idle] = [await producerOf(x, 'open'), await producerOf(x, 'idle')];
+    const open = await producerOf(x, 'open');
+    const idle = await producerOf(x, 'idle');
     await add(x, open, topic, 0);
     const list = (more = {}) => x.call('listTransactions', { stateFilters: [], producerIdFilters: [], ...more });
     await list();

@@ -37,7 +37,8 @@ export const PARTITIONS: readonly Case[] = [
     'of several transactions, some to be verified',
     async (x) => {
       const topic = await x.topic('a', 2);
-      const [first, second] = [await producerOf(x, 'one'), await producerOf(x, 'two')];
+      const first = await producerOf(x, 'one');
+      const second = await producerOf(x, 'two');
       const topics = [{ name: topic.name, partitions: [0, 1] }];
       const ask = (verifyOnly: boolean) =>
         x.call('addPartitionsToTxn', {

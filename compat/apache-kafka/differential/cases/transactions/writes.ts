@@ -82,7 +82,8 @@ export const WRITES: readonly Case[] = [
   }),
   many('produce', 'two transactions in one partition', async (x) => {
     const topic = await x.topic('a');
-    const [first, second] = [await producerOf(x, 'one'), await producerOf(x, 'two')];
+    const first = await producerOf(x, 'one');
+    const second = await producerOf(x, 'two');
     await add(x, first, topic, 0);
     await add(x, second, topic, 0);
     await x.call('produce', sending(x, first, topic, ['1a']));
