@@ -19,7 +19,8 @@ const OPERATIONS = { ALL: ALL_OPERATIONS, ...AclOperation };
 const PATTERN_TYPES = { LITERAL: PatternType.LITERAL, PREFIXED: PatternType.PREFIXED };
 const FIRST_VERSION_WITH_PATTERNS = 1;
 
-const listNames = <T extends object>(idByName: T): (keyof T & string)[] => Object.keys(idByName) as (keyof T & string)[];
+const listNames = <T extends object>(idByName: T): (keyof T & string)[] =>
+  Object.keys(idByName) as (keyof T & string)[];
 
 /** The valid names for each part of an ACL. */
 export const ACL_NAMES = {
@@ -44,10 +45,15 @@ export async function listAcls(kafka: Kafka) {
   const patternType = (await kafka.supportsApi('describeAcls', FIRST_VERSION_WITH_PATTERNS))
     ? ACL_FILTER_ANY
     : PatternType.LITERAL;
-  const { errorCode, errorMessage, resources } = await kafka.sendToAnyBroker('describeAcls', toRequestFilter({ patternType }));
+  const { errorCode, errorMessage, resources } = await kafka.sendToAnyBroker(
+    'describeAcls',
+    toRequestFilter({ patternType }),
+  );
   if (errorCode === ErrorCode.SECURITY_DISABLED) return undefined;
   throwOnErrorCode('ACLs', 'cannot be listed', errorCode, errorMessage);
-  const allAcls = resources.flatMap(({ acls, ...resource }) => acls.map((acl): Acl => ({ ...resource, ...acl })));
+  const allAcls = resources.flatMap(({ acls, ...resource }) =>
+    acls.map((acl): Acl => ({ ...resource, ...acl })),
+  );
   return allAcls.sort(compareAcls).map((acl) => ({
     resourceType: findEnumName(ResourceType, acl.resourceType),
     resourceName: acl.resourceName,
@@ -59,7 +65,13 @@ export async function listAcls(kafka: Kafka) {
   }));
 }
 
-export const toNumericAcl = ({ resourceType, patternType, operation, permissionType, ...names }: NamedAcl): Acl => ({
+export const toNumericAcl = ({
+  resourceType,
+  patternType,
+  operation,
+  permissionType,
+  ...names
+}: NamedAcl): Acl => ({
   ...names,
   resourceType: ResourceType[resourceType],
   patternType: PATTERN_TYPES[patternType],
@@ -67,19 +79,32 @@ export const toNumericAcl = ({ resourceType, patternType, operation, permissionT
   permissionType: PermissionType[permissionType],
 });
 
-export const createAcl = (acl: NamedAcl, kafka: Kafka): Promise<void> => createAcls([toNumericAcl(acl)], kafka);
+export const createAcl = (acl: NamedAcl, kafka: Kafka): Promise<void> =>
+  createAcls([toNumericAcl(acl)], kafka);
 
 export async function deleteAcl(acl: NamedAcl, kafka: Kafka): Promise<void> {
   const subject = `the ACL for ${acl.principal}`;
   const failureText = 'was not deleted';
-  if ((await deleteMatchingAcls([toNumericAcl(acl)], kafka, subject, failureText)) === 0)
-    throw new Refusal('missing', `${subject} ${failureText}: it does not exist; the list of ACLs has all`);
+  if ((await deleteMatchingAcls([toNumericAcl(acl)], kafka, subject, failureText)) === 0) {
+    throw new Refusal(
+      'missing',
+      `${subject} ${failureText}: it does not exist; the list of ACLs has all`,
+    );
+  }
 }
 
 /** Omitted parts match everything. */
 export type AclFilter = Partial<Acl>;
 
-const toRequestFilter = ({ resourceType, resourceName, patternType, principal, host, operation, permissionType }: AclFilter) => ({
+const toRequestFilter = ({
+  resourceType,
+  resourceName,
+  patternType,
+  principal,
+  host,
+  operation,
+  permissionType,
+}: AclFilter) => ({
   resourceTypeFilter: resourceType ?? ACL_FILTER_ANY,
   resourceNameFilter: resourceName ?? null,
   patternTypeFilter: patternType ?? ACL_FILTER_ANY,
@@ -89,17 +114,34 @@ const toRequestFilter = ({ resourceType, resourceName, patternType, principal, h
   permissionType: permissionType ?? ACL_FILTER_ANY,
 });
 
-export async function listMatchingAcls(filter: AclFilter, kafka: Pick<Kafka, 'sendToAnyBroker'>): Promise<readonly Acl[]> {
-  const { errorCode, errorMessage, resources } = await kafka.sendToAnyBroker('describeAcls', toRequestFilter(filter));
+export async function listMatchingAcls(
+  filter: AclFilter,
+  kafka: Pick<Kafka, 'sendToAnyBroker'>,
+): Promise<readonly Acl[]> {
+  const { errorCode, errorMessage, resources } = await kafka.sendToAnyBroker(
+    'describeAcls',
+    toRequestFilter(filter),
+  );
   throwOnErrorCode('ACLs', 'cannot be listed', errorCode, errorMessage);
-  return resources.flatMap(({ acls, ...resource }) => acls.map((acl): Acl => ({ ...resource, ...acl }))).sort(compareAcls);
+  return resources
+    .flatMap(({ acls, ...resource }) => acls.map((acl): Acl => ({ ...resource, ...acl })))
+    .sort(compareAcls);
 }
 
 export async function createAcls(acls: readonly Acl[], kafka: Kafka): Promise<void> {
-  const creations = acls.map(({ patternType, ...acl }) => ({ ...acl, resourcePatternType: patternType }));
+  const creations = acls.map(({ patternType, ...acl }) => ({
+    ...acl,
+    resourcePatternType: patternType,
+  }));
   const { results } = await kafka.sendToController('createAcls', { creations });
-  for (const [index, { errorCode, errorMessage }] of results.entries())
-    throwOnErrorCode(`the ACL for ${acls[index]?.principal}`, 'was not created', errorCode, errorMessage);
+  for (const [index, { errorCode, errorMessage }] of results.entries()) {
+    throwOnErrorCode(
+      `the ACL for ${acls[index]?.principal}`,
+      'was not created',
+      errorCode,
+      errorMessage,
+    );
+  }
 }
 
 /** Returns the number of deleted ACLs. */
@@ -109,18 +151,41 @@ export async function deleteMatchingAcls(
   subject = 'ACLs',
   failureText = 'were not deleted',
 ): Promise<number> {
-  const { filterResults } = await kafka.sendToController('deleteAcls', { filters: filters.map(toRequestFilter) });
-  for (const { errorCode, errorMessage, matchingAcls } of filterResults)
-    for (const result of [{ errorCode, errorMessage }, ...matchingAcls])
+  const { filterResults } = await kafka.sendToController('deleteAcls', {
+    filters: filters.map(toRequestFilter),
+  });
+  for (const { errorCode, errorMessage, matchingAcls } of filterResults) {
+    for (const result of [{ errorCode, errorMessage }, ...matchingAcls]) {
       throwOnErrorCode(subject, failureText, result.errorCode, result.errorMessage);
+    }
+  }
   return filterResults.flatMap(({ matchingAcls }) => matchingAcls).length;
 }
 
-const OPERATIONS_BY_RESOURCE_TYPE: Readonly<Record<number, readonly (keyof typeof AclOperation)[]>> = {
-  [ResourceType.TOPIC]: ['READ', 'WRITE', 'CREATE', 'DESCRIBE', 'DELETE', 'ALTER', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
+const OPERATIONS_BY_RESOURCE_TYPE: Readonly<
+  Record<number, readonly (keyof typeof AclOperation)[]>
+> = {
+  [ResourceType.TOPIC]: [
+    'READ',
+    'WRITE',
+    'CREATE',
+    'DESCRIBE',
+    'DELETE',
+    'ALTER',
+    'DESCRIBE_CONFIGS',
+    'ALTER_CONFIGS',
+  ],
   [ResourceType.GROUP]: ['READ', 'DESCRIBE', 'DELETE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   [ResourceType.CLUSTER]: [
-    ...(['CREATE', 'CLUSTER_ACTION', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'IDEMPOTENT_WRITE', 'ALTER', 'DESCRIBE'] as const),
+    ...([
+      'CREATE',
+      'CLUSTER_ACTION',
+      'DESCRIBE_CONFIGS',
+      'ALTER_CONFIGS',
+      'IDEMPOTENT_WRITE',
+      'ALTER',
+      'DESCRIBE',
+    ] as const),
   ],
   [ResourceType.TRANSACTIONAL_ID]: ['DESCRIBE', 'WRITE', 'TWO_PHASE_COMMIT'],
   [ResourceType.DELEGATION_TOKEN]: ['DESCRIBE'],

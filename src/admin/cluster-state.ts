@@ -1,4 +1,7 @@
-/** Finds out which nodes of a cluster run, and which partitions lack a leader or replicas, as far as Kafka's protocol tells. */
+/**
+ * Finds out which nodes of a cluster run, and which partitions lack a leader or replicas, as far as
+ * Kafka's protocol tells.
+ */
 import { formatHostAndPort } from '../basics/host-and-port.ts';
 import type { ApiResponse, Kafka } from '../client/kafka.ts';
 import { NO_ACTIVE_CONTROLLER_MESSAGE } from '../wire/controller-outage.ts';
@@ -28,24 +31,34 @@ const VOTER_FETCH_TIMEOUT_MS = 3000;
 const MAX_LISTED_TOPICS = 20;
 
 /**
- * ListOffsets needs no rights if it names no topic, and Blumfeld's brokers can send it to each other. With the id of a replica,
- * it counts as a request between brokers, so it triggers no fault of a test and is not recorded.
+ * ListOffsets needs no rights if it names no topic, and Blumfeld's brokers can send it to each
+ * other. With the id of a replica, it counts as a request between brokers, so it triggers no fault
+ * of a test and is not recorded.
  */
 export const pingBroker = (nodeId: number, kafka: Kafka): Promise<boolean> =>
   kafka
-    .sendToBroker(nodeId, 'listOffsets', { replicaId: nodeId, isolationLevel: 0, topics: [] }, { connectionKey: 'sign of life' })
+    .sendToBroker(
+      nodeId,
+      'listOffsets',
+      { replicaId: nodeId, isolationLevel: 0, topics: [] },
+      { connectionKey: 'sign of life' },
+    )
     .then(
       () => true,
       () => false,
     );
 
 export async function fetchClusterState(kafka: Kafka) {
-  const [{ metadata, brokers }, quorum] = await Promise.all([probeBrokers(kafka), fetchQuorumState(kafka)]);
+  const [{ metadata, brokers }, quorum] = await Promise.all([
+    probeBrokers(kafka),
+    fetchQuorumState(kafka),
+  ]);
   // With ZooKeeper, one of the brokers is the controller.
   const controllerId = quorum === undefined ? metadata.controllerId : quorum.leaderId;
   const nodes = new Map(brokers.map((broker) => [broker.nodeId, broker]));
   const voters = quorum?.voters ?? [];
-  const controllers = quorum === undefined ? brokers.filter(({ nodeId }) => nodeId === controllerId) : voters;
+  const controllers =
+    quorum === undefined ? brokers.filter(({ nodeId }) => nodeId === controllerId) : voters;
   for (const { nodeId, state, address } of controllers) {
     const broker = nodes.get(nodeId);
     nodes.set(
@@ -61,7 +74,10 @@ export async function fetchClusterState(kafka: Kafka) {
     controllerProblem: quorum?.problem,
     nodes: [...nodes.values()].sort((a, b) => a.nodeId - b.nodeId),
     voters: voters.map(({ nodeId, endOffset, lag }) => ({ nodeId, endOffset, lag })),
-    ...summarizePartitionHealth(metadata, new Set(brokers.flatMap(({ nodeId, state }) => (state === 'running' ? [nodeId] : [])))),
+    ...summarizePartitionHealth(
+      metadata,
+      new Set(brokers.flatMap(({ nodeId, state }) => (state === 'running' ? [nodeId] : []))),
+    ),
   };
 }
 
@@ -78,19 +94,23 @@ export const createPlaceholderNode = (nodeId: number): ClusterNode => ({
 
 /** The metadata still lists a dead broker until a controller fences it, so each broker is asked. */
 async function probeBrokers(kafka: Kafka) {
-  const metadata = await kafka.sendToAnyBroker('metadata', { topics: null, allowAutoTopicCreation: false });
+  const metadata = await kafka.sendToAnyBroker('metadata', {
+    topics: null,
+    allowAutoTopicCreation: false,
+  });
   const [fencedBrokers, pingResults] = await Promise.all([
     listFencedBrokers(kafka),
     Promise.all(metadata.brokers.map(({ nodeId }) => pingBroker(nodeId, kafka))),
   ]);
   const brokers = new Map<number, ClusterNode>();
-  for (const broker of fencedBrokers)
+  for (const broker of fencedBrokers) {
     brokers.set(broker.brokerId, {
       ...createPlaceholderNode(broker.brokerId),
       state: 'fenced',
       address: formatHostAndPort(broker),
       rack: broker.rack,
     });
+  }
   for (const [index, broker] of metadata.brokers.entries()) {
     const state = pingResults[index] === true ? 'running' : 'down';
     brokers.set(broker.nodeId, {
@@ -102,7 +122,9 @@ async function probeBrokers(kafka: Kafka) {
   }
   const leaderCounts = new Map<number, number>();
   const replicaCounts = new Map<number, number>();
-  for (const { leaderId, replicaNodes } of metadata.topics.flatMap(({ partitions }) => partitions)) {
+  for (const { leaderId, replicaNodes } of metadata.topics.flatMap(
+    ({ partitions }) => partitions,
+  )) {
     leaderCounts.set(leaderId, (leaderCounts.get(leaderId) ?? 0) + 1);
     for (const id of replicaNodes) replicaCounts.set(id, (replicaCounts.get(id) ?? 0) + 1);
   }
@@ -133,8 +155,14 @@ interface QuorumState {
 }
 
 const NO_LEADER_MESSAGE_BY_ERROR_CODE: ReadonlyMap<number, string> = new Map([
-  [ErrorCode.REQUEST_TIMED_OUT, 'no leader of the controllers responds; check that a majority of them runs'],
-  [ErrorCode.NOT_LEADER_OR_FOLLOWER, 'the controllers have lost their leader; check that a majority of them runs'],
+  [
+    ErrorCode.REQUEST_TIMED_OUT,
+    'no leader of the controllers responds; check that a majority of them runs',
+  ],
+  [
+    ErrorCode.NOT_LEADER_OR_FOLLOWER,
+    'the controllers have lost their leader; check that a majority of them runs',
+  ],
 ]);
 
 /** Undefined for a cluster with ZooKeeper. */
@@ -151,12 +179,17 @@ async function fetchQuorumState(kafka: Kafka): Promise<QuorumState | undefined> 
     return {
       leaderId: NO_LEADER,
       voters: [],
-      problem: brokerMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE) === true ? brokerMessage : problem,
+      problem:
+        brokerMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE) === true ? brokerMessage : problem,
     };
   }
 }
 
-function toQuorumState({ leaderId, currentVoters, nodes }: Awaited<ReturnType<typeof describeQuorum>>): QuorumState {
+function toQuorumState({
+  leaderId,
+  currentVoters,
+  nodes,
+}: Awaited<ReturnType<typeof describeQuorum>>): QuorumState {
   const leader = currentVoters.find(({ replicaId }) => replicaId === leaderId);
   // The leader's own time is the present by its clock. Version 0 has no times.
   const nowMs = Number(leader?.lastCaughtUpTimestamp ?? -1);
@@ -164,20 +197,37 @@ function toQuorumState({ leaderId, currentVoters, nodes }: Awaited<ReturnType<ty
     const [listener] = nodes.find((node) => node.nodeId === nodeId)?.listeners ?? [];
     const hasFetchedRecently = nowMs - Number(lastFetchTimestamp) < VOTER_FETCH_TIMEOUT_MS;
     const stateIfNotFetching: NodeState = nowMs < 0 ? 'unknown' : 'down';
-    const state: NodeState = nodeId === leaderId || (nowMs >= 0 && hasFetchedRecently) ? 'running' : stateIfNotFetching;
+    const state: NodeState =
+      nodeId === leaderId || (nowMs >= 0 && hasFetchedRecently) ? 'running' : stateIfNotFetching;
     const endOffset = logEndOffset < 0 ? null : Number(logEndOffset);
-    const lag = endOffset === null || leader === undefined ? null : Math.max(0, Number(leader.logEndOffset) - endOffset);
-    return { nodeId, state, address: listener === undefined ? null : formatHostAndPort(listener), endOffset, lag };
+    const lag =
+      endOffset === null || leader === undefined
+        ? null
+        : Math.max(0, Number(leader.logEndOffset) - endOffset);
+    return {
+      nodeId,
+      state,
+      address: listener === undefined ? null : formatHostAndPort(listener),
+      endOffset,
+      lag,
+    };
   });
   return { leaderId, voters: voters.sort((a, b) => a.nodeId - b.nodeId) };
 }
 
-/** Without an active controller, a dead broker stays a leader and stays in the ISR. So only running brokers count. */
-function summarizePartitionHealth(metadata: ApiResponse<'metadata'>, runningIds: ReadonlySet<number>) {
+/**
+ * Without an active controller, a dead broker stays a leader and stays in the ISR. So only running
+ * brokers count.
+ */
+function summarizePartitionHealth(
+  metadata: ApiResponse<'metadata'>,
+  runningIds: ReadonlySet<number>,
+) {
   const topics = metadata.topics.map(({ name, partitions }) => {
     const partitionsWithLeader = partitions.filter(({ leaderId }) => runningIds.has(leaderId));
     const underReplicatedPartitions = partitionsWithLeader.filter(
-      ({ isrNodes, replicaNodes }) => isrNodes.filter((id) => runningIds.has(id)).length < replicaNodes.length,
+      ({ isrNodes, replicaNodes }) =>
+        isrNodes.filter((id) => runningIds.has(id)).length < replicaNodes.length,
     );
     return {
       name: name ?? '',

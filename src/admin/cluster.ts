@@ -2,7 +2,12 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { computeCoordinatorPartition } from '../wire/java-hash.ts';
-import { CLUSTER_METADATA_TOPIC, OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
+import {
+  CLUSTER_METADATA_TOPIC,
+  OFFSETS_TOPIC,
+  formatPartitionName,
+  TRANSACTION_TOPIC,
+} from '../wire/topic-name.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { fetchTopic } from '../client/metadata.ts';
 import { groupByTopic, type TopicPartition } from '../client/partition-offsets.ts';
@@ -21,31 +26,51 @@ export async function describeCluster(kafka: Kafka, includeFencedBrokers = false
 }
 
 export async function unregisterBroker(brokerId: number, kafka: Kafka): Promise<void> {
-  const { errorCode, errorMessage } = await kafka.sendToController('unregisterBroker', { brokerId });
+  const { errorCode, errorMessage } = await kafka.sendToController('unregisterBroker', {
+    brokerId,
+  });
   throwOnErrorCode(`broker ${brokerId}`, 'is still registered', errorCode, errorMessage);
 }
 
-export async function removeVoter(voterId: number, voterDirectoryId: string, kafka: Kafka): Promise<void> {
+export async function removeVoter(
+  voterId: number,
+  voterDirectoryId: string,
+  kafka: Kafka,
+): Promise<void> {
   const { errorCode, errorMessage } = await kafka.sendToAnyBroker('removeRaftVoter', {
     clusterId: null,
     voterId,
     voterDirectoryId,
   });
-  throwOnErrorCode(`controller ${voterId}`, 'cannot be removed from the voters', errorCode, errorMessage);
+  throwOnErrorCode(
+    `controller ${voterId}`,
+    'cannot be removed from the voters',
+    errorCode,
+    errorMessage,
+  );
 }
 
 export async function unregisterController(controllerId: number, kafka: Kafka): Promise<void> {
-  const { errorCode, errorMessage } = await kafka.sendToController('unregisterController', { controllerId });
+  const { errorCode, errorMessage } = await kafka.sendToController('unregisterController', {
+    controllerId,
+  });
   throwOnErrorCode(`controller ${controllerId}`, 'is still registered', errorCode, errorMessage);
 }
 
 /** Returns the leader, the voters and the observers of the metadata quorum. */
 export async function describeQuorum(kafka: Kafka) {
   const topics = [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }];
-  const { errorCode, errorMessage, topics: topicResponses, nodes } = await kafka.sendToAnyBroker('describeQuorum', { topics });
+  const {
+    errorCode,
+    errorMessage,
+    topics: topicResponses,
+    nodes,
+  } = await kafka.sendToAnyBroker('describeQuorum', { topics });
   throwOnErrorCode('the quorum', 'cannot be described', errorCode, errorMessage);
   const [quorum] = topicResponses[0]?.partitions ?? [];
-  if (quorum === undefined) throw new Refusal('unavailable', 'the broker did not describe the quorum');
+  if (quorum === undefined) {
+    throw new Refusal('unavailable', 'the broker did not describe the quorum');
+  }
   throwOnErrorCode('the quorum', 'cannot be described', quorum.errorCode, quorum.errorMessage);
   return { ...quorum, nodes };
 }
@@ -56,7 +81,10 @@ export interface LeaderElectionResult extends TopicPartition {
   readonly errorMessage: string | null;
 }
 
-/** Elects leaders for the given partitions. If `partitions` is undefined, elects leaders for all partitions that need it. */
+/**
+ * Elects leaders for the given partitions. If `partitions` is undefined, elects leaders for all
+ * partitions that need it.
+ */
 export async function electLeaders(
   electionType: number,
   partitions: readonly TopicPartition[] | undefined,
@@ -68,8 +96,14 @@ export async function electLeaders(
       topic,
       partitions: requestedPartitions.map(({ partition }) => partition),
     })) ?? null;
-  const response = await kafka.sendToController('electLeaders', { electionType, topicPartitions, timeoutMs: TIMEOUT_MS });
-  if (response.errorCode !== ErrorCode.NONE) throwOnErrorCode('leaders', 'were not elected', response.errorCode);
+  const response = await kafka.sendToController('electLeaders', {
+    electionType,
+    topicPartitions,
+    timeoutMs: TIMEOUT_MS,
+  });
+  if (response.errorCode !== ErrorCode.NONE) {
+    throwOnErrorCode('leaders', 'were not elected', response.errorCode);
+  }
   return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
     partitionResult.map(({ partitionId, errorCode, errorMessage }) => ({
       topic,
@@ -86,39 +120,72 @@ export interface Coordinated {
   readonly transactionalId?: string | undefined;
 }
 
-/** Moves the leader of the partition that stores the group or transactional id. Returns the topic. */
-export async function moveCoordinator({ group, transactionalId }: Coordinated, brokerId: number, kafka: Kafka): Promise<string> {
+/**
+ * Moves the leader of the partition that stores the group or transactional id. Returns the topic.
+ */
+export async function moveCoordinator(
+  { group, transactionalId }: Coordinated,
+  brokerId: number,
+  kafka: Kafka,
+): Promise<string> {
   const key = group ?? transactionalId;
-  if (key === undefined || (group !== undefined && transactionalId !== undefined))
-    throw new Refusal('invalid', 'a coordinator belongs to either a group or a transactionalId; give one of them');
+  if (key === undefined || (group !== undefined && transactionalId !== undefined)) {
+    throw new Refusal(
+      'invalid',
+      'a coordinator belongs to either a group or a transactionalId; give one of them',
+    );
+  }
   // Creates the topic if this is its first use.
   await kafka.sendToAnyBroker('findCoordinator', { key, keyType: group === undefined ? 1 : 0 });
   const topic = group === undefined ? TRANSACTION_TOPIC : OFFSETS_TOPIC;
   const { partitions } = await fetchTopic(kafka, topic);
-  await moveLeader({ topic, partition: computeCoordinatorPartition(key, partitions.length) }, brokerId, kafka);
+  await moveLeader(
+    { topic, partition: computeCoordinatorPartition(key, partitions.length) },
+    brokerId,
+    kafka,
+  );
   return topic;
 }
 
 /** Makes the broker the preferred leader of the partition, and elects it. */
-export async function moveLeader({ topic, partition }: TopicPartition, brokerId: number, kafka: Kafka): Promise<void> {
+export async function moveLeader(
+  { topic, partition }: TopicPartition,
+  brokerId: number,
+  kafka: Kafka,
+): Promise<void> {
   const partitionLabel = formatPartitionName(topic, partition);
-  const { topics } = await kafka.sendToAnyBroker('metadata', { topics: [{ name: topic }], allowAutoTopicCreation: false });
-  const partitionMetadata = topics[0]?.partitions.find(({ partitionIndex }) => partitionIndex === partition);
-  if (partitionMetadata === undefined) throw new Refusal('missing', `there is no partition ${partitionLabel}`);
+  const { topics } = await kafka.sendToAnyBroker('metadata', {
+    topics: [{ name: topic }],
+    allowAutoTopicCreation: false,
+  });
+  const partitionMetadata = topics[0]?.partitions.find(
+    ({ partitionIndex }) => partitionIndex === partition,
+  );
+  if (partitionMetadata === undefined) {
+    throw new Refusal('missing', `there is no partition ${partitionLabel}`);
+  }
   const { replicaNodes, isrNodes } = partitionMetadata;
-  if (!replicaNodes.includes(brokerId))
+  if (!replicaNodes.includes(brokerId)) {
     throw new Refusal(
       'invalid',
       `broker ${brokerId} has no replica of ${partitionLabel}; brokers ${replicaNodes.join(', ')} have one`,
     );
+  }
   const reassignReplicas = (replicas: readonly number[]) =>
     kafka.sendToController('alterPartitionReassignments', {
       timeoutMs: TIMEOUT_MS,
       allowReplicationFactorChange: false,
       topics: [{ name: topic, partitions: [{ partitionIndex: partition, replicas }] }],
     });
-  const { responses } = await reassignReplicas([brokerId, ...replicaNodes.filter((id) => id !== brokerId)]);
-  const electionResults = await electLeaders(ELECTION_TYPES.PREFERRED, [{ topic, partition }], kafka);
+  const { responses } = await reassignReplicas([
+    brokerId,
+    ...replicaNodes.filter((id) => id !== brokerId),
+  ]);
+  const electionResults = await electLeaders(
+    ELECTION_TYPES.PREFERRED,
+    [{ topic, partition }],
+    kafka,
+  );
   const failedResult = [...(responses[0]?.partitions ?? []), ...electionResults].find(
     ({ errorCode }) => errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.ELECTION_NOT_NEEDED,
   );

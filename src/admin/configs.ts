@@ -10,19 +10,35 @@ export interface ConfigResource {
   readonly name: string;
 }
 
-const BROKER_RESOURCE_TYPES: readonly number[] = [ConfigResourceType.BROKER, ConfigResourceType.BROKER_LOGGER];
+const BROKER_RESOURCE_TYPES: readonly number[] = [
+  ConfigResourceType.BROKER,
+  ConfigResourceType.BROKER_LOGGER,
+];
+
 const FIRST_VERSION_WITH_DOCUMENTATION = 3;
 
-/** Only a broker itself can describe and validate its configs. Any broker can do this for other resources. */
+/**
+ * Only a broker itself can describe and validate its configs. Any broker can do this for other
+ * resources.
+ */
 const selectRequestSender = ({ type, name }: ConfigResource, kafka: Kafka): SendRequest =>
   BROKER_RESOURCE_TYPES.includes(type) && /^\d+$/.test(name)
     ? (api, request) => kafka.sendToBroker(Number(name), api, request)
     : kafka.sendToAnyBroker;
 
 /** Returns protocol errors in the result. `names` selects the configs; null selects all. */
-export async function describeConfigs(resource: ConfigResource, kafka: Kafka, names: readonly string[] | null = null) {
-  const resources = [{ resourceType: resource.type, resourceName: resource.name, configurationKeys: names }];
-  const supportsDocumentation = await kafka.supportsApi('describeConfigs', FIRST_VERSION_WITH_DOCUMENTATION);
+export async function describeConfigs(
+  resource: ConfigResource,
+  kafka: Kafka,
+  names: readonly string[] | null = null,
+) {
+  const resources = [
+    { resourceType: resource.type, resourceName: resource.name, configurationKeys: names },
+  ];
+  const supportsDocumentation = await kafka.supportsApi(
+    'describeConfigs',
+    FIRST_VERSION_WITH_DOCUMENTATION,
+  );
   const documentation = supportsDocumentation ? { includeDocumentation: true } : {};
   const { results } = await selectRequestSender(resource, kafka)('describeConfigs', {
     resources,
@@ -30,14 +46,31 @@ export async function describeConfigs(resource: ConfigResource, kafka: Kafka, na
     ...documentation,
   });
   const [result] = results;
-  if (result === undefined) throw new Error(`no broker has answered for the configs of ${resource.name}`);
+  if (result === undefined) {
+    throw new Error(`no broker has answered for the configs of ${resource.name}`);
+  }
   return result;
 }
 
-/** Describes several topics or groups, or one broker, without synonyms and documentation. Errors are in the results. */
-export async function describeConfigsOfResources(type: number, names: readonly string[], kafka: Kafka) {
-  const resources = names.map((resourceName) => ({ resourceType: type, resourceName, configurationKeys: null }));
-  return (await selectRequestSender({ type, name: names[0] ?? '' }, kafka)('describeConfigs', { resources })).results;
+/**
+ * Describes several topics or groups, or one broker, without synonyms and documentation. Errors are
+ * in the results.
+ */
+export async function describeConfigsOfResources(
+  type: number,
+  names: readonly string[],
+  kafka: Kafka,
+) {
+  const resources = names.map((resourceName) => ({
+    resourceType: type,
+    resourceName,
+    configurationKeys: null,
+  }));
+  return (
+    await selectRequestSender({ type, name: names[0] ?? '' }, kafka)('describeConfigs', {
+      resources,
+    })
+  ).results;
 }
 
 export interface ConfigChanges {
@@ -58,9 +91,13 @@ export async function alterConfigs(
   kafka: Kafka,
   validateOnly = false,
 ): Promise<AlterConfigsResult> {
-  const alter = (await kafka.supportsApi('incrementalAlterConfigs')) ? alterIncrementally : replaceAllConfigs;
+  const alter = (await kafka.supportsApi('incrementalAlterConfigs'))
+    ? alterIncrementally
+    : replaceAllConfigs;
   const [result] = await alter(resource, changes, kafka, validateOnly);
-  if (result === undefined) throw new Error(`no broker has answered for the configs of ${resource.name}`);
+  if (result === undefined) {
+    throw new Error(`no broker has answered for the configs of ${resource.name}`);
+  }
   return result;
 }
 
@@ -71,24 +108,45 @@ type AlterConfigsStrategy = (
   validateOnly: boolean,
 ) => Promise<readonly AlterConfigsResult[]>;
 
-const alterIncrementally: AlterConfigsStrategy = async (resource, { added = [], deleted = [] }, kafka, validateOnly) => {
+const alterIncrementally: AlterConfigsStrategy = async (
+  resource,
+  { added = [], deleted = [] },
+  kafka,
+  validateOnly,
+) => {
   const configs = [
     ...added.map(([name, value]) => ({ name, value, configOperation: ConfigOperation.SET })),
     ...deleted.map((name) => ({ name, value: null, configOperation: ConfigOperation.DELETE })),
   ];
   const resources = [{ resourceType: resource.type, resourceName: resource.name, configs }];
-  return (await selectRequestSender(resource, kafka)('incrementalAlterConfigs', { resources, validateOnly })).responses;
+  return (
+    await selectRequestSender(resource, kafka)('incrementalAlterConfigs', {
+      resources,
+      validateOnly,
+    })
+  ).responses;
 };
 
-/** Releases before 2.3 can only replace all configs of a resource, so the request repeats those that stay. */
-const replaceAllConfigs: AlterConfigsStrategy = async (resource, { added = [], deleted = [] }, kafka, validateOnly) => {
+/**
+ * Releases before 2.3 can only replace all configs of a resource, so the request repeats those that
+ * stay.
+ */
+const replaceAllConfigs: AlterConfigsStrategy = async (
+  resource,
+  { added = [], deleted = [] },
+  kafka,
+  validateOnly,
+) => {
   const currentDescription = await describeConfigs(resource, kafka);
   if (currentDescription.errorCode !== ErrorCode.NONE) return [currentDescription];
   const changedNames = new Set([...deleted, ...added.map(([name]) => name)]);
   const unchangedConfigs = currentDescription.configs.filter(
-    ({ name, configSource }) => configSource === getDynamicConfigSource(resource) && !changedNames.has(name),
+    ({ name, configSource }) =>
+      configSource === getDynamicConfigSource(resource) && !changedNames.has(name),
   );
-  const sensitiveNames = unchangedConfigs.filter(({ isSensitive }) => isSensitive).map(({ name }) => name);
+  const sensitiveNames = unchangedConfigs
+    .filter(({ isSensitive }) => isSensitive)
+    .map(({ name }) => name);
   if (sensitiveNames.length > 0) {
     const errorMessage = `This release replaces all configs, and does not reveal secrets; set or remove ${sensitiveNames.join(', ')} in the same change`;
     return [{ errorCode: ErrorCode.INVALID_REQUEST, errorMessage }];
@@ -98,7 +156,8 @@ const replaceAllConfigs: AlterConfigsStrategy = async (resource, { added = [], d
     ...added.map(([name, value]) => ({ name, value })),
   ];
   const resources = [{ resourceType: resource.type, resourceName: resource.name, configs }];
-  return (await selectRequestSender(resource, kafka)('alterConfigs', { resources, validateOnly })).responses;
+  return (await selectRequestSender(resource, kafka)('alterConfigs', { resources, validateOnly }))
+    .responses;
 };
 
 /** The source of the configs that are set for the resource itself. */
@@ -106,5 +165,7 @@ export function getDynamicConfigSource({ type, name }: ConfigResource): number {
   if (type === ConfigResourceType.GROUP) return ConfigSource.GROUP_CONFIG;
   if (type === ConfigResourceType.CLIENT_METRICS) return ConfigSource.CLIENT_METRICS_CONFIG;
   if (type === ConfigResourceType.TOPIC) return ConfigSource.DYNAMIC_TOPIC_CONFIG;
-  return name === '' ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG : ConfigSource.DYNAMIC_BROKER_CONFIG;
+  return name === ''
+    ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG
+    : ConfigSource.DYNAMIC_BROKER_CONFIG;
 }

@@ -2,7 +2,12 @@
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Committed } from './group-kinds.ts';
-import { findGroup, createMissingGroupError, fetchGroupOffsets, fetchGroupProgress } from './groups.ts';
+import {
+  findGroup,
+  createMissingGroupError,
+  fetchGroupOffsets,
+  fetchGroupProgress,
+} from './groups.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { createMissingPartitionError, fetchTopic } from '../client/metadata.ts';
 import {
@@ -43,47 +48,71 @@ export interface NewOffset extends TopicPartition {
 
 const NON_MEMBER_IDENTITY = { memberId: '', generationIdOrMemberEpoch: -1 };
 
-export async function resetOffsets(groupId: string, options: OffsetResetOptions, kafka: Kafka): Promise<readonly NewOffset[]> {
+export async function resetOffsets(
+  groupId: string,
+  options: OffsetResetOptions,
+  kafka: Kafka,
+): Promise<readonly NewOffset[]> {
   const { topic, partitions, to: target, validateOnly } = options;
   // The first FindCoordinator request creates the topic __consumer_offsets.
   await kafka.sendToAnyBroker('findCoordinator', { key: groupId, keyType: 0 });
   const group = await findGroup(groupId, kafka);
   if (group === undefined && topic === undefined) throw createMissingGroupError(groupId);
-  if (group !== undefined && group.members.length > 0)
+  if (group !== undefined && group.members.length > 0) {
     throw new Refusal(
       'conflict',
       `offsets of group ${groupId} can only be reset while it is inactive, and it is ${group.state}: stop its ${group.members.length === 1 ? 'member' : `${group.members.length} members`} first`,
     );
-  if (topic === undefined && partitions !== undefined)
+  }
+  if (topic === undefined && partitions !== undefined) {
     throw new Refusal('invalid', 'partitions need a topic; name the topic, too');
+  }
   const isShift = typeof target === 'object' && 'shiftBy' in target;
   const committedOffsets = await fetchGroupOffsets({ groupId, type: group?.type }, kafka);
-  const consumedPartitions = group === undefined || isShift ? committedOffsets : await fetchGroupProgress(group, kafka);
+  const consumedPartitions =
+    group === undefined || isShift ? committedOffsets : await fetchGroupProgress(group, kafka);
   const partitionsToReset =
-    topic === undefined ? consumedPartitions : await selectCommittedOffsets([{ topic, partitions }], committedOffsets, kafka);
+    topic === undefined
+      ? consumedPartitions
+      : await selectCommittedOffsets([{ topic, partitions }], committedOffsets, kafka);
   const offsets = await computeResetOffsets(partitionsToReset, target, kafka);
   if (!validateOnly) await alterGroupOffsets({ groupId, type: group?.type }, offsets, kafka);
   return offsets;
 }
 
-/** Returns the committed offsets of the given partitions. Without `partitions`, returns all partitions of the topic. */
+/**
+ * Returns the committed offsets of the given partitions. Without `partitions`, returns all
+ * partitions of the topic.
+ */
 export async function selectCommittedOffsets(
-  requestedTopics: readonly { readonly topic: string; readonly partitions?: readonly number[] | undefined }[],
+  requestedTopics: readonly {
+    readonly topic: string;
+    readonly partitions?: readonly number[] | undefined;
+  }[],
   committedOffsets: readonly Committed[],
   kafka: Kafka,
 ): Promise<readonly Committed[]> {
   const offsetsPerTopic = requestedTopics.map(async ({ topic, partitions }) => {
-    const existingPartitions = (await fetchTopic(kafka, topic)).partitions.map(({ partitionIndex }) => partitionIndex);
+    const existingPartitions = (await fetchTopic(kafka, topic)).partitions.map(
+      ({ partitionIndex }) => partitionIndex,
+    );
     return [...new Set(partitions ?? existingPartitions)].map((partition) => {
-      if (!existingPartitions.includes(partition)) throw createMissingPartitionError(topic, partition, existingPartitions.length);
-      const currentOffset = committedOffsets.find((entry) => entry.topic === topic && entry.partition === partition);
+      if (!existingPartitions.includes(partition)) {
+        throw createMissingPartitionError(topic, partition, existingPartitions.length);
+      }
+      const currentOffset = committedOffsets.find(
+        (entry) => entry.topic === topic && entry.partition === partition,
+      );
       return currentOffset ?? { topic, partition, committedOffset: -1, metadata: '' };
     });
   });
   return (await Promise.all(offsetsPerTopic)).flat();
 }
 
-/** Limits offsets to the range of the log, like Apache Kafka's tool. A time after the last record selects the end of the log. */
+/**
+ * Limits offsets to the range of the log, like Apache Kafka's tool. A time after the last record
+ * selects the end of the log.
+ */
 export async function computeResetOffsets(
   partitionsToReset: readonly Pick<Committed, 'topic' | 'partition' | 'committedOffset'>[],
   target: OffsetResetTarget,
@@ -96,18 +125,38 @@ export async function computeResetOffsets(
     listOffsetsAtTimestamp(kafka, partitionsToReset, LATEST_TIMESTAMP, endOffsetKind),
     isTime ? listOffsetsAtTimestamp(kafka, partitionsToReset, target.timeMs) : undefined,
   ]);
-  return [...partitionsToReset].sort(compareTopicPartitions).map(({ topic, partition, committedOffset }) => {
-    const key = toPartitionKey({ topic, partition });
-    const [start, endOffset, offsetAtTime] = [startOffsets, endOffsets, offsetsAtTime ?? endOffsets].map((offsets) =>
-      offsets.get(key),
-    );
-    if (start === undefined || endOffset === undefined || offsetAtTime === undefined)
-      throw new Refusal('conflict', `the leader of ${key} does not respond; check that all brokers are running, and try again`);
-    if (typeof target === 'object' && 'shiftBy' in target && committedOffset < 0)
-      throw new Refusal('conflict', `${key} has no committed offset to shift; name an offset, or earliest or latest`);
-    const offset = resolveTargetOffset({ start, end: endOffset, offsetAtTime, committedOffset }, target);
-    return { topic, partition, committedOffset, newOffset: Math.min(endOffset, Math.max(start, offset)) };
-  });
+  return [...partitionsToReset]
+    .sort(compareTopicPartitions)
+    .map(({ topic, partition, committedOffset }) => {
+      const key = toPartitionKey({ topic, partition });
+      const [start, endOffset, offsetAtTime] = [
+        startOffsets,
+        endOffsets,
+        offsetsAtTime ?? endOffsets,
+      ].map((offsets) => offsets.get(key));
+      if (start === undefined || endOffset === undefined || offsetAtTime === undefined) {
+        throw new Refusal(
+          'conflict',
+          `the leader of ${key} does not respond; check that all brokers are running, and try again`,
+        );
+      }
+      if (typeof target === 'object' && 'shiftBy' in target && committedOffset < 0) {
+        throw new Refusal(
+          'conflict',
+          `${key} has no committed offset to shift; name an offset, or earliest or latest`,
+        );
+      }
+      const offset = resolveTargetOffset(
+        { start, end: endOffset, offsetAtTime, committedOffset },
+        target,
+      );
+      return {
+        topic,
+        partition,
+        committedOffset,
+        newOffset: Math.min(endOffset, Math.max(start, offset)),
+      };
+    });
 }
 
 interface PartitionOffsets {
@@ -118,7 +167,10 @@ interface PartitionOffsets {
   readonly committedOffset: number;
 }
 
-function resolveTargetOffset({ start, end, offsetAtTime, committedOffset }: PartitionOffsets, target: OffsetResetTarget): number {
+function resolveTargetOffset(
+  { start, end, offsetAtTime, committedOffset }: PartitionOffsets,
+  target: OffsetResetTarget,
+): number {
   if (target === 'earliest') return start;
   if (target === 'latest') return end;
   if ('offset' in target) return target.offset < 0 ? end + target.offset : target.offset;
@@ -127,8 +179,8 @@ function resolveTargetOffset({ start, end, offsetAtTime, committedOffset }: Part
 }
 
 /**
- * Sets the start offsets of a share group, or commits the offsets of any other group. Brokers reject this while the group has
- * members.
+ * Sets the start offsets of a share group, or commits the offsets of any other group. Brokers
+ * reject this while the group has members.
  */
 export async function alterGroupOffsets(
   { groupId, type }: { readonly groupId: string; readonly type?: string | undefined },
@@ -141,12 +193,20 @@ export async function alterGroupOffsets(
   if (type === 'share') {
     const topics = groupByTopic(offsets).map(([topicName, partitions]) => ({
       topicName,
-      partitions: partitions.map(({ partition, newOffset }) => ({ partitionIndex: partition, startOffset: newOffset })),
+      partitions: partitions.map(({ partition, newOffset }) => ({
+        partitionIndex: partition,
+        startOffset: newOffset,
+      })),
     }));
-    const { errorCode, responses } = await kafka.sendToCoordinator(groupId, 'alterShareGroupOffsets', { groupId, topics });
+    const { errorCode, responses } = await kafka.sendToCoordinator(
+      groupId,
+      'alterShareGroupOffsets',
+      { groupId, topics },
+    );
     checkErrorCode(errorCode);
-    for (const { partitions } of responses)
+    for (const { partitions } of responses) {
       for (const partitionResponse of partitions) checkErrorCode(partitionResponse.errorCode);
+    }
     return;
   }
   const topics = groupByTopic(offsets).map(([name, partitions]) => ({
@@ -157,22 +217,41 @@ export async function alterGroupOffsets(
       committedMetadata: '',
     })),
   }));
-  const response = await kafka.sendToCoordinator(groupId, 'offsetCommit', { groupId, ...NON_MEMBER_IDENTITY, topics });
-  for (const { partitions } of response.topics) for (const { errorCode } of partitions) checkErrorCode(errorCode);
+  const response = await kafka.sendToCoordinator(groupId, 'offsetCommit', {
+    groupId,
+    ...NON_MEMBER_IDENTITY,
+    topics,
+  });
+  for (const { partitions } of response.topics) {
+    for (const { errorCode } of partitions) checkErrorCode(errorCode);
+  }
 }
 
-/** Deletes the offsets of a group in a topic. Afterwards, the group reads the topic like a new group. */
+/**
+ * Deletes the offsets of a group in a topic. Afterwards, the group reads the topic like a new
+ * group.
+ */
 export async function deleteOffsets(groupId: string, topic: string, kafka: Kafka): Promise<void> {
-  const partitionsToDelete = (await fetchTopic(kafka, topic)).partitions.map(({ partitionIndex }) => ({
-    topic,
-    partition: partitionIndex,
-  }));
-  const { errorCode, partitions } = await deletePartitionOffsets(groupId, partitionsToDelete, kafka);
-  for (const code of [errorCode, ...partitions.values()])
+  const partitionsToDelete = (await fetchTopic(kafka, topic)).partitions.map(
+    ({ partitionIndex }) => ({
+      topic,
+      partition: partitionIndex,
+    }),
+  );
+  const { errorCode, partitions } = await deletePartitionOffsets(
+    groupId,
+    partitionsToDelete,
+    kafka,
+  );
+  for (const code of [errorCode, ...partitions.values()]) {
     throwOnErrorCode(`offsets of group ${groupId} in ${topic}`, 'were not deleted', code);
+  }
 }
 
-/** Returns the error code of the group and the error code of each partition. The keys of the map come from `toPartitionKey`. */
+/**
+ * Returns the error code of the group and the error code of each partition. The keys of the map
+ * come from `toPartitionKey`.
+ */
 export async function deletePartitionOffsets(
   groupId: string,
   partitionsToDelete: readonly TopicPartition[],
@@ -185,7 +264,8 @@ export async function deletePartitionOffsets(
   const response = await kafka.sendToCoordinator(groupId, 'offsetDelete', { groupId, topics });
   const errorCodeEntries = response.topics.flatMap(({ name, partitions }) =>
     partitions.map(
-      ({ partitionIndex, errorCode }) => [toPartitionKey({ topic: name, partition: partitionIndex }), errorCode] as const,
+      ({ partitionIndex, errorCode }) =>
+        [toPartitionKey({ topic: name, partition: partitionIndex }), errorCode] as const,
     ),
   );
   return { errorCode: response.errorCode, partitions: new Map(errorCodeEntries) };
@@ -193,9 +273,16 @@ export async function deletePartitionOffsets(
 
 /** Share groups can only delete the offsets of whole topics. */
 export const deleteShareOffsets = (groupId: string, topics: readonly string[], kafka: Kafka) =>
-  kafka.sendToCoordinator(groupId, 'deleteShareGroupOffsets', { groupId, topics: topics.map((topicName) => ({ topicName })) });
+  kafka.sendToCoordinator(groupId, 'deleteShareGroupOffsets', {
+    groupId,
+    topics: topics.map((topicName) => ({ topicName })),
+  });
 
 export async function deleteGroup(groupId: string, kafka: Kafka): Promise<void> {
-  const { results } = await kafka.sendToCoordinator(groupId, 'deleteGroups', { groupsNames: [groupId] });
-  for (const { errorCode } of results) throwOnErrorCode(`group ${groupId}`, 'was not deleted', errorCode);
+  const { results } = await kafka.sendToCoordinator(groupId, 'deleteGroups', {
+    groupsNames: [groupId],
+  });
+  for (const { errorCode } of results) {
+    throwOnErrorCode(`group ${groupId}`, 'was not deleted', errorCode);
+  }
 }

@@ -1,5 +1,6 @@
 /**
- * Describes groups of each type in a common form, which the commands, tools, control interface and console use.
+ * Describes groups of each type in a common form, which the commands, tools, control interface and
+ * console use.
  */
 import { decodeAssignment, decodeSubscribedTopics } from '../wire/consumer-protocol.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
@@ -24,7 +25,9 @@ export interface GroupMemberDescription {
   readonly subscribed: readonly string[];
   readonly assignment: readonly Assigned[];
   readonly memberEpoch?: number;
-  /** For consumer groups: the partitions that the member gets once other members have revoked them. */
+  /**
+   * For consumer groups: the partitions that the member gets once other members have revoked them.
+   */
   readonly targetAssignment?: readonly Assigned[];
   /** For consumer groups: whether the member uses the classic protocol. */
   readonly isClassic?: boolean;
@@ -69,9 +72,14 @@ interface DescribedGroupBase {
 
 interface GroupDescriber {
   readonly type: GroupType;
-  /** The API that describes groups of this type. A broker that does not support the API has no such groups. */
+  /**
+   * The API that describes groups of this type. A broker that does not support the API has no such
+   * groups.
+   */
   readonly api: ApiName;
-  /** Describes the groups of this type, and omits all others. Calls `onGroupError` for other errors. */
+  /**
+   * Describes the groups of this type, and omits all others. Calls `onGroupError` for other errors.
+   */
   describe(
     groupIds: readonly string[],
     sendRequest: SendRequest,
@@ -85,14 +93,21 @@ type CommonGroupField = 'groupId' | 'type' | 'state';
 type GroupErrorHandler = (groupId: string, errorCode: number, errorMessage: string | null) => void;
 
 /** Errors for a missing group, or a group of another type. */
-const GROUP_ABSENT_ERROR_CODES: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNSUPPORTED_VERSION];
+const GROUP_ABSENT_ERROR_CODES: readonly number[] = [
+  ErrorCode.GROUP_ID_NOT_FOUND,
+  ErrorCode.UNSUPPORTED_VERSION,
+];
 
-const isFailure = (errorCode: number): boolean => errorCode !== ErrorCode.NONE && !GROUP_ABSENT_ERROR_CODES.includes(errorCode);
+const isFailure = (errorCode: number): boolean =>
+  errorCode !== ErrorCode.NONE && !GROUP_ABSENT_ERROR_CODES.includes(errorCode);
 
 function createGroupDescriber<D extends DescribedGroupBase>(
   type: GroupType,
   api: ApiName,
-  describe: (groupIds: readonly string[], sendRequest: SendRequest) => Promise<{ readonly groups: readonly D[] }>,
+  describe: (
+    groupIds: readonly string[],
+    sendRequest: SendRequest,
+  ) => Promise<{ readonly groups: readonly D[] }>,
   extractTypeSpecificFields: (describedGroup: D) => Omit<GroupDescription, CommonGroupField>,
 ): GroupDescriber {
   return {
@@ -102,8 +117,9 @@ function createGroupDescriber<D extends DescribedGroupBase>(
       const { groups } = await describe(groupIds, sendRequest);
       return groups.flatMap((describedGroup) => {
         const { groupId, errorCode, errorMessage, groupState: state } = describedGroup;
-        if (errorCode === ErrorCode.NONE && state !== 'Dead')
+        if (errorCode === ErrorCode.NONE && state !== 'Dead') {
           return [{ groupId, type, state, ...extractTypeSpecificFields(describedGroup) }];
+        }
         if (isFailure(errorCode)) onGroupError(groupId, errorCode, errorMessage);
         return [];
       });
@@ -112,8 +128,12 @@ function createGroupDescriber<D extends DescribedGroupBase>(
 }
 
 const toAssignedPartitions = (assignment: {
-  readonly topicPartitions: readonly { readonly topicName: string; readonly partitions: readonly number[] }[];
-}): readonly Assigned[] => assignment.topicPartitions.map(({ topicName, partitions }) => ({ topic: topicName, partitions }));
+  readonly topicPartitions: readonly {
+    readonly topicName: string;
+    readonly partitions: readonly number[];
+  }[];
+}): readonly Assigned[] =>
+  assignment.topicPartitions.map(({ topicName, partitions }) => ({ topic: topicName, partitions }));
 
 const CLASSIC_MEMBER_TYPE = 0;
 
@@ -125,29 +145,33 @@ const GROUP_DESCRIBERS: readonly GroupDescriber[] = [
     ({ protocolType, protocolData, members }) => ({
       protocolType,
       protocol: protocolData,
-      members: members.map(({ memberId, groupInstanceId, clientId, clientHost, memberMetadata, memberAssignment }) => {
-        // Members choose the format of these bytes, so they may be invalid.
-        const isConsumer = protocolType === 'consumer';
-        const subscribedTopics = (isConsumer && decodeSubscribedTopics(memberMetadata)) || [];
-        const assignment = (isConsumer && decodeAssignment(memberAssignment)?.assignedPartitions) || [];
-        return {
-          memberId,
-          groupInstanceId,
-          clientId,
-          clientHost,
-          subscribed: subscribedTopics,
-          assignment: assignment.map(({ topic, partitions }) => ({
-            topic,
-            partitions,
-          })),
-        };
-      }),
+      members: members.map(
+        ({ memberId, groupInstanceId, clientId, clientHost, memberMetadata, memberAssignment }) => {
+          // Members choose the format of these bytes, so they may be invalid.
+          const isConsumer = protocolType === 'consumer';
+          const subscribedTopics = (isConsumer && decodeSubscribedTopics(memberMetadata)) || [];
+          const assignment =
+            (isConsumer && decodeAssignment(memberAssignment)?.assignedPartitions) || [];
+          return {
+            memberId,
+            groupInstanceId,
+            clientId,
+            clientHost,
+            subscribed: subscribedTopics,
+            assignment: assignment.map(({ topic, partitions }) => ({
+              topic,
+              partitions,
+            })),
+          };
+        },
+      ),
     }),
   ),
   createGroupDescriber(
     'consumer',
     'consumerGroupDescribe',
-    (groupIds, sendRequest) => sendRequest('consumerGroupDescribe', { groupIds, includeAuthorizedOperations: false }),
+    (groupIds, sendRequest) =>
+      sendRequest('consumerGroupDescribe', { groupIds, includeAuthorizedOperations: false }),
     ({ assignorName, groupEpoch, assignmentEpoch, members }) => ({
       protocolType: 'consumer',
       protocol: assignorName,
@@ -181,59 +205,75 @@ const GROUP_DESCRIBERS: readonly GroupDescriber[] = [
   createGroupDescriber(
     'share',
     'shareGroupDescribe',
-    (groupIds, sendRequest) => sendRequest('shareGroupDescribe', { groupIds, includeAuthorizedOperations: false }),
+    (groupIds, sendRequest) =>
+      sendRequest('shareGroupDescribe', { groupIds, includeAuthorizedOperations: false }),
     ({ assignorName, groupEpoch, assignmentEpoch, members }) => ({
       protocolType: 'share',
       protocol: assignorName,
       groupEpoch,
       assignmentEpoch,
-      members: members.map(({ memberId, clientId, clientHost, subscribedTopicNames, assignment, memberEpoch }) => ({
-        memberId,
-        groupInstanceId: null,
-        clientId,
-        clientHost,
-        memberEpoch,
-        subscribed: subscribedTopicNames,
-        assignment: toAssignedPartitions(assignment),
-      })),
+      members: members.map(
+        ({ memberId, clientId, clientHost, subscribedTopicNames, assignment, memberEpoch }) => ({
+          memberId,
+          groupInstanceId: null,
+          clientId,
+          clientHost,
+          memberEpoch,
+          subscribed: subscribedTopicNames,
+          assignment: toAssignedPartitions(assignment),
+        }),
+      ),
     }),
   ),
   createGroupDescriber(
     'streams',
     'streamsGroupDescribe',
-    (groupIds, sendRequest) => sendRequest('streamsGroupDescribe', { groupIds, includeAuthorizedOperations: false }),
+    (groupIds, sendRequest) =>
+      sendRequest('streamsGroupDescribe', { groupIds, includeAuthorizedOperations: false }),
     ({ assignorName, groupEpoch, members, topology }) => ({
       protocolType: 'streams',
       protocol: assignorName ?? '',
       groupEpoch,
-      members: members.map(({ memberId, instanceId, clientId, clientHost, assignment, memberEpoch }) => ({
-        memberId,
-        groupInstanceId: instanceId,
-        clientId,
-        clientHost,
-        memberEpoch,
-        subscribed: [],
-        assignment: convertTasksToPartitions(assignment.activeTasks, topology),
-        standby: convertTasksToPartitions(assignment.standbyTasks, topology),
-        warmup: convertTasksToPartitions(assignment.warmupTasks, topology),
-      })),
+      members: members.map(
+        ({ memberId, instanceId, clientId, clientHost, assignment, memberEpoch }) => ({
+          memberId,
+          groupInstanceId: instanceId,
+          clientId,
+          clientHost,
+          memberEpoch,
+          subscribed: [],
+          assignment: convertTasksToPartitions(assignment.activeTasks, topology),
+          standby: convertTasksToPartitions(assignment.standbyTasks, topology),
+          warmup: convertTasksToPartitions(assignment.warmupTasks, topology),
+        }),
+      ),
     }),
   ),
 ];
 
-/** Converts tasks to partitions. A task reads the same partition of all source topics of its subtopology. */
+/**
+ * Converts tasks to partitions. A task reads the same partition of all source topics of its
+ * subtopology.
+ */
 function convertTasksToPartitions(
   tasks: readonly { readonly subtopologyId: string; readonly partitions: readonly number[] }[],
   topology: StreamsGroupDescribeResponseTopology | null,
 ): readonly Assigned[] {
   return tasks.flatMap(({ subtopologyId, partitions }) => {
-    const subtopology = topology?.subtopologies?.find((candidate) => candidate.subtopologyId === subtopologyId);
+    const subtopology = topology?.subtopologies?.find(
+      (candidate) => candidate.subtopologyId === subtopologyId,
+    );
     const repartitionTopics = (subtopology?.repartitionSourceTopics ?? []).map(({ name }) => name);
-    return [...(subtopology?.sourceTopics ?? []), ...repartitionTopics].map((topic) => ({ topic, partitions }));
+    return [...(subtopology?.sourceTopics ?? []), ...repartitionTopics].map((topic) => ({
+      topic,
+      partitions,
+    }));
   });
 }
 
-/** Describes groups, and omits missing ones. If the `type` of a group is not given, tries all types. */
+/**
+ * Describes groups, and omits missing ones. If the `type` of a group is not given, tries all types.
+ */
 export async function describeGroups(
   requestedGroups: readonly { readonly groupId: string; readonly type?: string }[],
   kafka: Pick<Kafka, 'supportsApi'>,
@@ -246,7 +286,9 @@ export async function describeGroups(
       .filter((group) => !groupsById.has(group.groupId) && (group.type || type) === type)
       .map(({ groupId }) => groupId);
     if (remainingGroupIds.length === 0 || !(await kafka.supportsApi(api))) continue;
-    for (const group of await describe(remainingGroupIds, sendRequest, onGroupError)) groupsById.set(group.groupId, group);
+    for (const group of await describe(remainingGroupIds, sendRequest, onGroupError)) {
+      groupsById.set(group.groupId, group);
+    }
   }
   return [...groupsById.values()];
 }
@@ -259,12 +301,17 @@ export async function fetchCommittedOffsets(
   onGroupError: GroupErrorHandler,
 ): Promise<readonly Committed[]> {
   if (type === 'share') {
-    const { groups } = await sendRequest('describeShareGroupOffsets', { groups: [{ groupId, topics: null }] });
-    for (const { errorCode, errorMessage } of groups) if (isFailure(errorCode)) onGroupError(groupId, errorCode, errorMessage);
+    const { groups } = await sendRequest('describeShareGroupOffsets', {
+      groups: [{ groupId, topics: null }],
+    });
+    for (const { errorCode, errorMessage } of groups) {
+      if (isFailure(errorCode)) onGroupError(groupId, errorCode, errorMessage);
+    }
     return groups.flatMap(({ topics }) =>
       topics.flatMap(({ topicName, partitions }) =>
         partitions
-          // Without an entry, a partition whose leader does not report its end would seem to have no lag.
+          // Without an entry, a partition whose leader does not report its end would seem to have
+          // no lag.
           .filter(({ errorCode, startOffset }) => errorCode !== ErrorCode.NONE || startOffset >= 0n)
           .map(({ partitionIndex, errorCode, startOffset, lag }) => ({
             topic: topicName,

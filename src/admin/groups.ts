@@ -3,7 +3,12 @@ import { formatCountWithNoun } from '../basics/plural.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { getBrokerResponseError, Refusal } from '../wire/refusal.ts';
-import { type Committed, fetchCommittedOffsets, describeGroups, type GroupDescription } from './group-kinds.ts';
+import {
+  type Committed,
+  fetchCommittedOffsets,
+  describeGroups,
+  type GroupDescription,
+} from './group-kinds.ts';
 import type { SendRequest, Kafka } from '../client/kafka.ts';
 import {
   compareTopicPartitions,
@@ -12,7 +17,12 @@ import {
   toPartitionKey,
   type TopicPartition,
 } from '../client/partition-offsets.ts';
-import { requestFromEachBroker, createNotFoundError, createProtocolRefusal, throwOnErrorCode } from '../client/refused.ts';
+import {
+  requestFromEachBroker,
+  createNotFoundError,
+  createProtocolRefusal,
+  throwOnErrorCode,
+} from '../client/refused.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 import { yieldFairly } from '../world/slices.ts';
 
@@ -30,13 +40,21 @@ const GROUP_BATCH_SIZE = 50;
 export const createMissingGroupError = (groupId: string) =>
   createNotFoundError(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
 
-const throwOnOffsetFetchError = (groupId: string, errorCode: number, errorMessage: string | null): void =>
+const throwOnOffsetFetchError = (
+  groupId: string,
+  errorCode: number,
+  errorMessage: string | null,
+): void =>
   throwOnErrorCode(`offsets of group ${groupId}`, 'cannot be read', errorCode, errorMessage);
 
-const throwOnDescribeError = (groupId: string, errorCode: number, errorMessage: string | null): void =>
-  throwOnErrorCode(`group ${groupId}`, 'cannot be described', errorCode, errorMessage);
+const throwOnDescribeError = (
+  groupId: string,
+  errorCode: number,
+  errorMessage: string | null,
+): void => throwOnErrorCode(`group ${groupId}`, 'cannot be described', errorCode, errorMessage);
 
-const compareByGroupId = (a: ListedGroup, b: ListedGroup): number => (a.groupId < b.groupId ? -1 : 1);
+const compareByGroupId = (a: ListedGroup, b: ListedGroup): number =>
+  a.groupId < b.groupId ? -1 : 1;
 
 async function listGroupsOnBroker(nodeId: number, kafka: Kafka): Promise<readonly ListedGroup[]> {
   const { errorCode, groups } = await kafka.sendToBroker(nodeId, 'listGroups', {});
@@ -46,15 +64,19 @@ async function listGroupsOnBroker(nodeId: number, kafka: Kafka): Promise<readonl
   });
 }
 
-/** Combines the lists of all brokers, because each broker lists only the groups that it coordinates. */
+/**
+ * Combines the lists of all brokers, because each broker lists only the groups that it coordinates.
+ */
 export async function listGroups(kafka: Kafka): Promise<readonly ListedGroup[]> {
-  const lists = await Promise.all((await kafka.listBrokerIds()).map((nodeId) => listGroupsOnBroker(nodeId, kafka)));
+  const lists = await Promise.all(
+    (await kafka.listBrokerIds()).map((nodeId) => listGroupsOnBroker(nodeId, kafka)),
+  );
   return lists.flat().sort(compareByGroupId);
 }
 
 /**
- * Returns whether a broker lists a group. Throws if none does and a broker has not answered. Unlike a request for a coordinator,
- * this creates no topic.
+ * Returns whether a broker lists a group. Throws if none does and a broker has not answered. Unlike
+ * a request for a coordinator, this creates no topic.
  */
 export async function hasGroups(kafka: Kafka): Promise<boolean> {
   const { answers, refusals } = await requestFromEachBroker(await kafka.listBrokerIds(), (nodeId) =>
@@ -66,28 +88,34 @@ export async function hasGroups(kafka: Kafka): Promise<boolean> {
   return false;
 }
 
-/** With `topic`, returns only the groups that read this topic, with their lag in it. `omissionNotes` names what the list lacks. */
+/**
+ * With `topic`, returns only the groups that read this topic, with their lag in it. `omissionNotes`
+ * names what the list lacks.
+ */
 export async function listGroupSummaries(kafka: Kafka, topic?: string) {
   // The right to describe the cluster is enough to list all groups, but not to describe them.
   const deniedGroupIds = new Set<string>();
-  const { answers, refusals } = await requestFromEachBroker(await kafka.listBrokerIds(), async (nodeId) => {
-    const sendRequest: SendRequest = (name, request) => kafka.sendToBroker(nodeId, name, request);
-    const listedGroups = await listGroupsOnBroker(nodeId, kafka);
-    const summaries: Awaited<ReturnType<typeof summarizeGroups>> = [];
-    for (let batchStart = 0; batchStart < listedGroups.length; batchStart += GROUP_BATCH_SIZE) {
-      summaries.push(
-        ...(await summarizeGroups(
-          listedGroups.slice(batchStart, batchStart + GROUP_BATCH_SIZE),
-          kafka,
-          sendRequest,
-          topic,
-          deniedGroupIds,
-        )),
-      );
-      await yieldFairly(kafka.clock);
-    }
-    return summaries;
-  });
+  const { answers, refusals } = await requestFromEachBroker(
+    await kafka.listBrokerIds(),
+    async (nodeId) => {
+      const sendRequest: SendRequest = (name, request) => kafka.sendToBroker(nodeId, name, request);
+      const listedGroups = await listGroupsOnBroker(nodeId, kafka);
+      const summaries: Awaited<ReturnType<typeof summarizeGroups>> = [];
+      for (let batchStart = 0; batchStart < listedGroups.length; batchStart += GROUP_BATCH_SIZE) {
+        summaries.push(
+          ...(await summarizeGroups(
+            listedGroups.slice(batchStart, batchStart + GROUP_BATCH_SIZE),
+            kafka,
+            sendRequest,
+            topic,
+            deniedGroupIds,
+          )),
+        );
+        await yieldFairly(kafka.clock);
+      }
+      return summaries;
+    },
+  );
   const [firstRefusal] = refusals.values();
   if (answers.length === 0 && firstRefusal !== undefined) throw firstRefusal;
   const omissionNotes = [...refusals]
@@ -95,11 +123,20 @@ export async function listGroupSummaries(kafka: Kafka, topic?: string) {
     .map(([nodeId, refusal]) => {
       const subject = `The groups of broker ${nodeId}`;
       const error = getBrokerResponseError(refusal);
-      return error === undefined ? `${subject}: ${refusal.message}` : createProtocolRefusal(subject, error).message;
+      return error === undefined
+        ? `${subject}: ${refusal.message}`
+        : createProtocolRefusal(subject, error).message;
     });
   const { size } = deniedGroupIds;
-  if (size > 0) omissionNotes.push(`${formatCountWithNoun(size, 'group')} that the user of this connection may not describe`);
-  return { groups: answers.flat().sort(compareByGroupId), ...(omissionNotes.length === 0 ? {} : { omitted: omissionNotes }) };
+  if (size > 0) {
+    omissionNotes.push(
+      `${formatCountWithNoun(size, 'group')} that the user of this connection may not describe`,
+    );
+  }
+  return {
+    groups: answers.flat().sort(compareByGroupId),
+    ...(omissionNotes.length === 0 ? {} : { omitted: omissionNotes }),
+  };
 }
 
 /** Adds the groups that the user may not describe to `deniedGroupIds`, and omits them. */
@@ -110,9 +147,14 @@ async function summarizeGroups(
   topic: string | undefined,
   deniedGroupIds: Set<string>,
 ) {
-  const descriptions = await describeGroups(listedGroups, kafka, sendRequest, (groupId, errorCode) => {
-    if (errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED) deniedGroupIds.add(groupId);
-  });
+  const descriptions = await describeGroups(
+    listedGroups,
+    kafka,
+    sendRequest,
+    (groupId, errorCode) => {
+      if (errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED) deniedGroupIds.add(groupId);
+    },
+  );
   const descriptionsById = new Map(descriptions.map((group) => [group.groupId, group]));
   const allowedGroups = listedGroups.filter(({ groupId }) => !deniedGroupIds.has(groupId));
   const groupsWithOffsets = await Promise.all(
@@ -121,7 +163,12 @@ async function summarizeGroups(
       return {
         // Older releases list groups without their type and state.
         group: { ...group, type: group.type || type, state: group.state || state, members },
-        committedOffsets: await fetchCommittedOffsets(group.groupId, group.type, sendRequest, throwOnOffsetFetchError),
+        committedOffsets: await fetchCommittedOffsets(
+          group.groupId,
+          group.type,
+          sendRequest,
+          throwOnOffsetFetchError,
+        ),
       };
     }),
   );
@@ -129,18 +176,29 @@ async function summarizeGroups(
   return groupsWithOffsets.flatMap(({ group }, index) => {
     const groupProgress = progress[index] ?? [];
     const selectedProgress =
-      topic === undefined ? groupProgress : groupProgress.filter((partitionProgress) => partitionProgress.topic === topic);
+      topic === undefined
+        ? groupProgress
+        : groupProgress.filter((partitionProgress) => partitionProgress.topic === topic);
     if (topic !== undefined && selectedProgress.length === 0) return [];
     const topics = [...new Set(groupProgress.map((partitionProgress) => partitionProgress.topic))];
     return [
-      { ...group, members: group.members.length, topics, lag: selectedProgress.length === 0 ? null : sumLag(selectedProgress) },
+      {
+        ...group,
+        members: group.members.length,
+        topics,
+        lag: selectedProgress.length === 0 ? null : sumLag(selectedProgress),
+      },
     ];
   });
 }
 
 /** Returns undefined for a missing group. */
-export async function findGroup(groupId: string, kafka: Kafka): Promise<GroupDescription | undefined> {
-  const sendRequest: SendRequest = (name, request) => kafka.sendToCoordinator(groupId, name, request);
+export async function findGroup(
+  groupId: string,
+  kafka: Kafka,
+): Promise<GroupDescription | undefined> {
+  const sendRequest: SendRequest = (name, request) =>
+    kafka.sendToCoordinator(groupId, name, request);
   try {
     return (await describeGroups([{ groupId }], kafka, sendRequest, throwOnDescribeError))[0];
   } catch (error) {
@@ -150,8 +208,8 @@ export async function findGroup(groupId: string, kafka: Kafka): Promise<GroupDes
 }
 
 /**
- * Returns the start offsets of a share group, or the committed offsets of any other group. If `type` is missing, reads committed
- * offsets.
+ * Returns the start offsets of a share group, or the committed offsets of any other group. If
+ * `type` is missing, reads committed offsets.
  */
 export function fetchGroupOffsets(
   { groupId, type = '' }: { readonly groupId: string; readonly type?: string | undefined },
@@ -168,7 +226,10 @@ export function fetchGroupOffsets(
 export async function describeGroupWithOffsets(groupId: string, kafka: Kafka) {
   const group = await findGroup(groupId, kafka);
   if (group === undefined) throw createMissingGroupError(groupId);
-  const { nodeId: coordinator } = await kafka.sendToAnyBroker('findCoordinator', { key: groupId, keyType: GROUP_KEY_TYPE });
+  const { nodeId: coordinator } = await kafka.sendToAnyBroker('findCoordinator', {
+    key: groupId,
+    keyType: GROUP_KEY_TYPE,
+  });
   return { ...group, coordinator, offsets: await fetchGroupProgress(group, kafka) };
 }
 
@@ -202,11 +263,15 @@ export async function fetchGroupProgress(
 
 /** Returns the total lag, or null if the lag of a partition is unknown. */
 export const sumLag = (progress: readonly Progress[]): number | null =>
-  progress.reduce<number | null>((sum, { lag }) => (sum === null || lag === null ? null : sum + lag), 0);
+  progress.reduce<number | null>(
+    (sum, { lag }) => (sum === null || lag === null ? null : sum + lag),
+    0,
+  );
 
 /**
- * Returns all partitions of the topics that each group reads or has read. The broker does not know auto.offset.reset, so the lag
- * of a partition without a committed offset includes all its records. This may be too high, but never hides an unread record.
+ * Returns all partitions of the topics that each group reads or has read. The broker does not know
+ * auto.offset.reset, so the lag of a partition without a committed offset includes all its records.
+ * This may be too high, but never hides an unread record.
  */
 async function fetchProgressOfGroups(
   groups: readonly GroupWithOffsets[],
@@ -216,7 +281,10 @@ async function fetchProgressOfGroups(
   const topicNames = new Set(groups.flatMap(listConsumedTopics));
   if (topicNames.size === 0) return groups.map(() => []);
   const requestedTopics = [...topicNames].map((name) => ({ name }));
-  const { topics } = await kafka.sendToAnyBroker('metadata', { topics: requestedTopics, allowAutoTopicCreation: false });
+  const { topics } = await kafka.sendToAnyBroker('metadata', {
+    topics: requestedTopics,
+    allowAutoTopicCreation: false,
+  });
   const partitionsByTopic = new Map(topics.map(({ name, partitions }) => [name, partitions]));
   const partitionsPerGroup = groups.map((groupWithOffsets) =>
     listConsumedPartitions(groupWithOffsets, (topic) =>
@@ -231,11 +299,18 @@ async function fetchProgressOfGroups(
       ]),
     ),
   );
-  const leaderOf = (topicPartition: TopicPartition): number => leaderByPartition.get(toPartitionKey(topicPartition)) ?? -1;
+  const leaderOf = (topicPartition: TopicPartition): number =>
+    leaderByPartition.get(toPartitionKey(topicPartition)) ?? -1;
   const allPartitions = partitionsPerGroup.flat();
   const [startOffsets, endOffsets] = await Promise.all([
     listOffsetsFromLeaders(kafka, allPartitions, leaderOf, EARLIEST_TIMESTAMP, 'read_uncommitted'),
-    listOffsetsFromLeaders(kafka, allPartitions, leaderOf, LATEST_TIMESTAMP, endOffsetKind ?? 'read_uncommitted'),
+    listOffsetsFromLeaders(
+      kafka,
+      allPartitions,
+      leaderOf,
+      LATEST_TIMESTAMP,
+      endOffsetKind ?? 'read_uncommitted',
+    ),
   ]);
   return partitionsPerGroup.map((partitions) =>
     partitions.map((partitionOffset) => {
@@ -243,8 +318,10 @@ async function fetchProgressOfGroups(
         startOffsets.get(toPartitionKey(partitionOffset)),
         endOffsets.get(toPartitionKey(partitionOffset)),
       ];
-      const nextOffset = partitionOffset.committedOffset < 0 ? startOffset : partitionOffset.committedOffset;
-      const lag = endOffset === null || nextOffset === null ? null : Math.max(0, endOffset - nextOffset);
+      const nextOffset =
+        partitionOffset.committedOffset < 0 ? startOffset : partitionOffset.committedOffset;
+      const lag =
+        endOffset === null || nextOffset === null ? null : Math.max(0, endOffset - nextOffset);
       return { ...partitionOffset, startOffset, endOffset, lag: partitionOffset.lag ?? lag };
     }),
   );
@@ -259,9 +336,9 @@ const listConsumedTopics = ({ group, committedOffsets }: GroupWithOffsets): read
 };
 
 /**
- * Returns the partitions that a group reads. A group with a subscription reads all partitions of its topics. Other groups read
- * only partitions with an offset: groups without a protocol type assign partitions manually, and share groups have an offset for
- * every partition.
+ * Returns the partitions that a group reads. A group with a subscription reads all partitions of
+ * its topics. Other groups read only partitions with an offset: groups without a protocol type
+ * assign partitions manually, and share groups have an offset for every partition.
  */
 function listConsumedPartitions(
   groupWithOffsets: GroupWithOffsets,
@@ -270,20 +347,38 @@ function listConsumedPartitions(
   const { group, committedOffsets } = groupWithOffsets;
   const offsetsByPartition = new Map<string, Committed>();
   const isSubscribed = group.protocolType !== '' && group.type !== 'share';
-  for (const topic of isSubscribed ? new Set(listConsumedTopics(groupWithOffsets)) : [])
-    for (const partition of partitionsOf(topic) ?? [])
-      offsetsByPartition.set(toPartitionKey({ topic, partition }), { topic, partition, committedOffset: -1, metadata: '' });
-  for (const partitionOffset of committedOffsets) offsetsByPartition.set(toPartitionKey(partitionOffset), partitionOffset);
+  for (const topic of isSubscribed ? new Set(listConsumedTopics(groupWithOffsets)) : []) {
+    for (const partition of partitionsOf(topic) ?? []) {
+      offsetsByPartition.set(toPartitionKey({ topic, partition }), {
+        topic,
+        partition,
+        committedOffset: -1,
+        metadata: '',
+      });
+    }
+  }
+  for (const partitionOffset of committedOffsets) {
+    offsetsByPartition.set(toPartitionKey(partitionOffset), partitionOffset);
+  }
   const memberIdByPartition = new Map<string, string>();
-  for (const { memberId, assignment } of group.members)
-    for (const { topic, partitions } of assignment)
+  for (const { memberId, assignment } of group.members) {
+    for (const { topic, partitions } of assignment) {
       for (const partition of partitions) {
         const key = toPartitionKey({ topic, partition });
         memberIdByPartition.set(key, memberId);
         // By default, share groups start at the end (share.auto.offset.reset).
-        if (!offsetsByPartition.has(key))
-          offsetsByPartition.set(key, { topic, partition, committedOffset: -1, metadata: '', lag: 0 });
+        if (!offsetsByPartition.has(key)) {
+          offsetsByPartition.set(key, {
+            topic,
+            partition,
+            committedOffset: -1,
+            metadata: '',
+            lag: 0,
+          });
+        }
       }
+    }
+  }
   return [...offsetsByPartition.values()].sort(compareTopicPartitions).map((partitionOffset) => ({
     ...partitionOffset,
     memberId: memberIdByPartition.get(toPartitionKey(partitionOffset)) ?? null,

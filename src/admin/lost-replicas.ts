@@ -17,9 +17,14 @@ export async function findLostReplicas(
   { name, partitions }: Pick<Topic, 'name' | 'partitions'>,
   kafka: Kafka,
 ): Promise<LostReplicasDiagnosis | undefined> {
-  const leaderlessPartitions = partitions.filter(({ leaderId, replicaNodes }) => leaderId < 0 && replicaNodes.length > 1);
+  const leaderlessPartitions = partitions.filter(
+    ({ leaderId, replicaNodes }) => leaderId < 0 && replicaNodes.length > 1,
+  );
   if (leaderlessPartitions.length === 0) return undefined;
-  const { brokers } = await kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
+  const { brokers } = await kafka.sendToAnyBroker('metadata', {
+    topics: [],
+    allowAutoTopicCreation: false,
+  });
   const lostReplicas = diagnoseLostReplicas(name, leaderlessPartitions, brokers, '');
   if (lostReplicas === undefined) return undefined;
   const partitionsAwaitingElection = leaderlessPartitions.filter(({ partitionIndex }) =>
@@ -44,15 +49,24 @@ function buildDataLossWarning(
   sizesByBroker: ReadonlyMap<number, ReadonlyMap<string, number>>,
 ): string {
   const laggingCandidateByPartition = new Map<string, number>();
-  for (const { partitionIndex: partition, replicaNodes, offlineReplicas } of partitionsAwaitingElection) {
+  for (const {
+    partitionIndex: partition,
+    replicaNodes,
+    offlineReplicas,
+  } of partitionsAwaitingElection) {
     const intactReplicas = replicaNodes.filter((id) => !offlineReplicas.includes(id));
     const replicaSizesBytes = intactReplicas.map(
       (id) => sizesByBroker.get(id)?.get(toPartitionKey({ topic, partition })) ?? Number.NaN,
     );
-    if (replicaSizesBytes.some(Number.isNaN))
+    if (replicaSizesBytes.some(Number.isNaN)) {
       return 'The sizes of the replicas cannot be read: stop the brokers that were out of sync first';
-    if (Math.max(...replicaSizesBytes) > (replicaSizesBytes[0] ?? 0))
-      laggingCandidateByPartition.set(formatPartitionName(topic, partition), intactReplicas[0] ?? -1);
+    }
+    if (Math.max(...replicaSizesBytes) > (replicaSizesBytes[0] ?? 0)) {
+      laggingCandidateByPartition.set(
+        formatPartitionName(topic, partition),
+        intactReplicas[0] ?? -1,
+      );
+    }
   }
   if (laggingCandidateByPartition.size === 0) return '';
   const brokerIds = [...new Set(laggingCandidateByPartition.values())].sort((a, b) => a - b);

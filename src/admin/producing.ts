@@ -10,8 +10,8 @@ export interface ProducedRecordMetadata {
 }
 
 /**
- * Produces a record. If `partition` is undefined, the key selects the partition as in Kafka's clients, and records without a key
- * go to partition 0.
+ * Produces a record. If `partition` is undefined, the key selects the partition as in Kafka's
+ * clients, and records without a key go to partition 0.
  */
 export async function produce(
   topicName: string,
@@ -20,8 +20,12 @@ export async function produce(
 ): Promise<ProducedRecordMetadata> {
   const { partitions } = await fetchTopic(kafka, topicName);
   const targetPartition = partition ?? hashKeyToPartition(record.key, partitions.length);
-  const leader = partitions.find(({ partitionIndex }) => partitionIndex === targetPartition)?.leaderId;
-  if (leader === undefined) throw createMissingPartitionError(topicName, targetPartition, partitions.length);
+  const leader = partitions.find(
+    ({ partitionIndex }) => partitionIndex === targetPartition,
+  )?.leaderId;
+  if (leader === undefined) {
+    throw createMissingPartitionError(topicName, targetPartition, partitions.length);
+  }
   const target = { topic: topicName, partition: targetPartition, leader, awaitsLeader: true };
   return { partition: targetPartition, offset: await produceBatch(target, [record], kafka) };
 }

@@ -17,28 +17,41 @@ export const QUOTA_MATCH_TYPE = { exactly: 0, default: 1, any: 2 } as const;
 export const listQuotas = (kafka: Kafka) => describeQuotas([], false, kafka);
 
 /**
- * Returns the quotas of entities that consist of the same parts, such as a user and a client id. If a part is present but
- * undefined, any name matches.
+ * Returns the quotas of entities that consist of the same parts, such as a user and a client id. If
+ * a part is present but undefined, any name matches.
  */
 export const listMatchingQuotas = (entity: QuotaEntity, kafka: Kafka) =>
   describeQuotas(
     ENTITY_FIELDS.filter((field) => field in entity).map((field) => {
       const name = entity[field];
       const matchType =
-        name === undefined ? QUOTA_MATCH_TYPE.any : name === null ? QUOTA_MATCH_TYPE.default : QUOTA_MATCH_TYPE.exactly;
+        name === undefined
+          ? QUOTA_MATCH_TYPE.any
+          : name === null
+            ? QUOTA_MATCH_TYPE.default
+            : QUOTA_MATCH_TYPE.exactly;
       return { entityType: ENTITY_TYPE_BY_FIELD[field], matchType, match: name ?? null };
     }),
     true,
     kafka,
   );
 
-async function describeQuotas(components: ApiRequest<'describeClientQuotas'>['components'], strict: boolean, kafka: Kafka) {
-  const { errorCode, errorMessage, entries } = await kafka.sendToAnyBroker('describeClientQuotas', { components, strict });
+async function describeQuotas(
+  components: ApiRequest<'describeClientQuotas'>['components'],
+  strict: boolean,
+  kafka: Kafka,
+) {
+  const { errorCode, errorMessage, entries } = await kafka.sendToAnyBroker('describeClientQuotas', {
+    components,
+    strict,
+  });
   throwOnErrorCode('quotas', 'cannot be listed', errorCode, errorMessage);
   return (entries ?? []).map(({ entity, values }) => ({
     entity: Object.fromEntries(
       ENTITY_FIELDS.flatMap((field) => {
-        const component = entity.find(({ entityType }) => entityType === ENTITY_TYPE_BY_FIELD[field]);
+        const component = entity.find(
+          ({ entityType }) => entityType === ENTITY_TYPE_BY_FIELD[field],
+        );
         return component === undefined ? [] : [[field, component.entityName]];
       }),
     ) as QuotaEntity,
@@ -56,10 +69,15 @@ export interface QuotaChange {
 export const toQuotaEntityComponents = (entity: QuotaEntity) =>
   ENTITY_FIELDS.flatMap((field) => {
     const entityName = entity[field];
-    return entityName === undefined ? [] : [{ entityType: ENTITY_TYPE_BY_FIELD[field], entityName }];
+    return entityName === undefined
+      ? []
+      : [{ entityType: ENTITY_TYPE_BY_FIELD[field], entityName }];
   });
 
-export async function changeQuota({ entity, set = {}, remove = [] }: QuotaChange, kafka: Kafka): Promise<void> {
+export async function changeQuota(
+  { entity, set = {}, remove = [] }: QuotaChange,
+  kafka: Kafka,
+): Promise<void> {
   const components = toQuotaEntityComponents(entity);
   const ops = [
     ...Object.entries(set).map(([key, value]) => ({ key, value, remove: false })),
@@ -69,7 +87,10 @@ export async function changeQuota({ entity, set = {}, remove = [] }: QuotaChange
     entries: [{ entity: components, ops }],
     validateOnly: false,
   });
-  const entityLabel = components.map(({ entityType, entityName }) => `${entityType} ${entityName ?? '(default)'}`).join(', ');
-  for (const { errorCode, errorMessage } of entries)
+  const entityLabel = components
+    .map(({ entityType, entityName }) => `${entityType} ${entityName ?? '(default)'}`)
+    .join(', ');
+  for (const { errorCode, errorMessage } of entries) {
     throwOnErrorCode(`the quota of ${entityLabel}`, 'was not changed', errorCode, errorMessage);
+  }
 }

@@ -5,8 +5,9 @@ import { toPartitionKey } from '../client/partition-offsets.ts';
 import { requestFromEachBroker } from '../client/refused.ts';
 
 /**
- * Returns the size of each replica of the topics in bytes: a map by broker id, then by `toPartitionKey`. Omits brokers that do not
- * respond, or whose ACLs do not allow it. Default: all topics.
+ * Returns the size of each replica of the topics in bytes: a map by broker id, then by
+ * `toPartitionKey`. Omits brokers that do not respond, or whose ACLs do not allow it. Default: all
+ * topics.
  */
 export async function fetchReplicaSizes(
   kafka: Kafka,

@@ -1,10 +1,17 @@
-/** Lists the effective configs of topics, brokers, groups, client metrics and loggers with their sources, and changes them. */
+/**
+ * Lists the effective configs of topics, brokers, groups, client metrics and loggers with their
+ * sources, and changes them.
+ */
 import { htmlToText } from '../basics/html-text.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../config/sources.ts';
 import { TOPIC_CONFIGS_BY_NAME } from '../config/topic-configs.ts';
 import { findEnumName } from '../wire/acl.ts';
 import { ConfigResourceType, ConfigSource, ConfigType } from '../wire/config-resource.ts';
-import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS } from '../wire/generated/configs.ts';
+import {
+  CLIENT_METRICS_CONFIGS,
+  type ConfigFact,
+  GROUP_CONFIGS,
+} from '../wire/generated/configs.ts';
 import { alterConfigs, describeConfigs } from './configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/refused.ts';
@@ -24,14 +31,22 @@ const RESOURCE_KINDS: Readonly<Record<SettingsKind, ConfigResourceKind>> = {
   topics: { type: ConfigResourceType.TOPIC, definitions: TOPIC_CONFIGS_BY_NAME },
   brokers: { type: ConfigResourceType.BROKER, definitions: BROKER_CONFIGS_BY_NAME },
   groups: { type: ConfigResourceType.GROUP, definitions: indexByName(GROUP_CONFIGS) },
-  'client-metrics': { type: ConfigResourceType.CLIENT_METRICS, definitions: indexByName(CLIENT_METRICS_CONFIGS) },
+  'client-metrics': {
+    type: ConfigResourceType.CLIENT_METRICS,
+    definitions: indexByName(CLIENT_METRICS_CONFIGS),
+  },
   loggers: { type: ConfigResourceType.BROKER_LOGGER, definitions: new Map() },
 };
 
 export async function listSettings(kind: SettingsKind, name: string, kafka: Kafka) {
   const { type, definitions } = RESOURCE_KINDS[kind];
   const { errorCode, errorMessage, configs } = await describeConfigs({ type, name }, kafka);
-  throwOnErrorCode(`the settings of ${formatResourceName(kind, name)}`, 'cannot be read', errorCode, errorMessage);
+  throwOnErrorCode(
+    `the settings of ${formatResourceName(kind, name)}`,
+    'cannot be read',
+    errorCode,
+    errorMessage,
+  );
   const sortedConfigs = configs.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   return sortedConfigs.map((config) => {
     const definition = definitions.get(config.name);
@@ -68,8 +83,18 @@ export async function changeSettings(
   kafka: Kafka,
 ): Promise<void> {
   const changes = { added: Object.entries(set), deleted: remove };
-  const { errorCode, errorMessage } = await alterConfigs({ type: RESOURCE_KINDS[kind].type, name }, changes, kafka, validateOnly);
-  throwOnErrorCode(`the settings of ${formatResourceName(kind, name)}`, 'were not changed', errorCode, errorMessage);
+  const { errorCode, errorMessage } = await alterConfigs(
+    { type: RESOURCE_KINDS[kind].type, name },
+    changes,
+    kafka,
+    validateOnly,
+  );
+  throwOnErrorCode(
+    `the settings of ${formatResourceName(kind, name)}`,
+    'were not changed',
+    errorCode,
+    errorMessage,
+  );
 }
 
 function formatResourceName(kind: SettingsKind, name: string): string {

@@ -1,7 +1,9 @@
 /**
- * Waits until the brokers show a change that the controller has confirmed, so that the next request or command finds it.
+ * Waits until the brokers show a change that the controller has confirmed, so that the next request
+ * or command finds it.
  *
- * The change is stored either way. So the wait is short, and ends for a broker that is unavailable or refuses the question.
+ * The change is stored either way. So the wait is short, and ends for a broker that is unavailable
+ * or refuses the question.
  */
 import type { ApiResponse, SendRequest, ApiRequest, Kafka } from '../client/kafka.ts';
 import { type ResponseHook, CLIENT_SOFTWARE } from '../client/kafka-client.ts';
@@ -22,12 +24,20 @@ const TIMEOUT_MS = 3000;
 const INITIAL_BACKOFF_MS = 10;
 
 /** Whether one broker shows the change. */
-type PropagationCheck = (sendRequest: SendRequest, nodeId: number, kafka: Kafka) => Promise<boolean>;
+type PropagationCheck = (
+  sendRequest: SendRequest,
+  nodeId: number,
+  kafka: Kafka,
+) => Promise<boolean>;
 
-const isSuccess = (result: { readonly errorCode: number } | undefined): boolean => result?.errorCode === ErrorCode.NONE;
+const isSuccess = (result: { readonly errorCode: number } | undefined): boolean =>
+  result?.errorCode === ErrorCode.NONE;
 
 const CHECK_FACTORIES_BY_API: {
-  readonly [N in ApiName]?: (request: ApiRequest<N>, response: ApiResponse<N>) => readonly PropagationCheck[];
+  readonly [N in ApiName]?: (
+    request: ApiRequest<N>,
+    response: ApiResponse<N>,
+  ) => readonly PropagationCheck[];
 } = {
   createTopics: (_request, { topics }) => createTopicChecks(topics, () => 1),
   deleteTopics: (_request, { responses }) => createTopicChecks(responses, () => 0),
@@ -40,13 +50,16 @@ const CHECK_FACTORIES_BY_API: {
     creations
       .filter((_acl, index) => isSuccess(results[index]))
       .slice(-1)
-      .map(({ resourcePatternType: patternType = PatternType.LITERAL, ...acl }) => createAclCheck({ ...acl, patternType }, true)),
+      .map(({ resourcePatternType: patternType = PatternType.LITERAL, ...acl }) =>
+        createAclCheck({ ...acl, patternType }, true),
+      ),
   deleteAcls: (_request, { filterResults }) =>
     filterResults
       .flatMap(({ matchingAcls }) => matchingAcls.filter(isSuccess))
       .slice(-1)
       .map((acl) => createAclCheck(acl, false)),
-  alterClientQuotas: ({ entries }, response) => (response.entries.every(isSuccess) ? entries.map(createQuotaCheck) : []),
+  alterClientQuotas: ({ entries }, response) =>
+    response.entries.every(isSuccess) ? entries.map(createQuotaCheck) : [],
   alterUserScramCredentials: ({ deletions, upsertions }, { results }) =>
     results.every(isSuccess) ? [...deletions, ...upsertions].map(createCredentialCheck) : [],
   updateFeatures: ({ featureUpdates }, response) =>
@@ -55,13 +68,19 @@ const CHECK_FACTORIES_BY_API: {
 
 export const waitForPropagation: ResponseHook = async (kafka, name, request, response) => {
   const checks =
-    'validateOnly' in request && request.validateOnly ? [] : (CHECK_FACTORIES_BY_API[name]?.(request, response) ?? []);
+    'validateOnly' in request && request.validateOnly
+      ? []
+      : (CHECK_FACTORIES_BY_API[name]?.(request, response) ?? []);
   if (checks.length === 0) return;
   const waitForBroker = async (nodeId: number): Promise<void> => {
     const retries = new RetryBackoff(kafka, TIMEOUT_MS, INITIAL_BACKOFF_MS);
-    const sendRequest: SendRequest = (api, checkRequest) => kafka.sendToBroker(nodeId, api, checkRequest);
-    for (const isChangeVisible of checks)
-      while (!(await isChangeVisible(sendRequest, nodeId, kafka)) && !retries.isExpired) await retries.pause();
+    const sendRequest: SendRequest = (api, checkRequest) =>
+      kafka.sendToBroker(nodeId, api, checkRequest);
+    for (const isChangeVisible of checks) {
+      while (!(await isChangeVisible(sendRequest, nodeId, kafka)) && !retries.isExpired) {
+        await retries.pause();
+      }
+    }
   };
   const propagation = kafka.listBrokerIds().then(
     (nodeIds) => requestFromEachBroker(nodeIds, waitForBroker),
@@ -76,20 +95,36 @@ function createTopicChecks(
   getExpectedPartitionCount: (topic: string | null) => number,
 ): readonly PropagationCheck[] {
   const names = results.filter(isSuccess).map(({ name }) => ({ name }));
-  const isTopicUpToDate = ({ name, errorCode, partitions }: ApiResponse<'metadata'>['topics'][number]): boolean =>
+  const isTopicUpToDate = ({
+    name,
+    errorCode,
+    partitions,
+  }: ApiResponse<'metadata'>['topics'][number]): boolean =>
     getExpectedPartitionCount(name) === 0
       ? partitions.length === 0
-      : partitions.length >= getExpectedPartitionCount(name) || errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      : partitions.length >= getExpectedPartitionCount(name) ||
+        errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   const check: PropagationCheck = async (sendRequest, nodeId, kafka) => {
-    const { topics } = await sendRequest('metadata', { topics: names, allowAutoTopicCreation: false });
+    const { topics } = await sendRequest('metadata', {
+      topics: names,
+      allowAutoTopicCreation: false,
+    });
     if (!topics.every(isTopicUpToDate)) return false;
     const leaderPartitions = topics.flatMap(({ name, partitions }) =>
       partitions.flatMap((partition) =>
-        partition.leaderId === nodeId ? [{ topic: name ?? '', partition: partition.partitionIndex }] : [],
+        partition.leaderId === nodeId
+          ? [{ topic: name ?? '', partition: partition.partitionIndex }]
+          : [],
       ),
     );
     // This request waits until the broker has taken over its partitions.
-    await listOffsetsFromLeaders(kafka, leaderPartitions, () => nodeId, EARLIEST_TIMESTAMP, 'read_uncommitted');
+    await listOffsetsFromLeaders(
+      kafka,
+      leaderPartitions,
+      () => nodeId,
+      EARLIEST_TIMESTAMP,
+      'read_uncommitted',
+    );
     return true;
   };
   return names.length === 0 ? [] : [check];
@@ -98,22 +133,33 @@ function createTopicChecks(
 type ElementOf<List> = NonNullable<List> extends readonly (infer T)[] ? T : never;
 
 const createConfigsCheck =
-  ({ resourceType, resourceName, configs }: ElementOf<ApiRequest<'incrementalAlterConfigs'>['resources']>): PropagationCheck =>
+  ({
+    resourceType,
+    resourceName,
+    configs,
+  }: ElementOf<ApiRequest<'incrementalAlterConfigs'>['resources']>): PropagationCheck =>
   async (sendRequest, nodeId) => {
-    const isForOtherBroker = resourceType === ConfigResourceType.BROKER && !['', String(nodeId)].includes(resourceName);
+    const isForOtherBroker =
+      resourceType === ConfigResourceType.BROKER && !['', String(nodeId)].includes(resourceName);
     if (isForOtherBroker || resourceType === ConfigResourceType.BROKER_LOGGER) return true;
-    const resources = [{ resourceType, resourceName, configurationKeys: configs.map(({ name }) => name) }];
+    const resources = [
+      { resourceType, resourceName, configurationKeys: configs.map(({ name }) => name) },
+    ];
     const [result] = (await sendRequest('describeConfigs', { resources })).results;
     if (result?.errorCode !== ErrorCode.NONE) return true;
     const source = getDynamicConfigSource({ type: resourceType, name: resourceName });
     return configs.every(({ name, value, configOperation }) => {
       const describedConfig = result.configs.find((config) => config.name === name);
-      if (configOperation === ConfigOperation.DELETE) return describedConfig?.configSource !== source;
-      // Brokers describe no internal configs, and of the defaults for all brokers only those that are set.
+      if (configOperation === ConfigOperation.DELETE) {
+        return describedConfig?.configSource !== source;
+      }
+      // Brokers describe no internal configs, and of the defaults for all brokers only those that
+      // are set.
       if (describedConfig === undefined) return resourceName !== '';
       return (
         describedConfig.configSource === source &&
-        (describedConfig.value === null || normalizeConfigValue(describedConfig.value) === normalizeConfigValue(value ?? ''))
+        (describedConfig.value === null ||
+          normalizeConfigValue(describedConfig.value) === normalizeConfigValue(value ?? ''))
       );
     });
   };
@@ -138,13 +184,21 @@ const createQuotaCheck =
       matchType: match === null ? QUOTA_MATCH_TYPE.default : QUOTA_MATCH_TYPE.exactly,
     }));
     const response = await sendRequest('describeClientQuotas', { components, strict: true });
-    const quotaValueByKey = new Map(response.entries?.[0]?.values.map(({ key, value }) => [key, value]));
+    const quotaValueByKey = new Map(
+      response.entries?.[0]?.values.map(({ key, value }) => [key, value]),
+    );
     return (
-      !isSuccess(response) || ops.every(({ key, value, remove }) => quotaValueByKey.get(key) === (remove ? undefined : value))
+      !isSuccess(response) ||
+      ops.every(
+        ({ key, value, remove }) => quotaValueByKey.get(key) === (remove ? undefined : value),
+      )
     );
   };
 
-/** A deletion has no iterations. Brokers do not show which of two passwords with the same iterations they have. */
+/**
+ * A deletion has no iterations. Brokers do not show which of two passwords with the same iterations
+ * they have.
+ */
 const createCredentialCheck =
   ({
     name = '',
@@ -153,13 +207,21 @@ const createCredentialCheck =
   }: Partial<ElementOf<ApiRequest<'alterUserScramCredentials'>['upsertions']>>): PropagationCheck =>
   async (sendRequest) => {
     const response = await sendRequest('describeUserScramCredentials', { users: [{ name }] });
-    const credential = response.results[0]?.credentialInfos.find((candidate) => candidate.mechanism === mechanism);
+    const credential = response.results[0]?.credentialInfos.find(
+      (candidate) => candidate.mechanism === mechanism,
+    );
     return !isSuccess(response) || credential?.iterations === iterations;
   };
 
 const createFeatureCheck =
-  ({ feature, maxVersionLevel }: ElementOf<ApiRequest<'updateFeatures'>['featureUpdates']>): PropagationCheck =>
+  ({
+    feature,
+    maxVersionLevel,
+  }: ElementOf<ApiRequest<'updateFeatures'>['featureUpdates']>): PropagationCheck =>
   async (sendRequest) => {
     const { finalizedFeatures } = await sendRequest('apiVersions', CLIENT_SOFTWARE);
-    return (finalizedFeatures.find(({ name }) => name === feature)?.maxVersionLevel ?? 0) === maxVersionLevel;
+    return (
+      (finalizedFeatures.find(({ name }) => name === feature)?.maxVersionLevel ?? 0) ===
+      maxVersionLevel
+    );
   };

@@ -9,7 +9,10 @@ import { formatPartitionName } from '../wire/topic-name.ts';
 
 const TIMEOUT_MS = 30_000;
 const USE_BROKER_DEFAULT = -1;
-/** Release 2.4 added defaults to the request, and the numbers of partitions and replicas to the response. */
+/**
+ * Release 2.4 added defaults to the request, and the numbers of partitions and replicas to the
+ * response.
+ */
 const FIRST_VERSION_WITH_DEFAULTS = 5;
 /** The codecs of DescribeConfigs begin with the version of release 1.1. */
 const MIN_DESCRIBE_CONFIGS_VERSION = 1;
@@ -31,11 +34,17 @@ interface ReplicaAssignment {
 
 /** Creates all topics with one request. The response contains an error code for each topic. */
 export async function createTopics(newTopics: readonly NewTopic[], kafka: Kafka) {
-  if (await kafka.supportsApi('createTopics', FIRST_VERSION_WITH_DEFAULTS)) return sendCreateTopics(newTopics, kafka);
+  if (await kafka.supportsApi('createTopics', FIRST_VERSION_WITH_DEFAULTS)) {
+    return sendCreateTopics(newTopics, kafka);
+  }
   const topicsWithDefaults = await withDefaults(newTopics, kafka);
   const topicsByName = new Map(topicsWithDefaults.map((topic) => [topic.name, topic]));
   return (await sendCreateTopics(topicsWithDefaults, kafka)).map((result) => {
-    const { assignments = [], partitions = assignments.length, replicationFactor } = topicsByName.get(result.name) ?? {};
+    const {
+      assignments = [],
+      partitions = assignments.length,
+      replicationFactor,
+    } = topicsByName.get(result.name) ?? {};
     return {
       ...result,
       numPartitions: partitions,
@@ -45,30 +54,54 @@ export async function createTopics(newTopics: readonly NewTopic[], kafka: Kafka)
 }
 
 /** Adds the defaults of a broker to the topics that need them. */
-async function withDefaults(newTopics: readonly NewTopic[], kafka: Kafka): Promise<readonly NewTopic[]> {
+async function withDefaults(
+  newTopics: readonly NewTopic[],
+  kafka: Kafka,
+): Promise<readonly NewTopic[]> {
   const isComplete = ({ partitions, replicationFactor, assignments = [] }: NewTopic): boolean =>
     assignments.length > 0 || (partitions !== undefined && replicationFactor !== undefined);
   if (newTopics.every(isComplete)) return newTopics;
-  if (!(await kafka.supportsApi('describeConfigs', MIN_DESCRIBE_CONFIGS_VERSION)))
+  if (!(await kafka.supportsApi('describeConfigs', MIN_DESCRIBE_CONFIGS_VERSION))) {
     throw new Refusal(
       'invalid',
       'This release of Kafka has no defaults for new topics; give the numbers of partitions and replicas',
     );
+  }
   const names = ['num.partitions', 'default.replication.factor'];
   const [nodeId] = await kafka.listBrokerIds();
-  const { errorCode, configs } = await describeConfigs({ type: ConfigResourceType.BROKER, name: String(nodeId) }, kafka, names);
-  throwOnErrorCode('this release needs the numbers of partitions and replicas, and their defaults', 'cannot be read', errorCode);
-  const [partitions, replicas] = names.map((name) => Number(configs.find((config) => config.name === name)?.value ?? 1));
+  const { errorCode, configs } = await describeConfigs(
+    { type: ConfigResourceType.BROKER, name: String(nodeId) },
+    kafka,
+    names,
+  );
+  throwOnErrorCode(
+    'this release needs the numbers of partitions and replicas, and their defaults',
+    'cannot be read',
+    errorCode,
+  );
+  const [partitions, replicas] = names.map((name) =>
+    Number(configs.find((config) => config.name === name)?.value ?? 1),
+  );
   return newTopics.map((topic) =>
     isComplete(topic)
       ? topic
-      : { ...topic, partitions: topic.partitions ?? partitions, replicationFactor: topic.replicationFactor ?? replicas },
+      : {
+          ...topic,
+          partitions: topic.partitions ?? partitions,
+          replicationFactor: topic.replicationFactor ?? replicas,
+        },
   );
 }
 
 async function sendCreateTopics(newTopics: readonly NewTopic[], kafka: Kafka) {
   const topics = newTopics.map(
-    ({ name, partitions, replicationFactor = USE_BROKER_DEFAULT, configs = {}, assignments = [] }) => ({
+    ({
+      name,
+      partitions,
+      replicationFactor = USE_BROKER_DEFAULT,
+      configs = {},
+      assignments = [],
+    }) => ({
       name,
       numPartitions: partitions ?? USE_BROKER_DEFAULT,
       replicationFactor,
@@ -79,30 +112,46 @@ async function sendCreateTopics(newTopics: readonly NewTopic[], kafka: Kafka) {
       })),
     }),
   );
-  return (await kafka.sendToController('createTopics', { topics, timeoutMs: TIMEOUT_MS, validateOnly: false })).topics;
+  return (
+    await kafka.sendToController('createTopics', {
+      topics,
+      timeoutMs: TIMEOUT_MS,
+      validateOnly: false,
+    })
+  ).topics;
 }
 
 export async function createTopic(topic: NewTopic, kafka: Kafka) {
   const [result] = await createTopics([topic], kafka);
   if (result === undefined) throw new Error(`the broker did not answer for topic ${topic.name}`);
-  const { name, topicId, errorCode, errorMessage, numPartitions: partitions, replicationFactor } = result;
+  const {
+    name,
+    topicId,
+    errorCode,
+    errorMessage,
+    numPartitions: partitions,
+    replicationFactor,
+  } = result;
   throwOnErrorCode(`topic ${name}`, 'was not created', errorCode, errorMessage);
   return { name, topicId, partitions, replicationFactor };
 }
 
 /** Deletes all topics with one request. The response contains an error code for each topic. */
 export async function deleteTopics(names: readonly string[], kafka: Kafka) {
-  return (await kafka.sendToController('deleteTopics', { topicNames: names, timeoutMs: TIMEOUT_MS })).responses;
+  return (
+    await kafka.sendToController('deleteTopics', { topicNames: names, timeoutMs: TIMEOUT_MS })
+  ).responses;
 }
 
 export async function deleteTopic(name: string, kafka: Kafka): Promise<void> {
-  for (const { errorCode, errorMessage } of await deleteTopics([name], kafka))
+  for (const { errorCode, errorMessage } of await deleteTopics([name], kafka)) {
     throwOnErrorCode(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
+  }
 }
 
 /**
- * Adds partitions to topics. `count` is the new total number of partitions, not the number to add. The response contains an error
- * code for each topic.
+ * Adds partitions to topics. `count` is the new total number of partitions, not the number to add.
+ * The response contains an error code for each topic.
  */
 export async function createPartitions(
   names: readonly string[],
@@ -110,13 +159,24 @@ export async function createPartitions(
   kafka: Kafka,
   assignments: readonly Pick<ReplicaAssignment, 'brokerIds'>[] = [],
 ) {
-  const topics = names.map((name) => ({ name, count, assignments: assignments.length > 0 ? assignments : null }));
-  return (await kafka.sendToController('createPartitions', { topics, timeoutMs: TIMEOUT_MS, validateOnly: false })).results;
+  const topics = names.map((name) => ({
+    name,
+    count,
+    assignments: assignments.length > 0 ? assignments : null,
+  }));
+  return (
+    await kafka.sendToController('createPartitions', {
+      topics,
+      timeoutMs: TIMEOUT_MS,
+      validateOnly: false,
+    })
+  ).results;
 }
 
 export async function addPartitions(name: string, count: number, kafka: Kafka): Promise<void> {
-  for (const { errorCode, errorMessage } of await createPartitions([name], count, kafka))
+  for (const { errorCode, errorMessage } of await createPartitions([name], count, kafka)) {
     throwOnErrorCode(`topic ${name}`, 'got no partitions', errorCode, errorMessage);
+  }
 }
 
 export interface RecordsToDelete {
@@ -126,20 +186,39 @@ export interface RecordsToDelete {
 }
 
 /** Deletes records in the partitions whose leaders are available. */
-export async function deleteRecords(name: string, offsets: readonly RecordsToDelete[], kafka: Kafka) {
+export async function deleteRecords(
+  name: string,
+  offsets: readonly RecordsToDelete[],
+  kafka: Kafka,
+) {
   const { partitions } = await fetchTopic(kafka, name);
-  const leaderByPartition = new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]));
+  const leaderByPartition = new Map(
+    partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]),
+  );
   const unknownPartition = offsets.find(({ partition }) => !leaderByPartition.has(partition));
-  if (unknownPartition !== undefined) throw createMissingPartitionError(name, unknownPartition.partition, leaderByPartition.size);
+  if (unknownPartition !== undefined) {
+    throw createMissingPartitionError(name, unknownPartition.partition, leaderByPartition.size);
+  }
   const deletions = (await kafka.listBrokerIds()).map(async (leader) => {
-    const offsetsOnLeader = offsets.filter(({ partition }) => leaderByPartition.get(partition) === leader);
+    const offsetsOnLeader = offsets.filter(
+      ({ partition }) => leaderByPartition.get(partition) === leader,
+    );
     if (offsetsOnLeader.length === 0) return [];
-    const partitionRequests = offsetsOnLeader.map(({ partition, offset }) => ({ partitionIndex: partition, offset }));
+    const partitionRequests = offsetsOnLeader.map(({ partition, offset }) => ({
+      partitionIndex: partition,
+      offset,
+    }));
     const request = { topics: [{ name, partitions: partitionRequests }], timeoutMs: TIMEOUT_MS };
-    const { topics } = await kafka.sendToBroker(leader, 'deleteRecords', request, { awaitsLeader: true });
+    const { topics } = await kafka.sendToBroker(leader, 'deleteRecords', request, {
+      awaitsLeader: true,
+    });
     return topics.flatMap((topic) =>
       topic.partitions.map(({ partitionIndex: partition, errorCode, lowWatermark }) => {
-        throwOnErrorCode(`records of ${formatPartitionName(name, partition)}`, 'were not deleted', errorCode);
+        throwOnErrorCode(
+          `records of ${formatPartitionName(name, partition)}`,
+          'were not deleted',
+          errorCode,
+        );
         return { partition, startOffset: Number(lowWatermark) };
       }),
     );

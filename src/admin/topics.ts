@@ -1,14 +1,25 @@
-/** Lists and describes topics with their configs, and with the offsets and sizes that partition leaders report. */
+/**
+ * Lists and describes topics with their configs, and with the offsets and sizes that partition
+ * leaders report.
+ */
 import { groupBy } from '../basics/grouped-by.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { type Topic, fetchTopic, fetchTopics } from '../client/metadata.ts';
-import { type EndOffsetKind, listOffsetsFromLeaders, toPartitionKey, type TopicPartition } from '../client/partition-offsets.ts';
+import {
+  type EndOffsetKind,
+  listOffsetsFromLeaders,
+  toPartitionKey,
+  type TopicPartition,
+} from '../client/partition-offsets.ts';
 import { yieldFairly } from '../world/slices.ts';
 import { fetchReplicaSizes } from './replica-sizes.ts';
 
-/** Number of topics per turn of the event loop, so that requests of clients are processed in between. */
+/**
+ * Number of topics per turn of the event loop, so that requests of clients are processed in
+ * between.
+ */
 const TOPIC_BATCH_SIZE = 100;
 
 export async function listTopicSummaries(kafka: Kafka) {
@@ -21,7 +32,8 @@ export async function listTopicSummaries(kafka: Kafka) {
     const summaries = fetchTopicStats(topicBatch, leaderLookup, kafka).then((stats) =>
       summarizeTopics(topicBatch, leaderLookup, stats),
     );
-    // A failure before the end of this loop would be an unhandled rejection, which ends the process.
+    // A failure before the end of this loop would be an unhandled rejection, which ends the
+    // process.
     summaries.catch(() => undefined);
     pendingBatches.push(summaries);
     await yieldFairly(kafka.clock);
@@ -36,33 +48,36 @@ export async function describeTopicWithOffsets(name: string, kafka: Kafka) {
   const partitionsWithLeader = leaderLookup.partitionsOf([topic]);
   const fetchOffsetsAt = (timestamp: number, endOffsetKind?: EndOffsetKind) =>
     fetchOffsets(partitionsWithLeader, timestamp, kafka, endOffsetKind);
-  const [startOffsetByPartition, highWatermarks, lastStableOffsets, endOffsetByPartition] = await Promise.all([
-    fetchOffsetsAt(EARLIEST_TIMESTAMP),
-    fetchOffsetsAt(LATEST_TIMESTAMP, 'read_uncommitted'),
-    fetchOffsetsAt(LATEST_TIMESTAMP, 'read_committed'),
-    fetchOffsetsAt(LATEST_TIMESTAMP),
-  ]);
+  const [startOffsetByPartition, highWatermarks, lastStableOffsets, endOffsetByPartition] =
+    await Promise.all([
+      fetchOffsetsAt(EARLIEST_TIMESTAMP),
+      fetchOffsetsAt(LATEST_TIMESTAMP, 'read_uncommitted'),
+      fetchOffsetsAt(LATEST_TIMESTAMP, 'read_committed'),
+      fetchOffsetsAt(LATEST_TIMESTAMP),
+    ]);
   const [summary] = summarizeTopics([topic], leaderLookup, {
     startOffsetByPartition,
     endOffsetByPartition,
     retentionConfigsByTopic: await fetchRetentionConfigs([topic], kafka),
   });
   if (summary === undefined) throw new Error(`topic ${name} has no summary`);
-  const partitions = topic.partitions.map(({ partitionIndex: partition, leaderId, leaderEpoch, replicaNodes, isrNodes }) => {
-    const key = toPartitionKey({ topic: name, partition });
-    return {
-      partition,
-      leader: leaderId,
-      leaderEpoch,
-      replicas: replicaNodes,
-      isr: isrNodes,
-      startOffset: startOffsetByPartition?.get(key) ?? null,
-      highWatermark: highWatermarks?.get(key) ?? null,
-      lastStableOffset: lastStableOffsets?.get(key) ?? null,
-      endOffset: endOffsetByPartition?.get(key) ?? null,
-      bytes: leaderLookup.bytesOf(leaderId, key) ?? null,
-    };
-  });
+  const partitions = topic.partitions.map(
+    ({ partitionIndex: partition, leaderId, leaderEpoch, replicaNodes, isrNodes }) => {
+      const key = toPartitionKey({ topic: name, partition });
+      return {
+        partition,
+        leader: leaderId,
+        leaderEpoch,
+        replicas: replicaNodes,
+        isr: isrNodes,
+        startOffset: startOffsetByPartition?.get(key) ?? null,
+        highWatermark: highWatermarks?.get(key) ?? null,
+        lastStableOffset: lastStableOffsets?.get(key) ?? null,
+        endOffset: endOffsetByPartition?.get(key) ?? null,
+        bytes: leaderLookup.bytesOf(leaderId, key) ?? null,
+      };
+    },
+  );
   return { topic: summary, partitions };
 }
 
@@ -74,26 +89,52 @@ export async function fetchReplicaOffsets(topic: string, kafka: Kafka) {
     partition: partitionIndex,
     leader: leaderId,
   }));
-  const followerReplicas = partitions.flatMap(({ partitionIndex: partition, leaderId, replicaNodes }) =>
-    replicaNodes.filter((id) => id !== leaderId).map((nodeId) => ({ topic, partition, nodeId })),
+  const followerReplicas = partitions.flatMap(
+    ({ partitionIndex: partition, leaderId, replicaNodes }) =>
+      replicaNodes.filter((id) => id !== leaderId).map((nodeId) => ({ topic, partition, nodeId })),
   );
-  // In this order, neither the high watermark nor a follower seems to be ahead of the leader while records arrive.
-  const highWatermarks = await fetchOffsets(partitionsWithLeader, LATEST_TIMESTAMP, kafka, 'read_uncommitted');
+  // In this order, neither the high watermark nor a follower seems to be ahead of the leader while
+  // records arrive.
+  const highWatermarks = await fetchOffsets(
+    partitionsWithLeader,
+    LATEST_TIMESTAMP,
+    kafka,
+    'read_uncommitted',
+  );
   const followerRequests = [...groupBy(followerReplicas, ({ nodeId }) => nodeId)].map(
     async ([nodeId, brokerReplicas]) =>
-      [nodeId, await listOffsetsFromLeaders(kafka, brokerReplicas, () => nodeId, LATEST_TIMESTAMP, 'log_end')] as const,
+      [
+        nodeId,
+        await listOffsetsFromLeaders(
+          kafka,
+          brokerReplicas,
+          () => nodeId,
+          LATEST_TIMESTAMP,
+          'log_end',
+        ),
+      ] as const,
   );
   const endOffsetsByFollower = new Map(await Promise.all(followerRequests));
   const leaderEndOffsets = await fetchOffsets(partitionsWithLeader, LATEST_TIMESTAMP, kafka);
-  return partitions.map(({ partitionIndex: partition, leaderId: leader, leaderEpoch, replicaNodes, isrNodes }) => {
-    const key = toPartitionKey({ topic, partition });
-    const replicas = replicaNodes.map((nodeId) => ({
-      nodeId,
-      isInSync: isrNodes.includes(nodeId),
-      endOffset: (nodeId === leader ? leaderEndOffsets : endOffsetsByFollower.get(nodeId))?.get(key) ?? null,
-    }));
-    return { partition, leader, leaderEpoch, highWatermark: highWatermarks.get(key) ?? null, replicas };
-  });
+  return partitions.map(
+    ({ partitionIndex: partition, leaderId: leader, leaderEpoch, replicaNodes, isrNodes }) => {
+      const key = toPartitionKey({ topic, partition });
+      const replicas = replicaNodes.map((nodeId) => ({
+        nodeId,
+        isInSync: isrNodes.includes(nodeId),
+        endOffset:
+          (nodeId === leader ? leaderEndOffsets : endOffsetsByFollower.get(nodeId))?.get(key) ??
+          null,
+      }));
+      return {
+        partition,
+        leader,
+        leaderEpoch,
+        highWatermark: highWatermarks.get(key) ?? null,
+        replicas,
+      };
+    },
+  );
 }
 
 interface PartitionWithLeader extends TopicPartition {
@@ -112,7 +153,11 @@ async function createLeaderLookup(kafka: Kafka, topics?: readonly Topic[]) {
       topics.flatMap(({ name, partitions }) =>
         partitions
           .filter(({ leaderId }) => availableBrokerIds.has(leaderId))
-          .map(({ partitionIndex, leaderId }) => ({ topic: name, partition: partitionIndex, leader: leaderId })),
+          .map(({ partitionIndex, leaderId }) => ({
+            topic: name,
+            partition: partitionIndex,
+            leader: leaderId,
+          })),
       ),
     hasSizes: sizes.size > 0,
     bytesOf: (leader: number, key: string) => sizes.get(leader)?.get(key),
@@ -124,7 +169,14 @@ const fetchOffsets = (
   timestamp: number,
   kafka: Kafka,
   endOffsetKind: EndOffsetKind = 'log_end',
-) => listOffsetsFromLeaders(kafka, partitionsWithLeader, ({ leader }) => leader, timestamp, endOffsetKind);
+) =>
+  listOffsetsFromLeaders(
+    kafka,
+    partitionsWithLeader,
+    ({ leader }) => leader,
+    timestamp,
+    endOffsetKind,
+  );
 
 interface TopicStats {
   readonly startOffsetByPartition: ReadonlyMap<string, number>;
@@ -132,14 +184,18 @@ interface TopicStats {
   readonly retentionConfigsByTopic: Awaited<ReturnType<typeof fetchRetentionConfigs>>;
 }
 
-async function fetchTopicStats(topics: readonly Topic[], leaderLookup: LeaderLookup, kafka: Kafka): Promise<TopicStats> {
+async function fetchTopicStats(
+  topics: readonly Topic[],
+  leaderLookup: LeaderLookup,
+  kafka: Kafka,
+): Promise<TopicStats> {
   const partitionsWithLeader = leaderLookup.partitionsOf(topics);
   const [endOffsetByPartition, retentionConfigsByTopic] = await Promise.all([
     fetchOffsets(partitionsWithLeader, LATEST_TIMESTAMP, kafka),
     fetchRetentionConfigs(topics, kafka),
   ]);
-  // Skips partitions that end at offset 0, because they also start there. This saves requests, since the console lists all topics
-  // every two seconds.
+  // Skips partitions that end at offset 0, because they also start there. This saves requests,
+  // since the console lists all topics every two seconds.
   const partitionsWithWrites = partitionsWithLeader.filter(
     (partition) => endOffsetByPartition.get(toPartitionKey(partition)) !== 0,
   );
@@ -171,11 +227,15 @@ function summarizeTopics(
       bytes += leaderLookup.bytesOf(leaderId, key) ?? 0;
     }
     const partitionsWithoutEndOffset = partitions.filter(
-      ({ partitionIndex }) => !endOffsetByPartition.has(toPartitionKey({ topic: name, partition: partitionIndex })),
+      ({ partitionIndex }) =>
+        !endOffsetByPartition.has(toPartitionKey({ topic: name, partition: partitionIndex })),
     ).length;
     const configs = retentionConfigsByTopic.get(name);
     const replicationFactor = partitions[0]?.replicaNodes.length ?? 0;
-    const [cleanupPolicy = '', retentionMs] = [configs?.get('cleanup.policy'), configs?.get('retention.ms')];
+    const [cleanupPolicy = '', retentionMs] = [
+      configs?.get('cleanup.policy'),
+      configs?.get('retention.ms'),
+    ];
     return {
       name,
       topicId,
@@ -199,9 +259,16 @@ async function fetchRetentionConfigs(
   kafka: Kafka,
 ): Promise<ReadonlyMap<string, ReadonlyMap<string, string>>> {
   const configurationKeys = ['cleanup.policy', 'retention.ms'];
-  const resources = topics.map(({ name }) => ({ resourceType: ConfigResourceType.TOPIC, resourceName: name, configurationKeys }));
+  const resources = topics.map(({ name }) => ({
+    resourceType: ConfigResourceType.TOPIC,
+    resourceName: name,
+    configurationKeys,
+  }));
   const { results } = await kafka.sendToAnyBroker('describeConfigs', { resources });
   return new Map(
-    results.map(({ resourceName, configs }) => [resourceName, new Map(configs.map(({ name, value }) => [name, value ?? '']))]),
+    results.map(({ resourceName, configs }) => [
+      resourceName,
+      new Map(configs.map(({ name, value }) => [name, value ?? ''])),
+    ]),
   );
 }

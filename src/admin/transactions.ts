@@ -1,25 +1,48 @@
-/** Describes transactions, finds those that block read_committed consumers, and aborts transactions. */
+/**
+ * Describes transactions, finds those that block read_committed consumers, and aborts transactions.
+ */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { fetchTopics } from '../client/metadata.ts';
-import { groupByTopic, listOffsetsAtTimestamp, toPartitionKey, type TopicPartition } from '../client/partition-offsets.ts';
+import {
+  groupByTopic,
+  listOffsetsAtTimestamp,
+  toPartitionKey,
+  type TopicPartition,
+} from '../client/partition-offsets.ts';
 import { requestFromEachBroker, throwOnErrorCode } from '../client/refused.ts';
 
-const OPEN_TRANSACTION_STATES = new Set(['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence']);
+const OPEN_TRANSACTION_STATES = new Set([
+  'Ongoing',
+  'PrepareCommit',
+  'PrepareAbort',
+  'PrepareEpochFence',
+]);
 
-export const isTransactionOpen = ({ transactionState }: { readonly transactionState: string }): boolean =>
-  OPEN_TRANSACTION_STATES.has(transactionState);
+export const isTransactionOpen = ({
+  transactionState,
+}: {
+  readonly transactionState: string;
+}): boolean => OPEN_TRANSACTION_STATES.has(transactionState);
 
 /**
- * Returns undefined if no broker knows the transactional id. Asks each broker, because FindCoordinator would create the topic
- * __transaction_state.
+ * Returns undefined if no broker knows the transactional id. Asks each broker, because
+ * FindCoordinator would create the topic __transaction_state.
  */
-export async function findTransaction(transactionalId: string, kafka: Kafka, brokerIds?: readonly number[]) {
+export async function findTransaction(
+  transactionalId: string,
+  kafka: Kafka,
+  brokerIds?: readonly number[],
+) {
   for (const nodeId of brokerIds ?? (await kafka.listBrokerIds())) {
-    const response = await kafka.sendToBroker(nodeId, 'describeTransactions', { transactionalIds: [transactionalId] });
-    const transaction = response.transactionStates.find(({ errorCode }) => errorCode === ErrorCode.NONE);
+    const response = await kafka.sendToBroker(nodeId, 'describeTransactions', {
+      transactionalIds: [transactionalId],
+    });
+    const transaction = response.transactionStates.find(
+      ({ errorCode }) => errorCode === ErrorCode.NONE,
+    );
     if (transaction !== undefined) return { ...transaction, coordinator: nodeId };
   }
   return undefined;
@@ -31,7 +54,10 @@ export interface BlockedPartition extends TopicPartition {
   readonly endOffset: number;
 }
 
-/** Returns the partitions in which consumers with isolation.level=read_committed wait for a transaction. */
+/**
+ * Returns the partitions in which consumers with isolation.level=read_committed wait for a
+ * transaction.
+ */
 export async function findBlockedPartitions(
   partitions: readonly TopicPartition[],
   kafka: Kafka,
@@ -44,13 +70,18 @@ export async function findBlockedPartitions(
     const key = toPartitionKey({ topic, partition });
     const stableOffset = lastStableOffsets.get(key);
     const endOffset = endOffsets.get(key);
-    if (stableOffset === undefined || endOffset === undefined || stableOffset >= endOffset) return [];
+    if (stableOffset === undefined || endOffset === undefined || stableOffset >= endOffset) {
+      return [];
+    }
     return [{ topic, partition, stableOffset, endOffset }];
   });
 }
 
 export interface OpenTransaction {
-  /** Undefined if the transaction has ended in the meantime, or if the leader of the partition does not respond. */
+  /**
+   * Undefined if the transaction has ended in the meantime, or if the leader of the partition does
+   * not respond.
+   */
   readonly producerId: bigint | undefined;
   readonly transaction: Awaited<ReturnType<typeof findTransaction>>;
   readonly blockedPartitions: readonly BlockedPartition[];
@@ -68,21 +99,28 @@ export async function findBlockingTransactions(
   );
   return Promise.all(
     [...partitionsByProducer].map(async ([producerId, producerPartitions]) => {
-      const transaction = producerId === undefined ? undefined : await findTransactionOfProducer(producerId, kafka);
+      const transaction =
+        producerId === undefined ? undefined : await findTransactionOfProducer(producerId, kafka);
       return { producerId, transaction, blockedPartitions: producerPartitions };
     }),
   );
 }
 
-/** Producers of the oldest open transactions, by `toPartitionKey`. Omits leaders that do not respond. */
+/**
+ * Producers of the oldest open transactions, by `toPartitionKey`. Omits leaders that do not
+ * respond.
+ */
 async function findBlockingProducers(
   blockedPartitions: readonly BlockedPartition[],
   kafka: Kafka,
 ): Promise<ReadonlyMap<string, bigint>> {
-  const topics = await fetchTopics(kafka, [...new Set(blockedPartitions.map(({ topic }) => topic))]);
+  const topics = await fetchTopics(kafka, [
+    ...new Set(blockedPartitions.map(({ topic }) => topic)),
+  ]);
   const leaderOf = ({ topic, partition }: BlockedPartition): number =>
-    topics.find(({ name }) => name === topic)?.partitions.find((candidate) => candidate.partitionIndex === partition)?.leaderId ??
-    -1;
+    topics
+      .find(({ name }) => name === topic)
+      ?.partitions.find((candidate) => candidate.partitionIndex === partition)?.leaderId ?? -1;
   const producerIdByPartition = new Map<string, bigint>();
   const partitionsByLeader = groupBy(blockedPartitions, leaderOf);
   await requestFromEachBroker(partitionsByLeader.keys(), async (leader) => {
@@ -91,45 +129,65 @@ async function findBlockingProducers(
       name,
       partitionIndexes: topicPartitions.map(({ partition }) => partition),
     }));
-    const response = await kafka.sendToBroker(leader, 'describeProducers', { topics: requestedTopics });
-    for (const { name, partitions } of response.topics)
+    const response = await kafka.sendToBroker(leader, 'describeProducers', {
+      topics: requestedTopics,
+    });
+    for (const { name, partitions } of response.topics) {
       for (const { partitionIndex, activeProducers } of partitions) {
         const key = toPartitionKey({ topic: name, partition: partitionIndex });
         const lastStableOffset =
-          leaderPartitions.find((blockedPartition) => toPartitionKey(blockedPartition) === key)?.stableOffset ?? -1;
-        // If the first records of a transaction were deleted, it starts before the last stable offset.
+          leaderPartitions.find((blockedPartition) => toPartitionKey(blockedPartition) === key)
+            ?.stableOffset ?? -1;
+        // If the first records of a transaction were deleted, it starts before the last stable
+        // offset.
         const blockingProducer = activeProducers.find(
           ({ currentTxnStartOffset: start }) => start >= 0 && start <= lastStableOffset,
         );
-        if (blockingProducer !== undefined) producerIdByPartition.set(key, blockingProducer.producerId);
+        if (blockingProducer !== undefined) {
+          producerIdByPartition.set(key, blockingProducer.producerId);
+        }
       }
+    }
   });
   return producerIdByPartition;
 }
 
-/** Asks all brokers of the cluster, since any of them may coordinate the transaction. Omits brokers that do not respond. */
+/**
+ * Asks all brokers of the cluster, since any of them may coordinate the transaction. Omits brokers
+ * that do not respond.
+ */
 async function findTransactionOfProducer(producerId: bigint, kafka: Kafka) {
   const { brokers } = await kafka.sendToAnyBroker('metadata', { topics: [] });
   const filters = { stateFilters: [], producerIdFilters: [producerId] };
   for (const { nodeId } of brokers) {
-    const response = await kafka.sendToBroker(nodeId, 'listTransactions', filters).catch(() => undefined);
+    const response = await kafka
+      .sendToBroker(nodeId, 'listTransactions', filters)
+      .catch(() => undefined);
     const [listedTransaction] = response?.transactionStates ?? [];
-    if (listedTransaction !== undefined) return findTransaction(listedTransaction.transactionalId, kafka, [nodeId]);
+    if (listedTransaction !== undefined) {
+      return findTransaction(listedTransaction.transactionalId, kafka, [nodeId]);
+    }
   }
   return undefined;
 }
 
 /**
- * Aborts the open transaction of a producer, and fences the producer. Returns false if there is no open transaction. Works like
- * `fenceProducers` of Kafka's admin client: a new producer epoch ends the transaction of the previous one.
+ * Aborts the open transaction of a producer, and fences the producer. Returns false if there is no
+ * open transaction. Works like `fenceProducers` of Kafka's admin client: a new producer epoch ends
+ * the transaction of the previous one.
  */
 export async function abortTransaction(transactionalId: string, kafka: Kafka): Promise<boolean> {
   const transaction = await findTransaction(transactionalId, kafka);
   if (transaction === undefined || !isTransactionOpen(transaction)) return false;
   const request = { transactionalId, transactionTimeoutMs: 1, producerId: -1n, producerEpoch: -1 };
-  const { errorCode } = await kafka.sendToBroker(transaction.coordinator, 'initProducerId', request);
+  const { errorCode } = await kafka.sendToBroker(
+    transaction.coordinator,
+    'initProducerId',
+    request,
+  );
   // The coordinator writes the abort markers after this response.
-  if (errorCode !== ErrorCode.CONCURRENT_TRANSACTIONS)
+  if (errorCode !== ErrorCode.CONCURRENT_TRANSACTIONS) {
     throwOnErrorCode(`the transaction of ${transactionalId}`, 'was not aborted', errorCode);
+  }
   return true;
 }

@@ -1,7 +1,9 @@
 /**
- * AddOffsetsToTxn, versions 0 to 4: adds the group's partition of `__consumer_offsets` to the transaction.
+ * AddOffsetsToTxn, versions 0 to 4: adds the group's partition of `__consumer_offsets` to the
+ * transaction.
  *
- * Fenced producers get PRODUCER_FENCED from version 2 on, and INVALID_PRODUCER_EPOCH in earlier versions (KIP-588).
+ * Fenced producers get PRODUCER_FENCED from version 2 on, and INVALID_PRODUCER_EPOCH in earlier
+ * versions (KIP-588).
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { OFFSETS_TOPIC } from '../wire/topic-name.ts';
@@ -13,13 +15,22 @@ const FENCED_FROM_VERSION = 2;
 
 export const addOffsetsToTxn: Handler<'addOffsetsToTxn'> = async (request, context) => {
   const { apiVersion, transactions, groups } = context;
-  // Create the topic first, since partitions that this broker does not know get no transaction marker. Offsets that were
-  // committed through another broker would then stay pending.
+  // Create the topic first, since partitions that this broker does not know get no transaction
+  // marker. Offsets that were committed through another broker would then stay pending.
   if (!groups.topic.exists) await groups.topic.coordinatorOf(request.groupId);
   // The controller's reply may precede the topic.
-  if (!groups.topic.exists) await (waitForMetadataCatchUp(context) ?? context.controller.waitUntilPublished?.());
-  if (!groups.topic.exists) return { throttleTimeMs: 0, errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE };
-  const partitions = new Map([[OFFSETS_TOPIC, new Set([groups.topic.partitionOf(request.groupId)])]]);
+  if (!groups.topic.exists) {
+    await (waitForMetadataCatchUp(context) ?? context.controller.waitUntilPublished?.());
+  }
+  if (!groups.topic.exists) {
+    return { throttleTimeMs: 0, errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE };
+  }
+  const partitions = new Map([
+    [OFFSETS_TOPIC, new Set([groups.topic.partitionOf(request.groupId)])],
+  ]);
   const error = await transactions.addPartitions(toTransactionalProducer(request), partitions, 0);
-  return { throttleTimeMs: 0, errorCode: adaptFencingErrorToVersion(error, apiVersion, FENCED_FROM_VERSION) };
+  return {
+    throttleTimeMs: 0,
+    errorCode: adaptFencingErrorToVersion(error, apiVersion, FENCED_FROM_VERSION),
+  };
 };

@@ -1,11 +1,28 @@
-/** AllocateProducerIds, version 0 (KIP-730): allocates a block of producer ids for another broker. Only controllers serve it. */
+/**
+ * AllocateProducerIds, version 0 (KIP-730): allocates a block of producer ids for another broker.
+ * Only controllers serve it.
+ */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
 
-export const allocateProducerIds: Handler<'allocateProducerIds'> = async ({ brokerId, brokerEpoch }, { controller }) => {
+export const allocateProducerIds: Handler<'allocateProducerIds'> = async (
+  { brokerId, brokerEpoch },
+  { controller },
+) => {
   const broker = { brokerId, brokerEpoch: Number(brokerEpoch) };
-  if (!(await controller.submit('isCurrentBroker', broker)))
-    return { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, producerIdStart: 0, producerIdLen: 0 };
+  if (!(await controller.submit('isCurrentBroker', broker))) {
+    return {
+      throttleTimeMs: 0,
+      errorCode: ErrorCode.STALE_BROKER_EPOCH,
+      producerIdStart: 0,
+      producerIdLen: 0,
+    };
+  }
   const { firstProducerId, size } = await controller.submit('allocateProducerIds', broker);
-  return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, producerIdStart: firstProducerId, producerIdLen: size };
+  return {
+    throttleTimeMs: 0,
+    errorCode: ErrorCode.NONE,
+    producerIdStart: firstProducerId,
+    producerIdLen: size,
+  };
 };

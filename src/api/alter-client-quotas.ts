@@ -1,8 +1,8 @@
 /**
  * AlterClientQuotas, versions 0 and 1 (KIP-546): sets the limits of users, clients and addresses.
  *
- * Limits of users and clients are in force when the response is sent. Limits of addresses take effect once their host names are
- * resolved.
+ * Limits of users and clients are in force when the response is sent. Limits of addresses take
+ * effect once their host names are resolved.
  */
 import type { RequestContext, Handler, Request } from './context.ts';
 
@@ -10,11 +10,18 @@ export const alterClientQuotas: Handler<'alterClientQuotas'> = async (request, c
   const unknownHosts = await findUnresolvableHosts(request, context);
   return {
     throttleTimeMs: 0,
-    entries: await context.controller.submit('alterClientQuotas', { ...request, unknownHosts }, context),
+    entries: await context.controller.submit(
+      'alterClientQuotas',
+      { ...request, unknownHosts },
+      context,
+    ),
   };
 };
 
-/** Finds host names that do not resolve. Quotas of addresses may contain host names instead of addresses. */
+/**
+ * Finds host names that do not resolve. Quotas of addresses may contain host names instead of
+ * addresses.
+ */
 async function findUnresolvableHosts(
   { entries }: Request<'alterClientQuotas'>,
   context: RequestContext,
@@ -28,6 +35,8 @@ async function findUnresolvableHosts(
       () => false,
       () => true,
     );
-  const unresolvableHosts = await Promise.all([...hosts].map(async (host) => ((await isUnresolvable(host)) ? [host] : [])));
+  const unresolvableHosts = await Promise.all(
+    [...hosts].map(async (host) => ((await isUnresolvable(host)) ? [host] : [])),
+  );
   return new Set(unresolvableHosts.flat());
 }

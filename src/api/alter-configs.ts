@@ -1,6 +1,6 @@
 /**
- * AlterConfigs, versions 0 to 2: replaces all configs of a resource. A config that is missing from the request returns to its
- * default.
+ * AlterConfigs, versions 0 to 2: replaces all configs of a resource. A config that is missing from
+ * the request returns to its default.
  *
  * IncrementalAlterConfigs replaces this API (KIP-339) and has the same rules and errors.
  */

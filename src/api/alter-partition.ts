@@ -1,8 +1,14 @@
-/** AlterPartition, versions 2 and 3 (KIP-497, KIP-903): a leader reports changes of its ISRs. Only controllers serve it. */
+/**
+ * AlterPartition, versions 2 and 3 (KIP-497, KIP-903): a leader reports changes of its ISRs. Only
+ * controllers serve it.
+ */
 import type { Handler } from './context.ts';
 
 export const alterPartition: Handler<'alterPartition'> = (request, { apiVersion, controller }) =>
-  controller.submit('alterPartition', apiVersion >= 3 ? request : { ...request, topics: request.topics.map(withEpochs) });
+  controller.submit(
+    'alterPartition',
+    apiVersion >= 3 ? request : { ...request, topics: request.topics.map(withEpochs) },
+  );
 
 type Topic = Parameters<Handler<'alterPartition'>>[0]['topics'][number];
 

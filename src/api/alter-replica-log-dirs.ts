@@ -1,13 +1,15 @@
 /**
- * AlterReplicaLogDirs, versions 1 and 2 (KIP-113): moves replicas of this broker to other log directories while they are in use.
+ * AlterReplicaLogDirs, versions 1 and 2 (KIP-113): moves replicas of this broker to other log
+ * directories while they are in use.
  *
- * - The response is sent when the moves have started. DescribeLogDirs shows their progress. A request for the current directory
- *   cancels a move.
- * - If this broker does not host the partition, it remembers the directory and later creates the replica there. The response is
- *   REPLICA_NOT_AVAILABLE if another broker hosts the partition, and UNKNOWN_TOPIC_OR_PARTITION otherwise.
+ * - The response is sent when the moves have started. DescribeLogDirs shows their progress. A
+ *   request for the current directory cancels a move.
+ * - If this broker does not host the partition, it remembers the directory and later creates the
+ *   replica there. The response is REPLICA_NOT_AVAILABLE if another broker hosts the partition, and
+ *   UNKNOWN_TOPIC_OR_PARTITION otherwise.
  * - A cordoned directory is refused with INVALID_REPLICA_ASSIGNMENT (KIP-1066).
- * - Paths must be equal to those in DescribeLogDirs. Other paths get LOG_DIR_NOT_FOUND. If a partition is repeated, its last
- *   directory applies.
+ * - Paths must be equal to those in DescribeLogDirs. Other paths get LOG_DIR_NOT_FOUND. If a
+ *   partition is repeated, its last directory applies.
  */
 import { getOrAdd } from '../basics/map-entries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -27,11 +29,15 @@ export const alterReplicaLogDirs: Handler<'alterReplicaLogDirs'> = async (reques
   return { throttleTimeMs: 0, results };
 };
 
-function groupPathsByTopic({ dirs }: Request<'alterReplicaLogDirs'>): Map<string, Map<number, string>> {
+function groupPathsByTopic({
+  dirs,
+}: Request<'alterReplicaLogDirs'>): Map<string, Map<number, string>> {
   const pathsByTopic = new Map<string, Map<number, string>>();
   for (const { path, topics: directoryTopics } of dirs) {
     for (const { name, partitions } of directoryTopics) {
-      for (const index of partitions) getOrAdd(pathsByTopic, name, () => new Map()).set(index, path);
+      for (const index of partitions) {
+        getOrAdd(pathsByTopic, name, () => new Map()).set(index, path);
+      }
     }
   }
   return pathsByTopic;

@@ -1,7 +1,9 @@
 /**
- * ApiVersions, versions 0 to 5 (KIP-35, KIP-511, KIP-584): returns the supported APIs, and the supported and finalized features.
+ * ApiVersions, versions 0 to 5 (KIP-35, KIP-511, KIP-584): returns the supported APIs, and the
+ * supported and finalized features.
  *
- * - From version 3 on, clients send the name and version of their software. If these are malformed, the error is INVALID_REQUEST.
+ * - From version 3 on, clients send the name and version of their software. If these are malformed,
+ *   the error is INVALID_REQUEST.
  * - Features with a minimum level of 0 are listed from version 4 on.
  * - The dispatch handles requests of unknown versions itself, and responds in version 0.
  */
@@ -25,14 +27,23 @@ export const apiVersions: Handler<'apiVersions'> = (request, context) => {
   }
   const routingError = apiVersion >= 5 ? checkRouting(request, context) : ErrorCode.NONE;
   if (routingError !== ErrorCode.NONE) return { errorCode: routingError, apiKeys: [] };
-  return { errorCode: ErrorCode.NONE, apiKeys: context.advertisedApis(), ...buildFeatureFields(context) };
+  return {
+    errorCode: ErrorCode.NONE,
+    apiKeys: context.advertisedApis(),
+    ...buildFeatureFields(context),
+  };
 };
 
 /** A client may name both the cluster and the node that it expects, or neither. */
-function checkRouting({ clusterId, nodeId }: Request<'apiVersions'>, context: RequestContext): ErrorCode {
+function checkRouting(
+  { clusterId, nodeId }: Request<'apiVersions'>,
+  context: RequestContext,
+): ErrorCode {
   if (clusterId === null && nodeId === NO_BROKER) return ErrorCode.NONE;
   if (clusterId === null || nodeId === NO_BROKER) return ErrorCode.INVALID_REQUEST;
-  return clusterId === context.clusterId && nodeId === context.nodeId ? ErrorCode.NONE : ErrorCode.REBOOTSTRAP_REQUIRED;
+  return clusterId === context.clusterId && nodeId === context.nodeId
+    ? ErrorCode.NONE
+    : ErrorCode.REBOOTSTRAP_REQUIRED;
 }
 
 /** With ZooKeeper, the features have their first epoch, or none. */
@@ -47,7 +58,11 @@ function buildFeatureFields(context: RequestContext) {
     ([, { min, max }]) => max > 0 && (min > 0 || context.apiVersion >= 4),
   );
   return {
-    supportedFeatures: supportedRanges.map(([name, { min, max }]) => ({ name, minVersion: min, maxVersion: max })),
+    supportedFeatures: supportedRanges.map(([name, { min, max }]) => ({
+      name,
+      minVersion: min,
+      maxVersion: max,
+    })),
     finalizedFeaturesEpoch: getFinalizedFeaturesEpoch(context),
     finalizedFeatures: context
       .finalizedFeatures()

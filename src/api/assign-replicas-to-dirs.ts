@@ -1,17 +1,31 @@
-/** AssignReplicasToDirs, version 0 (KIP-858): a broker reports the directories of its replicas. Only controllers serve it. */
+/**
+ * AssignReplicasToDirs, version 0 (KIP-858): a broker reports the directories of its replicas. Only
+ * controllers serve it.
+ */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
 
-export const assignReplicasToDirs: Handler<'assignReplicasToDirs'> = async (request, { controller }) => {
+export const assignReplicasToDirs: Handler<'assignReplicasToDirs'> = async (
+  request,
+  { controller },
+) => {
   const { brokerId, directories } = request;
-  if (!(await controller.submit('isCurrentBroker', { brokerId, brokerEpoch: Number(request.brokerEpoch) })))
+  if (
+    !(await controller.submit('isCurrentBroker', {
+      brokerId,
+      brokerEpoch: Number(request.brokerEpoch),
+    }))
+  ) {
     return { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, directories: [] };
+  }
   const assignments = directories.flatMap(({ id, topics }) =>
     topics.flatMap(({ topicId, partitions }) =>
       partitions.map(({ partitionIndex }) => ({ topicId, partitionIndex, directoryId: id })),
     ),
   );
-  const errors = (await controller.submit('assignReplicasToDirs', { brokerId, assignments })).values();
+  const errors = (
+    await controller.submit('assignReplicasToDirs', { brokerId, assignments })
+  ).values();
   const directoryResults = directories.map(({ id, topics }) => ({
     id,
     topics: topics.map(({ topicId, partitions }) => ({

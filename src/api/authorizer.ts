@@ -1,11 +1,19 @@
 /** The interface of the authorizer, which allows or denies operations. */
-import type { AclOperation, AuthorizationDenial, AuthorizationLogContext, ResourceType } from '../wire/acl.ts';
+import type {
+  AclOperation,
+  AuthorizationDenial,
+  AuthorizationLogContext,
+  ResourceType,
+} from '../wire/acl.ts';
 import type { Requester } from '../wire/requester.ts';
 
 export interface Authorizer {
   /** If true, every request is allowed, and the other methods are not called. */
   readonly allowsAll: boolean;
-  /** Returns the `names` on which the operation is allowed. The audit log shows how often a name is repeated. */
+  /**
+   * Returns the `names` on which the operation is allowed. The audit log shows how often a name is
+   * repeated.
+   */
   filterAllowed(
     requester: Requester,
     operation: AclOperation,
@@ -13,7 +21,9 @@ export interface Authorizer {
     names: readonly string[],
     auditInfo?: AuthorizationLogContext,
   ): ReadonlySet<string>;
-  /** Whether the requester may perform the operation on at least one resource of the type (KIP-679). */
+  /**
+   * Whether the requester may perform the operation on at least one resource of the type (KIP-679).
+   */
   allowsAny(
     requester: Requester,
     operation: AclOperation,

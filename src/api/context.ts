@@ -1,8 +1,8 @@
 /**
  * The services and request data that handlers use.
  *
- * Apart from `src/wire`, handlers import only this file. It declares what they need from other folders, and
- * `src/broker/composition.ts` provides the implementations.
+ * Apart from `src/wire`, handlers import only this file. It declares what they need from other
+ * folders, and `src/broker/composition.ts` provides the implementations.
  */
 import type { LoggerName } from '../config/logger-names.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
@@ -34,8 +34,16 @@ import type { WorkThread } from '../world/work-thread.ts';
 import type { Requester } from '../wire/requester.ts';
 import type { Authorizer } from './authorizer.ts';
 
-export type { ProducerIdentity, TransactionalProducer } from '../host/transactions/transaction-coordinator.ts';
-export type { VerificationResult, VerificationSupport } from '../host/transactions/transaction-verifier.ts';
+export type {
+  ProducerIdentity,
+  TransactionalProducer,
+} from '../host/transactions/transaction-coordinator.ts';
+
+export type {
+  VerificationResult,
+  VerificationSupport,
+} from '../host/transactions/transaction-verifier.ts';
+
 export type { QuorumApi, ReplicaProgress } from '../host/quorum/quorum-service.ts';
 export type { TopicPartitions } from '../machine/transaction/transaction.ts';
 export type { AppendResult, ReadBound } from '../log/log-contract.ts';
@@ -45,6 +53,7 @@ export type { RackAwareClient } from '../partition/nearest-replica.ts';
 export type { OffsetLookupResult } from '../partition/offset-lookup.ts';
 export type { Partition, PartitionAppendOptions } from '../partition/partition.ts';
 export type { PartitionOrError } from '../partition/partition-read.ts';
+
 export type {
   Acknowledgement as ShareAcknowledgement,
   FetchedSharePartition as FetchedShare,
@@ -65,16 +74,31 @@ export interface ConnectionInfo {
   readonly serverName?: string | undefined;
   /** True when the connection is closed. Requests that wait on its behalf can then be dropped. */
   readonly closed: boolean;
-  /** Calls `listener` when the connection closes, or immediately if it is already closed. The returned function unregisters `listener`. */
+  /**
+   * Calls `listener` when the connection closes, or immediately if it is already closed. The
+   * returned function unregisters `listener`.
+   */
   onClosed(listener: () => void): () => void;
-  /** The name and version of the client's software, which clients send from ApiVersions version 3 on (KIP-511). */
+  /**
+   * The name and version of the client's software, which clients send from ApiVersions version 3 on
+   * (KIP-511).
+   */
   clientSoftwareName: string;
   clientSoftwareVersion: string;
-  /** The work that the client's compressed batches have caused. If absent, no batch waits for a worker thread. */
+  /**
+   * The work that the client's compressed batches have caused. If absent, no batch waits for a
+   * worker thread.
+   */
   readonly eventLoopWork?: EventLoopBudget | undefined;
-  /** Lets the next Produce request start before the latest one is answered. Call it once that one has appended its batches. */
+  /**
+   * Lets the next Produce request start before the latest one is answered. Call it once that one
+   * has appended its batches.
+   */
   startNextProduce?(isIdempotent?: boolean): void;
-  /** Tells the connection that a fault keeps this request's response back, so that a shutdown sends no timeout in its place. */
+  /**
+   * Tells the connection that a fault keeps this request's response back, so that a shutdown sends
+   * no timeout in its place.
+   */
   withholdResponse?(correlationId: number): void;
   /** Set only during SASL authentication. */
   readonly authentication?: Authentication | undefined;
@@ -100,32 +124,50 @@ export interface Endpoint {
 export interface LoggerLevels {
   getLogger(name: LoggerName): { warn(message: string): void };
   getLevels(): ReadonlyMap<string, string>;
-  /** Changes a level. Null restores the level of the parent logger. The controller has already validated names and levels. */
+  /**
+   * Changes a level. Null restores the level of the parent logger. The controller has already
+   * validated names and levels.
+   */
   setLevel(name: string, level: string | null): void;
 }
 
 /** Receives client metrics (KIP-714). */
 export interface ClientMetrics {
-  subscribe(request: Request<'getTelemetrySubscriptions'>, context: RequestContext): Response<'getTelemetrySubscriptions'>;
+  subscribe(
+    request: Request<'getTelemetrySubscriptions'>,
+    context: RequestContext,
+  ): Response<'getTelemetrySubscriptions'>;
   push(request: Request<'pushTelemetry'>, context: RequestContext): Response<'pushTelemetry'>;
 }
 
-/** Checks the schema ids in records, for topics with `confluent.key.schema.validation` or `confluent.value.schema.validation`. */
+/**
+ * Checks the schema ids in records, for topics with `confluent.key.schema.validation` or
+ * `confluent.value.schema.validation`.
+ */
 export interface SchemaValidation {
   /** Undefined if the topic does not validate schema ids. */
   getRecordCheck(topic: string): RecordCheck | undefined;
-  /** Undefined if `getRecordCheck` knows all schemas for these topics. Otherwise reads them, and resolves with any failure. */
+  /**
+   * Undefined if `getRecordCheck` knows all schemas for these topics. Otherwise reads them, and
+   * resolves with any failure.
+   */
   readSchemas(topics: readonly string[]): Promise<string | undefined> | undefined;
 }
 
-/** A release that this broker imitates, possibly the newest: everything in which its responses differ from today's. */
+/**
+ * A release that this broker imitates, possibly the newest: everything in which its responses
+ * differ from today's.
+ */
 export interface OlderRelease {
   /** For example `kafka:2.8`. */
   readonly name: string;
   /** The versions that are served, with their codecs. */
   readonly apis: ServedApis;
   readonly advertisedApis: ReturnType<BrokerServices['advertisedApis']>;
-  /** In a cluster: the versions in which brokers forward requests of clients and of their own to the controller. */
+  /**
+   * In a cluster: the versions in which brokers forward requests of clients and of their own to the
+   * controller.
+   */
   readonly forwardedApis: ServedApis;
   /** Whether its brokers used ZooKeeper, not KRaft. */
   readonly hasZooKeeper: boolean;
@@ -170,17 +212,26 @@ export interface BrokerServices {
   readonly image: MetadataImage;
   /** The active controller, which runs on this node or another node. */
   readonly controller: Controller & Metadata;
-  /** True for a controller listener. Brokers validate changes to their own configs before they forward them. */
+  /**
+   * True for a controller listener. Brokers validate changes to their own configs before they
+   * forward them.
+   */
   readonly isControllerListener?: boolean | undefined;
   /** Answers the voters and observers of the metadata log. Only for a controller listener. */
   readonly quorum?: QuorumService | undefined;
-  /** Handles a request from an Envelope. Resolves with the response, or the Envelope's error. Only for a controller listener. */
+  /**
+   * Handles a request from an Envelope. Resolves with the response, or the Envelope's error. Only
+   * for a controller listener.
+   */
   handleForwardedRequest?(
     requestData: Buffer,
     forwardedBy: ForwardedCaller,
     connection: ConnectionInfo,
   ): Promise<Buffer | ErrorCode>;
-  /** The endpoints of the controllers, as the client of this connection can reach them. This node comes first. */
+  /**
+   * The endpoints of the controllers, as the client of this connection can reach them. This node
+   * comes first.
+   */
   getControllerEndpoints(connection: ConnectionInfo): readonly Endpoint[];
   readonly quotas: ClientQuotas;
   /** `validation` is undefined unless a topic validates schema ids. */
@@ -198,11 +249,17 @@ export interface BrokerServices {
   readonly transactions: TransactionCoordinator;
   readonly transactionVerifier: TransactionVerifier;
   readonly transactionMarkers: TransactionMarkers;
-  /** The coordinator for the partitions of `__share_group_state` that this broker leads. Its code is loaded on first use. */
+  /**
+   * The coordinator for the partitions of `__share_group_state` that this broker leads. Its code is
+   * loaded on first use.
+   */
   loadShareCoordinator(): Promise<ShareCoordinator>;
   /** Settings for creating `__share_group_state`, without the coordinator's code. */
   shareStateTopic(): InternalTopic;
-  /** Reads and writes the state of share groups, on this broker or another broker. Its code is loaded on first use. */
+  /**
+   * Reads and writes the state of share groups, on this broker or another broker. Its code is
+   * loaded on first use.
+   */
   loadSharePersister(): Promise<SharePersister>;
   /** Delivers records to share groups. Its code is loaded on first use. */
   loadSharePartitions(): Promise<SharePartitions>;
@@ -219,7 +276,11 @@ export interface BrokerServices {
   /** Undefined unless the broker imitates an older release. */
   readonly olderRelease?: OlderRelease | undefined;
   /** The APIs that ApiVersions returns. They are computed from the handler table. */
-  advertisedApis(): readonly { readonly apiKey: number; readonly minVersion: number; readonly maxVersion: number }[];
+  advertisedApis(): readonly {
+    readonly apiKey: number;
+    readonly minVersion: number;
+    readonly maxVersion: number;
+  }[];
 }
 
 export interface RequestContext extends BrokerServices {
@@ -227,10 +288,16 @@ export interface RequestContext extends BrokerServices {
   readonly correlationId: number;
   readonly clientId: string | null;
   readonly connection: ConnectionInfo;
-  /** The client that sent the request. For a forwarded request, this is the client of the forwarding broker (KIP-590). */
+  /**
+   * The client that sent the request. For a forwarded request, this is the client of the forwarding
+   * broker (KIP-590).
+   */
   readonly requester: Requester;
   readonly principal: Requester['principal'];
-  /** Charges the client's quotas; undefined if there are no quotas. The client is muted for the response's `throttleTimeMs`. */
+  /**
+   * Charges the client's quotas; undefined if there are no quotas. The client is muted for the
+   * response's `throttleTimeMs`.
+   */
   readonly quotaCharge?: RequestQuotaUsage | undefined;
 }
 
@@ -242,4 +309,7 @@ export type Reply<N extends ApiName> = Response<N> | typeof NO_REPLY;
 export type { Request, Response };
 
 /** Handles a request. Returns a promise only if the response has to wait. */
-export type Handler<N extends ApiName> = (request: Request<N>, context: RequestContext) => Reply<N> | Promise<Reply<N>>;
+export type Handler<N extends ApiName> = (
+  request: Request<N>,
+  context: RequestContext,
+) => Reply<N> | Promise<Reply<N>>;

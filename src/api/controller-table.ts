@@ -1,4 +1,7 @@
-/** The handlers of a controller listener: for voters, brokers, forwarded requests, and tools with `--bootstrap-controller`. */
+/**
+ * The handlers of a controller listener: for voters, brokers, forwarded requests, and tools with
+ * `--bootstrap-controller`.
+ */
 import { SERVER_APIS } from '../wire/generated/server-apis.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { allocateProducerIds } from './allocate-producer-ids.ts';
@@ -45,7 +48,10 @@ const APIS_SHARED_WITH_BROKERS: readonly ApiName[] = [
   'updateFeatures',
 ];
 
-/** APIs that nodes need to start, and to keep their partitions available. All others are those of administrators. */
+/**
+ * APIs that nodes need to start, and to keep their partitions available. All others are those of
+ * administrators.
+ */
 const INTER_NODE_APIS: ReadonlySet<string> = new Set<ApiName>([
   'allocateProducerIds',
   'alterPartition',
@@ -67,13 +73,17 @@ const INTER_NODE_APIS: ReadonlySet<string> = new Set<ApiName>([
   'vote',
 ]);
 
-const EMPTY_HANDLER_TABLE = Object.fromEntries(Object.keys(SERVER_APIS).map((name) => [name, null])) as {
+const EMPTY_HANDLER_TABLE = Object.fromEntries(
+  Object.keys(SERVER_APIS).map((name) => [name, null]),
+) as {
   readonly [N in ApiName]: null;
 };
 
 export const CONTROLLER_HANDLERS: HandlerTable = {
   ...EMPTY_HANDLER_TABLE,
-  ...(Object.fromEntries(APIS_SHARED_WITH_BROKERS.map((name) => [name, HANDLERS[name]])) as Partial<HandlerTable>),
+  ...(Object.fromEntries(
+    APIS_SHARED_WITH_BROKERS.map((name) => [name, HANDLERS[name]]),
+  ) as Partial<HandlerTable>),
   allocateProducerIds,
   alterPartition,
   assignReplicasToDirs,
@@ -90,7 +100,10 @@ export const CONTROLLER_HANDLERS: HandlerTable = {
   vote: createQuorumHandler('vote'),
 };
 
-/** Makes the requests of administrators wait for the promise that `waitIfNeeded` returns, if it returns one. */
+/**
+ * Makes the requests of administrators wait for the promise that `waitIfNeeded` returns, if it
+ * returns one.
+ */
 export function withDelayedAdministration(
   handlers: HandlerTable,
   waitIfNeeded: () => Promise<unknown> | undefined,
@@ -101,6 +114,9 @@ export function withDelayedAdministration(
       waitIfNeeded()?.then(() => handler(request, context)) ?? handler(request, context);
   const entries = Object.entries(handlers) as [ApiName, Handler<ApiName> | null][];
   return Object.fromEntries(
-    entries.map(([name, handler]) => [name, handler === null || INTER_NODE_APIS.has(name) ? handler : withDelay(handler)]),
+    entries.map(([name, handler]) => [
+      name,
+      handler === null || INTER_NODE_APIS.has(name) ? handler : withDelay(handler),
+    ]),
   ) as unknown as HandlerTable;
 }

@@ -1,6 +1,6 @@
 /**
- * DeleteAcls, versions 1 to 3 (KIP-140): removes the ACLs that match the filters. If no authorizer is configured, each filter
- * gets SECURITY_DISABLED.
+ * DeleteAcls, versions 1 to 3 (KIP-140): removes the ACLs that match the filters. If no authorizer
+ * is configured, each filter gets SECURITY_DISABLED.
  *
  * If a field has the value 0 (UNKNOWN), the connection is closed, as in Apache Kafka.
  */
@@ -19,7 +19,11 @@ export const deleteAcls: Handler<'deleteAcls'> = (request, context) => {
     ]);
   }
   if (context.authorizer === undefined) {
-    const result = { errorCode: ErrorCode.SECURITY_DISABLED, errorMessage: NO_AUTHORIZER_MESSAGE, matchingAcls: [] };
+    const result = {
+      errorCode: ErrorCode.SECURITY_DISABLED,
+      errorMessage: NO_AUTHORIZER_MESSAGE,
+      matchingAcls: [],
+    };
     return { throttleTimeMs: 0, filterResults: filters.map(() => result) };
   }
   const pendingResults = context.controller.submit('deleteAcls', request, context);

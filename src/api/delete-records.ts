@@ -1,10 +1,13 @@
 /**
- * DeleteRecords, versions 0 to 2 (KIP-107): raises the log start offset. -1 stands for the high watermark.
+ * DeleteRecords, versions 0 to 2 (KIP-107): raises the log start offset. -1 stands for the high
+ * watermark.
  *
- * - An offset above the high watermark or below 0 gets OFFSET_OUT_OF_RANGE. An offset below the log start offset changes nothing.
- * - A topic whose only cleanup policy is compact gets POLICY_VIOLATION. An internal topic gets INVALID_TOPIC_EXCEPTION.
- * - The response is sent once all live replicas start at the offset. If that takes longer than timeoutMs, the error is
- *   REQUEST_TIMED_OUT.
+ * - An offset above the high watermark or below 0 gets OFFSET_OUT_OF_RANGE. An offset below the log
+ *   start offset changes nothing.
+ * - A topic whose only cleanup policy is compact gets POLICY_VIOLATION. An internal topic gets
+ *   INVALID_TOPIC_EXCEPTION.
+ * - The response is sent once all live replicas start at the offset. If that takes longer than
+ *   timeoutMs, the error is REQUEST_TIMED_OUT.
  * - The low watermark is the lowest log start offset among the live replicas.
  */
 import { mapStepwise } from '../basics/stepwise.ts';
@@ -17,18 +20,35 @@ import { createTimeSlicedHandler } from './shared/sliced.ts';
 export const deleteRecords = createTimeSlicedHandler<'deleteRecords'>(function* (request, context) {
   const pendingDeletions: Promise<void>[] = [];
   const topics = [];
-  for (const { name, partitions } of mergeDuplicateTopics(request.topics, 'partitions', ({ partitionIndex }) => partitionIndex)) {
+  for (const { name, partitions } of mergeDuplicateTopics(
+    request.topics,
+    'partitions',
+    ({ partitionIndex }) => partitionIndex,
+  )) {
     const partitionResults = yield* mapStepwise(partitions, ({ partitionIndex, offset }) =>
-      deletePartitionRecords(name, partitionIndex, Number(offset), request.timeoutMs, context, pendingDeletions),
+      deletePartitionRecords(
+        name,
+        partitionIndex,
+        Number(offset),
+        request.timeoutMs,
+        context,
+        pendingDeletions,
+      ),
     );
     topics.push({ name, partitions: partitionResults });
   }
   const response = { throttleTimeMs: 0, topics };
-  return pendingDeletions.length === 0 ? response : Promise.all(pendingDeletions).then(() => response);
+  return pendingDeletions.length === 0
+    ? response
+    : Promise.all(pendingDeletions).then(() => response);
 });
 
-type MutablePartitionResult = { -readonly [K in keyof DeleteRecordsPartitionResult]: DeleteRecordsPartitionResult[K] };
-type DeleteRecordsPartitionResult = Response<'deleteRecords'>['topics'][number]['partitions'][number];
+type MutablePartitionResult = {
+  -readonly [K in keyof DeleteRecordsPartitionResult]: DeleteRecordsPartitionResult[K];
+};
+
+type DeleteRecordsPartitionResult =
+  Response<'deleteRecords'>['topics'][number]['partitions'][number];
 
 function deletePartitionRecords(
   topic: string,
@@ -39,17 +59,29 @@ function deletePartitionRecords(
   pendingDeletions: Promise<void>[],
 ): MutablePartitionResult {
   const partition = findHostedPartitionOrError(topic, partitionIndex, context);
-  if (typeof partition === 'number') return { partitionIndex, lowWatermark: -1, errorCode: partition };
-  const errorCode = partition.isInternal ? ErrorCode.INVALID_TOPIC_EXCEPTION : partition.deleteRecordsBefore(offset);
+  if (typeof partition === 'number') {
+    return { partitionIndex, lowWatermark: -1, errorCode: partition };
+  }
+  const errorCode = partition.isInternal
+    ? ErrorCode.INVALID_TOPIC_EXCEPTION
+    : partition.deleteRecordsBefore(offset);
   if (errorCode !== ErrorCode.NONE) return { partitionIndex, lowWatermark: -1, errorCode };
-  const result: MutablePartitionResult = { partitionIndex, lowWatermark: partition.lowWatermark, errorCode };
+  const result: MutablePartitionResult = {
+    partitionIndex,
+    lowWatermark: partition.lowWatermark,
+    errorCode,
+  };
   const startOffset = offset < 0 ? partition.log.logStartOffset : offset;
-  if (partition.lowWatermark < startOffset)
+  if (partition.lowWatermark < startOffset) {
     pendingDeletions.push(waitForLowWatermark(partition, startOffset, timeoutMs, context, result));
+  }
   return result;
 }
 
-/** Resolves when all live replicas start at `startOffset`, or when the wait fails. In that case, `answer` contains the error. */
+/**
+ * Resolves when all live replicas start at `startOffset`, or when the wait fails. In that case,
+ * `answer` contains the error.
+ */
 function waitForLowWatermark(
   partition: Partition,
   startOffset: number,
@@ -67,7 +99,9 @@ function waitForLowWatermark(
       result.lowWatermark = error === ErrorCode.NONE ? partition.lowWatermark : -1;
       resolve();
     };
-    const deadline = context.partitions.deadlines.after(timeoutMs, () => finish(ErrorCode.REQUEST_TIMED_OUT));
+    const deadline = context.partitions.deadlines.after(timeoutMs, () =>
+      finish(ErrorCode.REQUEST_TIMED_OUT),
+    );
     partition.onLowWatermarkReached(startOffset, finish);
   });
 }

@@ -1,6 +1,6 @@
 /**
- * DescribeAcls, versions 1 to 3 (KIP-140): returns the ACLs that match a filter, grouped by resource. If no authorizer is
- * configured, the error is SECURITY_DISABLED.
+ * DescribeAcls, versions 1 to 3 (KIP-140): returns the ACLs that match a filter, grouped by
+ * resource. If no authorizer is configured, the error is SECURITY_DISABLED.
  *
  * If a field has the value 0 (UNKNOWN), the connection is closed, as in Apache Kafka.
  */
@@ -18,17 +18,31 @@ export const describeAcls: Handler<'describeAcls'> = (filter, { authorizer, imag
   ]);
   if (authorizer === undefined) {
     const errorMessage = 'No Authorizer is configured on the broker';
-    return { throttleTimeMs: 0, errorCode: ErrorCode.SECURITY_DISABLED, errorMessage, resources: [] };
+    return {
+      throttleTimeMs: 0,
+      errorCode: ErrorCode.SECURITY_DISABLED,
+      errorMessage,
+      resources: [],
+    };
   }
-  const matchingAcls = [...image.acls.values()].filter((acl) => matchesFilter(acl, filter)).sort(compareAcls);
-  return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: '', resources: groupAclsByResource(matchingAcls) };
+  const matchingAcls = [...image.acls.values()]
+    .filter((acl) => matchesFilter(acl, filter))
+    .sort(compareAcls);
+  return {
+    throttleTimeMs: 0,
+    errorCode: ErrorCode.NONE,
+    errorMessage: '',
+    resources: groupAclsByResource(matchingAcls),
+  };
 };
 
 type AccessControlEntry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>;
 
 /** Groups ACLs by resource. The ACLs are sorted, so those of one resource are adjacent. */
 function groupAclsByResource(acls: readonly Acl[]) {
-  const resources: (Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'> & { readonly acls: AccessControlEntry[] })[] = [];
+  const resources: (Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'> & {
+    readonly acls: AccessControlEntry[];
+  })[] = [];
   for (const { resourceType, resourceName, patternType, ...entryFields } of acls) {
     const { principal, host, operation, permissionType } = entryFields;
     const lastResource = resources.at(-1);
@@ -37,9 +51,11 @@ function groupAclsByResource(acls: readonly Acl[]) {
       lastResource?.resourceType === resourceType &&
       lastResource.resourceName === resourceName &&
       lastResource.patternType === patternType
-    )
+    ) {
       lastResource.acls.push(entry);
-    else resources.push({ resourceType, resourceName, patternType, acls: [entry] });
+    } else {
+      resources.push({ resourceType, resourceName, patternType, acls: [entry] });
+    }
   }
   return resources;
 }

@@ -1,7 +1,9 @@
 /**
- * DescribeClientQuotas, versions 0 and 1 (KIP-546): returns the quotas of the users, clients and addresses that match a filter.
+ * DescribeClientQuotas, versions 0 and 1 (KIP-546): returns the quotas of the users, clients and
+ * addresses that match a filter.
  *
- * - An empty filter matches all entities. `isStrict` excludes entities that have components which the filter does not name.
+ * - An empty filter matches all entities. `isStrict` excludes entities that have components which
+ *   the filter does not name.
  * - Entries, components and values are in the order of Apache Kafka's hash maps.
  * - If the filter is invalid, the whole request fails and `entries` is null.
  */
@@ -21,9 +23,15 @@ interface FilterProblem {
   readonly errorMessage: string;
 }
 
-const toInvalidRequestProblem = (errorMessage: string): FilterProblem => ({ errorCode: ErrorCode.INVALID_REQUEST, errorMessage });
+const toInvalidRequestProblem = (errorMessage: string): FilterProblem => ({
+  errorCode: ErrorCode.INVALID_REQUEST,
+  errorMessage,
+});
 
-export const describeClientQuotas: Handler<'describeClientQuotas'> = ({ components, strict: isStrict }, { image }) => {
+export const describeClientQuotas: Handler<'describeClientQuotas'> = (
+  { components, strict: isStrict },
+  { image },
+) => {
   const problem = findFilterProblem(components);
   if (problem !== undefined) return { throttleTimeMs: 0, ...problem, entries: null };
   return {
@@ -38,10 +46,16 @@ function findFilterProblem(components: readonly FilterComponent[]): FilterProble
   const seenEntityTypes = new Set<string>();
   for (const { entityType, matchType, match } of components) {
     if (entityType === '') return toInvalidRequestProblem('Invalid empty entity type.');
-    if (seenEntityTypes.has(entityType))
-      return toInvalidRequestProblem(`Entity type ${entityType} cannot appear more than once in the filter.`);
+    if (seenEntityTypes.has(entityType)) {
+      return toInvalidRequestProblem(
+        `Entity type ${entityType} cannot appear more than once in the filter.`,
+      );
+    }
     if (!ENTITY_TYPES.includes(entityType)) {
-      return { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage: `Unsupported entity type ${entityType}` };
+      return {
+        errorCode: ErrorCode.UNSUPPORTED_VERSION,
+        errorMessage: `Unsupported entity type ${entityType}`,
+      };
     }
     const mismatch = findMatchProblem(matchType, match);
     if (mismatch !== undefined) return toInvalidRequestProblem(mismatch);
@@ -56,9 +70,14 @@ function findFilterProblem(components: readonly FilterComponent[]): FilterProble
 function findMatchProblem(matchType: number, match: string | null): string | undefined {
   const matchTypeName = Object.entries(MatchType).find(([, value]) => value === matchType)?.[0];
   if (matchTypeName === undefined) return `Unknown match type ${matchType}`;
-  if (matchTypeName === 'EXACT')
-    return match === null ? 'Request specified MATCH_TYPE_EXACT, but set match string to null.' : undefined;
-  return match === null ? undefined : `Request specified MATCH_TYPE_${matchTypeName}, but also specified a match string.`;
+  if (matchTypeName === 'EXACT') {
+    return match === null
+      ? 'Request specified MATCH_TYPE_EXACT, but set match string to null.'
+      : undefined;
+  }
+  return match === null
+    ? undefined
+    : `Request specified MATCH_TYPE_${matchTypeName}, but also specified a match string.`;
 }
 
 function findMatchingEntries(
@@ -79,8 +98,17 @@ function findMatchingEntries(
   return entries;
 }
 
-/** Whether the component matches the entity. DEFAULT matches only the default entity, whose name is null. */
-function matchesEntity({ entityType, matchType, match }: FilterComponent, entity: QuotaEntity): boolean {
+/**
+ * Whether the component matches the entity. DEFAULT matches only the default entity, whose name is
+ * null.
+ */
+function matchesEntity(
+  { entityType, matchType, match }: FilterComponent,
+  entity: QuotaEntity,
+): boolean {
   const entityComponent = entity.find((component) => component.entityType === entityType);
-  return entityComponent !== undefined && (matchType === MatchType.SPECIFIED || entityComponent.entityName === match);
+  return (
+    entityComponent !== undefined &&
+    (matchType === MatchType.SPECIFIED || entityComponent.entityName === match)
+  );
 }

@@ -1,10 +1,12 @@
 /**
- * DescribeConfigs, versions 1 to 4: returns effective configs with their sources (KIP-226) and types (KIP-569, version 3).
+ * DescribeConfigs, versions 1 to 4: returns effective configs with their sources (KIP-226) and
+ * types (KIP-569, version 3).
  *
- * - Resources are topics, groups, client metrics subscriptions, this broker, and this broker's loggers (KIP-412). An empty broker
- *   name stands for all brokers and returns only dynamic configs.
- * - Passwords are returned without a value. Broker configs are read-only unless they are dynamic. All other configs can be
- *   changed.
+ * - Resources are topics, groups, client metrics subscriptions, this broker, and this broker's
+ *   loggers (KIP-412). An empty broker name stands for all brokers and returns only dynamic
+ *   configs.
+ * - Passwords are returned without a value. Broker configs are read-only unless they are dynamic.
+ *   All other configs can be changed.
  * - An unknown resource type fails the whole request.
  * - Configs are sorted by name. In Apache Kafka they have the order of a hash table.
  * - From version 3 on, the documentation of a config describes its effect on this broker.
@@ -24,24 +26,49 @@ const DESCRIBABLE_RESOURCE_TYPES: ReadonlySet<number> = new Set(
   Object.values(ConfigResourceType).filter((type) => type !== ConfigResourceType.UNKNOWN),
 );
 
-export const describeConfigs = createTimeSlicedHandler<'describeConfigs'>(function* (request, context) {
-  const results = yield* mapStepwise(request.resources, (resource) => describeResource(resource, request, context));
-  const unknownTypeResult = results.find(({ resourceType }) => !DESCRIBABLE_RESOURCE_TYPES.has(resourceType));
-  if (unknownTypeResult === undefined) return { throttleTimeMs: 0, results };
-  const { errorCode, errorMessage } = unknownTypeResult;
-  return { throttleTimeMs: 0, results: results.map((result) => ({ ...result, errorCode, errorMessage, configs: [] })) };
-});
+export const describeConfigs = createTimeSlicedHandler<'describeConfigs'>(
+  function* (request, context) {
+    const results = yield* mapStepwise(request.resources, (resource) =>
+      describeResource(resource, request, context),
+    );
+    const unknownTypeResult = results.find(
+      ({ resourceType }) => !DESCRIBABLE_RESOURCE_TYPES.has(resourceType),
+    );
+    if (unknownTypeResult === undefined) return { throttleTimeMs: 0, results };
+    const { errorCode, errorMessage } = unknownTypeResult;
+    return {
+      throttleTimeMs: 0,
+      results: results.map((result) => ({ ...result, errorCode, errorMessage, configs: [] })),
+    };
+  },
+);
 
 function describeResource(
-  { resourceType, resourceName, configurationKeys }: Request<'describeConfigs'>['resources'][number],
+  {
+    resourceType,
+    resourceName,
+    configurationKeys,
+  }: Request<'describeConfigs'>['resources'][number],
   request: Request<'describeConfigs'>,
   context: RequestContext,
 ): DescribeConfigsResult {
-  const requestedKeys = configurationKeys === null || configurationKeys.length === 0 ? undefined : new Set(configurationKeys);
-  const description = context.controller.describeConfigs({ type: resourceType, name: resourceName }, requestedKeys);
+  const requestedKeys =
+    configurationKeys === null || configurationKeys.length === 0
+      ? undefined
+      : new Set(configurationKeys);
+  const description = context.controller.describeConfigs(
+    { type: resourceType, name: resourceName },
+    requestedKeys,
+  );
   if (!description.ok) {
     const { error, message } = description.error;
-    return { errorCode: error, errorMessage: message ?? '', resourceType, resourceName, configs: [] };
+    return {
+      errorCode: error,
+      errorMessage: message ?? '',
+      resourceType,
+      resourceName,
+      configs: [],
+    };
   }
   const configs: DescribedConfig[] = [];
   for (const config of description.configs) {
@@ -49,8 +76,9 @@ function describeResource(
     configs.push(describeConfig(config, request, resourceType === ConfigResourceType.BROKER));
   }
   if (resourceType === ConfigResourceType.BROKER_LOGGER) {
-    for (const [name, value] of context.loggers.getLevels())
+    for (const [name, value] of context.loggers.getLevels()) {
       if (requestedKeys?.has(name) !== false) configs.push(describeLoggerLevel(name, value));
+    }
   }
   return { errorCode: ErrorCode.NONE, errorMessage: '', resourceType, resourceName, configs };
 }
@@ -83,6 +111,9 @@ function describeConfig(
     isSensitive: type === 'PASSWORD' || sensitive === true,
     synonyms: includeSynonyms ? config.synonyms : [],
     configType: config.isUnknown === true ? ConfigType.UNKNOWN : ConfigType[type],
-    documentation: includeDocumentation && config.isUnknown !== true ? buildConfigDocumentation(config.fact) : null,
+    documentation:
+      includeDocumentation && config.isUnknown !== true
+        ? buildConfigDocumentation(config.fact)
+        : null,
   };
 }

@@ -1,5 +1,6 @@
 /**
- * DescribeCluster at a controller, versions 1 and 2 (KIP-919): returns the controllers and the active controller.
+ * DescribeCluster at a controller, versions 1 and 2 (KIP-919): returns the controllers and the
+ * active controller.
  *
  * A request for brokers gets MISMATCHED_ENDPOINT_TYPE.
  */

@@ -8,19 +8,26 @@ import type { RequestContext, Response } from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
 import { createTimeSlicedHandler } from './shared/sliced.ts';
 
-export const describeProducers = createTimeSlicedHandler<'describeProducers'>(function* (request, context) {
-  const topics = [];
-  for (const { name, partitionIndexes } of request.topics) {
-    const nameError = findTopicNameError(name);
-    const partitions = yield* mapStepwise(partitionIndexes, (index) =>
-      nameError === null
-        ? describePartitionProducers(name, index, context)
-        : { partitionIndex: index, errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION, errorMessage: nameError, activeProducers: [] },
-    );
-    topics.push({ name, partitions });
-  }
-  return { throttleTimeMs: 0, topics };
-});
+export const describeProducers = createTimeSlicedHandler<'describeProducers'>(
+  function* (request, context) {
+    const topics = [];
+    for (const { name, partitionIndexes } of request.topics) {
+      const nameError = findTopicNameError(name);
+      const partitions = yield* mapStepwise(partitionIndexes, (index) =>
+        nameError === null
+          ? describePartitionProducers(name, index, context)
+          : {
+              partitionIndex: index,
+              errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION,
+              errorMessage: nameError,
+              activeProducers: [],
+            },
+      );
+      topics.push({ name, partitions });
+    }
+    return { throttleTimeMs: 0, topics };
+  },
+);
 
 function describePartitionProducers(
   topic: string,
@@ -29,7 +36,9 @@ function describePartitionProducers(
 ): Response<'describeProducers'>['topics'][number]['partitions'][number] {
   const partition = findHostedPartitionOrError(topic, partitionIndex, context);
   if (typeof partition === 'number') {
-    const errorMessage = context.image.topicsByName.has(topic) ? null : RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION;
+    const errorMessage = context.image.topicsByName.has(topic)
+      ? null
+      : RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION;
     return { partitionIndex, errorCode: partition, errorMessage, activeProducers: [] };
   }
   const activeProducers = [...partition.log.producerState.entries()].map((entry) => ({

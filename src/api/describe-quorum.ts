@@ -1,10 +1,13 @@
 /**
- * DescribeQuorum, versions 0 to 2 (KIP-595, KIP-853): returns the leader and the voters of the metadata log, and their offsets.
+ * DescribeQuorum, versions 0 to 2 (KIP-595, KIP-853): returns the leader and the voters of the
+ * metadata log, and their offsets.
  *
  * - Only the leader knows the offsets. Other controllers return NOT_LEADER_OR_FOLLOWER.
  * - Observers are the other nodes that have fetched the log within the last five minutes.
- * - If a request is not for partition 0 of the metadata log alone, each partition gets UNKNOWN_TOPIC_OR_PARTITION.
- * - Version 1 adds times. Version 2 adds directory ids, error messages and the endpoints of controllers.
+ * - If a request is not for partition 0 of the metadata log alone, each partition gets
+ *   UNKNOWN_TOPIC_OR_PARTITION.
+ * - Version 1 adds times. Version 2 adds directory ids, error messages and the endpoints of
+ *   controllers.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
@@ -17,15 +20,21 @@ const DIRECTORY_IDS_FROM_VERSION = 2;
 
 export const describeQuorum: Handler<'describeQuorum'> = ({ topics }, context) => {
   const { apiVersion, controller } = context;
-  if (!isMetadataLog(topics)) return buildQuorumErrorResponse(topics, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, apiVersion);
+  if (!isMetadataLog(topics)) {
+    return buildQuorumErrorResponse(topics, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, apiVersion);
+  }
   const progress = controller.getQuorumProgress();
-  if (progress === undefined) return buildQuorumErrorResponse(topics, ErrorCode.NOT_LEADER_OR_FOLLOWER, apiVersion);
+  if (progress === undefined) {
+    return buildQuorumErrorResponse(topics, ErrorCode.NOT_LEADER_OR_FOLLOWER, apiVersion);
+  }
   const partition = {
     ...progress,
     partitionIndex: 0,
     errorCode: ErrorCode.NONE,
     errorMessage: '',
-    currentVoters: progress.currentVoters.map((replica) => adaptReplicaToVersion(replica, apiVersion)),
+    currentVoters: progress.currentVoters.map((replica) =>
+      adaptReplicaToVersion(replica, apiVersion),
+    ),
     observers: progress.observers.map((replica) => adaptReplicaToVersion(replica, apiVersion)),
   };
   const nodes = apiVersion < DIRECTORY_IDS_FROM_VERSION ? [] : listControllerNodes(context);
@@ -66,7 +75,8 @@ function buildQuorumErrorResponse(
 
 function adaptReplicaToVersion(replica: ReplicaProgress, version: number): ReplicaProgress {
   if (version >= DIRECTORY_IDS_FROM_VERSION) return replica;
-  const timestampOverrides = version < TIMESTAMPS_FROM_VERSION ? { lastFetchTimestamp: -1, lastCaughtUpTimestamp: -1 } : {};
+  const timestampOverrides =
+    version < TIMESTAMPS_FROM_VERSION ? { lastFetchTimestamp: -1, lastCaughtUpTimestamp: -1 } : {};
   return { ...replica, replicaDirectoryId: ZERO_UUID, ...timestampOverrides };
 }
 

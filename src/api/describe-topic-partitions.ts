@@ -1,10 +1,12 @@
 /**
- * DescribeTopicPartitions, version 0 (KIP-966): returns topics with their eligible leader replicas, sorted by name, in pages.
+ * DescribeTopicPartitions, version 0 (KIP-966): returns topics with their eligible leader replicas,
+ * sorted by name, in pages.
  *
  * - A request without topics stands for all topics.
- * - A page contains up to responsePartitionLimit partitions, and at most max.request.partition.size.limit. The cursor contains
- *   the start of the next page.
- * - If the cursor has a negative partition, or a topic that the request does not list, every topic gets INVALID_REQUEST.
+ * - A page contains up to responsePartitionLimit partitions, and at most
+ *   max.request.partition.size.limit. The cursor contains the start of the next page.
+ * - If the cursor has a negative partition, or a topic that the request does not list, every topic
+ *   gets INVALID_REQUEST.
  */
 import type { TopicImage } from '../machine/metadata/topic-image.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -20,16 +22,32 @@ type PartitionResponse = TopicResponse['partitions'][number];
 export const describeTopicPartitions: Handler<'describeTopicPartitions'> = (request, context) => {
   const { cursor } = request;
   const isForAllTopics = request.topics.length === 0;
-  const requestedNames = isForAllTopics ? context.image.topicsByName.keys() : new Set(request.topics.map((topic) => topic.name));
-  const names = [...requestedNames].filter((name) => cursor === null || name >= cursor.topicName).sort();
-  const isCursorTopicMissing = cursor !== null && !isForAllTopics && !names.includes(cursor.topicName);
-  if (isCursorTopicMissing || (cursor !== null && cursor.partitionIndex < 0)) return buildInvalidCursorResponse(request);
+  const requestedNames = isForAllTopics
+    ? context.image.topicsByName.keys()
+    : new Set(request.topics.map((topic) => topic.name));
+  const names = [...requestedNames]
+    .filter((name) => cursor === null || name >= cursor.topicName)
+    .sort();
+  const isCursorTopicMissing =
+    cursor !== null && !isForAllTopics && !names.includes(cursor.topicName);
+  if (isCursorTopicMissing || (cursor !== null && cursor.partitionIndex < 0)) {
+    return buildInvalidCursorResponse(request);
+  }
   return buildPage(names, request, context, isForAllTopics);
 };
 
-function buildInvalidCursorResponse(request: Request<'describeTopicPartitions'>): Response<'describeTopicPartitions'> {
+function buildInvalidCursorResponse(
+  request: Request<'describeTopicPartitions'>,
+): Response<'describeTopicPartitions'> {
   const errorCode = ErrorCode.INVALID_REQUEST;
-  return { topics: request.topics.map(({ name }) => ({ name, errorCode, isInternal: false, partitions: [] })) };
+  return {
+    topics: request.topics.map(({ name }) => ({
+      name,
+      errorCode,
+      isInternal: false,
+      partitions: [],
+    })),
+  };
 }
 
 function buildPage(
@@ -43,7 +61,9 @@ function buildPage(
   const maxPartitions = context.configs.int('max.request.partition.size.limit');
   let remainingPartitions = Math.max(Math.min(maxPartitions, request.responsePartitionLimit), 1);
   for (const name of names) {
-    if (remainingPartitions === 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } };
+    if (remainingPartitions === 0) {
+      return { topics, nextCursor: { topicName: name, partitionIndex: 0 } };
+    }
     const topic = context.image.topicsByName.get(name);
     if (topic === undefined) {
       if (!isForAllTopics) topics.push(buildUnknownTopicResponse(name));
@@ -53,13 +73,20 @@ function buildPage(
     const partitions = describePartitions(topic, startIndex, remainingPartitions, brokerView);
     topics.push(buildTopicResponse(topic, partitions));
     const nextIndex = startIndex + partitions.length;
-    if (nextIndex < topic.partitions.size) return { topics, nextCursor: { topicName: name, partitionIndex: nextIndex } };
+    if (nextIndex < topic.partitions.size) {
+      return { topics, nextCursor: { topicName: name, partitionIndex: nextIndex } };
+    }
     remainingPartitions -= partitions.length;
   }
   return { topics, nextCursor: null };
 }
 
-function describePartitions(topic: TopicImage, startIndex: number, limit: number, brokerView: BrokerView): PartitionResponse[] {
+function describePartitions(
+  topic: TopicImage,
+  startIndex: number,
+  limit: number,
+  brokerView: BrokerView,
+): PartitionResponse[] {
   const partitionResponses: PartitionResponse[] = [];
   const endIndex = Math.min(topic.partitions.size, startIndex + limit);
   for (let index = startIndex; index < endIndex; index++) {
@@ -80,7 +107,10 @@ function describePartitions(topic: TopicImage, startIndex: number, limit: number
   return partitionResponses;
 }
 
-function buildTopicResponse(topic: TopicImage, partitions: readonly PartitionResponse[]): TopicResponse {
+function buildTopicResponse(
+  topic: TopicImage,
+  partitions: readonly PartitionResponse[],
+): TopicResponse {
   return {
     errorCode: ErrorCode.NONE,
     name: topic.name,
@@ -92,7 +122,10 @@ function buildTopicResponse(topic: TopicImage, partitions: readonly PartitionRes
 }
 
 function buildUnknownTopicResponse(name: string): TopicResponse {
-  const errorCode = findTopicNameError(name) === null ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION;
+  const errorCode =
+    findTopicNameError(name) === null
+      ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+      : ErrorCode.INVALID_TOPIC_EXCEPTION;
   return {
     errorCode,
     name,

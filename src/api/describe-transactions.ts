@@ -1,8 +1,13 @@
-/** DescribeTransactions, version 0 (KIP-664): returns the state, producer and partitions of transactional ids. */
+/**
+ * DescribeTransactions, version 0 (KIP-664): returns the state, producer and partitions of
+ * transactional ids.
+ */
 import type { RequestContext, Handler, Response } from './context.ts';
 
 export const describeTransactions: Handler<'describeTransactions'> = async (request, context) => {
-  const transactionStates = await Promise.all(request.transactionalIds.map((id) => describeTransaction(id, context)));
+  const transactionStates = await Promise.all(
+    request.transactionalIds.map((id) => describeTransaction(id, context)),
+  );
   return { throttleTimeMs: 0, transactionStates };
 };
 

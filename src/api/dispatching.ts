@@ -6,12 +6,14 @@ import type { ConnectionInfo } from './context.ts';
 
 /** Chunks of one response frame; undefined if the request expects no response. */
 export type ResponseChunks = readonly Chunk[] | undefined;
+
 /** `isDuringShutdown`: the request arrived during shutdown. */
 export type Dispatch = (
   head: ParsedRequestHeader,
   connection: MutableConnection,
   isDuringShutdown?: boolean,
 ) => ResponseChunks | Promise<ResponseChunks>;
+
 /** Wraps `next`. A layer sees each request before `next` does, and each response after it. */
 export type DispatchMiddleware = (next: Dispatch) => Dispatch;
 
@@ -19,7 +21,10 @@ export interface MutableConnection extends ConnectionInfo {
   readonly requester: Requester;
   /** Starts no further request for `durationMs` milliseconds. Pending responses are still sent. */
   mute(durationMs: number): void;
-  /** For a request that a fault withholds: the connection closes once its client has left, until the returned function runs. */
+  /**
+   * For a request that a fault withholds: the connection closes once its client has left, until the
+   * returned function runs.
+   */
   closeWhenClientLeaves?(): () => void;
   destroy(): void;
 }

@@ -1,8 +1,9 @@
 /**
- * EndTxn, versions 0 to 5: commits or aborts a transaction. The response is sent when the decision is in the log. The transaction
- * markers are written afterwards.
+ * EndTxn, versions 0 to 5: commits or aborts a transaction. The response is sent when the decision
+ * is in the log. The transaction markers are written afterwards.
  *
- * - Fenced producers get PRODUCER_FENCED from version 2 on, and INVALID_PRODUCER_EPOCH in earlier versions (KIP-588).
+ * - Fenced producers get PRODUCER_FENCED from version 2 on, and INVALID_PRODUCER_EPOCH in earlier
+ *   versions (KIP-588).
  * - From version 5 on, the response contains the next producer id and epoch (KIP-890).
  */
 import type { Handler } from './context.ts';
@@ -20,5 +21,7 @@ export const endTxn: Handler<'endTxn'> = async (request, context) => {
     clientVersion,
   );
   const errorCode = adaptFencingErrorToVersion(error, apiVersion, FENCED_FROM_VERSION);
-  return clientVersion === 0 ? { throttleTimeMs: 0, errorCode } : { throttleTimeMs: 0, errorCode, producerId, producerEpoch };
+  return clientVersion === 0
+    ? { throttleTimeMs: 0, errorCode }
+    : { throttleTimeMs: 0, errorCode, producerId, producerEpoch };
 };

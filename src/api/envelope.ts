@@ -1,4 +1,7 @@
-/** Envelope, version 0 (KIP-590): a broker forwards a client's whole request, and gets the whole response, with its header. */
+/**
+ * Envelope, version 0 (KIP-590): a broker forwards a client's whole request, and gets the whole
+ * response, with its header.
+ */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
 
@@ -6,8 +9,13 @@ export const envelope: Handler<'envelope'> = async (
   { requestData, requestPrincipal, clientHostAddress },
   { handleForwardedRequest, connection, controller },
 ) => {
-  if (handleForwardedRequest === undefined) return { responseData: null, errorCode: ErrorCode.UNSUPPORTED_VERSION };
-  if (requestPrincipal === null || (clientHostAddress.length !== 4 && clientHostAddress.length !== 16)) {
+  if (handleForwardedRequest === undefined) {
+    return { responseData: null, errorCode: ErrorCode.UNSUPPORTED_VERSION };
+  }
+  if (
+    requestPrincipal === null ||
+    (clientHostAddress.length !== 4 && clientHostAddress.length !== 16)
+  ) {
     return { responseData: null, errorCode: ErrorCode.INVALID_REQUEST };
   }
   // The broker sends the request to another controller only if the Envelope itself has this error.

@@ -1,20 +1,27 @@
 /**
  * Fetch, versions 4 to 18.
  *
- * - The response waits up to maxWaitMs for minBytes of records. An error or a diverging epoch is returned immediately.
- * - The response contains at most maxBytes and fetch.max.bytes, and at most partitionMaxBytes for each partition. The first batch
- *   is always returned whole (KIP-74).
- * - With READ_COMMITTED, the records end at the last stable offset, and the response lists the aborted transactions (KIP-98).
- * - Requests with an outdated leader epoch are fenced (KIP-320). lastFetchedEpoch reveals a diverging log (KIP-595).
- * - Fetch sessions are supported (KIP-227). Version 13 adds topic ids (KIP-516), and version 16 adds the current leaders
- *   (KIP-951).
- * - A client that exceeds its quota gets an empty response and is muted (KIP-219). Its session does not change.
- * - A follower reads up to the log end offset, and its fetch offset confirms which records it has replicated (KIP-903). A broker
- *   that is not a replica gets UNKNOWN_LEADER_EPOCH, or NOT_LEADER_OR_FOLLOWER if the request has no leader epoch. A fetch
- *   from before the follower's restart gets NOT_LEADER_OR_FOLLOWER.
- * - From version 11 on, consumers can read from any replica (KIP-392), even if the partition has no leader. If
- *   `replica.selector.class` is set, the leader returns no records but the id of the replica in the consumer's rack.
- * - A request for thousands of partitions gives way to other clients between its passes over them, and reads in slices.
+ * - The response waits up to maxWaitMs for minBytes of records. An error or a diverging epoch is
+ *   returned immediately.
+ * - The response contains at most maxBytes and fetch.max.bytes, and at most partitionMaxBytes for
+ *   each partition. The first batch is always returned whole (KIP-74).
+ * - With READ_COMMITTED, the records end at the last stable offset, and the response lists the
+ *   aborted transactions (KIP-98).
+ * - Requests with an outdated leader epoch are fenced (KIP-320). lastFetchedEpoch reveals a
+ *   diverging log (KIP-595).
+ * - Fetch sessions are supported (KIP-227). Version 13 adds topic ids (KIP-516), and version 16
+ *   adds the current leaders (KIP-951).
+ * - A client that exceeds its quota gets an empty response and is muted (KIP-219). Its session does
+ *   not change.
+ * - A follower reads up to the log end offset, and its fetch offset confirms which records it has
+ *   replicated (KIP-903). A broker that is not a replica gets UNKNOWN_LEADER_EPOCH, or
+ *   NOT_LEADER_OR_FOLLOWER if the request has no leader epoch. A fetch from before the follower's
+ *   restart gets NOT_LEADER_OR_FOLLOWER.
+ * - From version 11 on, consumers can read from any replica (KIP-392), even if the partition has no
+ *   leader. If `replica.selector.class` is set, the leader returns no records but the id of the
+ *   replica in the consumer's rack.
+ * - A request for thousands of partitions gives way to other clients between its passes over them,
+ *   and reads in slices.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeFetchResponse } from '../wire/generated/fetch.ts';
@@ -47,7 +54,10 @@ const NO_RECORDS = Buffer.alloc(0);
 
 type FetchHandlerResult = Response<'fetch'> | Promise<Response<'fetch'>>;
 
-/** A request on its way through the steps: `open`, `validatePartitions`, `readPartitions` and `answer`. A step returns a promise only if it waits. */
+/**
+ * A request on its way through the steps: `open`, `validatePartitions`, `readPartitions` and
+ * `answer`. A step returns a promise only if it waits.
+ */
 interface FetchState {
   readonly request: Request<'fetch'>;
   readonly context: RequestContext;
@@ -61,20 +71,36 @@ interface FetchState {
 }
 
 export const fetch: Handler<'fetch'> = (request, context) =>
-  yieldIfManyPartitions(countPartitions(request.topics), context)?.then(() => startFetch(request, context)) ??
-  startFetch(request, context);
+  yieldIfManyPartitions(countPartitions(request.topics), context)?.then(() =>
+    startFetch(request, context),
+  ) ?? startFetch(request, context);
 
-/** The session has all partitions to read, including those that only earlier requests have named. */
+/**
+ * The session has all partitions to read, including those that only earlier requests have named.
+ */
 function startFetch(request: Request<'fetch'>, context: RequestContext): FetchHandlerResult {
-  const replicaId = context.apiVersion >= REPLICA_STATE_FROM_VERSION ? request.replicaState.replicaId : request.replicaId;
+  const replicaId =
+    context.apiVersion >= REPLICA_STATE_FROM_VERSION
+      ? request.replicaState.replicaId
+      : request.replicaId;
   const isFollower = replicaId >= 0;
   if (isFollower) context.quotaCharge?.exemptFromTimeQuota();
-  const quotaCharge = isFollower || context.requester.isInternalRequest === true ? undefined : context.quotaCharge;
+  const quotaCharge =
+    isFollower || context.requester.isInternalRequest === true ? undefined : context.quotaCharge;
   const session = openSession(request, isFollower, context);
-  const fetchState: FetchState = { request, context, session, replicaId, isFollower, quotaCharge, errorResults: [] };
+  const fetchState: FetchState = {
+    request,
+    context,
+    session,
+    replicaId,
+    isFollower,
+    quotaCharge,
+    errorResults: [],
+  };
   return (
-    yieldIfManyPartitions(session.partitions.length, context)?.then(() => validatePartitions(fetchState)) ??
-    validatePartitions(fetchState)
+    yieldIfManyPartitions(session.partitions.length, context)?.then(() =>
+      validatePartitions(fetchState),
+    ) ?? validatePartitions(fetchState)
   );
 }
 
@@ -89,22 +115,37 @@ function validatePartitions(fetchState: FetchState): FetchHandlerResult {
     if (error !== undefined) errorResults.push(buildErrorResult(partition, error));
     return error === undefined;
   });
-  return readablePartitions.length === 0 ? buildFetchResponse(fetchState, []) : readPartitions(fetchState, readablePartitions);
+  return readablePartitions.length === 0
+    ? buildFetchResponse(fetchState, [])
+    : readPartitions(fetchState, readablePartitions);
 }
 
 /** Reads the logs, and waits up to maxWaitMs if they have too few bytes. */
-function readPartitions(fetchState: FetchState, partitions: readonly FetchedPartition[]): FetchHandlerResult {
+function readPartitions(
+  fetchState: FetchState,
+  partitions: readonly FetchedPartition[],
+): FetchHandlerResult {
   const { request, context, replicaId, isFollower, quotaCharge } = fetchState;
   const isReadCommitted = request.isolationLevel === READ_COMMITTED;
   let maxBytes = Math.min(request.maxBytes, context.configs.int('fetch.max.bytes'));
-  if (quotaCharge !== undefined) maxBytes = Math.min(maxBytes, Math.trunc(quotaCharge.maxFetchBytes));
+  if (quotaCharge !== undefined) {
+    maxBytes = Math.min(maxBytes, Math.trunc(quotaCharge.maxFetchBytes));
+  }
   let minBytes = Math.min(request.minBytes, maxBytes);
-  // A read ends at the end of its segment. If another segment follows, more data already exists, so there is no need to wait.
-  if (request.minBytes > 1 && partitions.some((partition) => endsInLaterSegment(partition, isReadCommitted, context))) {
-    // A throttled follower waits for at least one byte. After an empty response, it would immediately fetch again.
+  // A read ends at the end of its segment. If another segment follows, more data already exists, so
+  // there is no need to wait.
+  if (
+    request.minBytes > 1 &&
+    partitions.some((partition) => endsInLaterSegment(partition, isReadCommitted, context))
+  ) {
+    // A throttled follower waits for at least one byte. After an empty response, it would
+    // immediately fetch again.
     minBytes = isFollower ? 1 : 0;
   }
-  const replicaEpoch = context.apiVersion >= REPLICA_STATE_FROM_VERSION ? Number(request.replicaState.replicaEpoch) : NO_EPOCH;
+  const replicaEpoch =
+    context.apiVersion >= REPLICA_STATE_FROM_VERSION
+      ? Number(request.replicaState.replicaEpoch)
+      : NO_EPOCH;
   const results = context.partitions.fetch({
     partitions,
     findPartition: (partition) => findReplicaOrError(partition, context),
@@ -113,7 +154,8 @@ function readPartitions(fetchState: FetchState, partitions: readonly FetchedPart
     replicaEpoch,
     isReplicaEpochStale: isFollower && isStaleBrokerEpoch(replicaId, replicaEpoch, context),
     canReadFromAnyReplica: context.apiVersion >= ANY_REPLICA_FROM_VERSION,
-    rackClient: isFollower || request.rackId === '' ? undefined : createRackClient(request.rackId, context),
+    rackClient:
+      isFollower || request.rackId === '' ? undefined : createRackClient(request.rackId, context),
     maxBytes,
     minBytes,
     maxWaitMs: request.maxWaitMs,
@@ -124,25 +166,35 @@ function readPartitions(fetchState: FetchState, partitions: readonly FetchedPart
     : buildFetchResponse(fetchState, results);
 }
 
-/** Charges the quota and updates the session. An incremental response leaves out the partitions that have not changed. */
+/**
+ * Charges the quota and updates the session. An incremental response leaves out the partitions that
+ * have not changed.
+ */
 function buildFetchResponse(
   { request, context, session, isFollower, quotaCharge, errorResults }: FetchState,
   fetchedResults: readonly FetchedData[],
 ): FetchHandlerResult {
   const { apiVersion, fetchSessions } = context;
-  const allResults = errorResults.length === 0 ? fetchedResults : [...fetchedResults, ...errorResults];
+  const allResults =
+    errorResults.length === 0 ? fetchedResults : [...fetchedResults, ...errorResults];
   const leaderHints = allResults.some(hasError) ? new LeaderHints(context) : undefined;
   const results =
-    leaderHints === undefined ? allResults : allResults.map((result) => adaptErrorToVersion(result, leaderHints, apiVersion));
+    leaderHints === undefined
+      ? allResults
+      : allResults.map((result) => adaptErrorToVersion(result, leaderHints, apiVersion));
   if (apiVersion < DIVERGENCE_FROM_VERSION && results.some(hasDiverged)) {
     // This version has no field for the diverging epoch. The session advances nevertheless.
     fetchSessions.buildResponse(session, results);
     return buildErrorResponse('fetch', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion);
   }
   const throttleTimeMs =
-    quotaCharge?.chargeFetchedBytes(measureResponseSize(fetchSessions.previewResults(session, results), apiVersion)) ?? 0;
+    quotaCharge?.chargeFetchedBytes(
+      measureResponseSize(fetchSessions.previewResults(session, results), apiVersion),
+    ) ?? 0;
   const sessionResponse =
-    throttleTimeMs > 0 ? fetchSessions.buildEmptyResponse(session) : fetchSessions.buildResponse(session, results);
+    throttleTimeMs > 0
+      ? fetchSessions.buildEmptyResponse(session)
+      : fetchSessions.buildResponse(session, results);
   const response = {
     throttleTimeMs,
     errorCode: sessionResponse.error,
@@ -150,11 +202,19 @@ function buildFetchResponse(
     responses: groupResultsByTopic(sessionResponse.results),
     nodeEndpoints: isFollower || leaderHints === undefined ? [] : leaderHints.endpoints,
   };
-  return yieldIfManyPartitions(sessionResponse.results.length, context)?.then(() => response) ?? response;
+  return (
+    yieldIfManyPartitions(sessionResponse.results.length, context)?.then(() => response) ?? response
+  );
 }
 
-/** Gives way after a pass over this many partitions, unless they are few. Any state may change meanwhile. */
-function yieldIfManyPartitions(count: number, { clock, partitions }: RequestContext): Promise<void> | undefined {
+/**
+ * Gives way after a pass over this many partitions, unless they are few. Any state may change
+ * meanwhile.
+ */
+function yieldIfManyPartitions(
+  count: number,
+  { clock, partitions }: RequestContext,
+): Promise<void> | undefined {
   return fillsTimeSlice(clock, count) ? partitions.track(yieldFairly(clock)) : undefined;
 }
 
@@ -164,18 +224,30 @@ function countPartitions(topics: Request<'fetch'>['topics']): number {
   return count;
 }
 
-function isStaleBrokerEpoch(brokerId: number, brokerEpoch: number, { image }: RequestContext): boolean {
+function isStaleBrokerEpoch(
+  brokerId: number,
+  brokerEpoch: number,
+  { image }: RequestContext,
+): boolean {
   const broker = image.brokers.get(brokerId);
   return brokerEpoch !== NO_EPOCH && broker?.fenced === false && brokerEpoch < broker.epoch;
 }
 
 function createRackClient(rackId: string, context: RequestContext): RackAwareClient {
-  return { rackId, isReachable: (brokerId) => context.endpointOf(brokerId, context.connection) !== undefined };
+  return {
+    rackId,
+    isReachable: (brokerId) => context.endpointOf(brokerId, context.connection) !== undefined,
+  };
 }
 
-function openSession(request: Request<'fetch'>, isFromFollower: boolean, context: RequestContext): FetchContext {
+function openSession(
+  request: Request<'fetch'>,
+  isFromFollower: boolean,
+  context: RequestContext,
+): FetchContext {
   const usesTopicIds = context.apiVersion >= TOPIC_IDS_FROM_VERSION;
-  const resolveTopicName = (topicId: string): string | undefined => context.image.topicsById.get(topicId)?.name;
+  const resolveTopicName = (topicId: string): string | undefined =>
+    context.image.topicsById.get(topicId)?.name;
   const partitions: FetchedPartition[] = [];
   for (const topic of request.topics) {
     const name = usesTopicIds ? resolveTopicName(topic.topicId) : topic.topic;
@@ -214,9 +286,14 @@ function openSession(request: Request<'fetch'>, isFromFollower: boolean, context
   });
 }
 
-function checkPartitionExists({ topic, index }: FetchedPartition, { image }: RequestContext): ErrorCode | undefined {
+function checkPartitionExists(
+  { topic, index }: FetchedPartition,
+  { image }: RequestContext,
+): ErrorCode | undefined {
   if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
-  return image.partition(topic, index) === undefined ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : undefined;
+  return image.partition(topic, index) === undefined
+    ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    : undefined;
 }
 
 function buildErrorResult(partition: FetchedPartition, errorCode: ErrorCode): FetchedData {
@@ -228,7 +305,10 @@ function buildErrorResult(partition: FetchedPartition, errorCode: ErrorCode): Fe
 }
 
 /** The topic may be deleted after `validatePartitions`, while the request waits. */
-function findReplicaOrError(partition: FetchedPartition, context: RequestContext): PartitionOrError {
+function findReplicaOrError(
+  partition: FetchedPartition,
+  context: RequestContext,
+): PartitionOrError {
   const topic = partition.topic ?? '';
   const replica = context.partitions.find(topic, partition.index);
   if (replica !== undefined) return replica;
@@ -236,7 +316,9 @@ function findReplicaOrError(partition: FetchedPartition, context: RequestContext
   return isInMetadata ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
-/** Whether the readable part of the log extends beyond the segment that contains the fetch offset. */
+/**
+ * Whether the readable part of the log extends beyond the segment that contains the fetch offset.
+ */
 function endsInLaterSegment(
   { topic = '', index, fetchOffset }: FetchedPartition,
   isReadCommitted: boolean,
@@ -246,10 +328,16 @@ function endsInLaterSegment(
   if (partition?.failure !== ErrorCode.NONE) return false;
   const { log } = partition;
   const endOffset = isReadCommitted ? log.lastStableOffset : log.highWatermark;
-  return (log.segmentList().findLast(({ baseOffset }) => baseOffset <= endOffset)?.baseOffset ?? 0) > fetchOffset;
+  return (
+    (log.segmentList().findLast(({ baseOffset }) => baseOffset <= endOffset)?.baseOffset ?? 0) >
+    fetchOffset
+  );
 }
 
-/** The size that Apache Kafka counts for quotas: the size of the frame without its header and the node endpoints. */
+/**
+ * The size that Apache Kafka counts for quotas: the size of the frame without its header and the
+ * node endpoints.
+ */
 function measureResponseSize(results: readonly FetchedData[], apiVersion: number): number {
   const writer = new Writer();
   writeFetchResponse(writer, { responses: groupResultsByTopic(results) }, apiVersion);
@@ -259,26 +347,50 @@ function measureResponseSize(results: readonly FetchedData[], apiVersion: number
 const hasError = ({ data }: FetchedData): boolean => data.errorCode !== ErrorCode.NONE;
 const hasDiverged = ({ data }: FetchedData): boolean => data.divergingEpoch !== undefined;
 
-function adaptErrorToVersion(result: FetchedData, leaderHints: LeaderHints, apiVersion: number): FetchedData {
+function adaptErrorToVersion(
+  result: FetchedData,
+  leaderHints: LeaderHints,
+  apiVersion: number,
+): FetchedData {
   const { data, partition } = result;
   const { errorCode } = data;
-  // Old clients do not know KAFKA_STORAGE_ERROR. The other error makes these clients refresh their metadata.
+  // Old clients do not know KAFKA_STORAGE_ERROR. The other error makes these clients refresh their
+  // metadata.
   if (apiVersion < STORAGE_ERROR_FROM_VERSION && errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
     return { ...result, data: { ...data, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER } };
   }
   if (apiVersion < CURRENT_LEADER_FROM_VERSION) return result;
-  if (errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER && errorCode !== ErrorCode.FENCED_LEADER_EPOCH) return result;
-  return { ...result, data: { ...data, currentLeader: leaderHints.resolveLeader(partition.topic ?? '', partition.index) } };
+  if (
+    errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER &&
+    errorCode !== ErrorCode.FENCED_LEADER_EPOCH
+  ) {
+    return result;
+  }
+  return {
+    ...result,
+    data: {
+      ...data,
+      currentLeader: leaderHints.resolveLeader(partition.topic ?? '', partition.index),
+    },
+  };
 }
 
-function groupResultsByTopic(results: readonly FetchedData[]): Response<'fetch'>['responses'][number][] {
+function groupResultsByTopic(
+  results: readonly FetchedData[],
+): Response<'fetch'>['responses'][number][] {
   const topics: { topic: string; topicId: string; partitions: FetchedData['data'][] }[] = [];
   for (const { data, partition } of results) {
     const lastTopic = topics.at(-1);
     const topic = partition.topic ?? '';
-    if (lastTopic !== undefined && lastTopic.topic === topic && lastTopic.topicId === partition.topicId) {
+    if (
+      lastTopic !== undefined &&
+      lastTopic.topic === topic &&
+      lastTopic.topicId === partition.topicId
+    ) {
       lastTopic.partitions.push(data);
-    } else topics.push({ topic, topicId: partition.topicId, partitions: [data] });
+    } else {
+      topics.push({ topic, topicId: partition.topicId, partitions: [data] });
+    }
   }
   return topics;
 }

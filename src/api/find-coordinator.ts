@@ -1,9 +1,10 @@
 /**
- * FindCoordinator, versions 0 to 6: returns the coordinator of a group (key type 0), a transactional id (key type 1, KIP-98) or a
- * share partition (key type 2, KIP-932, version 6). From version 4 on, a request can have several keys (KIP-699).
+ * FindCoordinator, versions 0 to 6: returns the coordinator of a group (key type 0), a
+ * transactional id (key type 1, KIP-98) or a share partition (key type 2, KIP-932, version 6). From
+ * version 4 on, a request can have several keys (KIP-699).
  *
- * The first request creates the internal topic of the coordinators, and waits until the topic exists. Apache Kafka returns an
- * error instead, so that the client retries.
+ * The first request creates the internal topic of the coordinators, and waits until the topic
+ * exists. Apache Kafka returns an error instead, so that the client retries.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Handler } from './context.ts';
@@ -13,10 +14,13 @@ import { GROUP_KEY_TYPE, SHARE_KEY_TYPE, TRANSACTION_KEY_TYPE } from '../wire/sp
 const BATCHED_FROM_VERSION = 4;
 const SHARE_FROM_VERSION = 6;
 
-/** The end of `groupId:topicId:partition`. The group id may contain colons, but must not be blank. */
+/**
+ * The end of `groupId:topicId:partition`. The group id may contain colons, but must not be blank.
+ */
 const SHARE_KEY_SUFFIX_PATTERN = /:[A-Za-z0-9_-]{22}:\d{1,10}$/;
 
-const isShareKey = (key: string): boolean => key.slice(0, Math.max(0, key.search(SHARE_KEY_SUFFIX_PATTERN))).trim() !== '';
+const isShareKey = (key: string): boolean =>
+  key.slice(0, Math.max(0, key.search(SHARE_KEY_SUFFIX_PATTERN))).trim() !== '';
 
 const NO_NODE = { nodeId: -1, host: '', port: -1 };
 
@@ -40,10 +44,16 @@ export const findCoordinator: Handler<'findCoordinator'> = async (request, conte
 };
 
 function isKnownKeyType(keyType: number): boolean {
-  return keyType === GROUP_KEY_TYPE || keyType === TRANSACTION_KEY_TYPE || keyType === SHARE_KEY_TYPE;
+  return (
+    keyType === GROUP_KEY_TYPE || keyType === TRANSACTION_KEY_TYPE || keyType === SHARE_KEY_TYPE
+  );
 }
 
-async function findCoordinatorForKey(keyType: number, key: string, context: RequestContext): Promise<CoordinatorResult> {
+async function findCoordinatorForKey(
+  keyType: number,
+  key: string,
+  context: RequestContext,
+): Promise<CoordinatorResult> {
   switch (keyType) {
     case GROUP_KEY_TYPE:
       return resolveCoordinator(context.groups.topic, key, context);
@@ -65,7 +75,8 @@ async function resolveCoordinator(
   context: RequestContext,
 ): Promise<CoordinatorResult> {
   const { error, nodeId } = await topic.coordinatorOf(key);
-  const endpoint = error === ErrorCode.NONE ? context.endpointOf(nodeId, context.connection) : undefined;
+  const endpoint =
+    error === ErrorCode.NONE ? context.endpointOf(nodeId, context.connection) : undefined;
   if (endpoint === undefined) return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, ...NO_NODE };
   return { errorCode: ErrorCode.NONE, nodeId, host: endpoint.host, port: endpoint.port };
 }

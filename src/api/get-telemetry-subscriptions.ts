@@ -1,5 +1,10 @@
-/** GetTelemetrySubscriptions, version 0 (KIP-714): which metrics to push. ApiVersions lists it while metrics are scraped. */
+/**
+ * GetTelemetrySubscriptions, version 0 (KIP-714): which metrics to push. ApiVersions lists it while
+ * metrics are scraped.
+ */
 import type { Handler } from './context.ts';
 
-export const getTelemetrySubscriptions: Handler<'getTelemetrySubscriptions'> = async (request, context) =>
-  (await context.loadClientMetrics()).subscribe(request, context);
+export const getTelemetrySubscriptions: Handler<'getTelemetrySubscriptions'> = async (
+  request,
+  context,
+) => (await context.loadClientMetrics()).subscribe(request, context);

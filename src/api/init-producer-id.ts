@@ -2,10 +2,10 @@
  * InitProducerId, versions 0 to 5 (KIP-98, KIP-360): assigns a producer id and an epoch.
  *
  * - Without a transactional id, the producer gets a new producer id with epoch 0.
- * - With a transactional id, the producer gets the id's producer id and the next epoch. The previous producer is fenced, and its
- *   open transaction is aborted.
- * - From version 3 on, the request contains the previous producer id and epoch (KIP-360). PRODUCER_FENCED exists from version 4
- *   on (KIP-588).
+ * - With a transactional id, the producer gets the id's producer id and the next epoch. The
+ *   previous producer is fenced, and its open transaction is aborted.
+ * - From version 3 on, the request contains the previous producer id and epoch (KIP-360).
+ *   PRODUCER_FENCED exists from version 4 on (KIP-588).
  * - Version 6 (two-phase commit, KIP-939) is unstable in Apache Kafka 4.4 and not served, so
  *   `transaction.two.phase.commit.enable` has no effect.
  */
@@ -19,12 +19,22 @@ const FENCED_FROM_VERSION = 4;
 
 export const initProducerId: Handler<'initProducerId'> = (request, context) => {
   if ((request.producerId === NO_PRODUCER_ID) !== (request.producerEpoch === NO_PRODUCER_EPOCH)) {
-    return { errorCode: ErrorCode.INVALID_REQUEST, producerId: NO_PRODUCER_ID, producerEpoch: NO_PRODUCER_EPOCH };
+    return {
+      errorCode: ErrorCode.INVALID_REQUEST,
+      producerId: NO_PRODUCER_ID,
+      producerEpoch: NO_PRODUCER_EPOCH,
+    };
   }
-  if (request.transactionalId !== null) return initTransactionalProducer(request, request.transactionalId, context);
-  return context
-    .nextProducerId()
-    .then((producerId): Response<'initProducerId'> => ({ errorCode: ErrorCode.NONE, producerId, producerEpoch: 0 }));
+  if (request.transactionalId !== null) {
+    return initTransactionalProducer(request, request.transactionalId, context);
+  }
+  return context.nextProducerId().then(
+    (producerId): Response<'initProducerId'> => ({
+      errorCode: ErrorCode.NONE,
+      producerId,
+      producerEpoch: 0,
+    }),
+  );
 };
 
 async function initTransactionalProducer(
@@ -34,8 +44,14 @@ async function initTransactionalProducer(
 ): Promise<Response<'initProducerId'>> {
   const { producerEpoch, transactionTimeoutMs: timeoutMs } = request;
   const isNew = request.producerId === NO_PRODUCER_ID;
-  const expectedProducer = isNew ? undefined : { producerId: Number(request.producerId), producerEpoch };
-  const result = await transactions.initProducerId({ transactionalId, timeoutMs, expectedProducer });
+  const expectedProducer = isNew
+    ? undefined
+    : { producerId: Number(request.producerId), producerEpoch };
+  const result = await transactions.initProducerId({
+    transactionalId,
+    timeoutMs,
+    expectedProducer,
+  });
   return {
     errorCode: adaptFencingErrorToVersion(result.error, apiVersion, FENCED_FROM_VERSION),
     producerId: result.producerId,

@@ -1,5 +1,10 @@
-/** InitializeShareGroupState, version 0 (KIP-932): initializes state that this broker coordinates. Only brokers send it. */
+/**
+ * InitializeShareGroupState, version 0 (KIP-932): initializes state that this broker coordinates.
+ * Only brokers send it.
+ */
 import type { Handler } from './context.ts';
 
-export const initializeShareGroupState: Handler<'initializeShareGroupState'> = async (request, context) =>
-  (await context.loadShareCoordinator()).initialize(request);
+export const initializeShareGroupState: Handler<'initializeShareGroupState'> = async (
+  request,
+  context,
+) => (await context.loadShareCoordinator()).initialize(request);

@@ -1,7 +1,9 @@
 /**
- * LeaveGroup, versions 0 to 5: removes members from a group. Before version 3, a request removes a single member.
+ * LeaveGroup, versions 0 to 5: removes members from a group. Before version 3, a request removes a
+ * single member.
  *
- * Version 3 adds static members, identified by their group instance id (KIP-345). Version 5 adds the reason (KIP-800).
+ * Version 3 adds static members, identified by their group instance id (KIP-345). Version 5 adds
+ * the reason (KIP-800).
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';

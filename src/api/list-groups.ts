@@ -1,4 +1,7 @@
-/** ListGroups, versions 0 to 5: lists this coordinator's groups, by state (KIP-518, version 4) and type (KIP-848, version 5). */
+/**
+ * ListGroups, versions 0 to 5: lists this coordinator's groups, by state (KIP-518, version 4) and
+ * type (KIP-848, version 5).
+ */
 import type { Handler } from './context.ts';
 
 const STATES_FROM_VERSION = 4;

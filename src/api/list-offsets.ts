@@ -1,15 +1,15 @@
 /**
  * ListOffsets, versions 1 to 11: returns offsets by timestamp.
  *
- * - Special timestamps are latest (-1), earliest (-2), greatest (-3, KIP-734, version 7), earliest local (-4, KIP-405, version
- *   8), latest tiered (-5, KIP-1005, version 9) and earliest pending upload (-6, KIP-1023, version 11). All other negative
- *   timestamps get UNSUPPORTED_VERSION.
+ * - Special timestamps are latest (-1), earliest (-2), greatest (-3, KIP-734, version 7), earliest
+ *   local (-4, KIP-405, version 8), latest tiered (-5, KIP-1005, version 9) and earliest pending
+ *   upload (-6, KIP-1023, version 11). All other negative timestamps get UNSUPPORTED_VERSION.
  * - With READ_COMMITTED, the log ends at the last stable offset. Replicas see the whole log.
  * - A partition that is repeated in the request is listed once, with INVALID_REQUEST.
- * - While a new leader's high watermark is below the start of its epoch, the error is OFFSET_NOT_AVAILABLE, or
- *   LEADER_NOT_AVAILABLE before version 5.
- * - There is no tiered storage. Therefore -4 returns the earliest offset, -5 and -6 return no offset, and timeoutMs (KIP-1075,
- *   version 10) has no effect.
+ * - While a new leader's high watermark is below the start of its epoch, the error is
+ *   OFFSET_NOT_AVAILABLE, or LEADER_NOT_AVAILABLE before version 5.
+ * - There is no tiered storage. Therefore -4 returns the earliest offset, -5 and -6 return no
+ *   offset, and timeoutMs (KIP-1075, version 10) has no effect.
  */
 import { mapStepwise, type StepwiseTask } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -23,11 +23,21 @@ import {
 } from '../wire/list-offsets-timestamp.ts';
 import { toWritableInt64 } from '../wire/int64.ts';
 import { forEachConcurrently } from '../world/slices.ts';
-import type { RequestContext, OffsetLookupResult, ReadBound, Request, Response } from './context.ts';
+import type {
+  RequestContext,
+  OffsetLookupResult,
+  ReadBound,
+  Request,
+  Response,
+} from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
 import { mergeDuplicateTopics } from './shared/merged-topics.ts';
 import { createTimeSlicedHandler } from './shared/sliced.ts';
-import { CONSUMER_REPLICA_ID, DEBUGGING_REPLICA_ID, READ_COMMITTED } from '../wire/special-values.ts';
+import {
+  CONSUMER_REPLICA_ID,
+  DEBUGGING_REPLICA_ID,
+  READ_COMMITTED,
+} from '../wire/special-values.ts';
 
 type ListOffsetsPartitionRequest = Request<'listOffsets'>['topics'][number]['partitions'][number];
 type ListOffsetsPartitionResponse = Response<'listOffsets'>['topics'][number]['partitions'][number];
@@ -49,24 +59,44 @@ export const listOffsets = createTimeSlicedHandler<'listOffsets'>(function* (req
     readonly partitionResponse: ListOffsetsPartitionResponse;
   }[] = [];
   const topics = [];
-  for (const { name, partitions } of mergeDuplicateTopics(request.topics, 'partitions', ({ partitionIndex }) => partitionIndex)) {
-    const partitionResponses = yield* mapStepwise(partitions, (partitionRequest): ListOffsetsPartitionResponse => {
-      if (repeatedKeys.has(`${name}/${partitionRequest.partitionIndex}`))
-        return buildPartitionError(partitionRequest, ErrorCode.INVALID_REQUEST);
-      const timestamp = Number(partitionRequest.timestamp);
-      // Only a search of the log returns a promise.
-      if (timestamp < 0 && timestamp !== MAX_TIMESTAMP)
-        return listPartitionOffset(name, partitionRequest, request, context) as ListOffsetsPartitionResponse;
-      const partitionResponse = buildPartitionError(partitionRequest, ErrorCode.NONE);
-      searches.push({ name, partitionRequest, partitionResponse });
-      return partitionResponse;
-    });
+  for (const { name, partitions } of mergeDuplicateTopics(
+    request.topics,
+    'partitions',
+    ({ partitionIndex }) => partitionIndex,
+  )) {
+    const partitionResponses = yield* mapStepwise(
+      partitions,
+      (partitionRequest): ListOffsetsPartitionResponse => {
+        if (repeatedKeys.has(`${name}/${partitionRequest.partitionIndex}`)) {
+          return buildPartitionError(partitionRequest, ErrorCode.INVALID_REQUEST);
+        }
+        const timestamp = Number(partitionRequest.timestamp);
+        // Only a search of the log returns a promise.
+        if (timestamp < 0 && timestamp !== MAX_TIMESTAMP) {
+          return listPartitionOffset(
+            name,
+            partitionRequest,
+            request,
+            context,
+          ) as ListOffsetsPartitionResponse;
+        }
+        const partitionResponse = buildPartitionError(partitionRequest, ErrorCode.NONE);
+        searches.push({ name, partitionRequest, partitionResponse });
+        return partitionResponse;
+      },
+    );
     topics.push({ name, partitions: partitionResponses });
   }
   const response = { topics };
   if (searches.length === 0) return response;
-  return forEachConcurrently(searches, context.clock, async ({ name, partitionRequest, partitionResponse }) =>
-    Object.assign(partitionResponse, await listPartitionOffset(name, partitionRequest, request, context)),
+  return forEachConcurrently(
+    searches,
+    context.clock,
+    async ({ name, partitionRequest, partitionResponse }) =>
+      Object.assign(
+        partitionResponse,
+        await listPartitionOffset(name, partitionRequest, request, context),
+      ),
   ).then(() => response);
 });
 
@@ -77,7 +107,11 @@ function listPartitionOffset(
   context: RequestContext,
 ): ListOffsetsPartitionResponse | Promise<ListOffsetsPartitionResponse> {
   const timestamp = Number(partitionRequest.timestamp);
-  if (timestamp < 0 && context.apiVersion < (MIN_VERSION_BY_SPECIAL_TIMESTAMP.get(timestamp) ?? Number.POSITIVE_INFINITY)) {
+  if (
+    timestamp < 0 &&
+    context.apiVersion <
+      (MIN_VERSION_BY_SPECIAL_TIMESTAMP.get(timestamp) ?? Number.POSITIVE_INFINITY)
+  ) {
     return buildPartitionError(partitionRequest, ErrorCode.UNSUPPORTED_VERSION);
   }
   const partition = findHostedPartitionOrError(topic, partitionRequest.partitionIndex, context);
@@ -89,7 +123,9 @@ function listPartitionOffset(
   if (error !== ErrorCode.NONE) return buildPartitionError(partitionRequest, error);
   const lookupResult = partition.lookUpOffset(timestamp, getReadBound(request));
   return lookupResult instanceof Promise
-    ? lookupResult.then((delayedResult) => buildPartitionResponse(partitionRequest, delayedResult, context))
+    ? lookupResult.then((delayedResult) =>
+        buildPartitionResponse(partitionRequest, delayedResult, context),
+      )
     : buildPartitionResponse(partitionRequest, lookupResult, context);
 }
 
@@ -104,21 +140,35 @@ function buildPartitionResponse(
   context: RequestContext,
 ): ListOffsetsPartitionResponse {
   if ('error' in lookupResult) {
-    const isErrorUnknownToVersion = lookupResult.error === ErrorCode.OFFSET_NOT_AVAILABLE && context.apiVersion < 5;
-    return buildPartitionError(partitionRequest, isErrorUnknownToVersion ? ErrorCode.LEADER_NOT_AVAILABLE : lookupResult.error);
+    const isErrorUnknownToVersion =
+      lookupResult.error === ErrorCode.OFFSET_NOT_AVAILABLE && context.apiVersion < 5;
+    return buildPartitionError(
+      partitionRequest,
+      isErrorUnknownToVersion ? ErrorCode.LEADER_NOT_AVAILABLE : lookupResult.error,
+    );
   }
   const { leaderEpoch, offset } = lookupResult;
   // A timestamp beyond 2^53 comes from a damaged log or from another broker.
   const timestamp = toWritableInt64(lookupResult.timestamp);
-  const partitionResponse = { partitionIndex: partitionRequest.partitionIndex, errorCode: ErrorCode.NONE, timestamp, offset };
+  const partitionResponse = {
+    partitionIndex: partitionRequest.partitionIndex,
+    errorCode: ErrorCode.NONE,
+    timestamp,
+    offset,
+  };
   return context.apiVersion >= 4 ? { ...partitionResponse, leaderEpoch } : partitionResponse;
 }
 
-function buildPartitionError(partitionRequest: ListOffsetsPartitionRequest, errorCode: ErrorCode): ListOffsetsPartitionResponse {
+function buildPartitionError(
+  partitionRequest: ListOffsetsPartitionRequest,
+  errorCode: ErrorCode,
+): ListOffsetsPartitionResponse {
   return { partitionIndex: partitionRequest.partitionIndex, errorCode, timestamp: -1, offset: -1 };
 }
 
-function* findRepeatedPartitions(request: Request<'listOffsets'>): StepwiseTask<ReadonlySet<string>> {
+function* findRepeatedPartitions(
+  request: Request<'listOffsets'>,
+): StepwiseTask<ReadonlySet<string>> {
   const seenKeys = new Set<string>();
   const repeatedKeys = new Set<string>();
   for (const { name, partitions } of request.topics) {

@@ -1,6 +1,6 @@
 /**
- * ListPartitionReassignments, version 0 (KIP-455): returns the partitions that are being moved to other brokers, for all topics
- * or for the requested topics.
+ * ListPartitionReassignments, version 0 (KIP-455): returns the partitions that are being moved to
+ * other brokers, for all topics or for the requested topics.
  *
  * timeoutMs has no effect, since no other node takes part.
  */
@@ -9,8 +9,13 @@ import type { RequestContext, Handler, Response } from './context.ts';
 
 type OngoingTopicReassignment = Response<'listPartitionReassignments'>['topics'][number];
 
-export const listPartitionReassignments: Handler<'listPartitionReassignments'> = ({ topics }, { image }) => {
-  const requestedTopics = topics ?? [...image.topicsByName.values()].map(({ name }) => ({ name, partitionIndexes: undefined }));
+export const listPartitionReassignments: Handler<'listPartitionReassignments'> = (
+  { topics },
+  { image },
+) => {
+  const requestedTopics =
+    topics ??
+    [...image.topicsByName.values()].map(({ name }) => ({ name, partitionIndexes: undefined }));
   const reassignments = requestedTopics.map(({ name, partitionIndexes }) =>
     describeTopicReassignment(image, name, partitionIndexes),
   );

@@ -1,8 +1,8 @@
 /**
  * ListTransactions, versions 0 to 2 (KIP-664): returns the transactional ids of this coordinator.
  *
- * The request can filter by state, by producer id, by minimum duration (KIP-994, version 1) and by a pattern that has to match
- * the whole id (KIP-1152, version 2).
+ * The request can filter by state, by producer id, by minimum duration (KIP-994, version 1) and by
+ * a pattern that has to match the whole id (KIP-1152, version 2).
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { compileRe2Pattern } from '../wire/re2-pattern.ts';

@@ -1,25 +1,36 @@
 /**
- * Metadata, versions 0 to 13: returns topics, the leaders of their partitions, and the addresses of brokers.
+ * Metadata, versions 0 to 13: returns topics, the leaders of their partitions, and the addresses of
+ * brokers.
  *
- * - A null list of topics stands for all topics, and an empty list for no topics. In version 0, an empty list stands for all
- *   topics.
+ * - A null list of topics stands for all topics, and an empty list for no topics. In version 0, an
+ *   empty list stands for all topics.
  * - Topics have ids from version 12 on (KIP-516). If a request contains an id, it ignores names.
- * - A missing topic is created if both the request (version 4) and auto.create.topics.enable allow it. This response still
- *   contains UNKNOWN_TOPIC_OR_PARTITION for the topic, as in Apache Kafka, or the error of the older release.
- * - A partition without a live leader has LEADER_NOT_AVAILABLE. If the leader lacks the client's listener, the error is
- *   LISTENER_NOT_FOUND (version 6).
+ * - A missing topic is created if both the request (version 4) and auto.create.topics.enable allow
+ *   it. This response still contains UNKNOWN_TOPIC_OR_PARTITION for the topic, as in Apache Kafka,
+ *   or the error of the older release.
+ * - A partition without a live leader has LEADER_NOT_AVAILABLE. If the leader lacks the client's
+ *   listener, the error is LISTENER_NOT_FOUND (version 6).
  * - Version 0 omits replicas that are not alive, and returns REPLICA_NOT_AVAILABLE.
- * - Topics are listed in the order of the request. If all topics are requested, they are listed in the order of their creation.
+ * - Topics are listed in the order of the request. If all topics are requested, they are listed in
+ *   the order of their creation.
  */
 import { mapStepwise, type StepwiseTask } from '../basics/stepwise.ts';
 import type { TopicImage } from '../machine/metadata/topic-image.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { INTERNAL_TOPICS, findTopicNameError } from '../wire/topic-name.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
-import { ALL_CLUSTER_OPERATIONS, AUTHORIZED_OPERATIONS_OMITTED, ALL_TOPIC_OPERATIONS } from './shared/authorized-operations.ts';
+import {
+  ALL_CLUSTER_OPERATIONS,
+  AUTHORIZED_OPERATIONS_OMITTED,
+  ALL_TOPIC_OPERATIONS,
+} from './shared/authorized-operations.ts';
 import { createTopicsInBackground } from './shared/auto-topic-creation.ts';
 import type { RequestContext, Request, Response } from './context.ts';
-import { BrokerView, listAliveBrokers, chooseAdvertisedControllerId } from './shared/partition-view.ts';
+import {
+  BrokerView,
+  listAliveBrokers,
+  chooseAdvertisedControllerId,
+} from './shared/partition-view.ts';
 import { createTimeSlicedHandler } from './shared/sliced.ts';
 import { NO_BROKER } from '../wire/special-values.ts';
 
@@ -36,8 +47,11 @@ interface RequestedTopics {
 export const metadata = createTimeSlicedHandler<'metadata'>(function* (request, context) {
   const { apiVersion } = context;
   if (isMalformed(request, apiVersion)) return buildInvalidRequestResponse(request);
-  const isForAllTopics = request.topics === null || (apiVersion === 0 && request.topics.length === 0);
-  const requestedTopics = isForAllTopics ? undefined : yield* collectRequestedTopics(request.topics ?? []);
+  const isForAllTopics =
+    request.topics === null || (apiVersion === 0 && request.topics.length === 0);
+  const requestedTopics = isForAllTopics
+    ? undefined
+    : yield* collectRequestedTopics(request.topics ?? []);
   // Brokers and existing topics are read in one step, so that they show one state of the cluster.
   const brokers = listAliveBrokers(context);
   const controllerId = chooseAdvertisedControllerId(context);
@@ -54,8 +68,16 @@ export const metadata = createTimeSlicedHandler<'metadata'>(function* (request, 
           context,
         );
   const clusterOperations =
-    request.includeClusterAuthorizedOperations && apiVersion <= 10 ? ALL_CLUSTER_OPERATIONS : AUTHORIZED_OPERATIONS_OMITTED;
-  return { brokers, clusterId: context.clusterId, controllerId, topics, clusterAuthorizedOperations: clusterOperations };
+    request.includeClusterAuthorizedOperations && apiVersion <= 10
+      ? ALL_CLUSTER_OPERATIONS
+      : AUTHORIZED_OPERATIONS_OMITTED;
+  return {
+    brokers,
+    clusterId: context.clusterId,
+    controllerId,
+    topics,
+    clusterAuthorizedOperations: clusterOperations,
+  };
 });
 
 const getTopicAuthorizedOperations = (request: Request<'metadata'>): number =>
@@ -66,13 +88,24 @@ function isMalformed(request: Request<'metadata'>, apiVersion: number): boolean 
   return request.topics.some((topic) => topic.name === null || topic.topicId !== ZERO_UUID);
 }
 
-function buildInvalidRequestResponse(request: Request<'metadata'>): { brokers: []; topics: TopicMetadata[]; errorCode: number } {
+function buildInvalidRequestResponse(request: Request<'metadata'>): {
+  brokers: [];
+  topics: TopicMetadata[];
+  errorCode: number;
+} {
   const errorCode = ErrorCode.INVALID_REQUEST;
-  const topics = (request.topics ?? []).map(({ name, topicId }) => ({ name: name ?? '', topicId, errorCode, partitions: [] }));
+  const topics = (request.topics ?? []).map(({ name, topicId }) => ({
+    name: name ?? '',
+    topicId,
+    errorCode,
+    partitions: [],
+  }));
   return { brokers: [], topics, errorCode };
 }
 
-function* collectRequestedTopics(topics: NonNullable<Request<'metadata'>['topics']>): StepwiseTask<RequestedTopics> {
+function* collectRequestedTopics(
+  topics: NonNullable<Request<'metadata'>['topics']>,
+): StepwiseTask<RequestedTopics> {
   const usesTopicIds = topics.some(({ topicId }) => topicId !== ZERO_UUID);
   const keys = new Set<string>();
   for (const { name, topicId } of topics) {
@@ -104,11 +137,16 @@ function* describeRequestedTopics(
   request: Request<'metadata'>,
   context: RequestContext,
 ): StepwiseTask<TopicMetadata[]> {
-  if (usesTopicIds) return yield* mapStepwise(keys, (id) => existingTopics.get(id) ?? buildUnknownIdMetadata(id));
+  if (usesTopicIds) {
+    return yield* mapStepwise(keys, (id) => existingTopics.get(id) ?? buildUnknownIdMetadata(id));
+  }
   const { configs, olderRelease } = context;
   const shouldAutoCreate =
-    existingTopics.size < keys.size && request.allowAutoTopicCreation && configs.boolean('auto.create.topics.enable');
-  const missingTopicError = (shouldAutoCreate && olderRelease?.creatingTopicError) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    existingTopics.size < keys.size &&
+    request.allowAutoTopicCreation &&
+    configs.boolean('auto.create.topics.enable');
+  const missingTopicError =
+    (shouldAutoCreate && olderRelease?.creatingTopicError) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const missingNames: string[] = [];
   const topicResults = yield* mapStepwise(keys, (name) => {
     const topicMetadata = existingTopics.get(name);
@@ -116,17 +154,30 @@ function* describeRequestedTopics(
     missingNames.push(name);
     return buildUnknownNameMetadata(name, missingTopicError, getTopicAuthorizedOperations(request));
   });
-  const creatableNames = shouldAutoCreate ? missingNames.filter((name) => findTopicNameError(name) === null) : [];
+  const creatableNames = shouldAutoCreate
+    ? missingNames.filter((name) => findTopicNameError(name) === null)
+    : [];
   if (creatableNames.length > 0) createTopicsInBackground(creatableNames, context);
   return topicResults;
 }
 
 function buildUnknownIdMetadata(topicId: string): TopicMetadata {
-  return { errorCode: ErrorCode.UNKNOWN_TOPIC_ID, name: null, topicId, isInternal: false, partitions: [] };
+  return {
+    errorCode: ErrorCode.UNKNOWN_TOPIC_ID,
+    name: null,
+    topicId,
+    isInternal: false,
+    partitions: [],
+  };
 }
 
-function buildUnknownNameMetadata(name: string, missingTopicError: ErrorCode, authorizedOperations: number): TopicMetadata {
-  const errorCode = findTopicNameError(name) === null ? missingTopicError : ErrorCode.INVALID_TOPIC_EXCEPTION;
+function buildUnknownNameMetadata(
+  name: string,
+  missingTopicError: ErrorCode,
+  authorizedOperations: number,
+): TopicMetadata {
+  const errorCode =
+    findTopicNameError(name) === null ? missingTopicError : ErrorCode.INVALID_TOPIC_EXCEPTION;
   return {
     errorCode,
     name,
@@ -144,10 +195,12 @@ function buildTopicMetadata(
 ): TopicMetadata {
   const partitions: PartitionMetadata[] = [];
   for (const partition of topic.partitions.values()) {
-    const replicaNodes = apiVersion === 0 ? brokerView.filterAlive(partition.replicas) : partition.replicas;
+    const replicaNodes =
+      apiVersion === 0 ? brokerView.filterAlive(partition.replicas) : partition.replicas;
     const isrNodes = apiVersion === 0 ? brokerView.filterAlive(partition.isr) : partition.isr;
     const isLeaderReachable = brokerView.isAlive(partition.leader);
-    const hasAllReplicas = replicaNodes.length === partition.replicas.length && isrNodes.length === partition.isr.length;
+    const hasAllReplicas =
+      replicaNodes.length === partition.replicas.length && isrNodes.length === partition.isr.length;
     partitions.push({
       errorCode: isLeaderReachable
         ? hasAllReplicas
@@ -172,6 +225,12 @@ function buildTopicMetadata(
   };
 }
 
-function getUnreachableLeaderError(leader: number, brokerView: BrokerView, apiVersion: number): number {
-  return brokerView.isRegistered(leader) && apiVersion >= 6 ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE;
+function getUnreachableLeaderError(
+  leader: number,
+  brokerView: BrokerView,
+  apiVersion: number,
+): number {
+  return brokerView.isRegistered(leader) && apiVersion >= 6
+    ? ErrorCode.LISTENER_NOT_FOUND
+    : ErrorCode.LEADER_NOT_AVAILABLE;
 }

@@ -1,8 +1,9 @@
 /**
- * OffsetCommit, versions 2 to 10: stores the committed offsets of a group. Topics and partitions must exist.
+ * OffsetCommit, versions 2 to 10: stores the committed offsets of a group. Topics and partitions
+ * must exist.
  *
- * Version 5 removes the retention time (KIP-211). Later versions add the leader epoch (6, KIP-320), static members (7, KIP-345),
- * member epochs (9, KIP-848) and topic ids (10).
+ * Version 5 removes the retention time (KIP-211). Later versions add the leader epoch (6, KIP-320),
+ * static members (7, KIP-345), member epochs (9, KIP-848) and topic ids (10).
  */
 import type { Handler } from './context.ts';
 import { toGroupClientInfo } from './shared/group-client.ts';
@@ -27,10 +28,13 @@ export const offsetCommit: Handler<'offsetCommit'> = async (request, context) =>
       toGroupClientInfo(context),
     );
     // If no topic or partition was refused here, the coordinator's response is already complete.
-    if (requestedTopics.areAllAccepted) return { topics: response.topics.map((topic) => requestedTopics.withNameOrId(topic)) };
+    if (requestedTopics.areAllAccepted) {
+      return { topics: response.topics.map((topic) => requestedTopics.withNameOrId(topic)) };
+    }
     for (const topic of response.topics) {
-      for (const { partitionIndex, errorCode } of topic.partitions)
+      for (const { partitionIndex, errorCode } of topic.partitions) {
         requestedTopics.addPartitionResult(topic, partitionIndex, errorCode);
+      }
     }
   }
   return { topics: requestedTopics.buildTopicResponses() };

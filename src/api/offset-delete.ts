@@ -1,6 +1,6 @@
 /**
- * OffsetDelete, version 0 (KIP-496): deletes committed offsets of a group. Partitions must exist, and the group must not
- * subscribe to the topic.
+ * OffsetDelete, version 0 (KIP-496): deletes committed offsets of a group. Partitions must exist,
+ * and the group must not subscribe to the topic.
  *
  * The response lists an unknown topic even if the request contains none of its partitions.
  */
@@ -18,17 +18,26 @@ export const offsetDelete: Handler<'offsetDelete'> = async (request, context) =>
   const topics: Request<'offsetDelete'>['topics'][number][] = [];
   for (const { name, partitions } of request.topics) {
     const partitionsInMetadata = context.image.topicsByName.get(name)?.partitions;
-    const existingPartitions = partitions.filter(({ partitionIndex }) => partitionsInMetadata?.has(partitionIndex));
+    const existingPartitions = partitions.filter(({ partitionIndex }) =>
+      partitionsInMetadata?.has(partitionIndex),
+    );
     if (existingPartitions.length > 0) topics.push({ name, partitions: existingPartitions });
-    const unknownPartitions = partitions.filter(({ partitionIndex }) => !partitionsInMetadata?.has(partitionIndex));
+    const unknownPartitions = partitions.filter(
+      ({ partitionIndex }) => !partitionsInMetadata?.has(partitionIndex),
+    );
     if (partitionsInMetadata !== undefined && unknownPartitions.length === 0) continue;
     const errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    getOrAddResults(name).push(...unknownPartitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })));
+    getOrAddResults(name).push(
+      ...unknownPartitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+    );
   }
   const response = await context.groups.deleteOffsets({ ...request, topics });
   if (response.errorCode !== ErrorCode.NONE) return response;
   // Topics need to be merged only if some of them were refused here.
   if (resultsByTopic.size === 0) return response;
   for (const { name, partitions } of response.topics) getOrAddResults(name).push(...partitions);
-  return { errorCode: ErrorCode.NONE, topics: [...resultsByTopic].map(([name, partitions]) => ({ name, partitions })) };
+  return {
+    errorCode: ErrorCode.NONE,
+    topics: [...resultsByTopic].map(([name, partitions]) => ({ name, partitions })),
+  };
 };

@@ -1,8 +1,9 @@
 /**
- * OffsetFetch, versions 1 to 10: returns the committed offsets of groups. From version 2 on, null topics stand for all topics.
+ * OffsetFetch, versions 1 to 10: returns the committed offsets of groups. From version 2 on, null
+ * topics stand for all topics.
  *
- * Later versions add the leader epoch (5, KIP-320), stable offsets (7, KIP-447), several groups in one request (8, KIP-709),
- * member epochs (9, KIP-848) and topic ids (10).
+ * Later versions add the leader epoch (5, KIP-320), stable offsets (7, KIP-447), several groups in
+ * one request (8, KIP-709), member epochs (9, KIP-848) and topic ids (10).
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
@@ -20,15 +21,34 @@ type TopicResponse = (GroupResponse['topics'] & {})[number];
 export const offsetFetch: Handler<'offsetFetch'> = async (request, context) => {
   const { requireStable } = request;
   if (context.apiVersion >= SEVERAL_GROUPS_FROM_VERSION) {
-    return { groups: await Promise.all(request.groups.map((group) => fetchGroupOffsets(group, requireStable, context))) };
+    return {
+      groups: await Promise.all(
+        request.groups.map((group) => fetchGroupOffsets(group, requireStable, context)),
+      ),
+    };
   }
-  const topics = request.topics?.map(({ name, partitionIndexes }) => ({ name, topicId: ZERO_UUID, partitionIndexes })) ?? null;
+  const topics =
+    request.topics?.map(({ name, partitionIndexes }) => ({
+      name,
+      topicId: ZERO_UUID,
+      partitionIndexes,
+    })) ?? null;
   const group: GroupRequest = { groupId: request.groupId, memberId: null, memberEpoch: -1, topics };
-  return buildSingleGroupResponse(group, await fetchGroupOffsets(group, requireStable, context), context);
+  return buildSingleGroupResponse(
+    group,
+    await fetchGroupOffsets(group, requireStable, context),
+    context,
+  );
 };
 
-async function fetchGroupOffsets(group: GroupRequest, requireStable: boolean, context: RequestContext): Promise<GroupResponse> {
-  if (group.topics === null) return adaptAllTopicsResponse(await context.groups.fetchOffsets(group, requireStable), context);
+async function fetchGroupOffsets(
+  group: GroupRequest,
+  requireStable: boolean,
+  context: RequestContext,
+): Promise<GroupResponse> {
+  if (group.topics === null) {
+    return adaptAllTopicsResponse(await context.groups.fetchOffsets(group, requireStable), context);
+  }
   if (!usesTopicIds(context)) return context.groups.fetchOffsets(group, requireStable);
   const knownTopics: TopicRequest[] = [];
   const unknownTopicResponses: TopicResponse[] = [];
@@ -37,9 +57,15 @@ async function fetchGroupOffsets(group: GroupRequest, requireStable: boolean, co
     if (name === undefined) unknownTopicResponses.push(buildUnknownTopicResponse(topic));
     else knownTopics.push({ ...topic, name });
   }
-  const groupResponse = await context.groups.fetchOffsets({ ...group, topics: knownTopics }, requireStable);
+  const groupResponse = await context.groups.fetchOffsets(
+    { ...group, topics: knownTopics },
+    requireStable,
+  );
   if (groupResponse.errorCode !== ErrorCode.NONE) return groupResponse;
-  return { ...groupResponse, topics: [...(groupResponse.topics ?? []).map(withoutName), ...unknownTopicResponses] };
+  return {
+    ...groupResponse,
+    topics: [...(groupResponse.topics ?? []).map(withoutName), ...unknownTopicResponses],
+  };
 }
 
 function usesTopicIds(context: RequestContext): boolean {
@@ -50,7 +76,12 @@ function buildUnknownTopicResponse({ topicId, partitionIndexes }: TopicRequest):
   const errorCode = ErrorCode.UNKNOWN_TOPIC_ID;
   return {
     topicId,
-    partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, committedOffset: -1, metadata: '', errorCode })),
+    partitions: partitionIndexes.map((partitionIndex) => ({
+      partitionIndex,
+      committedOffset: -1,
+      metadata: '',
+      errorCode,
+    })),
   };
 }
 
@@ -59,7 +90,10 @@ function withoutName({ topicId = ZERO_UUID, partitions = [] }: TopicResponse): T
 }
 
 /** From version 10 on, replaces names by ids and omits deleted topics. */
-function adaptAllTopicsResponse(groupResponse: GroupResponse, context: RequestContext): GroupResponse {
+function adaptAllTopicsResponse(
+  groupResponse: GroupResponse,
+  context: RequestContext,
+): GroupResponse {
   if (!usesTopicIds(context)) return groupResponse;
   const topics: TopicResponse[] = [];
   for (const { name = '', partitions = [] } of groupResponse.topics ?? []) {
@@ -69,7 +103,10 @@ function adaptAllTopicsResponse(groupResponse: GroupResponse, context: RequestCo
   return { ...groupResponse, topics };
 }
 
-/** Before version 8, a response contains a single group. Before version 2, the group's error is repeated for each partition. */
+/**
+ * Before version 8, a response contains a single group. Before version 2, the group's error is
+ * repeated for each partition.
+ */
 function buildSingleGroupResponse(
   groupRequest: GroupRequest,
   groupResponse: GroupResponse,
@@ -79,10 +116,18 @@ function buildSingleGroupResponse(
   if (errorCode !== ErrorCode.NONE && context.apiVersion < GROUP_ERROR_FROM_VERSION) {
     const topics = (groupRequest.topics ?? []).map(({ name, partitionIndexes }) => ({
       name,
-      partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, committedOffset: -1, metadata: '', errorCode })),
+      partitions: partitionIndexes.map((partitionIndex) => ({
+        partitionIndex,
+        committedOffset: -1,
+        metadata: '',
+        errorCode,
+      })),
     }));
     return { topics };
   }
-  const topics = (groupResponse.topics ?? []).map(({ name = '', partitions = [] }) => ({ name, partitions }));
+  const topics = (groupResponse.topics ?? []).map(({ name = '', partitions = [] }) => ({
+    name,
+    partitions,
+  }));
   return context.apiVersion < GROUP_ERROR_FROM_VERSION ? { topics } : { topics, errorCode };
 }

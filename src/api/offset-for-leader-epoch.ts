@@ -1,8 +1,9 @@
 /**
- * OffsetForLeaderEpoch, versions 2 to 4 (KIP-101, KIP-320): returns the end offset of a leader epoch. Consumers and followers use
- * it to find where their log diverges.
+ * OffsetForLeaderEpoch, versions 2 to 4 (KIP-101, KIP-320): returns the end offset of a leader
+ * epoch. Consumers and followers use it to find where their log diverges.
  *
- * Only the leader serves this request. For an unknown epoch, the response contains epoch -1 and offset -1 without an error.
+ * Only the leader serves this request. For an unknown epoch, the response contains epoch -1 and
+ * offset -1 without an error.
  */
 import { mapStepwise } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -10,15 +11,20 @@ import type { RequestContext, Request, Response } from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
 import { createTimeSlicedHandler } from './shared/sliced.ts';
 
-export const offsetForLeaderEpoch = createTimeSlicedHandler<'offsetForLeaderEpoch'>(function* (request, context) {
-  const topics = [];
-  for (const { partitions, topic } of request.topics)
-    topics.push({
-      topic,
-      partitions: yield* mapStepwise(partitions, (partitionRequest) => findEpochEndOffset(topic, partitionRequest, context)),
-    });
-  return { topics };
-});
+export const offsetForLeaderEpoch = createTimeSlicedHandler<'offsetForLeaderEpoch'>(
+  function* (request, context) {
+    const topics = [];
+    for (const { partitions, topic } of request.topics) {
+      topics.push({
+        topic,
+        partitions: yield* mapStepwise(partitions, (partitionRequest) =>
+          findEpochEndOffset(topic, partitionRequest, context),
+        ),
+      });
+    }
+    return { topics };
+  },
+);
 
 function findEpochEndOffset(
   topic: string,
@@ -30,5 +36,9 @@ function findEpochEndOffset(
   if (typeof partition === 'number') return { partition: index, errorCode: partition };
   const errorCode = partition.checkLeader(partitionRequest.currentLeaderEpoch);
   if (errorCode !== ErrorCode.NONE) return { partition: index, errorCode };
-  return { partition: index, errorCode, ...partition.log.endOffsetForEpoch(partitionRequest.leaderEpoch) };
+  return {
+    partition: index,
+    errorCode,
+    ...partition.log.endOffsetForEpoch(partitionRequest.leaderEpoch),
+  };
 }

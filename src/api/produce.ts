@@ -1,23 +1,34 @@
 /**
- * Produce, versions 3 to 13. Versions 0 to 2 are advertised because some clients check for them, but requests of these versions
- * close the connection (KAFKA-18659).
+ * Produce, versions 3 to 13. Versions 0 to 2 are advertised because some clients check for them,
+ * but requests of these versions close the connection (KAFKA-18659).
  *
- * - Each partition has a single record batch of magic 2. Compression with zstd is allowed from version 7 on (KIP-110). Errors are
- *   returned per partition, and list the invalid records from version 8 on (KIP-467).
- * - The response is sent when the batch is written (acks=1) or committed (acks=all). timeoutMs limits only the wait for other
- *   replicas.
+ * - Each partition has a single record batch of magic 2. Compression with zstd is allowed from
+ *   version 7 on (KIP-110). Errors are returned per partition, and list the invalid records from
+ *   version 8 on (KIP-467).
+ * - The response is sent when the batch is written (acks=1) or committed (acks=all). timeoutMs
+ *   limits only the wait for other replicas.
  * - With acks=0, there is no response, and an error closes the connection.
  * - If a partition is repeated, only its last batch is appended.
- * - Responses contain the current leader from version 10 on (KIP-951). Topics have ids from version 13 on (KIP-516).
- * - The transaction coordinator verifies the first batch of a transaction in each partition (KIP-890). From version 12 on, it
- *   also adds the partition to the transaction. TRANSACTION_ABORTABLE exists from version 11 on. If the coordinator is not ready,
- *   the error is NOT_ENOUGH_REPLICAS, which clients retry.
+ * - Responses contain the current leader from version 10 on (KIP-951). Topics have ids from version
+ *   13 on (KIP-516).
+ * - The transaction coordinator verifies the first batch of a transaction in each partition
+ *   (KIP-890). From version 12 on, it also adds the partition to the transaction.
+ *   TRANSACTION_ABORTABLE exists from version 11 on. If the coordinator is not ready, the error is
+ *   NOT_ENOUGH_REPLICAS, which clients retry.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { checkProducedRecords, isIdempotent } from '../wire/produced-records.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
-import type { RequestContext, Handler, Partition, ProducerIdentity, Reply, Request, VerificationResult } from './context.ts';
+import type {
+  RequestContext,
+  Handler,
+  Partition,
+  ProducerIdentity,
+  Reply,
+  Request,
+  VerificationResult,
+} from './context.ts';
 import { LeaderHints } from './shared/leader-hints.ts';
 import { mergeDuplicateTopics } from './shared/merged-topics.ts';
 import {
@@ -41,8 +52,12 @@ import {
 /** Only a client with this id may write to internal topics. */
 const ADMIN_CLIENT_ID = '__admin_client';
 const MULTIPLE_PRODUCERS_MESSAGE = 'Transactional records contained more than one producer ID';
+
 /** The errors of malformed records. */
-const MALFORMED_RECORD_ERRORS: ReadonlySet<ErrorCode> = new Set([ErrorCode.UNKNOWN_SERVER_ERROR, ErrorCode.INVALID_RECORD]);
+const MALFORMED_RECORD_ERRORS: ReadonlySet<ErrorCode> = new Set([
+  ErrorCode.UNKNOWN_SERVER_ERROR,
+  ErrorCode.INVALID_RECORD,
+]);
 
 type Topic = Request<'produce'>['topicData'][number];
 
@@ -72,7 +87,10 @@ interface ProduceState {
   onComplete: (() => void) | undefined;
 }
 
-/** A step returns a promise only if it has to wait. After the steps come `waitForAcknowledgements` and `answer`. */
+/**
+ * A step returns a promise only if it has to wait. After the steps come `waitForAcknowledgements`
+ * and `answer`.
+ */
 type ProduceStep = (produceState: ProduceState) => Promise<void> | void;
 
 const PRODUCE_STEPS: readonly ProduceStep[] = [
@@ -87,9 +105,17 @@ export const produce: Handler<'produce'> = (request, context) => {
   const topics = mergeDuplicateTopics(request.topicData, 'partitionData', getPartitionIndex);
   const batches = new Array<PartitionBatch>(topics.reduce(addPartitionCount, 0));
   let nextBatchIndex = 0;
-  for (const topic of topics)
-    for (const data of topic.partitionData)
-      batches[nextBatchIndex++] = { topic, data, verification: undefined, prevalidated: undefined, response: undefined };
+  for (const topic of topics) {
+    for (const data of topic.partitionData) {
+      batches[nextBatchIndex++] = {
+        topic,
+        data,
+        verification: undefined,
+        prevalidated: undefined,
+        response: undefined,
+      };
+    }
+  }
   return runSteps(0, {
     request,
     context,
@@ -105,26 +131,49 @@ export const produce: Handler<'produce'> = (request, context) => {
   });
 };
 
-function runSteps(firstStepIndex: number, produceState: ProduceState): Reply<'produce'> | Promise<Reply<'produce'>> {
-  for (let stepIndex = firstStepIndex; stepIndex < PRODUCE_STEPS.length && produceState.requestError === undefined; stepIndex++) {
+function runSteps(
+  firstStepIndex: number,
+  produceState: ProduceState,
+): Reply<'produce'> | Promise<Reply<'produce'>> {
+  for (
+    let stepIndex = firstStepIndex;
+    stepIndex < PRODUCE_STEPS.length && produceState.requestError === undefined;
+    stepIndex++
+  ) {
     const pendingStep = PRODUCE_STEPS[stepIndex]?.(produceState);
-    if (pendingStep !== undefined) return pendingStep.then(runSteps.bind(undefined, stepIndex + 1, produceState));
+    if (pendingStep !== undefined) {
+      return pendingStep.then(runSteps.bind(undefined, stepIndex + 1, produceState));
+    }
   }
-  const reply = produceState.pendingBatchCount === 0 ? buildProduceReply(produceState) : waitForAcknowledgements(produceState);
-  // The next request may share the write. It also need not wait for a response that a fault holds back.
+  const reply =
+    produceState.pendingBatchCount === 0
+      ? buildProduceReply(produceState)
+      : waitForAcknowledgements(produceState);
+  // The next request may share the write. It also need not wait for a response that a fault holds
+  // back.
   produceState.context.connection.startNextProduce?.(produceState.isIdempotent);
   return reply;
 }
 
-/** A topic that validates schema ids needs the latest schemas. Clients retry after NOT_ENOUGH_REPLICAS. */
+/**
+ * A topic that validates schema ids needs the latest schemas. Clients retry after
+ * NOT_ENOUGH_REPLICAS.
+ */
 function readSchemas(produceState: ProduceState): Promise<void> | undefined {
   const { topics, context } = produceState;
-  return context.schemas.validation?.readSchemas(topics.map((topic) => resolveTopicName(topic, context)))?.then((failure) => {
-    if (failure !== undefined) failWholeRequest(produceState, ErrorCode.NOT_ENOUGH_REPLICAS, failure);
-  });
+  return context.schemas.validation
+    ?.readSchemas(topics.map((topic) => resolveTopicName(topic, context)))
+    ?.then((failure) => {
+      if (failure !== undefined) {
+        failWholeRequest(produceState, ErrorCode.NOT_ENOUGH_REPLICAS, failure);
+      }
+    });
 }
 
-/** Checks the record sets without the state of their logs. Even a batch that a later one replaces can fail the request. */
+/**
+ * Checks the record sets without the state of their logs. Even a batch that a later one replaces
+ * can fail the request.
+ */
 function validateRecordSets(produceState: ProduceState): void {
   const { request, context } = produceState;
   for (const topic of request.topicData) {
@@ -132,7 +181,10 @@ function validateRecordSets(produceState: ProduceState): void {
       const rejection = checkProducedRecords(data.records, context.apiVersion);
       if (rejection !== undefined) {
         const isMalformed = rejection.error === ErrorCode.UNKNOWN_SERVER_ERROR;
-        if (rejection.failsWholeRequest && (!isMalformed || partitionExists(topic, data.index, context))) {
+        if (
+          rejection.failsWholeRequest &&
+          (!isMalformed || partitionExists(topic, data.index, context))
+        ) {
           if (isMalformed) logMalformedRecords(topic, data.index, rejection.reason, context);
           return failWholeRequest(produceState, rejection.error, rejection.message);
         }
@@ -140,18 +192,36 @@ function validateRecordSets(produceState: ProduceState): void {
       }
       const header = readTransactionalBatch(data.records);
       if (header === undefined) continue;
-      if (request.transactionalId === null)
-        return failWholeRequest(produceState, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, null);
+      if (request.transactionalId === null) {
+        return failWholeRequest(
+          produceState,
+          ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+          null,
+        );
+      }
       const { producerId, producerEpoch } = header;
-      if (producerId < 0 || rejection !== undefined || !partitionExists(topic, data.index, context)) continue;
+      if (
+        producerId < 0 ||
+        rejection !== undefined ||
+        !partitionExists(topic, data.index, context)
+      ) {
+        continue;
+      }
       const producer = (produceState.producer ??= { producerId, producerEpoch });
-      if (producer.producerId !== producerId || producer.producerEpoch !== producerEpoch)
-        return failWholeRequest(produceState, ErrorCode.INVALID_PRODUCER_ID_MAPPING, MULTIPLE_PRODUCERS_MESSAGE);
+      if (producer.producerId !== producerId || producer.producerEpoch !== producerEpoch) {
+        return failWholeRequest(
+          produceState,
+          ErrorCode.INVALID_PRODUCER_ID_MAPPING,
+          MULTIPLE_PRODUCERS_MESSAGE,
+        );
+      }
     }
   }
 }
 
-/** Asks the transaction coordinator about the partitions in which the transaction has no batch yet. */
+/**
+ * Asks the transaction coordinator about the partitions in which the transaction has no batch yet.
+ */
 function verifyTransaction({
   request: { transactionalId },
   context,
@@ -160,50 +230,83 @@ function verifyTransaction({
   producer,
 }: ProduceState): Promise<void> | void {
   if (producer === undefined || transactionalId === null) return;
-  const partitionsToVerify: { batch: PartitionBatch; partition: Partition; baseSequence: number }[] = [];
+  const partitionsToVerify: {
+    batch: PartitionBatch;
+    partition: Partition;
+    baseSequence: number;
+  }[] = [];
   for (const batch of batches) {
     const partition = findLocalPartition(batch, context);
-    const header = errorsByPartitionData?.has(batch.data) === true ? undefined : readTransactionalBatch(batch.data.records);
-    if (partition !== undefined && header !== undefined && header.producerId >= 0)
+    const header =
+      errorsByPartitionData?.has(batch.data) === true
+        ? undefined
+        : readTransactionalBatch(batch.data.records);
+    if (partition !== undefined && header !== undefined && header.producerId >= 0) {
       partitionsToVerify.push({ batch, partition, baseSequence: header.baseSequence });
+    }
   }
   const storeVerifications = (results: readonly VerificationResult[]): void => {
-    for (const [index, { batch }] of partitionsToVerify.entries()) batch.verification = results[index];
+    for (const [index, { batch }] of partitionsToVerify.entries()) {
+      batch.verification = results[index];
+    }
   };
   const verifications = context.transactionVerifier.verify(
     { transactionalId, ...producer },
     getVerificationSupport(context.apiVersion),
     partitionsToVerify,
   );
-  return verifications instanceof Promise ? verifications.then(storeVerifications) : storeVerifications(verifications);
+  return verifications instanceof Promise
+    ? verifications.then(storeVerifications)
+    : storeVerifications(verifications);
 }
 
 function appendBatches(produceState: ProduceState): Promise<void> | undefined {
   return appendInOrder(produceState, appendBatch);
 }
 
-/** Runs again once a worker thread has validated a large batch, so all checks of the state share a turn with the append. */
-function appendBatch(batch: PartitionBatch, produceState: ProduceState): AppendAttempt<ProducePartitionResponse> {
+/**
+ * Runs again once a worker thread has validated a large batch, so all checks of the state share a
+ * turn with the append.
+ */
+function appendBatch(
+  batch: PartitionBatch,
+  produceState: ProduceState,
+): AppendAttempt<ProducePartitionResponse> {
   const { request, context } = produceState;
   const { topic, data, verification } = batch;
   const { index, records } = data;
   const { acks } = request;
   const partition = findLocalPartition(batch, context);
-  if (partition === undefined)
-    return toCompletedAttempt(buildProduceError(index, getMissingPartitionError(topic, index, context)));
+  if (partition === undefined) {
+    return toCompletedAttempt(
+      buildProduceError(index, getMissingPartitionError(topic, index, context)),
+    );
+  }
   const rejection = produceState.errorsByPartitionData?.get(data);
-  if (rejection !== undefined || records === null)
+  if (rejection !== undefined || records === null) {
     return toCompletedAttempt(buildProduceError(index, rejection ?? ErrorCode.INVALID_RECORD));
-  if (verification !== undefined && verification.error !== ErrorCode.NONE)
-    return toCompletedAttempt(buildVerificationError(index, verification.error, getVerificationSupport(context.apiVersion)));
-  if (acks !== ACKS_ALL && acks !== 0 && acks !== 1)
+  }
+  if (verification !== undefined && verification.error !== ErrorCode.NONE) {
+    return toCompletedAttempt(
+      buildVerificationError(index, verification.error, getVerificationSupport(context.apiVersion)),
+    );
+  }
+  if (acks !== ACKS_ALL && acks !== 0 && acks !== 1) {
     return toCompletedAttempt(buildProduceError(index, ErrorCode.INVALID_REQUIRED_ACKS));
-  if (partition.isInternal && context.clientId !== ADMIN_CLIENT_ID)
+  }
+  if (partition.isInternal && context.clientId !== ADMIN_CLIENT_ID) {
     return toCompletedAttempt(buildProduceError(index, ErrorCode.INVALID_TOPIC_EXCEPTION));
-  if (context.olderRelease !== undefined && acks === ACKS_ALL && lacksReplicas(partition, context))
+  }
+  if (
+    context.olderRelease !== undefined &&
+    acks === ACKS_ALL &&
+    lacksReplicas(partition, context)
+  ) {
     return toCompletedAttempt(buildProduceError(index, ErrorCode.NOT_ENOUGH_REPLICAS));
+  }
 
-  // The partition checks the leadership and the ISR. Its log validates the records, assigns the offsets and queues the write.
+  // The partition checks the leadership and the ISR. Its log validates the records, assigns the
+  // offsets and queues the write.
   const attempt = tryAppend(partition, records, {
     requiredAcks: acks,
     origin: 'client',
@@ -217,26 +320,38 @@ function appendBatch(batch: PartitionBatch, produceState: ProduceState): AppendA
   if (result.ok) {
     const partitionResponse = buildProduceSuccess(index, result);
     produceState.isIdempotent ||= isIdempotent(records);
-    if (acks !== 0) trackAcknowledgement(partition, result.lastOffset + 1, partitionResponse, produceState);
+    if (acks !== 0) {
+      trackAcknowledgement(partition, result.lastOffset + 1, partitionResponse, produceState);
+    }
     return toCompletedAttempt(partitionResponse);
   }
   if (result.exceedsNonKafkaLimit === true) {
     logWarning(`refused records of client ${context.clientId}: ${result.message}`, context);
     return toCompletedAttempt(buildProduceError(index, result.error, result.message));
   }
-  if (MALFORMED_RECORD_ERRORS.has(result.error) && result.message === null)
+  if (MALFORMED_RECORD_ERRORS.has(result.error) && result.message === null) {
     logMalformedRecords(topic, index, result.reason, context);
+  }
   return toCompletedAttempt(buildLogAppendError(index, partition, result));
 }
 
-/** With a profile of a release that requires min.insync.replicas even of a topic with fewer replicas. */
+/**
+ * With a profile of a release that requires min.insync.replicas even of a topic with fewer
+ * replicas.
+ */
 function lacksReplicas(partition: Partition, { settings, image }: RequestContext): boolean {
-  const replicationFactor = settings.imitatedBrokers?.getReplicationFactor?.(partition, image.brokers.size);
+  const replicationFactor = settings.imitatedBrokers?.getReplicationFactor?.(
+    partition,
+    image.brokers.size,
+  );
   if (replicationFactor === undefined || !partition.isLeader) return false;
   return replicationFactor < partition.log.config.minInsyncReplicas;
 }
 
-/** Runs in the turn of the append, to notice any loss of the leadership. The answer is a timeout until `onOffsetReached` runs. */
+/**
+ * Runs in the turn of the append, to notice any loss of the leadership. The answer is a timeout
+ * until `onOffsetReached` runs.
+ */
 function trackAcknowledgement(
   partition: Partition,
   endOffset: number,
@@ -248,8 +363,13 @@ function trackAcknowledgement(
   produceState.pendingBatchCount++;
   produceState.waitsForReplicas ||= needsAllReplicas && partition.isr.length > 1;
   const onOffsetReached = (failure: ErrorCode): void => {
-    const isUnderMinIsr = failure === ErrorCode.NONE && needsAllReplicas && partition.isr.length < partition.effectiveMinIsr;
-    partitionResponse.errorCode = isUnderMinIsr ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND : failure;
+    const isUnderMinIsr =
+      failure === ErrorCode.NONE &&
+      needsAllReplicas &&
+      partition.isr.length < partition.effectiveMinIsr;
+    partitionResponse.errorCode = isUnderMinIsr
+      ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND
+      : failure;
     if (--produceState.pendingBatchCount === 0) produceState.onComplete?.();
   };
   if (needsAllReplicas) partition.onCommitted(endOffset, onOffsetReached);
@@ -265,12 +385,20 @@ function waitForAcknowledgements(produceState: ProduceState): Promise<Reply<'pro
       deadline?.cancel();
       resolve(buildProduceReply(produceState));
     };
-    const deadline = produceState.waitsForReplicas ? context.partitions.deadlines.after(request.timeoutMs, respond) : undefined;
+    const deadline = produceState.waitsForReplicas
+      ? context.partitions.deadlines.after(request.timeoutMs, respond)
+      : undefined;
     produceState.onComplete = respond;
   });
 }
 
-function buildProduceReply({ request, context, topics, batches, requestError }: ProduceState): Reply<'produce'> {
+function buildProduceReply({
+  request,
+  context,
+  topics,
+  batches,
+  requestError,
+}: ProduceState): Reply<'produce'> {
   let leaderHints: LeaderHints | undefined;
   let nextBatchIndex = 0;
   const responses = topics.map((topic) => ({
@@ -281,29 +409,50 @@ function buildProduceReply({ request, context, topics, batches, requestError }: 
         requestError === undefined
           ? (batches[nextBatchIndex++]?.response as ProducePartitionResponse)
           : buildProduceError(index, requestError.error, requestError.message);
-      if (partitionResponse.errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER || context.apiVersion < 10) return partitionResponse;
+      if (
+        partitionResponse.errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER ||
+        context.apiVersion < 10
+      ) {
+        return partitionResponse;
+      }
       leaderHints ??= new LeaderHints(context);
-      return { ...partitionResponse, currentLeader: leaderHints.resolveLeader(resolveTopicName(topic, context), index) };
+      return {
+        ...partitionResponse,
+        currentLeader: leaderHints.resolveLeader(resolveTopicName(topic, context), index),
+      };
     }),
   }));
   if (request.acks === 0) return finishWithoutResponse(responses);
-  return leaderHints === undefined ? { responses } : { responses, nodeEndpoints: leaderHints.endpoints };
+  return leaderHints === undefined
+    ? { responses }
+    : { responses, nodeEndpoints: leaderHints.endpoints };
 }
 
-function failWholeRequest(produceState: ProduceState, error: ErrorCode, message: string | null): void {
+function failWholeRequest(
+  produceState: ProduceState,
+  error: ErrorCode,
+  message: string | null,
+): void {
   produceState.requestError = { error, message };
 }
 
 const getPartitionIndex = ({ index }: PartitionBatch['data']): number => index;
-const addPartitionCount = (count: number, { partitionData }: Topic): number => count + partitionData.length;
+
+const addPartitionCount = (count: number, { partitionData }: Topic): number =>
+  count + partitionData.length;
 
 function resolveTopicName(topic: Topic, context: RequestContext): string {
   if (context.apiVersion < 13) return topic.name;
   return context.image.topicsById.get(topic.topicId)?.name ?? '';
 }
 
-function findLocalPartition({ topic, data }: PartitionBatch, { partitions, apiVersion }: RequestContext): Partition | undefined {
-  return apiVersion < 13 ? partitions.find(topic.name, data.index) : partitions.findById(topic.topicId, data.index);
+function findLocalPartition(
+  { topic, data }: PartitionBatch,
+  { partitions, apiVersion }: RequestContext,
+): Partition | undefined {
+  return apiVersion < 13
+    ? partitions.find(topic.name, data.index)
+    : partitions.findById(topic.topicId, data.index);
 }
 
 function partitionExists(topic: Topic, index: number, context: RequestContext): boolean {
@@ -311,12 +460,21 @@ function partitionExists(topic: Topic, index: number, context: RequestContext): 
 }
 
 function getMissingPartitionError(topic: Topic, index: number, context: RequestContext): ErrorCode {
-  if (context.apiVersion >= 13 && resolveTopicName(topic, context) === '') return ErrorCode.UNKNOWN_TOPIC_ID;
-  return partitionExists(topic, index, context) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  if (context.apiVersion >= 13 && resolveTopicName(topic, context) === '') {
+    return ErrorCode.UNKNOWN_TOPIC_ID;
+  }
+  return partitionExists(topic, index, context)
+    ? ErrorCode.NOT_LEADER_OR_FOLLOWER
+    : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
 /** The response has no message, so the broker logs why it refused the batch. */
-function logMalformedRecords(topic: Topic, index: number, reason: string | undefined, context: RequestContext): void {
+function logMalformedRecords(
+  topic: Topic,
+  index: number,
+  reason: string | undefined,
+  context: RequestContext,
+): void {
   logWarning(
     `refused records of client ${context.clientId} for ${formatPartitionName(resolveTopicName(topic, context), index)}: ${reason}`,
     context,

@@ -1,4 +1,7 @@
-/** PushTelemetry, version 0 (KIP-714): receives a client's metrics. ApiVersions lists it while metrics are scraped. */
+/**
+ * PushTelemetry, version 0 (KIP-714): receives a client's metrics. ApiVersions lists it while
+ * metrics are scraped.
+ */
 import type { Handler } from './context.ts';
 
 export const pushTelemetry: Handler<'pushTelemetry'> = async (request, context) =>

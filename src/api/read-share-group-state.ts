@@ -1,4 +1,7 @@
-/** ReadShareGroupState, version 0 (KIP-932): reads state that this broker coordinates. Only brokers send it. */
+/**
+ * ReadShareGroupState, version 0 (KIP-932): reads state that this broker coordinates. Only brokers
+ * send it.
+ */
 import type { Handler } from './context.ts';
 
 export const readShareGroupState: Handler<'readShareGroupState'> = async (request, context) =>

@@ -1,4 +1,7 @@
-/** SaslAuthenticate, versions 0 to 2 (KIP-152, KIP-368): processes a token of the client's SASL mechanism. */
+/**
+ * SaslAuthenticate, versions 0 to 2 (KIP-152, KIP-368): processes a token of the client's SASL
+ * mechanism.
+ */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
 

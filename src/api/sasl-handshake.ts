@@ -3,4 +3,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
 
 export const saslHandshake: Handler<'saslHandshake'> = (request, context) =>
-  context.connection.authentication?.handshake(request, context) ?? { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] };
+  context.connection.authentication?.handshake(request, context) ?? {
+    errorCode: ErrorCode.ILLEGAL_SASL_STATE,
+    mechanisms: [],
+  };

@@ -1,8 +1,9 @@
 /**
- * ShareAcknowledge, versions 1 and 2 (KIP-932): a member of a share group acknowledges records that it has acquired.
+ * ShareAcknowledge, versions 1 and 2 (KIP-932): a member of a share group acknowledges records that
+ * it has acquired.
  *
- * - The response is sent once the acknowledgements are persisted. If one acknowledgement is invalid, all acknowledgements for the
- *   same partition are refused.
+ * - The response is sent once the acknowledgements are persisted. If one acknowledgement is
+ *   invalid, all acknowledgements for the same partition are refused.
  * - Epoch -1 ends the session, and releases the records that the member has not yet acknowledged.
  * - Version 2 can renew acquisition locks (KIP-1222).
  */
@@ -16,14 +17,17 @@ import { FINAL_EPOCH } from '../wire/special-values.ts';
 
 export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, context) => {
   const { shareSessionEpoch, topics } = request;
-  const respondWithError = (error: ErrorCode) => buildErrorResponse('shareAcknowledge', request, error, context.apiVersion);
+  const respondWithError = (error: ErrorCode) =>
+    buildErrorResponse('shareAcknowledge', request, error, context.apiVersion);
   const member = validateShareMember(request, context);
   if (typeof member === 'number') return respondWithError(member);
   const { groupId, memberId } = member;
   const sharePartitions = await context.loadSharePartitions();
   const error = sharePartitions.sessions.advanceEpoch(groupId, memberId, shareSessionEpoch);
   if (error !== ErrorCode.NONE) return respondWithError(error);
-  const resolvedTopics = topics.map(({ topicId }) => ({ topic: context.image.topicsById.get(topicId)?.name }));
+  const resolvedTopics = topics.map(({ topicId }) => ({
+    topic: context.image.topicsById.get(topicId)?.name,
+  }));
   const acknowledgeResults = await acknowledgeAll(
     member,
     request,

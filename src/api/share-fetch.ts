@@ -1,13 +1,15 @@
 /**
- * ShareFetch, versions 1 and 2 (KIP-932): delivers records to a member of a share group. The member holds the records until it
- * acknowledges them, or until its acquisition locks expire.
+ * ShareFetch, versions 1 and 2 (KIP-932): delivers records to a member of a share group. The member
+ * holds the records until it acknowledges them, or until its acquisition locks expire.
  *
- * - A session remembers the member's partitions. Epoch 0 begins a session. Epoch -1 ends the session, and releases the records
- *   that the member has not yet acknowledged.
- * - A request may contain acknowledgements. The response waits until they are persisted, and waits for records like a Fetch.
- * - From version 2 on, acquire mode 1 returns no more records than requested (KIP-1206), and a request can renew acquisition
- *   locks instead of fetching records (KIP-1222).
- * - A client that exceeds its quota gets its records and is muted. Apache Kafka does not return the records, which stay locked.
+ * - A session remembers the member's partitions. Epoch 0 begins a session. Epoch -1 ends the
+ *   session, and releases the records that the member has not yet acknowledged.
+ * - A request may contain acknowledgements. The response waits until they are persisted, and waits
+ *   for records like a Fetch.
+ * - From version 2 on, acquire mode 1 returns no more records than requested (KIP-1206), and a
+ *   request can renew acquisition locks instead of fetching records (KIP-1222).
+ * - A client that exceeds its quota gets its records and is muted. Apache Kafka does not return the
+ *   records, which stay locked.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeShareFetchResponse } from '../wire/generated/share-fetch.ts';
@@ -25,19 +27,30 @@ import type {
 import { findUnreadableTopics } from './access/fetch.ts';
 import { buildErrorResponse } from './refusals/table.ts';
 import { type AcknowledgeResult, acknowledgeAll } from './shared/share-acknowledgements.ts';
-import { groupShareResultsByTopic, type ShareMember, validateShareMember } from './shared/share-member.ts';
+import {
+  groupShareResultsByTopic,
+  type ShareMember,
+  validateShareMember,
+} from './shared/share-member.ts';
 import { FINAL_EPOCH } from '../wire/special-values.ts';
 
 const RECORD_LIMIT_ACQUIRE_MODE = 1;
 
 export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
-  const respondWithError = (error: ErrorCode) => buildErrorResponse('shareFetch', request, error, context.apiVersion);
+  const respondWithError = (error: ErrorCode) =>
+    buildErrorResponse('shareFetch', request, error, context.apiVersion);
   const member = validateShareMember(request, context);
   if (typeof member === 'number') return respondWithError(member);
   const { groupId, memberId } = member;
-  if (request.isRenewAck && isRequestingRecords(request)) return respondWithError(ErrorCode.INVALID_REQUEST);
+  if (request.isRenewAck && isRequestingRecords(request)) {
+    return respondWithError(ErrorCode.INVALID_REQUEST);
+  }
   const sharePartitions = await context.loadSharePartitions();
-  const partitions = toTopicIdPartitions(request.topics, ({ partitionIndex }) => partitionIndex, context);
+  const partitions = toTopicIdPartitions(
+    request.topics,
+    ({ partitionIndex }) => partitionIndex,
+    context,
+  );
   const hasAcknowledgements = request.topics.some((topic) =>
     topic.partitions.some((partition) => partition.acknowledgementBatches.length > 0),
   );
@@ -46,13 +59,19 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
     memberId,
     epoch: request.shareSessionEpoch,
     partitions,
-    forgottenPartitions: toTopicIdPartitions(request.forgottenTopicsData, (index) => index, context),
+    forgottenPartitions: toTopicIdPartitions(
+      request.forgottenTopicsData,
+      (index) => index,
+      context,
+    ),
     hasAcknowledgements,
     connection: context.connection,
   });
   if ('error' in openResult) {
     // Delay the response, since clients retry immediately.
-    if (openResult.error === ErrorCode.SHARE_SESSION_LIMIT_REACHED) await sleep(request.maxWaitMs, context);
+    if (openResult.error === ErrorCode.SHARE_SESSION_LIMIT_REACHED) {
+      await sleep(request.maxWaitMs, context);
+    }
     return respondWithError(openResult.error);
   }
   const { session, isNew } = openResult;
@@ -62,7 +81,11 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
     ? acknowledgeAll(member, request, unreadableTopicNames, sharePartitions, context)
     : NO_ACKNOWLEDGE_RESULTS;
   const shouldFetch = !request.isRenewAck && sessionPartitions.length > 0;
-  if (shouldFetch && request.shareAcquireMode !== 0 && request.shareAcquireMode !== RECORD_LIMIT_ACQUIRE_MODE) {
+  if (
+    shouldFetch &&
+    request.shareAcquireMode !== 0 &&
+    request.shareAcquireMode !== RECORD_LIMIT_ACQUIRE_MODE
+  ) {
     await pendingAcknowledgements;
     return respondWithError(ErrorCode.UNKNOWN_SERVER_ERROR);
   }
@@ -80,11 +103,23 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
   const acknowledgeResults = await pendingAcknowledgements;
   if (request.shareSessionEpoch === FINAL_EPOCH) void sharePartitions.release(groupId, memberId);
   const includedResults =
-    isNew || session === undefined ? fetchResults : fetchResults.filter((result) => updateResponseInclusion(session, result));
-  return buildShareFetchResponse(includedResults, acknowledgeResults, sharePartitions.lockDurationMs(groupId), context);
+    isNew || session === undefined
+      ? fetchResults
+      : fetchResults.filter((result) => updateResponseInclusion(session, result));
+  return buildShareFetchResponse(
+    includedResults,
+    acknowledgeResults,
+    sharePartitions.lockDurationMs(groupId),
+    context,
+  );
 };
 
-function isRequestingRecords({ maxBytes, minBytes, maxRecords, maxWaitMs }: Request<'shareFetch'>): boolean {
+function isRequestingRecords({
+  maxBytes,
+  minBytes,
+  maxRecords,
+  maxWaitMs,
+}: Request<'shareFetch'>): boolean {
   return maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0;
 }
 
@@ -99,7 +134,9 @@ function toTopicIdPartitions<P>(
   });
 }
 
-/** Each request starts with a different partition, so that the limits do not starve any partition. */
+/**
+ * Each request starts with a different partition, so that the limits do not starve any partition.
+ */
 function rotatePartitions<T>(sessionPartitions: readonly T[], epoch: number): readonly T[] {
   const firstIndex = epoch > 0 ? epoch % sessionPartitions.length : 0;
   return firstIndex === 0
@@ -121,8 +158,12 @@ async function fetchSharePartitions(
     const rejectPartition = (error: ErrorCode): boolean =>
       errorResults.push({ topicPartition, error, acquiredRecords: [], records: [] }) < 0;
     if (topic === undefined) return rejectPartition(ErrorCode.UNKNOWN_TOPIC_ID);
-    if (unreadableTopicNames.has(topic)) return rejectPartition(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    return context.image.partition(topic, index) === undefined ? rejectPartition(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) : true;
+    if (unreadableTopicNames.has(topic)) {
+      return rejectPartition(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    }
+    return context.image.partition(topic, index) === undefined
+      ? rejectPartition(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+      : true;
   });
   const maxBytesBeforeQuota = Math.min(request.maxBytes, context.configs.int('fetch.max.bytes'));
   const maxBytes =
@@ -143,10 +184,19 @@ async function fetchSharePartitions(
   return [...fetchResults, ...errorResults];
 }
 
-/** Whether a later response has to include the partition. After an error, the next response includes it once more. */
-function updateResponseInclusion(session: ShareSession, { topicPartition, error, records }: FetchedShare): boolean {
-  const cachedPartition = session.partitions.get(`${topicPartition.topicId}:${topicPartition.index}`);
-  const shouldInclude = records.length > 0 || error !== ErrorCode.NONE || cachedPartition?.isInNextResponse === true;
+/**
+ * Whether a later response has to include the partition. After an error, the next response includes
+ * it once more.
+ */
+function updateResponseInclusion(
+  session: ShareSession,
+  { topicPartition, error, records }: FetchedShare,
+): boolean {
+  const cachedPartition = session.partitions.get(
+    `${topicPartition.topicId}:${topicPartition.index}`,
+  );
+  const shouldInclude =
+    records.length > 0 || error !== ErrorCode.NONE || cachedPartition?.isInNextResponse === true;
   if (cachedPartition !== undefined) cachedPartition.isInNextResponse = error !== ErrorCode.NONE;
   return shouldInclude;
 }
@@ -158,14 +208,23 @@ function buildShareFetchResponse(
   context: RequestContext,
 ): Response<'shareFetch'> {
   const toPartitionKey = ({ topicId, index }: SharePlace): string => `${topicId}:${index}`;
-  const acknowledgementsByKey = new Map(acknowledgeResults.map((result) => [toPartitionKey(result.topicPartition), result]));
+  const acknowledgementsByKey = new Map(
+    acknowledgeResults.map((result) => [toPartitionKey(result.topicPartition), result]),
+  );
   const acknowledgeOnlyKeys = new Set(acknowledgementsByKey.keys());
-  for (const { topicPartition } of fetchResults) acknowledgeOnlyKeys.delete(toPartitionKey(topicPartition));
+  for (const { topicPartition } of fetchResults) {
+    acknowledgeOnlyKeys.delete(toPartitionKey(topicPartition));
+  }
   const allResults = [
     ...fetchResults,
     ...acknowledgeResults
       .filter(({ topicPartition }) => acknowledgeOnlyKeys.has(toPartitionKey(topicPartition)))
-      .map(({ topicPartition }) => ({ topicPartition, error: ErrorCode.NONE, acquiredRecords: [], records: [] })),
+      .map(({ topicPartition }) => ({
+        topicPartition,
+        error: ErrorCode.NONE,
+        acquiredRecords: [],
+        records: [],
+      })),
   ];
   const toPartitionData = ({ topicPartition, error, acquiredRecords, records }: FetchedShare) => {
     const acknowledgement = acknowledgementsByKey.get(toPartitionKey(topicPartition));

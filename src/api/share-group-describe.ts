@@ -1,8 +1,14 @@
-/** ShareGroupDescribe, version 1: returns the epochs, members and assignments of share groups (KIP-932). */
+/**
+ * ShareGroupDescribe, version 1: returns the epochs, members and assignments of share groups
+ * (KIP-932).
+ */
 import type { Handler } from './context.ts';
 import { withGroupOperations } from './shared/authorized-operations.ts';
 
 export const shareGroupDescribe: Handler<'shareGroupDescribe'> = async (request, context) => {
   const groups = await (await context.groups.share()).describe(request.groupIds);
-  return { throttleTimeMs: 0, groups: withGroupOperations(groups, request.includeAuthorizedOperations) };
+  return {
+    throttleTimeMs: 0,
+    groups: withGroupOperations(groups, request.includeAuthorizedOperations),
+  };
 };

@@ -1,4 +1,7 @@
-/** ShareGroupHeartbeat, version 1: a member joins a share group, follows its assignment and leaves (KIP-932). */
+/**
+ * ShareGroupHeartbeat, version 1: a member joins a share group, follows its assignment and leaves
+ * (KIP-932).
+ */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Request } from './context.ts';
 import { buildErrorResponse } from './refusals/table.ts';
@@ -13,15 +16,25 @@ export const shareGroupHeartbeat: Handler<'shareGroupHeartbeat'> = (request, con
     buildErrorResponse('shareGroupHeartbeat', request, errorCode, context.apiVersion);
   if (!isValidShareMemberId(request.memberId)) return respondWithError(ErrorCode.INVALID_REQUEST);
   const problem = findRequestProblem(request);
-  if (problem !== undefined) return { ...respondWithError(ErrorCode.INVALID_REQUEST), errorMessage: problem };
-  return context.groups.share().then((groups) => groups.heartbeat(request, toGroupClientInfo(context)));
+  if (problem !== undefined) {
+    return { ...respondWithError(ErrorCode.INVALID_REQUEST), errorMessage: problem };
+  }
+  return context.groups
+    .share()
+    .then((groups) => groups.heartbeat(request, toGroupClientInfo(context)));
 };
 
 export function isValidShareMemberId(memberId: string): boolean {
   return memberId !== '' && memberId.length <= MAX_MEMBER_ID_LENGTH;
 }
 
-function findRequestProblem({ memberId, groupId, rackId, memberEpoch, subscribedTopicNames }: Request<'shareGroupHeartbeat'>) {
+function findRequestProblem({
+  memberId,
+  groupId,
+  rackId,
+  memberEpoch,
+  subscribedTopicNames,
+}: Request<'shareGroupHeartbeat'>) {
   if (memberId.trim() === '') return "MemberId can't be empty.";
   if (groupId.trim() === '') return "GroupId can't be empty.";
   if (rackId?.trim() === '') return "RackId can't be empty.";

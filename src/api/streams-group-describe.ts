@@ -1,4 +1,7 @@
-/** StreamsGroupDescribe, versions 0 and 1 (KIP-1071): describes streams groups. Version 1 adds the assignor's name. */
+/**
+ * StreamsGroupDescribe, versions 0 and 1 (KIP-1071): describes streams groups. Version 1 adds the
+ * assignor's name.
+ */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
 import { ALL_GROUP_OPERATIONS } from './shared/authorized-operations.ts';
@@ -10,8 +13,12 @@ export const streamsGroupDescribe: Handler<'streamsGroupDescribe'> = async (requ
   const describedGroups = await (await context.groups.streams()).describe(request.groupIds);
   const optionalFields = {
     ...(request.includeAuthorizedOperations ? { authorizedOperations: ALL_GROUP_OPERATIONS } : {}),
-    ...(request.includeTopologyDescription ? { topologyDescriptionStatus: TOPOLOGY_DESCRIPTION_NOT_STORED } : {}),
+    ...(request.includeTopologyDescription
+      ? { topologyDescriptionStatus: TOPOLOGY_DESCRIPTION_NOT_STORED }
+      : {}),
   };
-  const groups = describedGroups.map((group) => (group.errorCode === ErrorCode.NONE ? { ...group, ...optionalFields } : group));
+  const groups = describedGroups.map((group) =>
+    group.errorCode === ErrorCode.NONE ? { ...group, ...optionalFields } : group,
+  );
   return { throttleTimeMs: 0, groups };
 };

@@ -1,4 +1,6 @@
-/** Creates the internal topics of a Kafka Streams application, and reports failures to its members. */
+/**
+ * Creates the internal topics of a Kafka Streams application, and reports failures to its members.
+ */
 import { formatTruncatedList } from '../basics/shortened.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { InternalTopic } from '../machine/group/streams-input.ts';
@@ -13,7 +15,10 @@ type TopicCreations = Awaited<ReturnType<RequestContext['groups']['streams']>>['
 const MISSING_INTERNAL_TOPICS_STATUS = 3;
 const MAX_LISTED_FAILURES = 3;
 
-/** Starts to create missing topics, but does not wait. Members get their tasks with a later heartbeat. */
+/**
+ * Starts to create missing topics, but does not wait. Members get their tasks with a later
+ * heartbeat.
+ */
 export function startInternalTopicCreation(
   response: StreamsResponse,
   topics: readonly InternalTopic[],
@@ -21,25 +26,54 @@ export function startInternalTopicCreation(
   context: RequestContext,
 ): StreamsResponse {
   const deniedNames = findDeniedTopics(topics, context);
-  if (deniedNames.length > 0) return appendStatusDetail(response, `Unauthorized to CREATE on topics ${deniedNames.join(', ')}.`);
+  if (deniedNames.length > 0) {
+    return appendStatusDetail(
+      response,
+      `Unauthorized to CREATE on topics ${deniedNames.join(', ')}.`,
+    );
+  }
   const nowMs = context.clock.now();
   const startedTopics = creationTracker.begin(topics, nowMs);
   // The next heartbeat returns the failure. After that, the creation is retried.
   const failureExpiryMs = nowMs + 2 * response.heartbeatIntervalMs;
-  if (startedTopics.length > 0)
-    void context.partitions.track(createInternalTopics(startedTopics, creationTracker, failureExpiryMs, context));
-  const failures = [...creationTracker.getRecentFailures(topics, nowMs)].map(([name, message]) => `${name} (${message})`);
+  if (startedTopics.length > 0) {
+    void context.partitions.track(
+      createInternalTopics(startedTopics, creationTracker, failureExpiryMs, context),
+    );
+  }
+  const failures = [...creationTracker.getRecentFailures(topics, nowMs)].map(
+    ([name, message]) => `${name} (${message})`,
+  );
   if (failures.length === 0) return response;
-  return appendStatusDetail(response, `Creation failed: ${formatTruncatedList(failures, MAX_LISTED_FAILURES)}.`);
+  return appendStatusDetail(
+    response,
+    `Creation failed: ${formatTruncatedList(failures, MAX_LISTED_FAILURES)}.`,
+  );
 }
 
-function findDeniedTopics(topics: readonly InternalTopic[], { authorizer, requester }: RequestContext): readonly string[] {
+function findDeniedTopics(
+  topics: readonly InternalTopic[],
+  { authorizer, requester }: RequestContext,
+): readonly string[] {
   if (authorizer === undefined || authorizer.allowsAll) return [];
   const auditInfo = { apiName: 'StreamsGroupHeartbeat', kind: 'filter' } as const;
   const { CREATE } = AclOperation;
-  if (authorizer.filterAllowed(requester, CREATE, ResourceType.CLUSTER, [CLUSTER_RESOURCE_NAME], auditInfo).size > 0) return [];
+  if (
+    authorizer.filterAllowed(
+      requester,
+      CREATE,
+      ResourceType.CLUSTER,
+      [CLUSTER_RESOURCE_NAME],
+      auditInfo,
+    ).size > 0
+  ) {
+    return [];
+  }
   const names = topics.map(({ name }) => name);
-  const allowedNames = authorizer.filterAllowed(requester, CREATE, ResourceType.TOPIC, names, { ...auditInfo, kind: 'unlogged' });
+  const allowedNames = authorizer.filterAllowed(requester, CREATE, ResourceType.TOPIC, names, {
+    ...auditInfo,
+    kind: 'unlogged',
+  });
   return names.filter((name) => !allowedNames.has(name));
 }
 
@@ -78,11 +112,20 @@ async function createInternalTopics(
     });
     for (const { name = '', errorCode, errorMessage } of results) {
       finishedNames.add(name ?? '');
-      if ((errorCode ?? ErrorCode.NONE) === ErrorCode.NONE) creationTracker.complete(name ?? '');
-      else creationTracker.complete(name ?? '', errorMessage || getDefaultErrorMessage(errorCode), failureExpiryMs);
+      if ((errorCode ?? ErrorCode.NONE) === ErrorCode.NONE) {
+        creationTracker.complete(name ?? '');
+      } else {
+        creationTracker.complete(
+          name ?? '',
+          errorMessage || getDefaultErrorMessage(errorCode),
+          failureExpiryMs,
+        );
+      }
     }
   } catch (failure) {
     const message = getErrorMessage(failure);
-    for (const { name } of topics) if (!finishedNames.has(name)) creationTracker.complete(name, message, failureExpiryMs);
+    for (const { name } of topics) {
+      if (!finishedNames.has(name)) creationTracker.complete(name, message, failureExpiryMs);
+    }
   }
 }

@@ -1,8 +1,9 @@
 /**
- * SyncGroup, versions 0 to 5: the leader sends the assignment, and each member gets its part of the assignment. The response is
- * sent when the assignment is stored.
+ * SyncGroup, versions 0 to 5: the leader sends the assignment, and each member gets its part of the
+ * assignment. The response is sent when the assignment is stored.
  *
- * Version 3 adds static members (KIP-345). From version 5 on, the protocol type and name are required (KIP-559).
+ * Version 3 adds static members (KIP-345). From version 5 on, the protocol type and name are
+ * required (KIP-559).
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Request } from './context.ts';
@@ -16,6 +17,11 @@ export const syncGroup: Handler<'syncGroup'> = (request, context) => {
   return context.groups.syncGroup(request);
 };
 
-export function isRequiredProtocolMissing({ protocolType, protocolName }: Request<'syncGroup'>, apiVersion: number): boolean {
-  return apiVersion >= PROTOCOL_REQUIRED_FROM_VERSION && (protocolType === null || protocolName === null);
+export function isRequiredProtocolMissing(
+  { protocolType, protocolName }: Request<'syncGroup'>,
+  apiVersion: number,
+): boolean {
+  return (
+    apiVersion >= PROTOCOL_REQUIRED_FROM_VERSION && (protocolType === null || protocolName === null)
+  );
 }

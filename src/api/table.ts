@@ -1,4 +1,7 @@
-/** The handler of each API, or null if the API is not served. ApiVersions and the dispatch use this table. */
+/**
+ * The handler of each API, or null if the API is not served. ApiVersions and the dispatch use this
+ * table.
+ */
 import type { ApiName } from '../wire/generated/apis.ts';
 import { SERVER_APIS } from '../wire/generated/server-apis.ts';
 import { getServedApi, type ServedApis } from '../wire/header.ts';
@@ -84,7 +87,9 @@ import { updateFeatures } from './update-features.ts';
 import { writeShareGroupState } from './write-share-group-state.ts';
 import { writeTxnMarkers } from './write-txn-markers.ts';
 
-const EMPTY_HANDLER_TABLE = Object.fromEntries(Object.keys(SERVER_APIS).map((name) => [name, null])) as {
+const EMPTY_HANDLER_TABLE = Object.fromEntries(
+  Object.keys(SERVER_APIS).map((name) => [name, null]),
+) as {
   readonly [N in ApiName]: null;
 };
 
@@ -97,11 +102,23 @@ export const HANDLERS: HandlerTable = {
   alterConfigs,
   alterPartitionReassignments,
   alterReplicaLogDirs,
-  alterShareGroupOffsets: requireGroupProtocol('share', 'alterShareGroupOffsets', alterShareGroupOffsets),
+  alterShareGroupOffsets: requireGroupProtocol(
+    'share',
+    'alterShareGroupOffsets',
+    alterShareGroupOffsets,
+  ),
   alterUserScramCredentials,
   apiVersions,
-  consumerGroupDescribe: requireGroupProtocol('consumer', 'consumerGroupDescribe', consumerGroupDescribe),
-  consumerGroupHeartbeat: requireGroupProtocol('consumer', 'consumerGroupHeartbeat', consumerGroupHeartbeat),
+  consumerGroupDescribe: requireGroupProtocol(
+    'consumer',
+    'consumerGroupDescribe',
+    consumerGroupDescribe,
+  ),
+  consumerGroupHeartbeat: requireGroupProtocol(
+    'consumer',
+    'consumerGroupHeartbeat',
+    consumerGroupHeartbeat,
+  ),
   createAcls,
   createDelegationToken,
   createPartitions,
@@ -109,7 +126,11 @@ export const HANDLERS: HandlerTable = {
   deleteAcls,
   deleteGroups,
   deleteRecords,
-  deleteShareGroupOffsets: requireGroupProtocol('share', 'deleteShareGroupOffsets', deleteShareGroupOffsets),
+  deleteShareGroupOffsets: requireGroupProtocol(
+    'share',
+    'deleteShareGroupOffsets',
+    deleteShareGroupOffsets,
+  ),
   deleteShareGroupState,
   deleteTopics,
   describeAcls,
@@ -159,8 +180,16 @@ export const HANDLERS: HandlerTable = {
   shareFetch,
   shareGroupDescribe: requireGroupProtocol('share', 'shareGroupDescribe', shareGroupDescribe),
   shareGroupHeartbeat: requireGroupProtocol('share', 'shareGroupHeartbeat', shareGroupHeartbeat),
-  streamsGroupDescribe: requireGroupProtocol('streams', 'streamsGroupDescribe', streamsGroupDescribe),
-  streamsGroupHeartbeat: requireGroupProtocol('streams', 'streamsGroupHeartbeat', streamsGroupHeartbeat),
+  streamsGroupDescribe: requireGroupProtocol(
+    'streams',
+    'streamsGroupDescribe',
+    streamsGroupDescribe,
+  ),
+  streamsGroupHeartbeat: requireGroupProtocol(
+    'streams',
+    'streamsGroupHeartbeat',
+    streamsGroupHeartbeat,
+  ),
   streamsGroupTopologyDescriptionUpdate: requireGroupProtocol(
     'streams',
     'streamsGroupTopologyDescriptionUpdate',
@@ -181,7 +210,11 @@ export function listAdvertisedApis(
 ): ReturnType<RequestContext['advertisedApis']> {
   return (Object.keys(handlers) as ApiName[])
     .filter((name) => handlers[name] !== null)
-    .map((name) => (servedApisByKey?.get(SERVER_APIS[name].key) ?? getServedApi(SERVER_APIS[name].key))?.advertised)
+    .map(
+      (name) =>
+        (servedApisByKey?.get(SERVER_APIS[name].key) ?? getServedApi(SERVER_APIS[name].key))
+          ?.advertised,
+    )
     .filter((range) => range !== undefined)
     .map(({ key, minVersion, maxVersion }) => ({ apiKey: key, minVersion, maxVersion }))
     .sort((a, b) => a.apiKey - b.apiKey);

@@ -1,11 +1,18 @@
 /**
  * TxnOffsetCommit, versions 0 to 6: stores committed offsets as part of a transaction.
  *
- * Later versions add the leader epoch (2, KIP-320), the group member (3, KIP-447), TRANSACTION_ABORTABLE (4, KIP-890) and topic
- * ids (6). From version 5 on, the broker adds the group's partition of `__consumer_offsets` to the transaction (KIP-890).
+ * Later versions add the leader epoch (2, KIP-320), the group member (3, KIP-447),
+ * TRANSACTION_ABORTABLE (4, KIP-890) and topic ids (6). From version 5 on, the broker adds the
+ * group's partition of `__consumer_offsets` to the transaction (KIP-890).
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { RequestContext, Handler, Partition, Request, VerificationSupport } from './context.ts';
+import type {
+  RequestContext,
+  Handler,
+  Partition,
+  Request,
+  VerificationSupport,
+} from './context.ts';
 import { toTransactionalProducer } from './shared/producer-claim.ts';
 import { OffsetCommitTopics, createReadableTopicsFilter } from './shared/offset-topics.ts';
 import { NO_SEQUENCE } from '../wire/record-batch.ts';
@@ -26,8 +33,10 @@ export const txnOffsetCommit: Handler<'txnOffsetCommit'> = async (request, conte
   );
   if (requestedTopics.existingTopics.length > 0) {
     const topics = requestedTopics.existingTopics;
-    const response = await groups.commitInTransaction({ ...request, topics }, apiVersion, (partition) =>
-      verifyTransaction(request, partition, context),
+    const response = await groups.commitInTransaction(
+      { ...request, topics },
+      apiVersion,
+      (partition) => verifyTransaction(request, partition, context),
     );
     const topicResults = response.topics.map((topic) => ({
       ...topic,
@@ -37,24 +46,35 @@ export const txnOffsetCommit: Handler<'txnOffsetCommit'> = async (request, conte
       })),
     }));
     // Topics need to be merged only if some of them were refused here.
-    if (requestedTopics.areAllAccepted)
-      return { throttleTimeMs: 0, topics: topicResults.map((topic) => requestedTopics.withNameOrId(topic)) };
+    if (requestedTopics.areAllAccepted) {
+      return {
+        throttleTimeMs: 0,
+        topics: topicResults.map((topic) => requestedTopics.withNameOrId(topic)),
+      };
+    }
     for (const topic of topicResults) {
-      for (const { partitionIndex, errorCode } of topic.partitions)
+      for (const { partitionIndex, errorCode } of topic.partitions) {
         requestedTopics.addPartitionResult(topic, partitionIndex, errorCode);
+      }
     }
   }
   return { throttleTimeMs: 0, topics: requestedTopics.buildTopicResponses() };
 };
 
-async function verifyTransaction(request: Request<'txnOffsetCommit'>, partition: Partition, context: RequestContext) {
+async function verifyTransaction(
+  request: Request<'txnOffsetCommit'>,
+  partition: Partition,
+  context: RequestContext,
+) {
   const partitionsToVerify = [{ partition, baseSequence: NO_SEQUENCE }];
   const [verification] = await context.transactionVerifier.verify(
     toTransactionalProducer(request),
     getVerificationSupport(context.apiVersion),
     partitionsToVerify,
   );
-  if (verification === undefined) throw new Error('the verification of one partition returned no result');
+  if (verification === undefined) {
+    throw new Error('the verification of one partition returned no result');
+  }
   return verification;
 }
 
@@ -65,5 +85,7 @@ function getVerificationSupport(apiVersion: number): VerificationSupport {
 
 function adaptErrorToVersion(errorCode: number, apiVersion: number): number {
   const isLoading = errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
-  return apiVersion < LOAD_IN_PROGRESS_ERROR_FROM_VERSION && isLoading ? ErrorCode.COORDINATOR_NOT_AVAILABLE : errorCode;
+  return apiVersion < LOAD_IN_PROGRESS_ERROR_FROM_VERSION && isLoading
+    ? ErrorCode.COORDINATOR_NOT_AVAILABLE
+    : errorCode;
 }

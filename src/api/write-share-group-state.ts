@@ -1,4 +1,7 @@
-/** WriteShareGroupState, versions 0 and 1 (KIP-932): writes state that this broker coordinates. Only brokers send it. */
+/**
+ * WriteShareGroupState, versions 0 and 1 (KIP-932): writes state that this broker coordinates. Only
+ * brokers send it.
+ */
 import type { Handler } from './context.ts';
 
 export const writeShareGroupState: Handler<'writeShareGroupState'> = async (request, context) =>

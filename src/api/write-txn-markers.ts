@@ -1,11 +1,12 @@
 /**
- * WriteTxnMarkers, versions 1 and 2: writes one transaction marker to each of the requested partitions, which this broker leads.
- * The response is sent when the markers are committed.
+ * WriteTxnMarkers, versions 1 and 2: writes one transaction marker to each of the requested
+ * partitions, which this broker leads. The response is sent when the markers are committed.
  *
- * - Transaction coordinators send this request. Administrators send it to end hanging transactions (KIP-664). It is not charged
- *   to any client's quota.
+ * - Transaction coordinators send this request. Administrators send it to end hanging transactions
+ *   (KIP-664). It is not charged to any client's quota.
  * - Version 2 adds the producer's transaction.version (KIP-1228).
- * - A producer id beyond 2^53 is refused with INVALID_PRODUCER_ID_MAPPING, since no broker assigns such an id.
+ * - A producer id beyond 2^53 is refused with INVALID_PRODUCER_ID_MAPPING, since no broker assigns
+ *   such an id.
  */
 import { getOrAdd } from '../basics/map-entries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -22,13 +23,30 @@ interface MarkerWriteResult {
 
 export const writeTxnMarkers: Handler<'writeTxnMarkers'> = async (request, context) => {
   context.quotaCharge?.exemptFromTimeQuota();
-  const writeResults = await Promise.all(request.markers.map((marker) => writeMarker(marker, context)));
+  const writeResults = await Promise.all(
+    request.markers.map((marker) => writeMarker(marker, context)),
+  );
   return { markers: [...groupResultsByProducer(writeResults.flat())] };
 };
 
-function writeMarker(marker: Marker, { transactionMarkers }: RequestContext): Promise<MarkerWriteResult[]> {
-  const { producerId, producerEpoch, coordinatorEpoch, transactionVersion, transactionResult: committed } = marker;
-  const endTransactionMarker = { producerId: Number(producerId), producerEpoch, coordinatorEpoch, committed, transactionVersion };
+function writeMarker(
+  marker: Marker,
+  { transactionMarkers }: RequestContext,
+): Promise<MarkerWriteResult[]> {
+  const {
+    producerId,
+    producerEpoch,
+    coordinatorEpoch,
+    transactionVersion,
+    transactionResult: committed,
+  } = marker;
+  const endTransactionMarker = {
+    producerId: Number(producerId),
+    producerEpoch,
+    coordinatorEpoch,
+    committed,
+    transactionVersion,
+  };
   return Promise.all(
     [...groupPartitionsByTopic(marker)].flatMap(([name, indexes]) =>
       [...indexes].map(async (partitionIndex): Promise<MarkerWriteResult> => {
@@ -44,8 +62,12 @@ function writeMarker(marker: Marker, { transactionMarkers }: RequestContext): Pr
 
 function groupPartitionsByTopic({ topics }: Marker): ReadonlyMap<string, ReadonlySet<number>> {
   const partitionsByTopic = new Map<string, Set<number>>();
-  for (const { name, partitionIndexes } of topics)
-    partitionsByTopic.set(name, new Set([...(partitionsByTopic.get(name) ?? []), ...partitionIndexes]));
+  for (const { name, partitionIndexes } of topics) {
+    partitionsByTopic.set(
+      name,
+      new Set([...(partitionsByTopic.get(name) ?? []), ...partitionIndexes]),
+    );
+  }
   return partitionsByTopic;
 }
 
@@ -63,7 +85,10 @@ function* groupResultsByProducer(
       producerId,
       topics: [...topics].map(([name, partitions]) => ({
         name,
-        partitions: [...partitions].map(([partitionIndex, errorCode]) => ({ partitionIndex, errorCode })),
+        partitions: [...partitions].map(([partitionIndex, errorCode]) => ({
+          partitionIndex,
+          errorCode,
+        })),
       })),
     };
   }

@@ -1,7 +1,12 @@
 /** Decodes base64 that people or other programs have written. */
 
-/** Returns undefined for other text. Node.js would leave out its invalid characters, and return other bytes. */
+/**
+ * Returns undefined for other text. Node.js would leave out its invalid characters, and return
+ * other bytes.
+ */
 export function tryDecodeBase64(text: string): Buffer | undefined {
   const digits = text.replaceAll(/\s+/g, '').replace(/={1,2}$/, '');
-  return /^[\w+/-]*$/.test(digits) && digits.length % 4 !== 1 ? Buffer.from(digits, 'base64') : undefined;
+  return /^[\w+/-]*$/.test(digits) && digits.length % 4 !== 1
+    ? Buffer.from(digits, 'base64')
+    : undefined;
 }

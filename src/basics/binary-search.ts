@@ -1,5 +1,9 @@
 /** Index of the last of `count` ascending keys that is at most `target`; -1 if all are greater. */
-export function findFloorIndex(count: number, getKey: (index: number) => number, target: number): number {
+export function findFloorIndex(
+  count: number,
+  getKey: (index: number) => number,
+  target: number,
+): number {
   let low = 0;
   let high = count;
   while (low < high) {

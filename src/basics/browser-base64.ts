@@ -7,7 +7,8 @@ export function base64ToBytes(base64: string): Uint8Array<ArrayBuffer> {
 
 export function bytesToBase64(bytes: Uint8Array): string {
   let binaryString = '';
-  for (let chunkStart = 0; chunkStart < bytes.length; chunkStart += 0x8000)
+  for (let chunkStart = 0; chunkStart < bytes.length; chunkStart += 0x8000) {
     binaryString += String.fromCharCode(...bytes.subarray(chunkStart, chunkStart + 0x8000));
+  }
   return btoa(binaryString);
 }

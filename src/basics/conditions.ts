@@ -26,12 +26,15 @@ export class ConditionWaiters {
         resolve(result);
       };
       const waiter = { isMet, settle };
-      const timer = timeoutMs === undefined ? undefined : this.#timers.after(timeoutMs, () => settle(false));
+      const timer =
+        timeoutMs === undefined ? undefined : this.#timers.after(timeoutMs, () => settle(false));
       this.#waiters.add(waiter);
     });
   }
 
   check(): void {
-    for (const waiter of this.#waiters) if (waiter.isMet()) waiter.settle(true);
+    for (const waiter of this.#waiters) {
+      if (waiter.isMet()) waiter.settle(true);
+    }
   }
 }

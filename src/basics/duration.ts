@@ -1,11 +1,23 @@
 /** Durations as people write them ('7d', '90s', '1h30m'), and as Java does ('PT1H30M'). */
-const MS_BY_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
+const MS_BY_UNIT: Readonly<Record<string, number>> = {
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+  w: 604_800_000,
+};
+
 const DURATION_PART_PATTERN = /(\d+(?:\.\d+)?)(ms|[smhdw])/g;
 const DURATION_PATTERN = /^(?:\d+(?:\.\d+)?(?:ms|[smhdw]))+$/;
+
 const ISO_DURATION_PATTERN =
   /^([-+]?)P(?:([-+]?\d+)D)?(?:T(?=[-+\d])(?:([-+]?\d+)H)?(?:([-+]?\d+)M)?(?:([-+]?)(\d+)(?:[.,](\d{0,9}))?S)?)?$/i;
 
-/** Parses a duration. A number is in milliseconds. Throws a RangeError that lists the accepted formats. */
+/**
+ * Parses a duration. A number is in milliseconds. Throws a RangeError that lists the accepted
+ * formats.
+ */
 export function parseDurationMs(input: number | string): number {
   const ms = typeof input === 'string' ? sumDurationParts(input.replaceAll(/\s/g, '')) : input;
   if (Number.isFinite(ms) && ms >= 0) return ms;
@@ -23,15 +35,19 @@ function sumDurationParts(text: string): number {
   );
 }
 
-const formatInput = (input: unknown): string => (typeof input === 'string' ? JSON.stringify(input) : String(input));
+const formatInput = (input: unknown): string =>
+  typeof input === 'string' ? JSON.stringify(input) : String(input);
 
 /** Parses ISO 8601 durations, such as P1DT2H3M4S. Throws an Error with Java's message. */
 export function parseIsoDurationMs(text: string): number {
   const [fullMatch, sign, days, hours, minutes, secondsSign = '', seconds = 0, fraction = ''] =
     ISO_DURATION_PATTERN.exec(text) ?? [];
-  if (fullMatch === undefined || !/\d/.test(fullMatch)) throw new Error('Text cannot be parsed to a Duration');
+  if (fullMatch === undefined || !/\d/.test(fullMatch)) {
+    throw new Error('Text cannot be parsed to a Duration');
+  }
   const secondsPart = Number(`${secondsSign}${seconds}.${fraction || 0}`);
-  const totalSeconds = ((Number(days ?? 0) * 24 + Number(hours ?? 0)) * 60 + Number(minutes ?? 0)) * 60 + secondsPart;
+  const totalSeconds =
+    ((Number(days ?? 0) * 24 + Number(hours ?? 0)) * 60 + Number(minutes ?? 0)) * 60 + secondsPart;
   return (sign === '-' ? -1 : 1) * totalSeconds * 1000;
 }
 

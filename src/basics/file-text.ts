@@ -10,27 +10,49 @@ export const describeEncodingProblem = (line: Buffer): string =>
     ? 'has half of a UTF-16 character; the file is damaged'
     : 'is not UTF-8; save the file as UTF-8';
 
-/** Tells UTF-16 by its mark, or by the zero byte of its first character. Returns undefined for other encodings. */
-export function detectUtf16Encoding([firstByte, secondByte]: Buffer): 'utf-16le' | 'utf-16be' | undefined {
-  if ((firstByte === 0xff && secondByte === 0xfe) || (secondByte === 0 && firstByte !== 0)) return 'utf-16le';
-  if ((firstByte === 0xfe && secondByte === 0xff) || (firstByte === 0 && secondByte !== 0 && secondByte !== undefined))
+/**
+ * Tells UTF-16 by its mark, or by the zero byte of its first character. Returns undefined for other
+ * encodings.
+ */
+export function detectUtf16Encoding([firstByte, secondByte]: Buffer):
+  | 'utf-16le'
+  | 'utf-16be'
+  | undefined {
+  if ((firstByte === 0xff && secondByte === 0xfe) || (secondByte === 0 && firstByte !== 0)) {
+    return 'utf-16le';
+  }
+  if (
+    (firstByte === 0xfe && secondByte === 0xff) ||
+    (firstByte === 0 && secondByte !== 0 && secondByte !== undefined)
+  ) {
     return 'utf-16be';
+  }
   return undefined;
 }
 
 /** `encoding`: that of files without a mark. Java reads properties files as `latin1`. */
 export function decodeTextFile(bytes: Buffer, encoding: 'utf8' | 'latin1' = 'utf8'): string {
   const utf16Encoding = detectUtf16Encoding(bytes);
-  if (utf16Encoding !== undefined)
-    return (utf16Encoding === 'utf-16le' ? bytes : swapByteOrder(bytes)).toString('utf16le').replace(/^\ufeff/, '');
+  if (utf16Encoding !== undefined) {
+    return (utf16Encoding === 'utf-16le' ? bytes : swapByteOrder(bytes))
+      .toString('utf16le')
+      .replace(/^\ufeff/, '');
+  }
   const [firstByte, secondByte, thirdByte] = bytes;
-  return bytes.toString(encoding, firstByte === 0xef && secondByte === 0xbb && thirdByte === 0xbf ? 3 : 0);
+  return bytes.toString(
+    encoding,
+    firstByte === 0xef && secondByte === 0xbb && thirdByte === 0xbf ? 3 : 0,
+  );
 }
 
-/** For text that is stored. Throws an Error that names the line, instead of replacing characters of other encodings. */
+/**
+ * For text that is stored. Throws an Error that names the line, instead of replacing characters of
+ * other encodings.
+ */
 export function decodeTextFileStrictly(bytes: Buffer): string {
   const encoding = detectUtf16Encoding(bytes);
-  const utf8Bytes = encoding === undefined ? bytes : new Utf16Converter(encoding).convert(bytes, true);
+  const utf8Bytes =
+    encoding === undefined ? bytes : new Utf16Converter(encoding).convert(bytes, true);
   if (isUtf8(utf8Bytes)) return decodeTextFile(bytes);
   const lines = utf8Bytes
     .toString('latin1')
@@ -40,7 +62,10 @@ export function decodeTextFileStrictly(bytes: Buffer): string {
   throw new Error(`line ${index + 1} ${describeEncodingProblem(lines[index] ?? utf8Bytes)}`);
 }
 
-/** Converts chunks of UTF-16 to UTF-8. Half of a character becomes invalid UTF-8, so that a later check can name its line. */
+/**
+ * Converts chunks of UTF-16 to UTF-8. Half of a character becomes invalid UTF-8, so that a later
+ * check can name its line.
+ */
 export class Utf16Converter {
   readonly #encoding: 'utf-16le' | 'utf-16be';
   #pendingBytes: Buffer = Buffer.alloc(0);
@@ -51,13 +76,21 @@ export class Utf16Converter {
 
   convert(chunk: Buffer, isLast = false): Buffer {
     const bytes = Buffer.concat([this.#pendingBytes, chunk]);
-    const decodedText = (this.#encoding === 'utf-16le' ? bytes : swapByteOrder(bytes)).toString('utf16le');
-    const text = !isLast && /[\ud800-\udbff]/.test(decodedText.slice(-1)) ? decodedText.slice(0, -1) : decodedText;
+    const decodedText = (this.#encoding === 'utf-16le' ? bytes : swapByteOrder(bytes)).toString(
+      'utf16le',
+    );
+    const text =
+      !isLast && /[\ud800-\udbff]/.test(decodedText.slice(-1))
+        ? decodedText.slice(0, -1)
+        : decodedText;
     this.#pendingBytes = bytes.subarray(2 * text.length);
     const wellFormedParts = text.split(/\p{Surrogate}/u);
     if (isLast && this.#pendingBytes.length > 0) wellFormedParts.push('');
-    return Buffer.concat(wellFormedParts.flatMap((part) => [LONE_SURROGATE_BYTES, Buffer.from(part)]).slice(1));
+    return Buffer.concat(
+      wellFormedParts.flatMap((part) => [LONE_SURROGATE_BYTES, Buffer.from(part)]).slice(1),
+    );
   }
 }
 
-const swapByteOrder = (bytes: Buffer): Buffer => Buffer.from(bytes.subarray(0, bytes.length & ~1)).swap16();
+const swapByteOrder = (bytes: Buffer): Buffer =>
+  Buffer.from(bytes.subarray(0, bytes.length & ~1)).swap16();

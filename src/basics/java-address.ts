@@ -1,12 +1,16 @@
 /**
- * IP addresses as Java prints and compares them. One address has many spellings (`::1`, `0:0:0:0:0:0:0:1`, `[::1]`; `127.0.0.1`,
- * `::FFFF:127.0.0.1`). Apache Kafka counts connections by address, and shows the addresses of group members in Java's spelling.
+ * IP addresses as Java prints and compares them. One address has many spellings (`::1`,
+ * `0:0:0:0:0:0:0:1`, `[::1]`; `127.0.0.1`, `::FFFF:127.0.0.1`). Apache Kafka counts connections by
+ * address, and shows the addresses of group members in Java's spelling.
  */
 
 const IPV6_GROUP_COUNT = 8;
 const IPV4_MAPPED_MARKER = 0xffff;
 
-/** IPv6 as eight groups without leading zeros, and IPv4-mapped IPv6 as IPv4. Other text is returned unchanged. */
+/**
+ * IPv6 as eight groups without leading zeros, and IPv4-mapped IPv6 as IPv4. Other text is returned
+ * unchanged.
+ */
 export function formatJavaAddress(text: string): string {
   const { groups, zone } = parseIpv6(text);
   if (groups === undefined) return text;
@@ -19,7 +23,9 @@ export function toAddressKey(text: string): string {
   return address.includes(':') ? (address.split('%', 1)[0] as string) : address;
 }
 
-/** Converts IPv4-mapped IPv6 to IPv4, which every client can use. Other text is returned unchanged. */
+/**
+ * Converts IPv4-mapped IPv6 to IPv4, which every client can use. Other text is returned unchanged.
+ */
 export function unmapIpv4Address(text: string): string {
   const { groups } = parseIpv6(text);
   return (groups === undefined ? undefined : extractMappedIpv4(groups)) ?? text;
@@ -27,16 +33,24 @@ export function unmapIpv4Address(text: string): string {
 
 const NO_ADDRESS = { groups: undefined, zone: '' };
 
-function parseIpv6(text: string): { readonly groups: readonly number[] | undefined; readonly zone: string } {
+function parseIpv6(text: string): {
+  readonly groups: readonly number[] | undefined;
+  readonly zone: string;
+} {
   if (!text.includes(':')) return NO_ADDRESS;
   const [, address = '', zone = ''] = /^\[?([\da-f:.]+)(%[^\]]+)?\]?$/i.exec(text) ?? [];
   const [head = '', tail, ...extraParts] = address.split('::');
   const headGroups = parseIpv6Groups(head);
   const tailGroups = parseIpv6Groups(tail ?? '');
-  if (headGroups === undefined || tailGroups === undefined || extraParts.length > 0) return NO_ADDRESS;
+  if (headGroups === undefined || tailGroups === undefined || extraParts.length > 0) {
+    return NO_ADDRESS;
+  }
   const omittedGroupCount = IPV6_GROUP_COUNT - headGroups.length - tailGroups.length;
   if (tail === undefined ? omittedGroupCount !== 0 : omittedGroupCount < 1) return NO_ADDRESS;
-  return { groups: [...headGroups, ...Array<number>(omittedGroupCount).fill(0), ...tailGroups], zone };
+  return {
+    groups: [...headGroups, ...Array<number>(omittedGroupCount).fill(0), ...tailGroups],
+    zone,
+  };
 }
 
 /** The groups on one side of `::`. The last two may be written as an IPv4 address. */
@@ -46,10 +60,17 @@ function parseIpv6Groups(text: string): number[] | undefined {
   const parts = text.split(':');
   for (const [index, part] of parts.entries()) {
     const bytes = part.split('.').map(Number);
-    if (/^[\da-f]{1,4}$/i.test(part)) groups.push(Number.parseInt(part, 16));
-    else if (index < parts.length - 1 || !/^(?:\d{1,3}\.){3}\d{1,3}$/.test(part) || bytes.some((byte) => byte > 255))
+    if (/^[\da-f]{1,4}$/i.test(part)) {
+      groups.push(Number.parseInt(part, 16));
+    } else if (
+      index < parts.length - 1 ||
+      !/^(?:\d{1,3}\.){3}\d{1,3}$/.test(part) ||
+      bytes.some((byte) => byte > 255)
+    ) {
       return undefined;
-    else groups.push(toUint16(bytes[0], bytes[1]), toUint16(bytes[2], bytes[3]));
+    } else {
+      groups.push(toUint16(bytes[0], bytes[1]), toUint16(bytes[2], bytes[3]));
+    }
   }
   return groups;
 }
@@ -57,7 +78,9 @@ function parseIpv6Groups(text: string): number[] | undefined {
 const toUint16 = (high = 0, low = 0): number => high * 256 + low;
 
 function extractMappedIpv4(groups: readonly number[]): string | undefined {
-  if (groups[5] !== IPV4_MAPPED_MARKER || groups.slice(0, 5).some((group) => group !== 0)) return undefined;
+  if (groups[5] !== IPV4_MAPPED_MARKER || groups.slice(0, 5).some((group) => group !== 0)) {
+    return undefined;
+  }
   return groups
     .slice(6)
     .flatMap((group) => [group >> 8, group & 0xff])

@@ -5,7 +5,10 @@ const CHUNK_LENGTH = 256 * 1024;
 
 const isPlainObjectOrArray = (value: unknown): value is object =>
   Array.isArray(value) ||
-  (typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype && !('toJSON' in value));
+  (typeof value === 'object' &&
+    value !== null &&
+    Object.getPrototypeOf(value) === Object.prototype &&
+    !('toJSON' in value));
 
 /** The length of the texts in `value`. Stops counting above `maxLength`. */
 function sumStringLengths(value: unknown, maxLength: number): number {
@@ -20,7 +23,8 @@ function sumStringLengths(value: unknown, maxLength: number): number {
 }
 
 /** Whether the JSON of `value` has several pieces. */
-export const hasLongStrings = (value: unknown): boolean => sumStringLengths(value, CHUNK_LENGTH) > CHUNK_LENGTH;
+export const hasLongStrings = (value: unknown): boolean =>
+  sumStringLengths(value, CHUNK_LENGTH) > CHUNK_LENGTH;
 
 /** Together, the pieces are the result of `JSON.stringify`. */
 export function* stringifyInChunks(value: unknown): Generator<string, void, undefined> {

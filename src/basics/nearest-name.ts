@@ -1,8 +1,8 @@
 /** Suggests the known name that a misspelled name was probably meant to be. */
 
 /**
- * The known name with the smallest edit distance, ignoring case. If no known name is close enough, a known name that starts with
- * `name`.
+ * The known name with the smallest edit distance, ignoring case. If no known name is close enough,
+ * a known name that starts with `name`.
  */
 export function findClosestName(name: string, knownNames: Iterable<string>): string | undefined {
   const lowerCaseName = name.toLowerCase();
@@ -10,8 +10,12 @@ export function findClosestName(name: string, knownNames: Iterable<string>): str
   let bestMatch: string | undefined;
   let bestDistance = Math.max(2, Math.floor(name.length / 5)) + 1;
   for (const candidate of knownNames) {
-    if (candidate.startsWith(`${lowerCaseName}-`) || (lowerCaseName.includes('.') && candidate.startsWith(`${lowerCaseName}.`)))
+    if (
+      candidate.startsWith(`${lowerCaseName}-`) ||
+      (lowerCaseName.includes('.') && candidate.startsWith(`${lowerCaseName}.`))
+    ) {
       prefixMatch ??= candidate;
+    }
     if (Math.abs(candidate.length - name.length) >= bestDistance) continue;
     const distance = computeEditDistance(lowerCaseName, candidate.toLowerCase());
     if (distance < bestDistance && distance < candidate.length) {
@@ -28,7 +32,9 @@ function computeEditDistance(source: string, target: string): number {
     const nextRow = [i];
     for (let j = 1; j <= target.length; j++) {
       const substitutionCost = (row[j - 1] as number) + (source[i - 1] === target[j - 1] ? 0 : 1);
-      nextRow.push(Math.min(substitutionCost, (row[j] as number) + 1, (nextRow[j - 1] as number) + 1));
+      nextRow.push(
+        Math.min(substitutionCost, (row[j] as number) + 1, (nextRow[j - 1] as number) + 1),
+      );
     }
     row = nextRow;
   }

@@ -1,9 +1,15 @@
 /** Puts English words into the number that a count requires. */
 
 /** Only the word: `plural(2, 'broker')` is `brokers`, and `plural(1, 'is', 'are')` is `is`. */
-export const pluralize = (count: number, singularForm: string, pluralForm = `${singularForm}s`): string =>
-  count === 1 ? singularForm : pluralForm;
+export const pluralize = (
+  count: number,
+  singularForm: string,
+  pluralForm = `${singularForm}s`,
+): string => (count === 1 ? singularForm : pluralForm);
 
 /** The count and the word: `1 record`, `2 records`. */
-export const formatCountWithNoun = (count: number, singularForm: string, pluralForm?: string): string =>
-  `${count} ${pluralize(count, singularForm, pluralForm)}`;
+export const formatCountWithNoun = (
+  count: number,
+  singularForm: string,
+  pluralForm?: string,
+): string => `${count} ${pluralize(count, singularForm, pluralForm)}`;

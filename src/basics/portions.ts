@@ -1,5 +1,12 @@
-/** Splits items into portions whose sizes add up to at most `maxChunkSize`. A larger item is a portion by itself. */
-export function* chunkBySize<T>(items: Iterable<T>, maxChunkSize: number, getSize: (item: T) => number): Generator<readonly T[]> {
+/**
+ * Splits items into portions whose sizes add up to at most `maxChunkSize`. A larger item is a
+ * portion by itself.
+ */
+export function* chunkBySize<T>(
+  items: Iterable<T>,
+  maxChunkSize: number,
+  getSize: (item: T) => number,
+): Generator<readonly T[]> {
   let chunk: T[] = [];
   let chunkSize = 0;
   for (const item of items) {

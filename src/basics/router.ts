@@ -1,4 +1,6 @@
-/** Finds the route of an HTTP request. Each server splits its own paths, and words its own errors. */
+/**
+ * Finds the route of an HTTP request. Each server splits its own paths, and words its own errors.
+ */
 
 export interface RouteMatch<R> {
   readonly route: R;
@@ -12,19 +14,29 @@ export interface RouterOptions<R> {
   /** The value of a parameter, or undefined if the part cannot be one. */
   readonly parseParameter: (segment: string) => string | undefined;
   /** `allowedMethods`: the methods that the path supports, or none if the path is unknown. */
-  readonly createError: (allowedMethods: readonly string[], method: string, segments: readonly string[]) => Error;
+  readonly createError: (
+    allowedMethods: readonly string[],
+    method: string,
+    segments: readonly string[],
+  ) => Error;
 }
 
 /** Returns the first route that matches, or throws. HEAD is routed like GET. */
 export type Router<R> = (method: string, segments: readonly string[]) => RouteMatch<R>;
 
-export function createRouter<R extends { readonly method: string }>(routes: readonly R[], options: RouterOptions<R>): Router<R> {
+export function createRouter<R extends { readonly method: string }>(
+  routes: readonly R[],
+  options: RouterOptions<R>,
+): Router<R> {
   const templates = routes.map((route) => ({ route, template: options.getPathTemplate(route) }));
   return (method, segments) => {
     const routedMethod = method === 'HEAD' ? 'GET' : method;
     const allowedMethods: string[] = [];
     for (const { route, template } of templates) {
-      const parameters = template.length === segments.length ? matchTemplate(template, segments, options) : undefined;
+      const parameters =
+        template.length === segments.length
+          ? matchTemplate(template, segments, options)
+          : undefined;
       if (parameters === undefined) continue;
       if (route.method === routedMethod) return { route, parameters };
       allowedMethods.push(route.method);
@@ -33,7 +45,11 @@ export function createRouter<R extends { readonly method: string }>(routes: read
   };
 }
 
-function matchTemplate<R>(template: readonly string[], segments: readonly string[], { parseParameter }: RouterOptions<R>) {
+function matchTemplate<R>(
+  template: readonly string[],
+  segments: readonly string[],
+  { parseParameter }: RouterOptions<R>,
+) {
   const parameters: Record<string, string> = {};
   for (const [index, templateSegment] of template.entries()) {
     const segment = segments[index] ?? '';
@@ -41,17 +57,24 @@ function matchTemplate<R>(template: readonly string[], segments: readonly string
       const value = parseParameter(segment);
       if (value === undefined) return undefined;
       parameters[templateSegment.slice(1, -1)] = value;
-    } else if (templateSegment !== segment) return undefined;
+    } else if (templateSegment !== segment) {
+      return undefined;
+    }
   }
   return parameters;
 }
 
 /** `createError` creates the server's error for invalid input. */
-export function decodePathSegment(segment: string, createError: (message: string) => Error): string {
+export function decodePathSegment(
+  segment: string,
+  createError: (message: string) => Error,
+): string {
   if (!segment.includes('%')) return segment;
   try {
     return decodeURIComponent(segment);
   } catch {
-    throw createError(`${segment} is not valid in a URL: each % must be followed by two hexadecimal digits`);
+    throw createError(
+      `${segment} is not valid in a URL: each % must be followed by two hexadecimal digits`,
+    );
   }
 }

@@ -4,7 +4,8 @@ export function splitShellWords(line: string): string[] {
   return words.map((word) =>
     word.replaceAll(
       /"([^"]*)"|'([^']*)'/g,
-      (_match, doubleQuotedText?: string, singleQuotedText?: string) => doubleQuotedText ?? singleQuotedText ?? '',
+      (_match, doubleQuotedText?: string, singleQuotedText?: string) =>
+        doubleQuotedText ?? singleQuotedText ?? '',
     ),
   );
 }

@@ -4,13 +4,28 @@ export const truncateText = (text: string, maxLength: number, ellipsis = '…'):
   text.length > maxLength ? `${text.slice(0, maxLength)}${ellipsis}` : text;
 
 /** Lists the first names, and the number of others: `a, b and 3 more`. */
-export function formatTruncatedList(names: readonly string[], maxNames: number, remainderLabel = 'more'): string {
+export function formatTruncatedList(
+  names: readonly string[],
+  maxNames: number,
+  remainderLabel = 'more',
+): string {
   const listedNames = names.slice(0, maxNames).join(', ');
-  return names.length > maxNames ? `${listedNames} and ${names.length - maxNames} ${remainderLabel}` : listedNames;
+  return names.length > maxNames
+    ? `${listedNames} and ${names.length - maxNames} ${remainderLabel}`
+    : listedNames;
 }
 
 /** As part of a sentence: `a, b or c`, or `a, b or 3 others`. */
-export function formatListWithConjunction(names: readonly string[], maxNames: number, conjunction: string): string {
-  const listedNames = names.length > maxNames ? [...names.slice(0, maxNames), `${names.length - maxNames} others`] : names;
-  return [listedNames.slice(0, -1).join(', '), ...listedNames.slice(-1)].filter((part) => part !== '').join(conjunction);
+export function formatListWithConjunction(
+  names: readonly string[],
+  maxNames: number,
+  conjunction: string,
+): string {
+  const listedNames =
+    names.length > maxNames
+      ? [...names.slice(0, maxNames), `${names.length - maxNames} others`]
+      : names;
+  return [listedNames.slice(0, -1).join(', '), ...listedNames.slice(-1)]
+    .filter((part) => part !== '')
+    .join(conjunction);
 }

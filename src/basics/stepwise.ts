@@ -1,4 +1,7 @@
-/** Long work as a generator that yields after each item. It uses no clock: its caller decides when other work runs. */
+/**
+ * Long work as a generator that yields after each item. It uses no clock: its caller decides when
+ * other work runs.
+ */
 export type StepwiseTask<T = void> = Generator<undefined, T, undefined>;
 
 /** Does all the work without a pause. */

@@ -1,4 +1,7 @@
-/** Recognizes errors by their shape: in the realm of a test runner such as Jest, they are not `instanceof Error`. */
+/**
+ * Recognizes errors by their shape: in the realm of a test runner such as Jest, they are not
+ * `instanceof Error`.
+ */
 
 export const isError = (thrownValue: unknown): thrownValue is Error =>
   typeof thrownValue === 'object' &&
@@ -7,7 +10,8 @@ export const isError = (thrownValue: unknown): thrownValue is Error =>
   'message' in thrownValue &&
   typeof thrownValue.message === 'string';
 
-export const asError = (thrownValue: unknown): Error => (isError(thrownValue) ? thrownValue : new Error(String(thrownValue)));
+export const asError = (thrownValue: unknown): Error =>
+  isError(thrownValue) ? thrownValue : new Error(String(thrownValue));
 
 export const getErrorMessage = (thrownValue: unknown): string =>
   isError(thrownValue) ? thrownValue.message : String(thrownValue);

@@ -1,6 +1,7 @@
 /**
- * XXH3 with 64 bits and without a seed. Groups use it to hash the metadata of their subscribed topics. Inner loops split 64-bit
- * numbers into pairs of 32-bit words, since BigInt is five times slower.
+ * XXH3 with 64 bits and without a seed. Groups use it to hash the metadata of their subscribed
+ * topics. Inner loops split 64-bit numbers into pairs of 32-bit words, since BigInt is five times
+ * slower.
  */
 
 const SECRET = toDataView(
@@ -12,7 +13,9 @@ const SECRET = toDataView(
     'hex',
   ),
 );
+
 const PRIME32 = [0x9e3779b1n, 0x85ebca77n, 0xc2b2ae3dn] as const;
+
 const PRIME64 = [
   0x9e3779b185ebca87n,
   0xc2b2ae3d27d4eb4fn,
@@ -20,7 +23,14 @@ const PRIME64 = [
   0x85ebca77c2b2ae63n,
   0x27d4eb2f165667c5n,
 ] as const;
-const INITIAL_ACCUMULATORS = [PRIME32[2], ...PRIME64.slice(0, 4), PRIME32[1], PRIME64[4], PRIME32[0]];
+
+const INITIAL_ACCUMULATORS = [
+  PRIME32[2],
+  ...PRIME64.slice(0, 4),
+  PRIME32[1],
+  PRIME64[4],
+  PRIME32[0],
+];
 
 const STRIPE_BYTES = 64;
 const STRIPES_IN_BLOCK = 16;
@@ -35,7 +45,13 @@ const toUint64 = (value: bigint): bigint => BigInt.asUintN(64, value);
 export function xxh3(bytes: Uint8Array): bigint {
   const input = toDataView(bytes);
   const length = bytes.length;
-  if (length <= 16) return length > 8 ? hashUpTo16Bytes(input) : length > 3 ? hashUpTo8Bytes(input) : hashUpTo3Bytes(bytes);
+  if (length <= 16) {
+    return length > 8
+      ? hashUpTo16Bytes(input)
+      : length > 3
+        ? hashUpTo8Bytes(input)
+        : hashUpTo3Bytes(bytes);
+  }
   const sum = new Accumulator64(BigInt(length) * PRIME64[0]);
   if (length > 240) {
     const lanes = accumulateLanes(input);
@@ -56,32 +72,58 @@ export function xxh3(bytes: Uint8Array): bigint {
 
 function hashUpTo3Bytes(bytes: Uint8Array): bigint {
   const { length } = bytes;
-  if (length === 0) return avalanche64(SECRET.getBigUint64(56, true) ^ SECRET.getBigUint64(64, true));
-  const [firstByte = 0, middleByte = 0, lastByte = 0] = [bytes[0], bytes[length >> 1], bytes[length - 1]];
+  if (length === 0) {
+    return avalanche64(SECRET.getBigUint64(56, true) ^ SECRET.getBigUint64(64, true));
+  }
+  const [firstByte = 0, middleByte = 0, lastByte = 0] = [
+    bytes[0],
+    bytes[length >> 1],
+    bytes[length - 1],
+  ];
   const combinedWord =
-    ((firstByte << 16) | (middleByte << 24) | (length << 8) | lastByte) ^ SECRET.getInt32(0, true) ^ SECRET.getInt32(4, true);
+    ((firstByte << 16) | (middleByte << 24) | (length << 8) | lastByte) ^
+    SECRET.getInt32(0, true) ^
+    SECRET.getInt32(4, true);
   return avalanche64(BigInt(combinedWord >>> 0));
 }
 
 function hashUpTo8Bytes(input: DataView): bigint {
   const length = input.byteLength;
-  const value = (BigInt(input.getUint32(0, true)) << 32n) | BigInt(input.getUint32(length - 4, true));
+  const value =
+    (BigInt(input.getUint32(0, true)) << 32n) | BigInt(input.getUint32(length - 4, true));
   const keyedValue = value ^ SECRET.getBigUint64(8, true) ^ SECRET.getBigUint64(16, true);
-  const mixedValue = toUint64((keyedValue ^ rotateLeft64(keyedValue, 49n) ^ rotateLeft64(keyedValue, 24n)) * 0x9fb21c651e98df25n);
-  const product = toUint64((mixedValue ^ ((mixedValue >> 35n) + BigInt(length))) * 0x9fb21c651e98df25n);
+  const mixedValue = toUint64(
+    (keyedValue ^ rotateLeft64(keyedValue, 49n) ^ rotateLeft64(keyedValue, 24n)) *
+      0x9fb21c651e98df25n,
+  );
+  const product = toUint64(
+    (mixedValue ^ ((mixedValue >> 35n) + BigInt(length))) * 0x9fb21c651e98df25n,
+  );
   return product ^ (product >> 28n);
 }
 
-const rotateLeft64 = (value: bigint, bits: bigint): bigint => toUint64(value << bits) | (value >> (64n - bits));
+const rotateLeft64 = (value: bigint, bits: bigint): bigint =>
+  toUint64(value << bits) | (value >> (64n - bits));
 
 function hashUpTo16Bytes(input: DataView): bigint {
   const length = input.byteLength;
-  const low = input.getBigUint64(0, true) ^ SECRET.getBigUint64(24, true) ^ SECRET.getBigUint64(32, true);
-  const high = input.getBigUint64(length - 8, true) ^ SECRET.getBigUint64(40, true) ^ SECRET.getBigUint64(48, true);
+  const low =
+    input.getBigUint64(0, true) ^ SECRET.getBigUint64(24, true) ^ SECRET.getBigUint64(32, true);
+  const high =
+    input.getBigUint64(length - 8, true) ^
+    SECRET.getBigUint64(40, true) ^
+    SECRET.getBigUint64(48, true);
   const byteSwapBuffer = Buffer.alloc(8);
   byteSwapBuffer.writeBigUInt64LE(low);
   const product = low * high;
-  return avalanche(toUint64(BigInt(length) + byteSwapBuffer.readBigUInt64BE() + high + (toUint64(product) ^ (product >> 64n))));
+  return avalanche(
+    toUint64(
+      BigInt(length) +
+        byteSwapBuffer.readBigUInt64BE() +
+        high +
+        (toUint64(product) ^ (product >> 64n)),
+    ),
+  );
 }
 
 function avalanche(value: bigint): bigint {
@@ -99,10 +141,14 @@ function avalanche64(value: bigint): bigint {
 /** Upper word of the product of two unsigned words. */
 function multiplyHigh32(multiplicand: number, multiplier: number): number {
   const factor = multiplicand >>> 0;
-  return Math.floor((factor * (multiplier >>> 16) + Math.floor((factor * (multiplier & 0xffff)) / 0x1_0000)) / 0x1_0000);
+  return Math.floor(
+    (factor * (multiplier >>> 16) + Math.floor((factor * (multiplier & 0xffff)) / 0x1_0000)) /
+      0x1_0000,
+  );
 }
 
-const multiplyLow32 = (multiplicand: number, multiplier: number): number => Math.imul(multiplicand, multiplier) >>> 0;
+const multiplyLow32 = (multiplicand: number, multiplier: number): number =>
+  Math.imul(multiplicand, multiplier) >>> 0;
 
 class Accumulator64 {
   #low = 0;
@@ -121,20 +167,27 @@ class Accumulator64 {
     this.#high = Number(BigInt.asUintN(32, value >> 32n));
   }
 
-  /** Combines two 64-bit numbers with the secret, multiplies them, and adds the xor of the two halves of the 128-bit product. */
+  /**
+   * Combines two 64-bit numbers with the secret, multiplies them, and adds the xor of the two
+   * halves of the 128-bit product.
+   */
   mix16Bytes(input: DataView, position: number, secretPosition: number): void {
     const leftLow = input.getInt32(position, true) ^ SECRET.getInt32(secretPosition, true);
     const leftHigh = input.getInt32(position + 4, true) ^ SECRET.getInt32(secretPosition + 4, true);
     const rightLow = input.getInt32(position + 8, true) ^ SECRET.getInt32(secretPosition + 8, true);
-    const rightHigh = input.getInt32(position + 12, true) ^ SECRET.getInt32(secretPosition + 12, true);
+    const rightHigh =
+      input.getInt32(position + 12, true) ^ SECRET.getInt32(secretPosition + 12, true);
     const productWord1 =
-      multiplyHigh32(leftLow, rightLow) + multiplyLow32(leftLow, rightHigh) + multiplyLow32(leftHigh, rightLow);
+      multiplyHigh32(leftLow, rightLow) +
+      multiplyLow32(leftLow, rightHigh) +
+      multiplyLow32(leftHigh, rightLow);
     const productWord2 =
       multiplyHigh32(leftLow, rightHigh) +
       multiplyHigh32(leftHigh, rightLow) +
       multiplyLow32(leftHigh, rightHigh) +
       Math.floor(productWord1 / 0x1_0000_0000);
-    const productWord3 = multiplyHigh32(leftHigh, rightHigh) + Math.floor(productWord2 / 0x1_0000_0000);
+    const productWord3 =
+      multiplyHigh32(leftHigh, rightHigh) + Math.floor(productWord2 / 0x1_0000_0000);
     const low = this.#low + ((Math.imul(leftLow, rightLow) ^ productWord2) >>> 0);
     this.#low = low >>> 0;
     this.#high = (this.#high + (productWord1 ^ productWord3) + (low > 0xffff_ffff ? 1 : 0)) >>> 0;
@@ -155,7 +208,12 @@ function accumulateLanes(input: DataView): DataView {
   return lanes;
 }
 
-function addStripe(lanes: DataView, input: DataView, position: number, secretPosition: number): void {
+function addStripe(
+  lanes: DataView,
+  input: DataView,
+  position: number,
+  secretPosition: number,
+): void {
   for (let i = 0; i < STRIPE_BYTES; i += 8) {
     const low = input.getInt32(position + i, true);
     const high = input.getInt32(position + i + 4, true);
@@ -169,7 +227,11 @@ function addStripe(lanes: DataView, input: DataView, position: number, secretPos
 function addToLane(lanes: DataView, lanePosition: number, low: number, high: number): void {
   const sum = lanes.getUint32(lanePosition, true) + low;
   lanes.setInt32(lanePosition, sum, true);
-  lanes.setInt32(lanePosition + 4, lanes.getInt32(lanePosition + 4, true) + high + (sum > 0xffff_ffff ? 1 : 0), true);
+  lanes.setInt32(
+    lanePosition + 4,
+    lanes.getInt32(lanePosition + 4, true) + high + (sum > 0xffff_ffff ? 1 : 0),
+    true,
+  );
 }
 
 function scramble(lanes: DataView): void {
@@ -178,6 +240,10 @@ function scramble(lanes: DataView): void {
     const high = lanes.getInt32(i + 4, true);
     const low = lanes.getInt32(i, true) ^ (high >>> 15) ^ SECRET.getInt32(128 + i, true);
     lanes.setInt32(i, Math.imul(low, prime), true);
-    lanes.setInt32(i + 4, Math.imul(high ^ SECRET.getInt32(132 + i, true), prime) + multiplyHigh32(low, prime), true);
+    lanes.setInt32(
+      i + 4,
+      Math.imul(high ^ SECRET.getInt32(132 + i, true), prime) + multiplyHigh32(low, prime),
+      true,
+    );
   }
 }

@@ -1,4 +1,7 @@
-/** Client metrics (KIP-714), which are enabled while metrics are scraped. Loaded with the first client request for them. */
+/**
+ * Client metrics (KIP-714), which are enabled while metrics are scraped. Loaded with the first
+ * client request for them.
+ */
 import type { BrokerServices } from '../api/context.ts';
 import type { ClientInstances } from '../metrics/telemetry/client-instances.ts';
 import { SERVER_APIS } from '../wire/generated/server-apis.ts';
@@ -23,12 +26,17 @@ export class ClientTelemetry {
     this.#getServices = getServices;
   }
 
-  /** Called with each scrape. ApiVersions then advertises the telemetry APIs to new clients for a few minutes. */
+  /**
+   * Called with each scrape. ApiVersions then advertises the telemetry APIs to new clients for a
+   * few minutes.
+   */
   onScrape(): void {
     this.#enabledUntilMs = this.#clock.monotonic() + SCRAPE_STALENESS_MS;
   }
 
-  /** The clients that have pushed metrics; undefined until a client has requested a subscription. */
+  /**
+   * The clients that have pushed metrics; undefined until a client has requested a subscription.
+   */
   get instances(): Promise<ClientInstances> | undefined {
     return this.#instances;
   }
@@ -41,7 +49,9 @@ export class ClientTelemetry {
   }
 
   /** Returns a function that selects the APIs to advertise from `apis`, each time it is called. */
-  createAdvertisedApisGetter<T extends { readonly apiKey: number }>(apis: readonly T[]): () => readonly T[] {
+  createAdvertisedApisGetter<T extends { readonly apiKey: number }>(
+    apis: readonly T[],
+  ): () => readonly T[] {
     const nonTelemetryApis = apis.filter(({ apiKey }) => !TELEMETRY_API_KEYS.has(apiKey));
     return () => (this.#clock.monotonic() < this.#enabledUntilMs ? apis : nonTelemetryApis);
   }

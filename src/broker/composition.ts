@@ -1,13 +1,18 @@
 /**
  * Assembles a broker from its parts, and shuts it down.
  *
- * Startup order: check settings, bind ports, open files, replay metadata, recover logs, start coordinators, create topics, serve
- * requests. Shutdown runs in reverse order, and records the clean shutdown last. If a startup step fails, the previous steps are
- * reverted.
+ * Startup order: check settings, bind ports, open files, replay metadata, recover logs, start
+ * coordinators, create topics, serve requests. Shutdown runs in reverse order, and records the
+ * clean shutdown last. If a startup step fails, the previous steps are reverted.
  */
 import type { BrokerServices } from '../api/context.ts';
 import { listAdvertisedApis, HANDLERS } from '../api/table.ts';
-import { type Coordinators, type CoordinatorsOptions, startCoordinators, stopCoordinators } from '../host/coordinators.ts';
+import {
+  type Coordinators,
+  type CoordinatorsOptions,
+  startCoordinators,
+  stopCoordinators,
+} from '../host/coordinators.ts';
 import { readShareSettings } from '../host/share/share-settings.ts';
 import type { TransactionStepName } from '../host/transactions/transaction-steps.ts';
 import { summarizeTopicChanges } from '../machine/metadata/metadata-change.ts';
@@ -28,13 +33,24 @@ import { checkCordons } from './storage/cordons.ts';
 import { createEndpointLookup } from '../server/endpoints.ts';
 import type { TopicToCreate } from './settings/environment.ts';
 import type { ControllerListener } from './cluster-node/controller-listener.ts';
-import { type Listener, type ListenerAddress, type ListenerConfigs, parseListenerConfigs } from '../server/listener-config.ts';
+import {
+  type Listener,
+  type ListenerAddress,
+  type ListenerConfigs,
+  parseListenerConfigs,
+} from '../server/listener-config.ts';
 import { Listeners, type ListenersOptions } from '../server/listeners.ts';
 import { createNodeServices } from './node-services.ts';
 import { createProducerIdAllocator } from './producer-ids.ts';
 import { createBrokerMutationQuota } from '../server/quotas.ts';
 import { checkRequirements } from './settings/requirements.ts';
-import { checkRoles, findUnusedListenerWarnings, isBroker, isBrokerOnly, hasMultipleControllers } from './roles.ts';
+import {
+  checkRoles,
+  findUnusedListenerWarnings,
+  isBroker,
+  isBrokerOnly,
+  hasMultipleControllers,
+} from './roles.ts';
 import type { ListenerSecurity } from '../server/connection.ts';
 import { createRefusedProtocolLogger } from './refused-protocols.ts';
 import { createLayeredDispatches } from './request-layers.ts';
@@ -55,7 +71,10 @@ export interface CompositionOptions extends StorageOptions, Pick<ListenersOption
   readonly profile?: ApplyProfileOptions | undefined;
   /** If set, the broker warns of long turns of the event loop. */
   readonly eventLoopMeter?: EventLoopMeter | undefined;
-  /** If true, a slow stop is a warning. Otherwise it has the level `info`, and stays out of the output of a program's tests. */
+  /**
+   * If true, a slow stop is a warning. Otherwise it has the level `info`, and stays out of the
+   * output of a program's tests.
+   */
   readonly ownsProcess?: boolean | undefined;
   /** Lets tests stop a broker in the middle of a transaction. */
   readonly onTransactionStep?: ((step: TransactionStepName) => void) | undefined;
@@ -80,15 +99,24 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
   checkCordons(settings);
   checkRequirements(settings);
   const configuredListeners = parseListenerConfigs(settings);
-  for (const warning of findUnusedListenerWarnings(settings, configuredListeners))
+  for (const warning of findUnusedListenerWarnings(settings, configuredListeners)) {
     loggers.getLogger('kafka.network.SocketServer').warn(warning);
+  }
   const hasZooKeeper = olderRelease?.hasZooKeeper === true;
   const authorizers =
     settings.string('authorizer.class.name') === ''
       ? undefined
-      : (await import('./security/authorization.ts')).createAuthorizerFactory(settings, loggers, world.files, hasZooKeeper);
+      : (await import('./security/authorization.ts')).createAuthorizerFactory(
+          settings,
+          loggers,
+          world.files,
+          hasZooKeeper,
+        );
   const hasPeers = isBrokerOnly(settings) || configuredListeners.controller.length > 0;
-  const olderClusterModule = olderRelease !== undefined && hasPeers ? await import('./cluster-node/older-cluster.ts') : undefined;
+  const olderClusterModule =
+    olderRelease !== undefined && hasPeers
+      ? await import('./cluster-node/older-cluster.ts')
+      : undefined;
   const cleanups: Cleanup[] = [];
   try {
     const interception = new Interception(world.clock);
@@ -99,16 +127,26 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       settings,
       log: loggers.getLogger('kafka.network.SocketServer'),
       interceptor: interception,
-      apis: olderRelease && (olderClusterModule?.withInterBrokerVersions(olderRelease.apis) ?? olderRelease.apis),
+      apis:
+        olderRelease &&
+        (olderClusterModule?.withInterBrokerVersions(olderRelease.apis) ?? olderRelease.apis),
     });
     cleanups.push(() => listeners.stop());
     await listeners.configure(settings);
     const securityByListener = await openSecurity(configuredListeners, settings);
-    if (isBrokerOnly(settings) || hasMultipleControllers(settings)) await listeners.refuseConnections();
+    if (isBrokerOnly(settings) || hasMultipleControllers(settings)) {
+      await listeners.refuseConnections();
+    }
     const clientListeners: Listener[] = [];
-    for (const listener of configuredListeners.client)
+    for (const listener of configuredListeners.client) {
       clientListeners.push(await listeners.bind(listener, securityByListener.get(listener.name)));
-    const controllerListener = await openControllerListener(options, configuredListeners, securityByListener, cleanups);
+    }
+    const controllerListener = await openControllerListener(
+      options,
+      configuredListeners,
+      securityByListener,
+      cleanups,
+    );
     const addresses =
       controllerListener === undefined
         ? configuredListeners
@@ -121,13 +159,19 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       refuseClients: () => listeners.refuseConnections(),
     };
     // Until the node has its metadata, it knows no users and no ACLs.
-    const canRevealWaitReason = authorizers === undefined && clientListeners.every(({ name }) => !securityByListener.has(name));
+    const canRevealWaitReason =
+      authorizers === undefined &&
+      clientListeners.every(({ name }) => !securityByListener.has(name));
     const onWaiting = (reason: string | undefined): void => {
       options.onWaiting?.(reason);
       if (canRevealWaitReason) listeners.waitReason = reason;
     };
     let slowStopReporter: SlowStopReporter | undefined;
-    const optionsWithCallbacks = { ...options, onWaiting, onStopStep: (step: string) => slowStopReporter?.beginStep(step) };
+    const optionsWithCallbacks = {
+      ...options,
+      onWaiting,
+      onStopStep: (step: string) => slowStopReporter?.beginStep(step),
+    };
     const {
       services,
       metadata,
@@ -137,37 +181,59 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
     } = await openServices(optionsWithCallbacks, nodeListeners, cleanups);
     const { controller } = services;
     const featureLevelsWarning = olderRelease?.buildFeatureLevelsWarning(services.image.features);
-    if (featureLevelsWarning !== undefined) loggers.getLogger('kafka.server.BrokerServer').warn(featureLevelsWarning);
+    if (featureLevelsWarning !== undefined) {
+      loggers.getLogger('kafka.server.BrokerServer').warn(featureLevelsWarning);
+    }
     if (metadata.isOnlyVoter) controllerListener?.serveAsSoleVoter(services, metadata, cleanups);
     if (!isBrokerOnly(settings) && settings.optional('delegation.token.secret.key')) {
       const { scheduleExpiredTokenRemoval } = await import('./security/delegation-tokens.ts');
       const log = loggers.getLogger('kafka.server.BrokerServer');
-      metadata.runWhileActive(() => scheduleExpiredTokenRemoval({ controller: metadata, settings, clock: world.clock, log }));
+      metadata.runWhileActive(() =>
+        scheduleExpiredTokenRemoval({ controller: metadata, settings, clock: world.clock, log }),
+      );
     }
     watchListenerConfigs(services, options, listeners, securityByListener);
-    const logDenial = options.profile && (await import('./security/denial-log.ts')).createDenialLogger(services);
+    const logDenial =
+      options.profile && (await import('./security/denial-log.ts')).createDenialLogger(services);
     services.authorizer?.onDenial?.((denial) => {
       interception.clientErrors.recordDenial(denial);
       logDenial?.(denial);
     });
-    const dependencies = { services, listeners, securityByListener, interception, eventLoopMeter, hasPeers, cleanups };
-    const { createClientDispatch, getInternalDispatch } = await createLayeredDispatches(options, dependencies);
+    const dependencies = {
+      services,
+      listeners,
+      securityByListener,
+      interception,
+      eventLoopMeter,
+      hasPeers,
+      cleanups,
+    };
+    const { createClientDispatch, getInternalDispatch } = await createLayeredDispatches(
+      options,
+      dependencies,
+    );
     watchSchemaValidationConfigs({ services, getInternalDispatch, remoteBrokers });
     await listeners.reopen();
     const serve = (): void => listeners.serve(createClientDispatch(), services.quotas);
-    // Followers have to fetch the schemas of a profile. Without them, no client sees the broker before it has the whole profile.
+    // Followers have to fetch the schemas of a profile. Without them, no client sees the broker
+    // before it has the whole profile.
     const hasFollowers = !metadata.isOnlyVoter || services.image.brokers.size > 1;
     if (hasFollowers) serve();
     const { profile } = options;
     const profileState =
       profile &&
-      (await (await import('./like/profile-start.ts')).applyProfile(profile, { services, getInternalDispatch, remoteBrokers }));
+      (await (
+        await import('./like/profile-start.ts')
+      ).applyProfile(profile, { services, getInternalDispatch, remoteBrokers }));
     if (!hasFollowers) serve();
     let isStopped = false;
     if ((!metadata.isOnlyVoter || !isBroker(settings)) && options.topics.length > 0) {
       const { createClusterTopics } = await import('./cluster-node/cluster-topics.ts');
       const log = loggers.getLogger('kafka.server.BrokerServer');
-      await createClusterTopics({ controller, clock: world.clock, log, isStopped: () => isStopped }, options.topics);
+      await createClusterTopics(
+        { controller, clock: world.clock, log, isStopped: () => isStopped },
+        options.topics,
+      );
     }
     if (isBroker(settings)) worstCase?.start();
     // Leadership moves to other brokers while this broker still serves requests.
@@ -176,7 +242,9 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       worstCase?.suspend();
       const log = loggers.getLogger('kafka.server.BrokerServer');
       const level = options.ownsProcess === true ? 'warn' : 'info';
-      const stopReporter = new SlowStopReporter(options.graceClock ?? world.clock, (message) => log[level](message));
+      const stopReporter = new SlowStopReporter(options.graceClock ?? world.clock, (message) =>
+        log[level](message),
+      );
       slowStopReporter = stopReporter;
       try {
         stopReporter.beginStep('waits for the controller to move its leaderships to other brokers');
@@ -188,7 +256,9 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       }
     };
     return {
-      listeners: isBroker(settings) ? clientListeners : [controllerListener?.boundListener ?? UNBOUND_LISTENER],
+      listeners: isBroker(settings)
+        ? clientListeners
+        : [controllerListener?.boundListener ?? UNBOUND_LISTENER],
       connections: () => listeners.connections,
       clientErrors: interception.clientErrors,
       intercept: interception.add.bind(interception),
@@ -202,7 +272,10 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       profileState,
       extendClientTimeouts: (ms) => {
         listeners.keepOpen(ms);
-        services.groups.extendMemberSessions(ms, interception.getDisconnectedMemberIds(listeners.connections));
+        services.groups.extendMemberSessions(
+          ms,
+          interception.getDisconnectedMemberIds(listeners.connections),
+        );
       },
       stop,
     };
@@ -214,16 +287,23 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
 
 type SecurityByListener = RunningBroker['securities'];
 
-async function openSecurity({ client, controller }: ListenerConfigs, settings: Settings): Promise<SecurityByListener> {
+async function openSecurity(
+  { client, controller }: ListenerConfigs,
+  settings: Settings,
+): Promise<SecurityByListener> {
   const securedListeners = [...client, ...controller].filter(
     ({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT,
   );
   if (securedListeners.length === 0) return new Map();
   const { createListenerSecurity } = await import('./security/security.ts');
-  return new Map(securedListeners.map((listener) => [listener.name, createListenerSecurity(listener, settings)]));
+  return new Map(
+    securedListeners.map((listener) => [listener.name, createListenerSecurity(listener, settings)]),
+  );
 }
 
-/** Opens the listener at which other nodes join. Its code is loaded only if other nodes may join. */
+/**
+ * Opens the listener at which other nodes join. Its code is loaded only if other nodes may join.
+ */
 async function openControllerListener(
   options: CompositionOptions,
   { controller: [listener] }: ListenerConfigs,
@@ -232,13 +312,22 @@ async function openControllerListener(
 ): Promise<ControllerListener | undefined> {
   const { settings, loggers } = options;
   if (listener === undefined || isBrokerOnly(settings)) return undefined;
-  const { ControllerListener: ControllerListenerClass } = await import('./cluster-node/controller-listener.ts');
+  const { ControllerListener: ControllerListenerClass } = await import(
+    './cluster-node/controller-listener.ts'
+  );
   try {
-    return await ControllerListenerClass.open(options, listener, securityByListener.get(listener.name), cleanups);
+    return await ControllerListenerClass.open(
+      options,
+      listener,
+      securityByListener.get(listener.name),
+      cleanups,
+    );
   } catch (error) {
     if (!isBroker(settings) || hasMultipleControllers(settings)) throw error;
     // The only voter can serve clients without its controller listener.
-    loggers.getLogger('kafka.network.SocketServer').warn(`no other broker can join: ${getErrorMessage(error)}`);
+    loggers
+      .getLogger('kafka.network.SocketServer')
+      .warn(`no other broker can join: ${getErrorMessage(error)}`);
     return undefined;
   }
 }
@@ -251,33 +340,49 @@ function watchListenerConfigs(
 ): void {
   const log = loggers.getLogger('kafka.network.SocketServer');
   const applyConnectionLimits = (): void => {
-    listeners.configure(configs).catch((error: unknown) => log.error('connection limits are unchanged', { error }));
+    listeners
+      .configure(configs)
+      .catch((error: unknown) => log.error('connection limits are unchanged', { error }));
   };
   const limitRates = (): void => {
     listeners
       .limitRates(image.clientQuotas.values())
       .catch((error: unknown) => log.error('connection rates are not limited', { error }));
   };
-  const applyTlsConfigs = (): void => securityByListener.forEach(({ tls }) => tls?.configure(configs));
+  const applyTlsConfigs = (): void =>
+    securityByListener.forEach(({ tls }) => tls?.configure(configs));
   applyConnectionLimits();
   applyTlsConfigs();
   if (image.clientQuotas.size > 0) limitRates();
   controller.onChange((changes) => {
-    if (changes.some((change) => change.kind === 'configsChanged' && change.names.some(isConnectionLimitConfig)))
+    if (
+      changes.some(
+        (change) => change.kind === 'configsChanged' && change.names.some(isConnectionLimitConfig),
+      )
+    ) {
       applyConnectionLimits();
+    }
     if (changes.some(({ kind }) => kind === 'configsChanged')) applyTlsConfigs();
     if (changes.some(({ kind }) => kind === 'clientQuotasChanged')) limitRates();
   });
 }
 
-async function openServices(options: CompositionOptions, nodeListeners: NodeListeners, cleanups: Cleanup[]) {
+async function openServices(
+  options: CompositionOptions,
+  nodeListeners: NodeListeners,
+  cleanups: Cleanup[],
+) {
   const { world, settings, loggers, olderRelease } = options;
   const { clock, random } = world;
   const storage = await openStorage(options, nodeListeners, cleanups);
   const { directories, metadata, controller, partitions, configs } = storage;
   const { image, nodeId, brokerEpoch } = controller;
   const authorizer = nodeListeners.authorizers?.getLiveAuthorizer(metadata, directories);
-  const baseServices = createNodeServices(options, { clusterId: directories.clusterId, controller, authorizer });
+  const baseServices = createNodeServices(options, {
+    clusterId: directories.clusterId,
+    controller,
+    authorizer,
+  });
   const nextProducerId = createProducerIdAllocator(() =>
     partitions.track(controller.submit('allocateProducerIds', { brokerId: nodeId, brokerEpoch })),
   );
@@ -286,7 +391,8 @@ async function openServices(options: CompositionOptions, nodeListeners: NodeList
     loggers.getLogger('org.apache.kafka.server.DefaultAutoTopicCreationManager'),
     createBrokerMutationQuota(baseServices.quotas, nodeId, clock),
   );
-  const createInternalTopic: typeof createTopicUntracked = (topic) => partitions.track(createTopicUntracked(topic));
+  const createInternalTopic: typeof createTopicUntracked = (topic) =>
+    partitions.track(createTopicUntracked(topic));
   const coordinatorsLog = loggers.getLogger(COORDINATOR_LOGGER_NAME);
   const onLoadFailure = ({ name }: Partition, error: unknown): void =>
     coordinatorsLog.error(`the groups or transactions in ${name} cannot be loaded`, { error });
@@ -300,16 +406,33 @@ async function openServices(options: CompositionOptions, nodeListeners: NodeList
     remoteBrokers,
     createInternalTopic,
     onLoadFailure,
-    onDeadLetterFailure: (_groupId, reason) => loggers.getLogger('kafka.server.BrokerServer').error(reason),
+    onDeadLetterFailure: (_groupId, reason) =>
+      loggers.getLogger('kafka.server.BrokerServer').error(reason),
   });
-  const dependencies = { ...storage, shareState: shareGroups.getPersister, createInternalTopic, onLoadFailure, nextProducerId };
+  const dependencies = {
+    ...storage,
+    shareState: shareGroups.getPersister,
+    createInternalTopic,
+    onLoadFailure,
+    nextProducerId,
+  };
   const coordinators = startBrokerCoordinators(options, dependencies);
   cleanups.push(() => stopCoordinators(coordinators));
   cleanups.push(() => shareGroups.stop());
-  if (isBroker(settings) && metadata.isOnlyVoter)
-    await createTopics(controller, adaptTopicsToSingleBroker(options.topics, loggers.getLogger('kafka.server.BrokerServer')));
+  if (isBroker(settings) && metadata.isOnlyVoter) {
+    await createTopics(
+      controller,
+      adaptTopicsToSingleBroker(options.topics, loggers.getLogger('kafka.server.BrokerServer')),
+    );
+  }
   const log = loggers.getLogger('org.apache.kafka.storage.internals.log.LogCleaner');
-  const compaction = startCompaction({ world, settings, directories: directories.logDirs, log, configs });
+  const compaction = startCompaction({
+    world,
+    settings,
+    directories: directories.logDirs,
+    log,
+    configs,
+  });
   cleanups.push(() => compaction.stop());
   const fetchSessions = new FetchSessions({
     clock,
@@ -321,7 +444,9 @@ async function openServices(options: CompositionOptions, nodeListeners: NodeList
   cleanups.push(() => fetchSessions.stop());
   controller.onChange((changes) => {
     if (changes.some(({ kind }) => kind === 'configsChanged')) compaction.reconfigure();
-    if (changes.some(({ kind }) => kind === 'topicDeleted')) fetchSessions.scheduleAbandonedSessionCheck();
+    if (changes.some(({ kind }) => kind === 'topicDeleted')) {
+      fetchSessions.scheduleAbandonedSessionCheck();
+    }
   });
 
   const rack = settings.optional('broker.rack');
@@ -342,11 +467,21 @@ async function openServices(options: CompositionOptions, nodeListeners: NodeList
     loadSharePersister: shareGroups.getPersister,
     loadSharePartitions: shareGroups.getPartitions,
     nextProducerId,
-    endpointOf: createEndpointLookup({ nodeId, rack, image, advertisedByListener: nodeListeners.addresses.advertisedByListener }),
+    endpointOf: createEndpointLookup({
+      nodeId,
+      rack,
+      image,
+      advertisedByListener: nodeListeners.addresses.advertisedByListener,
+    }),
     getWorkerThread: <Work, Result>(kind: string) =>
-      getOrAdd(threads, kind, () => new WorkThread(kind, world.threads, clock)) as WorkThread<Work, Result>,
+      getOrAdd(threads, kind, () => new WorkThread(kind, world.threads, clock)) as WorkThread<
+        Work,
+        Result
+      >,
     loadClientMetrics: () => telemetry.load(),
-    advertisedApis: telemetry.createAdvertisedApisGetter(olderRelease?.advertisedApis ?? listAdvertisedApis(HANDLERS)),
+    advertisedApis: telemetry.createAdvertisedApisGetter(
+      olderRelease?.advertisedApis ?? listAdvertisedApis(HANDLERS),
+    ),
   };
   return { services, metadata, telemetry, leave: runControlledShutdown, elsewhere: remoteBrokers };
 }
@@ -354,14 +489,19 @@ async function openServices(options: CompositionOptions, nodeListeners: NodeList
 const COORDINATOR_LOGGER_NAME = 'org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime';
 
 type CoordinatorDependencies = Storage &
-  Pick<CoordinatorsOptions, 'shareState' | 'createInternalTopic' | 'onLoadFailure' | 'nextProducerId'>;
+  Pick<
+    CoordinatorsOptions,
+    'shareState' | 'createInternalTopic' | 'onLoadFailure' | 'nextProducerId'
+  >;
 
 function startBrokerCoordinators(
   { world, settings, loggers, olderRelease, onTransactionStep }: CompositionOptions,
   { controller, partitions, configs, remoteBrokers, ...dependencies }: CoordinatorDependencies,
 ): Coordinators {
   const { image } = controller;
-  const markerLog = loggers.getLogger('kafka.coordinator.transaction.TransactionMarkerChannelManager');
+  const markerLog = loggers.getLogger(
+    'kafka.coordinator.transaction.TransactionMarkerChannelManager',
+  );
   const coordinators = startCoordinators({
     ...dependencies,
     clock: world.clock,
@@ -374,10 +514,15 @@ function startBrokerCoordinators(
     remoteBrokers,
     verifiesTransactions: () => configs.boolean('transaction.partition.verification.enable'),
     olderReleaseBehaviour: olderRelease?.behaviour,
-    onRefusedProtocol: createRefusedProtocolLogger(image, loggers.getLogger(COORDINATOR_LOGGER_NAME), olderRelease),
+    onRefusedProtocol: createRefusedProtocolLogger(
+      image,
+      loggers.getLogger(COORDINATOR_LOGGER_NAME),
+      olderRelease,
+    ),
     onFenced: (transactionalId, topic, index, error) => {
-      // A former coordinator writes markers until it learns of its successor, which completes the transaction. The producer
-      // epoch is checked first, so its error may have the same cause. Otherwise it means that the transaction cannot end.
+      // A former coordinator writes markers until it learns of its successor, which completes the
+      // transaction. The producer epoch is checked first, so its error may have the same cause.
+      // Otherwise it means that the transaction cannot end.
       const level = error === ErrorCode.TRANSACTION_COORDINATOR_FENCED ? 'info' : 'warn';
       markerLog[level](
         `${formatPartitionName(topic, index)} refuses the transaction marker of ${transactionalId}: ${ERROR_NAMES.get(error) ?? error}`,
@@ -389,8 +534,11 @@ function startBrokerCoordinators(
     const change = summarizeTopicChanges(changes);
     if (change === undefined) return;
     coordinators.groups.onTopicsChanged(change);
-    // Before Apache Kafka 4, coordinators also delete all empty groups without offsets when a topic is deleted.
-    if (olderRelease?.behaviour.hasFormerCoordinator && change.deletedTopics.length > 0) void coordinators.groups.expire();
+    // Before Apache Kafka 4, coordinators also delete all empty groups without offsets when a topic
+    // is deleted.
+    if (olderRelease?.behaviour.hasFormerCoordinator && change.deletedTopics.length > 0) {
+      void coordinators.groups.expire();
+    }
   });
   return coordinators;
 }

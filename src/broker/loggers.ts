@@ -1,8 +1,9 @@
 /**
  * Named loggers for the parts of the broker. Clients can change their levels at run time (KIP-412).
  *
- * Invariants: a logger without a level of its own inherits the level of its nearest ancestor. A line below the level costs only
- * one comparison. If several of Kafka's loggers map to the same part, the most verbose explicit level applies.
+ * Invariants: a logger without a level of its own inherits the level of its nearest ancestor. A
+ * line below the level costs only one comparison. If several of Kafka's loggers map to the same
+ * part, the most verbose explicit level applies.
  */
 import { escapeControlCharacters } from '../basics/control-characters.ts';
 import type { LoggerLevels } from '../api/context.ts';
@@ -31,21 +32,27 @@ export class Loggers implements LoggerLevels {
   readonly #sink: Logger;
   readonly #explicitLevelByName = new Map<string, LoggerLevel>();
   /** The effective level of each part, as a rank. */
-  readonly #rankByComponent = Object.fromEntries(BLUMFELD_LOGGERS.map((name) => [name, ERROR_RANK])) as Record<
-    LoggerName,
-    number
-  >;
+  readonly #rankByComponent = Object.fromEntries(
+    BLUMFELD_LOGGERS.map((name) => [name, ERROR_RANK]),
+  ) as Record<LoggerName, number>;
 
   /** `sink` receives every line that the levels enable. */
   constructor(sink: Logger, level: LogLevel) {
     this.#sink = sink;
     // In Kafka's default log configuration, request logging also has to be enabled by name.
-    for (const name of [REQUEST_LOGGER, REQUEST_CHANNEL_LOGGER]) this.#explicitLevelByName.set(name, 'WARN');
+    for (const name of [REQUEST_LOGGER, REQUEST_CHANNEL_LOGGER]) {
+      this.#explicitLevelByName.set(name, 'WARN');
+    }
     this.#explicitLevelByName.set(ROOT_LOGGER, level.toUpperCase() as LoggerLevel);
-    for (const component of BLUMFELD_LOGGERS) this.#rankByComponent[component] = rankOf(this.#resolveLevel(component));
+    for (const component of BLUMFELD_LOGGERS) {
+      this.#rankByComponent[component] = rankOf(this.#resolveLevel(component));
+    }
   }
 
-  /** Escapes sentences, because they contain the text of clients, and the logger of a program may print them as they are. */
+  /**
+   * Escapes sentences, because they contain the text of clients, and the logger of a program may
+   * print them as they are.
+   */
   getLogger(name: LoggerName): Logger {
     const sink = this.#sink;
     const ranks = this.#rankByComponent;
@@ -71,10 +78,15 @@ export class Loggers implements LoggerLevels {
   }
 
   setLevel(name: string, level: string | null): void {
-    if (!isLoggerName(name) || !(level === null || isLoggerLevel(level)))
-      throw new Error(`logger ${name} cannot have the level ${level}; changes have to be validated first`);
+    if (!isLoggerName(name) || !(level === null || isLoggerLevel(level))) {
+      throw new Error(
+        `logger ${name} cannot have the level ${level}; changes have to be validated first`,
+      );
+    }
     this.#setLevel(name, level);
-    this.getLogger('kafka.server.ConfigAdminManager').warn(`the level of the logger ${name} is ${this.#resolveLevel(name)} now`);
+    this.getLogger('kafka.server.ConfigAdminManager').warn(
+      `the level of the logger ${name} is ${this.#resolveLevel(name)} now`,
+    );
   }
 
   /** Wraps `dispatch` to log each answered request while kafka.request.logger is at DEBUG. */
@@ -89,7 +101,14 @@ export class Loggers implements LoggerLevels {
         const sizeInBytes = response?.reduce((sum, chunk) => sum + chunk.length, 0) ?? 0;
         const totalMs = Math.round((clock.monotonic() - startedMs) * 1000) / 1000;
         const client = connection.remoteHost;
-        log.debug(`answered ${servedApi.api.name}`, { version, correlationId, clientId, client, sizeInBytes, totalMs });
+        log.debug(`answered ${servedApi.api.name}`, {
+          version,
+          correlationId,
+          clientId,
+          client,
+          sizeInBytes,
+          totalMs,
+        });
         return response;
       };
       const response = dispatch(header, connection, isLate);
@@ -100,14 +119,18 @@ export class Loggers implements LoggerLevels {
   #setLevel(name: string, level: LoggerLevel | null): void {
     if (level === null) this.#explicitLevelByName.delete(name);
     else this.#explicitLevelByName.set(name, level);
-    for (const component of BLUMFELD_LOGGERS) this.#rankByComponent[component] = this.#computeRank(component);
+    for (const component of BLUMFELD_LOGGERS) {
+      this.#rankByComponent[component] = this.#computeRank(component);
+    }
   }
 
   #computeRank(component: LoggerName): number {
     const explicitLevels = [...this.#explicitLevelByName].flatMap(([name, level]) =>
       toBlumfeldLogger(name) === component ? [level] : [],
     );
-    return explicitLevels.length === 0 ? rankOf(this.#resolveLevel(component)) : Math.max(...explicitLevels.map(rankOf));
+    return explicitLevels.length === 0
+      ? rankOf(this.#resolveLevel(component))
+      : Math.max(...explicitLevels.map(rankOf));
   }
 
   #resolveLevel(name: string): LoggerLevel {

@@ -1,8 +1,9 @@
 /**
- * Logs a warning if one turn of the event loop has computed for so long that all clients have noticed it.
+ * Logs a warning if one turn of the event loop has computed for so long that all clients have
+ * noticed it.
  *
- * Invariants: only CPU time counts, so a stopped process, a suspended computer and a busy machine cause no warning. There is no
- * timer. The CPU time is read at most ten times a second.
+ * Invariants: only CPU time counts, so a stopped process, a suspended computer and a busy machine
+ * cause no warning. There is no timer. The CPU time is read at most ten times a second.
  */
 import type { Dispatch } from '../api/dispatching.ts';
 import type { ParsedRequestHeader } from '../wire/header.ts';
@@ -62,7 +63,8 @@ export class EventLoopStallMonitor {
     if (nowMs - this.#sampledAtMs >= SAMPLE_INTERVAL_MS) {
       const cpuTimeMs = meter.getCpuTimeMs();
       // Earlier turns may have computed for all the time between the sample and this turn.
-      const turnCpuTimeMs = cpuTimeMs - this.#sampledCpuTimeMs - (this.#turnStartMs - this.#sampledAtMs);
+      const turnCpuTimeMs =
+        cpuTimeMs - this.#sampledCpuTimeMs - (this.#turnStartMs - this.#sampledAtMs);
       if (turnCpuTimeMs >= STALL_THRESHOLD_MS) this.#report(turnCpuTimeMs, nowMs);
       this.#sampledCpuTimeMs = cpuTimeMs;
       this.#sampledAtMs = nowMs;
@@ -92,8 +94,9 @@ export class EventLoopStallMonitor {
   /** The work of a request that continues in a later turn cannot be told from other work. */
   #describeLikelyCause(cpuTimeMs: number, nowMs: number): Facts {
     const slowestRequest = this.#slowestRequest;
-    if (slowestRequest !== undefined && this.#slowestMs >= cpuTimeMs / 2)
+    if (slowestRequest !== undefined && this.#slowestMs >= cpuTimeMs / 2) {
       return { api: slowestRequest.servedApi.api.name, clientId: slowestRequest.clientId };
+    }
     const apis = [...new Set(this.#options.listActiveApis(nowMs - this.#turnStartMs))].sort();
     return { inProgress: apis.length === 0 ? 'none' : apis.join(',') };
   }

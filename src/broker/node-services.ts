@@ -1,14 +1,24 @@
-/** The services that do not depend on partitions or coordinators. The handlers of a controller listener need no others. */
+/**
+ * The services that do not depend on partitions or coordinators. The handlers of a controller
+ * listener need no others.
+ */
 import type { BrokerServices } from '../api/context.ts';
 import { EffectiveBrokerConfigs } from '../config/in-force.ts';
 import { buildConfigLayers } from '../config/sources.ts';
-import { listSupportedFinalizedFeatures, SUPPORTED_FEATURES } from '../machine/metadata/features.ts';
+import {
+  listSupportedFinalizedFeatures,
+  SUPPORTED_FEATURES,
+} from '../machine/metadata/features.ts';
 import type { StorageOptions } from './cluster-node/cluster-node.ts';
 import { createClientQuotas } from '../server/quotas.ts';
 
 export function createNodeServices(
   { world, settings, loggers, olderRelease }: StorageOptions,
-  { clusterId, controller, authorizer }: Pick<BrokerServices, 'clusterId' | 'controller' | 'authorizer'>,
+  {
+    clusterId,
+    controller,
+    authorizer,
+  }: Pick<BrokerServices, 'clusterId' | 'controller' | 'authorizer'>,
 ) {
   const { image, nodeId } = controller;
   return {

@@ -1,11 +1,19 @@
-/** Assigns producer ids (KIP-98) from blocks that the controller records (KIP-730), so that they are never assigned twice. */
+/**
+ * Assigns producer ids (KIP-98) from blocks that the controller records (KIP-730), so that they are
+ * never assigned twice.
+ */
 export interface ProducerIdBlock {
   readonly firstProducerId: number;
   readonly size: number;
 }
 
-/** When a block is used up, a single request fetches the next one, and concurrent callers wait for it. */
-export function createProducerIdAllocator(allocateBlock: () => Promise<ProducerIdBlock>): () => Promise<number> {
+/**
+ * When a block is used up, a single request fetches the next one, and concurrent callers wait for
+ * it.
+ */
+export function createProducerIdAllocator(
+  allocateBlock: () => Promise<ProducerIdBlock>,
+): () => Promise<number> {
   let remainingIds: number[] = [];
   let pendingRefill: Promise<void> | undefined;
 

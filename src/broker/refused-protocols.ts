@@ -1,7 +1,12 @@
 /** Logs how to enable a group protocol that a client has requested, once for each protocol. */
 import type { OlderRelease } from '../api/context.ts';
 import type { RefusedProtocol } from '../host/groups/group-coordinator.ts';
-import { GROUP_VERSION, SHARE_VERSION, STREAMS_VERSION, SUPPORTED_FEATURES } from '../machine/metadata/features.ts';
+import {
+  GROUP_VERSION,
+  SHARE_VERSION,
+  STREAMS_VERSION,
+  SUPPORTED_FEATURES,
+} from '../machine/metadata/features.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import type { Logger } from '../server/logger.ts';
 
@@ -27,7 +32,8 @@ export function createRefusedProtocolLogger(
       (release?.getEffectiveFeatureLevel(feature, storedLevel) ?? storedLevel) > 0
         ? `add '${protocol}' to group.coordinator.rebalance.protocols`
         : `run kafka-features --bootstrap-server HOST:PORT upgrade --feature ${feature}=${maxLevel}`;
-    const client = protocol === 'share' ? 'a share consumer' : `a client with group.protocol=${protocol}`;
+    const client =
+      protocol === 'share' ? 'a share consumer' : `a client with group.protocol=${protocol}`;
     log.warn(`${client} was refused: to serve it, ${remedy}`);
   };
 }

@@ -1,4 +1,7 @@
-/** The layers between a connection and the handlers. A layer that the settings do not need is neither loaded nor called. */
+/**
+ * The layers between a connection and the handlers. A layer that the settings do not need is
+ * neither loaded nor called.
+ */
 import type { Authorizer } from '../api/authorizer.ts';
 import type { HandlerTable, BrokerServices } from '../api/context.ts';
 import type { Dispatch, DispatchMiddleware } from '../api/dispatching.ts';
@@ -16,7 +19,9 @@ import type { Cleanup } from './undo.ts';
 
 type DispatchFactory = (services: BrokerServices) => Dispatch;
 
-/** A request passes all `wrapDispatch`, then all `wrapDispatchFactory`, and then all `wrapHandlers`. */
+/**
+ * A request passes all `wrapDispatch`, then all `wrapDispatchFactory`, and then all `wrapHandlers`.
+ */
 interface RequestLayer {
   /** Sees the request and the response as bytes. */
   readonly wrapDispatch?: DispatchMiddleware;
@@ -59,22 +64,34 @@ export async function createLayeredDispatches(
   const { settings, world, loggers, olderRelease, worstCase } = options;
   const { services, interception, eventLoopMeter, hasPeers } = dependencies;
   const aclModule = services.authorizer && (await import('../api/access/table.ts'));
-  const olderClusterModule = olderRelease !== undefined && hasPeers ? await import('./cluster-node/older-cluster.ts') : undefined;
+  const olderClusterModule =
+    olderRelease !== undefined && hasPeers
+      ? await import('./cluster-node/older-cluster.ts')
+      : undefined;
   const keyStores = await createKeyStoreLayer(dependencies);
 
   // A request passes the layers from top to bottom, and its response from bottom to top.
   const layers: RequestLayers = [
     // Finds the slowest request of a long turn of the event loop.
-    eventLoopMeter && { wrapDispatch: (next) => startStallMonitor(eventLoopMeter, options, dependencies).wrapDispatch(next) },
+    eventLoopMeter && {
+      wrapDispatch: (next) =>
+        startStallMonitor(eventLoopMeter, options, dependencies).wrapDispatch(next),
+    },
     // Runs what tests add: faults, the recording of requests, and the wait for a reset.
     { wrapDispatch: (next) => interception.wrapDispatch(next) },
     { wrapDispatch: (next) => loggers.logRequests(next, world.clock) },
-    worstCase && { wrapDispatchFactory: (next) => (handlerServices) => worstCase.createClientDispatch(handlerServices, next) },
-    // Here `createDispatch` forwards the request to the controller, or decodes it and applies the quotas.
+    worstCase && {
+      wrapDispatchFactory: (next) => (handlerServices) =>
+        worstCase.createClientDispatch(handlerServices, next),
+    },
+    // Here `createDispatch` forwards the request to the controller, or decodes it and applies the
+    // quotas.
     aclModule && { wrapHandlers: aclModule.wrapHandlersInGuards },
     // Notes what the client has asked, for explanations.
     { wrapHandlers: (next) => interception.wrapHandlers(next) },
-    olderClusterModule && { wrapHandlers: (next) => olderClusterModule.withPeerApiVersionsHandler(next, HANDLERS) },
+    olderClusterModule && {
+      wrapHandlers: (next) => olderClusterModule.withPeerApiVersionsHandler(next, HANDLERS),
+    },
     olderRelease && { wrapHandlers: (next) => olderRelease.extendHandlers(next) },
     keyStores,
   ];
@@ -82,10 +99,17 @@ export async function createLayeredDispatches(
   const forward = createForwarder(services, settings, keyStores?.validator);
   const dispatch = createInnerDispatch(layers, services, forward);
   return {
-    createClientDispatch: () => layers.reduceRight((next, layer) => layer?.wrapDispatch?.(next) ?? next, dispatch),
+    createClientDispatch: () =>
+      layers.reduceRight((next, layer) => layer?.wrapDispatch?.(next) ?? next, dispatch),
     getInternalDispatch: () => {
-      if (aclModule === undefined && olderRelease === undefined && worstCase === undefined) return dispatch;
-      const internalServices = { ...services, olderRelease: undefined, authorizer: services.authorizer && ALLOW_ALL_AUTHORIZER };
+      if (aclModule === undefined && olderRelease === undefined && worstCase === undefined) {
+        return dispatch;
+      }
+      const internalServices = {
+        ...services,
+        olderRelease: undefined,
+        authorizer: services.authorizer && ALLOW_ALL_AUTHORIZER,
+      };
       const internalDispatch = createInnerDispatch([keyStores], internalServices, forward);
       return worstCase?.createInternalDispatch(services, internalDispatch) ?? internalDispatch;
     },
@@ -98,9 +122,16 @@ function createInnerDispatch(
   services: BrokerServices,
   forward: ForwardToController | undefined,
 ): Dispatch {
-  const handlers = layers.reduceRight<HandlerTable>((next, layer) => layer?.wrapHandlers?.(next) ?? next, HANDLERS);
-  const decoding: DispatchFactory = (handlerServices) => createDispatch(handlers, handlerServices, forward);
-  return layers.reduceRight((next, layer) => layer?.wrapDispatchFactory?.(next) ?? next, decoding)(services);
+  const handlers = layers.reduceRight<HandlerTable>(
+    (next, layer) => layer?.wrapHandlers?.(next) ?? next,
+    HANDLERS,
+  );
+  const decoding: DispatchFactory = (handlerServices) =>
+    createDispatch(handlers, handlerServices, forward);
+  return layers.reduceRight(
+    (next, layer) => layer?.wrapDispatchFactory?.(next) ?? next,
+    decoding,
+  )(services);
 }
 
 function startStallMonitor(
@@ -111,7 +142,8 @@ function startStallMonitor(
   const monitor = new EventLoopStallMonitor({
     meter,
     log: loggers.getLogger('kafka.server.BrokerServer'),
-    listActiveApis: (withinMs) => [...listeners.connections].flatMap((connection) => connection.getActiveApi(withinMs) ?? []),
+    listActiveApis: (withinMs) =>
+      [...listeners.connections].flatMap((connection) => connection.getActiveApi(withinMs) ?? []),
   });
   cleanups.push(monitor.stop);
   return monitor;
@@ -121,13 +153,19 @@ function startStallMonitor(
 async function createKeyStoreLayer({
   services,
   securityByListener,
-}: RequestLayerDependencies): Promise<(RequestLayer & { validator: KeyStoreValidator }) | undefined> {
+}: RequestLayerDependencies): Promise<
+  (RequestLayer & { validator: KeyStoreValidator }) | undefined
+> {
   const { nodeId, settings, configs } = services;
   const listeners = new Map(
-    [...securityByListener].flatMap(([name, { tls }]) => (tls === undefined ? [] : [[name, tls] as const])),
+    [...securityByListener].flatMap(([name, { tls }]) =>
+      tls === undefined ? [] : [[name, tls] as const],
+    ),
   );
   if (listeners.size === 0) return undefined;
-  const { withKeyStoreValidation, createKeyStoreValidator } = await import('./security/tls-changes.ts');
+  const { withKeyStoreValidation, createKeyStoreValidator } = await import(
+    './security/tls-changes.ts'
+  );
   const validator = createKeyStoreValidator({ listeners, settings, configs });
   return { wrapHandlers: (next) => withKeyStoreValidation(next, nodeId, validator), validator };
 }

@@ -1,6 +1,6 @@
 /**
- * The roles of this node: a combined broker and controller, which is the default; a broker with a remote controller; or a
- * dedicated controller. Also the settings that name the controllers.
+ * The roles of this node: a combined broker and controller, which is the default; a broker with a
+ * remote controller; or a dedicated controller. Also the settings that name the controllers.
  */
 import type { BrokerConfigs } from '../config/reader.ts';
 import type { Address } from '../client/connections/broker-connection.ts';
@@ -8,7 +8,8 @@ import { SettingsError } from '../config/settings-error.ts';
 import type { ListedVoter } from '../host/quorum/quorum-service.ts';
 import type { ListenerConfigs } from '../server/listener-config.ts';
 
-const hasRole = (settings: BrokerConfigs, role: string): boolean => settings.list('process.roles').includes(role);
+const hasRole = (settings: BrokerConfigs, role: string): boolean =>
+  settings.list('process.roles').includes(role);
 
 /** Whether this is a broker with a remote controller. */
 export const isBrokerOnly = (settings: BrokerConfigs): boolean => !hasRole(settings, 'controller');
@@ -20,7 +21,9 @@ export function checkRoles(settings: BrokerConfigs): void {
   const roles = settings.list('process.roles');
   const unknownRole = roles.find((role) => role !== 'broker' && role !== 'controller');
   if (unknownRole !== undefined || roles.length === 0 || new Set(roles).size < roles.length) {
-    throw new SettingsError(`Invalid value ${roles.join(',')} for configuration process.roles: write broker, controller or both`);
+    throw new SettingsError(
+      `Invalid value ${roles.join(',')} for configuration process.roles: write broker, controller or both`,
+    );
   }
   const nodeId = settings.int('node.id');
   if (settings.explicit().has('broker.id') && settings.int('broker.id') !== nodeId) {
@@ -28,11 +31,20 @@ export function checkRoles(settings: BrokerConfigs): void {
       `\`node.id\` and \`broker.id\` must be set to the same value: they are ${nodeId} and ${settings.int('broker.id')}; leave broker.id out`,
     );
   }
-  if (nodeId < 0) throw new SettingsError(`Invalid value ${nodeId} for configuration node.id: Value must be at least 0`);
+  if (nodeId < 0) {
+    throw new SettingsError(
+      `Invalid value ${nodeId} for configuration node.id: Value must be at least 0`,
+    );
+  }
   const voters = parseQuorumVoters(settings);
-  const duplicateVoter = voters.find(({ id }, index) => voters.findIndex((voter) => voter.id === id) < index);
-  if (duplicateVoter !== undefined && !isBrokerOnly(settings))
-    throw new SettingsError(`controller.quorum.voters names node ${duplicateVoter.id} twice; give each controller its own id`);
+  const duplicateVoter = voters.find(
+    ({ id }, index) => voters.findIndex((voter) => voter.id === id) < index,
+  );
+  if (duplicateVoter !== undefined && !isBrokerOnly(settings)) {
+    throw new SettingsError(
+      `controller.quorum.voters names node ${duplicateVoter.id} twice; give each controller its own id`,
+    );
+  }
   const servers = parseBootstrapServers(settings);
   if (isBrokerOnly(settings)) {
     if (voters.length + servers.length === 0) {
@@ -42,7 +54,9 @@ export function checkRoles(settings: BrokerConfigs): void {
     }
     const localVoter = voters.find(({ id }) => id === nodeId);
     if (localVoter === undefined) return;
-    throw new SettingsError(`node.id=${nodeId} is a controller in controller.quorum.voters; give this broker another id`);
+    throw new SettingsError(
+      `node.id=${nodeId} is a controller in controller.quorum.voters; give this broker another id`,
+    );
   }
   const [firstVoter, ...otherVoters] = voters;
   if (firstVoter === undefined || firstVoter.id === nodeId || otherVoters.length > 0) return;
@@ -52,8 +66,14 @@ export function checkRoles(settings: BrokerConfigs): void {
 }
 
 /** Apache Kafka refuses to start a node that has a listener of a role that it lacks. */
-export function findUnusedListenerWarnings(settings: BrokerConfigs, { client, controller }: ListenerConfigs): readonly string[] {
-  const unusedListeners = [...(isBroker(settings) ? [] : client), ...(isBrokerOnly(settings) ? controller : [])];
+export function findUnusedListenerWarnings(
+  settings: BrokerConfigs,
+  { client, controller }: ListenerConfigs,
+): readonly string[] {
+  const unusedListeners = [
+    ...(isBroker(settings) ? [] : client),
+    ...(isBrokerOnly(settings) ? controller : []),
+  ];
   const role = isBroker(settings) ? 'broker' : 'controller';
   return unusedListeners.map(
     ({ name }) =>

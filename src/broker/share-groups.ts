@@ -11,7 +11,8 @@ import type { SharePartitions } from '../partition/share/share-partitions.ts';
 import { SHARE_STATE_TOPIC } from '../wire/topic-name.ts';
 import type { Clock } from '../world/clock.ts';
 
-export interface LazyShareServicesOptions extends Pick<ShareCoordinatorOptions, 'createInternalTopic' | 'onLoadFailure'> {
+export interface LazyShareServicesOptions
+  extends Pick<ShareCoordinatorOptions, 'createInternalTopic' | 'onLoadFailure'> {
   readonly clock: Clock;
   /** Static configs. */
   readonly settings: ConfigReader;
@@ -35,18 +36,25 @@ export class LazyShareServices {
     this.#options = options;
   }
 
-  readonly getCoordinator = (): Promise<ShareCoordinator> => (this.#coordinator ??= this.#openCoordinator());
-  readonly getPersister = (): Promise<SharePersister> => (this.#persister ??= this.#openPersister());
-  readonly getPartitions = (): Promise<SharePartitions> => (this.#partitions ??= this.#openPartitions());
+  readonly getCoordinator = (): Promise<ShareCoordinator> =>
+    (this.#coordinator ??= this.#openCoordinator());
+  readonly getPersister = (): Promise<SharePersister> =>
+    (this.#persister ??= this.#openPersister());
+  readonly getPartitions = (): Promise<SharePartitions> =>
+    (this.#partitions ??= this.#openPartitions());
 
   async #openCoordinator(): Promise<ShareCoordinator> {
     const { controller, partitions, ...options } = this.#options;
-    const { ShareCoordinator: ShareCoordinatorClass } = await import('../host/share/share-coordinator.ts');
+    const { ShareCoordinator: ShareCoordinatorClass } = await import(
+      '../host/share/share-coordinator.ts'
+    );
     const coordinator = new ShareCoordinatorClass({ ...options, image: controller.image });
     if (this.#stopController.signal.aborted) coordinator.stop();
     partitions.onLeadership(SHARE_STATE_TOPIC, coordinator.topic);
     controller.onChange((changes) => {
-      if ((summarizeTopicChanges(changes)?.deletedTopics.length ?? 0) > 0) coordinator.onTopicsDeleted();
+      if ((summarizeTopicChanges(changes)?.deletedTopics.length ?? 0) > 0) {
+        coordinator.onTopicsDeleted();
+      }
     });
     return coordinator;
   }
@@ -68,9 +76,13 @@ export class LazyShareServices {
   }
 
   async #openPartitions(): Promise<SharePartitions> {
-    const { clock, configs, controller, partitions, remoteBrokers, onDeadLetterFailure } = this.#options;
+    const { clock, configs, controller, partitions, remoteBrokers, onDeadLetterFailure } =
+      this.#options;
     const { image } = controller;
-    const [{ openShareDelivery }, store] = await Promise.all([import('../host/share/share-delivery.ts'), this.getPersister()]);
+    const [{ openShareDelivery }, store] = await Promise.all([
+      import('../host/share/share-delivery.ts'),
+      this.getPersister(),
+    ]);
     const produce = remoteBrokers?.produce.bind(remoteBrokers);
     const delivery = openShareDelivery({
       clock,
@@ -84,9 +96,13 @@ export class LazyShareServices {
       onDeadLetterFailure,
     });
     controller.onChange((changes) => {
-      const isChanged = changes.some((change) => change.kind === 'featureChanged' && change.name === SHARE_VERSION);
+      const isChanged = changes.some(
+        (change) => change.kind === 'featureChanged' && change.name === SHARE_VERSION,
+      );
       if (isChanged && image.featureLevel(SHARE_VERSION) === 0) delivery.clear();
-      if (changes.some(({ kind }) => kind === 'topicDeleted' || kind === 'partitionChanged')) delivery.removeStalePartitions();
+      if (changes.some(({ kind }) => kind === 'topicDeleted' || kind === 'partitionChanged')) {
+        delivery.removeStalePartitions();
+      }
     });
     return delivery;
   }

@@ -1,4 +1,7 @@
-/** Creates topics on behalf of the broker: those requested at startup, and internal topics on first use. */
+/**
+ * Creates topics on behalf of the broker: those requested at startup, and internal topics on first
+ * use.
+ */
 import type { InternalTopic } from '../host/coordinated-topic.ts';
 import type { Controller, Metadata } from '../host/metadata/controller.ts';
 import type { PartitionChangeQuota } from '../machine/metadata/decision.ts';
@@ -13,6 +16,7 @@ import { MAX_RECORDS_PER_OPERATION } from '../machine/metadata/operation-errors.
 const TIMEOUT_MS = 30_000;
 /** Stands for `num.partitions` of the controller when the size of a request is estimated. */
 const ASSUMED_PARTITIONS = 1000;
+
 const REPLICATION_SETTINGS: Readonly<Record<string, string>> = {
   [OFFSETS_TOPIC]: 'offsets.topic.replication.factor',
   [TRANSACTION_TOPIC]: 'transaction.state.log.replication.factor',
@@ -20,17 +24,26 @@ const REPLICATION_SETTINGS: Readonly<Record<string, string>> = {
 };
 
 /** A topic that requires several replicas is left unchanged, so that the controller refuses it. */
-export function adaptTopicsToSingleBroker(topics: readonly TopicToCreate[], log: Logger): readonly TopicToCreate[] {
-  const reducedTopics = topics.filter((topic) => topic.mayHaveFewerReplicas === true && topic.replicationFactor > 1);
+export function adaptTopicsToSingleBroker(
+  topics: readonly TopicToCreate[],
+  log: Logger,
+): readonly TopicToCreate[] {
+  const reducedTopics = topics.filter(
+    (topic) => topic.mayHaveFewerReplicas === true && topic.replicationFactor > 1,
+  );
   if (reducedTopics.length > 0) {
     const names = reducedTopics.map(({ name }) => name).join(', ');
-    log.warn(`KAFKA_CREATE_TOPICS requests several replicas of ${names}; a single broker creates one`);
+    log.warn(
+      `KAFKA_CREATE_TOPICS requests several replicas of ${names}; a single broker creates one`,
+    );
   }
   return withOneReplica(topics);
 }
 
 export const withOneReplica = (topics: readonly TopicToCreate[]): readonly TopicToCreate[] =>
-  topics.map((topic) => (topic.mayHaveFewerReplicas === true ? { ...topic, replicationFactor: 1 } : topic));
+  topics.map((topic) =>
+    topic.mayHaveFewerReplicas === true ? { ...topic, replicationFactor: 1 } : topic,
+  );
 
 export interface TopicCreationFailure {
   readonly name: string;
@@ -39,8 +52,14 @@ export interface TopicCreationFailure {
   readonly toError: () => SettingsError;
 }
 
-/** Existing topics stay unchanged. If a topic cannot be created, throws SettingsError with the controller's reason. */
-export async function createTopics(controller: Controller & Metadata, topics: readonly TopicToCreate[]): Promise<void> {
+/**
+ * Existing topics stay unchanged. If a topic cannot be created, throws SettingsError with the
+ * controller's reason.
+ */
+export async function createTopics(
+  controller: Controller & Metadata,
+  topics: readonly TopicToCreate[],
+): Promise<void> {
   const [failure] = await tryCreateTopics(controller, topics);
   if (failure !== undefined) throw failure.toError();
 }
@@ -53,7 +72,9 @@ export async function tryCreateTopics(
 ): Promise<readonly TopicCreationFailure[]> {
   // All requests are submitted at once, so that no other change comes between them.
   const batches = [...chunkBySize(topics, MAX_RECORDS_PER_OPERATION, estimateMaxRecords)];
-  return (await Promise.all(batches.map((batch) => createTopicBatch(controller, batch, mutationQuota)))).flat();
+  return (
+    await Promise.all(batches.map((batch) => createTopicBatch(controller, batch, mutationQuota)))
+  ).flat();
 }
 
 /** A config of an older release may be stored as two. */
@@ -76,21 +97,30 @@ async function createTopicBatch(
       configs: Object.entries(configs).map(([config, value]) => ({ name: config, value })),
     })),
   };
-  const results = await controller.submit('createTopics', request, { mayChangePartitions: mutationQuota });
+  const results = await controller.submit('createTopics', request, {
+    mayChangePartitions: mutationQuota,
+  });
   return results
-    .filter(({ errorCode }) => errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS)
+    .filter(
+      ({ errorCode }) =>
+        errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS,
+    )
     .map(({ name, errorCode, errorMessage }) => {
       const reason = errorMessage ?? ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`;
       const createError = topics.find((topic) => topic.name === name)?.createError;
       return {
         name,
         errorCode,
-        toError: () => createError?.(reason) ?? new SettingsError(`Topic ${name} cannot be created: ${reason}`),
+        toError: () =>
+          createError?.(reason) ?? new SettingsError(`Topic ${name} cannot be created: ${reason}`),
       };
     });
 }
 
-/** Resolves when the topic exists or its creation has failed, which is logged. Subject to the quota on mutations. */
+/**
+ * Resolves when the topic exists or its creation has failed, which is logged. Subject to the quota
+ * on mutations.
+ */
 export function createInternalTopicCreator(
   controller: Controller & Metadata,
   log: Logger,
@@ -112,6 +142,9 @@ export function createInternalTopicCreator(
 }
 
 function formatCreationWarning({ name, errorCode, toError }: TopicCreationFailure): string {
-  const setting = errorCode === ErrorCode.INVALID_REPLICATION_FACTOR ? REPLICATION_SETTINGS[name] : undefined;
-  return setting === undefined ? toError().message : `${toError().message} Start more brokers, or lower ${setting}`;
+  const setting =
+    errorCode === ErrorCode.INVALID_REPLICATION_FACTOR ? REPLICATION_SETTINGS[name] : undefined;
+  return setting === undefined
+    ? toError().message
+    : `${toError().message} Start more brokers, or lower ${setting}`;
 }

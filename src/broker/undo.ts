@@ -2,8 +2,9 @@
 export type Cleanup = () => Promise<void> | void;
 
 /**
- * Closes the listeners first, although they were opened first, so that no client reaches a half-stopped broker. Then reverts all
- * other steps in reverse order. If a step fails, the remaining steps still run.
+ * Closes the listeners first, although they were opened first, so that no client reaches a
+ * half-stopped broker. Then reverts all other steps in reverse order. If a step fails, the
+ * remaining steps still run.
  */
 export async function runCleanups(cleanups: readonly Cleanup[]): Promise<void> {
   const [closeListeners, ...otherCleanups] = cleanups;

@@ -1,4 +1,6 @@
-/** Parses the arguments of a command. For an unknown flag, the error suggests the nearest known one. */
+/**
+ * Parses the arguments of a command. For an unknown flag, the error suggests the nearest known one.
+ */
 import { parseArgs } from 'node:util';
 import { findClosestName } from '../basics/nearest-name.ts';
 import type { Flags, FlagValues } from './flags.ts';
@@ -14,13 +16,19 @@ export interface CommandSyntax<F extends Flags = Flags> {
   /** A paragraph at the end of the help. */
   readonly note?: string;
   readonly flags: F;
-  /** Returns the arguments to parse. If it also returns `positionals`, these are passed on unparsed. */
+  /**
+   * Returns the arguments to parse. If it also returns `positionals`, these are passed on unparsed.
+   */
   splitArgs?(
     args: readonly string[],
     flags: Flags,
   ): { readonly argsToParse: readonly string[]; readonly positionals?: readonly string[] };
   /** Finds the flag that corresponds to a short flag of another tool. */
-  suggestForShortFlag?(command: string, letter: string, flagNames: readonly string[]): string | undefined;
+  suggestForShortFlag?(
+    command: string,
+    letter: string,
+    flagNames: readonly string[],
+  ): string | undefined;
 }
 
 export interface ParsedArguments<F extends Flags> {
@@ -36,21 +44,35 @@ export function parseArguments<F extends Flags>(
   syntax: CommandSyntax<F>,
   args: readonly string[],
 ): ParsedArguments<F> {
-  const { argsToParse, positionals } = syntax.splitArgs?.(args, syntax.flags) ?? { argsToParse: args };
+  const { argsToParse, positionals } = syntax.splitArgs?.(args, syntax.flags) ?? {
+    argsToParse: args,
+  };
   const parsed = tokenizeArguments(command, syntax, argsToParse);
   const givenFlags = parsed.tokens.filter((token) => token.kind === 'option');
   const values = {} as FlagValues<F>;
   for (const [name, flag] of Object.entries(syntax.flags)) {
-    const rawValues = givenFlags.filter((token) => token.name === name).map(({ value = '' }) => value);
-    Object.defineProperty(values, name, { get: () => flag.read(rawValues, `--${name}`), enumerable: true });
+    const rawValues = givenFlags
+      .filter((token) => token.name === name)
+      .map(({ value = '' }) => value);
+    Object.defineProperty(values, name, {
+      get: () => flag.read(rawValues, `--${name}`),
+      enumerable: true,
+    });
   }
   return { values, positionals: positionals ?? parsed.positionals, givenFlags };
 }
 
 function tokenizeArguments(command: string, syntax: CommandSyntax, args: readonly string[]) {
-  const options: Record<string, { type: 'string' | 'boolean'; multiple?: boolean; short?: string }> = {};
-  for (const [name, { valuePlaceholder, isRepeatable = false }] of Object.entries(syntax.flags))
-    options[name] = { type: valuePlaceholder === undefined ? 'boolean' : 'string', multiple: isRepeatable };
+  const options: Record<
+    string,
+    { type: 'string' | 'boolean'; multiple?: boolean; short?: string }
+  > = {};
+  for (const [name, { valuePlaceholder, isRepeatable = false }] of Object.entries(syntax.flags)) {
+    options[name] = {
+      type: valuePlaceholder === undefined ? 'boolean' : 'string',
+      multiple: isRepeatable,
+    };
+  }
   options['help'] = { type: 'boolean', short: 'h' };
   try {
     return parseArgs({ args: [...args], options, allowPositionals: true, tokens: true });
@@ -68,4 +90,5 @@ function tokenizeArguments(command: string, syntax: CommandSyntax, args: readonl
   }
 }
 
-const withDashes = (name: string | undefined): string | undefined => (name === undefined ? undefined : `--${name}`);
+const withDashes = (name: string | undefined): string | undefined =>
+  name === undefined ? undefined : `--${name}`;

@@ -22,15 +22,22 @@ export const KAFKA_TOOL_NAMES = [
 ];
 
 /**
- * Adds the name of the tool to the arguments if the command was started through a link with that name: `kafka-topics --list`
- * becomes `blumfeld kafka-topics --list`. `argv` starts with the program and the script. An executable without a script has its
- * name in `argv0`.
+ * Adds the name of the tool to the arguments if the command was started through a link with that
+ * name: `kafka-topics --list` becomes `blumfeld kafka-topics --list`. `argv` starts with the
+ * program and the script. An executable without a script has its name in `argv0`.
  */
 export function withToolName(argv: readonly string[], argv0: string): readonly string[] {
-  const names = [argv[1] ?? '', argv0].map((path) => /(?:^|[\\/])(kafka-[a-z-]+)(?:\.sh)?$/.exec(path)?.[1] ?? '');
-  const name = names.find((candidate) => candidate === 'kafka-storage' || KAFKA_TOOL_NAMES.includes(candidate));
+  const names = [argv[1] ?? '', argv0].map(
+    (path) => /(?:^|[\\/])(kafka-[a-z-]+)(?:\.sh)?$/.exec(path)?.[1] ?? '',
+  );
+  const name = names.find(
+    (candidate) => candidate === 'kafka-storage' || KAFKA_TOOL_NAMES.includes(candidate),
+  );
   return name === undefined ? argv : [...argv.slice(0, 2), name, ...argv.slice(2)];
 }
 
-/** The internal command with which `blumfeld cluster` starts its nodes. It takes the arguments of `start`. */
+/**
+ * The internal command with which `blumfeld cluster` starts its nodes. It takes the arguments of
+ * `start`.
+ */
 export const CLUSTER_NODE_COMMAND = 'cluster-node';

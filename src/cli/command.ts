@@ -1,4 +1,7 @@
-/** Turns the declaration of a command into a program: parses the arguments, answers `--help`, and reports errors. */
+/**
+ * Turns the declaration of a command into a program: parses the arguments, answers `--help`, and
+ * reports errors.
+ */
 import { escapeMultilineText } from '../basics/control-characters.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { type ParsedArguments, parseArguments, type CommandSyntax } from './arguments.ts';
@@ -7,7 +10,10 @@ import type { Flags } from './flags.ts';
 interface CommandDeclaration<F extends Flags> extends CommandSyntax<F> {
   /** Returns the exit code. */
   run(args: ParsedArguments<F>, name: string): Promise<number>;
-  /** Describes an error of the parser or of `run`. By default, the line begins with `blumfeld: `, and the exit code is 1. */
+  /**
+   * Describes an error of the parser or of `run`. By default, the line begins with `blumfeld: `,
+   * and the exit code is 1.
+   */
   readonly describeError?: (error: unknown) => { readonly line: string; readonly exitCode: number };
 }
 
@@ -16,16 +22,24 @@ export interface Command<F extends Flags = Flags> extends CommandSyntax<F> {
   main(name: string, args: readonly string[]): Promise<number>;
 }
 
-const describeErrorWithPrefix = (error: unknown) => ({ line: `blumfeld: ${getErrorMessage(error)}`, exitCode: 1 });
+const describeErrorWithPrefix = (error: unknown) => ({
+  line: `blumfeld: ${getErrorMessage(error)}`,
+  exitCode: 1,
+});
 
 /** The commands that work on files print only the message. */
-export const describeErrorWithoutPrefix = (error: unknown) => ({ line: getErrorMessage(error), exitCode: 1 });
+export const describeErrorWithoutPrefix = (error: unknown) => ({
+  line: getErrorMessage(error),
+  exitCode: 1,
+});
 
 export function defineCommand<F extends Flags>(declaration: CommandDeclaration<F>): Command<F> {
   const main = async (name: string, args: readonly string[]): Promise<number> => {
     try {
       const parsedArgs = parseArguments(name, declaration, args);
-      if (!parsedArgs.givenFlags.some((flag) => flag.name === 'help')) return await declaration.run(parsedArgs, name);
+      if (!parsedArgs.givenFlags.some((flag) => flag.name === 'help')) {
+        return await declaration.run(parsedArgs, name);
+      }
       const { formatCommandHelp } = await import('./help.ts');
       process.stdout.write(formatCommandHelp(name, declaration));
       return 0;

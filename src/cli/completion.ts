@@ -12,23 +12,32 @@ interface Completion {
 }
 
 /** Returns the exit code. */
-export function printCompletionScript(args: readonly string[], commands: ReadonlyMap<string, CommandSyntax>): number {
+export function printCompletionScript(
+  args: readonly string[],
+  commands: ReadonlyMap<string, CommandSyntax>,
+): number {
   const [shell = ''] = args;
   if (args.length !== 1 || !SHELLS.includes(shell)) {
     const isHelp = shell === '--help' || shell === '-h';
-    (isHelp ? process.stdout : process.stderr).write('Write blumfeld completion bash or blumfeld completion zsh\n');
+    (isHelp ? process.stdout : process.stderr).write(
+      'Write blumfeld completion bash or blumfeld completion zsh\n',
+    );
     return isHelp ? 0 : 1;
   }
-  process.stdout.write((shell === 'bash' ? buildBashScript : buildZshScript)(buildCompletions(commands)));
+  process.stdout.write(
+    (shell === 'bash' ? buildBashScript : buildZshScript)(buildCompletions(commands)),
+  );
   return 0;
 }
 
 function buildCompletions(syntaxByCommand: ReadonlyMap<string, CommandSyntax>): Completion[] {
-  const tools = Object.entries({ ...TOOL_FLAGS, 'kafka-storage': STORAGE_FLAGS }).map(([command, { commands, options }]) => ({
-    command,
-    choices: commands === undefined ? [] : [Object.keys(commands)],
-    flags: listSupportedOptions({ ...options, help: 'flag' }).map((name) => `--${name}`),
-  }));
+  const tools = Object.entries({ ...TOOL_FLAGS, 'kafka-storage': STORAGE_FLAGS }).map(
+    ([command, { commands, options }]) => ({
+      command,
+      choices: commands === undefined ? [] : [Object.keys(commands)],
+      flags: listSupportedOptions({ ...options, help: 'flag' }).map((name) => `--${name}`),
+    }),
+  );
   const commands = [...syntaxByCommand].map(([command, { choices = [], flags }]) => ({
     command,
     choices,
@@ -38,8 +47,8 @@ function buildCompletions(syntaxByCommand: ReadonlyMap<string, CommandSyntax>): 
 }
 
 /**
- * Branches of a shell `case` over `POSITION:COMMAND:WORD`. The command itself is at position 1. Only a word that begins with a
- * dash is a flag, so that the shell completes values as files.
+ * Branches of a shell `case` over `POSITION:COMMAND:WORD`. The command itself is at position 1.
+ * Only a word that begins with a dash is a flag, so that the shell completes values as files.
  */
 function formatCaseBranches(
   commandCompletions: readonly Completion[],
@@ -51,13 +60,17 @@ function formatCaseBranches(
     ...commandCompletions.flatMap(({ command, choices }) =>
       choices.map((words, index) => `${index + 2}:${command}:*) ${formatAssignment(words)} ;;`),
     ),
-    ...commandCompletions.map(({ command, flags }) => `*:${command}:-*) ${formatAssignment(flags)} ;;`),
+    ...commandCompletions.map(
+      ({ command, flags }) => `*:${command}:-*) ${formatAssignment(flags)} ;;`,
+    ),
   ];
   return lines.map((line) => `    ${line}\n`).join('');
 }
 
 /** The advice uses `eval`, because `source <(...)` reads nothing in the Bash 3.2 of macOS. */
-const buildBashScript = (commandCompletions: readonly Completion[]): string => `# In ~/.bashrc: eval "$(blumfeld completion bash)"
+const buildBashScript = (
+  commandCompletions: readonly Completion[],
+): string => `# In ~/.bashrc: eval "$(blumfeld completion bash)"
 _blumfeld() {
   local words=
   case "$COMP_CWORD:\${COMP_WORDS[1]}:\${COMP_WORDS[COMP_CWORD]}" in

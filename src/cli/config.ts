@@ -1,4 +1,6 @@
-/** `blumfeld config`: shows and changes configs of topics, brokers and groups in any Kafka cluster. */
+/**
+ * `blumfeld config`: shows and changes configs of topics, brokers and groups in any Kafka cluster.
+ */
 import { alterConfigs, type ConfigChanges, describeConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/refused.ts';
@@ -26,18 +28,31 @@ export const CONFIG_COMMAND = defineClientCommand({
   choices: [['describe', 'set', 'unset'], Object.keys(RESOURCE_TYPE_BY_NAME)],
   usage: 'NAME [CONFIG[=VALUE]...]',
   description: 'manages configs of any Kafka cluster; `broker all`: the defaults of all brokers',
-  flags: { all: booleanFlag('includes configs with default values', { onlyForSubcommand: 'describe' }) },
+  flags: {
+    all: booleanFlag('includes configs with default values', { onlyForSubcommand: 'describe' }),
+  },
   createAction(values, [subcommand, type = '', name, ...configArgs]) {
-    const resourceType = Object.hasOwn(RESOURCE_TYPE_BY_NAME, type) ? RESOURCE_TYPE_BY_NAME[type] : undefined;
-    if (resourceType === undefined || name === undefined)
+    const resourceType = Object.hasOwn(RESOURCE_TYPE_BY_NAME, type)
+      ? RESOURCE_TYPE_BY_NAME[type]
+      : undefined;
+    if (resourceType === undefined || name === undefined) {
       throw new Error(`Whose configs? Write blumfeld config ${subcommand} topic|broker|group NAME`);
-    const resource: Resource = { type, resourceType, name: type === 'broker' && name === 'all' ? '' : name };
-    if (subcommand === 'describe') return (session) => printConfigs(session, resource, configArgs, values.all);
-    if (configArgs.length === 0)
+    }
+    const resource: Resource = {
+      type,
+      resourceType,
+      name: type === 'broker' && name === 'all' ? '' : name,
+    };
+    if (subcommand === 'describe') {
+      return (session) => printConfigs(session, resource, configArgs, values.all);
+    }
+    if (configArgs.length === 0) {
       throw new Error(
         `Which configs? Write blumfeld config ${subcommand} ${type} ${name} ${subcommand === 'set' ? 'NAME=VALUE' : 'NAME'}`,
       );
-    const changes = subcommand === 'set' ? { added: configArgs.map(parseConfigEntry) } : { deleted: configArgs };
+    }
+    const changes =
+      subcommand === 'set' ? { added: configArgs.map(parseConfigEntry) } : { deleted: configArgs };
     return ({ client }) => applyConfigChanges(client, resource, changes);
   },
 });
@@ -60,9 +75,17 @@ async function printConfigs(
 ): Promise<void> {
   const configResource = { type: resource.resourceType, name: resource.name };
   const result = await describeConfigs(configResource, client, names.length > 0 ? names : null);
-  throwOnErrorCode(formatResourceTitle(resource), 'was not described', result.errorCode, result.errorMessage);
+  throwOnErrorCode(
+    formatResourceTitle(resource),
+    'was not described',
+    result.errorCode,
+    result.errorMessage,
+  );
   const rows = result.configs
-    .filter(({ configSource }) => includesDefaults || names.length > 0 || configSource !== ConfigSource.DEFAULT_CONFIG)
+    .filter(
+      ({ configSource }) =>
+        includesDefaults || names.length > 0 || configSource !== ConfigSource.DEFAULT_CONFIG,
+    )
     .map(({ name: config, value, configSource, isSensitive }) => ({
       config,
       value: isSensitive ? null : value,
@@ -70,8 +93,9 @@ async function printConfigs(
       ...(isSensitive ? { sensitive: true } : {}),
     }))
     .toSorted((a, b) => (a.config < b.config ? -1 : 1));
-  if (isJson) for (const row of rows) await output.writeJson(row);
-  else
+  if (isJson) {
+    for (const row of rows) await output.writeJson(row);
+  } else {
     await output.writeTable(
       ['CONFIG', 'VALUE', 'FROM'],
       rows.map(({ config, value, from: sourceLabel, sensitive }) => [
@@ -80,9 +104,14 @@ async function printConfigs(
         sourceLabel,
       ]),
     );
+  }
 }
 
-async function applyConfigChanges(kafka: Kafka, resource: Resource, changes: ConfigChanges): Promise<void> {
+async function applyConfigChanges(
+  kafka: Kafka,
+  resource: Resource,
+  changes: ConfigChanges,
+): Promise<void> {
   const configResource = { type: resource.resourceType, name: resource.name };
   const { errorCode, errorMessage } = await alterConfigs(configResource, changes, kafka);
   throwOnErrorCode(formatResourceTitle(resource), 'was not changed', errorCode, errorMessage);

@@ -1,4 +1,7 @@
-/** `blumfeld consume`: prints the records of a topic in any Kafka cluster, up to its end or continuously. */
+/**
+ * `blumfeld consume`: prints the records of a topic in any Kafka cluster, up to its end or
+ * continuously.
+ */
 import { escapeJsonControlCharacters } from '../basics/control-characters.ts';
 import { GroupMember } from '../client/member/group-member.ts';
 import { type Topic, fetchTopics } from '../client/metadata.ts';
@@ -9,12 +12,21 @@ import { type CommandAction, defineClientCommand, type CommandSession } from './
 import { FORMAT_FLAGS, FormatDecoder, loadFormats, RECORD_PARTS } from './client/data-formats.ts';
 import { EXIT_CODE, Failure } from './client/failure.ts';
 import { type NoOpConfigValues, warnAboutIgnoredConfigs } from './client/ignored-configs.ts';
-import { parseGroupMemberLimits, IGNORED_CONSUMER_CONFIGS, parseFetchLimits } from './client/java-configs.ts';
+import {
+  parseGroupMemberLimits,
+  IGNORED_CONSUMER_CONFIGS,
+  parseFetchLimits,
+} from './client/java-configs.ts';
 import { type CommandOutput, warn } from './client/output.ts';
 import { compileRecordFormat, type TopicRecord } from './client/record-format.ts';
 import { formatRecordAsJson } from './client/record-json.ts';
 import { SCHEMA_FLAGS, createRecordSchemasFactory } from './client/record-schemas.ts';
-import { resolvePositionOffsets, POSITION_HELP_TEXT, parseStartPosition, type StartPosition } from './client/start-position.ts';
+import {
+  resolvePositionOffsets,
+  POSITION_HELP_TEXT,
+  parseStartPosition,
+  type StartPosition,
+} from './client/start-position.ts';
 import { repeatableFlag, valueFlag, booleanFlag, createIntegerParser } from './flags.ts';
 import { READ_COMMITTED, READ_UNCOMMITTED } from '../wire/special-values.ts';
 
@@ -27,18 +39,27 @@ export const CONSUME_COMMAND = defineClientCommand({
   description: 'prints the records of a topic in any Kafka cluster, from beginning to end',
   flags: {
     from: valueFlag('POSITION', POSITION_HELP_TEXT, { default: 'beginning' }),
-    follow: booleanFlag('waits for new records, instead of stopping at the end offset that the topic had at the start'),
+    follow: booleanFlag(
+      'waits for new records, instead of stopping at the end offset that the topic had at the start',
+    ),
     max: valueFlag('N', 'stops after N records', { parse: createIntegerParser() }),
-    partition: repeatableFlag('N', 'only this partition, or several that are separated by commas', { defaultDescription: 'all' }),
+    partition: repeatableFlag('N', 'only this partition, or several that are separated by commas', {
+      defaultDescription: 'all',
+    }),
     format: valueFlag('FORMAT', FORMAT_HELP_TEXT, { default: '%s\\n' }),
-    group: valueFlag('NAME', 'joins this group, continues at its committed offsets, and runs until it is stopped'),
+    group: valueFlag(
+      'NAME',
+      'joins this group, continues at its committed offsets, and runs until it is stopped',
+    ),
     uncommitted: booleanFlag('includes records of open and aborted transactions'),
     ...FORMAT_FLAGS,
     ...SCHEMA_FLAGS,
   },
   createAction(values, topics) {
     const [topic, ...extraArgs] = topics;
-    if (topic === undefined || extraArgs.length > 0) throw new Error('Which topic? Write blumfeld consume TOPIC');
+    if (topic === undefined || extraArgs.length > 0) {
+      throw new Error('Which topic? Write blumfeld consume TOPIC');
+    }
     const format = compileRecordFormat(values.format);
     const startPosition = parseStartPosition('--from', values.from, new NodeClock().now());
     const maxRecords = values.max ?? Infinity;
@@ -57,7 +78,9 @@ export const CONSUME_COMMAND = defineClientCommand({
         const schemas = createRecordSchemas(session.client);
         const decoder = new FormatDecoder(await loadFormats(formats));
         const printer = new Printer(session.output, maxRecords, async (topicRecord) => {
-          const record = decoder.decode((await schemas?.decode(topicRecord, partsWithoutFormat)) ?? topicRecord);
+          const record = decoder.decode(
+            (await schemas?.decode(topicRecord, partsWithoutFormat)) ?? topicRecord,
+          );
           const { isTerminal } = session.output;
           if (!session.isJson) return format(record, isTerminal);
           const line = `${formatRecordAsJson(record)}\n`;
@@ -68,16 +91,19 @@ export const CONSUME_COMMAND = defineClientCommand({
       };
     const { group } = values;
     if (group !== undefined) {
-      if (typeof startPosition === 'object' || values.partition.length > 0)
+      if (typeof startPosition === 'object' || values.partition.length > 0) {
         throw new Error(
           '--group continues at the committed offsets, so --from can only be beginning or end; change the offsets with blumfeld group reset',
         );
+      }
       const readerOptions = {
         isolationLevel,
         autoOffsetReset: startPosition === 'latest' ? startPosition : 'earliest',
         warn,
       } as const;
-      return withPrinter((session, printer) => consumeAsMember(session, topic, group, readerOptions, printer));
+      return withPrinter((session, printer) =>
+        consumeAsMember(session, topic, group, readerOptions, printer),
+      );
     }
     const partitions = values.partition.flatMap((text) => text.split(',')).map(parsePartition);
     const options = { partitions, startPosition, isFollowing: values.follow, isolationLevel };
@@ -109,7 +135,11 @@ class Printer {
   readonly #formatRecord: (record: TopicRecord) => Promise<Buffer>;
   #remainingRecords: number;
 
-  constructor(output: CommandOutput, maxRecords: number, formatRecord: (record: TopicRecord) => Promise<Buffer>) {
+  constructor(
+    output: CommandOutput,
+    maxRecords: number,
+    formatRecord: (record: TopicRecord) => Promise<Buffer>,
+  ) {
     this.#output = output;
     this.#remainingRecords = maxRecords;
     this.#formatRecord = formatRecord;
@@ -119,12 +149,16 @@ class Printer {
     return this.#remainingRecords === 0;
   }
 
-  /** Calls `onPrinted` with the number of printed records, also if a later record cannot be decoded. */
+  /**
+   * Calls `onPrinted` with the number of printed records, also if a later record cannot be decoded.
+   */
   async print(records: readonly TopicRecord[], onPrinted?: (count: number) => void): Promise<void> {
     const chunks: Buffer[] = [];
     try {
       // One after another, so that only the first record requests its schema.
-      for (const record of records.slice(0, this.#remainingRecords)) chunks.push(await this.#formatRecord(record));
+      for (const record of records.slice(0, this.#remainingRecords)) {
+        chunks.push(await this.#formatRecord(record));
+      }
     } finally {
       await this.#output.write(Buffer.concat(chunks));
       this.#remainingRecords -= chunks.length;
@@ -146,19 +180,38 @@ interface ConsumeOptions {
   readonly isolationLevel: number;
 }
 
-async function consume({ client }: CommandSession, name: string, options: ConsumeOptions, printer: Printer): Promise<void> {
+async function consume(
+  { client }: CommandSession,
+  name: string,
+  options: ConsumeOptions,
+  printer: Printer,
+): Promise<void> {
   const [topic] = (await fetchTopics(client, [name])) as [Topic];
   const existingPartitions = topic.partitions.map(({ partitionIndex }) => partitionIndex);
-  const missingPartition = options.partitions.find((partition) => !existingPartitions.includes(partition));
-  if (missingPartition !== undefined) throw new Failure(`Topic ${name} has no partition ${missingPartition}`, EXIT_CODE.missing);
+  const missingPartition = options.partitions.find(
+    (partition) => !existingPartitions.includes(partition),
+  );
+  if (missingPartition !== undefined) {
+    throw new Failure(`Topic ${name} has no partition ${missingPartition}`, EXIT_CODE.missing);
+  }
   const partitions = options.partitions.length > 0 ? options.partitions : existingPartitions;
   const { isolationLevel, isFollowing } = options;
   // Only the last records depend on the isolation level: `end` lies behind open transactions.
   const isRelativeToEnd =
-    typeof options.startPosition === 'object' && 'offset' in options.startPosition && options.startPosition.offset < 0;
+    typeof options.startPosition === 'object' &&
+    'offset' in options.startPosition &&
+    options.startPosition.offset < 0;
   const [startOffsets, endOffsets] = await Promise.all([
-    resolvePositionOffsets(client, topic, partitions, options.startPosition, isRelativeToEnd ? isolationLevel : undefined),
-    isFollowing ? undefined : resolvePositionOffsets(client, topic, partitions, 'latest', isolationLevel),
+    resolvePositionOffsets(
+      client,
+      topic,
+      partitions,
+      options.startPosition,
+      isRelativeToEnd ? isolationLevel : undefined,
+    ),
+    isFollowing
+      ? undefined
+      : resolvePositionOffsets(client, topic, partitions, 'latest', isolationLevel),
   ]);
   const timeoutMs = isFollowing ? Infinity : client.config.timeoutMs;
   const reader = new PartitionReader(client, {
@@ -169,9 +222,18 @@ async function consume({ client }: CommandSession, name: string, options: Consum
     requiresTopics: true,
     warn,
   });
-  for (const [partition, offset] of startOffsets)
-    reader.assign({ topic: name, topicId: topic.topicId, partition, start: { offset }, endOffset: endOffsets?.get(partition) });
-  if (isFollowing && options.partitions.length === 0) reader.watchForNewPartitions(name, existingPartitions.length);
+  for (const [partition, offset] of startOffsets) {
+    reader.assign({
+      topic: name,
+      topicId: topic.topicId,
+      partition,
+      start: { offset },
+      endOffset: endOffsets?.get(partition),
+    });
+  }
+  if (isFollowing && options.partitions.length === 0) {
+    reader.watchForNewPartitions(name, existingPartitions.length);
+  }
   for await (const { records } of reader) {
     if (records.length > 0) await printer.print(records);
     if (printer.hasReachedLimit) return;
@@ -195,7 +257,9 @@ async function consumeAsMember(
     timeoutMs,
     warn,
   });
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => member.stop());
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    process.once(signal, () => member.stop());
+  }
   output.onWriteFailure(() => member.stop());
   await member.read(async (records, onWritten) => {
     await printer.print(records, onWritten);

@@ -1,10 +1,14 @@
 /**
- * `blumfeld explain`: explains why a consumer gets no records. Uses Kafka's protocol, which works with any cluster, and a control
- * interface for details about clients that only Blumfeld records.
+ * `blumfeld explain`: explains why a consumer gets no records. Uses Kafka's protocol, which works
+ * with any cluster, and a control interface for details about clients that only Blumfeld records.
  */
 import { escapeJsonControlCharacters, escapeMultilineText } from '../basics/control-characters.ts';
 import type { KafkaClient } from '../client/kafka-client.ts';
-import { buildExplanation, type Explanation, formatExplanationParagraphs } from '../inspect/explain/cause.ts';
+import {
+  buildExplanation,
+  type Explanation,
+  formatExplanationParagraphs,
+} from '../inspect/explain/cause.ts';
 import type { Question } from '../inspect/explain/question.ts';
 import { explainWithKafka, explainUnreachableBrokers } from '../inspect/explain/with-kafka.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
@@ -21,11 +25,14 @@ const QUESTION_FIELD_BY_KIND: Readonly<Record<string, keyof Question>> = {
   topic: 'topic',
   transaction: 'transactionalId',
 };
+
 const DEFAULT_CONTROL_URL = 'http://localhost:9080';
 /** `blumfeld run` sets these environment variables for its command. */
 const CONTROL_URL_VARIABLE = 'BLUMFELD_CONTROL';
 const TOKEN_VARIABLE = 'BLUMFELD_CONTROL_TOKEN';
-const USAGE = 'blumfeld explain takes group, topic or transaction, and a name; see blumfeld explain --help';
+
+const USAGE =
+  'blumfeld explain takes group, topic or transaction, and a name; see blumfeld explain --help';
 
 const FLAGS = {
   ...CONNECTION_FLAGS,
@@ -53,32 +60,48 @@ export const EXPLAIN_COMMAND = defineCommand({
   describeError: (error) => ({ line: getErrorMessage(toCommandFailure(error)), exitCode: 1 }),
   async run({ values, positionals }) {
     const [kind = '', name, ...extraArgs] = positionals;
-    const parameter = Object.hasOwn(QUESTION_FIELD_BY_KIND, kind) ? QUESTION_FIELD_BY_KIND[kind] : undefined;
-    if (parameter === undefined || name === undefined || extraArgs.length > 0) throw new Error(USAGE);
+    const parameter = Object.hasOwn(QUESTION_FIELD_BY_KIND, kind)
+      ? QUESTION_FIELD_BY_KIND[kind]
+      : undefined;
+    if (parameter === undefined || name === undefined || extraArgs.length > 0) {
+      throw new Error(USAGE);
+    }
     const explanation = await fetchExplanation({ [parameter]: name }, values);
     const paragraphs = formatExplanationParagraphs(explanation);
     const isOneLine = !paragraphs.join('\n').includes('\n');
-    const text = escapeMultilineText([...paragraphs, `Asked ${explanation.asked}.`].join(isOneLine ? ' ' : '\n\n'));
-    process.stdout.write(`${values.json ? escapeJsonControlCharacters(JSON.stringify(explanation)) : text}\n`);
+    const text = escapeMultilineText(
+      [...paragraphs, `Asked ${explanation.asked}.`].join(isOneLine ? ' ' : '\n\n'),
+    );
+    process.stdout.write(
+      `${values.json ? escapeJsonControlCharacters(JSON.stringify(explanation)) : text}\n`,
+    );
     return 0;
   },
 });
 
-async function fetchExplanation(question: Question, flagValues: FlagValues<typeof FLAGS>): Promise<SourcedExplanation> {
+async function fetchExplanation(
+  question: Question,
+  flagValues: FlagValues<typeof FLAGS>,
+): Promise<SourcedExplanation> {
   const { 'bootstrap-server': servers, 'command-config': file } = flagValues;
   const { env } = process;
-  const controlUrl = flagValues.control ?? (servers === undefined ? env[CONTROL_URL_VARIABLE] : undefined);
+  const controlUrl =
+    flagValues.control ?? (servers === undefined ? env[CONTROL_URL_VARIABLE] : undefined);
   const isClusterSpecified = [servers, file, env['KAFKA_BOOTSTRAP_SERVERS'] || undefined].some(
     (setting) => setting !== undefined,
   );
-  // If a control interface or its token is given but no Kafka cluster, asks only the control interface.
-  if (!isClusterSpecified && (controlUrl ?? env[TOKEN_VARIABLE]) !== undefined)
+  // If a control interface or its token is given but no Kafka cluster, asks only the control
+  // interface.
+  if (!isClusterSpecified && (controlUrl ?? env[TOKEN_VARIABLE]) !== undefined) {
     return fetchControlExplanation(controlUrl ?? DEFAULT_CONTROL_URL, question);
+  }
   const client = createKafkaClient(loadClientConfig({ servers, file }, env));
   try {
     const { clusterId } = await client.getClusterMetadata();
     const queriedServer = `${formatBootstrapServers(client)}, cluster ${clusterId}`;
-    if (controlUrl === undefined) return { ...(await explainWithKafka(question, client)), asked: queriedServer };
+    if (controlUrl === undefined) {
+      return { ...(await explainWithKafka(question, client)), asked: queriedServer };
+    }
     const controlClusterId = await fetchControlClusterId(controlUrl);
     if (controlClusterId === clusterId) {
       // Only a client can try the advertised addresses.
@@ -91,7 +114,8 @@ async function fetchExplanation(question: Question, flagValues: FlagValues<typeo
       `--control ${new URL(controlUrl).origin} belongs to cluster ${controlClusterId}, and ${formatBootstrapServers(client)} to cluster ${clusterId}; leave --control out, or name the control interface of the same cluster`,
     );
   } catch (error) {
-    const isDefaultClusterUnavailable = !isClusterSpecified && error instanceof Refusal && error.kind === 'unavailable';
+    const isDefaultClusterUnavailable =
+      !isClusterSpecified && error instanceof Refusal && error.kind === 'unavailable';
     const fallbackExplanation = isDefaultClusterUnavailable
       ? await fetchControlExplanation(DEFAULT_CONTROL_URL, question).catch(() => undefined)
       : undefined;
@@ -102,31 +126,50 @@ async function fetchExplanation(question: Question, flagValues: FlagValues<typeo
   }
 }
 
-const formatBootstrapServers = ({ config }: KafkaClient): string => config.brokers.map(formatHostAndPort).join(',');
+const formatBootstrapServers = ({ config }: KafkaClient): string =>
+  config.brokers.map(formatHostAndPort).join(',');
 
-async function fetchControlExplanation(controlUrl: string, question: Question): Promise<SourcedExplanation> {
-  const explanation = JSON.parse(await callControlApi(controlUrl, 'explain', question)) as Explanation;
+async function fetchControlExplanation(
+  controlUrl: string,
+  question: Question,
+): Promise<SourcedExplanation> {
+  const explanation = JSON.parse(
+    await callControlApi(controlUrl, 'explain', question),
+  ) as Explanation;
   return { ...explanation, asked: new URL(controlUrl).origin };
 }
 
-/** Returns the cluster id behind a control interface. The interface of a whole cluster responds with a list of its brokers. */
+/**
+ * Returns the cluster id behind a control interface. The interface of a whole cluster responds with
+ * a list of its brokers.
+ */
 async function fetchControlClusterId(controlUrl: string): Promise<string | undefined> {
   type Identity = { readonly clusterId?: string };
   const response = JSON.parse(await callControlApi(controlUrl, 'broker')) as Identity & {
     readonly brokers?: readonly { readonly answer?: Identity }[];
   };
   return (
-    response.clusterId ?? response.brokers?.find(({ answer: brokerIdentity }) => brokerIdentity !== undefined)?.answer?.clusterId
+    response.clusterId ??
+    response.brokers?.find(({ answer: brokerIdentity }) => brokerIdentity !== undefined)?.answer
+      ?.clusterId
   );
 }
 
-async function callControlApi(controlUrl: string, path: string, parameters: Question = {}): Promise<string> {
-  if (!URL.canParse(controlUrl) || !/^https?:$/.test(new URL(controlUrl).protocol))
+async function callControlApi(
+  controlUrl: string,
+  path: string,
+  parameters: Question = {},
+): Promise<string> {
+  if (!URL.canParse(controlUrl) || !/^https?:$/.test(new URL(controlUrl).protocol)) {
     throw new Error(`--control ${controlUrl} is not a URL; write one like ${DEFAULT_CONTROL_URL}`);
+  }
   const url = new URL(`/api/${path}`, controlUrl);
-  // The address in the ready line contains the token. A broker with users requires the token even for reading.
+  // The address in the ready line contains the token. A broker with users requires the token even
+  // for reading.
   const token = new URL(controlUrl).searchParams.get('token') ?? process.env[TOKEN_VARIABLE];
-  for (const [name, value] of Object.entries(parameters) as [string, string][]) url.searchParams.set(name, value);
+  for (const [name, value] of Object.entries(parameters) as [string, string][]) {
+    url.searchParams.set(name, value);
+  }
   try {
     return await new NodeDocumentFetcher().read(
       url.href,

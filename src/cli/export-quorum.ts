@@ -1,9 +1,12 @@
 /**
- * `blumfeld export-quorum`: moves the metadata of a stopped broker or cluster to new controllers, or back to a broker in
- * combined mode.
+ * `blumfeld export-quorum`: moves the metadata of a stopped broker or cluster to new controllers,
+ * or back to a broker in combined mode.
  */
 import { dirname, join, resolve } from 'node:path';
-import { groupPartitionsByDirectory, formatPartitionNames } from '../broker/storage/known-directories.ts';
+import {
+  groupPartitionsByDirectory,
+  formatPartitionNames,
+} from '../broker/storage/known-directories.ts';
 import {
   type MetadataCopy,
   readMetadataCopy,
@@ -28,6 +31,7 @@ import { assertDirectoryNotInUse } from './verify/verify.ts';
 
 const USAGE =
   'blumfeld export-quorum DIR takes --controllers ID@HOST:PORT,... and --to FOLDER, or --alone BROKER_DIR; see blumfeld export-quorum --help';
+
 const CONTROLLER_ADDRESS_PATTERN = /^(\d+)@(.+):(\d{1,5})$/;
 
 interface NewController {
@@ -42,13 +46,23 @@ export const EXPORT_QUORUM_COMMAND = defineCommand({
   flags: {
     controllers: valueFlag('ID@HOST:PORT,...', 'the new controllers, with unused ids'),
     to: valueFlag('FOLDER', 'folder for their data directories'),
-    alone: valueFlag('BROKER_DIR', 'instead: makes this broker its own controller again, with the metadata in DIR'),
-    'controller-listener': valueFlag('NAME', 'listener name of the controllers', { default: 'CONTROLLER' }),
+    alone: valueFlag(
+      'BROKER_DIR',
+      'instead: makes this broker its own controller again, with the metadata in DIR',
+    ),
+    'controller-listener': valueFlag('NAME', 'listener name of the controllers', {
+      default: 'CONTROLLER',
+    }),
   },
   describeError: describeErrorWithoutPrefix,
   async run({ values, positionals }) {
     const [sourceDir, ...extraArgs] = positionals;
-    const { controllers, to: targetFolder, alone: standaloneBrokerDir, 'controller-listener': listener } = values;
+    const {
+      controllers,
+      to: targetFolder,
+      alone: standaloneBrokerDir,
+      'controller-listener': listener,
+    } = values;
     const hasValidFlags =
       standaloneBrokerDir === undefined
         ? controllers !== undefined && targetFolder !== undefined
@@ -58,7 +72,13 @@ export const EXPORT_QUORUM_COMMAND = defineCommand({
     const source = resolve(sourceDir);
     const lines =
       standaloneBrokerDir === undefined
-        ? await exportToControllers(files, source, parseControllers(controllers ?? ''), resolve(targetFolder ?? ''), listener)
+        ? await exportToControllers(
+            files,
+            source,
+            parseControllers(controllers ?? ''),
+            resolve(targetFolder ?? ''),
+            listener,
+          )
         : await exportToBroker(files, source, resolve(standaloneBrokerDir), listener);
     process.stdout.write(`${lines.join('\n')}\n`);
     return 0;
@@ -69,12 +89,15 @@ function parseControllers(text: string): readonly NewController[] {
   const controllers = text.split(',').map((part) => {
     const [, id, host, port] = CONTROLLER_ADDRESS_PATTERN.exec(part.trim()) ?? [];
     if (id === undefined || host === undefined || !(Number(port) > 0 && Number(port) < 65_536)) {
-      throw new Error(`--controllers has ${JSON.stringify(part)}, which is not an ID@HOST:PORT such as 101@kafka-1:9093`);
+      throw new Error(
+        `--controllers has ${JSON.stringify(part)}, which is not an ID@HOST:PORT such as 101@kafka-1:9093`,
+      );
     }
     return { nodeId: Number(id), host: host.replace(/^\[(.*)\]$/, '$1'), port: Number(port) };
   });
-  if (new Set(controllers.map(({ nodeId }) => nodeId)).size < controllers.length)
+  if (new Set(controllers.map(({ nodeId }) => nodeId)).size < controllers.length) {
     throw new Error(`--controllers ${text} has an id twice`);
+  }
   return controllers;
 }
 
@@ -82,11 +105,15 @@ async function readMetadataDirectory(
   files: Files,
   path: string,
 ): Promise<{ readonly identity: MetaProperties; readonly copy: MetadataCopy }> {
-  if (files.stat(path)?.directory !== true) throw new Error(`${path} is not a directory; name a data directory`);
+  if (files.stat(path)?.directory !== true) {
+    throw new Error(`${path} is not a directory; name a data directory`);
+  }
   await assertDirectoryNotInUse(files, path);
   const identity = readMetaProperties(files, path);
   if (identity === undefined || files.stat(`${path}/${METADATA_DIRECTORY}`) === undefined) {
-    throw new Error(`${path} has no ${METADATA_DIRECTORY}; name the directory with the metadata, which metadata.log.dir may set`);
+    throw new Error(
+      `${path} has no ${METADATA_DIRECTORY}; name the directory with the metadata, which metadata.log.dir may set`,
+    );
   }
   return { identity, copy: readMetadataCopy(files, `${path}/${METADATA_DIRECTORY}`) };
 }
@@ -100,9 +127,14 @@ async function exportToControllers(
 ): Promise<readonly string[]> {
   const { identity, copy } = await readMetadataDirectory(files, source);
   const { brokers } = copy.state.committedImage;
-  const conflictingController = controllers.find(({ nodeId }) => brokers.has(nodeId) || nodeId === identity.nodeId);
-  if (conflictingController !== undefined)
-    throw new Error(`${conflictingController.nodeId} is the id of a broker; give that controller another`);
+  const conflictingController = controllers.find(
+    ({ nodeId }) => brokers.has(nodeId) || nodeId === identity.nodeId,
+  );
+  if (conflictingController !== undefined) {
+    throw new Error(
+      `${conflictingController.nodeId} is the id of a broker; give that controller another`,
+    );
+  }
   const random = new NodeRandom();
   const nowMs = new NodeClock().now();
   const newControllers = controllers.map((controller) => ({
@@ -110,31 +142,53 @@ async function exportToControllers(
     directoryId: randomUuid(random),
     path: join(folder, `controller-${controller.nodeId}`),
   }));
-  const controllerWithExistingPath = newControllers.find(({ path }) => files.stat(path) !== undefined);
-  if (controllerWithExistingPath !== undefined)
-    throw new Error(`${controllerWithExistingPath.path} exists; remove it, or name another folder with --to`);
+  const controllerWithExistingPath = newControllers.find(
+    ({ path }) => files.stat(path) !== undefined,
+  );
+  if (controllerWithExistingPath !== undefined) {
+    throw new Error(
+      `${controllerWithExistingPath.path} exists; remove it, or name another folder with --to`,
+    );
+  }
   const voters = newControllers.map(({ nodeId, directoryId, host, port }) =>
     createSoleVoterRecord(nodeId, directoryId, { name: listener, host, port }),
   );
   for (const { nodeId, directoryId, path } of newControllers) {
-    await formatControllerDirectory(files, path, { clusterId: identity.clusterId, nodeId, directoryId }, copy, voters, nowMs);
+    await formatControllerDirectory(
+      files,
+      path,
+      { clusterId: identity.clusterId, nodeId, directoryId },
+      copy,
+      voters,
+      nowMs,
+    );
   }
   // This is the last step, so that the old controller stays usable if an earlier step fails.
   await replaceMetadata(files, source, copy, voters, nowMs);
   const servers = controllers.map(formatHostAndPort).join(',');
   return [
     `The metadata up to offset ${copy.id.endOffset} is that of ${pluralize(controllers.length, 'a new controller', 'new controllers')}. ${source} no longer decides.`,
-    ...newControllers.map(({ nodeId, path, port }) => `  node ${nodeId}: ${path}, with listeners=${listener}://:${port}`),
+    ...newControllers.map(
+      ({ nodeId, path, port }) =>
+        `  node ${nodeId}: ${path}, with listeners=${listener}://:${port}`,
+    ),
     `Start each with Apache Kafka or Blumfeld: process.roles=controller, node.id and log.dirs as above, controller.listener.names=${listener},`,
     `controller.quorum.bootstrap.servers=${servers}. Then start the brokers on their directories with`,
     `process.roles=broker, controller.listener.names=${listener} and the same controller.quorum.bootstrap.servers.`,
   ];
 }
 
-async function exportToBroker(files: Files, source: string, target: string, listener: string): Promise<readonly string[]> {
+async function exportToBroker(
+  files: Files,
+  source: string,
+  target: string,
+  listener: string,
+): Promise<readonly string[]> {
   const { identity, copy } = await readMetadataDirectory(files, source);
   const brokerIdentity = source === target ? identity : readMetaProperties(files, target);
-  if (brokerIdentity === undefined) throw new Error(`${target} is not the data directory of a broker: it has no meta.properties`);
+  if (brokerIdentity === undefined) {
+    throw new Error(`${target} is not the data directory of a broker: it has no meta.properties`);
+  }
   if (source !== target) await assertDirectoryNotInUse(files, target);
   if (brokerIdentity.clusterId !== identity.clusterId) {
     throw new Error(
@@ -146,16 +200,24 @@ async function exportToBroker(files: Files, source: string, target: string, list
       `the metadata in ${source} does not know node ${brokerIdentity.nodeId}, whose data is in ${target}; name a broker's directory`,
     );
   }
-  const partitionsByDirectoryId = groupPartitionsByDirectory(copy.state.committedImage, brokerIdentity.nodeId);
+  const partitionsByDirectoryId = groupPartitionsByDirectory(
+    copy.state.committedImage,
+    brokerIdentity.nodeId,
+  );
   const otherDirectories = findSiblingFolders(
     files,
     target,
     [...partitionsByDirectoryId.keys()].filter((id) => id !== brokerIdentity.directoryId),
   );
-  const directoryWithMetadata = otherDirectories.find(({ folders }) => folders.some((path) => hasMetadata(files, path)));
+  const directoryWithMetadata = otherDirectories.find(({ folders }) =>
+    folders.some((path) => hasMetadata(files, path)),
+  );
   if (directoryWithMetadata !== undefined && !hasMetadata(files, target)) {
     const { id, folders } = directoryWithMetadata;
-    const locationText = folders.length === 1 ? folders[0] : `the data directory with directory.id=${id}, which has copies`;
+    const locationText =
+      folders.length === 1
+        ? folders[0]
+        : `the data directory with directory.id=${id}, which has copies`;
     throw new Error(
       `node ${brokerIdentity.nodeId} keeps its metadata in ${locationText}, not in ${target}; give the former to --alone`,
     );
@@ -172,15 +234,25 @@ async function exportToBroker(files: Files, source: string, target: string, list
   ];
   await replaceMetadata(files, target, copy, voters, new NodeClock().now());
   // metadata.log.dir may lie outside log.dirs.
-  const isDataDirectory = partitionsByDirectoryId.size === 0 || partitionsByDirectoryId.has(brokerIdentity.directoryId);
+  const isDataDirectory =
+    partitionsByDirectoryId.size === 0 || partitionsByDirectoryId.has(brokerIdentity.directoryId);
   const dataDirs = isDataDirectory ? [target, ...paths] : paths;
-  const command = ['blumfeld start', ...(dataDirs.length === 0 ? [] : ['--data-dir', formatShellCommand(dataDirs.join(','))])];
+  const command = [
+    'blumfeld start',
+    ...(dataDirs.length === 0 ? [] : ['--data-dir', formatShellCommand(dataDirs.join(','))]),
+  ];
   command.push(`--override node.id=${brokerIdentity.nodeId}`);
-  if (!isDataDirectory) command.push('--override', formatShellCommand(`metadata.log.dir=${target}`));
+  if (!isDataDirectory) {
+    command.push('--override', formatShellCommand(`metadata.log.dir=${target}`));
+  }
   return [
     `Node ${brokerIdentity.nodeId} is the only controller now, with the metadata up to offset ${copy.id.endOffset}. Start it with`,
     `${command.join(' ')}, and never start the other controllers again.`,
-    ...(paths.length === 0 ? [] : [`First make sure that ${paths.join(', ')} is not a backup, which has the same directory.id.`]),
+    ...(paths.length === 0
+      ? []
+      : [
+          `First make sure that ${paths.join(', ')} is not a backup, which has the same directory.id.`,
+        ]),
     ...otherDirectories
       .filter(({ folders }) => folders.length !== 1)
       .map(({ id, folders }) => {
@@ -196,9 +268,13 @@ async function exportToBroker(files: Files, source: string, target: string, list
   ];
 }
 
-const hasMetadata = (files: Files, path: string): boolean => files.stat(`${path}/${METADATA_DIRECTORY}`) !== undefined;
+const hasMetadata = (files: Files, path: string): boolean =>
+  files.stat(`${path}/${METADATA_DIRECTORY}`) !== undefined;
 
-/** Returns, for each directory id, the folders next to `target` that have it. A backup has the id of its original. */
+/**
+ * Returns, for each directory id, the folders next to `target` that have it. A backup has the id of
+ * its original.
+ */
 function findSiblingFolders(
   files: Files,
   target: string,
@@ -218,7 +294,10 @@ function findSiblingFolders(
     const path = join(parent, name);
     return { path, id: tryRead(() => readMetaProperties(files, path))?.directoryId };
   });
-  return ids.map((id) => ({ id, folders: siblingsWithIds.filter((sibling) => sibling.id === id).map(({ path }) => path) }));
+  return ids.map((id) => ({
+    id,
+    folders: siblingsWithIds.filter((sibling) => sibling.id === id).map(({ path }) => path),
+  }));
 }
 
 /** Quotes an argument for the shell if necessary. */

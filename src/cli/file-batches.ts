@@ -1,4 +1,7 @@
-/** Iterates over the batches of a `.log` or `.checkpoint` file in chunks, so that the file may be of any size. */
+/**
+ * Iterates over the batches of a `.log` or `.checkpoint` file in chunks, so that the file may be of
+ * any size.
+ */
 import { readBatchSize, readMagic, MIN_BATCH_BYTES } from '../log/batch-header.ts';
 import { RecordBatch } from '../wire/record-batch.ts';
 import type { OpenFile } from '../world/files.ts';
@@ -25,13 +28,16 @@ export function* readFileBatches(file: OpenFile): Generator<PositionedBatch> {
     if (
       size < 0 ||
       position + neededBytes > fileSize ||
-      (hasBatchHeader && (readMagic(bytes, positionInChunk) > 2 || readMagic(bytes, positionInChunk) < 0))
+      (hasBatchHeader &&
+        (readMagic(bytes, positionInChunk) > 2 || readMagic(bytes, positionInChunk) < 0))
     ) {
       yield { position, batch: undefined };
       return;
     }
     if (size === 0 || bytes.length - positionInChunk < size) {
-      const readBuffer = Buffer.alloc(Math.min(fileSize - position, Math.max(READ_CHUNK_BYTES, neededBytes)));
+      const readBuffer = Buffer.alloc(
+        Math.min(fileSize - position, Math.max(READ_CHUNK_BYTES, neededBytes)),
+      );
       bytes = readBuffer.subarray(0, file.read(readBuffer, position));
       chunkStart = position;
       continue;

@@ -1,7 +1,9 @@
 /**
- * The internal command with which the libraries for Java and Python use the Kafka in BLUMFELD_KAFKA. Its arguments are a word for
- * the calling thread, and the command that would start their broker. Each line of its output is a JSON object: a `notice` for
- * people, the addresses as soon as it is the turn of this fixture, or an `error` with its `code`, `requiredFeature` and `settings`.
+ * The internal command with which the libraries for Java and Python use the Kafka in
+ * BLUMFELD_KAFKA. Its arguments are a word for the calling thread, and the command that would start
+ * their broker. Each line of its output is a JSON object: a `notice` for people, the addresses as
+ * soon as it is the turn of this fixture, or an `error` with its `code`, `requiredFeature` and
+ * `settings`.
  */
 import { getErrorMessage } from '../basics/thrown.ts';
 import { openFixture } from '../library/other-kafka/fixture.ts';
@@ -13,7 +15,11 @@ import { START_FLAGS, parseStartOptions } from './start/options.ts';
 
 const print = (line: object): void => void process.stdout.write(`${JSON.stringify(line)}\n`);
 
-export async function runFixtureCommand([thread = '', command = '', ...args]: readonly string[]): Promise<number> {
+export async function runFixtureCommand([
+  thread = '',
+  command = '',
+  ...args
+]: readonly string[]): Promise<number> {
   const stopController = new AbortController();
   const { signal } = stopController;
   const stopRequested = new Promise((resolve) => signal.addEventListener('abort', resolve));
@@ -21,7 +27,11 @@ export async function runFixtureCommand([thread = '', command = '', ...args]: re
   onEndOfInput(() => stopController.abort());
   try {
     if (command !== 'start') throw new NeedsBlumfeld('a cluster');
-    const parsedArgs = parseArguments(command, { usage: '', description: '', flags: START_FLAGS }, args);
+    const parsedArgs = parseArguments(
+      command,
+      { usage: '', description: '', flags: START_FLAGS },
+      args,
+    );
     const { clock: _clock, ...options } = parseStartOptions(parsedArgs, process.env);
     if (!parsedArgs.values.temporary) throw new NeedsBlumfeld('the option dataDir');
     const waiter = {
@@ -32,14 +42,23 @@ export async function runFixtureCommand([thread = '', command = '', ...args]: re
     };
     const kafkaFixture = await openFixture(process.env['BLUMFELD_KAFKA'] ?? '', options, waiter);
     const { bootstrapServers, control, schemaRegistryUrl, announcement } = kafkaFixture;
-    print({ bootstrapServers, controlUrl: control?.url, controlToken: control?.token, schemaRegistryUrl, announcement });
+    print({
+      bootstrapServers,
+      controlUrl: control?.url,
+      controlToken: control?.token,
+      schemaRegistryUrl,
+      announcement,
+    });
     await stopRequested;
     await kafkaFixture
       .stop()
-      .catch((error: unknown) => print({ notice: `the Kafka was not emptied: ${getErrorMessage(error)}` }));
+      .catch((error: unknown) =>
+        print({ notice: `the Kafka was not emptied: ${getErrorMessage(error)}` }),
+      );
     return 0;
   } catch (error) {
-    const { code = 'unavailable', need: requiredFeature } = error instanceof NeedsBlumfeld ? error : {};
+    const { code = 'unavailable', need: requiredFeature } =
+      error instanceof NeedsBlumfeld ? error : {};
     print({
       error: getErrorMessage(error),
       code,

@@ -1,4 +1,7 @@
-/** Declares flags. The parser, the types of the values, the help, the completion and the manual's tables come from them. */
+/**
+ * Declares flags. The parser, the types of the values, the help, the completion and the manual's
+ * tables come from them.
+ */
 import { SettingsError } from '../config/settings-error.ts';
 
 /** Throws an Error whose message is one sentence. `flag` is the name with its dashes. */
@@ -26,8 +29,13 @@ export interface Flag<T = unknown> extends FlagDetails {
 
 export type Flags = Readonly<Record<string, Flag>>;
 
-/** A value is parsed when the command reads it. So an invalid value is no error if the flag has no effect. */
-export type FlagValues<F extends Flags> = { readonly [Name in keyof F]: ReturnType<F[Name]['read']> };
+/**
+ * A value is parsed when the command reads it. So an invalid value is no error if the flag has no
+ * effect.
+ */
+export type FlagValues<F extends Flags> = {
+  readonly [Name in keyof F]: ReturnType<F[Name]['read']>;
+};
 
 /** A flag without a value. */
 export function booleanFlag(description: string, details: FlagDetails = {}): Flag<boolean> {
@@ -40,7 +48,10 @@ type SingleFlagValue<T, Default> = Default extends string ? T : T | undefined;
 export function valueFlag<T = string, Default extends string | undefined = undefined>(
   valuePlaceholder: string,
   description: string,
-  { parse = (text) => text as T, ...details }: FlagDetails & { readonly parse?: FlagParser<T>; readonly default?: Default } = {},
+  {
+    parse = (text) => text as T,
+    ...details
+  }: FlagDetails & { readonly parse?: FlagParser<T>; readonly default?: Default } = {},
 ): Flag<NoInfer<SingleFlagValue<T, Default>>> {
   const read = (rawValues: readonly string[], flag: string): T | undefined => {
     const text = rawValues.at(-1) ?? details.default;
@@ -53,7 +64,10 @@ export function valueFlag<T = string, Default extends string | undefined = undef
 export function repeatableFlag<T = string>(
   valuePlaceholder: string,
   description: string,
-  { parse = (text) => text as T, ...details }: FlagDetails & { readonly parse?: FlagParser<T> } = {},
+  {
+    parse = (text) => text as T,
+    ...details
+  }: FlagDetails & { readonly parse?: FlagParser<T> } = {},
 ): Flag<readonly NoInfer<T>[]> {
   return {
     ...details,
@@ -91,7 +105,9 @@ export function parsePort(text: string, flag = '--port'): number {
 /** Returns the host without the brackets of an IPv6 address. */
 export function parseHost(host: string): string {
   const unbracketedHost = host.replace(/^\[(.*)\]$/, '$1');
-  if (/^[\w.%:-]+$/.test(unbracketedHost) && !/^[^:]*:\d+$/.test(unbracketedHost)) return unbracketedHost;
+  if (/^[\w.%:-]+$/.test(unbracketedHost) && !/^[^:]*:\d+$/.test(unbracketedHost)) {
+    return unbracketedHost;
+  }
   throw new SettingsError(
     `--host ${host} is not an address; write a name or address of this machine, and set the port with --port`,
   );

@@ -1,7 +1,20 @@
-/** `blumfeld group`: lists, describes and deletes groups in any Kafka cluster, and resets their offsets. */
+/**
+ * `blumfeld group`: lists, describes and deletes groups in any Kafka cluster, and resets their
+ * offsets.
+ */
 import { formatCountWithNoun } from '../basics/plural.ts';
-import { selectCommittedOffsets, deleteGroup, alterGroupOffsets, computeResetOffsets } from '../admin/group-changes.ts';
-import { findGroup, describeGroupWithOffsets, listGroups, fetchGroupOffsets } from '../admin/groups.ts';
+import {
+  selectCommittedOffsets,
+  deleteGroup,
+  alterGroupOffsets,
+  computeResetOffsets,
+} from '../admin/group-changes.ts';
+import {
+  findGroup,
+  describeGroupWithOffsets,
+  listGroups,
+  fetchGroupOffsets,
+} from '../admin/groups.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { NodeClock } from '../world/node-clock.ts';
@@ -13,10 +26,16 @@ import { repeatableFlag, valueFlag, booleanFlag, type FlagValues } from './flags
 
 const FLAGS = {
   to: valueFlag('POSITION', POSITION_HELP_TEXT, { onlyForSubcommand: 'reset' }),
-  topic: repeatableFlag('NAME[:0,2]', 'only this topic or these partitions, even if the group has not read them', {
+  topic: repeatableFlag(
+    'NAME[:0,2]',
+    'only this topic or these partitions, even if the group has not read them',
+    {
+      onlyForSubcommand: 'reset',
+    },
+  ),
+  'dry-run': booleanFlag('prints the new offsets and changes nothing', {
     onlyForSubcommand: 'reset',
   }),
-  'dry-run': booleanFlag('prints the new offsets and changes nothing', { onlyForSubcommand: 'reset' }),
 };
 
 export const GROUP_COMMAND = defineClientCommand({
@@ -24,85 +43,151 @@ export const GROUP_COMMAND = defineClientCommand({
   usage: '[NAME...]',
   description: 'manages groups of any Kafka cluster: members, offsets and lag',
   flags: FLAGS,
-  // If `delete` ignored a flag of `createResetAction`, it would delete more than the user asked for.
+  // If `delete` ignored a flag of `createResetAction`, it would delete more than the user asked
+  // for.
   rejectsFlag: (subcommand) => subcommand === 'delete',
   mayBePartial: true,
   createAction(values, [subcommand, ...names]) {
-    if (subcommand === 'list' && names.length > 0) throw new Error('blumfeld group list takes no names');
+    if (subcommand === 'list' && names.length > 0) {
+      throw new Error('blumfeld group list takes no names');
+    }
     if (subcommand === 'list') return printGroupList;
     if (names.length === 0) throw new Error(`Which group? Write blumfeld group ${subcommand} NAME`);
     if (subcommand === 'describe') return (session) => printGroupDescriptions(session, names);
-    return subcommand === 'delete' ? (session) => deleteGroups(session, names) : createResetAction(values, names);
+    return subcommand === 'delete'
+      ? (session) => deleteGroups(session, names)
+      : createResetAction(values, names);
   },
 });
 
 async function printGroupList({ client, output, isJson }: CommandSession): Promise<void> {
   const groups = await listGroups(client);
-  if (isJson)
-    for (const { groupId: group, type, state, protocolType: protocol } of groups)
+  if (isJson) {
+    for (const { groupId: group, type, state, protocolType: protocol } of groups) {
       await output.writeJson({ group, type, state, protocol });
-  else
+    }
+  } else {
     await output.writeTable(
       ['GROUP', 'TYPE', 'STATE'],
       groups.map(({ groupId, type, state }) => [groupId, type || '-', state || '-']),
     );
+  }
 }
 
-async function printGroupDescriptions({ client, output, isJson }: CommandSession, names: readonly string[]): Promise<void> {
+async function printGroupDescriptions(
+  { client, output, isJson }: CommandSession,
+  names: readonly string[],
+): Promise<void> {
   for (const name of names) {
-    const { groupId: group, type, state, protocol: assignor, members, offsets } = await describeGroupWithOffsets(name, client);
-    const partitions = offsets.map(({ topic, partition, committedOffset, endOffset: end, lag, memberId }) => {
-      const { clientId = null, clientHost: host = null } = members.find((member) => member.memberId === memberId) ?? {};
-      return { topic, partition, offset: committedOffset < 0 ? null : committedOffset, end, lag, clientId, host };
-    });
+    const {
+      groupId: group,
+      type,
+      state,
+      protocol: assignor,
+      members,
+      offsets,
+    } = await describeGroupWithOffsets(name, client);
+    const partitions = offsets.map(
+      ({ topic, partition, committedOffset, endOffset: end, lag, memberId }) => {
+        const { clientId = null, clientHost: host = null } =
+          members.find((member) => member.memberId === memberId) ?? {};
+        return {
+          topic,
+          partition,
+          offset: committedOffset < 0 ? null : committedOffset,
+          end,
+          lag,
+          clientId,
+          host,
+        };
+      },
+    );
     if (isJson) {
-      const memberRows = members.map(({ memberId, groupInstanceId: instanceId, clientId, clientHost: host, assignment }) => {
-        const assignedPartitions = assignment.flatMap((topicAssignment) =>
-          topicAssignment.partitions.map((partition) => ({ topic: topicAssignment.topic, partition })),
-        );
-        return { memberId, instanceId, clientId, host, partitions: assignedPartitions };
-      });
+      const memberRows = members.map(
+        ({ memberId, groupInstanceId: instanceId, clientId, clientHost: host, assignment }) => {
+          const assignedPartitions = assignment.flatMap((topicAssignment) =>
+            topicAssignment.partitions.map((partition) => ({
+              topic: topicAssignment.topic,
+              partition,
+            })),
+          );
+          return { memberId, instanceId, clientId, host, partitions: assignedPartitions };
+        },
+      );
       await output.writeJson({ group, type, state, assignor, members: memberRows, partitions });
       continue;
     }
     await output.writeLine(`${name}: ${state}, ${formatCountWithNoun(members.length, 'member')}`);
     await output.writeTable(
       ['TOPIC', 'PARTITION', 'OFFSET', 'END', 'LAG', 'CLIENT', 'HOST'],
-      partitions.map((row) => [row.topic, row.partition, row.offset, row.end, row.lag, row.clientId, row.host]),
+      partitions.map((row) => [
+        row.topic,
+        row.partition,
+        row.offset,
+        row.end,
+        row.lag,
+        row.clientId,
+        row.host,
+      ]),
     );
   }
 }
 
-function createResetAction(values: FlagValues<typeof FLAGS>, names: readonly string[]): CommandAction {
+function createResetAction(
+  values: FlagValues<typeof FLAGS>,
+  names: readonly string[],
+): CommandAction {
   const [group = '', ...extraNames] = names;
   if (extraNames.length > 0) throw new Error('blumfeld group reset takes one group at a time');
   const { to: positionText } = values;
-  if (positionText === undefined)
-    throw new Error('Where to? Write --to beginning, end, an offset, or a time; see blumfeld group --help');
+  if (positionText === undefined) {
+    throw new Error(
+      'Where to? Write --to beginning, end, an offset, or a time; see blumfeld group --help',
+    );
+  }
   const position = parseStartPosition('--to', positionText, new NodeClock().now());
   const topics = values.topic.map(parseTopicFlag);
   return async ({ client, output, isJson }) => {
     const targetGroup = { groupId: group, type: (await findGroup(group, client))?.type };
     const currentOffsets = await fetchGroupOffsets(targetGroup, client);
-    const offsetsToReset = topics.length === 0 ? currentOffsets : await selectCommittedOffsets(topics, currentOffsets, client);
+    const offsetsToReset =
+      topics.length === 0
+        ? currentOffsets
+        : await selectCommittedOffsets(topics, currentOffsets, client);
     const offsets = await computeResetOffsets(offsetsToReset, position, client);
-    if (offsets.length === 0) throw new Failure(`Group ${group} has no offsets; name a topic with --topic`, EXIT_CODE.missing);
-    if (!values['dry-run'])
-      await withNonEmptyGroupError(group, 'its offsets are moved', alterGroupOffsets(targetGroup, offsets, client));
-    if (isJson)
-      for (const { topic, partition, newOffset: offset } of offsets) await output.writeJson({ group, topic, partition, offset });
-    else
+    if (offsets.length === 0) {
+      throw new Failure(
+        `Group ${group} has no offsets; name a topic with --topic`,
+        EXIT_CODE.missing,
+      );
+    }
+    if (!values['dry-run']) {
+      await withNonEmptyGroupError(
+        group,
+        'its offsets are moved',
+        alterGroupOffsets(targetGroup, offsets, client),
+      );
+    }
+    if (isJson) {
+      for (const { topic, partition, newOffset: offset } of offsets) {
+        await output.writeJson({ group, topic, partition, offset });
+      }
+    } else {
       await output.writeTable(
         ['TOPIC', 'PARTITION', 'NEW OFFSET'],
         offsets.map(({ topic, partition, newOffset }) => [topic, partition, newOffset]),
       );
+    }
   };
 }
 
 function parseTopicFlag(text: string): TopicPartitions {
   const topicPartitions = parseTopicPartitions(text);
-  if (topicPartitions === undefined)
-    throw new Error(`--topic ${text} is not valid; write NAME, or NAME:0,2 for some of its partitions`);
+  if (topicPartitions === undefined) {
+    throw new Error(
+      `--topic ${text} is not valid; write NAME, or NAME:0,2 for some of its partitions`,
+    );
+  }
   return topicPartitions;
 }
 
@@ -112,16 +197,27 @@ const NON_EMPTY_GROUP_ERROR_CODES: readonly (number | undefined)[] = [
   ErrorCode.STALE_MEMBER_EPOCH,
 ];
 
-async function withNonEmptyGroupError(group: string, purpose: string, change: Promise<void>): Promise<void> {
+async function withNonEmptyGroupError(
+  group: string,
+  purpose: string,
+  change: Promise<void>,
+): Promise<void> {
   try {
     await change;
   } catch (error) {
-    if (!(error instanceof Refusal && NON_EMPTY_GROUP_ERROR_CODES.includes(error.error?.errorCode))) throw error;
+    if (
+      !(error instanceof Refusal && NON_EMPTY_GROUP_ERROR_CODES.includes(error.error?.errorCode))
+    ) {
+      throw error;
+    }
     throw new Failure(`Group ${group} has members; stop them before ${purpose}`);
   }
 }
 
-async function deleteGroups({ client, output, isJson }: CommandSession, names: readonly string[]): Promise<void> {
+async function deleteGroups(
+  { client, output, isJson }: CommandSession,
+  names: readonly string[],
+): Promise<void> {
   for (const group of names) {
     await withNonEmptyGroupError(group, 'it is deleted', deleteGroup(group, client));
     if (isJson) await output.writeJson({ group, deleted: true });

@@ -15,7 +15,11 @@ export const listVisibleFlags = (flags: Flags): [string, Flag][] =>
 export const formatFlagUsage = (name: string, { valuePlaceholder }: Flag): string =>
   valuePlaceholder === undefined ? `--${name}` : `--${name} ${valuePlaceholder}`;
 
-export function formatFlagDescription({ description, onlyForSubcommand, isRepeatable }: Flag): string {
+export function formatFlagDescription({
+  description,
+  onlyForSubcommand,
+  isRepeatable,
+}: Flag): string {
   return `${onlyForSubcommand === undefined ? '' : `\`${onlyForSubcommand}\`: `}${description}${isRepeatable === true ? '; may be repeated' : ''}`;
 }
 
@@ -27,16 +31,24 @@ function wrapWords(words: readonly string[], indent: string): string {
   const lines: string[] = [];
   for (const word of words) {
     const lastLine = lines.at(-1);
-    if (lastLine === undefined || lastLine.length + word.length >= MAX_LINE_WIDTH) lines.push(`${indent}${word}`);
-    else lines[lines.length - 1] = `${lastLine} ${word}`;
+    if (lastLine === undefined || lastLine.length + word.length >= MAX_LINE_WIDTH) {
+      lines.push(`${indent}${word}`);
+    } else {
+      lines[lines.length - 1] = `${lastLine} ${word}`;
+    }
   }
   return `${lines.join('\n')}\n`;
 }
 
 /** The sentence begins on the line of the term if there is room. */
 function formatHelpEntry(term: string, markdown: string): string {
-  const wrappedText = wrapWords(markdown.replaceAll(/`|\[([^\]]*)\]\([^)]*\)/g, '$1').split(' '), INDENT);
-  return term.length < INDENT.length ? `${term}${wrappedText.slice(term.length)}` : `${term}\n${wrappedText}`;
+  const wrappedText = wrapWords(
+    markdown.replaceAll(/`|\[([^\]]*)\]\([^)]*\)/g, '$1').split(' '),
+    INDENT,
+  );
+  return term.length < INDENT.length
+    ? `${term}${wrappedText.slice(term.length)}`
+    : `${term}\n${wrappedText}`;
 }
 
 function formatFlagEntry([name, flag]: [string, Flag]): string {
@@ -47,11 +59,18 @@ function formatFlagEntry([name, flag]: [string, Flag]): string {
   );
 }
 
-function formatCommandEntry(name: string, { choices = [], usage, description }: CommandSyntax): string {
-  return formatHelpEntry(`  blumfeld ${[name, ...choices.map((words) => words.join('|')), usage].join(' ')}`, description);
+function formatCommandEntry(
+  name: string,
+  { choices = [], usage, description }: CommandSyntax,
+): string {
+  return formatHelpEntry(
+    `  blumfeld ${[name, ...choices.map((words) => words.join('|')), usage].join(' ')}`,
+    description,
+  );
 }
 
-const formatNote = ({ note }: CommandSyntax): string => (note === undefined ? '' : `\n${wrapWords(note.split(' '), '')}`);
+const formatNote = ({ note }: CommandSyntax): string =>
+  note === undefined ? '' : `\n${wrapWords(note.split(' '), '')}`;
 
 export function formatCommandHelp(name: string, command: CommandSyntax): string {
   return `${formatCommandEntry(name, command)}${listVisibleFlags(command.flags).map(formatFlagEntry).join('')}${formatNote(command)}`;
@@ -67,7 +86,9 @@ export function formatMainHelp(commands: ReadonlyMap<string, CommandSyntax>): st
       .map((namedFlag) => `${formatFlagUsage(...namedFlag)},`);
     for (const [, flag] of newFlags) printedFlags.add(flag);
     const sharedFlagsEntry =
-      sharedFlagUsages.length === 0 ? '' : formatHelpEntry(wrapWords(sharedFlagUsages, '      ').replace(/,\n$/, ''), 'as above');
+      sharedFlagUsages.length === 0
+        ? ''
+        : formatHelpEntry(wrapWords(sharedFlagUsages, '      ').replace(/,\n$/, ''), 'as above');
     return [formatCommandEntry(name, command), ...newFlags.map(formatFlagEntry), sharedFlagsEntry];
   });
   return `blumfeld: a broker with the protocol and the file formats of Apache Kafka

@@ -1,4 +1,7 @@
-/** `blumfeld --licenses`: an executable is a single file, so only a command can show the licences in it. */
+/**
+ * `blumfeld --licenses`: an executable is a single file, so only a command can show the licences in
+ * it.
+ */
 import { fileURLToPath } from 'node:url';
 import { NodeFiles } from '../world/node-files.ts';
 
@@ -8,5 +11,7 @@ const LICENSE_PATHS = ['../../../LICENSE', '../../bin/THIRD-PARTY-NOTICES.txt'];
 /** Blumfeld's licence, then the notices of the software that it contains. */
 export function readLicenses(): string {
   const files = new NodeFiles();
-  return LICENSE_PATHS.map((path) => files.readFile(fileURLToPath(new URL(path, import.meta.url))).toString()).join('\n');
+  return LICENSE_PATHS.map((path) =>
+    files.readFile(fileURLToPath(new URL(path, import.meta.url))).toString(),
+  ).join('\n');
 }

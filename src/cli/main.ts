@@ -16,7 +16,9 @@ async function main([command, ...args]: readonly string[]): Promise<number> {
   }
   const load = COMMAND_LOADERS.get(command);
   if (load !== undefined) return (await load()).main(command, args);
-  if (KAFKA_TOOL_NAMES.includes(command)) return (await import('./client.ts')).runKafkaTool(command, args);
+  if (KAFKA_TOOL_NAMES.includes(command)) {
+    return (await import('./client.ts')).runKafkaTool(command, args);
+  }
   switch (command) {
     case CLUSTER_NODE_COMMAND:
       return (await import('./cluster/node.ts')).runClusterNode(args);
@@ -45,7 +47,9 @@ async function main([command, ...args]: readonly string[]): Promise<number> {
     default: {
       const { findClosestName } = await import('../basics/nearest-name.ts');
       const names = [...COMMAND_LOADERS.keys(), 'completion', 'help'];
-      const suggestion = command.endsWith('.properties') ? `start ${command}` : findClosestName(command, names);
+      const suggestion = command.endsWith('.properties')
+        ? `start ${command}`
+        : findClosestName(command, names);
       const hint = suggestion === undefined ? 'see' : `did you mean ${suggestion}? See`;
       process.stderr.write(`Unknown command ${command}; ${hint} blumfeld --help\n`);
       return 1;
@@ -53,7 +57,8 @@ async function main([command, ...args]: readonly string[]): Promise<number> {
   }
 }
 
-// A reader such as `head` may close a pipe early, and a broker continues to run if the disk for its output is full.
+// A reader such as `head` may close a pipe early, and a broker continues to run if the disk for its
+// output is full.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 
 void main(process.argv.slice(2)).then((code) => {

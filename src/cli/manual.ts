@@ -1,4 +1,7 @@
-/** The last line of `blumfeld --help`. A checkout and the npm package contain the manual, but the other packages do not. */
+/**
+ * The last line of `blumfeld --help`. A checkout and the npm package contain the manual, but the
+ * other packages do not.
+ */
 import { fileURLToPath } from 'node:url';
 import { NodeFiles } from '../world/node-files.ts';
 

@@ -1,9 +1,17 @@
-/** `blumfeld produce`: writes lines of standard input or arguments as records to a topic in any Kafka cluster. */
+/**
+ * `blumfeld produce`: writes lines of standard input or arguments as records to a topic in any
+ * Kafka cluster.
+ */
 import type { KafkaClient } from '../client/kafka-client.ts';
 import { fetchTopics } from '../client/metadata.ts';
 import { findClosestName } from '../basics/nearest-name.ts';
 import { defineClientCommand, type CommandSession } from './client/command.ts';
-import { createFormatEncoder, FORMAT_FLAGS, loadFormats, RECORD_PARTS } from './client/data-formats.ts';
+import {
+  createFormatEncoder,
+  FORMAT_FLAGS,
+  loadFormats,
+  RECORD_PARTS,
+} from './client/data-formats.ts';
 import { parseBackslashEscapes } from './client/escapes.ts';
 import { EXIT_CODE, Failure } from './client/failure.ts';
 import { JsonInput } from './client/json-input.ts';
@@ -15,39 +23,80 @@ import {
   ONE_RECORD_PER_LINE_ADVICE,
   type InputRecord,
 } from './client/record-json.ts';
-import { decodeUtf8Line, splitByDelimiter, requireTextLine, TextLineSplitter } from './client/record-lines.ts';
-import { type RecordSchemas, SCHEMA_FLAGS, createRecordSchemasFactory } from './client/record-schemas.ts';
+import {
+  decodeUtf8Line,
+  splitByDelimiter,
+  requireTextLine,
+  TextLineSplitter,
+} from './client/record-lines.ts';
+import {
+  type RecordSchemas,
+  SCHEMA_FLAGS,
+  createRecordSchemasFactory,
+} from './client/record-schemas.ts';
 import { type RawRecordBatches, RecordSender, type SenderOptions } from './client/record-sender.ts';
-import { CARRIAGE_RETURN_PROBLEM, type EncodingIssue, detectEncodingIssues } from './client/saved-form.ts';
+import {
+  CARRIAGE_RETURN_PROBLEM,
+  type EncodingIssue,
+  detectEncodingIssues,
+} from './client/saved-form.ts';
 import { canEncode, type DataFormat, isText } from '../registry/records/plain/data-format.ts';
 import { CODEC_NAMES, type CompressionCodec } from '../wire/compression/codec.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
-import { createChoiceParser, repeatableFlag, valueFlag, booleanFlag, type FlagValues, createIntegerParser } from './flags.ts';
+import {
+  createChoiceParser,
+  repeatableFlag,
+  valueFlag,
+  booleanFlag,
+  type FlagValues,
+  createIntegerParser,
+} from './flags.ts';
 
 const FLAGS = {
   key: valueFlag('KEY', 'key for all records'),
   'key-separator': valueFlag('TEXT', 'separates key and value in each line, such as `:` or `\\t`'),
   header: repeatableFlag('NAME=VALUE', 'header for all records'),
-  partition: valueFlag('N', 'partition for all records', { parse: createIntegerParser(0), defaultDescription: 'chosen by key' }),
-  delimiter: valueFlag('TEXT', 'separates records; if it is empty, the whole input is one record', { default: '\\n' }),
-  text: booleanFlag('reads the input as a text file: UTF-8 or UTF-16, with any line ends; the records are UTF-8'),
+  partition: valueFlag('N', 'partition for all records', {
+    parse: createIntegerParser(0),
+    defaultDescription: 'chosen by key',
+  }),
+  delimiter: valueFlag('TEXT', 'separates records; if it is empty, the whole input is one record', {
+    default: '\\n',
+  }),
+  text: booleanFlag(
+    'reads the input as a text file: UTF-8 or UTF-16, with any line ends; the records are UTF-8',
+  ),
   compression: valueFlag('TYPE', '`none`, `gzip`, `snappy`, `lz4` or `zstd`', {
     parse: createChoiceParser(CODEC_NAMES),
     default: 'none',
   }),
-  acks: valueFlag('all|1|0', 'acknowledgement to wait for: all in-sync replicas, the leader, or none', { default: 'all' }),
+  acks: valueFlag(
+    'all|1|0',
+    'acknowledgement to wait for: all in-sync replicas, the leader, or none',
+    { default: 'all' },
+  ),
   ...FORMAT_FLAGS,
-  'key-schema': valueFlag('SUBJECT', 'encodes JSON keys by the latest schema of this subject, or by the schema with this id', {
-    defaultDescription: '`TOPIC-key`, if it exists',
+  'key-schema': valueFlag(
+    'SUBJECT',
+    'encodes JSON keys by the latest schema of this subject, or by the schema with this id',
+    {
+      defaultDescription: '`TOPIC-key`, if it exists',
+    },
+  ),
+  'value-schema': valueFlag('SUBJECT', 'the same for values', {
+    defaultDescription: '`TOPIC-value`, if it exists',
   }),
-  'value-schema': valueFlag('SUBJECT', 'the same for values', { defaultDescription: '`TOPIC-value`, if it exists' }),
-  message: valueFlag('NAME', 'Protobuf message of the value', { defaultDescription: 'the first one of the schema' }),
+  message: valueFlag('NAME', 'Protobuf message of the value', {
+    defaultDescription: 'the first one of the schema',
+  }),
   ...SCHEMA_FLAGS,
   json: booleanFlag('reads the output of `blumfeld consume --json`'),
   'from-decoded': booleanFlag(
     "with `--json`: encodes `decoded` by this cluster's schemas, instead of writing the bytes of a line",
   ),
-  now: booleanFlag('with `--json`: gives the records the present time, instead of the `timestamp` of their lines'),
+  now: booleanFlag(
+    'with `--json`: gives the records the present time, instead of the `timestamp` of their lines',
+  ),
 };
 
 /** With `--json`, the lines contain all parts of their records. */
@@ -55,18 +104,30 @@ const NON_JSON_FLAGS = ['key', 'key-separator', 'header'] as const;
 
 export const PRODUCE_COMMAND = defineClientCommand({
   usage: 'TOPIC [VALUE...]',
-  description: 'writes records to a topic of any Kafka cluster: each line of standard input, or each VALUE',
+  description:
+    'writes records to a topic of any Kafka cluster: each line of standard input, or each VALUE',
   flags: FLAGS,
   createAction(values, [topic, ...records]) {
     if (topic === undefined) throw new Error('Which topic? Write blumfeld produce TOPIC');
     const codec = CODEC_NAMES.indexOf(values.compression) as CompressionCodec;
     const acks = ACKS_BY_NAME[values.acks];
     if (acks === undefined) throw new Error(`--acks ${values.acks} is not one of all, 1, 0`);
-    const options: SenderOptions = { topic, partition: values.partition, codec, acks, isRoundRobin: true };
+    const options: SenderOptions = {
+      topic,
+      partition: values.partition,
+      codec,
+      acks,
+      isRoundRobin: true,
+    };
     const prefersDecoded = values['from-decoded'];
-    if (prefersDecoded && (!values.json || values.raw)) throw new Error('--from-decoded needs --json, and no --raw');
-    for (const flag of values.json ? NON_JSON_FLAGS : [])
-      if ((values[flag]?.length ?? 0) > 0) warn(`--${flag} has no effect with --json; write it into the lines`);
+    if (prefersDecoded && (!values.json || values.raw)) {
+      throw new Error('--from-decoded needs --json, and no --raw');
+    }
+    for (const flag of values.json ? NON_JSON_FLAGS : []) {
+      if ((values[flag]?.length ?? 0) > 0) {
+        warn(`--${flag} has no effect with --json; write it into the lines`);
+      }
+    }
     const createPlainParser = values.json ? undefined : createPlainParserFactory(values);
     const createRecordSchemas = createRecordSchemasFactory(values);
     const loadEncoders = createEncoderLoader(values, topic);
@@ -74,7 +135,9 @@ export const PRODUCE_COMMAND = defineClientCommand({
       const schemas = createRecordSchemas(session.client);
       const encoders = await loadEncoders(schemas);
       const [input, lineSplitter] =
-        records.length > 0 ? [[records.map((text) => Buffer.from(text))]] : openStdinInput(values, encoders);
+        records.length > 0
+          ? [[records.map((text) => Buffer.from(text))]]
+          : openStdinInput(values, encoders);
       if (createPlainParser !== undefined) {
         const parseRecord = createPlainParser(encoders);
         return produce(
@@ -85,11 +148,25 @@ export const PRODUCE_COMMAND = defineClientCommand({
           lineSplitter,
         );
       }
-      const jsonInput = new JsonInput({ topic, encoders, schemas, prefersDecoded, keepsTimestamps: !values.now });
+      const jsonInput = new JsonInput({
+        topic,
+        encoders,
+        schemas,
+        prefersDecoded,
+        keepsTimestamps: !values.now,
+      });
       const parseRecord: RecordParser = (rawRecord, lineNumber) =>
-        withErrorPrefix(`Line ${lineNumber}`, () => jsonInput.read(decodeUtf8Line(rawRecord), lineNumber));
+        withErrorPrefix(`Line ${lineNumber}`, () =>
+          jsonInput.read(decodeUtf8Line(rawRecord), lineNumber),
+        );
       const retentionAdvice = ['add --now to write the present time'];
-      return produce(session, { ...options, retentionAdvice }, parseRecord, jsonInput.withSchemaChecks(input), lineSplitter);
+      return produce(
+        session,
+        { ...options, retentionAdvice },
+        parseRecord,
+        jsonInput.withSchemaChecks(input),
+        lineSplitter,
+      );
     };
   },
 });
@@ -101,11 +178,18 @@ function openStdinInput(
   const delimiter = parseBackslashEscapes(values.delimiter);
   const format = values['value-format'];
   // An empty line is a text, but no other value.
-  const isJson = values.json || (encoders.value !== undefined && (format === undefined || !isText(format)));
-  if (!isJson && !values.text)
+  const isJson =
+    values.json || (encoders.value !== undefined && (format === undefined || !isText(format)));
+  if (!isJson && !values.text) {
     return [
-      splitByDelimiter(values.raw ? process.stdin : detectEncodingIssues(process.stdin, delimiter, warnAboutEncoding), delimiter),
+      splitByDelimiter(
+        values.raw
+          ? process.stdin
+          : detectEncodingIssues(process.stdin, delimiter, warnAboutEncoding),
+        delimiter,
+      ),
     ];
+  }
   const jsonKind = values.text ? 'json text' : 'json';
   const lineSplitter = new TextLineSplitter(delimiter, isJson ? jsonKind : 'text');
   return [lineSplitter.readStream(process.stdin), lineSplitter];
@@ -123,7 +207,8 @@ function withInputWarnings(
   parseRecord: RecordParser,
 ): RecordParser {
   // Only this format stores the white space around JSON.
-  let shouldWarnAboutCr = !values.raw && values['value-format']?.name === 'json' && values.delimiter !== '';
+  let shouldWarnAboutCr =
+    !values.raw && values['value-format']?.name === 'json' && values.delimiter !== '';
   const storesLinesVerbatim = !values.raw && encoders.value === undefined;
   let shouldWarnAboutEmptyLine = storesLinesVerbatim;
   return (rawRecord, lineNumber) => {
@@ -134,10 +219,15 @@ function withInputWarnings(
     }
     if (shouldWarnAboutEmptyLine && rawRecord.length === 0) {
       shouldWarnAboutEmptyLine = false;
-      warn(`Line ${lineNumber} is empty, and becomes a record with an empty value; remove it, or add --raw if that is intended`);
+      warn(
+        `Line ${lineNumber} is empty, and becomes a record with an empty value; remove it, or add --raw if that is intended`,
+      );
     }
-    if (lineNumber === 1 && storesLinesVerbatim && /^\s*[[{]\s*$/.test(rawRecord.toString()))
-      warn(`Line 1 begins JSON with several lines, and each line becomes a record; ${ONE_RECORD_PER_LINE_ADVICE}`);
+    if (lineNumber === 1 && storesLinesVerbatim && /^\s*[[{]\s*$/.test(rawRecord.toString())) {
+      warn(
+        `Line 1 begins JSON with several lines, and each line becomes a record; ${ONE_RECORD_PER_LINE_ADVICE}`,
+      );
+    }
     return parseRecord(rawRecord, lineNumber);
   };
 }
@@ -189,7 +279,9 @@ function createEncoderLoader(
     if (RECORD_PARTS.every((part) => formatEncoders[part] !== undefined)) return formatEncoders;
     const hasSchemaFlag = (values['key-schema'] ?? values['value-schema']) !== undefined;
     if (!hasSchemaFlag && (await schemas?.mayHaveSubjects(topic)) !== true) return formatEncoders;
-    const createSchemaEncoder = async (part: 'key' | 'value'): Promise<RecordPartEncoder | undefined> => {
+    const createSchemaEncoder = async (
+      part: 'key' | 'value',
+    ): Promise<RecordPartEncoder | undefined> => {
       const requestedSchema = values[`${part}-schema`];
       const subject = `${topic}-${part}`;
       const encoder = await schemas?.createEncoder(
@@ -197,25 +289,39 @@ function createEncoderLoader(
         subject,
         part === 'value' ? values.message : undefined,
       );
-      if (encoder === undefined && requestedSchema !== undefined)
+      if (encoder === undefined && requestedSchema !== undefined) {
         throw new Failure(`There is no schema ${requestedSchema}`, EXIT_CODE.missing);
+      }
       return encoder;
     };
-    const [key, value] = await Promise.all(RECORD_PARTS.map(async (part) => formatEncoders[part] ?? createSchemaEncoder(part)));
+    const [key, value] = await Promise.all(
+      RECORD_PARTS.map(async (part) => formatEncoders[part] ?? createSchemaEncoder(part)),
+    );
     return { key, value };
   };
 }
 
-function resolveFormat(values: FlagValues<typeof FLAGS>, part: 'key' | 'value'): DataFormat | undefined {
+function resolveFormat(
+  values: FlagValues<typeof FLAGS>,
+  part: 'key' | 'value',
+): DataFormat | undefined {
   const format = values[`${part}-format`];
   if (format === undefined) return undefined;
-  if (values[`${part}-schema`] !== undefined) throw new Error(`Use either --${part}-format or --${part}-schema`);
-  if (!canEncode(format) && !values.json)
-    throw new Error(`--${part}-format ${format.name} can only be read; name the schema's file, such as order.proto`);
+  if (values[`${part}-schema`] !== undefined) {
+    throw new Error(`Use either --${part}-format or --${part}-schema`);
+  }
+  if (!canEncode(format) && !values.json) {
+    throw new Error(
+      `--${part}-format ${format.name} can only be read; name the schema's file, such as order.proto`,
+    );
+  }
   const { message } = values;
   if (part === 'key' || message === undefined) return format;
-  if (format.name !== 'protobuf' || (format.message ?? message) !== message)
-    throw new Error(`--message ${message} contradicts --value-format; write --value-format FILE.proto#${message}`);
+  if (format.name !== 'protobuf' || (format.message ?? message) !== message) {
+    throw new Error(
+      `--message ${message} contradicts --value-format; write --value-format FILE.proto#${message}`,
+    );
+  }
   return { ...format, message };
 }
 
@@ -228,28 +334,43 @@ function withErrorPrefix<T>(prefix: string, action: () => T): T {
   }
 }
 
-function createPlainParserFactory(values: FlagValues<typeof FLAGS>): (encoders: KeyValueEncoders) => RecordParser {
+function createPlainParserFactory(
+  values: FlagValues<typeof FLAGS>,
+): (encoders: KeyValueEncoders) => RecordParser {
   const keyText = values.key;
   const separator = parseBackslashEscapes(values['key-separator'] ?? '');
   const headers = values.header.map((text): [Buffer, Buffer] => {
     const separatorIndex = text.indexOf('=');
     if (separatorIndex < 1) throw new Error(`--header ${text} has no value; write NAME=VALUE`);
-    return [Buffer.from(text.slice(0, separatorIndex)), Buffer.from(text.slice(separatorIndex + 1))];
+    return [
+      Buffer.from(text.slice(0, separatorIndex)),
+      Buffer.from(text.slice(separatorIndex + 1)),
+    ];
   });
   return (encoders) => {
     const encodePart = (part: 'key' | 'value', bytes: Buffer): Buffer => {
       const encoder = encoders[part];
       if (encoder?.encodeText !== undefined) return encoder.encodeText(decodeUtf8Line(bytes));
       // Data that begins with a zero byte has the id of its schema already.
-      return encoder === undefined || bytes[0] === 0 ? bytes : encoder.encodeJson(decodeUtf8Line(bytes));
+      return encoder === undefined || bytes[0] === 0
+        ? bytes
+        : encoder.encodeJson(decodeUtf8Line(bytes));
     };
     const defaultKey =
-      keyText === undefined ? null : withErrorPrefix(`The key ${keyText}`, () => encodePart('key', Buffer.from(keyText)));
+      keyText === undefined
+        ? null
+        : withErrorPrefix(`The key ${keyText}`, () => encodePart('key', Buffer.from(keyText)));
     return (rawRecord, lineNumber) => {
       const separatorIndex = separator.length === 0 ? -1 : rawRecord.indexOf(separator);
       return withErrorPrefix(`Line ${lineNumber}`, () => ({
-        key: separatorIndex < 0 ? defaultKey : encodePart('key', rawRecord.subarray(0, separatorIndex)),
-        value: encodePart('value', separatorIndex < 0 ? rawRecord : rawRecord.subarray(separatorIndex + separator.length)),
+        key:
+          separatorIndex < 0
+            ? defaultKey
+            : encodePart('key', rawRecord.subarray(0, separatorIndex)),
+        value: encodePart(
+          'value',
+          separatorIndex < 0 ? rawRecord : rawRecord.subarray(separatorIndex + separator.length),
+        ),
         headers,
         timestamp: undefined,
       }));

@@ -1,7 +1,13 @@
 /** Signals that end a command. */
 
-/** Calls `stop` on the first signal, for a clean shutdown. On the second signal, calls `beforeForcedExit` and exits immediately. */
-export function onShutdownSignals(stop: () => void, beforeForcedExit: () => void = () => undefined): void {
+/**
+ * Calls `stop` on the first signal, for a clean shutdown. On the second signal, calls
+ * `beforeForcedExit` and exits immediately.
+ */
+export function onShutdownSignals(
+  stop: () => void,
+  beforeForcedExit: () => void = () => undefined,
+): void {
   let signalCount = 0;
   const onSignal = (): void => {
     signalCount++;
@@ -13,8 +19,8 @@ export function onShutdownSignals(stop: () => void, beforeForcedExit: () => void
 }
 
 /**
- * Calls `stop` when standard input ends. If another program holds the other end of it as a pipe, that is at the latest when this
- * program ends, even if it is killed.
+ * Calls `stop` when standard input ends. If another program holds the other end of it as a pipe,
+ * that is at the latest when this program ends, even if it is killed.
  */
 export function onEndOfInput(stop: () => void): void {
   const { stdin } = process;

@@ -11,9 +11,18 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
 import { warn } from './client/output.ts';
-import { repeatableFlag, valueFlag, booleanFlag, type FlagValues, createIntegerParser } from './flags.ts';
+import {
+  repeatableFlag,
+  valueFlag,
+  booleanFlag,
+  type FlagValues,
+  createIntegerParser,
+} from './flags.ts';
 
-const CREATE_FLAG_DETAILS = { onlyForSubcommand: 'create', defaultDescription: "the broker's default" };
+const CREATE_FLAG_DETAILS = {
+  onlyForSubcommand: 'create',
+  defaultDescription: "the broker's default",
+};
 
 const FLAGS = {
   internal: booleanFlag('includes internal topics', { onlyForSubcommand: 'list' }),
@@ -21,24 +30,40 @@ const FLAGS = {
     ...CREATE_FLAG_DETAILS,
     parse: createIntegerParser(1, MAX_PARTITIONS),
   }),
-  replicas: valueFlag('N', 'replicas of each partition', { ...CREATE_FLAG_DETAILS, parse: createIntegerParser(1, MAX_REPLICAS) }),
-  config: repeatableFlag('NAME=VALUE', 'config of each topic', { ...CREATE_FLAG_DETAILS, parse: parseConfigEntry }),
+  replicas: valueFlag('N', 'replicas of each partition', {
+    ...CREATE_FLAG_DETAILS,
+    parse: createIntegerParser(1, MAX_REPLICAS),
+  }),
+  config: repeatableFlag('NAME=VALUE', 'config of each topic', {
+    ...CREATE_FLAG_DETAILS,
+    parse: parseConfigEntry,
+  }),
   'if-not-exists': booleanFlag('ignores topics that exist', { onlyForSubcommand: 'create' }),
   'if-exists': booleanFlag('ignores topics that do not exist', { onlyForSubcommand: 'delete' }),
 };
 
-/** These flags name a part of a topic. If `delete` ignored them, it would delete more than the user named. */
-const FLAGS_REJECTED_BY_DELETE: readonly (keyof typeof FLAGS)[] = ['partitions', 'replicas', 'config'];
+/**
+ * These flags name a part of a topic. If `delete` ignored them, it would delete more than the user
+ * named.
+ */
+const FLAGS_REJECTED_BY_DELETE: readonly (keyof typeof FLAGS)[] = [
+  'partitions',
+  'replicas',
+  'config',
+];
 
 export const TOPIC_COMMAND = defineClientCommand({
   choices: [['list', 'create', 'describe', 'delete']],
   usage: '[NAME...]',
   description: 'manages topics of any Kafka cluster',
   flags: FLAGS,
-  rejectsFlag: (subcommand, flag) => subcommand === 'delete' && FLAGS_REJECTED_BY_DELETE.includes(flag),
+  rejectsFlag: (subcommand, flag) =>
+    subcommand === 'delete' && FLAGS_REJECTED_BY_DELETE.includes(flag),
   mayBePartial: true,
   createAction(values, [subcommand, ...names]) {
-    if (subcommand === 'list' && names.length === 0) return (session) => printTopicList(session, values.internal);
+    if (subcommand === 'list' && names.length === 0) {
+      return (session) => printTopicList(session, values.internal);
+    }
     if (names.length === 0) throw new Error(`Which topic? Write blumfeld topic ${subcommand} NAME`);
     if (subcommand === 'create') return buildCreateAction(values, names);
     if (subcommand === 'delete') return (session) => runDelete(session, names, values['if-exists']);
@@ -47,7 +72,10 @@ export const TOPIC_COMMAND = defineClientCommand({
   },
 });
 
-async function printTopicList({ client, output, isJson }: CommandSession, includesInternal: boolean): Promise<void> {
+async function printTopicList(
+  { client, output, isJson }: CommandSession,
+  includesInternal: boolean,
+): Promise<void> {
   const rows = (await fetchTopics(client))
     .filter(({ isInternal }) => includesInternal || !isInternal)
     .map(({ name, partitions }) => ({
@@ -55,15 +83,20 @@ async function printTopicList({ client, output, isJson }: CommandSession, includ
       partitions: partitions.length,
       replicas: Math.max(0, ...partitions.map(({ replicaNodes }) => replicaNodes.length)),
     }));
-  if (isJson) for (const row of rows) await output.writeJson(row);
-  else
+  if (isJson) {
+    for (const row of rows) await output.writeJson(row);
+  } else {
     await output.writeTable(
       ['TOPIC', 'PARTITIONS', 'REPLICAS'],
       rows.map(({ topic, partitions, replicas }) => [topic, partitions, replicas]),
     );
+  }
 }
 
-function buildCreateAction(values: FlagValues<typeof FLAGS>, names: readonly string[]): CommandAction {
+function buildCreateAction(
+  values: FlagValues<typeof FLAGS>,
+  names: readonly string[],
+): CommandAction {
   const configs = Object.fromEntries(values.config);
   const { partitions, replicas: replicationFactor } = values;
   const topics = names.map((text) => {
@@ -76,10 +109,17 @@ function buildCreateAction(values: FlagValues<typeof FLAGS>, names: readonly str
     };
   });
   return async ({ client, output, isJson }) => {
-    for (const { name, errorCode, errorMessage, ...createdTopic } of await createTopics(topics, client)) {
+    for (const { name, errorCode, errorMessage, ...createdTopic } of await createTopics(
+      topics,
+      client,
+    )) {
       const exists = errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
-      if (!(exists && values['if-not-exists'])) throwOnErrorCode(`topic ${name}`, 'was not created', errorCode, errorMessage);
-      const sizeFields = exists ? {} : { partitions: createdTopic.numPartitions, replicas: createdTopic.replicationFactor };
+      if (!(exists && values['if-not-exists'])) {
+        throwOnErrorCode(`topic ${name}`, 'was not created', errorCode, errorMessage);
+      }
+      const sizeFields = exists
+        ? {}
+        : { partitions: createdTopic.numPartitions, replicas: createdTopic.replicationFactor };
       if (isJson) await output.writeJson({ topic: name, created: !exists, ...sizeFields });
       else await output.writeLine(exists ? `Topic ${name} exists` : `Created topic ${name}`);
     }
@@ -89,16 +129,29 @@ function buildCreateAction(values: FlagValues<typeof FLAGS>, names: readonly str
 /** Parses `name=value`. The value may be a secret, so an error shows only the name. */
 export function parseConfigEntry(text: string): [string, string] {
   const equalsIndex = text.indexOf('=');
-  if (equalsIndex < 1) throw new Error(`${equalsIndex < 0 ? text : 'A config'} has no value or no name; write NAME=VALUE`);
+  if (equalsIndex < 1) {
+    throw new Error(
+      `${equalsIndex < 0 ? text : 'A config'} has no value or no name; write NAME=VALUE`,
+    );
+  }
   return [text.slice(0, equalsIndex).trim(), text.slice(equalsIndex + 1)];
 }
 
-async function runDelete({ client, output, isJson }: CommandSession, names: readonly string[], ifExists: boolean): Promise<void> {
+async function runDelete(
+  { client, output, isJson }: CommandSession,
+  names: readonly string[],
+  ifExists: boolean,
+): Promise<void> {
   for (const { name, errorCode, errorMessage } of await deleteTopics(names, client)) {
     const isMissing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    if (!(isMissing && ifExists)) throwOnErrorCode(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
-    if (isJson) await output.writeJson({ topic: name, deleted: !isMissing });
-    else await output.writeLine(isMissing ? `Topic ${name} does not exist` : `Deleted topic ${name}`);
+    if (!(isMissing && ifExists)) {
+      throwOnErrorCode(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
+    }
+    if (isJson) {
+      await output.writeJson({ topic: name, deleted: !isMissing });
+    } else {
+      await output.writeLine(isMissing ? `Topic ${name} does not exist` : `Deleted topic ${name}`);
+    }
   }
 }
 
@@ -108,8 +161,11 @@ async function runDescribe(session: CommandSession, names: readonly string[]): P
     const configs = await fetchTopicOverrides(session, topic.name);
     const rows = await fetchPartitionRows(session, topic);
     const lostReplicas = await findLostReplicas(topic, client);
-    if (lostReplicas !== undefined)
-      warn(`${topic.name} has partitions without a leader. ${lostReplicas.reason}. ${lostReplicas.remedy}`);
+    if (lostReplicas !== undefined) {
+      warn(
+        `${topic.name} has partitions without a leader. ${lostReplicas.reason}. ${lostReplicas.remedy}`,
+      );
+    }
     if (isJson) {
       await output.writeJson({
         topic: topic.name,
@@ -124,7 +180,14 @@ async function runDescribe(session: CommandSession, names: readonly string[]): P
     await output.writeLine(`${topic.name}${configTexts.join('')}`);
     await output.writeTable(
       ['PARTITION', 'LEADER', 'REPLICAS', 'IN-SYNC', 'START', 'END'],
-      rows.map((row) => [row.partition, row.leader, row.replicas.join(','), row.inSync.join(','), row.start, row.end]),
+      rows.map((row) => [
+        row.partition,
+        row.leader,
+        row.replicas.join(','),
+        row.inSync.join(','),
+        row.start,
+        row.end,
+      ]),
     );
   }
 }
@@ -146,8 +209,13 @@ async function fetchPartitionRows({ client }: CommandSession, { name: topic, par
 }
 
 /** Configs that were set for the topic itself. */
-async function fetchTopicOverrides({ client }: CommandSession, name: string): Promise<Record<string, string | null>> {
+async function fetchTopicOverrides(
+  { client }: CommandSession,
+  name: string,
+): Promise<Record<string, string | null>> {
   const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, client);
-  const overrides = configs.filter(({ configSource }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG);
+  const overrides = configs.filter(
+    ({ configSource }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG,
+  );
   return Object.fromEntries(overrides.map((config) => [config.name, config.value]));
 }

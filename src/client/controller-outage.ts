@@ -1,9 +1,13 @@
 /**
- * Finds out why a request waits. A broker without an active controller holds requests until they time out, as in Apache Kafka,
- * and many responses have no error message. So the client asks with DescribeQuorum, which Blumfeld answers with the reason.
+ * Finds out why a request waits. A broker without an active controller holds requests until they
+ * time out, as in Apache Kafka, and many responses have no error message. So the client asks with
+ * DescribeQuorum, which Blumfeld answers with the reason.
  */
 import { escapeControlCharacters } from '../basics/control-characters.ts';
-import { MAY_TAKE_EFFECT_MESSAGE, NO_ACTIVE_CONTROLLER_MESSAGE } from '../wire/controller-outage.ts';
+import {
+  MAY_TAKE_EFFECT_MESSAGE,
+  NO_ACTIVE_CONTROLLER_MESSAGE,
+} from '../wire/controller-outage.ts';
 import { type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { FORWARDABLE } from '../wire/generated/release.ts';
@@ -14,14 +18,22 @@ import type { PortNotices } from '../world/network.ts';
 import type { Channel } from './connections/channel.ts';
 import { ConnectionFailure, CONNECTION_REFUSED_REASON } from './connections/connection-failure.ts';
 
-const DESCRIBE_QUORUM_REQUEST = { topics: [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }] };
+const DESCRIBE_QUORUM_REQUEST = {
+  topics: [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }],
+};
 
 const QUORUM_PROBE_INTERVAL_MS = 1000;
 
-/** A broker gets producer ids from the controller, and lets it create the topics of the coordinators. */
+/**
+ * A broker gets producer ids from the controller, and lets it create the topics of the
+ * coordinators.
+ */
 const CONTROLLER_DEPENDENT_APIS: readonly ApiName[] = ['initProducerId', 'findCoordinator'];
 
-/** Settles like `pendingResponse`, or rejects as soon as the broker reports an outage. `getProbeChannel` must not be the one that `pendingResponse` uses. */
+/**
+ * Settles like `pendingResponse`, or rejects as soon as the broker reports an outage.
+ * `getProbeChannel` must not be the one that `pendingResponse` uses.
+ */
 export function rejectOnControllerOutage<T>(
   name: ApiName,
   pendingResponse: Promise<T>,
@@ -36,12 +48,20 @@ export function rejectOnControllerOutage<T>(
     const probeQuorum = async (): Promise<void> => {
       const response = await getProbeChannel().request('describeQuorum', DESCRIBE_QUORUM_REQUEST);
       // Without an error code, the refusal is not retried.
-      if (response.errorMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE))
-        reject(new Refusal('unavailable', `The broker on ${getProbeChannel().name} has ${response.errorMessage}${caveat}`));
-      else if (response.errorCode === ErrorCode.NONE && !isSettled) timer = scheduleProbe();
+      if (response.errorMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE)) {
+        reject(
+          new Refusal(
+            'unavailable',
+            `The broker on ${getProbeChannel().name} has ${response.errorMessage}${caveat}`,
+          ),
+        );
+      } else if (response.errorCode === ErrorCode.NONE && !isSettled) {
+        timer = scheduleProbe();
+      }
     };
     // If the question fails, the request waits for its own timeout.
-    const scheduleProbe = () => clock.after(QUORUM_PROBE_INTERVAL_MS, () => void probeQuorum().catch(() => undefined));
+    const scheduleProbe = () =>
+      clock.after(QUORUM_PROBE_INTERVAL_MS, () => void probeQuorum().catch(() => undefined));
     let timer = scheduleProbe();
     void pendingResponse.then(resolve, reject).finally(() => {
       isSettled = true;
@@ -50,16 +70,23 @@ export function rejectOnControllerOutage<T>(
   });
 }
 
-/** A starting node refuses connections like a machine without a broker. Only the notice of its port tells them apart. */
+/**
+ * A starting node refuses connections like a machine without a broker. Only the notice of its port
+ * tells them apart.
+ */
 export async function explainConnectionRefused(
   failure: ConnectionFailure,
   { name, address }: Channel<ApiName>,
   notices: PortNotices | undefined,
 ): Promise<ConnectionFailure> {
-  const notice = failure.reason.includes(CONNECTION_REFUSED_REASON) ? await notices?.read(address.host, address.port) : undefined;
+  const notice = failure.reason.includes(CONNECTION_REFUSED_REASON)
+    ? await notices?.read(address.host, address.port)
+    : undefined;
   if (notice === undefined) return failure;
   return new ConnectionFailure(
     name,
-    notice === '' ? 'it is still starting' : `it is still starting: ${escapeControlCharacters(notice)}`,
+    notice === ''
+      ? 'it is still starting'
+      : `it is still starting: ${escapeControlCharacters(notice)}`,
   );
 }

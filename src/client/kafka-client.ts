@@ -1,4 +1,7 @@
-/** A client for any Kafka cluster over TCP. It finds the broker for each request, and has a channel for each lane. */
+/**
+ * A client for any Kafka cluster over TCP. It finds the broker for each request, and has a channel
+ * for each lane.
+ */
 import { type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
@@ -13,7 +16,14 @@ import { ConnectionFailure, AUTH_REJECTED_ERROR_CODE } from './connections/conne
 import { OutageReporter } from './connections/outages.ts';
 import type { ApiVersionRanges } from './connections/versions.ts';
 import { explainConnectionRefused, rejectOnControllerOutage } from './controller-outage.ts';
-import { type ApiResponse, type ApiRequest, type Kafka, NotSent, type RequestOptions, capApiVersion } from './kafka.ts';
+import {
+  type ApiResponse,
+  type ApiRequest,
+  type Kafka,
+  NotSent,
+  type RequestOptions,
+  capApiVersion,
+} from './kafka.ts';
 import { METADATA_MAX_AGE_MS } from './metadata.ts';
 import { type LeaderResponse, retryUntilLeaderReady } from './new-leader.ts';
 import { throwOnErrorCode } from './refused.ts';
@@ -21,7 +31,10 @@ import { isRetriable, RetryBackoff } from './retries.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 
 export interface ClientConfig
-  extends Pick<ChannelOptions, 'clientId' | 'requestTimeoutMs' | 'connectTimeoutMs' | 'maxIdleMs' | 'login' | 'tls'> {
+  extends Pick<
+    ChannelOptions,
+    'clientId' | 'requestTimeoutMs' | 'connectTimeoutMs' | 'maxIdleMs' | 'login' | 'tls'
+  > {
   readonly brokers: readonly Address[];
   /** How long to retry while a broker is not ready for a request. */
   readonly timeoutMs: number;
@@ -50,12 +63,22 @@ export type ResponseHook = <N extends ApiName>(
   response: ApiResponse<N>,
 ) => Promise<void>;
 
-/** Brokers reject ApiVersions requests without a name. The name `blumfeld` is reserved for the nodes of a cluster. */
-export const CLIENT_SOFTWARE = { clientSoftwareName: 'blumfeld-client', clientSoftwareVersion: '1' };
+/**
+ * Brokers reject ApiVersions requests without a name. The name `blumfeld` is reserved for the nodes
+ * of a cluster.
+ */
+export const CLIENT_SOFTWARE = {
+  clientSoftwareName: 'blumfeld-client',
+  clientSoftwareVersion: '1',
+};
+
 const CLIENT_ROLE = { apis: APIS, software: CLIENT_SOFTWARE, isClient: true };
 
 /** The coordinator has moved, or is being elected. */
-const COORDINATOR_MOVED_ERRORS: readonly number[] = [ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR];
+const COORDINATOR_MOVED_ERRORS: readonly number[] = [
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.NOT_COORDINATOR,
+];
 
 const STALE_METADATA_ERRORS: readonly number[] = [
   ...COORDINATOR_MOVED_ERRORS,
@@ -66,13 +89,16 @@ const STALE_METADATA_ERRORS: readonly number[] = [
   ErrorCode.NOT_CONTROLLER,
   ErrorCode.REQUEST_TIMED_OUT,
 ];
-const isSignOfStaleMetadata = (errorCode: number): boolean => STALE_METADATA_ERRORS.includes(errorCode);
+
+const isSignOfStaleMetadata = (errorCode: number): boolean =>
+  STALE_METADATA_ERRORS.includes(errorCode);
 
 /** The default of reconnect.backoff.ms. */
 const RECONNECT_BACKOFF_MS = 50;
 
 /** These requests change nothing, so they can be repeated after a lost connection. */
-const READ_ONLY_API_PATTERN = /^(?:metadata$|apiVersions$|findCoordinator$|offsetFetch$|describe|list)|Describe$/;
+const READ_ONLY_API_PATTERN =
+  /^(?:metadata$|apiVersions$|findCoordinator$|offsetFetch$|describe|list)|Describe$/;
 
 type ClusterMetadata = ApiResponse<'metadata'>;
 type ClientChannel = Channel<ApiName>;
@@ -90,7 +116,9 @@ export class KafkaClient implements Kafka {
   /** The searches for brokers that are in progress, by node id and lane. */
   readonly #pendingBrokerLookups = new Map<string, Promise<ClientChannel>>();
   readonly #coordinatorByGroupId = new Map<string, Address>();
-  /** Requests for any broker go to the address that has been without doubts for the longest time. */
+  /**
+   * Requests for any broker go to the address that has been without doubts for the longest time.
+   */
   readonly #suspectAddresses = new Set<string>();
   readonly #closeController = new AbortController();
   #cluster: ClusterMetadata | undefined;
@@ -99,7 +127,11 @@ export class KafkaClient implements Kafka {
   #isLoginRequirementMet: boolean;
   #hasFoundCoordinator = false;
 
-  constructor(config: ClientConfig, { network, clock, random, warn }: ClientWorld, onResponse?: ResponseHook) {
+  constructor(
+    config: ClientConfig,
+    { network, clock, random, warn }: ClientWorld,
+    onResponse?: ResponseHook,
+  ) {
     this.#onResponse = onResponse;
     this.config = config;
     this.clock = clock;
@@ -107,11 +139,17 @@ export class KafkaClient implements Kafka {
     this.backoff = config.backoff;
     this.#network = network;
     this.#outageReporter =
-      warn && new OutageReporter(clock, (address, reason) => warn(formatOutageMessage(config, address, reason)));
+      warn &&
+      new OutageReporter(clock, (address, reason) =>
+        warn(formatOutageMessage(config, address, reason)),
+      );
     this.#isLoginRequirementMet = config.login !== undefined;
   }
 
-  readonly sendToAnyBroker = async <N extends ApiName>(name: N, request: ApiRequest<N>): Promise<ApiResponse<N>> => {
+  readonly sendToAnyBroker = async <N extends ApiName>(
+    name: N,
+    request: ApiRequest<N>,
+  ): Promise<ApiResponse<N>> => {
     const response = await this.#withAnyBroker(READ_ONLY_API_PATTERN.test(name), (channel) =>
       this.#request(channel, name, request),
     );
@@ -127,7 +165,9 @@ export class KafkaClient implements Kafka {
   ): Promise<ApiResponse<N>> {
     if (options.awaitsLeader === true) {
       const sendOnce = () =>
-        this.sendToBroker(nodeId, name, request, { ...options, awaitsLeader: false }) as Promise<ApiResponse<N> & LeaderResponse>;
+        this.sendToBroker(nodeId, name, request, { ...options, awaitsLeader: false }) as Promise<
+          ApiResponse<N> & LeaderResponse
+        >;
       return retryUntilLeaderReady(this, nodeId, sendOnce);
     }
     let isSent = false;
@@ -143,10 +183,15 @@ export class KafkaClient implements Kafka {
       }
     };
     const findAndSend = (): Promise<ApiResponse<N>> =>
-      withAbortSignal(this.#findBrokerChannel(nodeId, options.connectionKey).then(send), options.signal);
+      withAbortSignal(
+        this.#findBrokerChannel(nodeId, options.connectionKey).then(send),
+        options.signal,
+      );
     try {
       return await findAndSend().catch((error: unknown) => {
-        if (isSent && isConnectionLost(error) && READ_ONLY_API_PATTERN.test(name)) return findAndSend();
+        if (isSent && isConnectionLost(error) && READ_ONLY_API_PATTERN.test(name)) {
+          return findAndSend();
+        }
         throw error;
       });
     } catch (error) {
@@ -157,14 +202,21 @@ export class KafkaClient implements Kafka {
     }
   }
 
-  readonly sendToController = async <N extends ApiName>(name: N, request: ApiRequest<N>): Promise<ApiResponse<N>> => {
+  readonly sendToController = async <N extends ApiName>(
+    name: N,
+    request: ApiRequest<N>,
+  ): Promise<ApiResponse<N>> => {
     const sendWithMetadata = async (cluster: ClusterMetadata): Promise<ApiResponse<N>> =>
-      cluster.controllerId < 0 ? this.sendToAnyBroker(name, request) : this.sendToBroker(cluster.controllerId, name, request);
-    const response = await sendWithMetadata(await this.getClusterMetadata()).catch((error: unknown) => {
-      // The next request has to look for the controller again.
-      this.#metadataExpiresAtMs = Number.NEGATIVE_INFINITY;
-      throw error;
-    });
+      cluster.controllerId < 0
+        ? this.sendToAnyBroker(name, request)
+        : this.sendToBroker(cluster.controllerId, name, request);
+    const response = await sendWithMetadata(await this.getClusterMetadata()).catch(
+      (error: unknown) => {
+        // The next request has to look for the controller again.
+        this.#metadataExpiresAtMs = Number.NEGATIVE_INFINITY;
+        throw error;
+      },
+    );
     return collectErrorCodes(response).includes(ErrorCode.NOT_CONTROLLER)
       ? sendWithMetadata(await this.#refreshMetadata())
       : response;
@@ -174,7 +226,10 @@ export class KafkaClient implements Kafka {
     return (await this.getClusterMetadata()).brokers.map(({ nodeId }) => nodeId);
   }
 
-  /** Retries while the coordinator is loading, moving or unreachable. Does not repeat a change whose response is lost. */
+  /**
+   * Retries while the coordinator is loading, moving or unreachable. Does not repeat a change whose
+   * response is lost.
+   */
   async sendToCoordinator<N extends ApiName>(
     groupId: string,
     name: N,
@@ -198,12 +253,19 @@ export class KafkaClient implements Kafka {
         const hasMoved = errors.some((errorCode) => COORDINATOR_MOVED_ERRORS.includes(errorCode));
         if (hasMoved) this.#coordinatorByGroupId.delete(groupId);
         if (errors.some(isSignOfStaleMetadata)) this.markMetadataSuspect();
-        if (retries.isExpired || !(hasMoved || errors.includes(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))) return response;
+        if (
+          retries.isExpired ||
+          !(hasMoved || errors.includes(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))
+        ) {
+          return response;
+        }
       } catch (error) {
         if (!(error instanceof ConnectionFailure)) throw error;
         this.#coordinatorByGroupId.delete(groupId);
         this.markMetadataSuspect(channel);
-        if (!isRepeatable || !isRetriable(error.errorCode) || retries.isExpired) throw toClientError(error);
+        if (!isRepeatable || !isRetriable(error.errorCode) || retries.isExpired) {
+          throw toClientError(error);
+        }
       }
     }
   }
@@ -222,8 +284,8 @@ export class KafkaClient implements Kafka {
   }
 
   /**
-   * Returns the brokers and the controller, without topics. Refreshes the list after a while, because brokers are added, removed
-   * and moved.
+   * Returns the brokers and the controller, without topics. Refreshes the list after a while,
+   * because brokers are added, removed and moved.
    */
   async getClusterMetadata(): Promise<ClusterMetadata> {
     return this.#cluster === undefined || this.clock.monotonic() > this.#metadataExpiresAtMs
@@ -232,13 +294,16 @@ export class KafkaClient implements Kafka {
   }
 
   async #refreshMetadata(): Promise<ClusterMetadata> {
-    return this.#cacheMetadata(await this.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false }));
+    return this.#cacheMetadata(
+      await this.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false }),
+    );
   }
 
   /** Every response with metadata names all brokers. */
   #cacheMetadata(response: ClusterMetadata): ClusterMetadata {
     this.#cluster = { ...response, topics: [] };
-    this.#metadataExpiresAtMs = this.clock.monotonic() + (this.config.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS);
+    this.#metadataExpiresAtMs =
+      this.clock.monotonic() + (this.config.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS);
     return this.#cluster;
   }
 
@@ -249,7 +314,9 @@ export class KafkaClient implements Kafka {
 
   /** Returns the API versions that a broker supports. Default: any broker. */
   async getApiVersions(broker?: Address): Promise<ApiVersionRanges> {
-    if (broker === undefined) return this.#withAnyBroker(true, (channel) => channel.getApiVersions());
+    if (broker === undefined) {
+      return this.#withAnyBroker(true, (channel) => channel.getApiVersions());
+    }
     try {
       return await this.#getChannel(broker).getApiVersions();
     } catch (error) {
@@ -259,7 +326,9 @@ export class KafkaClient implements Kafka {
 
   /** For callers that leave out the brokers that do not answer, instead of retrying. */
   warnAboutUnreachableBrokers(): void {
-    for (const broker of this.#cluster?.brokers ?? []) this.#outageReporter?.reportNow(formatHostAndPort(broker));
+    for (const broker of this.#cluster?.brokers ?? []) {
+      this.#outageReporter?.reportNow(formatHostAndPort(broker));
+    }
   }
 
   /** Pending and later requests fail, with an error that is not retriable. */
@@ -272,7 +341,8 @@ export class KafkaClient implements Kafka {
     const key = `${host}:${port} ${connectionKey}`;
     const cachedChannel = this.#channels.get(key);
     if (cachedChannel !== undefined) return cachedChannel;
-    const { reconnectBackoffMs: backoffMs = RECONNECT_BACKOFF_MS, apis = CLIENT_ROLE.apis } = this.config;
+    const { reconnectBackoffMs: backoffMs = RECONNECT_BACKOFF_MS, apis = CLIENT_ROLE.apis } =
+      this.config;
     const options = {
       ...this.config,
       network: this.#network,
@@ -280,21 +350,28 @@ export class KafkaClient implements Kafka {
       backoffMs,
       outageReporter: this.#outageReporter,
     };
-    const channel = new Channel<ApiName>({ ...options, address: { host, port } }, { ...CLIENT_ROLE, apis });
+    const channel = new Channel<ApiName>(
+      { ...options, address: { host, port } },
+      { ...CLIENT_ROLE, apis },
+    );
     if (this.#closeController.signal.aborted) channel.close();
     this.#channels.set(key, channel);
     return channel;
   }
 
   /** Tries the bootstrap servers, and then the other brokers, until one of them responds. */
-  async #withAnyBroker<T>(isRepeatable: boolean, action: (channel: ClientChannel) => Promise<T>): Promise<T> {
+  async #withAnyBroker<T>(
+    isRepeatable: boolean,
+    action: (channel: ClientChannel) => Promise<T>,
+  ): Promise<T> {
     const { brokers, unreachableTimeoutMs = 0, timeoutMs } = this.config;
     const connectRetries = new RetryBackoff(this, unreachableTimeoutMs);
     const requestRetries = new RetryBackoff(this, timeoutMs);
     for (; ; await this.#pause(connectRetries)) {
       const failures = new Map<ClientChannel, ConnectionFailure>();
       for (const channel of this.#listCandidateChannels()) {
-        // Only a lost connection gets a second attempt, because the broker may have closed it while it was idle.
+        // Only a lost connection gets a second attempt, because the broker may have closed it while
+        // it was idle.
         if (failures.has(channel) && !isConnectionLost(failures.get(channel))) continue;
         let isSent = false;
         try {
@@ -304,16 +381,24 @@ export class KafkaClient implements Kafka {
         } catch (error) {
           if (!(error instanceof ConnectionFailure)) throw error;
           this.#markSuspect(channel);
-          const isFinal = isSent && (!isRepeatable || !isRetriable(error.errorCode) || requestRetries.isExpired);
+          const isFinal =
+            isSent && (!isRepeatable || !isRetriable(error.errorCode) || requestRetries.isExpired);
           if (isFinal || error.errorCode === AUTH_REJECTED_ERROR_CODE) throw toClientError(error);
           failures.set(channel, error);
         }
       }
-      if (!connectRetries.isExpired && [...failures.values()].some(({ errorCode }) => isRetriable(errorCode))) continue;
+      if (
+        !connectRetries.isExpired &&
+        [...failures.values()].some(({ errorCode }) => isRetriable(errorCode))
+      ) {
+        continue;
+      }
       const causes = brokers.map(async (address) => {
         const channel = this.#getChannel(address);
         const failure = failures.get(channel);
-        return failure === undefined ? [] : explainConnectionRefused(failure, channel, this.#network.notices);
+        return failure === undefined
+          ? []
+          : explainConnectionRefused(failure, channel, this.#network.notices);
       });
       throw createUnavailableError((await Promise.all(causes)).flat());
     }
@@ -342,9 +427,11 @@ export class KafkaClient implements Kafka {
   /** Ends early when the client is closed. */
   async #pause(retries: RetryBackoff, signal?: AbortSignal): Promise<void> {
     const { promise: pauseEnded, end: endPause } = startDelay(this.clock, retries.nextPauseMs());
-    await withAbortSignal(withAbortSignal(pauseEnded, signal, endPause), this.#closeController.signal, endPause).catch(
-      () => undefined,
-    );
+    await withAbortSignal(
+      withAbortSignal(pauseEnded, signal, endPause),
+      this.#closeController.signal,
+      endPause,
+    ).catch(() => undefined);
   }
 
   /** Concurrent requests share one search, which keeps them in order. */
@@ -359,7 +446,10 @@ export class KafkaClient implements Kafka {
     return lookup;
   }
 
-  /** Refreshes the list of brokers if the broker is not in it or does not respond, because the broker may have a new address. */
+  /**
+   * Refreshes the list of brokers if the broker is not in it or does not respond, because the
+   * broker may have a new address.
+   */
   async #connectToBroker(nodeId: number, connectionKey: string): Promise<ClientChannel> {
     const findChannel = (cluster: ClusterMetadata | undefined): ClientChannel | undefined => {
       const address = cluster?.brokers.find((broker) => broker.nodeId === nodeId);
@@ -371,14 +461,19 @@ export class KafkaClient implements Kafka {
       await cachedChannel?.getApiVersions();
       if (cachedChannel !== undefined) return cachedChannel;
     } catch (error) {
-      if (!(error instanceof ConnectionFailure) || error.errorCode === AUTH_REJECTED_ERROR_CODE) throw error;
+      if (!(error instanceof ConnectionFailure) || error.errorCode === AUTH_REJECTED_ERROR_CODE) {
+        throw error;
+      }
       failure = error;
       this.markMetadataSuspect(cachedChannel);
     }
     const refreshedChannel = findChannel(await this.#refreshMetadata());
     if (refreshedChannel === undefined) {
       const error = { what: `broker ${nodeId}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
-      throw failure ?? new Refusal('missing', `Broker ${nodeId} does not exist, or is not running`, error);
+      throw (
+        failure ??
+        new Refusal('missing', `Broker ${nodeId} does not exist, or is not running`, error)
+      );
     }
     if (refreshedChannel === cachedChannel && failure !== undefined) throw failure;
     await refreshedChannel.getApiVersions();
@@ -391,32 +486,55 @@ export class KafkaClient implements Kafka {
     request: ApiRequest<N>,
     options: RequestOptions = {},
   ): Promise<ApiResponse<N>> {
-    const { brokerWaitMs = 0, signal, highestVersion = capApiVersion(name, APIS[name].maxVersion) } = options;
-    const timeout = brokerWaitMs > 0 ? { timeoutMs: this.config.requestTimeoutMs + brokerWaitMs } : {};
+    const {
+      brokerWaitMs = 0,
+      signal,
+      highestVersion = capApiVersion(name, APIS[name].maxVersion),
+    } = options;
+    const timeout =
+      brokerWaitMs > 0 ? { timeoutMs: this.config.requestTimeoutMs + brokerWaitMs } : {};
     try {
-      const pendingResponse = channel.request(name, request, { highestVersion, signal, ...timeout });
-      // Only the first group of a cluster needs the controller. A running member must not end because its request is slow.
+      const pendingResponse = channel.request(name, request, {
+        highestVersion,
+        signal,
+        ...timeout,
+      });
+      // Only the first group of a cluster needs the controller. A running member must not end
+      // because its request is slow.
       const response = await (name === 'findCoordinator' && this.#hasFoundCoordinator
         ? pendingResponse
-        : rejectOnControllerOutage(name, pendingResponse, () => this.#getChannel(channel.address, 'quorum'), this.clock));
+        : rejectOnControllerOutage(
+            name,
+            pendingResponse,
+            () => this.#getChannel(channel.address, 'quorum'),
+            this.clock,
+          ));
       if (name !== 'apiVersions') this.#isLoginRequirementMet = true;
       if (this.#onResponse !== undefined) await this.#onResponse(this, name, request, response);
       return response;
     } catch (error) {
-      if (error instanceof ConnectionFailure && error.errorCode === ErrorCode.UNSUPPORTED_VERSION)
-        throw new Refusal('conflict', `This release of Kafka does not support ${APIS[name].name} requests`);
-      if (!this.#isLoginRequirementMet && isConnectionLost(error)) await this.#assertLoginNotRequired(channel.address);
+      if (error instanceof ConnectionFailure && error.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
+        throw new Refusal(
+          'conflict',
+          `This release of Kafka does not support ${APIS[name].name} requests`,
+        );
+      }
+      if (!this.#isLoginRequirementMet && isConnectionLost(error)) {
+        await this.#assertLoginNotRequired(channel.address);
+      }
       throw error;
     }
   }
 
   /**
-   * A listener with SASL closes the connection of a client that does not authenticate, without a reason. Its response to a
-   * handshake tells this case from a lost connection.
+   * A listener with SASL closes the connection of a client that does not authenticate, without a
+   * reason. Its response to a handshake tells this case from a lost connection.
    */
   async #assertLoginNotRequired(address: Address): Promise<void> {
     const channel = this.#getChannel(address, 'handshake');
-    const response = await channel.request('saslHandshake', { mechanism: '' }).catch(() => undefined);
+    const response = await channel
+      .request('saslHandshake', { mechanism: '' })
+      .catch(() => undefined);
     channel.disconnect();
     if (response?.errorCode !== ErrorCode.UNSUPPORTED_SASL_MECHANISM) return;
     const protocol = this.config.tls === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL';
@@ -441,10 +559,13 @@ const isConnectionLost = (error: unknown): boolean =>
 /** Returns all error codes in a response, which may have one for each group or partition. */
 function collectErrorCodes(response: unknown): readonly number[] {
   if (typeof response !== 'object' || response === null || ArrayBuffer.isView(response)) return [];
-  return Object.entries(response).flatMap(([name, value]) => (name === 'errorCode' ? [Number(value)] : collectErrorCodes(value)));
+  return Object.entries(response).flatMap(([name, value]) =>
+    name === 'errorCode' ? [Number(value)] : collectErrorCodes(value),
+  );
 }
 
-const toClientError = (error: unknown): unknown => (error instanceof ConnectionFailure ? createUnavailableError([error]) : error);
+const toClientError = (error: unknown): unknown =>
+  error instanceof ConnectionFailure ? createUnavailableError([error]) : error;
 
 /** The error is retriable if one of the failures is. */
 function createUnavailableError(failures: readonly ConnectionFailure[]): Refusal {
@@ -453,6 +574,8 @@ function createUnavailableError(failures: readonly ConnectionFailure[]): Refusal
   const errorCodes = failures.map(({ errorCode }) => errorCode);
   const errorCode = errorCodes.find(isRetriable) ?? errorCodes[0] ?? ErrorCode.NETWORK_EXCEPTION;
   const message =
-    errorCode === AUTH_REJECTED_ERROR_CODE ? `${addresses} rejected this client` : `No Kafka broker answers on ${addresses}`;
+    errorCode === AUTH_REJECTED_ERROR_CODE
+      ? `${addresses} rejected this client`
+      : `No Kafka broker answers on ${addresses}`;
   return new Refusal('unavailable', `${message}: ${reasons}`, { what: addresses, errorCode });
 }

@@ -1,7 +1,7 @@
 /**
- * The interface through which clients send requests. `kafka-client.ts` implements it for any cluster over TCP, and
- * `lab/own-broker.ts` for the broker of this process, without a connection. Both use the same API versions, so callers need not
- * distinguish them.
+ * The interface through which clients send requests. `kafka-client.ts` implements it for any
+ * cluster over TCP, and `lab/own-broker.ts` for the broker of this process, without a connection.
+ * Both use the same API versions, so callers need not distinguish them.
  */
 import type { ApiName, ApiTypes } from '../wire/generated/apis.ts';
 import { Refusal } from '../wire/refusal.ts';
@@ -18,24 +18,36 @@ export type ApiRequest<N extends ApiName> = ApiTypes[N]['requestDraft'];
 export type ApiResponse<N extends ApiName> = ApiTypes[N]['response'];
 
 /** Sends a request. Protocol errors are part of the response. */
-export type SendRequest = <N extends ApiName>(name: N, request: ApiRequest<N>) => Promise<ApiResponse<N>>;
+export type SendRequest = <N extends ApiName>(
+  name: N,
+  request: ApiRequest<N>,
+) => Promise<ApiResponse<N>>;
 
-/** `Kafka.broker` rejects with this if it could not connect, so that the broker has certainly not got the request. */
+/**
+ * `Kafka.broker` rejects with this if it could not connect, so that the broker has certainly not
+ * got the request.
+ */
 export class NotSent extends Refusal {}
 
 export interface RequestOptions {
-  /** How long the broker may hold the request, as it does with Fetch and JoinGroup. The request timeout grows by this time. */
+  /**
+   * How long the broker may hold the request, as it does with Fetch and JoinGroup. The request
+   * timeout grows by this time.
+   */
   readonly brokerWaitMs?: number;
   /**
-   * Requests with a lane have their own connection to the broker. Brokers respond in order, so a request that waits would delay
-   * all others on its connection.
+   * Requests with a lane have their own connection to the broker. Brokers respond in order, so a
+   * request that waits would delay all others on its connection.
    */
   readonly connectionKey?: string;
   /** Rejects the request at once. The broker may still process it. */
   readonly signal?: AbortSignal;
   /** Replaces the limit of `capApiVersion`, for a request that has topic ids as well as names. */
   readonly highestVersion?: number;
-  /** For ListOffsets, DeleteRecords, and Produce with one batch: repeats the request while a new leader is not ready. */
+  /**
+   * For ListOffsets, DeleteRecords, and Produce with one batch: repeats the request while a new
+   * leader is not ready.
+   */
   readonly awaitsLeader?: boolean | undefined;
 }
 
@@ -47,8 +59,9 @@ export interface Kafka {
   /** Sends a request to the controller. */
   readonly sendToController: SendRequest;
   /**
-   * Sends a request once to one broker, such as the leader of a partition. Each lane sends in the order of the calls.
-   * Rejects with a Refusal if the broker is unavailable; `isTransient` tells whether another attempt can succeed.
+   * Sends a request once to one broker, such as the leader of a partition. Each lane sends in the
+   * order of the calls. Rejects with a Refusal if the broker is unavailable; `isTransient` tells
+   * whether another attempt can succeed.
    */
   sendToBroker<N extends ApiName>(
     nodeId: number,
@@ -56,7 +69,10 @@ export interface Kafka {
     request: ApiRequest<N>,
     options?: RequestOptions,
   ): Promise<ApiResponse<N>>;
-  /** Sends a request to the coordinator of a group. Rejects with a Refusal if the coordinator is unavailable. */
+  /**
+   * Sends a request to the coordinator of a group. Rejects with a Refusal if the coordinator is
+   * unavailable.
+   */
   sendToCoordinator<N extends ApiName>(
     groupId: string,
     name: N,
@@ -64,15 +80,20 @@ export interface Kafka {
     options?: RequestOptions,
   ): Promise<ApiResponse<N>>;
   /**
-   * The ids of the brokers to ask for data that is spread over all brokers, such as groups or log directories. Within a broker's
-   * process, this is only the broker itself, because the control interface runs the operation on every broker and merges the
-   * results.
+   * The ids of the brokers to ask for data that is spread over all brokers, such as groups or log
+   * directories. Within a broker's process, this is only the broker itself, because the control
+   * interface runs the operation on every broker and merges the results.
    */
   listBrokerIds(): Promise<readonly number[]>;
-  /** Sends the next requests of `sendToAnyBroker` to another broker, because an isolated broker stays out of date. */
+  /**
+   * Sends the next requests of `sendToAnyBroker` to another broker, because an isolated broker
+   * stays out of date.
+   */
   markMetadataSuspect?(): void;
   /** `retry.backoff.ms` and `retry.backoff.max.ms`. */
-  readonly backoff?: { readonly initialMs: number | undefined; readonly maxMs: number | undefined } | undefined;
+  readonly backoff?:
+    | { readonly initialMs: number | undefined; readonly maxMs: number | undefined }
+    | undefined;
   /** Limits the bytes of records that are read. Undefined: no limit. */
   readonly readRate?: ReadRateLimiter;
   /** Whether the brokers support this API in at least the given version. */
@@ -80,8 +101,8 @@ export interface Kafka {
 }
 
 /**
- * The highest API versions to use. Later versions use topic ids, or several groups in one request, which not all releases
- * support.
+ * The highest API versions to use. Later versions use topic ids, or several groups in one request,
+ * which not all releases support.
  */
 const MAX_VERSION_BY_API: { readonly [N in ApiName]?: number } = {
   produce: 12,

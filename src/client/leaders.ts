@@ -1,12 +1,14 @@
 /**
- * Tells stale metadata from a topic that was created again, for readers and writers. Source: Java's Metadata.
+ * Tells stale metadata from a topic that was created again, for readers and writers. Source: Java's
+ * Metadata.
  *
- * A broker that is cut off from the controller keeps telling former leaders and former topics. So a client believes in a new
- * topic only if all brokers contradict what it knows.
+ * A broker that is cut off from the controller keeps telling former leaders and former topics. So a
+ * client believes in a new topic only if all brokers contradict what it knows.
  *
- * An older leader epoch under the same topic id is stale. Another id can mean a new topic, and so can an older epoch without ids.
- * Each position therefore carries the id of its topic, in fetches and up to the commit. A client remembers the leaders that it
- * has read from, also after a seek and for its next reader.
+ * An older leader epoch under the same topic id is stale. Another id can mean a new topic, and so
+ * can an older epoch without ids. Each position therefore carries the id of its topic, in fetches
+ * and up to the commit. A client remembers the leaders that it has read from, also after a seek and
+ * for its next reader.
  */
 import { ZERO_UUID } from '../wire/uuid.ts';
 import type { ApiResponse, SendRequest, Kafka } from './kafka.ts';
@@ -29,8 +31,9 @@ export type KnownLeader = Omit<PartitionLeader, 'nodeId'>;
 const seenLeadersByClient = new WeakMap<Kafka, Map<string, KnownLeader>>();
 
 /**
- * The last leaders that this client has read from, by `placeOf`. They outlast a seek and a reader, because an offset from one
- * leader may be out of range at a former one. Source: `lastSeenLeaderEpochs` in Java's Metadata.
+ * The last leaders that this client has read from, by `placeOf`. They outlast a seek and a reader,
+ * because an offset from one leader may be out of range at a former one. Source:
+ * `lastSeenLeaderEpochs` in Java's Metadata.
  */
 export function getLastSeenLeaders(kafka: Kafka): Map<string, KnownLeader> {
   const leaderByPartition = seenLeadersByClient.get(kafka) ?? new Map<string, KnownLeader>();
@@ -47,37 +50,56 @@ export async function extractPartitionLeaders(
     (await kafka.supportsApi('metadata', RELIABLE_EPOCHS_VERSION)) &&
     (await kafka.supportsApi('offsetForLeaderEpoch', MIN_OFFSET_FOR_LEADER_EPOCH_VERSION));
   const leaders: PartitionLeader[] = [];
-  for (const { partitionIndex, leaderId: nodeId, leaderEpoch } of partitions)
+  for (const { partitionIndex, leaderId: nodeId, leaderEpoch } of partitions) {
     leaders[partitionIndex] = { nodeId, epoch: hasEpochs ? leaderEpoch : -1, topicId };
-  return Array.from(leaders, (leader?: PartitionLeader) => leader ?? { nodeId: -1, epoch: -1, topicId });
+  }
+  return Array.from(
+    leaders,
+    (leader?: PartitionLeader) => leader ?? { nodeId: -1, epoch: -1, topicId },
+  );
 }
 
-/** A topic gets its first id in an upgrade, during which some brokers tell the id and others do not. */
+/**
+ * A topic gets its first id in an upgrade, during which some brokers tell the id and others do not.
+ */
 export const mayBeSameTopic = (id: string, otherId: string): boolean =>
   id === otherId || id === ZERO_UUID || otherId === ZERO_UUID;
 
-export const isSameTopic = (id: string, otherId: string): boolean => id === otherId && id !== ZERO_UUID;
+export const isSameTopic = (id: string, otherId: string): boolean =>
+  id === otherId && id !== ZERO_UUID;
 
-export const hasOlderEpoch = ({ epoch }: PartitionLeader, laterEpoch: number): boolean => epoch >= 0 && epoch < laterEpoch;
+export const hasOlderEpoch = ({ epoch }: PartitionLeader, laterEpoch: number): boolean =>
+  epoch >= 0 && epoch < laterEpoch;
 
 /** Whether `reportedLeader` cannot be a later state of the same partition. */
-export const contradictsKnownLeader = (reportedLeader: PartitionLeader, knownLeader: KnownLeader | undefined): boolean =>
+export const contradictsKnownLeader = (
+  reportedLeader: PartitionLeader,
+  knownLeader: KnownLeader | undefined,
+): boolean =>
   knownLeader !== undefined &&
-  (!mayBeSameTopic(reportedLeader.topicId, knownLeader.topicId) || hasOlderEpoch(reportedLeader, knownLeader.epoch));
+  (!mayBeSameTopic(reportedLeader.topicId, knownLeader.topicId) ||
+    hasOlderEpoch(reportedLeader, knownLeader.epoch));
 
-export const isStaleLeader = (reportedLeader: PartitionLeader, knownLeader: KnownLeader | undefined): boolean =>
+export const isStaleLeader = (
+  reportedLeader: PartitionLeader,
+  knownLeader: KnownLeader | undefined,
+): boolean =>
   knownLeader !== undefined &&
   isSameTopic(reportedLeader.topicId, knownLeader.topicId) &&
   hasOlderEpoch(reportedLeader, knownLeader.epoch);
 
-/** Asks the brokers that the last metadata names. False as soon as one of them disagrees, or cannot be reached. */
+/**
+ * Asks the brokers that the last metadata names. False as soon as one of them disagrees, or cannot
+ * be reached.
+ */
 export async function confirmWithAllBrokers(
   kafka: Kafka,
   checkBroker: (sendRequest: SendRequest) => Promise<boolean>,
 ): Promise<boolean> {
   const confirmations = (await kafka.listBrokerIds()).map(async (nodeId) => {
-    if (!(await checkBroker((name, request) => kafka.sendToBroker(nodeId, name, request))))
+    if (!(await checkBroker((name, request) => kafka.sendToBroker(nodeId, name, request)))) {
       throw new Error('the brokers disagree');
+    }
   });
   return Promise.all(confirmations).then(
     () => true,

@@ -5,10 +5,16 @@ import { Refusal } from '../wire/refusal.ts';
 import type { Kafka } from './kafka.ts';
 import { createNotFoundError, throwOnErrorCode } from './refused.ts';
 
-/** The default of `metadata.max.age.ms`. A lower value than the least one would keep a consumer busy. */
+/**
+ * The default of `metadata.max.age.ms`. A lower value than the least one would keep a consumer
+ * busy.
+ */
 export const METADATA_MAX_AGE_MS = 300_000;
 export const MIN_METADATA_AGE_MS = 100;
-/** How often a consumer looks for new partitions, unless `metadata.max.age.ms` is set. People wait for their records. */
+/**
+ * How often a consumer looks for new partitions, unless `metadata.max.age.ms` is set. People wait
+ * for their records.
+ */
 export const PARTITION_DISCOVERY_INTERVAL_MS = 5000;
 
 export type Topic = MetadataResponseMetadataResponseTopic & { readonly name: string };
@@ -16,26 +22,44 @@ export type Topic = MetadataResponseMetadataResponseTopic & { readonly name: str
 const createMissingTopicError = (name: string) =>
   createNotFoundError(`topic ${name}`, 'topics', ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
 
-export const createMissingPartitionError = (topic: string, partition: number, count: number): Refusal =>
-  new Refusal('missing', `topic ${topic} has no partition ${partition}; it has ${count}, from 0 on`, {
-    what: `partition ${partition} of topic ${topic}`,
-    errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  });
+export const createMissingPartitionError = (
+  topic: string,
+  partition: number,
+  count: number,
+): Refusal =>
+  new Refusal(
+    'missing',
+    `topic ${topic} has no partition ${partition}; it has ${count}, from 0 on`,
+    {
+      what: `partition ${partition} of topic ${topic}`,
+      errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    },
+  );
 
 /**
- * Returns topics sorted by name, with their partitions in order. If `names` is undefined, returns all topics. Throws a Refusal if
- * a topic does not exist.
+ * Returns topics sorted by name, with their partitions in order. If `names` is undefined, returns
+ * all topics. Throws a Refusal if a topic does not exist.
  */
 export async function fetchTopics(kafka: Kafka, names?: readonly string[]): Promise<Topic[]> {
   const requestedTopics = names?.map((name) => ({ name })) ?? null;
-  const { topics } = await kafka.sendToAnyBroker('metadata', { topics: requestedTopics, allowAutoTopicCreation: false });
+  const { topics } = await kafka.sendToAnyBroker('metadata', {
+    topics: requestedTopics,
+    allowAutoTopicCreation: false,
+  });
   return topics
     .map((topic) => {
       const name = topic.name ?? '';
-      if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) throw createMissingTopicError(name);
-      if (topic.errorCode !== ErrorCode.LEADER_NOT_AVAILABLE)
+      if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
+        throw createMissingTopicError(name);
+      }
+      if (topic.errorCode !== ErrorCode.LEADER_NOT_AVAILABLE) {
         throwOnErrorCode(`topic ${name}`, 'cannot be described', topic.errorCode);
-      return { ...topic, name, partitions: topic.partitions.toSorted((a, b) => a.partitionIndex - b.partitionIndex) };
+      }
+      return {
+        ...topic,
+        name,
+        partitions: topic.partitions.toSorted((a, b) => a.partitionIndex - b.partitionIndex),
+      };
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }

@@ -9,7 +9,10 @@ const INITIAL_BACKOFF_MS = 10;
 
 export type LeaderResponse = ApiResponse<'produce' | 'listOffsets' | 'deleteRecords'>;
 
-/** Repeats `sendRequest` while the broker refuses a partition that it leads according to its own metadata. */
+/**
+ * Repeats `sendRequest` while the broker refuses a partition that it leads according to its own
+ * metadata.
+ */
 export async function retryUntilLeaderReady<A extends LeaderResponse>(
   kafka: Kafka,
   nodeId: number,
@@ -23,13 +26,20 @@ export async function retryUntilLeaderReady<A extends LeaderResponse>(
     );
     if (notLeaderResults.length === 0 || retries.isExpired) return response;
     const rejectedKeys = new Set(notLeaderResults.map(toPartitionKey));
-    const names = Array.from(new Set(notLeaderResults.map(({ topic }) => topic)), (name) => ({ name }));
-    const { topics } = await kafka.sendToBroker(nodeId, 'metadata', { topics: names, allowAutoTopicCreation: false });
+    const names = Array.from(new Set(notLeaderResults.map(({ topic }) => topic)), (name) => ({
+      name,
+    }));
+    const { topics } = await kafka.sendToBroker(nodeId, 'metadata', {
+      topics: names,
+      allowAutoTopicCreation: false,
+    });
     const leadsRejectedPartition = topics.some(({ name, partitions }) =>
       partitions.some(
         (partitionMetadata) =>
           partitionMetadata.leaderId === nodeId &&
-          rejectedKeys.has(toPartitionKey({ topic: name ?? '', partition: partitionMetadata.partitionIndex })),
+          rejectedKeys.has(
+            toPartitionKey({ topic: name ?? '', partition: partitionMetadata.partitionIndex }),
+          ),
       ),
     );
     if (!leadsRejectedPartition) return response;
@@ -39,8 +49,16 @@ export async function retryUntilLeaderReady<A extends LeaderResponse>(
 const listPartitionResults = (response: LeaderResponse) =>
   'responses' in response
     ? response.responses.flatMap(({ name: topic, partitionResponses }) =>
-        partitionResponses.map(({ index: partition, errorCode }) => ({ topic, partition, errorCode })),
+        partitionResponses.map(({ index: partition, errorCode }) => ({
+          topic,
+          partition,
+          errorCode,
+        })),
       )
     : response.topics.flatMap(({ name: topic, partitions }) =>
-        partitions.map(({ partitionIndex: partition, errorCode }) => ({ topic, partition, errorCode })),
+        partitions.map(({ partitionIndex: partition, errorCode }) => ({
+          topic,
+          partition,
+          errorCode,
+        })),
       );

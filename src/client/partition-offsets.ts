@@ -12,7 +12,8 @@ export interface TopicPartition {
 }
 
 /** The key of a partition in maps. */
-export const toPartitionKey = ({ topic, partition }: TopicPartition): string => formatPartitionName(topic, partition);
+export const toPartitionKey = ({ topic, partition }: TopicPartition): string =>
+  formatPartitionName(topic, partition);
 
 export function compareTopicPartitions(a: TopicPartition, b: TopicPartition): number {
   if (a.topic !== b.topic) return a.topic < b.topic ? -1 : 1;
@@ -22,15 +23,17 @@ export function compareTopicPartitions(a: TopicPartition, b: TopicPartition): nu
 /** Groups partitions by topic, for requests. */
 export const groupByTopic = <P extends TopicPartition>(
   partitions: readonly P[],
-): readonly (readonly [topic: string, partitions: P[]])[] => [...groupBy(partitions, ({ topic }) => topic)];
+): readonly (readonly [topic: string, partitions: P[]])[] => [
+  ...groupBy(partitions, ({ topic }) => topic),
+];
 
 /** The kind of end offset: last stable offset, high watermark, or log end offset. */
 export type EndOffsetKind = 'read_uncommitted' | 'read_committed' | 'log_end';
 
 /**
- * Returns the offset of the first record in each partition with this timestamp or a later one, or -1 if there is no such record.
- * The keys come from `toPartitionKey`. Special timestamps select the start or end of the log. Omits partitions whose leader does not
- * respond.
+ * Returns the offset of the first record in each partition with this timestamp or a later one, or -1
+ * if there is no such record. The keys come from `toPartitionKey`. Special timestamps select the
+ * start or end of the log. Omits partitions whose leader does not respond.
  */
 export async function listOffsetsAtTimestamp(
   kafka: Kafka,
@@ -40,7 +43,10 @@ export async function listOffsetsAtTimestamp(
 ): Promise<ReadonlyMap<string, number>> {
   if (partitions.length === 0) return new Map();
   const names = groupByTopic(partitions).map(([name]) => ({ name }));
-  const { topics } = await kafka.sendToAnyBroker('metadata', { topics: names, allowAutoTopicCreation: false });
+  const { topics } = await kafka.sendToAnyBroker('metadata', {
+    topics: names,
+    allowAutoTopicCreation: false,
+  });
   const leaderByPartition = new Map(
     topics.flatMap(({ name, partitions: topicPartitions }) =>
       topicPartitions.map(({ partitionIndex, leaderId }) => [
@@ -68,7 +74,9 @@ export async function listOffsetsFromLeaders<P extends TopicPartition>(
 ): Promise<ReadonlyMap<string, number>> {
   // Brokers reject duplicate partitions in a request.
   const partitionsByLeader = groupBy(
-    new Map(partitions.map((topicPartition) => [toPartitionKey(topicPartition), topicPartition])).values(),
+    new Map(
+      partitions.map((topicPartition) => [toPartitionKey(topicPartition), topicPartition]),
+    ).values(),
     leaderOf,
   );
   partitionsByLeader.delete(NO_LEADER);
@@ -79,14 +87,25 @@ export async function listOffsetsFromLeaders<P extends TopicPartition>(
       isolationLevel: endOffsetKind === 'read_committed' ? 1 : 0,
       topics: groupByTopic(partitionsByLeader.get(leader) ?? []).map(([name, topicPartitions]) => ({
         name,
-        partitions: topicPartitions.map(({ partition }) => ({ partitionIndex: partition, timestamp })),
+        partitions: topicPartitions.map(({ partition }) => ({
+          partitionIndex: partition,
+          timestamp,
+        })),
       })),
     };
-    const { topics } = await kafka.sendToBroker(leader, 'listOffsets', request, { awaitsLeader: true });
-    for (const { name, partitions: partitionResponses } of topics)
-      for (const { partitionIndex, offset, errorCode } of partitionResponses)
-        if (errorCode === ErrorCode.NONE)
-          offsetByPartition.set(toPartitionKey({ topic: name, partition: partitionIndex }), Number(offset));
+    const { topics } = await kafka.sendToBroker(leader, 'listOffsets', request, {
+      awaitsLeader: true,
+    });
+    for (const { name, partitions: partitionResponses } of topics) {
+      for (const { partitionIndex, offset, errorCode } of partitionResponses) {
+        if (errorCode === ErrorCode.NONE) {
+          offsetByPartition.set(
+            toPartitionKey({ topic: name, partition: partitionIndex }),
+            Number(offset),
+          );
+        }
+      }
+    }
   });
   return offsetByPartition;
 }

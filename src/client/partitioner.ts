@@ -1,5 +1,6 @@
 /**
- * Chooses the partition for a record like Java's producer: by the murmur2 hash of its key, or else one that has a leader.
+ * Chooses the partition for a record like Java's producer: by the murmur2 hash of its key, or else
+ * one that has a leader.
  *
  * Source: org.apache.kafka.common.utils.Utils.murmur2; KIP-794 for records without a key.
  */
@@ -36,7 +37,8 @@ export class Partitioner {
     const allPartitions = [...leaders.keys()];
     const partitionsWithLeader = allPartitions.filter((partition) => leaders[partition] !== -1);
     this.#partitionCount = leaders.length;
-    this.#availablePartitions = partitionsWithLeader.length > 0 ? partitionsWithLeader : allPartitions;
+    this.#availablePartitions =
+      partitionsWithLeader.length > 0 ? partitionsWithLeader : allPartitions;
     if (!this.#availablePartitions.includes(this.#stickyPartition)) this.#remainingStickyBytes = 0;
   }
 
@@ -44,9 +46,13 @@ export class Partitioner {
     const { ignoresKeys, isRoundRobin, batchBytes = JAVA_DEFAULT_BATCH_BYTES } = this.#options;
     const availablePartitions = this.#availablePartitions;
     if (key !== null && ignoresKeys !== true) return hashKeyToPartition(key, this.#partitionCount);
-    if (isRoundRobin === true) return availablePartitions[this.#roundRobinCounter++ % availablePartitions.length] as number;
+    if (isRoundRobin === true) {
+      return availablePartitions[this.#roundRobinCounter++ % availablePartitions.length] as number;
+    }
     if (this.#remainingStickyBytes <= 0) {
-      this.#stickyPartition = availablePartitions[this.#random.below(availablePartitions.length)] as number;
+      this.#stickyPartition = availablePartitions[
+        this.#random.below(availablePartitions.length)
+      ] as number;
       this.#remainingStickyBytes = batchBytes;
     }
     this.#remainingStickyBytes -= bytes;
@@ -63,8 +69,9 @@ function murmur2(bytes: Buffer): number {
     hash = Math.imul(hash, MURMUR2_MULTIPLIER) ^ word;
   }
   if (bytes.length > alignedLength) {
-    for (let position = bytes.length - 1; position >= alignedLength; position--)
+    for (let position = bytes.length - 1; position >= alignedLength; position--) {
       hash ^= (bytes[position] ?? 0) << ((position - alignedLength) * 8);
+    }
     hash = Math.imul(hash, MURMUR2_MULTIPLIER);
   }
   hash = Math.imul(hash ^ (hash >>> 13), MURMUR2_MULTIPLIER);

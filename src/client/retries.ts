@@ -1,4 +1,7 @@
-/** Decides which failures are worth another attempt, how long to pause before it, and when to give up. */
+/**
+ * Decides which failures are worth another attempt, how long to pause before it, and when to give
+ * up.
+ */
 import { computeBackoffMs } from '../basics/backoff.ts';
 import { RETRIABLE_ERRORS } from '../wire/generated/retriable-errors.ts';
 import { Refusal } from '../wire/refusal.ts';
@@ -13,15 +16,20 @@ const JITTER_PERCENT = 20;
 export const isRetriable = (errorCode: number): boolean => RETRIABLE_ERRORS.has(errorCode);
 
 /**
- * True for a Refusal with a retriable error code. As in Java's client, a lost connection has the code NETWORK_EXCEPTION, and a
- * missing response has REQUEST_TIMED_OUT.
+ * True for a Refusal with a retriable error code. As in Java's client, a lost connection has the
+ * code NETWORK_EXCEPTION, and a missing response has REQUEST_TIMED_OUT.
  */
 export const isTransient = (caughtError: unknown): caughtError is Refusal =>
-  caughtError instanceof Refusal && caughtError.error !== undefined && isRetriable(caughtError.error.errorCode);
+  caughtError instanceof Refusal &&
+  caughtError.error !== undefined &&
+  isRetriable(caughtError.error.errorCode);
 
 export type RetryTiming = Pick<Kafka, 'clock' | 'random' | 'backoff'>;
 
-/** The attempts of one operation. The pauses between them double, and none lasts beyond the deadline. */
+/**
+ * The attempts of one operation. The pauses between them double, and none lasts beyond the
+ * deadline.
+ */
 export class RetryBackoff {
   readonly #timing: RetryTiming;
   readonly #deadlineMs: number;
@@ -29,10 +37,17 @@ export class RetryBackoff {
   #pauseCount = 0;
 
   /** `timeoutMs` can be infinite. */
-  constructor(timing: RetryTiming, timeoutMs: number, initialBackoffMs = timing.backoff?.initialMs ?? BACKOFF_MS) {
+  constructor(
+    timing: RetryTiming,
+    timeoutMs: number,
+    initialBackoffMs = timing.backoff?.initialMs ?? BACKOFF_MS,
+  ) {
     this.#timing = timing;
     this.#deadlineMs = timing.clock.monotonic() + timeoutMs;
-    this.#initialBackoffMs = Math.max(1, Math.min(initialBackoffMs, timing.backoff?.maxMs ?? Infinity));
+    this.#initialBackoffMs = Math.max(
+      1,
+      Math.min(initialBackoffMs, timing.backoff?.maxMs ?? Infinity),
+    );
   }
 
   get remainingMs(): number {
@@ -46,8 +61,12 @@ export class RetryBackoff {
   /** The length of the next pause, for callers that wait in another way. */
   nextPauseMs(): number {
     const percent = 100 - JITTER_PERCENT + this.#timing.random.below(2 * JITTER_PERCENT + 1);
-    const maxBackoffMs = Math.max(this.#initialBackoffMs, this.#timing.backoff?.maxMs ?? MAX_BACKOFF_MS);
-    const pauseMs = (computeBackoffMs(this.#initialBackoffMs, this.#pauseCount++, maxBackoffMs) * percent) / 100;
+    const maxBackoffMs = Math.max(
+      this.#initialBackoffMs,
+      this.#timing.backoff?.maxMs ?? MAX_BACKOFF_MS,
+    );
+    const pauseMs =
+      (computeBackoffMs(this.#initialBackoffMs, this.#pauseCount++, maxBackoffMs) * percent) / 100;
     return Math.min(Math.ceil(pauseMs), this.remainingMs);
   }
 
@@ -56,7 +75,10 @@ export class RetryBackoff {
     if (!signal?.aborted) await startDelay(this.#timing.clock, this.nextPauseMs(), signal).promise;
   }
 
-  /** Repeats `attempt` while it throws a transient Refusal. Throws the last Refusal at the deadline, or after the signal. */
+  /**
+   * Repeats `attempt` while it throws a transient Refusal. Throws the last Refusal at the deadline,
+   * or after the signal.
+   */
   async run<T>(attempt: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     for (;;) {
       try {

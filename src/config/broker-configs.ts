@@ -16,12 +16,15 @@ import {
 const isPerListenerConfig = (name: string): boolean =>
   BROKER_CONFIGS_BY_NAME.has(name) && /^ssl\.(?:key|keystore|truststore)\./.test(name);
 
-/** Kafka does not validate these configs in a dynamic update: it reads them before the validation. */
+/**
+ * Kafka does not validate these configs in a dynamic update: it reads them before the validation.
+ */
 const UNVALIDATED_CONFIG_NAMES: ReadonlySet<string> = new Set(['config.providers']);
 
 /**
- * Kafka's error message for a whole set of dynamic broker configs; null when the set is valid. `perBroker` is false for the
- * cluster-wide defaults. Unknown names pass, as in Kafka: they may belong to a plug-in.
+ * Kafka's error message for a whole set of dynamic broker configs; null when the set is valid.
+ * `perBroker` is false for the cluster-wide defaults. Unknown names pass, as in Kafka: they may
+ * belong to a plug-in.
  */
 export function validateDynamicBrokerConfigs(
   configs: ReadonlyMap<string, string>,
@@ -29,17 +32,26 @@ export function validateDynamicBrokerConfigs(
   isBeforeKafka4 = false,
 ): string | null {
   const names = [...configs.keys()];
-  const readOnlyNames = names.filter((name) => BROKER_CONFIGS_BY_NAME.get(name)?.update === 'read-only');
-  if (readOnlyNames.length > 0) return `Cannot update these configs dynamically: [${readOnlyNames.join(', ')}]`;
+  const readOnlyNames = names.filter(
+    (name) => BROKER_CONFIGS_BY_NAME.get(name)?.update === 'read-only',
+  );
+  if (readOnlyNames.length > 0) {
+    return `Cannot update these configs dynamically: [${readOnlyNames.join(', ')}]`;
+  }
   const perListenerNames = names.filter(isPerListenerConfig);
   if (perListenerNames.length > 0) {
-    const rule = 'These security configs can be dynamically updated only per-listener using the listener prefix';
+    const rule =
+      'These security configs can be dynamically updated only per-listener using the listener prefix';
     return `${rule}: [${perListenerNames.join(', ')}]`;
   }
   for (const [name, text] of configs) {
     const definition = BROKER_CONFIGS_BY_NAME.get(getListenerConfigBaseName(name) ?? name);
     if (definition === undefined || UNVALIDATED_CONFIG_NAMES.has(name)) continue;
-    const parseResult = parseConfig(isBeforeKafka4 ? withLegacyMinSegmentBytes(definition) : definition, text, 'refused');
+    const parseResult = parseConfig(
+      isBeforeKafka4 ? withLegacyMinSegmentBytes(definition) : definition,
+      text,
+      'refused',
+    );
     if (!parseResult.ok) return parseResult.message;
   }
   const perBrokerOnlyNames = isPerBroker ? [] : names.filter(isPerBrokerConfig);
@@ -48,37 +60,63 @@ export function validateDynamicBrokerConfigs(
 }
 
 function isPerBrokerConfig(name: string): boolean {
-  return BROKER_CONFIGS_BY_NAME.get(name)?.update === 'per-broker' || getListenerConfigBaseName(name) !== undefined;
+  return (
+    BROKER_CONFIGS_BY_NAME.get(name)?.update === 'per-broker' ||
+    getListenerConfigBaseName(name) !== undefined
+  );
 }
 
 /**
- * The effective configs of one broker, including listener-prefixed configs, sorted by name. As in Kafka, internal and
- * dynamic-only configs appear only when they are set.
+ * The effective configs of one broker, including listener-prefixed configs, sorted by name. As in
+ * Kafka, internal and dynamic-only configs appear only when they are set.
  */
 export function resolveEffectiveBrokerConfigs(layers: ConfigLayers): readonly EffectiveConfig[] {
   const configs: EffectiveConfig[] = [];
   for (const definition of BROKER_CONFIGS) {
     const explicitValue = getExplicitBrokerConfig(layers, definition.name);
-    if (explicitValue === undefined && (definition.internal === true || definition.dynamicOnly === true)) continue;
+    if (
+      explicitValue === undefined &&
+      (definition.internal === true || definition.dynamicOnly === true)
+    ) {
+      continue;
+    }
     configs.push(resolveEffectiveConfig(definition, explicitValue, layers));
   }
-  const explicitNames = new Set([...layers.perBroker.keys(), ...layers.clusterDefault.keys(), ...layers.properties.keys()]);
-  for (const name of explicitNames) if (!BROKER_CONFIGS_BY_NAME.has(name)) configs.push(resolveUndefinedConfig(name, layers));
+  const explicitNames = new Set([
+    ...layers.perBroker.keys(),
+    ...layers.clusterDefault.keys(),
+    ...layers.properties.keys(),
+  ]);
+  for (const name of explicitNames) {
+    if (!BROKER_CONFIGS_BY_NAME.has(name)) configs.push(resolveUndefinedConfig(name, layers));
+  }
   return configs.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 /**
- * The effective value of a config that Kafka does not define: either a listener-prefixed config, which is shown as it was set and
- * is always read-only, or an unknown config.
+ * The effective value of a config that Kafka does not define: either a listener-prefixed config,
+ * which is shown as it was set and is always read-only, or an unknown config.
  */
 function resolveUndefinedConfig(name: string, layers: ConfigLayers): EffectiveConfig {
   const baseDefinition = BROKER_CONFIGS_BY_NAME.get(getListenerConfigBaseName(name) ?? '');
   const isUnknown = baseDefinition === undefined;
-  const definition: ConfigFact = { name, type: baseDefinition?.type ?? 'STRING', importance: 'LOW', sensitive: isUnknown };
+  const definition: ConfigFact = {
+    name,
+    type: baseDefinition?.type ?? 'STRING',
+    importance: 'LOW',
+    sensitive: isUnknown,
+  };
   const isSensitive = isUnknown || baseDefinition.type === 'PASSWORD';
   const synonyms = listBrokerConfigSynonyms(layers, name, isSensitive);
   const value = isSensitive ? null : (getExplicitBrokerConfig(layers, name) ?? null);
-  return { fact: definition, isUnknown, name, value, source: synonyms[0]?.source ?? ConfigSource.DEFAULT_CONFIG, synonyms };
+  return {
+    fact: definition,
+    isUnknown,
+    name,
+    value,
+    source: synonyms[0]?.source ?? ConfigSource.DEFAULT_CONFIG,
+    synonyms,
+  };
 }
 
 function resolveEffectiveConfig(
@@ -103,12 +141,21 @@ export function resolveClusterDefaultConfigs(layers: ConfigLayers): readonly Eff
   return [...layers.clusterDefault].map(([name, text]) => {
     const knownDefinition = BROKER_CONFIGS_BY_NAME.get(name);
     const { fact: definition, isUnknown } =
-      knownDefinition === undefined ? resolveUndefinedConfig(name, layers) : { fact: knownDefinition, isUnknown: false };
+      knownDefinition === undefined
+        ? resolveUndefinedConfig(name, layers)
+        : { fact: knownDefinition, isUnknown: false };
     const isSensitive = definition.type === 'PASSWORD' || definition.sensitive === true;
     const synonyms = listBrokerConfigSynonyms(layers, name, isSensitive).filter(
       (synonym) => synonym.source === ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG,
     );
     const source = ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
-    return { fact: definition, isUnknown: isUnknown === true, name, value: isSensitive ? null : text, source, synonyms };
+    return {
+      fact: definition,
+      isUnknown: isUnknown === true,
+      name,
+      value: isSensitive ? null : text,
+      source,
+      synonyms,
+    };
   });
 }

@@ -1,8 +1,9 @@
 /**
- * Checks that involve several broker configs. They run at startup and on every dynamic update, after each value has passed its
- * own checks.
+ * Checks that involve several broker configs. They run at startup and on every dynamic update,
+ * after each value has passed its own checks.
  *
- * Source: KafkaConfig and the classes that it uses, in Apache Kafka 4.4. The order of the checks and the messages are Kafka's.
+ * Source: KafkaConfig and the classes that it uses, in Apache Kafka 4.4. The order of the checks
+ * and the messages are Kafka's.
  */
 import { getEffectiveBrokerValue, getEffectiveTopicDefault } from './in-force.ts';
 import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
@@ -15,9 +16,14 @@ export const REQUIREMENT_FAILED_PREFIX = 'requirement failed: ';
 
 const MEBIBYTE = 1024 * 1024;
 const PRINCIPAL_BUILDER_CONFIG = 'principal.builder.class';
-const DEFAULT_PRINCIPAL_BUILDER = 'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder';
 
-/** Kafka's error message, or null when the configs are valid. The caller has checked the types of all values. */
+const DEFAULT_PRINCIPAL_BUILDER =
+  'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder';
+
+/**
+ * Kafka's error message, or null when the configs are valid. The caller has checked the types of
+ * all values.
+ */
 export function findBrokerRequirementProblem(layers: ConfigLayers): string | null {
   const withRequirementPrefix = (problem: string | null): string | null =>
     problem === null ? null : REQUIREMENT_FAILED_PREFIX + problem;
@@ -34,7 +40,9 @@ export function findBrokerRequirementProblem(layers: ConfigLayers): string | nul
 }
 
 function findLogConfigProblem(layers: ConfigLayers): string | null {
-  if (getEffectiveTopicDefault(layers, 'segment.ms') < 1n) return 'log.roll.ms must be greater than or equal to 1';
+  if (getEffectiveTopicDefault(layers, 'segment.ms') < 1n) {
+    return 'log.roll.ms must be greater than or equal to 1';
+  }
   const jitterMs = BigInt(getExplicitBrokerConfig(layers, 'log.roll.jitter.ms')?.trim() ?? '0');
   if (jitterMs < 0n) return 'log.roll.jitter.ms must be greater than or equal to 0';
   return getEffectiveTopicDefault(layers, 'retention.ms') === 0n
@@ -45,7 +53,9 @@ function findLogConfigProblem(layers: ConfigLayers): string | null {
 function findCleanerProblem(layers: ConfigLayers): string | null {
   const threads = Number(getEffectiveBrokerValue(layers, 'log.cleaner.threads'));
   if (threads === 0) return '/ by zero';
-  const dedupeBufferBytes = Number(getEffectiveBrokerValue(layers, 'log.cleaner.dedupe.buffer.size'));
+  const dedupeBufferBytes = Number(
+    getEffectiveBrokerValue(layers, 'log.cleaner.dedupe.buffer.size'),
+  );
   if (Math.trunc(dedupeBufferBytes / threads) > MEBIBYTE) return null;
   return `${REQUIREMENT_FAILED_PREFIX}log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.`;
 }
@@ -66,13 +76,16 @@ function findReplicaFetchProblem(layers: ConfigLayers): string | null {
 
 function findRequestMemoryProblem(layers: ConfigLayers): string | null {
   const maxQueuedBytes = Number(getEffectiveBrokerValue(layers, 'queued.max.request.bytes'));
-  return maxQueuedBytes <= 0 || maxQueuedBytes >= Number(getEffectiveBrokerValue(layers, 'socket.request.max.bytes'))
+  return maxQueuedBytes <= 0 ||
+    maxQueuedBytes >= Number(getEffectiveBrokerValue(layers, 'socket.request.max.bytes'))
     ? null
     : 'queued.max.request.bytes must be larger or equal to socket.request.max.bytes';
 }
 
 function findConnectionOverridesProblem(layers: ConfigLayers): string | null {
-  const overrides = parseConnectionOverrides(getEffectiveBrokerValue(layers, 'max.connections.per.ip.overrides'));
+  const overrides = parseConnectionOverrides(
+    getEffectiveBrokerValue(layers, 'max.connections.per.ip.overrides'),
+  );
   const isPerIpLimitZero = Number(getEffectiveBrokerValue(layers, 'max.connections.per.ip')) === 0;
   if (overrides.ok && isPerIpLimitZero && overrides.limitsByHost.size === 0) {
     return `${REQUIREMENT_FAILED_PREFIX}max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.`;

@@ -1,8 +1,8 @@
 /** `max.connections.per.ip.overrides`: connection limits per host, as a list of `host:count`. */
 
 /**
- * Splits each entry at its last colon. If an entry has no colon, returns the length of the first such entry, which Kafka's error
- * message contains.
+ * Splits each entry at its last colon. If an entry has no colon, returns the length of the first
+ * such entry, which Kafka's error message contains.
  */
 export function parseColonPairs(
   text: string,
@@ -31,17 +31,21 @@ const CONFIG_NAME = 'max.connections.per.ip.overrides';
 const HOST_PATTERN = /^[0-9a-zA-Z\-%._:]*$/;
 
 /**
- * Source: AbstractKafkaConfig.maxConnectionsPerIpOverrides and KafkaConfig.validateValues in Apache Kafka 4.4. Hosts are not
- * resolved here.
+ * Source: AbstractKafkaConfig.maxConnectionsPerIpOverrides and KafkaConfig.validateValues in Apache
+ * Kafka 4.4. Hosts are not resolved here.
  */
 export function parseConnectionOverrides(text: string): ConnectionOverrides {
   const toFailure = (problem: string): ConnectionOverrides => ({ ok: false, problem });
   const pairs = parseColonPairs(text);
-  if ('lengthWithoutColon' in pairs) return toFailure(formatMissingColonError(CONFIG_NAME, pairs.lengthWithoutColon));
+  if ('lengthWithoutColon' in pairs) {
+    return toFailure(formatMissingColonError(CONFIG_NAME, pairs.lengthWithoutColon));
+  }
   const limitsByHost = new Map<string, number>();
   for (const [host, limitText] of pairs) {
     const limit = /^[+-]?\d+$/.test(limitText) ? Number(limitText) : Number.NaN;
-    if (!(limit >= -(2 ** 31) && limit < 2 ** 31)) return toFailure(`For input string: "${limitText}"`);
+    if (!(limit >= -(2 ** 31) && limit < 2 ** 31)) {
+      return toFailure(`For input string: "${limitText}"`);
+    }
     limitsByHost.set(host, limit);
   }
   const invalidHosts = [...limitsByHost.keys()].filter((host) => !HOST_PATTERN.test(host));

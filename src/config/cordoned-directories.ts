@@ -1,5 +1,6 @@
 /**
- * Cordoned log directories get no new partitions (KIP-1066). `cordoned.log.dirs` lists their paths, or is `*` for all of them.
+ * Cordoned log directories get no new partitions (KIP-1066). `cordoned.log.dirs` lists their paths,
+ * or is `*` for all of them.
  *
  * Source: KafkaConfig.validateValues in Apache Kafka 4.4.
  */
@@ -9,18 +10,24 @@ import { splitCommaList } from './list.ts';
 export const CORDONED_LOG_DIRS = 'cordoned.log.dirs';
 const ALL_DIRECTORIES_WILDCARD = '*';
 
-const parseUniqueItems = (text: string | null | undefined): readonly string[] => [...new Set(splitCommaList(text ?? ''))];
+const parseUniqueItems = (text: string | null | undefined): readonly string[] => [
+  ...new Set(splitCommaList(text ?? '')),
+];
 
 /** The directories of `log.dirs`, or of `log.dir` when `log.dirs` is not set. */
 function listConfiguredLogDirs({ properties }: ConfigLayers): readonly string[] {
   const dirs = parseUniqueItems(properties.get('log.dirs'));
-  return dirs.length > 0 ? dirs : parseUniqueItems(properties.get('log.dir') ?? BROKER_CONFIGS_BY_NAME.get('log.dir')?.default);
+  return dirs.length > 0
+    ? dirs
+    : parseUniqueItems(properties.get('log.dir') ?? BROKER_CONFIGS_BY_NAME.get('log.dir')?.default);
 }
 
 export function findCordonedDirsProblem(layers: ConfigLayers): string | null {
   const cordonedPaths = parseUniqueItems(getExplicitBrokerConfig(layers, CORDONED_LOG_DIRS));
   if (cordonedPaths.includes(ALL_DIRECTORIES_WILDCARD)) {
-    return cordonedPaths.length > 1 ? `When ${CORDONED_LOG_DIRS} is set to *, it must not contain other values` : null;
+    return cordonedPaths.length > 1
+      ? `When ${CORDONED_LOG_DIRS} is set to *, it must not contain other values`
+      : null;
   }
   const configuredPaths = listConfiguredLogDirs(layers);
   const unknownPaths = cordonedPaths.filter((path) => !configuredPaths.includes(path));

@@ -1,20 +1,32 @@
 /**
- * The configs of each resource type, in the order in which Apache Kafka defines them (LogConfig, GroupConfig,
- * ClientMetricsConfigs). ConfigDef.parse validates in this order, so the order decides which of several invalid values the error
- * message names.
+ * The configs of each resource type, in the order in which Apache Kafka defines them (LogConfig,
+ * GroupConfig, ClientMetricsConfigs). ConfigDef.parse validates in this order, so the order decides
+ * which of several invalid values the error message names.
  */
-import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS, TOPIC_CONFIGS } from '../wire/generated/configs.ts';
+import {
+  CLIENT_METRICS_CONFIGS,
+  type ConfigFact,
+  GROUP_CONFIGS,
+  TOPIC_CONFIGS,
+} from '../wire/generated/configs.ts';
 import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
 import { parseConfig } from './value.ts';
 
 export type ConfigDefinitionsByName = ReadonlyMap<string, ConfigFact>;
 
-function orderDefinitions(definitions: readonly ConfigFact[], orderedNames: readonly string[]): ConfigDefinitionsByName {
-  const definitionsByName = new Map(definitions.map((configDefinition) => [configDefinition.name, configDefinition]));
+function orderDefinitions(
+  definitions: readonly ConfigFact[],
+  orderedNames: readonly string[],
+): ConfigDefinitionsByName {
+  const definitionsByName = new Map(
+    definitions.map((configDefinition) => [configDefinition.name, configDefinition]),
+  );
   return new Map(
     orderedNames.map((name) => {
       const configDefinition = definitionsByName.get(name);
-      if (configDefinition === undefined) throw new Error(`${name} is in the order of configs, but not in protocol/configs.json`);
+      if (configDefinition === undefined) {
+        throw new Error(`${name} is in the order of configs, but not in protocol/configs.json`);
+      }
       return [name, configDefinition];
     }),
   );
@@ -95,18 +107,30 @@ export const ORDERED_GROUP_CONFIGS = orderDefinitions(GROUP_CONFIGS, [
   'errors.deadletterqueue.copy.record.enable',
 ]);
 
-export const ORDERED_CLIENT_METRICS_CONFIGS = orderDefinitions(CLIENT_METRICS_CONFIGS, ['metrics', 'interval.ms', 'match']);
+export const ORDERED_CLIENT_METRICS_CONFIGS = orderDefinitions(CLIENT_METRICS_CONFIGS, [
+  'metrics',
+  'interval.ms',
+  'match',
+]);
 
-/** The first name that is not in the definition, in the order in which a Java HashMap iterates over the names. */
+/**
+ * The first name that is not in the definition, in the order in which a Java HashMap iterates over
+ * the names.
+ */
 export function findUnknownConfigName(
   configs: ReadonlyMap<string, string>,
   definitions: ConfigDefinitionsByName,
 ): string | undefined {
-  return sortLikeJavaHashMap([...configs.keys()], (name) => name).find((name) => !definitions.has(name));
+  return sortLikeJavaHashMap([...configs.keys()], (name) => name).find(
+    (name) => !definitions.has(name),
+  );
 }
 
 /** Kafka's error message for the first invalid value; null when all are valid. */
-export function validateConfigValues(configs: ReadonlyMap<string, string>, definitions: ConfigDefinitionsByName): string | null {
+export function validateConfigValues(
+  configs: ReadonlyMap<string, string>,
+  definitions: ConfigDefinitionsByName,
+): string | null {
   for (const [name, configDefinition] of definitions) {
     const text = configs.get(name);
     const parseResult = text === undefined ? undefined : parseConfig(configDefinition, text);

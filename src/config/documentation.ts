@@ -2,12 +2,26 @@
 import type { ConfigFact } from '../wire/generated/configs.ts';
 import { BROKER_CONFIGS_BY_NAME } from './sources.ts';
 
-/** Undefined if Blumfeld does not act on the config. A group config has the effect of the broker config that it overrides. */
-export function describeConfigEffect({ does: effectText, broker: brokerConfigName }: ConfigFact): string | undefined {
-  return effectText ?? (typeof brokerConfigName === 'string' ? BROKER_CONFIGS_BY_NAME.get(brokerConfigName)?.does : undefined);
+/**
+ * Undefined if Blumfeld does not act on the config. A group config has the effect of the broker
+ * config that it overrides.
+ */
+export function describeConfigEffect({
+  does: effectText,
+  broker: brokerConfigName,
+}: ConfigFact): string | undefined {
+  return (
+    effectText ??
+    (typeof brokerConfigName === 'string'
+      ? BROKER_CONFIGS_BY_NAME.get(brokerConfigName)?.does
+      : undefined)
+  );
 }
 
-/** If Blumfeld does not act on a config, the documentation consists of the config's type and default. */
+/**
+ * If Blumfeld does not act on a config, the documentation consists of the config's type and
+ * default.
+ */
 export function buildConfigDocumentation(definition: ConfigFact): string {
   const effect = describeConfigEffect(definition);
   if (effect !== undefined) return effect;

@@ -1,7 +1,8 @@
 /**
  * Constraints between the group coordinator's broker configs.
  *
- * Source: GroupCoordinatorConfig and ShareGroupConfig in Apache Kafka 4.4. Order and messages are Kafka's.
+ * Source: GroupCoordinatorConfig and ShareGroupConfig in Apache Kafka 4.4. Order and messages are
+ * Kafka's.
  */
 import { getEffectiveBrokerValue } from './in-force.ts';
 import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
@@ -16,17 +17,39 @@ const COMPARATORS_BY_RELATION: Readonly<Record<Relation, (a: number, b: number) 
   'less than': (a, b) => a < b,
 };
 
-/** Requires that an interval or timeout lies between its minimum and maximum, and that the maximum is not below the minimum. */
-const buildRangeConstraints = (groupType: string, configSuffix: string): readonly ConfigConstraint[] => [
-  [`group.${groupType}.max.${configSuffix}`, 'greater than or equal to', `group.${groupType}.min.${configSuffix}`],
-  [`group.${groupType}.${configSuffix}`, 'greater than or equal to', `group.${groupType}.min.${configSuffix}`],
-  [`group.${groupType}.${configSuffix}`, 'less than or equal to', `group.${groupType}.max.${configSuffix}`],
+/**
+ * Requires that an interval or timeout lies between its minimum and maximum, and that the maximum
+ * is not below the minimum.
+ */
+const buildRangeConstraints = (
+  groupType: string,
+  configSuffix: string,
+): readonly ConfigConstraint[] => [
+  [
+    `group.${groupType}.max.${configSuffix}`,
+    'greater than or equal to',
+    `group.${groupType}.min.${configSuffix}`,
+  ],
+  [
+    `group.${groupType}.${configSuffix}`,
+    'greater than or equal to',
+    `group.${groupType}.min.${configSuffix}`,
+  ],
+  [
+    `group.${groupType}.${configSuffix}`,
+    'less than or equal to',
+    `group.${groupType}.max.${configSuffix}`,
+  ],
 ];
 
 const buildTimingConstraints = (groupType: string): readonly ConfigConstraint[] => [
   ...buildRangeConstraints(groupType, 'heartbeat.interval.ms'),
   ...buildRangeConstraints(groupType, 'session.timeout.ms'),
-  [`group.${groupType}.heartbeat.interval.ms`, 'less than', `group.${groupType}.session.timeout.ms`],
+  [
+    `group.${groupType}.heartbeat.interval.ms`,
+    'less than',
+    `group.${groupType}.session.timeout.ms`,
+  ],
 ];
 
 const buildShareLimitConstraints = (configSuffix: string): readonly ConfigConstraint[] => [
@@ -38,31 +61,55 @@ const CONSUMER_CONSTRAINTS: readonly ConfigConstraint[] = [
   ...buildTimingConstraints('consumer'),
   ...buildRangeConstraints('consumer', 'assignment.interval.ms'),
 ];
+
 const SHARE_ASSIGNMENT_CONSTRAINTS = buildRangeConstraints('share', 'assignment.interval.ms');
+
 const STREAMS_CONSTRAINTS: readonly ConfigConstraint[] = [
   ...buildTimingConstraints('streams'),
   ...buildRangeConstraints('streams', 'assignment.interval.ms'),
-  ['group.streams.num.standby.replicas', 'less than or equal to', 'group.streams.max.standby.replicas'],
-  ['group.streams.task.offset.interval.ms', 'greater than or equal to', 'group.streams.min.task.offset.interval.ms'],
-  ['group.streams.num.warmup.replicas', 'less than or equal to', 'group.streams.max.warmup.replicas'],
+  [
+    'group.streams.num.standby.replicas',
+    'less than or equal to',
+    'group.streams.max.standby.replicas',
+  ],
+  [
+    'group.streams.task.offset.interval.ms',
+    'greater than or equal to',
+    'group.streams.min.task.offset.interval.ms',
+  ],
+  [
+    'group.streams.num.warmup.replicas',
+    'less than or equal to',
+    'group.streams.max.warmup.replicas',
+  ],
 ];
+
 const SHARE_CONSTRAINTS: readonly ConfigConstraint[] = [
   ...buildShareLimitConstraints('delivery.count.limit'),
   ...buildShareLimitConstraints('partition.max.record.locks'),
-  ['group.share.record.lock.duration.ms', 'greater than or equal to', 'group.share.min.record.lock.duration.ms'],
-  ['group.share.max.record.lock.duration.ms', 'greater than or equal to', 'group.share.record.lock.duration.ms'],
+  [
+    'group.share.record.lock.duration.ms',
+    'greater than or equal to',
+    'group.share.min.record.lock.duration.ms',
+  ],
+  [
+    'group.share.max.record.lock.duration.ms',
+    'greater than or equal to',
+    'group.share.record.lock.duration.ms',
+  ],
   ['group.share.max.share.sessions', 'greater than or equal to', 'group.share.max.size'],
 ];
 
 /**
- * Short names of Apache Kafka's built-in assignors. Any other value must name an Apache Kafka class, since Blumfeld loads no Java
- * plug-ins.
+ * Short names of Apache Kafka's built-in assignors. Any other value must name an Apache Kafka
+ * class, since Blumfeld loads no Java plug-ins.
  */
 const BUILT_IN_ASSIGNORS: readonly (readonly [config: string, own: readonly string[]])[] = [
   ['group.consumer.assignors', ['uniform', 'range']],
   ['group.streams.assignors', ['sticky']],
   ['group.share.assignors', ['simple']],
 ];
+
 const KAFKA_CLASS_PATTERN = /^org\.apache\.kafka\.[\w.$]+$/;
 
 export function findGroupRequirementProblem(layers: ConfigLayers): string | null {
@@ -84,16 +131,23 @@ export function findGroupRequirementProblem(layers: ConfigLayers): string | null
   );
 }
 
-/** Kafka checks the tags for duplicates before it parses the list, because parsing drops duplicates at startup. */
+/**
+ * Kafka checks the tags for duplicates before it parses the list, because parsing drops duplicates
+ * at startup.
+ */
 function findTagsProblem(name: string, text: string | undefined): string | null {
   const tags = splitCommaList(text ?? '');
   return new Set(tags).size < tags.length ? `${name} must not contain duplicate tag keys.` : null;
 }
 
-function findConstraintViolation(layers: ConfigLayers, constraints: readonly ConfigConstraint[]): string | null {
+function findConstraintViolation(
+  layers: ConfigLayers,
+  constraints: readonly ConfigConstraint[],
+): string | null {
   const getNumericValue = (name: string): number => Number(getEffectiveBrokerValue(layers, name));
   const violatedConstraint = constraints.find(
-    ([name, relation, otherName]) => !COMPARATORS_BY_RELATION[relation](getNumericValue(name), getNumericValue(otherName)),
+    ([name, relation, otherName]) =>
+      !COMPARATORS_BY_RELATION[relation](getNumericValue(name), getNumericValue(otherName)),
   );
   return violatedConstraint === undefined
     ? null
@@ -101,8 +155,12 @@ function findConstraintViolation(layers: ConfigLayers, constraints: readonly Con
 }
 
 function findProtocolsProblem(layers: ConfigLayers): string | null {
-  const protocols = splitCommaList(getEffectiveBrokerValue(layers, 'group.coordinator.rebalance.protocols'));
-  return protocols.includes('classic') ? null : "Disabling the 'classic' protocol is not supported.";
+  const protocols = splitCommaList(
+    getEffectiveBrokerValue(layers, 'group.coordinator.rebalance.protocols'),
+  );
+  return protocols.includes('classic')
+    ? null
+    : "Disabling the 'classic' protocol is not supported.";
 }
 
 function findCodecProblem(layers: ConfigLayers, name: string): string | null {
@@ -115,8 +173,9 @@ function findAssignorsProblem(layers: ConfigLayers): string | null {
     const unknownAssignor = splitCommaList(getEffectiveBrokerValue(layers, config)).find(
       (assignor) => !builtInNames.includes(assignor) && !KAFKA_CLASS_PATTERN.test(assignor),
     );
-    if (unknownAssignor !== undefined)
+    if (unknownAssignor !== undefined) {
       return `Invalid value ${unknownAssignor} for configuration ${config}: Class cannot be found`;
+    }
   }
   return null;
 }

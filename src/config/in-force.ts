@@ -4,23 +4,38 @@ import { type BrokerConfigs, ConfigValues } from './reader.ts';
 import { type ConfigValue, parseConfig, toConfigDisplayValue } from './value.ts';
 import { resolveTopicConfigValue } from './topic-configs.ts';
 
-/** The effective value of a broker config, as DescribeConfigs shows it; an empty string if the config has no value. */
+/**
+ * The effective value of a broker config, as DescribeConfigs shows it; an empty string if the
+ * config has no value.
+ */
 export function getEffectiveBrokerValue(layers: ConfigLayers, name: string): string {
   const definition = BROKER_CONFIGS_BY_NAME.get(name);
   const explicitValue = getExplicitBrokerConfig(layers, name);
-  return (definition === undefined ? explicitValue : toConfigDisplayValue(definition, explicitValue)) ?? '';
+  return (
+    (definition === undefined ? explicitValue : toConfigDisplayValue(definition, explicitValue)) ??
+    ''
+  );
 }
 
-/** The effective default of a topic config. Times are in milliseconds, whatever unit the broker config has. */
+/**
+ * The effective default of a topic config. Times are in milliseconds, whatever unit the broker
+ * config has.
+ */
 export function getEffectiveTopicDefault(layers: ConfigLayers, name: string): bigint {
   return BigInt(resolveTopicConfigValue(name, new Map(), layers) ?? '0');
 }
 
-/** Reads the effective configs at the time of each call. Dynamic configs take precedence over static ones. */
+/**
+ * Reads the effective configs at the time of each call. Dynamic configs take precedence over static
+ * ones.
+ */
 export class EffectiveBrokerConfigs extends ConfigValues implements BrokerConfigs {
   readonly #getLayers: () => ConfigLayers;
   /** Parsed values by config name, cached because handlers read some configs on every request. */
-  readonly #parsedValuesByName = new Map<string, { readonly text: string; readonly value: ConfigValue }>();
+  readonly #parsedValuesByName = new Map<
+    string,
+    { readonly text: string; readonly value: ConfigValue }
+  >();
 
   constructor(getLayers: () => ConfigLayers) {
     super();

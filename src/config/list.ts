@@ -1,6 +1,6 @@
 /**
- * Checks lists like Apache Kafka 4.4 (ConfigDef.ValidList): duplicates and empty items are invalid, and some lists must not be
- * empty.
+ * Checks lists like Apache Kafka 4.4 (ConfigDef.ValidList): duplicates and empty items are invalid,
+ * and some lists must not be empty.
  */
 import type { ConfigFact } from '../wire/generated/configs.ts';
 
@@ -31,25 +31,36 @@ const CONFIGS_WITH_CUSTOM_VALIDATORS: ReadonlySet<string> = new Set([
 const REPLICA_LIST_FORMAT = '[partitionId]:[brokerId]';
 
 /** Drops duplicates, except in lists that Kafka does not validate with ValidList. */
-export function deduplicateListConfig({ name, valid: validValues }: ConfigFact, values: readonly string[]): readonly string[] {
-  return validValues?.startsWith(REPLICA_LIST_FORMAT) === true || CONFIGS_WITH_CUSTOM_VALIDATORS.has(name)
+export function deduplicateListConfig(
+  { name, valid: validValues }: ConfigFact,
+  values: readonly string[],
+): readonly string[] {
+  return validValues?.startsWith(REPLICA_LIST_FORMAT) === true ||
+    CONFIGS_WITH_CUSTOM_VALIDATORS.has(name)
     ? values
     : [...new Set(values)];
 }
 
-/** Kafka's error message for an invalid list; null when the list is valid. If `allowedValues` is given, only its items are allowed. */
+/**
+ * Kafka's error message for an invalid list; null when the list is valid. If `allowedValues` is
+ * given, only its items are allowed.
+ */
 export function findListProblem(
   definition: ConfigFact,
   values: readonly string[],
   allowedValues?: readonly string[],
 ): string | null {
   const { name, valid: validValues } = definition;
-  if (validValues?.startsWith(REPLICA_LIST_FORMAT) === true) return findReplicaListProblem(name, validValues, values);
+  if (validValues?.startsWith(REPLICA_LIST_FORMAT) === true) {
+    return findReplicaListProblem(name, validValues, values);
+  }
   if (CONFIGS_WITH_CUSTOM_VALIDATORS.has(name)) return null;
   if (values.length === 0 && (definition.required === true || NON_EMPTY_LIST_CONFIGS.has(name))) {
     return `Configuration '${name}' must not be empty. Valid values include: ${validValues ?? 'any non-empty value'}`;
   }
-  if (new Set(values).size < values.length) return `Configuration '${name}' values must not be duplicated.`;
+  if (new Set(values).size < values.length) {
+    return `Configuration '${name}' values must not be duplicated.`;
+  }
   for (const value of values) {
     if (value === '') return `Configuration '${name}' values must not be empty.`;
     if (allowedValues?.includes(value) === false) {
@@ -59,7 +70,11 @@ export function findListProblem(
   return null;
 }
 
-function findReplicaListProblem(name: string, validValues: string, values: readonly string[]): string | null {
+function findReplicaListProblem(
+  name: string,
+  validValues: string,
+  values: readonly string[],
+): string | null {
   const isValid = values.every((value) => /^(\d+:\d+)?$/.test(value)) || values.join('') === '*';
   const rule = `${name} must be the literal '*' or a list of replicas in the following format: ${validValues}`;
   return isValid ? null : `Invalid value [${values.join(', ')}] for configuration ${name}: ${rule}`;

@@ -1,15 +1,21 @@
 /**
- * The configs of one listener (KIP-103): `listener.name.<listener>.<config>` takes precedence over `<config>`. The name of a SASL
- * config may also contain the mechanism, between the listener and the config.
+ * The configs of one listener (KIP-103): `listener.name.<listener>.<config>` takes precedence over
+ * `<config>`. The name of a SASL config may also contain the mechanism, between the listener and
+ * the config.
  */
 import { type BrokerConfigs, type ConfigReader, ConfigValues } from './reader.ts';
 import { SettingsError } from './settings-error.ts';
 import { BROKER_CONFIGS_BY_NAME } from './sources.ts';
 import { type ConfigValue, parseConfig } from './value.ts';
 
-/** The effective configs at the time of each call. Reading an invalid value throws SettingsError. */
+/**
+ * The effective configs at the time of each call. Reading an invalid value throws SettingsError.
+ */
 export interface ListenerConfigReader extends ConfigReader {
-  /** The name under which the config is set, with or without the listener prefix. Used in error messages. */
+  /**
+   * The name under which the config is set, with or without the listener prefix. Used in error
+   * messages.
+   */
   resolveName(name: string): string;
   isSet(name: string): boolean;
 }
@@ -20,7 +26,10 @@ export function createListenerConfigReader(
   mechanism?: string,
 ): ListenerConfigReader {
   const mechanismPrefix = mechanism === undefined ? '' : `${mechanism.toLowerCase()}.`;
-  return new PrefixedListenerConfigs(brokerConfigs.explicit(), `listener.name.${listenerName.toLowerCase()}.${mechanismPrefix}`);
+  return new PrefixedListenerConfigs(
+    brokerConfigs.explicit(),
+    `listener.name.${listenerName.toLowerCase()}.${mechanismPrefix}`,
+  );
 }
 
 class PrefixedListenerConfigs extends ConfigValues implements ListenerConfigReader {
@@ -50,7 +59,9 @@ class PrefixedListenerConfigs extends ConfigValues implements ListenerConfigRead
     const parseResult = parseConfig(definition, text);
     if (parseResult.ok) return parseResult.value;
     throw new SettingsError(
-      definition.type === 'PASSWORD' ? `Invalid value [hidden] for configuration ${this.resolveName(name)}` : parseResult.message,
+      definition.type === 'PASSWORD'
+        ? `Invalid value [hidden] for configuration ${this.resolveName(name)}`
+        : parseResult.message,
     );
   }
 }

@@ -1,15 +1,24 @@
-/** The security protocol of each listener. It is read before the configs are validated, because other settings depend on it. */
+/**
+ * The security protocol of each listener. It is read before the configs are validated, because
+ * other settings depend on it.
+ */
 import { splitCommaList } from './list.ts';
 
 /** Security protocols by listener name in upper case, in the order of `listeners`. */
-export function resolveListenerProtocols(properties: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+export function resolveListenerProtocols(
+  properties: ReadonlyMap<string, string>,
+): ReadonlyMap<string, string> {
   const protocolsByListener = parseSecurityProtocolMap(properties);
-  const names = splitCommaList(properties.get('listeners') ?? '').map((listener) => listener.replace(/:.*/, '').toUpperCase());
+  const names = splitCommaList(properties.get('listeners') ?? '').map((listener) =>
+    listener.replace(/:.*/, '').toUpperCase(),
+  );
   return new Map(names.map((name) => [name, protocolsByListener.get(name) ?? name]));
 }
 
 /** `listener.security.protocol.map`, in upper case. */
-export function parseSecurityProtocolMap(properties: ReadonlyMap<string, string>): Map<string, string> {
+export function parseSecurityProtocolMap(
+  properties: ReadonlyMap<string, string>,
+): Map<string, string> {
   const pairs = splitCommaList(properties.get('listener.security.protocol.map') ?? '').map((pair) =>
     pair.toUpperCase().split(':'),
   );

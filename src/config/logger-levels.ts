@@ -1,11 +1,16 @@
 /**
- * A broker's loggers, and validation of changes to their levels (KIP-412). The levels are not part of the metadata: each broker
- * has its own levels, and loses them when it stops. This file only decides whether a change is valid.
+ * A broker's loggers, and validation of changes to their levels (KIP-412). The levels are not part
+ * of the metadata: each broker has its own levels, and loses them when it stops. This file only
+ * decides whether a change is valid.
  */
 import { parseJavaInt } from '../basics/java-int.ts';
 import { ConfigOperation } from '../wire/config-resource.ts';
 import type { Request } from '../wire/message-types.ts';
-import { type ApiError, createInvalidConfigError, createInvalidRequestError } from '../wire/api-error.ts';
+import {
+  type ApiError,
+  createInvalidConfigError,
+  createInvalidRequestError,
+} from '../wire/api-error.ts';
 import { isLoggerName, ROOT_LOGGER } from './logger-names.ts';
 
 /** Logger levels, from least to most verbose. */
@@ -18,6 +23,7 @@ export const isLoggerLevel = (text: string | null): text is LoggerLevel =>
 type LevelChange = Request<'incrementalAlterConfigs'>['resources'][number]['configs'][number];
 
 const { SET, DELETE, APPEND, SUBTRACT } = ConfigOperation;
+
 const FORBIDDEN_OPERATION_NAMES: ReadonlyMap<number, string> = new Map([
   [APPEND, 'APPEND operation'],
   [SUBTRACT, 'SUBTRACT operation'],
@@ -29,9 +35,14 @@ export function validateLoggerLevelChanges(
   nodeId: number,
 ): ApiError | null {
   const requestedNodeId = parseJavaInt(resourceName);
-  if (requestedNodeId === undefined) return createInvalidRequestError(`Node id must be an integer, but it is: ${resourceName}`);
-  if (requestedNodeId !== nodeId)
-    return createInvalidRequestError(`Unexpected node id. Expected ${nodeId}, but received ${requestedNodeId}`);
+  if (requestedNodeId === undefined) {
+    return createInvalidRequestError(`Node id must be an integer, but it is: ${resourceName}`);
+  }
+  if (requestedNodeId !== nodeId) {
+    return createInvalidRequestError(
+      `Unexpected node id. Expected ${nodeId}, but received ${requestedNodeId}`,
+    );
+  }
   for (const change of changes) {
     const error = validateLevelChange(change);
     if (error !== null) return error;
@@ -41,12 +52,16 @@ export function validateLoggerLevelChanges(
 
 function validateLevelChange({ name, configOperation, value }: LevelChange): ApiError | null {
   if (configOperation !== SET && configOperation !== DELETE) {
-    const operation = FORBIDDEN_OPERATION_NAMES.get(configOperation) ?? `Unknown operation type ${configOperation}`;
+    const operation =
+      FORBIDDEN_OPERATION_NAMES.get(configOperation) ?? `Unknown operation type ${configOperation}`;
     return createInvalidRequestError(`${operation} is not allowed for the BROKER_LOGGER resource`);
   }
   if (!isLoggerName(name)) return createInvalidConfigError(`Logger ${name} does not exist!`);
-  if (configOperation === DELETE)
-    return name === ROOT_LOGGER ? createInvalidRequestError('Removing the log level of the root logger is not allowed') : null;
+  if (configOperation === DELETE) {
+    return name === ROOT_LOGGER
+      ? createInvalidRequestError('Removing the log level of the root logger is not allowed')
+      : null;
+  }
   if (isLoggerLevel(value)) return null;
   const validLevels = [...LOGGER_LEVELS].sort().join(', ');
   return createInvalidConfigError(

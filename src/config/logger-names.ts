@@ -1,11 +1,11 @@
 /**
- * Logger names of Apache Kafka 4.4, as they exist with its default logging configuration after clients have produced and
- * consumed. Most of these loggers correspond to a part of Blumfeld.
+ * Logger names of Apache Kafka 4.4, as they exist with its default logging configuration after
+ * clients have produced and consumed. Most of these loggers correspond to a part of Blumfeld.
  */
 
 /**
- * The loggers that Blumfeld itself uses, under their names in Apache Kafka. A logger is the parent of every logger whose name
- * starts with the parent's name and a dot; `root` is the parent of all.
+ * The loggers that Blumfeld itself uses, under their names in Apache Kafka. A logger is the parent
+ * of every logger whose name starts with the parent's name and a dot; `root` is the parent of all.
  */
 export const LOGGERS = [
   'root',
@@ -22,6 +22,7 @@ export const LOGGERS = [
   'org.apache.kafka.storage.internals.log.LogCleaner',
   'org.apache.kafka.storage.internals.log.LogManager',
 ] as const;
+
 export const REQUEST_LOGGER = 'kafka.request.logger';
 export const REQUEST_CHANNEL_LOGGER = 'kafka.network.RequestChannel$';
 export type LoggerName = (typeof LOGGERS)[number] | typeof REQUEST_LOGGER;
@@ -143,8 +144,8 @@ const splitAtWhitespace = (text: string): string[] => text.trim().split(/\s+/);
 let cachedLoggerMapping: ReadonlyMap<string, LoggerName | undefined> | undefined;
 
 /**
- * All loggers that clients can see, each with the Blumfeld logger that covers it. Built on first use, since the logger levels of
- * most brokers never change.
+ * All loggers that clients can see, each with the Blumfeld logger that covers it. Built on first
+ * use, since the logger levels of most brokers never change.
  */
 function getLoggerMapping(): ReadonlyMap<string, LoggerName | undefined> {
   cachedLoggerMapping ??= new Map([
@@ -161,4 +162,5 @@ export const listLoggerNames = (): readonly string[] => [...getLoggerMapping().k
 export const isLoggerName = (name: string): boolean => getLoggerMapping().has(name);
 
 /** The Blumfeld logger that the level of `name` affects; undefined if there is none. */
-export const toBlumfeldLogger = (name: string): LoggerName | undefined => getLoggerMapping().get(name);
+export const toBlumfeldLogger = (name: string): LoggerName | undefined =>
+  getLoggerMapping().get(name);

@@ -22,14 +22,24 @@ export interface ConfigReader {
   list(name: ConfigNameOfType<'LIST'>): readonly string[];
 }
 
-/** The brokers of a profile's cluster. Only releases that do not limit min.insync.replicas need the functions. */
+/**
+ * The brokers of a profile's cluster. Only releases that do not limit min.insync.replicas need the
+ * functions.
+ */
 export interface ImitatedBrokers {
   readonly count: number;
   /** Receives the replication factor that was requested for a new topic. */
   recordReplicationFactor?(topic: string, topicId: string, replicationFactor: number): void;
-  /** The number of replicas that the partition would have there. `registeredBrokerCount`: the number of brokers here. */
+  /**
+   * The number of replicas that the partition would have there. `registeredBrokerCount`: the number
+   * of brokers here.
+   */
   getReplicationFactor?(
-    partition: { readonly topic: string; readonly topicId: string; readonly replicas: readonly number[] },
+    partition: {
+      readonly topic: string;
+      readonly topicId: string;
+      readonly replicas: readonly number[];
+    },
     registeredBrokerCount: number,
   ): number;
 }
@@ -43,13 +53,22 @@ export interface BrokerConfigs extends ConfigReader {
   readonly allowsSmallSegments?: boolean;
   /** @internal Set only with a profile. */
   readonly imitatedBrokers?: ImitatedBrokers | undefined;
-  /** @internal A sentence without its full stop. Set only if the settings rely on ZooKeeper to find other brokers. */
+  /**
+   * @internal A sentence without its full stop. Set only if the settings rely on ZooKeeper to find
+   * other brokers.
+   */
   readonly whyAlone?: string | undefined;
-  /** Java `-D` options that Apache Kafka reads, such as org.apache.kafka.sasl.oauthbearer.allowed.urls. */
+  /**
+   * Java `-D` options that Apache Kafka reads, such as
+   * org.apache.kafka.sasl.oauthbearer.allowed.urls.
+   */
   readonly systemProperties?: ReadonlyMap<string, string>;
 }
 
-/** Typed access to config values from any source. Throws if the config has another type, which is a bug in the caller. */
+/**
+ * Typed access to config values from any source. Throws if the config has another type, which is a
+ * bug in the caller.
+ */
 export abstract class ConfigValues {
   protected abstract valueOf(name: string): ConfigValue;
 
@@ -68,7 +87,9 @@ export abstract class ConfigValues {
 
   boolean(name: string): boolean {
     const value = this.valueOf(name);
-    if (typeof value !== 'boolean') throw new Error(`broker config ${name} is not a boolean: ${String(value)}`);
+    if (typeof value !== 'boolean') {
+      throw new Error(`broker config ${name} is not a boolean: ${String(value)}`);
+    }
     return value;
   }
 
@@ -86,14 +107,17 @@ export abstract class ConfigValues {
   list(name: string): readonly string[] {
     const value = this.valueOf(name);
     if (value === null) return [];
-    if (typeof value !== 'object') throw new Error(`broker config ${name} is not a list: ${String(value)}`);
+    if (typeof value !== 'object') {
+      throw new Error(`broker config ${name} is not a list: ${String(value)}`);
+    }
     return value;
   }
 
   #getNumericValue(name: string): bigint | number {
     const value = this.valueOf(name);
-    if (typeof value !== 'bigint' && typeof value !== 'number')
+    if (typeof value !== 'bigint' && typeof value !== 'number') {
       throw new Error(`broker config ${name} is not a number: ${String(value)}`);
+    }
     return value;
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Checks of dynamic updates that involve several broker configs (KIP-226). Each value has already passed its own checks. An
- * update is rejected if a broker could not start with the result, if the update changes a value by too much, or if it names a
- * class that Blumfeld does not have.
+ * Checks of dynamic updates that involve several broker configs (KIP-226). Each value has already
+ * passed its own checks. An update is rejected if a broker could not start with the result, if the
+ * update changes a value by too much, or if it names a class that Blumfeld does not have.
  *
- * Source: DynamicBrokerConfig, DynamicThreadPool, DynamicLogConfig, SocketServer and LogCleaner.validateReconfiguration in Apache
- * Kafka 4.4.
+ * Source: DynamicBrokerConfig, DynamicThreadPool, DynamicLogConfig, SocketServer and
+ * LogCleaner.validateReconfiguration in Apache Kafka 4.4.
  */
 import { findBrokerRequirementProblem } from './broker-requirements.ts';
 import { getEffectiveBrokerValue, getEffectiveTopicDefault } from './in-force.ts';
@@ -13,8 +13,8 @@ import { splitCommaList } from './list.ts';
 import { findListenersProblem, findListenerChangeProblem } from './listener-requirements.ts';
 
 /**
- * Sizes of Kafka's thread pools, in the order in which Kafka validates them. Blumfeld has no such pools, so the values have no
- * effect, but the same rules apply.
+ * Sizes of Kafka's thread pools, in the order in which Kafka validates them. Blumfeld has no such
+ * pools, so the values have no effect, but the same rules apply.
  */
 const THREAD_POOL_CONFIGS = [
   'num.io.threads',
@@ -29,10 +29,13 @@ const THREAD_POOL_CONFIGS = [
 ] as const;
 
 /**
- * Kafka's error message for a dynamic update from `oldLayers` to `newLayers`; null when it is valid. The caller has checked the types of
- * all values.
+ * Kafka's error message for a dynamic update from `oldLayers` to `newLayers`; null when it is
+ * valid. The caller has checked the types of all values.
  */
-export function validateReconfiguration(oldLayers: ConfigLayers, newLayers: ConfigLayers): string | null {
+export function validateReconfiguration(
+  oldLayers: ConfigLayers,
+  newLayers: ConfigLayers,
+): string | null {
   const startupProblem = findListenersProblem(newLayers) ?? findBrokerRequirementProblem(newLayers);
   if (startupProblem !== null) return startupProblem;
   const updateProblem =
@@ -45,8 +48,8 @@ export function validateReconfiguration(oldLayers: ConfigLayers, newLayers: Conf
 }
 
 /**
- * Apache Kafka fills in this message wrongly: the exception is in the place of the value, and a text in the place of the config's
- * name.
+ * Apache Kafka fills in this message wrongly: the exception is in the place of the value, and a
+ * text in the place of the config's name.
  */
 const formatDynamicConfigError = (problem: string): string =>
   `Invalid value org.apache.kafka.common.config.ConfigException: ${problem} for configuration Invalid dynamic configuration`;
@@ -56,7 +59,9 @@ function findReportersProblem(newLayers: ConfigLayers): string | null {
   const name = 'metric.reporters';
   const jmxReporterClass = 'org.apache.kafka.common.metrics.JmxReporter';
   if (getExplicitBrokerConfig(newLayers, name) === undefined) return null;
-  return splitCommaList(getEffectiveBrokerValue(newLayers, name)).every((reporter) => reporter === jmxReporterClass)
+  return splitCommaList(getEffectiveBrokerValue(newLayers, name)).every(
+    (reporter) => reporter === jmxReporterClass,
+  )
     ? null
     : `Validation of dynamic config update of Set(${name}) failed with class class kafka.server.DynamicMetricsReporters`;
 }
@@ -78,35 +83,54 @@ function findThreadCountProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers
     const oldCount = Number(getEffectiveBrokerValue(oldLayers, name));
     const newCount = Number(getEffectiveBrokerValue(newLayers, name));
     const messagePrefix = `Dynamic thread count update validation failed for ${name}=${newCount}, value should`;
-    if (newCount < Math.trunc(oldCount / 2)) return `${messagePrefix} be at least half the current value ${oldCount}`;
-    if (newCount > oldCount * 2) return `${messagePrefix} not be greater than double the current value ${oldCount}`;
+    if (newCount < Math.trunc(oldCount / 2)) {
+      return `${messagePrefix} be at least half the current value ${oldCount}`;
+    }
+    if (newCount > oldCount * 2) {
+      return `${messagePrefix} not be greater than double the current value ${oldCount}`;
+    }
   }
   return findCleanerThreadsProblem(oldLayers, newLayers);
 }
 
-function findCleanerThreadsProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers): string | null {
+function findCleanerThreadsProblem(
+  oldLayers: ConfigLayers,
+  newLayers: ConfigLayers,
+): string | null {
   const name = 'log.cleaner.threads';
   if (getEffectiveBrokerValue(newLayers, 'log.cleaner.enable') !== 'true') return null;
   const oldCount = Number(getEffectiveBrokerValue(oldLayers, name));
   const newCount = Number(getEffectiveBrokerValue(newLayers, name));
-  if (newCount < Math.trunc(oldCount / 2))
+  if (newCount < Math.trunc(oldCount / 2)) {
     return `Log cleaner threads cannot be reduced to less than half the current value ${oldCount}`;
+  }
   return newCount > oldCount * 2
     ? `Log cleaner threads cannot be increased to more than double the current value ${oldCount}`
     : null;
 }
 
 /**
- * Each row names the broker configs for total retention, local retention and remote copy lag, then the topic config for total
- * retention. The first row is for time, the second for size.
+ * Each row names the broker configs for total retention, local retention and remote copy lag, then
+ * the topic config for total retention. The first row is for time, the second for size.
  */
 const RETENTION_CONFIG_NAMES = [
   ['log.retention.ms', 'log.local.retention.ms', 'log.remote.copy.lag.ms', 'retention.ms'],
-  ['log.retention.bytes', 'log.local.retention.bytes', 'log.remote.copy.lag.bytes', 'retention.bytes'],
+  [
+    'log.retention.bytes',
+    'log.local.retention.bytes',
+    'log.remote.copy.lag.bytes',
+    'retention.bytes',
+  ],
 ] as const;
 
-/** Checked only when a log config changes, as in Apache Kafka. A broker can start with configs that fail this check. */
-function findLocalRetentionProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers): string | null {
+/**
+ * Checked only when a log config changes, as in Apache Kafka. A broker can start with configs that
+ * fail this check.
+ */
+function findLocalRetentionProblem(
+  oldLayers: ConfigLayers,
+  newLayers: ConfigLayers,
+): string | null {
   const isChanged = (name: string): boolean =>
     getExplicitBrokerConfig(oldLayers, name) !== getExplicitBrokerConfig(newLayers, name);
   if (!RETENTION_CONFIG_NAMES.flat().some(isChanged)) return null;
@@ -115,14 +139,20 @@ function findLocalRetentionProblem(oldLayers: ConfigLayers, newLayers: ConfigLay
     const localRetention = BigInt(getEffectiveBrokerValue(newLayers, localConfigName));
     if (totalRetention < 0n || localRetention === -2n) continue;
     const messagePrefix = `Invalid value ${localRetention} for configuration ${localConfigName}: Value must not be`;
-    if (localRetention === -1n) return `${messagePrefix} -1 as ${totalConfigName} value is set as ${totalRetention}.`;
-    if (localRetention > totalRetention) return `${messagePrefix} more than ${totalConfigName} property value: ${totalRetention}`;
+    if (localRetention === -1n) {
+      return `${messagePrefix} -1 as ${totalConfigName} value is set as ${totalRetention}.`;
+    }
+    if (localRetention > totalRetention) {
+      return `${messagePrefix} more than ${totalConfigName} property value: ${totalRetention}`;
+    }
   }
   for (const [, localConfigName, lagConfigName, topicConfigName] of RETENTION_CONFIG_NAMES) {
     const configuredLocalRetention = BigInt(getEffectiveBrokerValue(newLayers, localConfigName));
     const copyLag = BigInt(getEffectiveBrokerValue(newLayers, lagConfigName));
     const localRetention =
-      configuredLocalRetention === -2n ? getEffectiveTopicDefault(newLayers, topicConfigName) : configuredLocalRetention;
+      configuredLocalRetention === -2n
+        ? getEffectiveTopicDefault(newLayers, topicConfigName)
+        : configuredLocalRetention;
     if (copyLag <= 0n || localRetention < 0n || copyLag <= localRetention) continue;
     return `Invalid value ${copyLag} for configuration ${lagConfigName}: Value must not exceed ${localConfigName} (effective value: ${localRetention})`;
   }

@@ -1,6 +1,7 @@
 /**
- * Segments below 1 MiB, which a broker accepts if it imitates a release before 4.1. Later releases cannot open a topic
- * with such a `segment.bytes`, so the value is stored as `internal.segment.bytes`, which has no minimum.
+ * Segments below 1 MiB, which a broker accepts if it imitates a release before 4.1. Later releases
+ * cannot open a topic with such a `segment.bytes`, so the value is stored as
+ * `internal.segment.bytes`, which has no minimum.
  */
 import { parseJavaInt } from '../basics/java-int.ts';
 import { ConfigOperation } from '../wire/config-resource.ts';
@@ -13,7 +14,8 @@ export const LEGACY_MIN_SEGMENT_BYTES = 14;
 
 /** The same fact for all configs except `segment.bytes` and `log.segment.bytes`. */
 export function withLegacyMinSegmentBytes(definition: ConfigFact): ConfigFact {
-  return definition.name === SEGMENT_BYTES_CONFIG || definition.name === `log.${SEGMENT_BYTES_CONFIG}`
+  return definition.name === SEGMENT_BYTES_CONFIG ||
+    definition.name === `log.${SEGMENT_BYTES_CONFIG}`
     ? { ...definition, valid: `[${LEGACY_MIN_SEGMENT_BYTES},...]` }
     : definition;
 }
@@ -30,19 +32,26 @@ export function rewriteSmallSegmentChanges<C extends ConfigChange>(changes: read
   return changes.flatMap((change) => {
     if (change.name !== SEGMENT_BYTES_CONFIG) return change;
     const { configOperation, value } = change;
-    const segmentBytes = configOperation === ConfigOperation.DELETE ? 0 : (parseJavaInt(value?.trim() ?? '') ?? 0);
+    const segmentBytes =
+      configOperation === ConfigOperation.DELETE ? 0 : (parseJavaInt(value?.trim() ?? '') ?? 0);
     const isSmall = segmentBytes >= LEGACY_MIN_SEGMENT_BYTES && segmentBytes < MIN_SEGMENT_BYTES;
     const clampedChange = isSmall ? { ...change, value: String(MIN_SEGMENT_BYTES) } : change;
     if (changesInternalConfig || (!isSmall && configOperation === undefined)) return clampedChange;
     return [
       clampedChange,
-      { ...change, name: INTERNAL_SEGMENT_BYTES_CONFIG, ...(!isSmall && { configOperation: ConfigOperation.DELETE }) },
+      {
+        ...change,
+        name: INTERNAL_SEGMENT_BYTES_CONFIG,
+        ...(!isSmall && { configOperation: ConfigOperation.DELETE }),
+      },
     ];
   });
 }
 
 /** The configs of a topic as the older release would have stored them. */
-export function restoreLegacySegmentBytes(storedConfigs: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+export function restoreLegacySegmentBytes(
+  storedConfigs: ReadonlyMap<string, string>,
+): ReadonlyMap<string, string> {
   const segmentBytes = storedConfigs.get(INTERNAL_SEGMENT_BYTES_CONFIG);
   return segmentBytes === undefined
     ? storedConfigs

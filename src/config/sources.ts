@@ -1,6 +1,7 @@
 /**
- * The layers that a broker config's value can come from (KIP-226): dynamic for this broker, dynamic cluster-wide default, static,
- * or built-in default. Topic and group configs fall back to broker configs.
+ * The layers that a broker config's value can come from (KIP-226): dynamic for this broker, dynamic
+ * cluster-wide default, static, or built-in default. Topic and group configs fall back to broker
+ * configs.
  */
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { BROKER_CONFIGS, type ConfigFact } from '../wire/generated/configs.ts';
@@ -16,8 +17,8 @@ export interface ConfigSynonym {
 export interface EffectiveConfig {
   readonly fact: ConfigFact;
   /**
-   * True if Apache Kafka does not define the config, but stores it because a plug-in may use it. The type of such a config is
-   * UNKNOWN, and its value is never shown.
+   * True if Apache Kafka does not define the config, but stores it because a plug-in may use it.
+   * The type of such a config is UNKNOWN, and its value is never shown.
    */
   readonly isUnknown?: boolean;
   readonly name: string;
@@ -41,7 +42,10 @@ export interface ConfigsByResource {
   configsOf(type: number, name: string): ReadonlyMap<string, string>;
 }
 
-/** Synonyms of broker configs, finest unit first. The effective value is in the unit of the first synonym. */
+/**
+ * Synonyms of broker configs, finest unit first. The effective value is in the unit of the first
+ * synonym.
+ */
 const SYNONYM_GROUPS: readonly (readonly string[])[] = [
   ['log.roll.ms', 'log.roll.hours'],
   ['log.roll.jitter.ms', 'log.roll.jitter.hours'],
@@ -75,16 +79,25 @@ export const listLayersByPrecedence = ({ perBroker, clusterDefault, properties }
   { values: properties, source: ConfigSource.STATIC_BROKER_CONFIG },
 ];
 
-/** The text set for a broker config, dynamic layers first; undefined when only the default applies. */
+/**
+ * The text set for a broker config, dynamic layers first; undefined when only the default applies.
+ */
 export function getExplicitBrokerConfig(layers: ConfigLayers, name: string): string | undefined {
-  return layers.perBroker.get(name) ?? layers.clusterDefault.get(name) ?? layers.properties.get(name);
+  return (
+    layers.perBroker.get(name) ?? layers.clusterDefault.get(name) ?? layers.properties.get(name)
+  );
 }
 
 /**
- * All values of a broker config and its synonyms, in order of precedence. As in Kafka, the list starts at the first value set
- * under the config's own name: `log.retention.hours` alone is no synonym of `log.retention.ms`.
+ * All values of a broker config and its synonyms, in order of precedence. As in Kafka, the list
+ * starts at the first value set under the config's own name: `log.retention.hours` alone is no
+ * synonym of `log.retention.ms`.
  */
-export function listBrokerConfigSynonyms(layers: ConfigLayers, name: string, isSensitive: boolean): readonly ConfigSynonym[] {
+export function listBrokerConfigSynonyms(
+  layers: ConfigLayers,
+  name: string,
+  isSensitive: boolean,
+): readonly ConfigSynonym[] {
   const names = listSynonymNames(name);
   const synonyms: ConfigSynonym[] = [];
   for (const { values, source } of [
@@ -93,7 +106,9 @@ export function listBrokerConfigSynonyms(layers: ConfigLayers, name: string, isS
   ]) {
     for (const synonym of names) {
       const value = values.get(synonym);
-      if (value !== undefined && value !== null) synonyms.push({ name: synonym, value: isSensitive ? null : value, source });
+      if (value !== undefined && value !== null) {
+        synonyms.push({ name: synonym, value: isSensitive ? null : value, source });
+      }
     }
   }
   const firstExactMatchIndex = synonyms.findIndex((synonym) => synonym.name === name);
@@ -109,7 +124,8 @@ function getDefaultValue(name: string): string | null | undefined {
 const LISTENER_PREFIXED_NAME_PATTERN = /^listener\.name\.[^.]*\.(.*)$/;
 
 /**
- * The config that a listener-prefixed name such as `listener.name.internal.max.connections` overrides; undefined for other names.
+ * The config that a listener-prefixed name such as `listener.name.internal.max.connections`
+ * overrides; undefined for other names.
  */
 export function getListenerConfigBaseName(name: string): string | undefined {
   return LISTENER_PREFIXED_NAME_PATTERN.exec(name)?.[1];

@@ -1,6 +1,7 @@
 /**
- * Parses and validates the text of one config as Kafka's ConfigDef does, by its type and valid values in `protocol/configs.json`.
- * Error messages are Kafka's, because people and tools read them.
+ * Parses and validates the text of one config as Kafka's ConfigDef does, by its type and valid
+ * values in `protocol/configs.json`. Error messages are Kafka's, because people and tools read
+ * them.
  */
 import { formatJavaDouble } from '../basics/java-double.ts';
 import type { ConfigFact } from '../wire/generated/configs.ts';
@@ -10,7 +11,11 @@ import { splitCommaList, findListProblem, deduplicateListConfig } from './list.t
 export type ConfigValue = boolean | bigint | number | string | readonly string[] | null;
 
 export type ParsedConfig =
-  | { readonly ok: true; readonly value: ConfigValue /** As DescribeConfigs shows it. */; readonly displayValue: string | null }
+  | {
+      readonly ok: true;
+      readonly value: ConfigValue /** As DescribeConfigs shows it. */;
+      readonly displayValue: string | null;
+    }
   | { readonly ok: false; readonly message: string };
 
 const INTEGER_RANGES = {
@@ -26,29 +31,47 @@ const CASE_INSENSITIVE_PREFIX = '(case insensitive) ';
 const NON_EMPTY_STRING_RULE = 'non-empty string';
 const ALLOWED_VALUES_PATTERN = /^\[(?!.*\.{3})([^\]:]+)\]$/;
 
-/** Parses and validates `text` for this config. Kafka drops duplicates in a list, but refuses them in a dynamic broker config. */
+/**
+ * Parses and validates `text` for this config. Kafka drops duplicates in a list, but refuses them
+ * in a dynamic broker config.
+ */
 export function parseConfig(
   definition: ConfigFact,
   text: string,
   duplicatePolicy: 'refused' | 'dropped' = 'dropped',
 ): ParsedConfig {
   if (definition.type === 'CLASS' && !KNOWN_CLASS_PATTERN.test(text.trim())) {
-    return { ok: false, message: formatInvalidValueError(definition.name, text, `Class ${text} could not be found.`) };
+    return {
+      ok: false,
+      message: formatInvalidValueError(definition.name, text, `Class ${text} could not be found.`),
+    };
   }
   const typedValue = parseTypedValue(definition, text);
   const value =
-    typeof typedValue === 'object' && duplicatePolicy === 'dropped' ? deduplicateListConfig(definition, typedValue) : typedValue;
+    typeof typedValue === 'object' && duplicatePolicy === 'dropped'
+      ? deduplicateListConfig(definition, typedValue)
+      : typedValue;
   if (value === undefined) {
     const typeErrorMessage =
-      definition.type === 'BOOLEAN' ? 'Expected value to be either true or false' : `Not a number of type ${definition.type}`;
+      definition.type === 'BOOLEAN'
+        ? 'Expected value to be either true or false'
+        : `Not a number of type ${definition.type}`;
     return { ok: false, message: formatInvalidValueError(definition.name, text, typeErrorMessage) };
   }
   const problem = findValueProblem(definition, value);
-  return problem === null ? { ok: true, value, displayValue: formatValue(value) } : { ok: false, message: problem };
+  return problem === null
+    ? { ok: true, value, displayValue: formatValue(value) }
+    : { ok: false, message: problem };
 }
 
-/** The text that DescribeConfigs shows for a config, given the text that is set; the default if none is set. */
-export function toConfigDisplayValue(definition: ConfigFact, explicitValue: string | null | undefined): string | null {
+/**
+ * The text that DescribeConfigs shows for a config, given the text that is set; the default if none
+ * is set.
+ */
+export function toConfigDisplayValue(
+  definition: ConfigFact,
+  explicitValue: string | null | undefined,
+): string | null {
   if (explicitValue === undefined || explicitValue === null) return definition.default ?? null;
   const parseResult = parseConfig(definition, explicitValue);
   return parseResult.ok ? parseResult.displayValue : explicitValue;
@@ -61,7 +84,10 @@ function formatValue(value: ConfigValue): string | null {
   return typeof value === 'object' ? value.join(',') : String(value);
 }
 
-function parseTypedValue(definition: ConfigFact, text: string): Exclude<ConfigValue, null> | undefined {
+function parseTypedValue(
+  definition: ConfigFact,
+  text: string,
+): Exclude<ConfigValue, null> | undefined {
   const trimmedText = text.trim();
   switch (definition.type) {
     case 'BOOLEAN': {
@@ -77,7 +103,9 @@ function parseTypedValue(definition: ConfigFact, text: string): Exclude<ConfigVa
       return value < min || value > max ? undefined : value;
     }
     case 'DOUBLE':
-      return DOUBLE_PATTERN.test(trimmedText) ? Number(trimmedText.replace(/[fFdD]$/, '')) : undefined;
+      return DOUBLE_PATTERN.test(trimmedText)
+        ? Number(trimmedText.replace(/[fFdD]$/, ''))
+        : undefined;
     case 'LIST':
       return splitCommaList(text);
     case 'STRING':
@@ -87,23 +115,40 @@ function parseTypedValue(definition: ConfigFact, text: string): Exclude<ConfigVa
   }
 }
 
-/** Apache Kafka's and Java's own classes are assumed to exist. Plug-in classes are assumed to be missing. */
+/**
+ * Apache Kafka's and Java's own classes are assumed to exist. Plug-in classes are assumed to be
+ * missing.
+ */
 const KNOWN_CLASS_PATTERN = /^(?:org\.apache\.kafka|javax?)\.[\w.$]+$/;
 
 function formatInvalidValueError(name: string, value: string, reason: string): string {
   return `Invalid value ${value} for configuration ${name}: ${reason}`;
 }
 
-function findValueProblem(definition: ConfigFact, value: Exclude<ConfigValue, null>): string | null {
-  if (typeof value === 'object')
-    return findListProblem(definition, value, ALLOWED_VALUES_PATTERN.exec(definition.valid ?? '')?.[1]?.split(', '));
+function findValueProblem(
+  definition: ConfigFact,
+  value: Exclude<ConfigValue, null>,
+): string | null {
+  if (typeof value === 'object') {
+    return findListProblem(
+      definition,
+      value,
+      ALLOWED_VALUES_PATTERN.exec(definition.valid ?? '')?.[1]?.split(', '),
+    );
+  }
   if (definition.valid === undefined) return null;
-  if (typeof value === 'bigint' || typeof value === 'number') return findNumberProblem(definition.name, definition.valid, value);
+  if (typeof value === 'bigint' || typeof value === 'number') {
+    return findNumberProblem(definition.name, definition.valid, value);
+  }
   if (typeof value === 'string') return findStringProblem(definition.name, definition.valid, value);
   return null;
 }
 
-function findNumberProblem(name: string, validValues: string, value: bigint | number): string | null {
+function findNumberProblem(
+  name: string,
+  validValues: string,
+  value: bigint | number,
+): string | null {
   const range = RANGE_PATTERN.exec(validValues);
   if (range === null) return null;
   const [, min, max, extraAllowedValue] = range;
@@ -119,20 +164,26 @@ function findNumberProblem(name: string, validValues: string, value: bigint | nu
     );
   }
   if (isTooLow) return formatInvalidValueError(name, displayValue, `Value must be at least ${min}`);
-  return isTooHigh ? formatInvalidValueError(name, displayValue, `Value must be no more than ${max}`) : null;
+  return isTooHigh
+    ? formatInvalidValueError(name, displayValue, `Value must be no more than ${max}`)
+    : null;
 }
 
 function findStringProblem(name: string, validValues: string, value: string): string | null {
-  if (validValues === NON_EMPTY_STRING_RULE)
+  if (validValues === NON_EMPTY_STRING_RULE) {
     return value === '' ? formatInvalidValueError(name, value, 'String must be non-empty') : null;
+  }
   if (validValues.startsWith(CASE_INSENSITIVE_PREFIX)) {
-    const names = ALLOWED_VALUES_PATTERN.exec(validValues.slice(CASE_INSENSITIVE_PREFIX.length))?.[1] ?? '';
+    const names =
+      ALLOWED_VALUES_PATTERN.exec(validValues.slice(CASE_INSENSITIVE_PREFIX.length))?.[1] ?? '';
     return names.split(', ').includes(value.toUpperCase())
       ? null
       : formatInvalidValueError(name, value, `String must be one of (case insensitive): ${names}`);
   }
   const allowedValues = ALLOWED_VALUES_PATTERN.exec(validValues)?.[1];
-  if (allowedValues === undefined) return name === 'share.auto.offset.reset' ? findResetStrategyProblem(name, value) : null;
+  if (allowedValues === undefined) {
+    return name === 'share.auto.offset.reset' ? findResetStrategyProblem(name, value) : null;
+  }
   return allowedValues.split(', ').includes(value)
     ? null
     : formatInvalidValueError(name, value, `String must be one of: ${allowedValues}`);
@@ -141,7 +192,14 @@ function findStringProblem(name: string, validValues: string, value: string): st
 /** KIP-1106: a strategy may also be `by_duration:` and a non-negative ISO 8601 duration. */
 function findResetStrategyProblem(name: string, value: string): string | null {
   if (value === 'earliest' || value === 'latest') return null;
-  if (/^by_duration:P(?=\d|T\d)(\d+D)?(T(?=\d)(\d+H)?(\d+M)?(\d+(\.\d{1,9})?S)?)?$/.test(value)) return null;
-  const rule = "The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.";
-  return formatInvalidValueError(name, value, `Invalid value \`${value}\` for configuration ${name}. ${rule}`);
+  if (/^by_duration:P(?=\d|T\d)(\d+D)?(T(?=\d)(\d+H)?(\d+M)?(\d+(\.\d{1,9})?S)?)?$/.test(value)) {
+    return null;
+  }
+  const rule =
+    "The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.";
+  return formatInvalidValueError(
+    name,
+    value,
+    `Invalid value \`${value}\` for configuration ${name}. ${rule}`,
+  );
 }

@@ -1,4 +1,7 @@
-/** Builds and parses the addresses of views. The path contains names, and the query contains the filters and the selected row. */
+/**
+ * Builds and parses the addresses of views. The path contains names, and the query contains the
+ * filters and the selected row.
+ */
 import { safeDecodeUriComponent } from '../basics/url-decoded.ts';
 
 export interface PageLocation {
@@ -16,16 +19,19 @@ export function setBasePath(path: string): void {
 export type QueryParams = Readonly<Record<string, string | number | undefined>>;
 
 /**
- * Browsers resolve `.` and `..` in a path even when they are encoded, and a group may have such a name. So these names get a
- * prefix.
+ * Browsers resolve `.` and `..` in a path even when they are encoded, and a group may have such a
+ * name. So these names get a prefix.
  */
 const DOT_SEGMENT_PATTERN = /^~*\.*$/;
 
 export function buildPageUrl(path: readonly string[], query: QueryParams = {}): string {
-  const segments = path.map((name) => encodeURIComponent(DOT_SEGMENT_PATTERN.test(name) ? `~${name}` : name));
+  const segments = path.map((name) =>
+    encodeURIComponent(DOT_SEGMENT_PATTERN.test(name) ? `~${name}` : name),
+  );
   const searchParams = new URLSearchParams();
-  for (const [name, value] of Object.entries(query))
+  for (const [name, value] of Object.entries(query)) {
     if (value !== undefined && value !== '') searchParams.set(name, String(value));
+  }
   return `${basePath}/${segments.join('/')}${searchParams.size === 0 ? '' : `?${searchParams.toString()}`}`;
 }
 
@@ -34,7 +40,10 @@ export function parsePageLocation(pathname: string, search: string): PageLocatio
     .slice(basePath.length)
     .split('/')
     .filter((segment) => segment !== '');
-  return { path: path.map(decodePathSegment), query: Object.fromEntries(new URLSearchParams(search)) };
+  return {
+    path: path.map(decodePathSegment),
+    query: Object.fromEntries(new URLSearchParams(search)),
+  };
 }
 
 function decodePathSegment(segment: string): string {

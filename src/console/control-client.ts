@@ -28,7 +28,10 @@ export interface RequestOptions {
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly body?: unknown;
   readonly signal?: AbortSignal;
-  /** Gets the ids of the brokers whose data the response lacks, because they did not respond in time. */
+  /**
+   * Gets the ids of the brokers whose data the response lacks, because they did not respond in
+   * time.
+   */
   onUnresponsiveBrokers?(ids: string): void;
 }
 
@@ -44,23 +47,36 @@ export async function requestApi<T>(path: string, options: RequestOptions = {}):
   return (await response.json()) as T;
 }
 
-async function send(path: string, { method, query = {}, body, signal: abortSignal }: RequestOptions): Promise<Response> {
-  const queryEntries = Object.entries(query).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]]));
+async function send(
+  path: string,
+  { method, query = {}, body, signal: abortSignal }: RequestOptions,
+): Promise<Response> {
+  const queryEntries = Object.entries(query).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, String(value)]],
+  );
   const response = await trackReachability(
-    fetch(`${basePath}/api/${path}${queryEntries.length === 0 ? '' : `?${new URLSearchParams(queryEntries).toString()}`}`, {
-      method: method ?? 'GET',
-      // No page waits longer for a node that does not respond.
-      headers: { prefer: 'wait=2', ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-      ...(abortSignal === undefined ? {} : { signal: abortSignal }),
-    }),
+    fetch(
+      `${basePath}/api/${path}${queryEntries.length === 0 ? '' : `?${new URLSearchParams(queryEntries).toString()}`}`,
+      {
+        method: method ?? 'GET',
+        // No page waits longer for a node that does not respond.
+        headers: {
+          prefer: 'wait=2',
+          ...(body === undefined ? {} : { 'content-type': 'application/json' }),
+        },
+        ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+        ...(abortSignal === undefined ? {} : { signal: abortSignal }),
+      },
+    ),
   );
   if (!response.ok) {
     const controlError = await parseErrorResponse(response);
     if (controlError.code === 'unavailable') await handleUnavailable(path, controlError);
     throw controlError;
   }
-  if (path === IDENTITY_PATH) [unreachableReason.value, unreachableSinceMs.value] = [undefined, undefined];
+  if (path === IDENTITY_PATH) {
+    [unreachableReason.value, unreachableSinceMs.value] = [undefined, undefined];
+  }
   return response;
 }
 
@@ -75,13 +91,16 @@ const noop = (): void => undefined;
 
 /** Opening the address with the token sets a cookie that authorizes changes from this browser. */
 export async function signIn(token: string): Promise<void> {
-  const response = await trackReachability(fetch(`${basePath}/?${new URLSearchParams({ token: token.trim() }).toString()}`));
-  if (!response.ok)
+  const response = await trackReachability(
+    fetch(`${basePath}/?${new URLSearchParams({ token: token.trim() }).toString()}`),
+  );
+  if (!response.ok) {
     throw new ControlError(
       response.status,
       'unauthorized',
       'Wrong token: use the one that the running broker printed at startup',
     );
+  }
 }
 
 async function trackReachability(pendingResponse: Promise<Response>): Promise<Response> {
@@ -100,14 +119,23 @@ async function trackReachability(pendingResponse: Promise<Response>): Promise<Re
 async function parseErrorResponse(response: Response): Promise<ControlError> {
   const text = await response.text();
   try {
-    const { error } = JSON.parse(text) as { readonly error: { readonly code: string; readonly message: string } };
+    const { error } = JSON.parse(text) as {
+      readonly error: { readonly code: string; readonly message: string };
+    };
     return new ControlError(response.status, error.code, error.message);
   } catch {
-    return new ControlError(response.status, 'failed', text === '' ? response.statusText : text.slice(0, 300));
+    return new ControlError(
+      response.status,
+      'failed',
+      text === '' ? response.statusText : text.slice(0, 300),
+    );
   }
 }
 
-/** Yields the JSON lines of a streamed response until the signal aborts or the broker closes the stream. */
+/**
+ * Yields the JSON lines of a streamed response until the signal aborts or the broker closes the
+ * stream.
+ */
 export async function* streamLines<T>(path: string, options: RequestOptions): AsyncGenerator<T> {
   const response = await send(path, options);
   if (response.body === null) return;
@@ -118,7 +146,9 @@ export async function* streamLines<T>(path: string, options: RequestOptions): As
     if (done) return;
     const lines = (partialLine + value).split('\n');
     partialLine = lines.pop() ?? '';
-    for (const line of lines) if (line !== '') yield JSON.parse(line) as T;
+    for (const line of lines) {
+      if (line !== '') yield JSON.parse(line) as T;
+    }
     // Yields to the event loop, so that the page stays responsive under a fast stream.
     await new Promise((resolve) => setTimeout(resolve));
   }

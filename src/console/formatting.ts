@@ -2,8 +2,14 @@
 import { pluralize } from '../basics/plural.ts';
 
 const INTEGER_FORMAT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
-const ONE_DECIMAL_FORMAT = new Intl.NumberFormat('en-US', { minimumFractionDigits: 1, maximumFractionDigits: 1 });
+
+const ONE_DECIMAL_FORMAT = new Intl.NumberFormat('en-US', {
+  minimumFractionDigits: 1,
+  maximumFractionDigits: 1,
+});
+
 const BYTE_UNITS = ['B', 'KB', 'MB', 'GB', 'TB', 'PB'];
+
 const DURATION_UNITS: readonly (readonly [number, string])[] = [
   [86_400_000, 'd'],
   [3_600_000, 'h'],
@@ -14,11 +20,15 @@ const DURATION_UNITS: readonly (readonly [number, string])[] = [
 export const formatNumber = (value: number): string => INTEGER_FORMAT.format(value);
 
 /** Separates thousands, unlike the messages of the broker. */
-export const formatCountWithNoun = (value: number, singularNoun: string, pluralNoun?: string): string =>
-  `${formatNumber(value)} ${pluralize(value, singularNoun, pluralNoun)}`;
+export const formatCountWithNoun = (
+  value: number,
+  singularNoun: string,
+  pluralNoun?: string,
+): string => `${formatNumber(value)} ${pluralize(value, singularNoun, pluralNoun)}`;
 
 export function formatBytes(value: number): string {
-  const unitIndex = value < 1000 ? 0 : Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log10(value) / 3));
+  const unitIndex =
+    value < 1000 ? 0 : Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log10(value) / 3));
   const scaledValue = value / 1000 ** unitIndex;
   return `${unitIndex === 0 || scaledValue >= 100 ? INTEGER_FORMAT.format(scaledValue) : ONE_DECIMAL_FORMAT.format(scaledValue)} ${BYTE_UNITS[unitIndex]}`;
 }
@@ -53,12 +63,17 @@ export function formatDate(ms: number): string {
   return `${time.getFullYear()}-${padTwoDigits(time.getMonth() + 1)}-${padTwoDigits(time.getDate())}`;
 }
 
-export const formatDateTime = (ms: number): string => `${formatDate(ms)} ${formatTimeOfDay(ms)}`.trim();
+export const formatDateTime = (ms: number): string =>
+  `${formatDate(ms)} ${formatTimeOfDay(ms)}`.trim();
 
 /** Converts a point in time to the value of an input field for times, which has no time zone. */
-export const toDateTimeInput = (time: string): string => formatDateTime(new Date(time).getTime()).slice(0, 19).replace(' ', 'T');
+export const toDateTimeInput = (time: string): string =>
+  formatDateTime(new Date(time).getTime()).slice(0, 19).replace(' ', 'T');
 
-/** Converts the value of such a field to a point in time that is the same for readers in all time zones. */
+/**
+ * Converts the value of such a field to a point in time that is the same for readers in all time
+ * zones.
+ */
 export function fromDateTimeInput(value: string): string | undefined {
   const time = new Date(value);
   return Number.isNaN(time.getTime()) ? undefined : time.toISOString();

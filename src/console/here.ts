@@ -1,6 +1,12 @@
 /** The current address. Links to other pages change the address without a reload. */
 import { signal } from '@preact/signals';
-import { type PageLocation, buildPageUrl, type QueryParams, parsePageLocation, setBasePath } from './address.ts';
+import {
+  type PageLocation,
+  buildPageUrl,
+  type QueryParams,
+  parsePageLocation,
+  setBasePath,
+} from './address.ts';
 import { basePath } from './served-as.ts';
 
 setBasePath(basePath);
@@ -16,9 +22,17 @@ export function navigate(url: string, options: { readonly replace?: boolean } = 
   currentLocation.value = readLocation();
 }
 
-/** Sets query parameters of the current address. A parameter with the value undefined is removed. */
-export function updateQueryParams(changes: QueryParams, options: { readonly replace?: boolean } = { replace: true }): void {
-  navigate(buildPageUrl(currentLocation.value.path, { ...currentLocation.value.query, ...changes }), options);
+/**
+ * Sets query parameters of the current address. A parameter with the value undefined is removed.
+ */
+export function updateQueryParams(
+  changes: QueryParams,
+  options: { readonly replace?: boolean } = { replace: true },
+): void {
+  navigate(
+    buildPageUrl(currentLocation.value.path, { ...currentLocation.value.query, ...changes }),
+    options,
+  );
 }
 
 export function installLinkNavigation(): void {
@@ -26,10 +40,18 @@ export function installLinkNavigation(): void {
     currentLocation.value = readLocation();
   });
   document.addEventListener('click', (event) => {
-    const isUnmodifiedClick = event.button === 0 && !event.metaKey && !event.ctrlKey && !event.shiftKey && !event.altKey;
+    const isUnmodifiedClick =
+      event.button === 0 && !event.metaKey && !event.ctrlKey && !event.shiftKey && !event.altKey;
     const link = event.target instanceof Element ? event.target.closest('a') : null;
-    if (!isUnmodifiedClick || event.defaultPrevented || link === null || link.target !== '' || link.hasAttribute('download'))
+    if (
+      !isUnmodifiedClick ||
+      event.defaultPrevented ||
+      link === null ||
+      link.target !== '' ||
+      link.hasAttribute('download')
+    ) {
       return;
+    }
     if (link.origin !== location.origin || !link.hasAttribute('data-page')) return;
     event.preventDefault();
     navigate(link.pathname + link.search);

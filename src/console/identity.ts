@@ -19,19 +19,29 @@ export type BrokerIdentityResponse =
 
 const POLL_INTERVAL_MS = 10_000;
 
-/** The address of the first listener, which is the name of a broker or cluster in dialogs. Empty while it is unknown. */
+/**
+ * The address of the first listener, which is the name of a broker or cluster in dialogs. Empty
+ * while it is unknown.
+ */
 export const getFirstBootstrapAddress = (identity: ClusterIdentity | undefined): string =>
   identity?.bootstrapServers.split(',')[0] ?? '';
 
-export function useIdentity(intervalMs = POLL_INTERVAL_MS): Omit<PolledResource<ClusterIdentity>, 'freshValue'> {
+export function useIdentity(
+  intervalMs = POLL_INTERVAL_MS,
+): Omit<PolledResource<ClusterIdentity>, 'freshValue'> {
   const resource = usePolledResource<BrokerIdentityResponse>('broker', intervalMs);
-  return { ...resource, value: resource.value === undefined ? undefined : toClusterIdentity(resource.value) };
+  return {
+    ...resource,
+    value: resource.value === undefined ? undefined : toClusterIdentity(resource.value),
+  };
 }
 
 function toClusterIdentity(response: BrokerIdentityResponse): ClusterIdentity | undefined {
   if ('nodeIds' in response) return { ...response, isCluster: false };
   const brokerIdentities =
-    'brokers' in response ? response.brokers.flatMap((brokerResult) => brokerResult.answer ?? []) : [response];
+    'brokers' in response
+      ? response.brokers.flatMap((brokerResult) => brokerResult.answer ?? [])
+      : [response];
   const [firstIdentity] = brokerIdentities;
   if (firstIdentity === undefined) return undefined;
   return {

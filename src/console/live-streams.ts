@@ -1,4 +1,7 @@
-/** Reads a live stream from every broker, and reopens a stream that breaks, for example when its broker restarts. */
+/**
+ * Reads a live stream from every broker, and reopens a stream that breaks, for example when its
+ * broker restarts.
+ */
 import { requestApi, type RequestOptions, streamLines, ControlError } from './control-client.ts';
 import type { BrokerIdentityResponse } from './identity.ts';
 
@@ -11,7 +14,10 @@ export async function streamFromAllBrokers<T>(
   onEvent: (event: T) => void,
 ): Promise<void> {
   const { signal } = options;
-  const identityResponse = await retryUntilReachable(() => requestApi<BrokerIdentityResponse>('broker', { signal }), signal);
+  const identityResponse = await retryUntilReachable(
+    () => requestApi<BrokerIdentityResponse>('broker', { signal }),
+    signal,
+  );
   // A broker that is down now may lead partitions later.
   const brokers =
     identityResponse !== undefined && 'brokers' in identityResponse
@@ -21,7 +27,12 @@ export async function streamFromAllBrokers<T>(
     brokers.map(async (broker) => {
       while (!signal.aborted) {
         await retryUntilReachable(async () => {
-          for await (const event of streamLines<T>(path, { ...options, query: { ...options.query, broker } })) onEvent(event);
+          for await (const event of streamLines<T>(path, {
+            ...options,
+            query: { ...options.query, broker },
+          })) {
+            onEvent(event);
+          }
         }, signal);
         await waitBeforeRetry();
       }
@@ -29,9 +40,13 @@ export async function streamFromAllBrokers<T>(
   );
 }
 
-const waitBeforeRetry = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
+const waitBeforeRetry = (): Promise<void> =>
+  new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
 
-async function retryUntilReachable<T>(operation: () => Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+async function retryUntilReachable<T>(
+  operation: () => Promise<T>,
+  signal: AbortSignal,
+): Promise<T | undefined> {
   while (!signal.aborted) {
     try {
       return await operation();

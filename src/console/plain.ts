@@ -1,12 +1,15 @@
 /**
- * Makes untrusted text safe to display. Escapes invisible and bidirectional control characters, so that no name looks like
- * another one. Keeps joined emoji whole.
+ * Makes untrusted text safe to display. Escapes invisible and bidirectional control characters, so
+ * that no name looks like another one. Keeps joined emoji whole.
  */
-const INVISIBLE_CHARACTER_PATTERN = /(?![\t\n\r]|\u200d\p{Extended_Pictographic})[\p{Cc}\p{Cf}\u2028\u2029]/gu;
+const INVISIBLE_CHARACTER_PATTERN =
+  /(?![\t\n\r]|\u200d\p{Extended_Pictographic})[\p{Cc}\p{Cf}\u2028\u2029]/gu;
 
-const escapeCharacter = (character: string): string => `\\u${character.codePointAt(0)?.toString(16).padStart(4, '0')}`;
+const escapeCharacter = (character: string): string =>
+  `\\u${character.codePointAt(0)?.toString(16).padStart(4, '0')}`;
 
-export const sanitizeText = (text: string): string => text.replaceAll(INVISIBLE_CHARACTER_PATTERN, escapeCharacter);
+export const sanitizeText = (text: string): string =>
+  text.replaceAll(INVISIBLE_CHARACTER_PATTERN, escapeCharacter);
 
 /** Like `sanitizeText`, but on one line. */
 export const sanitizeLine = (text: string): string => sanitizeText(text).replaceAll(/\s+/g, ' ');

@@ -5,8 +5,9 @@ import { options } from 'preact';
 const USER_EVENTS = ['keydown', 'input', 'change', 'click', 'submit', 'pointermove'];
 
 /**
- * Renders received data once per frame, and the effects of a user event before the next event. Two keys can be pressed within a
- * frame, and the second key must reach the dialog or row that the first key opened.
+ * Renders received data once per frame, and the effects of a user event before the next event. Two
+ * keys can be pressed within a frame, and the second key must reach the dialog or row that the
+ * first key opened.
  */
 export function scheduleRendering(): void {
   let pendingRender: (() => void) | undefined;

@@ -1,9 +1,12 @@
 /**
- * A long list that grows at both ends without copying. Above its maximum length, it drops rows at the lower end. While it is
- * held, new rows wait instead of moving the others.
+ * A long list that grows at both ends without copying. Above its maximum length, it drops rows at
+ * the lower end. While it is held, new rows wait instead of moving the others.
  */
 
-/** Rows that are older than the newest row by more than this time stay at the top, where the user sees them arrive. */
+/**
+ * Rows that are older than the newest row by more than this time stay at the top, where the user
+ * sees them arrive.
+ */
 const MAX_REORDER_WINDOW_MS = 10_000;
 
 export class RowBuffer<T> {
@@ -40,7 +43,9 @@ export class RowBuffer<T> {
   /** Returns the newest rows, including those that wait. */
   getNewest(maxRows: number): T[] {
     const pendingRows = this.#pendingRows.slice(-maxRows).reverse();
-    return maxRows <= pendingRows.length ? pendingRows : pendingRows.concat(this.slice(0, maxRows - pendingRows.length));
+    return maxRows <= pendingRows.length
+      ? pendingRows
+      : pendingRows.concat(this.slice(0, maxRows - pendingRows.length));
   }
 
   get length(): number {
@@ -61,10 +66,14 @@ export class RowBuffer<T> {
     const rows =
       startIndex >= upperRowCount
         ? []
-        : this.#upperRows.slice(Math.max(0, upperRowCount - endIndex), upperRowCount - startIndex).reverse();
+        : this.#upperRows
+            .slice(Math.max(0, upperRowCount - endIndex), upperRowCount - startIndex)
+            .reverse();
     return endIndex <= upperRowCount
       ? rows
-      : rows.concat(this.#lowerRows.slice(Math.max(0, startIndex - upperRowCount), endIndex - upperRowCount));
+      : rows.concat(
+          this.#lowerRows.slice(Math.max(0, startIndex - upperRowCount), endIndex - upperRowCount),
+        );
   }
 
   /** Adds `rows` in order of arrival: the last one becomes the top row. */
@@ -73,27 +82,41 @@ export class RowBuffer<T> {
       this.#pendingRows = this.#pendingRows.concat(rows).slice(-this.#maxRows);
       return;
     }
-    for (const row of this.#timeOf === undefined ? rows : this.#mergeInTimeOrder(rows, this.#timeOf)) this.#upperRows.push(row);
+    for (const row of this.#timeOf === undefined
+      ? rows
+      : this.#mergeInTimeOrder(rows, this.#timeOf)) {
+      this.#upperRows.push(row);
+    }
     this.prependedCount += rows.length;
     const surplus = this.length - this.#maxRows;
     if (surplus <= 0) return;
     const droppedLowerRows = Math.min(surplus, this.#lowerRows.length);
     this.#lowerRows.length -= droppedLowerRows;
     // Drops a tenth more than necessary, because each splice moves all remaining rows.
-    if (surplus > droppedLowerRows) this.#upperRows.splice(0, surplus - droppedLowerRows + Math.floor(this.#maxRows / 10));
+    if (surplus > droppedLowerRows) {
+      this.#upperRows.splice(0, surplus - droppedLowerRows + Math.floor(this.#maxRows / 10));
+    }
   }
 
   /** Removes the upper rows that are newer than one of `rows`, and returns all of them in order. */
   #mergeInTimeOrder(rows: readonly T[], timeOf: (row: T) => number): readonly T[] {
     const { first } = this;
     const latestMs = first === undefined ? Number.NEGATIVE_INFINITY : timeOf(first);
-    const getSortTimeMs = (row: T): number => (timeOf(row) < latestMs - MAX_REORDER_WINDOW_MS ? latestMs : timeOf(row));
-    const earliestMs = rows.reduce((minMs, row) => Math.min(minMs, getSortTimeMs(row)), Number.POSITIVE_INFINITY);
+    const getSortTimeMs = (row: T): number =>
+      timeOf(row) < latestMs - MAX_REORDER_WINDOW_MS ? latestMs : timeOf(row);
+    const earliestMs = rows.reduce(
+      (minMs, row) => Math.min(minMs, getSortTimeMs(row)),
+      Number.POSITIVE_INFINITY,
+    );
     const firstNewerIndex = this.#upperRows.findLastIndex((row) => timeOf(row) <= earliestMs) + 1;
-    return [...this.#upperRows.splice(firstNewerIndex), ...rows].sort((a, b) => getSortTimeMs(a) - getSortTimeMs(b));
+    return [...this.#upperRows.splice(firstNewerIndex), ...rows].sort(
+      (a, b) => getSortTimeMs(a) - getSortTimeMs(b),
+    );
   }
 
   append(rows: readonly T[]): void {
-    for (const row of rows.slice(0, Math.max(0, this.#maxRows - this.length))) this.#lowerRows.push(row);
+    for (const row of rows.slice(0, Math.max(0, this.#maxRows - this.length))) {
+      this.#lowerRows.push(row);
+    }
   }
 }

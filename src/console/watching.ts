@@ -4,14 +4,20 @@ import { requestApi, unreachableSinceMs } from './control-client.ts';
 
 export interface PolledResource<T> {
   readonly value: T | undefined;
-  /** The value, unless it is from the cache. A rate needs the time of a response, and that of a cached one is unknown. */
+  /**
+   * The value, unless it is from the cache. A rate needs the time of a response, and that of a
+   * cached one is unknown.
+   */
   readonly freshValue: T | undefined;
   readonly error: Error | undefined;
   /** Polls at once, for example after a change. */
   refresh(): void;
 }
 
-/** The server may work at most this share of the time for a list. The header of a large cluster adds about 1 %. */
+/**
+ * The server may work at most this share of the time for a list. The header of a large cluster adds
+ * about 1 %.
+ */
 const MAX_SERVER_LOAD_RATIO = 0.04;
 
 const MAX_CACHE_ENTRIES = 40;
@@ -31,8 +37,15 @@ interface PollResult<T> {
   readonly error?: Error | undefined;
 }
 
-/** Does nothing while `path` is undefined. `idleMs`: how long the server may wait on purpose, which is no work. */
-export function usePolledResource<T>(path: string | undefined, intervalMs = 2000, idleMs = 0): PolledResource<T> {
+/**
+ * Does nothing while `path` is undefined. `idleMs`: how long the server may wait on purpose, which
+ * is no work.
+ */
+export function usePolledResource<T>(
+  path: string | undefined,
+  intervalMs = 2000,
+  idleMs = 0,
+): PolledResource<T> {
   const [lastResult, setLastResult] = useState<PollResult<T>>({ path: undefined });
   const poll = useRef<() => void>(() => {});
 
@@ -55,9 +68,13 @@ export function usePolledResource<T>(path: string | undefined, intervalMs = 2000
         hasFailed = true;
         if (unreachableSinceMs.value === undefined) setLastResult({ path, error: error as Error });
       }
-      // A single slow response has waited for a dead node. Then the next one is all the more urgent.
+      // A single slow response has waited for a dead node. Then the next one is all the more
+      // urgent.
       const workMs = hasFailed ? 0 : performance.now() - startMs - idleMs;
-      const pauseMs = Math.max(intervalMs, Math.min(workMs, previousWorkMs) / MAX_SERVER_LOAD_RATIO);
+      const pauseMs = Math.max(
+        intervalMs,
+        Math.min(workMs, previousWorkMs) / MAX_SERVER_LOAD_RATIO,
+      );
       previousWorkMs = workMs;
       if (!abortController.signal.aborted) timer = setTimeout(() => void request(), pauseMs);
     };

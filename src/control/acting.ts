@@ -1,11 +1,20 @@
 /** Runs an operation on one broker, or on all brokers of a cluster, and merges their responses. */
 import { CATCH_UP_TIMEOUT_MS } from '../api/shared/caught-up.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
-import { SETTLE_TIMEOUT_MS, type SettlingScope, settleAllNodes, formatPendingWorkWarning } from '../lab/settling.ts';
+import {
+  SETTLE_TIMEOUT_MS,
+  type SettlingScope,
+  settleAllNodes,
+  formatPendingWorkWarning,
+} from '../lab/settling.ts';
 import { Failure, type FailureCode, toFailure } from './failure.ts';
 import { withSilenceTimeout } from './silent-brokers.ts';
 import type { ValidatedInput, Operation } from './operation.ts';
-import { CATCH_UP_OPERATION, FINISH_WORK_OPERATION, METADATA_OFFSET_OPERATION } from './operations/nodes.ts';
+import {
+  CATCH_UP_OPERATION,
+  FINISH_WORK_OPERATION,
+  METADATA_OFFSET_OPERATION,
+} from './operations/nodes.ts';
 import { type SilenceTimeout, SharedProbes, detectUnresponsiveNode } from './silence-timeout.ts';
 import type { ErrorFields } from '../wire/refusal.ts';
 
@@ -36,20 +45,27 @@ export function createLocalControlledBroker(
     runOperation: async (operation, input) => {
       const runningLaboratory = await getLaboratory();
       if (runningLaboratory !== undefined) return runOnBroker(operation, runningLaboratory, input);
-      if (operation.respondWhileDown !== undefined) return operation.respondWhileDown(getStartupBlocker?.());
+      if (operation.respondWhileDown !== undefined) {
+        return operation.respondWhileDown(getStartupBlocker?.());
+      }
       throw new Failure('unavailable', `broker ${id} is not running, or still starting`);
     },
   };
 }
 
 function runOnBroker(operation: Operation, laboratory: Laboratory, input: ValidatedInput): unknown {
-  if (operation.runsOn === 'registry') throw new Error(`${operation.path} needs the schema registry, not a broker`);
+  if (operation.runsOn === 'registry') {
+    throw new Error(`${operation.path} needs the schema registry, not a broker`);
+  }
   if (operation.runsOn === 'source') return operation.run(laboratory.inspectionSource, input);
   if (operation.runsOn !== 'kafka') return operation.run(laboratory, input);
   return operation.run(withSilenceTimeout(laboratory.kafka, laboratory, input.timeout), input);
 }
 
-/** A process that has been resumed answers the old question. After this time, the question is asked again. */
+/**
+ * A process that has been resumed answers the old question. After this time, the question is asked
+ * again.
+ */
 const LIVENESS_PROBE_TIMEOUT_MS = 60_000;
 
 /** A request with a limited wait treats a suspended process like one that is not running. */
@@ -74,11 +90,14 @@ export function withSuspensionCheck(controlledBroker: ControlledBroker): Control
           timeout,
           async () => (await livenessProbes.probe(id, timeout, probeLiveness)) === undefined,
         ))
-      )
+      ) {
         return pendingResponse;
+      }
     }
     timeout.unresponsiveBrokerIds.add(id);
-    if (operation.respondWhileDown !== undefined) return operation.respondWhileDown('the broker does not respond');
+    if (operation.respondWhileDown !== undefined) {
+      return operation.respondWhileDown('the broker does not respond');
+    }
     throw new Failure('unavailable', `broker ${id} does not respond`);
   };
   return { ...controlledBroker, runOperation };
@@ -92,12 +111,15 @@ export function selectBrokers(
   if (requestedBrokerId === undefined) return brokers;
   const matchingBrokers = brokers.filter(({ id }) => String(id) === requestedBrokerId);
   if (matchingBrokers.length > 0) return matchingBrokers;
-  throw new Failure('missing', `there is no broker ${requestedBrokerId}; there are ${brokers.map(({ id }) => id).join(', ')}`);
+  throw new Failure(
+    'missing',
+    `there is no broker ${requestedBrokerId}; there are ${brokers.map(({ id }) => id).join(', ')}`,
+  );
 }
 
 /**
- * Skips brokers that are not running, but fails if no broker is running. If one broker fails, the operation fails, and the error
- * lists the result of each broker.
+ * Skips brokers that are not running, but fails if no broker is running. If one broker fails, the
+ * operation fails, and the error lists the result of each broker.
  */
 export async function runOnAllBrokers(
   brokers: readonly ControlledBroker[],
@@ -106,8 +128,12 @@ export async function runOnAllBrokers(
 ): Promise<unknown> {
   const { runsOnce = false } = operation;
   const runsPerProcess = runsOnce === 'in each process' && brokers.some(({ isRemote }) => isRemote);
-  if (runsOnce !== false && !runsPerProcess) return runOnFirstAvailableBroker(brokers, operation, input);
-  const results = await Promise.all(brokers.map((controlledBroker) => runAndCaptureResult(controlledBroker, operation, input)));
+  if (runsOnce !== false && !runsPerProcess) {
+    return runOnFirstAvailableBroker(brokers, operation, input);
+  }
+  const results = await Promise.all(
+    brokers.map((controlledBroker) => runAndCaptureResult(controlledBroker, operation, input)),
+  );
   const successes = results.filter(({ error }) => error === undefined);
   const firstFailure = results.find(
     ({ error }) => error !== undefined && (error.code !== 'unavailable' || successes.length === 0),
@@ -115,9 +141,15 @@ export async function runOnAllBrokers(
   if (firstFailure?.error !== undefined) {
     const { code, message } = firstFailure.error;
     if (results.every(({ error }) => error?.message === message)) throw new Failure(code, message);
-    if (results.every(({ error }) => error?.code === 'unavailable'))
+    if (results.every(({ error }) => error?.code === 'unavailable')) {
       throw new Failure(code, explainUnavailability(results), {}, results);
-    throw new Failure(code, `broker ${firstFailure.broker}: ${message}`, {}, successes.length === 0 ? undefined : results);
+    }
+    throw new Failure(
+      code,
+      `broker ${firstFailure.broker}: ${message}`,
+      {},
+      successes.length === 0 ? undefined : results,
+    );
   }
   if (runsPerProcess) return successes[0]?.answer;
   if (operation.merge === undefined) return { brokers: results };
@@ -127,18 +159,32 @@ export async function runOnAllBrokers(
 }
 
 /**
- * Waits until the running brokers have all committed metadata, and returns the ids of those that have not caught up. The timeout
- * is for a broker whose process is suspended.
+ * Waits until the running brokers have all committed metadata, and returns the ids of those that
+ * have not caught up. The timeout is for a broker whose process is suspended.
  */
-export async function waitForMetadataCatchUp(brokers: readonly ControlledBroker[]): Promise<readonly number[]> {
-  const input = { parameters: {}, body: undefined, signal: AbortSignal.timeout(CATCH_UP_TIMEOUT_MS), accept: undefined };
+export async function waitForMetadataCatchUp(
+  brokers: readonly ControlledBroker[],
+): Promise<readonly number[]> {
+  const input = {
+    parameters: {},
+    body: undefined,
+    signal: AbortSignal.timeout(CATCH_UP_TIMEOUT_MS),
+    accept: undefined,
+  };
   const results = await Promise.all(
-    brokers.map((controlledBroker) => runAndCaptureResult(controlledBroker, CATCH_UP_OPERATION, input)),
+    brokers.map((controlledBroker) =>
+      runAndCaptureResult(controlledBroker, CATCH_UP_OPERATION, input),
+    ),
   );
-  return results.filter(({ error }) => error !== undefined && error.code !== 'unavailable').map(({ broker }) => broker);
+  return results
+    .filter(({ error }) => error !== undefined && error.code !== 'unavailable')
+    .map(({ broker }) => broker);
 }
 
-/** Resolves with a warning if work is unfinished. `isWholeCluster`: the actors are all brokers of a cluster. */
+/**
+ * Resolves with a warning if work is unfinished. `isWholeCluster`: the actors are all brokers of a
+ * cluster.
+ */
 export async function settleBrokers(
   brokers: readonly ControlledBroker[],
   isWholeCluster: boolean,
@@ -160,23 +206,46 @@ export async function settleBrokers(
     });
   const describeMissingResponse = ({ broker, error }: BrokerResult): readonly string[] =>
     error?.code === 'unavailable' ? [] : [`broker ${broker} does not respond`];
-  const finishPendingWork = async (controlledBroker: ControlledBroker, scope: SettlingScope): Promise<readonly string[]> => {
-    const result = await runWithTimeout(controlledBroker, FINISH_WORK_OPERATION, scope, SETTLE_TIMEOUT_MS + CATCH_UP_TIMEOUT_MS);
+  const finishPendingWork = async (
+    controlledBroker: ControlledBroker,
+    scope: SettlingScope,
+  ): Promise<readonly string[]> => {
+    const result = await runWithTimeout(
+      controlledBroker,
+      FINISH_WORK_OPERATION,
+      scope,
+      SETTLE_TIMEOUT_MS + CATCH_UP_TIMEOUT_MS,
+    );
     return (
-      (result.answer as { readonly unfinished?: readonly string[] } | undefined)?.unfinished ?? describeMissingResponse(result)
+      (result.answer as { readonly unfinished?: readonly string[] } | undefined)?.unfinished ??
+      describeMissingResponse(result)
     );
   };
-  if (!isWholeCluster)
+  if (!isWholeCluster) {
     return formatPendingWorkWarning(
-      (await Promise.all(brokers.map((controlledBroker) => finishPendingWork(controlledBroker, { topic })))).flat(),
+      (
+        await Promise.all(
+          brokers.map((controlledBroker) => finishPendingWork(controlledBroker, { topic })),
+        )
+      ).flat(),
     );
+  }
   const nodes = brokers.map(async (controlledBroker) => {
-    const result = await runWithTimeout(controlledBroker, METADATA_OFFSET_OPERATION, {}, CATCH_UP_TIMEOUT_MS);
+    const result = await runWithTimeout(
+      controlledBroker,
+      METADATA_OFFSET_OPERATION,
+      {},
+      CATCH_UP_TIMEOUT_MS,
+    );
     if (result.error?.code === 'unavailable') return [];
     const { metadataOffset = 0 } = (result.answer ?? {}) as { readonly metadataOffset?: number };
     const settleBroker = async (scope: SettlingScope) =>
-      result.error === undefined ? finishPendingWork(controlledBroker, scope) : describeMissingResponse(result);
-    return [{ id: controlledBroker.id, metadataOffset: () => metadataOffset, settle: settleBroker }];
+      result.error === undefined
+        ? finishPendingWork(controlledBroker, scope)
+        : describeMissingResponse(result);
+    return [
+      { id: controlledBroker.id, metadataOffset: () => metadataOffset, settle: settleBroker },
+    ];
   });
   return settleAllNodes((await Promise.all(nodes)).flat(), topic);
 }
@@ -191,17 +260,26 @@ async function runOnFirstAvailableBroker(
   for (const controlledBroker of brokers) {
     const result = await runAndCaptureResult(controlledBroker, operation, input);
     if (result.error === undefined) return result.answer;
-    if (result.error.code !== 'unavailable') throw new Failure(result.error.code, result.error.message);
+    if (result.error.code !== 'unavailable') {
+      throw new Failure(result.error.code, result.error.message);
+    }
     unavailableResults.push(result);
   }
   throw new Failure('unavailable', explainUnavailability(unavailableResults));
 }
 
-/** A broker that refers to the leader or coordinator does not know that this one is down, so both errors count. */
+/**
+ * A broker that refers to the leader or coordinator does not know that this one is down, so both
+ * errors count.
+ */
 function explainUnavailability(results: readonly BrokerResult[]): string {
   for (const { error } of results) {
-    const referredBrokerError = results.find(({ broker }) => broker === error?.referral?.brokerId)?.error;
-    if (referredBrokerError !== undefined) return `${referredBrokerError.message}; ${error?.referral?.reason}`;
+    const referredBrokerError = results.find(
+      ({ broker }) => broker === error?.referral?.brokerId,
+    )?.error;
+    if (referredBrokerError !== undefined) {
+      return `${referredBrokerError.message}; ${error?.referral?.reason}`;
+    }
   }
   return results.at(-1)?.error?.message ?? 'no broker is running yet';
 }
@@ -212,7 +290,10 @@ export async function runAndCaptureResult(
   input: ValidatedInput,
 ): Promise<BrokerResult> {
   try {
-    return { broker: controlledBroker.id, answer: await controlledBroker.runOperation(operation, input) };
+    return {
+      broker: controlledBroker.id,
+      answer: await controlledBroker.runOperation(operation, input),
+    };
   } catch (error) {
     const { code, message, fields } = toFailure(error);
     return { broker: controlledBroker.id, error: { code, message, ...fields } };

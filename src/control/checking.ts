@@ -1,4 +1,7 @@
-/** Validates a request against the schemas of its operation, and describes the first error in a sentence. */
+/**
+ * Validates a request against the schemas of its operation, and describes the first error in a
+ * sentence.
+ */
 import { type TObject, type TProperties, type TSchema, Type } from 'typebox';
 import { Convert, Errors } from 'typebox/value';
 import { truncateText } from '../basics/shortened.ts';
@@ -8,17 +11,26 @@ type SchemaError = ReturnType<typeof Errors>[number];
 
 const MAX_DISPLAYED_VALUE_LENGTH = 60;
 
-/** Makes all objects of the schema reject unknown properties. A misspelt option would otherwise be ignored silently. */
+/**
+ * Makes all objects of the schema reject unknown properties. A misspelt option would otherwise be
+ * ignored silently.
+ */
 export function toStrictSchema<T>(schema: T): T {
   if (Array.isArray(schema)) return schema.map(toStrictSchema) as T;
   if (typeof schema !== 'object' || schema === null) return schema;
-  const strictCopy = Object.fromEntries(Object.entries(schema).map(([name, value]) => [name, toStrictSchema(value)]));
-  const shouldRejectUnknown = 'properties' in schema && 'type' in schema && !('additionalProperties' in schema);
+  const strictCopy = Object.fromEntries(
+    Object.entries(schema).map(([name, value]) => [name, toStrictSchema(value)]),
+  );
+  const shouldRejectUnknown =
+    'properties' in schema && 'type' in schema && !('additionalProperties' in schema);
   return (shouldRejectUnknown ? { ...strictCopy, additionalProperties: false } : strictCopy) as T;
 }
 
 /** Converts the strings in `given` to the types of the schemas. */
-export function parseParameters(schemas: TProperties, rawParameters: Readonly<Record<string, string>>): Record<string, unknown> {
+export function parseParameters(
+  schemas: TProperties,
+  rawParameters: Readonly<Record<string, string>>,
+): Record<string, unknown> {
   const schema: TObject = Type.Object(schemas);
   const convertedParameters = Convert(schema, { ...rawParameters });
   validateAgainstSchema(schema, convertedParameters, 'the request', 'parameter');
@@ -29,9 +41,19 @@ export function checkBody(schema: TSchema, body: unknown): void {
   validateAgainstSchema(schema, body, 'the body', 'property');
 }
 
-function validateAgainstSchema(schema: TSchema, value: unknown, rootLabel: string, memberLabel: string): void {
+function validateAgainstSchema(
+  schema: TSchema,
+  value: unknown,
+  rootLabel: string,
+  memberLabel: string,
+): void {
   const errors = Errors(toStrictSchema(schema), value);
-  if (errors.length > 0) throw new Failure('invalid', formatSchemaError(errors, schema, value, { rootLabel, memberLabel }));
+  if (errors.length > 0) {
+    throw new Failure(
+      'invalid',
+      formatSchemaError(errors, schema, value, { rootLabel, memberLabel }),
+    );
+  }
 }
 
 interface ErrorLabels {
@@ -40,8 +62,8 @@ interface ErrorLabels {
 }
 
 /**
- * Chooses the error to describe. If a value matches no schema of a union, the errors of each schema come first, and the error of
- * the whole union comes last.
+ * Chooses the error to describe. If a value matches no schema of a union, the errors of each schema
+ * come first, and the error of the whole union comes last.
  */
 function formatSchemaError(
   errors: readonly SchemaError[],
@@ -60,10 +82,12 @@ function formatSchemaError(
     const advice = describeValidProperties(path.reduce(getChildSchema, schema as SchemaNode));
     return `${location} has no ${memberLabel} ${JSON.stringify(mainError.params.additionalProperties[0])}; ${advice}`;
   }
-  if (mainError.keyword === 'required')
+  if (mainError.keyword === 'required') {
     return `${location} needs the ${memberLabel} ${mainError.params.requiredProperties.join(', ')}`;
+  }
   const allowedValues = listAllowedValues(errors, mainError);
-  const rule = allowedValues.length > 0 ? `must be one of ${allowedValues.join(', ')}` : mainError.message;
+  const rule =
+    allowedValues.length > 0 ? `must be one of ${allowedValues.join(', ')}` : mainError.message;
   const invalidValue = getValueAtPath(value, path);
   return `${location} ${rule}, not ${path.length === 0 || isSecret(schema, path) ? describeType(invalidValue) : formatValue(invalidValue)}`;
 }
@@ -72,7 +96,10 @@ const createOutermostErrorFilter =
   (errors: readonly SchemaError[]) =>
   ({ keyword, instancePath }: SchemaError): boolean =>
     keyword === 'anyOf' ||
-    !errors.some((otherError) => otherError.keyword === 'anyOf' && instancePath.startsWith(otherError.instancePath));
+    !errors.some(
+      (otherError) =>
+        otherError.keyword === 'anyOf' && instancePath.startsWith(otherError.instancePath),
+    );
 
 function listAllowedValues(errors: readonly SchemaError[], mainError: SchemaError): string[] {
   if (mainError.keyword === 'enum') return mainError.params.allowedValues.map(String);
@@ -98,21 +125,26 @@ interface SchemaNode {
   readonly writeOnly?: boolean;
 }
 
-const getChildSchema = ({ properties, patternProperties, items }: SchemaNode, name: string): SchemaNode =>
-  properties?.[name] ?? Object.values(patternProperties ?? {})[0] ?? items ?? {};
+const getChildSchema = (
+  { properties, patternProperties, items }: SchemaNode,
+  name: string,
+): SchemaNode => properties?.[name] ?? Object.values(patternProperties ?? {})[0] ?? items ?? {};
 
 function describeValidProperties({ properties, anyOf = [] }: SchemaNode): string {
   const joinKeys = (members: object = {}): string => Object.keys(members).join(', ');
   const objectSchema = anyOf.find((alternative) => alternative.properties !== undefined);
-  if (objectSchema !== undefined && anyOf.some(({ type }) => type === 'string'))
+  if (objectSchema !== undefined && anyOf.some(({ type }) => type === 'string')) {
     return `write it as a string, or as an object with ${joinKeys(objectSchema.properties)}`;
+  }
   return joinKeys(properties) === '' ? 'it takes none' : `valid ones: ${joinKeys(properties)}`;
 }
 
 /** Schemas mark secrets as `writeOnly`. Error messages never repeat them. */
 function isSecret(schema: TSchema, path: readonly string[]): boolean {
   let currentSchema: SchemaNode = schema;
-  return path.some((name) => (currentSchema = getChildSchema(currentSchema, name)).writeOnly === true);
+  return path.some(
+    (name) => (currentSchema = getChildSchema(currentSchema, name)).writeOnly === true,
+  );
 }
 
 function formatValue(value: unknown): string {

@@ -1,4 +1,7 @@
-/** Serves several Kafka clusters at one address: each has its pages and its API below `/clusters/NAME`. */
+/**
+ * Serves several Kafka clusters at one address: each has its pages and its API below
+ * `/clusters/NAME`.
+ */
 import { safeDecodeUriComponent } from '../basics/url-decoded.ts';
 import type { Kafka } from '../client/kafka.ts';
 import type { HttpResponse, HttpHandler, HttpRequest } from '../world/http.ts';
@@ -25,7 +28,8 @@ export function createConsoleHandler(
   { allowsChanges, byteRate }: { readonly allowsChanges: boolean; readonly byteRate: number },
   commonOptions: SharedControlOptions,
 ): HttpHandler {
-  const clusterLabels = clusters.length === 1 ? undefined : clusters.map(({ name, colour }) => ({ name, colour }));
+  const clusterLabels =
+    clusters.length === 1 ? undefined : clusters.map(({ name, colour }) => ({ name, colour }));
   const handlers = clusters.map(({ name, kafka, registry }) => {
     const externalKafka = { allowsChanges, clusters: clusterLabels };
     return [
@@ -41,10 +45,15 @@ export function createConsoleHandler(
   });
   const [firstEntry] = handlers;
   if (firstEntry === undefined) throw new Error('there is no cluster');
-  return clusterLabels === undefined ? firstEntry[1] : createMultiClusterHandler(...firstEntry, new Map(handlers));
+  return clusterLabels === undefined
+    ? firstEntry[1]
+    : createMultiClusterHandler(...firstEntry, new Map(handlers));
 }
 
-/** `defaultClusterName` is the first cluster. Its pages open if the address names no cluster, or one that does not exist. */
+/**
+ * `defaultClusterName` is the first cluster. Its pages open if the address names no cluster, or one
+ * that does not exist.
+ */
 function createMultiClusterHandler(
   defaultClusterName: string,
   defaultHandler: HttpHandler,
@@ -58,10 +67,14 @@ function createMultiClusterHandler(
     if (name !== undefined && handler !== undefined) {
       const response = await handler(withTarget(request, path + search));
       const { location } = response.headers;
-      return location === undefined ? response : toRedirect(response, toClusterBasePath(name) + location);
+      return location === undefined
+        ? response
+        : toRedirect(response, toClusterBasePath(name) + location);
     }
     if (SHARED_PATH_PATTERN.test(target)) return defaultHandler(request);
-    if (!isPage(encodedName === undefined ? target.replace(/\?.*/s, '') : path)) return buildMissingClusterResponse();
+    if (!isPage(encodedName === undefined ? target.replace(/\?.*/s, '') : path)) {
+      return buildMissingClusterResponse();
+    }
     const response = await defaultHandler(request);
     // The other responses are errors, and the redirection that follows a sign-in.
     return response.status === 200
@@ -90,7 +103,8 @@ const toRedirect = ({ status, headers }: HttpResponse, location: string): HttpRe
 });
 
 function buildMissingClusterResponse(): HttpResponse {
-  const message = 'name the cluster, as in /clusters/production/api/topics; /api/clusters lists all names';
+  const message =
+    'name the cluster, as in /clusters/production/api/topics; /api/clusters lists all names';
   return {
     status: FAILURES_BY_CODE.missing.status,
     headers: { 'content-type': 'application/json' },

@@ -8,11 +8,23 @@ import { isError } from '../basics/thrown.ts';
 import { formatPendingWorkWarning } from '../lab/settling.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { HttpResponse, HttpHandler, HttpRequest } from '../world/http.ts';
-import { type ControlledBroker, selectBrokers, runOnAllBrokers, waitForMetadataCatchUp, settleBrokers } from './acting.ts';
+import {
+  type ControlledBroker,
+  selectBrokers,
+  runOnAllBrokers,
+  waitForMetadataCatchUp,
+  settleBrokers,
+} from './acting.ts';
 import { checkBody, parseParameters } from './checking.ts';
 import { buildOpenApiDocument } from './document.ts';
 import { Failure, FAILURES_BY_CODE, toFailure } from './failure.ts';
-import { type AccessPolicy, rejectUnknownHost, rejectCrossSiteRequest, requireToken, handleTokenSignIn } from './guard.ts';
+import {
+  type AccessPolicy,
+  rejectUnknownHost,
+  rejectCrossSiteRequest,
+  requireToken,
+  handleTokenSignIn,
+} from './guard.ts';
 import { withRegistrySilenceTimeout } from './silent-registry.ts';
 import {
   type BrokerRunner,
@@ -22,7 +34,12 @@ import {
   type TextResponse,
   worksWithAnyKafka,
 } from './operation.ts';
-import { type ExternalKafkaConsoleOptions, isPage, servePage, type ConsoleFileReader } from './pages.ts';
+import {
+  type ExternalKafkaConsoleOptions,
+  isPage,
+  servePage,
+  type ConsoleFileReader,
+} from './pages.ts';
 import { parseSilenceTimeout, withPartialTimeout } from './silence-timeout.ts';
 import { createOperationRouter } from './routing.ts';
 import { listExternalKafkaOperations } from './reading.ts';
@@ -46,12 +63,18 @@ export interface SharedControlOptions {
 
 /** What applies to the whole cluster: resets, snapshots, forks, messages and groups. */
 export interface ControlledCluster extends Restorable {
-  getDataSource(input: ValidatedInput, brokers: readonly ControlledBroker[]): ReturnType<ClusterSourceFactory>;
+  getDataSource(
+    input: ValidatedInput,
+    brokers: readonly ControlledBroker[],
+  ): ReturnType<ClusterSourceFactory>;
 }
 
 export interface ControlOptions extends SharedControlOptions {
   readonly brokers: readonly ControlledBroker[];
-  /** True if the interface controls a cluster. Operations then run on all brokers, unless `?broker=` selects one. */
+  /**
+   * True if the interface controls a cluster. Operations then run on all brokers, unless `?broker=`
+   * selects one.
+   */
   readonly isCluster: boolean;
   /** For `blumfeld console`, which shows any Kafka cluster. */
   readonly externalKafka?: ExternalKafkaConsoleOptions | undefined;
@@ -79,23 +102,41 @@ export function createControlHandler(options: ControlOptions): HttpHandler {
   };
 }
 
-async function handleRequest(request: HttpRequest, options: ControlOptions, routes: RouteTable): Promise<HttpResponse> {
+async function handleRequest(
+  request: HttpRequest,
+  options: ControlOptions,
+  routes: RouteTable,
+): Promise<HttpResponse> {
   try {
     return await routeRequest(request, options, routes);
   } catch (error) {
     const { code, message, fields, brokers } = toLoggedFailure(error, request.signal, options);
     const challengeHeaders = code === 'unauthorized' ? { 'www-authenticate': 'Bearer' } : {};
-    return buildJsonResponse(FAILURES_BY_CODE[code].status, { error: { code, message, ...fields }, brokers }, challengeHeaders);
+    return buildJsonResponse(
+      FAILURES_BY_CODE[code].status,
+      { error: { code, message, ...fields }, brokers },
+      challengeHeaders,
+    );
   }
 }
 
-/** Logs an internal error. A Failure has been logged where it arose, and an operation may end because its client has gone. */
-function toLoggedFailure(error: unknown, signal: AbortSignal, { log }: SharedControlOptions): Failure {
+/**
+ * Logs an internal error. A Failure has been logged where it arose, and an operation may end
+ * because its client has gone.
+ */
+function toLoggedFailure(
+  error: unknown,
+  signal: AbortSignal,
+  { log }: SharedControlOptions,
+): Failure {
   const failure = toFailure(error);
-  const isDisconnect = isError(error) && (error.name === 'AbortError' || ('code' in error && error.code === 'ECONNRESET'));
+  const isDisconnect =
+    isError(error) &&
+    (error.name === 'AbortError' || ('code' in error && error.code === 'ECONNRESET'));
   const isAborted = signal.aborted && (isDisconnect || error === signal.reason);
-  if (failure.code === 'failed' && failure !== error && !isAborted)
+  if (failure.code === 'failed' && failure !== error && !isAborted) {
     log.error('a request to the control interface failed', { error });
+  }
   return failure;
 }
 
@@ -111,8 +152,14 @@ async function* withStreamErrorLogging(
   }
 }
 
-/** Logs the internal errors of each broker, since the merged response of a cluster keeps at most their messages. */
-function withErrorLogging(broker: ControlledBroker, options: SharedControlOptions): ControlledBroker {
+/**
+ * Logs the internal errors of each broker, since the merged response of a cluster keeps at most
+ * their messages.
+ */
+function withErrorLogging(
+  broker: ControlledBroker,
+  options: SharedControlOptions,
+): ControlledBroker {
   const runOperation: ControlledBroker['runOperation'] = async (operation, input) => {
     try {
       const response = await broker.runOperation(operation, input);
@@ -127,7 +174,11 @@ function withErrorLogging(broker: ControlledBroker, options: SharedControlOption
   return { ...broker, runOperation };
 }
 
-async function routeRequest(request: HttpRequest, options: ControlOptions, routes: RouteTable): Promise<HttpResponse> {
+async function routeRequest(
+  request: HttpRequest,
+  options: ControlOptions,
+  routes: RouteTable,
+): Promise<HttpResponse> {
   const { access, version, isCluster, externalKafka } = options;
   const { method, target } = request;
   rejectUnknownHost(request, access);
@@ -139,7 +190,7 @@ async function routeRequest(request: HttpRequest, options: ControlOptions, route
   if (isRead && isPage(path)) return servePage(path, options.readPageFile, externalKafka);
   rejectCrossSiteRequest(request);
   if (access.isSecured) requireToken(request, access);
-  if (isRead && path === '/openapi.json')
+  if (isRead && path === '/openapi.json') {
     return buildJsonResponse(
       200,
       buildOpenApiDocument(routes.documentedOperations, {
@@ -148,9 +199,14 @@ async function routeRequest(request: HttpRequest, options: ControlOptions, route
         isSecured: access.isSecured,
       }),
     );
+  }
   const { route: operation, parameters } = routes.router(method, path.split('/'));
-  if (operation.isMutating && externalKafka?.allowsChanges === false)
-    throw new Failure('conflict', 'this console only reads; start blumfeld console with --allow-changes to change the cluster');
+  if (operation.isMutating && externalKafka?.allowsChanges === false) {
+    throw new Failure(
+      'conflict',
+      'this console only reads; start blumfeld console with --allow-changes to change the cluster',
+    );
+  }
   if (operation.isMutating) requireToken(request, access);
   return handleOperationRequest(operation, { request, parameters, query }, options);
 }
@@ -161,12 +217,18 @@ interface RouteTable {
 }
 
 function buildRouteTable(anyKafka: ExternalKafkaConsoleOptions | undefined): RouteTable {
-  if (anyKafka === undefined)
-    return { router: createOperationRouter(ROUTED_OPERATIONS), documentedOperations: CONTROL_OPERATIONS };
+  if (anyKafka === undefined) {
+    return {
+      router: createOperationRouter(ROUTED_OPERATIONS),
+      documentedOperations: CONTROL_OPERATIONS,
+    };
+  }
   const routedOperations = listExternalKafkaOperations(anyKafka);
   return {
     router: createOperationRouter(routedOperations),
-    documentedOperations: routedOperations.filter(({ isMutating }) => anyKafka.allowsChanges || !isMutating),
+    documentedOperations: routedOperations.filter(
+      ({ isMutating }) => anyKafka.allowsChanges || !isMutating,
+    ),
   };
 }
 
@@ -184,9 +246,15 @@ async function handleOperationRequest(
 ): Promise<HttpResponse> {
   const requestedBrokerId = options.isCluster ? (query.get('broker') ?? undefined) : undefined;
   if (options.isCluster) query.delete('broker');
-  const validatedParameters = parseParameters(operation.parameters ?? {}, { ...Object.fromEntries(query), ...parameters });
+  const validatedParameters = parseParameters(operation.parameters ?? {}, {
+    ...Object.fromEntries(query),
+    ...parameters,
+  });
   const { body, bodyWarning } = await readJsonBody(operation, request);
-  const timeout = operation.method === 'GET' ? parseSilenceTimeout(request.headers['prefer'], operation.waitSeconds) : undefined;
+  const timeout =
+    operation.method === 'GET'
+      ? parseSilenceTimeout(request.headers['prefer'], operation.waitSeconds)
+      : undefined;
   const input: ValidatedInput = {
     parameters: validatedParameters,
     body,
@@ -194,12 +262,21 @@ async function handleOperationRequest(
     accept: request.headers['accept'],
     timeout,
   };
-  const warning = (await settleBeforeOperation(operation, input, requestedBrokerId, options)) ?? bodyWarning;
-  const response = await dispatchOperation(operation, input, { request, requestedBrokerId }, options);
+  const warning =
+    (await settleBeforeOperation(operation, input, requestedBrokerId, options)) ?? bodyWarning;
+  const response = await dispatchOperation(
+    operation,
+    input,
+    { request, requestedBrokerId },
+    options,
+  );
   const headers = { ...response.headers };
   if (warning !== undefined) headers['blumfeld-warning'] = warning.replaceAll(/[^ -~]/g, '?');
-  if (timeout?.unresponsiveBrokerIds.size)
-    headers['blumfeld-silent'] = [...timeout.unresponsiveBrokerIds].sort((a, b) => a - b).join(', ');
+  if (timeout?.unresponsiveBrokerIds.size) {
+    headers['blumfeld-silent'] = [...timeout.unresponsiveBrokerIds]
+      .sort((a, b) => a - b)
+      .join(', ');
+  }
   return { ...response, headers };
 }
 
@@ -212,12 +289,22 @@ function settleBeforeOperation(
   const { waitsForPendingWork = worksWithAnyKafka(operation) } = operation;
   if (
     options.externalKafka !== undefined ||
-    !(typeof waitsForPendingWork === 'boolean' ? waitsForPendingWork : waitsForPendingWork(parameters))
-  )
+    !(typeof waitsForPendingWork === 'boolean'
+      ? waitsForPendingWork
+      : waitsForPendingWork(parameters))
+  ) {
     return undefined;
-  const brokers = selectBrokers(options.brokers, requestedBrokerId).map((broker) => withErrorLogging(broker, options));
+  }
+  const brokers = selectBrokers(options.brokers, requestedBrokerId).map((broker) =>
+    withErrorLogging(broker, options),
+  );
   const { topic } = parameters as { readonly topic?: string };
-  const pendingWarning = settleBrokers(brokers, options.isCluster && requestedBrokerId === undefined, topic, timeout);
+  const pendingWarning = settleBrokers(
+    brokers,
+    options.isCluster && requestedBrokerId === undefined,
+    topic,
+    timeout,
+  );
   if (timeout === undefined) return pendingWarning;
   return withPartialTimeout(
     'settling',
@@ -231,17 +318,29 @@ function settleBeforeOperation(
 async function dispatchOperation(
   operation: Operation,
   input: ValidatedInput,
-  { request, requestedBrokerId }: { readonly request: HttpRequest; readonly requestedBrokerId: string | undefined },
+  {
+    request,
+    requestedBrokerId,
+  }: { readonly request: HttpRequest; readonly requestedBrokerId: string | undefined },
   options: ControlOptions,
 ): Promise<HttpResponse> {
-  if (operation.runsOn === 'registry')
+  if (operation.runsOn === 'registry') {
     return buildJsonResponse(
       200,
-      await withRegistrySilenceTimeout(operation.run(options.registry, input), options.registry, input.timeout),
+      await withRegistrySilenceTimeout(
+        operation.run(options.registry, input),
+        options.registry,
+        input.timeout,
+      ),
     );
+  }
   if (options.cluster !== undefined && operation.runsOn === 'restorable') {
-    if (requestedBrokerId !== undefined)
-      throw new Failure('conflict', `this operation applies to the whole cluster; leave out broker=${requestedBrokerId}`);
+    if (requestedBrokerId !== undefined) {
+      throw new Failure(
+        'conflict',
+        `this operation applies to the whole cluster; leave out broker=${requestedBrokerId}`,
+      );
+    }
     return buildJsonResponse(200, await operation.run(options.cluster, input));
   }
   const allBrokers = options.brokers.map((broker) => withErrorLogging(broker, options));
@@ -264,7 +363,9 @@ async function dispatchOperation(
       ? await firstBroker.runOperation(operation, input)
       : await runOnCluster(brokers, operation, input, options);
   const laggingBrokerIds =
-    operation.changesMetadata === true && options.externalKafka === undefined ? await waitForMetadataCatchUp(allBrokers) : [];
+    operation.changesMetadata === true && options.externalKafka === undefined
+      ? await waitForMetadataCatchUp(allBrokers)
+      : [];
   for (const id of laggingBrokerIds) {
     const requestLine = `${request.method} ${request.target.split('?')[0]}`;
     options.log.warn(
@@ -281,7 +382,9 @@ async function streamFromCluster(
   input: ValidatedInput,
   options: ControlOptions,
 ) {
-  if (operation.runAcrossBrokers === undefined) return streamFromAllBrokers(brokers, operation, input);
+  if (operation.runAcrossBrokers === undefined) {
+    return streamFromAllBrokers(brokers, operation, input);
+  }
   return withStreamErrorLogging(
     (await runOnCluster(brokers, operation, input, options)) as AsyncIterable<unknown>,
     input.signal,
@@ -296,11 +399,15 @@ async function runOnCluster(
   { cluster }: ControlOptions,
 ) {
   const createSource: ClusterSourceFactory = (sourceInput) =>
-    cluster?.getDataSource(sourceInput, brokers) ?? Promise.reject(new Error('there is no cluster'));
-  if (operation.runsOn === 'source' && operation.runAcrossBrokers === undefined)
+    cluster?.getDataSource(sourceInput, brokers) ??
+    Promise.reject(new Error('there is no cluster'));
+  if (operation.runsOn === 'source' && operation.runAcrossBrokers === undefined) {
     return operation.run(await createSource(input), input);
+  }
   const parameters = { ...input.parameters, ...operation.createSharedParameters?.() };
-  if (operation.runAcrossBrokers === undefined) return runOnAllBrokers(brokers, operation, { ...input, parameters });
+  if (operation.runAcrossBrokers === undefined) {
+    return runOnAllBrokers(brokers, operation, { ...input, parameters });
+  }
   const brokerRunners = brokers.map(
     (broker): BrokerRunner =>
       (parameters, signal) =>
@@ -322,19 +429,36 @@ async function* toJsonLines(items: AsyncIterable<unknown>): AsyncGenerator<strin
   for await (const item of items) yield `${JSON.stringify(item)}\n`;
 }
 
-async function readJsonBody(operation: Operation, request: HttpRequest): Promise<{ body: unknown; bodyWarning?: string }> {
+async function readJsonBody(
+  operation: Operation,
+  request: HttpRequest,
+): Promise<{ body: unknown; bodyWarning?: string }> {
   const { maxBodyBytes = MAX_BODY_BYTES } = operation;
   const bytes = await request.body(maxBodyBytes);
-  if (bytes === undefined) throw new Failure('too-large', `the body is longer than ${maxBodyBytes} bytes`);
+  if (bytes === undefined) {
+    throw new Failure('too-large', `the body is longer than ${maxBodyBytes} bytes`);
+  }
   const body = bytes.length === 0 ? undefined : tryParseJson(decodeTextFile(bytes));
-  if (bytes.length > 0 && body === undefined) throw new Failure('invalid', 'the body is not valid JSON');
-  if (operation.body !== undefined) checkBody(operation.body, body);
-  else if (body !== undefined) throw new Failure('invalid', 'this operation takes no body; put its parameters into the URL');
+  if (bytes.length > 0 && body === undefined) {
+    throw new Failure('invalid', 'the body is not valid JSON');
+  }
+  if (operation.body !== undefined) {
+    checkBody(operation.body, body);
+  } else if (body !== undefined) {
+    throw new Failure('invalid', 'this operation takes no body; put its parameters into the URL');
+  }
   if (isUtf8(bytes) || detectUtf16Encoding(bytes) !== undefined) return { body };
-  return { body, bodyWarning: 'The body is not UTF-8, so some characters were replaced; send it as UTF-8' };
+  return {
+    body,
+    bodyWarning: 'The body is not UTF-8, so some characters were replaced; send it as UTF-8',
+  };
 }
 
-const buildJsonResponse = (status: number, value: unknown, headers: HttpResponse['headers'] = {}): HttpResponse => ({
+const buildJsonResponse = (
+  status: number,
+  value: unknown,
+  headers: HttpResponse['headers'] = {},
+): HttpResponse => ({
   status,
   headers: { ...headers, 'content-type': 'application/json' },
   body: hasLongStrings(value) ? toJsonChunks(value) : `${JSON.stringify(value)}\n`,

@@ -16,13 +16,25 @@ const PROBLEM_SCHEMA = Type.Object({
   error: Type.Object({
     code: Type.Enum(Object.keys(FAILURES_BY_CODE)),
     message: Type.String({ description: 'What is wrong and how to fix it, for people to read' }),
-    referral: Type.Optional(Type.Object({ brokerId: Type.Integer({ description: 'The broker to ask' }), reason: Type.String() })),
-    sawNothing: Type.Optional(Type.Boolean({ description: 'A wait has seen no request of the awaited API' })),
-    need: Type.Optional(Type.String({ description: 'With `needs-blumfeld`: what the other Kafka lacks, such as `faults`' })),
+    referral: Type.Optional(
+      Type.Object({
+        brokerId: Type.Integer({ description: 'The broker to ask' }),
+        reason: Type.String(),
+      }),
+    ),
+    sawNothing: Type.Optional(
+      Type.Boolean({ description: 'A wait has seen no request of the awaited API' }),
+    ),
+    need: Type.Optional(
+      Type.String({
+        description: 'With `needs-blumfeld`: what the other Kafka lacks, such as `faults`',
+      }),
+    ),
   }),
   brokers: Type.Optional(
     Type.Array(Type.Unknown(), {
-      description: 'The result of each broker, if the operation succeeded on some brokers of a cluster',
+      description:
+        'The result of each broker, if the operation succeeded on some brokers of a cluster',
     }),
   ),
 });
@@ -41,15 +53,25 @@ const buildApiDescription = ({
 Responses are JSON. Streams are NDJSON: one JSON value per line. All errors have the same schema.
 With the header \`Prefer: wait=2\`, a GET request waits at most 2 seconds for a node that does not respond. The header \`Blumfeld-Silent\` of the response then names the brokers that it has left out.`;
 
-export function buildOpenApiDocument(operations: readonly Operation[], options: OpenApiOptions): object {
+export function buildOpenApiDocument(
+  operations: readonly Operation[],
+  options: OpenApiOptions,
+): object {
   const paths: Record<string, Record<string, object>> = {};
   for (const operation of operations) {
     const path = getOperationPath(operation);
-    paths[path] = { ...paths[path], [operation.method.toLowerCase()]: describeOperation(operation, options) };
+    paths[path] = {
+      ...paths[path],
+      [operation.method.toLowerCase()]: describeOperation(operation, options),
+    };
   }
   return {
     openapi: '3.1.0',
-    info: { title: 'Blumfeld', version: options.version, description: buildApiDescription(options) },
+    info: {
+      title: 'Blumfeld',
+      version: options.version,
+      description: buildApiDescription(options),
+    },
     servers: [{ url: '/' }],
     paths,
     components: {
@@ -65,11 +87,16 @@ export function buildOpenApiDocument(operations: readonly Operation[], options: 
   };
 }
 
-const PROBLEM_CONTENT = { 'application/json': { schema: { $ref: '#/components/schemas/Problem' } } };
+const PROBLEM_CONTENT = {
+  'application/json': { schema: { $ref: '#/components/schemas/Problem' } },
+};
 
 function describeOperation(operation: Operation, { isCluster, isSecured }: OpenApiOptions): object {
   const { summary, description, isMutating, body, contentType, example } = operation;
-  const requestContent = { schema: toStrictSchema(body), ...(example?.body === undefined ? {} : { example: example.body }) };
+  const requestContent = {
+    schema: toStrictSchema(body),
+    ...(example?.body === undefined ? {} : { example: example.body }),
+  };
   const successResponse = {
     description: 'Done',
     content: { [contentType]: { schema: buildResponseSchema(operation, isCluster) } },
@@ -79,8 +106,13 @@ function describeOperation(operation: Operation, { isCluster, isSecured }: OpenA
     summary,
     ...(description === undefined ? {} : { description }),
     ...(isMutating || isSecured ? { security: [{ token: [] }] } : {}),
-    parameters: [...describeParameters(operation), ...(isCluster && operation.runsOn !== 'restorable' ? [BROKER_PARAMETER] : [])],
-    ...(body === undefined ? {} : { requestBody: { required: true, content: { 'application/json': requestContent } } }),
+    parameters: [
+      ...describeParameters(operation),
+      ...(isCluster && operation.runsOn !== 'restorable' ? [BROKER_PARAMETER] : []),
+    ],
+    ...(body === undefined
+      ? {}
+      : { requestBody: { required: true, content: { 'application/json': requestContent } } }),
     responses: {
       200: successResponse,
       ...(operation.isUnavailable === undefined ? {} : { 503: successResponse }),
@@ -89,13 +121,17 @@ function describeOperation(operation: Operation, { isCluster, isSecured }: OpenA
   };
 }
 
-/** The schema of the response. A cluster lists the responses of its brokers, unless the operation merges them. */
+/**
+ * The schema of the response. A cluster lists the responses of its brokers, unless the operation
+ * merges them.
+ */
 function buildResponseSchema(
   { responseSchema, format, merge, runsOnce, runsOn, runAcrossBrokers }: Operation,
   isCluster: boolean,
 ): TSchema {
-  if (isCluster && format === 'lines')
+  if (isCluster && format === 'lines') {
     return Type.Intersect([responseSchema, Type.Object({ broker: Type.Optional(Type.Integer()) })]);
+  }
   if (
     !isCluster ||
     runsOn === 'restorable' ||
@@ -104,10 +140,15 @@ function buildResponseSchema(
     merge !== undefined ||
     (runsOnce ?? false) !== false ||
     format === 'text'
-  )
+  ) {
     return responseSchema;
+  }
   const error = Type.Optional(PROBLEM_SCHEMA.properties.error);
-  const brokerResultSchema = Type.Object({ broker: Type.Integer(), answer: Type.Optional(responseSchema), error });
+  const brokerResultSchema = Type.Object({
+    broker: Type.Integer(),
+    answer: Type.Optional(responseSchema),
+    error,
+  });
   return Type.Union([Type.Object({ brokers: Type.Array(brokerResultSchema) }), responseSchema]);
 }
 
@@ -128,14 +169,18 @@ function describeParameters({ path, parameters = {}, example }: Operation): obje
 }
 
 /**
- * Names an operation: `GET topics/{topic}/messages` is `getTopicsByTopicMessages`. Generated clients use this name for their
- * function.
+ * Names an operation: `GET topics/{topic}/messages` is `getTopicsByTopicMessages`. Generated
+ * clients use this name for their function.
  */
 function toOperationId({ method, path }: Operation): string {
   const words = path.split(/[/-]/).filter((word) => word !== '');
   return (
     method.toLowerCase() +
-    words.map((word) => capitalize(word.replace(/^\{(.*)\}$/, (_, name: string) => `By${capitalize(name)}`))).join('')
+    words
+      .map((word) =>
+        capitalize(word.replace(/^\{(.*)\}$/, (_, name: string) => `By${capitalize(name)}`)),
+      )
+      .join('')
   );
 }
 

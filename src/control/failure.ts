@@ -17,7 +17,10 @@ export const FAILURES_BY_CODE = {
   timeout: { status: 409, when: 'The condition was not met in time' },
   'too-large': { status: 413, when: 'The body is too large' },
   unavailable: { status: 503, when: 'The broker is not running, or still starting' },
-  'needs-blumfeld': { status: 501, when: 'A fixture uses another Kafka, and only Blumfeld can do this' },
+  'needs-blumfeld': {
+    status: 501,
+    when: 'A fixture uses another Kafka, and only Blumfeld can do this',
+  },
   failed: { status: 500, when: 'An internal error; the log of the broker may have details' },
 } as const satisfies Record<string, { readonly status: number; readonly when: string }>;
 
@@ -30,7 +33,12 @@ export class Failure extends Error {
   readonly brokers: readonly unknown[] | undefined;
   readonly fields: ErrorFields | undefined;
 
-  constructor(code: FailureCode, message: string, fields?: ErrorFields, brokers?: readonly unknown[]) {
+  constructor(
+    code: FailureCode,
+    message: string,
+    fields?: ErrorFields,
+    brokers?: readonly unknown[],
+  ) {
     super(message);
     this.code = code;
     this.fields = fields;
@@ -43,6 +51,8 @@ export function toFailure(error: unknown): Failure {
   if (error instanceof Refusal) return new Failure(error.kind, error.message, error.fields);
   if (error instanceof SettingsError) return new Failure('invalid', error.message);
   // For example, a full disk.
-  if (isError(error) && error.name === 'StorageFailure') return new Failure('failed', error.message);
+  if (isError(error) && error.name === 'StorageFailure') {
+    return new Failure('failed', error.message);
+  }
   return new Failure('failed', 'the broker failed to do this; its log has details');
 }

@@ -1,7 +1,8 @@
 /**
- * Protects the control interface. Any web page can send requests to this machine, and read the responses with DNS rebinding. So
- * the interface rejects requests for unknown host names and requests from pages of other sites. Operations that change something
- * need the token, in a header or a cookie.
+ * Protects the control interface. Any web page can send requests to this machine, and read the
+ * responses with DNS rebinding. So the interface rejects requests for unknown host names and
+ * requests from pages of other sites. Operations that change something need the token, in a header
+ * or a cookie.
  */
 import { isSameSecret } from '../basics/same-secret.ts';
 import type { HttpResponse, HttpRequest } from '../world/http.ts';
@@ -9,7 +10,10 @@ import { Failure } from './failure.ts';
 
 export interface AccessPolicy {
   readonly token: string;
-  /** Accepted host names in lower case. Loopback and the local address of the connection are always accepted. */
+  /**
+   * Accepted host names in lower case. Loopback and the local address of the connection are always
+   * accepted.
+   */
   readonly allowedHostNames: readonly string[];
   /** Whether clients of the broker must authenticate. If so, reading needs the token, too. */
   readonly isSecured: boolean;
@@ -18,14 +22,20 @@ export interface AccessPolicy {
 const LOOPBACK_HOSTS = ['localhost', '127.0.0.1', '::1'];
 
 /** Prevents DNS rebinding. */
-export function rejectUnknownHost({ headers, localHost }: HttpRequest, { allowedHostNames }: AccessPolicy): void {
+export function rejectUnknownHost(
+  { headers, localHost }: HttpRequest,
+  { allowedHostNames }: AccessPolicy,
+): void {
   const host = headers['host'] ?? '';
-  const hostName = /^(?:\[([\da-f:.]+)\]|([^:]+))(?::\d+)?$/i.exec(host)?.slice(1).find(Boolean)?.toLowerCase() ?? '';
-  if (hostName === '' || ![...LOOPBACK_HOSTS, localHost, ...allowedHostNames].includes(hostName))
+  const hostName =
+    /^(?:\[([\da-f:.]+)\]|([^:]+))(?::\d+)?$/i.exec(host)?.slice(1).find(Boolean)?.toLowerCase() ??
+    '';
+  if (hostName === '' || ![...LOOPBACK_HOSTS, localHost, ...allowedHostNames].includes(hostName)) {
     throw new Failure(
       'forbidden',
       `${JSON.stringify(host)} is not a host name of this broker; use localhost, or set the name with --control-host, in a container with BLUMFELD_CONTROL_HOST`,
     );
+  }
 }
 
 /** Prevents cross-site requests. */
@@ -33,7 +43,8 @@ export function rejectCrossSiteRequest({ headers }: HttpRequest): void {
   const host = headers['host'] ?? '';
   const { origin } = headers;
   const site = headers['sec-fetch-site'] ?? 'none';
-  const isSameOrigin = origin === undefined || origin.toLowerCase() === `http://${host.toLowerCase()}`;
+  const isSameOrigin =
+    origin === undefined || origin.toLowerCase() === `http://${host.toLowerCase()}`;
   if (isSameOrigin && (site === 'none' || site === 'same-origin')) return;
   throw new Failure(
     'forbidden',
@@ -42,7 +53,8 @@ export function rejectCrossSiteRequest({ headers }: HttpRequest): void {
 }
 
 function hasValidToken({ headers }: HttpRequest, { token }: AccessPolicy): boolean {
-  const presentedToken = /^Bearer +(\S+)$/i.exec(headers['authorization'] ?? '')?.[1] ?? readTokenCookie(headers);
+  const presentedToken =
+    /^Bearer +(\S+)$/i.exec(headers['authorization'] ?? '')?.[1] ?? readTokenCookie(headers);
   return presentedToken !== undefined && isSameSecret(presentedToken, token);
 }
 
@@ -55,8 +67,8 @@ export function requireToken(request: HttpRequest, access: AccessPolicy): void {
 }
 
 /**
- * Handles the URL with the token that people open in a browser. Stores the token in a cookie and redirects to the URL without it,
- * to keep the token out of the history and the address bar.
+ * Handles the URL with the token that people open in a browser. Stores the token in a cookie and
+ * redirects to the URL without it, to keep the token out of the history and the address bar.
  */
 export function handleTokenSignIn(
   { headers }: HttpRequest,
@@ -64,17 +76,19 @@ export function handleTokenSignIn(
   query: URLSearchParams,
   { token }: AccessPolicy,
 ): HttpResponse {
-  if (!isSameSecret(query.get('token') ?? '', token))
+  if (!isSameSecret(query.get('token') ?? '', token)) {
     throw new Failure(
       'unauthorized',
       'the token in this address is wrong or from an earlier startup; the ready line of the broker contains the current one',
     );
+  }
   query.delete('token');
   const remainingQuery = query.size > 0 ? `?${query.toString()}` : '';
   return {
     status: 303,
     headers: {
-      // Browsers would treat a location with two leading slashes as another host, and a backslash as a slash.
+      // Browsers would treat a location with two leading slashes as another host, and a backslash
+      // as a slash.
       location: `${path.replace(/^[\\/]+/, '/')}${remainingQuery}`,
       'set-cookie': `${getCookieName(headers)}=${token}; Path=/; HttpOnly; SameSite=Strict`,
     },
@@ -84,8 +98,12 @@ export function handleTokenSignIn(
 
 type Headers = HttpRequest['headers'];
 
-/** Browsers send cookies to all ports of a host, so each broker uses the port in the name of its cookie. */
-const getCookieName = (headers: Headers): string => `blumfeld-${/:(\d+)$/.exec(headers['host'] ?? '')?.[1] ?? 80}`;
+/**
+ * Browsers send cookies to all ports of a host, so each broker uses the port in the name of its
+ * cookie.
+ */
+const getCookieName = (headers: Headers): string =>
+  `blumfeld-${/:(\d+)$/.exec(headers['host'] ?? '')?.[1] ?? 80}`;
 
 function readTokenCookie(headers: Headers): string | undefined {
   const cookiePrefix = `${getCookieName(headers)}=`;

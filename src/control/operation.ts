@@ -1,6 +1,6 @@
 /**
- * Defines an operation of the control interface: the schemas of its request and response, and the function that runs it.
- * Validation and the OpenAPI document use the same schemas.
+ * Defines an operation of the control interface: the schemas of its request and response, and the
+ * function that runs it. Validation and the OpenAPI document use the same schemas.
  *
  *     export const topics = [
  *       operationOfSource({
@@ -27,41 +27,60 @@ import type { InspectionSource } from '../lab/sources/source.ts';
 
 interface BaseOperationDefinition<P extends TProperties, B extends TSchema> {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
-  /** The path relative to `/api/`, or relative to the root if it starts with a slash. `{name}` is a parameter. */
+  /**
+   * The path relative to `/api/`, or relative to the root if it starts with a slash. `{name}` is a
+   * parameter.
+   */
   readonly path: string;
   /** One line for the OpenAPI document, without a full stop. */
   readonly summary: string;
   /** More details for the OpenAPI document, in sentences. */
   readonly description?: string;
-  /** True if the operation changes something and therefore needs the token. Always false for GET. */
+  /**
+   * True if the operation changes something and therefore needs the token. Always false for GET.
+   */
   readonly isMutating: boolean;
-  /** True if the controller stores the change. The response then waits until the brokers have received it. */
+  /**
+   * True if the controller stores the change. The response then waits until the brokers have
+   * received it.
+   */
   readonly changesMetadata?: boolean;
   /**
-   * Whether the operation first waits until the brokers show all that clients have been told is done (`lab/settling.ts`).
-   * Default: true for the operations that work with any Kafka cluster, since they read its state.
+   * Whether the operation first waits until the brokers show all that clients have been told is
+   * done (`lab/settling.ts`). Default: true for the operations that work with any Kafka cluster,
+   * since they read its state.
    */
   readonly waitsForPendingWork?: boolean | ((parameters: object) => boolean);
-  /** True if `blumfeld console` leaves the operation out, although it works with any Kafka cluster. */
+  /**
+   * True if `blumfeld console` leaves the operation out, although it works with any Kafka cluster.
+   */
   readonly isForTests?: boolean;
-  /** The wait for a silent node if the request has no `Prefer: wait`. Default: until the requests to that node time out. */
+  /**
+   * The wait for a silent node if the request has no `Prefer: wait`. Default: until the requests to
+   * that node time out.
+   */
   readonly waitSeconds?: number;
   /**
-   * Which brokers of a cluster run the operation. `true`: only one, for example to change the metadata, which the controller does
-   * for all. `in each process`: one broker of each process, for example to advance the clock. Default: all brokers.
+   * Which brokers of a cluster run the operation. `true`: only one, for example to change the
+   * metadata, which the controller does for all. `in each process`: one broker of each process, for
+   * example to advance the clock. Default: all brokers.
    */
   readonly runsOnce?: boolean | 'in each process';
   /** More parameters for the brokers if all brokers of a cluster run the operation. */
   createSharedParameters?(): Readonly<Record<string, unknown>>;
   /** Parameters in the path and in the query. Strings are converted to the types of the schemas. */
   readonly parameters?: P;
-  /** Without a schema, the body must be empty. Objects reject properties that are not in their schema. */
+  /**
+   * Without a schema, the body must be empty. Objects reject properties that are not in their
+   * schema.
+   */
   readonly body?: B;
   /** Default: 1 MiB. */
   readonly maxBodyBytes?: number;
   /**
-   * An example for the OpenAPI document, which a test also sends. The test's broker has a topic `orders` with records in
-   * partition 0, and a group `billing` that has read these records. Necessary if a parameter or the body is required.
+   * An example for the OpenAPI document, which a test also sends. The test's broker has a topic
+   * `orders` with records in partition 0, and a group `billing` that has read these records.
+   * Necessary if a parameter or the body is required.
    */
   readonly example?: OperationExample<P, B>;
 }
@@ -88,7 +107,10 @@ export interface OperationInput<P extends TProperties, B extends TSchema> extend
   readonly body: Static<B>;
 }
 
-/** A response in a format other than JSON. It is sent in pieces, so that other requests can be processed in between. */
+/**
+ * A response in a format other than JSON. It is sent in pieces, so that other requests can be
+ * processed in between.
+ */
 export interface TextResponse {
   readonly contentType: string;
   readonly pieces: Iterable<string>;
@@ -98,11 +120,18 @@ export interface TextResponse {
 export type ResponseValue<T> = T extends readonly (infer E)[]
   ? readonly ResponseValue<E>[]
   : T extends object
-    ? { readonly [K in keyof T]: object extends Pick<T, K> ? ResponseValue<T[K]> | undefined : ResponseValue<T[K]> }
+    ? {
+        readonly [K in keyof T]: object extends Pick<T, K>
+          ? ResponseValue<T[K]> | undefined
+          : ResponseValue<T[K]>;
+      }
     : T;
 
 /** Runs an operation on one broker of a cluster. */
-export type BrokerRunner<TParameters = object> = (parameters: TParameters, signal: AbortSignal) => Promise<unknown>;
+export type BrokerRunner<TParameters = object> = (
+  parameters: TParameters,
+  signal: AbortSignal,
+) => Promise<unknown>;
 
 /** Returns all brokers of a cluster as one source, for one request. */
 export type ClusterSourceFactory = (input: ValidatedInput) => Promise<InspectionSource>;
@@ -110,15 +139,24 @@ export type ClusterSourceFactory = (input: ValidatedInput) => Promise<Inspection
 interface JsonOperationDefinition<P extends TProperties, B extends TSchema, A extends TSchema>
   extends BaseOperationDefinition<P, B> {
   readonly responseSchema: A;
-  /** Merges the responses of all brokers of a cluster. By default, the response is a list with the response of each broker. */
+  /**
+   * Merges the responses of all brokers of a cluster. By default, the response is a list with the
+   * response of each broker.
+   */
   merge?(responses: readonly Static<A>[], brokers: readonly number[]): ResponseValue<Static<A>>;
-  /** Coordinates the brokers of a cluster, for operations that need more than one response from each broker. */
+  /**
+   * Coordinates the brokers of a cluster, for operations that need more than one response from each
+   * broker.
+   */
   runAcrossBrokers?(
     brokers: readonly BrokerRunner<Static<TObject<P>>>[],
     input: OperationInput<P, B>,
     createSource: ClusterSourceFactory,
   ): Promise<ResponseValue<Static<A>>>;
-  /** The response for a broker that is not running. `startupBlocker`: why it cannot start, if that is known. Default: an error. */
+  /**
+   * The response for a broker that is not running. `startupBlocker`: why it cannot start, if that
+   * is known. Default: an error.
+   */
   readonly respondWhileDown?: (startupBlocker?: string) => ResponseValue<Static<A>>;
   /** True: respond with status 503. */
   isUnavailable?(response: Static<A>): boolean;
@@ -126,7 +164,10 @@ interface JsonOperationDefinition<P extends TProperties, B extends TSchema, A ex
 
 interface BrokerOperationDefinition<P extends TProperties, B extends TSchema, A extends TSchema>
   extends JsonOperationDefinition<P, B, A> {
-  run(laboratory: Laboratory, input: OperationInput<P, B>): ResponseValue<Static<A>> | Promise<ResponseValue<Static<A>>>;
+  run(
+    laboratory: Laboratory,
+    input: OperationInput<P, B>,
+  ): ResponseValue<Static<A>> | Promise<ResponseValue<Static<A>>>;
   /** Does the same with any Kafka cluster. */
   runOnKafka?(kafka: Kafka, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>>;
 }
@@ -136,15 +177,20 @@ interface KafkaOperationDefinition<P extends TProperties, B extends TSchema, A e
   run(kafka: Kafka, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>>;
 }
 
-interface TextOperationDefinition<P extends TProperties, B extends TSchema> extends BaseOperationDefinition<P, B> {
+interface TextOperationDefinition<P extends TProperties, B extends TSchema>
+  extends BaseOperationDefinition<P, B> {
   /** The usual content type, without parameters. */
   readonly contentType: string;
   run(laboratory: Laboratory, input: OperationInput<P, B>): Promise<TextResponse>;
   merge(responses: readonly TextResponse[], brokers: readonly number[]): TextResponse;
 }
 
-interface StreamOperationDefinition<P extends TProperties, B extends TSchema, A extends TSchema, T = Laboratory>
-  extends BaseOperationDefinition<P, B> {
+interface StreamOperationDefinition<
+  P extends TProperties,
+  B extends TSchema,
+  A extends TSchema,
+  T = Laboratory,
+> extends BaseOperationDefinition<P, B> {
   /** The schema of one line. */
   readonly responseSchema: A;
   /** Ends when the signal is aborted. */
@@ -174,13 +220,16 @@ type OperationRunner =
   /** A single broker or a whole cluster, but not one broker of a cluster. */
   | { readonly runsOn: 'restorable'; run(target: Restorable, input: ValidatedInput): unknown }
   /** The schema registry, without a broker. */
-  | { readonly runsOn: 'registry'; run(registry: SchemaRegistry | undefined, input: ValidatedInput): unknown };
+  | {
+      readonly runsOn: 'registry';
+      run(registry: SchemaRegistry | undefined, input: ValidatedInput): unknown;
+    };
 
 interface UntypedOperationDefinition extends BaseOperationDefinition<TProperties, TSchema> {
   readonly responseSchema: TSchema;
   /**
-   * `json`: one value. `lines`: a stream with one JSON value per line (NDJSON), until either side ends it. `defineTextOperation`: any other
-   * format.
+   * `json`: one value. `lines`: a stream with one JSON value per line (NDJSON), until either side
+   * ends it. `defineTextOperation`: any other format.
    */
   readonly format: 'json' | 'lines' | 'text';
   readonly contentType: string;
@@ -201,23 +250,33 @@ const JSON_FORMAT = { format: 'json', contentType: 'application/json' } as const
 const NDJSON_FORMAT = { format: 'lines', contentType: 'application/x-ndjson' } as const;
 
 const selectRunner = <F>(runOnKafka: F | undefined) =>
-  runOnKafka === undefined ? ({ runsOn: 'broker' } as const) : ({ runsOn: 'broker or kafka', runOnKafka } as const);
+  runOnKafka === undefined
+    ? ({ runsOn: 'broker' } as const)
+    : ({ runsOn: 'broker or kafka', runOnKafka } as const);
 
-export function defineOperation<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
-  definition: BrokerOperationDefinition<P, B, A>,
-): Operation {
+export function defineOperation<
+  A extends TSchema,
+  P extends TProperties = TProperties,
+  B extends TSchema = TSchema,
+>(definition: BrokerOperationDefinition<P, B, A>): Operation {
   return { ...definition, ...JSON_FORMAT, ...selectRunner(definition.runOnKafka) };
 }
 
 /** An operation that only uses Kafka's protocol. */
-export function defineKafkaOperation<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
-  definition: KafkaOperationDefinition<P, B, A>,
-): Operation {
+export function defineKafkaOperation<
+  A extends TSchema,
+  P extends TProperties = TProperties,
+  B extends TSchema = TSchema,
+>(definition: KafkaOperationDefinition<P, B, A>): Operation {
   return { ...definition, ...JSON_FORMAT, runsOn: 'kafka' };
 }
 
 /** An operation that applies to a single broker or to a whole cluster, such as a reset. */
-export function defineClusterWideOperation<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
+export function defineClusterWideOperation<
+  A extends TSchema,
+  P extends TProperties = TProperties,
+  B extends TSchema = TSchema,
+>(
   definition: BaseOperationDefinition<P, B> & {
     readonly responseSchema: A;
     run(target: Restorable, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>>;
@@ -227,7 +286,11 @@ export function defineClusterWideOperation<A extends TSchema, P extends TPropert
 }
 
 /** An operation that uses only the schema registry, and no broker. */
-export function defineRegistryOperation<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
+export function defineRegistryOperation<
+  A extends TSchema,
+  P extends TProperties = TProperties,
+  B extends TSchema = TSchema,
+>(
   definition: BaseOperationDefinition<P, B> & {
     readonly responseSchema: A;
     run(registry: SchemaRegistry, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>>;
@@ -235,18 +298,26 @@ export function defineRegistryOperation<A extends TSchema, P extends TProperties
     readonly responseWithoutRegistry?: ResponseValue<Static<A>>;
   },
 ): Operation {
-  const run = async (registry: SchemaRegistry | undefined, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>> => {
+  const run = async (
+    registry: SchemaRegistry | undefined,
+    input: OperationInput<P, B>,
+  ): Promise<ResponseValue<Static<A>>> => {
     if (registry !== undefined) return definition.run(registry, input);
     if (definition.responseWithoutRegistry !== undefined) return definition.responseWithoutRegistry;
-    throw new Failure('missing', 'there is no schema registry; start the broker with --schema-registry 8081');
+    throw new Failure(
+      'missing',
+      'there is no schema registry; start the broker with --schema-registry 8081',
+    );
   };
   return { ...definition, ...JSON_FORMAT, runsOn: 'registry', run };
 }
 
 /** A stream: each value that `run` yields is sent as a line of JSON. */
-export function defineStreamOperation<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
-  definition: StreamOperationDefinition<P, B, A>,
-): Operation {
+export function defineStreamOperation<
+  A extends TSchema,
+  P extends TProperties = TProperties,
+  B extends TSchema = TSchema,
+>(definition: StreamOperationDefinition<P, B, A>): Operation {
   return { ...definition, ...NDJSON_FORMAT, runsOn: 'broker' };
 }
 
@@ -260,15 +331,20 @@ export const defineSourceStreamOperation = <A extends TSchema, P extends TProper
 
 export const defineSourceOperation = <A extends TSchema, P extends TProperties>(
   definition: JsonOperationDefinition<P, TSchema, A> & {
-    run(source: InspectionSource, input: OperationInput<P, TSchema>): Promise<ResponseValue<Static<A>>>;
+    run(
+      source: InspectionSource,
+      input: OperationInput<P, TSchema>,
+    ): Promise<ResponseValue<Static<A>>>;
   },
 ): Operation => ({ ...definition, ...JSON_FORMAT, runsOn: 'source' });
 
-export const worksWithAnyKafka = ({ runsOn }: Operation): boolean => ['kafka', 'broker or kafka', 'source'].includes(runsOn);
+export const worksWithAnyKafka = ({ runsOn }: Operation): boolean =>
+  ['kafka', 'broker or kafka', 'source'].includes(runsOn);
 
 /** An operation whose response has a format other than JSON. */
-export function defineTextOperation<P extends TProperties = TProperties, B extends TSchema = TSchema>(
-  definition: TextOperationDefinition<P, B>,
-): Operation {
+export function defineTextOperation<
+  P extends TProperties = TProperties,
+  B extends TSchema = TSchema,
+>(definition: TextOperationDefinition<P, B>): Operation {
   return { ...definition, format: 'text', responseSchema: Type.String(), runsOn: 'broker' };
 }

@@ -1,4 +1,7 @@
-/** The control interface of a fixture that uses another Kafka, for the libraries for Java and Python. */
+/**
+ * The control interface of a fixture that uses another Kafka, for the libraries for Java and
+ * Python.
+ */
 import { buildExternalClusterReport } from '../lab/report.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { NeedsBlumfeld } from '../other-kafka/needs-blumfeld.ts';
@@ -10,22 +13,31 @@ import { type SharedControlOptions, createControlHandler } from './control.ts';
 import { Failure } from './failure.ts';
 import { type ValidatedInput, type Operation, worksWithAnyKafka } from './operation.ts';
 
-/** The library for Java gives this prefix to its snapshots of the data with which each test of a class begins. */
+/**
+ * The library for Java gives this prefix to its snapshots of the data with which each test of a
+ * class begins.
+ */
 const SEED_SNAPSHOT_PREFIX = 'before-each';
 
 const toRouteKey = ({ method, path }: Operation): string => `${method} ${path}`;
 
 function requireSeedSnapshotName({ parameters }: ValidatedInput): string {
   const { name } = parameters as { readonly name: string };
-  if (!name.startsWith(SEED_SNAPSHOT_PREFIX)) throw new NeedsBlumfeld(`the snapshot ${name}`, undefined, 'snapshots');
+  if (!name.startsWith(SEED_SNAPSHOT_PREFIX)) {
+    throw new NeedsBlumfeld(`the snapshot ${name}`, undefined, 'snapshots');
+  }
   return name;
 }
 
 /** By `toRouteKey`. The calls with which tests clean up succeed, since there is nothing to undo. */
-const createOverrides = (cluster: OtherKafka): Readonly<Record<string, (input: ValidatedInput) => unknown>> => ({
+const createOverrides = (
+  cluster: OtherKafka,
+): Readonly<Record<string, (input: ValidatedInput) => unknown>> => ({
   'POST reset': () => cluster.reset(),
   'POST clear': () => cluster.clear(),
-  'GET snapshots': () => ({ snapshots: cluster.savedSnapshots.map((snapshot) => ({ ...snapshot, sizeBytes: 0 })) }),
+  'GET snapshots': () => ({
+    snapshots: cluster.savedSnapshots.map((snapshot) => ({ ...snapshot, sizeBytes: 0 })),
+  }),
   'PUT snapshots/{name}': (input) => cluster.save(requireSeedSnapshotName(input)),
   'POST snapshots/{name}/restore': (input) => cluster.restore(requireSeedSnapshotName(input)),
   'POST undo': () => ({}),
@@ -34,7 +46,11 @@ const createOverrides = (cluster: OtherKafka): Readonly<Record<string, (input: V
   'POST time/reset': () => ({ now: cluster.kafka.clock.now() }),
   'GET explain': ({ parameters }) => cluster.explain(parameters),
   'GET report': ({ parameters }) => buildExternalClusterReport(cluster, parameters),
-  'GET explain/reset': () => ({ text: cluster.interruptedClientsWarning, causes: [], recoveries: [] }),
+  'GET explain/reset': () => ({
+    text: cluster.interruptedClientsWarning,
+    causes: [],
+    recoveries: [],
+  }),
 });
 
 export function createExternalKafkaControlHandler(
@@ -49,7 +65,9 @@ export function createExternalKafkaControlHandler(
     if (!worksWithAnyKafka(operation)) throw createUnsupportedError(operation);
     await cluster.waitForPropagation();
     const kafka = operation.isMutating ? cluster.kafka : cluster.reader;
-    if (operation.runsOn === 'source') return operation.run(createExternalKafkaSource(kafka), input);
+    if (operation.runsOn === 'source') {
+      return operation.run(createExternalKafkaSource(kafka), input);
+    }
     if (operation.runsOn === 'broker or kafka') return operation.runOnKafka(kafka, input);
     const response = operation.runsOn === 'kafka' ? await operation.run(kafka, input) : undefined;
     if (operation.changesMetadata === true) await cluster.waitForPropagation();
@@ -60,11 +78,19 @@ export function createExternalKafkaControlHandler(
     isRemote: true,
     runOperation: (operation, input) =>
       runOperation(operation, input).catch((error: unknown) => {
-        throw error instanceof NeedsBlumfeld ? new Failure(error.code, error.message, { need: error.need }) : error;
+        throw error instanceof NeedsBlumfeld
+          ? new Failure(error.code, error.message, { need: error.need })
+          : error;
       }),
   };
   const externalKafka = { allowsChanges: true, isFixture: true };
-  return createControlHandler({ ...commonOptions, brokers: [broker], isCluster: false, externalKafka, registry });
+  return createControlHandler({
+    ...commonOptions,
+    brokers: [broker],
+    isCluster: false,
+    externalKafka,
+    registry,
+  });
 }
 
 /** By the first segment of a path. */
@@ -76,4 +102,8 @@ const FEATURE_BY_PATH_SEGMENT: Readonly<Record<string, string>> = {
 };
 
 const createUnsupportedError = ({ summary, path }: Operation): NeedsBlumfeld =>
-  new NeedsBlumfeld(`the function "${summary}"`, undefined, FEATURE_BY_PATH_SEGMENT[path.split('/')[0] ?? '']);
+  new NeedsBlumfeld(
+    `the function "${summary}"`,
+    undefined,
+    FEATURE_BY_PATH_SEGMENT[path.split('/')[0] ?? ''],
+  );

@@ -24,8 +24,9 @@ const CONTENT_SECURITY_POLICY = [
 ].join('; ');
 
 /**
- * The worker that decodes records. Its libraries compile functions from schemas, which needs `unsafe-eval`. Its policy allows no
- * network requests, so that the worker can only communicate with the page.
+ * The worker that decodes records. Its libraries compile functions from schemas, which needs
+ * `unsafe-eval`. Its policy allows no network requests, so that the worker can only communicate
+ * with the page.
  */
 const DECODER_PATH_PATTERN = /^\/assets\/decoder-\w+\.js$/;
 const DECODER_POLICY = "default-src 'none'; script-src 'self' 'unsafe-eval'";
@@ -46,9 +47,11 @@ export interface ClusterLabel {
 }
 
 const buildHtmlAttributes = ({ allowsChanges, clusters }: ExternalKafkaConsoleOptions): string =>
-  ['data-any-kafka', ...(allowsChanges ? [] : ['data-read-only']), ...(clusters === undefined ? [] : ['data-clusters'])].join(
-    ' ',
-  );
+  [
+    'data-any-kafka',
+    ...(allowsChanges ? [] : ['data-read-only']),
+    ...(clusters === undefined ? [] : ['data-clusters']),
+  ].join(' ');
 
 const API_PATH_PATTERN = /^\/(?:api|health|metrics|openapi\.json)(?:\/|$)/;
 
@@ -56,19 +59,35 @@ export const isPage = (path: string): boolean => !API_PATH_PATTERN.test(path);
 
 const ASSET_PATH_PATTERN = /^\/(assets\/[\w-]+(?:\.[\w-]+)*\.(css|js|svg))$/;
 
-/** `externalKafka`: hides what only Blumfeld knows and, unless changes are allowed, everything that changes something. */
-export function servePage(path: string, readFile: ConsoleFileReader, externalKafka?: ExternalKafkaConsoleOptions): HttpResponse {
+/**
+ * `externalKafka`: hides what only Blumfeld knows and, unless changes are allowed, everything that
+ * changes something.
+ */
+export function servePage(
+  path: string,
+  readFile: ConsoleFileReader,
+  externalKafka?: ExternalKafkaConsoleOptions,
+): HttpResponse {
   const [, name, extension = ''] = ASSET_PATH_PATTERN.exec(path) ?? [];
   const body = readFile(name ?? 'index.html');
-  if (body === undefined)
-    throw new Failure('missing', `there is no ${path}; the console is at /, and /openapi.json lists all other paths`);
+  if (body === undefined) {
+    throw new Failure(
+      'missing',
+      `there is no ${path}; the console is at /, and /openapi.json lists all other paths`,
+    );
+  }
   // The names of scripts and styles contain a hash of their contents.
   const isImmutable = /-\w{8}\.(?:css|js)$/.test(path);
   return {
     status: 200,
     headers: {
-      'content-type': name === undefined ? 'text/html; charset=utf-8' : (CONTENT_TYPE_BY_EXTENSION[extension] ?? ''),
-      'content-security-policy': DECODER_PATH_PATTERN.test(path) ? DECODER_POLICY : CONTENT_SECURITY_POLICY,
+      'content-type':
+        name === undefined
+          ? 'text/html; charset=utf-8'
+          : (CONTENT_TYPE_BY_EXTENSION[extension] ?? ''),
+      'content-security-policy': DECODER_PATH_PATTERN.test(path)
+        ? DECODER_POLICY
+        : CONTENT_SECURITY_POLICY,
       'cache-control': isImmutable ? 'max-age=31536000, immutable' : 'no-cache',
     },
     body:

@@ -27,7 +27,10 @@ const API_BY_OPTIONAL_FEATURE = {
   quotas: 'describeClientQuotas',
   'incremental-configs': 'incrementalAlterConfigs',
 } as const;
-const OPTIONAL_FEATURES = Object.keys(API_BY_OPTIONAL_FEATURE) as (keyof typeof API_BY_OPTIONAL_FEATURE)[];
+
+const OPTIONAL_FEATURES = Object.keys(
+  API_BY_OPTIONAL_FEATURE,
+) as (keyof typeof API_BY_OPTIONAL_FEATURE)[];
 
 const METADATA_REQUEST = { topics: [], allowAutoTopicCreation: false };
 
@@ -36,7 +39,10 @@ const RESPONSE_TIMEOUT_MS = 5000;
 
 function withResponseTimeout<T>(response: Promise<T>, { clock }: Kafka): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timeoutError = new Refusal('unavailable', `The cluster has sent no response for ${RESPONSE_TIMEOUT_MS / 1000} s`);
+    const timeoutError = new Refusal(
+      'unavailable',
+      `The cluster has sent no response for ${RESPONSE_TIMEOUT_MS / 1000} s`,
+    );
     const timer = clock.after(RESPONSE_TIMEOUT_MS, () => reject(timeoutError));
     response.then(resolve, reject).finally(() => timer.cancel());
   });
@@ -51,15 +57,22 @@ const EXTERNAL_CLUSTER_OPERATIONS = [
     isMutating: false,
     responseSchema: Type.Object({
       clusterId: Type.String(),
-      bootstrapServers: Type.String({ description: '`host:port` of each broker, separated by commas' }),
+      bootstrapServers: Type.String({
+        description: '`host:port` of each broker, separated by commas',
+      }),
       nodeIds: Type.Array(Type.Integer()),
       unsupported: Type.Array(Type.Enum(OPTIONAL_FEATURES), {
         description: 'Lists and functions that this release of Kafka does not have',
       }),
     }),
     run: async (kafka): Promise<ExternalClusterIdentity> => {
-      const { clusterId, brokers } = await withResponseTimeout(kafka.sendToAnyBroker('metadata', METADATA_REQUEST), kafka);
-      const supportFlags = await Promise.all(OPTIONAL_FEATURES.map((name) => kafka.supportsApi(API_BY_OPTIONAL_FEATURE[name])));
+      const { clusterId, brokers } = await withResponseTimeout(
+        kafka.sendToAnyBroker('metadata', METADATA_REQUEST),
+        kafka,
+      );
+      const supportFlags = await Promise.all(
+        OPTIONAL_FEATURES.map((name) => kafka.supportsApi(API_BY_OPTIONAL_FEATURE[name])),
+      );
       return {
         clusterId: clusterId ?? '',
         bootstrapServers: brokers.map(formatHostAndPort).join(','),
@@ -87,9 +100,13 @@ const EXTERNAL_CLUSTER_OPERATIONS = [
 ];
 
 export type ClusterNames = Static<typeof ClusterNames>;
+
 const ClusterNames = Type.Object({
   clusters: Type.Array(
-    Type.Object({ name: Type.String(), colour: Type.Optional(Type.String({ description: 'In CSS, such as `#e5484d`' })) }),
+    Type.Object({
+      name: Type.String(),
+      colour: Type.Optional(Type.String({ description: 'In CSS, such as `#e5484d`' })),
+    }),
   ),
 });
 
@@ -102,13 +119,16 @@ export const listExternalKafkaOperations = ({
   ...CONTROL_OPERATIONS.filter(
     ({ method, path, runsOn, isForTests }) =>
       (isFixture || (runsOn !== 'broker' && runsOn !== 'restorable' && isForTests !== true)) &&
-      !EXTERNAL_CLUSTER_OPERATIONS.some((override) => override.method === method && override.path === path),
+      !EXTERNAL_CLUSTER_OPERATIONS.some(
+        (override) => override.method === method && override.path === path,
+      ),
   ),
   defineKafkaOperation({
     method: 'GET',
     path: 'clusters',
     summary: 'List the names of the clusters that the console shows',
-    description: 'Empty if it shows a single cluster. Otherwise, all other paths begin with `/clusters/NAME`.',
+    description:
+      'Empty if it shows a single cluster. Otherwise, all other paths begin with `/clusters/NAME`.',
     isMutating: false,
     responseSchema: ClusterNames,
     run: () => Promise.resolve({ clusters }),
@@ -120,18 +140,27 @@ const POLL_INTERVAL_MS = 1000;
 
 /** `byteRate`: the maximum number of bytes that messages are read with in a second. */
 export function createExternalControlledBroker(kafka: Kafka, byteRate: number): ControlledBroker {
-  const { client: throttledKafka, clearCache } = createLowImpactClient(kafka, new ByteRateLimiter(byteRate, kafka.clock));
+  const { client: throttledKafka, clearCache } = createLowImpactClient(
+    kafka,
+    new ByteRateLimiter(byteRate, kafka.clock),
+  );
   return {
     id: -1,
     isRemote: true,
     runOperation: async (operation, input) => {
       if (operation.isMutating) clearCache();
-      const cluster = operation.isMutating ? kafka : withSilenceTimeout(throttledKafka, kafka, input.timeout);
-      if (operation.runsOn === 'source')
+      const cluster = operation.isMutating
+        ? kafka
+        : withSilenceTimeout(throttledKafka, kafka, input.timeout);
+      if (operation.runsOn === 'source') {
         return operation.run(
-          createRemoteClusterSource(cluster, { pollIntervalMs: POLL_INTERVAL_MS, signal: input.signal }),
+          createRemoteClusterSource(cluster, {
+            pollIntervalMs: POLL_INTERVAL_MS,
+            signal: input.signal,
+          }),
           input,
         );
+      }
       if (operation.runsOn === 'kafka') return operation.run(cluster, input);
       if (operation.runsOn === 'broker or kafka') return operation.runOnKafka(cluster, input);
       throw new Failure('missing', `only brokers of Blumfeld have ${operation.path}`);

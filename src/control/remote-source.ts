@@ -1,7 +1,14 @@
-/** The brokers of other processes as a source. Requests go through their control interfaces, past faults, ACLs and quotas. */
+/**
+ * The brokers of other processes as a source. Requests go through their control interfaces, past
+ * faults, ACLs and quotas.
+ */
 import { type SendRequest, type Kafka, capApiVersion } from '../client/kafka.ts';
 import { createRequestSender } from '../lab/own-broker.ts';
-import { createMultiBrokerClient, type SingleBrokerClient, createUnavailableError } from '../lab/sources/brokers-kafka.ts';
+import {
+  createMultiBrokerClient,
+  type SingleBrokerClient,
+  createUnavailableError,
+} from '../lab/sources/brokers-kafka.ts';
 import { createRemoteClusterSource } from '../lab/sources/kafka-source.ts';
 import type { InspectionSource } from '../lab/sources/source.ts';
 import { Refusal } from '../wire/refusal.ts';
@@ -9,7 +16,11 @@ import type { Clock } from '../world/clock.ts';
 import { type ControlledBroker, runAndCaptureResult } from './acting.ts';
 import { toFailure } from './failure.ts';
 import type { ValidatedInput } from './operation.ts';
-import { LATEST_RESET_OPERATION, type LatestReset, KAFKA_REQUEST_OPERATION } from './operations/nodes.ts';
+import {
+  LATEST_RESET_OPERATION,
+  type LatestReset,
+  KAFKA_REQUEST_OPERATION,
+} from './operations/nodes.ts';
 
 const POLL_INTERVAL_MS = 50;
 
@@ -36,41 +47,64 @@ export function createRemoteSource(
         .catch((error: unknown) => {
           const { code, message } = toFailure(error);
           if (code === 'missing') throw new Refusal(code, message);
-          throw code === 'unavailable' ? createUnavailableError(`broker ${broker.id}`, message) : error;
+          throw code === 'unavailable'
+            ? createUnavailableError(`broker ${broker.id}`, message)
+            : error;
         })) as { readonly response: string; readonly nowMs: number };
       clockOffsetMs = nowMs - machineClock.now();
       return Buffer.from(response, 'base64');
     });
   const brokersById = new Map<number, SingleBrokerClient>();
-  for (const broker of controlledBrokers)
+  for (const broker of controlledBrokers) {
     brokersById.set(broker.id, {
       sendToAnyBroker: createSender(broker),
       sendToCoordinator: (groupId, name, request) => createSender(broker, groupId)(name, request),
     });
+  }
   const kafka = createMultiBrokerClient(() => brokersById, { clock, random });
-  const source = createRemoteClusterSource(kafka, { pollIntervalMs: POLL_INTERVAL_MS, signal: input.signal });
+  const source = createRemoteClusterSource(kafka, {
+    pollIntervalMs: POLL_INTERVAL_MS,
+    signal: input.signal,
+  });
   const readTopicWithResets: InspectionSource['getTopic'] = async (name, indexes) => {
     const resetBefore = await fetchResetState(name, controlledBrokers, input);
     const topic = await source.getTopic(name, indexes);
     const resetAfter = await fetchResetState(name, controlledBrokers, input);
     const isBeingReplaced =
-      resetBefore.isBeingReplaced || resetAfter.isBeingReplaced || resetBefore.resetNumber !== resetAfter.resetNumber;
+      resetBefore.isBeingReplaced ||
+      resetAfter.isBeingReplaced ||
+      resetBefore.resetNumber !== resetAfter.resetNumber;
     return topic && { ...topic, ...resetAfter, isBeingReplaced };
   };
   return { ...source, getTopicWithResetInfo: readTopicWithResets };
 }
 
-/** Processes share no counter of resets, but a replaced topic starts above all earlier leader epochs. */
-async function fetchResetState(topic: string, controlledBrokers: readonly ControlledBroker[], input: ValidatedInput) {
+/**
+ * Processes share no counter of resets, but a replaced topic starts above all earlier leader
+ * epochs.
+ */
+async function fetchResetState(
+  topic: string,
+  controlledBrokers: readonly ControlledBroker[],
+  input: ValidatedInput,
+) {
   const resetInput = { ...input, parameters: {}, body: { topic } };
   const results = await Promise.all(
-    controlledBrokers.map((broker) => runAndCaptureResult(broker, LATEST_RESET_OPERATION, resetInput)),
+    controlledBrokers.map((broker) =>
+      runAndCaptureResult(broker, LATEST_RESET_OPERATION, resetInput),
+    ),
   );
-  const resets = results.flatMap(({ answer: response }) => (response as LatestReset | undefined) ?? []);
+  const resets = results.flatMap(
+    ({ answer: response }) => (response as LatestReset | undefined) ?? [],
+  );
   const replicas = resets.flatMap((reset) => reset.replicas);
   return {
     isBeingReplaced: resets.some(({ isUnderWay }) => isUnderWay),
-    resetNumber: replicas.reduce((maxEpoch, { leaderEpoch }) => Math.max(maxEpoch, leaderEpoch + 1), 0),
-    getEndOffsetAtReset: (index: number) => replicas.find((replica) => replica.index === index)?.endOffset,
+    resetNumber: replicas.reduce(
+      (maxEpoch, { leaderEpoch }) => Math.max(maxEpoch, leaderEpoch + 1),
+      0,
+    ),
+    getEndOffsetAtReset: (index: number) =>
+      replicas.find((replica) => replica.index === index)?.endOffset,
   };
 }

@@ -23,7 +23,10 @@ export function createRemoteControlledBroker(
     isRemote: true,
     runOperation: async (operation, input) => {
       const endpoint = findEndpoint();
-      const response = endpoint === undefined ? undefined : await sendOperation(endpoint, operation, input, callHttp);
+      const response =
+        endpoint === undefined
+          ? undefined
+          : await sendOperation(endpoint, operation, input, callHttp);
       if (response !== undefined) return readResponse(response, operation);
       if (operation.respondWhileDown !== undefined) return operation.respondWhileDown();
       throw new Failure('unavailable', `broker ${id} is not running, or still starting`);
@@ -46,7 +49,13 @@ async function sendOperation(
   };
   const target = buildRequestTarget(operation, input.parameters);
   try {
-    return await callHttp({ method: operation.method, url: `${url}${target}`, headers, body: JSON.stringify(body), signal });
+    return await callHttp({
+      method: operation.method,
+      url: `${url}${target}`,
+      headers,
+      body: JSON.stringify(body),
+      signal,
+    });
   } catch (error) {
     if (signal.aborted) throw error;
     return undefined;
@@ -58,21 +67,35 @@ function buildRequestTarget(operation: Operation, parameters: object): string {
   let path = getOperationPath(operation);
   for (const [name, value] of Object.entries(parameters)) {
     const text = String(value);
-    if (path.includes(`{${name}}`)) path = path.replace(`{${name}}`, () => encodeURIComponent(text));
-    else query.set(name, text);
+    if (path.includes(`{${name}}`)) {
+      path = path.replace(`{${name}}`, () => encodeURIComponent(text));
+    } else {
+      query.set(name, text);
+    }
   }
   return `${path}?${query.toString()}`;
 }
 
-async function readResponse({ status, contentType, body }: RemoteResponse, operation: Operation): Promise<unknown> {
+async function readResponse(
+  { status, contentType, body }: RemoteResponse,
+  operation: Operation,
+): Promise<unknown> {
   const isSuccess = status === 200 || (status === 503 && operation.isUnavailable !== undefined);
   if (isSuccess && operation.format === 'lines') return parseJsonLines(body);
   const chunks: string[] = [];
   for await (const chunk of body) chunks.push(chunk);
-  if (isSuccess && operation.format === 'text') return { contentType, pieces: chunks } satisfies TextResponse;
-  const value = JSON.parse(chunks.join('')) as { readonly error?: { readonly code: string; readonly message: string } };
+  if (isSuccess && operation.format === 'text') {
+    return { contentType, pieces: chunks } satisfies TextResponse;
+  }
+  const value = JSON.parse(chunks.join('')) as {
+    readonly error?: { readonly code: string; readonly message: string };
+  };
   if (isSuccess) return value;
-  const { code = 'failed', message = `the broker responded with status ${status}`, ...fields } = value.error ?? {};
+  const {
+    code = 'failed',
+    message = `the broker responded with status ${status}`,
+    ...fields
+  } = value.error ?? {};
   throw new Failure(code in FAILURES_BY_CODE ? (code as FailureCode) : 'failed', message, fields);
 }
 

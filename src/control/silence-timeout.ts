@@ -1,6 +1,7 @@
 /**
- * Limits how long a request with the header `Prefer: wait=SECONDS` waits for a node that is suspended or cut off. Slow work is
- * not limited: a request that takes long gives up only if its node does not answer a trivial question either.
+ * Limits how long a request with the header `Prefer: wait=SECONDS` waits for a node that is
+ * suspended or cut off. Slow work is not limited: a request that takes long gives up only if its
+ * node does not answer a trivial question either.
  */
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { Clock } from '../world/clock.ts';
@@ -16,12 +17,20 @@ export interface SilenceTimeout {
 const PREFER_WAIT_PATTERN = /(?:^|,)\s*wait\s*=\s*"?([1-9]\d{0,3})"?\s*(?:[,;]|$)/i;
 
 /** As RFC 7240 demands, a preference that is not understood is ignored. */
-export function parseSilenceTimeout(preferHeader: string | undefined, defaultSeconds?: number): SilenceTimeout | undefined {
+export function parseSilenceTimeout(
+  preferHeader: string | undefined,
+  defaultSeconds?: number,
+): SilenceTimeout | undefined {
   const seconds = PREFER_WAIT_PATTERN.exec(preferHeader ?? '')?.[1] ?? defaultSeconds;
-  return seconds === undefined ? undefined : { waitMs: 1000 * Number(seconds), unresponsiveBrokerIds: new Set() };
+  return seconds === undefined
+    ? undefined
+    : { waitMs: 1000 * Number(seconds), unresponsiveBrokerIds: new Set() };
 }
 
-/** Shares of the wait. One request may go through `settling`, `slow` and `answer`, so their sum is below 1. */
+/**
+ * Shares of the wait. One request may go through `settling`, `slow` and `answer`, so their sum is
+ * below 1.
+ */
 const TIMEOUT_FRACTIONS = { settling: 0.2, slow: 0.1, answer: 0.6, again: 0.25, coordinator: 0.7 };
 
 /** Tests move the clock of a broker, but not this one. */
@@ -42,7 +51,10 @@ export const withPartialTimeout = <T>(
   fallback: T,
 ): Promise<T> => withTimeoutFallback(REAL_CLOCK, TIMEOUT_FRACTIONS[phase] * waitMs, work, fallback);
 
-/** The unanswered questions to nodes. Requests share them, so that only the first one waits for a silent node. */
+/**
+ * The unanswered questions to nodes. Requests share them, so that only the first one waits for a
+ * silent node.
+ */
 export class SharedProbes<T> {
   readonly #pendingByKey = new Map<string, Promise<T | undefined>>();
   readonly #overdueKeys = new Set<string>();
@@ -55,7 +67,12 @@ export class SharedProbes<T> {
         this.#pendingByKey.delete(key);
         this.#overdueKeys.delete(key);
       });
-      const response = await withPartialTimeout<T | undefined>('answer', timeout, pendingResponse, undefined);
+      const response = await withPartialTimeout<T | undefined>(
+        'answer',
+        timeout,
+        pendingResponse,
+        undefined,
+      );
       if (response === undefined && this.#pendingByKey.has(key)) this.#overdueKeys.add(key);
       return response;
     });
@@ -68,7 +85,10 @@ export class SharedProbes<T> {
 
 const toProbeKey = (nodeId: number, { waitMs }: SilenceTimeout): string => `${nodeId} ${waitMs}`;
 
-/** Asks `isSilent` while `work` is slow. Resolves with false when the work has ended, and with true if its node is silent. */
+/**
+ * Asks `isSilent` while `work` is slow. Resolves with false when the work has ended, and with true
+ * if its node is silent.
+ */
 export async function detectUnresponsiveNode(
   work: Promise<unknown>,
   timeout: SilenceTimeout,

@@ -5,7 +5,12 @@ import type { ApiResponse, ApiRequest, Kafka, RequestOptions } from '../client/k
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { type SilenceTimeout, SharedProbes, detectUnresponsiveNode, withPartialTimeout } from './silence-timeout.ts';
+import {
+  type SilenceTimeout,
+  SharedProbes,
+  detectUnresponsiveNode,
+  withPartialTimeout,
+} from './silence-timeout.ts';
 
 /** What the requests to one cluster share. */
 interface ClusterProbeState {
@@ -15,7 +20,9 @@ interface ClusterProbeState {
   /** The broker that has got the last question about the quorum. */
   quorumBrokerId?: number;
   /** The last answer about the quorum, if it was an error. Such answers take a while. */
-  outage?: { readonly response: ApiResponse<'describeQuorum'>; readonly untilMs: number } | undefined;
+  outage?:
+    | { readonly response: ApiResponse<'describeQuorum'>; readonly untilMs: number }
+    | undefined;
 }
 
 const OUTAGE_MAX_AGE_MS = 10_000;
@@ -23,88 +30,140 @@ const OUTAGE_MAX_AGE_MS = 10_000;
 const probeStateByOwner = new WeakMap<object, ClusterProbeState>();
 
 const createNoResponseError = (subject: string, verb = 'does'): Refusal =>
-  new Refusal('unavailable', `${subject} ${verb} not respond`, { what: subject, errorCode: ErrorCode.REQUEST_TIMED_OUT });
+  new Refusal('unavailable', `${subject} ${verb} not respond`, {
+    what: subject,
+    errorCode: ErrorCode.REQUEST_TIMED_OUT,
+  });
 
 /** `owner`: any object that is the same for all requests to this cluster. */
-export function withSilenceTimeout(kafka: Kafka, owner: object, timeout: SilenceTimeout | undefined): Kafka {
+export function withSilenceTimeout(
+  kafka: Kafka,
+  owner: object,
+  timeout: SilenceTimeout | undefined,
+): Kafka {
   if (timeout === undefined) return kafka;
   const probeState = getOrAdd(
     probeStateByOwner,
     owner,
-    (): ClusterProbeState => ({ livenessProbes: new SharedProbes(), quorumProbes: new SharedProbes() }),
+    (): ClusterProbeState => ({
+      livenessProbes: new SharedProbes(),
+      quorumProbes: new SharedProbes(),
+    }),
   );
-  const probeBroker = (nodeId: number) => probeState.livenessProbes.probe(nodeId, timeout, () => pingBroker(nodeId, kafka));
-  const isSilent = async (nodeId: number): Promise<boolean> => (await probeBroker(nodeId)) === undefined;
+  const probeBroker = (nodeId: number) =>
+    probeState.livenessProbes.probe(nodeId, timeout, () => pingBroker(nodeId, kafka));
+  const isSilent = async (nodeId: number): Promise<boolean> =>
+    (await probeBroker(nodeId)) === undefined;
 
   const findResponsiveBrokerId = async (): Promise<number> => {
     const probes = (await kafka.listBrokerIds()).map(async (nodeId) =>
-      (await probeBroker(nodeId)) ? nodeId : Promise.reject(createNoResponseError(`Broker ${nodeId}`)),
+      (await probeBroker(nodeId))
+        ? nodeId
+        : Promise.reject(createNoResponseError(`Broker ${nodeId}`)),
     );
     return Promise.any(probes).catch(() => Promise.reject(createNoResponseError('The cluster')));
   };
 
-  /** The client does not tell which broker has got the request, so any silent broker is a reason to ask another one. */
+  /**
+   * The client does not tell which broker has got the request, so any silent broker is a reason to
+   * ask another one.
+   */
   const withBrokerFailover = async <T>(
     pendingResponse: Promise<T>,
     retryOnBroker: (nodeId: number) => Promise<T>,
   ): Promise<T> => {
-    const isAnyBrokerSilent = async () => (await Promise.all((await kafka.listBrokerIds()).map(isSilent))).includes(true);
-    if (!(await detectUnresponsiveNode(pendingResponse, timeout, isAnyBrokerSilent))) return pendingResponse;
+    const isAnyBrokerSilent = async () =>
+      (await Promise.all((await kafka.listBrokerIds()).map(isSilent))).includes(true);
+    if (!(await detectUnresponsiveNode(pendingResponse, timeout, isAnyBrokerSilent))) {
+      return pendingResponse;
+    }
     kafka.markMetadataSuspect?.();
     return Promise.race([pendingResponse, findResponsiveBrokerId().then(retryOnBroker)]);
   };
 
-  const sendToBroker = async <N extends ApiName>(nodeId: number, name: N, request: ApiRequest<N>, options?: RequestOptions) => {
+  const sendToBroker = async <N extends ApiName>(
+    nodeId: number,
+    name: N,
+    request: ApiRequest<N>,
+    options?: RequestOptions,
+  ) => {
     if (!probeState.livenessProbes.isOverdue(nodeId, timeout)) {
       const pendingResponse = kafka.sendToBroker(nodeId, name, request, options);
-      if (!(await detectUnresponsiveNode(pendingResponse, timeout, () => isSilent(nodeId)))) return pendingResponse;
+      if (!(await detectUnresponsiveNode(pendingResponse, timeout, () => isSilent(nodeId)))) {
+        return pendingResponse;
+      }
     }
     timeout.unresponsiveBrokerIds.add(nodeId);
     throw createNoResponseError(`Broker ${nodeId}`);
   };
 
-  /** A broker holds this request while no controller is active, and with it all later requests of the connection. */
-  const describeQuorum = async (request: ApiRequest<'describeQuorum'>): Promise<ApiResponse<'describeQuorum'>> => {
+  /**
+   * A broker holds this request while no controller is active, and with it all later requests of
+   * the connection.
+   */
+  const describeQuorum = async (
+    request: ApiRequest<'describeQuorum'>,
+  ): Promise<ApiResponse<'describeQuorum'>> => {
     const { quorumBrokerId } = probeState;
     const isStillResponsive =
-      quorumBrokerId !== undefined && (await withPartialTimeout('slow', timeout, probeBroker(quorumBrokerId), false)) === true;
+      quorumBrokerId !== undefined &&
+      (await withPartialTimeout('slow', timeout, probeBroker(quorumBrokerId), false)) === true;
     const nodeId = isStillResponsive ? quorumBrokerId : await findResponsiveBrokerId();
     probeState.quorumBrokerId = nodeId;
     const clock = kafka.clock.steady;
     const pendingResponse = probeState.quorumProbes.probe(nodeId, timeout, async () => {
-      const response = await kafka.sendToBroker(nodeId, 'describeQuorum', request, { connectionKey: 'quorum' });
+      const response = await kafka.sendToBroker(nodeId, 'describeQuorum', request, {
+        connectionKey: 'quorum',
+      });
       probeState.outage =
-        response.errorCode === ErrorCode.NONE ? undefined : { response, untilMs: clock.monotonic() + OUTAGE_MAX_AGE_MS };
+        response.errorCode === ErrorCode.NONE
+          ? undefined
+          : { response, untilMs: clock.monotonic() + OUTAGE_MAX_AGE_MS };
       return response;
     });
     const cachedOutageResponse =
-      probeState.outage !== undefined && probeState.outage.untilMs > clock.monotonic() ? probeState.outage.response : undefined;
+      probeState.outage !== undefined && probeState.outage.untilMs > clock.monotonic()
+        ? probeState.outage.response
+        : undefined;
     const response = await (cachedOutageResponse === undefined
       ? pendingResponse
       : withPartialTimeout('slow', timeout, pendingResponse, undefined));
-    return response ?? cachedOutageResponse ?? Promise.reject(createNoResponseError('The controllers', 'do'));
+    return (
+      response ??
+      cachedOutageResponse ??
+      Promise.reject(createNoResponseError('The controllers', 'do'))
+    );
   };
 
   return {
     clock: kafka.clock,
     random: kafka.random,
     ...(kafka.readRate && { readRate: kafka.readRate }),
-    sendToAnyBroker: <N extends ApiName>(name: N, request: ApiRequest<N>): Promise<ApiResponse<N>> =>
+    sendToAnyBroker: <N extends ApiName>(
+      name: N,
+      request: ApiRequest<N>,
+    ): Promise<ApiResponse<N>> =>
       name === 'describeQuorum'
         ? describeQuorum(request as ApiRequest<'describeQuorum'>)
-        : withBrokerFailover(kafka.sendToAnyBroker(name, request), (nodeId) => sendToBroker(nodeId, name, request)),
+        : withBrokerFailover(kafka.sendToAnyBroker(name, request), (nodeId) =>
+            sendToBroker(nodeId, name, request),
+          ),
     sendToController: (name, request) => kafka.sendToController(name, request),
     sendToBroker,
     // The client keeps looking for a coordinator that has no running broker.
     sendToCoordinator: async (groupId, name, request, options) => {
       const abortController = new AbortController();
-      const pendingResponse = kafka.sendToCoordinator(groupId, name, request, { signal: abortController.signal, ...options });
+      const pendingResponse = kafka.sendToCoordinator(groupId, name, request, {
+        signal: abortController.signal,
+        ...options,
+      });
       const response = await withPartialTimeout('coordinator', timeout, pendingResponse, undefined);
       if (response !== undefined) return response;
       abortController.abort();
       throw createNoResponseError(`The coordinator of group ${groupId}`);
     },
     listBrokerIds: () => kafka.listBrokerIds(),
-    supportsApi: (name, version) => withBrokerFailover(kafka.supportsApi(name, version), () => kafka.supportsApi(name, version)),
+    supportsApi: (name, version) =>
+      withBrokerFailover(kafka.supportsApi(name, version), () => kafka.supportsApi(name, version)),
   };
 }

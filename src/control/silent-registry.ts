@@ -14,8 +14,12 @@ export async function withRegistrySilenceTimeout(
   if (registry === undefined || timeout === undefined) return pendingResponse;
   const livenessProbes = getOrAdd(probesByRegistry, registry, () => new SharedProbes());
   // An error is a sign of life, too. The question outlives this request, because others share it.
-  const probeLiveness = () => Promise.allSettled([registry.getLevel(undefined, new AbortController().signal)]);
-  const isSilent = async (): Promise<boolean> => (await livenessProbes.probe(0, timeout, probeLiveness)) === undefined;
-  if (!(await detectUnresponsiveNode(Promise.resolve(pendingResponse), timeout, isSilent))) return pendingResponse;
+  const probeLiveness = () =>
+    Promise.allSettled([registry.getLevel(undefined, new AbortController().signal)]);
+  const isSilent = async (): Promise<boolean> =>
+    (await livenessProbes.probe(0, timeout, probeLiveness)) === undefined;
+  if (!(await detectUnresponsiveNode(Promise.resolve(pendingResponse), timeout, isSilent))) {
+    return pendingResponse;
+  }
   throw new Failure('unavailable', `the schema registry at ${registry.address} does not respond`);
 }

@@ -15,7 +15,9 @@ export async function streamFromAllBrokers(
   operation: Operation,
   input: ValidatedInput,
 ): Promise<AsyncIterable<object>> {
-  const openResults = await Promise.all(brokers.map((controlledBroker) => openStream(controlledBroker, operation, input)));
+  const openResults = await Promise.all(
+    brokers.map((controlledBroker) => openStream(controlledBroker, operation, input)),
+  );
   const streams = openResults.flatMap((result) => (result instanceof Failure ? [] : [result]));
   const failure = openResults.find((result) => result instanceof Failure);
   if (streams.length === 0 && failure !== undefined) throw failure;
@@ -30,7 +32,10 @@ async function openStream(
   input: ValidatedInput,
 ): Promise<BrokerStream | Failure> {
   try {
-    return [controlledBroker.id, (await controlledBroker.runOperation(operation, input)) as AsyncIterable<object>];
+    return [
+      controlledBroker.id,
+      (await controlledBroker.runOperation(operation, input)) as AsyncIterable<object>,
+    ];
   } catch (error) {
     const failure = toFailure(error);
     if (failure.code !== 'unavailable') throw failure;
@@ -42,7 +47,9 @@ async function openStream(
 async function* mergeStreams(streams: readonly BrokerStream[]): AsyncGenerator<object> {
   const pendingByIterator = new Map<AsyncIterator<object>, Promise<BrokerStreamItem>>();
   const requestNext = (broker: number, iterator: AsyncIterator<object>): void => {
-    const pendingResult = iterator.next().catch((): IteratorResult<object> => ({ done: true, value: undefined }));
+    const pendingResult = iterator
+      .next()
+      .catch((): IteratorResult<object> => ({ done: true, value: undefined }));
     pendingByIterator.set(
       iterator,
       pendingResult.then((result) => ({ broker, iterator, result })),

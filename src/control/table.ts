@@ -1,4 +1,7 @@
-/** All operations of the control interface. The first operation with a matching method and path handles a request. */
+/**
+ * All operations of the control interface. The first operation with a matching method and path
+ * handles a request.
+ */
 import type { Operation } from './operation.ts';
 import { ACL_OPERATIONS } from './operations/acls.ts';
 import { BROKER_OPERATIONS } from './operations/broker.ts';

@@ -1,16 +1,20 @@
 /**
- * An internal topic whose partition leaders are coordinators. Maps keys to partitions and coordinators, and holds the state
- * machines of the partitions that this broker leads.
+ * An internal topic whose partition leaders are coordinators. Maps keys to partitions and
+ * coordinators, and holds the state machines of the partitions that this broker leads.
  *
- * A partition with records is loaded as soon as this broker leads it. An empty partition is loaded on the first request for a key
- * that maps to it.
+ * A partition with records is loaded as soon as this broker leads it. An empty partition is loaded
+ * on the first request for a key that maps to it.
  */
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import type { LeadershipListener } from '../partition/partitions.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { CompressionCodec } from '../wire/compression/codec.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { computeCoordinatorPartition, sortLikeJavaHashMap, hashTopicPartition } from '../wire/java-hash.ts';
+import {
+  computeCoordinatorPartition,
+  sortLikeJavaHashMap,
+  hashTopicPartition,
+} from '../wire/java-hash.ts';
 
 /** A topic that the broker itself creates and writes to. */
 export interface InternalTopic {
@@ -34,7 +38,10 @@ export interface ClosableHost {
 export interface CoordinatedTopicOptions<H extends ClosableHost> {
   readonly image: MetadataImage;
   readonly topic: InternalTopic;
-  /** Creates the topic if it does not exist. Resolves once the metadata image contains the topic or the creation has failed. */
+  /**
+   * Creates the topic if it does not exist. Resolves once the metadata image contains the topic or
+   * the creation has failed.
+   */
   createInternalTopic(topic: InternalTopic): Promise<unknown>;
   openHost(partition: Partition): H;
 }
@@ -60,9 +67,13 @@ export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListe
 
   onLeader(partition: Partition): void {
     if (this.#isStopped) return;
-    if (this.#leaderPartitionByIndex.get(partition.index) !== partition) this.#closeHost(partition.index);
+    if (this.#leaderPartitionByIndex.get(partition.index) !== partition) {
+      this.#closeHost(partition.index);
+    }
     this.#leaderPartitionByIndex.set(partition.index, partition);
-    if (partition.log.logEndOffset > partition.log.logStartOffset) this.getOrOpenHost(partition.index);
+    if (partition.log.logEndOffset > partition.log.logStartOffset) {
+      this.getOrOpenHost(partition.index);
+    }
   }
 
   onResigned(partition: Partition): void {
@@ -97,12 +108,19 @@ export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListe
     return this.#hostByIndex.values();
   }
 
-  /** Indexes of the partitions that have a host, in the iteration order of Apache Kafka's hash map. */
+  /**
+   * Indexes of the partitions that have a host, in the iteration order of Apache Kafka's hash map.
+   */
   indexes(): readonly number[] {
     const { name } = this.#options.topic;
-    // Kafka uses a ConcurrentHashMap, which grows as soon as it is three quarters full. A HashMap grows one entry later.
+    // Kafka uses a ConcurrentHashMap, which grows as soon as it is three quarters full. A HashMap
+    // grows one entry later.
     const capacity = Math.max(16, Math.floor((this.#leaderPartitionByIndex.size * 4) / 3) + 1);
-    return sortLikeJavaHashMap([...this.#hostByIndex.keys()], (index) => hashTopicPartition(name, index), capacity);
+    return sortLikeJavaHashMap(
+      [...this.#hostByIndex.keys()],
+      (index) => hashTopicPartition(name, index),
+      capacity,
+    );
   }
 
   /** Undefined if this broker does not lead the partition. */
@@ -130,11 +148,16 @@ export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListe
   }
 
   partitionOf(key: string): number {
-    return computeCoordinatorPartition(key, this.#partitionCount() ?? this.#options.topic.partitions);
+    return computeCoordinatorPartition(
+      key,
+      this.#partitionCount() ?? this.#options.topic.partitions,
+    );
   }
 
   /** Creates the topic if it does not exist, and waits for it, so that clients need not retry. */
-  async coordinatorOf(key: string): Promise<{ readonly error: ErrorCode; readonly nodeId: number }> {
+  async coordinatorOf(
+    key: string,
+  ): Promise<{ readonly error: ErrorCode; readonly nodeId: number }> {
     const { image, topic } = this.#options;
     if (!this.exists && !this.#isStopped) {
       this.#pendingCreation ??= this.#options.createInternalTopic(topic).finally(() => {
@@ -143,6 +166,9 @@ export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListe
       await this.#pendingCreation;
     }
     const leader = image.partition(topic.name, this.partitionOf(key))?.leader ?? -1;
-    return { error: leader < 0 ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.NONE, nodeId: leader };
+    return {
+      error: leader < 0 ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.NONE,
+      nodeId: leader,
+    };
   }
 }

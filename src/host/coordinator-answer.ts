@@ -5,7 +5,9 @@ export type CoordinatorResult<Reply extends { readonly kind: string }, K extends
   | { readonly error: typeof ErrorCode.NONE; readonly reply: Extract<Reply, { readonly kind: K }> }
   | { readonly error: Exclude<ErrorCode, typeof ErrorCode.NONE>; readonly reply?: undefined };
 
-export function toErrorResult(error: ErrorCode): { readonly error: Exclude<ErrorCode, typeof ErrorCode.NONE> } {
+export function toErrorResult(error: ErrorCode): {
+  readonly error: Exclude<ErrorCode, typeof ErrorCode.NONE>;
+} {
   if (error === ErrorCode.NONE) throw new Error('a failure without an error');
   return { error };
 }

@@ -1,4 +1,7 @@
-/** Creates this broker's coordinators, which depend on each other: transactions commit offsets of groups. */
+/**
+ * Creates this broker's coordinators, which depend on each other: transactions commit offsets of
+ * groups.
+ */
 import type { EndTransactionMarker } from '../partition/transaction-end.ts';
 import type { Partitions } from '../partition/partitions.ts';
 import type { ErrorCode } from '../wire/generated/errors.ts';
@@ -6,12 +9,20 @@ import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
 import type { ApiTypes } from '../wire/generated/apis.ts';
 import { GroupCoordinator, type GroupCoordinatorOptions } from './groups/group-coordinator.ts';
 import type { ConfigReader } from '../config/reader.ts';
-import { TransactionCoordinator, type TransactionCoordinatorOptions } from './transactions/transaction-coordinator.ts';
+import {
+  TransactionCoordinator,
+  type TransactionCoordinatorOptions,
+} from './transactions/transaction-coordinator.ts';
 import { TransactionMarkers } from './transactions/transaction-markers.ts';
 import type { ShareStatePeer } from './share/share-operations.ts';
-import { type VerificationCoordinator, TransactionVerifier } from './transactions/transaction-verifier.ts';
+import {
+  type VerificationCoordinator,
+  TransactionVerifier,
+} from './transactions/transaction-verifier.ts';
 
-export interface CoordinatorsOptions extends GroupCoordinatorOptions, Omit<TransactionCoordinatorOptions, 'markers'> {
+export interface CoordinatorsOptions
+  extends GroupCoordinatorOptions,
+    Omit<TransactionCoordinatorOptions, 'markers'> {
   readonly settings: ConfigReader;
   readonly configs: ConfigReader;
   readonly partitions: Partitions;
@@ -21,7 +32,9 @@ export interface CoordinatorsOptions extends GroupCoordinatorOptions, Omit<Trans
   verifiesTransactions(): boolean;
 }
 
-/** Requests of the control interface, `explain`, resets and the schema registry to other brokers. */
+/**
+ * Requests of the control interface, `explain`, resets and the schema registry to other brokers.
+ */
 export type RemoteBrokerApi =
   | 'consumerGroupDescribe'
   | 'describeGroups'
@@ -35,16 +48,29 @@ export type RemoteBrokerApi =
   | 'produce';
 
 export interface RemoteBrokerClient {
-  writeMarker(brokerId: number, topic: string, partitionIndex: number, marker: EndTransactionMarker): Promise<ErrorCode>;
+  writeMarker(
+    brokerId: number,
+    topic: string,
+    partitionIndex: number,
+    marker: EndTransactionMarker,
+  ): Promise<ErrorCode>;
   createVerificationCoordinator(localCoordinator: TransactionCoordinator): VerificationCoordinator;
   /** Resolves with undefined if the broker does not respond. */
   listOffsets(
     brokerId: number,
     request: ApiTypes['listOffsets']['requestDraft'],
   ): Promise<ApiTypes['listOffsets']['response'] | undefined>;
-  /** Writes records of this broker, such as dead letters. Resolves with undefined if the broker does not respond. */
-  produce(brokerId: number, request: ApiTypes['produce']['requestDraft']): Promise<ApiTypes['produce']['response'] | undefined>;
-  /** Sends a request in the given version. Resolves with undefined if the broker does not respond. */
+  /**
+   * Writes records of this broker, such as dead letters. Resolves with undefined if the broker does
+   * not respond.
+   */
+  produce(
+    brokerId: number,
+    request: ApiTypes['produce']['requestDraft'],
+  ): Promise<ApiTypes['produce']['response'] | undefined>;
+  /**
+   * Sends a request in the given version. Resolves with undefined if the broker does not respond.
+   */
   request<N extends RemoteBrokerApi>(
     brokerId: number,
     name: N,
@@ -83,7 +109,10 @@ export function startCoordinators(options: CoordinatorsOptions): Coordinators {
   return { groups, transactions, transactionMarkers, transactionVerifier };
 }
 
-export function stopCoordinators({ groups, transactions }: Pick<Coordinators, 'groups' | 'transactions'>): void {
+export function stopCoordinators({
+  groups,
+  transactions,
+}: Pick<Coordinators, 'groups' | 'transactions'>): void {
   transactions.stop();
   groups.stop();
 }

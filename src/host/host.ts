@@ -1,10 +1,11 @@
 /**
- * Runs a state machine on a partition: replays the log, appends the machine's records as one batch, releases replies once they
- * are committed, and wakes the machine at its earliest deadline.
+ * Runs a state machine on a partition: replays the log, appends the machine's records as one batch,
+ * releases replies once they are committed, and wakes the machine at its earliest deadline.
  *
  * Invariants:
  * - The machine has applied its own records before it gets the next input.
- * - A reply is sent only when everything appended before it is committed, so no client sees state that could be lost.
+ * - A reply is sent only when everything appended before it is committed, so no client sees state
+ *   that could be lost.
  * - Each request gets exactly one answer: the machine's reply, or the error that prevented one.
  * - After a failed commit the machine is discarded and, if this broker still leads, loaded again.
  */
@@ -28,25 +29,39 @@ export interface HostOptions<Input, Record, Reply, CommitAction, Effect = never>
   readonly clock: Clock;
   readonly partition: Partition;
   createMachine(): Machine<Input, Record, Reply, CommitAction, Effect>;
-  /** Called after the replay. The machine gets its first input only after the returned promise has resolved. */
+  /**
+   * Called after the replay. The machine gets its first input only after the returned promise has
+   * resolved.
+   */
   beforeLoaded?(): Promise<unknown> | undefined;
   /** Returns undefined for unknown record types, which are skipped. */
   readRecord(key: Buffer, value: Buffer | null): Record | undefined;
   writeRecord(record: Record): { readonly key: Buffer; readonly value: Buffer | null };
   readonly codec: CompressionCodec;
-  /** If the records of a reply are not committed in time, the request fails, but the records stay in the log. */
+  /**
+   * If the records of a reply are not committed in time, the request fails, but the records stay in
+   * the log.
+   */
   readonly writeTimeoutMs: number;
   runEffect?(effect: Effect): void;
-  /** Called when the machine is discarded. The effects that it has requested are void; the next machine requests them again. */
+  /**
+   * Called when the machine is discarded. The effects that it has requested are void; the next
+   * machine requests them again.
+   */
   onMachineDiscarded?(): void;
   /** Called when the replay fails. The host is then closed. */
   onLoadFailure(failure: unknown): void;
 }
 
 /** The machine's reply, or the error of the partition if there is no reply. */
-export type HostResult<Reply> = { readonly ok: true; readonly reply: Reply } | { readonly ok: false; readonly error: ErrorCode };
+export type HostResult<Reply> =
+  | { readonly ok: true; readonly reply: Reply }
+  | { readonly ok: false; readonly error: ErrorCode };
 
-/** The transaction to which a request's records belong. The records take effect when the transaction commits. */
+/**
+ * The transaction to which a request's records belong. The records take effect when the transaction
+ * commits.
+ */
 export interface TransactionalWrite {
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -70,7 +85,10 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   readonly #options: HostOptions<Input, Record, Reply, CommitAction, Effect>;
   #machine: Machine<Input, Record, Reply, CommitAction, Effect>;
   #state: 'loading' | 'active' | 'closed' = 'loading';
-  /** Incremented by every load and reset, so that callbacks from before can be recognized and ignored. */
+  /**
+   * Incremented by every load and reset, so that callbacks from before can be recognized and
+   * ignored.
+   */
   #incarnation = 0;
   #nextRequestId = 0;
   readonly #resolverByRequestId = new Map<number, (result: HostResult<Reply>) => void>();
@@ -93,7 +111,10 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     return this.#resolverByRequestId.size;
   }
 
-  /** Fails with COORDINATOR_LOAD_IN_PROGRESS until the replay is complete, and with NOT_COORDINATOR after the host is closed. */
+  /**
+   * Fails with COORDINATOR_LOAD_IN_PROGRESS until the replay is complete, and with NOT_COORDINATOR
+   * after the host is closed.
+   */
   submit(input: Input, transaction?: TransactionalWrite): Promise<HostResult<Reply>> {
     const error = this.#getAvailabilityError();
     if (error !== ErrorCode.NONE) return Promise.resolve({ ok: false, error });
@@ -160,16 +181,21 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
       (isComplete) => isComplete && this.#activate(),
       (failure: unknown) => {
         if (incarnation !== this.#incarnation) return;
-        // The partition has moved to another log directory while it was loading, and its old files are deleted.
-        if (this.#options.partition.isLeader && this.#options.partition.log !== log)
+        // The partition has moved to another log directory while it was loading, and its old files
+        // are deleted.
+        if (this.#options.partition.isLeader && this.#options.partition.log !== log) {
           return this.#handleCommitFailure(ErrorCode.NOT_COORDINATOR);
+        }
         this.close(ErrorCode.NOT_COORDINATOR);
         this.#options.onLoadFailure(failure);
       },
     );
   }
 
-  /** Yields to other requests, even within a large batch. Returns false if the host was closed or loads again. */
+  /**
+   * Yields to other requests, even within a large batch. Returns false if the host was closed or
+   * loads again.
+   */
   async #replay(incarnation: number): Promise<boolean> {
     const { clock, partition } = this.#options;
     const slicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
@@ -205,8 +231,8 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   #activate(): void {
     this.#state = 'active';
     const { log, highWatermark } = this.#options.partition;
-    // A new leader may have uncommitted records. Replies wait until these are committed, because the next leader may not have
-    // them.
+    // A new leader may have uncommitted records. Replies wait until these are committed, because
+    // the next leader may not have them.
     if (highWatermark < log.logEndOffset) this.#expectCommit(log.logEndOffset, []);
     this.#applyStep(this.#machine.onLoaded(this.#now()), undefined);
   }
@@ -224,23 +250,43 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     this.#scheduleTimer();
   }
 
-  #append(step: MachineStep<Record, Reply, CommitAction, Effect>, transaction: TransactionalWrite | undefined): ErrorCode {
+  #append(
+    step: MachineStep<Record, Reply, CommitAction, Effect>,
+    transaction: TransactionalWrite | undefined,
+  ): ErrorCode {
     if (step.records.length === 0) return ErrorCode.NONE;
     const { partition, clock, codec } = this.#options;
     const timestamp = clock.now();
     const producerId = transaction?.producerId ?? -1;
-    const producer = transaction && { producerId, producerEpoch: transaction.producerEpoch, transactional: true };
+    const producer = transaction && {
+      producerId,
+      producerEpoch: transaction.producerEpoch,
+      transactional: true,
+    };
     const batches = this.#encodeInBatches(step);
     for (const batchRecords of batches) {
       const records = batchRecords.map(({ key, value }) => ({ key, value, timestamp }));
-      const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: partition.leaderEpoch, records, codec, ...producer });
+      const batch = buildBatch({
+        baseOffset: 0,
+        partitionLeaderEpoch: partition.leaderEpoch,
+        records,
+        codec,
+        ...producer,
+      });
       const verificationGuard = transaction?.guard;
-      const result = partition.append(batch, { requiredAcks: ACKS_ALL, origin: 'coordinator', verificationGuard });
+      const result = partition.append(batch, {
+        requiredAcks: ACKS_ALL,
+        origin: 'coordinator',
+        verificationGuard,
+      });
       if (!result.ok) return result.error;
       batchRecords.forEach(({ record }, index) =>
         this.#machine.apply(record, { offset: result.firstOffset + index, producerId }),
       );
-      this.#expectCommit(result.lastOffset + 1, batchRecords === batches.at(-1) ? step.followUps : []);
+      this.#expectCommit(
+        result.lastOffset + 1,
+        batchRecords === batches.at(-1) ? step.followUps : [],
+      );
     }
     return ErrorCode.NONE;
   }
@@ -256,7 +302,8 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     const maxBatchBytes = Math.min(maxMessageBytes, segmentBytes);
     let batchBytes = Number.POSITIVE_INFINITY;
     for (const encodedRecord of encodedRecords) {
-      const recordBytes = encodedRecord.key.length + (encodedRecord.value?.length ?? 0) + RECORD_OVERHEAD_BYTES;
+      const recordBytes =
+        encodedRecord.key.length + (encodedRecord.value?.length ?? 0) + RECORD_OVERHEAD_BYTES;
       const lastBatch = batches.at(-1);
       if (lastBatch === undefined || batchBytes + recordBytes > maxBatchBytes) {
         batches.push([encodedRecord]);
@@ -286,15 +333,23 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   }
 
   /** Holds replies and effects until everything appended so far is committed. */
-  #deferUntilCommitted(replies: MachineStep<Record, Reply, CommitAction>['replies'], effects: readonly Effect[]): void {
+  #deferUntilCommitted(
+    replies: MachineStep<Record, Reply, CommitAction>['replies'],
+    effects: readonly Effect[],
+  ): void {
     const lastAppend = this.#uncommittedAppends.at(-1);
     if (lastAppend === undefined) return this.#releaseReplies(replies, effects);
     lastAppend.replies.push(...replies);
     lastAppend.effects.push(...effects);
   }
 
-  #releaseReplies(replies: MachineStep<Record, Reply, CommitAction>['replies'], effects: readonly Effect[]): void {
-    for (const { requestId, reply } of replies) this.#resolveRequest(requestId, { ok: true, reply });
+  #releaseReplies(
+    replies: MachineStep<Record, Reply, CommitAction>['replies'],
+    effects: readonly Effect[],
+  ): void {
+    for (const { requestId, reply } of replies) {
+      this.#resolveRequest(requestId, { ok: true, reply });
+    }
     for (const effect of effects) this.#options.runEffect?.(effect);
   }
 
@@ -308,12 +363,16 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     const count = this.#uncommittedAppends.indexOf(entry) + 1;
     for (const committedAppend of this.#uncommittedAppends.splice(0, count)) {
       this.#releaseReplies(committedAppend.replies, committedAppend.effects);
-      for (const commitAction of committedAppend.commitActions)
+      for (const commitAction of committedAppend.commitActions) {
         this.#applyStep(this.#machine.onStored(commitAction, this.#now()), undefined);
+      }
     }
   }
 
-  /** The request gets the error, and the machine rolls back the changes that depended on the records. */
+  /**
+   * The request gets the error, and the machine rolls back the changes that depended on the
+   * records.
+   */
   #handleAppendFailure(
     step: MachineStep<Record, Reply, CommitAction, Effect>,
     requestId: number | undefined,
@@ -323,14 +382,23 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
       step.replies.filter((pendingReply) => pendingReply.requestId !== requestId),
       [],
     );
-    if (requestId !== undefined && step.replies.some((pendingReply) => pendingReply.requestId === requestId))
+    if (
+      requestId !== undefined &&
+      step.replies.some((pendingReply) => pendingReply.requestId === requestId)
+    ) {
       this.#resolveRequest(requestId, { ok: false, error });
+    }
     for (const commitAction of step.followUps) {
-      this.#applyStep(this.#machine.onNotStored(commitAction, toCoordinatorError(error), this.#now()), requestId);
+      this.#applyStep(
+        this.#machine.onNotStored(commitAction, toCoordinatorError(error), this.#now()),
+        requestId,
+      );
     }
   }
 
-  /** Applied records were lost before they were committed, so the machine no longer matches the log. */
+  /**
+   * Applied records were lost before they were committed, so the machine no longer matches the log.
+   */
   #handleCommitFailure(failure: ErrorCode): void {
     this.#reset(failure);
     if (this.#options.partition.isLeader) this.#load();
@@ -351,16 +419,22 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     for (const resolve of resolvers) resolve({ ok: false, error });
   }
 
-  /** Sets the only timer, for the machine's next deadline or the next reply whose commit times out, whichever is earlier. */
+  /**
+   * Sets the only timer, for the machine's next deadline or the next reply whose commit times out,
+   * whichever is earlier.
+   */
   #scheduleTimer(): void {
     const overdueAtMs =
-      this.#uncommittedAppends.find((entry) => entry.replies.length > 0)?.deadlineMs ?? Number.POSITIVE_INFINITY;
+      this.#uncommittedAppends.find((entry) => entry.replies.length > 0)?.deadlineMs ??
+      Number.POSITIVE_INFINITY;
     const deadlineMs = Math.min(this.#wakeAtMs, overdueAtMs);
     if (this.#state !== 'active' || deadlineMs >= this.#timerAtMs) return;
     this.#timer?.cancel();
     this.#timerAtMs = deadlineMs;
     const { clock } = this.#options;
-    this.#timer = clock.after(Math.max(0, Math.ceil(deadlineMs - clock.monotonic())), () => this.#onTimer());
+    this.#timer = clock.after(Math.max(0, Math.ceil(deadlineMs - clock.monotonic())), () =>
+      this.#onTimer(),
+    );
   }
 
   #onTimer(): void {
@@ -369,10 +443,14 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     const now = this.#now();
     for (const entry of this.#uncommittedAppends) {
       if (entry.deadlineMs > now.monotonicMs) break;
-      for (const { requestId } of entry.replies.splice(0))
+      for (const { requestId } of entry.replies.splice(0)) {
         this.#resolveRequest(requestId, { ok: false, error: ErrorCode.REQUEST_TIMED_OUT });
+      }
     }
-    if (this.#wakeAtMs <= now.monotonicMs) this.#applyStep(this.#machine.onDeadline(now), undefined);
-    else this.#scheduleTimer();
+    if (this.#wakeAtMs <= now.monotonicMs) {
+      this.#applyStep(this.#machine.onDeadline(now), undefined);
+    } else {
+      this.#scheduleTimer();
+    }
   }
 }

@@ -1,4 +1,7 @@
-/** Connections to the other brokers of the cluster, through the inter-broker listener (inter.broker.listener.name). */
+/**
+ * Connections to the other brokers of the cluster, through the inter-broker listener
+ * (inter.broker.listener.name).
+ */
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { Peer, type PeerOptions } from '../client/connections/peer.ts';
 
@@ -18,17 +21,29 @@ export class BrokerConnectionPool {
 
   /** Returns undefined if the broker is not registered or does not have this listener. */
   getPeer(brokerId: number): Peer | undefined {
-    const endpoint = this.#options.image.brokers.get(brokerId)?.endpoints.find(({ name }) => name === this.#options.listenerName);
+    const endpoint = this.#options.image.brokers
+      .get(brokerId)
+      ?.endpoints.find(({ name }) => name === this.#options.listenerName);
     if (endpoint === undefined) return undefined;
     const existingPeer = this.#peerByBrokerId.get(brokerId);
-    if (existingPeer?.address.host === endpoint.host && existingPeer.address.port === endpoint.port) return existingPeer;
+    if (
+      existingPeer?.address.host === endpoint.host &&
+      existingPeer.address.port === endpoint.port
+    ) {
+      return existingPeer;
+    }
     existingPeer?.close();
-    const peer = new Peer({ ...this.#options, address: { host: endpoint.host, port: endpoint.port } });
+    const peer = new Peer({
+      ...this.#options,
+      address: { host: endpoint.host, port: endpoint.port },
+    });
     this.#peerByBrokerId.set(brokerId, peer);
     return peer;
   }
 
-  /** Returns separate connections to the same brokers, so that a slow request does not delay others. */
+  /**
+   * Returns separate connections to the same brokers, so that a slow request does not delay others.
+   */
   withSeparateConnections(): BrokerConnectionPool {
     return new BrokerConnectionPool(this.#options);
   }

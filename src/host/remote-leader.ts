@@ -1,4 +1,7 @@
-/** Sends a follower's requests to its leader. The cluster's metadata.version determines their versions (KIP-584). */
+/**
+ * Sends a follower's requests to its leader. The cluster's metadata.version determines their
+ * versions (KIP-584).
+ */
 import type { Peer } from '../client/connections/peer.ts';
 import { ConnectionFailure } from '../client/connections/connection-failure.ts';
 import type { Partition } from '../partition/partition.ts';
@@ -30,7 +33,9 @@ export class RemoteLeader implements LeaderEndPoint {
 
   fetch(request: ApiTypes['fetch']['requestDraft']): Promise<FetchResponse | undefined> {
     const version = this.#options.getRequestVersions().fetchRequest;
-    return this.#requestWithBackoff(() => this.#options.peer.request('fetch', request, { version }));
+    return this.#requestWithBackoff(() =>
+      this.#options.peer.request('fetch', request, { version }),
+    );
   }
 
   interrupt(): void {
@@ -44,14 +49,25 @@ export class RemoteLeader implements LeaderEndPoint {
   ): Promise<{ readonly startOffset: number; readonly endOffset: number } | undefined> {
     const startOffset = await this.#fetchOffset(partition, EARLIEST_LOCAL_TIMESTAMP);
     const endOffset = await this.#fetchOffset(partition, LATEST_TIMESTAMP);
-    return startOffset === undefined || endOffset === undefined ? undefined : { startOffset, endOffset };
+    return startOffset === undefined || endOffset === undefined
+      ? undefined
+      : { startOffset, endOffset };
   }
 
   async #fetchOffset(partition: Partition, timestamp: number): Promise<number | undefined> {
     const version = this.#options.getRequestVersions().listOffsetRequest;
-    const requestedPartition = { partitionIndex: partition.index, currentLeaderEpoch: partition.leaderEpoch, timestamp };
-    const request = { replicaId: this.#options.nodeId, topics: [{ name: partition.topic, partitions: [requestedPartition] }] };
-    const response = await this.#requestWithBackoff(() => this.#options.peer.request('listOffsets', request, { version }));
+    const requestedPartition = {
+      partitionIndex: partition.index,
+      currentLeaderEpoch: partition.leaderEpoch,
+      timestamp,
+    };
+    const request = {
+      replicaId: this.#options.nodeId,
+      topics: [{ name: partition.topic, partitions: [requestedPartition] }],
+    };
+    const response = await this.#requestWithBackoff(() =>
+      this.#options.peer.request('listOffsets', request, { version }),
+    );
     const partitionData = response?.topics[0]?.partitions[0];
     return partitionData?.errorCode === ErrorCode.NONE ? Number(partitionData.offset) : undefined;
   }

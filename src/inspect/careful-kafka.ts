@@ -1,32 +1,55 @@
 /** Looks at a cluster without changing it, and with few expensive requests. */
 import { hasGroups, createMissingGroupError } from '../admin/groups.ts';
-import type { ApiResponse, SendRequest, ApiRequest, Kafka, ReadRateLimiter } from '../client/kafka.ts';
+import type {
+  ApiResponse,
+  SendRequest,
+  ApiRequest,
+  Kafka,
+  ReadRateLimiter,
+} from '../client/kafka.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { OFFSETS_TOPIC } from '../wire/topic-name.ts';
 
-/** A list of topics needs the configs of all. They seldom change, and are the most expensive part for Apache Kafka. */
+/**
+ * A list of topics needs the configs of all. They seldom change, and are the most expensive part
+ * for Apache Kafka.
+ */
 const CONFIGS_MAX_AGE_MS = 60_000;
 
-/** No broker lists the groups of a partition without a leader. Older releases create this topic if a request names it. */
+/**
+ * No broker lists the groups of a partition without a leader. Older releases create this topic if a
+ * request names it.
+ */
 async function hasOffsetsTopic(kafka: Kafka): Promise<boolean> {
-  const { topics } = await kafka.sendToAnyBroker('metadata', { topics: null, allowAutoTopicCreation: false });
+  const { topics } = await kafka.sendToAnyBroker('metadata', {
+    topics: null,
+    allowAutoTopicCreation: false,
+  });
   return topics.some(({ name }) => name === OFFSETS_TOPIC);
 }
 
 /**
- * Requests no coordinator while there are no groups, because Kafka would create the topic __consumer_offsets. Remembers the
- * configs of several resources for a while, until `clearCache` is called.
+ * Requests no coordinator while there are no groups, because Kafka would create the topic
+ * __consumer_offsets. Remembers the configs of several resources for a while, until `clearCache` is
+ * called.
  */
-export function createLowImpactClient(kafka: Kafka, readRate: ReadRateLimiter): { readonly client: Kafka; clearCache(): void } {
+export function createLowImpactClient(
+  kafka: Kafka,
+  readRate: ReadRateLimiter,
+): { readonly client: Kafka; clearCache(): void } {
   let hasCoordinators = false;
   const configsCache = new Map<
     string,
     { readonly expiresAtMs: number; readonly response: Promise<ApiResponse<'describeConfigs'>> }
   >();
-  const describeConfigsCached = (request: ApiRequest<'describeConfigs'>): Promise<ApiResponse<'describeConfigs'>> => {
+  const describeConfigsCached = (
+    request: ApiRequest<'describeConfigs'>,
+  ): Promise<ApiResponse<'describeConfigs'>> => {
     if (request.resources.length < 2) return kafka.sendToAnyBroker('describeConfigs', request);
     const nowMs = kafka.clock.monotonic();
-    for (const [key, { expiresAtMs }] of configsCache) if (expiresAtMs < nowMs) configsCache.delete(key);
+    for (const [key, { expiresAtMs }] of configsCache) {
+      if (expiresAtMs < nowMs) configsCache.delete(key);
+    }
     const key = JSON.stringify(request);
     const cacheEntry = configsCache.get(key);
     if (cacheEntry !== undefined) return cacheEntry.response;
@@ -35,7 +58,10 @@ export function createLowImpactClient(kafka: Kafka, readRate: ReadRateLimiter): 
     response.catch(() => configsCache.delete(key));
     return response;
   };
-  const sendToAnyBroker: SendRequest = <N extends ApiName>(name: N, request: ApiRequest<N>): Promise<ApiResponse<N>> =>
+  const sendToAnyBroker: SendRequest = <N extends ApiName>(
+    name: N,
+    request: ApiRequest<N>,
+  ): Promise<ApiResponse<N>> =>
     name === 'describeConfigs'
       ? describeConfigsCached(request as ApiRequest<'describeConfigs'>)
       : kafka.sendToAnyBroker(name, request);
@@ -45,7 +71,8 @@ export function createLowImpactClient(kafka: Kafka, readRate: ReadRateLimiter): 
     readRate,
     sendToAnyBroker,
     sendToController: (name, request) => kafka.sendToController(name, request),
-    sendToBroker: (nodeId, name, request, options) => kafka.sendToBroker(nodeId, name, request, options),
+    sendToBroker: (nodeId, name, request, options) =>
+      kafka.sendToBroker(nodeId, name, request, options),
     sendToCoordinator: async (groupId, name, request, options) => {
       hasCoordinators ||= (await hasGroups(kafka)) || (await hasOffsetsTopic(kafka));
       if (!hasCoordinators) throw createMissingGroupError(groupId);

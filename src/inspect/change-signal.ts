@@ -1,4 +1,7 @@
-/** Signals changes to one waiting function. A change between `reset` and `waitForChange` is not missed. */
+/**
+ * Signals changes to one waiting function. A change between `reset` and `waitForChange` is not
+ * missed.
+ */
 export class ChangeSignal {
   #hasChanged = false;
   #resolve: (() => void) | undefined;

@@ -1,4 +1,7 @@
-/** Counts the records that retention and compaction may delete after a change of the clock or of a config. */
+/**
+ * Counts the records that retention and compaction may delete after a change of the clock or of a
+ * config.
+ */
 import type { ConfigsByResource } from '../config/sources.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { INTERNAL_TOPICS } from '../wire/topic-name.ts';
@@ -31,7 +34,10 @@ export interface LocallyLedTopic {
   readonly topic: string;
   /** The rules of this broker for the topic. */
   resolveRetentionRules(configs: ConfigsByResource): RetentionRules;
-  /** Returns the number of records that retention deletes with these rules, or with `all` the number of all records. */
+  /**
+   * Returns the number of records that retention deletes with these rules, or with `all` the number
+   * of all records.
+   */
   countExpiringRecords(rules: RetentionRules | 'all', atMs: number): Promise<number>;
 }
 
@@ -47,17 +53,28 @@ export async function countExpiringRecordsByTopic(
     if (INTERNAL_TOPICS.has(topic)) continue;
     const currentRules = resolveRetentionRules(configs);
     const futureRules = resolveRetentionRules(changedConfigs);
-    if (change !== undefined && serializeRules(currentRules) === serializeRules(futureRules)) continue;
-    if (Number.isNaN(futureRules.retentionMs + futureRules.retentionBytes))
-      throw new Refusal('invalid', `${change?.config} takes a number, not ${JSON.stringify(change?.value)}`);
-    const isNewlyCompacted = futureRules.cleanupPolicy.includes('compact') && !currentRules.cleanupPolicy.includes('compact');
+    if (change !== undefined && serializeRules(currentRules) === serializeRules(futureRules)) {
+      continue;
+    }
+    if (Number.isNaN(futureRules.retentionMs + futureRules.retentionBytes)) {
+      throw new Refusal(
+        'invalid',
+        `${change?.config} takes a number, not ${JSON.stringify(change?.value)}`,
+      );
+    }
+    const isNewlyCompacted =
+      futureRules.cleanupPolicy.includes('compact') &&
+      !currentRules.cleanupPolicy.includes('compact');
     const records = await countExpiringRecords(isNewlyCompacted ? 'all' : futureRules, atMs);
     if (records > 0) recordCountByTopic.set(topic, (recordCountByTopic.get(topic) ?? 0) + records);
   }
   return [...recordCountByTopic].map(([topic, records]) => ({ topic, records }));
 }
 
-const withConfigChange = (image: ConfigsByResource, { type, resource, config, value }: ConfigChange): ConfigsByResource => ({
+const withConfigChange = (
+  image: ConfigsByResource,
+  { type, resource, config, value }: ConfigChange,
+): ConfigsByResource => ({
   configsOf(resourceType, name) {
     const resourceConfigs = image.configsOf(resourceType, name);
     if (resourceType !== type || name !== resource) return resourceConfigs;

@@ -1,11 +1,16 @@
 /**
- * Counts the records of any Kafka cluster that retention and compaction may delete. Kafka's protocol does not describe segments,
- * so the number of records beyond `retention.bytes` is computed from the average size of a record.
+ * Counts the records of any Kafka cluster that retention and compaction may delete. Kafka's
+ * protocol does not describe segments, so the number of records beyond `retention.bytes` is
+ * computed from the average size of a record.
  */
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { type Topic, fetchTopics } from '../client/metadata.ts';
-import { listOffsetsFromLeaders, toPartitionKey, type TopicPartition } from '../client/partition-offsets.ts';
+import {
+  listOffsetsFromLeaders,
+  toPartitionKey,
+  type TopicPartition,
+} from '../client/partition-offsets.ts';
 import { throwOnErrorCode } from '../client/refused.ts';
 import { fetchReplicaSizes } from '../admin/replica-sizes.ts';
 import { type ConfigLayers, buildConfigLayers, type ConfigsByResource } from '../config/sources.ts';
@@ -14,9 +19,15 @@ import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { type ExpiryScenario, countExpiringRecordsByTopic, type LocallyLedTopic, type RetentionRules } from './expiring.ts';
+import {
+  type ExpiryScenario,
+  countExpiringRecordsByTopic,
+  type LocallyLedTopic,
+  type RetentionRules,
+} from './expiring.ts';
 
 const TOPIC_RETENTION_CONFIGS = ['cleanup.policy', 'retention.bytes', 'retention.ms'];
+
 const BROKER_RETENTION_CONFIGS = [
   'log.cleanup.policy',
   'log.retention.bytes',
@@ -24,6 +35,7 @@ const BROKER_RETENTION_CONFIGS = [
   'log.retention.minutes',
   'log.retention.ms',
 ];
+
 const { TOPIC, BROKER } = ConfigResourceType;
 const DEFAULT_BROKER_RESOURCE_NAME = '';
 
@@ -32,23 +44,40 @@ export async function countExpiringRecordsInCluster(scenario: ExpiryScenario, ka
   const topics = await fetchTopics(kafka, change?.type === TOPIC ? [change.resource] : undefined);
   const { configs, layersOf: getConfigLayers } = await fetchRetentionConfigs(topics, kafka);
   const partitionsWithLeader = topics.flatMap(({ name, partitions }) =>
-    partitions.map(({ partitionIndex, leaderId }) => ({ topic: name, partition: partitionIndex, leader: leaderId })),
+    partitions.map(({ partitionIndex, leaderId }) => ({
+      topic: name,
+      partition: partitionIndex,
+      leader: leaderId,
+    })),
   );
-  const { offsetsAt: fetchOffsetsAt, sizeOf: fetchReplicaSize } = createReplicaLookup(partitionsWithLeader, topics, kafka);
-  const partitionsPerLeaderAndTopic = [...groupBy(partitionsWithLeader, ({ topic, leader }) => `${leader} ${topic}`).values()];
+  const { offsetsAt: fetchOffsetsAt, sizeOf: fetchReplicaSize } = createReplicaLookup(
+    partitionsWithLeader,
+    topics,
+    kafka,
+  );
+  const partitionsPerLeaderAndTopic = [
+    ...groupBy(partitionsWithLeader, ({ topic, leader }) => `${leader} ${topic}`).values(),
+  ];
   const topicCounters = partitionsPerLeaderAndTopic.map((partitions): LocallyLedTopic => {
     const [{ topic, leader } = { topic: '', leader: -1 }] = partitions;
     return {
       topic,
       resolveRetentionRules: (configsByResource) =>
-        resolveRetentionRules(configsByResource.configsOf(TOPIC, topic), getConfigLayers(configsByResource, leader)),
+        resolveRetentionRules(
+          configsByResource.configsOf(TOPIC, topic),
+          getConfigLayers(configsByResource, leader),
+        ),
       countExpiringRecords: async (rules, atMs) => {
         const [startOffsets, endOffsets] = await Promise.all([
           fetchOffsetsAt(EARLIEST_TIMESTAMP),
           fetchOffsetsAt(LATEST_TIMESTAMP),
         ]);
-        const retentionCutoffMs = rules !== 'all' && rules.retentionMs >= 0 ? Math.max(0, atMs - rules.retentionMs) : undefined;
-        const offsetsAtCutoff = retentionCutoffMs === undefined ? undefined : await fetchOffsetsAt(retentionCutoffMs);
+        const retentionCutoffMs =
+          rules !== 'all' && rules.retentionMs >= 0
+            ? Math.max(0, atMs - rules.retentionMs)
+            : undefined;
+        const offsetsAtCutoff =
+          retentionCutoffMs === undefined ? undefined : await fetchOffsetsAt(retentionCutoffMs);
         let records = 0;
         for (const partition of partitions) {
           const key = toPartitionKey(partition);
@@ -82,22 +111,38 @@ function throwNotReported(partition: PartitionWithLeader, missingValue: string):
 }
 
 /** Sends each request once, for all partitions. */
-function createReplicaLookup(partitionsWithLeader: readonly PartitionWithLeader[], topics: readonly Topic[], kafka: Kafka) {
+function createReplicaLookup(
+  partitionsWithLeader: readonly PartitionWithLeader[],
+  topics: readonly Topic[],
+  kafka: Kafka,
+) {
   const offsetsByTimestamp = new Map<number, Promise<ReadonlyMap<string, number>>>();
   const fetchOffsetsAt = (timestamp: number): Promise<ReadonlyMap<string, number>> => {
     return getOrAdd(offsetsByTimestamp, timestamp, () =>
-      listOffsetsFromLeaders(kafka, partitionsWithLeader, ({ leader }) => leader, timestamp, 'read_uncommitted'),
+      listOffsetsFromLeaders(
+        kafka,
+        partitionsWithLeader,
+        ({ leader }) => leader,
+        timestamp,
+        'read_uncommitted',
+      ),
     );
   };
   let sizes: ReturnType<typeof fetchReplicaSizes> | undefined;
   const fetchReplicaSize = async (partition: PartitionWithLeader): Promise<number> => {
     sizes ??= fetchReplicaSizes(kafka, topics);
-    return (await sizes).get(partition.leader)?.get(toPartitionKey(partition)) ?? throwNotReported(partition, 'size');
+    return (
+      (await sizes).get(partition.leader)?.get(toPartitionKey(partition)) ??
+      throwNotReported(partition, 'size')
+    );
   };
   return { offsetsAt: fetchOffsetsAt, sizeOf: fetchReplicaSize };
 }
 
-function resolveRetentionRules(topicConfigs: ReadonlyMap<string, string>, layers: ConfigLayers): RetentionRules {
+function resolveRetentionRules(
+  topicConfigs: ReadonlyMap<string, string>,
+  layers: ConfigLayers,
+): RetentionRules {
   const [policy = '', bytes, ms] = TOPIC_RETENTION_CONFIGS.map(
     (name) => resolveTopicConfigValue(name, topicConfigs, layers) ?? '',
   );
@@ -122,8 +167,11 @@ async function fetchRetentionConfigs(topics: readonly Topic[], kafka: Kafka) {
   const { results } = await kafka.sendToAnyBroker('describeConfigs', { resources: topicResources });
   for (const { resourceName, configs, errorCode } of results) {
     throwOnErrorCode(`the configs of topic ${resourceName}`, 'cannot be read', errorCode);
-    for (const { name, value, configSource } of configs)
-      if (configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG) addConfig(`${TOPIC} ${resourceName}`, name, value);
+    for (const { name, value, configSource } of configs) {
+      if (configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG) {
+        addConfig(`${TOPIC} ${resourceName}`, name, value);
+      }
+    }
   }
   for (const id of await kafka.listBrokerIds()) {
     const ownerBySource: Readonly<Record<number, string>> = {
@@ -131,17 +179,34 @@ async function fetchRetentionConfigs(topics: readonly Topic[], kafka: Kafka) {
       [ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG]: `${BROKER} ${DEFAULT_BROKER_RESOURCE_NAME}`,
       [ConfigSource.STATIC_BROKER_CONFIG]: `static ${id}`,
     };
-    const resources = [{ resourceType: BROKER, resourceName: String(id), configurationKeys: BROKER_RETENTION_CONFIGS }];
-    const { results: brokerResults } = await kafka.sendToBroker(id, 'describeConfigs', { resources, includeSynonyms: true });
-    for (const { errorCode } of brokerResults) throwOnErrorCode(`the configs of broker ${id}`, 'cannot be read', errorCode);
-    for (const { name, value, source } of brokerResults.flatMap(({ configs }) => configs.flatMap(({ synonyms }) => synonyms))) {
+    const resources = [
+      {
+        resourceType: BROKER,
+        resourceName: String(id),
+        configurationKeys: BROKER_RETENTION_CONFIGS,
+      },
+    ];
+    const { results: brokerResults } = await kafka.sendToBroker(id, 'describeConfigs', {
+      resources,
+      includeSynonyms: true,
+    });
+    for (const { errorCode } of brokerResults) {
+      throwOnErrorCode(`the configs of broker ${id}`, 'cannot be read', errorCode);
+    }
+    for (const { name, value, source } of brokerResults.flatMap(({ configs }) =>
+      configs.flatMap(({ synonyms }) => synonyms),
+    )) {
       const owner = ownerBySource[source];
       if (owner !== undefined) addConfig(owner, name, value);
     }
   }
   const NO_CONFIGS: ReadonlyMap<string, string> = new Map();
-  const configs: ConfigsByResource = { configsOf: (type, name) => configsByOwner.get(`${type} ${name}`) ?? NO_CONFIGS };
+  const configs: ConfigsByResource = {
+    configsOf: (type, name) => configsByOwner.get(`${type} ${name}`) ?? NO_CONFIGS,
+  };
   const getConfigLayers = (configsByResource: ConfigsByResource, nodeId: number): ConfigLayers =>
-    buildConfigLayers(configsByResource, nodeId, { explicit: () => configsByOwner.get(`static ${nodeId}`) ?? NO_CONFIGS });
+    buildConfigLayers(configsByResource, nodeId, {
+      explicit: () => configsByOwner.get(`static ${nodeId}`) ?? NO_CONFIGS,
+    });
   return { configs, layersOf: getConfigLayers };
 }

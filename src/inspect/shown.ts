@@ -1,8 +1,17 @@
-/** Converts decoded messages to JSON: bytes in base64, record sets as their size, and secrets hidden. */
+/**
+ * Converts decoded messages to JSON: bytes in base64, record sets as their size, and secrets
+ * hidden.
+ */
 import { BROKER_CONFIGS, GROUP_CONFIGS, TOPIC_CONFIGS } from '../wire/generated/configs.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 
-export type Shown = null | boolean | number | string | readonly Shown[] | { readonly [field: string]: Shown };
+export type Shown =
+  | null
+  | boolean
+  | number
+  | string
+  | readonly Shown[]
+  | { readonly [field: string]: Shown };
 
 const HIDDEN_PLACEHOLDER = '(hidden)';
 
@@ -23,7 +32,10 @@ const SECRET_FIELDS_BY_API: { readonly [N in ApiName]?: readonly string[] } = {
 
 const RECORD_SET_FIELDS = new Set(['records', 'unalignedRecords']);
 
-/** Known configs without secrets. Any other config may be a password, such as the password of a listener's keystore. */
+/**
+ * Known configs without secrets. Any other config may be a password, such as the password of a
+ * listener's keystore.
+ */
 const NON_SECRET_CONFIGS = new Set(
   [...BROKER_CONFIGS, ...TOPIC_CONFIGS, ...GROUP_CONFIGS]
     .filter(({ type, sensitive }) => type !== 'PASSWORD' && sensitive !== true)
@@ -37,9 +49,17 @@ export function toRedactedJson(name: ApiName, message: object): Shown {
   const convertValue = (value: unknown, field: string, parent: object): Shown => {
     if (secrets.has(field)) return HIDDEN_PLACEHOLDER;
     if (field === 'value' && isSecretConfig(parent)) return HIDDEN_PLACEHOLDER;
-    if (Buffer.isBuffer(value)) return RECORD_SET_FIELDS.has(field) ? { sizeInBytes: value.length } : value.toString('base64');
-    if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
-    if (Array.isArray(value)) return value.map((entry: unknown) => convertValue(entry, field, value));
+    if (Buffer.isBuffer(value)) {
+      return RECORD_SET_FIELDS.has(field)
+        ? { sizeInBytes: value.length }
+        : value.toString('base64');
+    }
+    if (typeof value === 'bigint') {
+      return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
+    }
+    if (Array.isArray(value)) {
+      return value.map((entry: unknown) => convertValue(entry, field, value));
+    }
     if (typeof value === 'object' && value !== null) return convertStruct(value);
     return (value ?? null) as Shown;
   };

@@ -1,4 +1,6 @@
-/** Checks the arguments of test functions. JavaScript has no compiler that reports a missing one. */
+/**
+ * Checks the arguments of test functions. JavaScript has no compiler that reports a missing one.
+ */
 import { Refusal } from '../wire/refusal.ts';
 
 type ArgumentType = 'string' | 'number' | 'object';
@@ -12,13 +14,30 @@ const SIGNATURES_BY_FUNCTION = {
   explain: ["{ group: 'billing' }", ['a group, a topic or a transactionalId', 'object']],
   expel: ["'billing'", ['a group id', 'string']],
   rebalance: ["'billing'", ['a group id', 'string']],
-  truncate: ["'orders', 0, 5", ['a topic', 'string'], ['a partition', 'number'], ['an offset', 'number']],
+  truncate: [
+    "'orders', 0, 5",
+    ['a topic', 'string'],
+    ['a partition', 'number'],
+    ['an offset', 'number'],
+  ],
   partition: ["'orders', 0", ['a topic', 'string'], ['a partition', 'number']],
-  moveLeader: ["'orders', 0, 2", ['a topic', 'string'], ['a partition', 'number'], ['a broker id', 'number']],
-  moveCoordinator: ["{ group: 'billing' }, 2", ['a group or a transactionalId', 'object'], ['a broker id', 'number']],
+  moveLeader: [
+    "'orders', 0, 2",
+    ['a topic', 'string'],
+    ['a partition', 'number'],
+    ['a broker id', 'number'],
+  ],
+  moveCoordinator: [
+    "{ group: 'billing' }, 2",
+    ['a group or a transactionalId', 'object'],
+    ['a broker id', 'number'],
+  ],
 } as const satisfies Record<string, readonly [string, ...(readonly [string, ArgumentType])[]]>;
 
-export function checkArguments(functionName: keyof typeof SIGNATURES_BY_FUNCTION, ...args: readonly unknown[]): void {
+export function checkArguments(
+  functionName: keyof typeof SIGNATURES_BY_FUNCTION,
+  ...args: readonly unknown[]
+): void {
   const [example, ...requiredArguments] = SIGNATURES_BY_FUNCTION[functionName];
   for (const [index, [description, expectedType]] of requiredArguments.entries()) {
     const value = args[index];
@@ -37,4 +56,5 @@ export function formatArgument(value: unknown): string {
   return typeof value === 'function' ? 'a function' : JSON.stringify(value, replaceBigInts);
 }
 
-const replaceBigInts = (_key: string, value: unknown): unknown => (typeof value === 'bigint' ? `${value}n` : value);
+const replaceBigInts = (_key: string, value: unknown): unknown =>
+  typeof value === 'bigint' ? `${value}n` : value;

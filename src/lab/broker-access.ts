@@ -15,7 +15,9 @@ import type { Files } from '../world/files.ts';
 import type { Profile } from '../profile/profile.ts';
 
 export interface BrokerAccess extends MetricsSource {
-  /** The broker's services. Call this function each time, because a restart replaces the services. */
+  /**
+   * The broker's services. Call this function each time, because a restart replaces the services.
+   */
   getRunningBroker(): RunningBroker;
   readonly faults: Faults;
   /** The machine's real time, for timeouts. Tests cannot advance it. */
@@ -27,7 +29,10 @@ export interface BrokerAccess extends MetricsSource {
   readonly startupAdminRecords: readonly MetadataRecordDraft[];
   /** The end of the metadata from which `startupAdminRecords` was taken. */
   readonly startupMetadataOffset: number;
-  /** Creates `internalTopics` and the topics that the broker was started with. The metadata log contains them when the call returns. */
+  /**
+   * Creates `internalTopics` and the topics that the broker was started with. The metadata log
+   * contains them when the call returns.
+   */
   createTopics(internalTopics: readonly InternalTopic[]): Promise<void>;
   /** Writes the schemas of the broker's profile. Undefined if there are none. */
   readonly writeSchemas?: ((broker: RunningBroker) => Promise<unknown>) | undefined;
@@ -43,7 +48,10 @@ export interface BrokerAccess extends MetricsSource {
 }
 
 export interface RunningBroker extends MonitoredBroker {
-  /** The returned function removes the layer. `isOutermost`: the layer sees the same responses as clients. */
+  /**
+   * The returned function removes the layer. `isOutermost`: the layer sees the same responses as
+   * clients.
+   */
   intercept(layer: DispatchMiddleware, isOutermost?: boolean): () => void;
   connections(): Iterable<ClientConnection>;
   readonly clientErrors: ClientErrors;

@@ -1,10 +1,12 @@
 /**
- * Remembers the latest errors that clients got, and the connections that the broker refused, for `explain`. Every broker loads
- * this file, so it only collects facts. `explain/clients.ts` interprets them.
+ * Remembers the latest errors that clients got, and the connections that the broker refused, for
+ * `explain`. Every broker loads this file, so it only collects facts. `explain/clients.ts`
+ * interprets them.
  *
  * An entry contains only numbers and short texts of its own, and no part of a request's memory.
  *
- * The generated encoders mark a response that has an error code, so the broker examines no other responses.
+ * The generated encoders mark a response that has an error code, so the broker examines no other
+ * responses.
  */
 import type { ConnectionInfo } from '../api/context.ts';
 import type { ConnectionCloseReason, Peer } from '../server/interceptor.ts';
@@ -20,7 +22,10 @@ import type { Struct } from './decoding.ts';
 import { isInterBrokerRequest } from './faults/fetches.ts';
 import { GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE } from '../wire/special-values.ts';
 
-/** The limit for each of groups, transactional ids, topics and the rest, so that one kind cannot displace the others. */
+/**
+ * The limit for each of groups, transactional ids, topics and the rest, so that one kind cannot
+ * displace the others.
+ */
 const MAX_ENTRIES = 200;
 const MAX_ERRORS_PER_RESPONSE = 20;
 const MAX_TEXT_LENGTH = 300;
@@ -33,8 +38,12 @@ const ROUTINE_ERROR_CODES: ReadonlySet<unknown> = new Set([
   ErrorCode.CONCURRENT_TRANSACTIONS,
   ErrorCode.TOPIC_ALREADY_EXISTS,
 ]);
+
 /** Errors of other APIs matter only if they belong to a group, a topic or a transactional id. */
-const APIS_TRACKED_WITHOUT_RESOURCE: ReadonlySet<ApiName> = new Set(['initProducerId', 'saslHandshake']);
+const APIS_TRACKED_WITHOUT_RESOURCE: ReadonlySet<ApiName> = new Set([
+  'initProducerId',
+  'saslHandshake',
+]);
 
 export interface ClientDescription {
   readonly clientId: string;
@@ -68,7 +77,10 @@ interface ErrorDetails extends ErrorLocation {
   readonly requestValues?: ReturnType<typeof extractRequestValues>;
 }
 
-/** Times are those of the monotonic clock. Of several partitions with the same error, an entry names one. */
+/**
+ * Times are those of the monotonic clock. Of several partitions with the same error, an entry names
+ * one.
+ */
 export interface ClientError extends ErrorDetails, ClientDescription {
   readonly count: number;
   readonly firstMs: number;
@@ -81,9 +93,14 @@ interface TimedDenial extends AuthorizationDenial {
 }
 
 /** The latest closed connection from a host to a listener. */
-export interface ClosedConnection extends ClientDescription, Pick<ConnectionInfo, 'localHost' | 'localPort'> {
+export interface ClosedConnection
+  extends ClientDescription,
+    Pick<ConnectionInfo, 'localHost' | 'localPort'> {
   readonly lastSeenMs: number;
-  /** Whether any connection from the host has sent a request that clients send only to advertised addresses. */
+  /**
+   * Whether any connection from the host has sent a request that clients send only to advertised
+   * addresses.
+   */
   readonly hasUsedAdvertisedAddress: boolean;
 }
 
@@ -93,7 +110,10 @@ export const truncateForStorage = (text: string): string =>
 
 const toOptionalText = (value: unknown): string | undefined =>
   typeof value === 'string' && value !== '' ? truncateForStorage(value) : undefined;
-const toOptionalNumber = (value: unknown): number | undefined => (value === undefined ? undefined : Number(value));
+
+const toOptionalNumber = (value: unknown): number | undefined =>
+  value === undefined ? undefined : Number(value);
+
 const toStructArray = (value: unknown): readonly Struct[] =>
   Array.isArray(value) && typeof value[0] === 'object' ? (value as Struct[]) : [];
 
@@ -127,12 +147,18 @@ export class ClientErrors {
   clear(): void {
     this.#denials.clear();
     this.#errorsByResourceKind.clear();
-    for (const [key, { hasUsedAdvertisedAddress }] of this.#closedConnections)
+    for (const [key, { hasUsedAdvertisedAddress }] of this.#closedConnections) {
       if (!hasUsedAdvertisedAddress) this.#closedConnections.delete(key);
+    }
   }
 
   /** `head` has to be positioned before the body of the request. */
-  recordResponse(head: ParsedRequestHeader, peer: Peer, response: Struct, isResponseSuppressed = false): void {
+  recordResponse(
+    head: ParsedRequestHeader,
+    peer: Peer,
+    response: Struct,
+    isResponseSuppressed = false,
+  ): void {
     const { name: api } = head.servedApi;
     if (api === 'apiVersions' || ROUTINE_ERROR_CODES.has(response['errorCode'])) return;
     if (api === 'heartbeat' && response['errorCode'] === ErrorCode.REBALANCE_IN_PROGRESS) return;
@@ -140,36 +166,69 @@ export class ClientErrors {
     if (isInterBrokerRequest(head, request)) return;
     const errorsByKey = new Map<string, ErrorDetails>();
     visitErrors(response, resolveErrorLocation(request, {}, request), request, (details) => {
-      if (!ROUTINE_ERROR_CODES.has(details.errorCode)) errorsByKey.set(buildErrorKey(details), details);
+      if (!ROUTINE_ERROR_CODES.has(details.errorCode)) {
+        errorsByKey.set(buildErrorKey(details), details);
+      }
       return errorsByKey.size < MAX_ERRORS_PER_RESPONSE;
     });
     const client = describeClient(peer, head.clientId);
     for (const details of errorsByKey.values()) {
       if (getResourceKind(details) === 'other' && !APIS_TRACKED_WITHOUT_RESOURCE.has(api)) continue;
-      this.#add({ ...details, api, isResponseSuppressed, requestValues: extractRequestValues(request, details) }, client);
+      this.#add(
+        {
+          ...details,
+          api,
+          isResponseSuppressed,
+          requestValues: extractRequestValues(request, details),
+        },
+        client,
+      );
     }
   }
 
   recordDenial(denial: AuthorizationDenial): void {
     const { requester, operation, resourceType } = denial;
     const name = denial.name && truncateForStorage(denial.name);
-    const key = JSON.stringify([requester.principal.name, requester.host, operation, resourceType, name, denial.apiName]);
+    const key = JSON.stringify([
+      requester.principal.name,
+      requester.host,
+      operation,
+      resourceType,
+      name,
+      denial.apiName,
+    ]);
     setAndEvictOldest(this.#denials, key, { ...denial, name, timeMs: this.#clock.now() });
   }
 
-  recordRefusedConnection(peer: Peer, clientId: string, closeReason: ConnectionCloseReason, reason: string): void {
+  recordRefusedConnection(
+    peer: Peer,
+    clientId: string,
+    closeReason: ConnectionCloseReason,
+    reason: string,
+  ): void {
     this.#add({ closeReason, reason: truncateForStorage(reason) }, describeClient(peer, clientId));
   }
 
   recordClosedConnection(peer: ConnectionInfo, clientId: string): void {
-    const { hasUsedAdvertisedAddress, lastRequestedTopic, lastRequestedGroup } = getConnectionActivity(peer);
-    if (!hasUsedAdvertisedAddress && (lastRequestedTopic ?? lastRequestedGroup) === undefined) return;
+    const { hasUsedAdvertisedAddress, lastRequestedTopic, lastRequestedGroup } =
+      getConnectionActivity(peer);
+    if (!hasUsedAdvertisedAddress && (lastRequestedTopic ?? lastRequestedGroup) === undefined) {
+      return;
+    }
     const key = `${peer.listenerName} ${peer.remoteHost}`;
     if (this.#closedConnections.get(key)?.hasUsedAdvertisedAddress === true) return;
     const { localHost, localPort, remoteHost, listenerName } = peer;
     // The visit of a host that has arrived stays for ever, so it keeps no names.
-    const client = hasUsedAdvertisedAddress ? describeClient({ remoteHost, listenerName }, '') : describeClient(peer, clientId);
-    const closedConnection = { ...client, localHost, localPort, hasUsedAdvertisedAddress, lastSeenMs: this.#clock.monotonic() };
+    const client = hasUsedAdvertisedAddress
+      ? describeClient({ remoteHost, listenerName }, '')
+      : describeClient(peer, clientId);
+    const closedConnection = {
+      ...client,
+      localHost,
+      localPort,
+      hasUsedAdvertisedAddress,
+      lastSeenMs: this.#clock.monotonic(),
+    };
     setAndEvictOldest(this.#closedConnections, key, closedConnection);
   }
 
@@ -178,15 +237,32 @@ export class ClientErrors {
     const entries = this.#errorsByResourceKind.get(resourceKind) ?? new Map<string, ClientError>();
     this.#errorsByResourceKind.set(resourceKind, entries);
     const { clientId, host, listenerName, requester, lastRequestedGroup } = client;
-    const clientKeyParts = [clientId, host, listenerName, requester?.principal.name, lastRequestedGroup];
-    const key = JSON.stringify([buildErrorKey(details), details.api, details.closeReason, ...clientKeyParts]);
+    const clientKeyParts = [
+      clientId,
+      host,
+      listenerName,
+      requester?.principal.name,
+      lastRequestedGroup,
+    ];
+    const key = JSON.stringify([
+      buildErrorKey(details),
+      details.api,
+      details.closeReason,
+      ...clientKeyParts,
+    ]);
     const nowMs = this.#clock.monotonic();
     const previousEntry = entries.get(key);
     const { count, firstMs } =
       previousEntry !== undefined && nowMs - previousEntry.lastSeenMs < COUNT_RESET_AFTER_MS
         ? previousEntry
         : { count: 0, firstMs: nowMs };
-    setAndEvictOldest(entries, key, { ...details, ...client, count: count + 1, firstMs, lastSeenMs: nowMs });
+    setAndEvictOldest(entries, key, {
+      ...details,
+      ...client,
+      count: count + 1,
+      firstMs,
+      lastSeenMs: nowMs,
+    });
   }
 }
 
@@ -222,19 +298,29 @@ function getResourceKind({ groupId, transactionalId, topic, topicId }: ErrorLoca
   return (topic ?? topicId) === undefined ? 'other' : 'topic';
 }
 
-const buildErrorKey = ({ errorCode, groupId, transactionalId, topic, topicId }: ErrorDetails): string =>
-  JSON.stringify([errorCode, groupId, transactionalId, topic ?? topicId]);
+const buildErrorKey = ({
+  errorCode,
+  groupId,
+  transactionalId,
+  topic,
+  topicId,
+}: ErrorDetails): string => JSON.stringify([errorCode, groupId, transactionalId, topic ?? topicId]);
 
 /** The first errors in a response, each with its partition, topic, group or transactional id. */
 export function extractResponseErrors(response: Struct, request: Struct): readonly ErrorDetails[] {
   const errors: ErrorDetails[] = [];
-  visitErrors(response, resolveErrorLocation(request, {}, request), request, (details) => errors.push(details) < MAX_ENTRIES);
+  visitErrors(
+    response,
+    resolveErrorLocation(request, {}, request),
+    request,
+    (details) => errors.push(details) < MAX_ENTRIES,
+  );
   return errors;
 }
 
 /**
- * Goes by the names of fields, because the generated table of places is too large to load for the errors of healthy clients.
- * Ends when `onError` returns false.
+ * Goes by the names of fields, because the generated table of places is too large to load for the
+ * errors of healthy clients. Ends when `onError` returns false.
  */
 function visitErrors(
   struct: Struct,
@@ -243,7 +329,9 @@ function visitErrors(
   onError: (details: ErrorDetails) => boolean,
 ): boolean {
   const location = resolveErrorLocation(struct, parentLocation, request);
-  const errorCode = Number(struct['errorCode'] || struct['partitionErrorCode'] || struct['acknowledgeErrorCode'] || 0);
+  const errorCode = Number(
+    struct['errorCode'] || struct['partitionErrorCode'] || struct['acknowledgeErrorCode'] || 0,
+  );
   if (errorCode !== ErrorCode.NONE) {
     const recordErrorMessage = toStructArray(struct['recordErrors'])[0]?.['batchIndexErrorMessage'];
     if (
@@ -252,24 +340,37 @@ function visitErrors(
         errorCode,
         reason: toOptionalText(recordErrorMessage ?? struct['reason'] ?? struct['errorMessage']),
       })
-    )
+    ) {
       return false;
+    }
   }
   return Object.values(struct).every((value) =>
     toStructArray(value).every((child) => visitErrors(child, location, request, onError)),
   );
 }
 
-function resolveErrorLocation(struct: Struct, parentLocation: ErrorLocation, { keyType }: Struct): ErrorLocation {
-  const resource = struct['resourceType'] === ConfigResourceType.TOPIC ? struct['resourceName'] : undefined;
+function resolveErrorLocation(
+  struct: Struct,
+  parentLocation: ErrorLocation,
+  { keyType }: Struct,
+): ErrorLocation {
+  const resource =
+    struct['resourceType'] === ConfigResourceType.TOPIC ? struct['resourceName'] : undefined;
   return {
-    groupId: toOptionalText(keyType === GROUP_KEY_TYPE ? struct['key'] : struct['groupId']) ?? parentLocation.groupId,
+    groupId:
+      toOptionalText(keyType === GROUP_KEY_TYPE ? struct['key'] : struct['groupId']) ??
+      parentLocation.groupId,
     transactionalId:
-      toOptionalText(keyType === TRANSACTION_KEY_TYPE ? struct['key'] : struct['transactionalId']) ??
-      parentLocation.transactionalId,
-    topic: toOptionalText(struct['topic'] ?? struct['topicName'] ?? struct['name'] ?? resource) ?? parentLocation.topic,
+      toOptionalText(
+        keyType === TRANSACTION_KEY_TYPE ? struct['key'] : struct['transactionalId'],
+      ) ?? parentLocation.transactionalId,
+    topic:
+      toOptionalText(struct['topic'] ?? struct['topicName'] ?? struct['name'] ?? resource) ??
+      parentLocation.topic,
     topicId: toOptionalText(struct['topicId']) ?? parentLocation.topicId,
-    partition: toOptionalNumber(struct['partitionIndex'] ?? struct['partition'] ?? struct['index']) ?? parentLocation.partition,
+    partition:
+      toOptionalNumber(struct['partitionIndex'] ?? struct['partition'] ?? struct['index']) ??
+      parentLocation.partition,
   };
 }
 
@@ -285,9 +386,9 @@ function extractRequestValues(request: Struct, { topic, topicId, partition }: Er
     protocolType: toOptionalText(request['protocolType']),
     assignors: toOptionalText(request['serverAssignor'] ?? assignors.join(', ')),
     offset: toOptionalNumber(
-      toStructArray(fetchTopic?.['partitions']).find((requestPartition) => requestPartition['partition'] === partition)?.[
-        'fetchOffset'
-      ],
+      toStructArray(fetchTopic?.['partitions']).find(
+        (requestPartition) => requestPartition['partition'] === partition,
+      )?.['fetchOffset'],
     ),
   };
 }

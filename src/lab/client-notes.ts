@@ -1,4 +1,7 @@
-/** What a client has asked on a connection. `explain`, resets and the advancing of the clock use these notes. */
+/**
+ * What a client has asked on a connection. `explain`, resets and the advancing of the clock use
+ * these notes.
+ */
 import type { RequestContext, Handler, HandlerTable, Request, Response } from '../api/context.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
@@ -9,18 +12,27 @@ import { ZERO_UUID } from '../wire/uuid.ts';
 interface ConnectionActivity {
   /** Whether the client has sent a request that clients send only to advertised addresses. */
   hasUsedAdvertisedAddress: boolean;
-  /** The timestamp of the ListOffsets requests, which shows where a consumer has begun. NaN if they differ. */
+  /**
+   * The timestamp of the ListOffsets requests, which shows where a consumer has begun. NaN if they
+   * differ.
+   */
   listOffsetsTimestamp?: number | undefined;
   /** The group members whose heartbeats have arrived here. */
   memberIds?: Set<string> | undefined;
   /** The latest topic that the client requested and that did not exist. */
   missingTopic?: string | undefined;
-  /** The latest group whose coordinator the client looked for, and a topic of its latest request for metadata. */
+  /**
+   * The latest group whose coordinator the client looked for, and a topic of its latest request for
+   * metadata.
+   */
   lastRequestedGroup?: string | undefined;
   lastRequestedTopic?: string | undefined;
 }
 
-/** Clients send these requests to their bootstrap servers, and most others only to advertised addresses. */
+/**
+ * Clients send these requests to their bootstrap servers, and most others only to advertised
+ * addresses.
+ */
 const BOOTSTRAP_APIS: ReadonlySet<ApiName> = new Set([
   'apiVersions',
   'saslHandshake',
@@ -46,7 +58,12 @@ const INVALID_REQUEST_ERROR_CODES: ReadonlySet<unknown> = new Set([
   ErrorCode.STREAMS_INVALID_TOPOLOGY,
 ]);
 
-type MemberApi = 'heartbeat' | 'syncGroup' | 'consumerGroupHeartbeat' | 'shareGroupHeartbeat' | 'streamsGroupHeartbeat';
+type MemberApi =
+  | 'heartbeat'
+  | 'syncGroup'
+  | 'consumerGroupHeartbeat'
+  | 'shareGroupHeartbeat'
+  | 'streamsGroupHeartbeat';
 
 const activityByConnection = new WeakMap<object, ConnectionActivity>();
 const createEmptyActivity = (): ConnectionActivity => ({ hasUsedAdvertisedAddress: false });
@@ -62,31 +79,45 @@ export function withActivityTracking(handlers: HandlerTable): HandlerTable {
   const { findCoordinator, listOffsets, metadata } = handlers;
   return {
     ...handlers,
-    findCoordinator: withRequestTracking<'findCoordinator'>(findCoordinator, (activity, { keyType, key, coordinatorKeys }) => {
-      if (keyType === GROUP_KEY_TYPE) activity.lastRequestedGroup = coordinatorKeys.at(-1) ?? key;
-    }),
+    findCoordinator: withRequestTracking<'findCoordinator'>(
+      findCoordinator,
+      (activity, { keyType, key, coordinatorKeys }) => {
+        if (keyType === GROUP_KEY_TYPE) activity.lastRequestedGroup = coordinatorKeys.at(-1) ?? key;
+      },
+    ),
     listOffsets: withRequestTracking<'listOffsets'>(listOffsets, (activity, { topics }) => {
       const lastPartition = topics.at(-1)?.partitions.at(-1);
       if (lastPartition === undefined) return;
       const timestamp = Number(lastPartition.timestamp);
-      activity.listOffsetsTimestamp = (activity.listOffsetsTimestamp ?? timestamp) === timestamp ? timestamp : NaN;
+      activity.listOffsetsTimestamp =
+        (activity.listOffsetsTimestamp ?? timestamp) === timestamp ? timestamp : NaN;
     }),
     metadata: withRequestTracking<'metadata'>(metadata, (activity, { topics }, { image }) => {
       if (topics === null || topics.some(({ topicId }) => topicId !== ZERO_UUID)) return;
       activity.lastRequestedTopic = topics[0]?.name ?? activity.lastRequestedTopic;
-      activity.missingTopic = topics.find(({ name }) => !image.topicsByName.has(name ?? ''))?.name ?? activity.missingTopic;
+      activity.missingTopic =
+        topics.find(({ name }) => !image.topicsByName.has(name ?? ''))?.name ??
+        activity.missingTopic;
     }),
     heartbeat: withMemberTracking<'heartbeat'>(handlers.heartbeat),
     syncGroup: withMemberTracking<'syncGroup'>(handlers.syncGroup),
-    consumerGroupHeartbeat: withMemberTracking<'consumerGroupHeartbeat'>(handlers.consumerGroupHeartbeat),
+    consumerGroupHeartbeat: withMemberTracking<'consumerGroupHeartbeat'>(
+      handlers.consumerGroupHeartbeat,
+    ),
     shareGroupHeartbeat: withMemberTracking<'shareGroupHeartbeat'>(handlers.shareGroupHeartbeat),
-    streamsGroupHeartbeat: withMemberTracking<'streamsGroupHeartbeat'>(handlers.streamsGroupHeartbeat),
+    streamsGroupHeartbeat: withMemberTracking<'streamsGroupHeartbeat'>(
+      handlers.streamsGroupHeartbeat,
+    ),
   };
 }
 
 function withRequestTracking<N extends ApiName>(
   handler: Handler<N> | null,
-  trackRequest: (activity: ConnectionActivity, request: Request<N>, context: RequestContext) => void,
+  trackRequest: (
+    activity: ConnectionActivity,
+    request: Request<N>,
+    context: RequestContext,
+  ) => void,
 ): Handler<N> | null {
   if (handler === null) return null;
   return (request, context) => {
@@ -99,13 +130,19 @@ function withMemberTracking<N extends MemberApi>(handler: Handler<N> | null): Ha
   if (handler === null) return null;
   return (request, context) => {
     const reply = handler(request, context);
-    if (reply instanceof Promise || !INVALID_REQUEST_ERROR_CODES.has((reply as Response<MemberApi>).errorCode))
+    if (
+      reply instanceof Promise ||
+      !INVALID_REQUEST_ERROR_CODES.has((reply as Response<MemberApi>).errorCode)
+    ) {
       trackMemberId(context.connection, request.memberId);
+    }
     return reply;
   };
 }
 
 export function trackMemberId(connection: object, memberId: string): void {
   const memberIds = (getConnectionActivity(connection).memberIds ??= new Set());
-  if (memberIds.size < MAX_MEMBERS && memberId.length <= MAX_MEMBER_ID_LENGTH) memberIds.add(memberId);
+  if (memberIds.size < MAX_MEMBERS && memberId.length <= MAX_MEMBER_ID_LENGTH) {
+    memberIds.add(memberId);
+  }
 }

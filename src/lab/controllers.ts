@@ -27,12 +27,22 @@ export const isMajorityRunning = (controllers: readonly Pick<Controller, 'isRunn
   2 * controllers.filter(({ isRunning }) => isRunning).length > controllers.length;
 
 /** A leader needs a moment to notice that it has lost its majority, or that it has a successor. */
-export function toControllerStates(reports: readonly ControllerReport[]): readonly ControllerState[] {
-  const epoch = isMajorityRunning(reports) ? Math.max(0, ...reports.map(({ activeEpoch }) => activeEpoch)) : undefined;
-  return reports.map(({ activeEpoch, ...controller }) => ({ ...controller, isActive: activeEpoch === epoch }));
+export function toControllerStates(
+  reports: readonly ControllerReport[],
+): readonly ControllerState[] {
+  const epoch = isMajorityRunning(reports)
+    ? Math.max(0, ...reports.map(({ activeEpoch }) => activeEpoch))
+    : undefined;
+  return reports.map(({ activeEpoch, ...controller }) => ({
+    ...controller,
+    isActive: activeEpoch === epoch,
+  }));
 }
 
-/** Waits for an election that is in progress. Refuses at once if no majority runs. `clock`: the machine's real time. */
+/**
+ * Waits for an election that is in progress. Refuses at once if no majority runs. `clock`: the
+ * machine's real time.
+ */
 export async function waitForActiveController(
   fetchStates: () => Promise<readonly ControllerState[]>,
   clock: Clock,
@@ -42,19 +52,25 @@ export async function waitForActiveController(
     const controllers = await fetchStates();
     const activeController = controllers.find(({ isActive }) => isActive);
     if (activeController !== undefined) return activeController;
-    if (!isMajorityRunning(controllers)) throw new Refusal('conflict', explainMissingMajority(controllers));
-    if (clock.monotonic() > deadline)
+    if (!isMajorityRunning(controllers)) {
+      throw new Refusal('conflict', explainMissingMajority(controllers));
+    }
+    if (clock.monotonic() > deadline) {
       throw new Refusal(
         'conflict',
         `the controllers have elected no leader within ${ELECTION_TIMEOUT_MS} ms; their logs say why`,
       );
+    }
     await sleep(clock, POLL_INTERVAL_MS);
   }
 }
 
 function explainMissingMajority(controllers: readonly ControllerState[]): string {
   if (controllers.length === 1) return 'the controller is not running; restart it first';
-  const stoppedNodeIds = controllers.flatMap(({ nodeId, isRunning }) => (isRunning ? [] : [nodeId]));
-  const requiredRestartCount = Math.floor(controllers.length / 2) + 1 - (controllers.length - stoppedNodeIds.length);
+  const stoppedNodeIds = controllers.flatMap(({ nodeId, isRunning }) =>
+    isRunning ? [] : [nodeId],
+  );
+  const requiredRestartCount =
+    Math.floor(controllers.length / 2) + 1 - (controllers.length - stoppedNodeIds.length);
   return `no majority of the ${controllers.length} controllers runs, so none is active; restart ${requiredRestartCount} of the controllers ${stoppedNodeIds.join(', ')} first`;
 }

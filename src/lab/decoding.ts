@@ -1,4 +1,7 @@
-/** Decodes requests and responses by their schemas, for code that inspects or changes messages of any API. */
+/**
+ * Decodes requests and responses by their schemas, for code that inspects or changes messages of
+ * any API.
+ */
 import { readChunkBytes } from './own-broker.ts';
 import { APIS, type Api } from '../wire/generated/apis.ts';
 import { API_VERSIONS_KEY, type ParsedRequestHeader } from '../wire/header.ts';
@@ -12,10 +15,16 @@ export type Struct = Readonly<Record<string, unknown>>;
 const getApiCodec = ({ servedApi: { name, api } }: ParsedRequestHeader): Api =>
   'readResponse' in api ? (api as Api) : APIS[name];
 
-/** Decodes the request without moving the reader of `head`. Byte fields are views of the request's memory. */
+/**
+ * Decodes the request without moving the reader of `head`. Byte fields are views of the request's
+ * memory.
+ */
 export function decodeRequestBody(head: ParsedRequestHeader): Struct {
   const { buffer, position, end } = head.body;
-  return getApiCodec(head).readRequest(new Reader(buffer, position, end), head.apiVersion) as unknown as Struct;
+  return getApiCodec(head).readRequest(
+    new Reader(buffer, position, end),
+    head.apiVersion,
+  ) as unknown as Struct;
 }
 
 /** Returns the same head with another request, in newly allocated memory. */
@@ -23,16 +32,25 @@ export function withRequest(head: ParsedRequestHeader, request: Struct): ParsedR
   const { buffer, position } = head.body;
   const writer = new Writer();
   getApiCodec(head).writeRequest(writer, request, head.apiVersion);
-  return { ...head, body: new Reader(Buffer.concat([buffer.subarray(0, position), writer.concat()]), position) };
+  return {
+    ...head,
+    body: new Reader(Buffer.concat([buffer.subarray(0, position), writer.concat()]), position),
+  };
 }
 
-export async function decodeResponseBody(head: ParsedRequestHeader, responseChunks: readonly Chunk[]): Promise<Struct> {
+export async function decodeResponseBody(
+  head: ParsedRequestHeader,
+  responseChunks: readonly Chunk[],
+): Promise<Struct> {
   const reader = new Reader(Buffer.concat(await Promise.all(responseChunks.map(readChunkBytes))));
   reader.position = getResponseBodyPosition(head.servedApi.api, head.apiVersion);
   return getApiCodec(head).readResponse(reader, head.apiVersion) as unknown as Struct;
 }
 
-/** It follows the size, the correlation id, and in flexible headers the tagged fields, which are always empty. */
+/**
+ * It follows the size, the correlation id, and in flexible headers the tagged fields, which are
+ * always empty.
+ */
 export const getResponseBodyPosition = (
   { key, flexibleFrom }: { readonly key: number; readonly flexibleFrom: number },
   version: number,

@@ -1,8 +1,15 @@
-/** Counts the records of this broker that retention and compaction may delete, from the segments of its logs. */
+/**
+ * Counts the records of this broker that retention and compaction may delete, from the segments of
+ * its logs.
+ */
 import type { BrokerServices } from '../api/context.ts';
 import type { ConfigsByResource } from '../config/sources.ts';
 import { resolveTopicLogConfig } from '../host/metadata/topic-log-config.ts';
-import { type ExpiryScenario, countExpiringRecordsByTopic, type LocallyLedTopic } from '../inspect/expiring.ts';
+import {
+  type ExpiryScenario,
+  countExpiringRecordsByTopic,
+  type LocallyLedTopic,
+} from '../inspect/expiring.ts';
 import type { LogConfig } from '../log/log-config.ts';
 import { findSegmentsOverRetentionSize } from '../log/retention.ts';
 import type { Partition } from '../partition/partition.ts';
@@ -12,7 +19,8 @@ import { listLeaderPartitions } from './sources/own-source.ts';
 export function countExpiringRecords(expiry: ExpiryScenario, services: BrokerServices) {
   const { image, nodeId, settings } = services;
   const topics = [...image.topicsByName.keys()].map((topic): LocallyLedTopic => {
-    const resolveTopicConfig = (configs: ConfigsByResource): LogConfig => resolveTopicLogConfig(configs, nodeId, settings, topic);
+    const resolveTopicConfig = (configs: ConfigsByResource): LogConfig =>
+      resolveTopicLogConfig(configs, nodeId, settings, topic);
     return {
       topic,
       resolveRetentionRules: resolveTopicConfig,
@@ -20,9 +28,14 @@ export function countExpiringRecords(expiry: ExpiryScenario, services: BrokerSer
         let recordCount = 0;
         for (const partition of listLeaderPartitions(services, topic)) {
           const { logStartOffset, logEndOffset } = partition.log;
-          const config = retentionRules === 'all' ? undefined : { ...resolveTopicConfig(image), ...retentionRules };
+          const config =
+            retentionRules === 'all'
+              ? undefined
+              : { ...resolveTopicConfig(image), ...retentionRules };
           const newStartOffset =
-            config === undefined ? logEndOffset : await computeStartOffsetAfterRetention(partition, config, atMs);
+            config === undefined
+              ? logEndOffset
+              : await computeStartOffsetAfterRetention(partition, config, atMs);
           recordCount += Math.max(0, newStartOffset - logStartOffset);
         }
         return recordCount;
@@ -33,10 +46,14 @@ export function countExpiringRecords(expiry: ExpiryScenario, services: BrokerSer
 }
 
 /**
- * Retention by time deletes whole segments, so that some of the expired records remain until all records of their segment have
- * expired.
+ * Retention by time deletes whole segments, so that some of the expired records remain until all
+ * records of their segment have expired.
  */
-async function computeStartOffsetAfterRetention({ log }: Partition, config: LogConfig, atMs: number): Promise<number> {
+async function computeStartOffsetAfterRetention(
+  { log }: Partition,
+  config: LogConfig,
+  atMs: number,
+): Promise<number> {
   const { logStartOffset, logEndOffset, highWatermark } = log;
   const { cleanupPolicy, retentionMs } = config;
   if (!cleanupPolicy.includes('delete') || logStartOffset === logEndOffset) return logStartOffset;
@@ -50,7 +67,9 @@ async function computeStartOffsetAfterRetention({ log }: Partition, config: LogC
     nowMs: atMs,
   }).length;
   const startOffsetAfterSizeRetention =
-    excessSegmentCount === 0 ? logStartOffset : (segments[excessSegmentCount]?.baseOffset ?? logEndOffset);
+    excessSegmentCount === 0
+      ? logStartOffset
+      : (segments[excessSegmentCount]?.baseOffset ?? logEndOffset);
   if (!(retentionMs >= 0)) return startOffsetAfterSizeRetention;
   const firstRetainedRecord = await log.offsetForTimestamp(Math.max(0, atMs - retentionMs));
   return Math.max(startOffsetAfterSizeRetention, firstRetainedRecord?.offset ?? logEndOffset);

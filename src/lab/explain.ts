@@ -1,19 +1,35 @@
-/** Explains why consumers get no records, groups keep rebalancing, or transactions stay open, as this broker sees it. */
+/**
+ * Explains why consumers get no records, groups keep rebalancing, or transactions stay open, as
+ * this broker sees it.
+ */
 import type { Kafka } from '../client/kafka.ts';
 import { createInProcessClient } from './own-broker.ts';
 import type { BrokerServices } from '../api/context.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
-import { EVIDENCE_LEVELS, buildExplanation, type Explanation, extractSummary } from '../inspect/explain/cause.ts';
+import {
+  EVIDENCE_LEVELS,
+  buildExplanation,
+  type Explanation,
+  extractSummary,
+} from '../inspect/explain/cause.ts';
 import { sumClearedOffsets, getLastClearTimeMs } from './clearing/lagging-consumers.ts';
 import { findThrottlingCauses, findClientErrorCauses } from './explain/clients.ts';
 import { explainConsumersStartedAtEnd } from './explain/late-readers.ts';
 import { watchMembers } from './explain/members.ts';
 import { withRaceCauses } from './explain/races.ts';
-import { runDiagnosis, validateExplainQuestion, type Question } from '../inspect/explain/question.ts';
+import {
+  runDiagnosis,
+  validateExplainQuestion,
+  type Question,
+} from '../inspect/explain/question.ts';
 import { DiagnosisContext, type BrokerDiagnostics } from '../inspect/explain/inquiry.ts';
 import { explainEvictions } from './explain/evictions.ts';
-import { explainTopicDeletedByReset, findPreResetMemberClientIds, withEffectsOfReset } from './explain/reset.ts';
+import {
+  explainTopicDeletedByReset,
+  findPreResetMemberClientIds,
+  withEffectsOfReset,
+} from './explain/reset.ts';
 import { getLastReset } from './snapshots/last-reset.ts';
 import type { RunningBroker } from './broker-access.ts';
 import type { RecordedRequest } from './requests/recorded-request.ts';
@@ -34,11 +50,12 @@ export async function explain(
   validateExplainQuestion(question);
   const { services } = runningBroker;
   const coordinatorId = findCoordinatorId(question, services);
-  if (coordinatorId !== services.nodeId && coordinatorId !== NO_LEADER)
+  if (coordinatorId !== services.nodeId && coordinatorId !== NO_LEADER) {
     throw new Refusal(
       'conflict',
       `broker ${coordinatorId} coordinates ${question.group ?? question.transactionalId}; send the request to it`,
     );
+  }
   const kafka = createInProcessClient(runningBroker);
   const explanation = await runDiagnosis(
     question,
@@ -51,11 +68,17 @@ export async function explain(
   return withRaceCauses(explanation, question, runningBroker);
 }
 
-/** The answer of a broker that is not the coordinator: only the errors that it has sent to clients, and their races. */
-export async function explainErrors(question: Question, runningBroker: RunningBroker): Promise<Explanation> {
-  const errorCauses = (await findClientErrorCauses(question, runningBroker, createInProcessClient(runningBroker))).filter(
-    ({ basis }) => basis === 'told',
-  );
+/**
+ * The answer of a broker that is not the coordinator: only the errors that it has sent to clients,
+ * and their races.
+ */
+export async function explainErrors(
+  question: Question,
+  runningBroker: RunningBroker,
+): Promise<Explanation> {
+  const errorCauses = (
+    await findClientErrorCauses(question, runningBroker, createInProcessClient(runningBroker))
+  ).filter(({ basis }) => basis === 'told');
   return withRaceCauses(buildExplanation(errorCauses), question, runningBroker);
 }
 
@@ -70,12 +93,19 @@ function createBrokerInsight(
   return {
     async observeMembers(group, minDurationMs) {
       const throttleCausesBefore = findThrottlingCauses(group, runningBroker);
-      if (throttleCausesBefore.length > 0)
-        return { causes: throttleCausesBefore, positions: new Map(), unfetchedPartitions: new Set() };
+      if (throttleCausesBefore.length > 0) {
+        return {
+          causes: throttleCausesBefore,
+          positions: new Map(),
+          unfetchedPartitions: new Set(),
+        };
+      }
       const observation = await watchMembers(group, runningBroker, kafka, sleep, minDurationMs);
       const throttleCausesAfter = findThrottlingCauses(group, runningBroker);
       // A throttled member sends nothing, like a dead one.
-      return throttleCausesAfter.length > 0 ? { ...observation, causes: throttleCausesAfter } : observation;
+      return throttleCausesAfter.length > 0
+        ? { ...observation, causes: throttleCausesAfter }
+        : observation;
     },
     explainSkippedRecords: (topic) => {
       const formerClientIds = findPreResetMemberClientIds(runningBroker);
@@ -91,7 +121,10 @@ function createBrokerInsight(
     explainDeletedTopic: (topic) => explainTopicDeletedByReset(topic, runningBroker),
     explainEvictions: (groupId) =>
       explainEvictions(
-        groups.evicted.filter((eviction) => eviction.groupId === groupId && reset?.earlierEvictions.has(eviction) !== true),
+        groups.evicted.filter(
+          (eviction) =>
+            eviction.groupId === groupId && reset?.earlierEvictions.has(eviction) !== true,
+        ),
         clock.now(),
       ),
     sinceMs: Math.max(reset?.timeMs ?? 0, getLastClearTimeMs(runningBroker)),
@@ -103,18 +136,27 @@ function findCoordinatorId(
   { group, transactionalId }: Question,
   { image, groups, transactions, nodeId }: BrokerServices,
 ): number {
-  if (group !== undefined) return image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(group))?.leader ?? nodeId;
+  if (group !== undefined) {
+    return image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(group))?.leader ?? nodeId;
+  }
   if (transactionalId === undefined) return nodeId;
-  return image.partition(TRANSACTION_TOPIC, transactions.topic.partitionOf(transactionalId))?.leader ?? nodeId;
+  return (
+    image.partition(TRANSACTION_TOPIC, transactions.topic.partitionOf(transactionalId))?.leader ??
+    nodeId
+  );
 }
 
 export const isCoordinatedByOtherBroker = (question: Question, services: BrokerServices): boolean =>
   ![services.nodeId, NO_LEADER].includes(findCoordinatorId(question, services));
 
-/** Merges the explanations of several brokers. A certain cause of one broker makes the doubts of the others unnecessary. */
+/**
+ * Merges the explanations of several brokers. A certain cause of one broker makes the doubts of the
+ * others unnecessary.
+ */
 export function mergeExplanations(explanations: readonly Explanation[]): Explanation {
   const certainExplanations = explanations.filter(
-    ({ checked: completedChecks, causes }) => completedChecks === undefined && causes.some(({ basis }) => basis !== 'guess'),
+    ({ checked: completedChecks, causes }) =>
+      completedChecks === undefined && causes.some(({ basis }) => basis !== 'guess'),
   );
   const openingText = explanations.map(extractSummary).find((text) => text !== '');
   const causes = (certainExplanations.length > 0 ? certainExplanations : explanations).flatMap(
@@ -129,5 +171,9 @@ export function mergeExplanations(explanations: readonly Explanation[]): Explana
     checked: completedChecks,
     unseen: skippedChecks,
   } = explanations.find((explanation) => explanation.checked !== undefined) ?? {};
-  return buildExplanation(causes, { doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks }, openingText);
+  return buildExplanation(
+    causes,
+    { doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks },
+    openingText,
+  );
 }

@@ -1,6 +1,6 @@
 /**
- * `broker.faults`: the faults that a test injects. A fault applies as soon as it is set, so this file is loaded with the broker.
- * The code that executes faults is loaded with the first fault.
+ * `broker.faults`: the faults that a test injects. A fault applies as soon as it is set, so this
+ * file is loaded with the broker. The code that executes faults is loaded with the first fault.
  *
  *     broker.faults.on('Produce', { topic: 'orders' }).after().disconnect().once();
  */
@@ -47,8 +47,15 @@ export class Faults {
     return this.onEach(undefined, api, scope);
   }
 
-  /** @internal Sets a part of a fault that several brokers have. `sharedCounter`: they count their requests together. */
-  onEach(sharedCounter: SharedCallCounter | undefined, api: string, scope: FaultScope = {}): FaultPoint {
+  /**
+   * @internal Sets a part of a fault that several brokers have. `sharedCounter`: they count their
+   * requests together.
+   */
+  onEach(
+    sharedCounter: SharedCallCounter | undefined,
+    api: string,
+    scope: FaultScope = {},
+  ): FaultPoint {
     const name = parseApiName(api);
     validateFaultScope(name, scope);
     const createFaultPoint = (isAfter: boolean): FaultPoint => {
@@ -71,16 +78,23 @@ export class Faults {
           onCall: (callNumber) => addFault(validateCallCount(callNumber), callNumber),
           times: (callCount) => addFault(1, validateCallCount(callCount)),
           everyTime: () => addFault(1, Number.POSITIVE_INFINITY),
-          withProbability: (probability, seed) => addFault(1, Number.POSITIVE_INFINITY, validateProbability(probability), seed),
+          withProbability: (probability, seed) =>
+            addFault(1, Number.POSITIVE_INFINITY, validateProbability(probability), seed),
         };
       };
-      const argumentlessEffectMethods = ARGUMENTLESS_EFFECTS.map((kind) => [kind, () => createFrequencySelector({ kind })]);
+      const argumentlessEffectMethods = ARGUMENTLESS_EFFECTS.map((kind) => [
+        kind,
+        () => createFrequencySelector({ kind }),
+      ]);
       return {
         before: () => createFaultPoint(false),
         after: () => createFaultPoint(true),
         error: (error) => createFrequencySelector(parseFaultError(name, scope, error)),
         delay: (ms) => createFrequencySelector({ kind: 'delay', ms: validateDelayMs(ms) }),
-        ...(Object.fromEntries(argumentlessEffectMethods) as Record<(typeof ARGUMENTLESS_EFFECTS)[number], () => FaultFrequency>),
+        ...(Object.fromEntries(argumentlessEffectMethods) as Record<
+          (typeof ARGUMENTLESS_EFFECTS)[number],
+          () => FaultFrequency
+        >),
       };
     };
     return createFaultPoint(false);
@@ -88,10 +102,15 @@ export class Faults {
 
   /** @internal Limits a fault to the requests for which `matches` returns true. */
   setRequestFilter(fault: Fault, matches: NonNullable<ActiveFault['matches']>): void {
-    for (const activeFault of this.#faults) if (activeFault === fault) activeFault.matches = matches;
+    for (const activeFault of this.#faults) {
+      if (activeFault === fault) activeFault.matches = matches;
+    }
   }
 
-  /** In the order in which they were set. Finished faults stay with their hits until they are removed. */
+  /**
+   * In the order in which they were set. Finished faults stay with their hits until they are
+   * removed.
+   */
   list(): readonly Fault[] {
     return [...this.#faults];
   }
@@ -125,7 +144,11 @@ export class Faults {
       callCount: 0,
       sharedCounter,
       get isOver() {
-        return this.callCount >= lastCall || sharedCounter?.isClaimed(lastCall) === true || !faults.has(this);
+        return (
+          this.callCount >= lastCall ||
+          sharedCounter?.isClaimed(lastCall) === true ||
+          !faults.has(this)
+        );
       },
       get held() {
         return heldRequests.size;
@@ -151,24 +174,40 @@ export class Faults {
   #reconcileLayers(): void {
     const isNeeded = [...this.#faults].some(({ isOver }) => !isOver);
     for (const [broker, layerState] of this.#layerStateByBroker) {
-      if (isNeeded && layerState.remove === undefined)
-        layerState.remove = broker.intercept((next) => this.#createFaultDispatch(broker, layerState, next));
+      if (isNeeded && layerState.remove === undefined) {
+        layerState.remove = broker.intercept((next) =>
+          this.#createFaultDispatch(broker, layerState, next),
+        );
+      }
       if (isNeeded || layerState.remove === undefined) continue;
       layerState.remove();
       delete layerState.remove;
     }
   }
 
-  #createFaultDispatch(broker: FaultyBroker, layerState: FaultLayerState, next: Dispatch): Dispatch {
-    layerState.dispatcherPromise ??= import('./faults/faulty-dispatch.ts').then(({ FaultyDispatch: FaultyDispatchClass }) => {
-      return new FaultyDispatchClass(broker.services, { faults: this.#faults, onHit: () => this.#reconcileLayers() });
-    });
+  #createFaultDispatch(
+    broker: FaultyBroker,
+    layerState: FaultLayerState,
+    next: Dispatch,
+  ): Dispatch {
+    layerState.dispatcherPromise ??= import('./faults/faulty-dispatch.ts').then(
+      ({ FaultyDispatch: FaultyDispatchClass }) => {
+        return new FaultyDispatchClass(broker.services, {
+          faults: this.#faults,
+          onHit: () => this.#reconcileLayers(),
+        });
+      },
+    );
     const { dispatcherPromise } = layerState;
     // Registered first, so that `dispatcher` is set before the requests that wait for it continue.
     void dispatcherPromise.then((dispatcher) => void (layerState.dispatcher = dispatcher));
     return (head, connection, isLate) => {
-      if (layerState.dispatcher !== undefined) return layerState.dispatcher.dispatch(next, head, connection, isLate);
-      return dispatcherPromise.then((dispatcher) => dispatcher.dispatch(next, head, connection, isLate));
+      if (layerState.dispatcher !== undefined) {
+        return layerState.dispatcher.dispatch(next, head, connection, isLate);
+      }
+      return dispatcherPromise.then((dispatcher) =>
+        dispatcher.dispatch(next, head, connection, isLate),
+      );
     };
   }
 }

@@ -9,7 +9,9 @@ export interface RequestGate {
 }
 
 /** Requests that `shouldBypass` selects are not held. */
-export function createRequestGate(shouldBypass: (head: ParsedRequestHeader) => boolean): RequestGate {
+export function createRequestGate(
+  shouldBypass: (head: ParsedRequestHeader) => boolean,
+): RequestGate {
   let open = (): void => undefined;
   const openPromise = new Promise<void>((resolve) => (open = resolve));
   const layer: DispatchMiddleware = (next) => async (head, connection, isLate) => {

@@ -1,18 +1,27 @@
-/** Takes notes about clients, and runs the layers that tests add and remove while the broker runs. */
+/**
+ * Takes notes about clients, and runs the layers that tests add and remove while the broker runs.
+ */
 import type { ConnectionInfo, HandlerTable } from '../api/context.ts';
 import type { Dispatch, DispatchMiddleware } from '../api/dispatching.ts';
 import type { ConnectionCloseReason, Interceptor, Peer } from '../server/interceptor.ts';
 import type { ParsedRequestHeader } from '../wire/header.ts';
 import type { Clock } from '../world/clock.ts';
 import { ClientErrors } from './client-errors.ts';
-import { trackAdvertisedAddressUse, getConnectionActivity, withActivityTracking } from './client-notes.ts';
+import {
+  trackAdvertisedAddressUse,
+  getConnectionActivity,
+  withActivityTracking,
+} from './client-notes.ts';
 import type { Struct } from './decoding.ts';
 
 const MAX_DISCONNECTED_MEMBERS = 1000;
 
 export class Interception implements Interceptor {
   readonly clientErrors: ClientErrors;
-  readonly #layers = new Set<{ readonly layer: DispatchMiddleware; readonly isOutermost: boolean }>();
+  readonly #layers = new Set<{
+    readonly layer: DispatchMiddleware;
+    readonly isOutermost: boolean;
+  }>();
   /** Applies a change of the layers. */
   #rebuildDispatchChain = (): void => undefined;
   /** The members whose clients have closed their connection, the latest last. */
@@ -22,7 +31,10 @@ export class Interception implements Interceptor {
     this.clientErrors = new ClientErrors(clock);
   }
 
-  /** The latest layer sees a request first, but `isOutermost` layers stay in front. The returned function removes it. */
+  /**
+   * The latest layer sees a request first, but `isOutermost` layers stay in front. The returned
+   * function removes it.
+   */
   add(layer: DispatchMiddleware, isOutermost = false): () => void {
     const entry = { layer, isOutermost };
     this.#layers.add(entry);
@@ -50,30 +62,52 @@ export class Interception implements Interceptor {
     return withActivityTracking(handlers);
   }
 
-  onErrorResponse(head: ParsedRequestHeader, connection: ConnectionInfo, response: object, isResponseSuppressed: boolean): void {
+  onErrorResponse(
+    head: ParsedRequestHeader,
+    connection: ConnectionInfo,
+    response: object,
+    isResponseSuppressed: boolean,
+  ): void {
     this.clientErrors.recordResponse(head, connection, response as Struct, isResponseSuppressed);
   }
 
-  onConnectionRejected(peer: Peer, clientId: string, closeReason: ConnectionCloseReason, reason: string): void {
+  onConnectionRejected(
+    peer: Peer,
+    clientId: string,
+    closeReason: ConnectionCloseReason,
+    reason: string,
+  ): void {
     this.clientErrors.recordRefusedConnection(peer, clientId, closeReason, reason);
   }
 
-  onConnectionClosed(connection: ConnectionInfo, clientId: string, isClosedByClient: boolean): void {
+  onConnectionClosed(
+    connection: ConnectionInfo,
+    clientId: string,
+    isClosedByClient: boolean,
+  ): void {
     this.clientErrors.recordClosedConnection(connection, clientId);
     if (!isClosedByClient) return;
     for (const memberId of getConnectionActivity(connection).memberIds ?? []) {
       this.#disconnectedMemberIds.delete(memberId);
       this.#disconnectedMemberIds.add(memberId);
       const [oldestMemberId = ''] = this.#disconnectedMemberIds;
-      if (this.#disconnectedMemberIds.size > MAX_DISCONNECTED_MEMBERS) this.#disconnectedMemberIds.delete(oldestMemberId);
+      if (this.#disconnectedMemberIds.size > MAX_DISCONNECTED_MEMBERS) {
+        this.#disconnectedMemberIds.delete(oldestMemberId);
+      }
     }
   }
 
-  /** Returns the group members whose clients have closed their connection and have sent no heartbeat on another one since. */
+  /**
+   * Returns the group members whose clients have closed their connection and have sent no heartbeat
+   * on another one since.
+   */
   getDisconnectedMemberIds(openConnections: Iterable<ConnectionInfo>): ReadonlySet<string> {
     const disconnectedMemberIds = new Set(this.#disconnectedMemberIds);
-    for (const connection of openConnections)
-      for (const memberId of getConnectionActivity(connection).memberIds ?? []) disconnectedMemberIds.delete(memberId);
+    for (const connection of openConnections) {
+      for (const memberId of getConnectionActivity(connection).memberIds ?? []) {
+        disconnectedMemberIds.delete(memberId);
+      }
+    }
     return disconnectedMemberIds;
   }
 }

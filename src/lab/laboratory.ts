@@ -1,7 +1,14 @@
-/** The functions with which a test controls and inspects a broker. Each feature is loaded when it is first used. */
+/**
+ * The functions with which a test controls and inspects a broker. Each feature is loaded when it is
+ * first used.
+ */
 import type { BrokerServices } from '../api/context.ts';
 import type { SendRequest, Kafka } from '../client/kafka.ts';
-import { createInProcessSender, createInProcessClient, createDelegatingClient } from './own-broker.ts';
+import {
+  createInProcessSender,
+  createInProcessClient,
+  createDelegatingClient,
+} from './own-broker.ts';
 import type { Explanation, Question } from './explain.ts';
 import type { Faults } from './faults.ts';
 import type { SharedCallCounter } from './faults/fault.ts';
@@ -83,11 +90,17 @@ export class Laboratory {
   }
 
   /**
-   * Waits until this broker and the `otherLaboratories` of its cluster show all that clients have been told is done. Resolves with a warning
-   * if they do not. `topic`: the only topic that the caller reads.
+   * Waits until this broker and the `otherLaboratories` of its cluster show all that clients have
+   * been told is done. Resolves with a warning if they do not. `topic`: the only topic that the
+   * caller reads.
    */
-  async settle(topic?: string, otherLaboratories?: readonly Laboratory[]): Promise<string | undefined> {
-    if (otherLaboratories === undefined) return formatPendingWorkWarning(await this.pendingWorkWaiter.settle({ topic }));
+  async settle(
+    topic?: string,
+    otherLaboratories?: readonly Laboratory[],
+  ): Promise<string | undefined> {
+    if (otherLaboratories === undefined) {
+      return formatPendingWorkWarning(await this.pendingWorkWaiter.settle({ topic }));
+    }
     return settleAllNodes(
       [this, ...otherLaboratories].map(({ pendingWorkWaiter }) => pendingWorkWaiter),
       topic,
@@ -96,17 +109,24 @@ export class Laboratory {
 
   async identity(): Promise<BrokerIdentity> {
     const { nodeId, clusterId } = this.services;
-    return { nodeId, clusterId, bootstrapServers: this.#broker.bootstrapServers, version: await this.#broker.version() };
+    return {
+      nodeId,
+      clusterId,
+      bootstrapServers: this.#broker.bootstrapServers,
+      version: await this.#broker.version(),
+    };
   }
 
   /** The requests of clients. Recording begins with the first call. */
   requests(): Promise<RequestRecorder> {
-    this.#requestRecorder ??= import('./requests/request-recorder.ts').then(({ RequestRecorder: RequestRecorderClass }) => {
-      const recorder = new RequestRecorderClass();
-      recorder.record(this.running);
-      this.onReset(() => recorder.clear());
-      return recorder;
-    });
+    this.#requestRecorder ??= import('./requests/request-recorder.ts').then(
+      ({ RequestRecorder: RequestRecorderClass }) => {
+        const recorder = new RequestRecorderClass();
+        recorder.record(this.running);
+        this.onReset(() => recorder.clear());
+        return recorder;
+      },
+    );
     return this.#requestRecorder;
   }
 
@@ -119,31 +139,52 @@ export class Laboratory {
     if (controller.outageReason !== undefined) reasons.push(controller.outageReason);
     if (settings.list('process.roles').includes('broker')) {
       const registration = image.brokers.get(nodeId);
-      if (registration === undefined) reasons.push('the controller has not registered this broker');
-      else if (registration.inControlledShutdown) reasons.push('the broker is in controlled shutdown');
-      else if (registration.fenced)
-        reasons.push('the controller has fenced this broker: no heartbeats arrive, or the broker has only just started');
+      if (registration === undefined) {
+        reasons.push('the controller has not registered this broker');
+      } else if (registration.inControlledShutdown) {
+        reasons.push('the broker is in controlled shutdown');
+      } else if (registration.fenced) {
+        reasons.push(
+          'the controller has fenced this broker: no heartbeats arrive, or the broker has only just started',
+        );
+      }
     }
     return { isReady: reasons.length === 0, reasons };
   }
 
-  /** `undo` runs on each reset, after the broker has been emptied and before clients are served again. */
+  /**
+   * `undo` runs on each reset, after the broker has been emptied and before clients are served
+   * again.
+   */
   onReset(resetHook: () => Promise<void> | void): void {
     this.#resetHooks.add(resetHook);
   }
 
-  /** For a fault that all brokers of the cluster have. Brokers with the same name of the count have the same one. */
+  /**
+   * For a fault that all brokers of the cluster have. Brokers with the same name of the count have
+   * the same one.
+   */
   async sharedCount(name: string): Promise<SharedCallCounter> {
     const { createSharedCallCounter } = await import('./faults/shared-count.ts');
-    return createSharedCallCounter(this.#broker.files, this.services.logDirectories[0]?.path ?? '', name);
+    return createSharedCallCounter(
+      this.#broker.files,
+      this.services.logDirectories[0]?.path ?? '',
+      name,
+    );
   }
 
-  /** Removes faults and recorded requests, and resets the clock. Every reset of the broker includes this step. */
+  /**
+   * Removes faults and recorded requests, and resets the clock. Every reset of the broker includes
+   * this step.
+   */
   async undo(): Promise<void> {
     for (const resetHook of this.#resetHooks) await resetHook();
   }
 
-  /** Restores the state after startup: only the topics that the broker was started with, without records. */
+  /**
+   * Restores the state after startup: only the topics that the broker was started with, without
+   * records.
+   */
   async reset(): Promise<void> {
     await (await this.snapshotStore).reset();
   }
@@ -155,7 +196,10 @@ export class Laboratory {
 
   stopNode(): Promise<never> {
     const alternatives = 'restart it with a pause, or end its process';
-    throw new Refusal('conflict', `a single broker stops together with its control interface; ${alternatives}`);
+    throw new Refusal(
+      'conflict',
+      `a single broker stops together with its control interface; ${alternatives}`,
+    );
   }
 
   controllers(): Promise<readonly never[]> {
@@ -170,8 +214,15 @@ export class Laboratory {
   }
 
   async restart(nodeId: number, { pauseMs, kill = false }: NodeRestartOptions): Promise<void> {
-    if (nodeId !== this.nodeId) throw new Refusal('missing', `there is no broker ${nodeId}; this is broker ${this.nodeId}`);
-    if (kill) throw new Refusal('conflict', 'this broker can only stop cleanly; to kill it, kill its process');
+    if (nodeId !== this.nodeId) {
+      throw new Refusal('missing', `there is no broker ${nodeId}; this is broker ${this.nodeId}`);
+    }
+    if (kill) {
+      throw new Refusal(
+        'conflict',
+        'this broker can only stop cleanly; to kill it, kill its process',
+      );
+    }
     await this.#broker.restart({ pauseMs });
   }
 
@@ -181,21 +232,24 @@ export class Laboratory {
   }
 
   get snapshotStore(): Promise<Snapshots> {
-    this.#snapshotStore ??= import('./snapshots/snapshots.ts').then(({ Snapshots: SnapshotsClass }) => {
-      const dataDirs = this.services.logDirectories.map(({ path }) => path);
-      const getNodes = async () => {
-        const node = await this.nodeSnapshots;
-        return { controller: node, brokers: [node] };
-      };
-      return new SnapshotsClass(this.#broker.files, dataDirs, getNodes, this.services.clock);
-    });
+    this.#snapshotStore ??= import('./snapshots/snapshots.ts').then(
+      ({ Snapshots: SnapshotsClass }) => {
+        const dataDirs = this.services.logDirectories.map(({ path }) => path);
+        const getNodes = async () => {
+          const node = await this.nodeSnapshots;
+          return { controller: node, brokers: [node] };
+        };
+        return new SnapshotsClass(this.#broker.files, dataDirs, getNodes, this.services.clock);
+      },
+    );
     return this.#snapshotStore;
   }
 
   /** The steps that this node performs when its cluster is reset, saved or restored. */
   get nodeSnapshots(): Promise<NodeSnapshots> {
     this.#nodeSnapshots ??= import('./snapshots/node-snapshots.ts').then(
-      ({ NodeSnapshots: NodeSnapshotsClass }) => new NodeSnapshotsClass(this.#broker, () => this.undo()),
+      ({ NodeSnapshots: NodeSnapshotsClass }) =>
+        new NodeSnapshotsClass(this.#broker, () => this.undo()),
     );
     return this.#nodeSnapshots;
   }
@@ -231,7 +285,8 @@ export class Laboratory {
   }
 
   /** Waits in real time, independent of the broker's clock. */
-  readonly pause = (ms: number): Promise<void> => new Promise((resolve) => void this.#broker.machineClock.after(ms, resolve));
+  readonly pause = (ms: number): Promise<void> =>
+    new Promise((resolve) => void this.#broker.machineClock.after(ms, resolve));
 
   /** Only released programs use this member and the next three. */
   get decoder(): Promise<RecordDecoder> {
@@ -243,14 +298,22 @@ export class Laboratory {
   }
 
   async *tail(topic: string, options?: TailOptions): AsyncGenerator<Message> {
-    yield* (await import('./messages.ts')).tailTopic(this.inspectionSource, topic, () => this.settle(topic), options);
+    yield* (await import('./messages.ts')).tailTopic(
+      this.inspectionSource,
+      topic,
+      () => this.settle(topic),
+      options,
+    );
   }
 
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
     return (await import('./waiting.ts')).waitFor(this.inspectionSource, condition, options);
   }
 
-  /** Works as if the sessions of the members had expired. `member`: a member id, group instance id or client id; default: all. */
+  /**
+   * Works as if the sessions of the members had expired. `member`: a member id, group instance id
+   * or client id; default: all.
+   */
   async expel(groupId: string, member?: string): Promise<readonly string[]> {
     return (await import('./members.ts')).expelMembers(this.running, groupId, member);
   }
@@ -276,7 +339,9 @@ export class Laboratory {
 
   /** The metrics for Prometheus, in the format that the client's Accept header selects. */
   async scrape(accept?: string): Promise<ScrapeResult> {
-    this.#metrics ??= import('../metrics/metrics.ts').then(({ Metrics: MetricsClass }) => new MetricsClass(this.#broker));
+    this.#metrics ??= import('../metrics/metrics.ts').then(
+      ({ Metrics: MetricsClass }) => new MetricsClass(this.#broker),
+    );
     return (await this.#metrics).scrape(accept);
   }
 }

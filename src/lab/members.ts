@@ -1,5 +1,9 @@
 /** Expels members of groups and starts rebalances. */
-import { describeGroups, type GroupDescription, type GroupMemberDescription } from '../admin/group-kinds.ts';
+import {
+  describeGroups,
+  type GroupDescription,
+  type GroupMemberDescription,
+} from '../admin/group-kinds.ts';
 import { findGroup, listGroups, createMissingGroupError } from '../admin/groups.ts';
 import type { SendRequest } from '../client/kafka.ts';
 import { createInProcessClient } from './own-broker.ts';
@@ -10,8 +14,9 @@ import type { RunningBroker } from './broker-access.ts';
 import { LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
 
 /**
- * The members then find out with their next request that the group has removed them, as after an expired session. `memberSelector` is a
- * member id, a group instance id or a client id; without it, all members are expelled. Returns their member ids.
+ * The members then find out with their next request that the group has removed them, as after an
+ * expired session. `memberSelector` is a member id, a group instance id or a client id; without it,
+ * all members are expelled. Returns their member ids.
  */
 export async function expelMembers(
   runningBroker: RunningBroker,
@@ -20,44 +25,66 @@ export async function expelMembers(
 ): Promise<readonly string[]> {
   const group = await getGroupOrThrow(runningBroker, groupId);
   const matchesSelector = (member: GroupMemberDescription): boolean =>
-    [member.memberId, member.groupInstanceId, member.clientId].includes(memberSelector ?? member.memberId);
+    [member.memberId, member.groupInstanceId, member.clientId].includes(
+      memberSelector ?? member.memberId,
+    );
   const members = group.members.filter(matchesSelector);
   if (members.length === 0 && memberSelector !== undefined) {
-    const memberListText = group.members.map(({ clientId, memberId }) => `${clientId} (${memberId})`).join(', ');
-    throw new Refusal('missing', `group ${groupId} has no member ${memberSelector}; it has ${memberListText || 'no members'}`);
+    const memberListText = group.members
+      .map(({ clientId, memberId }) => `${clientId} (${memberId})`)
+      .join(', ');
+    throw new Refusal(
+      'missing',
+      `group ${groupId} has no member ${memberSelector}; it has ${memberListText || 'no members'}`,
+    );
   }
   await sendLeaveRequests(group, members, createInProcessClient(runningBroker).sendToAnyBroker);
   return members.map(({ memberId }) => memberId);
 }
 
 /** No member leaves. A rebalance that is under way continues. Returns the number of members. */
-export async function triggerRebalance(runningBroker: RunningBroker, groupId: string): Promise<number> {
+export async function triggerRebalance(
+  runningBroker: RunningBroker,
+  groupId: string,
+): Promise<number> {
   const { members } = await getGroupOrThrow(runningBroker, groupId);
-  throwOnErrorCode(`group ${groupId}`, 'cannot rebalance', await runningBroker.services.groups.rebalance(groupId));
+  throwOnErrorCode(
+    `group ${groupId}`,
+    'cannot rebalance',
+    await runningBroker.services.groups.rebalance(groupId),
+  );
   return members.length;
 }
 
-async function getGroupOrThrow(runningBroker: RunningBroker, groupId: string): Promise<GroupDescription> {
+async function getGroupOrThrow(
+  runningBroker: RunningBroker,
+  groupId: string,
+): Promise<GroupDescription> {
   const group = await findGroup(groupId, createInProcessClient(runningBroker));
   if (group === undefined) throw createMissingGroupError(groupId);
   return group;
 }
 
 /**
- * Removes restored members, whose clients no longer exist: the groups would wait for them. Resolves when all groups are loaded
- * and empty. The groups keep their committed offsets.
+ * Removes restored members, whose clients no longer exist: the groups would wait for them. Resolves
+ * when all groups are loaded and empty. The groups keep their committed offsets.
  */
 export async function removeAllGroupMembers(runningBroker: RunningBroker): Promise<void> {
   await waitForCoordinatorsToLoad(runningBroker);
   if (!runningBroker.services.groups.topic.exists) return;
   const kafka = createInProcessClient(runningBroker);
-  for (const group of await describeGroups(await listGroups(kafka), kafka, kafka.sendToAnyBroker))
+  for (const group of await describeGroups(await listGroups(kafka), kafka, kafka.sendToAnyBroker)) {
     await sendLeaveRequests(group, group.members, kafka.sendToAnyBroker);
+  }
 }
 
-export async function waitForCoordinatorsToLoad({ services: { clock, groups, transactions } }: RunningBroker): Promise<void> {
+export async function waitForCoordinatorsToLoad({
+  services: { clock, groups, transactions },
+}: RunningBroker): Promise<void> {
   const isLoading = (): boolean =>
-    [...groups.topic.hosts(), ...transactions.topic.hosts()].some(({ state }) => state === 'loading');
+    [...groups.topic.hosts(), ...transactions.topic.hosts()].some(
+      ({ state }) => state === 'loading',
+    );
   while (isLoading()) await waitForEndOfTurn(clock);
 }
 
@@ -67,13 +94,22 @@ async function sendLeaveRequests(
   sendRequest: SendRequest,
 ): Promise<void> {
   const classicMembers = members.filter(({ isClassic = type === 'classic' }) => isClassic);
-  if (classicMembers.length > 0) await sendRequest('leaveGroup', { groupId, members: classicMembers });
+  if (classicMembers.length > 0) {
+    await sendRequest('leaveGroup', { groupId, members: classicMembers });
+  }
   for (const { memberId, groupInstanceId: instanceId, isClassic = type === 'classic' } of members) {
     const leaveRequest = { groupId, memberId, memberEpoch: LEAVE_GROUP_MEMBER_EPOCH };
     if (isClassic) continue;
-    if (type === 'share') await sendRequest('shareGroupHeartbeat', leaveRequest);
-    else if (type === 'streams')
-      await sendRequest('streamsGroupHeartbeat', { ...leaveRequest, instanceId, endpointInformationEpoch: -1 });
-    else await sendRequest('consumerGroupHeartbeat', { ...leaveRequest, instanceId });
+    if (type === 'share') {
+      await sendRequest('shareGroupHeartbeat', leaveRequest);
+    } else if (type === 'streams') {
+      await sendRequest('streamsGroupHeartbeat', {
+        ...leaveRequest,
+        instanceId,
+        endpointInformationEpoch: -1,
+      });
+    } else {
+      await sendRequest('consumerGroupHeartbeat', { ...leaveRequest, instanceId });
+    }
   }
 }

@@ -1,5 +1,8 @@
 /** Reads the messages of a topic and follows new ones, for assertions without a client. */
-import { MessageListMemoryTracker, estimateMessageMemory } from '../inspect/messages/answer-memory.ts';
+import {
+  MessageListMemoryTracker,
+  estimateMessageMemory,
+} from '../inspect/messages/answer-memory.ts';
 import { type Message, toMessage } from './messages/message.ts';
 import {
   type RecordEntry,
@@ -12,18 +15,29 @@ import {
 import { Refusal } from '../wire/refusal.ts';
 import { ClockTimeSlicer } from '../world/slices.ts';
 import { tailRecords } from './messages/following.ts';
-import { getRecordDecoder, getReadableTopicOrThrow, toPartitionIndexList, type InspectionSource } from './sources/source.ts';
+import {
+  getRecordDecoder,
+  getReadableTopicOrThrow,
+  toPartitionIndexList,
+  type InspectionSource,
+} from './sources/source.ts';
 
 export type { Message } from './messages/message.ts';
 
 export interface MessagesOptions {
   /** Default: all partitions. */
   readonly partition?: number | undefined;
-  /** The first offset in each partition, or the timestamp of the first records. Default: the log start offset. */
+  /**
+   * The first offset in each partition, or the timestamp of the first records. Default: the log
+   * start offset.
+   */
   readonly from?: number | Date | undefined;
   /** The offset after the last message to return. Default: the end of the log. */
   readonly to?: number | undefined;
-  /** Maximum number of messages: the first ones if `from` is given, otherwise the last ones. Default: all messages. */
+  /**
+   * Maximum number of messages: the first ones if `from` is given, otherwise the last ones.
+   * Default: all messages.
+   */
   readonly limit?: number | undefined;
   /** Default: `read_committed`. */
   readonly isolation?: Isolation | undefined;
@@ -45,8 +59,8 @@ interface MessageEntry {
 }
 
 /**
- * Returns messages sorted by timestamp, newest last. Messages of one partition stay in the order of their offsets. Throws a
- * Refusal if they need too much memory.
+ * Returns messages sorted by timestamp, newest last. Messages of one partition stay in the order of
+ * their offsets. Throws a Refusal if they need too much memory.
  */
 export async function readTopicMessages(
   source: InspectionSource,
@@ -59,12 +73,23 @@ export async function readTopicMessages(
   return readPartitionMessages(partitions, source, topic, options);
 }
 
-export function validateMessagesOptions({ limit = 0, isolation = 'read_committed', from }: MessagesOptions): void {
-  if (!(limit >= 0)) throw new Refusal('invalid', `limit takes a number of messages, not ${String(limit)}`);
-  if (isolation !== 'read_committed' && isolation !== 'read_uncommitted')
-    throw new Refusal('invalid', `isolation is read_committed or read_uncommitted, not ${String(isolation)}`);
-  if (from instanceof Date ? Number.isNaN(from.getTime()) : !((from ?? 0) >= 0))
+export function validateMessagesOptions({
+  limit = 0,
+  isolation = 'read_committed',
+  from,
+}: MessagesOptions): void {
+  if (!(limit >= 0)) {
+    throw new Refusal('invalid', `limit takes a number of messages, not ${String(limit)}`);
+  }
+  if (isolation !== 'read_committed' && isolation !== 'read_uncommitted') {
+    throw new Refusal(
+      'invalid',
+      `isolation is read_committed or read_uncommitted, not ${String(isolation)}`,
+    );
+  }
+  if (from instanceof Date ? Number.isNaN(from.getTime()) : !((from ?? 0) >= 0)) {
     throw new Refusal('invalid', `from is an offset or a Date, not ${String(from)}`);
+  }
 }
 
 export async function readPartitionMessages(
@@ -84,26 +109,36 @@ export async function readPartitionMessages(
   const toEntry = (locatedRecord: RecordEntry): MessageEntry => {
     const bytes = estimateMessageMemory(locatedRecord.record, options.decoded);
     memory.add(bytes);
-    return { message: toMessage(locatedRecord), memoryBytes: bytes, timeMs: locatedRecord.record.timestamp };
+    return {
+      message: toMessage(locatedRecord),
+      memoryBytes: bytes,
+      timeMs: locatedRecord.record.timestamp,
+    };
   };
   const readEntries = async (partition: ReadablePartition): Promise<readonly MessageEntry[]> => {
     if (limit === 0) return [];
-    if (from === undefined && limit !== Number.POSITIVE_INFINITY)
+    if (from === undefined && limit !== Number.POSITIVE_INFINITY) {
       return readNewestRecords(partition, { to: endOffset, limit }, isolation, timeSlicer, toEntry);
+    }
     const partitionEntries: MessageEntry[] = [];
     const range = { from: await resolveStartOffset(partition, from), to: endOffset };
-    for await (const locatedRecord of readRecords(partition, range, isolation, timeSlicer))
+    for await (const locatedRecord of readRecords(partition, range, isolation, timeSlicer)) {
       if (partitionEntries.push(toEntry(locatedRecord)) >= limit) break;
+    }
     return partitionEntries;
   };
   let entries: MessageEntry[] = [];
   const sortAndLimit = (): void => {
     entries.sort((a, b) => a.timeMs - b.timeMs);
-    entries = from === undefined ? entries.slice(Math.max(0, entries.length - limit)) : entries.slice(0, limit);
+    entries =
+      from === undefined
+        ? entries.slice(Math.max(0, entries.length - limit))
+        : entries.slice(0, limit);
     memory.shrinkTo(entries.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0));
   };
   try {
-    // Reads one partition at a time, so that the memory depends on `limit` and not on the number of partitions.
+    // Reads one partition at a time, so that the memory depends on `limit` and not on the number of
+    // partitions.
     for (const partition of partitions) {
       const partitionEntries = await readEntries(partition);
       makeTimestampsMonotonic(partitionEntries);
@@ -119,34 +154,62 @@ export async function readPartitionMessages(
   }
 }
 
-async function resolveStartOffset({ log }: ReadablePartition, from: number | Date | undefined): Promise<number> {
+async function resolveStartOffset(
+  { log }: ReadablePartition,
+  from: number | Date | undefined,
+): Promise<number> {
   if (!(from instanceof Date)) return from ?? 0;
   return (await log.offsetForTimestamp(from.getTime()))?.offset ?? Number.POSITIVE_INFINITY;
 }
 
-async function decodeMessages(messages: readonly Message[], topic: string, source: InspectionSource): Promise<void> {
-  const records = messages.map(({ keyBytes: key, valueBytes: value, headerBytes: headers }) => ({ key, value, headers }));
-  for (const [index, decodedRecord] of (await (await getRecordDecoder(source)).decodeRecords(records, topic)).entries())
-    if (decodedRecord !== undefined) Object.assign(messages[index] ?? {}, { decoded: decodedRecord });
+async function decodeMessages(
+  messages: readonly Message[],
+  topic: string,
+  source: InspectionSource,
+): Promise<void> {
+  const records = messages.map(({ keyBytes: key, valueBytes: value, headerBytes: headers }) => ({
+    key,
+    value,
+    headers,
+  }));
+  for (const [index, decodedRecord] of (
+    await (await getRecordDecoder(source)).decodeRecords(records, topic)
+  ).entries()) {
+    if (decodedRecord !== undefined) {
+      Object.assign(messages[index] ?? {}, { decoded: decodedRecord });
+    }
+  }
 }
 
-/** `waitForPendingWrites` waits for the records that clients have completed, which are not new. Those that arrive meanwhile are new. */
+/**
+ * `waitForPendingWrites` waits for the records that clients have completed, which are not new.
+ * Those that arrive meanwhile are new.
+ */
 export async function* tailTopic(
   source: InspectionSource,
   topic: string,
   waitForPendingWrites: () => Promise<unknown>,
   options: TailOptions = {},
 ) {
-  const { partitions = [], partitionCount = 0 } = (await source.getTopic(topic, toPartitionIndexList(options.partition))) ?? {};
-  const endOffsetByPartition = new Map(partitions.map(({ index, log }) => [index, log.logEndOffset]));
+  const { partitions = [], partitionCount = 0 } =
+    (await source.getTopic(topic, toPartitionIndexList(options.partition))) ?? {};
+  const endOffsetByPartition = new Map(
+    partitions.map(({ index, log }) => [index, log.logEndOffset]),
+  );
   const getMaxStartOffset = (index: number): number =>
     endOffsetByPartition.get(index) ?? (index < partitionCount ? Number.POSITIVE_INFINITY : 0);
   const signal = AbortSignal.any(
-    [options.signal, source.shutdownSignal].filter((optionalSignal) => optionalSignal !== undefined),
+    [options.signal, source.shutdownSignal].filter(
+      (optionalSignal) => optionalSignal !== undefined,
+    ),
   );
   if (!signal.aborted) await waitForPendingWrites();
   if (signal.aborted) return;
-  for await (const { records } of tailRecords(source, topic, { ...options, getMaxStartOffset, signal })) {
+  for await (const { records } of tailRecords(source, topic, {
+    ...options,
+    getMaxStartOffset,
+    signal,
+  })) {
     const messages = records.map(toMessage);
     if (options.decoded === true) await decodeMessages(messages, topic, source);
     yield* messages;

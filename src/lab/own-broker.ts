@@ -1,7 +1,8 @@
 /**
- * Sends requests to the broker of this process without a connection. The broker processes them like client requests, with the
- * same validation, limits, errors and defaults, and forwards them to the controller if necessary. Only ListOffsets requests and
- * those in `FORWARDABLE_APIS` are sent to other brokers.
+ * Sends requests to the broker of this process without a connection. The broker processes them like
+ * client requests, with the same validation, limits, errors and defaults, and forwards them to the
+ * controller if necessary. Only ListOffsets requests and those in `FORWARDABLE_APIS` are sent to
+ * other brokers.
  */
 import type { BrokerServices } from '../api/context.ts';
 import type { Dispatch, MutableConnection } from '../api/dispatching.ts';
@@ -19,7 +20,13 @@ import { SecurityProtocol } from '../wire/security-protocol.ts';
 import { OFFSETS_TOPIC } from '../wire/topic-name.ts';
 import { Writer } from '../wire/writer.ts';
 import type { Chunk } from '../world/files.ts';
-import { type ApiResponse, type SendRequest, type ApiRequest, type Kafka, capApiVersion } from '../client/kafka.ts';
+import {
+  type ApiResponse,
+  type SendRequest,
+  type ApiRequest,
+  type Kafka,
+  capApiVersion,
+} from '../client/kafka.ts';
 import { createNotFoundError } from '../client/refused.ts';
 
 export interface LocalBroker {
@@ -65,17 +72,32 @@ export const isApiVersionServedLocally: Kafka['supportsApi'] = async (name, vers
   (getServedApi(APIS[name].key)?.maxVersion ?? -1) >= version;
 
 const createRedirectError = (brokerId: number, reason: string, error?: ProtocolError): Refusal =>
-  new Refusal('unavailable', `${reason}; send the request to it`, error, { referral: { brokerId, reason } });
+  new Refusal('unavailable', `${reason}; send the request to it`, error, {
+    referral: { brokerId, reason },
+  });
 
 /** Throws if there are no groups, or if another broker coordinates this one. */
-export function assertIsGroupCoordinator(groupId: string, { groups: { topic }, image, nodeId }: BrokerServices): void {
-  if (!topic.exists) throw createNotFoundError(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
+export function assertIsGroupCoordinator(
+  groupId: string,
+  { groups: { topic }, image, nodeId }: BrokerServices,
+): void {
+  if (!topic.exists) {
+    throw createNotFoundError(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
+  }
   const id = image.partition(OFFSETS_TOPIC, topic.partitionOf(groupId))?.leader ?? -1;
-  if (id !== nodeId && id >= 0) throw createRedirectError(id, `broker ${id} coordinates group ${groupId}`);
+  if (id !== nodeId && id >= 0) {
+    throw createRedirectError(id, `broker ${id} coordinates group ${groupId}`);
+  }
 }
 
-/** Works like `createInProcessClient`, but sends each request to the broker that `findBroker` returns at that time, by way of `wrapBroker`. */
-export function createDelegatingClient(findBroker: () => LocalBroker, wrapBroker = (broker: LocalBroker) => broker): Kafka {
+/**
+ * Works like `createInProcessClient`, but sends each request to the broker that `findBroker`
+ * returns at that time, by way of `wrapBroker`.
+ */
+export function createDelegatingClient(
+  findBroker: () => LocalBroker,
+  wrapBroker = (broker: LocalBroker) => broker,
+): Kafka {
   const clientsByBroker = new WeakMap<LocalBroker, Kafka>();
   const getCurrentClient = (): Kafka => {
     const broker = findBroker();
@@ -88,7 +110,8 @@ export function createDelegatingClient(findBroker: () => LocalBroker, wrapBroker
     sendToAnyBroker: (name, request) => getCurrentClient().sendToAnyBroker(name, request),
     sendToController: (name, request) => getCurrentClient().sendToController(name, request),
     sendToBroker: (id, name, request) => getCurrentClient().sendToBroker(id, name, request),
-    sendToCoordinator: (groupId, name, request) => getCurrentClient().sendToCoordinator(groupId, name, request),
+    sendToCoordinator: (groupId, name, request) =>
+      getCurrentClient().sendToCoordinator(groupId, name, request),
     listBrokerIds: () => getCurrentClient().listBrokerIds(),
     supportsApi: (name, version) => getCurrentClient().supportsApi(name, version),
   };
@@ -107,18 +130,29 @@ const FORWARDABLE_APIS = new Set<ApiName>([
   'streamsGroupDescribe',
 ] satisfies RemoteBrokerApi[]);
 
-const isForwardableApi = <N extends ApiName>(name: N): name is N & RemoteBrokerApi => FORWARDABLE_APIS.has(name);
+const isForwardableApi = <N extends ApiName>(name: N): name is N & RemoteBrokerApi =>
+  FORWARDABLE_APIS.has(name);
 
-/** Returns undefined if the broker does not respond, or if this broker does not send such requests to others. */
+/**
+ * Returns undefined if the broker does not respond, or if this broker does not send such requests
+ * to others.
+ */
 function sendToRemoteBroker<N extends ApiName>(
   remoteBrokers: LocalBroker['remoteBrokers'],
   id: number,
   name: N,
   request: ApiRequest<N>,
 ): Promise<ApiResponse<N> | undefined> | undefined {
-  if (name === 'listOffsets') return remoteBrokers?.listOffsets(id, request as ApiRequest<'listOffsets'>);
+  if (name === 'listOffsets') {
+    return remoteBrokers?.listOffsets(id, request as ApiRequest<'listOffsets'>);
+  }
   if (!isForwardableApi(name)) return undefined;
-  return remoteBrokers?.request(id, name, request as never, capApiVersion(name, APIS[name].maxVersion));
+  return remoteBrokers?.request(
+    id,
+    name,
+    request as never,
+    capApiVersion(name, APIS[name].maxVersion),
+  );
 }
 
 /** Sends requests in the latest version, unless `version` selects another one. */
@@ -138,12 +172,17 @@ export function createFrameSender({ services, getInternalDispatch }: LocalBroker
     const chunks = await dispatch(head, connection);
     if (chunks === undefined) throw new Error(`${head.servedApi.name} has no answer`);
     return Buffer.concat(
-      chunks.every((chunk) => Buffer.isBuffer(chunk)) ? chunks : await Promise.all(chunks.map(readChunkBytes)),
+      chunks.every((chunk) => Buffer.isBuffer(chunk))
+        ? chunks
+        : await Promise.all(chunks.map(readChunkBytes)),
     );
   };
 }
 
-export function createRequestSender(selectVersion: typeof capApiVersion, sendFrame: SendFrame): SendRequest {
+export function createRequestSender(
+  selectVersion: typeof capApiVersion,
+  sendFrame: SendFrame,
+): SendRequest {
   return async (name, request) => {
     const api: Api<typeof name> = APIS[name];
     const apiEntry = getServedApi(api.key);
@@ -151,7 +190,12 @@ export function createRequestSender(selectVersion: typeof capApiVersion, sendFra
     const apiVersion = selectVersion(name, apiEntry.maxVersion);
     const isFlexible = apiVersion >= api.flexibleFrom;
     const writer = new Writer();
-    const header = { requestApiKey: api.key, requestApiVersion: apiVersion, correlationId: 0, clientId: CLIENT_ID };
+    const header = {
+      requestApiKey: api.key,
+      requestApiVersion: apiVersion,
+      correlationId: 0,
+      clientId: CLIENT_ID,
+    };
     writeRequestHeader(writer, header, isFlexible ? 2 : 1);
     api.writeRequest(writer, request, apiVersion);
     const reader = new Reader((await sendFrame(writer.concat())).subarray(HEADER_BYTES));
@@ -174,14 +218,24 @@ export async function readChunkBytes(chunk: Chunk): Promise<Buffer> {
 }
 
 /**
- * The connection to which the broker's own requests belong. Quotas do not mute this connection. Its address is the broker's
- * registered address.
+ * The connection to which the broker's own requests belong. Quotas do not mute this connection. Its
+ * address is the broker's registered address.
  */
 function createInternalConnection({ image, nodeId }: BrokerServices): MutableConnection {
   const [endpoint] = image.brokers.get(nodeId)?.endpoints ?? [];
-  const { name: listenerName, host: localHost, port: localPort } = endpoint ?? { name: 'PLAINTEXT', host: HOST, port: 0 };
+  const {
+    name: listenerName,
+    host: localHost,
+    port: localPort,
+  } = endpoint ?? { name: 'PLAINTEXT', host: HOST, port: 0 };
   const securityProtocol = SecurityProtocol.PLAINTEXT;
-  const requester = { principal: ANONYMOUS_PRINCIPAL, host: HOST, listenerName, securityProtocol, isInternalRequest: true };
+  const requester = {
+    principal: ANONYMOUS_PRINCIPAL,
+    host: HOST,
+    listenerName,
+    securityProtocol,
+    isInternalRequest: true,
+  };
   return {
     id: 0,
     listenerName,

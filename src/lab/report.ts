@@ -1,4 +1,7 @@
-/** The report on a failed test, for all languages. A report never fails: it says what it could not find out. */
+/**
+ * The report on a failed test, for all languages. A report never fails: it says what it could not
+ * find out.
+ */
 import type { Kafka } from '../client/kafka.ts';
 import { ERROR_NAMES } from '../wire/generated/errors.ts';
 import { formatDenialsSince } from './explain/denials.ts';
@@ -8,19 +11,33 @@ import { isOtherBroker } from './faults/fetches.ts';
 import type { Laboratory } from './laboratory.ts';
 import { type Explainer, toReportGap, findLikelyCause } from './report/likely-cause.ts';
 import { createRaceLister } from './report/races.ts';
-import { MAX_REPORTED_ERRORS, type TestFailureReport, type ReportParts, mergeReportParts } from './report/text.ts';
+import {
+  MAX_REPORTED_ERRORS,
+  type TestFailureReport,
+  type ReportParts,
+  mergeReportParts,
+} from './report/text.ts';
 import { getUncheckedAclWarnings } from './report/unchecked-rights.ts';
 import type { RecordedRequest } from './requests/recorded-request.ts';
 
 export interface ReportOptions {
-  /** The start of the test, in milliseconds since the Unix epoch. Default: the latest reset or clear. */
+  /**
+   * The start of the test, in milliseconds since the Unix epoch. Default: the latest reset or
+   * clear.
+   */
   readonly sinceMs?: number | undefined;
-  /** No explanation of a group or topic begins after this time. One may take seconds. Default: 2000. */
+  /**
+   * No explanation of a group or topic begins after this time. One may take seconds. Default: 2000.
+   */
   readonly explainMs?: number | undefined;
 }
 
 /** Clients receive these errors also if everything works. */
-const ROUTINE_ERROR_NAMES: ReadonlySet<string | undefined> = new Set([undefined, 'NONE', 'MEMBER_ID_REQUIRED']);
+const ROUTINE_ERROR_NAMES: ReadonlySet<string | undefined> = new Set([
+  undefined,
+  'NONE',
+  'MEMBER_ID_REQUIRED',
+]);
 
 /** `running`: the brokers that run. `clusterFaults`: the faults of their cluster. */
 export async function buildBrokersReport(
@@ -29,16 +46,23 @@ export async function buildBrokersReport(
   clusterFaults: readonly Fault[] = [],
 ): Promise<TestFailureReport> {
   if (laboratories.length === 0) return mergeReportParts([toReportGap('no broker is running')]);
-  const settleWarningPromise = options.explainMs === 0 ? undefined : settleLaboratories(laboratories).catch(String);
+  const settleWarningPromise =
+    options.explainMs === 0 ? undefined : settleLaboratories(laboratories).catch(String);
   const partsPromises = laboratories.map((laboratory) =>
     collectReportParts(laboratory, options, clusterFaults, settleWarningPromise).catch(toReportGap),
   );
   return mergeReportParts((await Promise.all(partsPromises)).flat());
 }
 
-/** Another Kafka knows neither faults nor the errors of clients. `interruptedClientsWarning`: what the latest reset did to clients. */
+/**
+ * Another Kafka knows neither faults nor the errors of clients. `interruptedClientsWarning`: what
+ * the latest reset did to clients.
+ */
 export async function buildExternalClusterReport(
-  externalCluster: Pick<Explainer, 'explain'> & { readonly reader: Kafka; readonly interruptedClientsWarning: string },
+  externalCluster: Pick<Explainer, 'explain'> & {
+    readonly reader: Kafka;
+    readonly interruptedClientsWarning: string;
+  },
   { explainMs }: ReportOptions = {},
 ): Promise<TestFailureReport> {
   const recordedParts = { reset: externalCluster.interruptedClientsWarning };
@@ -53,10 +77,20 @@ export async function buildExternalClusterReport(
   return mergeReportParts([recordedParts, await findLikelyCause(explainer, explainMs)]);
 }
 
-/** A leader shows a committed transaction as open until its coordinator on any broker has written the markers. */
-async function settleLaboratories(laboratories: readonly (Laboratory | Promise<Laboratory>)[]): Promise<string | undefined> {
-  const [firstLaboratory, ...otherLaboratories] = await Promise.all(laboratories.map(async (laboratory) => laboratory));
-  return firstLaboratory?.settle(undefined, otherLaboratories.length === 0 ? undefined : otherLaboratories);
+/**
+ * A leader shows a committed transaction as open until its coordinator on any broker has written
+ * the markers.
+ */
+async function settleLaboratories(
+  laboratories: readonly (Laboratory | Promise<Laboratory>)[],
+): Promise<string | undefined> {
+  const [firstLaboratory, ...otherLaboratories] = await Promise.all(
+    laboratories.map(async (laboratory) => laboratory),
+  );
+  return firstLaboratory?.settle(
+    undefined,
+    otherLaboratories.length === 0 ? undefined : otherLaboratories,
+  );
 }
 
 async function collectReportParts(
@@ -77,7 +111,9 @@ async function collectReportParts(
     denials: formatDenialsSince(sinceMs, runningBroker),
   };
   const aclWarningParts = {
-    gaps: runningBroker.profile ? getUncheckedAclWarnings(runningBroker.profile, services.authorizer !== undefined) : [],
+    gaps: runningBroker.profile
+      ? getUncheckedAclWarnings(runningBroker.profile, services.authorizer !== undefined)
+      : [],
   };
   if (explainMs === 0) return [recordedParts, aclWarningParts, { races: listRaces() }];
   const warning = await settleWarningPromise;
@@ -96,7 +132,13 @@ async function collectReportParts(
     isTopicUsed: (topic) => usedTopics.has(topic),
   };
   const causeParts = await findLikelyCause(explainer, explainMs);
-  return [recordedParts, aclWarningParts, warning === undefined ? {} : toReportGap(warning), causeParts, { races: listRaces() }];
+  return [
+    recordedParts,
+    aclWarningParts,
+    warning === undefined ? {} : toReportGap(warning),
+    causeParts,
+    { races: listRaces() },
+  ];
 }
 
 async function summarizeRecordedRequests(
@@ -119,12 +161,17 @@ async function summarizeRecordedRequests(
     return fault.isOver && hits === 0 ? [] : { text: formatFault(fault), hits };
   });
   const failedRequests = requests.filter(
-    ({ error, annotations }) => !ROUTINE_ERROR_NAMES.has(error) && annotations.errorSource !== 'race',
+    ({ error, annotations }) =>
+      !ROUTINE_ERROR_NAMES.has(error) && annotations.errorSource !== 'race',
   );
   try {
     const { text, recoveries } = await explainReset(runningBroker, recordedRequests);
     const recoveryRequestIds = new Set(recoveries.map(({ id }) => id));
-    return { faults, reset: text, errors: formatLastErrors(failedRequests.filter(({ id }) => !recoveryRequestIds.has(id))) };
+    return {
+      faults,
+      reset: text,
+      errors: formatLastErrors(failedRequests.filter(({ id }) => !recoveryRequestIds.has(id))),
+    };
   } catch (error) {
     return { faults, errors: formatLastErrors(failedRequests), ...toReportGap(error) };
   }
@@ -138,9 +185,13 @@ const formatLastErrors = (failedRequests: readonly RecordedRequest[]): ReportPar
 
 /** Uses the names of the functions that inject it. */
 function formatFault({ api, scope, isAfter, effect, frequency }: Fault): string {
-  const scopeFilters = Object.entries(scope).flatMap(([name, value]) => (value === undefined ? [] : `${name} ${value}`));
+  const scopeFilters = Object.entries(scope).flatMap(([name, value]) =>
+    value === undefined ? [] : `${name} ${value}`,
+  );
   const effectTexts: string[] = [effect.kind];
-  if (effect.kind === 'error') effectTexts.push(ERROR_NAMES.get(effect.code) ?? String(effect.code));
+  if (effect.kind === 'error') {
+    effectTexts.push(ERROR_NAMES.get(effect.code) ?? String(effect.code));
+  }
   if (effect.kind === 'delay') effectTexts.push(`${effect.ms} ms`);
   if (isAfter) effectTexts.push('after processing');
   return `${api}${scopeFilters.length === 0 ? '' : ` (${scopeFilters.join(', ')})`}: ${effectTexts.join(' ')}, ${formatFrequency(frequency)}`;

@@ -1,5 +1,6 @@
 /**
- * Waits for the work that follows a response, so that a test sees all that its clients have been told is done:
+ * Waits for the work that follows a response, so that a test sees all that its clients have been
+ * told is done:
  *
  * - Brokers apply a change of the metadata, and elect a successor of a leader that has stopped.
  * - Followers fetch the records that were written with acks=1, and the high watermark passes them.
@@ -8,7 +9,8 @@
  *
  * The wait excludes later work, so it also ends while clients keep writing.
  *
- * `Broker`, `Cluster` and the control interface call this before they read state. New work of this kind needs a step here.
+ * `Broker`, `Cluster` and the control interface call this before they read state. New work of this
+ * kind needs a step here.
  */
 import { withTimeoutFallback } from '../world/pause.ts';
 import type { BrokerServices } from '../api/context.ts';
@@ -52,12 +54,23 @@ const COMPLETING_TRANSACTIONS_FILTER = {
   durationMs: -1,
 };
 
-/** Resolves with a warning if work is unfinished. The caller then reads what a client would get, and passes the warning on. */
-export async function settleAllNodes(nodes: readonly SettlingNode[], topic?: string): Promise<string | undefined> {
+/**
+ * Resolves with a warning if work is unfinished. The caller then reads what a client would get, and
+ * passes the warning on.
+ */
+export async function settleAllNodes(
+  nodes: readonly SettlingNode[],
+  topic?: string,
+): Promise<string | undefined> {
   // Brokers learn that a change is committed when its client does, so the controller need not run.
-  const metadataOffset = Math.max(0, ...(await Promise.all(nodes.map(async (node) => node.metadataOffset()))));
+  const metadataOffset = Math.max(
+    0,
+    ...(await Promise.all(nodes.map(async (node) => node.metadataOffset()))),
+  );
   const scope = { metadataOffset, brokerIds: nodes.map(({ id }) => id), topic };
-  return formatPendingWorkWarning((await Promise.all(nodes.map((node) => node.settle(scope)))).flat());
+  return formatPendingWorkWarning(
+    (await Promise.all(nodes.map((node) => node.settle(scope)))).flat(),
+  );
 }
 
 export function formatPendingWorkWarning(unfinishedWork: readonly string[]): string | undefined {
@@ -75,7 +88,11 @@ export class PendingWorkWaiter implements SettlingNode {
   #overdueWork: ReadonlySet<string> = new Set();
 
   /** `clock`: the machine's real time. */
-  constructor(getServices: () => BrokerServices, clock: Clock, getWorstCase: () => WorstCase | undefined = () => undefined) {
+  constructor(
+    getServices: () => BrokerServices,
+    clock: Clock,
+    getWorstCase: () => WorstCase | undefined = () => undefined,
+  ) {
     this.#getWorstCase = getWorstCase;
     this.#getServices = getServices;
     this.#clock = clock;
@@ -89,10 +106,16 @@ export class PendingWorkWaiter implements SettlingNode {
     return getCommittedMetadataOffset(this.#getServices());
   }
 
-  /** Call it after a test function has changed the metadata. Resolves with false if the broker lacks the change. */
+  /**
+   * Call it after a test function has changed the metadata. Resolves with false if the broker lacks
+   * the change.
+   */
   async catchUp(): Promise<boolean> {
     const waitForMetadata = () => waitForMetadataCatchUp(this.#getServices());
-    return (await (this.#getWorstCase()?.withoutMetadataDelays(waitForMetadata) ?? waitForMetadata())) !== false;
+    return (
+      (await (this.#getWorstCase()?.withoutMetadataDelays(waitForMetadata) ??
+        waitForMetadata())) !== false
+    );
   }
 
   async settle(scope: SettlingScope): Promise<readonly string[]> {
@@ -108,8 +131,11 @@ export class PendingWorkWaiter implements SettlingNode {
       createTransactionCheck,
       createDeadLetterCheck,
       createReplicationCheck,
-    ])
-      unfinishedWork.push(...(await this.#pollUntilDone(createCheck(services, scope, stuckWork), startMs)));
+    ]) {
+      unfinishedWork.push(
+        ...(await this.#pollUntilDone(createCheck(services, scope, stuckWork), startMs)),
+      );
+    }
     this.#overdueWork = new Set(unfinishedWork);
     return [...unfinishedWork, ...stuckWork];
   }
@@ -119,9 +145,12 @@ export class PendingWorkWaiter implements SettlingNode {
     const timeoutResult = [`a coordinator on broker ${this.id} does not respond`];
     const getRemainingMs = (pendingWork: readonly string[]): number =>
       startMs +
-      (pendingWork.every((workItem) => this.#overdueWork.has(workItem)) ? OVERDUE_WORK_TIMEOUT_MS : SETTLE_TIMEOUT_MS) -
+      (pendingWork.every((workItem) => this.#overdueWork.has(workItem))
+        ? OVERDUE_WORK_TIMEOUT_MS
+        : SETTLE_TIMEOUT_MS) -
       this.#clock.monotonic();
-    const getCheckTimeoutMs = (): number => Math.max(getRemainingMs(timeoutResult), OVERDUE_WORK_TIMEOUT_MS);
+    const getCheckTimeoutMs = (): number =>
+      Math.max(getRemainingMs(timeoutResult), OVERDUE_WORK_TIMEOUT_MS);
     for (;;) {
       const checkResult = check();
       const pendingWork =
@@ -136,9 +165,14 @@ export class PendingWorkWaiter implements SettlingNode {
 }
 
 /** `stuckWork` gets the work for which no wait helps. */
-type CheckFactory = (services: BrokerServices, scope: SettlingScope, stuckWork: Set<string>) => PendingWorkCheck;
+type CheckFactory = (
+  services: BrokerServices,
+  scope: SettlingScope,
+  stuckWork: Set<string>,
+) => PendingWorkCheck;
 
-const isTopicInScope = (name: string, { topic = name }: SettlingScope): boolean => name === topic || INTERNAL_TOPICS.has(name);
+const isTopicInScope = (name: string, { topic = name }: SettlingScope): boolean =>
+  name === topic || INTERNAL_TOPICS.has(name);
 
 const getCommittedMetadataOffset = ({ controller }: BrokerServices): number =>
   controller.isClosed ? controller.appliedOffset : controller.log.highWatermark;
@@ -146,7 +180,10 @@ const getCommittedMetadataOffset = ({ controller }: BrokerServices): number =>
 const createMetadataCheck: CheckFactory = (services, { metadataOffset = 0 }) => {
   const { controller, nodeId } = services;
   const offset = Math.max(metadataOffset, getCommittedMetadataOffset(services));
-  return () => (controller.appliedOffset < offset ? [`broker ${nodeId} has not received the latest metadata`] : []);
+  return () =>
+    controller.appliedOffset < offset
+      ? [`broker ${nodeId} has not received the latest metadata`]
+      : [];
 };
 
 const createLeaderCheck: CheckFactory =
@@ -168,18 +205,27 @@ const createLeaderCheck: CheckFactory =
 
 const createCoordinatorCheck: CheckFactory = (services) => () => {
   const hosts = [...services.groups.topic.hosts(), ...services.transactions.topic.hosts()];
-  return hosts.some(({ state }) => state === 'loading') ? [`a coordinator on broker ${services.nodeId} is loading`] : [];
+  return hosts.some(({ state }) => state === 'loading')
+    ? [`a coordinator on broker ${services.nodeId} is loading`]
+    : [];
 };
 
 const createTransactionCheck: CheckFactory = (services) => {
   let completingIds: ReadonlySet<string> | undefined;
   const matches = (id: string): boolean => completingIds?.has(id) ?? true;
   return async () => {
-    const listing = await services.transactions.list({ ...COMPLETING_TRANSACTIONS_FILTER, matches });
-    if (listing.error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+    const listing = await services.transactions.list({
+      ...COMPLETING_TRANSACTIONS_FILTER,
+      matches,
+    });
+    if (listing.error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) {
       return [`a coordinator on broker ${services.nodeId} is loading`];
+    }
     completingIds = new Set(listing.transactions.map(({ transactionalId }) => transactionalId));
-    return Array.from(completingIds, (id) => `the transaction of ${id} has ended, but some partitions lack its marker`);
+    return Array.from(
+      completingIds,
+      (id) => `the transaction of ${id} has ended, but some partitions lack its marker`,
+    );
   };
 };
 
@@ -191,21 +237,29 @@ const createDeadLetterCheck: CheckFactory = (services) => {
     pendingWrites = (pendingWrites ?? [...activeWrites]).filter((write) => activeWrites.has(write));
     return pendingWrites.length === 0
       ? []
-      : [`broker ${services.nodeId} still has ${formatCountWithNoun(pendingWrites.length, 'write')} to dead-letter queues`];
+      : [
+          `broker ${services.nodeId} still has ${formatCountWithNoun(pendingWrites.length, 'write')} to dead-letter queues`,
+        ];
   };
 };
 
 const createReplicationCheck: CheckFactory = ({ partitions }, scope, stuckWork) => {
   const isBehind = ([partition, endOffset]: readonly [Partition, number]): boolean =>
     partition.isLeader && partition.highWatermark < Math.min(endOffset, partition.log.logEndOffset);
-  const formatReplicationMessage = ({ name }: Partition): string => `the newest records of ${name} are not on enough replicas`;
+  const formatReplicationMessage = ({ name }: Partition): string =>
+    `the newest records of ${name} are not on enough replicas`;
   let targetOffsets = Array.from(partitions.listAll())
     .filter(({ isLeader, topic }) => isLeader && isTopicInScope(topic, scope))
     .map((partition) => [partition, partition.log.logEndOffset] as const);
   return () => {
     targetOffsets = targetOffsets.filter(isBehind);
-    const canAdvance = ({ isr, effectiveMinIsr }: Partition): boolean => isr.length >= effectiveMinIsr;
-    for (const [partition] of targetOffsets) if (!canAdvance(partition)) stuckWork.add(formatReplicationMessage(partition));
-    return targetOffsets.flatMap(([partition]) => (canAdvance(partition) ? [formatReplicationMessage(partition)] : []));
+    const canAdvance = ({ isr, effectiveMinIsr }: Partition): boolean =>
+      isr.length >= effectiveMinIsr;
+    for (const [partition] of targetOffsets) {
+      if (!canAdvance(partition)) stuckWork.add(formatReplicationMessage(partition));
+    }
+    return targetOffsets.flatMap(([partition]) =>
+      canAdvance(partition) ? [formatReplicationMessage(partition)] : [],
+    );
   };
 };

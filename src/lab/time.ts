@@ -1,4 +1,7 @@
-/** Uses the broker's clock for the control interface, which reports an invalid duration as a `Refusal`. */
+/**
+ * Uses the broker's clock for the control interface, which reports an invalid duration as a
+ * `Refusal`.
+ */
 import type { AdvanceOptions, Advanced, VirtualClock } from '../world/virtual-clock.ts';
 import { Refusal } from '../wire/refusal.ts';
 

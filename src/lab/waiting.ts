@@ -58,15 +58,24 @@ export async function waitFor<C extends Condition>(
       const result = await check(isLastCheck);
       if ('value' in result) return result.value as Met<C>;
       if (isLastCheck) {
-        const openTransactionsText = await explainBlockingTransactions(source, watcher).catch(() => '');
+        const openTransactionsText = await explainBlockingTransactions(source, watcher).catch(
+          () => '',
+        );
         const timeoutMessage = `waited ${timeoutMs} ms for ${watcher.description}; ${result.actualState}`;
         const lines = [
           await describeResetEffects(source.getBrokers()),
-          openTransactionsText === '' ? timeoutMessage : `${timeoutMessage}. ${openTransactionsText}`,
+          openTransactionsText === ''
+            ? timeoutMessage
+            : `${timeoutMessage}. ${openTransactionsText}`,
         ];
-        throw new Refusal('timeout', escapeMultilineText(lines.filter((line) => line !== '').join('\n')), undefined, {
-          sawNothing: result.sawNothing,
-        });
+        throw new Refusal(
+          'timeout',
+          escapeMultilineText(lines.filter((line) => line !== '').join('\n')),
+          undefined,
+          {
+            sawNothing: result.sawNothing,
+          },
+        );
       }
       await withTimeoutFallback(
         source.clock,
@@ -84,22 +93,35 @@ export async function waitFor<C extends Condition>(
 }
 
 /** Names the open transactions in the topics on which the condition depends. */
-async function explainBlockingTransactions(source: InspectionSource, watcher: ConditionWatcher): Promise<string> {
+async function explainBlockingTransactions(
+  source: InspectionSource,
+  watcher: ConditionWatcher,
+): Promise<string> {
   const names = (await source.listTopicNames()).filter(
     (name) => !INTERNAL_TOPICS.has(name) && watcher.dependsOn?.(name) === true,
   );
   const findBlockedPartitions = async (topic: string) =>
     ((await source.getTopic(topic))?.partitions ?? [])
-      .map(({ index, log }) => ({ topic, partition: index, stableOffset: log.lastStableOffset, endOffset: log.highWatermark }))
+      .map(({ index, log }) => ({
+        topic,
+        partition: index,
+        stableOffset: log.lastStableOffset,
+        endOffset: log.highWatermark,
+      }))
       .filter(({ stableOffset, endOffset }) => stableOffset < endOffset);
   return buildExplanation(
-    await explainOpenTransactions((await Promise.all(names.map(findBlockedPartitions))).flat(), source.kafka),
+    await explainOpenTransactions(
+      (await Promise.all(names.map(findBlockedPartitions))).flat(),
+      source.kafka,
+    ),
   ).text;
 }
 
 async function describeResetEffects(brokers: readonly RunningBroker[]): Promise<string> {
   const results = await Promise.allSettled(brokers.map((broker) => explainReset(broker)));
-  return mergeResetExplanations(results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))).text;
+  return mergeResetExplanations(
+    results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : [])),
+  ).text;
 }
 
 function createConditionWatcher(
@@ -109,8 +131,12 @@ function createConditionWatcher(
 ): ConditionWatcher {
   if (typeof condition === 'function') return createFunctionWatcher(condition);
   if (typeof condition !== 'object' || condition === null) throw createUnknownConditionError();
-  if ('messages' in condition && typeof condition.topic === 'string') return createMessagesWatcher(source, condition);
-  if ('group' in condition && typeof condition.group === 'string') return createGroupWatcher(source, condition);
+  if ('messages' in condition && typeof condition.topic === 'string') {
+    return createMessagesWatcher(source, condition);
+  }
+  if ('group' in condition && typeof condition.group === 'string') {
+    return createGroupWatcher(source, condition);
+  }
   if (!('request' in condition) && !('fault' in condition)) throw createUnknownConditionError();
   source.assertEventSupported?.('request' in condition ? 'request' : 'fault');
   return 'request' in condition
@@ -131,7 +157,9 @@ function createFunctionWatcher(condition: () => unknown): ConditionWatcher {
     check: async () => {
       try {
         const result = await condition();
-        return result ? { value: result } : { actualState: `it returned ${result === '' ? '""' : String(result)}` };
+        return result
+          ? { value: result }
+          : { actualState: `it returned ${result === '' ? '""' : String(result)}` };
       } catch (error) {
         if (isError(error) && error.name === 'NeedsBlumfeld') throw error;
         return { actualState: `it threw: ${getErrorMessage(error)}` };

@@ -1,7 +1,13 @@
-/** Turns the options `tls` and `users` (`--tls auto`, `--user`) into settings. Loaded only if one of them is set. */
+/**
+ * Turns the options `tls` and `users` (`--tls auto`, `--user`) into settings. Loaded only if one of
+ * them is set.
+ */
 import { splitCommaList } from '../config/list.ts';
 import { buildSecurityOverrides } from '../security/auto/secured-settings.ts';
-import { type StoredCertificates, loadOrCreateCertificates } from '../security/auto/stored-certificates.ts';
+import {
+  type StoredCertificates,
+  loadOrCreateCertificates,
+} from '../security/auto/stored-certificates.ts';
 import type { Files } from '../world/files.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { listLocalHosts } from '../world/node-addresses.ts';
@@ -20,13 +26,24 @@ const LISTENER_HOST_PATTERN = /^[^:]*:\/\/(.*):-?\d+$/;
 
 /** Returns the settings and certificates for the options. Throws SettingsError. */
 export async function createAutoSecurity(
-  { tls, users = {}, published: publishedAddress }: Pick<BrokerSources, 'tls' | 'users' | 'published'>,
+  {
+    tls,
+    users = {},
+    published: publishedAddress,
+  }: Pick<BrokerSources, 'tls' | 'users' | 'published'>,
   sources: readonly SettingsSource[],
   files: Files,
 ): Promise<AutoSecurity> {
-  const explicitSettings = new Map([['listeners', DEFAULT_LISTENERS], ...sources.flatMap(({ values }) => [...values])]);
-  const addresses = ['listeners', 'advertised.listeners'].flatMap((name) => splitCommaList(explicitSettings.get(name) ?? ''));
-  const listenerHosts = addresses.map((address) => LISTENER_HOST_PATTERN.exec(address)?.[1]?.replace(/^\[(.*)\]$/, '$1') ?? '');
+  const explicitSettings = new Map([
+    ['listeners', DEFAULT_LISTENERS],
+    ...sources.flatMap(({ values }) => [...values]),
+  ]);
+  const addresses = ['listeners', 'advertised.listeners'].flatMap((name) =>
+    splitCommaList(explicitSettings.get(name) ?? ''),
+  );
+  const listenerHosts = addresses.map(
+    (address) => LISTENER_HOST_PATTERN.exec(address)?.[1]?.replace(/^\[(.*)\]$/, '$1') ?? '',
+  );
   const hosts = new Set([
     ...listLocalHosts(listenerHosts.some(isWildcard)),
     ...listenerHosts.filter((host) => !isWildcard(host)),
@@ -35,15 +52,22 @@ export async function createAutoSecurity(
   // Clients check certificates by the machine's clock, even if the broker has a virtual one.
   const now = new NodeClock().now();
   const certificates =
-    tls === undefined ? undefined : await loadOrCreateCertificates(files, getFirstDataDirectory(sources), [...hosts], now);
-  const values = buildSecurityOverrides(explicitSettings, { certificates, users: new Map(Object.entries(users)) });
+    tls === undefined
+      ? undefined
+      : await loadOrCreateCertificates(files, getFirstDataDirectory(sources), [...hosts], now);
+  const values = buildSecurityOverrides(explicitSettings, {
+    certificates,
+    users: new Map(Object.entries(users)),
+  });
   return { source: { origin: tls === undefined ? '--user' : '--tls auto', values }, certificates };
 }
 
 /** Returns the first data directory, which stores the certificates. */
 function getFirstDataDirectory(sources: readonly SettingsSource[]): string {
   const effectiveSource =
-    sources.findLast(({ values }) => values.has('log.dirs')) ?? sources.findLast(({ values }) => values.has('log.dir'));
-  const text = effectiveSource?.values.get('log.dirs') ?? effectiveSource?.values.get('log.dir') ?? '';
+    sources.findLast(({ values }) => values.has('log.dirs')) ??
+    sources.findLast(({ values }) => values.has('log.dir'));
+  const text =
+    effectiveSource?.values.get('log.dirs') ?? effectiveSource?.values.get('log.dir') ?? '';
   return effectiveSource?.isOnePath === true ? text : (splitCommaList(text)[0] ?? '');
 }

@@ -1,4 +1,7 @@
-/** Starts, restarts, forks and stops one node in this process, with its HTTP servers. Programs get it as a `Broker`. */
+/**
+ * Starts, restarts, forks and stops one node in this process, with its HTTP servers. Programs get
+ * it as a `Broker`.
+ */
 import { basename } from 'node:path';
 import type { BrokerServices } from '../api/context.ts';
 import { collectConfigAndAccessRecords } from '../machine/metadata/image-records.ts';
@@ -12,14 +15,22 @@ import type { StoredCertificates } from '../security/auto/stored-certificates.ts
 import { NodeClock } from '../world/node-clock.ts';
 import { StorageFailure } from '../world/files.ts';
 import { createNodeEventLoopMeter } from '../world/node-turn-meter.ts';
-import { isTemporaryPath, removeTemporaryDirectory, reserveTemporaryPath } from '../world/node-temporary.ts';
+import {
+  isTemporaryPath,
+  removeTemporaryDirectory,
+  reserveTemporaryPath,
+} from '../world/node-temporary.ts';
 import { startDelay } from '../world/pause.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 import type { ProcessMetricsCollector } from '../world/vitals.ts';
 import type { World } from '../world/world.ts';
 import { composeBroker, type RunningBroker } from '../broker/composition.ts';
 import { isVirtualClockOption } from './laboratory/clock-option.ts';
-import { createInProcessActors, readControlAccessSettings, openControlServer } from './laboratory/control.ts';
+import {
+  createInProcessActors,
+  readControlAccessSettings,
+  openControlServer,
+} from './laboratory/control.ts';
 import type { ControlConfig, ControlServer } from './laboratory/control-config.ts';
 import type { ForkOptions } from './laboratory/fork.ts';
 import type { BrokerSources } from './options.ts';
@@ -67,18 +78,26 @@ async function closeHttpServers({ control, registry }: HttpServers): Promise<voi
 }
 
 /** The topics that exist after a reset. */
-function listInitialTopics({ topics, topicsOfCluster = [], imitation }: BrokerSources): BrokerSources['topics'] {
+function listInitialTopics({
+  topics,
+  topicsOfCluster = [],
+  imitation,
+}: BrokerSources): BrokerSources['topics'] {
   const configuredTopics = [...withOneReplica(topics), ...topicsOfCluster];
   return imitation?.mergeTopics(configuredTopics) ?? configuredTopics;
 }
 
 /** How clients reach a broker. `Broker` describes the members. */
 type BrokerAddresses = { readonly bootstrapServers: string } & {
-  readonly [Name in 'ca' | 'caFile' | 'controlUrl' | 'controlToken' | 'schemaRegistryUrl']: string | undefined;
+  readonly [Name in 'ca' | 'caFile' | 'controlUrl' | 'controlToken' | 'schemaRegistryUrl']:
+    | string
+    | undefined;
 };
 
 /** A node, or the stand-in for another Kafka. */
-export interface BrokerTarget extends TestTarget, Pick<BrokerNode, 'addresses' | 'ids' | 'isRunning'> {
+export interface BrokerTarget
+  extends TestTarget,
+    Pick<BrokerNode, 'addresses' | 'ids' | 'isRunning'> {
   requireInProcess(feature: string, requiredCapability?: string): BrokerNode;
 }
 
@@ -123,12 +142,15 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     this.#world = world;
     this.#options = options;
     this.#initialAdminRecords =
-      runningBroker.profileState?.initialAdminRecords ?? collectConfigAndAccessRecords(runningBroker.services.image);
+      runningBroker.profileState?.initialAdminRecords ??
+      collectConfigAndAccessRecords(runningBroker.services.image);
     this.#initialMetadataOffset = runningBroker.services.controller.appliedOffset;
     this.#removeData = removeData;
     this.dataDirs = runningBroker.services.logDirectories.map(({ path }) => path);
     this.addresses = {
-      bootstrapServers: runningBroker.listeners.map(({ host, port }) => `${formatConnectableHost(host)}:${port}`).join(','),
+      bootstrapServers: runningBroker.listeners
+        .map(({ host, port }) => `${formatConnectableHost(host)}:${port}`)
+        .join(','),
       ca: certificates?.ca,
       caFile: certificates?.caFile,
       controlUrl: servers.control?.url,
@@ -144,7 +166,9 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     const ephemeralDir = createEphemeralPath(options, world);
     const removeData = async (): Promise<void> => {
       if (ephemeralDir === undefined) return;
-      for (const path of [ephemeralDir, `${ephemeralDir}${SNAPSHOTS_SUFFIX}`]) await removeTemporaryDirectory(world.files, path);
+      for (const path of [ephemeralDir, `${ephemeralDir}${SNAPSHOTS_SUFFIX}`]) {
+        await removeTemporaryDirectory(world.files, path);
+      }
     };
     const servers: { -readonly [K in keyof HttpServers]: HttpServers[K] } = {};
     let broker: BrokerNode | undefined;
@@ -154,46 +178,76 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       const olderRelease =
         options.like === undefined
           ? undefined
-          : (imitation?.release ?? (await import('../api/older/release.ts')).parseOlderRelease(options.like));
-      const defaults = olderRelease && { origin: olderRelease.name, values: olderRelease.defaults, isImplied: true };
+          : (imitation?.release ??
+            (await import('../api/older/release.ts')).parseOlderRelease(options.like));
+      const defaults = olderRelease && {
+        origin: olderRelease.name,
+        values: olderRelease.defaults,
+        isImplied: true,
+      };
       const worstCase = options.worstCase
-        ? (await import('./laboratory/worst-case.ts')).createWorstCaseSetup(options, world.clock, olderRelease)
+        ? (await import('./laboratory/worst-case.ts')).createWorstCaseSetup(
+            options,
+            world.clock,
+            olderRelease,
+          )
         : undefined;
-      const impliedSources = [defaults, imitation?.getSettingsNotOverridden(options.sources), worstCase?.defaults].filter(
-        (source) => source !== undefined,
-      );
-      const sources = [...impliedSources, ...options.sources, buildOptionOverrides(options, ephemeralDir, world.files)];
+      const impliedSources = [
+        defaults,
+        imitation?.getSettingsNotOverridden(options.sources),
+        worstCase?.defaults,
+      ].filter((source) => source !== undefined);
+      const sources = [
+        ...impliedSources,
+        ...options.sources,
+        buildOptionOverrides(options, ephemeralDir, world.files),
+      ];
       const autoSecurity = await loadAutoSecurity(options, sources, world.files);
       const buildSettings = (extraSources: readonly SettingsSource[]): Settings =>
         Object.assign(
-          new Settings([...sources, ...(autoSecurity === undefined ? [] : [autoSecurity.source]), ...extraSources], {
-            likeProduction: options.likeProduction === true,
-            like: options.like,
-          }),
+          new Settings(
+            [
+              ...sources,
+              ...(autoSecurity === undefined ? [] : [autoSecurity.source]),
+              ...extraSources,
+            ],
+            {
+              likeProduction: options.likeProduction === true,
+              like: options.like,
+            },
+          ),
           { imitatedBrokers: imitation?.brokers },
         );
       const settings = buildSettings([]);
       const log = loggers.getLogger('kafka.server.BrokerServer');
       for (const warning of settings.warnings) log.warn(warning);
-      if (settings.whyAlone !== undefined)
+      if (settings.whyAlone !== undefined) {
         log.warn(
           `${settings.whyAlone}. ${(await import('../broker/settings/joining-advice.ts')).formatClusterSetupAdvice(settings, sources)}`,
         );
-      const formatOptions = await options.formatting?.(settings, (message) => log.warn(message), olderRelease?.initialFeatures);
+      }
+      const formatOptions = await options.formatting?.(
+        settings,
+        (message) => log.warn(message),
+        olderRelease?.initialFeatures,
+      );
       let onRunning: (runningBroker: RunningBroker) => void = () => undefined;
       const startPromise = new Promise<RunningBroker>((resolve, reject) => {
         onRunning = resolve;
         onFailure = reject;
       });
       startPromise.catch(() => undefined);
-      if (options.schemaRegistry !== undefined)
+      if (options.schemaRegistry !== undefined) {
         servers.registry = await openEmbeddedRegistry(options.schemaRegistry, {
           settings,
-          hostReady: startPromise.then((runningBroker) => () => broker?.runningBroker ?? runningBroker),
+          hostReady: startPromise.then(
+            (runningBroker) => () => broker?.runningBroker ?? runningBroker,
+          ),
           threads: world.threads,
           log,
         });
-      if (options.control !== undefined)
+      }
+      if (options.control !== undefined) {
         servers.control = await openControlServer(options.control, {
           log,
           random: world.random,
@@ -201,12 +255,19 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           getEmbeddedRegistryClient: async () => servers.registry?.createClient(),
           getActors: () =>
             createInProcessActors(
-              new Map([[settings.int('node.id'), () => (broker?.isRunning ? broker.laboratory : undefined)]]),
+              new Map([
+                [
+                  settings.int('node.id'),
+                  () => (broker?.isRunning ? broker.laboratory : undefined),
+                ],
+              ]),
               () => waitReason,
             ),
           getAccessSettings: () => readControlAccessSettings(settings),
         });
-      // The log has the reason, and the program gets a failure of the shutdown from its own call of `stop`.
+      }
+      // The log has the reason, and the program gets a failure of the shutdown from its own call of
+      // `stop`.
       const stopOnFatalError = (reason: Error): void => {
         if (!(reason instanceof StorageFailure)) broker?.stop().catch(() => undefined);
       };
@@ -272,7 +333,9 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
 
   /** The laboratory, once the broker shows all that its clients have been told is done. */
   async settle(topic?: string): Promise<Laboratory> {
-    if (this.#stopPromise !== undefined) throw new Error('the broker has been stopped; start another one');
+    if (this.#stopPromise !== undefined) {
+      throw new Error('the broker has been stopped; start another one');
+    }
     const laboratory = await this.laboratory;
     emitBlumfeldWarning(await laboratory.settle(topic));
     return laboratory;
@@ -304,7 +367,12 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
 
   async *followRequests(filter?: RequestFilter): AsyncGenerator<RecordedRequest> {
     const recorder = await (await this.laboratory).requests();
-    for await (const { requests } of recorder.follow(filter, (await this.laboratory).shutdownSignal)) yield* requests;
+    for await (const { requests } of recorder.follow(
+      filter,
+      (await this.laboratory).shutdownSignal,
+    )) {
+      yield* requests;
+    }
   }
 
   async reset(): Promise<void> {
@@ -320,7 +388,10 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   async report(options?: ReportOptions) {
-    return (await import('../lab/report.ts')).buildBrokersReport(this.isRunning ? [this.laboratory] : [], options);
+    return (await import('../lab/report.ts')).buildBrokersReport(
+      this.isRunning ? [this.laboratory] : [],
+      options,
+    );
   }
 
   get faults(): Faults {
@@ -339,7 +410,9 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   async #openLaboratory(): Promise<Laboratory> {
     const { Laboratory: LaboratoryClass } = await import('../lab/laboratory.ts');
     // Snapshots are deleted with the data, even if the process exits without stopping the broker.
-    for (const path of this.dataDirs) if (isTemporaryPath(path)) reserveTemporaryPath(`${basename(path)}${SNAPSHOTS_SUFFIX}`);
+    for (const path of this.dataDirs) {
+      if (isTemporaryPath(path)) reserveTemporaryPath(`${basename(path)}${SNAPSHOTS_SUFFIX}`);
+    }
     let examiner: Promise<ProcessMetricsCollector> | undefined;
     const laboratory = new LaboratoryClass({
       getRunningBroker: () => this.runningBroker,
@@ -353,15 +426,22 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       startupAdminRecords: this.#initialAdminRecords,
       startupMetadataOffset: this.#initialMetadataOffset,
       fork: async () => {
-        const fork = await this.fork({}, { ...this.#options.control, port: 0, token: this.addresses.controlToken });
+        const fork = await this.fork(
+          {},
+          { ...this.#options.control, port: 0, token: this.addresses.controlToken },
+        );
         return { ...fork.addresses, stop: () => fork.stop() };
       },
       restart: (options) => this.restart(options),
       listUnchangedTopics:
-        this.runningBroker.profileState && (() => this.runningBroker.profileState?.listUnchangedTopics() ?? []),
+        this.runningBroker.profileState &&
+        (() => this.runningBroker.profileState?.listUnchangedTopics() ?? []),
       writeSchemas: this.#options.imitation?.schemas?.write,
       createTopics: (extraTopics) =>
-        createTopics(this.runningBroker.services.controller, [...listInitialTopics(this.#options), ...extraTopics]),
+        createTopics(this.runningBroker.services.controller, [
+          ...listInitialTopics(this.#options),
+          ...extraTopics,
+        ]),
     });
     laboratory.onReset(() => this.#time?.reset());
     laboratory.onReset(() => this.#servers.registry?.registerSchemas());
@@ -370,15 +450,20 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   async fork(options: ForkOptions, control?: ControlConfig): Promise<BrokerNode> {
-    if (this.runningBroker.services.controller.forward !== undefined)
+    if (this.runningBroker.services.controller.forward !== undefined) {
       throw new SettingsError(
         'a single broker of a cluster cannot be forked, since its fork would be the same node; fork the whole cluster',
       );
+    }
     const { buildForkSources } = await import('./laboratory/fork.ts');
     const sources = buildForkSources(this.#options, this.#world.clock, options);
-    const forkedNode = await BrokerNode.start(control === undefined ? sources : { ...sources, control });
+    const forkedNode = await BrokerNode.start(
+      control === undefined ? sources : { ...sources, control },
+    );
     try {
-      await (await (await this.settle()).snapshotStore).fork(await (await forkedNode.laboratory).snapshotStore);
+      await (await (await this.settle()).snapshotStore).fork(
+        await (await forkedNode.laboratory).snapshotStore,
+      );
       return forkedNode;
     } catch (error) {
       await forkedNode.stop();
@@ -387,7 +472,8 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   get time(): VirtualClock {
-    this.#time ??= this.#options.time ?? createTestClock(this.#world.clock, () => [this.runningBroker]);
+    this.#time ??=
+      this.#options.time ?? createTestClock(this.#world.clock, () => [this.runningBroker]);
     return this.#time;
   }
 
@@ -400,13 +486,20 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   restart(options: RestartOptions = {}): Promise<void> {
-    if (this.#stopPromise !== undefined) return Promise.reject(new Error('the broker has been stopped; start another one'));
-    this.#restartPromise ??= this.#stopAndStart(options).finally(() => (this.#restartPromise = undefined));
+    if (this.#stopPromise !== undefined) {
+      return Promise.reject(new Error('the broker has been stopped; start another one'));
+    }
+    this.#restartPromise ??= this.#stopAndStart(options).finally(
+      () => (this.#restartPromise = undefined),
+    );
     return this.#restartPromise;
   }
 
   async #stopAndStart({ pauseMs = 0 }: RestartOptions): Promise<void> {
-    const [laboratory, { pinListenerPorts }] = await Promise.all([this.laboratory, import('./laboratory/same-ports.ts')]);
+    const [laboratory, { pinListenerPorts }] = await Promise.all([
+      this.laboratory,
+      import('./laboratory/same-ports.ts'),
+    ]);
     const previousBroker = this.runningBroker;
     if (!this.#isDown) await this.#stopRunning();
     if (this.#stopPromise !== undefined) return;
@@ -415,7 +508,9 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     this.#endPause = restartPause.end;
     await restartPause.promise;
     if (this.#stopPromise !== undefined) return;
-    this.runningBroker = await this.#assembleBroker([pinListenerPorts(this.settings, previousBroker.listeners)]);
+    this.runningBroker = await this.#assembleBroker([
+      pinListenerPorts(this.settings, previousBroker.listeners),
+    ]);
     for (const [faults, detachFaults] of this.#detachByFaults) {
       detachFaults();
       this.#detachByFaults.set(faults, faults.holdIn(this.runningBroker));

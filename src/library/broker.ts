@@ -1,5 +1,6 @@
 /**
- * A whole broker in this process, for tests and programs. Several brokers can run side by side and share no state.
+ * A whole broker in this process, for tests and programs. Several brokers can run side by side and
+ * share no state.
  *
  *     await using broker = await Broker.start({ port: 0, topics: { orders: 3 } });
  *     new Kafka({ brokers: [broker.bootstrapServers] });
@@ -31,11 +32,17 @@ export class Broker extends TestKafka {
   readonly ca: string | undefined;
   /** Path of the file that contains `ca`. */
   readonly caFile: string | undefined;
-  /** URL of the control interface, such as `http://localhost:9080`; undefined if the interface is disabled. */
+  /**
+   * URL of the control interface, such as `http://localhost:9080`; undefined if the interface is
+   * disabled.
+   */
   readonly controlUrl: string | undefined;
   /** Bearer token that the control interface requires for changes. */
   readonly controlToken: string | undefined;
-  /** URL of the broker's own schema registry, such as `http://localhost:8081`; undefined if there is none. */
+  /**
+   * URL of the broker's own schema registry, such as `http://localhost:8081`; undefined if there is
+   * none.
+   */
   readonly schemaRegistryUrl: string | undefined;
   readonly #target: BrokerTarget;
 
@@ -47,19 +54,29 @@ export class Broker extends TestKafka {
   }
 
   /**
-   * Resolves when the broker serves requests. Rejects with SettingsError, or with the error of the disk or the network. If the
-   * variable BLUMFELD_KAFKA names a running Kafka for tests, the result uses that one instead.
+   * Resolves when the broker serves requests. Rejects with SettingsError, or with the error of the
+   * disk or the network. If the variable BLUMFELD_KAFKA names a running Kafka for tests, the result
+   * uses that one instead.
    */
   static async start(options: BrokerOptions = {}): Promise<Broker> {
     const externalKafkaAddress = process.env['BLUMFELD_KAFKA']?.trim() ?? '';
     const { parseBrokerOptions } = await import('./options.ts');
     const parsedOptions = parseBrokerOptions(options);
-    const sources = resolveConfigProviders(parsedOptions.sources, process.env, parsedOptions.world?.files ?? new NodeFiles());
+    const sources = resolveConfigProviders(
+      parsedOptions.sources,
+      process.env,
+      parsedOptions.world?.files ?? new NodeFiles(),
+    );
     const defaultRegistryConfig = options.schemaRegistry === false ? undefined : { port: 0 };
-    if (externalKafkaAddress === '')
-      return Broker.startFrom(await withProfile({ ...parsedOptions, sources }, defaultRegistryConfig));
+    if (externalKafkaAddress === '') {
+      return Broker.startFrom(
+        await withProfile({ ...parsedOptions, sources }, defaultRegistryConfig),
+      );
+    }
     const { createExternalKafkaTarget } = await import('./other-kafka/stand-in.ts');
-    return new Broker(await createExternalKafkaTarget(externalKafkaAddress, { ...parsedOptions, sources }));
+    return new Broker(
+      await createExternalKafkaTarget(externalKafkaAddress, { ...parsedOptions, sources }),
+    );
   }
 
   static async startFrom(options: BrokerSources): Promise<Broker> {
@@ -89,22 +106,30 @@ export class Broker extends TestKafka {
 
   /** Yields each client request when it is answered. Ends when the broker stops. */
   followRequests(filter?: RequestFilter): AsyncGenerator<RecordedRequest> {
-    return this.#target.requireInProcess('followRequests()', 'recorded requests').followRequests(filter);
+    return this.#target
+      .requireInProcess('followRequests()', 'recorded requests')
+      .followRequests(filter);
   }
 
-  /** Applies faults that several brokers share to this broker as well, until the returned function is called. */
+  /**
+   * Applies faults that several brokers share to this broker as well, until the returned function
+   * is called.
+   */
   hold(faults: Faults): () => void {
     return this.#target.requireInProcess('a fault', 'faults').attachFaults(faults);
   }
 
-  /** Starts another broker with a copy of this broker's data, on another port and in another directory. */
+  /**
+   * Starts another broker with a copy of this broker's data, on another port and in another
+   * directory.
+   */
   async fork(options: ForkOptions = {}): Promise<Broker> {
     return new Broker(await this.#target.requireInProcess('fork()').fork(options));
   }
 
   /**
-   * Stops the broker cleanly, and starts it again on the same ports, with its data. Clients cannot connect in the meantime, at
-   * least for `pauseMs`. Faults and recorded requests remain.
+   * Stops the broker cleanly, and starts it again on the same ports, with its data. Clients cannot
+   * connect in the meantime, at least for `pauseMs`. Faults and recorded requests remain.
    */
   async restart(options?: RestartOptions): Promise<void> {
     await this.#target.requireInProcess('restart()').restart(options);
@@ -130,7 +155,10 @@ export class Broker extends TestKafka {
     return this.timed;
   }
 
-  /** @internal A client for the broker's own schema registry, which needs neither a password nor a certificate. */
+  /**
+   * @internal A client for the broker's own schema registry, which needs neither a password nor a
+   * certificate.
+   */
   ownRegistry(): Promise<SchemaRegistry | undefined> {
     return this.#target.requireInProcess('ownRegistry()').getEmbeddedRegistryClient();
   }

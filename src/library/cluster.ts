@@ -1,6 +1,6 @@
 /**
- * A cluster in this process: controllers, and brokers that replicate. It lets tests check how an application handles a failed
- * node.
+ * A cluster in this process: controllers, and brokers that replicate. It lets tests check how an
+ * application handles a failed node.
  *
  *     await using cluster = await Cluster.start({ brokers: 3, topics: { orders: { partitions: 6, replicas: 3 } } });
  *     await cluster.brokers[1].kill();
@@ -30,7 +30,10 @@ export interface PartitionState {
 export class Cluster extends TestKafka {
   /** Ids are 1, 2, 3 and so on. */
   readonly brokers: readonly ClusterBroker[];
-  /** Ids are 100, 101, 102 and so on. Unless a majority of them runs, no leader is elected and no topic is created. */
+  /**
+   * Ids are 100, 101, 102 and so on. Unless a majority of them runs, no leader is elected and no
+   * topic is created.
+   */
   readonly controllers: readonly ClusterBroker[];
   /** The first of `controllers`, whether it is the active one or not. */
   readonly controller: ClusterBroker;
@@ -44,10 +47,14 @@ export class Cluster extends TestKafka {
     this.controller = runningCluster.components.controllers[0] as ClusterBroker;
   }
 
-  /** Resolves when the cluster serves requests. Rejects with SettingsError, or with the error of the disk or the network. */
+  /**
+   * Resolves when the cluster serves requests. Rejects with SettingsError, or with the error of the
+   * disk or the network.
+   */
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
-    if (process.env['BLUMFELD_KAFKA']?.trim())
+    if (process.env['BLUMFELD_KAFKA']?.trim()) {
       throw new (await import('../other-kafka/needs-blumfeld.ts')).NeedsBlumfeld('a cluster');
+    }
     // A single broker does not need this code.
     const { startCluster } = await import('./cluster/cluster-start.ts');
     return new Cluster(await startCluster(options));
@@ -62,7 +69,10 @@ export class Cluster extends TestKafka {
     return this.#runningCluster.services.clusterId;
   }
 
-  /** With `tls: 'auto'`: the certificate that clients have to trust, as PEM text. All brokers share it. */
+  /**
+   * With `tls: 'auto'`: the certificate that clients have to trust, as PEM text. All brokers share
+   * it.
+   */
   get ca(): string | undefined {
     return this.#runningCluster.components.certificates?.ca;
   }
@@ -72,7 +82,10 @@ export class Cluster extends TestKafka {
     return this.#runningCluster.components.certificates?.caFile;
   }
 
-  /** URL of the control interface of all brokers, such as `http://localhost:9080`; undefined if the interface is disabled. */
+  /**
+   * URL of the control interface of all brokers, such as `http://localhost:9080`; undefined if the
+   * interface is disabled.
+   */
   get controlUrl(): string | undefined {
     return this.#runningCluster.control?.url;
   }
@@ -91,17 +104,29 @@ export class Cluster extends TestKafka {
   partition(topic: string, partition: number): PartitionState {
     checkArguments('partition', topic, partition);
     const partitionImage = this.#runningCluster.services.image.partition(topic, partition);
-    if (partitionImage === undefined) throw new Error(`there is no partition ${formatPartitionName(topic, partition)}`);
+    if (partitionImage === undefined) {
+      throw new Error(`there is no partition ${formatPartitionName(topic, partition)}`);
+    }
     const { leader, replicas, isr } = partitionImage;
-    return { leader: leader === NO_LEADER ? undefined : leader, replicas: [...replicas], isr: [...isr] };
+    return {
+      leader: leader === NO_LEADER ? undefined : leader,
+      replicas: [...replicas],
+      isr: [...isr],
+    };
   }
 
-  /** The leader of the controllers. Waits for an election that is in progress. Rejects if no majority of them runs. */
+  /**
+   * The leader of the controllers. Waits for an election that is in progress. Rejects if no
+   * majority of them runs.
+   */
   async activeController(): Promise<ClusterBroker> {
     return this.#runningCluster.getNode((await this.#runningCluster.activeController()).nodeId);
   }
 
-  /** Puts the replica first in the assignment and elects it. Resolves when the metadata of all running brokers has the change. */
+  /**
+   * Puts the replica first in the assignment and elects it. Resolves when the metadata of all
+   * running brokers has the change.
+   */
   async moveLeader(topic: string, partition: number, brokerId: number): Promise<void> {
     checkArguments('moveLeader', topic, partition, brokerId);
     await this.#runningCluster.target.settle(topic);
@@ -109,15 +134,18 @@ export class Cluster extends TestKafka {
   }
 
   /**
-   * Makes the broker the coordinator of a group or a transactional id: `{ group: 'billing' }` or `{ transactionalId: 'payments'
-   * }`. Resolves like `moveLeader`.
+   * Makes the broker the coordinator of a group or a transactional id: `{ group: 'billing' }` or
+   * `{ transactionalId: 'payments' }`. Resolves like `moveLeader`.
    */
   async moveCoordinator(coordinatorKey: Coordinated, brokerId: number): Promise<void> {
     checkArguments('moveCoordinator', coordinatorKey, brokerId);
     return this.#runningCluster.moveCoordinator(coordinatorKey, brokerId);
   }
 
-  /** Starts another cluster with a copy of this cluster's data, on other ports and in another directory. */
+  /**
+   * Starts another cluster with a copy of this cluster's data, on other ports and in another
+   * directory.
+   */
   async fork(options: ClusterForkOptions = {}): Promise<Cluster> {
     await this.#runningCluster.target.settle();
     return new Cluster(await this.#runningCluster.fork(options));

@@ -1,25 +1,36 @@
-/** Resolves the option `like`, which names a release or the file of a profile. Only a file loads the code for profiles. */
+/**
+ * Resolves the option `like`, which names a release or the file of a profile. Only a file loads the
+ * code for profiles.
+ */
 import type { BrokerSources } from './options.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
 import { isVirtualClockOption } from './laboratory/clock-option.ts';
 
 const RELEASE_PATTERN = /^\s*(?:kafka:|v?\d+(?:\.\d+)*(?:-[a-z]+)?\s*$)/i;
 
-export const isProfilePath = (like: string | undefined): like is string => like !== undefined && !RELEASE_PATTERN.test(like);
+export const isProfilePath = (like: string | undefined): like is string =>
+  like !== undefined && !RELEASE_PATTERN.test(like);
 
 /**
- * Reads the profile, if there is one. In the result, `like` is its release, so forks and restarts do not read the file again.
- * `registry` serves the profile's schemas, unless the options have a registry. Rejects with SettingsError.
+ * Reads the profile, if there is one. In the result, `like` is its release, so forks and restarts
+ * do not read the file again. `registry` serves the profile's schemas, unless the options have a
+ * registry. Rejects with SettingsError.
  */
 export async function withProfile<
-  Options extends Pick<BrokerSources, 'like' | 'imitation' | 'schemaRegistry' | 'clock' | 'worstCase'>,
+  Options extends Pick<
+    BrokerSources,
+    'like' | 'imitation' | 'schemaRegistry' | 'clock' | 'worstCase'
+  >,
 >(options: Options, registry?: OwnRegistryConfig): Promise<Options> {
   if (!isProfilePath(options.like)) return options;
   // With a virtual clock, a new group would wait forever. The worst case has its own delay.
   const keepsInitialRebalanceDelay = !isVirtualClockOption(options.clock) && !options.worstCase;
-  const loadedProfile = await (await import('../broker/like/imitation.ts')).loadProfile(options.like, {
-    keepsInitialRebalanceDelay,
-  });
+  const loadedProfile = await (await import('../broker/like/imitation.ts')).loadProfile(
+    options.like,
+    {
+      keepsInitialRebalanceDelay,
+    },
+  );
   const { release, profile } = loadedProfile;
   return {
     ...(profile.schemas && registry && { schemaRegistry: registry }),

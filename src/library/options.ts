@@ -1,6 +1,7 @@
 /**
- * Declares the options of `Broker.start`: `BrokerOptions` has their types and their rows of the manual, and `BROKER_OPTION_VALIDATORS` validates
- * them, since callers in JavaScript have no types. An option, setting or config with the value undefined counts as left out.
+ * Declares the options of `Broker.start`: `BrokerOptions` has their types and their rows of the
+ * manual, and `BROKER_OPTION_VALIDATORS` validates them, since callers in JavaScript have no types.
+ * An option, setting or config with the value undefined counts as left out.
  */
 import type { TransactionStepName } from '../host/transactions/transaction-steps.ts';
 import type { Faults } from '../lab/faults.ts';
@@ -21,8 +22,9 @@ import { SettingsError } from '../config/settings-error.ts';
 import type { LoadedProfile } from '../broker/like/imitation.ts';
 
 /**
- * A partition count, or the topic's options. Both counts default to the broker's settings `num.partitions` and
- * `default.replication.factor`. `replicas` is another name for `replicationFactor`.
+ * A partition count, or the topic's options. Both counts default to the broker's settings
+ * `num.partitions` and `default.replication.factor`. `replicas` is another name for
+ * `replicationFactor`.
  */
 export type TopicOptions =
   | number
@@ -40,74 +42,106 @@ export interface ControlOptions extends RegistryConfig {
 
 export interface BrokerOptions {
   /**
-   * Port of the first listener, on 127.0.0.1 unless `settings` specify another address. 0 selects a free port, and
-   * `broker.bootstrapServers` contains the address. Default: 9092, or the port in `listeners`.
+   * Port of the first listener, on 127.0.0.1 unless `settings` specify another address. 0 selects a
+   * free port, and `broker.bootstrapServers` contains the address. Default: 9092, or the port in
+   * `listeners`.
    */
   readonly port?: number | string;
   /**
-   * Topics to create before the broker is ready: `{ orders: 3 }` or `{ orders: { partitions: 3, configs: { 'cleanup.policy':
-   * 'compact' } } }`. Existing topics stay unchanged.
+   * Topics to create before the broker is ready: `{ orders: 3 }` or `{ orders: { partitions: 3,
+   * configs: { 'cleanup.policy': 'compact' } } }`. Existing topics stay unchanged.
    */
   readonly topics?: Readonly<Record<string, TopicOptions>>;
   /** The data directory. Default: a temporary directory, which is removed when the broker stops. */
   readonly dataDir?: string;
-  /** Apache Kafka's [broker settings](#settings-of-the-broker), such as `{ 'log.retention.ms': 1000 }`. */
+  /**
+   * Apache Kafka's [broker settings](#settings-of-the-broker), such as
+   * `{ 'log.retention.ms': 1000 }`.
+   */
   readonly settings?: Readonly<Record<string, string | number | boolean | undefined>>;
-  /** `'auto'` [encrypts connections](security.md) with a new certificate. Clients have to trust the CA in `broker.ca`. */
+  /**
+   * `'auto'` [encrypts connections](security.md) with a new certificate. Clients have to trust the
+   * CA in `broker.ca`.
+   */
   readonly tls?: 'auto';
-  /** Passwords by user name, such as `{ alice: 'secret' }`. Clients have to authenticate with PLAIN or SCRAM. */
+  /**
+   * Passwords by user name, such as `{ alice: 'secret' }`. Clients have to authenticate with PLAIN
+   * or SCRAM.
+   */
   readonly users?: Readonly<Record<string, string>>;
   /** `true` selects Apache Kafka's defaults instead of the defaults for development. */
   readonly likeProduction?: boolean;
   /**
-   * `true` takes each step as late as Apache Kafka may, so that races show every time. A number up to 10 multiplies the delays.
-   * Default: the variable `BLUMFELD_WORST_CASE`, else `false`.
+   * `true` takes each step as late as Apache Kafka may, so that races show every time. A number up
+   * to 10 multiplies the delays. Default: the variable `BLUMFELD_WORST_CASE`, else `false`.
    */
   readonly worstCase?: boolean | number;
-  /** The file of [a profile](profile.md), or [a release](older-releases.md) from `'kafka:0.11'` to `'kafka:4.4'`. */
+  /**
+   * The file of [a profile](profile.md), or [a release](older-releases.md) from `'kafka:0.11'` to
+   * `'kafka:4.4'`.
+   */
   readonly like?: string;
-  /** `'virtual'`: time advances only with `broker.time.advance`, from now or from `{ virtual: new Date('2030-01-01') }`. */
+  /**
+   * `'virtual'`: time advances only with `broker.time.advance`, from now or from
+   * `{ virtual: new Date('2030-01-01') }`.
+   */
   readonly clock?: ClockOption;
   /** `true` [records requests](testing.md#requests) from startup on, for `broker.requests()`. */
   readonly requests?: boolean;
   /**
-   * `true` opens [the control interface](console.md#the-control-interface) on a free port, and a number opens it on that port.
-   * `broker.controlUrl` and `broker.controlToken` contain its address and token. `{ schemaRegistry, schemaRegistryCa }` also sets
-   * [the schema registry](console.md#avro-protobuf-and-json-schema).
+   * `true` opens [the control interface](console.md#the-control-interface) on a free port, and a
+   * number opens it on that port. `broker.controlUrl` and `broker.controlToken` contain its address
+   * and token. `{ schemaRegistry, schemaRegistryCa }` also sets [the schema
+   * registry](console.md#avro-protobuf-and-json-schema).
    */
   readonly control?: boolean | number | string | ControlOptions;
   /**
-   * `true` opens [the broker's own schema registry](schema-registry.md) on a free port, and a number opens it on that port.
-   * `broker.schemaRegistryUrl` contains its address.
+   * `true` opens [the broker's own schema registry](schema-registry.md) on a free port, and a
+   * number opens it on that port. `broker.schemaRegistryUrl` contains its address.
    */
   readonly schemaRegistry?: boolean | number | string;
   /**
-   * Schemas to register before the broker is ready, and after each `reset`: [files](schema-registry.md#schemas-from-files) by
-   * subject, such as `{ 'orders-value': './order.avsc' }`. The broker then has its own schema registry.
+   * Schemas to register before the broker is ready, and after each `reset`:
+   * [files](schema-registry.md#schemas-from-files) by subject, such as
+   * `{ 'orders-value': './order.avsc' }`. The broker then has its own schema registry.
    */
   readonly schemas?: Readonly<Record<string, string>>;
   /**
-   * Replacements for the machine's files, network, clock or random numbers, for example to simulate a failing disk. If the
-   * replaced files throw an error, the broker handles it as a disk failure. The error's `code`, such as `ENOSPC`, is the reason.
+   * Replacements for the machine's files, network, clock or random numbers, for example to simulate
+   * a failing disk. If the replaced files throw an error, the broker handles it as a disk failure.
+   * The error's `code`, such as `ENOSPC`, is the reason.
    */
   readonly world?: Partial<GivenWorld>;
-  /** An object whose functions `error`, `warn`, `info` and `debug` receive the log lines. Default: standard error. */
+  /**
+   * An object whose functions `error`, `warn`, `info` and `debug` receive the log lines. Default:
+   * standard error.
+   */
   readonly log?: Logger;
-  /** The least severe level that is logged: `error`, `warn`, `info` or `debug`. Default: `warn`, or `debug` if `log` is given. */
+  /**
+   * The least severe level that is logged: `error`, `warn`, `info` or `debug`. Default: `warn`, or
+   * `debug` if `log` is given.
+   */
   readonly logLevel?: LogLevel;
   /** Cluster id for data directories that are not formatted yet. Default: random. */
   readonly clusterId?: string;
   /**
-   * Called when a storage failure, or a change of metadata that cannot be applied, leaves the broker unable to serve. The program
-   * should then stop the broker. Without this option, the broker stops by itself after such a change.
+   * Called when a storage failure, or a change of metadata that cannot be applied, leaves the
+   * broker unable to serve. The program should then stop the broker. Without this option, the
+   * broker stops by itself after such a change.
    */
   readonly onFatal?: (reason: Error) => void;
-  /** Called at each step of the transaction coordinator, for tests that stop a broker in the middle of a transaction. */
+  /**
+   * Called at each step of the transaction coordinator, for tests that stop a broker in the middle
+   * of a transaction.
+   */
   readonly onTransactionStep?: ((step: TransactionStepName) => void) | undefined;
 }
 
 export interface BrokerSources
-  extends Omit<BrokerOptions, 'port' | 'settings' | 'topics' | 'control' | 'schemaRegistry' | 'schemas'> {
+  extends Omit<
+    BrokerOptions,
+    'port' | 'settings' | 'topics' | 'control' | 'schemaRegistry' | 'schemas'
+  > {
   readonly port?: number;
   readonly sources: readonly SettingsSource[];
   /** Undefined: no control interface. */
@@ -129,13 +163,19 @@ export interface BrokerSources
   readonly topicsOfCluster?: readonly TopicToCreate[];
   /** @internal The profile that `like` has named. */
   readonly imitation?: LoadedProfile | undefined;
-  /** @internal For a node of a cluster that one program starts: the brokers that start with it; 0 if it restarts. */
+  /**
+   * @internal For a node of a cluster that one program starts: the brokers that start with it; 0 if
+   * it restarts.
+   */
   readonly brokersOfCluster?: number | undefined;
   /** For a node of a cluster: the faults injected in this node, which survive a restart. */
   readonly faults?: Faults;
   /** For a node of a cluster in this process: the clock of all nodes. */
   readonly time?: VirtualClock;
-  /** True if no other program shares the event loop. Only then does the broker warn of long turns and of a slow stop. */
+  /**
+   * True if no other program shares the event loop. Only then does the broker warn of long turns
+   * and of a slow stop.
+   */
   readonly ownsProcess?: boolean;
 }
 
@@ -153,26 +193,52 @@ export interface OptionValidator {
   readonly needsBlumfeld?: boolean;
 }
 
-const allowNull = (validator: OptionValidator): OptionValidator => ({ ...validator, isOptional: true });
-const markBlumfeldOnly = (validator: OptionValidator): OptionValidator => ({ ...validator, needsBlumfeld: true });
+const allowNull = (validator: OptionValidator): OptionValidator => ({
+  ...validator,
+  isOptional: true,
+});
+
+const markBlumfeldOnly = (validator: OptionValidator): OptionValidator => ({
+  ...validator,
+  needsBlumfeld: true,
+});
 
 const stringValidator: OptionValidator = {
   description: 'a non-empty string',
   isValid: (value) => typeof value === 'string' && value !== '',
 };
-const booleanValidator: OptionValidator = { description: 'true or false', isValid: (value) => typeof value === 'boolean' };
+
+const booleanValidator: OptionValidator = {
+  description: 'true or false',
+  isValid: (value) => typeof value === 'boolean',
+};
+
 const portValidator: OptionValidator = { description: 'a number from 0 to 65535', isValid: isPort };
-const functionValidator = allowNull({ description: 'a function', isValid: (value) => typeof value === 'function' });
+
+const functionValidator = allowNull({
+  description: 'a function',
+  isValid: (value) => typeof value === 'function',
+});
+
 export const positiveIntegerValidator: OptionValidator = {
   description: 'a whole number above 0',
   isValid: (value) => Number.isInteger(value) && Number(value) > 0,
 };
 
-/** Checks the shape of the value, not its prototype, since some test runners give each test its own Object. */
+/**
+ * Checks the shape of the value, not its prototype, since some test runners give each test its own
+ * Object.
+ */
 export const isPlainObject = (value: unknown): value is PlainObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !(Symbol.iterator in value);
+  typeof value === 'object' &&
+  value !== null &&
+  !Array.isArray(value) &&
+  !(Symbol.iterator in value);
 
-/** A topic's partition count or replication factor. As in Kafka's requests, -1 stands for the broker's default. */
+/**
+ * A topic's partition count or replication factor. As in Kafka's requests, -1 stands for the
+ * broker's default.
+ */
 const countOrDefaultValidator: OptionValidator = {
   ...positiveIntegerValidator,
   isValid: (value) => value === -1 || positiveIntegerValidator.isValid(value),
@@ -181,7 +247,9 @@ const countOrDefaultValidator: OptionValidator = {
 const createMethodsValidator = (...names: string[]): OptionValidator => ({
   description: `an object with the functions ${names.join(', ')}`,
   isValid: (value) =>
-    typeof value === 'object' && value !== null && names.every((name) => typeof (value as PlainObject)[name] === 'function'),
+    typeof value === 'object' &&
+    value !== null &&
+    names.every((name) => typeof (value as PlainObject)[name] === 'function'),
 });
 
 const createPlainObjectValidator = (example: string): OptionValidator => ({
@@ -190,6 +258,7 @@ const createPlainObjectValidator = (example: string): OptionValidator => ({
 });
 
 const clockValidator = createMethodsValidator('now', 'monotonic', 'after', 'endOfTurn');
+
 const objectValidator: OptionValidator = {
   description: 'an object',
   isValid: (value) => typeof value === 'object' && value !== null,
@@ -198,35 +267,48 @@ const objectValidator: OptionValidator = {
 export const BROKER_OPTION_VALIDATORS: Readonly<Record<keyof BrokerOptions, OptionValidator>> = {
   port: portValidator,
   topics: allowNull(createPlainObjectValidator('{ orders: 3 }')),
-  dataDir: markBlumfeldOnly({ ...stringValidator, description: 'the path of a directory; leave it out for a temporary one' }),
+  dataDir: markBlumfeldOnly({
+    ...stringValidator,
+    description: 'the path of a directory; leave it out for a temporary one',
+  }),
   settings: allowNull(createPlainObjectValidator("{ 'log.retention.ms': 1000 }")),
   tls: markBlumfeldOnly({
-    description: "'auto'; certificates of your own belong in settings, such as ssl.keystore.location",
+    description:
+      "'auto'; certificates of your own belong in settings, such as ssl.keystore.location",
     isValid: (value) => value === 'auto',
   }),
   users: markBlumfeldOnly({
     description: "an object of names and passwords, such as { alice: 'secret' }",
     isValid: (value) =>
       isPlainObject(value) &&
-      Object.entries(value).every(([name, password]) => stringValidator.isValid(name) && stringValidator.isValid(password)),
+      Object.entries(value).every(
+        ([name, password]) => stringValidator.isValid(name) && stringValidator.isValid(password),
+      ),
     isSecret: true,
   }),
   likeProduction: markBlumfeldOnly(allowNull(booleanValidator)),
   worstCase: allowNull({
     description: `true, false, or a factor for the delays from 0 to ${MAX_WORST_CASE_SCALE}`,
-    isValid: (value) => typeof value === 'boolean' || (typeof value === 'number' && value >= 0 && value <= MAX_WORST_CASE_SCALE),
+    isValid: (value) =>
+      typeof value === 'boolean' ||
+      (typeof value === 'number' && value >= 0 && value <= MAX_WORST_CASE_SCALE),
   }),
   like: markBlumfeldOnly(
-    allowNull({ ...stringValidator, description: "a release such as 'kafka:2.8', or the path of a profile" }),
+    allowNull({
+      ...stringValidator,
+      description: "a release such as 'kafka:2.8', or the path of a profile",
+    }),
   ),
   clock: allowNull({
-    description: "'virtual', { virtual: new Date('2030-01-01') } or an object with the functions of a clock",
+    description:
+      "'virtual', { virtual: new Date('2030-01-01') } or an object with the functions of a clock",
     isValid: (value) => isVirtualClockOption(value) || clockValidator.isValid(value),
     needsBlumfeld: true,
   }),
   requests: booleanValidator,
   control: {
-    description: "true, false, a port, or an object such as { schemaRegistry: 'http://localhost:8081' }",
+    description:
+      "true, false, a port, or an object such as { schemaRegistry: 'http://localhost:8081' }",
     isValid: (value) => typeof value === 'boolean' || isPort(value) || isPlainObject(value),
   },
   schemaRegistry: {
@@ -238,15 +320,20 @@ export const BROKER_OPTION_VALIDATORS: Readonly<Record<keyof BrokerOptions, Opti
   schemas: allowNull({
     description: "an object of subjects and files, such as { 'orders-value': './order.avsc' }",
     isValid: (value) =>
-      isPlainObject(value) && Object.values(value).every((file) => file === undefined || stringValidator.isValid(file)),
+      isPlainObject(value) &&
+      Object.values(value).every((file) => file === undefined || stringValidator.isValid(file)),
   }),
   world: markBlumfeldOnly(createPlainObjectValidator('{ clock, files, network, random, threads }')),
   log: allowNull(createMethodsValidator(...LOG_LEVELS)),
-  logLevel: allowNull({ description: LOG_LEVELS.join(', '), isValid: (value) => LOG_LEVELS.includes(value as LogLevel) }),
+  logLevel: allowNull({
+    description: LOG_LEVELS.join(', '),
+    isValid: (value) => LOG_LEVELS.includes(value as LogLevel),
+  }),
   clusterId: allowNull(stringValidator),
   onFatal: functionValidator,
   onTransactionStep: markBlumfeldOnly(functionValidator),
 };
+
 const WORLD_OPTION_VALIDATORS: Readonly<Record<keyof GivenWorld, OptionValidator>> = {
   clock: clockValidator,
   files: objectValidator,
@@ -254,17 +341,27 @@ const WORLD_OPTION_VALIDATORS: Readonly<Record<keyof GivenWorld, OptionValidator
   random: objectValidator,
   threads: objectValidator,
 };
+
 const CONTROL_OPTION_VALIDATORS: Readonly<Record<keyof ControlOptions, OptionValidator>> = {
   port: portValidator,
-  schemaRegistry: { description: REGISTRY_ADDRESS_DESCRIPTION, isValid: isRegistryAddress, isSecret: true },
-  schemaRegistryCa: { ...stringValidator, description: 'the path of a file with certificates in PEM' },
+  schemaRegistry: {
+    description: REGISTRY_ADDRESS_DESCRIPTION,
+    isValid: isRegistryAddress,
+    isSecret: true,
+  },
+  schemaRegistryCa: {
+    ...stringValidator,
+    description: 'the path of a file with certificates in PEM',
+  },
 };
+
 const TOPIC_OPTION_VALIDATORS: Readonly<Record<string, OptionValidator>> = {
   partitions: countOrDefaultValidator,
   replicationFactor: countOrDefaultValidator,
   replicas: countOrDefaultValidator,
   configs: createPlainObjectValidator("{ 'cleanup.policy': 'compact' }"),
 };
+
 const SETTING_VALUE_VALIDATOR: OptionValidator = {
   description: 'a text, a number, true or false',
   isValid: (value) =>
@@ -273,9 +370,15 @@ const SETTING_VALUE_VALIDATOR: OptionValidator = {
 };
 
 /** Converts the options of `Broker.start`. Adds warnings to `warnings`, which the caller logs. */
-export function parseBrokerOptions(rawOptions: BrokerOptions, warnings: string[] = []): BrokerSources {
-  if (!isPlainObject(rawOptions))
-    throw new SettingsError(`Broker.start takes an object such as { port: 0 }, not ${describeOptionValue(rawOptions)}`);
+export function parseBrokerOptions(
+  rawOptions: BrokerOptions,
+  warnings: string[] = [],
+): BrokerSources {
+  if (!isPlainObject(rawOptions)) {
+    throw new SettingsError(
+      `Broker.start takes an object such as { port: 0 }, not ${describeOptionValue(rawOptions)}`,
+    );
+  }
   const {
     port,
     topics,
@@ -285,12 +388,24 @@ export function parseBrokerOptions(rawOptions: BrokerOptions, warnings: string[]
     schemas,
     schemaRegistry = schemas !== undefined,
     ...otherOptions
-  } = validateOptions('Broker.start', rawOptions, BROKER_OPTION_VALIDATORS, warnings) as BrokerOptions;
-  if (schemas !== undefined && schemaRegistry === false)
-    throw new SettingsError('schemas of Broker.start need the broker’s schema registry; leave out schemaRegistry: false');
-  if (otherOptions.world !== undefined) validateOptions('world', otherOptions.world, WORLD_OPTION_VALIDATORS, warnings);
+  } = validateOptions(
+    'Broker.start',
+    rawOptions,
+    BROKER_OPTION_VALIDATORS,
+    warnings,
+  ) as BrokerOptions;
+  if (schemas !== undefined && schemaRegistry === false) {
+    throw new SettingsError(
+      'schemas of Broker.start need the broker’s schema registry; leave out schemaRegistry: false',
+    );
+  }
+  if (otherOptions.world !== undefined) {
+    validateOptions('world', otherOptions.world, WORLD_OPTION_VALIDATORS, warnings);
+  }
   const values = new Map(Object.entries(stringifyValues('settings', settings)));
-  const defaults = values.has('listeners') ? [] : [['listeners', 'PLAINTEXT://127.0.0.1:9092'] as const];
+  const defaults = values.has('listeners')
+    ? []
+    : [['listeners', 'PLAINTEXT://127.0.0.1:9092'] as const];
   return {
     ...otherOptions,
     ...resolveWorstCaseOption(worstCase, process.env),
@@ -314,7 +429,10 @@ export function parseBrokerOptions(rawOptions: BrokerOptions, warnings: string[]
   };
 }
 
-/** Returns the known options. Unknown ones cause a warning, since existing programs pass them. `ownerName`: their owner. */
+/**
+ * Returns the known options. Unknown ones cause a warning, since existing programs pass them.
+ * `ownerName`: their owner.
+ */
 export function validateOptions(
   ownerName: string,
   rawOptions: PlainObject,
@@ -327,28 +445,38 @@ export function validateOptions(
     if (value === undefined || (value === null && validator?.isOptional === true)) continue;
     if (validator === undefined) {
       const suggestion = findClosestName(name, Object.keys(validators));
-      const hint = suggestion === undefined ? `there are ${Object.keys(validators).join(', ')}` : `did you mean ${suggestion}?`;
+      const hint =
+        suggestion === undefined
+          ? `there are ${Object.keys(validators).join(', ')}`
+          : `did you mean ${suggestion}?`;
       warnings.push(`${ownerName} has no option ${name}, and ignores it; ${hint}`);
-    } else if (validator.isValid(value)) validOptions[name] = value;
-    else
+    } else if (validator.isValid(value)) {
+      validOptions[name] = value;
+    } else {
       throw new SettingsError(
         `${name} of ${ownerName} takes ${validator.description}${validator.isSecret ? '' : `, not ${describeOptionValue(value)}`}`,
       );
+    }
   }
   return validOptions;
 }
 
 function stringifyValues(ownerName: string, rawValues: object = {}): Record<string, string> {
   const definedEntries = Object.entries(rawValues).filter(([, value]) => value !== undefined);
-  for (const [name, value] of definedEntries)
-    if (!SETTING_VALUE_VALIDATOR.isValid(value))
+  for (const [name, value] of definedEntries) {
+    if (!SETTING_VALUE_VALIDATOR.isValid(value)) {
       throw new SettingsError(
         `${name} of ${ownerName} takes ${SETTING_VALUE_VALIDATOR.description}, not ${describeOptionValue(value)}`,
       );
+    }
+  }
   return Object.fromEntries(definedEntries.map(([name, value]) => [name, String(value)]));
 }
 
-function parseControlOption(rawOptions: Exclude<BrokerOptions['control'], false | undefined>, warnings: string[]): ControlConfig {
+function parseControlOption(
+  rawOptions: Exclude<BrokerOptions['control'], false | undefined>,
+  warnings: string[],
+): ControlConfig {
   if (typeof rawOptions !== 'object') return { port: rawOptions === true ? 0 : Number(rawOptions) };
   const { port = 0, ...registry } = validateOptions(
     'control',
@@ -359,12 +487,17 @@ function parseControlOption(rawOptions: Exclude<BrokerOptions['control'], false 
   return { ...registry, port: Number(port) };
 }
 
-function parseTopicOption(name: string, rawOptions: TopicOptions, warnings: string[]): TopicToCreate {
+function parseTopicOption(
+  name: string,
+  rawOptions: TopicOptions,
+  warnings: string[],
+): TopicToCreate {
   const ownerName = `topic ${name}`;
-  if (typeof rawOptions !== 'number' && !isPlainObject(rawOptions))
+  if (typeof rawOptions !== 'number' && !isPlainObject(rawOptions)) {
     throw new SettingsError(
       `${ownerName} takes a number of partitions or an object such as { partitions: 3 }, not ${describeOptionValue(rawOptions)}`,
     );
+  }
   const options = validateOptions(
     ownerName,
     typeof rawOptions === 'number' ? { partitions: rawOptions } : rawOptions,

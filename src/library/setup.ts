@@ -1,4 +1,7 @@
-/** Uses the options to create what a broker needs at startup: its `World`, its loggers, and additional settings. */
+/**
+ * Uses the options to create what a broker needs at startup: its `World`, its loggers, and
+ * additional settings.
+ */
 import type { Clock } from '../world/clock.ts';
 import type { Files } from '../world/files.ts';
 import { adaptCustomFiles } from '../world/given-files.ts';
@@ -26,7 +29,9 @@ import { serveThread } from '../broker/storage/thread.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { bracketIpv6Host } from '../basics/host-and-port.ts';
 
-/** Returns certificates and settings for the options `tls` and `users`; undefined if neither is set. */
+/**
+ * Returns certificates and settings for the options `tls` and `users`; undefined if neither is set.
+ */
 export async function loadAutoSecurity(
   options: BrokerSources,
   sources: readonly SettingsSource[],
@@ -44,8 +49,14 @@ export function createLoggers({ log, logLevel }: BrokerSources, clock: Clock): L
   return loggers;
 }
 
-/** Node.js has a longer default backlog than Kafka, which is kept because a single thread accepts all connections. */
-export function createNetwork(settings: Settings, { world, published: publishedAddress }: BrokerSources): Network {
+/**
+ * Node.js has a longer default backlog than Kafka, which is kept because a single thread accepts
+ * all connections.
+ */
+export function createNetwork(
+  settings: Settings,
+  { world, published: publishedAddress }: BrokerSources,
+): Network {
   if (world?.network) return adaptCustomNetwork(world.network);
   const backlogSetting = 'socket.listen.backlog.size';
   return new NodeNetwork({
@@ -56,22 +67,36 @@ export function createNetwork(settings: Settings, { world, published: publishedA
 
 export function createWorld(options: BrokerSources): Omit<World, 'network'> {
   const { clock: clockOption, world = {}, time } = options;
-  const clock = clockOption ? resolveClockOption(clockOption) : adaptCustomClock(world.clock ?? new NodeClock());
+  const clock = clockOption
+    ? resolveClockOption(clockOption)
+    : adaptCustomClock(world.clock ?? new NodeClock());
   const random = world.random ?? new NodeRandom();
   // Nodes of a cluster in this process use the machine's files directly.
-  const files = world.files && time === undefined ? adaptCustomFiles(world.files) : (world.files as World['files'] | undefined);
+  const files =
+    world.files && time === undefined
+      ? adaptCustomFiles(world.files)
+      : (world.files as World['files'] | undefined);
   // Other threads cannot access files that exist only in this thread.
-  const threads = files === undefined ? workerThreads() : createInlineThreads(clock, (parent) => serveThread(parent, files));
+  const threads =
+    files === undefined
+      ? workerThreads()
+      : createInlineThreads(clock, (parent) => serveThread(parent, files));
   const disk = files ?? (isEphemeral(options) ? new NodeUnsyncedFiles() : new NodeFiles());
   return { clock, files: disk, random, threads: world.threads ?? threads };
 }
 
 /** If no data directory is configured, the data is deleted when the broker stops. */
 const isEphemeral = ({ dataDir, sources }: BrokerSources): boolean =>
-  dataDir === undefined && !sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'));
+  dataDir === undefined &&
+  !sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'));
 
-export const createEphemeralPath = (options: BrokerSources, { random }: Pick<World, 'random'>): string | undefined =>
-  isEphemeral(options) ? reserveTemporaryPath(`blumfeld-${random.bytes(8).toString('hex')}`) : undefined;
+export const createEphemeralPath = (
+  options: BrokerSources,
+  { random }: Pick<World, 'random'>,
+): string | undefined =>
+  isEphemeral(options)
+    ? reserveTemporaryPath(`blumfeld-${random.bytes(8).toString('hex')}`)
+    : undefined;
 
 export function buildOptionOverrides(
   { port, dataDir, sources }: BrokerSources,
@@ -79,10 +104,13 @@ export function buildOptionOverrides(
   files: Files,
 ): SettingsSource {
   const directory = dataDir ?? ephemeralDir;
-  const directorySource = directory === undefined ? undefined : createDataDirSource(directory, 'options', files);
+  const directorySource =
+    directory === undefined ? undefined : createDataDirSource(directory, 'options', files);
   const values = new Map(directorySource?.values);
   if (port !== undefined) {
-    if (!Number.isInteger(port) || port < 0 || port > 65535) throw new SettingsError(`Port ${port} is not valid; use 0 to 65535`);
+    if (!Number.isInteger(port) || port < 0 || port > 65535) {
+      throw new SettingsError(`Port ${port} is not valid; use 0 to 65535`);
+    }
     const listeners = sources.reduce(
       (previousValue, source) => source.values.get('listeners') ?? previousValue,
       'PLAINTEXT://:9092',

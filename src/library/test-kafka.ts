@@ -1,4 +1,7 @@
-/** The functions that tests call in the same way on a broker, on a cluster and on the Kafka of BLUMFELD_KAFKA. */
+/**
+ * The functions that tests call in the same way on a broker, on a cluster and on the Kafka of
+ * BLUMFELD_KAFKA.
+ */
 import type { checkArguments } from '../lab/arguments.ts';
 import type { Explanation, Question } from '../lab/explain.ts';
 import type { Faults } from '../lab/faults.ts';
@@ -16,7 +19,8 @@ import type { VirtualClock } from '../world/virtual-clock.ts';
 import type { ReportOptions } from '../lab/report.ts';
 
 /** What a broker, a cluster or another Kafka supplies. */
-export interface TestTarget extends Pick<TestKafka, 'faults' | 'time' | 'reset' | 'clear' | 'explain' | 'stop'> {
+export interface TestTarget
+  extends Pick<TestKafka, 'faults' | 'time' | 'reset' | 'clear' | 'explain' | 'stop'> {
   /** Waits until the brokers show all that their clients have been told is done. */
   settle(topic?: string): Promise<unknown>;
   getDataSource(): Promise<InspectionSource>;
@@ -40,11 +44,15 @@ export function emitBlumfeldWarning(warning: string | undefined): void {
 }
 
 const warnOfUnknownOptions = async (methodName: 'messages' | 'tail', options: unknown) =>
-  (await import('../lab/waiting/unknown-properties.ts')).findOptionWarnings(methodName, options).forEach(emitBlumfeldWarning);
+  (await import('../lab/waiting/unknown-properties.ts'))
+    .findOptionWarnings(methodName, options)
+    .forEach(emitBlumfeldWarning);
 
 /** The functions that `Broker` and `Cluster` share. */
 export abstract class TestKafka {
-  /** `host:port` of each listener of a broker, or of each broker of a cluster, separated by commas. */
+  /**
+   * `host:port` of each listener of a broker, or of each broker of a cluster, separated by commas.
+   */
   abstract readonly bootstrapServers: string;
   readonly #target: TestTarget;
 
@@ -53,28 +61,35 @@ export abstract class TestKafka {
     this.#target = target;
   }
 
-  async #getSettledTarget(feature: string, requiredCapability?: string, topic?: string): Promise<InProcessTarget> {
+  async #getSettledTarget(
+    feature: string,
+    requiredCapability?: string,
+    topic?: string,
+  ): Promise<InProcessTarget> {
     const inProcessTarget = this.#target.requireInProcess(feature, requiredCapability);
     await this.#target.settle(topic);
     return inProcessTarget;
   }
 
-  /** Client requests, the newest last. Recording begins with the first call, or at startup if the option `requests` is true. */
+  /**
+   * Client requests, the newest last. Recording begins with the first call, or at startup if the
+   * option `requests` is true.
+   */
   async requests(filter?: RequestFilter): Promise<readonly RecordedRequest[]> {
     return this.#target.requireInProcess('requests()', 'recorded requests').requests(filter);
   }
 
   /**
-   * Empties all brokers between two tests. Only the topics that they were started with remain, without records. Clients stay
-   * connected.
+   * Empties all brokers between two tests. Only the topics that they were started with remain,
+   * without records. Clients stay connected.
    */
   async reset(): Promise<void> {
     await this.#target.reset();
   }
 
   /**
-   * Deletes the records between two tests, moves all groups to the end, and removes faults. Offsets go on. Topics, members,
-   * producers, schemas and the changelogs of Kafka Streams stay.
+   * Deletes the records between two tests, moves all groups to the end, and removes faults. Offsets
+   * go on. Topics, members, producers, schemas and the changelogs of Kafka Streams stay.
    */
   async clear(): Promise<void> {
     await this.#target.clear();
@@ -85,53 +100,83 @@ export abstract class TestKafka {
     await validateArguments('messages', topic);
     await warnOfUnknownOptions('messages', options);
     await this.#target.settle(topic);
-    return (await import('../lab/messages.ts')).readTopicMessages(await this.#target.getDataSource(), topic, options);
-  }
-
-  /** Yields each message of the topic as soon as consumers can read it, until the loop breaks, the signal aborts, or `stop`. */
-  async *tail(topic: string, options?: TailOptions): AsyncGenerator<Message> {
-    await Promise.all([validateArguments('tail', topic), warnOfUnknownOptions('tail', options)]);
-    const { tailTopic } = await import('../lab/messages.ts');
-    yield* tailTopic(await this.#target.getDataSource(), topic, () => this.#target.settle(topic), options);
+    return (await import('../lab/messages.ts')).readTopicMessages(
+      await this.#target.getDataSource(),
+      topic,
+      options,
+    );
   }
 
   /**
-   * Resolves when the condition is met: `{ topic: 'orders', messages: 3 }`, `{ group: 'billing', lag: 0 }`, `{ request: 'Produce'
-   * }` or a function of your own. After `timeoutMs`, rejects with an error that describes the current state.
+   * Yields each message of the topic as soon as consumers can read it, until the loop breaks, the
+   * signal aborts, or `stop`.
+   */
+  async *tail(topic: string, options?: TailOptions): AsyncGenerator<Message> {
+    await Promise.all([validateArguments('tail', topic), warnOfUnknownOptions('tail', options)]);
+    const { tailTopic } = await import('../lab/messages.ts');
+    yield* tailTopic(
+      await this.#target.getDataSource(),
+      topic,
+      () => this.#target.settle(topic),
+      options,
+    );
+  }
+
+  /**
+   * Resolves when the condition is met: `{ topic: 'orders', messages: 3 }`,
+   * `{ group: 'billing', lag: 0 }`, `{ request: 'Produce' }` or a function of your own. After
+   * `timeoutMs`, rejects with an error that describes the current state.
    */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
-    return withEarlyRequests(this.#target.listRunningBrokers(), condition, async (takeEarlyRequests) => {
-      const { isStateCondition, findUnknownPropertyWarnings, findOptionWarnings } = await import(
-        '../lab/waiting/unknown-properties.ts'
-      );
-      findUnknownPropertyWarnings(condition).forEach(emitBlumfeldWarning);
-      findOptionWarnings('waitFor', options).forEach(emitBlumfeldWarning);
-      if (isStateCondition(condition)) await this.#target.settle();
-      const { waitFor } = await import('../lab/waiting.ts');
-      return waitFor(await this.#target.getDataSource(), condition, { ...options, takeEarlyRequests });
-    });
+    return withEarlyRequests(
+      this.#target.listRunningBrokers(),
+      condition,
+      async (takeEarlyRequests) => {
+        const { isStateCondition, findUnknownPropertyWarnings, findOptionWarnings } = await import(
+          '../lab/waiting/unknown-properties.ts'
+        );
+        findUnknownPropertyWarnings(condition).forEach(emitBlumfeldWarning);
+        findOptionWarnings('waitFor', options).forEach(emitBlumfeldWarning);
+        if (isStateCondition(condition)) await this.#target.settle();
+        const { waitFor } = await import('../lab/waiting.ts');
+        return waitFor(await this.#target.getDataSource(), condition, {
+          ...options,
+          takeEarlyRequests,
+        });
+      },
+    );
   }
 
   /** Saves all data under a name, next to the data directory. */
   async snapshot(name: string): Promise<void> {
     await validateArguments('snapshot', name);
-    await (await (await this.#getSettledTarget('snapshot()', 'snapshots')).getSnapshotStore()).snapshot(name);
+    await (
+      await (await this.#getSettledTarget('snapshot()', 'snapshots')).getSnapshotStore()
+    ).snapshot(name);
   }
 
-  /** Restores a snapshot, any number of times. All brokers have to be running. Clients stay connected. */
+  /**
+   * Restores a snapshot, any number of times. All brokers have to be running. Clients stay
+   * connected.
+   */
   async restore(name: string): Promise<void> {
     await validateArguments('restore', name);
-    await (await this.#target.requireInProcess('restore()', 'snapshots').getSnapshotStore()).restore(name);
+    await (
+      await this.#target.requireInProcess('restore()', 'snapshots').getSnapshotStore()
+    ).restore(name);
   }
 
   /** Snapshots that `restore` accepts, the oldest first. */
   async snapshots(): Promise<readonly SnapshotInfo[]> {
-    return (await this.#target.requireInProcess('snapshots()', 'snapshots').getSnapshotStore()).snapshots();
+    return (
+      await this.#target.requireInProcess('snapshots()', 'snapshots').getSnapshotStore()
+    ).snapshots();
   }
 
   /**
-   * Explains why a consumer gets no records, a group keeps rebalancing or a transaction stays open: `{ group: 'billing' }`, `{
-   * transactionalId: 'payments' }` or `{ topic: 'orders' }`. The most likely cause comes first.
+   * Explains why a consumer gets no records, a group keeps rebalancing or a transaction stays open:
+   * `{ group: 'billing' }`, `{ transactionalId: 'payments' }` or `{ topic: 'orders' }`. The most
+   * likely cause comes first.
    */
   async explain(question: Question): Promise<Explanation> {
     await validateArguments('explain', question);
@@ -139,49 +184,60 @@ export abstract class TestKafka {
   }
 
   /**
-   * Says why a test may have failed: the injected faults, the races of `worstCase`, the last errors in the recorded requests, and
-   * the most likely cause. Empty if there is nothing to report. Never rejects.
+   * Says why a test may have failed: the injected faults, the races of `worstCase`, the last errors
+   * in the recorded requests, and the most likely cause. Empty if there is nothing to report. Never
+   * rejects.
    */
   async report(options?: ReportOptions): Promise<string> {
     return (await this.#target.report(options)).text;
   }
 
   /**
-   * Removes members from a group, as if their sessions had expired, and returns their member ids. `member` is a member id, a
-   * group instance id or a client id. Default: all members.
+   * Removes members from a group, as if their sessions had expired, and returns their member ids.
+   * `member` is a member id, a group instance id or a client id. Default: all members.
    */
   async expel(groupId: string, member?: string): Promise<readonly string[]> {
     await validateArguments('expel', groupId);
-    return (await (await this.#getSettledTarget('expel()')).findCoordinator(groupId)).expel(groupId, member);
+    return (await (await this.#getSettledTarget('expel()')).findCoordinator(groupId)).expel(
+      groupId,
+      member,
+    );
   }
 
   /** Starts a rebalance of the group. Its members stay. Returns their number. */
   async rebalance(groupId: string): Promise<number> {
     await validateArguments('rebalance', groupId);
-    return (await (await this.#getSettledTarget('rebalance()')).findCoordinator(groupId)).rebalance(groupId);
+    return (await (await this.#getSettledTarget('rebalance()')).findCoordinator(groupId)).rebalance(
+      groupId,
+    );
   }
 
   /**
-   * Loses the records of a partition from this offset on, as an unclean leader election does. A batch is lost as a whole. Returns
-   * the offset of the next record.
+   * Loses the records of a partition from this offset on, as an unclean leader election does. A
+   * batch is lost as a whole. Returns the offset of the next record.
    */
   async truncate(topic: string, partition: number, offset: number): Promise<number> {
     await validateArguments('truncate', topic, partition, offset);
-    return (await (await this.#getSettledTarget('truncate()', undefined, topic)).getSnapshotStore()).truncate({
+    return (
+      await (await this.#getSettledTarget('truncate()', undefined, topic)).getSnapshotStore()
+    ).truncate({
       topic,
       partition,
       offset,
     });
   }
 
-  /** Faults to inject, such as `broker.faults.on('Produce').after().disconnect().once()`: once in the whole cluster. */
+  /**
+   * Faults to inject, such as `broker.faults.on('Produce').after().disconnect().once()`: once in
+   * the whole cluster.
+   */
   get faults(): Faults {
     return this.#target.faults;
   }
 
   /**
-   * The nodes' clock. `await broker.time.advance('7d')` runs everything that is due within that time. The clock also runs by
-   * itself, unless the broker was started with `clock: 'virtual'`.
+   * The nodes' clock. `await broker.time.advance('7d')` runs everything that is due within that
+   * time. The clock also runs by itself, unless the broker was started with `clock: 'virtual'`.
    */
   get time(): VirtualClock {
     return this.#target.time;

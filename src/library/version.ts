@@ -5,10 +5,17 @@ import { NodeFiles } from '../world/node-files.ts';
 
 export function readPackageVersion(): string {
   const files = new NodeFiles();
-  for (let folder = dirname(fileURLToPath(import.meta.url)); folder !== dirname(folder); folder = dirname(folder)) {
+  for (
+    let folder = dirname(fileURLToPath(import.meta.url));
+    folder !== dirname(folder);
+    folder = dirname(folder)
+  ) {
     const path = join(folder, 'package.json');
     if (files.stat(path) === undefined) continue;
-    const manifest = JSON.parse(files.readFile(path).toString()) as { name?: string; version?: string };
+    const manifest = JSON.parse(files.readFile(path).toString()) as {
+      name?: string;
+      version?: string;
+    };
     if (manifest.name === 'blumfeld' && manifest.version !== undefined) return manifest.version;
   }
   return 'unknown';
@@ -19,5 +26,7 @@ declare const buildOrigin: string | undefined;
 
 export function formatVersionLine(): string {
   const origin = typeof buildOrigin === 'string' ? buildOrigin : '';
-  return origin === '' ? `blumfeld ${readPackageVersion()}` : `blumfeld ${readPackageVersion()} (${origin})`;
+  return origin === ''
+    ? `blumfeld ${readPackageVersion()}`
+    : `blumfeld ${readPackageVersion()} (${origin})`;
 }

@@ -1,13 +1,16 @@
 /**
- * Finds batches with a wrong base offset while a segment is recovered. The checksum of a batch does not cover its base offset.
+ * Finds batches with a wrong base offset while a segment is recovered. The checksum of a batch does
+ * not cover its base offset.
  *
- * A batch is misplaced if its offsets are lower than those of the previous batch or reach into the next segment. Readers skip
- * misplaced batches. A batch after a gap, such as compaction leaves, is misplaced if the next batch lies in that gap. If a
- * misplaced batch has base offset 0 and exactly fills the offsets between its neighbours, a power failure has erased its first
- * bytes, and its base offset is restored. Other misplaced batches are not repaired. Their producer state, transaction marker and
- * leader epoch are still applied, at the free offsets between their neighbours, if there are enough of these. If several
- * misplaced batches follow each other, only the last one is applied. At the end of a log, a batch with lower offsets than the
- * previous one is truncated, since it may be older data. (Apache Kafka accepts every batch as it is.)
+ * A batch is misplaced if its offsets are lower than those of the previous batch or reach into the
+ * next segment. Readers skip misplaced batches. A batch after a gap, such as compaction leaves, is
+ * misplaced if the next batch lies in that gap. If a misplaced batch has base offset 0 and exactly
+ * fills the offsets between its neighbours, a power failure has erased its first bytes, and its
+ * base offset is restored. Other misplaced batches are not repaired. Their producer state,
+ * transaction marker and leader epoch are still applied, at the free offsets between their
+ * neighbours, if there are enough of these. If several misplaced batches follow each other, only
+ * the last one is applied. At the end of a log, a batch with lower offsets than the previous one is
+ * truncated, since it may be older data. (Apache Kafka accepts every batch as it is.)
  */
 import { RecordBatch } from '../wire/record-batch.ts';
 import { canSegmentHoldOffset } from './batch-search.ts';
@@ -25,7 +28,10 @@ const copyBatch = (batch: RecordBatch, position: number): PositionedBatch => ({
 
 export interface BatchPlacementListener {
   onValidBatch(batch: RecordBatch, position: number): void;
-  /** Called before `onValidBatch`, with the restored base offset. The caller has to write it to the file. */
+  /**
+   * Called before `onValidBatch`, with the restored base offset. The caller has to write it to the
+   * file.
+   */
   onRepairedBatch(batch: RecordBatch, position: number): void;
   /** Called with a base offset at which the batch fits. The batch in the file does not change. */
   onMisplacedBatch(batch: RecordBatch): void;
@@ -56,34 +62,45 @@ export class BatchPlacementChecker {
       lastOffset < this.#nextOffset ||
       lastOffset >= this.#nextSegmentBaseOffset ||
       !canSegmentHoldOffset(this.#baseOffset, lastOffset);
-    if (!isMisplaced || this.#nextSegmentBaseOffset < Number.POSITIVE_INFINITY) this.#validBytes = position + batch.sizeInBytes;
+    if (!isMisplaced || this.#nextSegmentBaseOffset < Number.POSITIVE_INFINITY) {
+      this.#validBytes = position + batch.sizeInBytes;
+    }
     if (isMisplaced) {
       this.#misplacedBatch = copyBatch(batch, position);
       return;
     }
-    if (this.#batchAfterGap !== undefined) this.#classifyBatchAfterGap(this.#batchAfterGap, lastOffset);
+    if (this.#batchAfterGap !== undefined) {
+      this.#classifyBatchAfterGap(this.#batchAfterGap, lastOffset);
+    }
     if (baseOffset > this.#nextOffset) this.#batchAfterGap = copyBatch(batch, position);
     else this.#acceptBatch(batch, position);
   }
 
   /** Call it after the last batch. Returns the end position of the last batch to keep. */
   finish(): number {
-    if (this.#batchAfterGap !== undefined) this.#classifyBatchAfterGap(this.#batchAfterGap, Number.POSITIVE_INFINITY);
-    if (this.#misplacedBatch !== undefined && this.#misplacedBatch.position < this.#validBytes)
+    if (this.#batchAfterGap !== undefined) {
+      this.#classifyBatchAfterGap(this.#batchAfterGap, Number.POSITIVE_INFINITY);
+    }
+    if (this.#misplacedBatch !== undefined && this.#misplacedBatch.position < this.#validBytes) {
       this.#handleMisplacedBatch(this.#misplacedBatch, this.#nextSegmentBaseOffset);
+    }
     return this.#validBytes;
   }
 
   /** `lastOffset` is the last offset of the next batch; infinity if there is none. */
   #classifyBatchAfterGap(batchAfterGap: PositionedBatch, lastOffset: number): void {
     this.#batchAfterGap = undefined;
-    if (lastOffset > batchAfterGap.batch.lastOffset) this.#acceptBatch(batchAfterGap.batch, batchAfterGap.position);
-    else this.#misplacedBatch = batchAfterGap;
+    if (lastOffset > batchAfterGap.batch.lastOffset) {
+      this.#acceptBatch(batchAfterGap.batch, batchAfterGap.position);
+    } else {
+      this.#misplacedBatch = batchAfterGap;
+    }
   }
 
   #acceptBatch(batch: RecordBatch, position: number): void {
-    if (this.#misplacedBatch !== undefined && this.#misplacedBatch.position < position)
+    if (this.#misplacedBatch !== undefined && this.#misplacedBatch.position < position) {
       this.#handleMisplacedBatch(this.#misplacedBatch, batch.baseOffset);
+    }
     this.#listener.onValidBatch(batch, position);
     this.#nextOffset = batch.lastOffset + 1;
   }
@@ -94,7 +111,9 @@ export class BatchPlacementChecker {
     const lastOffset = this.#nextOffset + lastOffsetDelta;
     if (batch.magic < 2 || lastOffset >= upperBoundOffset) return;
     batch.setBaseOffset(this.#nextOffset);
-    if (baseOffset !== 0 || lastOffset + 1 < upperBoundOffset) return this.#listener.onMisplacedBatch(batch);
+    if (baseOffset !== 0 || lastOffset + 1 < upperBoundOffset) {
+      return this.#listener.onMisplacedBatch(batch);
+    }
     this.#listener.onRepairedBatch(batch, position);
     this.#listener.onValidBatch(batch, position);
     this.#nextOffset = upperBoundOffset;

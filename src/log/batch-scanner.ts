@@ -1,7 +1,8 @@
 /**
- * Scans the batches of a segment file with large asynchronous reads, so that long scans do not block the event loop. The checksum
- * does not cover the magic. Batches with a magic above 2 are read like magic 2, as in Apache Kafka's FileLogInputStream. Callers
- * that pass the records on have to check the magic.
+ * Scans the batches of a segment file with large asynchronous reads, so that long scans do not
+ * block the event loop. The checksum does not cover the magic. Batches with a magic above 2 are
+ * read like magic 2, as in Apache Kafka's FileLogInputStream. Callers that pass the records on have
+ * to check the magic.
  */
 import { RecordBatch } from '../wire/record-batch.ts';
 import { readBatchSize, readMagic, MIN_BATCH_BYTES } from './batch-header.ts';
@@ -14,7 +15,10 @@ const MAX_SYNC_READ_BYTES = 64 * 1024;
 
 async function readChunk(file: OpenFile, position: number, size: number): Promise<Buffer> {
   const bytes = Buffer.allocUnsafeSlow(size);
-  const bytesRead = size <= MAX_SYNC_READ_BYTES ? file.read(bytes, position) : await file.readLater(bytes, position);
+  const bytesRead =
+    size <= MAX_SYNC_READ_BYTES
+      ? file.read(bytes, position)
+      : await file.readLater(bytes, position);
   return bytesRead === size ? bytes : bytes.subarray(0, bytesRead);
 }
 
@@ -23,8 +27,15 @@ export interface BatchChunk {
   readonly batches: readonly RecordBatch[];
 }
 
-/** Yields runs of complete batches in [from, to). Stops at a torn or corrupt batch. Keeps the file open meanwhile. */
-export async function* scanBatchChunks(segment: Segment, startPosition: number, endPosition: number): AsyncGenerator<BatchChunk> {
+/**
+ * Yields runs of complete batches in [from, to). Stops at a torn or corrupt batch. Keeps the file
+ * open meanwhile.
+ */
+export async function* scanBatchChunks(
+  segment: Segment,
+  startPosition: number,
+  endPosition: number,
+): AsyncGenerator<BatchChunk> {
   const { file, giveBack: releaseFile } = segment.handles.acquire(segment.path);
   try {
     let nextReadBytes = READ_CHUNK_BYTES;
@@ -37,7 +48,9 @@ export async function* scanBatchChunks(segment: Segment, startPosition: number, 
         missing: partialBatchSize,
       } = splitCompleteBatches(bytes, endPosition - position - bytes.length);
       if (batches.length > 0) yield { position, batches };
-      if (partialBatchSize < 0 || bytes.length < size || parsedBytes + partialBatchSize === 0) return;
+      if (partialBatchSize < 0 || bytes.length < size || parsedBytes + partialBatchSize === 0) {
+        return;
+      }
       position += parsedBytes;
       nextReadBytes = Math.max(READ_CHUNK_BYTES, partialBatchSize);
     }
@@ -47,16 +60,22 @@ export async function* scanBatchChunks(segment: Segment, startPosition: number, 
 }
 
 /**
- * Finds the complete batches in `bytes`. The file has `remainingFileBytes` more bytes after these. `missing` is the size of the next batch if
- * only its beginning was read; 0 if the size is unknown; -1 if the batch is torn or corrupt.
+ * Finds the complete batches in `bytes`. The file has `remainingFileBytes` more bytes after these.
+ * `missing` is the size of the next batch if only its beginning was read; 0 if the size is unknown; -1
+ * if the batch is torn or corrupt.
  */
 function splitCompleteBatches(bytes: Buffer, remainingFileBytes: number) {
   const batches: RecordBatch[] = [];
   let parsedBytes = 0;
   while (bytes.length - parsedBytes >= MIN_BATCH_BYTES) {
     const size = readBatchSize(bytes, parsedBytes);
-    if (size < 0 || readMagic(bytes, parsedBytes) < 0 || parsedBytes + size > bytes.length + remainingFileBytes)
+    if (
+      size < 0 ||
+      readMagic(bytes, parsedBytes) < 0 ||
+      parsedBytes + size > bytes.length + remainingFileBytes
+    ) {
       return { batches, end: parsedBytes, missing: -1 };
+    }
     if (parsedBytes + size > bytes.length) return { batches, end: parsedBytes, missing: size };
     batches.push(new RecordBatch(bytes, parsedBytes));
     parsedBytes += size;
@@ -64,14 +83,19 @@ function splitCompleteBatches(bytes: Buffer, remainingFileBytes: number) {
   return { batches, end: parsedBytes, missing: 0 };
 }
 
-/** Like `scanBatchChunks`, but synchronous, for worker threads. Each run reuses the memory of the previous run. */
+/**
+ * Like `scanBatchChunks`, but synchronous, for worker threads. Each run reuses the memory of the
+ * previous run.
+ */
 export function* scanBatchChunksSync(
   file: OpenFile,
   startPosition: number,
   endPosition: number,
   readBufferBytes: number,
 ): Generator<BatchChunk> {
-  let readBuffer = Buffer.allocUnsafeSlow(Math.max(MIN_BATCH_BYTES, Math.min(readBufferBytes, endPosition - startPosition)));
+  let readBuffer = Buffer.allocUnsafeSlow(
+    Math.max(MIN_BATCH_BYTES, Math.min(readBufferBytes, endPosition - startPosition)),
+  );
   for (let position = startPosition; endPosition - position >= MIN_BATCH_BYTES; ) {
     const size = Math.min(readBuffer.length, endPosition - position);
     const bytes = readBuffer.subarray(0, file.read(readBuffer.subarray(0, size), position));

@@ -1,9 +1,16 @@
 /**
- * Finds batches in a segment file by their headers. A torn batch counts as the end of the file; an invalid length is corruption.
- * Source: Apache Kafka's FileRecords and FileLogInputStream.
+ * Finds batches in a segment file by their headers. A torn batch counts as the end of the file; an
+ * invalid length is corruption. Source: Apache Kafka's FileRecords and FileLogInputStream.
  */
 import type { OpenFile } from '../world/files.ts';
-import { BATCH_OVERHEAD, readBaseOffset, readBatchSize, readLastOffset, readMagic, MIN_BATCH_BYTES } from './batch-header.ts';
+import {
+  BATCH_OVERHEAD,
+  readBaseOffset,
+  readBatchSize,
+  readLastOffset,
+  readMagic,
+  MIN_BATCH_BYTES,
+} from './batch-header.ts';
 import { CorruptBatch } from './corrupt-batch.ts';
 import type { OffsetIndexEntry } from './offset-index.ts';
 
@@ -33,7 +40,10 @@ class BatchHeaderCursor {
     return readBaseOffset(this.#bytes, this.#bufferPosition);
   }
 
-  /** Moves to the next batch. Returns false if there is none or if it is torn. Throws CorruptBatch if its length is invalid. */
+  /**
+   * Moves to the next batch. Returns false if there is none or if it is torn. Throws CorruptBatch
+   * if its length is invalid.
+   */
   advance(): boolean {
     const bufferPosition = this.#bufferPosition + this.#nextBatchPosition - this.position;
     this.position = this.#nextBatchPosition;
@@ -41,7 +51,9 @@ class BatchHeaderCursor {
     this.#bufferPosition = bufferPosition;
     if (this.#bytes.length - bufferPosition < BATCH_OVERHEAD && !this.#fillBuffer()) return false;
     const batchSize = readBatchSize(this.#bytes, this.#bufferPosition);
-    if (batchSize < 0) throw new CorruptBatch(this.#file.path, this.position, 'its length is invalid');
+    if (batchSize < 0) {
+      throw new CorruptBatch(this.#file.path, this.position, 'its length is invalid');
+    }
     if (this.position + batchSize > this.#fileSize) return false;
     this.lastOffset = readLastOffset(this.#bytes, this.#bufferPosition);
     this.#nextBatchPosition = this.position + batchSize;
@@ -49,7 +61,9 @@ class BatchHeaderCursor {
   }
 
   #fillBuffer(): boolean {
-    const bytes = Buffer.allocUnsafe(Math.min(this.#readBufferBytes, this.#fileSize - this.position));
+    const bytes = Buffer.allocUnsafe(
+      Math.min(this.#readBufferBytes, this.#fileSize - this.position),
+    );
     this.#bytes = bytes.subarray(0, this.#file.read(bytes, this.position));
     this.#bufferPosition = 0;
     return this.#bytes.length >= MIN_BATCH_BYTES;
@@ -57,9 +71,10 @@ class BatchHeaderCursor {
 }
 
 /**
- * Position of the first batch in [from, size) whose last offset is in [offset, below); `fileSize` if there is none. All offsets of
- * the file are less than `upperBoundOffset`. The checksum does not cover base offsets, so a batch with an impossible base offset is skipped.
- * Throws CorruptBatch if `offset` belongs to a skipped batch. (Apache Kafka returns the batch as it is.)
+ * Position of the first batch in [from, size) whose last offset is in [offset, below); `fileSize`
+ * if there is none. All offsets of the file are less than `upperBoundOffset`. The checksum does not
+ * cover base offsets, so a batch with an impossible base offset is skipped. Throws CorruptBatch if
+ * `offset` belongs to a skipped batch. (Apache Kafka returns the batch as it is.)
  */
 export function findBatchPosition(
   file: OpenFile,
@@ -85,13 +100,25 @@ export function findBatchPosition(
     if (misplacedPosition === undefined || cursor.baseOffset <= offset) return position;
     break;
   }
-  if (misplacedPosition !== undefined && offset < upperBoundOffset)
-    throw new CorruptBatch(file.path, misplacedPosition, 'its offsets are out of order with the batches around it');
+  if (misplacedPosition !== undefined && offset < upperBoundOffset) {
+    throw new CorruptBatch(
+      file.path,
+      misplacedPosition,
+      'its offsets are out of order with the batches around it',
+    );
+  }
   return fileSize;
 }
 
-/** End position of the complete batches that start at position `startPosition`. Throws CorruptBatch if a length is invalid. */
-export function findEndOfCompleteBatchesInFile(file: OpenFile, startPosition: number, fileSize: number): number {
+/**
+ * End position of the complete batches that start at position `startPosition`. Throws CorruptBatch
+ * if a length is invalid.
+ */
+export function findEndOfCompleteBatchesInFile(
+  file: OpenFile,
+  startPosition: number,
+  fileSize: number,
+): number {
   const cursor = new BatchHeaderCursor(file, startPosition, fileSize, SEARCH_BUFFER_BYTES);
   while (cursor.advance());
   return cursor.position;
@@ -109,7 +136,10 @@ export function isBatchInOffsetRange(
   return cursor.advance() && cursor.lastOffset >= offset && cursor.lastOffset < upperBoundOffset;
 }
 
-/** End position of the complete batches at the start of `bytes` whose offsets rise and stay below `upperBoundOffset`. */
+/**
+ * End position of the complete batches at the start of `bytes` whose offsets rise and stay below
+ * `upperBoundOffset`.
+ */
 export function findEndOfAscendingBatches(bytes: Buffer, upperBoundOffset: number): number {
   let position = 0;
   let previousLastOffset = -1;
@@ -124,14 +154,22 @@ export function findEndOfAscendingBatches(bytes: Buffer, upperBoundOffset: numbe
   return position;
 }
 
-/** Throws CorruptBatch unless the file ends at `position` or with a torn batch that starts at `position`. */
-export function assertEndOfFileOrTornBatch(file: OpenFile, position: number, fileSize: number): void {
+/**
+ * Throws CorruptBatch unless the file ends at `position` or with a torn batch that starts at
+ * `position`.
+ */
+export function assertEndOfFileOrTornBatch(
+  file: OpenFile,
+  position: number,
+  fileSize: number,
+): void {
   if (fileSize - position < MIN_BATCH_BYTES) return;
   const header = Buffer.alloc(MIN_BATCH_BYTES);
   if (file.read(header, position) < MIN_BATCH_BYTES) return;
   const batchSize = readBatchSize(header, 0);
-  if (batchSize < 0 || position + batchSize <= fileSize)
+  if (batchSize < 0 || position + batchSize <= fileSize) {
     throw new CorruptBatch(file.path, position, 'these bytes are not a batch');
+  }
 }
 
 export interface SegmentFileEnd {
@@ -141,18 +179,25 @@ export interface SegmentFileEnd {
 }
 
 /**
- * Finds the end of the batches in [position, size) of a segment file. The scan stops at a torn batch or an invalid length. The
- * checksum does not cover base offsets, so the scan ignores batches with impossible offsets: those outside the range of a segment
- * at `baseOffset`, and those lower than the previous batch. If a lower batch fits into the gap before the previous batch, the
+ * Finds the end of the batches in [position, size) of a segment file. The scan stops at a torn
+ * batch or an invalid length. The checksum does not cover base offsets, so the scan ignores batches
+ * with impossible offsets: those outside the range of a segment at `baseOffset`, and those lower
+ * than the previous batch. If a lower batch fits into the gap before the previous batch, the
  * previous batch is ignored instead. (Apache Kafka uses the last batch as it is.)
  */
-export function findSegmentFileEnd(file: OpenFile, position: number, fileSize: number, baseOffset: number): SegmentFileEnd {
+export function findSegmentFileEnd(
+  file: OpenFile,
+  position: number,
+  fileSize: number,
+  baseOffset: number,
+): SegmentFileEnd {
   const header = Buffer.alloc(BATCH_OVERHEAD);
   let fileEnd = { nextOffset: baseOffset, position: 0 };
   /** First offset of the gap before the last counted batch; undefined if there is no gap. */
   let gapStartOffset: number | undefined;
   for (let scanPosition = position; fileSize - scanPosition >= MIN_BATCH_BYTES; ) {
-    const batchSize = file.read(header, scanPosition) < MIN_BATCH_BYTES ? -1 : readBatchSize(header, 0);
+    const batchSize =
+      file.read(header, scanPosition) < MIN_BATCH_BYTES ? -1 : readBatchSize(header, 0);
     if (batchSize < 0 || scanPosition + batchSize > fileSize) break;
     scanPosition += batchSize;
     const lastOffset = readLastOffset(header, 0);
@@ -160,8 +205,12 @@ export function findSegmentFileEnd(file: OpenFile, position: number, fileSize: n
     const isAscending = lastOffset >= fileEnd.nextOffset;
     if (!isAscending && (gapStartOffset === undefined || lastOffset < gapStartOffset)) continue;
     const isPreviousOffsetKnown = fileEnd.position > 0 || position === 0;
-    if (isAscending)
-      gapStartOffset = isPreviousOffsetKnown && readBaseOffset(header, 0) > fileEnd.nextOffset ? fileEnd.nextOffset : undefined;
+    if (isAscending) {
+      gapStartOffset =
+        isPreviousOffsetKnown && readBaseOffset(header, 0) > fileEnd.nextOffset
+          ? fileEnd.nextOffset
+          : undefined;
+    }
     fileEnd = { nextOffset: lastOffset + 1, position: scanPosition };
   }
   return fileEnd;
@@ -172,7 +221,10 @@ const MAX_RELATIVE_OFFSET = 0x7fff_ffff;
 export const canSegmentHoldOffset = (baseOffset: number, offset: number): boolean =>
   offset >= baseOffset && offset - baseOffset <= MAX_RELATIVE_OFFSET;
 
-/** Whether the index entry leads to its batch. A damaged index may slow reads down, but must not hide records. */
+/**
+ * Whether the index entry leads to its batch. A damaged index may slow reads down, but must not
+ * hide records.
+ */
 export function isValidIndexEntry(
   file: OpenFile,
   { offset, position }: OffsetIndexEntry,
@@ -183,6 +235,13 @@ export function isValidIndexEntry(
   const header = Buffer.alloc(BATCH_OVERHEAD);
   if (position < 0 || file.read(header, position) < MIN_BATCH_BYTES) return false;
   const batchSize = readBatchSize(header, 0);
-  if (batchSize < 0 || position + batchSize > fileSize || readMagic(header, 0) < 0 || readMagic(header, 0) > 2) return false;
+  if (
+    batchSize < 0 ||
+    position + batchSize > fileSize ||
+    readMagic(header, 0) < 0 ||
+    readMagic(header, 0) > 2
+  ) {
+    return false;
+  }
   return readBaseOffset(header, 0) >= baseOffset && readBaseOffset(header, 0) <= offset;
 }

@@ -1,4 +1,7 @@
-/** Sends the work on large batches to a worker thread, which all logs of a broker share. Small batches never start it. */
+/**
+ * Sends the work on large batches to a worker thread, which all logs of a broker share. Small
+ * batches never start it.
+ */
 import { DecodeError } from '../wire/decode-error.ts';
 import type { RecordBatch } from '../wire/record-batch.ts';
 import { iterateBatchRecords, type KafkaRecord, decompressRecordSection } from '../wire/record.ts';
@@ -25,11 +28,21 @@ export class BatchThread {
     this.#thread = new WorkThread(BATCH_WORK_MESSAGE_KIND, threads, clock);
   }
 
-  /** For a batch that `validateRecords` has found too large. Does not change `records`. Undefined if the thread has ended. */
-  async validate(records: Buffer, options: ValidationOptions): Promise<PrevalidationResult | undefined> {
+  /**
+   * For a batch that `validateRecords` has found too large. Does not change `records`. Undefined if
+   * the thread has ended.
+   */
+  async validate(
+    records: Buffer,
+    options: ValidationOptions,
+  ): Promise<PrevalidationResult | undefined> {
     const { recordCheck, ...transferableOptions } = options;
     const reply = await this.#runInThread(
-      { kind: 'validate', options: transferableOptions, shouldReturnDecompressed: recordCheck !== undefined },
+      {
+        kind: 'validate',
+        options: transferableOptions,
+        shouldReturnDecompressed: recordCheck !== undefined,
+      },
       records,
     );
     if (reply === undefined) return undefined;
@@ -37,13 +50,21 @@ export class BatchThread {
     const { result } = reply;
     const [validatedBatch, decompressedRecords] = reply.bytes;
     // The schemas exist only in this thread.
-    const rejection = decompressedRecords ? runRecordCheck(records, { ...options, decompressedRecords }) : undefined;
+    const rejection = decompressedRecords
+      ? runRecordCheck(records, { ...options, decompressedRecords })
+      : undefined;
     if (rejection !== undefined) return { config, outcome: rejection };
-    return { config, outcome: result.ok ? { ...result, records: validatedBatch as Buffer } : result };
+    return {
+      config,
+      outcome: result.ok ? { ...result, records: validatedBatch as Buffer } : result,
+    };
   }
 
   /** Rejects with DecodeError if the batch is damaged before the record. */
-  async findRecord(batch: RecordBatch, criteria: RecordSearchCriteria): Promise<RecordSearchResult> {
+  async findRecord(
+    batch: RecordBatch,
+    criteria: RecordSearchCriteria,
+  ): Promise<RecordSearchResult> {
     const records = hasManyRecords(batch) ? undefined : decodeRecordsIfSmall(batch);
     if (records !== undefined) return findFirstMatchingRecord(records, criteria);
     return requireReply(await this.#runInThread({ kind: 'find', criteria }, batch.bytes)).result;
@@ -55,11 +76,16 @@ export class BatchThread {
   }
 
   async #decompressInThread(batch: RecordBatch): Promise<Iterable<KafkaRecord>> {
-    const [decompressedRecords] = requireReply(await this.#runInThread({ kind: 'decompress' }, batch.bytes)).bytes;
+    const [decompressedRecords] = requireReply(
+      await this.#runInThread({ kind: 'decompress' }, batch.bytes),
+    ).bytes;
     return iterateBatchRecords(batch, decompressedRecords as Buffer);
   }
 
-  async #runInThread<K extends BatchWork['kind']>(work: BatchWork & { readonly kind: K }, batch: Buffer) {
+  async #runInThread<K extends BatchWork['kind']>(
+    work: BatchWork & { readonly kind: K },
+    batch: Buffer,
+  ) {
     const reply = await this.#thread.runWithBuffers(work, [batch]);
     if (reply === undefined) return undefined;
     const { result: outcome, bytes } = reply;
@@ -82,7 +108,10 @@ function requireReply<T>(reply: T | undefined): T {
   return reply;
 }
 
-/** Undefined if the decompression takes too long for the event loop. Only Apache Kafka before 4.0 has stored a magic below 2. */
+/**
+ * Undefined if the decompression takes too long for the event loop. Only Apache Kafka before 4.0
+ * has stored a magic below 2.
+ */
 function decodeRecordsIfSmall(batch: RecordBatch): Iterable<KafkaRecord> | undefined {
   if (batch.codec === 0 || batch.magic < 2 || batch.count === 0) return iterateBatchRecords(batch);
   const maxBytes = getMaxInlineDecompressionBytes(batch.codec);

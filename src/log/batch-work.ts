@@ -1,4 +1,7 @@
-/** Work on one large batch that would block the event loop. A worker thread runs the same code as the event loop. */
+/**
+ * Work on one large batch that would block the event loop. A worker thread runs the same code as
+ * the event loop.
+ */
 import { type CompressionCodec, prepareToCompress } from '../wire/compression/codec.ts';
 import { resolveTargetCodec } from '../wire/compression/topic-compression.ts';
 import { DecodeError } from '../wire/decode-error.ts';
@@ -12,7 +15,11 @@ import {
 import type { Port } from '../world/threads.ts';
 import { serveWork } from '../world/work-thread.ts';
 import { validateRecords } from './record-validator.ts';
-import type { RecordValidationFailure, ValidatedRecords, ValidationOptions } from './validator-contract.ts';
+import type {
+  RecordValidationFailure,
+  ValidatedRecords,
+  ValidationOptions,
+} from './validator-contract.ts';
 
 /** The kind of these messages to a worker thread. */
 export const BATCH_WORK_MESSAGE_KIND = 'batchWork';
@@ -28,7 +35,11 @@ export interface RecordSearchCriteria {
 export type RecordSearchResult = Pick<KafkaRecord, 'offset' | 'timestamp'> | 'none' | 'empty';
 
 export type BatchWork =
-  | { readonly kind: 'validate'; readonly options: ValidationOptions; readonly shouldReturnDecompressed: boolean }
+  | {
+      readonly kind: 'validate';
+      readonly options: ValidationOptions;
+      readonly shouldReturnDecompressed: boolean;
+    }
   | { readonly kind: 'find'; readonly criteria: RecordSearchCriteria }
   | { readonly kind: 'decompress' };
 
@@ -46,11 +57,19 @@ export type BatchWorkOutcome =
   | { readonly damage: string; readonly position: number }
   | { readonly failure: unknown };
 
-export function findFirstMatchingRecord(records: Iterable<KafkaRecord>, criteria: RecordSearchCriteria): RecordSearchResult {
+export function findFirstMatchingRecord(
+  records: Iterable<KafkaRecord>,
+  criteria: RecordSearchCriteria,
+): RecordSearchResult {
   let result: RecordSearchResult = 'empty';
   for (const { offset, timestamp } of records) {
-    if (timestamp >= criteria.minTimestamp && timestamp <= criteria.maxTimestamp && offset >= criteria.minOffset)
+    if (
+      timestamp >= criteria.minTimestamp &&
+      timestamp <= criteria.maxTimestamp &&
+      offset >= criteria.minOffset
+    ) {
       return { offset, timestamp };
+    }
     result = 'none';
   }
   return result;
@@ -58,23 +77,38 @@ export function findFirstMatchingRecord(records: Iterable<KafkaRecord>, criteria
 
 /** An error does not end the thread, because other clients may wait for their batches. */
 export function serveBatchWork(port: Port): void {
-  serveWork(port, BATCH_WORK_MESSAGE_KIND, async (work: BatchWork, buffers): Promise<BatchWorkOutcome> => {
-    try {
-      if (work.kind === 'validate') await prepareToCompress(resolveTargetCodec(work.options.config, 0) as CompressionCodec);
-      return { result: runBatchWork(work, buffers.inputs[0] as Buffer, buffers.outputs) };
-    } catch (error) {
-      if (!(error instanceof DecodeError)) return { failure: error };
-      return { damage: error.reason, position: error.position };
-    }
-  });
+  serveWork(
+    port,
+    BATCH_WORK_MESSAGE_KIND,
+    async (work: BatchWork, buffers): Promise<BatchWorkOutcome> => {
+      try {
+        if (work.kind === 'validate') {
+          await prepareToCompress(resolveTargetCodec(work.options.config, 0) as CompressionCodec);
+        }
+        return { result: runBatchWork(work, buffers.inputs[0] as Buffer, buffers.outputs) };
+      } catch (error) {
+        if (!(error instanceof DecodeError)) return { failure: error };
+        return { damage: error.reason, position: error.position };
+      }
+    },
+  );
 }
 
-function runBatchWork(work: BatchWork, bytes: Buffer, outputBuffers: (Buffer | null)[]): BatchWorkResults[BatchWork['kind']] {
+function runBatchWork(
+  work: BatchWork,
+  bytes: Buffer,
+  outputBuffers: (Buffer | null)[],
+): BatchWorkResults[BatchWork['kind']] {
   const batch = new RecordBatch(bytes);
   switch (work.kind) {
     case 'validate': {
-      const decompressedRecords = work.shouldReturnDecompressed ? tryDecompressRecords(batch) : null;
-      const validation = validateRecords(bytes, { ...work.options, decompressedRecords: decompressedRecords ?? undefined });
+      const decompressedRecords = work.shouldReturnDecompressed
+        ? tryDecompressRecords(batch)
+        : null;
+      const validation = validateRecords(bytes, {
+        ...work.options,
+        decompressedRecords: decompressedRecords ?? undefined,
+      });
       outputBuffers.push(validation.ok ? validation.records : null, decompressedRecords);
       if (!validation.ok) return validation;
       const { firstOffset, lastOffset, maxTimestamp, logAppendTimeMs } = validation;

@@ -1,19 +1,29 @@
 /**
  * Reads batches up to the reader's bound: recent batches from memory, others from the files.
  *
- * Invariants: a read returns only written batches below the bound. Batches and their aborted transactions come from the same
- * state of the log; if compaction replaces segments during a read, the read starts again. Source: Apache Kafka's UnifiedLog.read.
+ * Invariants: a read returns only written batches below the bound. Batches and their aborted
+ * transactions come from the same state of the log; if compaction replaces segments during a read,
+ * the read starts again. Source: Apache Kafka's UnifiedLog.read.
  */
 import { readBaseOffset } from './batch-header.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { LogReadResult, ReadBound, LogReadOptions } from './log-contract.ts';
-import { guardStorage, guardStorageAsync, computeLastStableOffset, type LogState } from './log-parts.ts';
+import {
+  guardStorage,
+  guardStorageAsync,
+  computeLastStableOffset,
+  type LogState,
+} from './log-parts.ts';
 import { OffsetOutOfRange } from './offset-out-of-range.ts';
 import type { BatchReadResult } from './tail-memory.ts';
 import type { SegmentSlice } from './unread-part.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
-export function readLog(log: LogState, offset: number, options: LogReadOptions): LogReadResult | Promise<LogReadResult> {
+export function readLog(
+  log: LogState,
+  offset: number,
+  options: LogReadOptions,
+): LogReadResult | Promise<LogReadResult> {
   const endOffset = log.writer.queuedEndOffset;
   if (offset < log.startOffset || offset > endOffset) {
     throw new OffsetOutOfRange(
@@ -22,11 +32,19 @@ export function readLog(log: LogState, offset: number, options: LogReadOptions):
   }
   const { readBound } = options;
   const visibleEndOffset =
-    readBound === 'logEnd' ? endOffset : readBound === 'highWatermark' ? log.highWatermark : computeLastStableOffset(log);
+    readBound === 'logEnd'
+      ? endOffset
+      : readBound === 'highWatermark'
+        ? log.highWatermark
+        : computeLastStableOffset(log);
   const upperBoundOffset = Math.min(visibleEndOffset, log.writer.writtenOffset);
-  if (offset >= upperBoundOffset) return toLogRead(log, offset, readBound, { chunks: [], sizeInBytes: 0, nextOffset: offset });
+  if (offset >= upperBoundOffset) {
+    return toLogRead(log, offset, readBound, { chunks: [], sizeInBytes: 0, nextOffset: offset });
+  }
   const tailRead = readTail(log, offset, options, upperBoundOffset);
-  if (tailRead !== undefined) return guardStorage(log, () => toLogRead(log, offset, readBound, tailRead));
+  if (tailRead !== undefined) {
+    return guardStorage(log, () => toLogRead(log, offset, readBound, tailRead));
+  }
   requireOpen(log);
   return guardStorage(log, () => readFiles(log, offset, options, upperBoundOffset));
 }
@@ -52,7 +70,13 @@ function readTail(
       Math.min(segmentEndOffset, upperBoundOffset),
       options.allowsPartialLastBatch,
     );
-    if (tailRead === undefined || tailRead.sizeInBytes > 0 || segmentEndOffset >= upperBoundOffset) return tailRead;
+    if (
+      tailRead === undefined ||
+      tailRead.sizeInBytes > 0 ||
+      segmentEndOffset >= upperBoundOffset
+    ) {
+      return tailRead;
+    }
     segmentOffset = segmentEndOffset;
   }
 }
@@ -92,11 +116,20 @@ function toLogRead(
   const abortedTransactions =
     firstChunk === undefined
       ? []
-      : collectAbortedTransactions(log, offset, { baseOffset: readBaseOffset(firstChunk, 0), sizeInBytes, nextOffset });
+      : collectAbortedTransactions(log, offset, {
+          baseOffset: readBaseOffset(firstChunk, 0),
+          sizeInBytes,
+          nextOffset,
+        });
   return { records, sizeInBytes, nextOffset, abortedTransactions };
 }
 
-function toFileRangeRead(log: LogState, offset: number, readBound: ReadBound, segmentSlice: SegmentSlice): LogReadResult {
+function toFileRangeRead(
+  log: LogState,
+  offset: number,
+  readBound: ReadBound,
+  segmentSlice: SegmentSlice,
+): LogReadResult {
   const { segment, position, sizeInBytes, nextOffset } = segmentSlice;
   const fileRange = segment.createFileRange(position, sizeInBytes, () => log.isClosed);
   if (readBound !== 'lastStable') return { records: [], fileRange, sizeInBytes, nextOffset };
@@ -110,14 +143,19 @@ function toFileRangeRead(log: LogState, offset: number, readBound: ReadBound, se
 }
 
 /**
- * The aborted transactions that Apache Kafka returns with these batches, which are all in one segment. It does not read the
- * records to find their last offset. It returns the aborted transactions up to the next offset index entry after the records, or
- * up to the end of the segment if there is no such entry. Source: Apache Kafka's LocalLog.addAbortedTransactions.
+ * The aborted transactions that Apache Kafka returns with these batches, which are all in one
+ * segment. It does not read the records to find their last offset. It returns the aborted
+ * transactions up to the next offset index entry after the records, or up to the end of the segment
+ * if there is no such entry. Source: Apache Kafka's LocalLog.addAbortedTransactions.
  */
 function collectAbortedTransactions(
   { segments, reader, writer }: LogState,
   offset: number,
-  { baseOffset, sizeInBytes, nextOffset }: Pick<SegmentSlice, 'baseOffset' | 'sizeInBytes' | 'nextOffset'>,
+  {
+    baseOffset,
+    sizeInBytes,
+    nextOffset,
+  }: Pick<SegmentSlice, 'baseOffset' | 'sizeInBytes' | 'nextOffset'>,
 ): NonNullable<LogReadResult['abortedTransactions']> {
   const startOffset = Math.max(offset, baseOffset);
   const endOffset = segments.higherSegment(startOffset)?.baseOffset ?? writer.fileEndOffset;
@@ -125,18 +163,25 @@ function collectAbortedTransactions(
   // If both bounds give the same transactions, the offset index is not needed.
   if (
     abortedTransactions.length > 0 &&
-    abortedTransactions.length !== reader.findAbortedTransactions(startOffset, nextOffset, offset).length
+    abortedTransactions.length !==
+      reader.findAbortedTransactions(startOffset, nextOffset, offset).length
   ) {
     const segment = segments.floorSegment(startOffset) ?? segments.first;
     const upperBound = segment.indexes.findUpperBoundOffset(
       segment.findPositionOfOffset(startOffset, segment.size) + sizeInBytes,
     );
-    if (upperBound !== undefined) abortedTransactions = reader.findAbortedTransactions(startOffset, upperBound, offset);
+    if (upperBound !== undefined) {
+      abortedTransactions = reader.findAbortedTransactions(startOffset, upperBound, offset);
+    }
   }
   return abortedTransactions.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }));
 }
 
-export function readQueuedBatches(log: LogState, offset: number, maxBytes: number): BatchReadResult | undefined {
+export function readQueuedBatches(
+  log: LogState,
+  offset: number,
+  maxBytes: number,
+): BatchReadResult | undefined {
   const { tailCache, writer, reader } = log;
   const tailRead = tailCache.read(offset, maxBytes, true, writer.queuedEndOffset);
   if (tailRead !== undefined) return tailRead;

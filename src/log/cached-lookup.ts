@@ -1,6 +1,7 @@
 /**
- * The search for a batch reads the offset index and a few headers synchronously. These functions load those bytes into the page
- * cache before, so that the search does not block the event loop. They do nothing if the system cannot load files.
+ * The search for a batch reads the offset index and a few headers synchronously. These functions
+ * load those bytes into the page cache before, so that the search does not block the event loop.
+ * They do nothing if the system cannot load files.
  */
 import type { OpenFile } from '../world/files.ts';
 import { SEARCH_BUFFER_BYTES } from './batch-search.ts';
@@ -9,14 +10,24 @@ import { OFFSET_INDEX_SUFFIX } from './segment-names.ts';
 import type { SegmentPosition } from './segment-read.ts';
 
 /** Returns a promise only if the bytes have to be loaded. */
-function loadIntoPageCache(file: OpenFile, position: number, size: number): Promise<unknown> | undefined {
+function loadIntoPageCache(
+  file: OpenFile,
+  position: number,
+  size: number,
+): Promise<unknown> | undefined {
   return size <= 0 || file.isInMemory(position, size) ? undefined : file.cacheLater(position, size);
 }
 
 /** Loads the headers at `position`. The segment has `size` written bytes. */
-export function prefetchBatchHeaders({ segment, position }: SegmentPosition, size: number): Promise<unknown> | undefined {
+export function prefetchBatchHeaders(
+  { segment, position }: SegmentPosition,
+  size: number,
+): Promise<unknown> | undefined {
   const { file, giveBack: releaseFile } = segment.handles.acquire(segment.path);
-  return runWithCleanup(() => loadIntoPageCache(file, position, Math.min(SEARCH_BUFFER_BYTES, size - position)), releaseFile);
+  return runWithCleanup(
+    () => loadIntoPageCache(file, position, Math.min(SEARCH_BUFFER_BYTES, size - position)),
+    releaseFile,
+  );
 }
 
 /** Loads the offset index of an inactive segment. All later reads of the segment search it, too. */
@@ -32,7 +43,10 @@ export function prefetchOffsetIndex(segment: Segment): Promise<unknown> | undefi
 }
 
 /** Calls `cleanUp` when `run` has ended, or the promise that it returns. */
-function runWithCleanup(run: () => Promise<unknown> | undefined, cleanUp: () => void): Promise<unknown> | undefined {
+function runWithCleanup(
+  run: () => Promise<unknown> | undefined,
+  cleanUp: () => void,
+): Promise<unknown> | undefined {
   let promise: Promise<unknown> | undefined;
   try {
     promise = run();

@@ -1,4 +1,7 @@
-/** Kafka's checkpoint files: version, number of entries, one line per entry. Source: Apache Kafka's CheckpointFile. */
+/**
+ * Kafka's checkpoint files: version, number of entries, one line per entry. Source: Apache Kafka's
+ * CheckpointFile.
+ */
 import { formatPartitionName } from '../wire/topic-name.ts';
 import type { Files } from '../world/files.ts';
 
@@ -11,20 +14,25 @@ export function readCheckpoint(files: Files, path: string): string[][] | undefin
   const [version, count] = lines;
   if (version?.trim() !== VERSION || count === undefined) return undefined;
   const entries = lines.slice(2).filter((line) => line.trim() !== '');
-  return entries.length === Number(count) ? entries.map((line) => line.trim().split(/\s+/)) : undefined;
+  return entries.length === Number(count)
+    ? entries.map((line) => line.trim().split(/\s+/))
+    : undefined;
 }
 
 export function formatCheckpoint(lines: readonly string[]): string {
   return [VERSION, String(lines.length), ...lines].join('\n') + '\n';
 }
 
-/** Offsets by `topic-partition`. Invalid lines are skipped: checkpoints are only an optimisation. */
+/**
+ * Offsets by `topic-partition`. Invalid lines are skipped: checkpoints are only an optimisation.
+ */
 export function readOffsetCheckpoint(files: Files, path: string): Map<string, number> {
   const offsetsByPartition = new Map<string, number>();
   for (const [topic = '', partition, offset] of readCheckpoint(files, path) ?? []) {
     const parsedOffset = Number(offset);
-    if (partition !== undefined && Number.isSafeInteger(parsedOffset))
+    if (partition !== undefined && Number.isSafeInteger(parsedOffset)) {
       offsetsByPartition.set(formatPartitionName(topic, partition), parsedOffset);
+    }
   }
   return offsetsByPartition;
 }
@@ -35,4 +43,5 @@ export interface PartitionOffset {
   readonly offset: number;
 }
 
-export const formatOffsetLine = ({ topic, partition, offset }: PartitionOffset): string => `${topic} ${partition} ${offset}`;
+export const formatOffsetLine = ({ topic, partition, offset }: PartitionOffset): string =>
+  `${topic} ${partition} ${offset}`;

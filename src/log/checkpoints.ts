@@ -1,9 +1,11 @@
 /**
- * The checkpoint files of one log directory: recovery point, log start offset, high watermark and cleaner offset of each log.
+ * The checkpoint files of one log directory: recovery point, log start offset, high watermark and
+ * cleaner offset of each log.
  *
- * Invariants: files are replaced as a whole, one at a time, and only if their content has changed; none of them lists the
- * metadata log. They have no topic ids, so a name leaves them before its next use (`removeStaleEntries`), and in a cluster before its folder
- * goes (`removeLogs`). Source: Apache Kafka's LogManager and ReplicaManager.checkpointHighWatermarks.
+ * Invariants: files are replaced as a whole, one at a time, and only if their content has changed;
+ * none of them lists the metadata log. They have no topic ids, so a name leaves them before its
+ * next use (`removeStaleEntries`), and in a cluster before its folder goes (`removeLogs`). Source:
+ * Apache Kafka's LogManager and ReplicaManager.checkpointHighWatermarks.
  */
 import type { Files } from '../world/files.ts';
 import { runInSlices, type SliceClock, ClockTimeSlicer } from '../world/slices.ts';
@@ -25,7 +27,10 @@ export interface CheckpointsOptions {
   readonly isReadable: boolean;
   /** The logs to list. Called each time a file is written. */
   listLogs(): Iterable<Log>;
-  /** Runs disk operations: a StorageFailure takes the directory offline and is passed on to the caller. */
+  /**
+   * Runs disk operations: a StorageFailure takes the directory offline and is passed on to the
+   * caller.
+   */
   guardStorage<T>(run: () => Promise<T>): Promise<T>;
 }
 
@@ -35,7 +40,10 @@ export class Checkpoints {
   readonly logStartOffsets: ReadonlyMap<string, number>;
   readonly highWatermarks: ReadonlyMap<string, number>;
   readonly cleanerOffsets: ReadonlyMap<string, number>;
-  /** The current cleaner offset of each log. The key is not a name, since a new partition may get the name of a deleted one. */
+  /**
+   * The current cleaner offset of each log. The key is not a name, since a new partition may get
+   * the name of a deleted one.
+   */
   readonly #cleanerOffsetByLog = new WeakMap<Log, number>();
   /** The logs that the recovery points or the high watermarks on disk may name. */
   readonly #checkpointedLogs = new WeakSet<Log>();
@@ -43,7 +51,10 @@ export class Checkpoints {
   readonly #options: CheckpointsOptions;
   readonly #writtenTextByFile = new Map<string, string>();
   #saveQueue: Promise<void> = Promise.resolve();
-  /** Deleted partitions that the files may still list, each with the value of `deletionCount` after its deletion. */
+  /**
+   * Deleted partitions that the files may still list, each with the value of `deletionCount` after
+   * its deletion.
+   */
   readonly #deletionNumberByPartition = new Map<string, number>();
   #deletionCount = 0;
   /** The number of deletions that each file reflects. */
@@ -56,7 +67,9 @@ export class Checkpoints {
   constructor(options: CheckpointsOptions) {
     this.#options = options;
     const readOffsets = (fileName: string): Map<string, number> =>
-      options.isReadable ? readOffsetCheckpoint(options.files, `${options.path}/${fileName}`) : new Map<string, number>();
+      options.isReadable
+        ? readOffsetCheckpoint(options.files, `${options.path}/${fileName}`)
+        : new Map<string, number>();
     this.recoveryPoints = readOffsets(RECOVERY_POINT_FILE);
     this.logStartOffsets = readOffsets(LOG_START_FILE);
     this.highWatermarks = readOffsets(HIGH_WATERMARK_FILE);
@@ -70,7 +83,9 @@ export class Checkpoints {
   saveLogStartOffsets(): Promise<void> {
     return this.#save(LOG_START_FILE, (log) => {
       const firstSegment = log.segmentList()[0];
-      return firstSegment !== undefined && log.logStartOffset > firstSegment.baseOffset ? log.logStartOffset : undefined;
+      return firstSegment !== undefined && log.logStartOffset > firstSegment.baseOffset
+        ? log.logStartOffset
+        : undefined;
     });
   }
 
@@ -86,33 +101,51 @@ export class Checkpoints {
     await this.saveRecoveryPoints();
     await this.saveLogStartOffsets();
     await this.saveHighWatermarks();
-    if (this.cleanerOffsets.size > 0 || this.#writtenTextByFile.has(CLEANER_CHECKPOINT_FILE)) await this.#saveCleanerOffsets();
+    if (this.cleanerOffsets.size > 0 || this.#writtenTextByFile.has(CLEANER_CHECKPOINT_FILE)) {
+      await this.#saveCleanerOffsets();
+    }
     this.#areStartupOffsetsStale = false;
   }
 
-  /** Saves the two files from which a startup concludes that a partition without a folder has lost its log. */
+  /**
+   * Saves the two files from which a startup concludes that a partition without a folder has lost
+   * its log.
+   */
   async #savePartitionNames(): Promise<void> {
     await this.saveRecoveryPoints();
     await this.saveHighWatermarks();
   }
 
-  /** Call it before the folders of these logs go. A broker that dies then may come back to new partitions with these names. */
+  /**
+   * Call it before the folders of these logs go. A broker that dies then may come back to new
+   * partitions with these names.
+   */
   async removeLogs(logs: readonly Log[]): Promise<void> {
     for (const log of logs) this.#logsBeingRemoved.add(log);
     if (logs.some((log) => this.#checkpointedLogs.has(log))) await this.#savePartitionNames();
     for (const log of logs) this.#checkpointedLogs.delete(log);
   }
 
-  /** Call it when all logs are open, before other folders go. Without recovery points, the disk may count as replaced. */
+  /**
+   * Call it when all logs are open, before other folders go. Without recovery points, the disk may
+   * count as replaced.
+   */
   async removeUnopenedLogs(): Promise<void> {
     const logs = [...this.#options.listLogs()];
-    const openPartitionNames = new Set(logs.map(({ topic, partition }) => formatDirectoryName(topic, partition)));
-    const hasUnopenedPartitions = [...this.recoveryPoints.keys(), ...this.highWatermarks.keys()].some(
-      (partitionName) => !openPartitionNames.has(partitionName),
+    const openPartitionNames = new Set(
+      logs.map(({ topic, partition }) => formatDirectoryName(topic, partition)),
     );
-    if (hasUnopenedPartitions) await this.#savePartitionNames();
-    else if (this.#options.files.stat(`${this.#options.path}/${RECOVERY_POINT_FILE}`) === undefined)
+    const hasUnopenedPartitions = [
+      ...this.recoveryPoints.keys(),
+      ...this.highWatermarks.keys(),
+    ].some((partitionName) => !openPartitionNames.has(partitionName));
+    if (hasUnopenedPartitions) {
+      await this.#savePartitionNames();
+    } else if (
+      this.#options.files.stat(`${this.#options.path}/${RECOVERY_POINT_FILE}`) === undefined
+    ) {
       await this.saveRecoveryPoints();
+    }
   }
 
   markPartitionDeleted(partitionName: string): void {
@@ -120,22 +153,33 @@ export class Checkpoints {
   }
 
   /**
-   * Called before the first append to a new partition. Removes the entries of a deleted partition with the same name. Otherwise
-   * the next startup would apply them to the new partition, and treat its records as deleted or as compacted.
+   * Called before the first append to a new partition. Removes the entries of a deleted partition
+   * with the same name. Otherwise the next startup would apply them to the new partition, and treat
+   * its records as deleted or as compacted.
    */
   async removeStaleEntries(partitionName: string): Promise<void> {
-    const wasListedOnStartup = [this.recoveryPoints, this.logStartOffsets, this.highWatermarks, this.cleanerOffsets].some(
-      (startupOffsets) => startupOffsets.has(partitionName),
-    );
-    if (this.#deletionNumberByPartition.has(partitionName) || (this.#areStartupOffsetsStale && wasListedOnStartup))
+    const wasListedOnStartup = [
+      this.recoveryPoints,
+      this.logStartOffsets,
+      this.highWatermarks,
+      this.cleanerOffsets,
+    ].some((startupOffsets) => startupOffsets.has(partitionName));
+    if (
+      this.#deletionNumberByPartition.has(partitionName) ||
+      (this.#areStartupOffsetsStale && wasListedOnStartup)
+    ) {
       await this.saveAll();
+    }
   }
 
   getCleanedOffset(log: Log): number | undefined {
     return this.#cleanerOffsetByLog.get(log);
   }
 
-  /** Gives a log that was found on startup the cleaner offset of the file, unless it is a future log. */
+  /**
+   * Gives a log that was found on startup the cleaner offset of the file, unless it is a future
+   * log.
+   */
   registerLoadedLog(log: Log, partitionName: string, isFuture: boolean): void {
     this.#checkpointedLogs.add(log);
     const offset = this.cleanerOffsets.get(partitionName);
@@ -149,10 +193,16 @@ export class Checkpoints {
     await this.#saveCleanerOffsets();
   }
 
-  /** Writes an empty file if there is none. Apache Kafka's cleaner writes its file even if it has cleaned nothing. */
+  /**
+   * Writes an empty file if there is none. Apache Kafka's cleaner writes its file even if it has
+   * cleaned nothing.
+   */
   async ensureCleanerFileExists(): Promise<void> {
-    if (this.#options.files.stat(`${this.#options.path}/${CLEANER_CHECKPOINT_FILE}`) === undefined)
+    if (
+      this.#options.files.stat(`${this.#options.path}/${CLEANER_CHECKPOINT_FILE}`) === undefined
+    ) {
       await this.#saveCleanerOffsets();
+    }
   }
 
   waitForPendingSaves(): Promise<void> {
@@ -164,11 +214,17 @@ export class Checkpoints {
     if (!this.#savedDeletionCountByFile.has(fileName)) return;
     this.#savedDeletionCountByFile.set(fileName, deletionCount);
     const minSavedDeletionCount = Math.min(...this.#savedDeletionCountByFile.values());
-    for (const [partitionName, deletionNumber] of this.#deletionNumberByPartition)
-      if (deletionNumber <= minSavedDeletionCount) this.#deletionNumberByPartition.delete(partitionName);
+    for (const [partitionName, deletionNumber] of this.#deletionNumberByPartition) {
+      if (deletionNumber <= minSavedDeletionCount) {
+        this.#deletionNumberByPartition.delete(partitionName);
+      }
+    }
   }
 
-  /** Lists the logs that have an offset. Saves one file at a time, since the temporary files have fixed names. */
+  /**
+   * Lists the logs that have an offset. Saves one file at a time, since the temporary files have
+   * fixed names.
+   */
   #save(fileName: string, getOffset: (log: Log) => number | undefined): Promise<void> {
     const savePromise = this.#saveQueue.then(() =>
       this.#options.guardStorage(async () => {
@@ -178,14 +234,20 @@ export class Checkpoints {
           if (this.#logsBeingRemoved.has(log)) return;
           this.#checkpointedLogs.add(log);
           const offset = getOffset(log);
-          if (offset !== undefined) lines.push(formatOffsetLine({ topic: log.topic, partition: log.partition, offset }));
+          if (offset !== undefined) {
+            lines.push(formatOffsetLine({ topic: log.topic, partition: log.partition, offset }));
+          }
         });
         await runInSlices(formatSteps, new ClockTimeSlicer(this.#options.clock));
         const text = formatCheckpoint(lines);
         const path = `${this.#options.path}/${fileName}`;
         // The `stat` detects a failed disk even if nothing else is written.
-        if (this.#writtenTextByFile.get(fileName) !== text || this.#options.files.stat(path) === undefined)
+        if (
+          this.#writtenTextByFile.get(fileName) !== text ||
+          this.#options.files.stat(path) === undefined
+        ) {
           await this.#options.files.replaceFile(path, text);
+        }
         this.#writtenTextByFile.set(fileName, text);
         this.#onFileSaved(fileName, deletionCount);
       }),

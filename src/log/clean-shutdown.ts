@@ -1,10 +1,19 @@
-/** `.kafka_cleanshutdown` marks a clean shutdown (KIP-966). Source: Apache Kafka's CleanShutdownFileHandler. */
+/**
+ * `.kafka_cleanshutdown` marks a clean shutdown (KIP-966). Source: Apache Kafka's
+ * CleanShutdownFileHandler.
+ */
 import type { Files } from '../world/files.ts';
 
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown';
 
-/** Removes the file and returns its broker epoch, or -1 if it has none. Undefined if the shutdown was not clean. */
-export async function consumeCleanShutdownFile(files: Files, directory: string): Promise<number | undefined> {
+/**
+ * Removes the file and returns its broker epoch, or -1 if it has none. Undefined if the shutdown
+ * was not clean.
+ */
+export async function consumeCleanShutdownFile(
+  files: Files,
+  directory: string,
+): Promise<number | undefined> {
   const path = `${directory}/${CLEAN_SHUTDOWN_FILE}`;
   if (files.stat(path) === undefined) return undefined;
   const epoch = /"brokerEpoch"\s*:\s*(-?\d+)/.exec(files.readFile(path).toString('utf8'))?.[1];
@@ -14,6 +23,13 @@ export async function consumeCleanShutdownFile(files: Files, directory: string):
   return epoch === undefined ? -1 : Number(epoch);
 }
 
-export function writeCleanShutdownFile(files: Files, directory: string, brokerEpoch: number): Promise<void> {
-  return files.replaceFile(`${directory}/${CLEAN_SHUTDOWN_FILE}`, JSON.stringify({ version: 0, brokerEpoch }));
+export function writeCleanShutdownFile(
+  files: Files,
+  directory: string,
+  brokerEpoch: number,
+): Promise<void> {
+  return files.replaceFile(
+    `${directory}/${CLEAN_SHUTDOWN_FILE}`,
+    JSON.stringify({ version: 0, brokerEpoch }),
+  );
 }

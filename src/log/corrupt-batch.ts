@@ -1,4 +1,7 @@
-/** Thrown if the log has no valid batch at a position where a batch must begin. Source: Apache Kafka's CorruptRecordException. */
+/**
+ * Thrown if the log has no valid batch at a position where a batch must begin. Source: Apache
+ * Kafka's CorruptRecordException.
+ */
 export class CorruptBatch extends Error {
   override readonly name = 'CorruptBatch';
 

@@ -2,7 +2,10 @@
 import type { Files } from '../world/files.ts';
 import { LOCK_FILE } from './log-directory.ts';
 
-/** Creates no file. Every user of a directory creates the lock file, so a directory without one is free. */
+/**
+ * Creates no file. Every user of a directory creates the lock file, so a directory without one is
+ * free.
+ */
 export async function isDirectoryLocked(files: Files, path: string): Promise<boolean> {
   if (files.stat(`${path}/${LOCK_FILE}`) === undefined) return false;
   const unlock = await files.lock(`${path}/${LOCK_FILE}`);

@@ -1,9 +1,10 @@
 /**
- * The logs of one log directory: the current logs of its partitions, and future logs that will replace logs in other directories.
+ * The logs of one log directory: the current logs of its partitions, and future logs that will
+ * replace logs in other directories.
  *
- * Invariants: a partition has one Log, which is opened only once, even if several callers open it at the same time. The newest
- * batches of current logs are cached in memory; batches of future logs are not, since no client fetches from them. Source:
- * KIP-113.
+ * Invariants: a partition has one Log, which is opened only once, even if several callers open it
+ * at the same time. The newest batches of current logs are cached in memory; batches of future logs
+ * are not, since no client fetches from them. Source: KIP-113.
  */
 import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 import type { Log } from './log.ts';
@@ -44,13 +45,19 @@ export class DirectoryLogs {
     return pendingOpen;
   }
 
-  /** Opens a future log in the directory `folderName`. Rejects with an Error if the partition already has another future log. */
+  /**
+   * Opens a future log in the directory `folderName`. Rejects with an Error if the partition
+   * already has another future log.
+   */
   async openFutureLog(request: OpenLogRequest, folderName: string): Promise<Log> {
     const log = await this.#openLog(folderName, request, this.#disabledTailMemory);
     const key = formatDirectoryName(log.topic, log.partition);
     const existingFutureLog = this.#futureLogsByPartition.get(key);
-    if (existingFutureLog !== undefined)
-      throw new Error(`Duplicate log directories found: ${log.directory}, ${existingFutureLog.directory}; remove one`);
+    if (existingFutureLog !== undefined) {
+      throw new Error(
+        `Duplicate log directories found: ${log.directory}, ${existingFutureLog.directory}; remove one`,
+      );
+    }
     this.#futureLogsByPartition.set(key, log);
     return log;
   }
@@ -58,7 +65,10 @@ export class DirectoryLogs {
   promoteFutureLog(futureLog: Log): void {
     this.unregister(futureLog);
     futureLog.setTailMemory(this.#tailMemory);
-    this.#currentLogsByPartition.set(formatDirectoryName(futureLog.topic, futureLog.partition), futureLog);
+    this.#currentLogsByPartition.set(
+      formatDirectoryName(futureLog.topic, futureLog.partition),
+      futureLog,
+    );
   }
 
   unregister(log: Log): void {
@@ -96,7 +106,9 @@ export class DirectoryLogs {
 
   /** The current logs of partitions, without the metadata log. */
   *listPartitionLogs(): Iterable<Log> {
-    for (const log of this.#currentLogsByPartition.values()) if (log.topic !== CLUSTER_METADATA_TOPIC) yield log;
+    for (const log of this.#currentLogsByPartition.values()) {
+      if (log.topic !== CLUSTER_METADATA_TOPIC) yield log;
+    }
   }
 
   /** Current and future logs of partitions. The checkpoint files list no others. */
@@ -112,7 +124,10 @@ export class DirectoryLogs {
   get replicaCount(): number {
     const metadataLogCount = this.#currentLogsByPartition.has(METADATA_DIRECTORY) ? 1 : 0;
     return (
-      this.#currentLogsByPartition.size + this.#pendingOpensByPartition.size + this.#futureLogsByPartition.size - metadataLogCount
+      this.#currentLogsByPartition.size +
+      this.#pendingOpensByPartition.size +
+      this.#futureLogsByPartition.size -
+      metadataLogCount
     );
   }
 }

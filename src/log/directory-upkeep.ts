@@ -1,4 +1,7 @@
-/** The periodic jobs of one log directory. Source: Apache Kafka's LogManager.startup and ReplicaManager. */
+/**
+ * The periodic jobs of one log directory. Source: Apache Kafka's LogManager.startup and
+ * ReplicaManager.
+ */
 import type { Checkpoints } from './checkpoints.ts';
 import type { DirectoryLogs } from './directory-logs.ts';
 import type { JobScheduler } from './jobs.ts';
@@ -17,10 +20,18 @@ export function startLogMaintenanceJobs(
   const schedulePeriodicSave = (intervalMs: number, save: () => Promise<void>): void =>
     scheduler.schedulePeriodic(intervalMs, save, Math.min(initialDelayMs, intervalMs));
 
-  schedulePeriodicSave(options.flushOffsetCheckpointIntervalMs ?? 60_000, () => checkpoints.saveRecoveryPoints());
-  schedulePeriodicSave(options.flushStartOffsetCheckpointIntervalMs ?? 60_000, () => checkpoints.saveLogStartOffsets());
-  scheduler.schedulePeriodic(options.highWatermarkCheckpointIntervalMs ?? 5_000, () => checkpoints.saveHighWatermarks());
-  schedulePeriodicSave(options.flushSchedulerIntervalMs ?? DISABLED_INTERVAL_MS, () => flushDueLogs(logs, options.clock.now()));
+  schedulePeriodicSave(options.flushOffsetCheckpointIntervalMs ?? 60_000, () =>
+    checkpoints.saveRecoveryPoints(),
+  );
+  schedulePeriodicSave(options.flushStartOffsetCheckpointIntervalMs ?? 60_000, () =>
+    checkpoints.saveLogStartOffsets(),
+  );
+  scheduler.schedulePeriodic(options.highWatermarkCheckpointIntervalMs ?? 5_000, () =>
+    checkpoints.saveHighWatermarks(),
+  );
+  schedulePeriodicSave(options.flushSchedulerIntervalMs ?? DISABLED_INTERVAL_MS, () =>
+    flushDueLogs(logs, options.clock.now()),
+  );
   scheduler.schedulePeriodic(options.producerIdExpirationCheckIntervalMs ?? 600_000, () =>
     scheduler.forEach(logs.values(), (log) => log.removeExpiredProducers()),
   );
@@ -31,7 +42,9 @@ export function startLogMaintenanceJobs(
   );
 }
 
-/** Syncs the logs whose flush.ms has passed. Ignores the error if a log is closed during its sync. */
+/**
+ * Syncs the logs whose flush.ms has passed. Ignores the error if a log is closed during its sync.
+ */
 async function flushDueLogs(logs: DirectoryLogs, nowMs: number): Promise<void> {
   const dueLogs = [...logs.values()].filter(
     (log) => log.recoveryPoint < log.logEndOffset && nowMs - log.lastFlushMs >= log.config.flushMs,
@@ -43,10 +56,14 @@ async function flushDueLogs(logs: DirectoryLogs, nowMs: number): Promise<void> {
   }
 }
 
-/** The cleaner deletes the old segments of compacted logs, and the metadata log is truncated at its snapshots. */
+/**
+ * The cleaner deletes the old segments of compacted logs, and the metadata log is truncated at its
+ * snapshots.
+ */
 function deleteOldSegments(scheduler: JobScheduler, logs: DirectoryLogs): Promise<void> {
   return scheduler.forEach(logs.listPartitionLogs(), (log) => {
-    const shouldApplyRetention = logs.get(log.topic, log.partition) === log && !log.config.cleanupPolicy.includes('compact');
+    const shouldApplyRetention =
+      logs.get(log.topic, log.partition) === log && !log.config.cleanupPolicy.includes('compact');
     if (shouldApplyRetention) log.deleteOldSegments();
   });
 }

@@ -1,11 +1,13 @@
 /**
  * Reads a producer's recent batches from the log, since a producer snapshot has only the last one.
  *
- * That is enough for Apache Kafka, which answers a Produce request before it reads the next one. Here they overlap, so up to five
- * batches may be stored but unanswered. The log is read only when a producer repeats such a batch, so a start reads nothing.
+ * That is enough for Apache Kafka, which answers a Produce request before it reads the next one.
+ * Here they overlap, so up to five batches may be stored but unanswered. The log is read only when
+ * a producer repeats such a batch, so a start reads nothing.
  *
- * The searches of a log run one at a time, and share what they have read, so no range is read twice. Timestamps cannot shorten a
- * search, since a client may set new ones when it repeats a batch.
+ * The searches of a log run one at a time, and share what they have read, so no range is read
+ * twice. Timestamps cannot shorten a search, since a client may set new ones when it repeats a
+ * batch.
  */
 import { getOrAdd } from '../basics/map-entries.ts';
 import { isIdempotent } from '../wire/produced-records.ts';
@@ -22,20 +24,39 @@ import {
   type SearchedRange,
 } from './producer-entry.ts';
 
-/** Batches can only be read forwards, so the search goes back in ranges of offsets, each twice as long as the previous one. */
+/**
+ * Batches can only be read forwards, so the search goes back in ranges of offsets, each twice as
+ * long as the previous one.
+ */
 const INITIAL_RANGE_LENGTH = 256;
-/** Unanswered batches lie close together. Only the search for a batch that was never stored can go this far. */
+/**
+ * Unanswered batches lie close together. Only the search for a batch that was never stored can go
+ * this far.
+ */
 const MAX_SEARCHED_BYTES = 1024 * 1024 * 1024;
 
-/** Returns undefined if the producer state can already tell whether a client's records are a duplicate. */
-export function loadEarlierProducerBatches(log: LogState, records: Buffer): Promise<void> | undefined {
-  if (!log.producerState.isFromSnapshot || !isReadable(log) || !isIdempotent(records)) return undefined;
+/**
+ * Returns undefined if the producer state can already tell whether a client's records are a
+ * duplicate.
+ */
+export function loadEarlierProducerBatches(
+  log: LogState,
+  records: Buffer,
+): Promise<void> | undefined {
+  if (!log.producerState.isFromSnapshot || !isReadable(log) || !isIdempotent(records)) {
+    return undefined;
+  }
   const retriedBatch = new RecordBatch(records);
   const entry = log.producerState.getDeduplicationEntry(retriedBatch.producerId);
   if (entry?.mayBeMissingBatch(retriedBatch) !== true) return undefined;
 
-  const searches = (log.producerState.earlierBatchSearches ??= { ranges: [], queue: Promise.resolve() });
-  const searchPromise = searches.queue.then(() => searchEarlierBatches(log, searches.ranges, entry, retriedBatch));
+  const searches = (log.producerState.earlierBatchSearches ??= {
+    ranges: [],
+    queue: Promise.resolve(),
+  });
+  const searchPromise = searches.queue.then(() =>
+    searchEarlierBatches(log, searches.ranges, entry, retriedBatch),
+  );
   searches.queue = searchPromise.catch(() => undefined);
   return searchPromise.catch((error: unknown) => {
     if (error instanceof CorruptBatch) entry.lacksEarlierBatches = false;
@@ -48,7 +69,10 @@ const isReadable = (log: LogState): boolean => !log.isClosed && log.failure === 
 
 const oldestBatchOf = (entry: ProducerEntry): ProducerBatch => entry.batches[0] as ProducerBatch;
 
-/** A truncation replaces the entries and the ranges, so a search that it interrupts changes only unused ones. */
+/**
+ * A truncation replaces the entries and the ranges, so a search that it interrupts changes only
+ * unused ones.
+ */
 async function searchEarlierBatches(
   log: LogState,
   ranges: SearchedRange[],
@@ -56,7 +80,9 @@ async function searchEarlierBatches(
   retriedBatch: RecordBatch,
 ): Promise<void> {
   const isSearchNeeded = (): boolean =>
-    isReadable(log) && log.producerState.earlierBatchSearches?.ranges === ranges && entry.mayBeMissingBatch(retriedBatch);
+    isReadable(log) &&
+    log.producerState.earlierBatchSearches?.ranges === ranges &&
+    entry.mayBeMissingBatch(retriedBatch);
   if (!isSearchNeeded()) return;
 
   let endOffset = firstOffsetOf(oldestBatchOf(entry));
@@ -68,7 +94,10 @@ async function searchEarlierBatches(
       return;
     }
 
-    let range = ranges.find((searchedRange) => searchedRange.startOffset < endOffset && endOffset <= searchedRange.endOffset);
+    let range = ranges.find(
+      (searchedRange) =>
+        searchedRange.startOffset < endOffset && endOffset <= searchedRange.endOffset,
+    );
     if (range === undefined) {
       range = createNextSearchRange(log, ranges, endOffset, rangeLength);
       searchedBytes += await readRange(log, range);
@@ -82,8 +111,15 @@ async function searchEarlierBatches(
   }
 }
 
-/** The snapshot at the start of a segment tells where the producer's previous batch ends. Returns 0 if it has none. */
-function narrowEndOffsetUsingSnapshot(log: LogState, { producerId, producerEpoch }: ProducerEntry, offset: number): number {
+/**
+ * The snapshot at the start of a segment tells where the producer's previous batch ends. Returns 0
+ * if it has none.
+ */
+function narrowEndOffsetUsingSnapshot(
+  log: LogState,
+  { producerId, producerEpoch }: ProducerEntry,
+  offset: number,
+): number {
   const entries = log.producerState.snapshots.read(offset);
   if (entries === undefined) return offset;
   const previousBatch = entries.find(
@@ -92,7 +128,10 @@ function narrowEndOffsetUsingSnapshot(log: LogState, { producerId, producerEpoch
   return previousBatch === undefined ? 0 : Math.min(offset, previousBatch.lastOffset + 1);
 }
 
-/** One range is read below sequence number 0, for a producer that has used its other numbers in a deleted topic. */
+/**
+ * One range is read below sequence number 0, for a producer that has used its other numbers in a
+ * deleted topic.
+ */
 function computeMinSearchOffset(log: LogState, entry: ProducerEntry): number {
   const oldestBatch = oldestBatchOf(entry);
   return Math.max(
@@ -108,10 +147,21 @@ function createNextSearchRange(
   endOffset: number,
   maxLength: number,
 ): SearchedRange {
-  let startOffset = Math.max(endOffset - maxLength, log.segments.floorSegment(endOffset - 1)?.baseOffset ?? 0);
-  for (const searchedRange of ranges)
-    if (searchedRange.endOffset < endOffset) startOffset = Math.max(startOffset, searchedRange.endOffset);
-  return { startOffset, endOffset, entriesByProducerId: new Map(), producerIdsWithEarlierEpoch: new Set() };
+  let startOffset = Math.max(
+    endOffset - maxLength,
+    log.segments.floorSegment(endOffset - 1)?.baseOffset ?? 0,
+  );
+  for (const searchedRange of ranges) {
+    if (searchedRange.endOffset < endOffset) {
+      startOffset = Math.max(startOffset, searchedRange.endOffset);
+    }
+  }
+  return {
+    startOffset,
+    endOffset,
+    entriesByProducerId: new Map(),
+    producerIdsWithEarlierEpoch: new Set(),
+  };
 }
 
 /** Returns the size of the range in bytes. */
@@ -131,7 +181,9 @@ async function readRange(log: LogState, range: SearchedRange): Promise<number> {
 
 function addBatchToRange(log: LogState, range: SearchedRange, batch: RecordBatch): void {
   const entry = log.producerState.getDeduplicationEntry(batch.producerId);
-  if (entry?.lacksEarlierBatches !== true || batch.lastOffset >= oldestBatchOf(entry).lastOffset) return;
+  if (entry?.lacksEarlierBatches !== true || batch.lastOffset >= oldestBatchOf(entry).lastOffset) {
+    return;
+  }
 
   const { producerId, producerEpoch } = entry;
   if (batch.producerEpoch < producerEpoch) range.producerIdsWithEarlierEpoch.add(producerId);

@@ -1,6 +1,6 @@
 /**
- * A cache of open files, one per path. If there are too many, the least recently used file that is not in use is closed. Only
- * `create` creates a file.
+ * A cache of open files, one per path. If there are too many, the least recently used file that is
+ * not in use is closed. Only `create` creates a file.
  */
 import { type Files, type OpenFile, type OpenMode, StorageFailure } from '../world/files.ts';
 
@@ -39,7 +39,11 @@ export class FileHandleCache {
     let handle = this.#handlesByPath.get(path);
     if (handle === undefined) {
       if (this.#isClosed) throw new StorageFailure('open', path, 'closed');
-      handle = { file: this.#files.open(path, mode), referenceCount: 0, shouldCloseWhenUnused: false };
+      handle = {
+        file: this.#files.open(path, mode),
+        referenceCount: 0,
+        shouldCloseWhenUnused: false,
+      };
       this.#handlesByPath.set(path, handle);
       if (this.#handlesByPath.size > this.#capacity) this.#closeOldest(path);
     } else {
@@ -67,7 +71,9 @@ export class FileHandleCache {
     if (this.#files.deferCreation?.(path) !== true) this.#getOrOpenHandle(path, 'create');
   }
 
-  /** The open file, for synchronous use: it is valid only until control returns to the event loop. */
+  /**
+   * The open file, for synchronous use: it is valid only until control returns to the event loop.
+   */
   getFile(path: string): OpenFile {
     return this.#getOrOpenHandle(path).file;
   }
@@ -93,7 +99,10 @@ export class FileHandleCache {
     return { file: handle.file, giveBack: releaseFile };
   }
 
-  /** Files in use are closed when they are given back. No file can be opened afterwards, so waiting reads fail. */
+  /**
+   * Files in use are closed when they are given back. No file can be opened afterwards, so waiting
+   * reads fail.
+   */
   close(): void {
     this.#isClosed = true;
     for (const path of [...this.#handlesByPath.keys()]) this.closeFile(path);

@@ -1,6 +1,6 @@
 /**
- * Index entries of a fixed size. A file may have zeros after its entries: Apache Kafka preallocates the index of an active
- * segment with zeros, and they remain if the broker is killed.
+ * Index entries of a fixed size. A file may have zeros after its entries: Apache Kafka preallocates
+ * the index of an active segment with zeros, and they remain if the broker is killed.
  */
 import { findFloorIndex } from '../basics/binary-search.ts';
 import type { Files, OpenFile } from '../world/files.ts';
@@ -41,9 +41,14 @@ export class IndexEntries {
 }
 
 /**
- * The entries of a file without trailing zeros; undefined if there is no file or if its size is not a multiple of the entry size.
+ * The entries of a file without trailing zeros; undefined if there is no file or if its size is not
+ * a multiple of the entry size.
  */
-export function readIndexEntries(files: Files, path: string, entrySize: number): IndexEntries | undefined {
+export function readIndexEntries(
+  files: Files,
+  path: string,
+  entrySize: number,
+): IndexEntries | undefined {
   const size = files.stat(path)?.size;
   if (size === undefined || size % entrySize !== 0) return undefined;
   if (size === 0) return new IndexEntries(entrySize);
@@ -55,7 +60,10 @@ export function readIndexEntries(files: Files, path: string, entrySize: number):
   });
 }
 
-/** Number of entries before the trailing zeros. Only the first entry can be all zeros, since the first field rises. */
+/**
+ * Number of entries before the trailing zeros. Only the first entry can be all zeros, since the
+ * first field rises.
+ */
 function countEntries(file: OpenFile, size: number, entrySize: number): number {
   const entry = Buffer.allocUnsafe(entrySize);
   const zeros = Buffer.alloc(entrySize);
@@ -73,8 +81,9 @@ function countEntries(file: OpenFile, size: number, entrySize: number): number {
 const BLOCK_ENTRIES = 512;
 
 /**
- * The entries of a file around `targetKey`: the last one whose key is at most `targetKey`, and the next one, if they exist. Reads a few
- * small blocks instead of the whole file: indexes of inactive segments are not kept in memory.
+ * The entries of a file around `targetKey`: the last one whose key is at most `targetKey`, and the
+ * next one, if they exist. Reads a few small blocks instead of the whole file: indexes of inactive
+ * segments are not kept in memory.
  */
 export function readIndexEntriesAround(
   file: OpenFile,

@@ -1,4 +1,7 @@
-/** Checks the invariants that log.ts states. Used only by tests and simulations, since it reads every byte of the log. */
+/**
+ * Checks the invariants that log.ts states. Used only by tests and simulations, since it reads
+ * every byte of the log.
+ */
 import { parseBatches } from '../wire/record-batch.ts';
 import { readIndexEntries } from './index-entries.ts';
 import { OFFSET_ENTRY_SIZE, OffsetIndex } from './offset-index.ts';
@@ -8,21 +11,47 @@ import { OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX } from './segment-names.ts';
 import { TIME_ENTRY_SIZE, TimeIndex } from './time-index.ts';
 
 interface SegmentContent {
-  /** The last offset of each batch, and the greatest timestamp of the segment up to that batch, by position of the batch. */
-  readonly batchesByPosition: ReadonlyMap<number, { readonly lastOffset: number; readonly maxTimestamp: number }>;
+  /**
+   * The last offset of each batch, and the greatest timestamp of the segment up to that batch, by
+   * position of the batch.
+   */
+  readonly batchesByPosition: ReadonlyMap<
+    number,
+    { readonly lastOffset: number; readonly maxTimestamp: number }
+  >;
   readonly nextOffset: number;
 }
 
-/** Throws an Error that names the broken invariant. Queued bytes that are not written yet are not checked. */
+/**
+ * Throws an Error that names the broken invariant. Queued bytes that are not written yet are not
+ * checked.
+ */
 export function checkLogInvariants(log: Log): void {
   const fail = (message: string): never => {
     throw new Error(`${log.directory}: ${message}`);
   };
-  const { logStartOffset, lastStableOffset, highWatermark, logEndOffset, writtenOffset, recoveryPoint } = log;
-  if (!(logStartOffset <= lastStableOffset && lastStableOffset <= highWatermark && highWatermark <= logEndOffset)) {
-    fail(`start ${logStartOffset}, last stable ${lastStableOffset}, high watermark ${highWatermark}, end ${logEndOffset}`);
+  const {
+    logStartOffset,
+    lastStableOffset,
+    highWatermark,
+    logEndOffset,
+    writtenOffset,
+    recoveryPoint,
+  } = log;
+  if (
+    !(
+      logStartOffset <= lastStableOffset &&
+      lastStableOffset <= highWatermark &&
+      highWatermark <= logEndOffset
+    )
+  ) {
+    fail(
+      `start ${logStartOffset}, last stable ${lastStableOffset}, high watermark ${highWatermark}, end ${logEndOffset}`,
+    );
   }
-  if (recoveryPoint > logEndOffset) fail(`recovery point ${recoveryPoint} beyond the end ${logEndOffset}`);
+  if (recoveryPoint > logEndOffset) {
+    fail(`recovery point ${recoveryPoint} beyond the end ${logEndOffset}`);
+  }
   if (writtenOffset > logEndOffset) fail(`written ${writtenOffset} beyond the end ${logEndOffset}`);
   let offset = 0;
   const segments = log.segmentList();
@@ -33,14 +62,20 @@ export function checkLogInvariants(log: Log): void {
     offset = content.nextOffset;
     checkIndexes(segment, content, isLast, fail);
   }
-  if (log.failure === undefined && offset > logEndOffset) fail(`the files end at ${offset}, beyond ${logEndOffset}`);
+  if (log.failure === undefined && offset > logEndOffset) {
+    fail(`the files end at ${offset}, beyond ${logEndOffset}`);
+  }
   if (log.failure === undefined && offset < Math.min(writtenOffset, logEndOffset)) {
     fail(`the files end at ${offset}, before what is written (${writtenOffset})`);
   }
   checkEpochs(log, fail);
 }
 
-function readSegment(segment: Segment, startOffset: number, fail: (message: string) => never): SegmentContent {
+function readSegment(
+  segment: Segment,
+  startOffset: number,
+  fail: (message: string) => never,
+): SegmentContent {
   const file = segment.handles.getFile(segment.path);
   const bytes = Buffer.alloc(file.size());
   file.read(bytes, 0);
@@ -50,8 +85,9 @@ function readSegment(segment: Segment, startOffset: number, fail: (message: stri
   for (const batch of parseBatches(bytes)) {
     const { position } = batch;
     if (!batch.isValid) fail(`bad checksum at ${position} of ${segment.path}`);
-    if (batch.magic >= 2 && batch.baseOffset < nextOffset)
+    if (batch.magic >= 2 && batch.baseOffset < nextOffset) {
       fail(`offset ${batch.baseOffset} after ${nextOffset} in ${segment.path}`);
+    }
     nextOffset = batch.lastOffset + 1;
     maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp);
     batchesByPosition.set(position, { lastOffset: batch.lastOffset, maxTimestamp });
@@ -59,8 +95,15 @@ function readSegment(segment: Segment, startOffset: number, fail: (message: stri
   return { batchesByPosition, nextOffset };
 }
 
-function checkIndexes(segment: Segment, content: SegmentContent, isActive: boolean, fail: (message: string) => never): void {
-  const { offsets: offsetIndex, times: timeIndex } = isActive ? segment.indexes.inMemoryIndexes : readIndexes(segment);
+function checkIndexes(
+  segment: Segment,
+  content: SegmentContent,
+  isActive: boolean,
+  fail: (message: string) => never,
+): void {
+  const { offsets: offsetIndex, times: timeIndex } = isActive
+    ? segment.indexes.inMemoryIndexes
+    : readIndexes(segment);
   let previousOffset = -1;
   for (let i = 0; i < offsetIndex.count; i++) {
     const entry = offsetIndex.getEntry(i);
@@ -68,9 +111,13 @@ function checkIndexes(segment: Segment, content: SegmentContent, isActive: boole
     // This entry belongs to a queued batch, which is not in the file yet.
     if (batch === undefined && isActive && entry.offset >= content.nextOffset) continue;
     if (batch === undefined || batch.lastOffset !== entry.offset) {
-      fail(`offset index of ${segment.path}: entry ${i} (${entry.offset} at ${entry.position}) is not the end of a batch`);
+      fail(
+        `offset index of ${segment.path}: entry ${i} (${entry.offset} at ${entry.position}) is not the end of a batch`,
+      );
     }
-    if (entry.offset <= previousOffset) fail(`offset index of ${segment.path}: entry ${i} does not rise`);
+    if (entry.offset <= previousOffset) {
+      fail(`offset index of ${segment.path}: entry ${i} does not rise`);
+    }
     previousOffset = entry.offset;
   }
   if (!timeIndex.isValid()) fail(`time index of ${segment.path} does not rise`);
@@ -81,8 +128,11 @@ function checkIndexes(segment: Segment, content: SegmentContent, isActive: boole
     const entry = timeIndex.getEntry(i);
     const timestamp = maxTimestampByOffset.get(entry.offset);
     if (timestamp === undefined && isActive && entry.offset >= content.nextOffset) continue;
-    if (timestamp !== entry.timestamp)
-      fail(`time index of ${segment.path}: entry ${i} (${entry.timestamp} at ${entry.offset}) is wrong`);
+    if (timestamp !== entry.timestamp) {
+      fail(
+        `time index of ${segment.path}: entry ${i} (${entry.timestamp} at ${entry.offset}) is wrong`,
+      );
+    }
   }
 }
 
@@ -90,8 +140,14 @@ function readIndexes(segment: Segment): { offsets: OffsetIndex; times: TimeIndex
   const prefix = segment.path.slice(0, -'.log'.length);
   const { files, baseOffset } = segment;
   return {
-    offsets: new OffsetIndex(baseOffset, readIndexEntries(files, prefix + OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE)),
-    times: new TimeIndex(baseOffset, readIndexEntries(files, prefix + TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE)),
+    offsets: new OffsetIndex(
+      baseOffset,
+      readIndexEntries(files, prefix + OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE),
+    ),
+    times: new TimeIndex(
+      baseOffset,
+      readIndexEntries(files, prefix + TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE),
+    ),
   };
 }
 
@@ -99,9 +155,13 @@ function checkEpochs(log: Log, fail: (message: string) => never): void {
   let previousEntry = { epoch: -1, startOffset: -1 };
   for (const entry of log.leaderEpochs.entries()) {
     if (entry.epoch <= previousEntry.epoch || entry.startOffset <= previousEntry.startOffset) {
-      fail(`leader epoch ${entry.epoch} at ${entry.startOffset} after ${previousEntry.epoch} at ${previousEntry.startOffset}`);
+      fail(
+        `leader epoch ${entry.epoch} at ${entry.startOffset} after ${previousEntry.epoch} at ${previousEntry.startOffset}`,
+      );
     }
-    if (entry.startOffset > log.logEndOffset) fail(`leader epoch ${entry.epoch} begins beyond the end, at ${entry.startOffset}`);
+    if (entry.startOffset > log.logEndOffset) {
+      fail(`leader epoch ${entry.epoch} begins beyond the end, at ${entry.startOffset}`);
+    }
     previousEntry = entry;
   }
 }

@@ -1,4 +1,7 @@
-/** Schedules background jobs. None starts after `stop` or while `isStopped` is true, and none overlaps with itself. */
+/**
+ * Schedules background jobs. None starts after `stop` or while `isStopped` is true, and none
+ * overlaps with itself.
+ */
 import type { Clock, Timer } from '../world/clock.ts';
 import { ClockTimeSlicer } from '../world/slices.ts';
 
@@ -32,8 +35,15 @@ export class JobScheduler {
     this.#timers.add(timer);
   }
 
-  /** Runs the job `intervalMs` after the previous run has ended; never if the interval is Number.MAX_SAFE_INTEGER. */
-  schedulePeriodic(intervalMs: number, run: () => Promise<void>, initialDelayMs: number = intervalMs): void {
+  /**
+   * Runs the job `intervalMs` after the previous run has ended; never if the interval is
+   * Number.MAX_SAFE_INTEGER.
+   */
+  schedulePeriodic(
+    intervalMs: number,
+    run: () => Promise<void>,
+    initialDelayMs: number = intervalMs,
+  ): void {
     if (intervalMs >= Number.MAX_SAFE_INTEGER) return;
     const runAndReschedule = (): Promise<void> =>
       run().then(

@@ -1,12 +1,13 @@
 /**
- * The start offset of each leader epoch. Followers use these offsets to find where their log diverges from the leader's (KIP-101,
- * KIP-279).
+ * The start offset of each leader epoch. Followers use these offsets to find where their log
+ * diverges from the leader's (KIP-101, KIP-279).
  *
- * Invariants: epochs and start offsets both rise. `save` writes changes to the file `leader-epoch-checkpoint` in the background.
- * It is called after the first record of an epoch and after truncations, but not when a leader is elected. An epoch without
- * records is dropped on the next startup anyway, and writing the files of thousands of partitions would delay startup by seconds.
- * (Apache Kafka writes the file when a leader is elected.) The recovery point does not pass an epoch that is missing in the file.
- * Source: Apache Kafka's LeaderEpochFileCache.
+ * Invariants: epochs and start offsets both rise. `save` writes changes to the file
+ * `leader-epoch-checkpoint` in the background. It is called after the first record of an epoch and
+ * after truncations, but not when a leader is elected. An epoch without records is dropped on the
+ * next startup anyway, and writing the files of thousands of partitions would delay startup by
+ * seconds. (Apache Kafka writes the file when a leader is elected.) The recovery point does not
+ * pass an epoch that is missing in the file. Source: Apache Kafka's LeaderEpochFileCache.
  */
 import { type Files, StorageFailure } from '../world/files.ts';
 import { formatCheckpoint, readCheckpoint } from './checkpoint-file.ts';
@@ -80,7 +81,13 @@ export class LeaderEpochs {
   /** Notes that `epoch` begins at `startOffset`, and removes conflicting entries. */
   assign(epoch: number, startOffset: number): void {
     const { latestEntry } = this;
-    if (latestEntry !== undefined && latestEntry.epoch === epoch && startOffset >= latestEntry.startOffset) return;
+    if (
+      latestEntry !== undefined &&
+      latestEntry.epoch === epoch &&
+      startOffset >= latestEntry.startOffset
+    ) {
+      return;
+    }
     if (this.#insert({ epoch, startOffset })) this.#isDirty = true;
   }
 
@@ -89,11 +96,17 @@ export class LeaderEpochs {
     let retainedCount = this.#epochEntries.length;
     while (retainedCount > 0) {
       const lastEntry = this.#epochEntries[retainedCount - 1];
-      if (lastEntry === undefined || (lastEntry.epoch <= entry.epoch && lastEntry.startOffset < entry.startOffset)) break;
+      if (
+        lastEntry === undefined ||
+        (lastEntry.epoch <= entry.epoch && lastEntry.startOffset < entry.startOffset)
+      ) {
+        break;
+      }
       retainedCount--;
     }
     const retainedEntries = this.#epochEntries.slice(0, retainedCount);
-    this.#epochEntries = retainedEntries.at(-1)?.epoch === entry.epoch ? retainedEntries : [...retainedEntries, entry];
+    this.#epochEntries =
+      retainedEntries.at(-1)?.epoch === entry.epoch ? retainedEntries : [...retainedEntries, entry];
     return true;
   }
 
@@ -104,12 +117,23 @@ export class LeaderEpochs {
     this.#isDirty = true;
   }
 
-  /** Removes the epochs that end at or below `startOffset`. The epoch that contains `startOffset` now begins at this offset. */
+  /**
+   * Removes the epochs that end at or below `startOffset`. The epoch that contains `startOffset`
+   * now begins at this offset.
+   */
   truncateFromStart(startOffset: number): void {
     const entriesUpToStart = this.#epochEntries.filter((entry) => entry.startOffset <= startOffset);
     const lastEntry = entriesUpToStart[entriesUpToStart.length - 1];
-    if (lastEntry === undefined || (entriesUpToStart.length === 1 && lastEntry.startOffset === startOffset)) return;
-    this.#epochEntries = [{ epoch: lastEntry.epoch, startOffset }, ...this.#epochEntries.slice(entriesUpToStart.length)];
+    if (
+      lastEntry === undefined ||
+      (entriesUpToStart.length === 1 && lastEntry.startOffset === startOffset)
+    ) {
+      return;
+    }
+    this.#epochEntries = [
+      { epoch: lastEntry.epoch, startOffset },
+      ...this.#epochEntries.slice(entriesUpToStart.length),
+    ];
     this.#isDirty = true;
   }
 
@@ -157,7 +181,8 @@ export class LeaderEpochs {
       this.#failure = error;
       this.#failureHandler?.fail(error);
     } finally {
-      // This runs synchronously after the last check of `isDirty`, so that a later `save` starts a new write.
+      // This runs synchronously after the last check of `isDirty`, so that a later `save` starts a
+      // new write.
       this.#pendingWrite = undefined;
     }
   }

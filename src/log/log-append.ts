@@ -1,4 +1,7 @@
-/** Appends batches synchronously. A refused append changes nothing. Source: Apache Kafka's UnifiedLog.append. */
+/**
+ * Appends batches synchronously. A refused append changes nothing. Source: Apache Kafka's
+ * UnifiedLog.append.
+ */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { parseBatches, type RecordBatch } from '../wire/record-batch.ts';
 import type { AppendOptions, AppendResult } from './log-contract.ts';
@@ -7,7 +10,11 @@ import { firstOffsetOf } from './producer-entry.ts';
 import type { StagedAppend } from './producer-state.ts';
 import { finalizePrevalidatedBatch, validateRecords } from './record-validator.ts';
 import { rollSegment, shouldRoll } from './segment-keeper.ts';
-import type { PrevalidationResult, ValidatedRecords, ValidationOptions } from './validator-contract.ts';
+import type {
+  PrevalidationResult,
+  ValidatedRecords,
+  ValidationOptions,
+} from './validator-contract.ts';
 
 const buildAppendError = (error: ErrorCode, message: string | null): AppendResult => ({
   ok: false,
@@ -33,7 +40,8 @@ export const prevalidateRecords = async (
   log: LogState,
   records: Buffer,
   options: AppendOptions,
-): Promise<PrevalidationResult | undefined> => log.options.batchThread?.validate(records, buildValidationOptions(log, options));
+): Promise<PrevalidationResult | undefined> =>
+  log.options.batchThread?.validate(records, buildValidationOptions(log, options));
 
 export function appendToLog(log: LogState, records: Buffer, options: AppendOptions): AppendResult {
   if (log.failure !== undefined || log.isClosed) {
@@ -65,10 +73,13 @@ export function appendToLog(log: LogState, records: Buffer, options: AppendOptio
     transactionVersion: options.transactionVersion ?? 0,
     verificationGuard: options.verificationGuard,
   });
-  if (producerCheck.kind === 'refused') return buildAppendError(producerCheck.error, producerCheck.message);
+  if (producerCheck.kind === 'refused') {
+    return buildAppendError(producerCheck.error, producerCheck.message);
+  }
   if (producerCheck.kind === 'duplicate') {
     const { lastOffset: duplicateLastOffset, timestamp } = producerCheck.batch;
-    // For a duplicate batch, Apache Kafka returns the timestamp of the batch even if the topic uses CreateTime.
+    // For a duplicate batch, Apache Kafka returns the timestamp of the batch even if the topic uses
+    // CreateTime.
     return {
       ...successResult,
       firstOffset: firstOffsetOf(producerCheck.batch),
@@ -94,15 +105,21 @@ function storeBatches(
 ): void {
   const { segments, writer, tailCache, producerState, leaderEpochs } = log;
   const { records, firstOffset, lastOffset } = validationResult;
-  for (const batch of batches) if (batch.magic >= 2) leaderEpochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
+  for (const batch of batches) {
+    if (batch.magic >= 2) leaderEpochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
+  }
   leaderEpochs.save();
-  if (shouldRoll(log, validationResult)) rollSegment(log, Math.max(firstOffset, writer.queuedEndOffset));
+  if (shouldRoll(log, validationResult)) {
+    rollSegment(log, Math.max(firstOffset, writer.queuedEndOffset));
+  }
   const segment = segments.active;
   segment.indexAppendedBatches(records, log.config.indexIntervalBytes);
   writer.enqueue(tailCache.append(records, firstOffset, lastOffset + 1), lastOffset + 1);
   if (stagedAppend !== undefined) {
     producerState.apply(stagedAppend, (transaction, lastStableOffset) => {
-      if (transaction.isAborted) segment.indexes.addAbortedTransaction({ ...transaction, lastStableOffset });
+      if (transaction.isAborted) {
+        segment.indexes.addAbortedTransaction({ ...transaction, lastStableOffset });
+      }
     });
   }
   producerState.endOffset = lastOffset + 1;

@@ -1,16 +1,28 @@
-/** Closes a log, which then has no open files and does not access the disk. Source: Apache Kafka's UnifiedLog.close. */
+/**
+ * Closes a log, which then has no open files and does not access the disk. Source: Apache Kafka's
+ * UnifiedLog.close.
+ */
 import { guardStorageAsync, type LogState } from './log-parts.ts';
 
 export interface LogCloseOptions {
   readonly isClean: boolean;
-  /** Replaces the syncs of a clean close if the log has not been used. Only for a directory that this process has created. */
+  /**
+   * Replaces the syncs of a clean close if the log has not been used. Only for a directory that
+   * this process has created.
+   */
   readonly syncUnusedLog?: (() => Promise<void>) | undefined;
 }
 
-export async function closeLog(log: LogState, { isClean, syncUnusedLog }: LogCloseOptions): Promise<void> {
+export async function closeLog(
+  log: LogState,
+  { isClean, syncUnusedLog }: LogCloseOptions,
+): Promise<void> {
   const isUnused = syncUnusedLog !== undefined && log.writer.isUnused;
-  if (isClean && log.failure === undefined)
-    await guardStorageAsync(log, () => (isUnused ? closeUnusedLog(log, syncUnusedLog) : flushAndClose(log)));
+  if (isClean && log.failure === undefined) {
+    await guardStorageAsync(log, () =>
+      isUnused ? closeUnusedLog(log, syncUnusedLog) : flushAndClose(log),
+    );
+  }
   markClosed(log);
   for (const timer of log.removalTimers) timer.cancel();
   log.writer.abort();
@@ -37,7 +49,9 @@ async function flushAndClose(log: LogState): Promise<void> {
   const snapshotPath = producerState.takeSnapshot();
   const hasRemovedSnapshots = producerState.snapshots.removeInvalidatedFiles();
   await leaderEpochs.waitUntilSaved();
-  if (snapshotPath === undefined && !hasRemovedSnapshots && !activeSegment.indexes.areUnsynced) return;
+  if (snapshotPath === undefined && !hasRemovedSnapshots && !activeSegment.indexes.areUnsynced) {
+    return;
+  }
   await activeSegment.sync(true);
   if (snapshotPath !== undefined) await handles.withFile(snapshotPath, (file) => file.sync());
   if (snapshotPath !== undefined) handles.closeFile(snapshotPath);

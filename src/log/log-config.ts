@@ -1,8 +1,9 @@
 /**
- * The configs of a topic as plain values for its logs: parsed once per config change, read on every append.
+ * The configs of a topic as plain values for its logs: parsed once per config change, read on every
+ * append.
  *
- * The fields are named like Kafka's topic configs, in camel case, and have the same units. Values above 2^53, which mean "never"
- * in Kafka, become `Number.MAX_SAFE_INTEGER`.
+ * The fields are named like Kafka's topic configs, in camel case, and have the same units. Values
+ * above 2^53, which mean "never" in Kafka, become `Number.MAX_SAFE_INTEGER`.
  */
 
 export type CleanupPolicy = 'delete' | 'compact';

@@ -23,7 +23,8 @@ export interface LogOptions extends FileRemovalOptions {
   /** If null, the topic id is read from partition.metadata, if that file exists. */
   readonly topicId: string | null;
   /**
-   * The files in the directory, if the caller has just listed them. `topicId` must then be equal to the id in partition.metadata.
+   * The files in the directory, if the caller has just listed them. `topicId` must then be equal to
+   * the id in partition.metadata.
    */
   readonly fileNames?: readonly string[] | undefined;
   readonly config: LogConfig;
@@ -77,12 +78,17 @@ export interface AppendOptions {
   /** Written into the batches. Batches of origin 'replication' keep their own leader epoch. */
   readonly leaderEpoch: number;
   readonly origin: AppendOrigin;
-  /** The guard from `startVerification`, if the coordinator has confirmed the transaction (KIP-890). */
+  /**
+   * The guard from `startVerification`, if the coordinator has confirmed the transaction (KIP-890).
+   */
   readonly verificationGuard?: VerificationGuard | undefined;
   /** The transaction.version by which end markers are validated. Default 0. */
   readonly transactionVersion?: number | undefined;
   readonly recordCheck?: RecordCheck | undefined;
-  /** If set, the append may throw LargeBatch. Append the records again with the result of `prevalidate`. */
+  /**
+   * If set, the append may throw LargeBatch. Append the records again with the result of
+   * `prevalidate`.
+   */
   readonly eventLoopBudget?: EventLoopBudget | undefined;
   /** Ignored if the config of the log has changed since. */
   readonly prevalidation?: PrevalidationResult | undefined;
@@ -93,22 +99,37 @@ export type ReadBound = 'logEnd' | 'highWatermark' | 'lastStable';
 export interface LogReadResult {
   /** Complete batches, except the last one if `allowsPartialLastBatch` is set. */
   readonly records: Buffer | readonly Buffer[];
-  /** The file range of the batches, instead of `records`. Set only if the caller has set `minFileRangeBytes`. */
+  /**
+   * The file range of the batches, instead of `records`. Set only if the caller has set
+   * `minFileRangeBytes`.
+   */
   readonly fileRange?: FileRange;
   readonly sizeInBytes: number;
-  /** One past the last offset of the complete batches, or up to the next batch; the requested offset if there are none. */
+  /**
+   * One past the last offset of the complete batches, or up to the next batch; the requested offset
+   * if there are none.
+   */
   readonly nextOffset: number;
   /** Set only if `readBound` is 'lastStable'. */
-  readonly abortedTransactions?: readonly { readonly producerId: number; readonly firstOffset: number }[];
+  readonly abortedTransactions?: readonly {
+    readonly producerId: number;
+    readonly firstOffset: number;
+  }[];
 }
 
 export interface LogReadOptions {
   readonly maxBytes: number;
   /** Returns the first batch even if it is larger than `maxBytes`. */
   readonly minOneBatch: boolean;
-  /** Cuts the last batch at `maxBytes`, as Apache Kafka does in a fetch response, but never the first. */
+  /**
+   * Cuts the last batch at `maxBytes`, as Apache Kafka does in a fetch response, but never the
+   * first.
+   */
   readonly allowsPartialLastBatch?: boolean;
   readonly readBound: ReadBound;
-  /** A read of at least this size may return the file range of the batches. Default: always reads the bytes. */
+  /**
+   * A read of at least this size may return the file range of the batches. Default: always reads
+   * the bytes.
+   */
   readonly minFileRangeBytes?: number;
 }

@@ -1,6 +1,6 @@
 /**
- * Copies a log that is in use, as it would be after a crash at this moment. Everything that may change is copied before the
- * function returns.
+ * Copies a log that is in use, as it would be after a crash at this moment. Everything that may
+ * change is copied before the function returns.
  */
 import { formatCheckpoint } from './checkpoint-file.ts';
 import { copyFilePrefixSync, linkOrCopyFile } from './opened-file.ts';
@@ -8,7 +8,12 @@ import { LEADER_EPOCH_FILE } from './leader-epochs.ts';
 import type { LogState } from './log-parts.ts';
 import { writePartitionMetadata } from './partition-metadata.ts';
 import { INDEX_SUFFIXES } from './segment-indexes.ts';
-import { LOG_SUFFIX, parseOffsetFromFileName, formatOffsetPrefix, SNAPSHOT_SUFFIX } from './segment-names.ts';
+import {
+  LOG_SUFFIX,
+  parseOffsetFromFileName,
+  formatOffsetPrefix,
+  SNAPSHOT_SUFFIX,
+} from './segment-names.ts';
 
 /** The offsets of a log that are stored in the checkpoint files of its log directory. */
 export interface CheckpointedLogOffsets {
@@ -30,7 +35,8 @@ export function copyLog(log: LogState, targetDirectory: string): LogCopy {
   const pendingLinks: Promise<void>[] = [];
   // Segments with uncommitted records may still change, since a follower may truncate them.
   const isImmutableSegment = (baseOffset: number): boolean =>
-    (segments.higherSegment(baseOffset)?.baseOffset ?? Number.POSITIVE_INFINITY) <= log.highWatermark;
+    (segments.higherSegment(baseOffset)?.baseOffset ?? Number.POSITIVE_INFINITY) <=
+    log.highWatermark;
   const buildTargetPath = (baseOffset: number, suffix: string): string =>
     `${targetDirectory}/${formatOffsetPrefix(baseOffset)}${suffix}`;
   const startLinkOrCopy = (sourcePath: string, targetPath: string): void => {
@@ -42,19 +48,33 @@ export function copyLog(log: LogState, targetDirectory: string): LogCopy {
   for (const segment of segments.values()) {
     const { baseOffset } = segment;
     // The indexes of the active segment are in memory. They are rebuilt when the copy is opened.
-    if (isImmutableSegment(baseOffset)) startLinkOrCopy(segment.path, buildTargetPath(baseOffset, LOG_SUFFIX));
-    else copyFilePrefixSync(files, segment.path, buildTargetPath(baseOffset, LOG_SUFFIX), segment.size);
+    if (isImmutableSegment(baseOffset)) {
+      startLinkOrCopy(segment.path, buildTargetPath(baseOffset, LOG_SUFFIX));
+    } else {
+      copyFilePrefixSync(
+        files,
+        segment.path,
+        buildTargetPath(baseOffset, LOG_SUFFIX),
+        segment.size,
+      );
+    }
     if (segment === activeSegment) continue;
-    for (const suffix of INDEX_SUFFIXES)
-      if (files.stat(segment.pathOf(suffix)) !== undefined)
+    for (const suffix of INDEX_SUFFIXES) {
+      if (files.stat(segment.pathOf(suffix)) !== undefined) {
         copyFilePrefixSync(files, segment.pathOf(suffix), buildTargetPath(baseOffset, suffix));
+      }
+    }
   }
   for (const { name } of files.list(log.directory)) {
-    const isAtOrBeforeActiveSegment = (parseOffsetFromFileName(name) ?? Number.POSITIVE_INFINITY) <= activeSegment.baseOffset;
-    if (isAtOrBeforeActiveSegment && name.endsWith(SNAPSHOT_SUFFIX))
+    const isAtOrBeforeActiveSegment =
+      (parseOffsetFromFileName(name) ?? Number.POSITIVE_INFINITY) <= activeSegment.baseOffset;
+    if (isAtOrBeforeActiveSegment && name.endsWith(SNAPSHOT_SUFFIX)) {
       copyFilePrefixSync(files, `${log.directory}/${name}`, `${targetDirectory}/${name}`);
+    }
   }
-  const epochLines = leaderEpochs.entries().map(({ epoch, startOffset }) => `${epoch} ${startOffset}`);
+  const epochLines = leaderEpochs
+    .entries()
+    .map(({ epoch, startOffset }) => `${epoch} ${startOffset}`);
   files.writeFile(`${targetDirectory}/${LEADER_EPOCH_FILE}`, formatCheckpoint(epochLines));
   if (topicId !== null) writePartitionMetadata(files, targetDirectory, topicId);
   return {
@@ -77,8 +97,10 @@ export async function cloneLogCopy(
     .sort()
     .at(-1);
   for (const name of fileNames) {
-    if (name.endsWith(LOG_SUFFIX) && name !== lastSegmentName)
+    if (name.endsWith(LOG_SUFFIX) && name !== lastSegmentName) {
       await linkOrCopyFile(files, `${sourceDirectory}/${name}`, `${targetDirectory}/${name}`);
-    else copyFilePrefixSync(files, `${sourceDirectory}/${name}`, `${targetDirectory}/${name}`);
+    } else {
+      copyFilePrefixSync(files, `${sourceDirectory}/${name}`, `${targetDirectory}/${name}`);
+    }
   }
 }

@@ -23,7 +23,10 @@ export interface LogDirectoryOptions extends FileRemovalOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly path: string;
-  /** Written to meta.properties if that file does not exist. Otherwise the cluster id and node id in the file have to match. */
+  /**
+   * Written to meta.properties if that file does not exist. Otherwise the cluster id and node id in
+   * the file have to match.
+   */
   readonly identity: MetaProperties;
   /** log.initial.task.delay.ms */
   readonly initialTaskDelayMs?: number;

@@ -1,9 +1,11 @@
 /**
- * One log directory: its identity, its checkpoints, the logs of its partitions, and their background jobs.
+ * One log directory: its identity, its checkpoints, the logs of its partitions, and their
+ * background jobs.
  *
- * Invariants: `.kafka_cleanshutdown` is removed before anything else is changed, and is the last file written by a clean
- * shutdown; a partition has one Log; checkpoint files are only replaced as a whole. The directory has no files that Apache Kafka
- * does not know. Source: Apache Kafka's LogManager; KIP-858 (directory ids), KIP-966 (broker epoch in the clean shutdown file).
+ * Invariants: `.kafka_cleanshutdown` is removed before anything else is changed, and is the last
+ * file written by a clean shutdown; a partition has one Log; checkpoint files are only replaced as
+ * a whole. The directory has no files that Apache Kafka does not know. Source: Apache Kafka's
+ * LogManager; KIP-858 (directory ids), KIP-966 (broker epoch in the clean shutdown file).
  */
 import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 import { StorageFailure } from '../world/files.ts';
@@ -16,7 +18,11 @@ import { startLogMaintenanceJobs } from './directory-upkeep.ts';
 import { FileHandleCache } from './file-handles.ts';
 import { JobScheduler } from './jobs.ts';
 import type { LogConfig } from './log-config.ts';
-import { DEFAULT_DYNAMIC_LOG_SETTINGS, type DynamicLogSettings, type LogDirectoryOptions } from './log-directory-options.ts';
+import {
+  DEFAULT_DYNAMIC_LOG_SETTINGS,
+  type DynamicLogSettings,
+  type LogDirectoryOptions,
+} from './log-directory-options.ts';
 import { createLogOpener, type ReceivedLog } from './log-opener.ts';
 import type { Log } from './log.ts';
 import { type MetaProperties, ensureMetaProperties } from './meta-properties.ts';
@@ -28,7 +34,11 @@ import {
   listPartitionFolders,
   generateDeletedOrStrayName,
 } from './partition-directory-name.ts';
-import { type LogConfigLookup, openPartitions, type TopicDeletionCheck } from './partition-loading.ts';
+import {
+  type LogConfigLookup,
+  openPartitions,
+  type TopicDeletionCheck,
+} from './partition-loading.ts';
 import { TailCacheMemory } from './tail-memory.ts';
 
 /** Locked while a broker uses the directory, as in Apache Kafka. */
@@ -45,7 +55,10 @@ export class LogDirectory {
   readonly previousBrokerEpoch: number;
   /** A cordoned directory keeps its partitions, but gets no new partitions (KIP-1066). */
   isCordoned = false;
-  /** Only among other brokers does a missing log count as lost, so only there must the checkpoints never outlive a folder. */
+  /**
+   * Only among other brokers does a missing log count as lost, so only there must the checkpoints
+   * never outlive a folder.
+   */
   hasOtherBrokers = (): boolean => false;
   readonly #options: LogDirectoryOptions;
   readonly #folders: LazyPartitionFolders;
@@ -83,7 +96,9 @@ export class LogDirectory {
     this.#unlock = unlock;
     this.cleanShutdown = cleanShutdownEpoch !== undefined;
     this.previousBrokerEpoch = cleanShutdownEpoch ?? -1;
-    this.#folders = new LazyPartitionFolders(options.files, options.path, options.clock, (run) => this.#runUnlessStopped(run));
+    this.#folders = new LazyPartitionFolders(options.files, options.path, options.clock, (run) =>
+      this.#runUnlessStopped(run),
+    );
     this.#handles = new FileHandleCache(this.#folders);
     this.#jobs = new JobScheduler({
       clock: options.clock,
@@ -96,7 +111,9 @@ export class LogDirectory {
       clock: options.clock,
       path: options.path,
       listLogs: () =>
-        [...this.#logRegistry.listCurrentAndFuturePartitionLogs()].filter((log) => this.#folders.isCreated(log.directory)),
+        [...this.#logRegistry.listCurrentAndFuturePartitionLogs()].filter((log) =>
+          this.#folders.isCreated(log.directory),
+        ),
       guardStorage: (run) => this.#guardStorage(run),
     });
     const openLog = createLogOpener({
@@ -111,7 +128,10 @@ export class LogDirectory {
     this.#logRegistry = new DirectoryLogs(openLog, options.tailMemory ?? new TailCacheMemory());
   }
 
-  /** Opens no log yet. Rejects with an Error if the directory is in use or belongs to another node or cluster. */
+  /**
+   * Opens no log yet. Rejects with an Error if the directory is in use or belongs to another node
+   * or cluster.
+   */
   static async open(options: LogDirectoryOptions): Promise<LogDirectory> {
     const { files, path } = options;
     files.makeDirectory(path);
@@ -122,7 +142,12 @@ export class LogDirectory {
       );
     }
     try {
-      const metaProperties = await ensureMetaProperties(files, path, options.identity, options.clock.now());
+      const metaProperties = await ensureMetaProperties(
+        files,
+        path,
+        options.identity,
+        options.clock.now(),
+      );
       const cleanShutdownEpoch = await consumeCleanShutdownFile(files, path);
       return new LogDirectory(options, metaProperties, unlock, cleanShutdownEpoch);
     } catch (error) {
@@ -131,16 +156,28 @@ export class LogDirectory {
     }
   }
 
-  /** Represents a directory that cannot be opened because its disk has failed. It gets the `identity` of the options. */
+  /**
+   * Represents a directory that cannot be opened because its disk has failed. It gets the
+   * `identity` of the options.
+   */
   static createOffline(options: LogDirectoryOptions, failure: StorageFailure): LogDirectory {
     return new LogDirectory(options, options.identity, () => undefined, undefined, failure);
   }
 
   /** Call it before all other logs are opened. As in Apache Kafka, this log is always scanned. */
   async openMetadataLog(config: LogConfig): Promise<Log> {
-    const metadataPartition = { topic: CLUSTER_METADATA_TOPIC, partition: 0, topicId: METADATA_TOPIC_ID };
-    const directoryExisted = this.#options.files.stat(`${this.path}/${METADATA_DIRECTORY}`) !== undefined;
-    const log = await this.#logRegistry.open({ ...metadataPartition, config, cleanShutdown: false });
+    const metadataPartition = {
+      topic: CLUSTER_METADATA_TOPIC,
+      partition: 0,
+      topicId: METADATA_TOPIC_ID,
+    };
+    const directoryExisted =
+      this.#options.files.stat(`${this.path}/${METADATA_DIRECTORY}`) !== undefined;
+    const log = await this.#logRegistry.open({
+      ...metadataPartition,
+      config,
+      cleanShutdown: false,
+    });
     log.setHighWatermark(log.logStartOffset);
     // A killed process may have created the directory without syncing its name.
     if (directoryExisted) await this.#options.files.syncDirectory(this.path);
@@ -148,9 +185,10 @@ export class LogDirectory {
   }
 
   /**
-   * Opens all current and future logs, and starts the background jobs. `getConfig` returns the config of the topic with this id;
-   * if there is none, the directory of the partition is deleted if `wasDeleted` says so, and otherwise renamed to `-stray`. A
-   * power failure may leave a directory without a topic id; if its log is empty, it gets the id of the topic with the same
+   * Opens all current and future logs, and starts the background jobs. `getConfig` returns the
+   * config of the topic with this id; if there is none, the directory of the partition is deleted
+   * if `wasDeleted` says so, and otherwise renamed to `-stray`. A power failure may leave a
+   * directory without a topic id; if its log is empty, it gets the id of the topic with the same
    * name. A disk failure takes the directory offline.
    */
   openLogs(
@@ -165,8 +203,14 @@ export class LogDirectory {
     const checkpoints = this.#checkpoints;
     const logRegistry = this.#logRegistry;
     return this.#guardStorage(async () => {
-      const scheduleRemoval = (path: string): void => this.#scheduleRemoval(path, this.#dynamicSettings.directoryDeleteDelayMs);
-      const metadataLookups = { getConfig, getTopicId, wasDeleted, hasOtherBrokers: this.hasOtherBrokers() };
+      const scheduleRemoval = (path: string): void =>
+        this.#scheduleRemoval(path, this.#dynamicSettings.directoryDeleteDelayMs);
+      const metadataLookups = {
+        getConfig,
+        getTopicId,
+        wasDeleted,
+        hasOtherBrokers: this.hasOtherBrokers(),
+      };
       await openPartitions({
         options,
         jobs,
@@ -182,32 +226,60 @@ export class LogDirectory {
     });
   }
 
-  /** Creates a log, either empty or from the `receivedLog` files. Returns the existing log if there is one. */
-  create(topic: string, partition: number, topicId: string, config: LogConfig, receivedLog?: ReceivedLog): Promise<Log> {
+  /**
+   * Creates a log, either empty or from the `receivedLog` files. Returns the existing log if there
+   * is one.
+   */
+  create(
+    topic: string,
+    partition: number,
+    topicId: string,
+    config: LogConfig,
+    receivedLog?: ReceivedLog,
+  ): Promise<Log> {
     const { cleanShutdown } = this;
-    return this.#guardStorage(() => this.#logRegistry.open({ topic, partition, topicId, config, cleanShutdown, receivedLog }));
+    return this.#guardStorage(() =>
+      this.#logRegistry.open({ topic, partition, topicId, config, cleanShutdown, receivedLog }),
+    );
   }
 
   /** Creates an empty future log, which will replace the partition's log in another directory. */
   createFuture(topic: string, partition: number, topicId: string, config: LogConfig): Promise<Log> {
     const name = generateFutureDirectoryName(topic, partition, this.#options.random);
     return this.#guardStorage(async () => {
-      const futureLog = await this.#logRegistry.openFutureLog({ topic, partition, topicId, config, cleanShutdown: true }, name);
+      const futureLog = await this.#logRegistry.openFutureLog(
+        { topic, partition, topicId, config, cleanShutdown: true },
+        name,
+      );
       // The checkpoint files still list an earlier log of this partition.
-      if (this.#checkpoints.recoveryPoints.has(formatDirectoryName(topic, partition))) await this.checkpoint();
+      if (this.#checkpoints.recoveryPoints.has(formatDirectoryName(topic, partition))) {
+        await this.checkpoint();
+      }
       return futureLog;
     });
   }
 
-  /** Makes the future log the partition's current log immediately. The log keeps its directory name until `settle`. */
+  /**
+   * Makes the future log the partition's current log immediately. The log keeps its directory name
+   * until `settle`.
+   */
   promoteFutureLog(futureLog: Log): void {
     this.#logRegistry.promoteFutureLog(futureLog);
   }
 
-  /** Renames the directory of an adopted log to `<topic>-<n>`. Does nothing if the log was released meanwhile. */
+  /**
+   * Renames the directory of an adopted log to `<topic>-<n>`. Does nothing if the log was released
+   * meanwhile.
+   */
   settle(log: Log): Promise<void> {
     return this.#guardStorage(async () => {
-      for (let pendingIo = this.#waitIfBusy(log); pendingIo !== undefined; pendingIo = this.#waitIfBusy(log)) await pendingIo;
+      for (
+        let pendingIo = this.#waitIfBusy(log);
+        pendingIo !== undefined;
+        pendingIo = this.#waitIfBusy(log)
+      ) {
+        await pendingIo;
+      }
       if (this.get(log.topic, log.partition) !== log) return;
       log.rename(`${this.path}/${formatDirectoryName(log.topic, log.partition)}`);
       await this.#options.files.syncDirectory(this.path);
@@ -216,7 +288,9 @@ export class LogDirectory {
 
   /** Returns a promise if the directory of the log cannot be renamed now. */
   #waitIfBusy(log: Log): Promise<void> | undefined {
-    return log.leaderEpochs.isSaving ? log.leaderEpochs.waitUntilSaved() : this.#options.files.busy(log.directory);
+    return log.leaderEpochs.isSaving
+      ? log.leaderEpochs.waitUntilSaved()
+      : this.#options.files.busy(log.directory);
   }
 
   /** The log is no longer the partition's current or future log. Its files stay: see `retire`. */
@@ -225,7 +299,10 @@ export class LogDirectory {
     this.#folders.stopTracking(log.directory);
   }
 
-  /** Releases the log and renames its directory to `-delete`, which is removed after log.segment.delete.delay.ms. */
+  /**
+   * Releases the log and renames its directory to `-delete`, which is removed after
+   * log.segment.delete.delay.ms.
+   */
   async retire(log: Log): Promise<void> {
     const path = await this.#closeAndRename(log, 'delete');
     if (path !== undefined) await this.#syncAndRemove(path);
@@ -240,10 +317,15 @@ export class LogDirectory {
   async setAside(log: Log): Promise<void> {
     this.#options.onStrayPartition?.(log.directory);
     const path = await this.#closeAndRename(log, 'stray');
-    if (path !== undefined) await this.#guardStorage(() => this.#options.files.syncDirectory(this.path));
+    if (path !== undefined) {
+      await this.#guardStorage(() => this.#options.files.syncDirectory(this.path));
+    }
   }
 
-  /** Renames the directory without a sync. Returns the new path, or undefined if the directory had not been created yet. */
+  /**
+   * Renames the directory without a sync. Returns the new path, or undefined if the directory had
+   * not been created yet.
+   */
   async #closeAndRename(log: Log, state: 'delete' | 'stray'): Promise<string | undefined> {
     const existsOnDisk = !this.#folders.cancelCreation(log.directory);
     this.unregister(log);
@@ -260,7 +342,13 @@ export class LogDirectory {
       await this.#checkpoints.setCleanedOffset(log, undefined);
       if (!existsOnDisk) return;
       if (this.hasOtherBrokers()) await this.#checkpoints.removeLogs([log]);
-      for (let pendingIo = this.#waitIfBusy(log); pendingIo !== undefined; pendingIo = this.#waitIfBusy(log)) await pendingIo;
+      for (
+        let pendingIo = this.#waitIfBusy(log);
+        pendingIo !== undefined;
+        pendingIo = this.#waitIfBusy(log)
+      ) {
+        await pendingIo;
+      }
       await this.#guardStorage(async () => {
         this.#options.files.rename(log.directory, path);
         for (const segment of log.segmentList()) segment.markPartitionDeleted(path);
@@ -277,18 +365,29 @@ export class LogDirectory {
   }
 
   /** Lets the following calls of `delete` share one write of the checkpoints. */
-  async prepareToDelete(partitions: readonly { readonly topic: string; readonly index: number }[]): Promise<void> {
-    if (this.hasOtherBrokers())
-      await this.#checkpoints.removeLogs(partitions.flatMap(({ topic, index }) => this.get(topic, index) ?? []));
+  async prepareToDelete(
+    partitions: readonly { readonly topic: string; readonly index: number }[],
+  ): Promise<void> {
+    if (this.hasOtherBrokers()) {
+      await this.#checkpoints.removeLogs(
+        partitions.flatMap(({ topic, index }) => this.get(topic, index) ?? []),
+      );
+    }
   }
 
-  /** Resolves when the directories are renamed, which a killed process cannot undo. See `deletionsSynced`. */
+  /**
+   * Resolves when the directories are renamed, which a killed process cannot undo. See
+   * `deletionsSynced`.
+   */
   async delete(topic: string, partition: number): Promise<void> {
     const log = await this.#logRegistry.getWhenOpen(topic, partition);
     for (const logToDelete of [log, this.future(topic, partition)]) {
-      const path = logToDelete === undefined ? undefined : await this.#closeAndRename(logToDelete, 'delete');
+      const path =
+        logToDelete === undefined ? undefined : await this.#closeAndRename(logToDelete, 'delete');
       if (path === undefined) continue;
-      const syncPromise = this.#syncAndRemove(path).catch((error: unknown) => this.#failOrRethrow(error));
+      const syncPromise = this.#syncAndRemove(path).catch((error: unknown) =>
+        this.#failOrRethrow(error),
+      );
       this.#pendingDeletionSyncs = this.#pendingDeletionSyncs.then(() => syncPromise);
     }
   }
@@ -320,7 +419,8 @@ export class LogDirectory {
   }
 
   /**
-   * All current logs except the metadata log. The metadata log is not in the checkpoint files, and is truncated at its snapshots.
+   * All current logs except the metadata log. The metadata log is not in the checkpoint files, and
+   * is truncated at its snapshots.
    */
   listPartitionLogs(): Iterable<Log> {
     return this.#logRegistry.listPartitionLogs();
@@ -330,14 +430,21 @@ export class LogDirectory {
     return this.#options.files.space(this.path);
   }
 
-  /** Removes the directory after the delay. Removes one directory at a time, since thousands may be due at the same moment. */
+  /**
+   * Removes the directory after the delay. Removes one directory at a time, since thousands may be
+   * due at the same moment.
+   */
   #scheduleRemoval(path: string, delayMs: number, isRetry = false): void {
     const remove = async (): Promise<void> => {
       if (this.#isStopped || this.failure !== undefined) return;
-      if (!(await tryRemoveDeletedPath(this.#options, path, isRetry))) this.#scheduleRemoval(path, REMOVAL_RETRY_MS, true);
+      if (!(await tryRemoveDeletedPath(this.#options, path, isRetry))) {
+        this.#scheduleRemoval(path, REMOVAL_RETRY_MS, true);
+      }
     };
     this.#jobs.scheduleOnce(delayMs, () => {
-      this.#removalQueue = this.#removalQueue.then(remove).catch((error: unknown) => this.#failOrRethrow(error));
+      this.#removalQueue = this.#removalQueue
+        .then(remove)
+        .catch((error: unknown) => this.#failOrRethrow(error));
     });
   }
 
@@ -352,12 +459,16 @@ export class LogDirectory {
   *listCompactedLogs(): Iterable<Log> {
     for (const log of this.listPartitionLogs()) {
       // An adopted log is compacted only after its directory is renamed.
-      const hasFinalName = log.directory === `${this.path}/${formatDirectoryName(log.topic, log.partition)}`;
+      const hasFinalName =
+        log.directory === `${this.path}/${formatDirectoryName(log.topic, log.partition)}`;
       if (hasFinalName && log.config.cleanupPolicy.includes('compact')) yield log;
     }
   }
 
-  /** Lowers the cleaner offset to the offset of the truncation, since new records may be appended there. */
+  /**
+   * Lowers the cleaner offset to the offset of the truncation, since new records may be appended
+   * there.
+   */
   #onLogTruncated(topic: string, partition: number, offset: number): void {
     const log = this.get(topic, partition);
     if (log === undefined || (this.getCleanedOffset(log) ?? 0) <= offset) return;
@@ -373,9 +484,15 @@ export class LogDirectory {
     return this.#checkpoints.setCleanedOffset(log, offset);
   }
 
-  /** Whether the checkpoints at startup say that the partition had records here. After a crash, their offsets may be too low. */
+  /**
+   * Whether the checkpoints at startup say that the partition had records here. After a crash,
+   * their offsets may be too low.
+   */
   mayHaveHadRecords(name: string): boolean {
-    const offsets = [this.#checkpoints.recoveryPoints.get(name), this.#checkpoints.highWatermarks.get(name)];
+    const offsets = [
+      this.#checkpoints.recoveryPoints.get(name),
+      this.#checkpoints.highWatermarks.get(name),
+    ];
     return offsets.some((offset) => offset !== undefined && (offset > 0 || !this.cleanShutdown));
   }
 
@@ -412,12 +529,18 @@ export class LogDirectory {
   #fail(failure: StorageFailure): void {
     if (this.failure !== undefined) return;
     this.failure = failure;
-    for (const log of this.#logRegistry.list()) if (log.failure === undefined) log.fail(failure);
+    for (const log of this.#logRegistry.list()) {
+      if (log.failure === undefined) log.fail(failure);
+    }
     this.#options.onFailure?.(failure);
   }
 
   /** An unclean shutdown writes nothing, as if the process had crashed. */
-  async stop(options: { readonly clean: boolean; readonly brokerEpoch: number; readonly isOnlyBroker?: boolean }): Promise<void> {
+  async stop(options: {
+    readonly clean: boolean;
+    readonly brokerEpoch: number;
+    readonly isOnlyBroker?: boolean;
+  }): Promise<void> {
     if (this.#isStopped) return;
     this.#isStopped = true;
     this.#jobs.stop();
@@ -430,8 +553,12 @@ export class LogDirectory {
       if (isClean) this.#folders.createAllPending();
       const logs = this.#logRegistry.list();
       const close = (log: Log): Promise<void> => {
-        const sync = (): Promise<void> => this.#folders.syncUnusedFolder(log.directory, options.isOnlyBroker === true);
-        return log.close({ isClean, syncUnusedLog: this.#folders.isUntouched(log.directory) ? sync : undefined });
+        const sync = (): Promise<void> =>
+          this.#folders.syncUnusedFolder(log.directory, options.isOnlyBroker === true);
+        return log.close({
+          isClean,
+          syncUnusedLog: this.#folders.isUntouched(log.directory) ? sync : undefined,
+        });
       };
       while (logs.length > 0) await Promise.all(logs.splice(0, MAX_CONCURRENT_CLOSES).map(close));
       await this.#checkpoints.waitForPendingSaves();
@@ -442,11 +569,17 @@ export class LogDirectory {
     }
   }
 
-  /** If logs were not opened, their checkpoints stay, and they are known to be valid only after an earlier clean shutdown. */
+  /**
+   * If logs were not opened, their checkpoints stay, and they are known to be valid only after an
+   * earlier clean shutdown.
+   */
   async #recordCleanShutdown(brokerEpoch: number): Promise<void> {
     const { files } = this.#options;
-    if (this.#areAllLogsOpened || listPartitionFolders(files, this.path).length === 0) await this.checkpoint();
-    else if (!this.cleanShutdown) return;
+    if (this.#areAllLogsOpened || listPartitionFolders(files, this.path).length === 0) {
+      await this.checkpoint();
+    } else if (!this.cleanShutdown) {
+      return;
+    }
     await this.#checkpoints.ensureCleanerFileExists();
     await writeCleanShutdownFile(files, this.path, brokerEpoch);
     removeFileUnlessInUse(files, `${this.path}/${LOCK_FILE}`);

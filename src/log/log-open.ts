@@ -1,6 +1,6 @@
 /**
- * Opens a log. Files that recovery has rewritten are treated as unsynced, so the recovery point passes them only after a sync.
- * Source: Apache Kafka's UnifiedLog.create.
+ * Opens a log. Files that recovery has rewritten are treated as unsynced, so the recovery point
+ * passes them only after a sync. Source: Apache Kafka's UnifiedLog.create.
  */
 import { prepareToCompress, ZSTD } from '../wire/compression/codec.ts';
 import { CompactionGate } from './compaction/compaction-gate.ts';
@@ -31,7 +31,10 @@ export async function openLogState(options: LogOptions): Promise<LogState> {
   if (options.fileNames === undefined) files.makeDirectory(directory);
   const fileNames = options.fileNames ?? listFileNames(files, directory);
   const isNew = fileNames.length === 0;
-  const topicId = options.fileNames === undefined ? await ensureTopicId(files, directory, options.topicId) : options.topicId;
+  const topicId =
+    options.fileNames === undefined
+      ? await ensureTopicId(files, directory, options.topicId)
+      : options.topicId;
   const handles = options.handles ?? new FileHandleCache(files);
   const leaderEpochs = new LeaderEpochs(files, directory, fileNames.includes(LEADER_EPOCH_FILE));
   const cleanShutdown = options.cleanShutdown ?? false;
@@ -46,7 +49,8 @@ export async function openLogState(options: LogOptions): Promise<LogState> {
       files,
       directory,
       partitionName: formatPartitionName(options.topic, options.partition),
-      expirationMs: options.producerIdExpirationMs ?? DEFAULT_DYNAMIC_LOG_SETTINGS.producerIdExpirationMs,
+      expirationMs:
+        options.producerIdExpirationMs ?? DEFAULT_DYNAMIC_LOG_SETTINGS.producerIdExpirationMs,
       verifiesTransactions: options.verifiesTransactions,
     },
     leaderEpochs,
@@ -55,7 +59,9 @@ export async function openLogState(options: LogOptions): Promise<LogState> {
     cleanShutdown,
   };
   const recoveredLog =
-    isNew && recoveryOptions.logStartOffset === 0 ? createEmptyLog(recoveryOptions) : await recoverLog(recoveryOptions);
+    isNew && recoveryOptions.logStartOffset === 0
+      ? createEmptyLog(recoveryOptions)
+      : await recoverLog(recoveryOptions);
   if (options.config.compressionType === 'zstd') await prepareToCompress(ZSTD);
   const log = assembleLogState(options, recoveredLog, { topicId, handles, leaderEpochs });
   const { writer, segments } = log;
@@ -64,24 +70,43 @@ export async function openLogState(options: LogOptions): Promise<LogState> {
   if (log.failure !== undefined) throw log.failure;
   // After a crash, even an empty log may have an unsynced topic id.
   if (isNew || !cleanShutdown) {
-    writer.markSegmentsUnsynced(segments.listFromOffset(writer.recoveryPoint).filter((segment) => segment !== segments.active));
+    writer.markSegmentsUnsynced(
+      segments
+        .listFromOffset(writer.recoveryPoint)
+        .filter((segment) => segment !== segments.active),
+    );
   }
-  // A killed process may have written records without syncing them. If flush.messages requires a sync, it comes before readers
-  // see the records.
-  if (writer.queuedEndOffset - writer.recoveryPoint >= options.config.flushMessages) await writer.flush();
+  // A killed process may have written records without syncing them. If flush.messages requires a
+  // sync, it comes before readers see the records.
+  if (writer.queuedEndOffset - writer.recoveryPoint >= options.config.flushMessages) {
+    await writer.flush();
+  }
   // Recovery leaves the deleted files that another program has open.
-  if (fileNames.some(isDeletedFileName)) scheduleFileRemoval(log, [], listFileNames(files, directory).filter(isDeletedFileName));
+  if (fileNames.some(isDeletedFileName)) {
+    scheduleFileRemoval(log, [], listFileNames(files, directory).filter(isDeletedFileName));
+  }
   return log;
 }
 
-/** Creates a log in an empty directory, where there is nothing to recover. Throws StorageFailure. */
-function createEmptyLog({ files, handles, clock, directory, producerStateOptions }: RecoveryOptions): RecoveredLog {
+/**
+ * Creates a log in an empty directory, where there is nothing to recover. Throws StorageFailure.
+ */
+function createEmptyLog({
+  files,
+  handles,
+  clock,
+  directory,
+  producerStateOptions,
+}: RecoveryOptions): RecoveredLog {
   const segment = new Segment({ files, handles, clock, directory }, 0, 0);
   handles.create(segment.path);
   segment.indexes.initializeEmpty();
   const segments = new Segments();
   segments.add(segment);
-  const producerState = new ProducerState({ snapshots: new ProducerSnapshots(files, directory, []), ...producerStateOptions });
+  const producerState = new ProducerState({
+    snapshots: new ProducerSnapshots(files, directory, []),
+    ...producerStateOptions,
+  });
   return { segments, producerState, logStartOffset: 0, recoveryPoint: 0, logEndOffset: 0 };
 }
 
@@ -109,7 +134,10 @@ function assembleLogState(
     },
   });
   writer.flushMessages = options.config.flushMessages;
-  writer.reset(recoveredLog.logEndOffset, options.isUnsynced === true ? 0 : recoveredLog.recoveryPoint);
+  writer.reset(
+    recoveredLog.logEndOffset,
+    options.isUnsynced === true ? 0 : recoveredLog.recoveryPoint,
+  );
   const log: LogState = {
     options,
     topicId,

@@ -22,7 +22,10 @@ export interface OpenLogRequest {
   readonly receivedLog?: ReceivedLog | undefined;
 }
 
-/** A folder in the log directory with the files of a log, and the offsets of this log, which are not in the checkpoint files. */
+/**
+ * A folder in the log directory with the files of a log, and the offsets of this log, which are not
+ * in the checkpoint files.
+ */
 export interface ReceivedLog extends CheckpointedLogOffsets {
   readonly folder: string;
 }
@@ -32,16 +35,27 @@ export interface LogOpenerOptions {
   readonly folders: LazyPartitionFolders;
   readonly handles: FileHandleCache;
   readonly checkpoints: Checkpoints;
-  readonly getDynamicSettings: () => Pick<DynamicLogSettings, 'producerIdExpirationMs' | 'verifiesTransactions'>;
+  readonly getDynamicSettings: () => Pick<
+    DynamicLogSettings,
+    'producerIdExpirationMs' | 'verifiesTransactions'
+  >;
   readonly onFailure: (failure: StorageFailure) => void;
   readonly onTruncated: (topic: string, partition: number, offset: number) => void;
 }
 
 /** Opens the log in the directory `folderName`, or creates an empty one there. */
-export type LogOpener = (folderName: string, request: OpenLogRequest, tailMemory: TailCacheMemory) => Promise<Log>;
+export type LogOpener = (
+  folderName: string,
+  request: OpenLogRequest,
+  tailMemory: TailCacheMemory,
+) => Promise<Log>;
 
 export function createLogOpener(options: LogOpenerOptions): LogOpener {
-  return async (folderName, { topic, partition, topicId, config, cleanShutdown, names: fileNames, receivedLog }, tailMemory) => {
+  return async (
+    folderName,
+    { topic, partition, topicId, config, cleanShutdown, names: fileNames, receivedLog },
+    tailMemory,
+  ) => {
     const { folders, handles, checkpoints, getDynamicSettings, onFailure, onTruncated } = options;
     const { files, clock, random, path, batchThread, onRemovalRefused } = options.directoryOptions;
     const { producerIdExpirationMs, verifiesTransactions } = getDynamicSettings();
@@ -66,8 +80,12 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
       topicId,
       config,
       fileNames: isNew && !isFutureLog ? [] : fileNames,
-      recoveryPoint: receivedLog?.recoveryPoint ?? (isNew ? 0 : (checkpoints.recoveryPoints.get(partitionKey) ?? 0)),
-      logStartOffset: receivedLog?.logStartOffset ?? (isNew ? 0 : (checkpoints.logStartOffsets.get(partitionKey) ?? 0)),
+      recoveryPoint:
+        receivedLog?.recoveryPoint ??
+        (isNew ? 0 : (checkpoints.recoveryPoints.get(partitionKey) ?? 0)),
+      logStartOffset:
+        receivedLog?.logStartOffset ??
+        (isNew ? 0 : (checkpoints.logStartOffsets.get(partitionKey) ?? 0)),
       cleanShutdown: receivedLog === undefined && (cleanShutdown || isNew),
       isUnsynced: receivedLog !== undefined,
       handles,
@@ -88,8 +106,8 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
     }
     if (!isNew) checkpoints.registerLoadedLog(log, partitionKey, isFutureLog);
     const highWatermark = checkpoints.highWatermarks.get(partitionKey) ?? log.logStartOffset;
-    // A log that ends below its stored high watermark has lost committed records, and may have older records at these offsets. It
-    // waits for the high watermark of its leader.
+    // A log that ends below its stored high watermark has lost committed records, and may have
+    // older records at these offsets. It waits for the high watermark of its leader.
     if (!isNew && highWatermark <= log.logEndOffset) log.setHighWatermark(highWatermark);
     return log;
   };

@@ -35,7 +35,10 @@ export interface LogState {
   readonly compactionGate: CompactionGate;
   /** Timers that remove deleted files after file.delete.delay.ms. */
   removalTimers: readonly Timer[];
-  /** Resolves when the deleted files whose delay has passed are removed; undefined if there were none. */
+  /**
+   * Resolves when the deleted files whose delay has passed are removed; undefined if there were
+   * none.
+   */
   pendingRemoval: Promise<void> | undefined;
 }
 
@@ -44,15 +47,21 @@ export function setHighWatermark(log: LogState, offset: number): void {
   log.producerState.onHighWatermark(log.highWatermark);
 }
 
-export function computeLastStableOffset({ producerState, highWatermark, startOffset }: LogState): number {
+export function computeLastStableOffset({
+  producerState,
+  highWatermark,
+  startOffset,
+}: LogState): number {
   const firstUnstableOffset = producerState.firstUnstableOffset;
-  if (firstUnstableOffset === undefined || firstUnstableOffset >= highWatermark) return highWatermark;
+  if (firstUnstableOffset === undefined || firstUnstableOffset >= highWatermark) {
+    return highWatermark;
+  }
   return Math.max(firstUnstableOffset, startOffset);
 }
 
 /**
- * Runs a disk operation. No operation runs after the disk has failed; a failure takes the log offline and is thrown to the caller
- * as StorageFailure.
+ * Runs a disk operation. No operation runs after the disk has failed; a failure takes the log
+ * offline and is thrown to the caller as StorageFailure.
  */
 export function guardStorage<T>(log: LogState, run: () => T): T {
   if (log.failure !== undefined) throw log.failure;

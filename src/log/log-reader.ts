@@ -1,10 +1,12 @@
 /**
- * Reads batches that are no longer cached in memory: looks up their position in the index, then reads them. For a large response,
- * returns only the file range of the batches. Also searches by timestamp.
+ * Reads batches that are no longer cached in memory: looks up their position in the index, then
+ * reads them. For a large response, returns only the file range of the batches. Also searches by
+ * timestamp.
  *
- * Recently written batches are still in the page cache and are read synchronously, which is faster than using another thread. All
- * other reads are asynchronous. The end position of each read is remembered, so that a consumer that continues from there needs
- * no index lookup, and so that the disk can work ahead of it (read-ahead.ts).
+ * Recently written batches are still in the page cache and are read synchronously, which is faster
+ * than using another thread. All other reads are asynchronous. The end position of each read is
+ * remembered, so that a consumer that continues from there needs no index lookup, and so that the
+ * disk can work ahead of it (read-ahead.ts).
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
 import { iterateBatchRecords } from '../wire/record.ts';
@@ -29,13 +31,26 @@ import {
 import type { Segments } from './segments.ts';
 import type { BatchReadResult } from './tail-memory.ts';
 import type { TimeIndexEntry } from './time-index.ts';
-import { type AbortedTransaction, collectOverlappingAbortedTransactions } from './transaction-index.ts';
+import {
+  type AbortedTransaction,
+  collectOverlappingAbortedTransactions,
+} from './transaction-index.ts';
 import { scanBatchRange } from './range-scan.ts';
-import { type SegmentSlice, findSegmentSlice, prefetchSliceHeaders, extendByBatchHeader } from './unread-part.ts';
+import {
+  type SegmentSlice,
+  findSegmentSlice,
+  prefetchSliceHeaders,
+  extendByBatchHeader,
+} from './unread-part.ts';
 
-/** At most this many bytes at the end of a log are read synchronously. Older bytes may no longer be in the page cache. */
+/**
+ * At most this many bytes at the end of a log are read synchronously. Older bytes may no longer be
+ * in the page cache.
+ */
 const MAX_RECENT_BYTES = 16 * 1024 * 1024;
-/** Larger reads are not synchronous: the batches are sent from the file, or read in another thread. */
+/**
+ * Larger reads are not synchronous: the batches are sent from the file, or read in another thread.
+ */
 const MAX_SYNC_READ_BYTES = 1024 * 1024;
 const MAX_CACHED_POSITIONS = 16;
 const NO_TIMESTAMP_CORRECTIONS: ReadonlyMap<Segment, TimeIndexEntry> = new Map();
@@ -51,15 +66,25 @@ type WriterProgress = Pick<LogWriter, 'writtenSize' | 'fileEndOffset' | 'wroteRe
 type ReadLimits = Omit<LogReadOptions, 'readBound'>;
 type SegmentReadResult = BatchReadResult | SegmentSlice;
 
-const createEmptyRead = (offset: number): BatchReadResult => ({ chunks: [], sizeInBytes: 0, nextOffset: offset });
+const createEmptyRead = (offset: number): BatchReadResult => ({
+  chunks: [],
+  sizeInBytes: 0,
+  nextOffset: offset,
+});
 
 export class LogReader {
   readonly #segments: Segments;
   readonly #writer: WriterProgress;
   readonly #batchThread: BatchThread | undefined;
-  /** Remembered positions of batches, by the offset at which an earlier read has ended. Most logs are never read. */
+  /**
+   * Remembered positions of batches, by the offset at which an earlier read has ended. Most logs
+   * are never read.
+   */
   #cachedPositionByOffset: Map<number, SegmentPosition> | undefined;
-  /** This many bytes at the end of the active segment are read synchronously if the last write was recent. */
+  /**
+   * This many bytes at the end of the active segment are read synchronously if the last write was
+   * recent.
+   */
   readonly #recentBytes: number;
   readonly #pendingReads = new Set<Promise<unknown>>();
   #isClosed = false;
@@ -67,7 +92,12 @@ export class LogReader {
   #readAhead: ReadAhead | undefined;
 
   /** `recentBytes` is limited to RECENT_BYTES; 0 makes all reads asynchronous. */
-  constructor(segments: Segments, writer: WriterProgress, recentBytes: number, batchThread?: BatchThread) {
+  constructor(
+    segments: Segments,
+    writer: WriterProgress,
+    recentBytes: number,
+    batchThread?: BatchThread,
+  ) {
     this.#batchThread = batchThread;
     this.#segments = segments;
     this.#writer = writer;
@@ -75,7 +105,8 @@ export class LogReader {
   }
 
   /**
-   * Incremented when written bytes are changed or removed. A read that was running at that moment may mix two states of the log.
+   * Incremented when written bytes are changed or removed. A read that was running at that moment
+   * may mix two states of the log.
    */
   generation = 0;
 
@@ -98,7 +129,9 @@ export class LogReader {
 
   /** One past the last possible offset of the segment. */
   #getSegmentEndOffset(segment: Segment): number {
-    return this.#segments.higherSegment(segment.baseOffset)?.baseOffset ?? this.#writer.fileEndOffset;
+    return (
+      this.#segments.higherSegment(segment.baseOffset)?.baseOffset ?? this.#writer.fileEndOffset
+    );
   }
 
   #locateOffset(offset: number): SegmentPosition | undefined {
@@ -107,12 +140,25 @@ export class LogReader {
       this.#cachedPositionByOffset?.delete(offset);
       const { segment, position } = cachedPosition;
       const file = segment.handles.getFile(segment.path);
-      if (isBatchInOffsetRange(file, position, this.#getWrittenSize(segment), offset, this.#getSegmentEndOffset(segment)))
+      if (
+        isBatchInOffsetRange(
+          file,
+          position,
+          this.#getWrittenSize(segment),
+          offset,
+          this.#getSegmentEndOffset(segment),
+        )
+      ) {
         return cachedPosition;
+      }
     }
     let segment: Segment | undefined = this.#segments.floorSegment(offset) ?? this.#segments.first;
     for (; segment !== undefined; segment = this.#segments.higherSegment(segment.baseOffset)) {
-      const position = segment.findPositionOfOffset(offset, this.#getWrittenSize(segment), this.#getSegmentEndOffset(segment));
+      const position = segment.findPositionOfOffset(
+        offset,
+        this.#getWrittenSize(segment),
+        this.#getSegmentEndOffset(segment),
+      );
       if (position < this.#getWrittenSize(segment)) return { segment, position };
     }
     return undefined;
@@ -130,13 +176,26 @@ export class LogReader {
     }
   }
 
-  /** Notes that the batches in [from, to) are valid, and that the batch with `nextOffset` begins at position `to`. */
-  readonly #onRangeVerified = (segment: Segment, startPosition: number, endPosition: number, nextOffset: number): void => {
+  /**
+   * Notes that the batches in [from, to) are valid, and that the batch with `nextOffset` begins at
+   * position `to`.
+   */
+  readonly #onRangeVerified = (
+    segment: Segment,
+    startPosition: number,
+    endPosition: number,
+    nextOffset: number,
+  ): void => {
     segment.markRangeVerified(startPosition, endPosition);
     this.#onRangeRead(segment, startPosition, endPosition, nextOffset);
   };
 
-  #onRangeRead(segment: Segment, startPosition: number, endPosition: number, nextOffset: number): void {
+  #onRangeRead(
+    segment: Segment,
+    startPosition: number,
+    endPosition: number,
+    nextOffset: number,
+  ): void {
     this.#cacheEndPosition(segment, nextOffset, endPosition);
     if (this.#isClosed || this.#isRecent({ segment, position: endPosition })) return;
     // The segment may have been deleted or replaced during the read.
@@ -148,8 +207,15 @@ export class LogReader {
     this.#readAhead.recordRead(segment, startPosition, endPosition);
   }
 
-  /** Reads batches of one segment, with the limits of `LogTail.read`. The returned memory is lent. Throws CorruptBatch. */
-  read(offset: number, limits: ReadLimits, upperBoundOffset: number): SegmentReadResult | Promise<SegmentReadResult> {
+  /**
+   * Reads batches of one segment, with the limits of `LogTail.read`. The returned memory is lent.
+   * Throws CorruptBatch.
+   */
+  read(
+    offset: number,
+    limits: ReadLimits,
+    upperBoundOffset: number,
+  ): SegmentReadResult | Promise<SegmentReadResult> {
     const { generation } = this;
     const pendingPrefetch = this.#prefetchLookupData(offset);
     const result =
@@ -166,27 +232,41 @@ export class LogReader {
     return pendingRead;
   }
 
-  /** Whether a read that has waited for the disk may continue. If the log has changed meanwhile, the caller starts again. */
+  /**
+   * Whether a read that has waited for the disk may continue. If the log has changed meanwhile, the
+   * caller starts again.
+   */
   #isCurrentGeneration(generation: number): boolean {
     return generation === this.generation && !this.#isClosed;
   }
 
-  /** Loads what `locateOffset` reads into the page cache. Returns a promise only if something is missing there. */
+  /**
+   * Loads what `locateOffset` reads into the page cache. Returns a promise only if something is
+   * missing there.
+   */
   #prefetchLookupData(offset: number): Promise<unknown> | undefined {
     const { generation } = this;
     const cachedPosition = this.#cachedPositionByOffset?.get(offset);
-    const segment = cachedPosition?.segment ?? this.#segments.floorSegment(offset) ?? this.#segments.first;
+    const segment =
+      cachedPosition?.segment ?? this.#segments.floorSegment(offset) ?? this.#segments.first;
     const prefetchHeaders = (): Promise<unknown> | undefined => {
-      const location = cachedPosition ?? { segment, position: segment.indexes.lookup(offset).position };
+      const location = cachedPosition ?? {
+        segment,
+        position: segment.indexes.lookup(offset).position,
+      };
       return location.position < 0 || this.#isRecent(location)
         ? undefined
         : prefetchBatchHeaders(location, this.#getWrittenSize(segment));
     };
     const indexPrefetch =
-      cachedPosition === undefined && segment !== this.#segments.active ? prefetchOffsetIndex(segment) : undefined;
+      cachedPosition === undefined && segment !== this.#segments.active
+        ? prefetchOffsetIndex(segment)
+        : undefined;
     return indexPrefetch === undefined
       ? prefetchHeaders()
-      : indexPrefetch.then(() => (this.#isCurrentGeneration(generation) ? prefetchHeaders() : undefined));
+      : indexPrefetch.then(() =>
+          this.#isCurrentGeneration(generation) ? prefetchHeaders() : undefined,
+        );
   }
 
   #readAfterPrefetch(
@@ -196,7 +276,8 @@ export class LogReader {
   ): SegmentReadResult | Promise<SegmentReadResult> {
     const { maxBytes, minOneBatch, minFileRangeBytes = Number.POSITIVE_INFINITY } = limits;
     // A read that returns less than the requested size ends with a complete batch.
-    const allowsPartialLastBatch = limits.allowsPartialLastBatch === true && maxBytes <= MAX_READ_BYTES;
+    const allowsPartialLastBatch =
+      limits.allowsPartialLastBatch === true && maxBytes <= MAX_READ_BYTES;
     const location = this.#locateOffset(offset);
     if (location === undefined) return createEmptyRead(offset);
     const { segment, position } = location;
@@ -215,13 +296,16 @@ export class LogReader {
     const segmentSlice = this.#tryFindSlice(request, false);
     if (segmentSlice !== undefined) return segmentSlice;
     const size = computeReadSize(request);
-    if (this.#isRecent(location) && size <= Math.max(MAX_SYNC_READ_BYTES, minFileRangeBytes))
+    if (this.#isRecent(location) && size <= Math.max(MAX_SYNC_READ_BYTES, minFileRangeBytes)) {
       return readSegmentSync(request, this.#onRangeVerified);
+    }
     return size < minFileRangeBytes ? this.#readAsync(request) : this.#findSliceAsync(request);
   }
 
   async #readAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
-    return (await readSegmentAsync(request, this.#onRangeVerified)) ?? this.#findSliceAsync(request);
+    return (
+      (await readSegmentAsync(request, this.#onRangeVerified)) ?? this.#findSliceAsync(request)
+    );
   }
 
   /** Undefined if the records have to be read, or if the headers are not in the page cache. */
@@ -231,23 +315,38 @@ export class LogReader {
     const endOffset = this.#getSegmentEndOffset(segment);
     if (maxBytes < minFileRangeBytes || upperBoundOffset < endOffset) return undefined;
     const segmentSlice = findSegmentSlice(request, maxBytes, endOffset, isInPageCache);
-    if (segmentSlice !== undefined)
-      this.#onRangeRead(segment, segmentSlice.position, segmentSlice.endPosition, segmentSlice.nextOffset);
+    if (segmentSlice !== undefined) {
+      this.#onRangeRead(
+        segment,
+        segmentSlice.position,
+        segmentSlice.endPosition,
+        segmentSlice.nextOffset,
+      );
+    }
     return segmentSlice;
   }
 
-  /** Like `tryFindSlice`, but asynchronous: waits for the disk, and scans the batches if they were not checked before. */
+  /**
+   * Like `tryFindSlice`, but asynchronous: waits for the disk, and scans the batches if they were
+   * not checked before.
+   */
   async #findSliceAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
     const { segment, position, offset, availableBytes, upperBoundOffset } = request;
     const { generation } = this;
     const emptyRead = createEmptyRead(offset);
     const size = computeReadSize(request);
-    const isCached = await this.#loadRangeIntoPageCache(request, extendByBatchHeader(size, availableBytes));
+    const isCached = await this.#loadRangeIntoPageCache(
+      request,
+      extendByBatchHeader(size, availableBytes),
+    );
     if (!this.#isCurrentGeneration(generation)) return emptyRead;
     if (segment.isVerifiedUpTo(position + size)) {
       if (!isCached) await prefetchSliceHeaders(request, size);
       if (!this.#isCurrentGeneration(generation)) return emptyRead;
-      const segmentSlice = this.#tryFindSlice({ ...request, availableBytes: this.#getWrittenSize(segment) - position }, true);
+      const segmentSlice = this.#tryFindSlice(
+        { ...request, availableBytes: this.#getWrittenSize(segment) - position },
+        true,
+      );
       if (segmentSlice !== undefined) return segmentSlice;
     }
     return segment.handles.withFile(segment.path, async (file) => {
@@ -259,7 +358,13 @@ export class LogReader {
       const endsWithPartialBatch =
         request.allowsPartialLastBatch &&
         sizeInBytes < limitBytes &&
-        isBatchInOffsetRange(file, endPosition, position + availableBytes, nextOffset, upperBoundOffset);
+        isBatchInOffsetRange(
+          file,
+          endPosition,
+          position + availableBytes,
+          nextOffset,
+          upperBoundOffset,
+        );
       return {
         segment,
         position,
@@ -281,12 +386,20 @@ export class LogReader {
   }
 
   /** Like `read`, but synchronous. Undefined if the batches need an asynchronous read. */
-  readRecent(offset: number, maxBytes: number, upperBoundOffset: number): BatchReadResult | undefined {
+  readRecent(
+    offset: number,
+    maxBytes: number,
+    upperBoundOffset: number,
+  ): BatchReadResult | undefined {
     const location = this.#locateOffset(offset);
     if (location === undefined || !this.#isRecent(location)) return undefined;
     const { segment, position } = location;
     const availableBytes = this.#getWrittenSize(segment) - position;
-    const defaultLimits = { minOneBatch: true, allowsPartialLastBatch: false, minFileRangeBytes: Number.POSITIVE_INFINITY };
+    const defaultLimits = {
+      minOneBatch: true,
+      allowsPartialLastBatch: false,
+      minFileRangeBytes: Number.POSITIVE_INFINITY,
+    };
     return readSegmentSync(
       { segment, position, offset, maxBytes, upperBoundOffset, availableBytes, ...defaultLimits },
       this.#onRangeVerified,
@@ -301,21 +414,46 @@ export class LogReader {
 
   #isRecent({ segment, position }: SegmentPosition): boolean {
     const { writtenSize, wroteRecently } = this.#writer;
-    return segment === this.#segments.active && position >= writtenSize - this.#recentBytes && wroteRecently;
+    return (
+      segment === this.#segments.active &&
+      position >= writtenSize - this.#recentBytes &&
+      wroteRecently
+    );
   }
 
-  /** Those that ended at or after `startOffset` and began before `to`. Searches from the segment that contains `from`. */
-  findAbortedTransactions(fromOffset: number, toOffset: number, startOffset: number): AbortedTransaction[] {
+  /**
+   * Those that ended at or after `startOffset` and began before `to`. Searches from the segment
+   * that contains `from`.
+   */
+  findAbortedTransactions(
+    fromOffset: number,
+    toOffset: number,
+    startOffset: number,
+  ): AbortedTransaction[] {
     const transactions: AbortedTransaction[] = [];
     for (const segment of this.#segments.listFromOffset(fromOffset)) {
-      if (collectOverlappingAbortedTransactions(segment.indexes.getAbortedTransactions(), startOffset, toOffset, transactions))
+      if (
+        collectOverlappingAbortedTransactions(
+          segment.indexes.getAbortedTransactions(),
+          startOffset,
+          toOffset,
+          transactions,
+        )
+      ) {
         break;
+      }
     }
     return transactions;
   }
 
-  /** The first such record at or after `startOffset`. Throws CorruptBatch if a corrupt batch comes before it. */
-  async findOffsetForTimestamp(timestamp: number, startOffset: number): Promise<TimestampedOffset | undefined> {
+  /**
+   * The first such record at or after `startOffset`. Throws CorruptBatch if a corrupt batch comes
+   * before it.
+   */
+  async findOffsetForTimestamp(
+    timestamp: number,
+    startOffset: number,
+  ): Promise<TimestampedOffset | undefined> {
     const { generation } = this;
     // If the record of an index entry has been removed, the search continues in the next segment.
     for (const segment of this.#segments.values()) {
@@ -333,13 +471,25 @@ export class LogReader {
           if (lastOffset < previousLastOffset || lastOffset >= segmentEndOffset) continue;
           previousLastOffset = lastOffset;
           if (batch.maxTimestamp < timestamp || lastOffset < startOffset) continue;
-          const criteria = { minTimestamp: timestamp, maxTimestamp: Number.POSITIVE_INFINITY, minOffset: startOffset };
-          const record = await findRecordInBatch(segment, endPosition, batch, criteria, this.#batchThread);
+          const criteria = {
+            minTimestamp: timestamp,
+            maxTimestamp: Number.POSITIVE_INFINITY,
+            minOffset: startOffset,
+          };
+          const record = await findRecordInBatch(
+            segment,
+            endPosition,
+            batch,
+            criteria,
+            this.#batchThread,
+          );
           if (record !== undefined) return record;
         }
       }
       // Start again if segments were removed meanwhile, since their files can no longer be opened.
-      if (generation !== this.generation) return this.findOffsetForTimestamp(timestamp, startOffset);
+      if (generation !== this.generation) {
+        return this.findOffsetForTimestamp(timestamp, startOffset);
+      }
       assertEndOfFileOrTornBatch(segment.handles.getFile(segment.path), endPosition, size);
     }
     return undefined;
@@ -353,7 +503,9 @@ export class LogReader {
       correctedMaxBySegment.get(targetSegment) ?? targetSegment.indexes.getMaxTimestampEntry();
     let segment = this.#segments.first;
     for (const candidate of this.#segments.values()) {
-      if (getMaxTimestampEntry(candidate).timestamp > getMaxTimestampEntry(segment).timestamp) segment = candidate;
+      if (getMaxTimestampEntry(candidate).timestamp > getMaxTimestampEntry(segment).timestamp) {
+        segment = candidate;
+      }
     }
     const { generation } = this;
     const { timestamp, offset } = getMaxTimestampEntry(segment);
@@ -364,26 +516,43 @@ export class LogReader {
       for (const batch of batches) {
         endPosition = position + batch.position + batch.sizeInBytes;
         if (batch.maxTimestamp !== timestamp) continue;
-        const criteria = { minTimestamp: timestamp, maxTimestamp: timestamp, minOffset: Number.NEGATIVE_INFINITY };
-        const record = await findRecordInBatch(segment, endPosition, batch, criteria, this.#batchThread);
+        const criteria = {
+          minTimestamp: timestamp,
+          maxTimestamp: timestamp,
+          minOffset: Number.NEGATIVE_INFINITY,
+        };
+        const record = await findRecordInBatch(
+          segment,
+          endPosition,
+          batch,
+          criteria,
+          this.#batchThread,
+        );
         if (record !== undefined) return record;
       }
     }
     if (generation !== this.generation) return this.findOffsetOfMaxTimestamp();
     assertEndOfFileOrTornBatch(segment.handles.getFile(segment.path), endPosition, size);
-    // The index or the batch is wrong: use the next greatest timestamp. (Apache Kafka finds nothing.)
+    // The index or the batch is wrong: use the next greatest timestamp. (Apache Kafka finds
+    // nothing.)
     const maxEntry = await findMaxTimestampBelow(timestamp, segment, size);
     return this.findOffsetOfMaxTimestamp(new Map([...correctedMaxBySegment, [segment, maxEntry]]));
   }
 
   async *readBatches(fromOffset: number): AsyncGenerator<RecordBatch> {
-    for await (const chunk of this.readBatchChunks(fromOffset)) for (const batch of chunk) yield batch;
+    for await (const chunk of this.readBatchChunks(fromOffset)) {
+      for (const batch of chunk) yield batch;
+    }
   }
 
-  /** Segments may be compacted or deleted meanwhile, so each is looked up by the next offset. Throws CorruptBatch. */
+  /**
+   * Segments may be compacted or deleted meanwhile, so each is looked up by the next offset. Throws
+   * CorruptBatch.
+   */
   async *readBatchChunks(fromOffset: number): AsyncGenerator<readonly RecordBatch[]> {
     let nextOffset = fromOffset;
-    let segment: Segment | undefined = this.#segments.floorSegment(fromOffset) ?? this.#segments.first;
+    let segment: Segment | undefined =
+      this.#segments.floorSegment(fromOffset) ?? this.#segments.first;
     while (segment !== undefined) {
       nextOffset = Math.max(nextOffset, segment.baseOffset);
       const size = this.#getWrittenSize(segment);
@@ -395,7 +564,9 @@ export class LogReader {
         yield batches;
       }
       const isCurrent = this.#segments.floorSegment(segment.baseOffset) === segment;
-      if (endPosition < size && isCurrent) throw new CorruptBatch(segment.path, endPosition, 'the batch is truncated or missing');
+      if (endPosition < size && isCurrent) {
+        throw new CorruptBatch(segment.path, endPosition, 'the batch is truncated or missing');
+      }
       const currentSegment = this.#segments.floorSegment(nextOffset);
       segment =
         currentSegment === undefined || currentSegment === segment
@@ -405,19 +576,31 @@ export class LogReader {
   }
 }
 
-/** The greatest timestamp below `timestamp` and the last offset of its batch, found without the index. */
-async function findMaxTimestampBelow(timestamp: number, segment: Segment, size: number): Promise<TimeIndexEntry> {
+/**
+ * The greatest timestamp below `timestamp` and the last offset of its batch, found without the
+ * index.
+ */
+async function findMaxTimestampBelow(
+  timestamp: number,
+  segment: Segment,
+  size: number,
+): Promise<TimeIndexEntry> {
   let maxEntry: TimeIndexEntry = { timestamp: -1, offset: segment.baseOffset };
   for await (const { batches } of scanBatchChunks(segment, 0, size)) {
     for (const { maxTimestamp, lastOffset } of batches) {
       const isCandidate = maxTimestamp < timestamp && segment.canHoldOffset(lastOffset);
-      if (isCandidate && maxTimestamp > maxEntry.timestamp) maxEntry = { timestamp: maxTimestamp, offset: lastOffset };
+      if (isCandidate && maxTimestamp > maxEntry.timestamp) {
+        maxEntry = { timestamp: maxTimestamp, offset: lastOffset };
+      }
     }
   }
   return maxEntry;
 }
 
-/** Throws CorruptBatch if the batch, which ends at position `endPosition`, is corrupt and no record can be read. */
+/**
+ * Throws CorruptBatch if the batch, which ends at position `endPosition`, is corrupt and no record
+ * can be read.
+ */
 async function findRecordInBatch(
   { path }: Segment,
   endPosition: number,
@@ -429,7 +612,9 @@ async function findRecordInBatch(
     batchThread === undefined
       ? findFirstMatchingRecord(iterateBatchRecords(batch), criteria)
       : await batchThread.findRecord(batch, criteria);
-  if (typeof searchResult === 'object') return { ...searchResult, leaderEpoch: batch.partitionLeaderEpoch };
+  if (typeof searchResult === 'object') {
+    return { ...searchResult, leaderEpoch: batch.partitionLeaderEpoch };
+  }
   if (searchResult === 'none' || batch.isValid) return undefined;
   throw new CorruptBatch(path, endPosition - batch.sizeInBytes, 'the checksum does not match');
 }

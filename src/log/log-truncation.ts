@@ -1,6 +1,7 @@
 /**
- * Truncates a log, or restarts it at another offset. Afterwards all its state is as if nothing had been appended at or after the
- * offset. Source: Apache Kafka's UnifiedLog.truncateTo and truncateFullyAndStartAt.
+ * Truncates a log, or restarts it at another offset. Afterwards all its state is as if nothing had
+ * been appended at or after the offset. Source: Apache Kafka's UnifiedLog.truncateTo and
+ * truncateFullyAndStartAt.
  */
 import { type LogState, setHighWatermark } from './log-parts.ts';
 import { rebuildProducerState } from './recovery.ts';
@@ -8,7 +9,8 @@ import { discardSegments, resetSegments } from './segment-keeper.ts';
 
 export async function truncateLogTo(log: LogState, offset: number): Promise<void> {
   const { writer, segments, leaderEpochs } = log;
-  const segmentToTruncate = offset < writer.queuedEndOffset ? segments.floorSegment(offset) : undefined;
+  const segmentToTruncate =
+    offset < writer.queuedEndOffset ? segments.floorSegment(offset) : undefined;
   if (segmentToTruncate?.isHardLinked === true) await segmentToTruncate.breakHardLink();
   if (offset >= writer.queuedEndOffset) {
     leaderEpochs.truncateFromEnd(writer.queuedEndOffset);

@@ -1,14 +1,16 @@
 /**
  * Writes and syncs appended batches.
  *
- * All batches that are queued in one turn of the event loop are written at its end, with one vectored write. Syncs are shared:
- * all requests that arrive during a sync wait for the next sync.
+ * All batches that are queued in one turn of the event loop are written at its end, with one
+ * vectored write. Syncs are shared: all requests that arrive during a sync wait for the next sync.
  *
- * Invariants: recoveryPoint <= fileOffset and writtenOffset <= fileOffset <= queuedOffset; `writtenOffset` decreases only when
- * the log is truncated. While flush.messages requires a sync, `writtenOffset` advances only with the recovery point. After a
- * failed write or sync, no offset advances.
+ * Invariants: recoveryPoint <= fileOffset and writtenOffset <= fileOffset <= queuedOffset;
+ * `writtenOffset` decreases only when the log is truncated. While flush.messages requires a sync,
+ * `writtenOffset` advances only with the recovery point. After a failed write or sync, no offset
+ * advances.
  *
- * If the file is not open, the append itself opens it and writes, so that this time counts towards the slice of the request.
+ * If the file is not open, the append itself opens it and writes, so that this time counts towards
+ * the slice of the request.
  */
 import { releaseBuffer } from '../wire/recycled-memory.ts';
 import type { Clock } from '../world/clock.ts';
@@ -49,7 +51,9 @@ function mergeAdjacentBuffers(buffers: readonly Buffer[]): readonly Buffer[] {
       if (nextBuffer.buffer !== buffer || nextBuffer.byteOffset !== byteOffset + size) break;
       size += nextBuffer.length;
     }
-    mergedBuffers.push(size === firstBuffer.length ? firstBuffer : Buffer.from(buffer, byteOffset, size));
+    mergedBuffers.push(
+      size === firstBuffer.length ? firstBuffer : Buffer.from(buffer, byteOffset, size),
+    );
   }
   return mergedBuffers;
 }
@@ -78,7 +82,10 @@ export class LogWriter {
   #runningSync: Promise<void> | undefined;
   #flushWaiters: FlushWaiter[] = [];
   #failure: StorageFailure | undefined;
-  /** Incremented at the opening and by each truncation. A sync that was running at that moment must not advance the offsets. */
+  /**
+   * Incremented at the opening and by each truncation. A sync that was running at that moment must
+   * not advance the offsets.
+   */
   #generation = 0;
 
   constructor(options: LogWriterOptions) {
@@ -108,12 +115,17 @@ export class LogWriter {
     return this.#queue.length === 0 && !this.#isSyncing;
   }
 
-  /** Whether the log was opened at offset 0, has had no append and no truncation since then, and is not being synced. */
+  /**
+   * Whether the log was opened at offset 0, has had no append and no truncation since then, and is
+   * not being synced.
+   */
   get isUnused(): boolean {
     return this.queuedEndOffset === 0 && this.#generation === 1 && !this.#isSyncing;
   }
 
-  /** Queues `records` for writing, and releases them when they are written. Throws StorageFailure. */
+  /**
+   * Queues `records` for writing, and releases them when they are written. Throws StorageFailure.
+   */
   enqueue(records: Buffer, endOffset: number): void {
     // An array that `push` creates takes several times as much memory as a literal.
     if (this.#queue.length === 0) this.#queue = [records];
@@ -121,7 +133,8 @@ export class LogWriter {
     this.#queuedBytes += records.length;
     this.queuedEndOffset = endOffset;
     if (this.#isWriteScheduled) return;
-    // Opening a file, and perhaps creating its folder, takes long. It happens now, where the caller's slices count that time.
+    // Opening a file, and perhaps creating its folder, takes long. It happens now, where the
+    // caller's slices count that time.
     const { handles, path } = this.#options.segments.active;
     if (!handles.isOpen(path)) this.writeQueuedBatches();
     this.#isWriteScheduled = true;
@@ -151,17 +164,24 @@ export class LogWriter {
     this.#lastWriteMs = this.#options.clock.monotonic();
   }
 
-  /** Advances `writtenOffset` as far as allowed, and requests a sync if flush.messages requires one. */
+  /**
+   * Advances `writtenOffset` as far as allowed, and requests a sync if flush.messages requires one.
+   */
   advanceWrittenOffset(): void {
     const isSyncDue = this.fileEndOffset - this.recoveryPoint >= this.flushMessages;
-    const offset = isSyncDue ? Math.max(this.writtenOffset, this.recoveryPoint) : this.fileEndOffset;
+    const offset = isSyncDue
+      ? Math.max(this.writtenOffset, this.recoveryPoint)
+      : this.fileEndOffset;
     if (isSyncDue) this.#requestSync(this.fileEndOffset);
     if (offset === this.writtenOffset) return;
     this.writtenOffset = offset;
     this.#options.onWritten();
   }
 
-  /** Notes the segments that exist when the log is opened. They may be unsynced if the process was killed. */
+  /**
+   * Notes the segments that exist when the log is opened. They may be unsynced if the process was
+   * killed.
+   */
   markSegmentsUnsynced(segments: readonly Segment[]): void {
     this.#unsyncedRolledSegments = [...segments];
     this.#isDirectoryDirty = true;
@@ -179,7 +199,9 @@ export class LogWriter {
 
   /** The segment is deleted and needs no sync. */
   onSegmentDeleted(segment: Segment): void {
-    this.#unsyncedRolledSegments = this.#unsyncedRolledSegments.filter((rolledSegment) => rolledSegment !== segment);
+    this.#unsyncedRolledSegments = this.#unsyncedRolledSegments.filter(
+      (rolledSegment) => rolledSegment !== segment,
+    );
   }
 
   flush(): Promise<void> {
@@ -191,7 +213,9 @@ export class LogWriter {
       return Promise.reject(this.fail(error));
     }
     const offset = this.fileEndOffset;
-    if (this.recoveryPoint >= offset && !this.#isDirectoryDirty && !this.#isSyncing) return Promise.resolve();
+    if (this.recoveryPoint >= offset && !this.#isDirectoryDirty && !this.#isSyncing) {
+      return Promise.resolve();
+    }
     return new Promise((resolve, reject) => {
       this.#flushWaiters.push({ offset, resolve, reject });
       this.#requestSync(offset);
@@ -214,22 +238,35 @@ export class LogWriter {
       const targetOffset = this.fileEndOffset;
       const activeSegment = this.#options.segments.active;
       const rolledSegments = [...this.#unsyncedRolledSegments];
-      // A clean shutdown may leave the directory of an empty log unsynced. Saving the first leader epoch syncs it.
+      // A clean shutdown may leave the directory of an empty log unsynced. Saving the first leader
+      // epoch syncs it.
       const shouldSyncDirectory =
-        this.#isDirectoryDirty || (this.recoveryPoint === 0 && this.#options.leaderEpochs.latestEntry === undefined);
+        this.#isDirectoryDirty ||
+        (this.recoveryPoint === 0 && this.#options.leaderEpochs.latestEntry === undefined);
       this.#isDirectoryDirty = false;
       // Skip segments that were deleted meanwhile.
-      for (const segment of rolledSegments) if (this.#unsyncedRolledSegments.includes(segment)) await segment.sync(true);
+      for (const segment of rolledSegments) {
+        if (this.#unsyncedRolledSegments.includes(segment)) await segment.sync(true);
+      }
       // When a segment is rolled, only this segment needs a sync, not the new active one.
-      const shouldSyncActiveSegment = this.#syncTargetOffset > activeSegment.baseOffset || this.#flushWaiters.length > 0;
-      if (shouldSyncActiveSegment && activeSegment === this.#options.segments.active) await activeSegment.sync(false);
-      // A roll writes the transaction index without a sync, so the recovery point has to wait for the next round.
-      const isActiveSynced = shouldSyncActiveSegment && activeSegment === this.#options.segments.active;
-      if (shouldSyncDirectory) await this.#options.files.syncDirectory(this.#options.getDirectory());
+      const shouldSyncActiveSegment =
+        this.#syncTargetOffset > activeSegment.baseOffset || this.#flushWaiters.length > 0;
+      if (shouldSyncActiveSegment && activeSegment === this.#options.segments.active) {
+        await activeSegment.sync(false);
+      }
+      // A roll writes the transaction index without a sync, so the recovery point has to wait for
+      // the next round.
+      const isActiveSynced =
+        shouldSyncActiveSegment && activeSegment === this.#options.segments.active;
+      if (shouldSyncDirectory) {
+        await this.#options.files.syncDirectory(this.#options.getDirectory());
+      }
       await this.#options.leaderEpochs.waitUntilSaved();
       if (this.#failure !== undefined) break;
       if (generation === this.#generation) {
-        this.#unsyncedRolledSegments = this.#unsyncedRolledSegments.filter((segment) => !rolledSegments.includes(segment));
+        this.#unsyncedRolledSegments = this.#unsyncedRolledSegments.filter(
+          (segment) => !rolledSegments.includes(segment),
+        );
         this.recoveryPoint = Math.max(
           this.recoveryPoint,
           isActiveSynced ? targetOffset : Math.min(targetOffset, activeSegment.baseOffset),
@@ -242,21 +279,30 @@ export class LogWriter {
         this.recoveryPoint >= this.#syncTargetOffset &&
         this.#flushWaiters.length === 0 &&
         this.#unsyncedRolledSegments.length === 0
-      )
+      ) {
         break;
+      }
     }
-    // This runs synchronously after the decision to stop, so that a later request starts a new sync.
+    // This runs synchronously after the decision to stop, so that a later request starts a new
+    // sync.
     this.#isSyncing = false;
   }
 
   #resolveFlushWaiters(): void {
     const { recoveryPoint } = this;
     const flushWaiters = this.#flushWaiters;
-    this.#flushWaiters = flushWaiters.filter((waiter) => waiter.offset > recoveryPoint && waiter.offset <= this.fileEndOffset);
-    for (const waiter of flushWaiters) if (!this.#flushWaiters.includes(waiter)) waiter.resolve();
+    this.#flushWaiters = flushWaiters.filter(
+      (waiter) => waiter.offset > recoveryPoint && waiter.offset <= this.fileEndOffset,
+    );
+    for (const waiter of flushWaiters) {
+      if (!this.#flushWaiters.includes(waiter)) waiter.resolve();
+    }
   }
 
-  /** Stops all writes and rejects pending flushes. Any error other than a StorageFailure is a bug and is thrown again. */
+  /**
+   * Stops all writes and rejects pending flushes. Any error other than a StorageFailure is a bug
+   * and is thrown again.
+   */
   fail(error: unknown): StorageFailure {
     if (!(error instanceof StorageFailure)) throw error;
     if (this.#failure !== undefined) return this.#failure;

@@ -2,17 +2,20 @@
  * The log of one partition, in Apache Kafka's file format.
  *
  * Invariants (`checkInvariants` verifies them):
- * 1. Offsets rise from batch to batch, across segments. Gaps come only from compaction, from replication, and from a power
- *    failure that removed the unsynced end of a segment but not the next segment.
- * 2. logStartOffset <= lastStableOffset <= highWatermark <= logEndOffset; recoveryPoint <= logEndOffset; writtenOffset <=
- *    logEndOffset.
+ * 1. Offsets rise from batch to batch, across segments. Gaps come only from compaction, from
+ *    replication, and from a power failure that removed the unsynced end of a segment but not the
+ *    next segment.
+ * 2. logStartOffset <= lastStableOffset <= highWatermark <= logEndOffset; recoveryPoint <=
+ *    logEndOffset; writtenOffset <= logEndOffset.
  * 3. Every index entry points to a batch boundary at or below its offset; both columns rise.
  * 4. The file has all acknowledged batches plus at most one torn tail, which recovery truncates.
  * 5. Producer state and leader epochs equal those of a replay of the log.
- * 6. A reader sees nothing beyond what its isolation level, the high watermark and `writtenOffset` allow.
+ * 6. A reader sees nothing beyond what its isolation level, the high watermark and `writtenOffset`
+ *    allow.
  *
- * `append` validates, checks sequences and assigns offsets synchronously. The bytes are written at the end of the turn of the
- * event loop; then the listeners of `onWritten` are called. The partition sets the high watermark; the log only stores it.
+ * `append` validates, checks sequences and assigns offsets synchronously. The bytes are written at
+ * the end of the turn of the event loop; then the listeners of `onWritten` are called. The
+ * partition sets the high watermark; the log only stores it.
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
 import { iterateBatchRecords, type KafkaRecord } from '../wire/record.ts';
@@ -26,9 +29,21 @@ import { closeLog, type LogCloseOptions } from './log-close.ts';
 import type { LogConfig } from './log-config.ts';
 import { openLogState } from './log-open.ts';
 import type { TimestampedOffset } from './log-reader.ts';
-import type { AppendOptions, AppendResult, LogOptions, LogReadResult, LogReadOptions } from './log-contract.ts';
+import type {
+  AppendOptions,
+  AppendResult,
+  LogOptions,
+  LogReadResult,
+  LogReadOptions,
+} from './log-contract.ts';
 import { copyLog, type LogCopy } from './log-copy.ts';
-import { guardStorage, guardStorageAsync, computeLastStableOffset, type LogState, setHighWatermark } from './log-parts.ts';
+import {
+  guardStorage,
+  guardStorageAsync,
+  computeLastStableOffset,
+  type LogState,
+  setHighWatermark,
+} from './log-parts.ts';
 import { advanceLogStartOffset, deleteOldSegments } from './retention.ts';
 import { truncateFullyAndStartAt, truncateLogTo } from './log-truncation.ts';
 import type { ProducerState } from './producer-state.ts';
@@ -88,7 +103,10 @@ export class Log {
     return this.#state.writer.queuedEndOffset;
   }
 
-  /** All records below it are written, and synced if flush.messages requires it. Only they are acknowledged and read. */
+  /**
+   * All records below it are written, and synced if flush.messages requires it. Only they are
+   * acknowledged and read.
+   */
   get writtenOffset(): number {
     return this.#state.writer.writtenOffset;
   }
@@ -97,12 +115,18 @@ export class Log {
     return this.#state.highWatermark;
   }
 
-  /** The first offset of the oldest transaction without a replicated marker; the high watermark if there is none. */
+  /**
+   * The first offset of the oldest transaction without a replicated marker; the high watermark if
+   * there is none.
+   */
   get lastStableOffset(): number {
     return computeLastStableOffset(this.#state);
   }
 
-  /** Where a power failure may have removed records before later ones. A follower has to fetch them again. */
+  /**
+   * Where a power failure may have removed records before later ones. A follower has to fetch them
+   * again.
+   */
   get gapOffset(): number | undefined {
     return this.#state.gapOffset;
   }
@@ -135,20 +159,26 @@ export class Log {
   }
 
   /**
-   * Validates the batches, checks sequences, assigns offsets and queues the batches, all synchronously. The batches may be
-   * acknowledged once `writtenOffset` has passed them. Patches the buffer in place; the caller must not change it until it is
-   * written.
+   * Validates the batches, checks sequences, assigns offsets and queues the batches, all
+   * synchronously. The batches may be acknowledged once `writtenOffset` has passed them. Patches
+   * the buffer in place; the caller must not change it until it is written.
    */
   append(records: Buffer, options: AppendOptions): AppendResult {
     return appendToLog(this.#state, records, options);
   }
 
-  /** Call this before the append of a client's records, and again after each promise that it returns. */
+  /**
+   * Call this before the append of a client's records, and again after each promise that it
+   * returns.
+   */
   loadEarlierProducerBatches(records: Buffer): Promise<void> | undefined {
     return loadEarlierProducerBatches(this.#state, records);
   }
 
-  /** Validates a large batch in a worker thread, without changing the log. Resolves with undefined if the thread has ended. */
+  /**
+   * Validates a large batch in a worker thread, without changing the log. Resolves with undefined
+   * if the thread has ended.
+   */
   prevalidate(records: Buffer, options: AppendOptions): Promise<PrevalidationResult | undefined> {
     return prevalidateRecords(this.#state, records, options);
   }
@@ -161,12 +191,18 @@ export class Log {
     guardStorage(this.#state, () => rollSegment(this.#state, this.logEndOffset));
   }
 
-  /** The listener is called after each change of `writtenOffset`, and once with the failure if the disk fails. */
+  /**
+   * The listener is called after each change of `writtenOffset`, and once with the failure if the
+   * disk fails.
+   */
   onWritten(listener: (failure?: StorageFailure) => void): void {
     this.#state.writeListeners = [...this.#state.writeListeners, listener];
   }
 
-  /** Takes the log offline after a disk failure: it no longer appends, acknowledges or reads records. */
+  /**
+   * Takes the log offline after a disk failure: it no longer appends, acknowledges or reads
+   * records.
+   */
   fail(failure: StorageFailure): void {
     this.#state.writer.fail(failure);
   }
@@ -177,9 +213,10 @@ export class Log {
   }
 
   /**
-   * Reads batches, starting with the one that contains `offset`, or with the next one if compaction has left a gap. Recent
-   * batches are returned synchronously, others as a promise. The returned memory is lent (recycled-memory.ts). Returns no batches
-   * if `offset` is at or above the bound. Throws OffsetOutOfRange if `offset` is outside [logStartOffset, logEndOffset].
+   * Reads batches, starting with the one that contains `offset`, or with the next one if compaction
+   * has left a gap. Recent batches are returned synchronously, others as a promise. The returned
+   * memory is lent (recycled-memory.ts). Returns no batches if `offset` is at or above the bound.
+   * Throws OffsetOutOfRange if `offset` is outside [logStartOffset, logEndOffset].
    */
   read(offset: number, options: LogReadOptions): LogReadResult | Promise<LogReadResult> {
     return readLog(this.#state, offset, options);
@@ -192,7 +229,9 @@ export class Log {
 
   /** The first record whose timestamp is at least `timestamp`; undefined if there is none. */
   async offsetForTimestamp(timestamp: number): Promise<TimestampedOffset | undefined> {
-    return guardStorageAsync(this.#state, () => this.#state.reader.findOffsetForTimestamp(timestamp, this.#state.startOffset));
+    return guardStorageAsync(this.#state, () =>
+      this.#state.reader.findOffsetForTimestamp(timestamp, this.#state.startOffset),
+    );
   }
 
   /** The first record with the greatest timestamp. */
@@ -200,17 +239,26 @@ export class Log {
     return guardStorageAsync(this.#state, () => this.#state.reader.findOffsetOfMaxTimestamp());
   }
 
-  /** The largest epoch at or below `epoch` and its end offset; {-1, -1} if unknown (KIP-101, KIP-279). */
+  /**
+   * The largest epoch at or below `epoch` and its end offset; {-1, -1} if unknown (KIP-101,
+   * KIP-279).
+   */
   endOffsetForEpoch(epoch: number): LeaderEpochEndOffset {
     return this.leaderEpochs.findEpochEndOffset(epoch, this.logEndOffset);
   }
 
-  /** DeleteRecords: records before `offset` are no longer served. Throws OffsetOutOfRange above the high watermark. */
+  /**
+   * DeleteRecords: records before `offset` are no longer served. Throws OffsetOutOfRange above the
+   * high watermark.
+   */
   advanceLogStartOffset(offset: number): void {
     advanceLogStartOffset(this.#state, offset);
   }
 
-  /** Deletes old segments according to cleanup.policy, but none during a compaction. Returns their number. */
+  /**
+   * Deletes old segments according to cleanup.policy, but none during a compaction. Returns their
+   * number.
+   */
   deleteOldSegments(): number {
     if (this.compactionGate.isCompacting) return 0;
     return guardStorage(this.#state, () => deleteOldSegments(this.#state));
@@ -225,12 +273,17 @@ export class Log {
 
   truncateFullyAndStartAt(offset: number): Promise<void> {
     return guardStorageAsync(this.#state, () =>
-      this.#truncateWithCompactionPaused(offset, async () => truncateFullyAndStartAt(this.#state, offset)),
+      this.#truncateWithCompactionPaused(offset, async () =>
+        truncateFullyAndStartAt(this.#state, offset),
+      ),
     );
   }
 
   /** Runs a truncation to `offset` while no compaction is running. */
-  async #truncateWithCompactionPaused(offset: number, truncate: () => Promise<void>): Promise<void> {
+  async #truncateWithCompactionPaused(
+    offset: number,
+    truncate: () => Promise<void>,
+  ): Promise<void> {
     try {
       await this.compactionGate.pause();
       await truncate();
@@ -245,36 +298,55 @@ export class Log {
     return !this.isClosed && this.failure === undefined && this.compactionGate.isOpen;
   }
 
-  /** Replaces the segments in `oldSegments` with the synced `.cleaned` files that their compaction has written. */
-  replaceSegments(cleanedSegment: { readonly size: number }, oldSegments: readonly Segment[]): Promise<void> {
-    return guardStorageAsync(this.#state, () => replaceSegments(this.#state, cleanedSegment, oldSegments));
+  /**
+   * Replaces the segments in `oldSegments` with the synced `.cleaned` files that their compaction
+   * has written.
+   */
+  replaceSegments(
+    cleanedSegment: { readonly size: number },
+    oldSegments: readonly Segment[],
+  ): Promise<void> {
+    return guardStorageAsync(this.#state, () =>
+      replaceSegments(this.#state, cleanedSegment, oldSegments),
+    );
   }
 
-  /** Aborted transactions with records before `toOffset`. The search starts in the segment that contains `fromOffset`. */
+  /**
+   * Aborted transactions with records before `toOffset`. The search starts in the segment that
+   * contains `fromOffset`.
+   */
   abortedTransactions(fromOffset: number, toOffset: number): AbortedTransaction[] {
     return guardStorage(this.#state, () =>
       this.#state.reader.findAbortedTransactions(fromOffset, toOffset, this.#state.startOffset),
     );
   }
 
-  /** Also reads queued batches, for the copy to a future log. Undefined if this needs an asynchronous read. */
+  /**
+   * Also reads queued batches, for the copy to a future log. Undefined if this needs an
+   * asynchronous read.
+   */
   readIncludingQueued(offset: number, maxBytes: number): BatchReadResult | undefined {
     return readQueuedBatches(this.#state, offset, maxBytes);
   }
 
-  /** See `copyLog`. Throws StorageFailure. If only the copy cannot be written, the log stays online. */
+  /**
+   * See `copyLog`. Throws StorageFailure. If only the copy cannot be written, the log stays online.
+   */
   copyTo(folder: string): LogCopy {
     return copyLog(this.#state, folder);
   }
 
   /**
-   * Renames the directory while the log is in use. Open files stay open until their users are done. The replacement of a file
-   * would fail, so this throws an Error while the leader epochs are being saved. The new name is durable once the log directory
-   * is synced.
+   * Renames the directory while the log is in use. Open files stay open until their users are done.
+   * The replacement of a file would fail, so this throws an Error while the leader epochs are being
+   * saved. The new name is durable once the log directory is synced.
    */
   rename(directory: string): void {
-    if (this.leaderEpochs.isSaving)
-      throw new Error(`${this.directory} cannot be renamed while its leader epochs are being saved`);
+    if (this.leaderEpochs.isSaving) {
+      throw new Error(
+        `${this.directory} cannot be renamed while its leader epochs are being saved`,
+      );
+    }
     guardStorage(this.#state, () => {
       this.#state.options.files.rename(this.directory, directory);
       this.#state.directory = directory;
@@ -296,12 +368,18 @@ export class Log {
     this.#state.writer.flushMessages = config.flushMessages;
   }
 
-  /** All written batches in order, starting with the one that contains `fromOffset` (default: the log start offset). */
+  /**
+   * All written batches in order, starting with the one that contains `fromOffset` (default: the
+   * log start offset).
+   */
   readBatches(fromOffset: number = this.#state.startOffset): AsyncIterable<RecordBatch> {
     return this.#state.reader.readBatches(fromOffset);
   }
 
-  /** The records of a batch of this log. A worker thread decompresses a large batch. Throws or rejects with DecodeError. */
+  /**
+   * The records of a batch of this log. A worker thread decompresses a large batch. Throws or
+   * rejects with DecodeError.
+   */
   decodeRecords(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>> {
     return this.#state.options.batchThread?.decodeRecords(batch) ?? iterateBatchRecords(batch);
   }
@@ -315,7 +393,10 @@ export class Log {
     scheduleFileRemoval(this.#state, [], [name]);
   }
 
-  /** A clean close leaves the same files as in Apache Kafka. An unclean close drops queued batches, as a crash does. */
+  /**
+   * A clean close leaves the same files as in Apache Kafka. An unclean close drops queued batches,
+   * as a crash does.
+   */
   async close(options: LogCloseOptions): Promise<void> {
     if (this.#state.isClosed) return;
     await this.compactionGate.pause();

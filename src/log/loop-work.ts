@@ -1,11 +1,11 @@
 /**
- * Estimates how long the work on a batch blocks the event loop. Estimates need no clock, so the same batch always takes the same
- * path, also in simulations.
+ * Estimates how long the work on a batch blocks the event loop. Estimates need no clock, so the
+ * same batch always takes the same path, also in simulations.
  *
- * The event loop gives up a batch that would take more than a few milliseconds to decompress, check or compress. A worker thread
- * then validates a copy (`batch-thread.ts`). The append is repeated with the thread's result, because the leadership, the
- * sequence numbers and the transaction have to be checked in the turn of the append. Schema ids are always checked on the event
- * loop.
+ * The event loop gives up a batch that would take more than a few milliseconds to decompress, check
+ * or compress. A worker thread then validates a copy (`batch-thread.ts`). The append is repeated
+ * with the thread's result, because the leadership, the sequence numbers and the transaction have
+ * to be checked in the turn of the append. Schema ids are always checked on the event loop.
  */
 import { GZIP, LZ4, SNAPPY, ZSTD } from '../wire/compression/codec.ts';
 import type { RecordBatch } from '../wire/record-batch.ts';
@@ -29,15 +29,21 @@ function estimateCompressionNsPerByte(codec: number, level = 0): number {
   return level < FIRST_SLOW_ZSTD_LEVEL ? 64 : 512;
 }
 
-/** Few codecs declare the decompressed size, so the event loop begins, and gives up at this size. */
-export const getMaxInlineDecompressionBytes = (codec: number): number => MAX_BLOCKING_NS / estimateDecompressionNsPerByte(codec);
+/**
+ * Few codecs declare the decompressed size, so the event loop begins, and gives up at this size.
+ */
+export const getMaxInlineDecompressionBytes = (codec: number): number =>
+  MAX_BLOCKING_NS / estimateDecompressionNsPerByte(codec);
 
-export const hasManyRecords = (batch: RecordBatch): boolean => batch.count * COST_PER_RECORD_NS > MAX_BLOCKING_NS;
+export const hasManyRecords = (batch: RecordBatch): boolean =>
+  batch.count * COST_PER_RECORD_NS > MAX_BLOCKING_NS;
 
 /** Ends the validation of a batch that a worker thread has to validate. */
 class LargeBatch extends Error {}
 
-/** The work that the batches of one connection have caused in the current turn of the event loop. */
+/**
+ * The work that the batches of one connection have caused in the current turn of the event loop.
+ */
 export class EventLoopBudget {
   #spentNs = 0;
   #isResetScheduled = false;
@@ -51,7 +57,10 @@ export class EventLoopBudget {
     this.#spentNs = 0;
   }
 
-  /** Other clients are served between two turns anyway, so the work of this turn must not delay later batches. */
+  /**
+   * Other clients are served between two turns anyway, so the work of this turn must not delay
+   * later batches.
+   */
   resetAfterTurn(clock: Pick<Clock, 'endOfTurn'>): void {
     if (this.#spentNs === 0 || this.#isResetScheduled) return;
     this.#isResetScheduled = true;
@@ -62,7 +71,8 @@ export class EventLoopBudget {
   }
 
   chargeDecompression(batch: RecordBatch, sizeBytes: number): void {
-    this.#spentNs += sizeBytes * estimateDecompressionNsPerByte(batch.codec) + batch.count * COST_PER_RECORD_NS;
+    this.#spentNs +=
+      sizeBytes * estimateDecompressionNsPerByte(batch.codec) + batch.count * COST_PER_RECORD_NS;
   }
 
   /** Throws LargeBatch if the compression would take too long. */

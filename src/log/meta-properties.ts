@@ -1,4 +1,7 @@
-/** `meta.properties` of a log directory, version 1: its cluster id, node id and directory id. Format of java.util.Properties. */
+/**
+ * `meta.properties` of a log directory, version 1: its cluster id, node id and directory id. Format
+ * of java.util.Properties.
+ */
 import { dirname } from 'node:path';
 import type { Files } from '../world/files.ts';
 import { parseDirectoryName } from './partition-directory-name.ts';
@@ -8,7 +11,10 @@ export const META_PROPERTIES_FILE = 'meta.properties';
 export interface MetaProperties {
   readonly clusterId: string;
   readonly nodeId: number;
-  /** Empty if a version of Apache Kafka before 3.7 has formatted the directory and no id was assigned since then. */
+  /**
+   * Empty if a version of Apache Kafka before 3.7 has formatted the directory and no id was
+   * assigned since then.
+   */
   readonly directoryId: string;
 }
 
@@ -16,17 +22,24 @@ const REFORMAT_HINT =
   'run `blumfeld kafka-storage format --ignore-formatted --config FILE --cluster-id CLUSTER_ID`, which keeps the records. ' +
   "FILE has this node's node.id, log.dirs and any metadata.log.dir. " +
   `CLUSTER_ID is the cluster.id in another ${META_PROPERTIES_FILE} of the cluster, or any id if there is none`;
+
 const DAMAGED_FILE_HINT = `restore the file, or remove it and ${REFORMAT_HINT}`;
 
 const WEEKDAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
-/** Format of java.util.Date, in UTC. The functions that format a date load the time zones, which take a megabyte of memory. */
+/**
+ * Format of java.util.Date, in UTC. The functions that format a date load the time zones, which
+ * take a megabyte of memory.
+ */
 function formatJavaDate(nowMs: number): string {
   const date = new Date(nowMs);
-  const [day, ...time] = [date.getUTCDate(), date.getUTCHours(), date.getUTCMinutes(), date.getUTCSeconds()].map((part) =>
-    String(part).padStart(2, '0'),
-  );
+  const [day, ...time] = [
+    date.getUTCDate(),
+    date.getUTCHours(),
+    date.getUTCMinutes(),
+    date.getUTCSeconds(),
+  ].map((part) => String(part).padStart(2, '0'));
   return `${WEEKDAYS[date.getUTCDay()]} ${MONTHS[date.getUTCMonth()]} ${day} ${time.join(':')} UTC ${date.getUTCFullYear()}`;
 }
 
@@ -35,11 +48,16 @@ const escapePropertyValue = (value: string): string =>
   value
     .replaceAll(/[\\=:#!]/g, '\\$&')
     .replace(/^ /, '\\ ')
-    .replaceAll(/[^\x20-\x7e]/g, (char) => `\\u${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`);
+    .replaceAll(
+      /[^\x20-\x7e]/g,
+      (char) => `\\u${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`,
+    );
 
 const unescapePropertyValue = (value: string): string =>
-  value.replaceAll(/\\(?:u([0-9a-fA-F]{4})|(.))/g, (_match, code: string | undefined, char: string) =>
-    code === undefined ? char : String.fromCharCode(Number.parseInt(code, 16)),
+  value.replaceAll(
+    /\\(?:u([0-9a-fA-F]{4})|(.))/g,
+    (_match, code: string | undefined, char: string) =>
+      code === undefined ? char : String.fromCharCode(Number.parseInt(code, 16)),
   );
 
 export function formatMetaProperties(properties: MetaProperties, nowMs: number): string {
@@ -54,18 +72,25 @@ export function formatMetaProperties(properties: MetaProperties, nowMs: number):
   return `${lines.join('\n')}\n`;
 }
 
-/** Undefined if the directory is not formatted. Throws an Error that says what is wrong with the file. */
+/**
+ * Undefined if the directory is not formatted. Throws an Error that says what is wrong with the
+ * file.
+ */
 export function readMetaProperties(files: Files, directory: string): MetaProperties | undefined {
   const path = `${directory}/${META_PROPERTIES_FILE}`;
   if (files.stat(path) === undefined) return undefined;
   const valuesByKey = new Map<string, string>();
   for (const line of files.readFile(path).toString('utf8').split(/\r?\n/)) {
     const [, key, value] = /^\s*([^#!\s=:][^\s=:]*)\s*[=:]\s*(.*?)\s*$/.exec(line) ?? [];
-    if (key !== undefined && value !== undefined) valuesByKey.set(key, unescapePropertyValue(value));
+    if (key !== undefined && value !== undefined) {
+      valuesByKey.set(key, unescapePropertyValue(value));
+    }
   }
   const requireProperty = (name: string): string => {
     const value = valuesByKey.get(name);
-    if (value === undefined || value === '') throw new Error(`${path} has no ${name}; ${DAMAGED_FILE_HINT}`);
+    if (value === undefined || value === '') {
+      throw new Error(`${path} has no ${name}; ${DAMAGED_FILE_HINT}`);
+    }
     return value;
   };
   if (requireProperty('version') === '0') {
@@ -74,17 +99,28 @@ export function readMetaProperties(files: Files, directory: string): MetaPropert
         'migrate that cluster to KRaft with Apache Kafka 3.9, or name another directory',
     );
   }
-  if (requireProperty('version') !== '1')
-    throw new Error(`${path} is of version ${requireProperty('version')}, and only version 1 is supported; restore the file`);
+  if (requireProperty('version') !== '1') {
+    throw new Error(
+      `${path} is of version ${requireProperty('version')}, and only version 1 is supported; restore the file`,
+    );
+  }
   const nodeId = Number(requireProperty('node.id'));
-  if (!Number.isInteger(nodeId) || nodeId < 0)
+  if (!Number.isInteger(nodeId) || nodeId < 0) {
     throw new Error(
       `${path} has node.id ${JSON.stringify(requireProperty('node.id'))}, which is not a valid node id; ${DAMAGED_FILE_HINT}`,
     );
-  return { clusterId: requireProperty('cluster.id'), nodeId, directoryId: valuesByKey.get('directory.id') ?? '' };
+  }
+  return {
+    clusterId: requireProperty('cluster.id'),
+    nodeId,
+    directoryId: valuesByKey.get('directory.id') ?? '',
+  };
 }
 
-/** Writes the file if it does not exist. Throws an Error if the directory belongs to another node or cluster. */
+/**
+ * Writes the file if it does not exist. Throws an Error if the directory belongs to another node or
+ * cluster.
+ */
 export async function ensureMetaProperties(
   files: Files,
   directory: string,
@@ -93,15 +129,21 @@ export async function ensureMetaProperties(
 ): Promise<MetaProperties> {
   const storedProperties = readMetaProperties(files, directory);
   if (storedProperties === undefined) {
-    const partition = files.list(directory).find((entry) => entry.directory && parseDirectoryName(entry.name) !== undefined);
+    const partition = files
+      .list(directory)
+      .find((entry) => entry.directory && parseDirectoryName(entry.name) !== undefined);
     if (partition !== undefined) {
       throw new Error(
         `${directory} holds ${partition.name} but no ${META_PROPERTIES_FILE}: restore that file, or ${REFORMAT_HINT}`,
       );
     }
     await Promise.all([
-      files.replaceFile(`${directory}/${META_PROPERTIES_FILE}`, formatMetaProperties(identity, nowMs)),
-      // The directory itself may be new. Its name has to be synced before a record in it is acknowledged.
+      files.replaceFile(
+        `${directory}/${META_PROPERTIES_FILE}`,
+        formatMetaProperties(identity, nowMs),
+      ),
+      // The directory itself may be new. Its name has to be synced before a record in it is
+      // acknowledged.
       files.syncDirectory(dirname(directory)),
     ]);
     return identity;
@@ -118,6 +160,9 @@ export async function ensureMetaProperties(
   }
   if (storedProperties.directoryId !== '') return storedProperties;
   const completedProperties = { ...storedProperties, directoryId: identity.directoryId };
-  await files.replaceFile(`${directory}/${META_PROPERTIES_FILE}`, formatMetaProperties(completedProperties, nowMs));
+  await files.replaceFile(
+    `${directory}/${META_PROPERTIES_FILE}`,
+    formatMetaProperties(completedProperties, nowMs),
+  );
   return completedProperties;
 }

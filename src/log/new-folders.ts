@@ -1,13 +1,16 @@
 /**
- * The file system of one log directory. Creating a partition is cheap, because its directory is not synced until a file in it is
- * synced. If thousands of partitions are created at once, the response does not wait for all their directories. A directory that
- * is not created immediately is created on its first use, or a few turns of the event loop later.
+ * The file system of one log directory. Creating a partition is cheap, because its directory is not
+ * synced until a file in it is synced. If thousands of partitions are created at once, the response
+ * does not wait for all their directories. A directory that is not created immediately is created
+ * on its first use, or a few turns of the event loop later.
  *
- * Invariants: the first sync in a new directory also syncs the name of this directory and its small files. Until then,
- * replacements of the small files are held back, since recovery can restore their content from the log. Syncs of the log
- * directory are shared. A power failure before the first sync can only lose a partition without synced records. The next startup
- * creates its directory again. If the directory exists without a topic id, it becomes a stray unless its log is empty.
- * (Apache Kafka syncs the small files of each partition before it acknowledges the first write to it.)
+ * Invariants: the first sync in a new directory also syncs the name of this directory and its small
+ * files. Until then, replacements of the small files are held back, since recovery can restore
+ * their content from the log. Syncs of the log directory are shared. A power failure before the
+ * first sync can only lose a partition without synced records. The next startup creates its
+ * directory again. If the directory exists without a topic id, it becomes a stray unless its log is
+ * empty. (Apache Kafka syncs the small files of each partition before it acknowledges the first
+ * write to it.)
  */
 import type { Files, FileStat, OpenFile, OpenMode } from '../world/files.ts';
 import { type TimeSlicer, type SliceClock, ClockTimeSlicer } from '../world/slices.ts';
@@ -36,9 +39,15 @@ const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 export class LazyPartitionFolders implements Files {
   readonly #files: Files;
   readonly #path: string;
-  /** New directories before their first sync, each with the replacements of small files that are held back. */
+  /**
+   * New directories before their first sync, each with the replacements of small files that are
+   * held back.
+   */
   readonly #deferredReplacementsByFolder = new Map<string, readonly DeferredReplacement[]>();
-  /** Directories whose small files may be unsynced, because the process was killed or because they are copies. */
+  /**
+   * Directories whose small files may be unsynced, because the process was killed or because they
+   * are copies.
+   */
   readonly #unsyncedReasonByFolder = new Map<string, 'killed' | 'received'>();
   /** First syncs that are running, by directory. */
   readonly #firstSyncByFolder = new Map<string, Promise<unknown>>();
@@ -51,7 +60,12 @@ export class LazyPartitionFolders implements Files {
   /** Calls `run` and returns true, unless the log directory is closed. */
   readonly #runUnlessClosed: (run: () => void) => boolean;
 
-  constructor(files: Files, path: string, clock: SliceClock, runUnlessClosed: (run: () => void) => boolean) {
+  constructor(
+    files: Files,
+    path: string,
+    clock: SliceClock,
+    runUnlessClosed: (run: () => void) => boolean,
+  ) {
     this.#files = files;
     this.#path = path;
     this.#clock = clock;
@@ -94,7 +108,9 @@ export class LazyPartitionFolders implements Files {
     if (pendingFolder === undefined) return;
     this.#pendingFolders.delete(folder);
     this.#files.makeDirectory(folder);
-    if (pendingFolder.topicId !== null) writePartitionMetadata(this.#files, folder, pendingFolder.topicId);
+    if (pendingFolder.topicId !== null) {
+      writePartitionMetadata(this.#files, folder, pendingFolder.topicId);
+    }
     for (const path of pendingFolder.emptyFilePaths) this.#files.open(path, 'create').close();
   }
 
@@ -102,12 +118,18 @@ export class LazyPartitionFolders implements Files {
     return !this.#pendingFolders.has(folder);
   }
 
-  /** Call it when the partition is deleted. If its directory is not created yet, prevents the creation and returns true. */
+  /**
+   * Call it when the partition is deleted. If its directory is not created yet, prevents the
+   * creation and returns true.
+   */
   cancelCreation(folder: string): boolean {
     return this.#pendingFolders.delete(folder);
   }
 
-  /** If the directory of the file is not created yet, creates the file together with the directory and returns true. */
+  /**
+   * If the directory of the file is not created yet, creates the file together with the directory
+   * and returns true.
+   */
   deferCreation(path: string): boolean {
     const pendingFolder = this.#pendingFolders.get(folderOf(path));
     pendingFolder?.emptyFilePaths.push(path);
@@ -123,7 +145,10 @@ export class LazyPartitionFolders implements Files {
     return this.#files;
   }
 
-  /** Notes a directory that was found after a crash. Its name is already synced, but its small files may not be. */
+  /**
+   * Notes a directory that was found after a crash. Its name is already synced, but its small files
+   * may not be.
+   */
   markUnsyncedAfterCrash(folder: string): void {
     this.#unsyncedReasonByFolder.set(folder, 'killed');
   }
@@ -138,15 +163,18 @@ export class LazyPartitionFolders implements Files {
     this.#unsyncedReasonByFolder.delete(folder);
   }
 
-  /** Whether this process has created the directory, and has neither synced it nor replaced a file in it. */
+  /**
+   * Whether this process has created the directory, and has neither synced it nor replaced a file
+   * in it.
+   */
   isUntouched(folder: string): boolean {
     return this.#deferredReplacementsByFolder.get(folder)?.length === 0;
   }
 
   /**
-   * Syncs an untouched directory with an empty log at a clean shutdown, which then syncs the log directory. A startup restores
-   * missing files. But Apache Kafka does not start with a torn topic id, and in a cluster a replica without a segment may count
-   * as lost.
+   * Syncs an untouched directory with an empty log at a clean shutdown, which then syncs the log
+   * directory. A startup restores missing files. But Apache Kafka does not start with a torn topic
+   * id, and in a cluster a replica without a segment may count as lost.
    */
   async syncUnusedFolder(folder: string, isOnlyBroker: boolean): Promise<void> {
     const topicIdSync = this.#syncFile(`${folder}/${PARTITION_METADATA_FILE}`);
@@ -157,10 +185,15 @@ export class LazyPartitionFolders implements Files {
     this.#ensureFolderAndGetFiles(path);
     const deferredReplacements = this.#deferredReplacementsByFolder.get(path);
     const unsyncedReason = this.#unsyncedReasonByFolder.get(path);
-    // From now on, each replacement of a small file is synced on its own: the first sync may have started without it.
+    // From now on, each replacement of a small file is synced on its own: the first sync may have
+    // started without it.
     this.stopTracking(path);
-    if (deferredReplacements === undefined && unsyncedReason === undefined)
-      return void (await Promise.all([this.#firstSyncByFolder.get(path), this.#files.syncDirectory(path)]));
+    if (deferredReplacements === undefined && unsyncedReason === undefined) {
+      return void (await Promise.all([
+        this.#firstSyncByFolder.get(path),
+        this.#files.syncDirectory(path),
+      ]));
+    }
     const firstSync =
       deferredReplacements === undefined
         ? this.#syncExistingFolder(path, unsyncedReason === 'received')
@@ -170,7 +203,9 @@ export class LazyPartitionFolders implements Files {
   }
 
   async #syncExistingFolder(folder: string, shouldSyncParent: boolean): Promise<void> {
-    const fileSyncs = [PARTITION_METADATA_FILE, LEADER_EPOCH_FILE].map((name) => this.#syncFile(`${folder}/${name}`));
+    const fileSyncs = [PARTITION_METADATA_FILE, LEADER_EPOCH_FILE].map((name) =>
+      this.#syncFile(`${folder}/${name}`),
+    );
     await Promise.all([
       ...fileSyncs,
       this.#files.syncDirectory(folder),
@@ -179,12 +214,18 @@ export class LazyPartitionFolders implements Files {
   }
 
   /** Syncs the directory once for all files replaced in it. */
-  async #syncNewFolder(folder: string, deferredReplacements: readonly DeferredReplacement[]): Promise<void> {
-    for (const { path, content } of deferredReplacements) this.#files.writeFile(`${path}.tmp`, content);
+  async #syncNewFolder(
+    folder: string,
+    deferredReplacements: readonly DeferredReplacement[],
+  ): Promise<void> {
+    for (const { path, content } of deferredReplacements) {
+      this.#files.writeFile(`${path}.tmp`, content);
+    }
     await Promise.all(
-      [`${folder}/${PARTITION_METADATA_FILE}`, ...deferredReplacements.map(({ path }) => `${path}.tmp`)].map((path) =>
-        this.#syncFile(path),
-      ),
+      [
+        `${folder}/${PARTITION_METADATA_FILE}`,
+        ...deferredReplacements.map(({ path }) => `${path}.tmp`),
+      ].map((path) => this.#syncFile(path)),
     );
     for (const { path } of deferredReplacements) this.#files.rename(`${path}.tmp`, path);
     await Promise.all([this.#files.syncDirectory(folder), this.#files.syncDirectory(this.#path)]);
@@ -197,11 +238,12 @@ export class LazyPartitionFolders implements Files {
   async replaceFile(path: string, content: Buffer | string): Promise<void> {
     const folder = folderOf(path);
     const deferredReplacements = this.#deferredReplacementsByFolder.get(folder);
-    if (deferredReplacements !== undefined)
+    if (deferredReplacements !== undefined) {
       return void this.#deferredReplacementsByFolder.set(folder, [
         ...deferredReplacements.filter((replacement) => replacement.path !== path),
         { path, content },
       ]);
+    }
     // Wait for the first sync, which writes older content.
     await this.#firstSyncByFolder.get(folder);
     await this.#files.replaceFile(path, content);

@@ -1,8 +1,9 @@
 /**
- * The offset index, a sparse map from offsets to positions: an entry has the position and the last offset of a batch.
+ * The offset index, a sparse map from offsets to positions: an entry has the position and the last
+ * offset of a batch.
  *
- * Entries have 8 bytes: int32 offset relative to the base offset, int32 position. Both columns rise strictly. Source: Apache
- * Kafka's OffsetIndex.
+ * Entries have 8 bytes: int32 offset relative to the base offset, int32 position. Both columns rise
+ * strictly. Source: Apache Kafka's OffsetIndex.
  */
 import { findFloorIndex } from '../basics/binary-search.ts';
 import { IndexEntries } from './index-entries.ts';
@@ -30,7 +31,10 @@ export class OffsetIndex {
   getEntry(index: number): OffsetIndexEntry {
     const entryPosition = index * OFFSET_ENTRY_SIZE;
     const { buffer } = this.entries;
-    return { offset: this.baseOffset + buffer.readInt32BE(entryPosition), position: buffer.readInt32BE(entryPosition + 4) };
+    return {
+      offset: this.baseOffset + buffer.readInt32BE(entryPosition),
+      position: buffer.readInt32BE(entryPosition + 4),
+    };
   }
 
   /** The base offset if there is no entry. */
@@ -40,7 +44,9 @@ export class OffsetIndex {
 
   append(offset: number, position: number): void {
     if (this.count > 0 && offset <= this.lastOffset) {
-      throw new Error(`offset index at ${this.baseOffset}: offset ${offset} after ${this.lastOffset}`);
+      throw new Error(
+        `offset index at ${this.baseOffset}: offset ${offset} after ${this.lastOffset}`,
+      );
     }
     const entryPosition = this.entries.allocateEntry();
     this.entries.buffer.writeInt32BE(offset - this.baseOffset, entryPosition);
@@ -49,12 +55,20 @@ export class OffsetIndex {
 
   #findSlotByOffset(offset: number): number {
     const { buffer } = this.entries;
-    return findFloorIndex(this.count, (index) => buffer.readInt32BE(index * OFFSET_ENTRY_SIZE), offset - this.baseOffset);
+    return findFloorIndex(
+      this.count,
+      (index) => buffer.readInt32BE(index * OFFSET_ENTRY_SIZE),
+      offset - this.baseOffset,
+    );
   }
 
   #findSlotByPosition(position: number): number {
     const { buffer } = this.entries;
-    return findFloorIndex(this.count, (index) => buffer.readInt32BE(index * OFFSET_ENTRY_SIZE + 4), position);
+    return findFloorIndex(
+      this.count,
+      (index) => buffer.readInt32BE(index * OFFSET_ENTRY_SIZE + 4),
+      position,
+    );
   }
 
   /** The last entry at or below `offset`; the start of the segment if there is none. */
@@ -69,7 +83,10 @@ export class OffsetIndex {
     return slot < 0 ? 0 : this.getEntry(slot).position;
   }
 
-  /** The offset of the first entry at or after `position`, as in OffsetIndex.fetchUpperBoundOffset of Apache Kafka. */
+  /**
+   * The offset of the first entry at or after `position`, as in OffsetIndex.fetchUpperBoundOffset
+   * of Apache Kafka.
+   */
   findUpperBoundOffset(position: number): number | undefined {
     const slot = this.#findSlotByPosition(position - 1) + 1;
     return slot === this.count ? undefined : this.getEntry(slot).offset;
@@ -85,7 +102,13 @@ export class OffsetIndex {
     let position = 0;
     for (let i = 0; i < this.count; i++) {
       const entry = this.getEntry(i);
-      if (entry.offset - this.baseOffset <= offset || entry.position <= position || entry.position >= segmentSize) return false;
+      if (
+        entry.offset - this.baseOffset <= offset ||
+        entry.position <= position ||
+        entry.position >= segmentSize
+      ) {
+        return false;
+      }
       offset = entry.offset - this.baseOffset;
       position = entry.position;
     }

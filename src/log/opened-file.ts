@@ -1,9 +1,17 @@
-/** Reads, syncs and copies files that are opened only for this. `FileHandles` keeps other files open. */
+/**
+ * Reads, syncs and copies files that are opened only for this. `FileHandles` keeps other files
+ * open.
+ */
 import type { Files, OpenFile, OpenMode } from '../world/files.ts';
 
 const COPY_CHUNK_BYTES = 1024 * 1024;
 
-export function withFile<T>(files: Files, path: string, mode: OpenMode, use: (file: OpenFile) => T): T {
+export function withFile<T>(
+  files: Files,
+  path: string,
+  mode: OpenMode,
+  use: (file: OpenFile) => T,
+): T {
   const file = files.open(path, mode);
   try {
     return use(file);
@@ -34,8 +42,15 @@ export function copyFilePrefixSync(
   });
 }
 
-/** Links or copies a file that no longer changes. The original may be removed as soon as the promise is returned. */
-export async function linkOrCopyFile(files: Files, sourcePath: string, targetPath: string): Promise<void> {
+/**
+ * Links or copies a file that no longer changes. The original may be removed as soon as the promise
+ * is returned.
+ */
+export async function linkOrCopyFile(
+  files: Files,
+  sourcePath: string,
+  targetPath: string,
+): Promise<void> {
   if (files.hardLink(sourcePath, targetPath)) return;
   const source = files.open(sourcePath, 'read');
   try {
@@ -45,7 +60,10 @@ export async function linkOrCopyFile(files: Files, sourcePath: string, targetPat
   }
 }
 
-/** Copies the bytes in [from, to) to a new file. Opens this file before the function returns its promise. */
+/**
+ * Copies the bytes in [from, to) to a new file. Opens this file before the function returns its
+ * promise.
+ */
 export async function copyFileRange(
   files: Files,
   source: OpenFile,
@@ -60,8 +78,11 @@ export async function copyFileRange(
     for (let position = startPosition; position < endPosition; position += chunk.length) {
       const bytes = chunk.subarray(0, endPosition - position);
       const bytesRead = await source.readLater(bytes, position);
-      if (bytesRead < bytes.length)
-        throw new Error(`${source.path} has become shorter than ${endPosition} bytes while it was copied`);
+      if (bytesRead < bytes.length) {
+        throw new Error(
+          `${source.path} has become shorter than ${endPosition} bytes while it was copied`,
+        );
+      }
       target.write([bytes], position - startPosition);
     }
     if (shouldSync) await target.sync();

@@ -1,10 +1,16 @@
-/** Names of partition directories, and the list of these directories. Source: Apache Kafka's LocalLog and LogManager. */
+/**
+ * Names of partition directories, and the list of these directories. Source: Apache Kafka's
+ * LocalLog and LogManager.
+ */
 import type { Files } from '../world/files.ts';
 import type { Random } from '../world/random.ts';
 import { METADATA_DIRECTORY } from './metadata-topic.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
-/** 'future': a replica is being moved here from another log directory. 'stray': the partition's topic is unknown. */
+/**
+ * 'future': a replica is being moved here from another log directory. 'stray': the partition's
+ * topic is unknown.
+ */
 export type DirectoryState = 'live' | 'delete' | 'future' | 'stray';
 
 export interface PartitionDirectory {
@@ -17,26 +23,48 @@ const MAX_NAME_LENGTH = 255;
 
 /** Undefined if `name` is not the name of a partition directory. */
 export function parseDirectoryName(name: string): PartitionDirectory | undefined {
-  const [, topic, partition, state] = /^(.+)-(\d+)(?:\.[0-9a-f]{32}-(delete|future|stray))?$/.exec(name) ?? [];
+  const [, topic, partition, state] =
+    /^(.+)-(\d+)(?:\.[0-9a-f]{32}-(delete|future|stray))?$/.exec(name) ?? [];
   if (topic === undefined || partition === undefined) return undefined;
-  return { topic, partition: Number(partition), state: (state as DirectoryState | undefined) ?? 'live' };
+  return {
+    topic,
+    partition: Number(partition),
+    state: (state as DirectoryState | undefined) ?? 'live',
+  };
 }
 
 /** The directory of a partition's current log; also its key in the checkpoint files. */
 export const formatDirectoryName = formatPartitionName;
 
-/** A unique directory name for a future log. It may be too long: see `isFutureDirectoryNameShortEnough`. */
-export function generateFutureDirectoryName(topic: string, partition: number, random: Random): string {
+/**
+ * A unique directory name for a future log. It may be too long: see
+ * `isFutureDirectoryNameShortEnough`.
+ */
+export function generateFutureDirectoryName(
+  topic: string,
+  partition: number,
+  random: Random,
+): string {
   return `${formatPartitionName(topic, partition)}.${random.bytes(16).toString('hex')}-future`;
 }
 
-/** Whether the name of a future log is short enough. The name cannot be truncated, since it contains the topic. */
+/**
+ * Whether the name of a future log is short enough. The name cannot be truncated, since it contains
+ * the topic.
+ */
 export function isFutureDirectoryNameShortEnough(topic: string, partition: number): boolean {
-  return `${formatPartitionName(topic, partition)}.${'0'.repeat(32)}-future`.length <= MAX_NAME_LENGTH;
+  return (
+    `${formatPartitionName(topic, partition)}.${'0'.repeat(32)}-future`.length <= MAX_NAME_LENGTH
+  );
 }
 
 /** A unique name for the directory of a deleted or stray partition; truncates a long topic name. */
-export function generateDeletedOrStrayName(topic: string, partition: number, state: 'delete' | 'stray', random: Random): string {
+export function generateDeletedOrStrayName(
+  topic: string,
+  partition: number,
+  state: 'delete' | 'stray',
+  random: Random,
+): string {
   const suffix = `-${partition}.${random.bytes(16).toString('hex')}-${state}`;
   return topic.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
 }
@@ -48,11 +76,16 @@ export interface PartitionFolder extends PartitionDirectory {
   readonly name: string;
 }
 
-/** Lists all partitions except the metadata log. If a directory does not belong to a partition, throws an Error with its name. */
+/**
+ * Lists all partitions except the metadata log. If a directory does not belong to a partition,
+ * throws an Error with its name.
+ */
 export function listPartitionFolders(files: Files, path: string): PartitionFolder[] {
   const folders: PartitionFolder[] = [];
   for (const { name, directory: isDirectory } of files.list(path)) {
-    if (!isDirectory || name === METADATA_DIRECTORY || name === REMOTE_INDEX_CACHE_DIRECTORY) continue;
+    if (!isDirectory || name === METADATA_DIRECTORY || name === REMOTE_INDEX_CACHE_DIRECTORY) {
+      continue;
+    }
     const parsedName = parseDirectoryName(name);
     if (parsedName === undefined) {
       throw new Error(

@@ -11,7 +11,11 @@ import {
   listPartitionFolders,
   generateDeletedOrStrayName,
 } from './partition-directory-name.ts';
-import { PARTITION_METADATA_FILE, readPartitionMetadata, ensureTopicId } from './partition-metadata.ts';
+import {
+  PARTITION_METADATA_FILE,
+  readPartitionMetadata,
+  ensureTopicId,
+} from './partition-metadata.ts';
 import { listFileNames } from './recovery.ts';
 import { LOG_SUFFIX, parseOffsetFromFileName } from './segment-names.ts';
 import type { Files } from '../world/files.ts';
@@ -20,7 +24,11 @@ import { ClockTimeSlicer } from '../world/slices.ts';
 const MAX_CONCURRENT_OPENS = 8;
 
 /** Returns the config of the partition's topic, or undefined if the topic does not exist. */
-export type LogConfigLookup = (topic: string, partition: number, topicId: string | null) => LogConfig | undefined;
+export type LogConfigLookup = (
+  topic: string,
+  partition: number,
+  topicId: string | null,
+) => LogConfig | undefined;
 
 /** Whether the metadata log has recorded the deletion of this topic. */
 export type TopicDeletionCheck = (topicId: string) => Promise<boolean>;
@@ -67,15 +75,24 @@ export async function openPartitions(context: PartitionLoadContext): Promise<voi
     if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
   }
 
-  // The epochs are saved only after all logs are open. Creating a file waits for running syncs, and there may be thousands of
-  // both.
+  // The epochs are saved only after all logs are open. Creating a file waits for running syncs, and
+  // there may be thousands of both.
   for (const { leaderEpochs } of logs.listCurrentAndFuturePartitionLogs()) leaderEpochs.save();
   // A killed process may not have synced the names of new partitions.
   if (!cleanShutdown) await files.syncDirectory(path);
 }
 
 async function startOpeningPartition(
-  { options, logs, folders, checkpoints, cleanShutdown, getConfig, getTopicId, wasDeleted }: PartitionLoadContext,
+  {
+    options,
+    logs,
+    folders,
+    checkpoints,
+    cleanShutdown,
+    getConfig,
+    getTopicId,
+    wasDeleted,
+  }: PartitionLoadContext,
   { topic, partition, name, state }: PartitionFolder,
 ): Promise<{ readonly pendingLog: Promise<unknown> } | ObsoleteFolderState> {
   const { files } = options;
@@ -85,25 +102,35 @@ async function startOpeningPartition(
   let topicId = (hasMetadata ? readPartitionMetadata(files, directory) : undefined) ?? null;
   const config = getConfig(topic, partition, topicId);
   if (config === undefined && topicId !== null && (await wasDeleted(topicId))) return 'delete';
-  // No record was synced if the id was not. The records may belong to a topic that has been replaced meanwhile.
+  // No record was synced if the id was not. The records may belong to a topic that has been
+  // replaced meanwhile.
   const hasRecordsWithoutTopicId =
-    hasMetadata && topicId === null && !cleanShutdown && hasBeenWritten(files, directory, fileNames);
+    hasMetadata &&
+    topicId === null &&
+    !cleanShutdown &&
+    hasBeenWritten(files, directory, fileNames);
   if (config === undefined || hasRecordsWithoutTopicId) {
     options.onStrayPartition?.(
       directory,
-      hasRecordsWithoutTopicId ? `its ${PARTITION_METADATA_FILE} has no topic id, as after a power failure` : undefined,
+      hasRecordsWithoutTopicId
+        ? `its ${PARTITION_METADATA_FILE} has no topic id, as after a power failure`
+        : undefined,
     );
     return 'stray';
   }
   // So may the log start offset of an empty log. A new log replaces it.
   const hasUntrustedStartOffset =
-    topicId === null && !cleanShutdown && checkpoints.logStartOffsets.has(formatDirectoryName(topic, partition));
+    topicId === null &&
+    !cleanShutdown &&
+    checkpoints.logStartOffsets.has(formatDirectoryName(topic, partition));
   if (hasUntrustedStartOffset && !hasBeenWritten(files, directory, fileNames)) return 'delete';
   topicId ??= await ensureTopicId(files, directory, getTopicId(topic) ?? null);
   if (!cleanShutdown) folders.markUnsyncedAfterCrash(directory);
   const openRequest = { topic, partition, topicId, config, cleanShutdown, names: fileNames };
-  const pendingLog = state === 'future' ? logs.openFutureLog(openRequest, name) : logs.open(openRequest);
-  // The caller awaits `pendingLog`, but may stop at the failure of another log. This handler avoids an unhandled rejection in that case.
+  const pendingLog =
+    state === 'future' ? logs.openFutureLog(openRequest, name) : logs.open(openRequest);
+  // The caller awaits `pendingLog`, but may stop at the failure of another log. This handler avoids
+  // an unhandled rejection in that case.
   pendingLog.catch(() => undefined);
   return { pendingLog };
 }
@@ -111,5 +138,6 @@ async function startOpeningPartition(
 const hasBeenWritten = (files: Files, directory: string, fileNames: readonly string[]): boolean =>
   fileNames.some(
     (name) =>
-      name.endsWith(LOG_SUFFIX) && (parseOffsetFromFileName(name) !== 0 || files.stat(`${directory}/${name}`)?.size !== 0),
+      name.endsWith(LOG_SUFFIX) &&
+      (parseOffsetFromFileName(name) !== 0 || files.stat(`${directory}/${name}`)?.size !== 0),
   );

@@ -1,11 +1,17 @@
-/** `partition.metadata`: the topic id of a partition directory. Synced before the first record is synced. */
+/**
+ * `partition.metadata`: the topic id of a partition directory. Synced before the first record is
+ * synced.
+ */
 import type { Files } from '../world/files.ts';
 
 export const PARTITION_METADATA_FILE = 'partition.metadata';
 
 const formatPartitionMetadata = (topicId: string): string => `version: 0\ntopic_id: ${topicId}`;
 
-/** Writes the file without a sync, for a new directory. The first sync in this directory includes the file. */
+/**
+ * Writes the file without a sync, for a new directory. The first sync in this directory includes
+ * the file.
+ */
 export function writePartitionMetadata(files: Files, directory: string, topicId: string): void {
   files.writeFile(`${directory}/${PARTITION_METADATA_FILE}`, formatPartitionMetadata(topicId));
 }
@@ -17,8 +23,14 @@ export function readPartitionMetadata(files: Files, directory: string): string |
   return /^topic_id:\s*([\w-]{22})\s*$/m.exec(files.readFile(path).toString('utf8'))?.[1];
 }
 
-/** Writes `topicId` if the directory has none. Rejects with an Error if it belongs to another topic. */
-export async function ensureTopicId(files: Files, directory: string, topicId: string | null): Promise<string | null> {
+/**
+ * Writes `topicId` if the directory has none. Rejects with an Error if it belongs to another topic.
+ */
+export async function ensureTopicId(
+  files: Files,
+  directory: string,
+  topicId: string | null,
+): Promise<string | null> {
   const storedTopicId = readPartitionMetadata(files, directory);
   if (storedTopicId !== undefined && topicId !== null && topicId !== storedTopicId) {
     throw new Error(
@@ -27,7 +39,10 @@ export async function ensureTopicId(files: Files, directory: string, topicId: st
     );
   }
   if (storedTopicId === undefined && topicId !== null) {
-    await files.replaceFile(`${directory}/${PARTITION_METADATA_FILE}`, formatPartitionMetadata(topicId));
+    await files.replaceFile(
+      `${directory}/${PARTITION_METADATA_FILE}`,
+      formatPartitionMetadata(topicId),
+    );
   }
   return storedTopicId ?? topicId;
 }

@@ -1,8 +1,10 @@
 /**
- * The effect of one append on one producer: validated and staged here, applied only if the whole append is valid.
+ * The effect of one append on one producer: validated and staged here, applied only if the whole
+ * append is valid.
  *
- * The checks, their order and their messages are those of Apache Kafka's ProducerAppendInfo (KIP-98, KIP-360, KIP-890, KIP-1228).
- * A replicated append (origin `replication`) is not checked, only recorded.
+ * The checks, their order and their messages are those of Apache Kafka's ProducerAppendInfo
+ * (KIP-98, KIP-360, KIP-890, KIP-1228). A replicated append (origin `replication`) is not checked,
+ * only recorded.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RecordBatch } from '../wire/record-batch.ts';
@@ -34,7 +36,10 @@ const MAX_SEQUENCE = 0x7fff_ffff;
 const isNextSequence = (lastSequence: number, nextSequence: number): boolean =>
   nextSequence === lastSequence + 1 || (nextSequence === 0 && lastSequence === MAX_SEQUENCE);
 
-/** Refuses a transactional batch with an older epoch. This is checked before the coordinator verifies the transaction. */
+/**
+ * Refuses a transactional batch with an older epoch. This is checked before the coordinator
+ * verifies the transaction.
+ */
 export function checkEpochNotStale(
   { producerId, producerEpoch }: Pick<RecordBatch, 'producerId' | 'producerEpoch'>,
   entry: ProducerEntry | undefined,
@@ -88,7 +93,10 @@ export class ProducerAppendInfo {
     );
   }
 
-  /** Stages the batch. Returns the transaction that it starts or that its marker ends, a refusal, or nothing. */
+  /**
+   * Stages the batch. Returns the transaction that it starts or that its marker ends, a refusal, or
+   * nothing.
+   */
   add(
     batch: RecordBatch,
     transactionVersion: number,
@@ -100,7 +108,10 @@ export class ProducerAppendInfo {
     return marker === undefined ? undefined : this.#addMarker(batch, marker, transactionVersion);
   }
 
-  #addDataBatch(batch: RecordBatch, isAfterSequenceGap: boolean): StartedTransaction | ProducerValidationError | undefined {
+  #addDataBatch(
+    batch: RecordBatch,
+    isAfterSequenceGap: boolean,
+  ): StartedTransaction | ProducerValidationError | undefined {
     const { producerEpoch, baseOffset, isTransactional } = batch;
     const validationError =
       this.#checkEpoch(producerEpoch, baseOffset, -1) ??
@@ -130,7 +141,8 @@ export class ProducerAppendInfo {
   ): CompletedTransaction | ProducerValidationError | undefined {
     const { producerEpoch, baseOffset } = batch;
     const validationError =
-      this.#checkEpoch(producerEpoch, baseOffset, transactionVersion) ?? this.#checkCoordinatorEpoch(marker, baseOffset);
+      this.#checkEpoch(producerEpoch, baseOffset, transactionVersion) ??
+      this.#checkCoordinatorEpoch(marker, baseOffset);
     if (validationError !== undefined) return validationError;
     const { updatedEntry, producerId } = this;
     const firstOffset = updatedEntry.currentTxnFirstOffset;
@@ -138,10 +150,16 @@ export class ProducerAppendInfo {
     updatedEntry.coordinatorEpoch = marker.coordinatorEpoch;
     updatedEntry.lastTimestamp = marker.timestamp;
     updatedEntry.currentTxnFirstOffset = -1;
-    return firstOffset < 0 ? undefined : { producerId, firstOffset, lastOffset: baseOffset, isAborted: marker.aborted };
+    return firstOffset < 0
+      ? undefined
+      : { producerId, firstOffset, lastOffset: baseOffset, isAborted: marker.aborted };
   }
 
-  #checkEpoch(epoch: number, offset: number, transactionVersion: number): ProducerValidationError | undefined {
+  #checkEpoch(
+    epoch: number,
+    offset: number,
+    transactionVersion: number,
+  ): ProducerValidationError | undefined {
     const currentEpoch = this.updatedEntry.producerEpoch;
     const requiresEpochBump = transactionVersion >= 2;
     if (requiresEpochBump ? epoch > currentEpoch : epoch >= currentEpoch) return undefined;
@@ -149,8 +167,9 @@ export class ProducerAppendInfo {
       requiresEpochBump &&
       epoch === currentEpoch &&
       (this.updatedEntry.currentTxnFirstOffset < 0 || epoch === MAX_PRODUCER_EPOCH)
-    )
+    ) {
       return undefined;
+    }
     if (this.#origin === 'replication') return undefined;
     const comparisonOperator = requiresEpochBump ? '<=' : '<';
     return {
@@ -161,7 +180,11 @@ export class ProducerAppendInfo {
     };
   }
 
-  #checkSequence(epoch: number, firstSequence: number, offset: number): ProducerValidationError | undefined {
+  #checkSequence(
+    epoch: number,
+    firstSequence: number,
+    offset: number,
+  ): ProducerValidationError | undefined {
     const { updatedEntry, producerId } = this;
     const currentEntry = this.#currentEntry;
     const partitionName = this.#partitionName;
@@ -182,7 +205,9 @@ export class ProducerAppendInfo {
         : epoch === currentEntry.producerEpoch
           ? currentEntry.lastSequence
           : -1;
-    if (currentEntry.producerEpoch < 0 || isNextSequence(lastSequence, firstSequence)) return undefined;
+    if (currentEntry.producerEpoch < 0 || isNextSequence(lastSequence, firstSequence)) {
+      return undefined;
+    }
     return {
       error: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
       message:
@@ -191,30 +216,45 @@ export class ProducerAppendInfo {
     };
   }
 
-  /** While a transaction is being verified (KIP-890), no batch may be appended before the first batch of the transaction. */
+  /**
+   * While a transaction is being verified (KIP-890), no batch may be appended before the first
+   * batch of the transaction.
+   */
   #checkFirstSequence(firstSequence: number, offset: number): ProducerValidationError | undefined {
     const { producerId } = this;
     const verification = this.#verification;
     const currentEntry = this.#currentEntry;
     const partitionName = this.#partitionName;
     if (verification === undefined) return undefined;
-    const buildSequenceError = (messagePrefix: string, messageSuffix: string): ProducerValidationError => ({
+    const buildSequenceError = (
+      messagePrefix: string,
+      messageSuffix: string,
+    ): ProducerValidationError => ({
       error: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
       message: `${messagePrefix} sequence number for producer ${producerId} at offset ${offset} in partition ${partitionName}: ${firstSequence} (incoming seq. number)${messageSuffix}`,
     });
-    if (verification.supportsEpochBump && firstSequence !== 0 && currentEntry.batches.length === 0) {
+    if (
+      verification.supportsEpochBump &&
+      firstSequence !== 0 &&
+      currentEntry.batches.length === 0
+    ) {
       return buildSequenceError(
         'Invalid',
         '. Expected sequence 0 for transactions v2 idempotent producer with no existing state.',
       );
     }
     if (firstSequence <= verification.lowestSequence) return undefined;
-    return buildSequenceError('Out of order', `, ${verification.lowestSequence} (earliest seen sequence)`);
+    return buildSequenceError(
+      'Out of order',
+      `, ${verification.lowestSequence} (earliest seen sequence)`,
+    );
   }
 
   #checkCoordinatorEpoch(marker: EndMarker, offset: number): ProducerValidationError | undefined {
     const currentCoordinatorEpoch = this.updatedEntry.coordinatorEpoch;
-    if (currentCoordinatorEpoch <= marker.coordinatorEpoch || this.#origin === 'replication') return undefined;
+    if (currentCoordinatorEpoch <= marker.coordinatorEpoch || this.#origin === 'replication') {
+      return undefined;
+    }
     return {
       error: ErrorCode.TRANSACTION_COORDINATOR_FENCED,
       message:

@@ -1,6 +1,6 @@
 /**
- * The state of one producer in a log, with its last five batches, oldest first, all of the same epoch. Source: Apache Kafka's
- * ProducerStateEntry; KIP-98, KIP-360.
+ * The state of one producer in a log, with its last five batches, oldest first, all of the same
+ * epoch. Source: Apache Kafka's ProducerStateEntry; KIP-98, KIP-360.
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
 
@@ -14,8 +14,18 @@ export interface ProducerBatch {
   readonly timestamp: number;
 }
 
-export function toProducerBatch({ lastSequence, baseOffset, lastOffset, maxTimestamp }: RecordBatch): ProducerBatch {
-  return { lastSequence, lastOffset, offsetDelta: lastOffset - baseOffset, timestamp: maxTimestamp };
+export function toProducerBatch({
+  lastSequence,
+  baseOffset,
+  lastOffset,
+  maxTimestamp,
+}: RecordBatch): ProducerBatch {
+  return {
+    lastSequence,
+    lastOffset,
+    offsetDelta: lastOffset - baseOffset,
+    timestamp: maxTimestamp,
+  };
 }
 
 export const firstOffsetOf = (batch: ProducerBatch): number => batch.lastOffset - batch.offsetDelta;
@@ -26,7 +36,10 @@ function firstSequenceOf(batch: ProducerBatch): number {
   return sequence < 0 ? sequence + SEQUENCE_MODULUS : sequence;
 }
 
-/** Whether the batch has sequence number 0, although the log is too short for its producer to have used all numbers in it. */
+/**
+ * Whether the batch has sequence number 0, although the log is too short for its producer to have
+ * used all numbers in it.
+ */
 export const isFirstBatchOfSequence = (batch: ProducerBatch): boolean =>
   firstSequenceOf(batch) === 0 && firstOffsetOf(batch) < SEQUENCE_MODULUS;
 
@@ -56,7 +69,13 @@ export class ProducerEntry {
   /** The oldest batch comes from a snapshot, and the log may have earlier ones of this epoch. */
   lacksEarlierBatches = false;
 
-  constructor(producerId: number, producerEpoch = -1, coordinatorEpoch = -1, lastTimestamp = -1, currentTxnFirstOffset = -1) {
+  constructor(
+    producerId: number,
+    producerEpoch = -1,
+    coordinatorEpoch = -1,
+    lastTimestamp = -1,
+    currentTxnFirstOffset = -1,
+  ) {
     this.producerId = producerId;
     this.producerEpoch = producerEpoch;
     this.coordinatorEpoch = coordinatorEpoch;
@@ -88,20 +107,34 @@ export class ProducerEntry {
     this.lastTimestamp = batch.timestamp;
   }
 
-  /** Whether the batch may be one of the last five in the log, although this entry does not have it. */
+  /**
+   * Whether the batch may be one of the last five in the log, although this entry does not have it.
+   */
   mayBeMissingBatch(batch: RecordBatch): boolean {
     const oldestBatch = this.batches[0];
-    if (!this.lacksEarlierBatches || oldestBatch === undefined || this.batches.length === MAX_RETAINED_BATCHES) return false;
-    const sequenceDistance = (firstSequenceOf(oldestBatch) - batch.baseSequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS;
-    return batch.producerEpoch === this.producerEpoch && sequenceDistance > 0 && sequenceDistance < SEQUENCE_MODULUS / 2;
+    if (
+      !this.lacksEarlierBatches ||
+      oldestBatch === undefined ||
+      this.batches.length === MAX_RETAINED_BATCHES
+    ) {
+      return false;
+    }
+    const sequenceDistance =
+      (firstSequenceOf(oldestBatch) - batch.baseSequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS;
+    return (
+      batch.producerEpoch === this.producerEpoch &&
+      sequenceDistance > 0 &&
+      sequenceDistance < SEQUENCE_MODULUS / 2
+    );
   }
 
   /** Skips known batches, since an earlier search may have added some from the same range. */
   addEarlierBatches(batches: readonly ProducerBatch[]): void {
     const oldestKnownOffset = this.batches[0]?.lastOffset ?? 0;
-    this.batches = [...batches.filter(({ lastOffset }) => lastOffset < oldestKnownOffset), ...this.batches].slice(
-      -MAX_RETAINED_BATCHES,
-    );
+    this.batches = [
+      ...batches.filter(({ lastOffset }) => lastOffset < oldestKnownOffset),
+      ...this.batches,
+    ].slice(-MAX_RETAINED_BATCHES);
   }
 
   /** The batch with the same epoch and sequences, if it is one of the last five batches. */
@@ -112,7 +145,9 @@ export class ProducerEntry {
     if (baseSequence === this.lastSequence + 1) return undefined;
     const { lastSequence } = batch;
     return this.batches.find(
-      (retainedBatch) => retainedBatch.lastSequence === lastSequence && firstSequenceOf(retainedBatch) === baseSequence,
+      (retainedBatch) =>
+        retainedBatch.lastSequence === lastSequence &&
+        firstSequenceOf(retainedBatch) === baseSequence,
     );
   }
 }

@@ -1,9 +1,12 @@
 /**
- * The `.snapshot` file: int16 version, CRC-32C of the entries, and an entry with the last batch of each producer. Source: Apache
- * Kafka's ProducerSnapshot.
+ * The `.snapshot` file: int16 version, CRC-32C of the entries, and an entry with the last batch of
+ * each producer. Source: Apache Kafka's ProducerSnapshot.
  */
 import { crc32c } from '../wire/crc32c.ts';
-import { readProducerSnapshot, writeProducerSnapshot } from '../wire/generated/records/producer-snapshot.ts';
+import {
+  readProducerSnapshot,
+  writeProducerSnapshot,
+} from '../wire/generated/records/producer-snapshot.ts';
 import { toWritableInt64 } from '../wire/int64.ts';
 import { Reader } from '../wire/reader.ts';
 import { Writer } from '../wire/writer.ts';
@@ -39,27 +42,29 @@ export function parseProducerSnapshot(bytes: Buffer): ProducerEntry[] | undefine
   if (bytes.length < CRC_COVERAGE_START || bytes.readInt16BE(0) !== VERSION) return undefined;
   if (bytes.readUInt32BE(CRC_POSITION) !== crc32c(bytes, CRC_COVERAGE_START)) return undefined;
   try {
-    return readProducerSnapshot(new Reader(bytes, CRC_POSITION), VERSION).producerEntries.map((storedEntry) => {
-      const timestamp = Number(storedEntry.timestamp);
-      const entry = new ProducerEntry(
-        Number(storedEntry.producerId),
-        storedEntry.epoch,
-        storedEntry.coordinatorEpoch,
-        timestamp,
-        Math.max(-1, Number(storedEntry.currentTxnFirstOffset)),
-      );
-      const lastOffset = Number(storedEntry.lastOffset);
-      if (lastOffset >= 0) {
-        entry.addBatch(storedEntry.epoch, {
-          lastSequence: storedEntry.lastSequence,
-          lastOffset,
-          offsetDelta: storedEntry.offsetDelta,
+    return readProducerSnapshot(new Reader(bytes, CRC_POSITION), VERSION).producerEntries.map(
+      (storedEntry) => {
+        const timestamp = Number(storedEntry.timestamp);
+        const entry = new ProducerEntry(
+          Number(storedEntry.producerId),
+          storedEntry.epoch,
+          storedEntry.coordinatorEpoch,
           timestamp,
-        });
-        entry.lacksEarlierBatches = true;
-      }
-      return entry;
-    });
+          Math.max(-1, Number(storedEntry.currentTxnFirstOffset)),
+        );
+        const lastOffset = Number(storedEntry.lastOffset);
+        if (lastOffset >= 0) {
+          entry.addBatch(storedEntry.epoch, {
+            lastSequence: storedEntry.lastSequence,
+            lastOffset,
+            offsetDelta: storedEntry.offsetDelta,
+            timestamp,
+          });
+          entry.lacksEarlierBatches = true;
+        }
+        return entry;
+      },
+    );
   } catch (error) {
     if (error instanceof DecodeError) return undefined;
     throw error;

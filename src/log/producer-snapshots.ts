@@ -1,8 +1,9 @@
 /**
  * The `.snapshot` files in a log's directory, each named by the offset of its producer state.
  *
- * Invariants: `offsets` lists the valid files and the snapshot in memory, ascending; files are written as a whole and without a
- * sync; a corrupt file is removed when it is loaded. Source: Apache Kafka's ProducerStateManager.
+ * Invariants: `offsets` lists the valid files and the snapshot in memory, ascending; files are
+ * written as a whole and without a sync; a corrupt file is removed when it is loaded. Source:
+ * Apache Kafka's ProducerStateManager.
  */
 import type { Files } from '../world/files.ts';
 import { syncFile } from './opened-file.ts';
@@ -12,7 +13,9 @@ import { parseOffsetFromFileName, formatOffsetPrefix, SNAPSHOT_SUFFIX } from './
 
 const parseSnapshotOffsets = (fileNames: readonly string[]): number[] =>
   fileNames
-    .flatMap((name) => (name.endsWith(SNAPSHOT_SUFFIX) ? (parseOffsetFromFileName(name) ?? []) : []))
+    .flatMap((name) =>
+      name.endsWith(SNAPSHOT_SUFFIX) ? (parseOffsetFromFileName(name) ?? []) : [],
+    )
     .toSorted((a, b) => a - b);
 
 const NO_OFFSETS: readonly number[] = [];
@@ -53,14 +56,17 @@ export class ProducerSnapshots {
   write(offset: number, entries: Iterable<ProducerEntry>): string {
     const path = this.#pathOf(offset);
     const content = formatProducerSnapshot(entries);
-    const isFileUpToDate = this.#invalidatedOffsets.includes(offset) && this.#files.readFile(path).equals(content);
+    const isFileUpToDate =
+      this.#invalidatedOffsets.includes(offset) && this.#files.readFile(path).equals(content);
     if (!isFileUpToDate) this.#files.writeFile(path, content);
     this.#clearInvalidation(offset);
     this.#registerOffset(offset);
     return path;
   }
 
-  /** Keeps a snapshot in memory until `dropInMemorySnapshot`, for a caller that reads it again soon. */
+  /**
+   * Keeps a snapshot in memory until `dropInMemorySnapshot`, for a caller that reads it again soon.
+   */
   keepInMemory(offset: number, entries: Iterable<ProducerEntry>): void {
     this.dropInMemorySnapshot();
     this.#inMemorySnapshot = { offset, entries: [...entries] };
@@ -72,16 +78,23 @@ export class ProducerSnapshots {
   }
 
   #registerOffset(offset: number): void {
-    if (!this.#offsets.includes(offset)) this.#offsets = [...this.#offsets, offset].toSorted((a, b) => a - b);
+    if (!this.#offsets.includes(offset)) {
+      this.#offsets = [...this.#offsets, offset].toSorted((a, b) => a - b);
+    }
   }
 
   /** Undefined if there is no valid snapshot at this offset. */
   read(offset: number): readonly ProducerEntry[] | undefined {
     if (this.#inMemorySnapshot?.offset === offset) return this.#inMemorySnapshot.entries;
-    return this.#offsets.includes(offset) ? parseProducerSnapshot(this.#files.readFile(this.#pathOf(offset))) : undefined;
+    return this.#offsets.includes(offset)
+      ? parseProducerSnapshot(this.#files.readFile(this.#pathOf(offset)))
+      : undefined;
   }
 
-  /** The newest valid snapshot; undefined if there is none. Removes corrupt snapshots that are newer. */
+  /**
+   * The newest valid snapshot; undefined if there is none. Removes corrupt snapshots that are
+   * newer.
+   */
   readLatest(): Snapshot | undefined {
     for (;;) {
       const offset = this.latestOffset;
@@ -98,8 +111,11 @@ export class ProducerSnapshots {
   }
 
   #clearInvalidation(offset: number): void {
-    if (this.#invalidatedOffsets.includes(offset))
-      this.#invalidatedOffsets = this.#invalidatedOffsets.filter((invalidatedOffset) => invalidatedOffset !== offset);
+    if (this.#invalidatedOffsets.includes(offset)) {
+      this.#invalidatedOffsets = this.#invalidatedOffsets.filter(
+        (invalidatedOffset) => invalidatedOffset !== offset,
+      );
+    }
   }
 
   remove(offset: number): void {
@@ -114,21 +130,29 @@ export class ProducerSnapshots {
 
   /** Removes the snapshots outside (logStartOffset, logEndOffset]. */
   removeOutsideRange(logStartOffset: number, logEndOffset: number): void {
-    for (const offset of this.#offsets) if (offset > logEndOffset || offset <= logStartOffset) this.remove(offset);
+    for (const offset of this.#offsets) {
+      if (offset > logEndOffset || offset <= logStartOffset) this.remove(offset);
+    }
   }
 
-  /** Keeps the newest snapshot if it is newer than every segment, since a clean shutdown has written it. */
+  /**
+   * Keeps the newest snapshot if it is newer than every segment, since a clean shutdown has written
+   * it.
+   */
   removeStraySnapshots(segmentBaseOffsets: readonly number[]): void {
     const baseOffsets = new Set(segmentBaseOffsets);
     const maxBaseOffset = Math.max(...segmentBaseOffsets);
     const strayOffsets = this.#offsets.filter((offset) => !baseOffsets.has(offset));
     const newestStrayOffset = strayOffsets[strayOffsets.length - 1];
-    for (const offset of strayOffsets) if (offset !== newestStrayOffset || offset < maxBaseOffset) this.remove(offset);
+    for (const offset of strayOffsets) {
+      if (offset !== newestStrayOffset || offset < maxBaseOffset) this.remove(offset);
+    }
   }
 
   /**
-   * Treats snapshots above `offset` as removed, since the log is replayed from there. Their files stay until `removeInvalidatedFiles`:
-   * most would be written again with the same content, which would delay the startup of thousands of logs.
+   * Treats snapshots above `offset` as removed, since the log is replayed from there. Their files
+   * stay until `removeInvalidatedFiles`: most would be written again with the same content, which
+   * would delay the startup of thousands of logs.
    */
   invalidateAfter(offset: number): void {
     const laterOffsets = this.#offsets.filter((snapshotOffset) => snapshotOffset > offset);
@@ -139,7 +163,9 @@ export class ProducerSnapshots {
 
   /** Whether there are snapshots above `offset`, including those that are treated as removed. */
   hasSnapshotsAfter(offset: number): boolean {
-    return [...this.#offsets, ...this.#invalidatedOffsets].some((snapshotOffset) => snapshotOffset > offset);
+    return [...this.#offsets, ...this.#invalidatedOffsets].some(
+      (snapshotOffset) => snapshotOffset > offset,
+    );
   }
 
   /** Makes the files and their removals durable. */
@@ -156,7 +182,10 @@ export class ProducerSnapshots {
     return removedOffsets.length > 0;
   }
 
-  /** Forgets the snapshot and returns its path, for the caller to rename and delete. Undefined if there is none. */
+  /**
+   * Forgets the snapshot and returns its path, for the caller to rename and delete. Undefined if
+   * there is none.
+   */
   detachSnapshotFile(offset: number): string | undefined {
     if (!this.#offsets.includes(offset)) return undefined;
     this.#unregisterOffset(offset);

@@ -1,9 +1,10 @@
 /**
  * The producer state of a log, and the transactions that hold back its last stable offset.
  *
- * Invariants: the state equals a replay of the log up to `endOffset`, except for expired producers; a transaction is open exactly
- * if its producer's entry has a `currentTxnFirstOffset`. Snapshots are an optimisation: if there are none, the log is replayed.
- * Source: Apache Kafka's ProducerStateManager.
+ * Invariants: the state equals a replay of the log up to `endOffset`, except for expired producers;
+ * a transaction is open exactly if its producer's entry has a `currentTxnFirstOffset`. Snapshots
+ * are an optimisation: if there are none, the log is replayed. Source: Apache Kafka's
+ * ProducerStateManager.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RecordBatch } from '../wire/record-batch.ts';
@@ -19,7 +20,11 @@ import type { ProducerBatch, ProducerEntry, EarlierBatchSearches } from './produ
 import { ProducerSnapshots } from './producer-snapshots.ts';
 import type { AppendOrigin } from './validator-contract.ts';
 import { UnstableTransactions } from './unstable-transactions.ts';
-import { type TransactionFirstBatch, type VerificationGuard, TransactionVerifications } from './verification.ts';
+import {
+  type TransactionFirstBatch,
+  type VerificationGuard,
+  TransactionVerifications,
+} from './verification.ts';
 
 export interface ProducerStateOptions {
   readonly files: Files;
@@ -29,14 +34,20 @@ export interface ProducerStateOptions {
   readonly expirationMs: number;
   /** The snapshots in the directory, if the caller has listed it. */
   readonly snapshots?: ProducerSnapshots;
-  /** transaction.partition.verification.enable: a transactional batch requires its coordinator's confirmation. Default true. */
+  /**
+   * transaction.partition.verification.enable: a transactional batch requires its coordinator's
+   * confirmation. Default true.
+   */
   readonly verifiesTransactions?: boolean | undefined;
 }
 
 /** Applied once the append is queued. */
 export interface StagedAppend {
   readonly producers: readonly ProducerAppendInfo[];
-  /** In the order of the log. A follower may append the markers and first batches of several transactions at once. */
+  /**
+   * In the order of the log. A follower may append the markers and first batches of several
+   * transactions at once.
+   */
   readonly transactions: readonly (StartedTransaction | CompletedTransaction)[];
 }
 
@@ -58,10 +69,12 @@ const NO_TRANSACTIONS: StagedAppend['transactions'] = [];
 
 const VALID_WITHOUT_PRODUCERS: ProducerCheckResult = { kind: 'sound', stagedAppend: undefined };
 
-const isValidationError = (result: StartedTransaction | ProducerValidationError): result is ProducerValidationError =>
-  'error' in result;
+const isValidationError = (
+  result: StartedTransaction | ProducerValidationError,
+): result is ProducerValidationError => 'error' in result;
 
-const listFileNames = ({ files, directory }: ProducerStateOptions): string[] => files.list(directory).map(({ name }) => name);
+const listFileNames = ({ files, directory }: ProducerStateOptions): string[] =>
+  files.list(directory).map(({ name }) => name);
 
 export class ProducerState {
   readonly snapshots: ProducerSnapshots;
@@ -84,7 +97,9 @@ export class ProducerState {
   #lastSnapshotOffset = 0;
 
   constructor(options: ProducerStateOptions) {
-    this.snapshots = options.snapshots ?? new ProducerSnapshots(options.files, options.directory, listFileNames(options));
+    this.snapshots =
+      options.snapshots ??
+      new ProducerSnapshots(options.files, options.directory, listFileNames(options));
     this.partitionName = options.partitionName;
     this.expirationMs = options.expirationMs;
     this.verifiesTransactions = options.verifiesTransactions ?? true;
@@ -111,20 +126,27 @@ export class ProducerState {
     return this.#producers.size === 0 && (this.#transactions?.isEmpty ?? true);
   }
 
-  /** The first offset of the oldest transaction without a replicated marker; undefined if there is none. */
+  /**
+   * The first offset of the oldest transaction without a replicated marker; undefined if there is
+   * none.
+   */
   get firstUnstableOffset(): number | undefined {
     return this.#transactions?.firstOffset;
   }
 
   hasOpenTransaction(producerId: number, producerEpoch: number): boolean {
     const entry = this.#producers.get(producerId);
-    return entry !== undefined && entry.currentTxnFirstOffset >= 0 && entry.producerEpoch === producerEpoch;
+    return (
+      entry !== undefined &&
+      entry.currentTxnFirstOffset >= 0 &&
+      entry.producerEpoch === producerEpoch
+    );
   }
 
   /**
-   * Starts the verification of a batch before its append. No guard is needed if the transaction is already open in this log.
-   * Otherwise the coordinator has to confirm the transaction, and the append has to present the guard. A batch of an older epoch
-   * is refused.
+   * Starts the verification of a batch before its append. No guard is needed if the transaction is
+   * already open in this log. Otherwise the coordinator has to confirm the transaction, and the
+   * append has to present the guard. A batch of an older epoch is refused.
    */
   startVerification(
     batch: TransactionFirstBatch,
@@ -138,26 +160,35 @@ export class ProducerState {
   }
 
   /**
-   * For a log that a reset or a restore has replaced: it lacks the latest batches of the producers. The next batch may have any
-   * sequence number if the log has earlier batches of its producer, or if `epochByProducerId` has its epoch for the producer id.
+   * For a log that a reset or a restore has replaced: it lacks the latest batches of the producers.
+   * The next batch may have any sequence number if the log has earlier batches of its producer, or
+   * if `epochByProducerId` has its epoch for the producer id.
    */
   allowSequenceGap(epochByProducerId: ReadonlyMap<number, number>): void {
-    if (this.#producers.size > 0 || epochByProducerId.size > 0)
+    if (this.#producers.size > 0 || epochByProducerId.size > 0) {
       this.#allowedSequenceGap = { offset: this.endOffset, epochByProducerId };
+    }
   }
 
   /**
-   * For an older copy of a log. Its producers may have written more since then, so those without an open transaction count as
-   * new. Until they write again, they may still repeat a batch that was unanswered when the copy was made.
+   * For an older copy of a log. Its producers may have written more since then, so those without an
+   * open transaction count as new. Until they write again, they may still repeat a batch that was
+   * unanswered when the copy was made.
    */
   resetSequences(): void {
     const previousEntries = [...this.#producers];
     this.removeExpired(Number.POSITIVE_INFINITY);
-    if (previousEntries.length > 0)
-      this.#deduplicationOnlyEntries = new Map(previousEntries.filter(([producerId]) => !this.#producers.has(producerId)));
+    if (previousEntries.length > 0) {
+      this.#deduplicationOnlyEntries = new Map(
+        previousEntries.filter(([producerId]) => !this.#producers.has(producerId)),
+      );
+    }
   }
 
-  #isAfterSequenceGap({ producerId, producerEpoch }: RecordBatch, entry: ProducerEntry | undefined): boolean {
+  #isAfterSequenceGap(
+    { producerId, producerEpoch }: RecordBatch,
+    entry: ProducerEntry | undefined,
+  ): boolean {
     if (this.#allowedSequenceGap === undefined) return false;
     const lastBatch = entry?.lastBatch;
     return lastBatch === undefined
@@ -174,7 +205,8 @@ export class ProducerState {
       readonly verificationGuard: VerificationGuard | undefined;
     },
   ): ProducerCheckResult {
-    // These lists have a single entry almost always. An array that `push` creates takes ten times as much memory as a literal.
+    // These lists have a single entry almost always. An array that `push` creates takes ten times
+    // as much memory as a literal.
     let appends: ProducerAppendInfo[] | undefined;
     let transactions: (StartedTransaction | CompletedTransaction)[] | undefined;
     for (const batch of batches) {
@@ -183,14 +215,24 @@ export class ProducerState {
       const entry = this.#producers.get(producerId);
       const isAfterSequenceGap = this.#isAfterSequenceGap(batch, entry);
       if (options.origin === 'client') {
-        const duplicateBatch = (entry ?? this.getDeduplicationEntry(producerId))?.findDuplicateBatch(batch);
+        const duplicateBatch = (
+          entry ?? this.getDeduplicationEntry(producerId)
+        )?.findDuplicateBatch(batch);
         // In the snapshot of another cluster, the producer id belongs to another producer.
         const isSameProducer = entry !== undefined && !isAfterSequenceGap;
-        if (duplicateBatch !== undefined && (isSameProducer || duplicateBatch.timestamp === batch.maxTimestamp))
+        if (
+          duplicateBatch !== undefined &&
+          (isSameProducer || duplicateBatch.timestamp === batch.maxTimestamp)
+        ) {
           return { kind: 'duplicate', batch: duplicateBatch };
+        }
       }
       if (options.origin === 'client' || options.origin === 'coordinator') {
-        const validationError = this.#checkTransactionVerified(batch, entry, options.verificationGuard);
+        const validationError = this.#checkTransactionVerified(
+          batch,
+          entry,
+          options.verificationGuard,
+        );
         if (validationError !== undefined) return validationError;
       }
       let append = appends?.find((existingAppend) => existingAppend.producerId === producerId);
@@ -213,27 +255,45 @@ export class ProducerState {
     }
     return appends === undefined
       ? VALID_WITHOUT_PRODUCERS
-      : { kind: 'sound', stagedAppend: { producers: appends, transactions: transactions ?? NO_TRANSACTIONS } };
+      : {
+          kind: 'sound',
+          stagedAppend: { producers: appends, transactions: transactions ?? NO_TRANSACTIONS },
+        };
   }
 
   /**
-   * A transactional batch needs a transaction that is already open in this log or that its coordinator has confirmed (KIP-890).
+   * A transactional batch needs a transaction that is already open in this log or that its
+   * coordinator has confirmed (KIP-890).
    */
   #checkTransactionVerified(
     batch: RecordBatch,
     entry: ProducerEntry | undefined,
     guard: VerificationGuard | undefined,
   ): ProducerCheckResult | undefined {
-    if (!batch.isTransactional || this.hasOpenTransaction(batch.producerId, batch.producerEpoch)) return undefined;
+    if (!batch.isTransactional || this.hasOpenTransaction(batch.producerId, batch.producerEpoch)) {
+      return undefined;
+    }
     const validationError = checkEpochNotStale(batch, entry);
     if (validationError !== undefined) return { kind: 'refused', ...validationError };
     if (!this.verifiesTransactions || batch.isControl) return undefined;
-    if (guard !== undefined && guard === this.#verifications?.get(batch.producerId)) return undefined;
-    return { kind: 'refused', error: ErrorCode.INVALID_TXN_STATE, message: 'Record was not part of an ongoing transaction' };
+    if (guard !== undefined && guard === this.#verifications?.get(batch.producerId)) {
+      return undefined;
+    }
+    return {
+      kind: 'refused',
+      error: ErrorCode.INVALID_TXN_STATE,
+      message: 'Record was not part of an ongoing transaction',
+    };
   }
 
-  /** `onCompleted` is called for each transaction that ends, with the last stable offset right after it. */
-  apply(stagedAppend: StagedAppend, onCompleted: (transaction: CompletedTransaction, lastStableOffset: number) => void): void {
+  /**
+   * `onCompleted` is called for each transaction that ends, with the last stable offset right after
+   * it.
+   */
+  apply(
+    stagedAppend: StagedAppend,
+    onCompleted: (transaction: CompletedTransaction, lastStableOffset: number) => void,
+  ): void {
     for (const append of stagedAppend.producers) {
       const { updatedEntry } = append;
       const existingEntry = this.#producers.get(append.producerId);
@@ -241,19 +301,25 @@ export class ProducerState {
         this.#add(updatedEntry);
       } else {
         existingEntry.setEpoch(updatedEntry.producerEpoch);
-        for (const batch of updatedEntry.batches) existingEntry.addBatch(updatedEntry.producerEpoch, batch);
+        for (const batch of updatedEntry.batches) {
+          existingEntry.addBatch(updatedEntry.producerEpoch, batch);
+        }
         existingEntry.coordinatorEpoch = updatedEntry.coordinatorEpoch;
         existingEntry.lastTimestamp = updatedEntry.lastTimestamp;
         existingEntry.currentTxnFirstOffset = updatedEntry.currentTxnFirstOffset;
       }
-      if (append.lastTransactionalBatch !== undefined) this.#verifications?.onAppended(append.lastTransactionalBatch);
+      if (append.lastTransactionalBatch !== undefined) {
+        this.#verifications?.onAppended(append.lastTransactionalBatch);
+      }
     }
     for (const transaction of stagedAppend.transactions) {
       this.#transactions ??= new UnstableTransactions();
       if ('lastOffset' in transaction) {
         onCompleted(transaction, this.#transactions.computeLastStableOffsetAfter(transaction));
         this.#transactions.end(transaction);
-      } else this.#transactions.begin(transaction);
+      } else {
+        this.#transactions.begin(transaction);
+      }
     }
   }
 
@@ -262,16 +328,23 @@ export class ProducerState {
     this.#producers.set(entry.producerId, entry);
   }
 
-  /** Replays a batch without checks. It may be corrupt: impossible numbers do not change its producer. */
-  replay(batch: RecordBatch, onCompleted?: (transaction: CompletedTransaction, lastStableOffset: number) => void): void {
+  /**
+   * Replays a batch without checks. It may be corrupt: impossible numbers do not change its
+   * producer.
+   */
+  replay(
+    batch: RecordBatch,
+    onCompleted?: (transaction: CompletedTransaction, lastStableOffset: number) => void,
+  ): void {
     if (batch.producerId >= 0 && hasSafeIntegerFields(batch)) {
       const result = this.validateBatches([batch], {
         origin: 'replication',
         transactionVersion: 0,
         verificationGuard: undefined,
       });
-      if (result.kind === 'sound' && result.stagedAppend !== undefined)
+      if (result.kind === 'sound' && result.stagedAppend !== undefined) {
         this.apply(result.stagedAppend, onCompleted ?? (() => undefined));
+      }
     }
     this.endOffset = batch.lastOffset + 1;
   }
@@ -291,12 +364,18 @@ export class ProducerState {
   }
 
   removeExpired(nowMs: number): void {
-    for (const producers of [this.#producers, this.#deduplicationOnlyEntries])
-      for (const [producerId, entry] of producers) if (this.#isExpired(entry, nowMs)) producers.delete(producerId);
+    for (const producers of [this.#producers, this.#deduplicationOnlyEntries]) {
+      for (const [producerId, entry] of producers) {
+        if (this.#isExpired(entry, nowMs)) producers.delete(producerId);
+      }
+    }
     this.#verifications?.removeExpired(nowMs, this.expirationMs);
   }
 
-  /** Writes a snapshot without a sync, and returns its path. Undefined if there is already one at this offset. */
+  /**
+   * Writes a snapshot without a sync, and returns its path. Undefined if there is already one at
+   * this offset.
+   */
   takeSnapshot(): string | undefined {
     if (this.endOffset <= this.#lastSnapshotOffset) return undefined;
     const path = this.snapshots.write(this.endOffset, this.#producers.values());
@@ -304,20 +383,29 @@ export class ProducerState {
     return path;
   }
 
-  /** Like `takeSnapshot`, but keeps the snapshot in memory until `dropInMemorySnapshot`, for a caller that reads it again soon. */
+  /**
+   * Like `takeSnapshot`, but keeps the snapshot in memory until `dropInMemorySnapshot`, for a
+   * caller that reads it again soon.
+   */
   takeInMemorySnapshot(): void {
     if (this.endOffset <= this.#lastSnapshotOffset) return;
     this.snapshots.keepInMemory(this.endOffset, this.#producers.values());
     this.#lastSnapshotOffset = this.endOffset;
   }
 
-  /** Drops the snapshot in memory. It was not written to a file, so the next `takeSnapshot` writes one. */
+  /**
+   * Drops the snapshot in memory. It was not written to a file, so the next `takeSnapshot` writes
+   * one.
+   */
   dropInMemorySnapshot(logStartOffset: number): void {
     this.snapshots.dropInMemorySnapshot();
     this.#lastSnapshotOffset = this.snapshots.latestOffset ?? logStartOffset;
   }
 
-  /** Restores the newest snapshot in (logStartOffset, logEndOffset]; the caller replays from `endOffset`. */
+  /**
+   * Restores the newest snapshot in (logStartOffset, logEndOffset]; the caller replays from
+   * `endOffset`.
+   */
   truncateAndReload(logStartOffset: number, logEndOffset: number, nowMs: number): void {
     this.snapshots.removeOutsideRange(logStartOffset, logEndOffset);
     if (logEndOffset === this.endOffset) {
@@ -339,9 +427,13 @@ export class ProducerState {
     const snapshot = this.snapshots.readLatest();
     this.#lastSnapshotOffset = snapshot?.offset ?? logStartOffset;
     this.endOffset = this.#lastSnapshotOffset;
-    for (const entry of snapshot?.entries ?? []) if (!this.#isExpired(entry, nowMs)) this.#add(entry);
+    for (const entry of snapshot?.entries ?? []) {
+      if (!this.#isExpired(entry, nowMs)) this.#add(entry);
+    }
     this.isFromSnapshot = this.#producers.size > 0;
-    const entriesWithOpenTransaction = [...this.#producers.values()].filter((entry) => entry.currentTxnFirstOffset >= 0);
+    const entriesWithOpenTransaction = [...this.#producers.values()].filter(
+      (entry) => entry.currentTxnFirstOffset >= 0,
+    );
     for (const { producerId, currentTxnFirstOffset } of entriesWithOpenTransaction.toSorted(
       (a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset,
     )) {
@@ -359,5 +451,9 @@ export class ProducerState {
 }
 
 function hasSafeIntegerFields({ producerId, baseOffset, maxTimestamp }: RecordBatch): boolean {
-  return Number.isSafeInteger(producerId) && Number.isSafeInteger(baseOffset) && Number.isSafeInteger(maxTimestamp);
+  return (
+    Number.isSafeInteger(producerId) &&
+    Number.isSafeInteger(baseOffset) &&
+    Number.isSafeInteger(maxTimestamp)
+  );
 }

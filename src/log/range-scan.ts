@@ -1,18 +1,30 @@
-/** Scans a file range that no earlier read or write has checked. Afterwards it can usually be sent from the page cache. */
+/**
+ * Scans a file range that no earlier read or write has checked. Afterwards it can usually be sent
+ * from the page cache.
+ */
 import { releaseBuffer, allocatePooledBuffer } from '../wire/recycled-memory.ts';
 import type { OpenFile } from '../world/files.ts';
-import { BATCH_OVERHEAD, readBaseOffset, readBatchSize, readLastOffset, MIN_BATCH_BYTES } from './batch-header.ts';
+import {
+  BATCH_OVERHEAD,
+  readBaseOffset,
+  readBatchSize,
+  readLastOffset,
+  MIN_BATCH_BYTES,
+} from './batch-header.ts';
 import type { SegmentReadRequest } from './segment-read.ts';
 import type { SegmentSlice } from './unread-part.ts';
 
 const SCAN_CHUNK_BYTES = 1024 * 1024;
-/** From this average size of batches on, reading each header costs less than copying the batches. */
+/**
+ * From this average size of batches on, reading each header costs less than copying the batches.
+ */
 const LARGE_BATCH_BYTES = 8 * 1024;
 
 /**
- * Returns the size of the complete batches whose offsets rise and stay below the bound, and `limitBytes`, the size of the response if
- * the last batch may be cut. `requestedBytes` may be exceeded only by the first batch. Undefined if there is no batch to return.
- * `isCached`: the range is in the page cache, so the disk has delivered it, and it is enough to read the headers.
+ * Returns the size of the complete batches whose offsets rise and stay below the bound, and
+ * `limitBytes`, the size of the response if the last batch may be cut. `requestedBytes` may be
+ * exceeded only by the first batch. Undefined if there is no batch to return. `isCached`: the range
+ * is in the page cache, so the disk has delivered it, and it is enough to read the headers.
  */
 export async function scanBatchRange(
   file: OpenFile,
@@ -28,7 +40,9 @@ export async function scanBatchRange(
   }
 }
 
-type ScannedRange = Pick<SegmentSlice, 'sizeInBytes' | 'baseOffset' | 'nextOffset'> & { readonly limitBytes: number };
+type ScannedRange = Pick<SegmentSlice, 'sizeInBytes' | 'baseOffset' | 'nextOffset'> & {
+  readonly limitBytes: number;
+};
 
 async function scanWithBuffer(
   file: OpenFile,
@@ -43,7 +57,9 @@ async function scanWithBuffer(
   let scannedBytes = 0;
   let batchCount = 0;
   const buildResult = (): ScannedRange | undefined =>
-    scannedBytes === 0 ? undefined : { sizeInBytes: scannedBytes, limitBytes, baseOffset, nextOffset: previousLastOffset + 1 };
+    scannedBytes === 0
+      ? undefined
+      : { sizeInBytes: scannedBytes, limitBytes, baseOffset, nextOffset: previousLastOffset + 1 };
   for (;;) {
     const shouldReadHeaderOnly = isCached && scannedBytes >= batchCount * LARGE_BATCH_BYTES;
     // The first piece may exceed the limit, because the first batch may be larger than the limit.
@@ -59,11 +75,21 @@ async function scanWithBuffer(
     for (;;) {
       const bufferPosition = scannedBytes - chunkStart;
       const remainingBytes = bytesRead - bufferPosition;
-      if (remainingBytes < MIN_BATCH_BYTES || (remainingBytes < BATCH_OVERHEAD && chunkStart + bytesRead < limitBytes)) break;
+      if (
+        remainingBytes < MIN_BATCH_BYTES ||
+        (remainingBytes < BATCH_OVERHEAD && chunkStart + bytesRead < limitBytes)
+      ) {
+        break;
+      }
       const batchSize = readBatchSize(bytes, bufferPosition);
       if (scannedBytes === 0) {
-        if (batchSize > limitBytes && batchSize <= availableBytes && (minOneBatch || batchSize <= maxBytes))
+        if (
+          batchSize > limitBytes &&
+          batchSize <= availableBytes &&
+          (minOneBatch || batchSize <= maxBytes)
+        ) {
           limitBytes = batchSize;
+        }
         baseOffset = readBaseOffset(bytes, 0);
       }
       if (batchSize < 0 || scannedBytes + batchSize > limitBytes) return buildResult();
@@ -73,7 +99,12 @@ async function scanWithBuffer(
       scannedBytes += batchSize;
       batchCount++;
     }
-    if (scannedBytes === chunkStart || bytesRead < bytesToRead || limitBytes - scannedBytes < MIN_BATCH_BYTES)
+    if (
+      scannedBytes === chunkStart ||
+      bytesRead < bytesToRead ||
+      limitBytes - scannedBytes < MIN_BATCH_BYTES
+    ) {
       return buildResult();
+    }
   }
 }

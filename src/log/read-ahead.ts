@@ -1,9 +1,11 @@
 /**
- * Keeps the disk ahead of the sequential readers of one log, by loading the next bytes into the page cache in another thread.
- * A reader is sequential if its read begins where an earlier read has ended. Consumers and followers are not told apart.
+ * Keeps the disk ahead of the sequential readers of one log, by loading the next bytes into the
+ * page cache in another thread. A reader is sequential if its read begins where an earlier read has
+ * ended. Consumers and followers are not told apart.
  *
- * Invariants: a single read causes no read-ahead. A reader's window grows with the bytes that it has read, up to a limit for each
- * reader and a limit for each log directory. A failure only ends the read-ahead: the reader reports it when it arrives there.
+ * Invariants: a single read causes no read-ahead. A reader's window grows with the bytes that it
+ * has read, up to a limit for each reader and a limit for each log directory. A failure only ends
+ * the read-ahead: the reader reports it when it arrives there.
  */
 import { type OpenFile, StorageFailure } from '../world/files.ts';
 import type { FileHandleCache } from './file-handles.ts';
@@ -14,10 +16,16 @@ const MIB = 1024 * 1024;
 const MIN_WINDOW_BYTES = MIB / 4;
 /** Two of the largest reads. */
 export const MAX_WINDOW_BYTES = 16 * MIB;
-/** The readers of a log directory share this, so that they do not push each other's bytes out of the page cache. */
+/**
+ * The readers of a log directory share this, so that they do not push each other's bytes out of the
+ * page cache.
+ */
 export const MAX_TOTAL_WINDOW_BYTES = 256 * MIB;
 const CHUNK_BYTES = 2 * MIB;
-/** Half of the disk threads of Node.js. The others remain for syncs, and for reads that a client waits for. */
+/**
+ * Half of the disk threads of Node.js. The others remain for syncs, and for reads that a client
+ * waits for.
+ */
 export const MAX_CONCURRENT_LOADS = 2;
 const MAX_TRACKED_READERS = 32;
 /** A reader that has needed the disk counts for this period and the next one. */
@@ -63,7 +71,9 @@ class PrefetchScheduler {
       this.#readerCount = 0;
       this.#period = period;
     }
-    return Math.floor(MAX_TOTAL_WINDOW_BYTES / Math.max(1, this.#readerCount, this.#previousPeriodReaderCount));
+    return Math.floor(
+      MAX_TOTAL_WINDOW_BYTES / Math.max(1, this.#readerCount, this.#previousPeriodReaderCount),
+    );
   }
 
   /** Runs `load` when it is the turn of `reader`. */
@@ -106,7 +116,8 @@ export class ReadAhead {
     const reader = this.#findReader(segment, startPosition);
     if (reader === undefined) return this.#addReader(segment, startPosition, endPosition);
     const newBytes = segment === reader.segment ? endPosition - reader.endPosition : endPosition;
-    // A fetch that has waited reads the same bytes again, and so does a second reader at the same offset.
+    // A fetch that has waited reads the same bytes again, and so does a second reader at the same
+    // offset.
     if (newBytes <= 0) return;
     this.#readers.delete(reader);
     this.#readers.add(reader);
@@ -124,12 +135,23 @@ export class ReadAhead {
     this.#readers.clear();
   }
 
-  /** Resolves when none of these bytes is being loaded. Two threads that load the same bytes disturb the system's read-ahead. */
-  async waitForOverlappingLoads({ segment, position }: SegmentPosition, size: number): Promise<void> {
+  /**
+   * Resolves when none of these bytes is being loaded. Two threads that load the same bytes disturb
+   * the system's read-ahead.
+   */
+  async waitForOverlappingLoads(
+    { segment, position }: SegmentPosition,
+    size: number,
+  ): Promise<void> {
     // The iteration includes pieces that are added meanwhile.
     for (const [chunk, pendingLoad] of this.#loadByChunk) {
-      if (chunk.segment === segment && chunk.position < position + size && position < chunk.position + chunk.size)
+      if (
+        chunk.segment === segment &&
+        chunk.position < position + size &&
+        position < chunk.position + chunk.size
+      ) {
         await pendingLoad;
+      }
     }
   }
 
@@ -144,7 +166,8 @@ export class ReadAhead {
         reader.segment === segment
           ? reader.startPosition <= position && position <= reader.endPosition
           : position === 0 &&
-            this.#advancePastSegmentEnd({ segment: reader.segment, position: reader.endPosition }).segment === segment;
+            this.#advancePastSegmentEnd({ segment: reader.segment, position: reader.endPosition })
+              .segment === segment;
       if (isContinuation) return reader;
     }
     return undefined;
@@ -163,7 +186,9 @@ export class ReadAhead {
       lastCountedPeriod: -1,
     });
     const [oldestReader] = this.#readers;
-    if (oldestReader !== undefined && this.#readers.size > MAX_TRACKED_READERS) this.#readers.delete(oldestReader);
+    if (oldestReader !== undefined && this.#readers.size > MAX_TRACKED_READERS) {
+      this.#readers.delete(oldestReader);
+    }
   }
 
   /** The start of the next segment, if `location` is the end of its segment. */
@@ -193,7 +218,10 @@ export class ReadAhead {
   }
 
   /** Undefined if the window is full, or at the end of the log. */
-  #selectNextChunk(reader: SequentialReader, scheduler: PrefetchScheduler): PrefetchChunk | undefined {
+  #selectNextChunk(
+    reader: SequentialReader,
+    scheduler: PrefetchScheduler,
+  ): PrefetchChunk | undefined {
     if (!this.#readers.has(reader)) return undefined;
     const desiredWindowBytes = Math.max(MIN_WINDOW_BYTES, 2 * reader.totalBytesRead);
     const windowBytes = Math.min(
@@ -208,13 +236,17 @@ export class ReadAhead {
     return size > 0 ? { segment, position, size } : undefined;
   }
 
-  /** Chooses the piece only now, since the reader may have moved on while it waited for the disk. */
+  /**
+   * Chooses the piece only now, since the reader may have moved on while it waited for the disk.
+   */
   async #loadNextChunk(reader: SequentialReader, scheduler: PrefetchScheduler): Promise<void> {
     const chunk = this.#selectNextChunk(reader, scheduler);
     if (chunk === undefined) return;
     markPrefetched(reader, chunk);
     const { segment, position, size } = chunk;
-    const pendingLoad = segment.handles.withFile(segment.path, (file) => loadIntoPageCache(file, position, size));
+    const pendingLoad = segment.handles.withFile(segment.path, (file) =>
+      loadIntoPageCache(file, position, size),
+    );
     this.#loadByChunk.set(chunk, Promise.allSettled([pendingLoad]));
     try {
       await pendingLoad;
@@ -224,7 +256,10 @@ export class ReadAhead {
   }
 }
 
-function markPrefetched(reader: SequentialReader, { segment, position, size }: PrefetchChunk): void {
+function markPrefetched(
+  reader: SequentialReader,
+  { segment, position, size }: PrefetchChunk,
+): void {
   reader.nextChunkStart = { segment, position: position + size };
   reader.prefetchedBytes += size;
 }
@@ -232,7 +267,9 @@ function markPrefetched(reader: SequentialReader, { segment, position, size }: P
 const isCached = ({ segment, position, size }: PrefetchChunk): boolean =>
   segment.handles.getFile(segment.path).isInMemory(position, size);
 
-/** All reads that only fill the page cache write to this memory, at the same time. Nothing reads it. */
+/**
+ * All reads that only fill the page cache write to this memory, at the same time. Nothing reads it.
+ */
 let discardBuffer: Buffer | undefined;
 
 async function loadIntoPageCache(file: OpenFile, position: number, size: number): Promise<void> {

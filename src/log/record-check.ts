@@ -1,9 +1,10 @@
 /**
  * Validates the records of one batch: each is read once, decompressed if necessary.
  *
- * Invariants: nothing is allocated per record except for errors, of which the first MAX_LISTED_ERRORS are listed (Apache Kafka
- * lists all). A batch that decompresses to more than DEFAULT_MAX_UNPACKED_BYTES is refused (Apache Kafka reads it as a stream).
- * Source: Apache Kafka's LogValidator; KIP-32, KIP-467 (record errors), KIP-937 (timestamp bounds).
+ * Invariants: nothing is allocated per record except for errors, of which the first
+ * MAX_LISTED_ERRORS are listed (Apache Kafka lists all). A batch that decompresses to more than
+ * DEFAULT_MAX_UNPACKED_BYTES is refused (Apache Kafka reads it as a stream). Source: Apache Kafka's
+ * LogValidator; KIP-32, KIP-467 (record errors), KIP-937 (timestamp bounds).
  */
 import { decompress } from '../wire/compression/codec.ts';
 import { DecodeError, ExpansionError } from '../wire/decode-error.ts';
@@ -19,12 +20,18 @@ import { DEFAULT_MAX_DECOMPRESSED_BYTES } from '../wire/record.ts';
 import { RecordCursor } from '../wire/record-cursor.ts';
 import { hasManyRecords, getMaxInlineDecompressionBytes } from './loop-work.ts';
 import { fastScanMaxTimestampDelta } from './ordinary-records.ts';
-import { OverOwnLimit, type RecordError, Rejected, type ValidationOptions } from './validator-contract.ts';
+import {
+  OverOwnLimit,
+  type RecordError,
+  Rejected,
+  type ValidationOptions,
+} from './validator-contract.ts';
 
 const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;
 const MAX_ERRORS_IN_MESSAGE = 3;
 /**
- * Maximum number of listed errors per batch, since a compressed megabyte can have thirty million errors. All errors are counted.
+ * Maximum number of listed errors per batch, since a compressed megabyte can have thirty million
+ * errors. All errors are counted.
  */
 const MAX_LISTED_ERRORS = 10_000;
 
@@ -33,8 +40,15 @@ const readHeaderInt64 = (batch: RecordBatch, fieldPosition: number): bigint =>
 
 export type CheckedRecords = ReturnType<typeof validateEachRecord>;
 
-/** Throws Rejected: a batch that cannot be decoded is INVALID_RECORD. Errors of single records are returned. */
-export function checkRecords(batch: RecordBatch, isInPlace: boolean, options: ValidationOptions): CheckedRecords {
+/**
+ * Throws Rejected: a batch that cannot be decoded is INVALID_RECORD. Errors of single records are
+ * returned.
+ */
+export function checkRecords(
+  batch: RecordBatch,
+  isInPlace: boolean,
+  options: ValidationOptions,
+): CheckedRecords {
   const isCompressed = batch.codec !== 0;
   if (hasManyRecords(batch)) options.eventLoopBudget?.throwLargeBatch();
   const uncompressedBytes = isCompressed
@@ -42,20 +56,35 @@ export function checkRecords(batch: RecordBatch, isInPlace: boolean, options: Va
     : batch.buffer;
   const startPosition = isCompressed ? 0 : batch.position + RECORDS_POSITION;
   const endPosition = isCompressed ? uncompressedBytes.length : batch.position + batch.sizeInBytes;
-  const maxRecordBytes = isCompressed ? options.config.maxDecompressedMessageBytes : endPosition - startPosition;
+  const maxRecordBytes = isCompressed
+    ? options.config.maxDecompressedMessageBytes
+    : endPosition - startPosition;
   const fastPathResult =
     maxRecordBytes < endPosition - startPosition
       ? undefined
       : tryFastValidation(batch, uncompressedBytes, startPosition, endPosition, options);
   if (fastPathResult !== undefined) return fastPathResult;
   const cursor = new RecordCursor();
-  if (isCompressed) cursor.open(uncompressedBytes, startPosition, endPosition, isInPlace ? 'skim' : 'whole', maxRecordBytes);
-  else cursor.open(uncompressedBytes, startPosition, endPosition);
+  if (isCompressed) {
+    cursor.open(
+      uncompressedBytes,
+      startPosition,
+      endPosition,
+      isInPlace ? 'skim' : 'whole',
+      maxRecordBytes,
+    );
+  } else {
+    cursor.open(uncompressedBytes, startPosition, endPosition);
+  }
   try {
     return validateEachRecord(batch, cursor, uncompressedBytes, options);
   } catch (error) {
-    if (error instanceof DecodeError)
-      throw new Rejected(ErrorCode.INVALID_RECORD, `${error.message} of the records for ${options.topicPartition}`);
+    if (error instanceof DecodeError) {
+      throw new Rejected(
+        ErrorCode.INVALID_RECORD,
+        `${error.message} of the records for ${options.topicPartition}`,
+      );
+    }
     throw error;
   }
 }
@@ -69,7 +98,14 @@ function tryFastValidation(
   { config, nowMs, recordCheck }: ValidationOptions,
 ): CheckedRecords | undefined {
   const { baseTimestamp, count } = batch;
-  if (batch.timestampType !== 'CreateTime' || baseTimestamp < 0 || batch.baseOffset !== 0 || count <= 0) return undefined;
+  if (
+    batch.timestampType !== 'CreateTime' ||
+    baseTimestamp < 0 ||
+    batch.baseOffset !== 0 ||
+    count <= 0
+  ) {
+    return undefined;
+  }
   const maxTimestampDelta = fastScanMaxTimestampDelta(
     uncompressedBytes,
     startPosition,
@@ -80,27 +116,48 @@ function tryFastValidation(
   );
   const maxTimestamp = baseTimestamp + maxTimestampDelta;
   if (maxTimestampDelta < 0 || !Number.isSafeInteger(maxTimestamp)) return undefined;
-  const { messageTimestampBeforeMaxMs: beforeMaxMs, messageTimestampAfterMaxMs: afterMaxMs } = config;
-  const areTimestampsInRange = nowMs - baseTimestamp <= beforeMaxMs && maxTimestamp - nowMs <= afterMaxMs;
+  const { messageTimestampBeforeMaxMs: beforeMaxMs, messageTimestampAfterMaxMs: afterMaxMs } =
+    config;
+  const areTimestampsInRange =
+    nowMs - baseTimestamp <= beforeMaxMs && maxTimestamp - nowMs <= afterMaxMs;
   if (config.messageTimestampType === 'CreateTime' && !areTimestampsInRange) return undefined;
-  return { maxTimestamp, contiguous: true, errorCount: 0, recordErrors: [], invalidTimestamp: false, plain: uncompressedBytes };
+  return {
+    maxTimestamp,
+    contiguous: true,
+    errorCount: 0,
+    recordErrors: [],
+    invalidTimestamp: false,
+    plain: uncompressedBytes,
+  };
 }
 
-/** Decompresses the records. Set `isTransient` if they are only validated: the next call may reuse the memory. */
+/**
+ * Decompresses the records. Set `isTransient` if they are only validated: the next call may reuse
+ * the memory.
+ */
 function decompressRecords(
   batch: RecordBatch,
   isTransient: boolean,
   { topicPartition, eventLoopBudget }: ValidationOptions,
 ): Buffer {
-  const maxBytes = eventLoopBudget === undefined ? DEFAULT_MAX_DECOMPRESSED_BYTES : getMaxInlineDecompressionBytes(batch.codec);
+  const maxBytes =
+    eventLoopBudget === undefined
+      ? DEFAULT_MAX_DECOMPRESSED_BYTES
+      : getMaxInlineDecompressionBytes(batch.codec);
   if (batch.sizeInBytes > maxBytes) eventLoopBudget?.throwLargeBatch();
   try {
-    const compressedBytes = batch.buffer.subarray(batch.position + RECORDS_POSITION, batch.position + batch.sizeInBytes);
-    const uncompressedBytes = decompress(batch.codec, compressedBytes, maxBytes, { canReuseOutputBuffer: isTransient });
+    const compressedBytes = batch.buffer.subarray(
+      batch.position + RECORDS_POSITION,
+      batch.position + batch.sizeInBytes,
+    );
+    const uncompressedBytes = decompress(batch.codec, compressedBytes, maxBytes, {
+      canReuseOutputBuffer: isTransient,
+    });
     eventLoopBudget?.chargeDecompression(batch, uncompressedBytes.length);
     return uncompressedBytes;
   } catch (error) {
-    // Which damage a codec reports depends on the limit, so the thread also decides about damaged batches.
+    // Which damage a codec reports depends on the limit, so the thread also decides about damaged
+    // batches.
     if (error instanceof DecodeError) eventLoopBudget?.throwLargeBatch();
     if (error instanceof ExpansionError) {
       throw new OverOwnLimit(
@@ -109,17 +166,27 @@ function decompressRecords(
           'which is the limit of this broker. Send smaller batches or records.',
       );
     }
-    if (error instanceof DecodeError)
-      throw new Rejected(ErrorCode.UNKNOWN_SERVER_ERROR, `Failed to decompress record stream: ${error.message}`);
+    if (error instanceof DecodeError) {
+      throw new Rejected(
+        ErrorCode.UNKNOWN_SERVER_ERROR,
+        `Failed to decompress record stream: ${error.message}`,
+      );
+    }
     throw error;
   }
 }
 
-function validateEachRecord(batch: RecordBatch, cursor: RecordCursor, uncompressedBytes: Buffer, options: ValidationOptions) {
+function validateEachRecord(
+  batch: RecordBatch,
+  cursor: RecordCursor,
+  uncompressedBytes: Buffer,
+  options: ValidationOptions,
+) {
   const { count, baseOffset, baseTimestamp } = batch;
   if (count < 0) throw new DecodeError(`record count ${count}`, 0);
   const { config, nowMs, recordCheck } = options;
-  const { messageTimestampBeforeMaxMs: beforeMaxMs, messageTimestampAfterMaxMs: afterMaxMs } = config;
+  const { messageTimestampBeforeMaxMs: beforeMaxMs, messageTimestampAfterMaxMs: afterMaxMs } =
+    config;
   const isCompacted = config.cleanupPolicy.includes('compact');
   const missingKeyMessage = isCompacted
     ? `Compacted topic cannot accept message without key in topic partition ${options.topicPartition}`
@@ -140,7 +207,8 @@ function validateEachRecord(batch: RecordBatch, cursor: RecordCursor, uncompress
       message = missingKeyMessage;
     } else if (usesCreateTime && timestamp !== NO_TIMESTAMP) {
       const ageMs = nowMs - timestamp;
-      // Sums with numbers beyond 2^53 are not exact, so the timestamp and the delta must both be safe integers.
+      // Sums with numbers beyond 2^53 are not exact, so the timestamp and the delta must both be
+      // safe integers.
       if (
         ageMs > beforeMaxMs ||
         -ageMs > afterMaxMs ||
@@ -148,7 +216,9 @@ function validateEachRecord(batch: RecordBatch, cursor: RecordCursor, uncompress
         !Number.isSafeInteger(cursor.timestampDelta)
       ) {
         message =
-          errorCount < MAX_LISTED_ERRORS ? formatTimestampRangeError(batch, cursor, appendTime !== undefined, options) : '';
+          errorCount < MAX_LISTED_ERRORS
+            ? formatTimestampRangeError(batch, cursor, appendTime !== undefined, options)
+            : '';
         hasInvalidTimestamp = true;
       }
     } else if (appendTime !== undefined) {
@@ -157,8 +227,9 @@ function validateEachRecord(batch: RecordBatch, cursor: RecordCursor, uncompress
     }
     if (recordCheck !== undefined && message === undefined) {
       const rejectionReason = recordCheck.findRejectionReason(cursor, uncompressedBytes);
-      if (rejectionReason !== undefined)
+      if (rejectionReason !== undefined) {
         message = `Log record ${formatRecord(batch, cursor, timestamp)} is rejected by the record interceptor ${rejectionReason}`;
+      }
     }
     if (message !== undefined) {
       if (errorCount++ < MAX_LISTED_ERRORS) recordErrors.push({ batchIndex: i, message });
@@ -166,7 +237,9 @@ function validateEachRecord(batch: RecordBatch, cursor: RecordCursor, uncompress
     if (timestamp > maxTimestamp) maxTimestamp = timestamp;
     if (baseOffset + cursor.offsetDelta !== i) hasContiguousOffsets = false;
   }
-  if (count > 0 && !cursor.isAtEnd) throw new DecodeError(`bytes left after the ${count} records that the batch declares`, 0);
+  if (count > 0 && !cursor.isAtEnd) {
+    throw new DecodeError(`bytes left after the ${count} records that the batch declares`, 0);
+  }
   return {
     maxTimestamp,
     contiguous: hasContiguousOffsets,
@@ -183,9 +256,15 @@ function formatTimestampRangeError(
   isLogAppendTime: boolean,
   options: ValidationOptions,
 ): string {
-  const baseTimestamp = readHeaderInt64(batch, isLogAppendTime ? MAX_TIMESTAMP_POSITION : BASE_TIMESTAMP_POSITION);
-  const timestamp = isLogAppendTime ? baseTimestamp : BigInt.asIntN(64, baseTimestamp + cursor.readExactTimestampDelta());
-  const { messageTimestampBeforeMaxMs: beforeMaxMs, messageTimestampAfterMaxMs: afterMaxMs } = options.config;
+  const baseTimestamp = readHeaderInt64(
+    batch,
+    isLogAppendTime ? MAX_TIMESTAMP_POSITION : BASE_TIMESTAMP_POSITION,
+  );
+  const timestamp = isLogAppendTime
+    ? baseTimestamp
+    : BigInt.asIntN(64, baseTimestamp + cursor.readExactTimestampDelta());
+  const { messageTimestampBeforeMaxMs: beforeMaxMs, messageTimestampAfterMaxMs: afterMaxMs } =
+    options.config;
   const minTimestamp = BigInt.asIntN(64, BigInt(options.nowMs) - toInt64(beforeMaxMs));
   const maxTimestamp = BigInt.asIntN(64, BigInt(options.nowMs) + toInt64(afterMaxMs));
   return (
@@ -194,8 +273,11 @@ function formatTimestampRangeError(
   );
 }
 
-/** Converts the value of a config to an int64. Number.MAX_SAFE_INTEGER becomes the largest int64. */
-const toInt64 = (valueLength: number): bigint => (valueLength >= Number.MAX_SAFE_INTEGER ? MAX_INT64 : BigInt(valueLength));
+/**
+ * Converts the value of a config to an int64. Number.MAX_SAFE_INTEGER becomes the largest int64.
+ */
+const toInt64 = (valueLength: number): bigint =>
+  valueLength >= Number.MAX_SAFE_INTEGER ? MAX_INT64 : BigInt(valueLength);
 
 function formatLogAppendTimeError(batch: RecordBatch, cursor: RecordCursor): string {
   const record = formatRecord(batch, cursor, readHeaderInt64(batch, MAX_TIMESTAMP_POSITION));
@@ -203,10 +285,16 @@ function formatLogAppendTimeError(batch: RecordBatch, cursor: RecordCursor): str
 }
 
 /** The record as Java prints it. */
-function formatRecord(batch: RecordBatch, cursor: RecordCursor, timestamp: number | bigint): string {
+function formatRecord(
+  batch: RecordBatch,
+  cursor: RecordCursor,
+  timestamp: number | bigint,
+): string {
   const javaClassName = batch.codec === 0 ? 'DefaultRecord' : 'PartialDefaultRecord';
-  const keyLength = javaClassName === 'DefaultRecord' ? Math.max(0, cursor.keyLength) : cursor.keyLength;
-  const valueLength = javaClassName === 'DefaultRecord' ? Math.max(0, cursor.valueLength) : cursor.valueLength;
+  const keyLength =
+    javaClassName === 'DefaultRecord' ? Math.max(0, cursor.keyLength) : cursor.keyLength;
+  const valueLength =
+    javaClassName === 'DefaultRecord' ? Math.max(0, cursor.valueLength) : cursor.valueLength;
   return `${javaClassName}(offset=${batch.baseOffset + cursor.offsetDelta}, timestamp=${timestamp}, key=${keyLength} bytes, value=${valueLength} bytes)`;
 }
 
@@ -224,7 +312,9 @@ export function buildRecordsRejection({
   }
   const formattedErrors = recordErrors
     .slice(0, MAX_ERRORS_IN_MESSAGE)
-    .map(({ batchIndex, message }) => `RecordError(batchIndex=${batchIndex}, message='${message}')`);
+    .map(
+      ({ batchIndex, message }) => `RecordError(batchIndex=${batchIndex}, message='${message}')`,
+    );
   return new Rejected(
     ErrorCode.INVALID_RECORD,
     `One or more records have been rejected due to ${errorCount} record errors in total, ` +

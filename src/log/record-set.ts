@@ -1,9 +1,9 @@
 /**
- * Validates the batch headers of a record set: the records of one partition in a request. A client sends one batch per record
- * set; a replicated record set may have many batches.
+ * Validates the batch headers of a record set: the records of one partition in a request. A client
+ * sends one batch per record set; a replicated record set may have many batches.
  *
- * Invariants: nothing is changed; a torn batch at the end is ignored. The checks, their order and their messages are those of
- * Apache Kafka's UnifiedLog.analyzeAndValidateRecords.
+ * Invariants: nothing is changed; a torn batch at the end is ignored. The checks, their order and
+ * their messages are those of Apache Kafka's UnifiedLog.analyzeAndValidateRecords.
  */
 import { ZSTD } from '../wire/compression/codec.ts';
 import { DecodeError } from '../wire/decode-error.ts';
@@ -11,15 +11,22 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { NO_TIMESTAMP, RecordBatch, readCompleteBatchSize } from '../wire/record-batch.ts';
 import { type AppendOrigin, Rejected, type ValidationOptions } from './validator-contract.ts';
 
-/** The log assigns offsets to batches of clients and coordinators. Batches of other origins already have their offsets. */
-const shouldAssignOffsets = (origin: AppendOrigin): boolean => origin === 'client' || origin === 'coordinator';
+/**
+ * The log assigns offsets to batches of clients and coordinators. Batches of other origins already
+ * have their offsets.
+ */
+const shouldAssignOffsets = (origin: AppendOrigin): boolean =>
+  origin === 'client' || origin === 'coordinator';
 
 export type RecordSet = ReturnType<typeof readRecordSet>;
 
 export function readRecordSet(records: Buffer, options: ValidationOptions) {
   let firstBatch: RecordBatch | undefined;
   let position = 0;
-  /** Size of the batches to append: all complete batches before the first one with a later leader epoch. */
+  /**
+   * Size of the batches to append: all complete batches before the first one with a later leader
+   * epoch.
+   */
   let validBytes = 0;
   let batchCount = 0;
   let lastOffset = -1;
@@ -31,7 +38,12 @@ export function readRecordSet(records: Buffer, options: ValidationOptions) {
     if (size === undefined) break;
     const batch = new RecordBatch(records, position);
     position += size;
-    if (options.origin === 'replication' && batch.partitionLeaderEpoch > options.partitionLeaderEpoch) break;
+    if (
+      options.origin === 'replication' &&
+      batch.partitionLeaderEpoch > options.partitionLeaderEpoch
+    ) {
+      break;
+    }
     checkHeader(batch, size, options);
     const batchLastOffset = batch.lastOffset;
     if (!shouldAssignOffsets(options.origin) && batchLastOffset <= lastOffset) {
@@ -84,5 +96,10 @@ function checkHeader(batch: RecordBatch, size: number, options: ValidationOption
       `Record is corrupt (stored crc = ${batch.crc}) in topic partition ${options.topicPartition}.`,
     );
   }
-  if (batch.codec > ZSTD) throw new Rejected(ErrorCode.UNKNOWN_SERVER_ERROR, `Unknown compression type id: ${batch.codec}`);
+  if (batch.codec > ZSTD) {
+    throw new Rejected(
+      ErrorCode.UNKNOWN_SERVER_ERROR,
+      `Unknown compression type id: ${batch.codec}`,
+    );
+  }
 }

@@ -1,12 +1,14 @@
 /**
- * Validates a record set and prepares it for the append: sets offsets, leader epoch and timestamps in place, and recompresses the
- * batch if the topic requires another codec.
+ * Validates a record set and prepares it for the append: sets offsets, leader epoch and timestamps
+ * in place, and recompresses the batch if the topic requires another codec.
  *
- * Invariants: an uncompressed batch is read once and nothing is allocated per record; a refused batch is not changed; an accepted
- * batch has a valid checksum and correct offsets. The order of the checks, the error codes and the messages are those of Apache
- * Kafka's UnifiedLog.analyzeAndValidateRecords (record-set.ts) and LogValidator (record-check.ts and this file). Unlike Apache
- * Kafka, this broker also refuses timestamps and producer ids beyond 2^53, which it cannot represent exactly. Other differences
- * are listed in record-check.ts. Source: KIP-32, KIP-98.
+ * Invariants: an uncompressed batch is read once and nothing is allocated per record; a refused
+ * batch is not changed; an accepted batch has a valid checksum and correct offsets. The order of
+ * the checks, the error codes and the messages are those of Apache Kafka's
+ * UnifiedLog.analyzeAndValidateRecords (record-set.ts) and LogValidator (record-check.ts and this
+ * file). Unlike Apache Kafka, this broker also refuses timestamps and producer ids beyond 2^53,
+ * which it cannot represent exactly. Other differences are listed in record-check.ts. Source:
+ * KIP-32, KIP-98.
  */
 import { compress, type CompressionCodec, NO_COMPRESSION } from '../wire/compression/codec.ts';
 import { compressionLevelOf, resolveTargetCodec } from '../wire/compression/topic-compression.ts';
@@ -34,12 +36,16 @@ const readHeaderInt64 = (batch: RecordBatch, fieldPosition: number): bigint =>
   batch.buffer.readBigInt64BE(batch.position + fieldPosition);
 
 /** Changes the bytes in place; pass a copy to keep them. */
-export function validateRecords(records: Buffer, options: ValidationOptions): ValidatedRecords | RecordValidationFailure {
+export function validateRecords(
+  records: Buffer,
+  options: ValidationOptions,
+): ValidatedRecords | RecordValidationFailure {
   try {
     const recordSet = readRecordSet(records, options);
     if (recordSet.first === undefined) return buildEmptyResult(options);
-    if (options.origin === 'raft' || options.origin === 'replication')
+    if (options.origin === 'raft' || options.origin === 'replication') {
       return validateWithExistingOffsets(records, recordSet, options);
+    }
     return validateAndAssignOffsets(records, recordSet, recordSet.first, options);
   } catch (error) {
     return toValidationFailure(error);
@@ -48,7 +54,7 @@ export function validateRecords(records: Buffer, options: ValidationOptions): Va
 
 function toValidationFailure(error: unknown): RecordValidationFailure {
   if (!(error instanceof Rejected)) throw error;
-  if (error instanceof OverOwnLimit)
+  if (error instanceof OverOwnLimit) {
     return {
       ok: false,
       error: error.error,
@@ -57,22 +63,44 @@ function toValidationFailure(error: unknown): RecordValidationFailure {
       reason: error.message,
       exceedsNonKafkaLimit: true,
     };
+  }
   const clientMessage = error.recordErrors.length > 0 ? error.message : null;
-  return { ok: false, error: error.error, message: clientMessage, recordErrors: error.recordErrors, reason: error.message };
+  return {
+    ok: false,
+    error: error.error,
+    message: clientMessage,
+    recordErrors: error.recordErrors,
+    reason: error.message,
+  };
 }
 
-/** Repeats the checks of the records with `recordCheck`, for a batch that a worker thread has validated without it. */
-export function runRecordCheck(records: Buffer, options: ValidationOptions): RecordValidationFailure | undefined {
+/**
+ * Repeats the checks of the records with `recordCheck`, for a batch that a worker thread has
+ * validated without it.
+ */
+export function runRecordCheck(
+  records: Buffer,
+  options: ValidationOptions,
+): RecordValidationFailure | undefined {
   const batch = new RecordBatch(records);
   try {
-    const checkResult = checkRecords(batch, batch.codec === resolveTargetCodec(options.config, batch.codec), options);
-    return checkResult.errorCount > 0 ? toValidationFailure(buildRecordsRejection(checkResult)) : undefined;
+    const checkResult = checkRecords(
+      batch,
+      batch.codec === resolveTargetCodec(options.config, batch.codec),
+      options,
+    );
+    return checkResult.errorCount > 0
+      ? toValidationFailure(buildRecordsRejection(checkResult))
+      : undefined;
   } catch (error) {
     return toValidationFailure(error);
   }
 }
 
-/** Gives a batch that a worker thread has validated the offsets, the leader epoch and the append time of this moment. */
+/**
+ * Gives a batch that a worker thread has validated the offsets, the leader epoch and the append
+ * time of this moment.
+ */
 export function finalizePrevalidatedBatch(
   outcome: ValidatedRecords | RecordValidationFailure,
   options: ValidationOptions,
@@ -94,7 +122,11 @@ function buildEmptyResult(options: ValidationOptions): ValidatedRecords {
   };
 }
 
-function validateWithExistingOffsets(records: Buffer, recordSet: RecordSet, options: ValidationOptions): ValidatedRecords {
+function validateWithExistingOffsets(
+  records: Buffer,
+  recordSet: RecordSet,
+  options: ValidationOptions,
+): ValidatedRecords {
   const firstBatch = recordSet.first as RecordBatch;
   const firstOffset = firstBatch.magic >= 2 ? firstBatch.baseOffset : firstBatch.lastOffset;
   if (firstOffset < options.firstOffset) {
@@ -106,7 +138,14 @@ function validateWithExistingOffsets(records: Buffer, recordSet: RecordSet, opti
   const { lastOffset, maxTimestamp, validBytes } = recordSet;
   const validRecords = trimToValidBytes(records, validBytes);
   checkFitsSegment(validBytes, options);
-  return { ok: true, records: validRecords, firstOffset, lastOffset, maxTimestamp, logAppendTimeMs: NO_TIMESTAMP };
+  return {
+    ok: true,
+    records: validRecords,
+    firstOffset,
+    lastOffset,
+    maxTimestamp,
+    logAppendTimeMs: NO_TIMESTAMP,
+  };
 }
 
 function checkFitsSegment(size: number, options: ValidationOptions): void {
@@ -127,15 +166,19 @@ function validateAndAssignOffsets(
   batch: RecordBatch,
   options: ValidationOptions,
 ): ValidatedRecords {
-  if (batch.magic < 2)
+  if (batch.magic < 2) {
     throw new Rejected(
       ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT,
       `Record batch of magic ${batch.magic} in ${options.topicPartition}`,
     );
-  if (recordSet.batchCount > 1) throw new Rejected(ErrorCode.INVALID_RECORD, 'Compressed outer record has more than one batch');
+  }
+  if (recordSet.batchCount > 1) {
+    throw new Rejected(ErrorCode.INVALID_RECORD, 'Compressed outer record has more than one batch');
+  }
   checkBatch(batch, options);
   const targetCodec = resolveTargetCodec(options.config, recordSet.sourceCodec);
-  const isInPlace = recordSet.sourceCodec === targetCodec || (recordSet.sourceCodec === 0 && batch.isControl);
+  const isInPlace =
+    recordSet.sourceCodec === targetCodec || (recordSet.sourceCodec === 0 && batch.isControl);
   const checkResult = checkRecords(batch, isInPlace, options);
   if (checkResult.errorCount > 0) throw buildRecordsRejection(checkResult);
   if (isInPlace && recordSet.sourceCodec !== 0 && !checkResult.contiguous) {
@@ -154,7 +197,8 @@ function validateAndAssignOffsets(
   const finalBatch = isInPlace
     ? patchBatchHeader(batch, checkResult.maxTimestamp, options)
     : recompressBatch(batch, checkResult, targetCodec as CompressionCodec, options);
-  const validRecords = finalBatch === batch ? trimToValidBytes(records, recordSet.validBytes) : finalBatch.buffer;
+  const validRecords =
+    finalBatch === batch ? trimToValidBytes(records, recordSet.validBytes) : finalBatch.buffer;
   return buildValidatedResult(validRecords, finalBatch, checkResult.maxTimestamp, options);
 }
 
@@ -175,7 +219,10 @@ function buildValidatedResult(
   };
 }
 
-/** Validates the batch header. For batches of this broker's coordinators, checks only the fields that later steps rely on. */
+/**
+ * Validates the batch header. For batches of this broker's coordinators, checks only the fields
+ * that later steps rely on.
+ */
 function checkBatch(batch: RecordBatch, options: ValidationOptions): void {
   if (!Number.isSafeInteger(batch.producerId)) {
     throw new Rejected(
@@ -184,35 +231,53 @@ function checkBatch(batch: RecordBatch, options: ValidationOptions): void {
     );
   }
   const reject = (message: string): never => {
-    throw new Rejected(ErrorCode.INVALID_RECORD, `${message} topic partition ${options.topicPartition}`);
+    throw new Rejected(
+      ErrorCode.INVALID_RECORD,
+      `${message} topic partition ${options.topicPartition}`,
+    );
   };
   const { baseOffset, lastOffset, count } = batch;
   const countFromOffsets = lastOffset - baseOffset + 1;
-  if (options.origin === 'client' && countFromOffsets <= 0)
+  if (options.origin === 'client' && countFromOffsets <= 0) {
     reject(`Batch has an invalid offset range: [${baseOffset}, ${lastOffset}] in`);
+  }
   if (count <= 0) reject(`Invalid reported count for record batch: ${count} in`);
   if (options.origin !== 'client') return;
-  if (countFromOffsets !== count)
-    reject(`Inconsistent batch offset range [${baseOffset}, ${lastOffset}] and count of records ${count} in`);
+  if (countFromOffsets !== count) {
+    reject(
+      `Inconsistent batch offset range [${baseOffset}, ${lastOffset}] and count of records ${count} in`,
+    );
+  }
   if (batch.isControl) reject('Clients are not allowed to write control records in');
   if (batch.producerId > -1 && batch.baseSequence < 0) {
-    reject(`Invalid sequence number ${batch.baseSequence} in record batch with producerId ${batch.producerId} in`);
+    reject(
+      `Invalid sequence number ${batch.baseSequence} in record batch with producerId ${batch.producerId} in`,
+    );
   }
 }
 
 /** Patches the batch in place; recomputes the checksum only if the timestamp fields change. */
-function patchBatchHeader(batch: RecordBatch, maxTimestamp: number, options: ValidationOptions): RecordBatch {
+function patchBatchHeader(
+  batch: RecordBatch,
+  maxTimestamp: number,
+  options: ValidationOptions,
+): RecordBatch {
   const { config, nowMs } = options;
   batch.setBaseOffset(options.firstOffset + batch.count - 1 - batch.lastOffsetDelta);
   batch.setPartitionLeaderEpoch(options.partitionLeaderEpoch);
-  batch.setMaxTimestamp(config.messageTimestampType, config.messageTimestampType === 'LogAppendTime' ? nowMs : maxTimestamp);
+  batch.setMaxTimestamp(
+    config.messageTimestampType,
+    config.messageTimestampType === 'LogAppendTime' ? nowMs : maxTimestamp,
+  );
   return batch;
 }
 
 /**
- * Rebuilds the batch if its topic requires another compression type. Keys, values, headers and timestamps stay the same.
+ * Rebuilds the batch if its topic requires another compression type. Keys, values, headers and
+ * timestamps stay the same.
  *
- * Offsets and timestamps of records are relative to the header, so the record section can usually be reused byte for byte.
+ * Offsets and timestamps of records are relative to the header, so the record section can usually
+ * be reused byte for byte.
  */
 function recompressBatch(
   batch: RecordBatch,
@@ -226,7 +291,10 @@ function recompressBatch(
   const appendTime = messageTimestampType === 'LogAppendTime' ? options.nowMs : undefined;
   const recordBytes =
     batch.codec === NO_COMPRESSION
-      ? uncompressedBytes.subarray(batch.position + RECORDS_POSITION, batch.position + batch.sizeInBytes)
+      ? uncompressedBytes.subarray(
+          batch.position + RECORDS_POSITION,
+          batch.position + batch.sizeInBytes,
+        )
       : uncompressedBytes;
   options.eventLoopBudget?.chargeCompression(codec, level, recordBytes.length);
   const header = {
@@ -252,9 +320,12 @@ function recompressBatch(
           ...header,
           ...(level !== undefined && { level }),
           ...(appendTime !== undefined && { maxTimestamp: appendTime }),
-          // A timestamp beyond 2^53 occurs only if the topic uses LogAppendTime, and is then ignored.
+          // A timestamp beyond 2^53 occurs only if the topic uses LogAppendTime, and is then
+          // ignored.
           records: decodeRecordSection(batch, recordBytes).map((record) =>
-            Number.isSafeInteger(record.timestamp) ? record : { ...record, timestamp: appendTime ?? NO_TIMESTAMP },
+            Number.isSafeInteger(record.timestamp)
+              ? record
+              : { ...record, timestamp: appendTime ?? NO_TIMESTAMP },
           ),
         });
   if (bytes.length > maxMessageBytes) {

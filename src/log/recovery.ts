@@ -1,16 +1,18 @@
 /**
- * Recovers the segments, leader epochs and producer state of a log. After a clean shutdown, it only checks the ends of the
- * segments. After a crash, it scans all records after the recovery point.
+ * Recovers the segments, leader epochs and producer state of a log. After a clean shutdown, it only
+ * checks the ends of the segments. After a crash, it scans all records after the recovery point.
  *
- * Guarantees: all synced batches survive. If only the process crashed, all written batches survive. The log ends with the last
- * valid batch before the first corruption; all segments after a corrupt segment are deleted. If a power failure removed only the
- * end of a segment, the next segment is kept, and the log has a gap as after a compaction. Indexes, transaction indexes, leader
- * epochs and producer state equal a replay of the log; the caller saves the epochs. Unfinished compactions are completed or
- * undone, and unfinished deletions are completed.
+ * Guarantees: all synced batches survive. If only the process crashed, all written batches survive.
+ * The log ends with the last valid batch before the first corruption; all segments after a corrupt
+ * segment are deleted. If a power failure removed only the end of a segment, the next segment is
+ * kept, and the log has a gap as after a compaction. Indexes, transaction indexes, leader epochs
+ * and producer state equal a replay of the log; the caller saves the epochs. Unfinished compactions
+ * are completed or undone, and unfinished deletions are completed.
  *
- * If no records are lost, recovery leaves two steps to the next roll or close of the log: it does not write a producer snapshot
- * at the log end, and does not remove older snapshots of the same segment. Nothing needs these steps earlier, and with thousands
- * of logs they would take most of the startup time after a kill. (Apache Kafka does both during recovery.) Scans use large
+ * If no records are lost, recovery leaves two steps to the next roll or close of the log: it does
+ * not write a producer snapshot at the log end, and does not remove older snapshots of the same
+ * segment. Nothing needs these steps earlier, and with thousands of logs they would take most of
+ * the startup time after a kill. (Apache Kafka does both during recovery.) Scans use large
  * asynchronous reads. Source: Apache Kafka's LogLoader.
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
@@ -59,7 +61,10 @@ export interface RecoveryOptions {
 interface RecoveryContext extends RecoveryOptions {
   readonly segments: Segments;
   readonly snapshots: ProducerSnapshots;
-  /** True if all later segments are scanned, too. Only then can the records correct leader-epoch-checkpoint. */
+  /**
+   * True if all later segments are scanned, too. Only then can the records correct
+   * leader-epoch-checkpoint.
+   */
   readonly isScanningToLogEnd: boolean;
 }
 
@@ -83,37 +88,54 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
     clock: options.clock,
     directory: options.directory,
   };
-  const fileNames = finishReplacements(options) ? listFileNames(options.files, options.directory) : options.fileNames;
+  const fileNames = finishReplacements(options)
+    ? listFileNames(options.files, options.directory)
+    : options.fileNames;
   const segments = new Segments();
   const segmentsWithInvalidIndexes = loadSegments(options, fileNames, segmentContext, segments);
   const isCompacted = options.config.cleanupPolicy.includes('compact');
   const restartRecovery = (): Promise<RecoveredLog> =>
     recoverLog({ ...options, fileNames: listFileNames(options.files, options.directory) });
-  const willScanLastSegment = !options.cleanShutdown || segmentsWithInvalidIndexes.at(-1) === segments.values().at(-1);
+  const willScanLastSegment =
+    !options.cleanShutdown || segmentsWithInvalidIndexes.at(-1) === segments.values().at(-1);
   if (
-    await splitOverflowedSegments(segmentContext, segments.values(), { shouldCheckLastSegment: willScanLastSegment, isCompacted })
-  )
+    await splitOverflowedSegments(segmentContext, segments.values(), {
+      shouldCheckLastSegment: willScanLastSegment,
+      isCompacted,
+    })
+  ) {
     return restartRecovery();
-  for (const segment of segmentsWithInvalidIndexes) await rebuildInvalidIndexes(options, segments, segment);
+  }
+  for (const segment of segmentsWithInvalidIndexes) {
+    await rebuildInvalidIndexes(options, segments, segment);
+  }
   const snapshots = new ProducerSnapshots(
     options.files,
     options.directory,
-    segmentsWithInvalidIndexes.length === 0 ? fileNames : listFileNames(options.files, options.directory),
+    segmentsWithInvalidIndexes.length === 0
+      ? fileNames
+      : listFileNames(options.files, options.directory),
   );
-  // A power failure may have restored producer snapshots from before the first segment. They are useless, since the records after
-  // them are deleted.
-  if (segments.count > 0) snapshots.removeOutsideRange(segments.first.baseOffset - 1, Number.MAX_SAFE_INTEGER);
+  // A power failure may have restored producer snapshots from before the first segment. They are
+  // useless, since the records after them are deleted.
+  if (segments.count > 0) {
+    snapshots.removeOutsideRange(segments.first.baseOffset - 1, Number.MAX_SAFE_INTEGER);
+  }
   const context: RecoveryContext = { ...options, segments, snapshots, isScanningToLogEnd: true };
   const hasMissingRecords = !options.cleanShutdown && (await recoverUnflushedSegments(context));
   const fileEnd = segments.count === 0 ? undefined : segments.active.findEnd();
   if (fileEnd !== undefined && segments.active.extendsBeyond(fileEnd)) {
     if (
       options.cleanShutdown &&
-      (await splitOverflowedSegments(segmentContext, segments.values(), { shouldCheckLastSegment: true, isCompacted }))
-    )
+      (await splitOverflowedSegments(segmentContext, segments.values(), {
+        shouldCheckLastSegment: true,
+        isCompacted,
+      }))
+    ) {
       return restartRecovery();
-    // Truncate even after a clean shutdown, because batches that are appended after invalid bytes could not be found again.
-    // (Apache Kafka does not truncate here.)
+    }
+    // Truncate even after a clean shutdown, because batches that are appended after invalid bytes
+    // could not be found again. (Apache Kafka does not truncate here.)
     segments.active.truncateAtPosition(fileEnd);
   }
   let logEndOffset = fileEnd?.nextOffset;
@@ -124,12 +146,15 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
     snapshots.removeAll();
     logEndOffset = undefined;
   }
-  if (logEndOffset === undefined) segments.add(createEmptySegment(segmentContext, options.logStartOffset));
+  if (logEndOffset === undefined) {
+    segments.add(createEmptySegment(segmentContext, options.logStartOffset));
+  }
   const endOffset = logEndOffset ?? options.logStartOffset;
   options.leaderEpochs.truncateFromEnd(endOffset);
   options.leaderEpochs.truncateFromStart(options.logStartOffset);
   const logStartOffset = Math.max(options.logStartOffset, segments.first.baseOffset);
-  const hasLostRecords = hasMissingRecords || (!options.cleanShutdown && snapshots.hasSnapshotsAfter(endOffset));
+  const hasLostRecords =
+    hasMissingRecords || (!options.cleanShutdown && snapshots.hasSnapshotsAfter(endOffset));
   const shouldFinalizeSnapshots = options.cleanShutdown || hasLostRecords;
   if (shouldFinalizeSnapshots) snapshots.removeInvalidatedFiles();
   snapshots.removeStraySnapshots(segments.values().map((segment) => segment.baseOffset));
@@ -141,13 +166,24 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
   });
   producerState.dropInMemorySnapshot(logStartOffset);
   if (shouldFinalizeSnapshots) producerState.takeSnapshot();
-  // A snapshot of lost records must not reappear after the next power failure, because new records may have the same offsets by
-  // then.
+  // A snapshot of lost records must not reappear after the next power failure, because new records
+  // may have the same offsets by then.
   if (hasLostRecords) await snapshots.sync();
   const recoveryPoint =
-    options.cleanShutdown && logEndOffset !== undefined ? endOffset : Math.min(options.recoveryPoint, endOffset);
-  const gapOffset = hasMissingRecords ? findFirstGapOffset(segments, Math.max(options.recoveryPoint, logStartOffset)) : undefined;
-  return { segments, producerState, logStartOffset, recoveryPoint, logEndOffset: endOffset, gapOffset };
+    options.cleanShutdown && logEndOffset !== undefined
+      ? endOffset
+      : Math.min(options.recoveryPoint, endOffset);
+  const gapOffset = hasMissingRecords
+    ? findFirstGapOffset(segments, Math.max(options.recoveryPoint, logStartOffset))
+    : undefined;
+  return {
+    segments,
+    producerState,
+    logStartOffset,
+    recoveryPoint,
+    logEndOffset: endOffset,
+    gapOffset,
+  };
 }
 
 /** The first missing offset between two segments, at or above `fromOffset`. */
@@ -174,29 +210,50 @@ export function createEmptySegment(segmentContext: SegmentContext, offset: numbe
 export const listFileNames = (files: Files, directory: string): string[] =>
   files.list(directory).flatMap((entry) => (entry.directory ? [] : [entry.name]));
 
-/** Completes deletions and finished compactions, and undoes others. Returns whether there were any such files. */
+/**
+ * Completes deletions and finished compactions, and undoes others. Returns whether there were any
+ * such files.
+ */
 function finishReplacements(options: RecoveryOptions): boolean {
   const { fileNames } = options;
-  if (!fileNames.some((name) => name.endsWith(DELETED_SUFFIX) || name.endsWith(CLEANED_SUFFIX) || name.endsWith(SWAP_SUFFIX))) {
+  if (
+    !fileNames.some(
+      (name) =>
+        name.endsWith(DELETED_SUFFIX) ||
+        name.endsWith(CLEANED_SUFFIX) ||
+        name.endsWith(SWAP_SUFFIX),
+    )
+  ) {
     return false;
   }
   const pathOf = (name: string): string => `${options.directory}/${name}`;
   const listOffsetsWithSuffix = (suffix: string): number[] =>
-    fileNames.flatMap((name) => (name.endsWith(suffix) ? [parseOffsetFromFileName(name) ?? Number.MAX_SAFE_INTEGER] : []));
-  const minCleanedOffset = Math.min(...listOffsetsWithSuffix(CLEANED_SUFFIX), Number.MAX_SAFE_INTEGER);
+    fileNames.flatMap((name) =>
+      name.endsWith(suffix) ? [parseOffsetFromFileName(name) ?? Number.MAX_SAFE_INTEGER] : [],
+    );
+  const minCleanedOffset = Math.min(
+    ...listOffsetsWithSuffix(CLEANED_SUFFIX),
+    Number.MAX_SAFE_INTEGER,
+  );
   const swapFileNames: string[] = [];
   for (const name of fileNames) {
     if (!name.endsWith(SWAP_SUFFIX)) continue;
     // A `.swap` file at or above the offset of a `.cleaned` file belongs to an unfinished split.
-    if ((parseOffsetFromFileName(name) ?? 0) >= minCleanedOffset) options.files.remove(pathOf(name));
-    else swapFileNames.push(name);
+    if ((parseOffsetFromFileName(name) ?? 0) >= minCleanedOffset) {
+      options.files.remove(pathOf(name));
+    } else {
+      swapFileNames.push(name);
+    }
   }
-  // Remove the `.cleaned` files after the `.swap` files. In the other order, a crash in between would leave only `.swap` files,
-  // which look like a finished split.
+  // Remove the `.cleaned` files after the `.swap` files. In the other order, a crash in between
+  // would leave only `.swap` files, which look like a finished split.
   for (const name of fileNames) {
-    if (name.endsWith(CLEANED_SUFFIX) || name.endsWith(COPY_SUFFIX)) options.files.remove(pathOf(name));
-    if (isDeletedFileName(name) && !name.endsWith(DELETED_METADATA_SNAPSHOT_SUFFIX))
+    if (name.endsWith(CLEANED_SUFFIX) || name.endsWith(COPY_SUFFIX)) {
+      options.files.remove(pathOf(name));
+    }
+    if (isDeletedFileName(name) && !name.endsWith(DELETED_METADATA_SNAPSHOT_SUFFIX)) {
       removeFileUnlessInUse(options.files, pathOf(name));
+    }
   }
   let swapStartOffset = Number.MAX_SAFE_INTEGER;
   let swapEndOffset = -1;
@@ -204,17 +261,25 @@ function finishReplacements(options: RecoveryOptions): boolean {
     const baseOffset = parseOffsetFromFileName(name);
     if (baseOffset === undefined || !name.endsWith(LOG_SUFFIX + SWAP_SUFFIX)) continue;
     swapStartOffset = Math.min(swapStartOffset, baseOffset);
-    const fileEnd = withFile(options.files, pathOf(name), 'read', (file) => findSegmentFileEnd(file, 0, file.size(), baseOffset));
+    const fileEnd = withFile(options.files, pathOf(name), 'read', (file) =>
+      findSegmentFileEnd(file, 0, file.size(), baseOffset),
+    );
     swapEndOffset = Math.max(swapEndOffset, fileEnd.nextOffset);
   }
   for (const name of listFileNames(options.files, options.directory)) {
     const offset = parseOffsetFromFileName(name);
-    const isReplaced = !name.endsWith(SWAP_SUFFIX) && offset !== undefined && offset >= swapStartOffset && offset < swapEndOffset;
+    const isReplaced =
+      !name.endsWith(SWAP_SUFFIX) &&
+      offset !== undefined &&
+      offset >= swapStartOffset &&
+      offset < swapEndOffset;
     if (isReplaced && !isDeletedFileName(name)) options.files.remove(pathOf(name));
   }
-  // Rename the files in ascending order. If a crash leaves some `.swap` files, they must not replace segments that are already in
-  // place.
-  for (const name of swapFileNames.toSorted()) options.files.rename(pathOf(name), pathOf(name.slice(0, -SWAP_SUFFIX.length)));
+  // Rename the files in ascending order. If a crash leaves some `.swap` files, they must not
+  // replace segments that are already in place.
+  for (const name of swapFileNames.toSorted()) {
+    options.files.rename(pathOf(name), pathOf(name.slice(0, -SWAP_SUFFIX.length)));
+  }
   return true;
 }
 
@@ -226,25 +291,34 @@ function loadSegments(
   segments: Segments,
 ): Segment[] {
   const baseOffsets = new Set(
-    fileNames.flatMap((name) => (name.endsWith(LOG_SUFFIX) ? (parseOffsetFromFileName(name) ?? []) : [])),
+    fileNames.flatMap((name) =>
+      name.endsWith(LOG_SUFFIX) ? (parseOffsetFromFileName(name) ?? []) : [],
+    ),
   );
   for (const name of fileNames) {
     const offset = isIndexFileName(name) ? parseOffsetFromFileName(name) : undefined;
-    if (offset !== undefined && !baseOffsets.has(offset)) options.files.remove(`${options.directory}/${name}`);
+    if (offset !== undefined && !baseOffsets.has(offset)) {
+      options.files.remove(`${options.directory}/${name}`);
+    }
   }
   for (const offset of [...baseOffsets].toSorted((a, b) => a - b)) {
     const path = `${options.directory}/${formatOffsetPrefix(offset)}${LOG_SUFFIX}`;
     segments.add(new Segment(segmentContext, offset, options.files.stat(path)?.size ?? 0));
   }
-  const unflushedSegments = options.cleanShutdown ? [] : segments.listFromOffset(options.recoveryPoint);
+  const unflushedSegments = options.cleanShutdown
+    ? []
+    : segments.listFromOffset(options.recoveryPoint);
   return segments
     .values()
-    .filter((segment) => !unflushedSegments.includes(segment) && !segment.indexes.areFilesValid(segment.size));
+    .filter(
+      (segment) =>
+        !unflushedSegments.includes(segment) && !segment.indexes.areFilesValid(segment.size),
+    );
 }
 
 /**
- * If a segment is truncated, deletes all later segments; if it only ends early, keeps them, as Apache Kafka does. Returns whether
- * records are missing.
+ * If a segment is truncated, deletes all later segments; if it only ends early, keeps them, as
+ * Apache Kafka does. Returns whether records are missing.
  */
 async function recoverUnflushedSegments(context: RecoveryContext): Promise<boolean> {
   const unflushedSegments = context.segments.listFromOffset(context.recoveryPoint);
@@ -252,10 +326,16 @@ async function recoverUnflushedSegments(context: RecoveryContext): Promise<boole
   for (const [index, segment] of unflushedSegments.entries()) {
     const isTruncated = await recoverSegment(context, segment);
     const nextSegment = unflushedSegments[index + 1];
-    if (isTruncated || (nextSegment !== undefined && segment.readNextOffset() < nextSegment.baseOffset)) hasMissingRecords = true;
+    if (
+      isTruncated ||
+      (nextSegment !== undefined && segment.readNextOffset() < nextSegment.baseOffset)
+    ) {
+      hasMissingRecords = true;
+    }
     if (!isTruncated || nextSegment === undefined) continue;
     removeSegments(context, unflushedSegments.slice(index + 1));
-    // Sync the deletion before any append. Otherwise a deleted segment with outdated records could reappear after the next crash.
+    // Sync the deletion before any append. Otherwise a deleted segment with outdated records could
+    // reappear after the next crash.
     await context.files.syncDirectory(context.directory);
     break;
   }
@@ -263,11 +343,16 @@ async function recoverUnflushedSegments(context: RecoveryContext): Promise<boole
 }
 
 /**
- * Rebuilds the indexes of a segment with invalid index files. The state after this segment stays valid, even if batches of the
- * segment are lost: later snapshots have their producers, and the old transaction index has the aborted transactions whose
- * markers are lost. (Apache Kafka removes the later snapshots and scans the rest of the log.)
+ * Rebuilds the indexes of a segment with invalid index files. The state after this segment stays
+ * valid, even if batches of the segment are lost: later snapshots have their producers, and the old
+ * transaction index has the aborted transactions whose markers are lost. (Apache Kafka removes the
+ * later snapshots and scans the rest of the log.)
  */
-async function rebuildInvalidIndexes(options: RecoveryOptions, segments: Segments, segment: Segment): Promise<void> {
+async function rebuildInvalidIndexes(
+  options: RecoveryOptions,
+  segments: Segments,
+  segment: Segment,
+): Promise<void> {
   const { baseOffset, indexes } = segment;
   const abortedTransactions = indexes.getAbortedTransactions();
   const fileNames = listFileNames(options.files, options.directory).filter(
@@ -289,7 +374,10 @@ async function rebuildInvalidIndexes(options: RecoveryOptions, segments: Segment
 async function recoverSegment(context: RecoveryContext, segment: Segment): Promise<boolean> {
   if (segment === context.segments.active && segment.areAllFilesEmpty()) return false;
   context.snapshots.invalidateAfter(segment.baseOffset);
-  const producerState = new ProducerState({ ...context.producerStateOptions, snapshots: context.snapshots });
+  const producerState = new ProducerState({
+    ...context.producerStateOptions,
+    snapshots: context.snapshots,
+  });
   await rebuildProducerState(producerState, context.segments, {
     logStartOffset: context.logStartOffset,
     logEndOffset: segment.baseOffset,
@@ -297,7 +385,8 @@ async function recoverSegment(context: RecoveryContext, segment: Segment): Promi
   });
   producerState.takeSnapshot();
   segment.indexes.reset();
-  const nextSegmentBaseOffset = context.segments.higherSegment(segment.baseOffset)?.baseOffset ?? Number.POSITIVE_INFINITY;
+  const nextSegmentBaseOffset =
+    context.segments.higherSegment(segment.baseOffset)?.baseOffset ?? Number.POSITIVE_INFINITY;
   const replayContext = { ...context, producerState };
   const placementChecker = new BatchPlacementChecker(segment.baseOffset, nextSegmentBaseOffset, {
     onValidBatch(batch, batchPosition) {
@@ -311,7 +400,9 @@ async function recoverSegment(context: RecoveryContext, segment: Segment): Promi
       replayEpochAndProducer(replayContext, segment, batch);
     },
     onRepairedBatch: (batch, batchPosition) =>
-      segment.handles.getFile(segment.path).write([batch.bytes.subarray(0, BASE_OFFSET_BYTES)], batchPosition),
+      segment.handles
+        .getFile(segment.path)
+        .write([batch.bytes.subarray(0, BASE_OFFSET_BYTES)], batchPosition),
     onMisplacedBatch: (batch) => replayEpochAndProducer(replayContext, segment, batch),
   });
   scan: for await (const { position, batches } of scanBatchChunks(segment, 0, segment.size)) {
@@ -341,12 +432,17 @@ function replayEpochAndProducer(
   const { baseOffset, magic, partitionLeaderEpoch: epoch } = batch;
   if (magic < 2) return;
   const { leaderEpochs } = context;
-  // After a power failure, leader-epoch-checkpoint may reflect truncations and appends that are lost.
+  // After a power failure, leader-epoch-checkpoint may reflect truncations and appends that are
+  // lost.
   const isEpochMismatch =
-    context.isScanningToLogEnd && baseOffset >= context.logStartOffset && leaderEpochs.findEpochForOffset(baseOffset) !== epoch;
+    context.isScanningToLogEnd &&
+    baseOffset >= context.logStartOffset &&
+    leaderEpochs.findEpochForOffset(baseOffset) !== epoch;
   if (epoch > leaderEpochs.latestEpoch || isEpochMismatch) leaderEpochs.assign(epoch, baseOffset);
   context.producerState.replay(batch, (transaction, lastStableOffset) => {
-    if (transaction.isAborted) segment.indexes.addAbortedTransaction({ ...transaction, lastStableOffset });
+    if (transaction.isAborted) {
+      segment.indexes.addAbortedTransaction({ ...transaction, lastStableOffset });
+    }
   });
 }
 
@@ -362,16 +458,21 @@ function removeSegments(context: RecoveryContext, segmentsToRemove: readonly Seg
 }
 
 /**
- * Rebuilds the producer state up to `logEndOffset` from the newest usable snapshot and a replay of the records after it. The
- * caller writes the snapshot at the log end.
+ * Rebuilds the producer state up to `logEndOffset` from the newest usable snapshot and a replay of
+ * the records after it. The caller writes the snapshot at the log end.
  *
- * Without a snapshot, the whole log is replayed, even after a clean shutdown. (Apache Kafka then assumes that the log has no
- * producers. Blumfeld always writes a snapshot on a clean shutdown, so a missing snapshot is suspicious.)
+ * Without a snapshot, the whole log is replayed, even after a clean shutdown. (Apache Kafka then
+ * assumes that the log has no producers. Blumfeld always writes a snapshot on a clean shutdown, so
+ * a missing snapshot is suspicious.)
  */
 export async function rebuildProducerState(
   state: ProducerState,
   segments: Segments,
-  options: { readonly logStartOffset: number; readonly logEndOffset: number; readonly nowMs: number },
+  options: {
+    readonly logStartOffset: number;
+    readonly logEndOffset: number;
+    readonly nowMs: number;
+  },
 ): Promise<void> {
   const { logStartOffset, logEndOffset } = options;
   const lastTwoBaseOffsets = segments
@@ -381,7 +482,9 @@ export async function rebuildProducerState(
   const wasEmpty = state.isEmpty && state.endOffset >= logEndOffset;
   state.truncateAndReload(logStartOffset, logEndOffset, options.nowMs);
   if (logEndOffset > state.endOffset && !wasEmpty) {
-    const segmentsToReplay = segments.listFromOffset(state.endOffset).filter((segment) => segment.baseOffset < logEndOffset);
+    const segmentsToReplay = segments
+      .listFromOffset(state.endOffset)
+      .filter((segment) => segment.baseOffset < logEndOffset);
     for (const segment of segmentsToReplay) {
       const startOffset = Math.max(segment.baseOffset, state.endOffset, logStartOffset);
       state.endOffset = startOffset;
@@ -392,8 +495,17 @@ export async function rebuildProducerState(
   state.endOffset = logEndOffset;
 }
 
-async function replaySegment(state: ProducerState, segment: Segment, startOffset: number, endOffset: number): Promise<void> {
-  for await (const { batches } of scanBatchChunks(segment, segment.findScanStartPosition(startOffset), segment.size)) {
+async function replaySegment(
+  state: ProducerState,
+  segment: Segment,
+  startOffset: number,
+  endOffset: number,
+): Promise<void> {
+  for await (const { batches } of scanBatchChunks(
+    segment,
+    segment.findScanStartPosition(startOffset),
+    segment.size,
+  )) {
     for (const batch of batches) {
       if (batch.lastOffset >= endOffset) return;
       if (batch.lastOffset < startOffset) continue;

@@ -1,4 +1,7 @@
-/** Advances the log start offset, and deletes the oldest segments. Source: Apache Kafka's UnifiedLog. */
+/**
+ * Advances the log start offset, and deletes the oldest segments. Source: Apache Kafka's
+ * UnifiedLog.
+ */
 import type { LogConfig } from './log-config.ts';
 import type { LogState } from './log-parts.ts';
 import { OffsetOutOfRange } from './offset-out-of-range.ts';
@@ -27,7 +30,14 @@ export function deleteOldSegments(log: LogState): number {
   return deletedCount + deleteSegments(log, findSegmentsOverRetentionTime(buildRetentionView(log)));
 }
 
-function buildRetentionView({ segments, config, startOffset, highWatermark, writer, options }: LogState): RetentionView {
+function buildRetentionView({
+  segments,
+  config,
+  startOffset,
+  highWatermark,
+  writer,
+  options,
+}: LogState): RetentionView {
   return {
     segments: segments.values(),
     config,
@@ -43,7 +53,10 @@ function deleteSegments(log: LogState, segmentsToDelete: readonly Segment[]): nu
   const lastSegment = segmentsToDelete[segmentsToDelete.length - 1];
   if (lastSegment === undefined) return 0;
   if (lastSegment === segments.active) rollSegment(log, writer.queuedEndOffset);
-  advanceLogStartOffset(log, segments.higherSegment(lastSegment.baseOffset)?.baseOffset ?? log.startOffset);
+  advanceLogStartOffset(
+    log,
+    segments.higherSegment(lastSegment.baseOffset)?.baseOffset ?? log.startOffset,
+  );
   discardSegments(log, segmentsToDelete);
   reader.invalidateCachedPositions();
   return segmentsToDelete.length;
@@ -70,15 +83,19 @@ function takeOldestSegmentsWhile(view: RetentionView, shouldDelete: SegmentPredi
       view.highWatermark < endOffset ||
       (nextSegment === undefined && segment.size === 0) ||
       !shouldDelete(segment, nextSegment)
-    )
+    ) {
       break;
+    }
     deletableSegments.push(segment);
   }
   return deletableSegments;
 }
 
 export const findSegmentsBeforeLogStart = (view: RetentionView): Segment[] =>
-  takeOldestSegmentsWhile(view, (_, nextSegment) => nextSegment !== undefined && nextSegment.baseOffset <= view.logStartOffset);
+  takeOldestSegmentsWhile(
+    view,
+    (_, nextSegment) => nextSegment !== undefined && nextSegment.baseOffset <= view.logStartOffset,
+  );
 
 /** The oldest segments that can be deleted while the log keeps at least retention.bytes. */
 export function findSegmentsOverRetentionSize(view: RetentionView): Segment[] {
@@ -96,5 +113,8 @@ export function findSegmentsOverRetentionSize(view: RetentionView): Segment[] {
 export function findSegmentsOverRetentionTime(view: RetentionView): Segment[] {
   const { retentionMs } = view.config;
   if (retentionMs < 0) return [];
-  return takeOldestSegmentsWhile(view, (segment) => view.nowMs - segment.getLargestTimestamp() > retentionMs);
+  return takeOldestSegmentsWhile(
+    view,
+    (segment) => view.nowMs - segment.getLargestTimestamp() > retentionMs,
+  );
 }

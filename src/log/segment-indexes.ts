@@ -1,17 +1,22 @@
 /**
  * The indexes of one segment: offset index, time index and transaction index.
  *
- * Invariants: the indexes of an active segment are in memory and are written when it is rolled, synced or closed; the indexes of
- * other segments are only in their files. The offset index gets an entry for a batch if more than index.interval.bytes were
- * appended since the last entry. At the same time, the time index gets the greatest timestamp so far. It gets the greatest
- * timestamp again when the segment is rolled. Source: Apache Kafka's LogSegment.
+ * Invariants: the indexes of an active segment are in memory and are written when it is rolled,
+ * synced or closed; the indexes of other segments are only in their files. The offset index gets an
+ * entry for a batch if more than index.interval.bytes were appended since the last entry. At the
+ * same time, the time index gets the greatest timestamp so far. It gets the greatest timestamp
+ * again when the segment is rolled. Source: Apache Kafka's LogSegment.
  */
 import type { Files } from '../world/files.ts';
 import type { FileHandleCache } from './file-handles.ts';
 import { readIndexEntriesAround, type IndexEntries, readIndexEntries } from './index-entries.ts';
 import { syncFile, withFile } from './opened-file.ts';
 import { OFFSET_ENTRY_SIZE, type OffsetIndexEntry, OffsetIndex } from './offset-index.ts';
-import { OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX } from './segment-names.ts';
+import {
+  OFFSET_INDEX_SUFFIX,
+  TIME_INDEX_SUFFIX,
+  TRANSACTION_INDEX_SUFFIX,
+} from './segment-names.ts';
 import { readInt64 } from '../wire/int64.ts';
 import { TIME_ENTRY_SIZE, type TimeIndexEntry, TimeIndex } from './time-index.ts';
 import {
@@ -21,7 +26,11 @@ import {
   clampLastStableOffsets,
 } from './transaction-index.ts';
 
-export const INDEX_SUFFIXES = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX] as const;
+export const INDEX_SUFFIXES = [
+  OFFSET_INDEX_SUFFIX,
+  TIME_INDEX_SUFFIX,
+  TRANSACTION_INDEX_SUFFIX,
+] as const;
 
 export interface IndexedSegment {
   readonly files: Files;
@@ -55,7 +64,10 @@ export class SegmentIndexes {
   /** Starts the indexes of a new segment, which has no files yet. */
   initializeEmpty(): void {
     const { baseOffset } = this.#segment;
-    this.#loadedIndexes = { offsets: new OffsetIndex(baseOffset), times: new TimeIndex(baseOffset) };
+    this.#loadedIndexes = {
+      offsets: new OffsetIndex(baseOffset),
+      times: new TimeIndex(baseOffset),
+    };
     this.#areIndexesDirty = true;
   }
 
@@ -78,7 +90,10 @@ export class SegmentIndexes {
     const offsetEntries = this.#readIndexFile(OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE);
     const timeEntries = this.#readIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE);
     this.#areIndexesDirty = offsetEntries === undefined || timeEntries === undefined;
-    return { offsets: new OffsetIndex(baseOffset, offsetEntries), times: new TimeIndex(baseOffset, timeEntries) };
+    return {
+      offsets: new OffsetIndex(baseOffset, offsetEntries),
+      times: new TimeIndex(baseOffset, timeEntries),
+    };
   }
 
   /** Whether the index files are consistent with a log file of `size` bytes. */
@@ -88,11 +103,17 @@ export class SegmentIndexes {
     const timeEntries = this.#readIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE);
     if (offsetEntries === undefined || timeEntries === undefined) return false;
     const path = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
-    if (files.stat(path) !== undefined && parseTransactionIndex(files.readFile(path), baseOffset) === undefined) return false;
+    if (
+      files.stat(path) !== undefined &&
+      parseTransactionIndex(files.readFile(path), baseOffset) === undefined
+    ) {
+      return false;
+    }
     const offsetIndex = new OffsetIndex(baseOffset, offsetEntries);
     const timeIndex = new TimeIndex(baseOffset, timeEntries);
-    if (offsetIndex.count + timeIndex.count > 0)
+    if (offsetIndex.count + timeIndex.count > 0) {
       this.#maxIndexedOffset = Math.max(offsetIndex.lastOffset, timeIndex.lastEntry.offset);
+    }
     return offsetIndex.isValid(size) && timeIndex.isValid();
   }
 
@@ -101,14 +122,23 @@ export class SegmentIndexes {
     return this.#maxIndexedOffset >= nextOffset;
   }
 
-  /** The indexes in memory, which are read from their files if necessary. Only for the last segment of a log. */
+  /**
+   * The indexes in memory, which are read from their files if necessary. Only for the last segment
+   * of a log.
+   */
   get inMemoryIndexes(): LoadedIndexes {
     this.#loadedIndexes ??= this.#loadIndexes();
     return this.#loadedIndexes;
   }
 
   /** Notes a batch of `size` bytes at `position`. */
-  indexBatch(lastOffset: number, maxTimestamp: number, position: number, size: number, indexIntervalBytes: number): void {
+  indexBatch(
+    lastOffset: number,
+    maxTimestamp: number,
+    position: number,
+    size: number,
+    indexIntervalBytes: number,
+  ): void {
     const { offsets, times } = this.inMemoryIndexes;
     let maxTimestampEntry = this.#maxTimestampEntry;
     maxTimestampEntry ??= this.getMaxTimestampEntry();
@@ -135,18 +165,28 @@ export class SegmentIndexes {
     if (this.#cachedAbortedTransactions !== undefined) return this.#cachedAbortedTransactions;
     const { files, baseOffset } = this.#segment;
     const path = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
-    const entries = files.stat(path) === undefined ? undefined : parseTransactionIndex(files.readFile(path), baseOffset);
+    const entries =
+      files.stat(path) === undefined
+        ? undefined
+        : parseTransactionIndex(files.readFile(path), baseOffset);
     const transactions = clampLastStableOffsets(entries ?? []);
-    if (transactions.length === 0 || this.#loadedIndexes !== undefined) this.#cachedAbortedTransactions = transactions;
+    if (transactions.length === 0 || this.#loadedIndexes !== undefined) {
+      this.#cachedAbortedTransactions = transactions;
+    }
     return transactions;
   }
 
-  /** The greatest timestamp and the last offset of its batch; (-1, base offset) if no batch has one. */
+  /**
+   * The greatest timestamp and the last offset of its batch; (-1, base offset) if no batch has one.
+   */
   getMaxTimestampEntry(): TimeIndexEntry {
     if (this.#maxTimestampEntry !== undefined) return this.#maxTimestampEntry;
     const timeIndex =
       this.#loadedIndexes?.times ??
-      new TimeIndex(this.#segment.baseOffset, this.#readIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE));
+      new TimeIndex(
+        this.#segment.baseOffset,
+        this.#readIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE),
+      );
     this.#maxTimestampEntry = timeIndex.lastEntry;
     return this.#maxTimestampEntry;
   }
@@ -184,14 +224,21 @@ export class SegmentIndexes {
   lookupTimestamp(timestamp: number): TimeIndexEntry {
     const timeIndex =
       this.#loadedIndexes?.times ??
-      new TimeIndex(this.#segment.baseOffset, this.#searchIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE, readInt64, timestamp));
+      new TimeIndex(
+        this.#segment.baseOffset,
+        this.#searchIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE, readInt64, timestamp),
+      );
     return timeIndex.lookup(timestamp);
   }
 
-  /** The offset index, or the part of its file around `targetKey`. `keyPosition`: 0 for the relative offset, 4 for the position. */
+  /**
+   * The offset index, or the part of its file around `targetKey`. `keyPosition`: 0 for the relative
+   * offset, 4 for the position.
+   */
   #loadOffsetIndexAround(keyPosition: 0 | 4, targetKey: number): OffsetIndex {
     if (this.#loadedIndexes !== undefined) return this.#loadedIndexes.offsets;
-    const readKey = (bytes: Buffer, position: number): number => bytes.readInt32BE(position + keyPosition);
+    const readKey = (bytes: Buffer, position: number): number =>
+      bytes.readInt32BE(position + keyPosition);
     return new OffsetIndex(
       this.#segment.baseOffset,
       this.#searchIndexFile(OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE, readKey, targetKey),
@@ -206,7 +253,9 @@ export class SegmentIndexes {
   ): IndexEntries | undefined {
     const path = this.#segment.pathOf(suffix);
     if (this.#segment.files.stat(path) === undefined) return undefined;
-    return withFile(this.#segment.files, path, 'read', (file) => readIndexEntriesAround(file, entrySize, readKey, targetKey));
+    return withFile(this.#segment.files, path, 'read', (file) =>
+      readIndexEntriesAround(file, entrySize, readKey, targetKey),
+    );
   }
 
   /** Removes all entries at or above `nextOffset`, and the greatest timestamp. */
@@ -214,27 +263,42 @@ export class SegmentIndexes {
     const { offsets, times } = this.inMemoryIndexes;
     offsets.truncateTo(nextOffset);
     times.truncateTo(nextOffset);
-    this.#cachedAbortedTransactions = this.getAbortedTransactions().filter((transaction) => transaction.lastOffset < nextOffset);
+    this.#cachedAbortedTransactions = this.getAbortedTransactions().filter(
+      (transaction) => transaction.lastOffset < nextOffset,
+    );
     this.#isTransactionIndexDirty = true;
     this.#areIndexesDirty = true;
     this.#bytesSinceLastEntry = 0;
     this.#maxTimestampEntry = undefined;
   }
 
-  /** The segment is rolled: adds the last time index entry, writes the indexes and drops them from memory. */
+  /**
+   * The segment is rolled: adds the last time index entry, writes the indexes and drops them from
+   * memory.
+   */
   deactivate(): void {
     this.appendFinalTimeEntry();
     this.#write();
     this.#loadedIndexes = undefined;
-    if (this.#cachedAbortedTransactions !== undefined && this.#cachedAbortedTransactions.length > 0)
+    if (
+      this.#cachedAbortedTransactions !== undefined &&
+      this.#cachedAbortedTransactions.length > 0
+    ) {
       this.#cachedAbortedTransactions = undefined;
+    }
   }
 
-  /** Adds the greatest timestamp to the time index, as Apache Kafka does when a segment is rolled or recovered. */
+  /**
+   * Adds the greatest timestamp to the time index, as Apache Kafka does when a segment is rolled or
+   * recovered.
+   */
   appendFinalTimeEntry(): void {
     if (this.#loadedIndexes === undefined || this.#maxTimestampEntry === undefined) return;
     const previousCount = this.#loadedIndexes.times.count;
-    this.#loadedIndexes.times.maybeAppend(this.#maxTimestampEntry.timestamp, this.#maxTimestampEntry.offset);
+    this.#loadedIndexes.times.maybeAppend(
+      this.#maxTimestampEntry.timestamp,
+      this.#maxTimestampEntry.offset,
+    );
     if (this.#loadedIndexes.times.count !== previousCount) this.#areIndexesDirty = true;
   }
 
@@ -242,15 +306,24 @@ export class SegmentIndexes {
   #write(): void {
     const { files } = this.#segment;
     if (this.#loadedIndexes !== undefined && this.#areIndexesDirty) {
-      files.writeFile(this.#segment.pathOf(OFFSET_INDEX_SUFFIX), this.#loadedIndexes.offsets.entries.toBuffer());
-      files.writeFile(this.#segment.pathOf(TIME_INDEX_SUFFIX), this.#loadedIndexes.times.entries.toBuffer());
+      files.writeFile(
+        this.#segment.pathOf(OFFSET_INDEX_SUFFIX),
+        this.#loadedIndexes.offsets.entries.toBuffer(),
+      );
+      files.writeFile(
+        this.#segment.pathOf(TIME_INDEX_SUFFIX),
+        this.#loadedIndexes.times.entries.toBuffer(),
+      );
       this.#areIndexesDirty = false;
       this.#areFilesSynced = false;
     }
     if (this.#isTransactionIndexDirty) this.#writeTransactionIndex();
   }
 
-  /** Appends to the file if possible: a power failure must not remove entries that are already synced. */
+  /**
+   * Appends to the file if possible: a power failure must not remove entries that are already
+   * synced.
+   */
   #writeTransactionIndex(): void {
     const { files } = this.#segment;
     const path = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
@@ -259,11 +332,18 @@ export class SegmentIndexes {
     this.#isTransactionIndexDirty = false;
     if (existingContent?.equals(content) ?? content.length === 0) return;
     this.#areFilesSynced = false;
-    const canAppend = existingContent !== undefined && content.subarray(0, existingContent.length).equals(existingContent);
-    if (content.length === 0) files.remove(path);
-    else if (canAppend)
-      withFile(files, path, 'write', (file) => file.write([content.subarray(existingContent.length)], existingContent.length));
-    else files.writeFile(path, content);
+    const canAppend =
+      existingContent !== undefined &&
+      content.subarray(0, existingContent.length).equals(existingContent);
+    if (content.length === 0) {
+      files.remove(path);
+    } else if (canAppend) {
+      withFile(files, path, 'write', (file) =>
+        file.write([content.subarray(existingContent.length)], existingContent.length),
+      );
+    } else {
+      files.writeFile(path, content);
+    }
   }
 
   /** Recovery could not rebuild this index, since it does not scan the synced part of the log. */

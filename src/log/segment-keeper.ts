@@ -1,10 +1,10 @@
 /**
  * Creates, rolls, deletes and replaces the segments of a log.
  *
- * Invariants: a rolled segment is written with its indexes and a producer snapshot before the next one starts, and is synced in
- * the background. A deleted segment is renamed immediately and removed after file.delete.delay.ms, so that pending responses can
- * still be sent from it. All functions throw StorageFailure. Source: Apache Kafka's UnifiedLog.roll and
- * LocalLog.deleteSegmentFiles.
+ * Invariants: a rolled segment is written with its indexes and a producer snapshot before the next
+ * one starts, and is synced in the background. A deleted segment is renamed immediately and removed
+ * after file.delete.delay.ms, so that pending responses can still be sent from it. All functions
+ * throw StorageFailure. Source: Apache Kafka's UnifiedLog.roll and LocalLog.deleteSegmentFiles.
  */
 import { REMOVAL_RETRY_MS, tryRemoveDeletedPath } from './deleted-files.ts';
 import type { LogConfig } from './log-config.ts';
@@ -14,33 +14,53 @@ import { createEmptySegment } from './recovery.ts';
 import { Segment } from './segment.ts';
 import { CLEANED_SUFFIX, DELETED_SUFFIX, SWAP_SUFFIX } from './segment-names.ts';
 
-export function shouldRoll(log: LogState, { records, lastOffset, maxTimestamp }: ValidatedRecords): boolean {
+export function shouldRoll(
+  log: LogState,
+  { records, lastOffset, maxTimestamp }: ValidatedRecords,
+): boolean {
   const { segmentBytes, segmentIndexBytes } = log.config;
   const segment = log.segments.active;
-  if (segment.size > segmentBytes - records.length || !segment.canHoldOffset(lastOffset)) return true;
+  if (segment.size > segmentBytes - records.length || !segment.canHoldOffset(lastOffset)) {
+    return true;
+  }
   if (segment.size === 0) return false;
   const waitedMs = segment.timeWaitedForRoll(maxTimestamp);
-  return waitedMs > computeMaxSegmentMs(log.config) - segment.rollJitterMs || segment.indexes.areFull(segmentIndexBytes);
+  return (
+    waitedMs > computeMaxSegmentMs(log.config) - segment.rollJitterMs ||
+    segment.indexes.areFull(segmentIndexBytes)
+  );
 }
 
-/** segment.ms, or max.compaction.lag.ms if that is less: a record is compacted only once its segment is rolled. */
+/**
+ * segment.ms, or max.compaction.lag.ms if that is less: a record is compacted only once its segment
+ * is rolled.
+ */
 function computeMaxSegmentMs({ cleanupPolicy, maxCompactionLagMs, segmentMs }: LogConfig): number {
-  return cleanupPolicy.includes('compact') && maxCompactionLagMs > 0 ? Math.min(maxCompactionLagMs, segmentMs) : segmentMs;
+  return cleanupPolicy.includes('compact') && maxCompactionLagMs > 0
+    ? Math.min(maxCompactionLagMs, segmentMs)
+    : segmentMs;
 }
 
 /** Chooses at random how much earlier than segment.ms the active segment is rolled. */
 export function randomizeRollJitter({ segments, config, options }: LogState): void {
   const { segmentMs, segmentJitterMs } = config;
-  if (segmentJitterMs > 0) segments.active.rollJitterMs = options.random.below(Math.min(segmentJitterMs, segmentMs));
+  if (segmentJitterMs > 0) {
+    segments.active.rollJitterMs = options.random.below(Math.min(segmentJitterMs, segmentMs));
+  }
 }
 
 function startNewSegment(log: LogState, offset: number): void {
   const { files, clock } = log.options;
-  log.segments.add(createEmptySegment({ files, handles: log.handles, clock, directory: log.directory }, offset));
+  log.segments.add(
+    createEmptySegment({ files, handles: log.handles, clock, directory: log.directory }, offset),
+  );
   randomizeRollJitter(log);
 }
 
-/** Starts the next segment at `offset`. Does nothing if the active segment is empty and already starts there. */
+/**
+ * Starts the next segment at `offset`. Does nothing if the active segment is empty and already
+ * starts there.
+ */
 export function rollSegment(log: LogState, offset: number): void {
   const { segments, writer, producerState } = log;
   const { active: activeSegment } = segments;
@@ -70,7 +90,10 @@ export function discardSegments(log: LogState, segmentsToDelete: readonly Segmen
 }
 
 /** Marks the snapshot as deleted; returns its new name, if it exists. */
-function renameToDeleted({ handles, options: { files } }: LogState, path: string | undefined): string[] {
+function renameToDeleted(
+  { handles, options: { files } }: LogState,
+  path: string | undefined,
+): string[] {
   if (path === undefined) return [];
   handles.closeFile(path);
   if (files.stat(path) === undefined) return [];
@@ -79,7 +102,8 @@ function renameToDeleted({ handles, options: { files } }: LogState, path: string
 }
 
 /**
- * Removes the files after file.delete.delay.ms. If the log is closed before that, the files are removed when it is opened again.
+ * Removes the files after file.delete.delay.ms. If the log is closed before that, the files are
+ * removed when it is opened again.
  */
 export function scheduleFileRemoval(
   log: LogState,
@@ -88,21 +112,30 @@ export function scheduleFileRemoval(
   isRetry = false,
 ): void {
   if (fileNames.length === 0 || log.isClosed) return;
-  const timer = log.options.clock.after(isRetry ? REMOVAL_RETRY_MS : log.config.fileDeleteDelayMs, () => {
-    for (const segment of discardedSegments) segment.markFilesRemoved();
-    log.removalTimers = log.removalTimers.filter((otherTimer) => otherTimer !== timer);
-    log.pendingRemoval = (log.pendingRemoval ?? Promise.resolve())
-      .then(() => removeFiles(log, fileNames, isRetry))
-      .catch((error: unknown) => void log.writer.fail(error));
-  });
+  const timer = log.options.clock.after(
+    isRetry ? REMOVAL_RETRY_MS : log.config.fileDeleteDelayMs,
+    () => {
+      for (const segment of discardedSegments) segment.markFilesRemoved();
+      log.removalTimers = log.removalTimers.filter((otherTimer) => otherTimer !== timer);
+      log.pendingRemoval = (log.pendingRemoval ?? Promise.resolve())
+        .then(() => removeFiles(log, fileNames, isRetry))
+        .catch((error: unknown) => void log.writer.fail(error));
+    },
+  );
   log.removalTimers = [...log.removalTimers, timer];
 }
 
-async function removeFiles(log: LogState, fileNames: readonly string[], isRetry: boolean): Promise<void> {
+async function removeFiles(
+  log: LogState,
+  fileNames: readonly string[],
+  isRetry: boolean,
+): Promise<void> {
   const namesInUse: string[] = [];
   for (const name of fileNames) {
     if (log.isClosed || log.failure !== undefined) return;
-    if (!(await tryRemoveDeletedPath(log.options, `${log.directory}/${name}`, isRetry))) namesInUse.push(name);
+    if (!(await tryRemoveDeletedPath(log.options, `${log.directory}/${name}`, isRetry))) {
+      namesInUse.push(name);
+    }
   }
   scheduleFileRemoval(log, [], namesInUse, true);
 }
@@ -114,13 +147,15 @@ export function resetSegments(log: LogState, offset: number): void {
 }
 
 /**
- * Replaces segments by their compacted segment, so that readers and crashes see either the old or the new state. The segments in
- * `oldSegments` must be adjacent and must not include the active segment. The new segment has the base offset of the first one.
+ * Replaces segments by their compacted segment, so that readers and crashes see either the old or
+ * the new state. The segments in `oldSegments` must be adjacent and must not include the active
+ * segment. The new segment has the base offset of the first one.
  *
- * The new files are renamed from `.cleaned` to `.swap` and then to their final names; in between, the old files are renamed to
- * `.deleted`. If a crash leaves a `.swap` file, recovery completes the replacement. If there is none, recovery keeps the old
- * segments. Each step is synced before the next one. Readers see all segments change in one turn of the event loop. Source:
- * Apache Kafka's LocalLog.replaceSegments, which does not sync between its renames.
+ * The new files are renamed from `.cleaned` to `.swap` and then to their final names; in between,
+ * the old files are renamed to `.deleted`. If a crash leaves a `.swap` file, recovery completes the
+ * replacement. If there is none, recovery keeps the old segments. Each step is synced before the
+ * next one. Readers see all segments change in one turn of the event loop. Source: Apache Kafka's
+ * LocalLog.replaceSegments, which does not sync between its renames.
  */
 export async function replaceSegments(
   log: LogState,
@@ -142,13 +177,16 @@ export async function replaceSegments(
   await files.syncDirectory(directory);
 
   const endOffset =
-    segments.higherSegment((oldSegments.at(-1) ?? firstOldSegment).baseOffset)?.baseOffset ?? writer.fileEndOffset;
+    segments.higherSegment((oldSegments.at(-1) ?? firstOldSegment).baseOffset)?.baseOffset ??
+    writer.fileEndOffset;
   const deletedFileNames: string[] = [];
   for (const oldSegment of oldSegments) {
     segments.remove(oldSegment);
     writer.onSegmentDeleted(oldSegment);
     const snapshotPath =
-      oldSegment === firstOldSegment ? undefined : producerState.snapshots.detachSnapshotFile(oldSegment.baseOffset);
+      oldSegment === firstOldSegment
+        ? undefined
+        : producerState.snapshots.detachSnapshotFile(oldSegment.baseOffset);
     deletedFileNames.push(...oldSegment.renameToDeleted(), ...renameToDeleted(log, snapshotPath));
   }
   segments.add(segment);

@@ -11,7 +11,10 @@ export const DELETED_SUFFIX = '.deleted';
 export const COPY_SUFFIX = `.copy${DELETED_SUFFIX}`;
 /** Suffix for the output of an unfinished compaction, which is removed on the next startup. */
 export const CLEANED_SUFFIX = '.cleaned';
-/** Suffix for the output of a finished compaction, which replaces the old segments, at the latest on the next startup. */
+/**
+ * Suffix for the output of a finished compaction, which replaces the old segments, at the latest on
+ * the next startup.
+ */
 export const SWAP_SUFFIX = '.swap';
 
 /** `offset` padded to twenty digits. */
@@ -23,8 +26,14 @@ export function parseOffsetFromFileName(name: string): number | undefined {
   return digits === undefined ? undefined : Number(digits);
 }
 
-/** Such a file does no harm if it stays for a while. The name of a copy, however, is needed for the next copy. */
-export const isDeletedFileName = (name: string): boolean => name.endsWith(DELETED_SUFFIX) && !name.endsWith(COPY_SUFFIX);
+/**
+ * Such a file does no harm if it stays for a while. The name of a copy, however, is needed for the
+ * next copy.
+ */
+export const isDeletedFileName = (name: string): boolean =>
+  name.endsWith(DELETED_SUFFIX) && !name.endsWith(COPY_SUFFIX);
 
 export const isIndexFileName = (name: string): boolean =>
-  name.endsWith(OFFSET_INDEX_SUFFIX) || name.endsWith(TIME_INDEX_SUFFIX) || name.endsWith(TRANSACTION_INDEX_SUFFIX);
+  name.endsWith(OFFSET_INDEX_SUFFIX) ||
+  name.endsWith(TIME_INDEX_SUFFIX) ||
+  name.endsWith(TRANSACTION_INDEX_SUFFIX);

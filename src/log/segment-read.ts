@@ -1,5 +1,9 @@
 /** Reads batches of one segment file into memory, which is lent (wire/recycled-memory.ts). */
-import { retainOrCopyBuffer, releaseBuffer, allocatePooledBuffer } from '../wire/recycled-memory.ts';
+import {
+  retainOrCopyBuffer,
+  releaseBuffer,
+  allocatePooledBuffer,
+} from '../wire/recycled-memory.ts';
 import type { OpenFile } from '../world/files.ts';
 import { readBatchSize, MIN_BATCH_BYTES } from './batch-header.ts';
 import { findEndOfAscendingBatches, isBatchInOffsetRange } from './batch-search.ts';
@@ -27,12 +31,20 @@ export interface SegmentReadRequest extends SegmentPosition {
 }
 
 /** Called with the range of complete batches and the next offset. */
-type RangeVerifiedCallback = (segment: Segment, startPosition: number, endPosition: number, nextOffset: number) => void;
+type RangeVerifiedCallback = (
+  segment: Segment,
+  startPosition: number,
+  endPosition: number,
+  nextOffset: number,
+) => void;
 
 export const computeReadSize = ({ availableBytes, maxBytes }: SegmentReadRequest): number =>
   Math.min(availableBytes, Math.max(MIN_BATCH_BYTES, Math.min(maxBytes, MAX_READ_BYTES)));
 
-export function readSegmentSync(request: SegmentReadRequest, onRangeVerified: RangeVerifiedCallback): BatchReadResult {
+export function readSegmentSync(
+  request: SegmentReadRequest,
+  onRangeVerified: RangeVerifiedCallback,
+): BatchReadResult {
   const { segment, position } = request;
   const file = segment.handles.getFile(segment.path);
   for (let size = computeReadSize(request); ; ) {
@@ -50,7 +62,10 @@ export function readSegmentSync(request: SegmentReadRequest, onRangeVerified: Ra
   }
 }
 
-/** Undefined if the first batch has at least `minFileRangeBytes`: then the caller returns a file range. */
+/**
+ * Undefined if the first batch has at least `minFileRangeBytes`: then the caller returns a file
+ * range.
+ */
 export function readSegmentAsync(
   request: SegmentReadRequest,
   onRangeVerified: RangeVerifiedCallback,
@@ -75,7 +90,10 @@ export function readSegmentAsync(
   });
 }
 
-/** The batches in `bytes`, the result of a read of `size` bytes; or the number of bytes to read for a larger first batch. */
+/**
+ * The batches in `bytes`, the result of a read of `size` bytes; or the number of bytes to read for
+ * a larger first batch.
+ */
 function sliceBatches(
   bytes: Buffer,
   size: number,
@@ -83,11 +101,18 @@ function sliceBatches(
   file: OpenFile,
   onRangeVerified: RangeVerifiedCallback,
 ): BatchReadResult | number {
-  const { segment, position, offset, maxBytes, minOneBatch, upperBoundOffset, availableBytes } = request;
+  const { segment, position, offset, maxBytes, minOneBatch, upperBoundOffset, availableBytes } =
+    request;
   const emptyRead: BatchReadResult = { chunks: [], sizeInBytes: 0, nextOffset: offset };
   if (bytes.length < MIN_BATCH_BYTES) return emptyRead;
   const firstBatchSize = readBatchSize(bytes, 0);
-  if (firstBatchSize < 0 || firstBatchSize > availableBytes || (firstBatchSize > maxBytes && !minOneBatch)) return emptyRead;
+  if (
+    firstBatchSize < 0 ||
+    firstBatchSize > availableBytes ||
+    (firstBatchSize > maxBytes && !minOneBatch)
+  ) {
+    return emptyRead;
+  }
   if (firstBatchSize > bytes.length) return bytes.length < size ? emptyRead : firstBatchSize;
   const completeBytes = findEndOfAscendingBatches(bytes, upperBoundOffset);
   if (completeBytes === 0) return emptyRead;
@@ -96,7 +121,13 @@ function sliceBatches(
   const endsWithPartialBatch =
     request.allowsPartialLastBatch &&
     completeBytes < bytes.length &&
-    isBatchInOffsetRange(file, position + completeBytes, position + availableBytes, nextOffset, upperBoundOffset);
+    isBatchInOffsetRange(
+      file,
+      position + completeBytes,
+      position + availableBytes,
+      nextOffset,
+      upperBoundOffset,
+    );
   const sizeInBytes = endsWithPartialBatch ? bytes.length : completeBytes;
   return { chunks: [retainOrCopyBuffer(bytes.subarray(0, sizeInBytes))], sizeInBytes, nextOffset };
 }

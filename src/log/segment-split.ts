@@ -1,16 +1,19 @@
 /**
- * Splits a segment whose offsets exceed its range (2^31 from the base offset). Cleaners of Apache Kafka before 1.0.2 and 1.1.1
- * could leave such segments (KAFKA-6264). They are split while the log is opened, so that no other code has to handle them.
+ * Splits a segment whose offsets exceed its range (2^31 from the base offset). Cleaners of Apache
+ * Kafka before 1.0.2 and 1.1.1 could leave such segments (KAFKA-6264). They are split while the log
+ * is opened, so that no other code has to handle them.
  *
- * The parts are written as `.cleaned` and renamed to `.swap`, from the last to the first. If a crash leaves a `.cleaned` file,
- * recovery drops the whole split. If it leaves only `.swap` files, recovery completes the split. Each step is synced before the
- * next one. The first part takes the name of the segment. Missing indexes are rebuilt.
+ * The parts are written as `.cleaned` and renamed to `.swap`, from the last to the first. If a
+ * crash leaves a `.cleaned` file, recovery drops the whole split. If it leaves only `.swap` files,
+ * recovery completes the split. Each step is synced before the next one. The first part takes the
+ * name of the segment. Missing indexes are rebuilt.
  *
- * The checksum does not cover base offsets, so a batch with a corrupt base offset could look like an overflow. Therefore a
- * segment is split only if the offsets of its batches rise and stay below the next segment. The last segment has no next segment
- * to compare with. If only one of its batches is out of range, it is split only if the log is compacted, since only compaction
- * leaves such gaps. Source: Apache Kafka's LocalLog.splitOverflowedSegment and LogLoader. Apache Kafka splits a segment when it
- * recovers or compacts it, and does not check the cleanup policy.
+ * The checksum does not cover base offsets, so a batch with a corrupt base offset could look like
+ * an overflow. Therefore a segment is split only if the offsets of its batches rise and stay below
+ * the next segment. The last segment has no next segment to compare with. If only one of its
+ * batches is out of range, it is split only if the log is compacted, since only compaction leaves
+ * such gaps. Source: Apache Kafka's LocalLog.splitOverflowedSegment and LogLoader. Apache Kafka
+ * splits a segment when it recovers or compacts it, and does not check the cleanup policy.
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
 import { decodeBatchRecords } from '../wire/record.ts';
@@ -28,8 +31,9 @@ interface SegmentPart {
 }
 
 /**
- * `segments`: all segments of a log, in order. `shouldCheckLastSegment`: whether to check the last segment, too, which requires reading its
- * files. Returns whether files were changed and have to be listed again. Rejects with StorageFailure.
+ * `segments`: all segments of a log, in order. `shouldCheckLastSegment`: whether to check the last
+ * segment, too, which requires reading its files. Returns whether files were changed and have to be
+ * listed again. Rejects with StorageFailure.
  */
 export async function splitOverflowedSegments(
   segmentContext: SegmentContext,
@@ -40,7 +44,9 @@ export async function splitOverflowedSegments(
   for (const [index, segment] of segments.entries()) {
     const nextSegmentBaseOffset = segments[index + 1]?.baseOffset;
     const mayOverflow =
-      nextSegmentBaseOffset === undefined ? options.shouldCheckLastSegment : !segment.canHoldOffset(nextSegmentBaseOffset - 1);
+      nextSegmentBaseOffset === undefined
+        ? options.shouldCheckLastSegment
+        : !segment.canHoldOffset(nextSegmentBaseOffset - 1);
     if (!mayOverflow || segment.findEnd().position === segment.size) continue;
     const parts = await planSplit(segment, nextSegmentBaseOffset, options.isCompacted);
     if (parts.length < 2) continue;
@@ -50,7 +56,10 @@ export async function splitOverflowedSegments(
   return hasSplitAny;
 }
 
-/** Returns no parts if offsets do not rise or reach into the next segment: some are wrong, but it is unknown which ones. */
+/**
+ * Returns no parts if offsets do not rise or reach into the next segment: some are wrong, but it is
+ * unknown which ones.
+ */
 async function planSplit(
   segment: Segment,
   nextSegmentBaseOffset: number | undefined,
@@ -66,10 +75,17 @@ async function planSplit(
     for (const batch of batches) {
       if (!batch.isValid) continue;
       const { lastOffset } = batch;
-      if (lastOffset < nextOffset || lastOffset >= (nextSegmentBaseOffset ?? Number.MAX_SAFE_INTEGER)) return [];
+      if (
+        lastOffset < nextOffset ||
+        lastOffset >= (nextSegmentBaseOffset ?? Number.MAX_SAFE_INTEGER)
+      ) {
+        return [];
+      }
       if (!canSegmentHoldOffset(partBaseOffset, lastOffset)) {
         partBaseOffset = readFirstOffset(batch);
-        if (partBaseOffset < nextOffset || !canSegmentHoldOffset(partBaseOffset, lastOffset)) return [];
+        if (partBaseOffset < nextOffset || !canSegmentHoldOffset(partBaseOffset, lastOffset)) {
+          return [];
+        }
         partStarts.push({ baseOffset: partBaseOffset, startPosition: position + batch.position });
       }
       if (partStarts.length > 1) overflowBatchCount++;
@@ -77,10 +93,15 @@ async function planSplit(
     }
   }
   if (nextSegmentBaseOffset === undefined && overflowBatchCount < 2 && !isCompacted) return [];
-  return partStarts.map((start, index) => ({ ...start, endPosition: partStarts[index + 1]?.startPosition ?? segment.size }));
+  return partStarts.map((start, index) => ({
+    ...start,
+    endPosition: partStarts[index + 1]?.startPosition ?? segment.size,
+  }));
 }
 
-/** -1 if unknown: the header of a compressed message set of magic 0 or 1 has only the last offset. */
+/**
+ * -1 if unknown: the header of a compressed message set of magic 0 or 1 has only the last offset.
+ */
 function readFirstOffset(batch: RecordBatch): number {
   if (batch.magic >= 2 || batch.codec === 0) return batch.baseOffset;
   try {
@@ -90,9 +111,14 @@ function readFirstOffset(batch: RecordBatch): number {
   }
 }
 
-async function splitSegment(segmentContext: SegmentContext, segment: Segment, parts: readonly SegmentPart[]): Promise<void> {
+async function splitSegment(
+  segmentContext: SegmentContext,
+  segment: Segment,
+  parts: readonly SegmentPart[],
+): Promise<void> {
   const { files, handles, directory } = segmentContext;
-  const pathOf = ({ baseOffset }: SegmentPart): string => `${directory}/${formatOffsetPrefix(baseOffset)}${LOG_SUFFIX}`;
+  const pathOf = ({ baseOffset }: SegmentPart): string =>
+    `${directory}/${formatOffsetPrefix(baseOffset)}${LOG_SUFFIX}`;
   const modifiedMs = segment.getLastModifiedMs();
   const source = files.open(segment.path, 'read');
   try {

@@ -1,13 +1,19 @@
 /**
  * One segment: a `.log` file of batches and its indexes.
  *
- * Invariants: batches are adjacent in the file; their offsets rise and lie in [baseOffset, baseOffset + 2^31). Only the last
- * segment of a log changes, and only at its end. If a crash comes before the indexes are written, the segment is scanned again.
- * Source: Apache Kafka's LogSegment.
+ * Invariants: batches are adjacent in the file; their offsets rise and lie in [baseOffset,
+ * baseOffset + 2^31). Only the last segment of a log changes, and only at its end. If a crash comes
+ * before the indexes are written, the segment is scanned again. Source: Apache Kafka's LogSegment.
  */
 import type { Clock } from '../world/clock.ts';
 import { type FileRange, type Files, type HeldFile, StorageFailure } from '../world/files.ts';
-import { BATCH_OVERHEAD, readBatchSize, readLastOffset, readMaxTimestamp, MIN_BATCH_BYTES } from './batch-header.ts';
+import {
+  BATCH_OVERHEAD,
+  readBatchSize,
+  readLastOffset,
+  readMaxTimestamp,
+  MIN_BATCH_BYTES,
+} from './batch-header.ts';
 import {
   findSegmentFileEnd,
   findEndOfCompleteBatchesInFile,
@@ -44,7 +50,10 @@ export interface SegmentContext {
 export class Segment {
   readonly baseOffset: number;
   readonly indexes: SegmentIndexes;
-  /** Path of the log file. Changes when the partition is moved to another directory, and when the segment is compacted. */
+  /**
+   * Path of the log file. Changes when the partition is moved to another directory, and when the
+   * segment is compacted.
+   */
   path: string;
   readonly handles: FileHandleCache;
   readonly files: Files;
@@ -54,12 +63,19 @@ export class Segment {
   /** Size in bytes, including queued batches. */
   size: number;
   /**
-   * Earlier writes and reads have shown that the file has valid, adjacent batches up to this position. The rest may be corrupt.
+   * Earlier writes and reads have shown that the file has valid, adjacent batches up to this
+   * position. The rest may be corrupt.
    */
   #verifiedBytes = 0;
-  /** Number of truncations. A file range from before a truncation is invalid, since other bytes may have been appended. */
+  /**
+   * Number of truncations. A file range from before a truncation is invalid, since other bytes may
+   * have been appended.
+   */
   #truncationCount = 0;
-  /** Set when the segment is deleted or replaced. Its files can still be read until they are removed. */
+  /**
+   * Set when the segment is deleted or replaced. Its files can still be read until they are
+   * removed.
+   */
   #deletionState: { readonly inode: number | undefined; isRemoved: boolean } | undefined;
   rollJitterMs = 0;
   #createdMs: number;
@@ -93,18 +109,28 @@ export class Segment {
     return [LOG_SUFFIX, ...INDEX_SUFFIXES].map((suffix) => this.pathOf(suffix));
   }
 
-  /** Renames the files, from which pending responses are still sent, and returns their names. Keeps earlier deleted files. */
+  /**
+   * Renames the files, from which pending responses are still sent, and returns their names. Keeps
+   * earlier deleted files.
+   */
   renameToDeleted(): string[] {
     let deletedSuffix = DELETED_SUFFIX;
     const isTaken = (path: string): boolean => this.files.stat(path + deletedSuffix) !== undefined;
-    for (let attempt = 1; this.listFilePaths().some(isTaken); attempt++) deletedSuffix = `.${attempt}${DELETED_SUFFIX}`;
-    const existingPaths = this.listFilePaths().filter((path) => this.files.stat(path) !== undefined);
+    for (let attempt = 1; this.listFilePaths().some(isTaken); attempt++) {
+      deletedSuffix = `.${attempt}${DELETED_SUFFIX}`;
+    }
+    const existingPaths = this.listFilePaths().filter(
+      (path) => this.files.stat(path) !== undefined,
+    );
     this.rename(this.#suffix + deletedSuffix);
     this.#deletionState = { inode: this.files.stat(this.path)?.inode, isRemoved: false };
     return existingPaths.map((path) => path.slice(path.lastIndexOf('/') + 1) + deletedSuffix);
   }
 
-  /** Like `renameToDeleted`, but for a whole partition: the files keep their names, and are in `directory` from now on. */
+  /**
+   * Like `renameToDeleted`, but for a whole partition: the files keep their names, and are in
+   * `directory` from now on.
+   */
   markPartitionDeleted(directory: string): void {
     this.relocate(directory);
     this.#deletionState ??= { inode: this.files.stat(this.path)?.inode, isRemoved: false };
@@ -115,15 +141,18 @@ export class Segment {
     if (this.#deletionState !== undefined) this.#deletionState.isRemoved = true;
   }
 
-  /** A written range of the file, for a response. The file is opened only when the response is sent. */
+  /**
+   * A written range of the file, for a response. The file is opened only when the response is sent.
+   */
   createFileRange(position: number, length: number, isClosed: () => boolean): FileRange {
     const truncationCount = this.#truncationCount;
     return {
       position,
       length,
       hold: () => {
-        if (this.#truncationCount !== truncationCount)
+        if (this.#truncationCount !== truncationCount) {
           throw new StorageFailure('read', this.path, 'truncated since the read began');
+        }
         if (this.#deletionState !== undefined) return this.#openDeletedFile(this.#deletionState);
         if (isClosed()) throw new StorageFailure('read', this.path, 'closed');
         return this.handles.acquire(this.path);
@@ -132,10 +161,17 @@ export class Segment {
   }
 
   /** Opens the file for this reader only: a shared handle would outlive the file. */
-  #openDeletedFile({ inode, isRemoved }: { readonly inode: number | undefined; readonly isRemoved: boolean }): HeldFile {
+  #openDeletedFile({
+    inode,
+    isRemoved,
+  }: {
+    readonly inode: number | undefined;
+    readonly isRemoved: boolean;
+  }): HeldFile {
     // By now, another file may have the same name.
-    if (isRemoved || inode === undefined || this.files.stat(this.path)?.inode !== inode)
+    if (isRemoved || inode === undefined || this.files.stat(this.path)?.inode !== inode) {
       throw new StorageFailure('read', this.path, 'deleted, and file.delete.delay.ms has passed');
+    }
     const file = this.files.open(this.path, 'read');
     return { file, giveBack: () => file.close() };
   }
@@ -156,7 +192,10 @@ export class Segment {
   /** Sizes of the two index files, by which segments are grouped for compaction. */
   getIndexSizes(): { readonly offsetIndexBytes: number; readonly timeIndexBytes: number } {
     const getFileSize = (suffix: string): number => this.files.stat(this.pathOf(suffix))?.size ?? 0;
-    return { offsetIndexBytes: getFileSize(OFFSET_INDEX_SUFFIX), timeIndexBytes: getFileSize(TIME_INDEX_SUFFIX) };
+    return {
+      offsetIndexBytes: getFileSize(OFFSET_INDEX_SUFFIX),
+      timeIndexBytes: getFileSize(TIME_INDEX_SUFFIX),
+    };
   }
 
   /** Greatest timestamp of the first batch; -1 if it has none. */
@@ -174,14 +213,22 @@ export class Segment {
     const [, offsetIndexBytes, timeIndexBytes, transactionIndexBytes] = this.listFilePaths().map(
       (path) => this.files.stat(path)?.size,
     );
-    return this.size === 0 && offsetIndexBytes === 0 && timeIndexBytes === 0 && transactionIndexBytes === undefined;
+    return (
+      this.size === 0 &&
+      offsetIndexBytes === 0 &&
+      timeIndexBytes === 0 &&
+      transactionIndexBytes === undefined
+    );
   }
 
   canHoldOffset(offset: number): boolean {
     return canSegmentHoldOffset(this.baseOffset, offset);
   }
 
-  /** Adds complete batches at the end of the segment to its size and indexes. The caller writes them to the file. */
+  /**
+   * Adds complete batches at the end of the segment to its size and indexes. The caller writes them
+   * to the file.
+   */
   indexAppendedBatches(records: Buffer, indexIntervalBytes: number): void {
     let bufferPosition = 0;
     const startPosition = this.size;
@@ -202,25 +249,39 @@ export class Segment {
 
   /** Notes that [from, to) has valid, adjacent batches. */
   markRangeVerified(startPosition: number, endPosition: number): void {
-    if (startPosition <= this.#verifiedBytes && endPosition > this.#verifiedBytes) this.#verifiedBytes = endPosition;
+    if (startPosition <= this.#verifiedBytes && endPosition > this.#verifiedBytes) {
+      this.#verifiedBytes = endPosition;
+    }
   }
 
   isVerifiedUpTo(endPosition: number): boolean {
     return endPosition <= this.#verifiedBytes;
   }
 
-  indexBatch(lastOffset: number, maxTimestamp: number, position: number, size: number, indexIntervalBytes: number): void {
+  indexBatch(
+    lastOffset: number,
+    maxTimestamp: number,
+    position: number,
+    size: number,
+    indexIntervalBytes: number,
+  ): void {
     if (position === 0) this.#firstTimestamp = maxTimestamp;
     this.indexes.indexBatch(lastOffset, maxTimestamp, position, size, indexIntervalBytes);
   }
 
-  /** The time that retention uses: the greatest timestamp, or the modification time if no batch has one. */
+  /**
+   * The time that retention uses: the greatest timestamp, or the modification time if no batch has
+   * one.
+   */
   getLargestTimestamp(): number {
     const { timestamp } = this.indexes.getMaxTimestampEntry();
     return timestamp >= 0 ? timestamp : this.getLastModifiedMs();
   }
 
-  /** What segment.ms limits: the time since the first timestamp, or if there is none, the age of the segment. */
+  /**
+   * What segment.ms limits: the time since the first timestamp, or if there is none, the age of the
+   * segment.
+   */
   timeWaitedForRoll(timestamp: number): number {
     const firstTimestamp = this.getFirstBatchTimestamp();
     return firstTimestamp >= 0 ? timestamp - firstTimestamp : this.clock.now() - this.#createdMs;
@@ -230,7 +291,10 @@ export class Segment {
     return this.files.stat(this.path)?.modifiedMs ?? this.#createdMs;
   }
 
-  /** End position of the last complete batch at or before `position`. `position` may be inside a batch. */
+  /**
+   * End position of the last complete batch at or before `position`. `position` may be inside a
+   * batch.
+   */
   findBatchBoundaryBefore(position: number, startPosition: number): number {
     return findEndOfCompleteBatchesInFile(
       this.handles.getFile(this.path),
@@ -239,41 +303,75 @@ export class Segment {
     );
   }
 
-  /** Position of a batch that begins at or before `offset`, as near as the index allows; 0 if the index entry is wrong. */
+  /**
+   * Position of a batch that begins at or before `offset`, as near as the index allows; 0 if the
+   * index entry is wrong.
+   */
   findScanStartPosition(offset: number, size: number = this.size): number {
     const entry = this.indexes.lookup(offset);
-    return isValidIndexEntry(this.handles.getFile(this.path), entry, this.baseOffset, size) ? entry.position : 0;
+    return isValidIndexEntry(this.handles.getFile(this.path), entry, this.baseOffset, size)
+      ? entry.position
+      : 0;
   }
 
   /**
-   * Position of the first written batch whose last offset is in [offset, below); the size if there is none. Throws CorruptBatch.
+   * Position of the first written batch whose last offset is in [offset, below); the size if there
+   * is none. Throws CorruptBatch.
    */
-  findPositionOfOffset(offset: number, writtenSize: number, upperBoundOffset: number = Number.POSITIVE_INFINITY): number {
+  findPositionOfOffset(
+    offset: number,
+    writtenSize: number,
+    upperBoundOffset: number = Number.POSITIVE_INFINITY,
+  ): number {
     const file = this.handles.getFile(this.path);
     const startPosition = this.findScanStartPosition(offset, writtenSize);
     const position = findBatchPosition(file, startPosition, writtenSize, offset, upperBoundOffset);
     if (position < writtenSize) return position;
-    // Either there is no such batch, or it comes after a batch with an invalid length. In the second case, the index may lead to
-    // it. (Apache Kafka continues in the next segment.)
-    const laterBatchPosition = this.#findBatchViaLaterIndexEntries(offset, writtenSize, upperBoundOffset);
+    // Either there is no such batch, or it comes after a batch with an invalid length. In the
+    // second case, the index may lead to it. (Apache Kafka continues in the next segment.)
+    const laterBatchPosition = this.#findBatchViaLaterIndexEntries(
+      offset,
+      writtenSize,
+      upperBoundOffset,
+    );
     if (
       laterBatchPosition !== undefined &&
-      isValidIndexEntry(file, { offset, position: laterBatchPosition }, this.baseOffset, writtenSize)
-    )
+      isValidIndexEntry(
+        file,
+        { offset, position: laterBatchPosition },
+        this.baseOffset,
+        writtenSize,
+      )
+    ) {
       return laterBatchPosition;
-    const indexedPosition = laterBatchPosition ?? this.indexes.lookup(Number.MAX_SAFE_INTEGER).position;
+    }
+    const indexedPosition =
+      laterBatchPosition ?? this.indexes.lookup(Number.MAX_SAFE_INTEGER).position;
     if (indexedPosition <= startPosition || indexedPosition >= writtenSize) return position;
     const validEndPosition = findEndOfCompleteBatchesInFile(file, startPosition, writtenSize);
     if (validEndPosition >= indexedPosition) return position;
-    throw new CorruptBatch(this.path, validEndPosition, 'the index points to later batches, but no valid batch leads to them');
+    throw new CorruptBatch(
+      this.path,
+      validEndPosition,
+      'the index points to later batches, but no valid batch leads to them',
+    );
   }
 
-  /** Position of a batch whose last offset is in [offset, below), if one of the next index entries points to such a batch. */
-  #findBatchViaLaterIndexEntries(offset: number, writtenSize: number, upperBoundOffset: number): number | undefined {
+  /**
+   * Position of a batch whose last offset is in [offset, below), if one of the next index entries
+   * points to such a batch.
+   */
+  #findBatchViaLaterIndexEntries(
+    offset: number,
+    writtenSize: number,
+    upperBoundOffset: number,
+  ): number | undefined {
     const file = this.handles.getFile(this.path);
     let entry = this.#findCeilingIndexEntry(offset);
     for (let tries = 0; entry !== undefined && tries < MAX_INDEX_PROBES; tries++) {
-      if (isBatchInOffsetRange(file, entry.position, writtenSize, offset, upperBoundOffset)) return entry.position;
+      if (isBatchInOffsetRange(file, entry.position, writtenSize, offset, upperBoundOffset)) {
+        return entry.position;
+      }
       entry = this.#findCeilingIndexEntry(entry.offset + 1);
     }
     return undefined;
@@ -296,7 +394,10 @@ export class Segment {
   async sync(shouldSyncIndexes: boolean): Promise<void> {
     const logFileSync = this.handles.withFile(this.path, (file) => file.sync());
     // Concurrent syncs share the file system's journal writes.
-    await Promise.all([logFileSync, shouldSyncIndexes ? this.indexes.sync(this.handles) : undefined]);
+    await Promise.all([
+      logFileSync,
+      shouldSyncIndexes ? this.indexes.sync(this.handles) : undefined,
+    ]);
     if (!shouldSyncIndexes) await this.indexes.syncTransactionIndex();
   }
 
@@ -310,7 +411,9 @@ export class Segment {
     const { files, handles, path } = this;
     const copyPath = path + COPY_SUFFIX;
     files.remove(copyPath);
-    await handles.withFile(path, (file) => copyFileRange(files, file, 0, file.size(), copyPath, true));
+    await handles.withFile(path, (file) =>
+      copyFileRange(files, file, 0, file.size(), copyPath, true),
+    );
     // Retention may have deleted the segment meanwhile.
     if (this.path !== path) return files.remove(copyPath);
     handles.closeFile(path);
@@ -320,7 +423,10 @@ export class Segment {
 
   /** Removes the batch that contains `offset`, and all later batches. */
   truncateTo(offset: number): void {
-    this.truncateAtPosition({ position: this.findPositionOfOffset(offset, this.size), nextOffset: offset });
+    this.truncateAtPosition({
+      position: this.findPositionOfOffset(offset, this.size),
+      nextOffset: offset,
+    });
   }
 
   truncateAtPosition({ position, nextOffset }: SegmentFileEnd): void {
@@ -333,7 +439,10 @@ export class Segment {
     this.#recomputeMaxTimestamp();
   }
 
-  /** Finds the greatest timestamp after the last time index entry. Ignores batches with impossible offsets. */
+  /**
+   * Finds the greatest timestamp after the last time index entry. Ignores batches with impossible
+   * offsets.
+   */
   #recomputeMaxTimestamp(): void {
     const { lastEntry } = this.indexes.inMemoryIndexes.times;
     let maxTimestampEntry = lastEntry;
@@ -346,8 +455,13 @@ export class Segment {
       if (size < 0) break;
       const timestamp = readMaxTimestamp(header, 0);
       const offset = readLastOffset(header, 0);
-      if (timestamp > maxTimestampEntry.timestamp && offset >= lastEntry.offset && this.canHoldOffset(offset))
+      if (
+        timestamp > maxTimestampEntry.timestamp &&
+        offset >= lastEntry.offset &&
+        this.canHoldOffset(offset)
+      ) {
         maxTimestampEntry = { timestamp, offset };
+      }
       position += size;
     }
     this.indexes.setMaxTimestampEntry(maxTimestampEntry);
@@ -357,7 +471,12 @@ export class Segment {
   findEnd(): SegmentFileEnd {
     if (this.size === 0) return { nextOffset: this.baseOffset, position: 0 };
     const file = this.handles.getFile(this.path);
-    const fileEnd = findSegmentFileEnd(file, this.findScanStartPosition(Number.MAX_SAFE_INTEGER), this.size, this.baseOffset);
+    const fileEnd = findSegmentFileEnd(
+      file,
+      this.findScanStartPosition(Number.MAX_SAFE_INTEGER),
+      this.size,
+      this.baseOffset,
+    );
     return fileEnd.position > 0 ? fileEnd : findSegmentFileEnd(file, 0, this.size, this.baseOffset);
   }
 

@@ -1,4 +1,7 @@
-/** The segments of a log by base offset. An open log has at least one segment. The last segment is active. */
+/**
+ * The segments of a log by base offset. An open log has at least one segment. The last segment is
+ * active.
+ */
 import type { Segment } from './segment.ts';
 
 export class Segments {
@@ -44,8 +47,12 @@ export class Segments {
       this.#sortedSegments.push(segment);
       return;
     }
-    const otherSegments = this.#sortedSegments.filter((otherSegment) => otherSegment.baseOffset !== segment.baseOffset);
-    this.#sortedSegments = [...otherSegments, segment].toSorted((a, b) => a.baseOffset - b.baseOffset);
+    const otherSegments = this.#sortedSegments.filter(
+      (otherSegment) => otherSegment.baseOffset !== segment.baseOffset,
+    );
+    this.#sortedSegments = [...otherSegments, segment].toSorted(
+      (a, b) => a.baseOffset - b.baseOffset,
+    );
   }
 
   remove(segment: Segment): void {
@@ -73,7 +80,10 @@ export class Segments {
     return this.#sortedSegments[this.#findFloorIndex(offset) + 1];
   }
 
-  /** The segment that contains `offset` and all later segments. If `offset` is below the first segment, all segments. */
+  /**
+   * The segment that contains `offset` and all later segments. If `offset` is below the first
+   * segment, all segments.
+   */
   listFromOffset(offset: number): readonly Segment[] {
     return this.#sortedSegments.slice(Math.max(0, this.#findFloorIndex(offset)));
   }

@@ -1,13 +1,26 @@
 /**
- * Caches the newest batches of all logs for readers at the log end, with one memory budget per broker.
+ * Caches the newest batches of all logs for readers at the log end, with one memory budget per
+ * broker.
  *
- * Invariants: a tail has all batches from its first offset to the end of its log. Bytes returned to a reader do not change until
- * the reader releases them: blocks are append-only, and their memory is reused only when it has no users. If the cache exceeds
- * its budget, it drops the oldest blocks of all logs. Batches are copied into shared blocks, which frees the request's memory and
- * gives readers few chunks. Large batches are not cached: reading them again from the page cache costs no more than the copy.
+ * Invariants: a tail has all batches from its first offset to the end of its log. Bytes returned to
+ * a reader do not change until the reader releases them: blocks are append-only, and their memory
+ * is reused only when it has no users. If the cache exceeds its budget, it drops the oldest blocks
+ * of all logs. Batches are copied into shared blocks, which frees the request's memory and gives
+ * readers few chunks. Large batches are not cached: reading them again from the page cache costs no
+ * more than the copy.
  */
-import { retainOrCopyBuffer, releaseBuffer, retainBuffer, allocatePooledBuffer } from '../wire/recycled-memory.ts';
-import { readBatchSize, findEndOfCompleteBatches, readLastOffset, findPositionOfOffset } from './batch-header.ts';
+import {
+  retainOrCopyBuffer,
+  releaseBuffer,
+  retainBuffer,
+  allocatePooledBuffer,
+} from '../wire/recycled-memory.ts';
+import {
+  readBatchSize,
+  findEndOfCompleteBatches,
+  readLastOffset,
+  findPositionOfOffset,
+} from './batch-header.ts';
 
 const DEFAULT_BUDGET_BYTES = 16 * 1024 * 1024;
 /** Record sets of this size or more are not cached. */
@@ -16,7 +29,10 @@ const INITIAL_BLOCK_BYTES = 1024;
 const MAX_BLOCK_BYTES = 128 * 1024;
 /** Blocks of this size or more use recycled memory. */
 const MIN_POOLED_BLOCK_BYTES = 8 * 1024;
-/** A search in a block reads the headers of at most this many bytes, or of one record set if that is larger. */
+/**
+ * A search in a block reads the headers of at most this many bytes, or of one record set if that is
+ * larger.
+ */
 const INDEX_INTERVAL_BYTES = 1024;
 
 interface CacheBlock {
@@ -84,7 +100,10 @@ export class LogTailCache {
     return this.#blocks[0]?.firstOffset;
   }
 
-  /** Caches the batches just appended to the log. Returns bytes that do not change until the caller releases them. */
+  /**
+   * Caches the batches just appended to the log. Returns bytes that do not change until the caller
+   * releases them.
+   */
   append(records: Buffer, firstOffset: number, endOffset: number): Buffer {
     if (records.length >= CACHE_BYPASS_THRESHOLD_BYTES || this.#memory.budgetBytes === 0) {
       this.#evictAllBlocks();
@@ -94,7 +113,8 @@ export class LogTailCache {
     let block = this.#blocks[this.#blocks.length - 1];
     if (block === undefined || block.bytes.length - block.usedBytes < records.length) {
       const size = Math.max(this.#nextBlockBytes, records.length);
-      const bytes = size < MIN_POOLED_BLOCK_BYTES ? Buffer.allocUnsafeSlow(size) : allocatePooledBuffer(size);
+      const bytes =
+        size < MIN_POOLED_BLOCK_BYTES ? Buffer.allocUnsafeSlow(size) : allocatePooledBuffer(size);
       this.#nextBlockBytes = Math.min(MAX_BLOCK_BYTES, this.#nextBlockBytes * 2);
       block = { tail: this, bytes, sparseIndex: [], usedBytes: 0, firstOffset, endOffset };
       retainBuffer(bytes);
@@ -106,8 +126,9 @@ export class LogTailCache {
     }
     const position = block.usedBytes;
     records.copy(block.bytes, position);
-    if (position - (block.sparseIndex.at(-1)?.position ?? 0) >= INDEX_INTERVAL_BYTES)
+    if (position - (block.sparseIndex.at(-1)?.position ?? 0) >= INDEX_INTERVAL_BYTES) {
       block.sparseIndex.push({ offset: firstOffset, position });
+    }
     block.usedBytes += records.length;
     block.endOffset = endOffset;
     return block.bytes.subarray(position, block.usedBytes);
@@ -134,9 +155,10 @@ export class LogTailCache {
   }
 
   /**
-   * Reads complete batches, starting with the one that contains `offset` or the next one, up to `upperBoundOffset` and `maxBytes`. If
-   * `minOneBatch` is set, the first batch may be larger than `maxBytes`. If `allowsPartialLastBatch` is set, the last batch is cut at
-   * `maxBytes`. The returned memory is lent. Undefined if the cache begins above `offset`.
+   * Reads complete batches, starting with the one that contains `offset` or the next one, up to
+   * `upperBoundOffset` and `maxBytes`. If `minOneBatch` is set, the first batch may be larger than
+   * `maxBytes`. If `allowsPartialLastBatch` is set, the last batch is cut at `maxBytes`. The
+   * returned memory is lent. Undefined if the cache begins above `offset`.
    */
   read(
     offset: number,
@@ -157,7 +179,9 @@ export class LogTailCache {
       const startPosition = chunks.length > 0 ? 0 : findPositionInBlock(block, offset);
       if (startPosition === block.usedBytes) continue;
       const upperBoundPosition =
-        block.endOffset <= upperBoundOffset ? block.usedBytes : findPositionInBlock(block, upperBoundOffset);
+        block.endOffset <= upperBoundOffset
+          ? block.usedBytes
+          : findPositionInBlock(block, upperBoundOffset);
       if (upperBoundPosition <= startPosition) break;
       if (chunks.length === 0) {
         const firstBatchSize = readBatchSize(block.bytes, startPosition);
@@ -169,15 +193,19 @@ export class LogTailCache {
       const completeBatchesEnd = exceedsLimit
         ? findEndOfCompleteBatches(block.bytes, startPosition, startPosition + remainingBytes)
         : upperBoundPosition;
-      const endPosition = exceedsLimit && allowsPartialLastBatch ? startPosition + remainingBytes : completeBatchesEnd;
+      const endPosition =
+        exceedsLimit && allowsPartialLastBatch
+          ? startPosition + remainingBytes
+          : completeBatchesEnd;
       if (endPosition > startPosition) {
         chunks.push(retainOrCopyBuffer(block.bytes.subarray(startPosition, endPosition)));
         totalBytes += endPosition - startPosition;
-        if (completeBatchesEnd > startPosition)
+        if (completeBatchesEnd > startPosition) {
           nextOffset =
             completeBatchesEnd === block.usedBytes
               ? block.endOffset
               : findNextOffset(block.bytes, startPosition, completeBatchesEnd);
+        }
       }
       if (endPosition < block.usedBytes) break;
     }
@@ -186,7 +214,10 @@ export class LogTailCache {
 }
 
 /** Searches the newest batches first, since most readers want these. */
-function findPositionInBlock({ bytes, sparseIndex, usedBytes }: CacheBlock, offset: number): number {
+function findPositionInBlock(
+  { bytes, sparseIndex, usedBytes }: CacheBlock,
+  offset: number,
+): number {
   let index = sparseIndex.length - 1;
   while (index >= 0 && (sparseIndex[index]?.offset ?? 0) > offset) index--;
   return findPositionOfOffset(bytes, sparseIndex[index]?.position ?? 0, usedBytes, offset);

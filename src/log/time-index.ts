@@ -1,9 +1,9 @@
 /**
- * The time index, a sparse map from timestamps to offsets: an entry has the greatest timestamp so far and the last offset of its
- * batch.
+ * The time index, a sparse map from timestamps to offsets: an entry has the greatest timestamp so
+ * far and the last offset of its batch.
  *
- * Entries have 12 bytes: int64 timestamp, int32 offset relative to the base offset. Timestamps rise strictly. Source: Apache
- * Kafka's TimeIndex.
+ * Entries have 12 bytes: int64 timestamp, int32 offset relative to the base offset. Timestamps rise
+ * strictly. Source: Apache Kafka's TimeIndex.
  */
 import { findFloorIndex } from '../basics/binary-search.ts';
 import { readInt64, toWritableInt64, writeInt64 } from '../wire/int64.ts';
@@ -32,12 +32,17 @@ export class TimeIndex {
   getEntry(index: number): TimeIndexEntry {
     const entryPosition = index * TIME_ENTRY_SIZE;
     const { buffer } = this.entries;
-    return { timestamp: readInt64(buffer, entryPosition), offset: this.baseOffset + buffer.readInt32BE(entryPosition + 8) };
+    return {
+      timestamp: readInt64(buffer, entryPosition),
+      offset: this.baseOffset + buffer.readInt32BE(entryPosition + 8),
+    };
   }
 
   /** (-1, base offset) if there is no entry. */
   get lastEntry(): TimeIndexEntry {
-    return this.count === 0 ? { timestamp: -1, offset: this.baseOffset } : this.getEntry(this.count - 1);
+    return this.count === 0
+      ? { timestamp: -1, offset: this.baseOffset }
+      : this.getEntry(this.count - 1);
   }
 
   /** Adds an entry if its timestamp is greater than that of the last entry. */
@@ -45,7 +50,9 @@ export class TimeIndex {
     const { lastEntry } = this;
     if (timestamp <= lastEntry.timestamp) return;
     if (this.count > 0 && offset < lastEntry.offset) {
-      throw new Error(`time index at ${this.baseOffset}: offset ${offset} after ${lastEntry.offset}`);
+      throw new Error(
+        `time index at ${this.baseOffset}: offset ${offset} after ${lastEntry.offset}`,
+      );
     }
     const entryPosition = this.entries.allocateEntry();
     if (Number.isSafeInteger(timestamp)) writeInt64(this.entries.buffer, timestamp, entryPosition);
@@ -56,7 +63,11 @@ export class TimeIndex {
   /** The last entry at or below `timestamp`; (-1, base offset) if there is none. */
   lookup(timestamp: number): TimeIndexEntry {
     const { buffer } = this.entries;
-    const slot = findFloorIndex(this.count, (index) => readInt64(buffer, index * TIME_ENTRY_SIZE), timestamp);
+    const slot = findFloorIndex(
+      this.count,
+      (index) => readInt64(buffer, index * TIME_ENTRY_SIZE),
+      timestamp,
+    );
     return slot < 0 ? { timestamp: -1, offset: this.baseOffset } : this.getEntry(slot);
   }
 
@@ -75,8 +86,12 @@ export class TimeIndex {
     for (let i = 0; i < this.count; i++) {
       const entry = this.getEntry(i);
       if (entry.offset < this.baseOffset) return false;
-      if (previousEntry !== undefined && (entry.timestamp <= previousEntry.timestamp || entry.offset <= previousEntry.offset))
+      if (
+        previousEntry !== undefined &&
+        (entry.timestamp <= previousEntry.timestamp || entry.offset <= previousEntry.offset)
+      ) {
         return false;
+      }
       previousEntry = entry;
     }
     return true;

@@ -1,6 +1,6 @@
 /**
- * The transaction index: the aborted transactions whose markers are in one segment, in the order of the markers. The file exists
- * only if there is an entry. Source: Apache Kafka's TransactionIndex.
+ * The transaction index: the aborted transactions whose markers are in one segment, in the order of
+ * the markers. The file exists only if there is an entry. Source: Apache Kafka's TransactionIndex.
  */
 import { Reader } from '../wire/reader.ts';
 import { Writer } from '../wire/writer.ts';
@@ -17,8 +17,13 @@ export interface AbortedTransaction {
   readonly lastStableOffset: number;
 }
 
-/** Undefined if the bytes are not the index of a segment at `baseOffset`. Ignores a torn last entry. */
-export function parseTransactionIndex(bytes: Buffer, baseOffset: number): AbortedTransaction[] | undefined {
+/**
+ * Undefined if the bytes are not the index of a segment at `baseOffset`. Ignores a torn last entry.
+ */
+export function parseTransactionIndex(
+  bytes: Buffer,
+  baseOffset: number,
+): AbortedTransaction[] | undefined {
   const transactions: AbortedTransaction[] = [];
   const reader = new Reader(bytes);
   while (reader.remaining >= TRANSACTION_ENTRY_SIZE) {
@@ -30,7 +35,9 @@ export function parseTransactionIndex(bytes: Buffer, baseOffset: number): Aborte
       lastOffset: Number(entry.lastOffset),
       lastStableOffset: Number(entry.lastStableOffset),
     };
-    const areFieldsValid = Object.values(transaction).every((value) => Number.isSafeInteger(value) && value >= 0);
+    const areFieldsValid = Object.values(transaction).every(
+      (value) => Number.isSafeInteger(value) && value >= 0,
+    );
     // Impossible numbers are corruption: the index is rebuilt.
     if (transaction.lastOffset < baseOffset || !areFieldsValid) return undefined;
     transactions.push(transaction);
@@ -39,11 +46,17 @@ export function parseTransactionIndex(bytes: Buffer, baseOffset: number): Aborte
 }
 
 /**
- * Corrects last stable offsets that are too high. An Apache Kafka follower writes them if it appends several transactions at
- * once. A reader would stop at such an entry, and miss that the producer's next transaction is aborted, too.
+ * Corrects last stable offsets that are too high. An Apache Kafka follower writes them if it
+ * appends several transactions at once. A reader would stop at such an entry, and miss that the
+ * producer's next transaction is aborted, too.
  */
-export const clampLastStableOffsets = (entries: readonly AbortedTransaction[]): AbortedTransaction[] =>
-  entries.map((entry) => ({ ...entry, lastStableOffset: Math.min(entry.lastStableOffset, entry.lastOffset + 1) }));
+export const clampLastStableOffsets = (
+  entries: readonly AbortedTransaction[],
+): AbortedTransaction[] =>
+  entries.map((entry) => ({
+    ...entry,
+    lastStableOffset: Math.min(entry.lastStableOffset, entry.lastOffset + 1),
+  }));
 
 export function formatTransactionIndex(transactions: readonly AbortedTransaction[]): Buffer {
   const writer = new Writer();
@@ -54,7 +67,10 @@ export function formatTransactionIndex(transactions: readonly AbortedTransaction
   return writer.concat();
 }
 
-/** Adds the transactions that overlap [from, to) to `transactions`. Returns true if later segments cannot have more. */
+/**
+ * Adds the transactions that overlap [from, to) to `transactions`. Returns true if later segments
+ * cannot have more.
+ */
 export function collectOverlappingAbortedTransactions(
   entries: readonly AbortedTransaction[],
   startOffset: number,

@@ -1,9 +1,10 @@
 /**
- * Answers a large read with a file range instead of the records, so that the operating system can send it from its page cache.
- * Finds the range with the index and a few batch headers.
+ * Answers a large read with a file range instead of the records, so that the operating system can
+ * send it from its page cache. Finds the range with the index and a few batch headers.
  *
- * Invariants: the range ends with a complete batch, or cuts the last one if the reader allows it. Its batches were already
- * validated by an earlier write or read; otherwise the file has to be scanned (range-scan.ts).
+ * Invariants: the range ends with a complete batch, or cuts the last one if the reader allows it.
+ * Its batches were already validated by an earlier write or read; otherwise the file has to be
+ * scanned (range-scan.ts).
  */
 import { BATCH_OVERHEAD, readBaseOffset, readBatchSize } from './batch-header.ts';
 import type { Segment } from './segment.ts';
@@ -21,10 +22,12 @@ export interface SegmentSlice {
 }
 
 /**
- * Returns the range of the written batches from `position`, which must be a batch boundary. The range has at most `maxBytes`, or
- * exactly `maxBytes` if `allowsPartialLastBatch` is set. Undefined if the records have to be read, because they may be corrupt, the first batch
- * is larger than `maxBytes`, or the headers are not in the page cache. `endOffset` is one past the last written offset of the
- * segment. `areHeadersCached`: the needed headers have just been read into the page cache.
+ * Returns the range of the written batches from `position`, which must be a batch boundary. The
+ * range has at most `maxBytes`, or exactly `maxBytes` if `allowsPartialLastBatch` is set. Undefined
+ * if the records have to be read, because they may be corrupt, the first batch is larger than
+ * `maxBytes`, or the headers are not in the page cache. `endOffset` is one past the last written
+ * offset of the segment. `areHeadersCached`: the needed headers have just been read into the page
+ * cache.
  */
 export function findSegmentSlice(
   { segment, position, availableBytes, allowsPartialLastBatch }: SegmentReadRequest,
@@ -36,12 +39,20 @@ export function findSegmentSlice(
   const limitPosition = position + maxBytes;
   if (!segment.isVerifiedUpTo(limitPosition)) return undefined;
   const file = segment.handles.getFile(segment.path);
-  if (!areHeadersCached && !file.isInMemory(position, extendByBatchHeader(maxBytes, availableBytes))) return undefined;
+  if (
+    !areHeadersCached &&
+    !file.isInMemory(position, extendByBatchHeader(maxBytes, availableBytes))
+  ) {
+    return undefined;
+  }
   const header = Buffer.allocUnsafe(BATCH_OVERHEAD);
   file.read(header, position);
   const baseOffset = readBaseOffset(header, 0);
   if (readBatchSize(header, 0) > maxBytes) return undefined;
-  const endPosition = limitPosition === segmentSize ? segmentSize : segment.findBatchBoundaryBefore(limitPosition, position);
+  const endPosition =
+    limitPosition === segmentSize
+      ? segmentSize
+      : segment.findBatchBoundaryBefore(limitPosition, position);
   if (endPosition < segmentSize) file.read(header, endPosition);
   return {
     segment,
@@ -57,11 +68,20 @@ export function findSegmentSlice(
 export const extendByBatchHeader = (size: number, availableBytes: number): number =>
   Math.min(size + BATCH_OVERHEAD, availableBytes);
 
-/** Bytes after the last index entry before the limit. They usually include all headers up to the limit. */
+/**
+ * Bytes after the last index entry before the limit. They usually include all headers up to the
+ * limit.
+ */
 const HEADER_PREFETCH_BYTES = 16 * 1024;
 
-/** Reads the headers that `findSegmentSlice` needs into the page cache, where the system cannot load the whole range. */
-export async function prefetchSliceHeaders({ segment, position }: SegmentPosition, maxBytes: number): Promise<void> {
+/**
+ * Reads the headers that `findSegmentSlice` needs into the page cache, where the system cannot load
+ * the whole range.
+ */
+export async function prefetchSliceHeaders(
+  { segment, position }: SegmentPosition,
+  maxBytes: number,
+): Promise<void> {
   const { path, handles, indexes } = segment;
   const limitPosition = position + maxBytes;
   await handles.withFile(path, async (file) => {

@@ -1,6 +1,7 @@
 /**
- * The transactions that hold back the last stable offset of a log: open transactions, and completed transactions whose marker is
- * not below the high watermark. Source: Apache Kafka's ProducerStateManager (ongoingTxns, unreplicatedTxns).
+ * The transactions that hold back the last stable offset of a log: open transactions, and completed
+ * transactions whose marker is not below the high watermark. Source: Apache Kafka's
+ * ProducerStateManager (ongoingTxns, unreplicatedTxns).
  */
 import type { CompletedTransaction, StartedTransaction } from './producer-append.ts';
 
@@ -11,7 +12,9 @@ export class UnstableTransactions {
   readonly #markerOffsetByFirstOffset = new Map<number, number>();
 
   get isEmpty(): boolean {
-    return this.#openProducerIdByFirstOffset.size === 0 && this.#markerOffsetByFirstOffset.size === 0;
+    return (
+      this.#openProducerIdByFirstOffset.size === 0 && this.#markerOffsetByFirstOffset.size === 0
+    );
   }
 
   get firstOffset(): number | undefined {
@@ -21,7 +24,9 @@ export class UnstableTransactions {
       minOffset = offset;
       break;
     }
-    for (const offset of this.#markerOffsetByFirstOffset.keys()) if (offset < minOffset) minOffset = offset;
+    for (const offset of this.#markerOffsetByFirstOffset.keys()) {
+      if (offset < minOffset) minOffset = offset;
+    }
     return minOffset;
   }
 
@@ -31,8 +36,9 @@ export class UnstableTransactions {
 
   /** The last stable offset once this transaction has ended and its marker is replicated. */
   computeLastStableOffsetAfter({ producerId, lastOffset }: CompletedTransaction): number {
-    for (const [firstOffset, otherProducerId] of this.#openProducerIdByFirstOffset)
+    for (const [firstOffset, otherProducerId] of this.#openProducerIdByFirstOffset) {
       if (otherProducerId !== producerId) return firstOffset;
+    }
     return lastOffset + 1;
   }
 
@@ -44,7 +50,8 @@ export class UnstableTransactions {
   /** Removes the completed transactions whose markers are below the high watermark. */
   onHighWatermark(highWatermark: number): void {
     if (this.#markerOffsetByFirstOffset.size === 0) return;
-    for (const [firstOffset, lastOffset] of this.#markerOffsetByFirstOffset)
+    for (const [firstOffset, lastOffset] of this.#markerOffsetByFirstOffset) {
       if (lastOffset < highWatermark) this.#markerOffsetByFirstOffset.delete(firstOffset);
+    }
   }
 }

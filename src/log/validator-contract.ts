@@ -5,7 +5,8 @@ import type { LogConfig } from './log-config.ts';
 import type { EventLoopBudget } from './loop-work.ts';
 
 /**
- * Where an append comes from: a client, a coordinator of this broker, the leader of the metadata quorum, or a replica fetcher.
+ * Where an append comes from: a client, a coordinator of this broker, the leader of the metadata
+ * quorum, or a replica fetcher.
  */
 export type AppendOrigin = 'client' | 'coordinator' | 'raft' | 'replication';
 
@@ -17,7 +18,10 @@ export interface RecordError {
 
 export interface ValidatedRecords {
   readonly ok: true;
-  /** The input, patched in place and without a torn tail, or new bytes if the batch was rebuilt; may be empty. */
+  /**
+   * The input, patched in place and without a torn tail, or new bytes if the batch was rebuilt; may
+   * be empty.
+   */
   readonly records: Buffer;
   readonly firstOffset: number;
   readonly lastOffset: number;
@@ -30,7 +34,10 @@ export interface ValidatedRecords {
 export interface RecordValidationFailure {
   readonly ok: false;
   readonly error: ErrorCode;
-  /** The error message for the client; Apache Kafka sends a message only if single records are invalid. */
+  /**
+   * The error message for the client; Apache Kafka sends a message only if single records are
+   * invalid.
+   */
   readonly message: string | null;
   readonly recordErrors: readonly RecordError[];
   /** For the broker's log; never empty. */
@@ -51,11 +58,16 @@ export interface ValidationOptions {
   readonly origin: AppendOrigin;
   /** Topic and partition for error messages, such as `orders-0`. */
   readonly topicPartition: string;
-  /** The log end offset. Batches of the origins 'raft' and 'replication' keep their own offsets, which must not be lower. */
+  /**
+   * The log end offset. Batches of the origins 'raft' and 'replication' keep their own offsets,
+   * which must not be lower.
+   */
   readonly firstOffset: number;
   readonly partitionLeaderEpoch: number;
   readonly recordCheck?: RecordCheck | undefined;
-  /** If set, the validation counts its work, and throws LargeBatch if a worker thread has to do it. */
+  /**
+   * If set, the validation counts its work, and throws LargeBatch if a worker thread has to do it.
+   */
   readonly eventLoopBudget?: EventLoopBudget | undefined;
   /** The decompressed records of the batch, if the caller has them. */
   readonly decompressedRecords?: Buffer | undefined;

@@ -1,7 +1,8 @@
 /**
- * Tracks transactions while their coordinator verifies them (KIP-890): at most one per producer and log. A produce request gets a
- * guard before the verification and presents it with its append. If the transaction ends or another one begins meanwhile, the
- * guard becomes invalid, so that a late answer of the coordinator permits nothing.
+ * Tracks transactions while their coordinator verifies them (KIP-890): at most one per producer and
+ * log. A produce request gets a guard before the verification and presents it with its append. If
+ * the transaction ends or another one begins meanwhile, the guard becomes invalid, so that a late
+ * answer of the coordinator permits nothing.
  *
  * Source: Apache Kafka's VerificationStateEntry and VerificationGuard.
  */
@@ -32,7 +33,9 @@ export class TransactionVerifications {
   readonly #verificationByProducerId = new Map<number, TransactionVerification>();
 
   get(producerId: number): TransactionVerification | undefined {
-    return this.#verificationByProducerId.size === 0 ? undefined : this.#verificationByProducerId.get(producerId);
+    return this.#verificationByProducerId.size === 0
+      ? undefined
+      : this.#verificationByProducerId.get(producerId);
   }
 
   /** Returns the existing guard of this producer, or creates a guard. */
@@ -40,7 +43,12 @@ export class TransactionVerifications {
     const { producerId, producerEpoch, baseSequence, supportsEpochBump } = batch;
     let verification = this.#verificationByProducerId.get(producerId);
     if (verification === undefined) {
-      verification = { startedMs: nowMs, supportsEpochBump, lowestSequence: baseSequence, epoch: producerEpoch };
+      verification = {
+        startedMs: nowMs,
+        supportsEpochBump,
+        lowestSequence: baseSequence,
+        epoch: producerEpoch,
+      };
       this.#verificationByProducerId.set(producerId, verification);
     }
     if (
@@ -53,12 +61,17 @@ export class TransactionVerifications {
     return verification;
   }
 
-  /** Ends the verification. The previous transaction's marker does not: requests of the next transaction still wait. */
+  /**
+   * Ends the verification. The previous transaction's marker does not: requests of the next
+   * transaction still wait.
+   */
   onAppended(batch: RecordBatch): void {
     const verification = this.get(batch.producerId);
     if (verification === undefined) return;
     const isPreviousTransactionMarker =
-      verification.supportsEpochBump && batch.isControl && batch.producerEpoch === verification.epoch;
+      verification.supportsEpochBump &&
+      batch.isControl &&
+      batch.producerEpoch === verification.epoch;
     if (!isPreviousTransactionMarker) this.#verificationByProducerId.delete(batch.producerId);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Deadlines, at most one per key. Postponing a deadline, as every heartbeat does, only changes a number; the heap entry moves
- * when it reaches the top.
+ * Deadlines, at most one per key. Postponing a deadline, as every heartbeat does, only changes a
+ * number; the heap entry moves when it reaches the top.
  *
  * Invariant: every key has a heap entry at or before its deadline.
  */
@@ -22,7 +22,9 @@ interface Alarm<T> {
 export class Alarms<T> {
   readonly #alarmsByKey = new Map<string, Alarm<T>>();
   readonly #heap = new Heap<AlarmHeapEntry>(
-    (a, b) => a.deadlineMs < b.deadlineMs || (a.deadlineMs === b.deadlineMs && a.insertionOrder < b.insertionOrder),
+    (a, b) =>
+      a.deadlineMs < b.deadlineMs ||
+      (a.deadlineMs === b.deadlineMs && a.insertionOrder < b.insertionOrder),
   );
   #nextInsertionOrder = 0;
 
@@ -41,7 +43,9 @@ export class Alarms<T> {
       alarm.payload = payload;
       if (alarm.heapDeadlineMs <= deadlineMs) return;
       alarm.heapDeadlineMs = deadlineMs;
-    } else this.#alarmsByKey.set(key, { deadlineMs, heapDeadlineMs: deadlineMs, payload });
+    } else {
+      this.#alarmsByKey.set(key, { deadlineMs, heapDeadlineMs: deadlineMs, payload });
+    }
     this.#heap.add({ deadlineMs, insertionOrder: this.#nextInsertionOrder++, key });
   }
 
@@ -51,7 +55,9 @@ export class Alarms<T> {
 
   /** Postpones all deadlines that `shouldPostpone` selects. */
   postpone(delayMs: number, shouldPostpone: (payload: T) => boolean): void {
-    for (const alarm of this.#alarmsByKey.values()) if (shouldPostpone(alarm.payload)) alarm.deadlineMs += delayMs;
+    for (const alarm of this.#alarmsByKey.values()) {
+      if (shouldPostpone(alarm.payload)) alarm.deadlineMs += delayMs;
+    }
   }
 
   /** The earliest deadline; Infinity when there is none. */
@@ -70,20 +76,32 @@ export class Alarms<T> {
     return alarm?.payload;
   }
 
-  /** Drops cancelled entries from the top of the heap, and moves postponed entries to their new position. */
+  /**
+   * Drops cancelled entries from the top of the heap, and moves postponed entries to their new
+   * position.
+   */
   #discardStaleHeapEntries(): void {
-    for (let earliestEntry = this.#heap.first; earliestEntry !== undefined; earliestEntry = this.#heap.first) {
+    for (
+      let earliestEntry = this.#heap.first;
+      earliestEntry !== undefined;
+      earliestEntry = this.#heap.first
+    ) {
       const alarm = this.#alarmsByKey.get(earliestEntry.key);
       if (
         alarm !== undefined &&
         alarm.heapDeadlineMs === earliestEntry.deadlineMs &&
         alarm.deadlineMs === earliestEntry.deadlineMs
-      )
+      ) {
         return;
+      }
       this.#heap.pop();
       if (alarm === undefined || alarm.heapDeadlineMs !== earliestEntry.deadlineMs) continue;
       alarm.heapDeadlineMs = alarm.deadlineMs;
-      this.#heap.add({ deadlineMs: alarm.deadlineMs, insertionOrder: this.#nextInsertionOrder++, key: earliestEntry.key });
+      this.#heap.add({
+        deadlineMs: alarm.deadlineMs,
+        insertionOrder: this.#nextInsertionOrder++,
+        key: earliestEntry.key,
+      });
     }
   }
 }

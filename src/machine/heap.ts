@@ -1,9 +1,9 @@
 /**
- * A binary heap. It returns items of equal rank in the order of java.util.PriorityQueue, so that the tasks of streams groups go
- * to the same members as in Apache Kafka.
+ * A binary heap. It returns items of equal rank in the order of java.util.PriorityQueue, so that
+ * the tasks of streams groups go to the same members as in Apache Kafka.
  *
- * Invariant: no item ranks before its parent at `(index - 1) >> 1`. An item's rank changes only while the item is not in the
- * heap.
+ * Invariant: no item ranks before its parent at `(index - 1) >> 1`. An item's rank changes only
+ * while the item is not in the heap.
  */
 export class Heap<T> {
   readonly #isBefore: (a: T, b: T) => boolean;
@@ -39,8 +39,12 @@ export class Heap<T> {
     while (2 * index + 1 < length) {
       let childIndex = 2 * index + 1;
       const rightChildIndex = childIndex + 1;
-      if (rightChildIndex < length && this.#isBefore(this.#items[rightChildIndex] as T, this.#items[childIndex] as T))
+      if (
+        rightChildIndex < length &&
+        this.#isBefore(this.#items[rightChildIndex] as T, this.#items[childIndex] as T)
+      ) {
         childIndex = rightChildIndex;
+      }
       const child = this.#items[childIndex] as T;
       if (!this.#isBefore(child, lastItem)) break;
       this.#items[index] = child;

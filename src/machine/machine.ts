@@ -1,13 +1,16 @@
 /**
- * The interface between a pure state machine, such as a coordinator, and its host. The machine takes input and the current time,
- * and returns records to append, replies and effects.
+ * The interface between a pure state machine, such as a coordinator, and its host. The machine
+ * takes input and the current time, and returns records to append, replies and effects.
  *
- * Invariants: all other methods change volatile state only; only `apply` and `applyTransactionEnd` change durable state, both
- * live and during a replay; between a step and the `apply` of its records, the host makes no other call.
+ * Invariants: all other methods change volatile state only; only `apply` and `applyTransactionEnd`
+ * change durable state, both live and during a replay; between a step and the `apply` of its
+ * records, the host makes no other call.
  */
 import type { ErrorCode } from '../wire/generated/errors.ts';
 
-/** Two clocks: records carry wall-clock time, deadlines use monotonic time because it never jumps. */
+/**
+ * Two clocks: records carry wall-clock time, deadlines use monotonic time because it never jumps.
+ */
 export interface Instant {
   readonly timeMs: number;
   readonly monotonicMs: number;
@@ -23,7 +26,11 @@ export interface RecordLocation {
 export interface TopicsChange {
   readonly deletedTopics: readonly { readonly name: string; readonly id: string }[];
   /** Topics that were created or got more partitions. */
-  readonly createdOrExpandedTopics: readonly { readonly name: string; readonly id: string; readonly partitions: number }[];
+  readonly createdOrExpandedTopics: readonly {
+    readonly name: string;
+    readonly id: string;
+    readonly partitions: number;
+  }[];
   /** Topics whose replicas have moved to other brokers. */
   readonly reassignedTopics?: readonly { readonly name: string }[];
 }
@@ -34,7 +41,10 @@ export interface MachineStep<Record, Reply, FollowUp, Effect = never> {
   readonly isAtomic: boolean;
   /** The host releases replies once these records and all earlier ones are committed. */
   readonly replies: readonly { readonly requestId: number; readonly reply: Reply }[];
-  /** Passed back to `onStored` once the records are committed, or to `onNotStored` when the append failed. */
+  /**
+   * Passed back to `onStored` once the records are committed, or to `onNotStored` when the append
+   * failed.
+   */
   readonly followUps: readonly FollowUp[];
   /** Work for the host, to start once these records and all earlier ones are committed. */
   readonly effects: readonly Effect[];
@@ -60,5 +70,9 @@ export interface Machine<Input, Record, Reply, FollowUp, Effect = never> {
   /** A deadline has passed. */
   onDeadline(now: Instant): MachineStep<Record, Reply, FollowUp, Effect>;
   onStored(followUp: FollowUp, now: Instant): MachineStep<Record, Reply, FollowUp, Effect>;
-  onNotStored(followUp: FollowUp, error: ErrorCode, now: Instant): MachineStep<Record, Reply, FollowUp, Effect>;
+  onNotStored(
+    followUp: FollowUp,
+    error: ErrorCode,
+    now: Instant,
+  ): MachineStep<Record, Reply, FollowUp, Effect>;
 }

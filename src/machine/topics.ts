@@ -1,4 +1,7 @@
-/** The cluster's topics, with the properties that coordinators need. Topics are part of a machine's input. */
+/**
+ * The cluster's topics, with the properties that coordinators need. Topics are part of a machine's
+ * input.
+ */
 export interface Topic {
   readonly id: string;
   readonly name: string;

@@ -25,18 +25,29 @@ export class ClusterChangeCounters {
   write(services: BrokerServices, exposition: MetricsExposition): void {
     exposition.add(REPLICA_METRICS.isrShrinks, this.#isrShrinks);
     exposition.add(REPLICA_METRICS.isrExpands, this.#isrExpands);
-    if (isController(services)) exposition.add(CONTROLLER_METRICS.uncleanElections, this.#uncleanElections);
+    if (isController(services)) {
+      exposition.add(CONTROLLER_METRICS.uncleanElections, this.#uncleanElections);
+    }
   }
 }
 
 function isUncleanElection({ leader }: PartitionImage, previous: PartitionImage): boolean {
-  return leader !== NO_LEADER && leader !== previous.leader && !previous.isr.includes(leader) && !previous.elr.includes(leader);
+  return (
+    leader !== NO_LEADER &&
+    leader !== previous.leader &&
+    !previous.isr.includes(leader) &&
+    !previous.elr.includes(leader)
+  );
 }
 
-const isController = ({ settings }: BrokerServices): boolean => settings.list('process.roles').includes('controller');
+const isController = ({ settings }: BrokerServices): boolean =>
+  settings.list('process.roles').includes('controller');
 
 /** Yields after each topic, so that other work can run. */
-export function* writeClusterMetrics(services: BrokerServices, exposition: MetricsExposition): Generator<undefined> {
+export function* writeClusterMetrics(
+  services: BrokerServices,
+  exposition: MetricsExposition,
+): Generator<undefined> {
   if (!isController(services)) return;
   const { image, controller } = services;
   let offlineCount = 0;

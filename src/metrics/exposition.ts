@@ -1,6 +1,6 @@
 /**
- * Writes metrics in the text format 0.0.4 of Prometheus or as OpenMetrics. Samples can be added in any order; the text groups
- * them by metric.
+ * Writes metrics in the text format 0.0.4 of Prometheus or as OpenMetrics. Samples can be added in
+ * any order; the text groups them by metric.
  */
 import { getOrAdd } from '../basics/map-entries.ts';
 
@@ -22,7 +22,9 @@ export const CONTENT_TYPES: Readonly<Record<TextFormat, string>> = {
 
 export interface ScrapeResult {
   readonly contentType: string;
-  /** Each piece starts with the header of a metric, or continues the samples of the previous piece. */
+  /**
+   * Each piece starts with the header of a metric, or continues the samples of the previous piece.
+   */
   readonly pieces: Iterable<string>;
 }
 
@@ -39,12 +41,16 @@ export class MetricsExposition {
   readonly #familiesByName = new Map<string, MetricFamily>();
 
   /**
-   * Adds a sample. `labels` is the text that `formatLabels` returns. `suffix` distinguishes the samples of a summary, such as
-   * `_count`.
+   * Adds a sample. `labels` is the text that `formatLabels` returns. `suffix` distinguishes the
+   * samples of a summary, such as `_count`.
    */
   add(metric: Metric, value: number | undefined, labels = '', suffix = ''): void {
     if (value === undefined) return;
-    const family = getOrAdd(this.#familiesByName, metric.name, () => ({ metric, fullChunks: [], currentChunk: '' }));
+    const family = getOrAdd(this.#familiesByName, metric.name, () => ({
+      metric,
+      fullChunks: [],
+      currentChunk: '',
+    }));
     family.currentChunk += `${metric.name}${suffix}${labels} ${formatSampleValue(value)}\n`;
     if (family.currentChunk.length < CHUNK_LENGTH) return;
     family.fullChunks.push(family.currentChunk);
@@ -75,7 +81,8 @@ function formatSampleValue(value: number): string {
   return Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf';
 }
 
-const escapeText = (text: string): string => text.replaceAll('\\', String.raw`\\`).replaceAll('\n', String.raw`\n`);
+const escapeText = (text: string): string =>
+  text.replaceAll('\\', String.raw`\\`).replaceAll('\n', String.raw`\n`);
 
 /** Escapes the values of labels, but not their names. */
 export function formatLabels(labels: Readonly<Record<string, string | number>>): string {
@@ -94,5 +101,7 @@ export function negotiateFormat(acceptHeader: string | undefined): TextFormat {
       .map((parts) => Number(parts.find((part) => part.startsWith('q='))?.slice(2) ?? 1));
     return Math.max(0, ...weights);
   };
-  return getQualityValue('application/openmetrics-text') > getQualityValue('text/plain') ? 'openMetrics' : 'text';
+  return getQualityValue('application/openmetrics-text') > getQualityValue('text/plain')
+    ? 'openMetrics'
+    : 'text';
 }

@@ -9,7 +9,10 @@ interface BrokerSamples {
 }
 
 /** All scrapes must have the same format. */
-export function mergeScrapes(scrapes: readonly ScrapeResult[], brokerIds: readonly number[]): ScrapeResult {
+export function mergeScrapes(
+  scrapes: readonly ScrapeResult[],
+  brokerIds: readonly number[],
+): ScrapeResult {
   const samplesByHeader = new Map<string, BrokerSamples[]>();
   for (const [i, { pieces }] of scrapes.entries()) {
     let brokerSamples: BrokerSamples[] = [];
@@ -28,7 +31,9 @@ export function mergeScrapes(scrapes: readonly ScrapeResult[], brokerIds: readon
 const EOF_MARKER = '# EOF\n';
 
 /** Adds the labels while the text is sent, so that other requests can be processed in between. */
-function* renderChunks(samplesByHeader: ReadonlyMap<string, readonly BrokerSamples[]>): Iterable<string> {
+function* renderChunks(
+  samplesByHeader: ReadonlyMap<string, readonly BrokerSamples[]>,
+): Iterable<string> {
   for (const [header, brokerSamples] of samplesByHeader) {
     if (header === EOF_MARKER) continue;
     let prefix = header;

@@ -1,8 +1,9 @@
 /**
- * The metrics at `/metrics`. Counters start at the first scrape. Gauges show the current state of the broker.
+ * The metrics at `/metrics`. Counters start at the first scrape. Gauges show the current state of
+ * the broker.
  *
- * A broker that nobody scrapes pays nothing: the first scrape installs the layer that counts requests (`request-times.ts`), and
- * the callbacks that count records (`partition/traffic.ts`).
+ * A broker that nobody scrapes pays nothing: the first scrape installs the layer that counts
+ * requests (`request-times.ts`), and the callbacks that count records (`partition/traffic.ts`).
  */
 import type { ConnectionInfo, BrokerServices } from '../api/context.ts';
 import type { DispatchMiddleware } from '../api/dispatching.ts';
@@ -11,8 +12,20 @@ import type { Clock } from '../world/clock.ts';
 import type { ProcessMetrics } from '../world/vitals.ts';
 import { runInSlices, ClockTimeSlicer } from '../world/slices.ts';
 import { ClusterChangeCounters, writeClusterMetrics } from './cluster-figures.ts';
-import { CONTENT_TYPES, MetricsExposition, negotiateFormat, formatLabels, type ScrapeResult } from './exposition.ts';
-import { CONNECTION_METRICS, DIRECTORY_METRICS, GROUP_METRICS, EVENT_LOOP_METRICS, PROCESS_METRICS } from './names.ts';
+import {
+  CONTENT_TYPES,
+  MetricsExposition,
+  negotiateFormat,
+  formatLabels,
+  type ScrapeResult,
+} from './exposition.ts';
+import {
+  CONNECTION_METRICS,
+  DIRECTORY_METRICS,
+  GROUP_METRICS,
+  EVENT_LOOP_METRICS,
+  PROCESS_METRICS,
+} from './names.ts';
 import { writePartitionMetrics } from './partition-figures.ts';
 import { RequestTimes } from './request-times.ts';
 import type { ClientInstances } from './telemetry/client-instances.ts';
@@ -20,7 +33,9 @@ import { TopicTrafficCounters } from './traffic.ts';
 
 /** The parts of a broker and its process that metrics are read from. */
 export interface MetricsSource {
-  /** The parts of the running broker. Call this function each time, because a restart replaces them. */
+  /**
+   * The parts of the running broker. Call this function each time, because a restart replaces them.
+   */
   getRunningBroker(): MonitoredBroker;
   readonly clock: Clock;
   /** Measurements of the process, which may contain more than this broker. */
@@ -38,7 +53,10 @@ export interface MonitoredBroker {
 
 /** The metrics that clients push about themselves. */
 export interface Telemetry {
-  /** Called with each scrape. For a few minutes afterwards, ApiVersions offers the telemetry APIs to clients. */
+  /**
+   * Called with each scrape. For a few minutes afterwards, ApiVersions offers the telemetry APIs to
+   * clients.
+   */
   onScrape(): void;
   /** Undefined until a client has requested its subscription. */
   readonly instances: Promise<ClientInstances> | undefined;
@@ -56,7 +74,9 @@ export class Metrics {
     this.#requestTimes = new RequestTimes(source.clock);
   }
 
-  /** `acceptHeader`: the client's Accept header, which selects the text format 0.0.4 or OpenMetrics. */
+  /**
+   * `acceptHeader`: the client's Accept header, which selects the text format 0.0.4 or OpenMetrics.
+   */
   async scrape(acceptHeader?: string): Promise<ScrapeResult> {
     const { clock } = this.#source;
     const runningBroker = this.#source.getRunningBroker();
@@ -93,18 +113,35 @@ export class Metrics {
     };
     controller.onChange((changes) => {
       this.#changeCounters.recordChanges(changes, nodeId);
-      for (const change of changes) if (change.kind === 'topicDeleted') this.#traffic.removeTopic(change.topic.name);
+      for (const change of changes) {
+        if (change.kind === 'topicDeleted') this.#traffic.removeTopic(change.topic.name);
+      }
     });
   }
 }
 
-function writeDirectoryMetrics({ logDirectories }: BrokerServices, exposition: MetricsExposition): void {
-  exposition.add(DIRECTORY_METRICS.offline, logDirectories.filter(({ failure }) => failure !== undefined).length);
-  exposition.add(DIRECTORY_METRICS.cordoned, logDirectories.filter(({ isCordoned }) => isCordoned).length);
+function writeDirectoryMetrics(
+  { logDirectories }: BrokerServices,
+  exposition: MetricsExposition,
+): void {
+  exposition.add(
+    DIRECTORY_METRICS.offline,
+    logDirectories.filter(({ failure }) => failure !== undefined).length,
+  );
+  exposition.add(
+    DIRECTORY_METRICS.cordoned,
+    logDirectories.filter(({ isCordoned }) => isCordoned).length,
+  );
 }
 
-async function writeGroupMetrics({ groups }: BrokerServices, exposition: MetricsExposition): Promise<void> {
-  const { errorCode, groups: listedGroups } = await groups.listGroups({ statesFilter: [], typesFilter: [] });
+async function writeGroupMetrics(
+  { groups }: BrokerServices,
+  exposition: MetricsExposition,
+): Promise<void> {
+  const { errorCode, groups: listedGroups } = await groups.listGroups({
+    statesFilter: [],
+    typesFilter: [],
+  });
   // Some partitions of the coordinator may still be loading.
   if (errorCode !== ErrorCode.NONE) return;
   const { all: totalMetric, ...metricsByState } = GROUP_METRICS;
@@ -117,18 +154,36 @@ async function writeGroupMetrics({ groups }: BrokerServices, exposition: Metrics
 /** One event loop does the work of all network processors. */
 const NETWORK_PROCESSOR_ID = '0';
 
-function writeConnectionMetrics(runningBroker: MonitoredBroker, exposition: MetricsExposition): void {
+function writeConnectionMetrics(
+  runningBroker: MonitoredBroker,
+  exposition: MetricsExposition,
+): void {
   const countsBySoftwareLabels = new Map<string, number>();
   const countsByListener = new Map(runningBroker.listeners.map(({ name }) => [name, 0]));
-  for (const { listenerName: listener, clientSoftwareName, clientSoftwareVersion } of runningBroker.connections()) {
+  for (const {
+    listenerName: listener,
+    clientSoftwareName,
+    clientSoftwareVersion,
+  } of runningBroker.connections()) {
     countsByListener.set(listener, (countsByListener.get(listener) ?? 0) + 1);
-    const labels = formatLabels({ clientSoftwareName, clientSoftwareVersion, listener, networkProcessor: NETWORK_PROCESSOR_ID });
+    const labels = formatLabels({
+      clientSoftwareName,
+      clientSoftwareVersion,
+      listener,
+      networkProcessor: NETWORK_PROCESSOR_ID,
+    });
     countsBySoftwareLabels.set(labels, (countsBySoftwareLabels.get(labels) ?? 0) + 1);
   }
   for (const [listener, count] of countsByListener) {
-    exposition.add(CONNECTION_METRICS.count, count, formatLabels({ listener, networkProcessor: NETWORK_PROCESSOR_ID }));
+    exposition.add(
+      CONNECTION_METRICS.count,
+      count,
+      formatLabels({ listener, networkProcessor: NETWORK_PROCESSOR_ID }),
+    );
   }
-  for (const [labels, count] of countsBySoftwareLabels) exposition.add(CONNECTION_METRICS.software, count, labels);
+  for (const [labels, count] of countsBySoftwareLabels) {
+    exposition.add(CONNECTION_METRICS.software, count, labels);
+  }
 }
 
 function writeProcessMetrics(processStats: ProcessMetrics, exposition: MetricsExposition): void {
@@ -143,7 +198,11 @@ function writeProcessMetrics(processStats: ProcessMetrics, exposition: MetricsEx
   exposition.add(PROCESS_METRICS.openFiles, processStats.openFiles);
   exposition.add(PROCESS_METRICS.maxFiles, processStats.maxFiles);
   exposition.add(PROCESS_METRICS.memory, processStats.heapBytes, formatLabels({ area: 'heap' }));
-  exposition.add(PROCESS_METRICS.memory, processStats.outsideHeapBytes, formatLabels({ area: 'nonheap' }));
+  exposition.add(
+    PROCESS_METRICS.memory,
+    processStats.outsideHeapBytes,
+    formatLabels({ area: 'nonheap' }),
+  );
   for (const { kind, count, seconds } of processStats.garbageCollections) {
     exposition.add(PROCESS_METRICS.collections, count, formatLabels({ gc: kind }), '_count');
     exposition.add(PROCESS_METRICS.collections, seconds, formatLabels({ gc: kind }), '_sum');

@@ -1,6 +1,7 @@
 /**
- * The metrics of a broker, each with the corresponding MBean of Apache Kafka. The names are those that the JMX exporter generates
- * with Strimzi's rules (examples/metrics/kafka-metrics.yaml, release 1.2.0), so that dashboards for these rules work.
+ * The metrics of a broker, each with the corresponding MBean of Apache Kafka. The names are those
+ * that the JMX exporter generates with Strimzi's rules (examples/metrics/kafka-metrics.yaml,
+ * release 1.2.0), so that dashboards for these rules work.
  */
 import type { Metric, MetricType } from './exposition.ts';
 
@@ -17,10 +18,21 @@ const createMBeanMetricFactory =
     const mbean = `${mbeanPrefix},name=${name}`;
     const suffixedName = mbean.replace(/PerSec$/, '_total').replace(/Percent$/, '_percent');
     const metricName = suffixedName.replaceAll(/:type=|,name=|[.-]/g, '_').toLowerCase();
-    return { name: metricName, type: name.endsWith('PerSec') ? 'counter' : 'gauge', mbean, help, labels };
+    return {
+      name: metricName,
+      type: name.endsWith('PerSec') ? 'counter' : 'gauge',
+      mbean,
+      help,
+      labels,
+    };
   };
 
-const defineMetric = (type: MetricType, name: string, help: string, ...labels: readonly string[]): BrokerMetric => {
+const defineMetric = (
+  type: MetricType,
+  name: string,
+  help: string,
+  ...labels: readonly string[]
+): BrokerMetric => {
   return { name, type, help, labels };
 };
 
@@ -28,14 +40,26 @@ const defineTopicMetric = createMBeanMetricFactory('kafka.server:type=BrokerTopi
 
 /** These metrics have one sample for each topic, and one without labels for all topics together. */
 export const TRAFFIC_METRICS = {
-  messagesIn: defineTopicMetric('MessagesInPerSec', 'Records appended to partitions led by this broker'),
-  bytesIn: defineTopicMetric('BytesInPerSec', 'Bytes of records appended to partitions led by this broker'),
-  bytesOut: defineTopicMetric('BytesOutPerSec', 'Bytes of records that consumers fetched from this broker'),
+  messagesIn: defineTopicMetric(
+    'MessagesInPerSec',
+    'Records appended to partitions led by this broker',
+  ),
+  bytesIn: defineTopicMetric(
+    'BytesInPerSec',
+    'Bytes of records appended to partitions led by this broker',
+  ),
+  bytesOut: defineTopicMetric(
+    'BytesOutPerSec',
+    'Bytes of records that consumers fetched from this broker',
+  ),
   produceRequests: defineTopicMetric(
     'TotalProduceRequestsPerSec',
     'Produce requests, counted once for each partition in the request',
   ),
-  fetchRequests: defineTopicMetric('TotalFetchRequestsPerSec', 'Fetch requests, counted once for each partition in the request'),
+  fetchRequests: defineTopicMetric(
+    'TotalFetchRequestsPerSec',
+    'Fetch requests, counted once for each partition in the request',
+  ),
   failedProduceRequests: defineTopicMetric(
     'FailedProduceRequestsPerSec',
     'Appends to a partition that failed because of invalid records or an invalid producer state',
@@ -47,13 +71,17 @@ export const TRAFFIC_METRICS = {
 } as const;
 
 /** This metric has only one sample, for all topics together. */
-export const REPLICATION_BYTES_OUT = createMBeanMetricFactory('kafka.server:type=BrokerTopicMetrics')(
-  'ReplicationBytesOutPerSec',
-  'Bytes of records that followers fetched from this broker',
-);
+export const REPLICATION_BYTES_OUT = createMBeanMetricFactory(
+  'kafka.server:type=BrokerTopicMetrics',
+)('ReplicationBytesOutPerSec', 'Bytes of records that followers fetched from this broker');
 
 const REQUEST_MBEAN_PREFIX = 'kafka.network:type=RequestMetrics';
-const defineRequestTimeMetric = createMBeanMetricFactory(REQUEST_MBEAN_PREFIX, 'request', 'quantile');
+
+const defineRequestTimeMetric = createMBeanMetricFactory(
+  REQUEST_MBEAN_PREFIX,
+  'request',
+  'quantile',
+);
 
 /** The number of times that a metric of `defineRequestTimeMetric` is computed from. */
 const defineRequestCountMetric = (name: string, help: string): BrokerMetric => {
@@ -67,23 +95,42 @@ export const REQUEST_METRICS = {
     'request',
     'version',
   )('RequestsPerSec', 'Requests that received a response'),
-  totalTime: defineRequestTimeMetric('TotalTimeMs', 'Milliseconds from the arrival of a request until its response is ready'),
+  totalTime: defineRequestTimeMetric(
+    'TotalTimeMs',
+    'Milliseconds from the arrival of a request until its response is ready',
+  ),
   totalTimeCount: defineRequestCountMetric('TotalTimeMs', 'Requests whose total time was measured'),
   localTime: defineRequestTimeMetric(
     'LocalTimeMs',
     'Milliseconds of processing until the response is ready or the request has to wait',
   ),
   localTimeCount: defineRequestCountMetric('LocalTimeMs', 'Requests whose local time was measured'),
-  remoteTime: defineRequestTimeMetric('RemoteTimeMs', 'Milliseconds that a request waited, for example for replication'),
-  remoteTimeCount: defineRequestCountMetric('RemoteTimeMs', 'Requests whose remote time was measured'),
+  remoteTime: defineRequestTimeMetric(
+    'RemoteTimeMs',
+    'Milliseconds that a request waited, for example for replication',
+  ),
+  remoteTimeCount: defineRequestCountMetric(
+    'RemoteTimeMs',
+    'Requests whose remote time was measured',
+  ),
 } as const;
 
-const definePartitionMetric = createMBeanMetricFactory('kafka.cluster:type=Partition', 'topic', 'partition');
+const definePartitionMetric = createMBeanMetricFactory(
+  'kafka.cluster:type=Partition',
+  'topic',
+  'partition',
+);
 
 export const PARTITION_METRICS = {
   replicas: definePartitionMetric('ReplicasCount', 'Replicas of a partition led by this broker'),
-  inSync: definePartitionMetric('InSyncReplicasCount', 'In-sync replicas of a partition led by this broker'),
-  underReplicated: definePartitionMetric('UnderReplicated', '1 if a partition led by this broker has out-of-sync replicas'),
+  inSync: definePartitionMetric(
+    'InSyncReplicasCount',
+    'In-sync replicas of a partition led by this broker',
+  ),
+  underReplicated: definePartitionMetric(
+    'UnderReplicated',
+    '1 if a partition led by this broker has out-of-sync replicas',
+  ),
   underMinIsr: definePartitionMetric(
     'UnderMinIsr',
     '1 if a partition led by this broker has fewer in-sync replicas than min.insync.replicas',
@@ -92,7 +139,10 @@ export const PARTITION_METRICS = {
     'AtMinIsr',
     '1 if a partition led by this broker has exactly min.insync.replicas in-sync replicas',
   ),
-  unstable: definePartitionMetric('LastStableOffsetLag', 'Offsets between the last stable offset and the high watermark'),
+  unstable: definePartitionMetric(
+    'LastStableOffsetLag',
+    'Offsets between the last stable offset and the high watermark',
+  ),
 } as const;
 
 const defineLogMetric = createMBeanMetricFactory('kafka.log:type=Log', 'topic', 'partition');
@@ -107,16 +157,28 @@ export const LOG_METRICS = {
 const defineLogManagerMetric = createMBeanMetricFactory('kafka.log:type=LogManager');
 
 export const DIRECTORY_METRICS = {
-  offline: defineLogManagerMetric('OfflineLogDirectoryCount', 'Log directories that are offline after a disk failure'),
-  cordoned: defineLogManagerMetric('CordonedLogDirectoryCount', 'Log directories that get no new partitions'),
+  offline: defineLogManagerMetric(
+    'OfflineLogDirectoryCount',
+    'Log directories that are offline after a disk failure',
+  ),
+  cordoned: defineLogManagerMetric(
+    'CordonedLogDirectoryCount',
+    'Log directories that get no new partitions',
+  ),
 } as const;
 
 const defineReplicaManagerMetric = createMBeanMetricFactory('kafka.server:type=ReplicaManager');
 
 export const REPLICA_METRICS = {
   partitions: defineReplicaManagerMetric('PartitionCount', 'Replicas on this broker'),
-  leaders: defineReplicaManagerMetric('LeaderCount', 'Replicas on this broker that are the leader of their partition'),
-  offline: defineReplicaManagerMetric('OfflineReplicaCount', 'Replicas on this broker that are offline after a disk failure'),
+  leaders: defineReplicaManagerMetric(
+    'LeaderCount',
+    'Replicas on this broker that are the leader of their partition',
+  ),
+  offline: defineReplicaManagerMetric(
+    'OfflineReplicaCount',
+    'Replicas on this broker that are offline after a disk failure',
+  ),
   underReplicated: defineReplicaManagerMetric(
     'UnderReplicatedPartitions',
     'Partitions led by this broker that have out-of-sync replicas',
@@ -129,7 +191,10 @@ export const REPLICA_METRICS = {
     'AtMinIsrPartitionCount',
     'Partitions led by this broker that have exactly min.insync.replicas in-sync replicas',
   ),
-  reassigning: defineReplicaManagerMetric('ReassigningPartitions', 'Partitions led by this broker that are being reassigned'),
+  reassigning: defineReplicaManagerMetric(
+    'ReassigningPartitions',
+    'Partitions led by this broker that are being reassigned',
+  ),
   isrShrinks: defineReplicaManagerMetric(
     'IsrShrinksPerSec',
     'Number of times that the ISR of a partition led by this broker shrank',
@@ -148,12 +213,21 @@ const defineControllerMetric = createMBeanMetricFactory('kafka.controller:type=K
 
 /** Only the controller reports these metrics. */
 export const CONTROLLER_METRICS = {
-  active: defineControllerMetric('ActiveControllerCount', '1 if this node is the active controller'),
+  active: defineControllerMetric(
+    'ActiveControllerCount',
+    '1 if this node is the active controller',
+  ),
   topics: defineControllerMetric('GlobalTopicCount', 'Topics in the cluster'),
   partitions: defineControllerMetric('GlobalPartitionCount', 'Partitions in the cluster'),
   offline: defineControllerMetric('OfflinePartitionsCount', 'Partitions without a leader'),
-  imbalanced: defineControllerMetric('PreferredReplicaImbalanceCount', 'Partitions whose leader is not the preferred replica'),
-  activeBrokers: defineControllerMetric('ActiveBrokerCount', 'Registered brokers that are not fenced'),
+  imbalanced: defineControllerMetric(
+    'PreferredReplicaImbalanceCount',
+    'Partitions whose leader is not the preferred replica',
+  ),
+  activeBrokers: defineControllerMetric(
+    'ActiveBrokerCount',
+    'Registered brokers that are not fenced',
+  ),
   fencedBrokers: defineControllerMetric('FencedBrokerCount', 'Registered brokers that are fenced'),
   uncleanElections: createMBeanMetricFactory('kafka.controller:type=ControllerStats')(
     'UncleanLeaderElectionsPerSec',
@@ -161,13 +235,21 @@ export const CONTROLLER_METRICS = {
   ),
 } as const;
 
-const defineGroupMetric = createMBeanMetricFactory('kafka.coordinator.group:type=GroupMetadataManager');
+const defineGroupMetric = createMBeanMetricFactory(
+  'kafka.coordinator.group:type=GroupMetadataManager',
+);
 
-/** Strimzi's rules drop these metrics. Their names follow the example of the JMX exporter (examples/kafka-2_0_0.yml). */
+/**
+ * Strimzi's rules drop these metrics. Their names follow the example of the JMX exporter
+ * (examples/kafka-2_0_0.yml).
+ */
 export const GROUP_METRICS = {
   all: defineGroupMetric('NumGroups', 'Groups that this broker coordinates'),
   Stable: defineGroupMetric('NumGroupsStable', 'Stable groups'),
-  PreparingRebalance: defineGroupMetric('NumGroupsPreparingRebalance', 'Groups that wait for their members to join'),
+  PreparingRebalance: defineGroupMetric(
+    'NumGroupsPreparingRebalance',
+    'Groups that wait for their members to join',
+  ),
   CompletingRebalance: defineGroupMetric(
     'NumGroupsCompletingRebalance',
     'Groups that wait for the assignment of their partitions',
@@ -176,15 +258,26 @@ export const GROUP_METRICS = {
   Dead: defineGroupMetric('NumGroupsDead', 'Groups that are being deleted'),
 } as const;
 
-const defineConnectionMetric = (name: string, help: string, ...labels: readonly string[]): BrokerMetric => {
+const defineConnectionMetric = (
+  name: string,
+  help: string,
+  ...labels: readonly string[]
+): BrokerMetric => {
   const mbean = `kafka.server:type=socket-server-metrics,${labels.map((label) => `${label}=*`).join()}`;
-  return { ...defineMetric('gauge', `kafka_server_socket_server_metrics_${name}`, help, ...labels), mbean };
+  return {
+    ...defineMetric('gauge', `kafka_server_socket_server_metrics_${name}`, help, ...labels),
+    mbean,
+  };
 };
 
 const LISTENER_LABELS = ['listener', 'networkProcessor'];
 
 export const CONNECTION_METRICS = {
-  count: defineConnectionMetric('connection_count', 'Open connections of a listener', ...LISTENER_LABELS),
+  count: defineConnectionMetric(
+    'connection_count',
+    'Open connections of a listener',
+    ...LISTENER_LABELS,
+  ),
   software: defineConnectionMetric(
     'connections_software',
     'Open connections of a client library',
@@ -209,11 +302,29 @@ export const EVENT_LOOP_METRICS = {
 const defineServerMetric = createMBeanMetricFactory('kafka.server:type=KafkaServer');
 
 export const PROCESS_METRICS = {
-  diskRead: defineServerMetric('linux-disk-read-bytes', 'Bytes that this process has read from disks'),
-  diskWritten: defineServerMetric('linux-disk-write-bytes', 'Bytes that this process has written to disks'),
-  cpu: defineMetric('counter', 'process_cpu_seconds_total', 'Total user and system CPU time spent in seconds.'),
-  start: defineMetric('gauge', 'process_start_time_seconds', 'Start time of the process since unix epoch in seconds.'),
-  resident: defineMetric('gauge', 'process_resident_memory_bytes', 'Resident memory size in bytes.'),
+  diskRead: defineServerMetric(
+    'linux-disk-read-bytes',
+    'Bytes that this process has read from disks',
+  ),
+  diskWritten: defineServerMetric(
+    'linux-disk-write-bytes',
+    'Bytes that this process has written to disks',
+  ),
+  cpu: defineMetric(
+    'counter',
+    'process_cpu_seconds_total',
+    'Total user and system CPU time spent in seconds.',
+  ),
+  start: defineMetric(
+    'gauge',
+    'process_start_time_seconds',
+    'Start time of the process since unix epoch in seconds.',
+  ),
+  resident: defineMetric(
+    'gauge',
+    'process_resident_memory_bytes',
+    'Resident memory size in bytes.',
+  ),
   virtual: defineMetric('gauge', 'process_virtual_memory_bytes', 'Virtual memory size in bytes.'),
   openFiles: defineMetric('gauge', 'process_open_fds', 'Number of open file descriptors.'),
   maxFiles: defineMetric('gauge', 'process_max_fds', 'Maximum number of open file descriptors.'),

@@ -23,8 +23,20 @@ export function* writePartitionMetrics(
   { partitions, image, controller, fetchSessions }: BrokerServices,
   exposition: MetricsExposition,
 ): Generator<undefined> {
-  const totals = { partitions: 0, leaders: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0, reassigning: 0 };
-  writeLogMetrics(controller.log, formatLabels({ partition: 0, topic: CLUSTER_METADATA_TOPIC }), exposition);
+  const totals = {
+    partitions: 0,
+    leaders: 0,
+    offline: 0,
+    underReplicated: 0,
+    underMinIsr: 0,
+    atMinIsr: 0,
+    reassigning: 0,
+  };
+  writeLogMetrics(
+    controller.log,
+    formatLabels({ partition: 0, topic: CLUSTER_METADATA_TOPIC }),
+    exposition,
+  );
   for (const partition of partitions.listAll()) {
     yield;
     const { topic, index, failure, isLeader } = partition;
@@ -45,7 +57,9 @@ export function* writePartitionMetrics(
     const { addingReplicas = [], removingReplicas = [] } = image.partition(topic, index) ?? {};
     if (addingReplicas.length + removingReplicas.length > 0) totals.reassigning++;
   }
-  for (const [name, value] of Object.entries(totals)) exposition.add(REPLICA_METRICS[name as keyof typeof totals], value);
+  for (const [name, value] of Object.entries(totals)) {
+    exposition.add(REPLICA_METRICS[name as keyof typeof totals], value);
+  }
   exposition.add(REPLICA_METRICS.fetchSessions, fetchSessions.size);
 }
 
@@ -68,6 +82,10 @@ function writeReplicaMetrics(partition: Partition, labels: string, exposition: M
   exposition.add(PARTITION_METRICS.underReplicated, underReplicated, labels);
   exposition.add(PARTITION_METRICS.underMinIsr, underMinIsr, labels);
   exposition.add(PARTITION_METRICS.atMinIsr, atMinIsr, labels);
-  exposition.add(PARTITION_METRICS.unstable, isLeader ? log.highWatermark - log.lastStableOffset : 0, labels);
+  exposition.add(
+    PARTITION_METRICS.unstable,
+    isLeader ? log.highWatermark - log.lastStableOffset : 0,
+    labels,
+  );
   return { underReplicated, underMinIsr, atMinIsr };
 }

@@ -42,7 +42,10 @@ export class RequestTimes {
       const localEndMs = clock.monotonic();
       const stats = this.#getOrCreateStats(head.servedApi);
       const recordCompletion = (endMs: number): void => {
-        stats.countsByVersion.set(head.apiVersion, (stats.countsByVersion.get(head.apiVersion) ?? 0) + 1);
+        stats.countsByVersion.set(
+          head.apiVersion,
+          (stats.countsByVersion.get(head.apiVersion) ?? 0) + 1,
+        );
         stats.totalHistogram.add(endMs - startMs);
         stats.localHistogram.add(localEndMs - startMs);
         stats.remoteHistogram.add(endMs - localEndMs);
@@ -59,7 +62,8 @@ export class RequestTimes {
   };
 
   #getOrCreateStats(servedApi: ServedApi): ApiStats {
-    const key = servedApi.name !== 'fetch' ? servedApi : this.#isFollower ? 'FetchFollower' : 'FetchConsumer';
+    const key =
+      servedApi.name !== 'fetch' ? servedApi : this.#isFollower ? 'FetchFollower' : 'FetchConsumer';
     let stats = this.#statsByApi.get(key);
     if (stats === undefined) {
       const nowMs = this.#clock.monotonic();
@@ -79,7 +83,15 @@ export class RequestTimes {
   }
 
   write(exposition: MetricsExposition): void {
-    const { requests, totalTime, totalTimeCount, localTime, localTimeCount, remoteTime, remoteTimeCount } = REQUEST_METRICS;
+    const {
+      requests,
+      totalTime,
+      totalTimeCount,
+      localTime,
+      localTimeCount,
+      remoteTime,
+      remoteTimeCount,
+    } = REQUEST_METRICS;
     for (const {
       name: requestName,
       countsByVersion,
@@ -87,8 +99,9 @@ export class RequestTimes {
       localHistogram,
       remoteHistogram,
     } of this.#statsByApi.values()) {
-      for (const [version, count] of countsByVersion)
+      for (const [version, count] of countsByVersion) {
         exposition.add(requests, count, formatLabels({ request: requestName, version }));
+      }
       this.#writeHistogram(exposition, requestName, totalHistogram, totalTime, totalTimeCount);
       this.#writeHistogram(exposition, requestName, localHistogram, localTime, localTimeCount);
       this.#writeHistogram(exposition, requestName, remoteHistogram, remoteTime, remoteTimeCount);
@@ -102,8 +115,14 @@ export class RequestTimes {
     metric: Metric,
     countMetric: Metric,
   ): void {
-    for (const [i, durationMs] of histogram.computeQuantiles(QUANTILE_VALUES, this.#clock.monotonic()).entries()) {
-      exposition.add(metric, durationMs, formatLabels({ quantile: QUANTILE_LABELS[i] ?? '', request: requestName }));
+    for (const [i, durationMs] of histogram
+      .computeQuantiles(QUANTILE_VALUES, this.#clock.monotonic())
+      .entries()) {
+      exposition.add(
+        metric,
+        durationMs,
+        formatLabels({ quantile: QUANTILE_LABELS[i] ?? '', request: requestName }),
+      );
     }
     exposition.add(countMetric, histogram.count, formatLabels({ request: requestName }));
   }

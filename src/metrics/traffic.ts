@@ -9,8 +9,12 @@ import { REPLICATION_BYTES_OUT, TRAFFIC_METRICS } from './names.ts';
 type TrafficCounts = { -readonly [K in keyof typeof TRAFFIC_METRICS]: number };
 
 const COUNTER_NAMES = Object.keys(TRAFFIC_METRICS) as (keyof TrafficCounts)[];
+
 /** Apache Kafka reports these metrics for a topic only after its first failure. */
-const COUNTERS_OMITTED_WHEN_ZERO: ReadonlySet<keyof TrafficCounts> = new Set(['failedProduceRequests', 'failedFetchRequests']);
+const COUNTERS_OMITTED_WHEN_ZERO: ReadonlySet<keyof TrafficCounts> = new Set([
+  'failedProduceRequests',
+  'failedFetchRequests',
+]);
 
 /** Apache Kafka does not count these errors as failed requests. */
 const EXPECTED_ERRORS: ReadonlySet<number> = new Set([
@@ -46,7 +50,8 @@ export class TopicTrafficCounters {
   installHooks(hooks: TrafficHooks): void {
     hooks.onAppend = (topic, sizeInBytes, result) => this.#recordAppend(topic, sizeInBytes, result);
     hooks.onFetch = (replicaId, results) => {
-      const countResults = (fetchResults: readonly FetchedData[]): void => this.#recordFetch(replicaId, fetchResults);
+      const countResults = (fetchResults: readonly FetchedData[]): void =>
+        this.#recordFetch(replicaId, fetchResults);
       if (results instanceof Promise) results.then(countResults, () => undefined);
       else countResults(results);
     };
@@ -94,8 +99,9 @@ export class TopicTrafficCounters {
     for (const name of COUNTER_NAMES) {
       exposition.add(TRAFFIC_METRICS[name], this.#totalCounts[name]);
       for (const [topic, counts] of this.#countsByTopic) {
-        if (counts[name] > 0 || !COUNTERS_OMITTED_WHEN_ZERO.has(name))
+        if (counts[name] > 0 || !COUNTERS_OMITTED_WHEN_ZERO.has(name)) {
           exposition.add(TRAFFIC_METRICS[name], counts[name], formatLabels({ topic }));
+        }
       }
     }
     exposition.add(REPLICATION_BYTES_OUT, this.#replicationBytesOut);

@@ -1,6 +1,11 @@
 /** Undoes what tests have done to the quotas, ACLs, users and dynamic configs of another Kafka. */
 import { listMatchingAcls, listAcls, createAcls, deleteMatchingAcls } from '../admin/acls.ts';
-import { alterConfigs, type ConfigChanges, type ConfigResource, describeConfigs } from '../admin/configs.ts';
+import {
+  alterConfigs,
+  type ConfigChanges,
+  type ConfigResource,
+  describeConfigs,
+} from '../admin/configs.ts';
 import { changeQuota, listQuotas } from '../admin/quotas.ts';
 import { deletePassword, listScramUsers } from '../admin/users.ts';
 import type { Kafka } from '../client/kafka.ts';
@@ -30,15 +35,25 @@ export async function snapshotAdminResources(kafka: Kafka): Promise<AdminResourc
   return new Map(items.flat().map((item) => [item.key, item]));
 }
 
-export async function restoreAdminResources(snapshot: AdminResourceSnapshot, kafka: Kafka): Promise<void> {
+export async function restoreAdminResources(
+  snapshot: AdminResourceSnapshot,
+  kafka: Kafka,
+): Promise<void> {
   const currentResources = await snapshotAdminResources(kafka);
-  for (const [key, item] of currentResources) if (!snapshot.has(key)) await item.remove();
-  for (const [key, item] of snapshot)
-    if (!currentResources.has(key) || currentResources.get(key)?.value !== item.value) await item.restore?.();
+  for (const [key, item] of currentResources) {
+    if (!snapshot.has(key)) await item.remove();
+  }
+  for (const [key, item] of snapshot) {
+    if (!currentResources.has(key) || currentResources.get(key)?.value !== item.value) {
+      await item.restore?.();
+    }
+  }
 }
 
 async function listQuotaResources(kafka: Kafka): Promise<readonly AdminResource[]> {
-  const quotas = (await listQuotas(kafka)).filter(({ entity }) => entity.clientId?.startsWith(NOTE_CLIENT_ID_PREFIX) !== true);
+  const quotas = (await listQuotas(kafka)).filter(
+    ({ entity }) => entity.clientId?.startsWith(NOTE_CLIENT_ID_PREFIX) !== true,
+  );
   return quotas.flatMap(({ entity, values }) =>
     Object.entries(values).map(([name, value]) => ({
       key: JSON.stringify(['quota', entity, name]),
@@ -70,21 +85,39 @@ async function listUserResources(kafka: Kafka): Promise<readonly AdminResource[]
 
 async function listConfigResources(kafka: Kafka): Promise<readonly AdminResource[]> {
   const { BROKER, GROUP } = ConfigResourceType;
-  const canListGroupConfigs = await kafka.supportsApi('listConfigResources', MIN_VERSION_LISTING_GROUP_CONFIGS);
+  const canListGroupConfigs = await kafka.supportsApi(
+    'listConfigResources',
+    MIN_VERSION_LISTING_GROUP_CONFIGS,
+  );
   const groups = canListGroupConfigs
-    ? (await kafka.sendToAnyBroker('listConfigResources', { resourceTypes: [GROUP] })).configResources
+    ? (await kafka.sendToAnyBroker('listConfigResources', { resourceTypes: [GROUP] }))
+        .configResources
     : [];
   const lists = await Promise.all([
-    listDynamicConfigs({ type: BROKER, name: '' }, ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG, kafka),
-    ...(await kafka.listBrokerIds()).map((id) =>
-      listDynamicConfigs({ type: BROKER, name: String(id) }, ConfigSource.DYNAMIC_BROKER_CONFIG, kafka),
+    listDynamicConfigs(
+      { type: BROKER, name: '' },
+      ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG,
+      kafka,
     ),
-    ...groups.map(({ resourceName: name }) => listDynamicConfigs({ type: GROUP, name }, ConfigSource.GROUP_CONFIG, kafka)),
+    ...(await kafka.listBrokerIds()).map((id) =>
+      listDynamicConfigs(
+        { type: BROKER, name: String(id) },
+        ConfigSource.DYNAMIC_BROKER_CONFIG,
+        kafka,
+      ),
+    ),
+    ...groups.map(({ resourceName: name }) =>
+      listDynamicConfigs({ type: GROUP, name }, ConfigSource.GROUP_CONFIG, kafka),
+    ),
   ]);
   return lists.flat();
 }
 
-async function listDynamicConfigs(owner: ConfigResource, source: number, kafka: Kafka): Promise<readonly AdminResource[]> {
+async function listDynamicConfigs(
+  owner: ConfigResource,
+  source: number,
+  kafka: Kafka,
+): Promise<readonly AdminResource[]> {
   const subject = `configs of ${owner.name === '' ? 'the brokers' : owner.name}`;
   const applyConfigChanges = async (changes: ConfigChanges): Promise<void> => {
     const { errorCode, errorMessage } = await alterConfigs(owner, changes, kafka);

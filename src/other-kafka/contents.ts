@@ -1,4 +1,7 @@
-/** Lists the topics and groups of another Kafka, with facts that change whenever a client writes to them. */
+/**
+ * Lists the topics and groups of another Kafka, with facts that change whenever a client writes to
+ * them.
+ */
 import { describeConfigs } from '../admin/configs.ts';
 import { listGroups, fetchGroupOffsets } from '../admin/groups.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
@@ -17,8 +20,8 @@ export interface ClusterResource {
   readonly name: string;
   readonly description: string;
   /**
-   * A topic's id with its end offsets and own configs, or each committed offset of a group. Missing for a topic without an id,
-   * which cannot be told from a later one with its name.
+   * A topic's id with its end offsets and own configs, or each committed offset of a group. Missing
+   * for a topic without an id, which cannot be told from a later one with its name.
    */
   readonly stateFingerprints: readonly string[] | undefined;
   /** Whether a client may have created this without writing or reading a record. */
@@ -33,7 +36,11 @@ export async function listClusterResources(kafka: Kafka): Promise<readonly Clust
 async function listTopicResources(kafka: Kafka): Promise<readonly ClusterResource[]> {
   const topics = await listNonInternalTopics(kafka);
   const listPartitionLeaders = ({ name, partitions }: Topic) =>
-    partitions.map(({ partitionIndex, leaderId }) => ({ topic: name, partition: partitionIndex, leaderId }));
+    partitions.map(({ partitionIndex, leaderId }) => ({
+      topic: name,
+      partition: partitionIndex,
+      leaderId,
+    }));
   const endOffsetByPartition = await listOffsetsFromLeaders(
     kafka,
     topics.flatMap(listPartitionLeaders),
@@ -50,15 +57,22 @@ async function listTopicResources(kafka: Kafka): Promise<readonly ClusterResourc
       .map((entry) => entry.join('='))
       .sort();
     const name = `topic ${topic.name}`;
-    const endOffsets = listPartitionLeaders(topic).map((partition) => endOffsetByPartition.get(toPartitionKey(partition)) ?? -1);
-    if (endOffsets.length === 0 || endOffsets.includes(-1))
+    const endOffsets = listPartitionLeaders(topic).map(
+      (partition) => endOffsetByPartition.get(toPartitionKey(partition)) ?? -1,
+    );
+    if (endOffsets.length === 0 || endOffsets.includes(-1)) {
       throwOnErrorCode(name, 'cannot be examined', ErrorCode.LEADER_NOT_AVAILABLE);
+    }
     const recordCount = endOffsets.reduce((sum, endOffset) => sum + endOffset, 0);
     return {
       name,
       description: `the ${name} (${recordCount === 0 ? 'empty' : formatCountWithNoun(recordCount, 'record')})`,
-      stateFingerprints: topic.topicId === ZERO_UUID ? undefined : [JSON.stringify([topic.topicId, endOffsets, ...configs])],
-      mayBeAutoCreated: async () => recordCount === 0 && configs.length === 0 && (await hasDefaultPartitions(topic, kafka)),
+      stateFingerprints:
+        topic.topicId === ZERO_UUID
+          ? undefined
+          : [JSON.stringify([topic.topicId, endOffsets, ...configs])],
+      mayBeAutoCreated: async () =>
+        recordCount === 0 && configs.length === 0 && (await hasDefaultPartitions(topic, kafka)),
     };
   });
 }
@@ -70,7 +84,10 @@ async function hasDefaultPartitions({ partitions }: Topic, kafka: Kafka): Promis
 }
 
 /** The configs that were set for this topic. */
-export async function fetchTopicConfigOverrides(name: string, kafka: Kafka): Promise<Readonly<Record<string, string>>> {
+export async function fetchTopicConfigOverrides(
+  name: string,
+  kafka: Kafka,
+): Promise<Readonly<Record<string, string>>> {
   return (await fetchConfigOverrideLookup([name], kafka))(name);
 }
 
@@ -81,12 +98,18 @@ async function fetchConfigOverrideLookup(names: readonly string[], kafka: Kafka)
     configurationKeys: null,
   }));
   const results =
-    names.length === 0 ? [] : (await kafka.sendToAnyBroker('describeConfigs', { resources, includeSynonyms: false })).results;
+    names.length === 0
+      ? []
+      : (await kafka.sendToAnyBroker('describeConfigs', { resources, includeSynonyms: false }))
+          .results;
   const resultsByTopic = new Map(results.map((result) => [result.resourceName, result]));
   return (name: string): Readonly<Record<string, string>> => {
-    const { errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, configs = [] } = resultsByTopic.get(name) ?? {};
+    const { errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, configs = [] } =
+      resultsByTopic.get(name) ?? {};
     throwOnErrorCode(`configs of topic ${name}`, 'cannot be read', errorCode);
-    const overrides = configs.filter(({ configSource }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG);
+    const overrides = configs.filter(
+      ({ configSource }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG,
+    );
     return Object.fromEntries(overrides.map((config) => [config.name, config.value ?? '']));
   };
 }
@@ -94,14 +117,17 @@ async function fetchConfigOverrideLookup(names: readonly string[], kafka: Kafka)
 async function listGroupResources(kafka: Kafka): Promise<readonly ClusterResource[]> {
   const groups = (await listGroups(kafka)).map(async (group): Promise<ClusterResource> => {
     const name = `group ${group.groupId}`;
-    const offsets = (await fetchGroupOffsets(group, kafka)).filter(({ committedOffset }) => committedOffset >= 0);
+    const offsets = (await fetchGroupOffsets(group, kafka)).filter(
+      ({ committedOffset }) => committedOffset >= 0,
+    );
     return {
       name,
       description: offsets.length === 0 ? `the ${name} (no offsets)` : `the offsets of the ${name}`,
       stateFingerprints: offsets.map((partitionOffset) =>
         JSON.stringify([name, toPartitionKey(partitionOffset), partitionOffset.committedOffset]),
       ),
-      mayBeAutoCreated: () => Promise.resolve(offsets.every(({ committedOffset }) => committedOffset === 0)),
+      mayBeAutoCreated: () =>
+        Promise.resolve(offsets.every(({ committedOffset }) => committedOffset === 0)),
     };
   });
   return Promise.all(groups);

@@ -1,4 +1,7 @@
-/** Removes the transactions, topics and groups of another Kafka, while clients may still be using them. */
+/**
+ * Removes the transactions, topics and groups of another Kafka, while clients may still be using
+ * them.
+ */
 import { deleteGroup } from '../admin/group-changes.ts';
 import type { GroupDescription, GroupType, GroupMemberDescription } from '../admin/group-kinds.ts';
 import { findGroup, listGroups } from '../admin/groups.ts';
@@ -15,19 +18,30 @@ import { LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
 
 const TIMEOUT_MS = 30_000;
 const POLL_INTERVAL_MS = 5;
+
 /** A member has joined again, or the group has expired. */
-const RETRIABLE_DELETE_GROUP_ERRORS: readonly number[] = [ErrorCode.NON_EMPTY_GROUP, ErrorCode.GROUP_ID_NOT_FOUND];
+const RETRIABLE_DELETE_GROUP_ERRORS: readonly number[] = [
+  ErrorCode.NON_EMPTY_GROUP,
+  ErrorCode.GROUP_ID_NOT_FOUND,
+];
+
 /** The client has been told the result, but the markers are not written yet. */
 const PREPARED_TRANSACTION_STATES = ['PrepareCommit', 'PrepareAbort', 'PrepareEpochFence'];
 
 export const listNonInternalTopics = async (kafka: Kafka): Promise<readonly Topic[]> =>
   (await fetchTopics(kafka)).filter(({ isInternal }) => !isInternal);
 
-async function listTransactionalIds(stateFilters: readonly string[], kafka: Kafka): Promise<readonly string[]> {
+async function listTransactionalIds(
+  stateFilters: readonly string[],
+  kafka: Kafka,
+): Promise<readonly string[]> {
   if (!(await kafka.supportsApi('listTransactions'))) return [];
   const idsPerBroker = (await kafka.listBrokerIds()).map((nodeId) =>
     new RetryBackoff(kafka, TIMEOUT_MS).run(async () => {
-      const response = await kafka.sendToBroker(nodeId, 'listTransactions', { stateFilters, producerIdFilters: [] });
+      const response = await kafka.sendToBroker(nodeId, 'listTransactions', {
+        stateFilters,
+        producerIdFilters: [],
+      });
       throwOnErrorCode(`transactions of broker ${nodeId}`, 'cannot be listed', response.errorCode);
       return response.transactionStates.map(({ transactionalId }) => transactionalId);
     }),
@@ -38,8 +52,16 @@ async function listTransactionalIds(stateFilters: readonly string[], kafka: Kafk
 /** Waits for the markers of the transactions that clients have ended by now. */
 export async function waitForTransactionMarkers(kafka: Kafka): Promise<void> {
   const retries = new RetryBackoff(kafka, TIMEOUT_MS);
-  for (let pendingIds = await listTransactionalIds(PREPARED_TRANSACTION_STATES, kafka); pendingIds.length > 0; ) {
-    if (retries.isExpired) throw new Refusal('timeout', `Kafka has not completed the transactions of ${pendingIds.join(', ')}`);
+  for (
+    let pendingIds = await listTransactionalIds(PREPARED_TRANSACTION_STATES, kafka);
+    pendingIds.length > 0;
+  ) {
+    if (retries.isExpired) {
+      throw new Refusal(
+        'timeout',
+        `Kafka has not completed the transactions of ${pendingIds.join(', ')}`,
+      );
+    }
     await sleep(kafka.clock, POLL_INTERVAL_MS);
     const stillPendingIds = await listTransactionalIds(PREPARED_TRANSACTION_STATES, kafka);
     pendingIds = pendingIds.filter((id) => stillPendingIds.includes(id));
@@ -47,18 +69,25 @@ export async function waitForTransactionMarkers(kafka: Kafka): Promise<void> {
 }
 
 /**
- * Afterwards, the `topicsToCreate` topics are new, and everything else is gone. Returns the clients that were still at work, in words:
- * Kafka does not help them to recover.
+ * Afterwards, the `topicsToCreate` topics are new, and everything else is gone. Returns the clients
+ * that were still at work, in words: Kafka does not help them to recover.
  */
-export async function wipeCluster(topicsToCreate: readonly NewTopic[], kafka: Kafka): Promise<readonly string[]> {
-  // Kafka aborts a transaction only by fencing its producer. Otherwise, the next test would see half of it.
+export async function wipeCluster(
+  topicsToCreate: readonly NewTopic[],
+  kafka: Kafka,
+): Promise<readonly string[]> {
+  // Kafka aborts a transaction only by fencing its producer. Otherwise, the next test would see
+  // half of it.
   const openTransactionalIds = await listTransactionalIds(['Ongoing'], kafka);
-  for (const transactionalId of openTransactionalIds) await abortTransaction(transactionalId, kafka);
+  for (const transactionalId of openTransactionalIds) {
+    await abortTransaction(transactionalId, kafka);
+  }
   await waitForTransactionMarkers(kafka);
   // Kafka deletes the state of a share group only while its topics exist.
   const activeShareGroupIds = await removeGroups(kafka, 'share');
   await replaceTopics(topicsToCreate, kafka);
-  // The other groups come last, so that no member commits its position in a deleted topic afterwards.
+  // The other groups come last, so that no member commits its position in a deleted topic
+  // afterwards.
   const activeGroupIds = new Set([...activeShareGroupIds, ...(await removeGroups(kafka))]);
   return [
     ...openTransactionalIds.map((id) => `the producer ${id}`),
@@ -73,11 +102,16 @@ async function replaceTopics(topicsToCreate: readonly NewTopic[], kafka: Kafka):
   );
   const retries = new RetryBackoff(kafka, TIMEOUT_MS, POLL_INTERVAL_MS);
   for (let missingTopics = topicsToCreate; missingTopics.length > 0; ) {
-    // The Metadata request of a connected client may have created the topic in between, with the default options.
+    // The Metadata request of a connected client may have created the topic in between, with the
+    // default options.
     const alreadyExistingTopics: string[] = [];
-    for (const { name, errorCode, errorMessage } of await createTopics(missingTopics, kafka))
-      if (errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && !retries.isExpired) alreadyExistingTopics.push(name);
-      else throwOnErrorCode(`topic ${name}`, 'was not created', errorCode, errorMessage);
+    for (const { name, errorCode, errorMessage } of await createTopics(missingTopics, kafka)) {
+      if (errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && !retries.isExpired) {
+        alreadyExistingTopics.push(name);
+      } else {
+        throwOnErrorCode(`topic ${name}`, 'was not created', errorCode, errorMessage);
+      }
+    }
     await removeTopics(alreadyExistingTopics, kafka);
     missingTopics = missingTopics.filter(({ name }) => alreadyExistingTopics.includes(name));
   }
@@ -85,15 +119,22 @@ async function replaceTopics(topicsToCreate: readonly NewTopic[], kafka: Kafka):
 
 async function removeTopics(names: readonly string[], kafka: Kafka): Promise<void> {
   if (names.length === 0) return;
-  for (const { name, errorCode, errorMessage } of await deleteTopics(names, kafka))
-    if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+  for (const { name, errorCode, errorMessage } of await deleteTopics(names, kafka)) {
+    if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
       throwOnErrorCode(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
+    }
+  }
 }
 
-/** Returns the groups that had members. Those that still run create their group anew. Default: groups of all types. */
+/**
+ * Returns the groups that had members. Those that still run create their group anew. Default:
+ * groups of all types.
+ */
 async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly string[]> {
   const groups = await new RetryBackoff(kafka, TIMEOUT_MS).run(() => listGroups(kafka));
-  const groupIds = groups.filter((group) => type === undefined || group.type === type).map(({ groupId }) => groupId);
+  const groupIds = groups
+    .filter((group) => type === undefined || group.type === type)
+    .map(({ groupId }) => groupId);
   const hadMembers = await Promise.all(groupIds.map((groupId) => removeGroup(groupId, kafka)));
   return groupIds.filter((_, index) => hadMembers[index]);
 }
@@ -101,7 +142,11 @@ async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly st
 /** Returns whether the group had members. */
 async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
   let hadMembers = false;
-  for (const retries = new RetryBackoff(kafka, TIMEOUT_MS, POLL_INTERVAL_MS); ; await retries.pause()) {
+  for (
+    const retries = new RetryBackoff(kafka, TIMEOUT_MS, POLL_INTERVAL_MS);
+    ;
+    await retries.pause()
+  ) {
     const group = await findGroup(groupId, kafka);
     if (group === undefined) return hadMembers;
     hadMembers ||= group.members.length > 0;
@@ -110,7 +155,8 @@ async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
       await deleteGroup(groupId, kafka);
       return hadMembers;
     } catch (error) {
-      const isRetriable = isTransient(error) || RETRIABLE_DELETE_GROUP_ERRORS.includes(errorCodeOf(error));
+      const isRetriable =
+        isTransient(error) || RETRIABLE_DELETE_GROUP_ERRORS.includes(errorCodeOf(error));
       if (!isRetriable || retries.isExpired) throw error;
     }
   }
@@ -123,10 +169,21 @@ function removeMember(
   kafka: Kafka,
 ): Promise<unknown> {
   const leaveRequest = { groupId, memberId, memberEpoch: LEAVE_GROUP_MEMBER_EPOCH };
-  if (type === 'classic' || isClassic === true)
-    return kafka.sendToCoordinator(groupId, 'leaveGroup', { groupId, members: [{ memberId, groupInstanceId }] });
-  if (type === 'share') return kafka.sendToCoordinator(groupId, 'shareGroupHeartbeat', leaveRequest);
+  if (type === 'classic' || isClassic === true) {
+    return kafka.sendToCoordinator(groupId, 'leaveGroup', {
+      groupId,
+      members: [{ memberId, groupInstanceId }],
+    });
+  }
+  if (type === 'share') {
+    return kafka.sendToCoordinator(groupId, 'shareGroupHeartbeat', leaveRequest);
+  }
   const staticLeaveRequest = { ...leaveRequest, instanceId: groupInstanceId };
-  if (type === 'consumer') return kafka.sendToCoordinator(groupId, 'consumerGroupHeartbeat', staticLeaveRequest);
-  return kafka.sendToCoordinator(groupId, 'streamsGroupHeartbeat', { ...staticLeaveRequest, endpointInformationEpoch: 0 });
+  if (type === 'consumer') {
+    return kafka.sendToCoordinator(groupId, 'consumerGroupHeartbeat', staticLeaveRequest);
+  }
+  return kafka.sendToCoordinator(groupId, 'streamsGroupHeartbeat', {
+    ...staticLeaveRequest,
+    endpointInformationEpoch: 0,
+  });
 }

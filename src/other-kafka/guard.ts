@@ -1,7 +1,8 @@
 /**
- * Decides whether a fixture may queue for a cluster: one without topics and groups, or one that fixtures have used before. The
- * guard only reads, and refuses a cluster that it cannot see completely. The contents of a used cluster may be those of a running
- * test, so `inventory.ts` examines them once the fixture has the lock.
+ * Decides whether a fixture may queue for a cluster: one without topics and groups, or one that
+ * fixtures have used before. The guard only reads, and refuses a cluster that it cannot see
+ * completely. The contents of a used cluster may be those of a running test, so `inventory.ts`
+ * examines them once the fixture has the lock.
  */
 import { escapeControlCharacters } from '../basics/control-characters.ts';
 import { listAcls } from '../admin/acls.ts';
@@ -39,51 +40,76 @@ const GROUP_LOADING_TIMEOUT_MS = 10_000;
 
 export const ACLS_PRESENT_REASON = 'ACLs, which may hide topics and groups';
 
-/** The note of a used cluster, which permits no deletion. With the cluster id in it, a copy of the quotas marks no other one. */
+/**
+ * The note of a used cluster, which permits no deletion. With the cluster id in it, a copy of the
+ * quotas marks no other one.
+ */
 export const buildClusterMarkerName = (clusterId: string): string => `used-${clusterId}`;
 
 /** The fixtures of 1.0.0 delete everything in a cluster with this note. */
 export const buildLegacyClusterMarkerName = (clusterId: string): string => `mark-${clusterId}`;
 
-/** Examines each given and each advertised address, since they may lead to different clusters. Throws SettingsError. */
+/**
+ * Examines each given and each advertised address, since they may lead to different clusters.
+ * Throws SettingsError.
+ */
 export async function verifyThrowawayCluster(
   bootstrapAddresses: readonly Address[],
   connect: KafkaConnector,
 ): Promise<AcceptedCluster> {
-  const results = await Promise.allSettled(bootstrapAddresses.map((address) => inspectCluster(address, connect)));
-  const bootstrapInspections = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
-  const failures = results.flatMap((result): unknown[] => (result.status === 'rejected' ? [result.reason] : []));
+  const results = await Promise.allSettled(
+    bootstrapAddresses.map((address) => inspectCluster(address, connect)),
+  );
+  const bootstrapInspections = results.flatMap((result) =>
+    result.status === 'fulfilled' ? [result.value] : [],
+  );
+  const failures = results.flatMap((result): unknown[] =>
+    result.status === 'rejected' ? [result.reason] : [],
+  );
   // Clients also leave out a bootstrap server that does not run.
-  const isDown = (error: unknown): boolean => error instanceof Refusal && error.kind === 'unavailable';
+  const isDown = (error: unknown): boolean =>
+    error instanceof Refusal && error.kind === 'unavailable';
   const [primaryInspection] = bootstrapInspections;
-  if (primaryInspection === undefined || !failures.every(isDown))
-    throw new SettingsError(`BLUMFELD_KAFKA names no usable Kafka: ${failures.map(getErrorMessage).join('. ')}`);
-  for (const inspection of bootstrapInspections) assertSameThrowawayCluster(inspection, primaryInspection);
-  if (primaryInspection.brokers.length === 0)
+  if (primaryInspection === undefined || !failures.every(isDown)) {
+    throw new SettingsError(
+      `BLUMFELD_KAFKA names no usable Kafka: ${failures.map(getErrorMessage).join('. ')}`,
+    );
+  }
+  for (const inspection of bootstrapInspections) {
+    assertSameThrowawayCluster(inspection, primaryInspection);
+  }
+  if (primaryInspection.brokers.length === 0) {
     throw new SettingsError(
       `BLUMFELD_KAFKA names ${primaryInspection.address}, which lists no broker yet; wait until Kafka has started`,
     );
+  }
   const uninspectedBrokers = primaryInspection.brokers.filter(
     (broker) => !bootstrapInspections.some(({ address }) => address === formatHostAndPort(broker)),
   );
   for (const broker of uninspectedBrokers) {
     const inspection = await inspectCluster(broker, connect).catch((error: unknown) => {
       const messagePrefix = `BLUMFELD_KAFKA names ${primaryInspection.address}, which advertises ${formatHostAndPort(broker)}`;
-      throw new SettingsError(`${messagePrefix}. ${getErrorMessage(error)}; correct advertised.listeners`);
+      throw new SettingsError(
+        `${messagePrefix}. ${getErrorMessage(error)}; correct advertised.listeners`,
+      );
     });
     assertSameThrowawayCluster(inspection, primaryInspection);
   }
-  return { ...primaryInspection, bootstrapServers: bootstrapInspections.map(({ address }) => address).join(',') };
+  return {
+    ...primaryInspection,
+    bootstrapServers: bootstrapInspections.map(({ address }) => address).join(','),
+  };
 }
 
 function assertSameThrowawayCluster(
   { address, clusterId, hasFixtureMarker, contents }: ClusterInspection,
   primaryInspection: ClusterInspection,
 ): void {
-  if (clusterId !== primaryInspection.clusterId)
+  if (clusterId !== primaryInspection.clusterId) {
     throw new SettingsError(
       `BLUMFELD_KAFKA leads to two clusters, at ${primaryInspection.address} and ${address}; correct the variable or advertised.listeners`,
     );
+  }
   if (hasFixtureMarker || contents.length === 0) return;
   throw new SettingsError(
     `BLUMFELD_KAFKA leads to ${address}, which is not a throwaway cluster: it has ${escapeControlCharacters(contents.join(' and '))}. ` +
@@ -91,11 +117,18 @@ function assertSameThrowawayCluster(
   );
 }
 
-async function inspectCluster(address: Address, connect: KafkaConnector): Promise<ClusterInspection> {
+async function inspectCluster(
+  address: Address,
+  connect: KafkaConnector,
+): Promise<ClusterInspection> {
   const kafka = connect([address]);
   try {
-    if (!(await kafka.supportsApi('alterClientQuotas')))
-      throw new Refusal('conflict', `${formatHostAndPort(address)} is older than Apache Kafka 2.6, or has no client quotas`);
+    if (!(await kafka.supportsApi('alterClientQuotas'))) {
+      throw new Refusal(
+        'conflict',
+        `${formatHostAndPort(address)} is older than Apache Kafka 2.6, or has no client quotas`,
+      );
+    }
     const { topics, brokers, clusterId } = await kafka.sendToAnyBroker('metadata', {
       topics: null,
       allowAutoTopicCreation: false,
@@ -103,17 +136,28 @@ async function inspectCluster(address: Address, connect: KafkaConnector): Promis
     const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name ?? '');
     const groups = await new RetryBackoff(kafka, GROUP_LOADING_TIMEOUT_MS).run(async () => {
       const response = await kafka.sendToAnyBroker('listGroups', {});
-      throwOnErrorCode(`groups of ${formatHostAndPort(address)}`, 'cannot be listed', response.errorCode);
+      throwOnErrorCode(
+        `groups of ${formatHostAndPort(address)}`,
+        'cannot be listed',
+        response.errorCode,
+      );
       return response.groups.map(({ groupId }) => groupId);
     });
     const acls = (await listAcls(kafka)) ?? [];
     // Read last, because another fixture may mark the cluster and then create topics.
     const notes = await fetchFixtureNotes(kafka);
     const hasFixtureMarker =
-      notes.has(buildClusterMarkerName(clusterId ?? '')) || notes.has(buildLegacyClusterMarkerName(clusterId ?? ''));
+      notes.has(buildClusterMarkerName(clusterId ?? '')) ||
+      notes.has(buildLegacyClusterMarkerName(clusterId ?? ''));
     const contents = [...summarizeNames(names, 'topic'), ...summarizeNames(groups, 'group')];
     if (acls.length > 0) contents.push(ACLS_PRESENT_REASON);
-    return { address: formatHostAndPort(address), clusterId: clusterId ?? '', brokers, hasFixtureMarker, contents };
+    return {
+      address: formatHostAndPort(address),
+      clusterId: clusterId ?? '',
+      brokers,
+      hasFixtureMarker,
+      contents,
+    };
   } finally {
     kafka.close();
   }
@@ -122,5 +166,7 @@ async function inspectCluster(address: Address, connect: KafkaConnector): Promis
 function summarizeNames(names: readonly string[], kind: string): readonly string[] {
   if (names.length === 0) return [];
   const ellipsis = names.length > MAX_LISTED_NAMES ? ', ...' : '';
-  return [`${formatCountWithNoun(names.length, kind)} (${names.toSorted().slice(0, MAX_LISTED_NAMES).join(', ')}${ellipsis})`];
+  return [
+    `${formatCountWithNoun(names.length, kind)} (${names.toSorted().slice(0, MAX_LISTED_NAMES).join(', ')}${ellipsis})`,
+  ];
 }

@@ -1,9 +1,11 @@
 /**
- * Tells what tests wrote from the data of people. A fixture that has the lock notes digests of the cluster's contents, each
- * second. The next fixture may delete only:
+ * Tells what tests wrote from the data of people. A fixture that has the lock notes digests of the
+ * cluster's contents, each second. The next fixture may delete only:
  *
- * - a topic or group that is still in a noted state. A clean end removes the states, so a killed run has left it;
- * - an empty topic or group with a noted name, which an unclosed client has created again. The latest names stay.
+ * - a topic or group that is still in a noted state. A clean end removes the states, so a killed
+ *   run has left it;
+ * - an empty topic or group with a noted name, which an unclosed client has created again. The
+ *   latest names stay.
  *
  * A note that is late or missing leads to a refusal, and never to a deletion.
  */
@@ -16,7 +18,12 @@ import type { Timer } from '../world/clock.ts';
 import { type ClusterResource, listClusterResources } from './contents.ts';
 import { ACLS_PRESENT_REASON } from './guard.ts';
 import type { ClusterLock } from './lock.ts';
-import { type FixtureNotesByName, fetchFixtureNotes, removeFixtureNote, writeFixtureNote } from './notes.ts';
+import {
+  type FixtureNotesByName,
+  fetchFixtureNotes,
+  removeFixtureNote,
+  writeFixtureNote,
+} from './notes.ts';
 
 type DigestKind = 'names' | 'states';
 
@@ -28,17 +35,26 @@ const DIGESTS_PER_NOTE = 500;
 const MAX_RETAINED_NAMES = DIGESTS_PER_NOTE;
 const MAX_LISTED_RESOURCES = 20;
 
-const computeDigest = (text: string): string => createHash('sha256').update(text).digest('base64url').slice(0, DIGEST_LENGTH);
+const computeDigest = (text: string): string =>
+  createHash('sha256').update(text).digest('base64url').slice(0, DIGEST_LENGTH);
+
 const filterNoteNames = (kind: DigestKind, notes: FixtureNotesByName) =>
   [...notes.keys()].filter((name) => name.startsWith(`${kind} `));
-const parseDigests = (notes: Iterable<string>) => new Set([...notes].flatMap((name) => name.split(' ').slice(1)));
+
+const parseDigests = (notes: Iterable<string>) =>
+  new Set([...notes].flatMap((name) => name.split(' ').slice(1)));
 
 function formatList(descriptions: readonly string[]): string {
   const shownDescriptions =
     descriptions.length > MAX_LISTED_RESOURCES
-      ? [...descriptions.slice(0, MAX_LISTED_RESOURCES), `${descriptions.length - MAX_LISTED_RESOURCES} more`]
+      ? [
+          ...descriptions.slice(0, MAX_LISTED_RESOURCES),
+          `${descriptions.length - MAX_LISTED_RESOURCES} more`,
+        ]
       : descriptions;
-  return [shownDescriptions.slice(0, -1).join(', '), shownDescriptions.at(-1)].filter(Boolean).join(' and ');
+  return [shownDescriptions.slice(0, -1).join(', '), shownDescriptions.at(-1)]
+    .filter(Boolean)
+    .join(' and ');
 }
 
 export class TestDataInventory {
@@ -53,10 +69,16 @@ export class TestDataInventory {
   private constructor(kafka: Kafka, lock: ClusterLock, notes: FixtureNotesByName) {
     this.#kafka = kafka;
     this.#lock = lock;
-    this.#notes = { names: new Set(filterNoteNames('names', notes)), states: new Set(filterNoteNames('states', notes)) };
+    this.#notes = {
+      names: new Set(filterNoteNames('names', notes)),
+      states: new Set(filterNoteNames('states', notes)),
+    };
   }
 
-  /** Needs the lock. Throws SettingsError unless tests have written all contents, which the caller then has to delete. */
+  /**
+   * Needs the lock. Throws SettingsError unless tests have written all contents, which the caller
+   * then has to delete.
+   */
   static async examine(
     kafka: Kafka,
     lock: ClusterLock,
@@ -64,30 +86,43 @@ export class TestDataInventory {
     log: (message: string) => void,
   ): Promise<TestDataInventory> {
     const inventory = new TestDataInventory(kafka, lock, await fetchFixtureNotes(kafka));
-    const contents = await new RetryBackoff(kafka, TIMEOUT_MS).run(() => listClusterResources(kafka));
+    const contents = await new RetryBackoff(kafka, TIMEOUT_MS).run(() =>
+      listClusterResources(kafka),
+    );
     const nonTestResources = await inventory.#findNonTestResources(contents);
     const reasons =
-      nonTestResources.length === 0 ? [] : [`${formatList(nonTestResources)}, which the fixtures cannot attribute to a test`];
+      nonTestResources.length === 0
+        ? []
+        : [`${formatList(nonTestResources)}, which the fixtures cannot attribute to a test`];
     if (((await listAcls(kafka)) ?? []).length > 0) reasons.push(ACLS_PRESENT_REASON);
-    if (reasons.length > 0)
+    if (reasons.length > 0) {
       throw new SettingsError(
         `BLUMFELD_KAFKA leads to ${address}, which is not a throwaway cluster: it has ${reasons.join(', and ')}. ` +
           'Nothing was deleted. If a killed run or an unclosed client has left this, delete it; otherwise start a new, empty Kafka',
       );
-    if (contents.length > 0)
-      log(`deleting what earlier tests have left: ${formatList(contents.map(({ description }) => description))}`);
+    }
+    if (contents.length > 0) {
+      log(
+        `deleting what earlier tests have left: ${formatList(contents.map(({ description }) => description))}`,
+      );
+    }
     return inventory;
   }
 
   /** From now until `stop`, all contents count as those of tests. */
   start(): void {
     if (this.#isStopped) return;
-    this.#timer = this.#kafka.clock.after(UPDATE_INTERVAL_MS, () => void this.update().then(() => this.start()));
+    this.#timer = this.#kafka.clock.after(
+      UPDATE_INTERVAL_MS,
+      () => void this.update().then(() => this.start()),
+    );
   }
 
   /** Never rejects, because a test may delete a topic or stop a leader at any moment. */
   update(): Promise<void> {
-    this.#pendingUpdate = this.#pendingUpdate.then(() => this.#recordContents()).catch(() => undefined);
+    this.#pendingUpdate = this.#pendingUpdate
+      .then(() => this.#recordContents())
+      .catch(() => undefined);
     return this.#pendingUpdate;
   }
 
@@ -109,9 +144,12 @@ export class TestDataInventory {
     const nonTestResources: string[] = [];
     for (const resource of contents) {
       // A group without offsets has no states, and no data to lose.
-      if (resource.stateFingerprints?.every((state) => states.has(computeDigest(state))) === true) continue;
-      if (!names.has(computeDigest(resource.name)) || !(await resource.mayBeAutoCreated()))
+      if (resource.stateFingerprints?.every((state) => states.has(computeDigest(state))) === true) {
+        continue;
+      }
+      if (!names.has(computeDigest(resource.name)) || !(await resource.mayBeAutoCreated())) {
         nonTestResources.push(resource.description);
+      }
     }
     return nonTestResources;
   }
@@ -121,8 +159,14 @@ export class TestDataInventory {
     const contents = await listClusterResources(this.#kafka);
     // A lost lock never comes back, so this fixture had it while it read.
     await this.#lock.assertHeld();
-    const names = new Set([...parseDigests(this.#notes.names), ...contents.map(({ name }) => computeDigest(name))]);
-    await this.#replaceNotes('names', [...names].slice(-Math.max(MAX_RETAINED_NAMES, contents.length)));
+    const names = new Set([
+      ...parseDigests(this.#notes.names),
+      ...contents.map(({ name }) => computeDigest(name)),
+    ]);
+    await this.#replaceNotes(
+      'names',
+      [...names].slice(-Math.max(MAX_RETAINED_NAMES, contents.length)),
+    );
     await this.#replaceNotes(
       'states',
       contents.flatMap(({ stateFingerprints = [] }) => stateFingerprints.map(computeDigest)).sort(),
@@ -132,13 +176,16 @@ export class TestDataInventory {
   async #replaceNotes(kind: DigestKind, digests: readonly string[]): Promise<void> {
     const existingNoteNames = this.#notes[kind];
     const desiredNoteNames: string[] = [];
-    for (let index = 0; index < digests.length; index += DIGESTS_PER_NOTE)
+    for (let index = 0; index < digests.length; index += DIGESTS_PER_NOTE) {
       desiredNoteNames.push([kind, ...digests.slice(index, index + DIGESTS_PER_NOTE)].join(' '));
+    }
     for (const name of desiredNoteNames.filter((noteName) => !existingNoteNames.has(noteName))) {
       await writeFixtureNote(name, { value: 1 }, this.#kafka);
       existingNoteNames.add(name);
     }
-    for (const name of [...existingNoteNames].filter((noteName) => !desiredNoteNames.includes(noteName))) {
+    for (const name of [...existingNoteNames].filter(
+      (noteName) => !desiredNoteNames.includes(noteName),
+    )) {
       await removeFixtureNote(name, this.#kafka);
       existingNoteNames.delete(name);
     }

@@ -1,14 +1,20 @@
 /**
- * Lets fixtures use a cluster one after another, in the order of their arrival, from any process or machine. This is Lamport's
- * bakery algorithm with a note for each fixture: its value is the ticket, which is missing while the fixture chooses one. A
- * fixture decides only on notes that include its own latest change, and so all earlier changes of the others.
+ * Lets fixtures use a cluster one after another, in the order of their arrival, from any process or
+ * machine. This is Lamport's bakery algorithm with a note for each fixture: its value is the
+ * ticket, which is missing while the fixture chooses one. A fixture decides only on notes that
+ * include its own latest change, and so all earlier changes of the others.
  */
 import { sleep } from '../basics/sleep.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Timer } from '../world/clock.ts';
 import { NeedsBlumfeld } from './needs-blumfeld.ts';
-import { type FixtureNotesByName, fetchFixtureNotes, removeFixtureNote, writeFixtureNote } from './notes.ts';
+import {
+  type FixtureNotesByName,
+  fetchFixtureNotes,
+  removeFixtureNote,
+  writeFixtureNote,
+} from './notes.ts';
 
 export interface LockRequester {
   /** One word. Fixtures with the same one were opened by the same thread. */
@@ -25,7 +31,10 @@ const TICKET_PREFIX = 'turn ';
 const HEARTBEAT_INTERVAL_MS = 1000;
 const PROPAGATION_POLL_INTERVAL_MS = 2;
 const PROPAGATION_TIMEOUT_MS = 30_000;
-/** Waiting is counted in polls and not by a clock, so that a machine that stands still takes the lock from no one. */
+/**
+ * Waiting is counted in polls and not by a clock, so that a machine that stands still takes the
+ * lock from no one.
+ */
 const POLL_INTERVAL_MS = 100;
 const POLL_COUNT_LIMITS = { untilNotice: 10, untilDead: 150, forOwnThread: 200, forOthers: 36_000 };
 
@@ -50,11 +59,15 @@ export class ClusterLock {
     this.#ticketNoteName = `${TICKET_PREFIX}${kafka.random.bytes(8).toString('hex')} ${requester.threadId} ${requester.label}`;
   }
 
-  /** Resolves when all earlier fixtures have ended. Call `release` afterwards, also if this fails. */
+  /**
+   * Resolves when all earlier fixtures have ended. Call `release` afterwards, also if this fails.
+   */
   async acquire(): Promise<void> {
     this.#keepAlive();
     for (let isFirst = false; !isFirst; ) {
-      const tickets = (await this.#publish()).flatMap((notes) => filterLockTickets(notes).map(([, { value = 0 }]) => value));
+      const tickets = (await this.#publish()).flatMap((notes) =>
+        filterLockTickets(notes).map(([, { value = 0 }]) => value),
+      );
       const ticket = Math.max(0, ...tickets) + 1;
       await this.#publish(ticket);
       isFirst = await this.#waitForEarlierTickets(ticket);
@@ -62,8 +75,8 @@ export class ClusterLock {
   }
 
   /**
-   * Throws unless this is still the marked cluster, and this fixture has the lock. Afterwards, each broker also knows all changes
-   * of the metadata from before the call.
+   * Throws unless this is still the marked cluster, and this fixture has the lock. Afterwards, each
+   * broker also knows all changes of the metadata from before the call.
    */
   async assertHeldOnAllBrokers(): Promise<void> {
     // A heartbeat must not be written to a cluster that has replaced the marked one at its address.
@@ -81,16 +94,18 @@ export class ClusterLock {
     this.#timer?.cancel();
     await this.#pendingWrite;
     const notes = await fetchFixtureNotes(this.#kafka);
-    if (notes.has(this.#clusterMarkerName) || notes.has(this.#ticketNoteName))
+    if (notes.has(this.#clusterMarkerName) || notes.has(this.#ticketNoteName)) {
       await removeFixtureNote(this.#ticketNoteName, this.#kafka);
+    }
   }
 
   #assertHeldInNotes(notes: FixtureNotesByName): void {
-    if (!notes.has(this.#clusterMarkerName))
+    if (!notes.has(this.#clusterMarkerName)) {
       throw new Refusal(
         'conflict',
         'BLUMFELD_KAFKA no longer leads to a cluster with the mark of fixtures; start the tests again',
       );
+    }
     if (notes.get(this.#ticketNoteName)?.value !== undefined) return;
     const reason = `this process has stood still for ${pollsToSeconds(POLL_COUNT_LIMITS.untilDead)} s, for example in a debugger`;
     throw new Refusal(
@@ -101,22 +116,33 @@ export class ClusterLock {
 
   /** Returns false if another fixture has taken this one for dead, and has removed its ticket. */
   async #waitForEarlierTickets(ticket: number): Promise<boolean> {
-    const lastHeartbeatByName = new Map<string, { readonly heartbeat: number | undefined; readonly since: number }>();
+    const lastHeartbeatByName = new Map<
+      string,
+      { readonly heartbeat: number | undefined; readonly since: number }
+    >();
     let holder = { name: '', since: 0 };
     for (let poll = 0; ; poll++) {
       this.#requester.signal?.throwIfAborted();
       const notes = await fetchFixtureNotes(this.#kafka);
       if (notes.get(this.#ticketNoteName)?.value !== ticket) return false;
       const earlierTickets = filterLockTickets(notes)
-        .filter(([name, { value = 0 }]) => value < ticket || (value === ticket && name < this.#ticketNoteName))
-        .toSorted(([a, noteA], [b, noteB]) => (noteA.value ?? ticket) - (noteB.value ?? ticket) || (a < b ? -1 : 1));
+        .filter(
+          ([name, { value = 0 }]) =>
+            value < ticket || (value === ticket && name < this.#ticketNoteName),
+        )
+        .toSorted(
+          ([a, noteA], [b, noteB]) =>
+            (noteA.value ?? ticket) - (noteB.value ?? ticket) || (a < b ? -1 : 1),
+        );
       const [firstTicket] = earlierTickets;
       if (firstTicket === undefined) return true;
       for (const [name, { heartbeat }] of earlierTickets) {
         const lastHeartbeat = lastHeartbeatByName.get(name);
-        if (lastHeartbeat === undefined || lastHeartbeat.heartbeat !== heartbeat)
+        if (lastHeartbeat === undefined || lastHeartbeat.heartbeat !== heartbeat) {
           lastHeartbeatByName.set(name, { heartbeat, since: poll });
-        else if (poll - lastHeartbeat.since >= POLL_COUNT_LIMITS.untilDead) await removeFixtureNote(name, this.#kafka);
+        } else if (poll - lastHeartbeat.since >= POLL_COUNT_LIMITS.untilDead) {
+          await removeFixtureNote(name, this.#kafka);
+        }
       }
       if (holder.name !== firstTicket[0]) holder = { name: firstTicket[0], since: poll };
       this.#checkWaitLimits(holder.name, poll - holder.since);
@@ -127,19 +153,26 @@ export class ClusterLock {
   #checkWaitLimits(name: string, pollCount: number): void {
     const [, , thread, ...label] = name.split(' ');
     const isSameThread = thread === this.#requester.threadId;
-    const holder = isSameThread ? 'an earlier fixture of the same thread' : `a fixture of ${label.join(' ')}`;
-    if (pollCount === POLL_COUNT_LIMITS.untilNotice)
-      this.#requester.log(`a fixture waits for its turn, because ${holder} uses the Kafka of BLUMFELD_KAFKA`);
-    if (isSameThread && pollCount >= POLL_COUNT_LIMITS.forOwnThread)
+    const holder = isSameThread
+      ? 'an earlier fixture of the same thread'
+      : `a fixture of ${label.join(' ')}`;
+    if (pollCount === POLL_COUNT_LIMITS.untilNotice) {
+      this.#requester.log(
+        `a fixture waits for its turn, because ${holder} uses the Kafka of BLUMFELD_KAFKA`,
+      );
+    }
+    if (isSameThread && pollCount >= POLL_COUNT_LIMITS.forOwnThread) {
       throw new NeedsBlumfeld(
         'a second broker at the same time',
         `${holder} was not stopped within ${pollsToSeconds(pollCount)} s`,
       );
-    if (pollCount >= POLL_COUNT_LIMITS.forOthers)
+    }
+    if (pollCount >= POLL_COUNT_LIMITS.forOthers) {
       throw new Refusal(
         'timeout',
         `${holder} has used the Kafka of BLUMFELD_KAFKA for ${pollsToSeconds(pollCount)} s; end that process`,
       );
+    }
   }
 
   #keepAlive(): void {
@@ -155,10 +188,15 @@ export class ClusterLock {
     });
   }
 
-  /** Returns the heartbeat. A heartbeat alone never brings back a ticket that another fixture has removed. */
+  /**
+   * Returns the heartbeat. A heartbeat alone never brings back a ticket that another fixture has
+   * removed.
+   */
   #write(ticket?: number): Promise<number> {
     const writePromise = this.#pendingWrite.then(async () => {
-      if (this.#isReleased) throw new Refusal('conflict', 'the broker has been stopped; start another one');
+      if (this.#isReleased) {
+        throw new Refusal('conflict', 'the broker has been stopped; start another one');
+      }
       const heartbeat = ++this.#heartbeatCount;
       await writeFixtureNote(this.#ticketNoteName, { value: ticket, heartbeat }, this.#kafka);
       return heartbeat;
@@ -181,10 +219,14 @@ export class ClusterLock {
         if ((notes.get(this.#ticketNoteName)?.heartbeat ?? 0) >= heartbeat) return notes;
         await sleep(kafka.clock, pauseMs);
       }
-      throw new Refusal('unavailable', `broker ${nodeId} of BLUMFELD_KAFKA does not receive the changes of its controller`);
+      throw new Refusal(
+        'unavailable',
+        `broker ${nodeId} of BLUMFELD_KAFKA does not receive the changes of its controller`,
+      );
     };
     return Promise.all((await kafka.listBrokerIds()).map(waitForPropagation));
   }
 }
 
-export const filterLockTickets = (notes: FixtureNotesByName) => [...notes].filter(([name]) => name.startsWith(TICKET_PREFIX));
+export const filterLockTickets = (notes: FixtureNotesByName) =>
+  [...notes].filter(([name]) => name.startsWith(TICKET_PREFIX));

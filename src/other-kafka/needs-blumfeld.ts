@@ -1,4 +1,7 @@
-/** The errors for everything that fixtures cannot do with another Kafka. Test runners report such a test as skipped. */
+/**
+ * The errors for everything that fixtures cannot do with another Kafka. Test runners report such a
+ * test as skipped.
+ */
 
 export class NeedsBlumfeld extends Error {
   override readonly name = 'NeedsBlumfeld';
@@ -13,7 +16,10 @@ export class NeedsBlumfeld extends Error {
   }
 }
 
-/** If the settings are those of all tests, fixtures fail instead, so that a run without tests does not succeed. */
+/**
+ * If the settings are those of all tests, fixtures fail instead, so that a run without tests does
+ * not succeed.
+ */
 export class NeedsSettings extends NeedsBlumfeld {
   /** The message of that failure, by the name of each setting. */
   readonly settings: Readonly<Record<string, string>>;

@@ -1,6 +1,7 @@
 /**
- * Notes that fixtures leave for each other in a cluster. A note is the quota of a client id that no client has. Tests do not see
- * it as a topic or group, and each broker applies the changes of all notes in the same order.
+ * Notes that fixtures leave for each other in a cluster. A note is the quota of a client id that no
+ * client has. Tests do not see it as a topic or group, and each broker applies the changes of all
+ * notes in the same order.
  */
 import { changeQuota, listMatchingQuotas } from '../admin/quotas.ts';
 import type { ApiResponse, SendRequest, Kafka } from '../client/kafka.ts';
@@ -18,13 +19,21 @@ const VALUE_QUOTA = 'producer_byte_rate';
 const HEARTBEAT_QUOTA = 'consumer_byte_rate';
 
 /** Without `nodeId`, asks any broker. */
-export async function fetchFixtureNotes(kafka: Kafka, nodeId?: number): Promise<FixtureNotesByName> {
+export async function fetchFixtureNotes(
+  kafka: Kafka,
+  nodeId?: number,
+): Promise<FixtureNotesByName> {
   const targetKafka: Kafka = nodeId === undefined ? kafka : pinToBroker(kafka, nodeId);
   const quotas = await listMatchingQuotas({ clientId: undefined }, targetKafka);
   return new Map(
     quotas.flatMap(({ entity: { clientId }, values }) =>
       clientId?.startsWith(NOTE_CLIENT_ID_PREFIX) === true
-        ? [[clientId.slice(NOTE_CLIENT_ID_PREFIX.length), { value: values[VALUE_QUOTA], heartbeat: values[HEARTBEAT_QUOTA] }]]
+        ? [
+            [
+              clientId.slice(NOTE_CLIENT_ID_PREFIX.length),
+              { value: values[VALUE_QUOTA], heartbeat: values[HEARTBEAT_QUOTA] },
+            ],
+          ]
         : [],
     ),
   );
@@ -49,19 +58,30 @@ export const withoutFixtureNotes =
     if (name !== 'describeClientQuotas') return response;
     const { entries } = response as ApiResponse<'describeClientQuotas'>;
     const nonNoteEntries = entries?.filter(
-      ({ entity }) => !entity.some(({ entityName }) => entityName?.startsWith(NOTE_CLIENT_ID_PREFIX)),
+      ({ entity }) =>
+        !entity.some(({ entityName }) => entityName?.startsWith(NOTE_CLIENT_ID_PREFIX)),
     );
     return { ...response, entries: nonNoteEntries ?? null };
   };
 
 /** Changes only the given numbers. */
-export function writeFixtureNote(name: string, { value, heartbeat }: FixtureNote, kafka: Kafka): Promise<void> {
+export function writeFixtureNote(
+  name: string,
+  { value, heartbeat }: FixtureNote,
+  kafka: Kafka,
+): Promise<void> {
   const quotaValues = {
     ...(value === undefined ? {} : { [VALUE_QUOTA]: value }),
     ...(heartbeat === undefined ? {} : { [HEARTBEAT_QUOTA]: heartbeat }),
   };
-  return changeQuota({ entity: { clientId: NOTE_CLIENT_ID_PREFIX + name }, set: quotaValues }, kafka);
+  return changeQuota(
+    { entity: { clientId: NOTE_CLIENT_ID_PREFIX + name }, set: quotaValues },
+    kafka,
+  );
 }
 
 export const removeFixtureNote = (name: string, kafka: Kafka): Promise<void> =>
-  changeQuota({ entity: { clientId: NOTE_CLIENT_ID_PREFIX + name }, remove: [VALUE_QUOTA, HEARTBEAT_QUOTA] }, kafka);
+  changeQuota(
+    { entity: { clientId: NOTE_CLIENT_ID_PREFIX + name }, remove: [VALUE_QUOTA, HEARTBEAT_QUOTA] },
+    kafka,
+  );

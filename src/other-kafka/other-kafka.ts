@@ -1,6 +1,7 @@
 /**
- * The functions of a fixture for another Kafka, only with Kafka's protocol. An object exists only after the guard has accepted
- * the cluster, and each function first checks that the cluster is still marked, and that this fixture has the lock.
+ * The functions of a fixture for another Kafka, only with Kafka's protocol. An object exists only
+ * after the guard has accepted the cluster, and each function first checks that the cluster is
+ * still marked, and that this fixture has the lock.
  */
 import type { NewTopic } from '../admin/topic-changes.ts';
 import type { Kafka } from '../client/kafka.ts';
@@ -12,12 +13,25 @@ import { explainWithKafka } from '../inspect/explain/with-kafka.ts';
 import { Registry } from '../registry/registry.ts';
 import { buildPreResetRecords, filterMissingRecords } from '../registry/schemas/former-ids.ts';
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
-import { type AdminResourceSnapshot, snapshotAdminResources, restoreAdminResources } from './administered.ts';
+import {
+  type AdminResourceSnapshot,
+  snapshotAdminResources,
+  restoreAdminResources,
+} from './administered.ts';
 import { clearExternalKafka } from './clearing.ts';
 import { wipeCluster, waitForTransactionMarkers } from './emptying.ts';
-import { type AcceptedCluster, buildClusterMarkerName, buildLegacyClusterMarkerName } from './guard.ts';
+import {
+  type AcceptedCluster,
+  buildClusterMarkerName,
+  buildLegacyClusterMarkerName,
+} from './guard.ts';
 import { TestDataInventory } from './inventory.ts';
-import { fetchFixtureNotes, removeFixtureNote, withoutFixtureNotes, writeFixtureNote } from './notes.ts';
+import {
+  fetchFixtureNotes,
+  removeFixtureNote,
+  withoutFixtureNotes,
+  writeFixtureNote,
+} from './notes.ts';
 import { type SeedData, captureSeedData, createSeedRestoreError, writeSeedData } from './seed.ts';
 import { applySettings, removeLeftoverSettings, removeSettings } from './settings.ts';
 import { ClusterLock, filterLockTickets, type LockRequester } from './lock.ts';
@@ -41,9 +55,14 @@ export class OtherKafka {
   readonly #log: LockRequester['log'];
   readonly #initialState: ClusterSnapshot;
   /** By name, with the time at which they were saved. */
-  readonly #snapshotsByName = new Map<string, { readonly state: ClusterSnapshot; readonly createdMs: number }>();
+  readonly #snapshotsByName = new Map<
+    string,
+    { readonly state: ClusterSnapshot; readonly createdMs: number }
+  >();
   #pendingChange: Promise<unknown> = Promise.resolve();
-  /** What the latest reset has done to clients that were still at work. Empty if there were none. */
+  /**
+   * What the latest reset has done to clients that were still at work. Empty if there were none.
+   */
   interruptedClientsWarning = '';
   /** The time of the latest reset or clear. Kafka keeps the history of deleted groups. */
   #lastResetAtMs = 0;
@@ -63,12 +82,17 @@ export class OtherKafka {
     this.#inventory = inventory;
     inventory.start();
     this.#requirements = requirements;
-    this.#initialState = { topics: requirements.topics, batches: [], groups: [], administered: adminResources };
+    this.#initialState = {
+      topics: requirements.topics,
+      batches: [],
+      groups: [],
+      administered: adminResources,
+    };
   }
 
   /**
-   * Waits for the lock, and removes what earlier tests have left. Throws SettingsError if the cluster has other data.
-   * Call `reset` next, and `release` last.
+   * Waits for the lock, and removes what earlier tests have left. Throws SettingsError if the
+   * cluster has other data. Call `reset` next, and `release` last.
    */
   static async acquire(
     kafka: Kafka,
@@ -76,27 +100,49 @@ export class OtherKafka {
     requirements: FixtureRequirements,
     requester: LockRequester,
   ): Promise<OtherKafka> {
-    if (!(await fetchFixtureNotes(kafka)).has(buildClusterMarkerName(clusterId)))
+    if (!(await fetchFixtureNotes(kafka)).has(buildClusterMarkerName(clusterId))) {
       await writeFixtureNote(buildClusterMarkerName(clusterId), { value: 1 }, kafka);
+    }
     const lock = new ClusterLock(kafka, buildClusterMarkerName(clusterId), requester);
     try {
       await lock.acquire();
       await lock.assertHeldOnAllBrokers();
       const notes = await fetchFixtureNotes(kafka);
       // A waiting fixture of 1.0.0 would fail without its mark.
-      if (notes.has(buildLegacyClusterMarkerName(clusterId)) && filterLockTickets(notes).length === 1)
+      if (
+        notes.has(buildLegacyClusterMarkerName(clusterId)) &&
+        filterLockTickets(notes).length === 1
+      ) {
         await removeFixtureNote(buildLegacyClusterMarkerName(clusterId), kafka);
+      }
       // Also before a refusal, because the short retention of a test would delete other data.
       const removedSettings = await removeLeftoverSettings(kafka);
-      if (removedSettings.length > 0) requester.log(`removing what earlier tests have set: ${removedSettings.join(', ')}`);
-      const inventory = await TestDataInventory.examine(kafka, lock, bootstrapServers, requester.log);
+      if (removedSettings.length > 0) {
+        requester.log(`removing what earlier tests have set: ${removedSettings.join(', ')}`);
+      }
+      const inventory = await TestDataInventory.examine(
+        kafka,
+        lock,
+        bootstrapServers,
+        requester.log,
+      );
       await lock.assertHeldOnAllBrokers();
       const unclosedClients = await wipeCluster([], kafka);
-      if (unclosedClients.length > 0)
-        requester.log(`an earlier test has not closed ${unclosedClients.join(' and ')}, which may disturb this one`);
+      if (unclosedClients.length > 0) {
+        requester.log(
+          `an earlier test has not closed ${unclosedClients.join(' and ')}, which may disturb this one`,
+        );
+      }
       await applySettings(requirements.settings, kafka);
       await lock.assertHeldOnAllBrokers();
-      return new OtherKafka(kafka, lock, inventory, requirements, requester, await snapshotAdminResources(kafka));
+      return new OtherKafka(
+        kafka,
+        lock,
+        inventory,
+        requirements,
+        requester,
+        await snapshotAdminResources(kafka),
+      );
     } catch (error) {
       await lock.release().catch(() => undefined);
       throw error;
@@ -109,12 +155,19 @@ export class OtherKafka {
       this.kafka,
       new ByteRateLimiter(Number.MAX_SAFE_INTEGER, this.kafka.clock),
     );
-    return { ...readOnlyKafka, sendToAnyBroker: withoutFixtureNotes(readOnlyKafka.sendToAnyBroker) };
+    return {
+      ...readOnlyKafka,
+      sendToAnyBroker: withoutFixtureNotes(readOnlyKafka.sendToAnyBroker),
+    };
   }
 
-  /** Waits until all brokers show what clients have been told is done. Throws if the cluster must not be changed any more. */
+  /**
+   * Waits until all brokers show what clients have been told is done. Throws if the cluster must
+   * not be changed any more.
+   */
   async waitForPropagation(): Promise<void> {
-    // A broker shows a change in its metadata first, and has opened the new partitions when it shows the next one.
+    // A broker shows a change in its metadata first, and has opened the new partitions when it
+    // shows the next one.
     await this.#lock.assertHeldOnAllBrokers();
     await this.#lock.assertHeldOnAllBrokers();
     await waitForTransactionMarkers(this.kafka);
@@ -149,7 +202,10 @@ export class OtherKafka {
 
   save(name: string): Promise<void> {
     return this.#enqueueChange(async () => {
-      const state = { ...(await captureSeedData(this.kafka)), administered: await snapshotAdminResources(this.kafka) };
+      const state = {
+        ...(await captureSeedData(this.kafka)),
+        administered: await snapshotAdminResources(this.kafka),
+      };
       this.#snapshotsByName.set(name, { state, createdMs: this.kafka.clock.now() });
     });
   }
@@ -157,8 +213,9 @@ export class OtherKafka {
   restore(name: string): Promise<void> {
     return this.#enqueueChange(async () => {
       const { state } = this.#snapshotsByName.get(name) ?? {};
-      if (state === undefined || state.obstacle !== undefined)
+      if (state === undefined || state.obstacle !== undefined) {
         throw createSeedRestoreError(state?.obstacle ?? 'it was not saved');
+      }
       await this.#restoreState(state);
     });
   }
@@ -169,8 +226,11 @@ export class OtherKafka {
       await this.#enqueueChange(async () => {
         await restoreAdminResources(this.#initialState.administered, this.kafka);
         const unclosedClients = await wipeCluster([], this.kafka);
-        if (unclosedClients.length > 0)
-          this.#log(`the test has not closed ${unclosedClients.join(' and ')}, which may create topics and groups again`);
+        if (unclosedClients.length > 0) {
+          this.#log(
+            `the test has not closed ${unclosedClients.join(' and ')}, which may create topics and groups again`,
+          );
+        }
         await this.#inventory.close();
         await removeSettings(this.kafka);
         await this.#lock.assertHeldOnAllBrokers();
@@ -198,18 +258,25 @@ export class OtherKafka {
         ? ''
         : `The reset has interrupted ${interruptedClients.join(' and ')}. On the Kafka of BLUMFELD_KAFKA, such clients may miss records, ` +
           'repeat them or fail. Close them at the end of each test, or use clear().';
-    if (this.interruptedClientsWarning !== '' && this.interruptedClientsWarning !== previousWarning)
+    if (
+      this.interruptedClientsWarning !== '' &&
+      this.interruptedClientsWarning !== previousWarning
+    ) {
       this.#log(this.interruptedClientsWarning);
+    }
     await this.waitForPropagation();
     await writeSeedData(state, kafka);
     const registry = createRegistry();
-    for (const record of filterMissingRecords(await registry.readState(), previousSchemaRecords))
+    for (const record of filterMissingRecords(await registry.readState(), previousSchemaRecords)) {
       await registry.applyChange(() => ({ records: [record], result: undefined }));
+    }
   }
 
   /** Runs the changes one after another. */
   #enqueueChange(applyChange: () => Promise<void>): Promise<void> {
-    const changePromise = this.#pendingChange.then(() => this.waitForPropagation()).then(applyChange);
+    const changePromise = this.#pendingChange
+      .then(() => this.waitForPropagation())
+      .then(applyChange);
     this.#pendingChange = changePromise.catch(() => undefined);
     return changePromise;
   }

@@ -1,6 +1,7 @@
 /**
- * The data with which each test of a JUnit class begins, such as that of its `@BeforeAll` methods. Blumfeld takes a snapshot of
- * it. Another Kafka gets the topics, records and committed offsets again after a reset.
+ * The data with which each test of a JUnit class begins, such as that of its `@BeforeAll` methods.
+ * Blumfeld takes a snapshot of it. Another Kafka gets the topics, records and committed offsets
+ * again after a reset.
  */
 import { alterGroupOffsets, type NewOffset } from '../admin/group-changes.ts';
 import { listGroups, fetchGroupOffsets } from '../admin/groups.ts';
@@ -27,8 +28,14 @@ interface Batch extends TopicPartition {
 export interface SeedData {
   readonly topics: readonly NewTopic[];
   readonly batches: readonly Batch[];
-  readonly groups: readonly { readonly groupId: string; readonly type: string; readonly offsets: readonly NewOffset[] }[];
-  /** Why the records cannot be written again at the same offsets. The first test does not need that. */
+  readonly groups: readonly {
+    readonly groupId: string;
+    readonly type: string;
+    readonly offsets: readonly NewOffset[];
+  }[];
+  /**
+   * Why the records cannot be written again at the same offsets. The first test does not need that.
+   */
   readonly obstacle?: string | undefined;
 }
 
@@ -48,21 +55,40 @@ export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
     for (const partition of await fetchReadablePartitions(kafka, name)) {
       const endOffset = partition.log.highWatermark;
       let recordCount = 0;
-      for await (const storedRecord of readRecords(partition, { from: 0, to: endOffset }, 'read_committed', timeSlicer)) {
-        const { keyBytes: key, valueBytes: value, headerBytes: headers, timestamp, offset } = toMessage(storedRecord);
-        if (offset === storedRecord.batch.baseOffset) batches.push({ topic: name, partition: partition.index, records: [] });
+      for await (const storedRecord of readRecords(
+        partition,
+        { from: 0, to: endOffset },
+        'read_committed',
+        timeSlicer,
+      )) {
+        const {
+          keyBytes: key,
+          valueBytes: value,
+          headerBytes: headers,
+          timestamp,
+          offset,
+        } = toMessage(storedRecord);
+        if (offset === storedRecord.batch.baseOffset) {
+          batches.push({ topic: name, partition: partition.index, records: [] });
+        }
         batches.at(-1)?.records.push({ key, value, headers, timestamp });
         recordCount++;
       }
-      if (recordCount < endOffset && name !== SCHEMAS_TOPIC)
+      if (recordCount < endOffset && name !== SCHEMAS_TOPIC) {
         unrestorableReason = `${name} had transactions or deleted records before the first test`;
+      }
     }
   }
   const groups = (await listGroups(kafka)).map(async (group) => {
-    const committedOffsets = (await fetchGroupOffsets(group, kafka)).filter(({ committedOffset }) => committedOffset >= 0);
+    const committedOffsets = (await fetchGroupOffsets(group, kafka)).filter(
+      ({ committedOffset }) => committedOffset >= 0,
+    );
     return {
       ...group,
-      offsets: committedOffsets.map((partitionOffset) => ({ ...partitionOffset, newOffset: partitionOffset.committedOffset })),
+      offsets: committedOffsets.map((partitionOffset) => ({
+        ...partitionOffset,
+        newOffset: partitionOffset.committedOffset,
+      })),
     };
   });
   return { topics, batches, groups: await Promise.all(groups), obstacle: unrestorableReason };
@@ -77,9 +103,16 @@ export async function writeSeedData({ batches, groups }: SeedData, kafka: Kafka)
     const leader = (await fetchTopic(kafka, topic)).partitions[partition]?.leaderId ?? -1;
     await produceBatch({ topic, partition, leader }, records, kafka);
   }
-  for (const group of groups)
+  for (const group of groups) {
     await alterGroupOffsets(group, group.offsets, kafka).catch((error: unknown) => {
-      const hasMembers = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP].some((code) => code === errorCodeOf(error));
-      throw hasMembers ? createSeedRestoreError(`Kafka does not move the group ${group.groupId}, which has members`) : error;
+      const hasMembers = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP].some(
+        (code) => code === errorCodeOf(error),
+      );
+      throw hasMembers
+        ? createSeedRestoreError(
+            `Kafka does not move the group ${group.groupId}, which has members`,
+          )
+        : error;
     });
+  }
 }

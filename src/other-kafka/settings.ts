@@ -7,21 +7,31 @@ import { crc32c } from '../wire/crc32c.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { extractErrorReason } from '../wire/refusal.ts';
 import { NeedsSettings } from './needs-blumfeld.ts';
-import { type FixtureNotesByName, fetchFixtureNotes, removeFixtureNote, writeFixtureNote } from './notes.ts';
+import {
+  type FixtureNotesByName,
+  fetchFixtureNotes,
+  removeFixtureNote,
+  writeFixtureNote,
+} from './notes.ts';
 
 /** A note names each setting, so that the next fixture removes those of a killed one. */
 const SETTING_NOTE_PREFIX = 'setting ';
 /** The notes of 1.0.0 have no checksum. */
 const NO_CHECKSUM = 1;
 const ALL_BROKERS = { type: ConfigResourceType.BROKER, name: '' };
+
 const DYNAMIC_CONFIG_SOURCES: readonly number[] = [
   ConfigSource.DYNAMIC_BROKER_CONFIG,
   ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG,
 ];
+
 /** A change of these could cut off all fixtures, which then cannot undo it. */
 const CONNECTION_SETTING_PATTERN = /listener|^(?:ssl|sasl|principal)\.|^max\.connection/;
 
-/** Only the variant in milliseconds can be changed, and it overrides the others. The largest unit comes first. */
+/**
+ * Only the variant in milliseconds can be changed, and it overrides the others. The largest unit
+ * comes first.
+ */
 const MILLISECOND_CONVERSIONS = [
   ['log.retention.hours', 'log.retention.ms', 3_600_000],
   ['log.retention.minutes', 'log.retention.ms', 60_000],
@@ -29,17 +39,30 @@ const MILLISECOND_CONVERSIONS = [
   ['log.roll.jitter.hours', 'log.roll.jitter.ms', 3_600_000],
 ] as const;
 
-function convertToMillisecondSettings(settings: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
-  const convertedSettings = MILLISECOND_CONVERSIONS.flatMap(([name, millisecondSettingName, factor]) =>
-    settings.has(name) ? [[millisecondSettingName, String(Math.max(-1, Number(settings.get(name)) * factor))] as const] : [],
+function convertToMillisecondSettings(
+  settings: ReadonlyMap<string, string>,
+): ReadonlyMap<string, string> {
+  const convertedSettings = MILLISECOND_CONVERSIONS.flatMap(
+    ([name, millisecondSettingName, factor]) =>
+      settings.has(name)
+        ? [
+            [
+              millisecondSettingName,
+              String(Math.max(-1, Number(settings.get(name)) * factor)),
+            ] as const,
+          ]
+        : [],
   );
   return new Map([
     ...convertedSettings,
-    ...[...settings].filter(([name]) => !MILLISECOND_CONVERSIONS.some(([convertibleName]) => convertibleName === name)),
+    ...[...settings].filter(
+      ([name]) => !MILLISECOND_CONVERSIONS.some(([convertibleName]) => convertibleName === name),
+    ),
   ]);
 }
 
-const normalizeValue = (value: string | null | undefined): string | undefined => value?.replaceAll(/\s/g, '').toLowerCase();
+const normalizeValue = (value: string | null | undefined): string | undefined =>
+  value?.replaceAll(/\s/g, '').toLowerCase();
 
 /** The value of a setting's note, which has to be a positive int32. */
 const computeChecksum = (value: string | null): number =>
@@ -52,7 +75,10 @@ interface SettingMismatch {
   readonly isSecret: boolean;
 }
 
-function createNeedsSettingsError(differences: readonly SettingMismatch[], brokerReason = ''): NeedsSettings {
+function createNeedsSettingsError(
+  differences: readonly SettingMismatch[],
+  brokerReason = '',
+): NeedsSettings {
   const formatRequiredSetting = ({ name, value, isSecret }: SettingMismatch): string =>
     `${name}=${isSecret ? '[hidden]' : value}`;
   const formatFailure = (difference: SettingMismatch): string =>
@@ -61,19 +87,29 @@ function createNeedsSettingsError(differences: readonly SettingMismatch[], broke
   return new NeedsSettings(
     `another value of ${differences.map(({ name, actualValue }) => `${name} (there: ${actualValue})`).join(', ')}`,
     `${brokerReason}start that Kafka with ${differences.map(formatRequiredSetting).join(', ')}`,
-    Object.fromEntries(differences.map((difference) => [difference.name, formatFailure(difference)])),
+    Object.fromEntries(
+      differences.map((difference) => [difference.name, formatFailure(difference)]),
+    ),
   );
 }
 
-/** Throws NeedsSettings, and changes nothing, unless each setting has its value already or can get it. */
-export async function applySettings(settings: ReadonlyMap<string, string>, kafka: Kafka): Promise<void> {
+/**
+ * Throws NeedsSettings, and changes nothing, unless each setting has its value already or can get
+ * it.
+ */
+export async function applySettings(
+  settings: ReadonlyMap<string, string>,
+  kafka: Kafka,
+): Promise<void> {
   const requiredSettings = convertToMillisecondSettings(settings);
   if (requiredSettings.size === 0) return;
   const changeableSettings = new Map<string, SettingMismatch>();
   const unchangeableSettings = new Map<string, SettingMismatch>();
   for (const nodeId of await kafka.listBrokerIds()) {
     const owner = { type: ConfigResourceType.BROKER, name: String(nodeId) };
-    const { errorCode, errorMessage, configs } = await describeConfigs(owner, kafka, [...requiredSettings.keys()]);
+    const { errorCode, errorMessage, configs } = await describeConfigs(owner, kafka, [
+      ...requiredSettings.keys(),
+    ]);
     throwOnErrorCode(`settings of broker ${nodeId}`, 'cannot be read', errorCode, errorMessage);
     for (const [name, value] of requiredSettings) {
       const currentConfig = configs.find((config) => config.name === name);
@@ -91,14 +127,29 @@ export async function applySettings(settings: ReadonlyMap<string, string>, kafka
       });
     }
   }
-  if (unchangeableSettings.size > 0) throw createNeedsSettingsError([...unchangeableSettings.values()]);
+  if (unchangeableSettings.size > 0) {
+    throw createNeedsSettingsError([...unchangeableSettings.values()]);
+  }
   if (changeableSettings.size === 0) return;
-  const addedSettings = Array.from(changeableSettings.values(), ({ name, value }) => [name, value] as const);
-  const { errorCode, errorMessage } = await alterConfigs(ALL_BROKERS, { added: addedSettings }, kafka, true);
-  if (errorCode !== ErrorCode.NONE)
-    throw createNeedsSettingsError([...changeableSettings.values()], `it answers: ${extractErrorReason(errorMessage)}; `);
-  for (const [name, value] of addedSettings)
+  const addedSettings = Array.from(
+    changeableSettings.values(),
+    ({ name, value }) => [name, value] as const,
+  );
+  const { errorCode, errorMessage } = await alterConfigs(
+    ALL_BROKERS,
+    { added: addedSettings },
+    kafka,
+    true,
+  );
+  if (errorCode !== ErrorCode.NONE) {
+    throw createNeedsSettingsError(
+      [...changeableSettings.values()],
+      `it answers: ${extractErrorReason(errorMessage)}; `,
+    );
+  }
+  for (const [name, value] of addedSettings) {
     await writeFixtureNote(SETTING_NOTE_PREFIX + name, { value: computeChecksum(value) }, kafka);
+  }
   await alterBrokerDefaults({ added: addedSettings }, kafka);
 }
 
@@ -115,11 +166,16 @@ export async function removeSettings(kafka: Kafka): Promise<void> {
   await deleteSettingsAndNotes([...settingNotes.keys()], settingNotes, kafka);
 }
 
-/** Undoes `applySettings` of a killed fixture, except for the settings that have other values by now. Returns the names. */
+/**
+ * Undoes `applySettings` of a killed fixture, except for the settings that have other values by
+ * now. Returns the names.
+ */
 export async function removeLeftoverSettings(kafka: Kafka): Promise<readonly string[]> {
   const settingNotes = await fetchSettingNotes(kafka);
   if (settingNotes.size === 0) return [];
-  const { errorCode, errorMessage, configs } = await describeConfigs(ALL_BROKERS, kafka, [...settingNotes.keys()]);
+  const { errorCode, errorMessage, configs } = await describeConfigs(ALL_BROKERS, kafka, [
+    ...settingNotes.keys(),
+  ]);
   throwOnErrorCode('settings of the brokers', 'cannot be read', errorCode, errorMessage);
   const unchangedConfigs = configs.filter(({ name, value }) =>
     [NO_CHECKSUM, computeChecksum(value)].includes(settingNotes.get(name)?.value ?? 0),
@@ -135,7 +191,9 @@ async function deleteSettingsAndNotes(
   kafka: Kafka,
 ): Promise<void> {
   if (namesToDelete.length > 0) await alterBrokerDefaults({ deleted: namesToDelete }, kafka);
-  for (const name of settingNotes.keys()) await removeFixtureNote(SETTING_NOTE_PREFIX + name, kafka);
+  for (const name of settingNotes.keys()) {
+    await removeFixtureNote(SETTING_NOTE_PREFIX + name, kafka);
+  }
 }
 
 async function alterBrokerDefaults(changes: ConfigChanges, kafka: Kafka): Promise<void> {

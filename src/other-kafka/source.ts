@@ -7,7 +7,11 @@ import { NeedsBlumfeld } from './needs-blumfeld.ts';
 export const EXTERNAL_KAFKA_POLL_INTERVAL_MS = 25;
 
 function rejectEventWait(kind: 'request' | 'fault'): never {
-  throw new NeedsBlumfeld('waiting for a request', undefined, kind === 'fault' ? 'faults' : 'recorded requests');
+  throw new NeedsBlumfeld(
+    'waiting for a request',
+    undefined,
+    kind === 'fault' ? 'faults' : 'recorded requests',
+  );
 }
 
 export const createExternalKafkaSource = (kafka: Kafka): InspectionSource =>

@@ -8,22 +8,31 @@ const ADDRESS_FORMAT_HINT = 'write HOST:PORT, such as localhost:9092';
 
 /** Throws SettingsError. Files with variables often keep their quotes. */
 export function parseKafkaAddresses(variableValue: string): readonly Address[] {
-  if (variableValue.includes('@'))
-    throw new SettingsError(`BLUMFELD_KAFKA contains a login, but fixtures use none; ${ADDRESS_FORMAT_HINT}`);
+  if (variableValue.includes('@')) {
+    throw new SettingsError(
+      `BLUMFELD_KAFKA contains a login, but fixtures use none; ${ADDRESS_FORMAT_HINT}`,
+    );
+  }
   const addressTexts = variableValue.match(/[^\s,;'"]+/g);
-  if (addressTexts === null)
-    throw new SettingsError(`BLUMFELD_KAFKA is ${variableValue}, which has no address; ${ADDRESS_FORMAT_HINT}`);
+  if (addressTexts === null) {
+    throw new SettingsError(
+      `BLUMFELD_KAFKA is ${variableValue}, which has no address; ${ADDRESS_FORMAT_HINT}`,
+    );
+  }
   return addressTexts.map((addressText) => {
-    const [, listener = '', ipv6Host, host = ipv6Host, port] = ADDRESS_PATTERN.exec(addressText) ?? [];
+    const [, listener = '', ipv6Host, host = ipv6Host, port] =
+      ADDRESS_PATTERN.exec(addressText) ?? [];
     // A default port would lead to a broker that nobody has named.
-    if (host === undefined || !(Number(port) >= 1 && Number(port) <= 65535))
+    if (host === undefined || !(Number(port) >= 1 && Number(port) <= 65535)) {
       throw new SettingsError(
         `BLUMFELD_KAFKA contains ${addressText}, which is not the address of a broker; ${ADDRESS_FORMAT_HINT}`,
       );
-    if (SECURE_LISTENER_PATTERN.test(listener))
+    }
+    if (SECURE_LISTENER_PATTERN.test(listener)) {
       throw new SettingsError(
         `BLUMFELD_KAFKA contains ${addressText}, but fixtures use neither TLS nor SASL; name a PLAINTEXT listener`,
       );
+    }
     return { host, port: Number(port) };
   });
 }

@@ -1,11 +1,13 @@
 /**
- * The deadlines of all waiting requests, in one binary heap with one timer. Cancelling an entry only sets a flag. Cancelled
- * entries leave the heap when they become due, or as soon as they make up more than half of the heap.
+ * The deadlines of all waiting requests, in one binary heap with one timer. Cancelling an entry
+ * only sets a flag. Cancelled entries leave the heap when they become due, or as soon as they make
+ * up more than half of the heap.
  *
- * Most requests end long before their deadlines. The timer stays set when no entry is left, so that the next requests need no new
- * one. `stop` removes it.
+ * Most requests end long before their deadlines. The timer stays set when no entry is left, so that
+ * the next requests need no new one. `stop` removes it.
  *
- * Invariants: a parent is never due later than its children; the timer, if set, fires no later than the earliest deadline.
+ * Invariants: a parent is never due later than its children; the timer, if set, fires no later than
+ * the earliest deadline.
  */
 import type { Clock, Timer } from '../world/clock.ts';
 
@@ -36,7 +38,10 @@ export class Deadlines {
     return this.#heap.length - this.#cancelledCount;
   }
 
-  /** Calls `callback` once after at least `delayMs`, unless it is cancelled. Entries run in the order of their deadlines. */
+  /**
+   * Calls `callback` once after at least `delayMs`, unless it is cancelled. Entries run in the
+   * order of their deadlines.
+   */
   after(delayMs: number, callback: () => void): Deadline {
     const entry: DeadlineEntry = {
       dueAtMs: this.#clock.monotonic() + Math.max(0, delayMs),
@@ -69,16 +74,23 @@ export class Deadlines {
     if (earliestEntry === undefined || earliestEntry.dueAtMs >= this.#timerDueAtMs) return;
     this.#timer?.cancel();
     this.#timerDueAtMs = earliestEntry.dueAtMs;
-    this.#timer = this.#clock.after(Math.max(0, Math.ceil(earliestEntry.dueAtMs - this.#clock.monotonic())), () => {
-      this.#timer = undefined;
-      this.#timerDueAtMs = Number.POSITIVE_INFINITY;
-      this.#runDueEntries();
-    });
+    this.#timer = this.#clock.after(
+      Math.max(0, Math.ceil(earliestEntry.dueAtMs - this.#clock.monotonic())),
+      () => {
+        this.#timer = undefined;
+        this.#timerDueAtMs = Number.POSITIVE_INFINITY;
+        this.#runDueEntries();
+      },
+    );
   }
 
   #runDueEntries(): void {
     const now = this.#clock.monotonic();
-    for (let earliestEntry = this.#heap[0]; earliestEntry !== undefined; earliestEntry = this.#heap[0]) {
+    for (
+      let earliestEntry = this.#heap[0];
+      earliestEntry !== undefined;
+      earliestEntry = this.#heap[0]
+    ) {
       if (earliestEntry.callback !== undefined && earliestEntry.dueAtMs > now) break;
       removeFirst(this.#heap);
       const callback = earliestEntry.callback;
@@ -98,7 +110,12 @@ export class Deadlines {
       this.#cancelledCount = 0;
       return;
     }
-    if (this.#heap.length < MIN_HEAP_SIZE_TO_COMPACT || this.#cancelledCount * 2 <= this.#heap.length) return;
+    if (
+      this.#heap.length < MIN_HEAP_SIZE_TO_COMPACT ||
+      this.#cancelledCount * 2 <= this.#heap.length
+    ) {
+      return;
+    }
     this.#heap = this.#heap.filter((entry) => entry.callback !== undefined);
     this.#cancelledCount = 0;
     // A sorted array is a heap.

@@ -1,10 +1,12 @@
 /**
- * The deleted topics that the metadata log still knows. A broker may die before it has renamed their directories, or be down
- * while they are deleted. Apache Kafka keeps such directories as strays.
+ * The deleted topics that the metadata log still knows. A broker may die before it has renamed
+ * their directories, or be down while they are deleted. Apache Kafka keeps such directories as
+ * strays.
  *
- * The reply to a large deletion does not wait for the directories, so the next startup completes the deletion from this list. A
- * new topic of the same name must inherit nothing: `log/checkpoints.ts` removes the name before it is used again, and
- * coordinators delete the offsets and the share state of missing topics when they load.
+ * The reply to a large deletion does not wait for the directories, so the next startup completes
+ * the deletion from this list. A new topic of the same name must inherit nothing:
+ * `log/checkpoints.ts` removes the name before it is used again, and coordinators delete the
+ * offsets and the share state of missing topics when they load.
  */
 import type { Log } from '../log/log.ts';
 import type { TopicDeletionCheck } from '../log/partition-loading.ts';
@@ -13,17 +15,24 @@ import { iterateBatchRecords } from '../wire/record.ts';
 import type { TimeSlicer } from '../world/slices.ts';
 
 /** Reads the log at the first question. An ordinary startup asks none. */
-export function createDeletedTopicCheck(metadataLog: Log | undefined, timeSlicer: TimeSlicer): TopicDeletionCheck {
+export function createDeletedTopicCheck(
+  metadataLog: Log | undefined,
+  timeSlicer: TimeSlicer,
+): TopicDeletionCheck {
   let removedTopicIds: Promise<ReadonlySet<string>> | undefined;
   return async (topicId) => {
     if (metadataLog === undefined) return false;
-    // Damage before the newest snapshot must not prevent the startup. The directories then become strays, with a warning.
+    // Damage before the newest snapshot must not prevent the startup. The directories then become
+    // strays, with a warning.
     removedTopicIds ??= readRemovedTopicIds(metadataLog, timeSlicer).catch(() => new Set<string>());
     return (await removedTopicIds).has(topicId);
   };
 }
 
-async function readRemovedTopicIds(metadataLog: Log, timeSlicer: TimeSlicer): Promise<ReadonlySet<string>> {
+async function readRemovedTopicIds(
+  metadataLog: Log,
+  timeSlicer: TimeSlicer,
+): Promise<ReadonlySet<string>> {
   const removedTopicIds = new Set<string>();
   for await (const batch of metadataLog.readBatches()) {
     if (batch.lastOffset >= metadataLog.highWatermark) break;

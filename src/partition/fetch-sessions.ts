@@ -1,13 +1,15 @@
 /**
- * Incremental fetch sessions (KIP-227). The broker remembers the partitions and offsets that a client fetches. The client then
- * sends only changes, and the response contains only partitions that have changed.
+ * Incremental fetch sessions (KIP-227). The broker remembers the partitions and offsets that a
+ * client fetches. The client then sends only changes, and the response contains only partitions
+ * that have changed.
  *
  * Invariants:
- * - `epoch` is the epoch that the session's next request must have. If the session has received another request in the meantime,
- *   the response to the earlier one is an error;
- * - a partition that returned records moves to the end of its session, so that the limits do not starve the partitions after it;
- * - there are at most `slots` sessions. A new session replaces one that was idle for EVICTION_MS, or a smaller one that is older
- *   than EVICTION_MS;
+ * - `epoch` is the epoch that the session's next request must have. If the session has received
+ *   another request in the meantime, the response to the earlier one is an error;
+ * - a partition that returned records moves to the end of its session, so that the limits do not
+ *   starve the partitions after it;
+ * - there are at most `slots` sessions. A new session replaces one that was idle for EVICTION_MS,
+ *   or a smaller one that is older than EVICTION_MS;
  * - an idle session that contains a deleted topic ends within twice ABANDONED_MS.
  */
 import type { MetadataImage } from '../machine/metadata/image.ts';
@@ -25,12 +27,18 @@ const ABANDONED_AFTER_MS = 30_000;
 /** Kafka splits its session cache into this many equal shards. */
 const CACHE_SHARD_COUNT = 8;
 
-/** Number of sessions for `max.incremental.fetch.session.cache.slots`, rounded down to a multiple of SHARDS. */
+/**
+ * Number of sessions for `max.incremental.fetch.session.cache.slots`, rounded down to a multiple of
+ * SHARDS.
+ */
 export function computeSessionSlots(configuredSlots: number): number {
   return Math.trunc(configuredSlots / CACHE_SHARD_COUNT) * CACHE_SHARD_COUNT;
 }
 
-/** A partition that the client fetches, with the request's fields and the offsets that the last response returned. */
+/**
+ * A partition that the client fetches, with the request's fields and the offsets that the last
+ * response returned.
+ */
 export interface FetchedPartition {
   /** Undefined if the topic id is unknown. */
   topic: string | undefined;
@@ -62,7 +70,10 @@ export interface FetchSession {
   readonly partitions: Map<string, FetchedPartition>;
   epoch: number;
   lastUsedMs: number;
-  /** The number of partitions, and whether the session was older than EVICTION_MS, both at its last use. */
+  /**
+   * The number of partitions, and whether the session was older than EVICTION_MS, both at its last
+   * use.
+   */
   size: number;
   isPastEvictionAge: boolean;
 }
@@ -137,14 +148,23 @@ export class FetchSessions {
   /** Determines which partitions to read for a request, and updates the request's session. */
   open(request: SessionRequest): FetchContext {
     const { sessionEpoch, sessionId } = request;
-    if (sessionEpoch !== INITIAL_EPOCH && sessionEpoch !== FINAL_EPOCH) return this.#openIncremental(request);
+    if (sessionEpoch !== INITIAL_EPOCH && sessionEpoch !== FINAL_EPOCH) {
+      return this.#openIncremental(request);
+    }
     if (sessionId !== NO_SESSION) this.#sessions.delete(sessionId);
     const partitions = deduplicatePartitions(request.partitions);
     if (sessionEpoch === FINAL_EPOCH) return { kind: 'sessionless', partitions };
-    return { kind: 'full', partitions, usesTopicIds: request.usesTopicIds, isFromFollower: request.isFromFollower };
+    return {
+      kind: 'full',
+      partitions,
+      usesTopicIds: request.usesTopicIds,
+      isFromFollower: request.isFromFollower,
+    };
   }
 
-  /** Selects the results to return, and the session id. Must be called once for each opened context. */
+  /**
+   * Selects the results to return, and the session id. Must be called once for each opened context.
+   */
   buildResponse(context: FetchContext, results: readonly FetchedData[]): FetchSessionResponse {
     switch (context.kind) {
       case 'refused':
@@ -173,10 +193,17 @@ export class FetchSessions {
     return context.kind === 'incremental' ? results.filter(mustRespond) : results;
   }
 
-  /** Replaces `buildResponse` for a throttled client, which will receive the results in response to its next request. */
+  /**
+   * Replaces `buildResponse` for a throttled client, which will receive the results in response to
+   * its next request.
+   */
   buildEmptyResponse(context: FetchContext): FetchSessionResponse {
     const error = isSuperseded(context) ? ErrorCode.INVALID_FETCH_SESSION_EPOCH : ErrorCode.NONE;
-    return { error, sessionId: context.kind === 'incremental' ? context.session.id : NO_SESSION, results: [] };
+    return {
+      error,
+      sessionId: context.kind === 'incremental' ? context.session.id : NO_SESSION,
+      results: [],
+    };
   }
 
   /** Must be called when a topic is deleted. */
@@ -191,8 +218,9 @@ export class FetchSessions {
   }
 
   /**
-   * Evicts the idle sessions that contain a deleted topic. Their clients have probably ended without closing them, and otherwise
-   * open new sessions. Active sessions remain, because their clients must get the error of the deleted partition.
+   * Evicts the idle sessions that contain a deleted topic. Their clients have probably ended
+   * without closing them, and otherwise open new sessions. Active sessions remain, because their
+   * clients must get the error of the deleted partition.
    */
   #evictAbandoned(): void {
     this.#evictionTimer = undefined;
@@ -209,8 +237,12 @@ export class FetchSessions {
   #openIncremental(request: SessionRequest): FetchContext {
     const session = this.#sessions.get(request.sessionId);
     if (session === undefined) return buildErrorContext(ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
-    if (session.epoch !== request.sessionEpoch) return buildErrorContext(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
-    if (session.usesTopicIds !== request.usesTopicIds) return buildErrorContext(ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR);
+    if (session.epoch !== request.sessionEpoch) {
+      return buildErrorContext(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
+    }
+    if (session.usesTopicIds !== request.usesTopicIds) {
+      return buildErrorContext(ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR);
+    }
     updateSession(session, request);
     if (session.partitions.size === 0) {
       this.#sessions.delete(session.id);
@@ -218,10 +250,18 @@ export class FetchSessions {
     }
     this.#touch(session);
     session.epoch = getNextEpoch(session.epoch);
-    return { kind: 'incremental', partitions: [...session.partitions.values()], session, expectedEpoch: session.epoch };
+    return {
+      kind: 'incremental',
+      partitions: [...session.partitions.values()],
+      session,
+      expectedEpoch: session.epoch,
+    };
   }
 
-  #collectChangedResults(session: FetchSession, results: readonly FetchedData[]): readonly FetchedData[] {
+  #collectChangedResults(
+    session: FetchSession,
+    results: readonly FetchedData[],
+  ): readonly FetchedData[] {
     const changedResults = results.filter((result) => {
       const isIncluded = mustRespond(result);
       recordReturnedOffsets(result.partition, result.data);
@@ -237,8 +277,17 @@ export class FetchSessions {
     return changedResults;
   }
 
-  #createSession(usesTopicIds: boolean, isFromFollower: boolean, results: readonly FetchedData[]): number {
-    if (this.#sessions.size >= this.#maxSessions && !this.#tryEvictSession(isFromFollower, results.length)) return NO_SESSION;
+  #createSession(
+    usesTopicIds: boolean,
+    isFromFollower: boolean,
+    results: readonly FetchedData[],
+  ): number {
+    if (
+      this.#sessions.size >= this.#maxSessions &&
+      !this.#tryEvictSession(isFromFollower, results.length)
+    ) {
+      return NO_SESSION;
+    }
     const partitions = new Map<string, FetchedPartition>();
     for (const { partition, data } of results) {
       recordReturnedOffsets(partition, data);
@@ -281,14 +330,22 @@ export class FetchSessions {
   #tryEvictSession(isFromFollower: boolean, size: number): boolean {
     const [oldestSession] = this.#sessions.values();
     if (oldestSession === undefined) return false;
-    if (this.#clock.monotonic() - oldestSession.lastUsedMs > EVICTION_AGE_MS) return this.#sessions.delete(oldestSession.id);
+    if (this.#clock.monotonic() - oldestSession.lastUsedMs > EVICTION_AGE_MS) {
+      return this.#sessions.delete(oldestSession.id);
+    }
     let evictionCandidate: FetchSession | undefined;
     for (const session of this.#sessions.values()) {
       if (!session.isPastEvictionAge && (!isFromFollower || session.isFromFollower)) continue;
-      if (evictionCandidate === undefined || compareEvictionOrder(session, evictionCandidate) < 0) evictionCandidate = session;
+      if (evictionCandidate === undefined || compareEvictionOrder(session, evictionCandidate) < 0) {
+        evictionCandidate = session;
+      }
     }
-    if (evictionCandidate === undefined || compareEvictionOrder({ isFromFollower, size, id: 0 }, evictionCandidate) < 0)
+    if (
+      evictionCandidate === undefined ||
+      compareEvictionOrder({ isFromFollower, size, id: 0 }, evictionCandidate) < 0
+    ) {
       return false;
+    }
     return this.#sessions.delete(evictionCandidate.id);
   }
 }
@@ -315,11 +372,15 @@ function toPartitionKey(partition: {
   readonly topicId: string;
   readonly index: number;
 }): string {
-  return partition.topicId === ZERO_UUID ? `${partition.topic}/${partition.index}` : `${partition.topicId}/${partition.index}`;
+  return partition.topicId === ZERO_UUID
+    ? `${partition.topic}/${partition.index}`
+    : `${partition.topicId}/${partition.index}`;
 }
 
 /** Removes duplicates: keeps the position of the first entry and the values of the last. */
-function deduplicatePartitions(partitions: readonly FetchedPartition[]): readonly FetchedPartition[] {
+function deduplicatePartitions(
+  partitions: readonly FetchedPartition[],
+): readonly FetchedPartition[] {
   if (partitions.length < 2) return partitions;
   const partitionsByKey = new Map<string, FetchedPartition>();
   for (const partition of partitions) partitionsByKey.set(toPartitionKey(partition), partition);
@@ -330,8 +391,8 @@ function updateSession(session: FetchSession, request: SessionRequest): void {
   for (const partition of request.partitions) {
     const key = toPartitionKey(partition);
     const cachedPartition = session.partitions.get(key);
-    // The request replaces all fields except the offsets last returned to the client. If the topic was deleted in the meantime,
-    // its name is kept, too.
+    // The request replaces all fields except the offsets last returned to the client. If the topic
+    // was deleted in the meantime, its name is kept, too.
     if (cachedPartition !== undefined) {
       partition.topic ??= cachedPartition.topic;
       partition.returnedHighWatermark = cachedPartition.returnedHighWatermark;
@@ -339,9 +400,13 @@ function updateSession(session: FetchSession, request: SessionRequest): void {
     }
     session.partitions.set(key, partition);
   }
-  for (const forgottenPartition of request.forgottenPartitions) session.partitions.delete(toPartitionKey(forgottenPartition));
+  for (const forgottenPartition of request.forgottenPartitions) {
+    session.partitions.delete(toPartitionKey(forgottenPartition));
+  }
   if (!session.usesTopicIds) return;
-  for (const partition of session.partitions.values()) partition.topic ??= request.resolveTopicName(partition.topicId);
+  for (const partition of session.partitions.values()) {
+    partition.topic ??= request.resolveTopicName(partition.topicId);
+  }
 }
 
 /** Whether the session has received another request in the meantime. */
@@ -363,8 +428,15 @@ function hasChanged(partition: FetchedPartition, data: FetchResponsePartitionDat
   );
 }
 
-/** After an error, the high watermark counts as not returned, so that the next response includes the partition again. */
-function recordReturnedOffsets(partition: FetchedPartition, data: FetchResponsePartitionDataDraft): void {
-  partition.returnedHighWatermark = data.errorCode === ErrorCode.NONE ? Number(data.highWatermark) : -1;
+/**
+ * After an error, the high watermark counts as not returned, so that the next response includes the
+ * partition again.
+ */
+function recordReturnedOffsets(
+  partition: FetchedPartition,
+  data: FetchResponsePartitionDataDraft,
+): void {
+  partition.returnedHighWatermark =
+    data.errorCode === ErrorCode.NONE ? Number(data.highWatermark) : -1;
   partition.returnedLogStartOffset = Number(data.logStartOffset ?? -1);
 }

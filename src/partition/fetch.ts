@@ -1,6 +1,13 @@
-/** Fetches several partitions with shared limits. Returns the available records, or waits until there are enough. */
+/**
+ * Fetches several partitions with shared limits. Returns the available records, or waits until
+ * there are enough.
+ */
 import type { FetchedData } from './fetch-sessions.ts';
-import { type ClosableConnection, type DelayedFetchScheduler, startDelayedFetch } from './parked-fetch.ts';
+import {
+  type ClosableConnection,
+  type DelayedFetchScheduler,
+  startDelayedFetch,
+} from './parked-fetch.ts';
 import {
   type MultiPartitionReadRequest,
   needsImmediateResponse,
@@ -11,18 +18,27 @@ import type { Replication } from './replication.ts';
 
 export interface FetchOptions
   extends MultiPartitionReadRequest,
-    Pick<FetcherInfo, 'replicaId' | 'replicaEpoch' | 'isReplicaEpochStale' | 'canReadFromAnyReplica' | 'rackClient'> {
+    Pick<
+      FetcherInfo,
+      'replicaId' | 'replicaEpoch' | 'isReplicaEpochStale' | 'canReadFromAnyReplica' | 'rackClient'
+    > {
   readonly readCommitted: boolean;
   readonly minBytes: number;
   readonly maxWaitMs: number;
-  /** If the connection closes while the fetch waits, the fetch is dropped and its promise never settles. */
+  /**
+   * If the connection closes while the fetch waits, the fetch is dropped and its promise never
+   * settles.
+   */
   readonly connection: ClosableConnection;
 }
 
 type FetchResults = readonly FetchedData[];
 export type ReadPartitions = (options: FetchOptions) => FetchResults | Promise<FetchResults>;
 
-/** Returns a promise only if the fetch reads from a file, gives way or waits. `replication` is undefined on a single node. */
+/**
+ * Returns a promise only if the fetch reads from a file, gives way or waits. `replication` is
+ * undefined on a single node.
+ */
 export function fetchPartitions(
   options: FetchOptions,
   scheduler: DelayedFetchScheduler,
@@ -30,14 +46,24 @@ export function fetchPartitions(
 ): FetchResults | Promise<FetchResults> {
   const { connection, findPartition, maxWaitMs, minBytes } = options;
   const fetcher = buildFetcherInfo(options, replication);
-  const completeFetch = (results: FetchResults): FetchResults => recordReplicationBytes(results, fetcher);
-  const waitForMoreData = (results: FetchResults, areResultsStale: boolean): Promise<FetchResults> =>
+  const completeFetch = (results: FetchResults): FetchResults =>
+    recordReplicationBytes(results, fetcher);
+  const waitForMoreData = (
+    results: FetchResults,
+    areResultsStale: boolean,
+  ): Promise<FetchResults> =>
     new Promise((resolve) => {
-      // The follower's fetch offset was recorded when its request arrived, and must not be recorded again later.
-      const delayedFetcher = fetcher.replicaId < 0 ? fetcher : { ...fetcher, isFetchOffsetRecorded: true };
+      // The follower's fetch offset was recorded when its request arrived, and must not be recorded
+      // again later.
+      const delayedFetcher =
+        fetcher.replicaId < 0 ? fetcher : { ...fetcher, isFetchOffsetRecorded: true };
       const onReady = (): void => {
         const finalResults = new MultiPartitionRead(options, delayedFetcher, scheduler).readAll();
-        resolve(finalResults instanceof Promise ? finalResults.then(completeFetch) : completeFetch(finalResults));
+        resolve(
+          finalResults instanceof Promise
+            ? finalResults.then(completeFetch)
+            : completeFetch(finalResults),
+        );
       };
       startDelayedFetch({
         scheduler,
@@ -52,23 +78,43 @@ export function fetchPartitions(
       });
     });
   const results = new MultiPartitionRead(options, fetcher, scheduler).readAll();
-  if (results instanceof Promise)
+  if (results instanceof Promise) {
     return results.then((asyncResults) =>
-      canRespondNow(asyncResults, options, fetcher) ? completeFetch(asyncResults) : waitForMoreData(asyncResults, true),
+      canRespondNow(asyncResults, options, fetcher)
+        ? completeFetch(asyncResults)
+        : waitForMoreData(asyncResults, true),
     );
-  return canRespondNow(results, options, fetcher) ? completeFetch(results) : waitForMoreData(results, false);
+  }
+  return canRespondNow(results, options, fetcher)
+    ? completeFetch(results)
+    : waitForMoreData(results, false);
 }
 
 /** Counts the bytes returned to a follower, for the replication throttle. */
-function recordReplicationBytes(results: FetchResults, { replicaId, replication }: FetcherInfo): FetchResults {
+function recordReplicationBytes(
+  results: FetchResults,
+  { replicaId, replication }: FetcherInfo,
+): FetchResults {
   if (replicaId < 0 || replication === undefined) return results;
-  for (const { partition, sizeInBytes } of results) if (sizeInBytes > 0) replication.recordSentBytes(partition, sizeInBytes);
+  for (const { partition, sizeInBytes } of results) {
+    if (sizeInBytes > 0) replication.recordSentBytes(partition, sizeInBytes);
+  }
   return results;
 }
 
-function buildFetcherInfo(options: FetchOptions, replication: Replication | undefined): FetcherInfo {
-  const { canReadFromAnyReplica, rackClient, readCommitted, replicaId, replicaEpoch, isReplicaEpochStale } = options;
-  if (replicaId >= 0)
+function buildFetcherInfo(
+  options: FetchOptions,
+  replication: Replication | undefined,
+): FetcherInfo {
+  const {
+    canReadFromAnyReplica,
+    rackClient,
+    readCommitted,
+    replicaId,
+    replicaEpoch,
+    isReplicaEpochStale,
+  } = options;
+  if (replicaId >= 0) {
     return {
       replicaId,
       replicaEpoch,
@@ -78,11 +124,16 @@ function buildFetcherInfo(options: FetchOptions, replication: Replication | unde
       replication,
       isFetchOffsetRecorded: false,
     };
+  }
   const readBound = readCommitted ? 'lastStable' : 'highWatermark';
   return { replicaId, replicaEpoch, readBound, canReadFromAnyReplica, replication, rackClient };
 }
 
-function canRespondNow(results: FetchResults, { maxWaitMs, minBytes }: FetchOptions, fetcher: FetcherInfo): boolean {
+function canRespondNow(
+  results: FetchResults,
+  { maxWaitMs, minBytes }: FetchOptions,
+  fetcher: FetcherInfo,
+): boolean {
   if (maxWaitMs <= 0) return true;
   let totalBytes = 0;
   for (const result of results) {

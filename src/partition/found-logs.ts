@@ -1,11 +1,13 @@
 /**
- * Opens the logs found at startup, and determines the current log of each partition. A partition may have two logs after an
- * interrupted move, or when a failed directory is online again. The metadata log then names the right directory.
+ * Opens the logs found at startup, and determines the current log of each partition. A partition
+ * may have two logs after an interrupted move, or when a failed directory is online again. The
+ * metadata log then names the right directory.
  *
  * A disk failure takes its directory offline and does not affect the other directories.
  *
- * Source: Apache Kafka's LogManager.loadLogs and recoverAbandonedFutureLogs. Apache Kafka refuses to start if a partition has two
- * logs, and replaces the current log with the future log even if the future log is behind.
+ * Source: Apache Kafka's LogManager.loadLogs and recoverAbandonedFutureLogs. Apache Kafka refuses
+ * to start if a partition has two logs, and replaces the current log with the future log even if
+ * the future log is behind.
  */
 import type { LogConfig } from '../log/log-config.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
@@ -30,16 +32,20 @@ export interface ExistingFutureLog {
   readonly directory: LogDirectory;
 }
 
-/** Rejects if a partition has logs in two directories and the metadata log names neither of them. */
+/**
+ * Rejects if a partition has logs in two directories and the metadata log names neither of them.
+ */
 export async function openExistingLogs(options: ExistingLogsOptions): Promise<void> {
   for (const directory of options.directories) {
     await runIgnoringDiskFailure(() => openDirectoryLogs(directory, options));
-    for (const otherDirectory of options.directories)
+    for (const otherDirectory of options.directories) {
       if (otherDirectory !== directory) await resolveDuplicates(directory, otherDirectory, options);
+    }
   }
   for (const directory of options.directories) {
-    for (const futureLog of [...directory.listFutureLogs()])
+    for (const futureLog of [...directory.listFutureLogs()]) {
       await runIgnoringDiskFailure(() => completeMove(futureLog, directory, options));
+    }
   }
 }
 
@@ -71,7 +77,9 @@ async function openDirectoryLogs(
     (topic, index, topicId) => {
       const topicImage = image.topicsByName.get(topic);
       const isLocalReplica = topicImage?.partitions.get(index)?.replicas.includes(nodeId) === true;
-      return isLocalReplica && (topicId === null || topicId === topicImage.id) ? logConfigOf(topic) : undefined;
+      return isLocalReplica && (topicId === null || topicId === topicImage.id)
+        ? logConfigOf(topic)
+        : undefined;
     },
     (topic) => image.topicsByName.get(topic)?.id,
     async (topicId) => !image.topicsById.has(topicId) && (await wasDeleted(topicId)),
@@ -79,8 +87,9 @@ async function openDirectoryLogs(
 }
 
 /**
- * If a partition has two logs, keeps the log in the directory that the metadata log names. Renames the other log to `-stray`: its
- * directory failed before the log could be renamed. If the metadata log names neither directory, an operator has to decide.
+ * If a partition has two logs, keeps the log in the directory that the metadata log names. Renames
+ * the other log to `-stray`: its directory failed before the log could be renamed. If the metadata
+ * log names neither directory, an operator has to decide.
  */
 async function resolveDuplicates(
   directory: LogDirectory,
@@ -90,9 +99,13 @@ async function resolveDuplicates(
   for (const log of [...directory.listPartitionLogs()]) {
     const duplicateLog = otherDirectory.get(log.topic, log.partition);
     if (duplicateLog === undefined) continue;
-    if (isAssignedToDirectory(log, directory, options)) await runIgnoringDiskFailure(() => otherDirectory.setAside(duplicateLog));
-    else if (isAssignedToDirectory(log, otherDirectory, options)) await runIgnoringDiskFailure(() => directory.setAside(log));
-    else throw createDuplicateLogError(log, duplicateLog);
+    if (isAssignedToDirectory(log, directory, options)) {
+      await runIgnoringDiskFailure(() => otherDirectory.setAside(duplicateLog));
+    } else if (isAssignedToDirectory(log, otherDirectory, options)) {
+      await runIgnoringDiskFailure(() => directory.setAside(log));
+    } else {
+      throw createDuplicateLogError(log, duplicateLog);
+    }
   }
   for (const log of directory.listFutureLogs()) {
     const duplicateLog = otherDirectory.future(log.topic, log.partition);
@@ -100,11 +113,20 @@ async function resolveDuplicates(
   }
 }
 
-/** Completes an interrupted move: a recorded future log becomes the current log, unless it is behind the current one. */
-async function completeMove(futureLog: Log, directory: LogDirectory, options: ExistingLogsOptions): Promise<void> {
+/**
+ * Completes an interrupted move: a recorded future log becomes the current log, unless it is behind
+ * the current one.
+ */
+async function completeMove(
+  futureLog: Log,
+  directory: LogDirectory,
+  options: ExistingLogsOptions,
+): Promise<void> {
   if (!isAssignedToDirectory(futureLog, directory, options)) return;
   const currentDirectory = options.directories.find(
-    (candidate) => candidate.failure === undefined && candidate.get(futureLog.topic, futureLog.partition) !== undefined,
+    (candidate) =>
+      candidate.failure === undefined &&
+      candidate.get(futureLog.topic, futureLog.partition) !== undefined,
   );
   const currentLog = currentDirectory?.get(futureLog.topic, futureLog.partition);
   if (currentLog !== undefined && currentLog.logEndOffset > futureLog.logEndOffset) return;
@@ -123,7 +145,9 @@ function isAssignedToDirectory(
   { image, nodeId }: ExistingLogsOptions,
 ): boolean {
   const partitionImage = image.topicsByName.get(topic)?.partitions.get(index);
-  return partitionImage !== undefined && directoryOf(partitionImage, nodeId) === directory.directoryId;
+  return (
+    partitionImage !== undefined && directoryOf(partitionImage, nodeId) === directory.directoryId
+  );
 }
 
 function createDuplicateLogError({ topic, partition, directory }: Log, otherLog: Log): Error {

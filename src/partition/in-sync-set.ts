@@ -1,12 +1,13 @@
 /**
- * The leader's view of its followers and of the in-sync replicas (ISR). All decisions depend only on the offsets and times passed
- * in.
+ * The leader's view of its followers and of the in-sync replicas (ISR). All decisions depend only
+ * on the offsets and times passed in.
  *
  * Invariants:
- * - while an ISR change is in flight, the high watermark waits for the replicas of both the old and the new ISR: for an added
- *   replica immediately, and for a removed replica until the controller has recorded the removal;
- * - the high watermark does not advance while the ISR is smaller than min.insync.replicas, which makes eligible leader replicas
- *   safe (KIP-966);
+ * - while an ISR change is in flight, the high watermark waits for the replicas of both the old and
+ *   the new ISR: for an added replica immediately, and for a removed replica until the controller
+ *   has recorded the removal;
+ * - the high watermark does not advance while the ISR is smaller than min.insync.replicas, which
+ *   makes eligible leader replicas safe (KIP-966);
  * - at most one change is in flight.
  *
  * Source: Apache Kafka's Partition and Replica; KIP-497, KIP-841, KIP-903.
@@ -66,13 +67,22 @@ export class IsrTracker {
     this.#nodeId = nodeId;
   }
 
-  /** A new leader epoch resets the state of the followers, because their logs may have been truncated. */
+  /**
+   * A new leader epoch resets the state of the followers, because their logs may have been
+   * truncated.
+   */
   applyLeaderAndIsr(leaderAndIsr: LeaderAndIsr, isNewEpoch: boolean, nowMs: number): void {
     const { replicas, isr } = leaderAndIsr;
-    if (this.#pendingProposal !== undefined && leaderAndIsr.partitionEpoch > this.#pendingProposal.partitionEpoch)
+    if (
+      this.#pendingProposal !== undefined &&
+      leaderAndIsr.partitionEpoch > this.#pendingProposal.partitionEpoch
+    ) {
       this.#pendingProposal = undefined;
+    }
     this.#leaderAndIsr = leaderAndIsr;
-    for (const id of [...this.#followers.keys()]) if (isNewEpoch || !replicas.includes(id)) this.#followers.delete(id);
+    for (const id of [...this.#followers.keys()]) {
+      if (isNewEpoch || !replicas.includes(id)) this.#followers.delete(id);
+    }
     for (const id of replicas) {
       if (id === this.#nodeId || this.#followers.has(id)) continue;
       this.#followers.set(id, {
@@ -99,12 +109,15 @@ export class IsrTracker {
     return this.#pendingProposal !== undefined;
   }
 
-  /** The follower has all records below `fetchOffset`. Returns false if the broker is not a replica. */
+  /**
+   * The follower has all records below `fetchOffset`. Returns false if the broker is not a replica.
+   */
   recordFollowerFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): boolean {
     const follower = this.#followers.get(fetch.brokerId);
     if (follower === undefined) return false;
-    if (fetch.fetchOffset >= leaderEndOffset) follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, nowMs);
-    else if (fetch.fetchOffset >= follower.lastLeaderEndOffset) {
+    if (fetch.fetchOffset >= leaderEndOffset) {
+      follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, nowMs);
+    } else if (fetch.fetchOffset >= follower.lastLeaderEndOffset) {
       follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, follower.lastFetchMs);
     }
     follower.endOffset = fetch.fetchOffset;
@@ -115,7 +128,10 @@ export class IsrTracker {
     return true;
   }
 
-  /** What all in-sync and joining replicas have reached. Undefined if the high watermark must not advance. */
+  /**
+   * What all in-sync and joining replicas have reached. Undefined if the high watermark must not
+   * advance.
+   */
   computeHighWatermark(options: {
     readonly endOffset: number;
     readonly minInsyncReplicas: number;
@@ -127,9 +143,10 @@ export class IsrTracker {
     let offset = options.endOffset;
     for (const [id, follower] of this.#followers) {
       if (follower.endOffset >= offset) continue;
-      const isInMaximalIsr = this.isr.includes(id) || (this.#pendingProposal?.isr.includes(id) ?? false);
-      // The high watermark waits for a replica that is about to join the ISR. Otherwise, the replica might never catch up with
-      // it.
+      const isInMaximalIsr =
+        this.isr.includes(id) || (this.#pendingProposal?.isr.includes(id) ?? false);
+      // The high watermark waits for a replica that is about to join the ISR. Otherwise, the
+      // replica might never catch up with it.
       const isJoining =
         !isInMaximalIsr &&
         options.nowMs - follower.lastCaughtUpMs <= options.maxLagMs &&
@@ -139,15 +156,25 @@ export class IsrTracker {
     return offset < 0 ? undefined : offset;
   }
 
-  /** Proposes to add a follower that has caught up. The change is in flight until `applyLeaderAndIsr` or `discardProposal` is called. */
+  /**
+   * Proposes to add a follower that has caught up. The change is in flight until
+   * `applyLeaderAndIsr` or `discardProposal` is called.
+   */
   proposeExpansion(
     brokerId: number,
     log: LeaderLog,
     isEligible: (brokerId: number, brokerEpoch: number) => boolean,
   ): IsrProposal | undefined {
     const follower = this.#followers.get(brokerId);
-    if (follower === undefined || this.#pendingProposal !== undefined || this.isr.includes(brokerId)) return undefined;
-    const isCaughtUp = follower.endOffset >= log.highWatermark && follower.endOffset >= log.epochStartOffset;
+    if (
+      follower === undefined ||
+      this.#pendingProposal !== undefined ||
+      this.isr.includes(brokerId)
+    ) {
+      return undefined;
+    }
+    const isCaughtUp =
+      follower.endOffset >= log.highWatermark && follower.endOffset >= log.epochStartOffset;
     if (!isCaughtUp || !isEligible(brokerId, follower.brokerEpoch)) return undefined;
     return this.#propose([...this.isr, brokerId]);
   }
@@ -157,7 +184,11 @@ export class IsrTracker {
     if (this.#pendingProposal !== undefined) return undefined;
     const isLagging = (id: number): boolean => {
       const follower = this.#followers.get(id);
-      return follower !== undefined && follower.endOffset !== endOffset && nowMs - follower.lastCaughtUpMs > maxLagMs;
+      return (
+        follower !== undefined &&
+        follower.endOffset !== endOffset &&
+        nowMs - follower.lastCaughtUpMs > maxLagMs
+      );
     };
     const isr = this.isr.filter((id) => id === this.#nodeId || !isLagging(id));
     return isr.length === this.isr.length ? undefined : this.#propose(isr);
@@ -175,11 +206,15 @@ export class IsrTracker {
     if (this.#pendingProposal === proposal) this.#pendingProposal = undefined;
   }
 
-  /** The lowest log start offset of all live replicas. DeleteRecords waits until this offset is high enough. */
+  /**
+   * The lowest log start offset of all live replicas. DeleteRecords waits until this offset is high
+   * enough.
+   */
   computeLowWatermark(startOffset: number, isAlive: (brokerId: number) => boolean): number {
     let minStartOffset = startOffset;
-    for (const [id, follower] of this.#followers)
+    for (const [id, follower] of this.#followers) {
       if (isAlive(id)) minStartOffset = Math.min(minStartOffset, follower.startOffset);
+    }
     return minStartOffset;
   }
 }

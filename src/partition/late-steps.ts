@@ -1,4 +1,7 @@
-/** The steps that `--worst-case` delays, as the broker's parts see them. `lab/worst-case/` implements them. */
+/**
+ * The steps that `--worst-case` delays, as the broker's parts see them. `lab/worst-case/`
+ * implements them.
+ */
 import type { MetadataChange } from '../machine/metadata/metadata-change.ts';
 import type { TopicPartitions } from '../machine/transaction/transaction.ts';
 
@@ -27,7 +30,13 @@ export interface WorstCaseDelays {
   delayCoordinatorElection(topic: string): StepDelay | undefined;
   /** Before a coordinator has loaded a partition of its internal topic. */
   delayCoordinatorLoad(topic: string): StepDelay | undefined;
-  delayTransactionMarkers(transactionalId: string, partitions: TopicPartitions): StepDelay | undefined;
-  /** Returns how far the high watermark may advance towards `offset` now. `isAwaited`: a write with acks=all waits for it. */
+  delayTransactionMarkers(
+    transactionalId: string,
+    partitions: TopicPartitions,
+  ): StepDelay | undefined;
+  /**
+   * Returns how far the high watermark may advance towards `offset` now. `isAwaited`: a write with
+   * acks=all waits for it.
+   */
   highWatermark(partition: DelayablePartition, offset: number, isAwaited: boolean): number;
 }

@@ -1,10 +1,16 @@
-/** The log configs of each topic. Topics with equal configs share one object, because there may be thousands of them. */
+/**
+ * The log configs of each topic. Topics with equal configs share one object, because there may be
+ * thousands of them.
+ */
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { LogConfig } from '../log/log-config.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 
-/** Reads the effective config of a topic, from the current image or from the later image `pendingImage`. */
+/**
+ * Reads the effective config of a topic, from the current image or from the later image
+ * `pendingImage`.
+ */
 export type ReadLogConfig = (topic: string, pendingImage?: MetadataImage) => LogConfig;
 
 export class LogConfigCache {
@@ -24,7 +30,10 @@ export class LogConfigCache {
     return config;
   }
 
-  /** Most new topics have no configs and share one object, since reading all configs takes longer than creating a log. */
+  /**
+   * Most new topics have no configs and share one object, since reading all configs takes longer
+   * than creating a log.
+   */
   createNewTopicLookup(pendingImage: MetadataImage): (topic: string) => LogConfig {
     let defaultConfig: LogConfig | undefined;
     return (topic) => {
@@ -39,7 +48,10 @@ export class LogConfigCache {
     this.#configsByTopic.delete(topic);
   }
 
-  /** Called when configs have changed. `topic` is undefined if the defaults of all topics have changed. */
+  /**
+   * Called when configs have changed. `topic` is undefined if the defaults of all topics have
+   * changed.
+   */
   invalidate(topic: string | undefined): void {
     if (topic === undefined) this.#configsByTopic.clear();
     else this.#configsByTopic.delete(topic);

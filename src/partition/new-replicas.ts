@@ -1,6 +1,7 @@
 /**
- * Creates the logs of new replicas before the metadata change is applied, so that a new leader accepts writes as soon as clients
- * know about it. If the disk fails, the change is applied all the same, but the replica has no log.
+ * Creates the logs of new replicas before the metadata change is applied, so that a new leader
+ * accepts writes as soon as clients know about it. If the disk fails, the change is applied all the
+ * same, but the replica has no log.
  */
 import type { LogConfig } from '../log/log-config.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
@@ -22,11 +23,17 @@ export interface NewReplicasOptions {
   readonly replicaControl: ReplicaControl | undefined;
   readonly trafficHooks: TrafficHooks;
   readonly worstCaseDelays: WorstCaseDelays | undefined;
-  /** Records in the metadata log which directory contains the partition, or that its directory is lost. */
+  /**
+   * Records in the metadata log which directory contains the partition, or that its directory is
+   * lost.
+   */
   assignDirectory(partition: Partition, directoryId: string): void;
 }
 
-/** The copied logs with which the partitions of a restored topic begin, by index. A log leaves the map when it is used. */
+/**
+ * The copied logs with which the partitions of a restored topic begin, by index. A log leaves the
+ * map when it is used.
+ */
 export type ReceivedLogs = Map<number, ReceivedLog & { readonly logDirectory: LogDirectory }>;
 
 export class NewReplicas {
@@ -38,7 +45,10 @@ export class NewReplicas {
     this.#options = options;
   }
 
-  /** Creates the logs that do not exist yet. One at a time is enough, because creating a log does not wait for the disk. */
+  /**
+   * Creates the logs that do not exist yet. One at a time is enough, because creating a log does
+   * not wait for the disk.
+   */
   async preparePartitions(
     topic: TopicImage,
     partitionImages: Iterable<PartitionImage>,
@@ -49,18 +59,28 @@ export class NewReplicas {
     for (const partitionImage of partitionImages) {
       if (this.#preparedByTopicId.get(topic.id)?.has(partitionImage.index) === true) continue;
       const partition = await this.#createPartition(topic, partitionImage, config, restoredLogs);
-      // This shortens the one step in which all new partitions become visible. A later state may not be committed yet.
+      // This shortens the one step in which all new partitions become visible. A later state may
+      // not be committed yet.
       if (partitionImage.partitionEpoch === 0) partition.applyLeaderAndIsr(partitionImage);
       this.#preparedByTopicId.set(
         topic.id,
-        (this.#preparedByTopicId.get(topic.id) ?? new Map<number, Partition>()).set(partitionImage.index, partition),
+        (this.#preparedByTopicId.get(topic.id) ?? new Map<number, Partition>()).set(
+          partitionImage.index,
+          partition,
+        ),
       );
       if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
   }
 
-  /** Hands over the partitions, each with the leader of its image. Takes none and returns undefined if one is not made yet. */
-  takeAll(topicId: string, partitionImages: readonly PartitionImage[]): readonly Partition[] | undefined {
+  /**
+   * Hands over the partitions, each with the leader of its image. Takes none and returns undefined
+   * if one is not made yet.
+   */
+  takeAll(
+    topicId: string,
+    partitionImages: readonly PartitionImage[],
+  ): readonly Partition[] | undefined {
     const preparedPartitions = this.#preparedByTopicId.get(topicId);
     const partitions: Partition[] = [];
     for (const { index } of partitionImages) {
@@ -68,10 +88,16 @@ export class NewReplicas {
       if (partition === undefined) return undefined;
       partitions.push(partition);
     }
-    for (const partitionImage of partitionImages)
-      if (partitionImage.partitionEpoch > 0) preparedPartitions?.get(partitionImage.index)?.applyLeaderAndIsr(partitionImage);
-    if (preparedPartitions?.size === partitionImages.length) this.#preparedByTopicId.delete(topicId);
-    else for (const { index } of partitionImages) preparedPartitions?.delete(index);
+    for (const partitionImage of partitionImages) {
+      if (partitionImage.partitionEpoch > 0) {
+        preparedPartitions?.get(partitionImage.index)?.applyLeaderAndIsr(partitionImage);
+      }
+    }
+    if (preparedPartitions?.size === partitionImages.length) {
+      this.#preparedByTopicId.delete(topicId);
+    } else {
+      for (const { index } of partitionImages) preparedPartitions?.delete(index);
+    }
     return partitions;
   }
 
@@ -81,12 +107,20 @@ export class NewReplicas {
     config: LogConfig,
     restoredLogs: ReceivedLogs | undefined,
   ): Promise<Partition> {
-    const { nodeId, replicaDirectories, replicaControl, trafficHooks, worstCaseDelays, assignDirectory } = this.#options;
+    const {
+      nodeId,
+      replicaDirectories,
+      replicaControl,
+      trafficHooks,
+      worstCaseDelays,
+      assignDirectory,
+    } = this.#options;
     const { index } = partitionImage;
     const restoredLog = restoredLogs?.get(index);
     restoredLogs?.delete(index);
     const directoryOrError =
-      restoredLog?.logDirectory ?? replicaDirectories.chooseDirectory(topic.name, index, directoryOf(partitionImage, nodeId));
+      restoredLog?.logDirectory ??
+      replicaDirectories.chooseDirectory(topic.name, index, directoryOf(partitionImage, nodeId));
     const log =
       typeof directoryOrError === 'number'
         ? directoryOrError
@@ -103,7 +137,9 @@ export class NewReplicas {
     });
     if (typeof directoryOrError !== 'number') replicaDirectories.set(partition, directoryOrError);
     // The disk failed while the log was being created.
-    if (typeof directoryOrError !== 'number' && typeof log === 'number') assignDirectory(partition, DIRECTORY_LOST);
+    if (typeof directoryOrError !== 'number' && typeof log === 'number') {
+      assignDirectory(partition, DIRECTORY_LOST);
+    }
     if (typeof log !== 'number') replicaDirectories.clearPreferredDirectory(topic.name, index);
     return partition;
   }

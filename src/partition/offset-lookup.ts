@@ -1,4 +1,7 @@
-/** Finds the offsets for the timestamps in ListOffsets, including special timestamps such as "latest". */
+/**
+ * Finds the offsets for the timestamps in ListOffsets, including special timestamps such as
+ * "latest".
+ */
 import { CorruptBatch } from '../log/corrupt-batch.ts';
 import type { Log } from '../log/log.ts';
 import type { ReadBound } from '../log/log-contract.ts';
@@ -33,19 +36,33 @@ export function lookUpOffset(
   readBound: ReadBound,
 ): OffsetLookupResult | Promise<OffsetLookupResult> {
   const { log } = partition;
-  const isHighWatermarkBehindEpoch = readBound !== 'logEnd' && partition.epochStartOffset > log.highWatermark;
+  const isHighWatermarkBehindEpoch =
+    readBound !== 'logEnd' && partition.epochStartOffset > log.highWatermark;
   switch (timestamp) {
     case LATEST_TIMESTAMP:
       if (isHighWatermarkBehindEpoch) return { error: ErrorCode.OFFSET_NOT_AVAILABLE };
-      return { offset: getVisibleEndOffset(partition, readBound), timestamp: -1, leaderEpoch: partition.leaderEpoch };
+      return {
+        offset: getVisibleEndOffset(partition, readBound),
+        timestamp: -1,
+        leaderEpoch: partition.leaderEpoch,
+      };
     case EARLIEST_TIMESTAMP:
     case EARLIEST_LOCAL_TIMESTAMP:
-      return { offset: log.logStartOffset, timestamp: -1, leaderEpoch: getLogStartEpoch(partition) };
+      return {
+        offset: log.logStartOffset,
+        timestamp: -1,
+        leaderEpoch: getLogStartEpoch(partition),
+      };
     case LATEST_TIERED_TIMESTAMP:
     case EARLIEST_PENDING_UPLOAD_TIMESTAMP:
       return NO_MATCHING_OFFSET;
     default:
-      return searchByTimestamp(partition, timestamp, getVisibleEndOffset(partition, readBound), isHighWatermarkBehindEpoch);
+      return searchByTimestamp(
+        partition,
+        timestamp,
+        getVisibleEndOffset(partition, readBound),
+        isHighWatermarkBehindEpoch,
+      );
   }
 }
 
@@ -58,17 +75,26 @@ async function searchByTimestamp(
   const { log } = partition;
   let match: TimestampedOffset | undefined;
   try {
-    match = await (timestamp === MAX_TIMESTAMP ? log.offsetOfMaxTimestamp() : log.offsetForTimestamp(timestamp));
+    match = await (timestamp === MAX_TIMESTAMP
+      ? log.offsetOfMaxTimestamp()
+      : log.offsetForTimestamp(timestamp));
   } catch (failure) {
-    // The partition has moved to another log directory in the meantime, and its old files are deleted.
-    if (partition.log !== log) return searchByTimestamp(partition, timestamp, endOffset, isHighWatermarkBehindEpoch);
+    // The partition has moved to another log directory in the meantime, and its old files are
+    // deleted.
+    if (partition.log !== log) {
+      return searchByTimestamp(partition, timestamp, endOffset, isHighWatermarkBehindEpoch);
+    }
     // The search decodes records on disk, which may be corrupt.
-    if (failure instanceof DecodeError || failure instanceof CorruptBatch) return { error: ErrorCode.CORRUPT_MESSAGE };
+    if (failure instanceof DecodeError || failure instanceof CorruptBatch) {
+      return { error: ErrorCode.CORRUPT_MESSAGE };
+    }
     if (failure instanceof StorageFailure) return { error: ErrorCode.KAFKA_STORAGE_ERROR };
     throw failure;
   }
   if (match !== undefined && match.offset < endOffset) return match;
-  return isHighWatermarkBehindEpoch ? { error: ErrorCode.OFFSET_NOT_AVAILABLE } : NO_MATCHING_OFFSET;
+  return isHighWatermarkBehindEpoch
+    ? { error: ErrorCode.OFFSET_NOT_AVAILABLE }
+    : NO_MATCHING_OFFSET;
 }
 
 function getVisibleEndOffset(partition: LeaderLogView, readBound: ReadBound): number {
@@ -80,7 +106,8 @@ function getVisibleEndOffset(partition: LeaderLogView, readBound: ReadBound): nu
 /** The leader epoch of the first record; -1 if the leader epoch cache starts after that record. */
 function getLogStartEpoch(partition: LeaderLogView): number {
   const { earliestEntry: earliestEpochEntry } = partition.log.leaderEpochs;
-  return earliestEpochEntry !== undefined && earliestEpochEntry.startOffset <= partition.log.logStartOffset
+  return earliestEpochEntry !== undefined &&
+    earliestEpochEntry.startOffset <= partition.log.logStartOffset
     ? earliestEpochEntry.epoch
     : -1;
 }

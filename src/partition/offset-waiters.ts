@@ -1,7 +1,7 @@
 /**
- * Callbacks that wait until an offset is reached. They run in the order of their offsets. Most of them are also added in this
- * order, because offsets grow with each append. But a duplicate batch of an idempotent producer waits for an earlier offset, so
- * its callback is inserted before others.
+ * Callbacks that wait until an offset is reached. They run in the order of their offsets. Most of
+ * them are also added in this order, because offsets grow with each append. But a duplicate batch
+ * of an idempotent producer waits for an earlier offset, so its callback is inserted before others.
  *
  * Invariant: the offsets of waiting callbacks never decrease.
  */
@@ -26,15 +26,20 @@ export class OffsetWaiters {
     const waiters = this.#waiters;
     const lastWaiter = waiters.at(-1);
     const waiter = { offset, callback };
-    if (lastWaiter === undefined) this.#waiters = [waiter];
-    else if (lastWaiter.offset <= offset) waiters.push(waiter);
-    else {
+    if (lastWaiter === undefined) {
+      this.#waiters = [waiter];
+    } else if (lastWaiter.offset <= offset) {
+      waiters.push(waiter);
+    } else {
       const index = waiters.findIndex((otherWaiter) => otherWaiter.offset > offset);
       waiters.splice(index, 0, waiter);
     }
   }
 
-  /** Runs the callbacks that wait for `offset` or a lower offset. Callbacks added in the meantime wait for the next call. */
+  /**
+   * Runs the callbacks that wait for `offset` or a lower offset. Callbacks added in the meantime
+   * wait for the next call.
+   */
   notifyReached(offset: number): void {
     const waiters = this.#waiters;
     let dueCount = 0;

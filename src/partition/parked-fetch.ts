@@ -1,9 +1,10 @@
 /**
- * A fetch that waits for more bytes. Only the partitions that it reads wake it. The fetch checks them once per turn of the event
- * loop: all logs write at the end of a turn, so one response can return all of these records.
+ * A fetch that waits for more bytes. Only the partitions that it reads wake it. The fetch checks
+ * them once per turn of the event loop: all logs write at the end of a turn, so one response can
+ * return all of these records.
  *
- * Invariants: a fetch ends exactly once: because of enough bytes, an error, a diverging epoch, its deadline or a closed
- * connection. After that, no partition wakes it.
+ * Invariants: a fetch ends exactly once: because of enough bytes, an error, a diverging epoch, its
+ * deadline or a closed connection. After that, no partition wakes it.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { fillsTimeSlice, ClockTimeSlicer } from '../world/slices.ts';
@@ -35,20 +36,28 @@ export interface DelayedFetchOptions {
   readonly connection: ClosableConnection;
   /** The results so far, which contain too few bytes. */
   readonly results: readonly FetchedData[];
-  /** True if `results` are from an earlier turn of the event loop. They are then checked again before the fetch waits. */
+  /**
+   * True if `results` are from an earlier turn of the event loop. They are then checked again
+   * before the fetch waits.
+   */
   readonly areResultsStale: boolean;
   findPartition(partition: FetchedPartition): PartitionOrError;
   readonly fetcher: FetcherInfo;
   readonly minBytes: number;
   readonly maxWaitMs: number;
-  /** Called when it is time to read the partitions again and respond. Never called if the connection is closed. */
+  /**
+   * Called when it is time to read the partitions again and respond. Never called if the connection
+   * is closed.
+   */
   onReady(): void;
 }
 
 /** Runs continuations as soon as the current synchronous code ends. */
 const RESOLVED_PROMISE = Promise.resolve();
 
-/** The waiting fetches of each connection. They share one listener for the end of the connection. */
+/**
+ * The waiting fetches of each connection. They share one listener for the end of the connection.
+ */
 const delayedFetchesByConnection = new WeakMap<ClosableConnection, Set<DelayedFetch>>();
 
 export function startDelayedFetch(options: DelayedFetchOptions): void {
@@ -58,8 +67,13 @@ export function startDelayedFetch(options: DelayedFetchOptions): void {
 
 class DelayedFetch {
   readonly #options: DelayedFetchOptions;
-  /** For each partition: the fetch parameters, and the number of bytes available at the last check. */
-  readonly #statesByPartition = new Map<Partition, { readonly partitionRequest: FetchedPartition; availableBytes: number }>();
+  /**
+   * For each partition: the fetch parameters, and the number of bytes available at the last check.
+   */
+  readonly #statesByPartition = new Map<
+    Partition,
+    { readonly partitionRequest: FetchedPartition; availableBytes: number }
+  >();
   readonly #partitionsToCheck = new Set<Partition>();
   /** The sum of the bytes in `#statesByPartition`. */
   #totalBytes = 0;
@@ -81,11 +95,16 @@ class DelayedFetch {
     for (const { partition: partitionRequest, sizeInBytes } of results) {
       const partitionOrError = this.#options.findPartition(partitionRequest);
       if (!(partitionOrError instanceof Partition)) return this.#end(true);
-      this.#statesByPartition.set(partitionOrError, { partitionRequest, availableBytes: sizeInBytes });
+      this.#statesByPartition.set(partitionOrError, {
+        partitionRequest,
+        availableBytes: sizeInBytes,
+      });
       this.#totalBytes += sizeInBytes;
       partitionOrError.addWaitingFetch(this);
     }
-    if (areResultsStale) for (const partition of this.#statesByPartition.keys()) this.wake(partition);
+    if (areResultsStale) {
+      for (const partition of this.#statesByPartition.keys()) this.wake(partition);
+    }
   }
 
   wake(partition: Partition): void {
@@ -105,9 +124,11 @@ class DelayedFetch {
       ? new ClockTimeSlicer(scheduler.clock)
       : undefined;
     for (const partition of this.#partitionsToCheck) {
-      // The partition stays in `#partitionsToCheck` during the pause, so `wake` starts no second check.
-      if (timeSlicer?.shouldYield() === true)
+      // The partition stays in `#partitionsToCheck` during the pause, so `wake` starts no second
+      // check.
+      if (timeSlicer?.shouldYield() === true) {
         return void scheduler.track(timeSlicer.yieldToEventLoop()).then(() => this.#tryComplete());
+      }
       const state = this.#statesByPartition.get(partition);
       if (state !== undefined) {
         const bytes = this.#measureAvailableBytes(state.partitionRequest, partition);
@@ -120,8 +141,14 @@ class DelayedFetch {
     }
   }
 
-  /** Returns the number of bytes available in the partition, or undefined if the fetch must be answered immediately. */
-  #measureAvailableBytes(partitionRequest: FetchedPartition, partition: Partition): number | undefined {
+  /**
+   * Returns the number of bytes available in the partition, or undefined if the fetch must be
+   * answered immediately.
+   */
+  #measureAvailableBytes(
+    partitionRequest: FetchedPartition,
+    partition: Partition,
+  ): number | undefined {
     const { fetcher, minBytes } = this.#options;
     const hasReadableRecords =
       partition.failure === ErrorCode.NONE &&
@@ -132,7 +159,8 @@ class DelayedFetch {
       maxBytes: partitionRequest.maxBytes,
       minOneBatch: hasReadableRecords,
     });
-    // The records are no longer in memory, which happens only to old records. So there are enough bytes.
+    // The records are no longer in memory, which happens only to old records. So there are enough
+    // bytes.
     if (readResult instanceof Promise) {
       readResult.catch(() => {});
       return undefined;

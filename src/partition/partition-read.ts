@@ -1,15 +1,18 @@
 /**
  * Reads the records of one partition for a fetch, or of several partitions with shared limits.
  *
- * Invariants: the first partition that has records returns at least one complete batch, whatever the limits are, so that a
- * consumer always makes progress (KIP-74). After that batch, no limit is exceeded, and the last batch is cut off at the limit.
- * Only reads from files and reads of many partitions are asynchronous.
+ * Invariants: the first partition that has records returns at least one complete batch, whatever
+ * the limits are, so that a consumer always makes progress (KIP-74). After that batch, no limit is
+ * exceeded, and the last batch is cut off at the limit. Only reads from files and reads of many
+ * partitions are asynchronous.
  *
- * The newest records come from memory. Many older records are returned as a file range (`unread-part.ts`), which saves copying
- * them. A smaller read is synchronous only if its records were written recently, since it then does not wait for the disk.
+ * The newest records come from memory. Many older records are returned as a file range
+ * (`unread-part.ts`), which saves copying them. A smaller read is synchronous only if its records
+ * were written recently, since it then does not wait for the disk.
  *
- * A fetch finds all its partitions in one step, and reads them in slices. With thousands of partitions, it also pauses after it
- * is decoded, after its session is opened, and before its response is encoded. A reset waits for each of these pauses.
+ * A fetch finds all its partitions in one step, and reads them in slices. With thousands of
+ * partitions, it also pauses after it is decoded, after its session is opened, and before its
+ * response is encoded. A reset waits for each of these pauses.
  */
 import { CorruptBatch } from '../log/corrupt-batch.ts';
 import type { LogReadResult, ReadBound } from '../log/log-contract.ts';
@@ -24,7 +27,10 @@ import type { RackAwareClient } from './nearest-replica.ts';
 import type { Partition } from './partition.ts';
 import type { Replication } from './replication.ts';
 
-/** For smaller reads, copying the records takes no longer than checking whether they can be sent from the file. */
+/**
+ * For smaller reads, copying the records takes no longer than checking whether they can be sent
+ * from the file.
+ */
 const MIN_FILE_RANGE_BYTES = 64 * 1024;
 
 const NO_RECORDS = Buffer.alloc(0);
@@ -35,7 +41,10 @@ export interface FetcherInfo {
   readonly replicaId: number;
   /** The follower's broker epoch; -1 if the follower does not send it. */
   readonly replicaEpoch: number;
-  /** True if the follower has registered again since it sent the fetch. It may have lost the records that the fetch confirms. */
+  /**
+   * True if the follower has registered again since it sent the fetch. It may have lost the records
+   * that the fetch confirms.
+   */
   readonly isReplicaEpochStale?: boolean | undefined;
   readonly readBound: ReadBound;
   /** Whether a consumer may also read from followers, and from partitions without a leader. */
@@ -65,7 +74,10 @@ export interface MultiPartitionReadRequest {
   readonly maxBytes: number;
 }
 
-/** Lets a fetch give way to other clients. It passes each pause to `track`, so that a reset waits for the fetch. */
+/**
+ * Lets a fetch give way to other clients. It passes each pause to `track`, so that a reset waits
+ * for the fetch.
+ */
 export interface YieldScheduler {
   readonly clock: SliceClock;
   track(pause: Promise<void>): Promise<void>;
@@ -74,7 +86,10 @@ export interface YieldScheduler {
 /** One read of `partitions`, in order and in slices, of at most `maxBytes` in total. */
 export class MultiPartitionRead {
   readonly #partitions: readonly FetchedPartition[];
-  /** All are found in one step, so that a fetch does not read on in a topic that has replaced another during a pause. */
+  /**
+   * All are found in one step, so that a fetch does not read on in a topic that has replaced
+   * another during a pause.
+   */
   readonly #resolvedPartitions: readonly PartitionOrError[];
   readonly #fetcher: FetcherInfo;
   readonly #scheduler: YieldScheduler;
@@ -114,14 +129,26 @@ export class MultiPartitionRead {
     const { clock } = this.#scheduler;
     for (let index = this.#results.length; index < length; index++) {
       const partitionRequest = this.#partitions[index] as FetchedPartition;
-      const limits = { maxBytes: Math.min(partitionRequest.maxBytes, this.#remainingBytes), minOneBatch: this.#minOneBatch };
-      const result = readPartition(partitionRequest, this.#resolvedPartitions[index] as PartitionOrError, this.#fetcher, limits);
+      const limits = {
+        maxBytes: Math.min(partitionRequest.maxBytes, this.#remainingBytes),
+        minOneBatch: this.#minOneBatch,
+      };
+      const result = readPartition(
+        partitionRequest,
+        this.#resolvedPartitions[index] as PartitionOrError,
+        this.#fetcher,
+        limits,
+      );
       if (result instanceof Promise) return result;
       this.#addResult(result);
       // A look at the clock would be a good part of a read that finds no records.
-      if (index === length - 1 || (result.sizeInBytes === 0 && !fillsTimeSlice(clock, length))) continue;
+      if (index === length - 1 || (result.sizeInBytes === 0 && !fillsTimeSlice(clock, length))) {
+        continue;
+      }
       this.#timeSlicer ??= new ClockTimeSlicer(clock);
-      if (this.#timeSlicer.shouldYield()) return this.#scheduler.track(this.#timeSlicer.yieldToEventLoop());
+      if (this.#timeSlicer.shouldYield()) {
+        return this.#scheduler.track(this.#timeSlicer.yieldToEventLoop());
+      }
     }
     return undefined;
   }
@@ -145,20 +172,36 @@ export function readPartition(
   const { log } = replica;
   const { fetchOffset } = partitionRequest;
   if (fetcher.rackClient !== undefined && replica.isLeader) {
-    const preferredReadReplica = fetcher.replication?.findPreferredReadReplica(fetcher.rackClient, replica, fetchOffset);
-    if (preferredReadReplica !== undefined) return buildRedirectResult(partitionRequest, replica, { preferredReadReplica });
-  }
-  if (fetchOffset < log.logStartOffset) return buildErrorResult(partitionRequest, ErrorCode.OFFSET_OUT_OF_RANGE);
-  if (partitionRequest.lastFetchedEpoch >= 0) {
-    const { leaderEpoch, endOffset } = log.endOffsetForEpoch(partitionRequest.lastFetchedEpoch);
-    if (leaderEpoch < 0 || endOffset < 0) return buildErrorResult(partitionRequest, ErrorCode.OFFSET_OUT_OF_RANGE);
-    if (leaderEpoch < partitionRequest.lastFetchedEpoch || endOffset < fetchOffset) {
-      return buildRedirectResult(partitionRequest, replica, { divergingEpoch: { epoch: leaderEpoch, endOffset } });
+    const preferredReadReplica = fetcher.replication?.findPreferredReadReplica(
+      fetcher.rackClient,
+      replica,
+      fetchOffset,
+    );
+    if (preferredReadReplica !== undefined) {
+      return buildRedirectResult(partitionRequest, replica, { preferredReadReplica });
     }
   }
-  if (fetchOffset > log.logEndOffset) return buildErrorResult(partitionRequest, ErrorCode.OFFSET_OUT_OF_RANGE);
+  if (fetchOffset < log.logStartOffset) {
+    return buildErrorResult(partitionRequest, ErrorCode.OFFSET_OUT_OF_RANGE);
+  }
+  if (partitionRequest.lastFetchedEpoch >= 0) {
+    const { leaderEpoch, endOffset } = log.endOffsetForEpoch(partitionRequest.lastFetchedEpoch);
+    if (leaderEpoch < 0 || endOffset < 0) {
+      return buildErrorResult(partitionRequest, ErrorCode.OFFSET_OUT_OF_RANGE);
+    }
+    if (leaderEpoch < partitionRequest.lastFetchedEpoch || endOffset < fetchOffset) {
+      return buildRedirectResult(partitionRequest, replica, {
+        divergingEpoch: { epoch: leaderEpoch, endOffset },
+      });
+    }
+  }
+  if (fetchOffset > log.logEndOffset) {
+    return buildErrorResult(partitionRequest, ErrorCode.OFFSET_OUT_OF_RANGE);
+  }
   if (fetcher.replicaId >= 0 && fetcher.isFetchOffsetRecorded !== true) {
-    if (fetcher.isReplicaEpochStale === true) return buildErrorResult(partitionRequest, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    if (fetcher.isReplicaEpochStale === true) {
+      return buildErrorResult(partitionRequest, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    }
     replica.recordFollowerFetch({
       brokerId: fetcher.replicaId,
       brokerEpoch: fetcher.replicaEpoch,
@@ -166,8 +209,12 @@ export function readPartition(
       startOffset: partitionRequest.logStartOffset,
     });
   }
-  const isEmpty = fetchOffset >= getReadableEndOffset(replica, fetcher) || (limits.maxBytes <= 0 && !limits.minOneBatch);
-  if (isEmpty || isFollowerThrottled(replica, fetcher)) return buildSuccessResult(partitionRequest, replica, fetcher, undefined);
+  const isEmpty =
+    fetchOffset >= getReadableEndOffset(replica, fetcher) ||
+    (limits.maxBytes <= 0 && !limits.minOneBatch);
+  if (isEmpty || isFollowerThrottled(replica, fetcher)) {
+    return buildSuccessResult(partitionRequest, replica, fetcher, undefined);
+  }
   try {
     // An object spread here would add 2.5 % to the cost of a small fetch.
     const { maxBytes, minOneBatch } = limits;
@@ -178,10 +225,13 @@ export function readPartition(
       readBound: fetcher.readBound,
       minFileRangeBytes: MIN_FILE_RANGE_BYTES,
     });
-    if (!(logRead instanceof Promise)) return buildSuccessResult(partitionRequest, replica, fetcher, logRead);
+    if (!(logRead instanceof Promise)) {
+      return buildSuccessResult(partitionRequest, replica, fetcher, logRead);
+    }
     return logRead.then(
       (asyncRead) => buildSuccessResult(partitionRequest, replica, fetcher, asyncRead),
-      // If the partition has moved to another log directory in the meantime, its old files are deleted, and the new log is read.
+      // If the partition has moved to another log directory in the meantime, its old files are
+      // deleted, and the new log is read.
       (reason: unknown) =>
         replica.log === log
           ? buildErrorResult(partitionRequest, toReadErrorCode(reason))
@@ -192,13 +242,21 @@ export function readPartition(
   }
 }
 
-/** Whether the replication throttle currently withholds the partition's records from this follower. */
-export function isFollowerThrottled(partition: Partition, { replicaId, replication }: FetcherInfo): boolean {
+/**
+ * Whether the replication throttle currently withholds the partition's records from this follower.
+ */
+export function isFollowerThrottled(
+  partition: Partition,
+  { replicaId, replication }: FetcherInfo,
+): boolean {
   return replicaId >= 0 && replication?.isFollowerThrottled(partition, replicaId) === true;
 }
 
 /** Whether the result must be returned immediately, even if it contains too few bytes. */
-export function needsImmediateResponse({ data, partition }: FetchedData, { replicaId, replication }: FetcherInfo): boolean {
+export function needsImmediateResponse(
+  { data, partition }: FetchedData,
+  { replicaId, replication }: FetcherInfo,
+): boolean {
   if (data.errorCode !== ErrorCode.NONE || data.divergingEpoch !== undefined) return true;
   if (replicaId < 0) return data.preferredReadReplica !== undefined;
   // The offsets last returned to the follower are known only if it uses a fetch session.
@@ -206,24 +264,39 @@ export function needsImmediateResponse({ data, partition }: FetchedData, { repli
   const hasLogStartAdvanced = Number(data.logStartOffset) > partition.returnedLogStartOffset;
   return (
     hasLogStartAdvanced ||
-    (replication?.isFetchFromFollowerEnabled === true && Number(data.highWatermark) > partition.returnedHighWatermark)
+    (replication?.isFetchFromFollowerEnabled === true &&
+      Number(data.highWatermark) > partition.returnedHighWatermark)
   );
 }
 
-export function getReadableEndOffset({ log }: Partition, fetcher: Pick<FetcherInfo, 'readBound'>): number {
+export function getReadableEndOffset(
+  { log }: Partition,
+  fetcher: Pick<FetcherInfo, 'readBound'>,
+): number {
   if (fetcher.readBound === 'logEnd') return log.writtenOffset;
   return fetcher.readBound === 'highWatermark' ? log.highWatermark : log.lastStableOffset;
 }
 
-function validateRead(partitionRequest: FetchedPartition, replica: Partition, fetcher: FetcherInfo): ErrorCode {
+function validateRead(
+  partitionRequest: FetchedPartition,
+  replica: Partition,
+  fetcher: FetcherInfo,
+): ErrorCode {
   if (replica.failure !== ErrorCode.NONE) return replica.failure;
-  if (partitionRequest.topicId !== ZERO_UUID && partitionRequest.topicId !== replica.topicId)
+  if (partitionRequest.topicId !== ZERO_UUID && partitionRequest.topicId !== replica.topicId) {
     return ErrorCode.INCONSISTENT_TOPIC_ID;
+  }
   const { currentLeaderEpoch } = partitionRequest;
   const error = fetcher.canReadFromAnyReplica
     ? replica.checkLeaderEpoch(currentLeaderEpoch)
     : replica.checkLeader(currentLeaderEpoch);
-  if (error !== ErrorCode.NONE || fetcher.replicaId < 0 || replica.followers?.has(fetcher.replicaId) === true) return error;
+  if (
+    error !== ErrorCode.NONE ||
+    fetcher.replicaId < 0 ||
+    replica.followers?.has(fetcher.replicaId) === true
+  ) {
+    return error;
+  }
   return currentLeaderEpoch < 0 ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_LEADER_EPOCH;
 }
 
@@ -264,7 +337,9 @@ function buildSuccessResult(
     logStartOffset: log.logStartOffset,
     // Like Apache Kafka, returns no aborted transactions if the first batch does not fit.
     abortedTransactions:
-      fetcher.readBound === 'lastStable' && logRead?.sizeInBytes !== 0 ? (logRead?.abortedTransactions ?? NO_TRANSACTIONS) : null,
+      fetcher.readBound === 'lastStable' && logRead?.sizeInBytes !== 0
+        ? (logRead?.abortedTransactions ?? NO_TRANSACTIONS)
+        : null,
     records: logRead?.fileRange ?? logRead?.records ?? NO_RECORDS,
   };
   return { partition: partitionRequest, data, sizeInBytes: logRead?.sizeInBytes ?? 0 };

@@ -1,14 +1,16 @@
 /**
- * One replica of a partition on this broker: its log, its leader and ISR, and the requests that wait for its offsets.
+ * One replica of a partition on this broker: its log, its leader and ISR, and the requests that
+ * wait for its offsets.
  *
  * Invariants:
- * - the high watermark never decreases while this broker leads, and never exceeds the written offset;
- * - the callbacks of `onWritten` and `onCommitted` run in the order of their offsets. Each runs exactly once: when the offset is
- *   reached, or with an error if it will not be reached;
+ * - the high watermark never decreases while this broker leads, and never exceeds the written
+ *   offset;
+ * - the callbacks of `onWritten` and `onCommitted` run in the order of their offsets. Each runs
+ *   exactly once: when the offset is reached, or with an error if it will not be reached;
  * - a waiting fetch is woken only by partitions that it reads.
  *
- * If the partition has one replica, records are committed as soon as they are written. If it has several, in-sync-set.ts
- * determines the high watermark.
+ * If the partition has one replica, records are committed as soon as they are written. If it has
+ * several, in-sync-set.ts determines the high watermark.
  */
 import type { Log } from '../log/log.ts';
 import type { AppendResult, ReadBound } from '../log/log-contract.ts';
@@ -19,7 +21,13 @@ import type { RecordCheck } from '../wire/record-cursor.ts';
 import { INTERNAL_TOPICS, formatPartitionName } from '../wire/topic-name.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
-import { type FollowerState, type FollowerFetch, IsrTracker, type IsrProposal, type LeaderAndIsr } from './in-sync-set.ts';
+import {
+  type FollowerState,
+  type FollowerFetch,
+  IsrTracker,
+  type IsrProposal,
+  type LeaderAndIsr,
+} from './in-sync-set.ts';
 import type { WorstCaseDelays } from './late-steps.ts';
 import { type OffsetLookupResult, lookUpOffset } from './offset-lookup.ts';
 import { OffsetWaiters, type OffsetReachedCallback } from './offset-waiters.ts';
@@ -30,9 +38,15 @@ export interface ReplicaControl {
   readonly clock: Clock;
   /** replica.lag.time.max.ms */
   readonly maxLagMs: number;
-  /** Whether the broker is unfenced, not shutting down, and registered with this epoch (-1 accepts any epoch). */
+  /**
+   * Whether the broker is unfenced, not shutting down, and registered with this epoch (-1 accepts
+   * any epoch).
+   */
   isEligible(brokerId: number, brokerEpoch: number): boolean;
-  /** Proposes an ISR to the controller. Afterwards, either `applyLeaderAndIsr` or `handleIsrProposalRejected` is called. */
+  /**
+   * Proposes an ISR to the controller. Afterwards, either `applyLeaderAndIsr` or
+   * `handleIsrProposalRejected` is called.
+   */
   alterIsr(partition: Partition, proposal: IsrProposal): void;
 }
 
@@ -51,7 +65,10 @@ export interface PartitionAppendOptions {
 
 export interface WaitingFetch {
   readonly isFromFollower?: boolean;
-  /** Called, possibly repeatedly, when the readable end, log start offset or leader of `partition` has changed. */
+  /**
+   * Called, possibly repeatedly, when the readable end, log start offset or leader of `partition`
+   * has changed.
+   */
   wake(partition: Partition): void;
 }
 
@@ -79,20 +96,31 @@ export class Partition {
   readonly isInternal: boolean;
   /** Set only with `--worst-case`. */
   readonly worstCaseDelays: WorstCaseDelays | undefined;
-  /** Called when a truncation begins. Set during a move, whose future log has to lose the same records. */
+  /**
+   * Called when a truncation begins. Set during a move, whose future log has to lose the same
+   * records.
+   */
   onTruncation: ((offset: number) => void) | undefined;
   readonly #nodeId: number;
   #log: Log | undefined;
   readonly #writeWaiters = new OffsetWaiters();
   readonly #commitWaiters = new OffsetWaiters();
   readonly #waitingFetches = new Set<WaitingFetch>();
-  /** Callbacks that wait until the log start offset of all live replicas has reached their offset. */
+  /**
+   * Callbacks that wait until the log start offset of all live replicas has reached their offset.
+   */
   readonly #lowWatermarkWaiters = new OffsetWaiters();
   readonly #replicaControl: ReplicaControl | undefined;
   readonly #trafficHooks: TrafficHooks | undefined;
   /** Defined only while this broker leads the partition and has followers. */
   #isrTracker: IsrTracker | undefined;
-  #leaderAndIsr: LeaderAndIsr = { leader: -1, leaderEpoch: -1, partitionEpoch: -1, replicas: [], isr: [] };
+  #leaderAndIsr: LeaderAndIsr = {
+    leader: -1,
+    leaderEpoch: -1,
+    partitionEpoch: -1,
+    replicas: [],
+    isr: [],
+  };
   #failure: ErrorCode = ErrorCode.NONE;
   #epochStartOffset = -1;
   #pendingTruncation: Promise<void> | undefined;
@@ -119,15 +147,23 @@ export class Partition {
     });
   }
 
-  /** Callbacks that wait for an offset then wait for the future log, which must have the same end offset. */
+  /**
+   * Callbacks that wait for an offset then wait for the future log, which must have the same end
+   * offset.
+   */
   replaceLog(futureLog: Log): void {
     this.#attachLog(futureLog);
     // The leader epoch is not copied if it has no records.
-    if (this.#epochStartOffset >= 0) futureLog.leaderEpochs.assign(this.leaderEpoch, this.#epochStartOffset);
+    if (this.#epochStartOffset >= 0) {
+      futureLog.leaderEpochs.assign(this.leaderEpoch, this.#epochStartOffset);
+    }
     this.#onLogWritten();
   }
 
-  /** Deletes all records. Only for a partition without followers, and not during writes. Rejects with StorageFailure. */
+  /**
+   * Deletes all records. Only for a partition without followers, and not during writes. Rejects
+   * with StorageFailure.
+   */
   async clear(): Promise<void> {
     await this.#trackTruncation(0, this.log.truncateFullyAndStartAt(0));
     this.#beginEpoch(this.leaderEpoch);
@@ -169,7 +205,9 @@ export class Partition {
     return this.#leaderAndIsr.isr;
   }
 
-  /** The state of the followers; undefined if there are no followers or this broker does not lead. */
+  /**
+   * The state of the followers; undefined if there are no followers or this broker does not lead.
+   */
   get followers(): ReadonlyMap<number, FollowerState> | undefined {
     return this.#isrTracker?.followers;
   }
@@ -182,25 +220,39 @@ export class Partition {
     return this.#leaderAndIsr.leader === this.#nodeId && this.#failure === ErrorCode.NONE;
   }
 
-  /** KAFKA_STORAGE_ERROR if the log directory is offline; UNKNOWN_TOPIC_OR_PARTITION if the partition was deleted. */
+  /**
+   * KAFKA_STORAGE_ERROR if the log directory is offline; UNKNOWN_TOPIC_OR_PARTITION if the
+   * partition was deleted.
+   */
   get failure(): ErrorCode {
     return this.#failure;
   }
 
   get waiterCount(): number {
-    return this.#writeWaiters.size + this.#commitWaiters.size + this.#lowWatermarkWaiters.size + this.#waitingFetches.size;
+    return (
+      this.#writeWaiters.size +
+      this.#commitWaiters.size +
+      this.#lowWatermarkWaiters.size +
+      this.#waitingFetches.size
+    );
   }
 
   get hasWaitingConsumer(): boolean {
     return [...this.#waitingFetches].some(({ isFromFollower }) => isFromFollower !== true);
   }
 
-  /** The number of in-sync replicas that acks=all requires: min.insync.replicas, but no more than there are replicas. */
+  /**
+   * The number of in-sync replicas that acks=all requires: min.insync.replicas, but no more than
+   * there are replicas.
+   */
   get effectiveMinIsr(): number {
     return Math.min(this.log.config.minInsyncReplicas, Math.max(1, this.replicas.length));
   }
 
-  /** Nothing is written yet when this returns: wait for `lastOffset + 1` with `onWritten` or `onCommitted`. */
+  /**
+   * Nothing is written yet when this returns: wait for `lastOffset + 1` with `onWritten` or
+   * `onCommitted`.
+   */
   append(records: Buffer, options: PartitionAppendOptions): AppendResult {
     const result = this.#append(records, options);
     this.#trafficHooks?.onAppend?.(this.topic, records.length, result);
@@ -224,7 +276,9 @@ export class Partition {
     });
   }
 
-  /** Starts to verify the first batch of a transaction; see `startVerification` of ProducerState. */
+  /**
+   * Starts to verify the first batch of a transaction; see `startVerification` of ProducerState.
+   */
   startVerification(
     batch: TransactionFirstBatch,
   ): { readonly guard: VerificationGuard | undefined } | { readonly error: ErrorCode } {
@@ -233,14 +287,18 @@ export class Partition {
     return this.log.startVerification(batch);
   }
 
-  /** Calls `callback` once all records below `offset` are written; immediately if they already are. */
+  /**
+   * Calls `callback` once all records below `offset` are written; immediately if they already are.
+   */
   onWritten(offset: number, callback: OffsetReachedCallback): void {
     if (this.#failure !== ErrorCode.NONE) callback(this.#failure);
     else if (this.log.writtenOffset >= offset) callback(ErrorCode.NONE);
     else this.#writeWaiters.add(offset, callback);
   }
 
-  /** Calls `callback` once the high watermark has reached `offset`; immediately if it already has. */
+  /**
+   * Calls `callback` once the high watermark has reached `offset`; immediately if it already has.
+   */
   onCommitted(offset: number, callback: OffsetReachedCallback): void {
     if (this.#failure !== ErrorCode.NONE) callback(this.#failure);
     else if (!this.isLeader) callback(ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -248,10 +306,17 @@ export class Partition {
     else this.#commitWaiters.add(offset, callback);
   }
 
-  /** Compares leader epochs (KIP-320). `currentLeaderEpoch` is -1 if the request does not contain it. */
+  /**
+   * Compares leader epochs (KIP-320). `currentLeaderEpoch` is -1 if the request does not contain
+   * it.
+   */
   checkLeaderEpoch(currentLeaderEpoch: number): ErrorCode {
-    if (currentLeaderEpoch === NO_EPOCH || currentLeaderEpoch === this.leaderEpoch) return ErrorCode.NONE;
-    return currentLeaderEpoch < this.leaderEpoch ? ErrorCode.FENCED_LEADER_EPOCH : ErrorCode.UNKNOWN_LEADER_EPOCH;
+    if (currentLeaderEpoch === NO_EPOCH || currentLeaderEpoch === this.leaderEpoch) {
+      return ErrorCode.NONE;
+    }
+    return currentLeaderEpoch < this.leaderEpoch
+      ? ErrorCode.FENCED_LEADER_EPOCH
+      : ErrorCode.UNKNOWN_LEADER_EPOCH;
   }
 
   /** Returns the error for a request that must go to the leader at this epoch, or NONE. */
@@ -262,22 +327,32 @@ export class Partition {
     return this.isLeader ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
-  /** For DeleteRecords: advances the log start offset to `offset`. -1 stands for the high watermark. */
+  /**
+   * For DeleteRecords: advances the log start offset to `offset`. -1 stands for the high watermark.
+   */
   deleteRecordsBefore(offset: number): ErrorCode {
     const error = this.checkLeader(NO_EPOCH);
     if (error !== ErrorCode.NONE) return error;
     const { cleanupPolicy } = this.log.config;
-    if (cleanupPolicy.includes('compact') && !cleanupPolicy.includes('delete')) return ErrorCode.POLICY_VIOLATION;
+    if (cleanupPolicy.includes('compact') && !cleanupPolicy.includes('delete')) {
+      return ErrorCode.POLICY_VIOLATION;
+    }
     const newStartOffset = offset === HIGH_WATERMARK_SENTINEL ? this.log.highWatermark : offset;
-    if (newStartOffset < 0 || newStartOffset > this.log.highWatermark) return ErrorCode.OFFSET_OUT_OF_RANGE;
+    if (newStartOffset < 0 || newStartOffset > this.log.highWatermark) {
+      return ErrorCode.OFFSET_OUT_OF_RANGE;
+    }
     if (newStartOffset <= this.log.logStartOffset) return ErrorCode.NONE;
     this.log.advanceLogStartOffset(newStartOffset);
-    // Waiting fetches must return now, because they tell followers the new log start offset. `onLowWatermarkReached` waits for the followers.
+    // Waiting fetches must return now, because they tell followers the new log start offset.
+    // `onLowWatermarkReached` waits for the followers.
     if (this.#isrTracker !== undefined) this.wakeWaitingFetches();
     return ErrorCode.NONE;
   }
 
-  /** Calls `callback` once the log start offset of all live replicas has reached `offset`; immediately if it already has. */
+  /**
+   * Calls `callback` once the log start offset of all live replicas has reached `offset`;
+   * immediately if it already has.
+   */
   onLowWatermarkReached(offset: number, callback: OffsetReachedCallback): void {
     if (this.#failure !== ErrorCode.NONE) callback(this.#failure);
     else if (!this.isLeader) callback(ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -289,11 +364,19 @@ export class Partition {
     const { logStartOffset } = this.log;
     const replicaControl = this.#replicaControl;
     if (this.#isrTracker === undefined || replicaControl === undefined) return logStartOffset;
-    return this.#isrTracker.computeLowWatermark(logStartOffset, (id) => replicaControl.isEligible(id, NO_EPOCH));
+    return this.#isrTracker.computeLowWatermark(logStartOffset, (id) =>
+      replicaControl.isEligible(id, NO_EPOCH),
+    );
   }
 
-  /** Finds the offset for a timestamp of ListOffsets, within the bound `readBound`. Call `checkLeader` first. */
-  lookUpOffset(timestamp: number, readBound: ReadBound): OffsetLookupResult | Promise<OffsetLookupResult> {
+  /**
+   * Finds the offset for a timestamp of ListOffsets, within the bound `readBound`. Call
+   * `checkLeader` first.
+   */
+  lookUpOffset(
+    timestamp: number,
+    readBound: ReadBound,
+  ): OffsetLookupResult | Promise<OffsetLookupResult> {
     return lookUpOffset(this, timestamp, readBound);
   }
 
@@ -309,27 +392,40 @@ export class Partition {
     for (const waitingFetch of this.#waitingFetches) waitingFetch.wake(this);
   }
 
-  /** Applies a leader change from the metadata log. Waiting produce requests fail if this broker no longer leads. */
+  /**
+   * Applies a leader change from the metadata log. Waiting produce requests fail if this broker no
+   * longer leads.
+   */
   applyLeaderAndIsr(leaderAndIsr: LeaderAndIsr): void {
     const previousState = this.#leaderAndIsr;
     if (leaderAndIsr.partitionEpoch < previousState.partitionEpoch) return;
     this.#leaderAndIsr = leaderAndIsr;
     if (this.#failure !== ErrorCode.NONE) return;
     if (leaderAndIsr.leader === this.#nodeId) {
-      const isNewEpoch = leaderAndIsr.leaderEpoch !== previousState.leaderEpoch || previousState.leader !== this.#nodeId;
+      const isNewEpoch =
+        leaderAndIsr.leaderEpoch !== previousState.leaderEpoch ||
+        previousState.leader !== this.#nodeId;
       if (isNewEpoch) this.#beginEpoch(leaderAndIsr.leaderEpoch);
       this.#updateIsrTracker(leaderAndIsr, isNewEpoch);
       this.advanceHighWatermark();
     } else if (previousState.leader === this.#nodeId) {
-      // Callbacks fail only if this broker was the leader. The callbacks of a follower keep waiting when the leader changes.
+      // Callbacks fail only if this broker was the leader. The callbacks of a follower keep waiting
+      // when the leader changes.
       this.#epochStartOffset = -1;
       this.#failWaiters(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
-    if (leaderAndIsr.leader !== previousState.leader || leaderAndIsr.leaderEpoch !== previousState.leaderEpoch)
+    if (
+      leaderAndIsr.leader !== previousState.leader ||
+      leaderAndIsr.leaderEpoch !== previousState.leaderEpoch
+    ) {
       this.wakeWaitingFetches();
+    }
   }
 
-  /** Takes the replica offline: its disk failed (KAFKA_STORAGE_ERROR), or it was deleted (UNKNOWN_TOPIC_OR_PARTITION). */
+  /**
+   * Takes the replica offline: its disk failed (KAFKA_STORAGE_ERROR), or it was deleted
+   * (UNKNOWN_TOPIC_OR_PARTITION).
+   */
   fail(failure: ErrorCode): void {
     if (this.#failure !== ErrorCode.NONE) return;
     this.#failure = failure;
@@ -339,7 +435,9 @@ export class Partition {
 
   #failWaiters(failure: ErrorCode): void {
     this.#isrTracker = undefined;
-    for (const waiters of [this.#lowWatermarkWaiters, this.#writeWaiters, this.#commitWaiters]) waiters.fail(failure);
+    for (const waiters of [this.#lowWatermarkWaiters, this.#writeWaiters, this.#commitWaiters]) {
+      waiters.fail(failure);
+    }
   }
 
   #updateIsrTracker(leaderAndIsr: LeaderAndIsr, isNewEpoch: boolean): void {
@@ -348,39 +446,60 @@ export class Partition {
       return;
     }
     this.#isrTracker ??= new IsrTracker(this.#nodeId);
-    this.#isrTracker.applyLeaderAndIsr(leaderAndIsr, isNewEpoch, this.#replicaControl.clock.monotonic());
+    this.#isrTracker.applyLeaderAndIsr(
+      leaderAndIsr,
+      isNewEpoch,
+      this.#replicaControl.clock.monotonic(),
+    );
   }
 
-  /** Acknowledges all records below the fetch offset. Returns false if the broker is not a replica. */
+  /**
+   * Acknowledges all records below the fetch offset. Returns false if the broker is not a replica.
+   */
   recordFollowerFetch(fetch: FollowerFetch): boolean {
     const replicaControl = this.#replicaControl;
     if (this.#isrTracker === undefined || replicaControl === undefined) return false;
     const { log } = this;
     const endOffset = log.writtenOffset;
-    if (!this.#isrTracker.recordFollowerFetch(fetch, endOffset, replicaControl.clock.monotonic())) return false;
+    if (!this.#isrTracker.recordFollowerFetch(fetch, endOffset, replicaControl.clock.monotonic())) {
+      return false;
+    }
     const leaderOffsets = {
       startOffset: log.logStartOffset,
       endOffset,
       highWatermark: log.highWatermark,
       epochStartOffset: this.#epochStartOffset,
     };
-    const proposal = this.#isrTracker.proposeExpansion(fetch.brokerId, leaderOffsets, replicaControl.isEligible);
+    const proposal = this.#isrTracker.proposeExpansion(
+      fetch.brokerId,
+      leaderOffsets,
+      replicaControl.isEligible,
+    );
     if (proposal !== undefined) replicaControl.alterIsr(this, proposal);
     this.advanceHighWatermark();
-    if (this.#lowWatermarkWaiters.size > 0) this.#lowWatermarkWaiters.notifyReached(this.lowWatermark);
+    if (this.#lowWatermarkWaiters.size > 0) {
+      this.#lowWatermarkWaiters.notifyReached(this.lowWatermark);
+    }
     return true;
   }
 
   checkFollowers(): void {
     const replicaControl = this.#replicaControl;
-    if (this.#isrTracker === undefined || replicaControl === undefined || this.#failure !== ErrorCode.NONE) return;
+    if (
+      this.#isrTracker === undefined ||
+      replicaControl === undefined ||
+      this.#failure !== ErrorCode.NONE
+    ) {
+      return;
+    }
     const proposal = this.#isrTracker.proposeShrink(
       this.log.writtenOffset,
       replicaControl.maxLagMs,
       replicaControl.clock.monotonic(),
     );
     if (proposal !== undefined) replicaControl.alterIsr(this, proposal);
-    // A replica that was about to join the ISR may have stopped. The high watermark then no longer waits for it.
+    // A replica that was about to join the ISR may have stopped. The high watermark then no longer
+    // waits for it.
     this.advanceHighWatermark();
   }
 
@@ -390,15 +509,21 @@ export class Partition {
   }
 
   /**
-   * If `offset` is outside the log, deletes all records and restarts the log at `offset`. For a follower. A leader needs a new
-   * leader epoch afterwards.
+   * If `offset` is outside the log, deletes all records and restarts the log at `offset`. For a
+   * follower. A leader needs a new leader epoch afterwards.
    */
   async truncate(offset: number): Promise<void> {
     const { log } = this;
     const isOutsideLog = offset < log.logStartOffset || offset > log.logEndOffset;
-    await this.#trackTruncation(offset, isOutsideLog ? log.truncateFullyAndStartAt(offset) : log.truncateTo(offset));
-    if (this.isLeader)
-      for (const waiters of [this.#writeWaiters, this.#commitWaiters]) waiters.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    await this.#trackTruncation(
+      offset,
+      isOutsideLog ? log.truncateFullyAndStartAt(offset) : log.truncateTo(offset),
+    );
+    if (this.isLeader) {
+      for (const waiters of [this.#writeWaiters, this.#commitWaiters]) {
+        waiters.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      }
+    }
   }
 
   async #trackTruncation(offset: number, truncation: Promise<void>): Promise<void> {
@@ -411,12 +536,18 @@ export class Partition {
     }
   }
 
-  /** Set while the log is being truncated. The broker must not become leader until the promise has settled. */
+  /**
+   * Set while the log is being truncated. The broker must not become leader until the promise has
+   * settled.
+   */
   get pendingTruncation(): Promise<void> | undefined {
     return this.#pendingTruncation;
   }
 
-  /** For a follower: adopts the leader's high watermark, but not beyond the follower's own log end offset. */
+  /**
+   * For a follower: adopts the leader's high watermark, but not beyond the follower's own log end
+   * offset.
+   */
   adoptLeaderHighWatermark(offset: number): void {
     const { log } = this;
     const newHighWatermark = Math.min(offset, log.writtenOffset);
@@ -448,7 +579,8 @@ export class Partition {
         ? this.#computeSoleReplicaHighWatermark()
         : this.#computeReplicatedHighWatermark(this.#isrTracker);
     if (offset === undefined || offset <= log.highWatermark) return;
-    const allowedOffset = this.worstCaseDelays?.highWatermark(this, offset, this.#commitWaiters.size > 0) ?? offset;
+    const allowedOffset =
+      this.worstCaseDelays?.highWatermark(this, offset, this.#commitWaiters.size > 0) ?? offset;
     if (allowedOffset <= log.highWatermark) return;
     log.setHighWatermark(allowedOffset);
     this.#commitWaiters.notifyReached(log.highWatermark);
@@ -456,7 +588,9 @@ export class Partition {
   }
 
   #computeSoleReplicaHighWatermark(): number | undefined {
-    return this.isr.length === 1 && this.isr[0] === this.#nodeId ? this.log.writtenOffset : undefined;
+    return this.isr.length === 1 && this.isr[0] === this.#nodeId
+      ? this.log.writtenOffset
+      : undefined;
   }
 
   #computeReplicatedHighWatermark(isrTracker: IsrTracker): number | undefined {
@@ -465,7 +599,13 @@ export class Partition {
     const { clock, maxLagMs, isEligible } = replicaControl;
     const minInsyncReplicas = this.effectiveMinIsr;
     const nowMs = clock.monotonic();
-    return isrTracker.computeHighWatermark({ endOffset: this.log.writtenOffset, minInsyncReplicas, maxLagMs, nowMs, isEligible });
+    return isrTracker.computeHighWatermark({
+      endOffset: this.log.writtenOffset,
+      minInsyncReplicas,
+      maxLagMs,
+      nowMs,
+      isEligible,
+    });
   }
 }
 

@@ -1,10 +1,12 @@
 /**
- * All replicas on this broker. They follow the metadata log: clients see a new partition only after its log exists, and the log
- * of a deleted partition is removed.
+ * All replicas on this broker. They follow the metadata log: clients see a new partition only after
+ * its log exists, and the log of a deleted partition is removed.
  *
  * Invariants:
- * - every partition that the image assigns to this broker exists once `start`, or the `apply` of its change, has completed;
- * - changes are applied one at a time, in order. A failure goes to the caller, and not to later changes;
+ * - every partition that the image assigns to this broker exists once `start`, or the `apply` of
+ *   its change, has completed;
+ * - changes are applied one at a time, in order. A failure goes to the caller, and not to later
+ *   changes;
  * - `find` still returns a partition whose disk has failed. Its `failure` is then set.
  */
 import { appendToMultiMap } from '../basics/map-entries.ts';
@@ -23,7 +25,12 @@ import { Deadlines } from './deadlines.ts';
 import { createDeletedTopicCheck } from './deleted-topics.ts';
 import type { FetchedData } from './fetch-sessions.ts';
 import { type FetchOptions, fetchPartitions, type ReadPartitions } from './fetch.ts';
-import { runIgnoringDiskFailure, type ExistingFutureLog, listFutureLogs, openExistingLogs } from './found-logs.ts';
+import {
+  runIgnoringDiskFailure,
+  type ExistingFutureLog,
+  listFutureLogs,
+  openExistingLogs,
+} from './found-logs.ts';
 import type { WorstCaseDelays } from './late-steps.ts';
 import { LogConfigCache, type ReadLogConfig } from './log-configs.ts';
 import { NewReplicas, type ReceivedLogs } from './new-replicas.ts';
@@ -60,7 +67,10 @@ export interface PartitionsOptions {
   maxMoveBytesPerSecond?(): number;
 }
 
-/** The reply to a larger deletion does not wait until the directories are renamed. In Apache Kafka, no reply does. */
+/**
+ * The reply to a larger deletion does not wait until the directories are renamed. In Apache Kafka,
+ * no reply does.
+ */
 const MAX_RENAMES_BEFORE_REPLY = 50;
 const NEW_PARTITIONS_PER_STEP = 100;
 
@@ -75,13 +85,16 @@ export class Partitions {
   readonly #moves: ReplicaMoves;
   readonly #newReplicas: NewReplicas;
   readonly #replication: Replication | undefined;
-  readonly #assignReplicaToDirectory: (assignment: ReplicaAssignment) => Promise<ErrorCode | undefined>;
+  readonly #assignReplicaToDirectory: (
+    assignment: ReplicaAssignment,
+  ) => Promise<ErrorCode | undefined>;
   readonly #logConfigs: LogConfigCache;
   readonly #partitionsByTopicName = new Map<string, (Partition | undefined)[]>();
   readonly #partitionsByTopicId = new Map<string, (Partition | undefined)[]>();
   readonly #listenersByTopic = new Map<string, LeadershipListener[]>();
   readonly #leaderPartitions = new Set<Partition>();
-  readonly #readPartitions: ReadPartitions = (options) => fetchPartitions(options, this, this.#replication);
+  readonly #readPartitions: ReadPartitions = (options) =>
+    fetchPartitions(options, this, this.#replication);
   #changeQueueTail: Promise<void> = Promise.resolve();
 
   constructor(options: PartitionsOptions) {
@@ -90,7 +103,8 @@ export class Partitions {
     this.nodeId = options.nodeId;
     this.worstCaseDelays = options.worstCaseDelays;
     this.#replicaDirectories = new ReplicaDirectories(options.directories);
-    this.#assignReplicaToDirectory = options.assignReplicaToDirectory ?? (() => Promise.resolve(undefined));
+    this.#assignReplicaToDirectory =
+      options.assignReplicaToDirectory ?? (() => Promise.resolve(undefined));
     this.#moves = new ReplicaMoves({
       clock: options.clock,
       replicaDirectories: this.#replicaDirectories,
@@ -115,13 +129,20 @@ export class Partitions {
   }
 
   /**
-   * Set by a reset or a restore. Returns where a share group that outlived it starts instead of the latest offset, so that it
-   * gets the records that the next test has written before its members are back.
+   * Set by a reset or a restore. Returns where a share group that outlived it starts instead of the
+   * latest offset, so that it gets the records that the next test has written before its members
+   * are back.
    */
   getEndOffsetAtReset: ((groupId: string, partition: Partition) => number | undefined) | undefined;
-  /** The logs of a restore, by topic id. Only the creation of that topic uses them, not a partition that it gets otherwise. */
+  /**
+   * The logs of a restore, by topic id. Only the creation of that topic uses them, not a partition
+   * that it gets otherwise.
+   */
   readonly restoredLogsByTopicId = new Map<string, ReceivedLogs>();
-  /** Work of requests that continues in a later turn of the event loop. Resets, snapshots and restores wait for it. */
+  /**
+   * Work of requests that continues in a later turn of the event loop. Resets, snapshots and
+   * restores wait for it.
+   */
   readonly pendingWork = new Set<Promise<unknown>>();
 
   track<T>(work: Promise<T>): Promise<T> {
@@ -135,22 +156,29 @@ export class Partitions {
 
   *listAll(): Iterable<Partition> {
     for (const partitions of this.#partitionsByTopicName.values()) {
-      for (const partition of partitions) if (partition !== undefined) yield partition;
+      for (const partition of partitions) {
+        if (partition !== undefined) yield partition;
+      }
     }
   }
 
   /** Omits partitions whose logs are only prepared, or are about to be deleted. */
   *listInDirectory(directory: LogDirectory): Iterable<Partition> {
-    for (const partition of this.#replicaDirectories.listPartitions(directory))
+    for (const partition of this.#replicaDirectories.listPartitions(directory)) {
       if (this.findById(partition.topicId, partition.index) === partition) yield partition;
+    }
   }
 
-  /** Reads partitions with shared limits. Waits up to `maxWaitMs` until there are `minBytes`. `readWrapper` may read repeatedly. */
+  /**
+   * Reads partitions with shared limits. Waits up to `maxWaitMs` until there are `minBytes`.
+   * `readWrapper` may read repeatedly.
+   */
   fetch(
     options: FetchOptions,
     readWrapper?: (read: ReadPartitions) => Promise<readonly FetchedData[]>,
   ): ReturnType<ReadPartitions> {
-    const results = readWrapper === undefined ? this.#readPartitions(options) : readWrapper(this.#readPartitions);
+    const results =
+      readWrapper === undefined ? this.#readPartitions(options) : readWrapper(this.#readPartitions);
     this.trafficHooks.onFetch?.(options.replicaId, results);
     return results;
   }
@@ -158,10 +186,15 @@ export class Partitions {
   /** Adds a listener, and calls it immediately for partitions that this broker already leads. */
   onLeadership(topic: string, listener: LeadershipListener): void {
     appendToMultiMap(this.#listenersByTopic, topic, listener);
-    for (const partition of this.#leaderPartitions) if (partition.topic === topic) listener.onLeader(partition);
+    for (const partition of this.#leaderPartitions) {
+      if (partition.topic === topic) listener.onLeader(partition);
+    }
   }
 
-  /** Call once, before `apply`. Disk failures take directories offline. Rejects if a partition has logs in two of them. */
+  /**
+   * Call once, before `apply`. Disk failures take directories offline. Rejects if a partition has
+   * logs in two of them.
+   */
   async start(image: MetadataImage, metadataLog?: Log): Promise<void> {
     const timeSlicer = new ClockTimeSlicer(this.clock);
     const { directories } = this.#replicaDirectories;
@@ -173,13 +206,23 @@ export class Partitions {
       wasDeleted: createDeletedTopicCheck(metadataLog, timeSlicer),
     };
     await openExistingLogs(existingLogsOptions);
-    for (const topic of image.topicsByName.values()) await this.#applyPartitions(topic, topic.partitions.values(), timeSlicer);
-    for (const existingFutureLog of listFutureLogs(existingLogsOptions)) await this.#resumeMove(existingFutureLog);
+    for (const topic of image.topicsByName.values()) {
+      await this.#applyPartitions(topic, topic.partitions.values(), timeSlicer);
+    }
+    for (const existingFutureLog of listFutureLogs(existingLogsOptions)) {
+      await this.#resumeMove(existingFutureLog);
+    }
   }
 
   async #resumeMove({ futureLog, directory }: ExistingFutureLog): Promise<void> {
     const partition = this.find(futureLog.topic, futureLog.partition);
-    if (partition === undefined || partition.failure !== ErrorCode.NONE || directory.failure !== undefined) return;
+    if (
+      partition === undefined ||
+      partition.failure !== ErrorCode.NONE ||
+      directory.failure !== undefined
+    ) {
+      return;
+    }
     if (this.#replicaDirectories.get(partition) === directory) await directory.retire(futureLog);
     else this.#moves.begin(partition, directory, futureLog);
   }
@@ -197,16 +240,22 @@ export class Partitions {
   }
 
   /**
-   * AlterReplicaLogDirs for one partition: moves the partition to the directory. If the partition is not on this broker,
-   * remembers the directory for its creation and returns NOT_LEADER_OR_FOLLOWER, whether or not the partition exists. Runs after
-   * all earlier changes.
+   * AlterReplicaLogDirs for one partition: moves the partition to the directory. If the partition
+   * is not on this broker, remembers the directory for its creation and returns
+   * NOT_LEADER_OR_FOLLOWER, whether or not the partition exists. Runs after all earlier changes.
    */
   alterLogDir(topic: string, index: number, path: string): Promise<ErrorCode> {
     return this.#enqueueChange(() => this.#alterLogDir(topic, index, path));
   }
 
-  /** Runs `task` after all earlier changes. Later changes also wait for `followUpTask`, and the caller does not. */
-  #enqueueChange<T>(task: () => Promise<T>, followUpTask?: (result: T) => Promise<void>): Promise<T> {
+  /**
+   * Runs `task` after all earlier changes. Later changes also wait for `followUpTask`, and the
+   * caller does not.
+   */
+  #enqueueChange<T>(
+    task: () => Promise<T>,
+    followUpTask?: (result: T) => Promise<void>,
+  ): Promise<T> {
     const taskResult = this.#changeQueueTail.then(task);
     this.#changeQueueTail = taskResult.then(
       (result) => followUpTask?.(result),
@@ -217,20 +266,34 @@ export class Partitions {
 
   async #alterLogDir(topic: string, index: number, path: string): Promise<ErrorCode> {
     if (!isFutureDirectoryNameShortEnough(topic, index)) return ErrorCode.INVALID_TOPIC_EXCEPTION;
-    const destination = this.#replicaDirectories.directories.find((directory) => directory.path === path);
+    const destination = this.#replicaDirectories.directories.find(
+      (directory) => directory.path === path,
+    );
     if (destination === undefined) return ErrorCode.LOG_DIR_NOT_FOUND;
     if (destination.failure !== undefined) return ErrorCode.KAFKA_STORAGE_ERROR;
     if (destination.isCordoned) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
     const partition = this.find(topic, index);
     if (partition?.failure === ErrorCode.KAFKA_STORAGE_ERROR) return ErrorCode.KAFKA_STORAGE_ERROR;
-    const currentDirectory = partition === undefined ? undefined : this.#replicaDirectories.get(partition);
-    const activeMoveDestination = partition === undefined ? undefined : this.#moves.destinationOf(partition);
-    if (partition !== undefined && activeMoveDestination !== undefined && activeMoveDestination !== destination)
+    const currentDirectory =
+      partition === undefined ? undefined : this.#replicaDirectories.get(partition);
+    const activeMoveDestination =
+      partition === undefined ? undefined : this.#moves.destinationOf(partition);
+    if (
+      partition !== undefined &&
+      activeMoveDestination !== undefined &&
+      activeMoveDestination !== destination
+    ) {
       await this.#moves.cancel(partition);
-    if (currentDirectory !== destination && activeMoveDestination !== destination)
+    }
+    if (currentDirectory !== destination && activeMoveDestination !== destination) {
       this.#replicaDirectories.setPreferredDirectory(topic, index, destination);
-    if (partition === undefined || partition.failure !== ErrorCode.NONE) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    if (currentDirectory === destination || activeMoveDestination === destination) return ErrorCode.NONE;
+    }
+    if (partition === undefined || partition.failure !== ErrorCode.NONE) {
+      return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    }
+    if (currentDirectory === destination || activeMoveDestination === destination) {
+      return ErrorCode.NONE;
+    }
     if (this.#replicaDirectories.hasOfflineDirectory) return ErrorCode.KAFKA_STORAGE_ERROR;
     return this.#beginMove(partition, destination);
   }
@@ -238,7 +301,12 @@ export class Partitions {
   async #beginMove(partition: Partition, destination: LogDirectory): Promise<ErrorCode> {
     const { topic, index, topicId } = partition;
     try {
-      const futureLog = await destination.createFuture(topic, index, topicId, this.#logConfigs.get(topic));
+      const futureLog = await destination.createFuture(
+        topic,
+        index,
+        topicId,
+        this.#logConfigs.get(topic),
+      );
       this.#replicaDirectories.clearPreferredDirectory(topic, index);
       this.#moves.begin(partition, destination, futureLog);
       return ErrorCode.NONE;
@@ -249,11 +317,12 @@ export class Partitions {
   }
 
   /**
-   * Creates the logs of partitions that are new in the next image, `pendingImage`. Runs after all earlier changes. `apply` can then make
-   * this broker their leader synchronously, so that clients never see a partition that does not accept writes yet.
+   * Creates the logs of partitions that are new in the next image, `pendingImage`. Runs after all
+   * earlier changes. `apply` can then make this broker their leader synchronously, so that clients
+   * never see a partition that does not accept writes yet.
    *
-   * If the same changes also delete a topic of the same name, the old logs are still on disk. `apply` then deletes them first and
-   * creates the new logs.
+   * If the same changes also delete a topic of the same name, the old logs are still on disk.
+   * `apply` then deletes them first and creates the new logs.
    */
   prepare(changes: readonly MetadataChange[], pendingImage: MetadataImage): Promise<void> {
     const configOf = this.#logConfigs.createNewTopicLookup(pendingImage);
@@ -261,8 +330,13 @@ export class Partitions {
       const timeSlicer = new ClockTimeSlicer(this.clock);
       for (const change of changes) {
         const { topic, partitions } = extractNewPartitions(change);
-        if (topic === undefined || (change.kind === 'topicCreated' && this.#partitionsByTopicName.get(topic.name)?.some(Boolean)))
+        if (
+          topic === undefined ||
+          (change.kind === 'topicCreated' &&
+            this.#partitionsByTopicName.get(topic.name)?.some(Boolean))
+        ) {
           continue;
+        }
         await this.#newReplicas.preparePartitions(
           topic,
           this.#filterLocalReplicas(partitions),
@@ -275,16 +349,21 @@ export class Partitions {
   }
 
   #getRestoredLogs(change: MetadataChange): ReceivedLogs | undefined {
-    return change.kind === 'topicCreated' ? this.restoredLogsByTopicId.get(change.topic.id) : undefined;
+    return change.kind === 'topicCreated'
+      ? this.restoredLogsByTopicId.get(change.topic.id)
+      : undefined;
   }
 
   /**
-   * Resolves once new logs exist and deleted partitions are offline. Later changes also wait until the directories of deleted
-   * partitions are renamed and synced. If the broker dies before that, the next startup deletes them.
+   * Resolves once new logs exist and deleted partitions are offline. Later changes also wait until
+   * the directories of deleted partitions are renamed and synced. If the broker dies before that,
+   * the next startup deletes them.
    */
   async apply(changes: readonly MetadataChange[]): Promise<void> {
     // Deleted topics go first, because a new topic may have the name of one.
-    const deletedPartitions = changes.flatMap((change) => (change.kind === 'topicDeleted' ? this.#unregister(change.topic) : []));
+    const deletedPartitions = changes.flatMap((change) =>
+      change.kind === 'topicDeleted' ? this.#unregister(change.topic) : [],
+    );
     const remainingChanges = changes.filter(
       (change) => change.kind !== 'topicDeleted' && !this.#publishPreparedPartitions(change),
     );
@@ -292,7 +371,9 @@ export class Partitions {
     await this.#enqueueChange(
       () => this.#applyAll(deletedPartitions, remainingChanges, timeSlicer),
       (partitionsWithLogs) =>
-        this.#deleteLogs(partitionsWithLogs, timeSlicer).then(() => this.#replicaDirectories.waitForDeletionsSynced()),
+        this.#deleteLogs(partitionsWithLogs, timeSlicer).then(() =>
+          this.#replicaDirectories.waitForDeletionsSynced(),
+        ),
     );
   }
 
@@ -306,13 +387,17 @@ export class Partitions {
       await this.#takeOffline(partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
       if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
-    if (remainingChanges.length === 0 && deletedPartitions.length > MAX_RENAMES_BEFORE_REPLY) return deletedPartitions;
+    if (remainingChanges.length === 0 && deletedPartitions.length > MAX_RENAMES_BEFORE_REPLY) {
+      return deletedPartitions;
+    }
     await this.#deleteLogs(deletedPartitions, timeSlicer);
     for (const change of remainingChanges) await this.#applyChange(change, timeSlicer);
     return [];
   }
 
-  /** Takes the partitions of a failed log directory offline. They then return KAFKA_STORAGE_ERROR. */
+  /**
+   * Takes the partitions of a failed log directory offline. They then return KAFKA_STORAGE_ERROR.
+   */
   handleDirectoryFailure(directory: LogDirectory): void {
     this.#moves.handleDirectoryFailure(directory);
     for (const partition of this.#replicaDirectories.listPartitions(directory)) {
@@ -333,10 +418,14 @@ export class Partitions {
           this.#getRestoredLogs(change),
         );
       case 'partitionChanged':
-        if (!change.partition.replicas.includes(this.nodeId)) return this.#removeReplica(change.topic, change.partition.index);
+        if (!change.partition.replicas.includes(this.nodeId)) {
+          return this.#removeReplica(change.topic, change.partition.index);
+        }
         return this.#applyPartitions(change.topic, [change.partition], timeSlicer);
       case 'configsChanged':
-        return this.#reloadLogConfigs(change.resource.type === ConfigResourceType.TOPIC ? change.resource.name : undefined);
+        return this.#reloadLogConfigs(
+          change.resource.type === ConfigResourceType.TOPIC ? change.resource.name : undefined,
+        );
       default:
         return;
     }
@@ -362,9 +451,17 @@ export class Partitions {
     restoredLogs?: ReceivedLogs,
   ): Promise<void> {
     const localImages = this.#filterLocalReplicas(images);
-    const missingImages = localImages.filter(({ index }) => this.findById(topic.id, index) === undefined);
+    const missingImages = localImages.filter(
+      ({ index }) => this.findById(topic.id, index) === undefined,
+    );
     if (missingImages.length > 0) {
-      await this.#newReplicas.preparePartitions(topic, missingImages, this.#logConfigs.get(topic.name), timeSlicer, restoredLogs);
+      await this.#newReplicas.preparePartitions(
+        topic,
+        missingImages,
+        this.#logConfigs.get(topic.name),
+        timeSlicer,
+        restoredLogs,
+      );
       this.#register(topic, this.#newReplicas.takeAll(topic.id, missingImages) ?? []);
     }
     const listPendingTruncations = (): readonly Promise<void>[] =>
@@ -380,8 +477,9 @@ export class Partitions {
   }
 
   /**
-   * Lets handlers find new partitions in the same step as the image has them, if all their logs exist. Returns true if the whole
-   * change is applied, which coordinators need. For other topics, replication and directory assignments follow in slices.
+   * Lets handlers find new partitions in the same step as the image has them, if all their logs
+   * exist. Returns true if the whole change is applied, which coordinators need. For other topics,
+   * replication and directory assignments follow in slices.
    */
   #publishPreparedPartitions(change: MetadataChange): boolean {
     const { topic, partitions } = extractNewPartitions(change);
@@ -399,12 +497,20 @@ export class Partitions {
   #applyLeaderAndIsr(topic: TopicImage, images: readonly PartitionImage[]): void {
     for (const image of images) {
       const partition = this.findById(topic.id, image.index);
-      if (partition === undefined) throw new Error(`partition ${formatPartitionName(topic.name, image.index)} was not created`);
+      if (partition === undefined) {
+        throw new Error(
+          `partition ${formatPartitionName(topic.name, image.index)} was not created`,
+        );
+      }
       this.#recordDirectory(partition, image);
       const previousEpoch = partition.leaderEpoch;
       partition.applyLeaderAndIsr(image);
-      if (!partition.isLeader) this.#resign(partition);
-      else if (!this.#leaderPartitions.has(partition) || partition.leaderEpoch !== previousEpoch) {
+      if (!partition.isLeader) {
+        this.#resign(partition);
+      } else if (
+        !this.#leaderPartitions.has(partition) ||
+        partition.leaderEpoch !== previousEpoch
+      ) {
         this.#leaderPartitions.add(partition);
         const electionDelay = this.worstCaseDelays?.delayCoordinatorElection(topic.name);
         if (electionDelay === undefined) this.#announceLeader(partition);
@@ -415,8 +521,11 @@ export class Partitions {
   }
 
   #announceLeader(partition: Partition): void {
-    if (this.#leaderPartitions.has(partition))
-      for (const listener of this.#listenersByTopic.get(partition.topic) ?? []) listener.onLeader(partition);
+    if (this.#leaderPartitions.has(partition)) {
+      for (const listener of this.#listenersByTopic.get(partition.topic) ?? []) {
+        listener.onLeader(partition);
+      }
+    }
   }
 
   #register({ id, name }: TopicImage, partitions: readonly Partition[]): void {
@@ -425,7 +534,10 @@ export class Partitions {
     addToIndex(this.#partitionsByTopicId, id, partitions);
   }
 
-  /** Does nothing if the metadata log already names the destination of a move, which is then about to complete. */
+  /**
+   * Does nothing if the metadata log already names the destination of a move, which is then about
+   * to complete.
+   */
   #recordDirectory(partition: Partition, image: PartitionImage): void {
     const currentDirectory = this.#replicaDirectories.get(partition);
     const recordedDirectoryId = directoryOf(image, this.nodeId);
@@ -433,8 +545,9 @@ export class Partitions {
       currentDirectory === undefined ||
       currentDirectory.failure !== undefined ||
       currentDirectory.directoryId === recordedDirectoryId
-    )
+    ) {
       return;
+    }
     if (this.#moves.destinationOf(partition)?.directoryId === recordedDirectoryId) return;
     this.#assignDirectory(partition, currentDirectory.directoryId);
   }
@@ -443,7 +556,10 @@ export class Partitions {
     void this.#assignReplicaToDirectory({ topicId, partitionIndex: index, directoryId });
   }
 
-  /** Handlers lose all the partitions in one step. Requests that already wait for a partition then fail in slices. */
+  /**
+   * Handlers lose all the partitions in one step. Requests that already wait for a partition then
+   * fail in slices.
+   */
   #unregister({ id, name }: TopicImage): readonly Partition[] {
     const partitions = this.#partitionsByTopicId.get(id) ?? [];
     this.#logConfigs.evict(name);
@@ -457,7 +573,9 @@ export class Partitions {
     // The reply goes first.
     if (partitions.length > MAX_RENAMES_BEFORE_REPLY) await timeSlicer.yieldToEventLoop();
     for (const directory of this.#replicaDirectories.directories) {
-      const partitionsInDirectory = partitions.filter((partition) => this.#replicaDirectories.get(partition) === directory);
+      const partitionsInDirectory = partitions.filter(
+        (partition) => this.#replicaDirectories.get(partition) === directory,
+      );
       await runIgnoringDiskFailure(() => directory.prepareToDelete(partitionsInDirectory));
     }
     for (const partition of partitions) {
@@ -470,8 +588,12 @@ export class Partitions {
   async #removeReplica({ id, name }: TopicImage, index: number): Promise<void> {
     const partition = this.findById(id, index);
     if (partition === undefined) return;
-    for (const partitions of [this.#partitionsByTopicId.get(id), this.#partitionsByTopicName.get(name)])
+    for (const partitions of [
+      this.#partitionsByTopicId.get(id),
+      this.#partitionsByTopicName.get(name),
+    ]) {
       delete partitions?.[index];
+    }
     await this.#takeOffline(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     await this.#deleteLog(partition);
   }
@@ -487,25 +609,36 @@ export class Partitions {
     const directory = this.#replicaDirectories.get(partition);
     this.#replicaDirectories.set(partition, undefined);
     if (directory === undefined || directory.failure !== undefined) return;
-    // If the disk fails, the topic is deleted all the same, and later changes must still be applied.
+    // If the disk fails, the topic is deleted all the same, and later changes must still be
+    // applied.
     await runIgnoringDiskFailure(() => directory.delete(partition.topic, partition.index));
   }
 
-  /** `topic` is undefined if the broker's configs have changed, which are the defaults of all topics. */
+  /**
+   * `topic` is undefined if the broker's configs have changed, which are the defaults of all
+   * topics.
+   */
   async #reloadLogConfigs(topic: string | undefined): Promise<void> {
     this.#logConfigs.invalidate(topic);
-    for (const partition of topic === undefined ? this.listAll() : (this.#partitionsByTopicName.get(topic) ?? [])) {
+    for (const partition of topic === undefined
+      ? this.listAll()
+      : (this.#partitionsByTopicName.get(topic) ?? [])) {
       if (partition === undefined || partition.failure !== ErrorCode.NONE) continue;
       const config = this.#logConfigs.get(partition.topic);
       if (config.compressionType === 'zstd') await prepareToCompress(ZSTD);
       partition.log.updateConfig(config);
-      this.#moves.destinationOf(partition)?.future(partition.topic, partition.index)?.updateConfig(config);
+      this.#moves
+        .destinationOf(partition)
+        ?.future(partition.topic, partition.index)
+        ?.updateConfig(config);
     }
   }
 
   #resign(partition: Partition): void {
     if (!this.#leaderPartitions.delete(partition)) return;
-    for (const listener of this.#listenersByTopic.get(partition.topic) ?? []) listener.onResigned(partition);
+    for (const listener of this.#listenersByTopic.get(partition.topic) ?? []) {
+      listener.onResigned(partition);
+    }
   }
 }
 
@@ -514,7 +647,9 @@ function extractNewPartitions(change: MetadataChange): {
   readonly topic?: TopicImage;
   readonly partitions: Iterable<PartitionImage>;
 } {
-  if (change.kind === 'topicCreated') return { topic: change.topic, partitions: change.topic.partitions.values() };
+  if (change.kind === 'topicCreated') {
+    return { topic: change.topic, partitions: change.topic.partitions.values() };
+  }
   return change.kind === 'partitionsAdded' ? change : { partitions: [] };
 }
 

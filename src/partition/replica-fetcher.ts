@@ -1,12 +1,15 @@
 /**
- * Replicates all partitions that this broker follows from one leader. It has one request in flight, uses an incremental fetch
- * session (KIP-227), and truncates replicas that diverge from the leader's log (KIP-101, KIP-279, KIP-595).
+ * Replicates all partitions that this broker follows from one leader. It has one request in flight,
+ * uses an incremental fetch session (KIP-227), and truncates replicas that diverge from the
+ * leader's log (KIP-101, KIP-279, KIP-595).
  *
  * Invariants:
- * - the fetch offset is the offset after the last written record, because the leader treats all earlier records as replicated;
- * - a replica with a gap fetches from the gap, and drops its later records only when a leader has responded;
- * - batches whose leader epoch is later than the fetch's are dropped, because the replica may have to be truncated before it
- *   appends them (KAFKA-18723);
+ * - the fetch offset is the offset after the last written record, because the leader treats all
+ *   earlier records as replicated;
+ * - a replica with a gap fetches from the gap, and drops its later records only when a leader has
+ *   responded;
+ * - batches whose leader epoch is later than the fetch's are dropped, because the replica may have
+ *   to be truncated before it appends them (KAFKA-18723);
  * - a partition with a new leader epoch leaves the fetcher before its next response is processed.
  *
  * Source: Apache Kafka's ReplicaFetcherThread and AbstractFetcherThread.
@@ -25,20 +28,31 @@ import type { Partition } from './partition.ts';
 import { appendAsFollower } from './replica-source.ts';
 import { INITIAL_EPOCH, NO_SESSION } from '../wire/special-values.ts';
 
-/** Requests to the leader. If the leader does not respond, they resolve with undefined after a delay. */
+/**
+ * Requests to the leader. If the leader does not respond, they resolve with undefined after a
+ * delay.
+ */
 export interface LeaderEndPoint {
   fetch(request: ApiTypes['fetch']['requestDraft']): Promise<FetchResponse | undefined>;
   /** Makes the current fetch resolve with undefined immediately. */
   interrupt?(): void;
-  /** The leader's log start and end offsets. Needed if the replica's log end offset is outside this range. */
-  fetchOffsetRange(partition: Partition): Promise<{ readonly startOffset: number; readonly endOffset: number } | undefined>;
+  /**
+   * The leader's log start and end offsets. Needed if the replica's log end offset is outside this
+   * range.
+   */
+  fetchOffsetRange(
+    partition: Partition,
+  ): Promise<{ readonly startOffset: number; readonly endOffset: number } | undefined>;
 }
 
 export interface ReplicaFetcherOptions {
   readonly clock: Clock;
   readonly nodeId: number;
   readonly leader: LeaderEndPoint;
-  /** This broker's epoch. It changes with every restart, so that the leader can recognize a restart (KIP-903). */
+  /**
+   * This broker's epoch. It changes with every restart, so that the leader can recognize a restart
+   * (KIP-903).
+   */
   brokerEpoch(): number;
   readonly maxWaitMs: number;
   readonly minBytes: number;
@@ -46,7 +60,10 @@ export interface ReplicaFetcherOptions {
   readonly partitionMaxBytes: number;
   /** replica.fetch.backoff.ms: after an error, the partition is not fetched for up to this time. */
   readonly backoffMs: number;
-  /** Whether the replication throttle currently permits fetching the partition. Undefined if there is no throttle. */
+  /**
+   * Whether the replication throttle currently permits fetching the partition. Undefined if there
+   * is no throttle.
+   */
   readonly canFetch?: (partition: Partition) => boolean;
   onBytesFetched?(partition: Partition, bytes: number): void;
   log(message: string, level: 'info' | 'warn'): void;
@@ -60,9 +77,15 @@ interface PartitionFetchState {
   readonly leaderEpoch: number;
   readonly addedAtMs: number;
   backoffUntilMs: number;
-  /** The fetch offset in the last request or in its session. Undefined if that did not contain the partition. */
+  /**
+   * The fetch offset in the last request or in its session. Undefined if that did not contain the
+   * partition.
+   */
   fetchOffset: number | undefined;
-  /** The partition as the leader's fetch session knows it. Undefined if the session does not contain the partition. */
+  /**
+   * The partition as the leader's fetch session knows it. Undefined if the session does not contain
+   * the partition.
+   */
   lastSentRequest: PartitionRequest | undefined;
 }
 
@@ -73,7 +96,10 @@ const SHORT_WAIT_MS = 5;
 export class ReplicaFetcher {
   readonly #options: ReplicaFetcherOptions;
   readonly #fetchStatesByKey = new Map<string, PartitionFetchState>();
-  /** Partitions to remove from the fetch session. If one stayed there, its error would end each fetch at once. */
+  /**
+   * Partitions to remove from the fetch session. If one stayed there, its error would end each
+   * fetch at once.
+   */
   readonly #forgottenPartitions = new Map<string, Partition>();
   #sessionId = NO_SESSION;
   #sessionEpoch = INITIAL_EPOCH;
@@ -105,8 +131,8 @@ export class ReplicaFetcher {
     this.#endBackoff?.();
     if (this.#isRunning) return this.#interruptSoon();
     this.#isRunning = true;
-    // The first fetch starts at the end of this turn of the event loop, so that it includes all partitions that are added until
-    // then. Partitions added later have to wait for the response.
+    // The first fetch starts at the end of this turn of the event loop, so that it includes all
+    // partitions that are added until then. Partitions added later have to wait for the response.
     this.#fetchLoop = RESOLVED_PROMISE.then(() => this.#runFetchLoop());
   }
 
@@ -123,10 +149,15 @@ export class ReplicaFetcher {
     await this.#fetchLoop;
   }
 
-  /** Otherwise, acks=all requests to a partition with a new leader would wait for up to replica.fetch.wait.max.ms. */
+  /**
+   * Otherwise, acks=all requests to a partition with a new leader would wait for up to
+   * replica.fetch.wait.max.ms.
+   */
   #interruptSoon(): void {
     if (!this.#isFetching) return;
-    this.#interruptTimer ??= this.#options.clock.after(SHORT_WAIT_MS, () => this.#options.leader.interrupt?.());
+    this.#interruptTimer ??= this.#options.clock.after(SHORT_WAIT_MS, () =>
+      this.#options.leader.interrupt?.(),
+    );
   }
 
   async #fetch(request: Request): Promise<FetchResponse | undefined> {
@@ -155,25 +186,39 @@ export class ReplicaFetcher {
       this.#continueSession(response.sessionId);
       await this.#processResponse(response);
     }
-    // This runs in the same turn of the event loop as the last check of `size`, so that a later `addPartition` starts a new loop.
+    // This runs in the same turn of the event loop as the last check of `size`, so that a later
+    // `addPartition` starts a new loop.
     this.#isRunning = false;
   }
 
-  /** `nextFetchDelayMs`: the time after which a partition needs another fetch, even without new records. */
-  #buildFetchRequest(): { readonly request: Request; readonly readyPartitionCount: number; readonly nextFetchDelayMs: number } {
-    const { clock, nodeId, maxWaitMs, minBytes, maxBytes, partitionMaxBytes, canFetch } = this.#options;
+  /**
+   * `nextFetchDelayMs`: the time after which a partition needs another fetch, even without new
+   * records.
+   */
+  #buildFetchRequest(): {
+    readonly request: Request;
+    readonly readyPartitionCount: number;
+    readonly nextFetchDelayMs: number;
+  } {
+    const { clock, nodeId, maxWaitMs, minBytes, maxBytes, partitionMaxBytes, canFetch } =
+      this.#options;
     const nowMs = clock.monotonic();
     const partitionsByTopicId = new Map<string, PartitionRequest[]>();
     let readyPartitionCount = 0;
     let nextFetchDelayMs = Number.POSITIVE_INFINITY;
     for (const [key, fetchState] of this.#fetchStatesByKey) {
       const { partition, leaderEpoch } = fetchState;
-      if (fetchState.backoffUntilMs > nowMs) nextFetchDelayMs = Math.min(nextFetchDelayMs, fetchState.backoffUntilMs - nowMs);
+      if (fetchState.backoffUntilMs > nowMs) {
+        nextFetchDelayMs = Math.min(nextFetchDelayMs, fetchState.backoffUntilMs - nowMs);
+      }
       // The leader adds a follower to the ISR only when a fetch arrives.
-      else if (!partition.isr.includes(nodeId))
+      else if (!partition.isr.includes(nodeId)) {
         nextFetchDelayMs = Math.min(nextFetchDelayMs, computeRetryDelayMs(fetchState, nowMs));
+      }
       const isReady =
-        fetchState.backoffUntilMs <= nowMs && partition.failure === ErrorCode.NONE && (canFetch?.(partition) ?? true);
+        fetchState.backoffUntilMs <= nowMs &&
+        partition.failure === ErrorCode.NONE &&
+        (canFetch?.(partition) ?? true);
       if (!isReady) {
         if (fetchState.lastSentRequest !== undefined) this.#forgottenPartitions.set(key, partition);
         fetchState.fetchOffset = undefined;
@@ -184,7 +229,9 @@ export class ReplicaFetcher {
       const { writtenOffset, gapOffset, logStartOffset, leaderEpochs } = partition.log;
       const fetchOffset = gapOffset ?? writtenOffset;
       const lastFetchedEpoch =
-        gapOffset === undefined ? leaderEpochs.latestEpoch : leaderEpochs.findEpochForOffset(gapOffset - 1);
+        gapOffset === undefined
+          ? leaderEpochs.latestEpoch
+          : leaderEpochs.findEpochForOffset(gapOffset - 1);
       fetchState.fetchOffset = fetchOffset;
       const { lastSentRequest } = fetchState;
       const isUnchangedInSession =
@@ -210,7 +257,11 @@ export class ReplicaFetcher {
       replicaState: { replicaId: nodeId, replicaEpoch: this.#options.brokerEpoch() },
       sessionId: this.#sessionId,
       sessionEpoch: this.#sessionEpoch,
-      topics: [...partitionsByTopicId].map(([topicId, partitions]) => ({ topic: '', topicId, partitions })),
+      topics: [...partitionsByTopicId].map(([topicId, partitions]) => ({
+        topic: '',
+        topicId,
+        partitions,
+      })),
       forgottenTopicsData: this.#sessionEpoch === INITIAL_EPOCH ? [] : this.#listForgottenTopics(),
     };
     return { request, readyPartitionCount, nextFetchDelayMs };
@@ -218,14 +269,22 @@ export class ReplicaFetcher {
 
   #listForgottenTopics(): NonNullable<Request['forgottenTopicsData']> {
     const partitionsByTopicId = new Map<string, number[]>();
-    for (const { topicId, index } of this.#forgottenPartitions.values()) appendToMultiMap(partitionsByTopicId, topicId, index);
-    return [...partitionsByTopicId].map(([topicId, partitions]) => ({ topic: '', topicId, partitions }));
+    for (const { topicId, index } of this.#forgottenPartitions.values()) {
+      appendToMultiMap(partitionsByTopicId, topicId, index);
+    }
+    return [...partitionsByTopicId].map(([topicId, partitions]) => ({
+      topic: '',
+      topicId,
+      partitions,
+    }));
   }
 
   /** Makes the next fetch open a new session, which also closes this one at the leader. */
   #endSession(): void {
     this.#sessionEpoch = INITIAL_EPOCH;
-    for (const fetchState of this.#fetchStatesByKey.values()) fetchState.lastSentRequest = undefined;
+    for (const fetchState of this.#fetchStatesByKey.values()) {
+      fetchState.lastSentRequest = undefined;
+    }
   }
 
   #continueSession(sessionId: number): void {
@@ -246,26 +305,40 @@ export class ReplicaFetcher {
           if (!(error instanceof StorageFailure)) this.#markFailed(fetchState.partition, error);
         };
         try {
-          if (await this.#processPartitionData(fetchState, data))
+          if (await this.#processPartitionData(fetchState, data)) {
             pendingWrites.push(this.#applyLeaderOffsets(fetchState, data).catch(handleError));
+          }
         } catch (error) {
           handleError(error);
         }
       }
     }
-    // All records of a response share the same memory. The logs have retained the parts that they still need.
+    // All records of a response share the same memory. The logs have retained the parts that they
+    // still need.
     if (sharedBuffer !== undefined) releaseBuffer(sharedBuffer);
     await Promise.all(pendingWrites);
   }
 
-  /** Stops the replication of this partition until its next leader epoch, as Apache Kafka does. Other partitions continue. */
+  /**
+   * Stops the replication of this partition until its next leader epoch, as Apache Kafka does.
+   * Other partitions continue.
+   */
   #markFailed(partition: Partition, error: unknown): void {
-    this.#options.log(`${partition.name} is not replicated until its leader changes: ${getErrorMessage(error)}`, 'warn');
+    this.#options.log(
+      `${partition.name} is not replicated until its leader changes: ${getErrorMessage(error)}`,
+      'warn',
+    );
     this.removePartition(partition);
   }
 
-  /** Truncates the replica or appends the fetched records. Returns false if the response has no valid offsets. */
-  async #processPartitionData(fetchState: PartitionFetchState, data: FetchResponsePartitionData): Promise<boolean> {
+  /**
+   * Truncates the replica or appends the fetched records. Returns false if the response has no
+   * valid offsets.
+   */
+  async #processPartitionData(
+    fetchState: PartitionFetchState,
+    data: FetchResponsePartitionData,
+  ): Promise<boolean> {
     const { partition } = fetchState;
     const { log } = partition;
     const { epoch, endOffset } = data.divergingEpoch;
@@ -280,8 +353,9 @@ export class ReplicaFetcher {
     if (data.errorCode !== ErrorCode.NONE || epoch >= 0) return false;
     const { records } = data;
     if (records !== null && records.length > 0) {
-      if (isLogStartInsideFirstBatch(log, records, Number(data.logStartOffset)))
+      if (isLogStartInsideFirstBatch(log, records, Number(data.logStartOffset))) {
         await partition.truncate(readBaseOffset(records));
+      }
       if (partition.leaderEpoch !== fetchState.leaderEpoch) return false;
       appendAsFollower(log, records, fetchState.leaderEpoch);
       this.#options.onBytesFetched?.(partition, records.length);
@@ -292,36 +366,53 @@ export class ReplicaFetcher {
   /** Apache Kafka keeps the gap, and loses its records if this replica is elected later. */
   async #truncateAtGap(partition: Partition, offset: number): Promise<void> {
     const truncationMessage = `${partition.name} is truncated from offset ${partition.log.logEndOffset} to ${offset}`;
-    this.#options.log(`${truncationMessage}, where a power failure may have left a gap: the records are fetched again`, 'warn');
+    this.#options.log(
+      `${truncationMessage}, where a power failure may have left a gap: the records are fetched again`,
+      'warn',
+    );
     await partition.truncate(offset);
     partition.log.clearGapOffset();
   }
 
   #backOffPartition(fetchState: PartitionFetchState): void {
     const nowMs = this.#options.clock.monotonic();
-    fetchState.backoffUntilMs = nowMs + Math.min(this.#options.backoffMs, computeRetryDelayMs(fetchState, nowMs));
+    fetchState.backoffUntilMs =
+      nowMs + Math.min(this.#options.backoffMs, computeRetryDelayMs(fetchState, nowMs));
   }
 
   /** These offsets must not be skipped, because the leader returns each change only once. */
-  async #applyLeaderOffsets({ partition, leaderEpoch }: PartitionFetchState, data: FetchResponsePartitionData): Promise<void> {
+  async #applyLeaderOffsets(
+    { partition, leaderEpoch }: PartitionFetchState,
+    data: FetchResponsePartitionData,
+  ): Promise<void> {
     await waitUntilWritten(partition);
     if (partition.failure !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) return;
     const { log } = partition;
     partition.adoptLeaderHighWatermark(Number(data.highWatermark));
     const startOffset = Number(data.logStartOffset);
-    if (startOffset > log.logStartOffset && startOffset <= log.highWatermark) log.advanceLogStartOffset(startOffset);
+    if (startOffset > log.logStartOffset && startOffset <= log.highWatermark) {
+      log.advanceLogStartOffset(startOffset);
+    }
   }
 
-  /** Truncates the replica to the end offset of `epoch`, either on the leader or on this replica, whichever is lower. */
+  /**
+   * Truncates the replica to the end offset of `epoch`, either on the leader or on this replica,
+   * whichever is lower.
+   */
   async #truncate(partition: Partition, epoch: number, endOffset: number): Promise<void> {
     const { log } = partition;
     const localEpochEnd = log.endOffsetForEpoch(epoch);
-    const localEndOffset = localEpochEnd.leaderEpoch < 0 ? log.logEndOffset : localEpochEnd.endOffset;
-    // This is needed even at the log end offset, where it removes the epoch of a leader that has appended nothing.
+    const localEndOffset =
+      localEpochEnd.leaderEpoch < 0 ? log.logEndOffset : localEpochEnd.endOffset;
+    // This is needed even at the log end offset, where it removes the epoch of a leader that has
+    // appended nothing.
     await this.#truncateTo(partition, Math.min(endOffset, localEndOffset));
   }
 
-  /** Warns above the high watermark, too: a follower learns it late, and after a crash it has only that of its checkpoint. */
+  /**
+   * Warns above the high watermark, too: a follower learns it late, and after a crash it has only
+   * that of its checkpoint.
+   */
   #truncateTo(partition: Partition, offset: number): Promise<void> {
     const { logEndOffset, highWatermark } = partition.log;
     if (offset < logEndOffset) {
@@ -363,7 +454,10 @@ export class ReplicaFetcher {
         this.#endBackoff = undefined;
         resolve();
       };
-      const timer = this.#options.clock.after(Math.min(this.#options.backoffMs, nextFetchDelayMs, 100), finish);
+      const timer = this.#options.clock.after(
+        Math.min(this.#options.backoffMs, nextFetchDelayMs, 100),
+        finish,
+      );
       this.#endBackoff = finish;
     });
   }
@@ -372,22 +466,41 @@ export class ReplicaFetcher {
 const toPartitionKey = (topicId: string, index: number): string => `${topicId}/${index}`;
 
 /**
- * A new leader often gets the metadata a moment after its follower. It then refuses the first fetch, or takes the follower for
- * fenced. So the waits of a partition begin short, and double with each attempt.
+ * A new leader often gets the metadata a moment after its follower. It then refuses the first
+ * fetch, or takes the follower for fenced. So the waits of a partition begin short, and double with
+ * each attempt.
  */
 const computeRetryDelayMs = ({ addedAtMs }: PartitionFetchState, nowMs: number): number =>
   Math.max(SHORT_WAIT_MS, nowMs - addedAtMs);
 
-/** Whether the response still applies. It does not if the leader epoch or the log end offset has changed since the request. */
-function isResponseApplicable({ partition, leaderEpoch, fetchOffset }: PartitionFetchState): boolean {
+/**
+ * Whether the response still applies. It does not if the leader epoch or the log end offset has
+ * changed since the request.
+ */
+function isResponseApplicable({
+  partition,
+  leaderEpoch,
+  fetchOffset,
+}: PartitionFetchState): boolean {
   if (partition.failure !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) return false;
   return (partition.log.gapOffset ?? partition.log.logEndOffset) === fetchOffset;
 }
 
-/** DeleteRecords may set a log start offset within a batch. An empty replica then restarts where that batch begins. */
-function isLogStartInsideFirstBatch({ logStartOffset, logEndOffset }: Log, records: Buffer, leaderStartOffset: number): boolean {
+/**
+ * DeleteRecords may set a log start offset within a batch. An empty replica then restarts where
+ * that batch begins.
+ */
+function isLogStartInsideFirstBatch(
+  { logStartOffset, logEndOffset }: Log,
+  records: Buffer,
+  leaderStartOffset: number,
+): boolean {
   const isEffectivelyEmpty = logEndOffset <= Math.max(logStartOffset, leaderStartOffset);
-  return isEffectivelyEmpty && records.length >= RECORDS_POSITION && readBaseOffset(records) < logEndOffset;
+  return (
+    isEffectivelyEmpty &&
+    records.length >= RECORDS_POSITION &&
+    readBaseOffset(records) < logEndOffset
+  );
 }
 
 const readBaseOffset = (records: Buffer): number => new RecordBatch(records, 0).baseOffset;

@@ -1,7 +1,8 @@
 /**
- * The log directory of each partition on this broker. A new partition is created in its assigned directory. If it has none, the
- * directory that AlterReplicaLogDirs has requested is used; otherwise, the uncordoned directory with the fewest partitions.
- * Source: Apache Kafka's LogManager.getOrCreateLog and nextLogDirs.
+ * The log directory of each partition on this broker. A new partition is created in its assigned
+ * directory. If it has none, the directory that AlterReplicaLogDirs has requested is used;
+ * otherwise, the uncordoned directory with the fewest partitions. Source: Apache Kafka's
+ * LogManager.getOrCreateLog and nextLogDirs.
  */
 import type { LogDirectory } from '../log/log-directory.ts';
 import { isAssignedDirectory } from '../wire/directory-id.ts';
@@ -12,7 +13,10 @@ import { formatPartitionName } from '../wire/topic-name.ts';
 export class ReplicaDirectories {
   readonly directories: readonly LogDirectory[];
   readonly #directoryByPartition = new Map<Partition, LogDirectory>();
-  /** The directories requested by AlterReplicaLogDirs, by `topic-partition`, until they contain the log or a future log. */
+  /**
+   * The directories requested by AlterReplicaLogDirs, by `topic-partition`, until they contain the
+   * log or a future log.
+   */
   readonly #preferredDirectories = new Map<string, LogDirectory>();
 
   constructor(directories: readonly LogDirectory[]) {
@@ -37,8 +41,9 @@ export class ReplicaDirectories {
   }
 
   *listPartitions(directory: LogDirectory): Iterable<Partition> {
-    for (const [partition, partitionDirectory] of this.#directoryByPartition)
+    for (const [partition, partitionDirectory] of this.#directoryByPartition) {
       if (partitionDirectory === directory) yield partition;
+    }
   }
 
   setPreferredDirectory(topic: string, index: number, directory: LogDirectory): void {
@@ -51,33 +56,53 @@ export class ReplicaDirectories {
   }
 
   /**
-   * Returns the directory of the existing log, or the directory for a new log, or the error to return for the partition.
-   * `directoryId` is the directory that the metadata log assigns. If that directory is not online and any directory is offline,
-   * the log may be in the offline directory, so it is not created again.
+   * Returns the directory of the existing log, or the directory for a new log, or the error to
+   * return for the partition. `directoryId` is the directory that the metadata log assigns. If that
+   * directory is not online and any directory is offline, the log may be in the offline directory,
+   * so it is not created again.
    */
   chooseDirectory(topic: string, index: number, directoryId: string): LogDirectory | ErrorCode {
     for (const directory of this.directories) {
-      if (directory.failure === undefined && directory.get(topic, index) !== undefined) return directory;
+      if (directory.failure === undefined && directory.get(topic, index) !== undefined) {
+        return directory;
+      }
     }
     const assignedDirectory = this.directories.find(
       (directory) => directory.directoryId === directoryId && directory.failure === undefined,
     );
-    if (isAssignedDirectory(directoryId) && assignedDirectory === undefined && this.hasOfflineDirectory)
+    if (
+      isAssignedDirectory(directoryId) &&
+      assignedDirectory === undefined &&
+      this.hasOfflineDirectory
+    ) {
       return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    }
     const preferredDirectory = this.#preferredDirectories.get(formatPartitionName(topic, index));
-    if (preferredDirectory !== undefined)
-      return preferredDirectory.failure === undefined ? preferredDirectory : ErrorCode.KAFKA_STORAGE_ERROR;
+    if (preferredDirectory !== undefined) {
+      return preferredDirectory.failure === undefined
+        ? preferredDirectory
+        : ErrorCode.KAFKA_STORAGE_ERROR;
+    }
     return assignedDirectory ?? this.#findLeastLoadedDirectory() ?? ErrorCode.KAFKA_STORAGE_ERROR;
   }
 
-  /** Uses cordoned directories only if all are cordoned, because the partition is already assigned to this broker. */
+  /**
+   * Uses cordoned directories only if all are cordoned, because the partition is already assigned
+   * to this broker.
+   */
   #findLeastLoadedDirectory(): LogDirectory | undefined {
     const onlineDirectories = this.directories.filter(({ failure }) => failure === undefined);
     const uncordonedDirectories = onlineDirectories.filter(({ isCordoned }) => !isCordoned);
     let leastLoadedDirectory: LogDirectory | undefined;
-    for (const directory of uncordonedDirectories.length > 0 ? uncordonedDirectories : onlineDirectories) {
-      if (leastLoadedDirectory === undefined || directory.partitionCount < leastLoadedDirectory.partitionCount)
+    for (const directory of uncordonedDirectories.length > 0
+      ? uncordonedDirectories
+      : onlineDirectories) {
+      if (
+        leastLoadedDirectory === undefined ||
+        directory.partitionCount < leastLoadedDirectory.partitionCount
+      ) {
         leastLoadedDirectory = directory;
+      }
     }
     return leastLoadedDirectory;
   }

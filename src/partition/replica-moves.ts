@@ -1,20 +1,21 @@
 /**
- * Moves partitions to other log directories while they are in use (KIP-113). A future log copies the current log. Once the future
- * log has caught up, its directory is recorded in the metadata log. The future log then replaces the current log between two
- * requests.
+ * Moves partitions to other log directories while they are in use (KIP-113). A future log copies
+ * the current log. Once the future log has caught up, its directory is recorded in the metadata
+ * log. The future log then replaces the current log between two requests.
  *
  * Invariants:
  * - the future log contains all acknowledged records when it replaces the current log;
- * - the future log replaces the current log only if both have the same end offset, which is checked in the same turn of the event
- *   loop;
- * - the old log is renamed only after the metadata log names the new directory, and the future log gets its final name only after
- *   that rename is durable. So after any crash or power failure, the partition has exactly one log, or a future log that is known
- *   to replace the old log;
- * - the future log repeats each truncation of the current log before it copies more records or replaces that log;
+ * - the future log replaces the current log only if both have the same end offset, which is checked
+ *   in the same turn of the event loop;
+ * - the old log is renamed only after the metadata log names the new directory, and the future log
+ *   gets its final name only after that rename is durable. So after any crash or power failure, the
+ *   partition has exactly one log, or a future log that is known to replace the old log;
+ * - the future log repeats each truncation of the current log before it copies more records or
+ *   replaces that log;
  * - a partition has at most one move. If a directory fails, all moves from and to it end.
  *
- * Source: Apache Kafka's ReplicaAlterLogDirsThread and LogManager.replaceCurrentWithFutureLog. Apache Kafka renames the future
- * log first.
+ * Source: Apache Kafka's ReplicaAlterLogDirsThread and LogManager.replaceCurrentWithFutureLog.
+ * Apache Kafka renames the future log first.
  */
 import type { LogDirectory } from '../log/log-directory.ts';
 import type { Log } from '../log/log.ts';
@@ -25,7 +26,11 @@ import { StorageFailure } from '../world/files.ts';
 import { runIgnoringDiskFailure } from './found-logs.ts';
 import type { Partition } from './partition.ts';
 import type { ReplicaDirectories } from './replica-homes.ts';
-import { appendCopiedBatches, isFirstBatchBelowOffset, truncateToSource } from './replica-source.ts';
+import {
+  appendCopiedBatches,
+  isFirstBatchBelowOffset,
+  truncateToSource,
+} from './replica-source.ts';
 
 /** The log directory of a replica, as recorded in the metadata log. */
 export interface ReplicaAssignment {
@@ -37,7 +42,10 @@ export interface ReplicaAssignment {
 export interface ReplicaMovesOptions {
   readonly clock: Clock;
   readonly replicaDirectories: ReplicaDirectories;
-  /** Resolves with NONE once the assignment is recorded, or with undefined if the metadata log is closed. */
+  /**
+   * Resolves with NONE once the assignment is recorded, or with undefined if the metadata log is
+   * closed.
+   */
   assignReplicaToDirectory(assignment: ReplicaAssignment): Promise<ErrorCode | undefined>;
   /** num.replica.alter.log.dirs.threads: the number of concurrent moves. Further moves wait. */
   readonly maxConcurrentMoves: number;
@@ -50,7 +58,10 @@ interface Move {
   readonly source: LogDirectory;
   readonly destination: LogDirectory;
   readonly futureLog: Log;
-  /** The current log when the move started. If it were compacted, a part might be copied uncompacted and stay so. */
+  /**
+   * The current log when the move started. If it were compacted, a part might be copied uncompacted
+   * and stay so.
+   */
   readonly originalLog: Log;
   /** Whether the assignment to the new directory has been requested. */
   isAssignmentRequested: boolean;
@@ -62,7 +73,10 @@ interface Move {
 
 /** Number of bytes copied per step. A step blocks the event loop. */
 const COPY_STEP_BYTES = 256 * 1024;
-/** Delay after a step that found no data to copy. Also the longest delay before the rate limit is read again. */
+/**
+ * Delay after a step that found no data to copy. Also the longest delay before the rate limit is
+ * read again.
+ */
 const RETRY_MS = 100;
 
 export class ReplicaMoves {
@@ -84,12 +98,15 @@ export class ReplicaMoves {
   }
 
   /**
-   * Starts or resumes a move. `futureLog` is the future log in `destination`. A resumed move records its destination again, because
-   * the startup has recorded the directory of the current log.
+   * Starts or resumes a move. `futureLog` is the future log in `destination`. A resumed move
+   * records its destination again, because the startup has recorded the directory of the current
+   * log.
    */
   begin(partition: Partition, destination: LogDirectory, futureLog: Log): void {
     const source = this.#options.replicaDirectories.get(partition);
-    if (source === undefined) throw new Error(`${partition.name} is in no log directory, and cannot be moved`);
+    if (source === undefined) {
+      throw new Error(`${partition.name} is in no log directory, and cannot be moved`);
+    }
     const originalLog = partition.log;
     const move: Move = {
       partition,
@@ -124,7 +141,10 @@ export class ReplicaMoves {
     await runIgnoringDiskFailure(() => move.destination.retire(move.futureLog));
   }
 
-  /** Ends all moves from and to the directory. Their future logs stay on disk, so that the next startup resumes the moves. */
+  /**
+   * Ends all moves from and to the directory. Their future logs stay on disk, so that the next
+   * startup resumes the moves.
+   */
   handleDirectoryFailure(directory: LogDirectory): void {
     for (const move of [...this.#moves.values()]) {
       if (move.source !== directory && move.destination !== directory) continue;
@@ -199,10 +219,15 @@ export class ReplicaMoves {
     const { futureLog } = move;
     const { log } = move.partition;
     while (!this.#isEndedOrStopped(move)) {
-      if (move.truncationOffset !== undefined) await this.#repeatTruncation(move, move.truncationOffset);
-      else if (futureLog.logEndOffset < log.logStartOffset) await futureLog.truncateFullyAndStartAt(log.logStartOffset);
-      else if (futureLog.logEndOffset < log.writtenOffset) await this.#copyStep(move);
-      else return;
+      if (move.truncationOffset !== undefined) {
+        await this.#repeatTruncation(move, move.truncationOffset);
+      } else if (futureLog.logEndOffset < log.logStartOffset) {
+        await futureLog.truncateFullyAndStartAt(log.logStartOffset);
+      } else if (futureLog.logEndOffset < log.writtenOffset) {
+        await this.#copyStep(move);
+      } else {
+        return;
+      }
     }
   }
 
@@ -219,23 +244,36 @@ export class ReplicaMoves {
     const readResult =
       bytesPerSecond === 0
         ? undefined
-        : await log.read(futureLog.logEndOffset, { maxBytes, minOneBatch: true, readBound: 'logEnd' });
+        : await log.read(futureLog.logEndOffset, {
+            maxBytes,
+            minOneBatch: true,
+            readBound: 'logEnd',
+          });
     if (this.#isEndedOrStopped(move) || move.truncationOffset !== undefined) return;
-    if (readResult !== undefined && readResult.sizeInBytes > 0) await this.#appendToFutureLog(move, [readResult.records].flat());
+    if (readResult !== undefined && readResult.sizeInBytes > 0) {
+      await this.#appendToFutureLog(move, [readResult.records].flat());
+    }
     await this.#throttle(move, readResult?.sizeInBytes ?? 0);
   }
 
   async #appendToFutureLog(move: Move, chunks: readonly Buffer[]): Promise<void> {
     const { futureLog } = move;
     const [firstChunk] = chunks;
-    if (firstChunk !== undefined && futureLog.sizeInBytes === 0 && isFirstBatchBelowOffset(chunks, futureLog.logEndOffset)) {
+    if (
+      firstChunk !== undefined &&
+      futureLog.sizeInBytes === 0 &&
+      isFirstBatchBelowOffset(chunks, futureLog.logEndOffset)
+    ) {
       await futureLog.truncateFullyAndStartAt(new RecordBatch(firstChunk, 0).baseOffset);
       if (this.#isEndedOrStopped(move)) return;
     }
     appendCopiedBatches(futureLog, chunks);
   }
 
-  /** Pauses for as long as the current rate limit requires after the copied bytes. Always yields to the event loop. */
+  /**
+   * Pauses for as long as the current rate limit requires after the copied bytes. Always yields to
+   * the event loop.
+   */
   #throttle(move: Move, copiedBytes: number): Promise<void> {
     const { clock } = this.#options;
     const startMs = clock.monotonic();
@@ -248,27 +286,44 @@ export class ReplicaMoves {
       };
       const scheduleResume = (): void => {
         const pauseMs =
-          copiedBytes === 0 ? RETRY_MS : (copiedBytes * 1000 * this.#activeMoveCount) / this.#options.maxBytesPerSecond();
-        const remainingMs = this.#isEndedOrStopped(move) ? 0 : startMs + pauseMs - clock.monotonic();
-        if (remainingMs >= 1) timer = clock.after(Math.min(Math.ceil(remainingMs), RETRY_MS), scheduleResume);
-        else if (timer === undefined) clock.endOfTurn(resume);
-        else resume();
+          copiedBytes === 0
+            ? RETRY_MS
+            : (copiedBytes * 1000 * this.#activeMoveCount) / this.#options.maxBytesPerSecond();
+        const remainingMs = this.#isEndedOrStopped(move)
+          ? 0
+          : startMs + pauseMs - clock.monotonic();
+        if (remainingMs >= 1) {
+          timer = clock.after(Math.min(Math.ceil(remainingMs), RETRY_MS), scheduleResume);
+        } else if (timer === undefined) {
+          clock.endOfTurn(resume);
+        } else {
+          resume();
+        }
       };
       this.#resumeCallbacks.add(resume);
       scheduleResume();
     });
   }
 
-  /** Records the partition's current directory in the metadata log again, if the move has requested another one. */
+  /**
+   * Records the partition's current directory in the metadata log again, if the move has requested
+   * another one.
+   */
   #restoreAssignment({ isAssignmentRequested, partition, source }: Move): void {
     if (isAssignmentRequested) void this.#recordAssignment(partition, source);
   }
 
-  #recordAssignment({ topicId, index }: Partition, { directoryId }: LogDirectory): Promise<ErrorCode | undefined> {
+  #recordAssignment(
+    { topicId, index }: Partition,
+    { directoryId }: LogDirectory,
+  ): Promise<ErrorCode | undefined> {
     return this.#options.assignReplicaToDirectory({ topicId, partitionIndex: index, directoryId });
   }
 
-  /** Runs in one turn of the event loop. Returns undefined if some of the last batches cannot be read synchronously. */
+  /**
+   * Runs in one turn of the event loop. Returns undefined if some of the last batches cannot be
+   * read synchronously.
+   */
   #trySwapLogs(move: Move): Log | undefined {
     const { partition, source, destination, futureLog } = move;
     const { log } = partition;
@@ -278,8 +333,9 @@ export class ReplicaMoves {
         queuedBatches === undefined ||
         queuedBatches.sizeInBytes === 0 ||
         isFirstBatchBelowOffset(queuedBatches.chunks, futureLog.logEndOffset)
-      )
+      ) {
         return undefined;
+      }
       appendCopiedBatches(futureLog, queuedBatches.chunks);
     }
     futureLog.setHighWatermark(log.highWatermark);

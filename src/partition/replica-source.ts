@@ -1,5 +1,6 @@
 /**
- * Copies batches to a replica, from the log in another directory of this broker or from the leader on another broker.
+ * Copies batches to a replica, from the log in another directory of this broker or from the leader
+ * on another broker.
  *
  * Source: Apache Kafka's AbstractFetcherThread; KIP-101 and KIP-279 for diverging logs.
  */
@@ -9,7 +10,10 @@ import { RecordBatch } from '../wire/record-batch.ts';
 /** Replication accepts batches of any leader epoch. */
 const ANY_EPOCH = 0x7fff_ffff;
 
-/** Truncates the replica where its leader epochs diverge from the source, or restarts it where the source starts. */
+/**
+ * Truncates the replica where its leader epochs diverge from the source, or restarts it where the
+ * source starts.
+ */
 export async function truncateToSource(replica: Log, source: Log): Promise<void> {
   for (;;) {
     const { logEndOffset } = replica;
@@ -18,11 +22,24 @@ export async function truncateToSource(replica: Log, source: Log): Promise<void>
     const commonEndOffset =
       sourceEpochEnd.leaderEpoch < 0
         ? source.writtenOffset
-        : Math.min(sourceEpochEnd.endOffset, replica.endOffsetForEpoch(sourceEpochEnd.leaderEpoch).endOffset);
-    if (commonEndOffset < logEndOffset) await replica.truncateTo(Math.max(commonEndOffset, replica.logStartOffset));
-    if (sourceEpochEnd.leaderEpoch < 0 || sourceEpochEnd.leaderEpoch === epoch || replica.logEndOffset === logEndOffset) break;
+        : Math.min(
+            sourceEpochEnd.endOffset,
+            replica.endOffsetForEpoch(sourceEpochEnd.leaderEpoch).endOffset,
+          );
+    if (commonEndOffset < logEndOffset) {
+      await replica.truncateTo(Math.max(commonEndOffset, replica.logStartOffset));
+    }
+    if (
+      sourceEpochEnd.leaderEpoch < 0 ||
+      sourceEpochEnd.leaderEpoch === epoch ||
+      replica.logEndOffset === logEndOffset
+    ) {
+      break;
+    }
   }
-  if (replica.logEndOffset < source.logStartOffset) await replica.truncateFullyAndStartAt(source.logStartOffset);
+  if (replica.logEndOffset < source.logStartOffset) {
+    await replica.truncateFullyAndStartAt(source.logStartOffset);
+  }
 }
 
 /** This happens when DeleteRecords sets the log start offset to the middle of a batch. */
@@ -31,14 +48,22 @@ export function isFirstBatchBelowOffset(chunks: readonly Buffer[], offset: numbe
   return firstChunk !== undefined && new RecordBatch(firstChunk, 0).baseOffset < offset;
 }
 
-/** Appends copied batches unchanged. Copies their bytes, because the log keeps the buffer that it appends. */
+/**
+ * Appends copied batches unchanged. Copies their bytes, because the log keeps the buffer that it
+ * appends.
+ */
 export const appendCopiedBatches = (replica: Log, chunks: readonly Buffer[]): void =>
   appendAsFollower(replica, Buffer.concat(chunks), ANY_EPOCH);
 
-/** Appends the batches unchanged, up to the first batch whose leader epoch is later than `leaderEpoch`. */
+/**
+ * Appends the batches unchanged, up to the first batch whose leader epoch is later than
+ * `leaderEpoch`.
+ */
 export function appendAsFollower(replica: Log, records: Buffer, leaderEpoch: number): void {
   const result = replica.append(records, { leaderEpoch, origin: 'replication' });
   if (result.ok) return;
   if (replica.failure !== undefined) throw replica.failure;
-  throw new Error(`${replica.directory} refuses the batches of its source: error ${result.error}, ${result.message}`);
+  throw new Error(
+    `${replica.directory} refuses the batches of its source: error ${result.error}, ${result.message}`,
+  );
 }

@@ -1,6 +1,7 @@
 /**
- * Replicates partitions between brokers and maintains their ISRs. There is one fetcher per leader. ISR changes of all partitions
- * are sent together, in one AlterPartition request at a time (KIP-497).
+ * Replicates partitions between brokers and maintains their ISRs. There is one fetcher per leader.
+ * ISR changes of all partitions are sent together, in one AlterPartition request at a time
+ * (KIP-497).
  *
  * Source: Apache Kafka's ReplicaManager, ReplicaFetcherManager and DefaultAlterPartitionManager.
  */
@@ -13,7 +14,11 @@ import type { FetchedPartition } from './fetch-sessions.ts';
 import type { IsrProposal } from './in-sync-set.ts';
 import { selectPreferredReadReplica, type RackAwareClient } from './nearest-replica.ts';
 import type { Partition, ReplicaControl } from './partition.ts';
-import { type LeaderEndPoint, ReplicaFetcher, type ReplicaFetcherOptions } from './replica-fetcher.ts';
+import {
+  type LeaderEndPoint,
+  ReplicaFetcher,
+  type ReplicaFetcherOptions,
+} from './replica-fetcher.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
 /** One of this broker's two replication throttles: as leader or as follower. */
@@ -24,7 +29,8 @@ export interface Throttle {
   readonly isExceeded: boolean;
 }
 
-export interface ReplicationOptions extends Omit<ReplicaFetcherOptions, 'leader' | 'canFetch' | 'onBytesFetched'> {
+export interface ReplicationOptions
+  extends Omit<ReplicaFetcherOptions, 'leader' | 'canFetch' | 'onBytesFetched'> {
   readonly maxLagMs: number;
   isEligible(brokerId: number, brokerEpoch: number): boolean;
   /** Returns the rack of a broker. Undefined unless consumers read from the nearest replica. */
@@ -33,10 +39,13 @@ export interface ReplicationOptions extends Omit<ReplicaFetcherOptions, 'leader'
   /** Returns undefined if the broker is unknown or fenced. */
   createLeaderEndPoint(brokerId: number): LeaderEndPoint | undefined;
   /** Resolves with undefined, after a delay, if no controller responds. */
-  alterPartition(request: ApiTypes['alterPartition']['requestDraft']): Promise<AlterPartitionResponse | undefined>;
+  alterPartition(
+    request: ApiTypes['alterPartition']['requestDraft'],
+  ): Promise<AlterPartitionResponse | undefined>;
   /**
-   * Called when appends with acks=all are blocked by an outage of the controllers: they wait for lagging replicas that only a
-   * controller can remove from the ISR. Called once per outage, with the ids of the lagging brokers by partition.
+   * Called when appends with acks=all are blocked by an outage of the controllers: they wait for
+   * lagging replicas that only a controller can remove from the ISR. Called once per outage, with
+   * the ids of the lagging brokers by partition.
    */
   onIsrShrinkBlocked?(laggingReplicas: ReadonlyMap<string, readonly number[]>): void;
 }
@@ -46,10 +55,19 @@ interface PartitionIsrProposal {
   readonly proposal: IsrProposal;
 }
 
-/** After any other error, the controller may have recorded the proposal. The metadata log then contains the change. */
-const PROPOSAL_REJECTED_ERRORS: ReadonlySet<number> = new Set([ErrorCode.INELIGIBLE_REPLICA, ErrorCode.OPERATION_NOT_ATTEMPTED]);
+/**
+ * After any other error, the controller may have recorded the proposal. The metadata log then
+ * contains the change.
+ */
+const PROPOSAL_REJECTED_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.INELIGIBLE_REPLICA,
+  ErrorCode.OPERATION_NOT_ATTEMPTED,
+]);
 
-/** After these errors, the metadata log brings a newer state of the partition, so the proposal is not repeated. */
+/**
+ * After these errors, the metadata log brings a newer state of the partition, so the proposal is
+ * not repeated.
+ */
 const PROPOSAL_OUTDATED_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.UNKNOWN_TOPIC_ID,
@@ -68,14 +86,23 @@ export class Replication implements ReplicaControl {
   readonly #options: ReplicationOptions;
   readonly #fetchersByLeaderId = new Map<number, ReplicaFetcher>();
   /** The leader from which each partition is fetched, and the leader epoch. */
-  readonly #leaderByPartition = new Map<Partition, { readonly id: number; readonly epoch: number }>();
+  readonly #leaderByPartition = new Map<
+    Partition,
+    { readonly id: number; readonly epoch: number }
+  >();
   readonly #leaderPartitions = new Set<Partition>();
   /** Proposals that have not been sent yet. */
   #unsentProposals = new Map<Partition, IsrProposal>();
-  /** Proposals that the next sweep repeats. Their partitions can propose nothing else until they have a result. */
+  /**
+   * Proposals that the next sweep repeats. Their partitions can propose nothing else until they
+   * have a result.
+   */
   readonly #proposalsToRetry: PartitionIsrProposal[] = [];
   #isSending = false;
-  /** Time of the first proposal that received no response. Infinity once the outage has been reported. */
+  /**
+   * Time of the first proposal that received no response. Infinity once the outage has been
+   * reported.
+   */
   #noResponseSinceMs: number | undefined;
   #isrCheckTimer: Timer | undefined;
   #isStopped = false;
@@ -86,15 +113,25 @@ export class Replication implements ReplicaControl {
     this.maxLagMs = options.maxLagMs;
   }
 
-  isEligible = (brokerId: number, brokerEpoch: number): boolean => this.#options.isEligible(brokerId, brokerEpoch);
+  isEligible = (brokerId: number, brokerEpoch: number): boolean =>
+    this.#options.isEligible(brokerId, brokerEpoch);
 
-  /** Whether consumers read from followers. Followers then need each new high watermark immediately. */
+  /**
+   * Whether consumers read from followers. Followers then need each new high watermark immediately.
+   */
   get isFetchFromFollowerEnabled(): boolean {
     return this.#options.rackOf !== undefined;
   }
 
-  /** The broker from which the consumer should read instead of this leader. Undefined if there is none. */
-  findPreferredReadReplica(client: RackAwareClient, partition: Partition, fetchOffset: number): number | undefined {
+  /**
+   * The broker from which the consumer should read instead of this leader. Undefined if there is
+   * none.
+   */
+  findPreferredReadReplica(
+    client: RackAwareClient,
+    partition: Partition,
+    fetchOffset: number,
+  ): number | undefined {
     const { rackOf } = this.#options;
     return rackOf && selectPreferredReadReplica(partition, fetchOffset, client, rackOf);
   }
@@ -102,15 +139,27 @@ export class Replication implements ReplicaControl {
   /** In-sync followers are never throttled, because they would drop out of the ISR. */
   isFollowerThrottled({ isr, topic, index }: Partition, followerId: number): boolean {
     const { leader: leaderThrottle } = this.#options.throttles;
-    return !isr.includes(followerId) && leaderThrottle.isThrottled(topic, index) && leaderThrottle.isExceeded;
+    return (
+      !isr.includes(followerId) &&
+      leaderThrottle.isThrottled(topic, index) &&
+      leaderThrottle.isExceeded
+    );
   }
 
-  recordSentBytes({ topic, index }: Pick<FetchedPartition, 'topic' | 'index'>, bytes: number): void {
+  recordSentBytes(
+    { topic, index }: Pick<FetchedPartition, 'topic' | 'index'>,
+    bytes: number,
+  ): void {
     const { leader: leaderThrottle } = this.#options.throttles;
-    if (topic !== undefined && leaderThrottle.isThrottled(topic, index)) leaderThrottle.record(bytes);
+    if (topic !== undefined && leaderThrottle.isThrottled(topic, index)) {
+      leaderThrottle.record(bytes);
+    }
   }
 
-  /** Must be called when the partition is created on this broker, and after each change of its leader or replicas. */
+  /**
+   * Must be called when the partition is created on this broker, and after each change of its
+   * leader or replicas.
+   */
   update(partition: Partition): void {
     if (this.#isStopped) return;
     const { leaderId, leaderEpoch } = partition;
@@ -124,9 +173,18 @@ export class Replication implements ReplicaControl {
     this.#leaderPartitions.delete(partition);
     const currentLeader = this.#leaderByPartition.get(partition);
     // If only the ISR has changed, the fetcher is not affected.
-    if (currentLeader?.id === leaderId && currentLeader.epoch === leaderEpoch && partition.failure === ErrorCode.NONE) return;
+    if (
+      currentLeader?.id === leaderId &&
+      currentLeader.epoch === leaderEpoch &&
+      partition.failure === ErrorCode.NONE
+    ) {
+      return;
+    }
     this.#stopFetching(partition);
-    const fetcher = leaderId < 0 || leaderId === this.#options.nodeId ? undefined : this.#getOrCreateFetcher(leaderId);
+    const fetcher =
+      leaderId < 0 || leaderId === this.#options.nodeId
+        ? undefined
+        : this.#getOrCreateFetcher(leaderId);
     if (fetcher === undefined || partition.failure !== ErrorCode.NONE) return;
     this.#leaderByPartition.set(partition, { id: leaderId, epoch: leaderEpoch });
     fetcher.addPartition(partition);
@@ -175,7 +233,9 @@ export class Replication implements ReplicaControl {
       ...this.#options,
       leader,
       canFetch: ({ isr, topic, index }) =>
-        isr.includes(this.#options.nodeId) || !followerThrottle.isThrottled(topic, index) || !followerThrottle.isExceeded,
+        isr.includes(this.#options.nodeId) ||
+        !followerThrottle.isThrottled(topic, index) ||
+        !followerThrottle.isExceeded,
       onBytesFetched: ({ topic, index }, bytes) => {
         if (followerThrottle.isThrottled(topic, index)) followerThrottle.record(bytes);
       },
@@ -184,14 +244,21 @@ export class Replication implements ReplicaControl {
     return fetcher;
   }
 
-  /** As often as in Apache Kafka, so that a lagging replica is removed soon after replica.lag.time.max.ms. */
+  /**
+   * As often as in Apache Kafka, so that a lagging replica is removed soon after
+   * replica.lag.time.max.ms.
+   */
   #scheduleIsrCheck(): void {
-    if (this.#isrCheckTimer !== undefined || this.#leaderPartitions.size === 0 || this.#isStopped) return;
+    if (this.#isrCheckTimer !== undefined || this.#leaderPartitions.size === 0 || this.#isStopped) {
+      return;
+    }
     this.#isrCheckTimer = this.clock.after(Math.max(1, this.maxLagMs / 2), () => {
       this.#isrCheckTimer = undefined;
       for (const partition of this.#leaderPartitions) partition.checkFollowers();
       for (const { partition, proposal } of this.#proposalsToRetry.splice(0)) {
-        if (partition.isLeader && proposal.partitionEpoch === partition.partitionEpoch) this.alterIsr(partition, proposal);
+        if (partition.isLeader && proposal.partitionEpoch === partition.partitionEpoch) {
+          this.alterIsr(partition, proposal);
+        }
       }
       this.#scheduleIsrCheck();
     });
@@ -206,18 +273,27 @@ export class Replication implements ReplicaControl {
 
   async #sendProposals(): Promise<void> {
     while (this.#unsentProposals.size > 0 && !this.#isStopped) {
-      const batch = [...this.#unsentProposals].map(([partition, proposal]) => ({ partition, proposal }));
+      const batch = [...this.#unsentProposals].map(([partition, proposal]) => ({
+        partition,
+        proposal,
+      }));
       this.#unsentProposals = new Map();
       const response = await this.#options.alterPartition(this.#buildAlterPartitionRequest(batch));
       const isAccepted = response?.errorCode === ErrorCode.NONE;
       if (response === undefined) this.#trackMissingResponse(batch);
       else this.#noResponseSinceMs = undefined;
-      if (isAccepted) for (const entry of batch) this.#applyProposalResult(entry, response);
-      // It is safe to repeat a proposal: if it was already recorded, its partition epoch is outdated, and the controller rejects
-      // it.
-      else
-        for (const entry of batch)
-          if (!this.#unsentProposals.has(entry.partition)) this.#unsentProposals.set(entry.partition, entry.proposal);
+      if (isAccepted) {
+        for (const entry of batch) this.#applyProposalResult(entry, response);
+      }
+      // It is safe to repeat a proposal: if it was already recorded, its partition epoch is
+      // outdated, and the controller rejects it.
+      else {
+        for (const entry of batch) {
+          if (!this.#unsentProposals.has(entry.partition)) {
+            this.#unsentProposals.set(entry.partition, entry.proposal);
+          }
+        }
+      }
     }
     this.#isSending = false;
   }
@@ -236,33 +312,41 @@ export class Replication implements ReplicaControl {
     this.#options.onIsrShrinkBlocked?.(laggingReplicasByPartition);
   }
 
-  #buildAlterPartitionRequest(batch: readonly PartitionIsrProposal[]): ApiTypes['alterPartition']['requestDraft'] {
+  #buildAlterPartitionRequest(
+    batch: readonly PartitionIsrProposal[],
+  ): ApiTypes['alterPartition']['requestDraft'] {
     return {
       brokerId: this.#options.nodeId,
       brokerEpoch: this.#options.brokerEpoch(),
-      topics: [...groupBy(batch, ({ partition }) => partition.topicId)].map(([topicId, topicProposals]) => ({
-        topicId,
-        partitions: topicProposals.map(({ partition, proposal }) => ({
-          partitionIndex: partition.index,
-          leaderEpoch: proposal.leaderEpoch,
-          partitionEpoch: proposal.partitionEpoch,
-          // Sorted by id, as in the requests of Apache Kafka's leaders.
-          newIsrWithEpochs: proposal.isr
-            .toSorted((a, b) => a - b)
-            .map((brokerId) => ({
-              brokerId,
-              brokerEpoch: partition.followers?.get(brokerId)?.brokerEpoch ?? -1,
-            })),
-        })),
-      })),
+      topics: [...groupBy(batch, ({ partition }) => partition.topicId)].map(
+        ([topicId, topicProposals]) => ({
+          topicId,
+          partitions: topicProposals.map(({ partition, proposal }) => ({
+            partitionIndex: partition.index,
+            leaderEpoch: proposal.leaderEpoch,
+            partitionEpoch: proposal.partitionEpoch,
+            // Sorted by id, as in the requests of Apache Kafka's leaders.
+            newIsrWithEpochs: proposal.isr
+              .toSorted((a, b) => a - b)
+              .map((brokerId) => ({
+                brokerId,
+                brokerEpoch: partition.followers?.get(brokerId)?.brokerEpoch ?? -1,
+              })),
+          })),
+        }),
+      ),
     };
   }
 
-  #applyProposalResult({ partition, proposal }: PartitionIsrProposal, response: AlterPartitionResponse): void {
+  #applyProposalResult(
+    { partition, proposal }: PartitionIsrProposal,
+    response: AlterPartitionResponse,
+  ): void {
     const topic = response.topics.find(({ topicId }) => topicId === partition.topicId);
     const data = topic?.partitions.find(({ partitionIndex }) => partitionIndex === partition.index);
-    if (data === undefined) this.#proposalsToRetry.push({ partition, proposal });
-    else if (data.errorCode === ErrorCode.NONE) {
+    if (data === undefined) {
+      this.#proposalsToRetry.push({ partition, proposal });
+    } else if (data.errorCode === ErrorCode.NONE) {
       partition.applyLeaderAndIsr({
         leader: data.leaderId,
         leaderEpoch: data.leaderEpoch,
@@ -270,7 +354,10 @@ export class Replication implements ReplicaControl {
         replicas: partition.replicas,
         isr: data.isr,
       });
-    } else if (PROPOSAL_REJECTED_ERRORS.has(data.errorCode)) partition.handleIsrProposalRejected(proposal);
-    else if (!PROPOSAL_OUTDATED_ERRORS.has(data.errorCode)) this.#proposalsToRetry.push({ partition, proposal });
+    } else if (PROPOSAL_REJECTED_ERRORS.has(data.errorCode)) {
+      partition.handleIsrProposalRejected(proposal);
+    } else if (!PROPOSAL_OUTDATED_ERRORS.has(data.errorCode)) {
+      this.#proposalsToRetry.push({ partition, proposal });
+    }
   }
 }

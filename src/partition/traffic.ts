@@ -1,10 +1,20 @@
-/** Callbacks that count the records written and read. Undefined until metrics are scraped for the first time. */
+/**
+ * Callbacks that count the records written and read. Undefined until metrics are scraped for the
+ * first time.
+ */
 import type { AppendResult } from '../log/log-contract.ts';
 import type { FetchedData } from './fetch-sessions.ts';
 
 export interface TrafficHooks {
   /** Called when a leader appends records from a client or from a coordinator on this broker. */
   onAppend?: ((topic: string, sizeInBytes: number, result: AppendResult) => void) | undefined;
-  /** Called when a fetch arrives. `results` may resolve later, or never if the client disconnects. */
-  onFetch?: ((replicaId: number, results: readonly FetchedData[] | Promise<readonly FetchedData[]>) => void) | undefined;
+  /**
+   * Called when a fetch arrives. `results` may resolve later, or never if the client disconnects.
+   */
+  onFetch?:
+    | ((
+        replicaId: number,
+        results: readonly FetchedData[] | Promise<readonly FetchedData[]>,
+      ) => void)
+    | undefined;
 }

@@ -1,4 +1,7 @@
-/** Appends the control batch that ends a transaction in one partition (KIP-98). Source: EndTransactionMarker. */
+/**
+ * Appends the control batch that ends a transaction in one partition (KIP-98). Source:
+ * EndTransactionMarker.
+ */
 import type { AppendResult } from '../log/log-contract.ts';
 import { writeControlRecord } from '../wire/control-record.ts';
 import { buildBatch } from '../wire/record-batch-builder.ts';
@@ -10,14 +13,24 @@ export interface EndTransactionMarker {
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
   readonly committed: boolean;
-  /** The producer's transaction version. From version 2 on, the marker has a higher epoch than the transaction (KIP-1228). */
+  /**
+   * The producer's transaction version. From version 2 on, the marker has a higher epoch than the
+   * transaction (KIP-1228).
+   */
   readonly transactionVersion: number;
 }
 
 /** Appends the marker as partition leader. Use `onCommitted` to wait until it is committed. */
-export function appendEndMarker(partition: Partition, marker: EndTransactionMarker, timestamp: number): AppendResult {
+export function appendEndMarker(
+  partition: Partition,
+  marker: EndTransactionMarker,
+  timestamp: number,
+): AppendResult {
   const { producerId, producerEpoch, coordinatorEpoch, committed, transactionVersion } = marker;
-  const { key, value } = writeControlRecord({ kind: committed ? 'Commit' : 'Abort', value: { coordinatorEpoch } });
+  const { key, value } = writeControlRecord({
+    kind: committed ? 'Commit' : 'Abort',
+    value: { coordinatorEpoch },
+  });
   const batch = buildBatch({
     baseOffset: 0,
     partitionLeaderEpoch: partition.leaderEpoch,
@@ -27,5 +40,9 @@ export function appendEndMarker(partition: Partition, marker: EndTransactionMark
     transactional: true,
     control: true,
   });
-  return partition.append(batch, { requiredAcks: ACKS_ALL, origin: 'coordinator', transactionVersion });
+  return partition.append(batch, {
+    requiredAcks: ACKS_ALL,
+    origin: 'coordinator',
+    transactionVersion,
+  });
 }

@@ -1,6 +1,7 @@
 /**
- * Reads the profile of any Kafka cluster. It sends only ApiVersions, Metadata without automatic creation, DescribeConfigs,
- * DescribeAcls and DescribeClientQuotas. They go one after the other, because a service may close the connection at one of them.
+ * Reads the profile of any Kafka cluster. It sends only ApiVersions, Metadata without automatic
+ * creation, DescribeConfigs, DescribeAcls and DescribeClientQuotas. They go one after the other,
+ * because a service may close the connection at one of them.
  */
 import type { Kafka } from '../client/kafka.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
@@ -30,13 +31,17 @@ export interface ProfileSource {
 /** With earlier versions of Metadata, a client cannot forbid the creation of topics. */
 const MIN_METADATA_VERSION = 4;
 
-/** Rejects with a Refusal if the cluster or the registry cannot be reached. Everything else becomes a gap. */
+/**
+ * Rejects with a Refusal if the cluster or the registry cannot be reached. Everything else becomes
+ * a gap.
+ */
 export async function readClusterProfile(
   { kafka, isIam, getReleaseCapabilities }: ProfileSource,
   { topicPattern, expectedProfile, registry }: ProfileSelection,
 ): Promise<Profile> {
-  if (!(await kafka.supportsApi('metadata', MIN_METADATA_VERSION)))
+  if (!(await kafka.supportsApi('metadata', MIN_METADATA_VERSION))) {
     throw new Refusal('conflict', 'A profile needs Apache Kafka 0.11 or later');
+  }
   const pattern = topicPattern === undefined ? undefined : compileRe2Pattern(topicPattern);
   const matchesTopicPattern = (topic: string): boolean => pattern?.matches(topic) ?? false;
   const gaps: ProfileGaps = new Map();
@@ -63,5 +68,16 @@ export async function readClusterProfile(
     return topic === undefined ? pattern !== undefined : matchesTopicPattern(topic);
   };
   const schemas = registry && (await readSchemas(registry, isSelected, gaps));
-  return { release: release.name, features, brokers, settings, topicPattern, topics, acls, quotas, schemas, unknown: gaps };
+  return {
+    release: release.name,
+    features,
+    brokers,
+    settings,
+    topicPattern,
+    topics,
+    acls,
+    quotas,
+    schemas,
+    unknown: gaps,
+  };
 }

@@ -1,12 +1,19 @@
 /**
- * Compares a file with the profile that its cluster has now. Something that is missing on one side because of a gap is not
- * compared. A file without `topicPattern` describes a part of the cluster, so only the things that it names are compared.
+ * Compares a file with the profile that its cluster has now. Something that is missing on one side
+ * because of a gap is not compared. A file without `topicPattern` describes a part of the cluster,
+ * so only the things that it names are compared.
  */
 import type { NamedAcl } from '../admin/acls.ts';
 import { compareStrings } from '../basics/compare-texts.ts';
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { parseJson, printJson } from '../registry/formats/json-text.ts';
-import type { Profile, ProfileQuota, ProfileSubject, ProfileTopic, ProfileVersion } from './profile.ts';
+import type {
+  Profile,
+  ProfileQuota,
+  ProfileSubject,
+  ProfileTopic,
+  ProfileVersion,
+} from './profile.ts';
 import { formatInlineJson } from './profile-text.ts';
 import { NO_RESPONSE_REASON } from './reading/gaps.ts';
 import { normalizeToMilliseconds, getBrokerSynonyms } from './settings.ts';
@@ -47,21 +54,37 @@ export function diffProfiles(file: Profile, cluster: Profile): ProfileDifference
   };
   // If the release is as doubtful as before, somebody who knows better may have corrected it.
   const releaseGapReason = cluster.unknown.get('release');
-  if (releaseGapReason === undefined || (comparison.coversWholeCluster && releaseGapReason !== file.unknown.get('release')))
+  if (
+    releaseGapReason === undefined ||
+    (comparison.coversWholeCluster && releaseGapReason !== file.unknown.get('release'))
+  ) {
     compareIfSetInFile(comparison, 'release', file.release, cluster.release);
-  for (const [name, level] of file.features)
+  }
+  for (const [name, level] of file.features) {
     compareIfSetInFile(comparison, `features.${name}`, level, cluster.features.get(name));
+  }
   compareIfSetInFile(comparison, 'brokers', file.brokers, cluster.brokers);
-  if (file.unknown.has('settings') && !cluster.unknown.has('settings'))
+  if (file.unknown.has('settings') && !cluster.unknown.has('settings')) {
     comparison.notCompared.set('settings', NOW_READABLE_REASON);
-  for (const [name, value] of normalizeToMilliseconds(file.settings))
+  }
+  for (const [name, value] of normalizeToMilliseconds(file.settings)) {
     compareIfSetInFile(comparison, `settings.${name}`, value, cluster.settings.get(name));
-  for (const [name, fileValue, clusterValue] of pairByName(file.topics, cluster.topics, comparison.coversWholeCluster))
+  }
+  for (const [name, fileValue, clusterValue] of pairByName(
+    file.topics,
+    cluster.topics,
+    comparison.coversWholeCluster,
+  )) {
     compareTopic(comparison, `topics.${name}`, fileValue, clusterValue);
+  }
   compareAcls(comparison);
   compareQuotas(comparison);
   compareSchemas(comparison);
-  return { changes: comparison.changes, notCompared: comparison.notCompared, isInterrupted: comparison.isInterrupted };
+  return {
+    changes: comparison.changes,
+    notCompared: comparison.notCompared,
+    isInterrupted: comparison.isInterrupted,
+  };
 }
 
 function pairByName<T>(
@@ -69,14 +92,24 @@ function pairByName<T>(
   cluster: ReadonlyMap<string, T> | undefined,
   shouldIncludeClusterOnly = true,
 ) {
-  const names = new Set([...(file?.keys() ?? []), ...((shouldIncludeClusterOnly && cluster?.keys()) || [])]);
-  return [...names].sort(compareStrings).map((name) => [name, file?.get(name), cluster?.get(name)] as const);
+  const names = new Set([
+    ...(file?.keys() ?? []),
+    ...((shouldIncludeClusterOnly && cluster?.keys()) || []),
+  ]);
+  return [...names]
+    .sort(compareStrings)
+    .map((name) => [name, file?.get(name), cluster?.get(name)] as const);
 }
 
-/** Whether a gap on either side prevents the comparison. `isSetInFile`: the file has a value, perhaps one written by hand. */
+/**
+ * Whether a gap on either side prevents the comparison. `isSetInFile`: the file has a value,
+ * perhaps one written by hand.
+ */
 function isSkipped(comparison: Comparison, path: string, isSetInFile: boolean): boolean {
   const reason = comparison.cluster.unknown.get(path);
-  if (reason === NO_RESPONSE_REASON && !comparison.file.unknown.has(path)) comparison.isInterrupted = true;
+  if (reason === NO_RESPONSE_REASON && !comparison.file.unknown.has(path)) {
+    comparison.isInterrupted = true;
+  }
   if (reason !== undefined) return true;
   if (isSetInFile || !comparison.file.unknown.has(path)) return false;
   comparison.notCompared.set(path, NOW_READABLE_REASON);
@@ -89,12 +122,20 @@ function compare(
   file: ComparedValue | undefined,
   cluster: ComparedValue | undefined,
 ): void {
-  if (file === cluster || ((file === undefined || cluster === undefined) && isSkipped(comparison, path, file !== undefined)))
+  if (
+    file === cluster ||
+    ((file === undefined || cluster === undefined) &&
+      isSkipped(comparison, path, file !== undefined))
+  ) {
     return;
+  }
   comparison.changes.push({ what: path, file: file ?? null, cluster: cluster ?? null });
 }
 
-/** For values that every cluster has, whether or not the file states them and the cluster shows them. */
+/**
+ * For values that every cluster has, whether or not the file states them and the cluster shows
+ * them.
+ */
 function compareIfSetInFile(
   comparison: Comparison,
   path: string,
@@ -104,8 +145,9 @@ function compareIfSetInFile(
   if (file === undefined) return;
   if (cluster !== undefined) return compare(comparison, path, file, cluster);
   const [section = ''] = path.split('.');
-  if (!isSkipped(comparison, path, true) && !isSkipped(comparison, section, true))
+  if (!isSkipped(comparison, path, true) && !isSkipped(comparison, section, true)) {
     comparison.notCompared.set(path, 'the cluster does not show the value');
+  }
 }
 
 const toPresenceMarker = (value: object | undefined): string | undefined => value && 'present';
@@ -116,10 +158,16 @@ function compareTopic(
   file: ProfileTopic | undefined,
   cluster: ProfileTopic | undefined,
 ): void {
-  if (file === undefined || cluster === undefined)
+  if (file === undefined || cluster === undefined) {
     return compare(comparison, path, toPresenceMarker(file), toPresenceMarker(cluster));
+  }
   compareIfSetInFile(comparison, `${path}.partitions`, file.partitions, cluster.partitions);
-  compareIfSetInFile(comparison, `${path}.replicationFactor`, file.replicationFactor, cluster.replicationFactor);
+  compareIfSetInFile(
+    comparison,
+    `${path}.replicationFactor`,
+    file.replicationFactor,
+    cluster.replicationFactor,
+  );
   if (isSkipped(comparison, `${path}.configs`, file.configs.size > 0)) return;
   for (const [name, fileValue, clusterValue] of pairByName(file.configs, cluster.configs)) {
     const configPath = `${path}.configs.${name}`;
@@ -131,45 +179,92 @@ function compareTopic(
   }
 }
 
-const formatAcl = ({ principal, permissionType, operation, resourceType, resourceName, patternType, host }: NamedAcl): string =>
+const formatAcl = ({
+  principal,
+  permissionType,
+  operation,
+  resourceType,
+  resourceName,
+  patternType,
+  host,
+}: NamedAcl): string =>
   `${principal} ${permissionType} ${operation} on ${resourceType} ${resourceName} (${patternType}, host ${host})`;
 
 function compareAcls(comparison: Comparison): void {
   const file = comparison.file.acls;
   const cluster = comparison.cluster.acls;
-  if ((file === undefined && !comparison.coversWholeCluster) || isSkipped(comparison, 'acls', file !== undefined)) return;
-  if (file === undefined || cluster === undefined)
+  if (
+    (file === undefined && !comparison.coversWholeCluster) ||
+    isSkipped(comparison, 'acls', file !== undefined)
+  ) {
+    return;
+  }
+  if (file === undefined || cluster === undefined) {
     return compare(comparison, 'acls', toPresenceMarker(file), toPresenceMarker(cluster));
+  }
   const principals = new Set(file.map(({ principal }) => principal));
-  const indexByText = (acls: readonly NamedAcl[]) => new Map(acls.map((acl) => [formatAcl(acl), acl]));
-  const relevantAcls = cluster.filter(({ principal }) => comparison.coversWholeCluster || principals.has(principal));
-  for (const [text, fileValue, clusterValue] of pairByName(indexByText(file), indexByText(relevantAcls)))
-    compare(comparison, `acls[${text}]`, toPresenceMarker(fileValue), toPresenceMarker(clusterValue));
+  const indexByText = (acls: readonly NamedAcl[]) =>
+    new Map(acls.map((acl) => [formatAcl(acl), acl]));
+  const relevantAcls = cluster.filter(
+    ({ principal }) => comparison.coversWholeCluster || principals.has(principal),
+  );
+  for (const [text, fileValue, clusterValue] of pairByName(
+    indexByText(file),
+    indexByText(relevantAcls),
+  )) {
+    compare(
+      comparison,
+      `acls[${text}]`,
+      toPresenceMarker(fileValue),
+      toPresenceMarker(clusterValue),
+    );
+  }
 }
 
 function compareQuotas(comparison: Comparison): void {
   const isSetInFile = comparison.file.quotas.length > 0;
-  if (!(isSetInFile || comparison.coversWholeCluster) || isSkipped(comparison, 'quotas', isSetInFile)) return;
+  if (
+    !(isSetInFile || comparison.coversWholeCluster) ||
+    isSkipped(comparison, 'quotas', isSetInFile)
+  ) {
+    return;
+  }
   const indexByEntity = (quotas: readonly ProfileQuota[]) =>
     new Map(quotas.map(({ values, ...entity }) => [formatInlineJson(entity), values]));
   for (const [entity, file, cluster] of pairByName(
     indexByEntity(comparison.file.quotas),
     indexByEntity(comparison.cluster.quotas),
     comparison.coversWholeCluster,
-  ))
-    for (const [name, fileValue, clusterValue] of pairByName(file, cluster))
+  )) {
+    for (const [name, fileValue, clusterValue] of pairByName(file, cluster)) {
       compare(comparison, `quotas[${entity}].${name}`, fileValue, clusterValue);
+    }
+  }
 }
 
 function compareSchemas(comparison: Comparison): void {
   const file = comparison.file.schemas;
   const cluster = comparison.cluster.schemas;
-  if (file === undefined && cluster !== undefined) comparison.notCompared.set('schemas', 'the file has none');
+  if (file === undefined && cluster !== undefined) {
+    comparison.notCompared.set('schemas', 'the file has none');
+  }
   if (file === undefined || isSkipped(comparison, 'schemas', true)) return;
-  if (cluster === undefined) return void comparison.notCompared.set('schemas', 'name the registry with --schema-registry');
-  compareIfSetInFile(comparison, 'schemas.compatibility', file.compatibility, cluster.compatibility);
-  for (const [name, fileValue, clusterValue] of pairByName(file.subjects, cluster.subjects, comparison.coversWholeCluster))
+  if (cluster === undefined) {
+    return void comparison.notCompared.set('schemas', 'name the registry with --schema-registry');
+  }
+  compareIfSetInFile(
+    comparison,
+    'schemas.compatibility',
+    file.compatibility,
+    cluster.compatibility,
+  );
+  for (const [name, fileValue, clusterValue] of pairByName(
+    file.subjects,
+    cluster.subjects,
+    comparison.coversWholeCluster,
+  )) {
     compareSubject(comparison, `schemas.subjects.${name}`, fileValue, clusterValue);
+  }
 }
 
 function compareSubject(
@@ -178,20 +273,30 @@ function compareSubject(
   file: ProfileSubject | undefined,
   cluster: ProfileSubject | undefined,
 ): void {
-  if (file === undefined || cluster === undefined)
+  if (file === undefined || cluster === undefined) {
     return compare(comparison, path, toPresenceMarker(file), toPresenceMarker(cluster));
+  }
   compare(comparison, `${path}.compatibility`, file.compatibility, cluster.compatibility);
   const indexByVersion = ({ versions }: ProfileSubject) =>
     new Map(versions.map((schemaVersion) => [String(schemaVersion.version), schemaVersion]));
-  for (const [version, fileValue, clusterValue] of pairByName(indexByVersion(file), indexByVersion(cluster))) {
+  for (const [version, fileValue, clusterValue] of pairByName(
+    indexByVersion(file),
+    indexByVersion(cluster),
+  )) {
     compare(
       comparison,
       `${path}.versions.${version}`,
       fileValue && normalizeSchemaContent(fileValue),
       clusterValue && normalizeSchemaContent(clusterValue),
     );
-    if (clusterValue !== undefined)
-      compareIfSetInFile(comparison, `${path}.versions.${version}.id`, fileValue?.id, clusterValue.id);
+    if (clusterValue !== undefined) {
+      compareIfSetInFile(
+        comparison,
+        `${path}.versions.${version}.id`,
+        fileValue?.id,
+        clusterValue.id,
+      );
+    }
   }
 }
 

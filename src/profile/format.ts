@@ -1,4 +1,6 @@
-/** The format of a profile's file. Both its validation and its JSON Schema come from these shapes. */
+/**
+ * The format of a profile's file. Both its validation and its JSON Schema come from these shapes.
+ */
 import { ACL_NAMES, type NamedAcl } from '../admin/acls.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../config/sources.ts';
@@ -6,11 +8,32 @@ import { toConfigDisplayValue } from '../config/value.ts';
 import { COMPATIBILITY_LEVELS, type SchemaReference } from '../registry/entities.ts';
 import { isObject, JsonNumber, printJson } from '../registry/formats/json-text.ts';
 import { CLUSTER_RESOURCE_NAME, WILDCARD } from '../wire/acl.ts';
-import { type ConfigFact, IP_QUOTA_CONFIGS, USER_QUOTA_CONFIGS } from '../wire/generated/configs.ts';
+import {
+  type ConfigFact,
+  IP_QUOTA_CONFIGS,
+  USER_QUOTA_CONFIGS,
+} from '../wire/generated/configs.ts';
 import { FEATURES } from '../wire/generated/features.ts';
-import { CLUSTER_METADATA_TOPIC, INTERNAL_TOPICS, findTopicNameError, unifyCollisionChars } from '../wire/topic-name.ts';
-import type { Profile, ProfileQuota, ProfileSchemas, ProfileSubject, ProfileTopic, ProfileVersion } from './profile.ts';
-import { type ConfigDefinitionsByName, PROFILE_SETTINGS, PROFILE_TOPIC_CONFIGS, findProfileValueProblem } from './settings.ts';
+import {
+  CLUSTER_METADATA_TOPIC,
+  INTERNAL_TOPICS,
+  findTopicNameError,
+  unifyCollisionChars,
+} from '../wire/topic-name.ts';
+import type {
+  Profile,
+  ProfileQuota,
+  ProfileSchemas,
+  ProfileSubject,
+  ProfileTopic,
+  ProfileVersion,
+} from './profile.ts';
+import {
+  type ConfigDefinitionsByName,
+  PROFILE_SETTINGS,
+  PROFILE_TOPIC_CONFIGS,
+  findProfileValueProblem,
+} from './settings.ts';
 import {
   withValidation,
   createEnumShape,
@@ -42,15 +65,25 @@ const CONFIG_VALUE_SHAPE: Shape<string> = {
   schema: { type: ['string', 'number', 'boolean'] },
   read(json, path) {
     if (typeof json === 'boolean' || json instanceof JsonNumber) return printJson(json);
-    return typeof json === 'string' ? json : throwWrongValue(json, path, 'a string, a number, true or false');
+    return typeof json === 'string'
+      ? json
+      : throwWrongValue(json, path, 'a string, a number, true or false');
   },
 };
 
 /** Values get the form in which brokers describe them, so that they can be compared. */
-function createConfigsShape(definitions: ConfigDefinitionsByName, explainUnknownName?: (name: string) => string | undefined) {
+function createConfigsShape(
+  definitions: ConfigDefinitionsByName,
+  explainUnknownName?: (name: string) => string | undefined,
+) {
   const createValueShape = (definition: ConfigFact): Shape<string> => {
-    const validatedShape = withValidation(CONFIG_VALUE_SHAPE, (text) => findProfileValueProblem(definition, text));
-    const normalizedShape = withConversion(validatedShape, (text) => toConfigDisplayValue(definition, text) ?? text);
+    const validatedShape = withValidation(CONFIG_VALUE_SHAPE, (text) =>
+      findProfileValueProblem(definition, text),
+    );
+    const normalizedShape = withConversion(
+      validatedShape,
+      (text) => toConfigDisplayValue(definition, text) ?? text,
+    );
     return withDescription(`${definition.type} ${definition.valid ?? ''}`.trim(), normalizedShape);
   };
   return createKnownKeysShape(
@@ -65,10 +98,13 @@ const SETTINGS_SHAPE = createConfigsShape(PROFILE_SETTINGS, (name) =>
     : undefined,
 );
 
-export const isOwnedByBrokers = (topic: string): boolean => INTERNAL_TOPICS.has(topic) || topic === CLUSTER_METADATA_TOPIC;
+export const isOwnedByBrokers = (topic: string): boolean =>
+  INTERNAL_TOPICS.has(topic) || topic === CLUSTER_METADATA_TOPIC;
 
 const TOPIC_NAME_SHAPE = withValidation(STRING_SHAPE, (name) =>
-  isOwnedByBrokers(name) ? 'brokers create this topic themselves; remove it' : findTopicNameError(name),
+  isOwnedByBrokers(name)
+    ? 'brokers create this topic themselves; remove it'
+    : findTopicNameError(name),
 );
 
 const TOPIC_SHAPE = createUnionShape(
@@ -76,7 +112,11 @@ const TOPIC_SHAPE = createUnionShape(
   createObjectShape<ProfileTopic>({
     partitions: toOptionalShape('Default: num.partitions.', POSITIVE_INT_SHAPE),
     replicationFactor: toOptionalShape('Default: default.replication.factor.', BROKER_COUNT_SHAPE),
-    configs: withDefault('The configs that are set for the topic itself.', createConfigsShape(PROFILE_TOPIC_CONFIGS), new Map()),
+    configs: withDefault(
+      'The configs that are set for the topic itself.',
+      createConfigsShape(PROFILE_TOPIC_CONFIGS),
+      new Map(),
+    ),
   }),
   withConversion(
     withDescription('The number of partitions.', POSITIVE_INT_SHAPE),
@@ -84,8 +124,13 @@ const TOPIC_SHAPE = createUnionShape(
   ),
 );
 
-/** The names that collide with an earlier one, each with the reason. A reset could not create such a topic again. */
-export function* findTopicNameCollisions(names: Iterable<string>): Iterable<readonly [name: string, reason: string]> {
+/**
+ * The names that collide with an earlier one, each with the reason. A reset could not create such a
+ * topic again.
+ */
+export function* findTopicNameCollisions(
+  names: Iterable<string>,
+): Iterable<readonly [name: string, reason: string]> {
   const firstNameByKey = new Map<string, string>();
   for (const name of names) {
     const firstName = getOrAdd(firstNameByKey, unifyCollisionChars(name), () => name);
@@ -93,11 +138,15 @@ export function* findTopicNameCollisions(names: Iterable<string>): Iterable<read
   }
 }
 
-const TOPICS_SHAPE = withConversion(createMapShape(TOPIC_NAME_SHAPE, TOPIC_SHAPE), (topics, path) => {
-  for (const [name, reason] of findTopicNameCollisions(topics.keys()))
-    throw new WrongValue([...path, name], `${reason}; remove one`);
-  return topics;
-});
+const TOPICS_SHAPE = withConversion(
+  createMapShape(TOPIC_NAME_SHAPE, TOPIC_SHAPE),
+  (topics, path) => {
+    for (const [name, reason] of findTopicNameCollisions(topics.keys())) {
+      throw new WrongValue([...path, name], `${reason}; remove one`);
+    }
+    return topics;
+  },
+);
 
 export const ACL_SHAPE = withValidation(
   createObjectShape<NamedAcl>({
@@ -105,14 +154,28 @@ export const ACL_SHAPE = withValidation(
       'For example User:billing, or User:* for all users.',
       createPatternShape(/:/, 'a principal such as "User:billing"'),
     ),
-    resourceType: withDescription('The type of the resource.', createEnumShape(ACL_NAMES.resourceType)),
+    resourceType: withDescription(
+      'The type of the resource.',
+      createEnumShape(ACL_NAMES.resourceType),
+    ),
     resourceName: withDescription(
       `A name, a prefix, or * for all. The cluster has the name ${CLUSTER_RESOURCE_NAME}.`,
       NAME_SHAPE,
     ),
-    patternType: withDefault('Default: LITERAL.', createEnumShape(ACL_NAMES.patternType), 'LITERAL'),
-    operation: withDescription('The operation that is allowed or denied.', createEnumShape(ACL_NAMES.operation)),
-    permissionType: withDefault('Default: ALLOW.', createEnumShape(ACL_NAMES.permissionType), 'ALLOW'),
+    patternType: withDefault(
+      'Default: LITERAL.',
+      createEnumShape(ACL_NAMES.patternType),
+      'LITERAL',
+    ),
+    operation: withDescription(
+      'The operation that is allowed or denied.',
+      createEnumShape(ACL_NAMES.operation),
+    ),
+    permissionType: withDefault(
+      'Default: ALLOW.',
+      createEnumShape(ACL_NAMES.permissionType),
+      'ALLOW',
+    ),
     host: withDefault('The address of the client. Default: * for all.', NAME_SHAPE, WILDCARD),
   }),
   ({ resourceType, resourceName }) =>
@@ -121,10 +184,16 @@ export const ACL_SHAPE = withValidation(
       : undefined,
 );
 
-const ENTITY_NAME_SHAPE = createUnionShape((json) => json === null, { schema: { type: 'null' }, read: () => null }, NAME_SHAPE);
+const ENTITY_NAME_SHAPE = createUnionShape(
+  (json) => json === null,
+  { schema: { type: 'null' }, read: () => null },
+  NAME_SHAPE,
+);
 
 function createQuotaValueShape({ type }: ConfigFact): Shape<number> {
-  if (type !== 'DOUBLE') return type === 'INT' ? POSITIVE_INT_SHAPE : createNumberShape('integer', 1, 2 ** 63);
+  if (type !== 'DOUBLE') {
+    return type === 'INT' ? POSITIVE_INT_SHAPE : createNumberShape('integer', 1, 2 ** 63);
+  }
   return withValidation(createNumberShape('number', 0, Number.MAX_VALUE), (value) =>
     value === 0 ? 'write a number above 0' : undefined,
   );
@@ -133,20 +202,37 @@ function createQuotaValueShape({ type }: ConfigFact): Shape<number> {
 function findQuotaProblem({ user, clientId, ip, values }: ProfileQuota): string | undefined {
   const isClientQuota = user !== undefined || clientId !== undefined;
   if (isClientQuota === (ip !== undefined)) return 'name a user, a clientId or both, or else an ip';
-  const misplacedQuota = (isClientQuota ? IP_QUOTA_CONFIGS : USER_QUOTA_CONFIGS).find(({ name }) => values.has(name));
-  return misplacedQuota && `${misplacedQuota.name} is a quota of ${isClientQuota ? 'an ip' : 'a user or a clientId'}`;
+  const misplacedQuota = (isClientQuota ? IP_QUOTA_CONFIGS : USER_QUOTA_CONFIGS).find(({ name }) =>
+    values.has(name),
+  );
+  return (
+    misplacedQuota &&
+    `${misplacedQuota.name} is a quota of ${isClientQuota ? 'an ip' : 'a user or a clientId'}`
+  );
 }
 
 export const QUOTA_SHAPE = withValidation(
   createObjectShape<ProfileQuota>({
-    user: toOptionalShape('A name without "User:", or null for the default of all users.', ENTITY_NAME_SHAPE),
-    clientId: toOptionalShape('A client id, or null for the default of all client ids.', ENTITY_NAME_SHAPE),
-    ip: toOptionalShape('The address of a client, or null for the default of all addresses.', ENTITY_NAME_SHAPE),
+    user: toOptionalShape(
+      'A name without "User:", or null for the default of all users.',
+      ENTITY_NAME_SHAPE,
+    ),
+    clientId: toOptionalShape(
+      'A client id, or null for the default of all client ids.',
+      ENTITY_NAME_SHAPE,
+    ),
+    ip: toOptionalShape(
+      'The address of a client, or null for the default of all addresses.',
+      ENTITY_NAME_SHAPE,
+    ),
     values: withDescription(
       'The limits.',
       createKnownKeysShape(
         new Map(
-          [...USER_QUOTA_CONFIGS, ...IP_QUOTA_CONFIGS].map((definition) => [definition.name, createQuotaValueShape(definition)]),
+          [...USER_QUOTA_CONFIGS, ...IP_QUOTA_CONFIGS].map((definition) => [
+            definition.name,
+            createQuotaValueShape(definition),
+          ]),
         ),
       ),
     ),
@@ -157,9 +243,17 @@ export const QUOTA_SHAPE = withValidation(
 const QUOTAS_SHAPE = withConversion(createListShape(QUOTA_SHAPE), (quotas, path) => {
   const firstIndexByEntity = new Map<string, number>();
   for (const [index, { user, clientId, ip }] of quotas.entries()) {
-    const firstIndex = getOrAdd(firstIndexByEntity, JSON.stringify({ user, clientId, ip }), () => index);
-    if (firstIndex !== index)
-      throw new WrongValue([...path, index], `quotas[${firstIndex}] is for the same clients; merge their values`);
+    const firstIndex = getOrAdd(
+      firstIndexByEntity,
+      JSON.stringify({ user, clientId, ip }),
+      () => index,
+    );
+    if (firstIndex !== index) {
+      throw new WrongValue(
+        [...path, index],
+        `quotas[${firstIndex}] is for the same clients; merge their values`,
+      );
+    }
   }
   return quotas;
 });
@@ -173,7 +267,9 @@ const REFERENCE_SHAPE = createObjectShape<SchemaReference>({
   ),
 });
 
-const SCHEMA_VERSION_SHAPE = createObjectShape<Omit<ProfileVersion, 'version'> & { readonly version: number | undefined }>({
+const SCHEMA_VERSION_SHAPE = createObjectShape<
+  Omit<ProfileVersion, 'version'> & { readonly version: number | undefined }
+>({
   version: toOptionalShape('Default: the number after the previous version.', POSITIVE_INT_SHAPE),
   id: toOptionalShape(
     'The id that records contain. Default: the registry chooses one.',
@@ -182,7 +278,11 @@ const SCHEMA_VERSION_SHAPE = createObjectShape<Omit<ProfileVersion, 'version'> &
   schemaType: withDefault('Default: AVRO.', createEnumShape(['AVRO', 'PROTOBUF', 'JSON']), 'AVRO'),
   schema: withDescription(
     'The text of the schema. Avro and JSON Schema may also be written as an object.',
-    createUnionShape(isObject, { schema: { type: 'object' }, read: (json) => printJson(json) }, STRING_SHAPE),
+    createUnionShape(
+      isObject,
+      { schema: { type: 'object' }, read: (json) => printJson(json) },
+      STRING_SHAPE,
+    ),
   ),
   references: withDefault('The schemas that this one uses.', createListShape(REFERENCE_SHAPE), []),
 });
@@ -192,11 +292,12 @@ const SCHEMA_VERSIONS_SHAPE = withConversion(
   (versions, path): readonly ProfileVersion[] => {
     let previousVersion = 0;
     return versions.map(({ version = previousVersion + 1, ...content }, index) => {
-      if (version <= previousVersion)
+      if (version <= previousVersion) {
         throw new WrongValue(
           [...path, index],
           `version ${version} follows version ${previousVersion}; list each once, in ascending order`,
         );
+      }
       previousVersion = version;
       return { version, ...content };
     });
@@ -206,30 +307,45 @@ const SCHEMA_VERSIONS_SHAPE = withConversion(
 export const COMPATIBILITY_LEVEL_SHAPE = createEnumShape(COMPATIBILITY_LEVELS);
 
 export const SUBJECT_SHAPE = createObjectShape<ProfileSubject>({
-  compatibility: toOptionalShape("The subject's own compatibility level.", COMPATIBILITY_LEVEL_SHAPE),
+  compatibility: toOptionalShape(
+    "The subject's own compatibility level.",
+    COMPATIBILITY_LEVEL_SHAPE,
+  ),
   versions: withDefault('The versions, in ascending order.', SCHEMA_VERSIONS_SHAPE, []),
 });
 
 const SCHEMAS_SHAPE = createObjectShape<ProfileSchemas>({
   compatibility: toOptionalShape('The default compatibility level.', COMPATIBILITY_LEVEL_SHAPE),
-  subjects: withDefault('The subjects by name.', createMapShape(NAME_SHAPE, SUBJECT_SHAPE), new Map()),
+  subjects: withDefault(
+    'The subjects by name.',
+    createMapShape(NAME_SHAPE, SUBJECT_SHAPE),
+    new Map(),
+  ),
 });
 
 const ROOT_OBJECT_SHAPE = createObjectShape<
   Profile & { readonly $schema: string | undefined; readonly version: number | undefined }
 >({
   $schema: toOptionalShape('The place of this JSON Schema, for editors.', STRING_SHAPE),
-  version: toOptionalShape('The version of the format.', createNumberShape('integer', 1, FORMAT_VERSION)),
+  version: toOptionalShape(
+    'The version of the format.',
+    createNumberShape('integer', 1, FORMAT_VERSION),
+  ),
   release: toOptionalShape(
     'The release of Apache Kafka, such as kafka:4.1 or kafka:3.9-kraft.',
     createPatternShape(/^(?:kafka:)?v?\d+\.\d/, 'a release such as "kafka:4.1"'),
   ),
   features: withDefault(
     'The finalized levels of features. Level 0 turns a feature off.',
-    createKnownKeysShape(new Map(FEATURES.map(({ name, min, max }) => [name, createNumberShape('integer', min, max)]))),
+    createKnownKeysShape(
+      new Map(FEATURES.map(({ name, min, max }) => [name, createNumberShape('integer', min, max)])),
+    ),
     new Map(),
   ),
-  brokers: toOptionalShape('The number of brokers, which limits the replication factor.', BROKER_COUNT_SHAPE),
+  brokers: toOptionalShape(
+    'The number of brokers, which limits the replication factor.',
+    BROKER_COUNT_SHAPE,
+  ),
   settings: withDefault('The broker configs that clients notice.', SETTINGS_SHAPE, new Map()),
   topicPattern: toOptionalShape(
     'The regular expression that selected the topics. With it, --check also reports additions.',
@@ -261,18 +377,25 @@ export const PROFILE_SHAPE: Shape<Profile> = {
   read(json, path) {
     // The members of a later format would otherwise be reported as misspelt.
     const version = isObject(json) ? json.get('version') : undefined;
-    if (version instanceof JsonNumber && Number(version.text) > FORMAT_VERSION)
-      throw new WrongValue(['version'], `this Blumfeld reads format ${FORMAT_VERSION}, not ${version.text}; update Blumfeld`);
+    if (version instanceof JsonNumber && Number(version.text) > FORMAT_VERSION) {
+      throw new WrongValue(
+        ['version'],
+        `this Blumfeld reads format ${FORMAT_VERSION}, not ${version.text}; update Blumfeld`,
+      );
+    }
     const { $schema: _schema, version: _version, ...profile } = ROOT_OBJECT_SHAPE.read(json, path);
     const { brokers = Number.POSITIVE_INFINITY, topics } = profile;
-    for (const [name, { replicationFactor = 1 }] of topics)
-      if (replicationFactor > brokers)
+    for (const [name, { replicationFactor = 1 }] of topics) {
+      if (replicationFactor > brokers) {
         throw new WrongValue(
           ['topics', name, 'replicationFactor'],
           `${replicationFactor} replicas need as many brokers, but brokers is ${brokers}`,
         );
+      }
+    }
     return profile;
   },
 };
 
-export const formatProfileJsonSchema = (): string => `${JSON.stringify(PROFILE_SHAPE.schema, null, 2)}\n`;
+export const formatProfileJsonSchema = (): string =>
+  `${JSON.stringify(PROFILE_SHAPE.schema, null, 2)}\n`;

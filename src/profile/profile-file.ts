@@ -17,7 +17,10 @@ const MAX_MESSAGE_PART_LENGTH = 600;
 
 export interface ProfileFile {
   readonly profile: Profile;
-  /** For a problem that shows later. The message is like `production.json:12:5: topics.orders: PROBLEM`. */
+  /**
+   * For a problem that shows later. The message is like
+   * `production.json:12:5: topics.orders: PROBLEM`.
+   */
   readonly createErrorAtPath: (path: JsonPath, problem: string) => SettingsError;
 }
 
@@ -44,12 +47,18 @@ export function parseProfile(bytes: Buffer, file: string): ProfileFile {
     text = decodeTextFileStrictly(bytes).replaceAll(/\r\n?/g, '\n');
     if (text.trim() === '') throw new Error('the file is empty; write it with blumfeld profile');
     let duplicatePath: JsonPath | undefined;
-    const json = parseJson(text, { ...JSON_SYNTAX_OPTIONS, onDuplicate: (path) => void (duplicatePath ??= path) });
-    if (duplicatePath !== undefined) throw new WrongValue(duplicatePath, 'this name appears twice; remove one');
+    const json = parseJson(text, {
+      ...JSON_SYNTAX_OPTIONS,
+      onDuplicate: (path) => void (duplicatePath ??= path),
+    });
+    if (duplicatePath !== undefined) {
+      throw new WrongValue(duplicatePath, 'this name appears twice; remove one');
+    }
     return { profile: PROFILE_SHAPE.read(json, []), createErrorAtPath };
   } catch (error) {
     if (error instanceof WrongValue) throw createErrorAtPath(error.path, error.message);
-    const [, problem, line, column] = /^(.*) at line: (\d+), column: (\d+)$/s.exec(getErrorMessage(error)) ?? [];
+    const [, problem, line, column] =
+      /^(.*) at line: (\d+), column: (\d+)$/s.exec(getErrorMessage(error)) ?? [];
     throw problem === undefined
       ? createProfileError(file, [], getErrorMessage(error))
       : createProfileError(`${file}:${line}:${column}`, [], `this is not JSON: ${problem}`);
@@ -67,7 +76,10 @@ function createProfileError(location: string, path: JsonPath, problem: string): 
   return new SettingsError([location, ...parts].join(': '));
 }
 
-/** The line and column of a member, or else of the nearest one around it. Only errors need them, so this parses again. */
+/**
+ * The line and column of a member, or else of the nearest one around it. Only errors need them, so
+ * this parses again.
+ */
 function findLineAndColumn(targetPath: JsonPath, text: string): string {
   let memberPosition = 0;
   const onMember = (path: JsonPath, position: number): void => {

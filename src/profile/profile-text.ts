@@ -33,7 +33,8 @@ export function formatProfile({
     quotas: quotas.length === 0 ? undefined : toSortedLines(quotas),
     schemas,
   };
-  // PowerShell's `>` decodes the output of a program with the console's code page, which would damage other characters.
+  // PowerShell's `>` decodes the output of a program with the console's code page, which would
+  // damage other characters.
   return `${formatMultilineJson(members, '')}\n`.replaceAll(
     /[^\n -~]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
@@ -41,12 +42,18 @@ export function formatProfile({
 }
 
 const isEmpty = (value: unknown): boolean =>
-  value === undefined || (value instanceof Map && value.size === 0) || (Array.isArray(value) && value.length === 0);
+  value === undefined ||
+  (value instanceof Map && value.size === 0) ||
+  (Array.isArray(value) && value.length === 0);
 
 function formatMembers(value: object, print: (member: unknown) => string): string[] {
   const entries =
-    value instanceof Map ? [...(value as Map<string, unknown>)].sort(([a], [b]) => compareStrings(a, b)) : Object.entries(value);
-  return entries.filter(([, member]) => !isEmpty(member)).map(([name, member]) => `${JSON.stringify(name)}: ${print(member)}`);
+    value instanceof Map
+      ? [...(value as Map<string, unknown>)].sort(([a], [b]) => compareStrings(a, b))
+      : Object.entries(value);
+  return entries
+    .filter(([, member]) => !isEmpty(member))
+    .map(([name, member]) => `${JSON.stringify(name)}: ${print(member)}`);
 }
 
 export const formatInlineJson = (value: unknown): string =>

@@ -14,14 +14,20 @@ export interface Profile {
   readonly brokers?: number | undefined;
   /** Broker configs from the list in `settings.ts`, with the names that the release has. */
   readonly settings: ReadonlyMap<string, string>;
-  /** The topics that were read. Without it, the file describes only a part of the cluster. It has no effect on a start. */
+  /**
+   * The topics that were read. Without it, the file describes only a part of the cluster. It has no
+   * effect on a start.
+   */
   readonly topicPattern?: string | undefined;
   readonly topics: ReadonlyMap<string, ProfileTopic>;
   /** Undefined if the cluster has no authorizer, or if `unknown` has `acls`. */
   readonly acls?: readonly NamedAcl[] | undefined;
   readonly quotas: readonly ProfileQuota[];
   readonly schemas?: ProfileSchemas | undefined;
-  /** The gaps: what could not be read or cannot be imitated, such as `acls` or `settings.super.users`, and why. */
+  /**
+   * The gaps: what could not be read or cannot be imitated, such as `acls` or
+   * `settings.super.users`, and why.
+   */
   readonly unknown: ReadonlyMap<string, string>;
 }
 
@@ -55,7 +61,11 @@ export interface ProfileVersion extends NewSchema {
 }
 
 /** The gaps, except those that somebody has filled in by hand. */
-export function findUnresolvedGaps({ unknown: gaps, settings, acls }: Profile): ReadonlyMap<string, string> {
+export function findUnresolvedGaps({
+  unknown: gaps,
+  settings,
+  acls,
+}: Profile): ReadonlyMap<string, string> {
   const filledPaths = new Set([...settings.keys()].map((name) => `settings.${name}`));
   if (acls !== undefined) filledPaths.add('acls');
   return new Map([...gaps].filter(([path]) => !filledPaths.has(path)));

@@ -1,10 +1,20 @@
-/** The configs that a profile may contain. A profile comes from other people, so it sets no path, listener, URL or class. */
+/**
+ * The configs that a profile may contain. A profile comes from other people, so it sets no path,
+ * listener, URL or class.
+ */
 import { withLegacyMinSegmentBytes } from '../config/small-segments.ts';
 import { parseConfig } from '../config/value.ts';
 import { BROKER_CONFIGS, type ConfigFact, TOPIC_CONFIGS } from '../wire/generated/configs.ts';
-import { OLDER_BROKER_CONFIGS, OLDER_TOPIC_CONFIGS, type OlderConfig } from '../wire/generated/older/behaviour.ts';
+import {
+  OLDER_BROKER_CONFIGS,
+  OLDER_TOPIC_CONFIGS,
+  type OlderConfig,
+} from '../wire/generated/older/behaviour.ts';
 
-/** Broker configs that clients notice. Profiles of earlier releases contain these names, so the list may only grow. */
+/**
+ * Broker configs that clients notice. Profiles of earlier releases contain these names, so the list
+ * may only grow.
+ */
 const CLIENT_VISIBLE_SETTINGS = new Set([
   'auto.create.topics.enable',
   'compression.type',
@@ -87,14 +97,20 @@ const CLIENT_VISIBLE_SETTINGS = new Set([
   'unclean.leader.election.enable',
 ]);
 
-/** The authorizer reads these configs itself. Apache Kafka does not define them, and so treats their values as secrets. */
+/**
+ * The authorizer reads these configs itself. Apache Kafka does not define them, and so treats their
+ * values as secrets.
+ */
 export const AUTHORIZER_SETTINGS: readonly ConfigFact[] = [
   { name: 'allow.everyone.if.no.acl.found', type: 'BOOLEAN', importance: 'HIGH' },
   { name: 'super.users', type: 'STRING', importance: 'HIGH' },
 ];
 
 /** Accepts what any release accepts. A start checks the values against the profile's release. */
-function mergeReleaseDefinitions(currentDefinitions: readonly ConfigFact[], olderConfigs: readonly OlderConfig[]): ConfigFact[] {
+function mergeReleaseDefinitions(
+  currentDefinitions: readonly ConfigFact[],
+  olderConfigs: readonly OlderConfig[],
+): ConfigFact[] {
   const removedDefinitions = olderConfigs.flatMap(({ name, type }): ConfigFact[] =>
     type === undefined ? [] : [{ name, type, importance: 'LOW' }],
   );
@@ -102,7 +118,9 @@ function mergeReleaseDefinitions(currentDefinitions: readonly ConfigFact[], olde
     const minValue = olderConfigs.find(
       (olderConfig) => olderConfig.name === definition.name && olderConfig.least !== undefined,
     )?.least;
-    return minValue === undefined ? withLegacyMinSegmentBytes(definition) : { ...definition, valid: `[${minValue},...]` };
+    return minValue === undefined
+      ? withLegacyMinSegmentBytes(definition)
+      : { ...definition, valid: `[${minValue},...]` };
   });
   return [...removedDefinitions, ...widenedDefinitions];
 }
@@ -113,32 +131,48 @@ const indexByName = (definitions: readonly ConfigFact[]): ConfigDefinitionsByNam
   new Map(definitions.map((definition) => [definition.name, definition]));
 
 export const PROFILE_SETTINGS = indexByName([
-  ...mergeReleaseDefinitions(BROKER_CONFIGS, OLDER_BROKER_CONFIGS).filter(({ name }) => CLIENT_VISIBLE_SETTINGS.has(name)),
+  ...mergeReleaseDefinitions(BROKER_CONFIGS, OLDER_BROKER_CONFIGS).filter(({ name }) =>
+    CLIENT_VISIBLE_SETTINGS.has(name),
+  ),
   ...AUTHORIZER_SETTINGS,
 ]);
 
-export const PROFILE_TOPIC_CONFIGS = indexByName(mergeReleaseDefinitions(TOPIC_CONFIGS, OLDER_TOPIC_CONFIGS));
+export const PROFILE_TOPIC_CONFIGS = indexByName(
+  mergeReleaseDefinitions(TOPIC_CONFIGS, OLDER_TOPIC_CONFIGS),
+);
 
 /** Returns why a profile cannot have this value. */
 export function findProfileValueProblem(definition: ConfigFact, text: string): string | undefined {
   if (text.includes('${')) return 'a profile cannot use a config provider; write the value itself';
-  if (/\p{Cc}/u.test(text)) return 'the value contains a line break or another control character; remove it';
+  if (/\p{Cc}/u.test(text)) {
+    return 'the value contains a line break or another control character; remove it';
+  }
   const users = definition.name === 'super.users' ? text.split(';').map((user) => user.trim()) : [];
   const userWithoutType = users.find((user) => user !== '' && !user.includes(':'));
-  if (userWithoutType !== undefined) return `write User:${userWithoutType}, and a semicolon between several users`;
+  if (userWithoutType !== undefined) {
+    return `write User:${userWithoutType}, and a semicolon between several users`;
+  }
   const parseResult = parseConfig(definition, text);
   return parseResult.ok ? undefined : parseResult.message;
 }
 
-/** The broker configs that give a topic config its default. The first one has the topic config's unit. */
+/**
+ * The broker configs that give a topic config its default. The first one has the topic config's
+ * unit.
+ */
 export function getBrokerSynonyms(topicConfig: string) {
   const { broker: synonyms = [{ name: `log.${topicConfig}` }] }: Partial<ConfigFact> =
     PROFILE_TOPIC_CONFIGS.get(topicConfig) ?? {};
   return typeof synonyms === 'string' ? [] : synonyms;
 }
 
-/** Replaces hours and minutes by the milliseconds that are in effect, so that each value has one form. */
-export function normalizeToMilliseconds(settings: ReadonlyMap<string, string>): Map<string, string> {
+/**
+ * Replaces hours and minutes by the milliseconds that are in effect, so that each value has one
+ * form.
+ */
+export function normalizeToMilliseconds(
+  settings: ReadonlyMap<string, string>,
+): Map<string, string> {
   const result = new Map(settings);
   for (const topicConfig of PROFILE_TOPIC_CONFIGS.keys()) {
     const [primarySynonym, ...otherSynonyms] = getBrokerSynonyms(topicConfig);
@@ -146,8 +180,9 @@ export function normalizeToMilliseconds(settings: ReadonlyMap<string, string>): 
     for (const { name, factor = 1 } of otherSynonyms) {
       const text = result.get(name);
       result.delete(name);
-      if (text !== undefined && !result.has(primarySynonym.name))
+      if (text !== undefined && !result.has(primarySynonym.name)) {
         result.set(primarySynonym.name, String(Math.max(-1, Number(text) * factor)));
+      }
     }
   }
   return result;

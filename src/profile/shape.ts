@@ -1,10 +1,18 @@
 /**
- * The parts of a file format. Each shape validates and converts a value, and has the JSON Schema for it. Shapes work on the
- * values of `json-text.ts`, which keep all digits of an int64, and in which `__proto__` is a name like any other.
+ * The parts of a file format. Each shape validates and converts a value, and has the JSON Schema
+ * for it. Shapes work on the values of `json-text.ts`, which keep all digits of an int64, and in
+ * which `__proto__` is a name like any other.
  */
 import { findClosestName } from '../basics/nearest-name.ts';
 import { formatListWithConjunction, truncateText } from '../basics/shortened.ts';
-import { isArray, isObject, type Json, JsonNumber, type JsonObject, printJson } from '../registry/formats/json-text.ts';
+import {
+  isArray,
+  isObject,
+  type Json,
+  JsonNumber,
+  type JsonObject,
+  printJson,
+} from '../registry/formats/json-text.ts';
 
 /** The name or index at each depth. */
 export type JsonPath = readonly (string | number)[];
@@ -30,9 +38,13 @@ const MAX_QUOTED_LENGTH = 60;
 const MAX_LISTED_NAMES = 16;
 
 export function throwWrongValue(json: Json, path: JsonPath, expected: string): never {
-  if (isObject(json) || isArray(json))
+  if (isObject(json) || isArray(json)) {
     throw new WrongValue(path, `write ${expected}, not ${isArray(json) ? 'a list' : 'an object'}`);
-  throw new WrongValue(path, `write ${expected}, not ${truncateText(printJson(json), MAX_QUOTED_LENGTH)}`);
+  }
+  throw new WrongValue(
+    path,
+    `write ${expected}, not ${truncateText(printJson(json), MAX_QUOTED_LENGTH)}`,
+  );
 }
 
 function suggestValidName(name: string, validNames: readonly string[]): string {
@@ -50,17 +62,31 @@ export const STRING_SHAPE: Shape<string> = {
 
 export const createPatternShape = (pattern: RegExp, expected: string): Shape<string> => ({
   schema: { type: 'string', pattern: pattern.source },
-  read: (json, path) => (typeof json === 'string' && pattern.test(json) ? json : throwWrongValue(json, path, expected)),
+  read: (json, path) =>
+    typeof json === 'string' && pattern.test(json) ? json : throwWrongValue(json, path, expected),
 });
 
-export const createNumberShape = (type: 'integer' | 'number', minimum: number, maximum: number): Shape<number> => ({
+export const createNumberShape = (
+  type: 'integer' | 'number',
+  minimum: number,
+  maximum: number,
+): Shape<number> => ({
   schema: { type, minimum, maximum },
   read(json, path) {
     const value = json instanceof JsonNumber ? Number(json.text) : Number.NaN;
-    if (value >= minimum && value <= maximum && (type === 'number' || Number.isInteger(value))) return value;
+    if (value >= minimum && value <= maximum && (type === 'number' || Number.isInteger(value))) {
+      return value;
+    }
     const kind = type === 'integer' ? 'a whole number' : 'a number';
-    const range = maximum > Number.MAX_SAFE_INTEGER && !(value > maximum) ? `${minimum} on` : `${minimum} to ${maximum}`;
-    return throwWrongValue(json, path, minimum === maximum ? `${minimum}` : `${kind} from ${range}`);
+    const range =
+      maximum > Number.MAX_SAFE_INTEGER && !(value > maximum)
+        ? `${minimum} on`
+        : `${minimum} to ${maximum}`;
+    return throwWrongValue(
+      json,
+      path,
+      minimum === maximum ? `${minimum}` : `${kind} from ${range}`,
+    );
   },
 });
 
@@ -69,8 +95,12 @@ export const createEnumShape = <Name extends string>(names: readonly Name[]): Sh
   read(json, path) {
     const text = STRING_SHAPE.read(json, path);
     const name = names.find((candidate) => candidate === text);
-    if (name === undefined)
-      throw new WrongValue(path, `"${truncateText(text, MAX_QUOTED_LENGTH)}" is not valid; ${suggestValidName(text, names)}`);
+    if (name === undefined) {
+      throw new WrongValue(
+        path,
+        `"${truncateText(text, MAX_QUOTED_LENGTH)}" is not valid; ${suggestValidName(text, names)}`,
+      );
+    }
     return name;
   },
 });
@@ -85,13 +115,19 @@ export const createUnionShape = <A, B>(
   read: (json, path) => (isFirst(json) ? firstShape : secondShape).read(json, path),
 });
 
-export const withConversion = <A, B>(shape: Shape<A>, convert: (value: A, path: JsonPath) => B): Shape<B> => ({
+export const withConversion = <A, B>(
+  shape: Shape<A>,
+  convert: (value: A, path: JsonPath) => B,
+): Shape<B> => ({
   schema: shape.schema,
   read: (json, path) => convert(shape.read(json, path), path),
 });
 
 /** Adds a rule that JSON Schema cannot express. */
-export const withValidation = <T>(shape: Shape<T>, findProblem: (value: T) => string | null | undefined): Shape<T> =>
+export const withValidation = <T>(
+  shape: Shape<T>,
+  findProblem: (value: T) => string | null | undefined,
+): Shape<T> =>
   withConversion(shape, (value, path) => {
     const problem = findProblem(value);
     if (typeof problem === 'string') throw new WrongValue(path, problem);
@@ -104,7 +140,11 @@ export const withDescription = <T>(description: string, shape: Shape<T>): Shape<
   schema: { description, ...shape.schema },
 });
 
-export const withDefault = <T>(description: string, shape: Shape<T>, value: NoInfer<T>): Shape<T> => ({
+export const withDefault = <T>(
+  description: string,
+  shape: Shape<T>,
+  value: NoInfer<T>,
+): Shape<T> => ({
   ...withDescription(description, shape),
   fallback: { value },
 });
@@ -124,7 +164,10 @@ const requireObject = (json: Json, path: JsonPath): JsonObject =>
   isObject(json) ? json : throwWrongValue(json, path, 'an object');
 
 /** An object whose names the user chooses. */
-export const createMapShape = <T>(key: Shape<string>, value: Shape<T>): Shape<ReadonlyMap<string, T>> => ({
+export const createMapShape = <T>(
+  key: Shape<string>,
+  value: Shape<T>,
+): Shape<ReadonlyMap<string, T>> => ({
   schema: { type: 'object', propertyNames: key.schema, additionalProperties: value.schema },
   read: (json, path) =>
     new Map(
@@ -135,7 +178,10 @@ export const createMapShape = <T>(key: Shape<string>, value: Shape<T>): Shape<Re
     ),
 });
 
-/** An object with some of these names. `explainUnknownName` may explain another name, which otherwise counts as misspelt. */
+/**
+ * An object with some of these names. `explainUnknownName` may explain another name, which
+ * otherwise counts as misspelt.
+ */
 export const createKnownKeysShape = <T>(
   shapes: ReadonlyMap<string, Shape<T>>,
   explainUnknownName?: (name: string) => string | undefined,
@@ -149,11 +195,13 @@ export const createKnownKeysShape = <T>(
     const values = new Map<string, T>();
     for (const [name, memberJson] of requireObject(json, path)) {
       const shape = shapes.get(name);
-      if (shape === undefined)
+      if (shape === undefined) {
         throw new WrongValue(
           [...path, name],
-          explainUnknownName?.(name) ?? `this name is unknown; ${suggestValidName(name, [...shapes.keys()])}`,
+          explainUnknownName?.(name) ??
+            `this name is unknown; ${suggestValidName(name, [...shapes.keys()])}`,
         );
+      }
       values.set(name, shape.read(memberJson, [...path, name]));
     }
     return values;
@@ -161,18 +209,28 @@ export const createKnownKeysShape = <T>(
 });
 
 /** The result has its members in the order of `members`, and none that is undefined. */
-export function createObjectShape<T>(members: { readonly [Name in keyof T]-?: Shape<T[Name]> }): Shape<T> {
+export function createObjectShape<T>(
+  members: { readonly [Name in keyof T]-?: Shape<T[Name]> },
+): Shape<T> {
   const shapes = Object.entries<Shape<unknown>>(members);
-  const requiredNames = shapes.filter(([, { fallback }]) => fallback === undefined).map(([name]) => name);
+  const requiredNames = shapes
+    .filter(([, { fallback }]) => fallback === undefined)
+    .map(([name]) => name);
   const shape = withConversion(createKnownKeysShape(new Map(shapes)), (valuesByName, path) => {
     const missingNames = requiredNames.filter((name) => !valuesByName.has(name));
-    if (missingNames.length > 0)
-      throw new WrongValue(path, `add ${formatListWithConjunction(missingNames, MAX_LISTED_NAMES, ' and ')}`);
+    if (missingNames.length > 0) {
+      throw new WrongValue(
+        path,
+        `add ${formatListWithConjunction(missingNames, MAX_LISTED_NAMES, ' and ')}`,
+      );
+    }
     const entries = shapes.map(([name, { fallback }]) => [
       name,
       valuesByName.has(name) ? valuesByName.get(name) : fallback?.value,
     ]);
     return Object.fromEntries(entries.filter(([, value]) => value !== undefined)) as T;
   });
-  return requiredNames.length === 0 ? shape : { ...shape, schema: { ...shape.schema, required: requiredNames } };
+  return requiredNames.length === 0
+    ? shape
+    : { ...shape, schema: { ...shape.schema, required: requiredNames } };
 }

@@ -16,21 +16,29 @@ export function parseAcceptedFailures(text: string): AcceptedFailures {
     .entries()) {
     if (line.trim() === '') continue;
     const outcome = parseOutcomeLine(line);
-    if (outcome === undefined) throw new Error(`line ${index + 1} is not a line of blumfeld prove --json`);
-    if (outcome.verdict === 'failed')
+    if (outcome === undefined) {
+      throw new Error(`line ${index + 1} is not a line of blumfeld prove --json`);
+    }
+    if (outcome.verdict === 'failed') {
       acceptedFailures.set(
         outcome.event,
         new Set([...(acceptedFailures.get(outcome.event) ?? []), ...listFailureKinds(outcome)]),
       );
+    }
   }
   return acceptedFailures;
 }
 
-type SerializedOutcome = Pick<EventOutcome, 'event' | 'verdict' | (typeof FAILURE_KINDS)[number]> & { readonly stuck?: unknown };
+type SerializedOutcome = Pick<
+  EventOutcome,
+  'event' | 'verdict' | (typeof FAILURE_KINDS)[number]
+> & { readonly stuck?: unknown };
 
 function parseOutcomeLine(line: string): SerializedOutcome | undefined {
   const outcome: Partial<SerializedOutcome> | undefined = tryParseJsonObjectOrArray(line);
-  const isOutcome = typeof outcome?.event === 'string' && FAILURE_KINDS.every((kind) => Array.isArray(outcome[kind]));
+  const isOutcome =
+    typeof outcome?.event === 'string' &&
+    FAILURE_KINDS.every((kind) => Array.isArray(outcome[kind]));
   return isOutcome ? (outcome as SerializedOutcome) : undefined;
 }
 
@@ -42,6 +50,11 @@ function listFailureKinds(outcome: SerializedOutcome): string[] {
 }
 
 /** Whether a failed outcome has only known kinds of faults. */
-export const isAcceptedFailure = (outcome: EventOutcome, acceptedFailures: AcceptedFailures): boolean =>
+export const isAcceptedFailure = (
+  outcome: EventOutcome,
+  acceptedFailures: AcceptedFailures,
+): boolean =>
   outcome.verdict === 'failed' &&
-  listFailureKinds(outcome).every((kind) => acceptedFailures.get(outcome.event)?.has(kind) === true);
+  listFailureKinds(outcome).every(
+    (kind) => acceptedFailures.get(outcome.event)?.has(kind) === true,
+  );

@@ -1,5 +1,10 @@
 /** Runs the application twice without an event, to learn what it writes and what varies. */
-import { compareWithExpected, type ExpectedResults, deriveExpectedResults, collectOutputRecords } from './expected.ts';
+import {
+  compareWithExpected,
+  type ExpectedResults,
+  deriveExpectedResults,
+  collectOutputRecords,
+} from './expected.ts';
 import { formatLaggingPartitions } from './lag.ts';
 import { buildComparisonNotes } from './notes.ts';
 import { explainNothingToCompare } from './nothing-compared.ts';
@@ -7,7 +12,13 @@ import type { StrikePlan } from './plan.ts';
 import { adviseOnOffByOneCommit, describePersistentErrors } from './remedy.ts';
 import { COMMIT_APIS } from './requests.ts';
 import { findRisks } from './risks.ts';
-import { countRequestsByApi, NOT_CONNECTED_MESSAGE, type BaselineStats, computeBaselineStats, type RunResult } from './run.ts';
+import {
+  countRequestsByApi,
+  NOT_CONNECTED_MESSAGE,
+  type BaselineStats,
+  computeBaselineStats,
+  type RunResult,
+} from './run.ts';
 import { runService } from './service.ts';
 import type { ProofSetup } from './setup.ts';
 import { extractFailureLines, hasTestResults, describeCommandFailure } from './test-output.ts';
@@ -23,7 +34,10 @@ export interface Baseline {
   readonly inconclusiveReason: string | undefined;
 }
 
-/** Throws an Error if the run shows nothing about the application, for example because the time ran out. */
+/**
+ * Throws an Error if the run shows nothing about the application, for example because the time ran
+ * out.
+ */
 export function runApplicationOnce(
   baseSetup: ProofSetup,
   name: string,
@@ -40,7 +54,10 @@ export function runApplicationOnce(
 }
 
 /** Throws an Error if the application fails without an event. */
-export async function recordBaseline(setup: ProofSetup, isExactlyOnce: boolean | undefined): Promise<Baseline> {
+export async function recordBaseline(
+  setup: ProofSetup,
+  isExactlyOnce: boolean | undefined,
+): Promise<Baseline> {
   const firstRun = await runApplicationOnce(setup, 'quiet-1');
   assertBaselineRunSucceeded(firstRun, setup);
   const firstRunRecords = collectOutputRecords(firstRun);
@@ -49,14 +66,28 @@ export async function recordBaseline(setup: ProofSetup, isExactlyOnce: boolean |
       lost: lostRecords,
       wrong: wrongRecords,
       added: addedRecords,
-    } = detectVaryingFields(firstRunRecords, collectOutputRecords({ outputs, rows }), setup.ignoredFields).remainingDifference;
-    return firstRunRecords.length > 0 && lostRecords.length + wrongRecords.length + addedRecords.length === 0;
+    } = detectVaryingFields(
+      firstRunRecords,
+      collectOutputRecords({ outputs, rows }),
+      setup.ignoredFields,
+    ).remainingDifference;
+    return (
+      firstRunRecords.length > 0 &&
+      lostRecords.length + wrongRecords.length + addedRecords.length === 0
+    );
   };
-  const secondRun = await runApplicationOnce(setup, 'quiet-2', computeBaselineStats([firstRun], matchesFirstRun));
+  const secondRun = await runApplicationOnce(
+    setup,
+    'quiet-2',
+    computeBaselineStats([firstRun], matchesFirstRun),
+  );
   assertBaselineRunSucceeded(secondRun, setup);
   const expected = deriveExpectedResults(firstRun, secondRun, setup, isExactlyOnce);
   const baselineStats = computeBaselineStats([firstRun, secondRun], (outputs, rows) => {
-    const { lost: lostRecords, wrong: wrongRecords } = compareWithExpected(expected, { outputs, rows }).difference;
+    const { lost: lostRecords, wrong: wrongRecords } = compareWithExpected(expected, {
+      outputs,
+      rows,
+    }).difference;
     return expected.outputs.length > 0 && lostRecords.length + wrongRecords.length === 0;
   });
   const notes = [
@@ -64,27 +95,45 @@ export async function recordBaseline(setup: ProofSetup, isExactlyOnce: boolean |
     ...buildComparisonNotes(expected, firstRun, setup),
     ...findRisks(firstRun, expected.normalizeTopicName),
   ];
-  return { expected, stats: baselineStats, notes, inconclusiveReason: explainNothingToCompare([firstRun, secondRun], expected) };
+  return {
+    expected,
+    stats: baselineStats,
+    notes,
+    inconclusiveReason: explainNothingToCompare([firstRun, secondRun], expected),
+  };
 }
 
 function assertBaselineRunSucceeded(run: RunResult, setup: ProofSetup): void {
   const reason = run.isTest ? findTestRunProblem(run) : findServiceRunProblem(run);
   if (reason === undefined) return;
   throw new Error(
-    [`without any event, ${reason}`, ...(setup.schemas?.notes ?? []), ...extractFailureLines(run.printed)].join('\n'),
+    [
+      `without any event, ${reason}`,
+      ...(setup.schemas?.notes ?? []),
+      ...extractFailureLines(run.printed),
+    ].join('\n'),
   );
 }
 
-export function findTestRunProblem({ exits: [status], printed, requests }: RunResult): string | undefined {
+export function findTestRunProblem({
+  exits: [status],
+  printed,
+  requests,
+}: RunResult): string | undefined {
   const isConnected = requests.length > 0;
-  if (status === undefined && hasTestResults(printed))
+  if (status === undefined && hasTestResults(printed)) {
     return 'the process stays after its tests have ended: a client is probably still open';
-  if (status === undefined) return 'the command does not end. Is it a service? Then pass records for it with --input TOPIC=FILE';
+  }
+  if (status === undefined) {
+    return 'the command does not end. Is it a service? Then pass records for it with --input TOPIC=FILE';
+  }
   if (status !== 0) {
     const reason = `${describeCommandFailure(printed)} with exit code ${status}`;
     return isConnected ? reason : `${reason}. ${NOT_CONNECTED_MESSAGE}`;
   }
-  if (!isConnected) return `the command succeeds, but no event can strike it. ${NOT_CONNECTED_MESSAGE}`;
+  if (!isConnected) {
+    return `the command succeeds, but no event can strike it. ${NOT_CONNECTED_MESSAGE}`;
+  }
   const counts = countRequestsByApi(requests);
   return ['Produce', ...COMMIT_APIS].some((api) => counts.has(api))
     ? undefined
@@ -94,8 +143,16 @@ export function findTestRunProblem({ exits: [status], printed, requests }: RunRe
 export function findServiceRunProblem(run: RunResult): string | undefined {
   const { stuckAt, hasGivenUp, exits } = run;
   if (stuckAt === undefined) return undefined;
-  const problem = hasGivenUp ? `ends with exit code ${exits.at(-1)} each time it is started` : 'has not committed all records';
+  const problem = hasGivenUp
+    ? `ends with exit code ${exits.at(-1)} each time it is started`
+    : 'has not committed all records';
   const remainingLagText = formatLaggingPartitions(stuckAt);
-  const advice = [...describePersistentErrors(run), ...(hasGivenUp ? [] : adviseOnOffByOneCommit(run))];
-  return [`the application ${problem}${remainingLagText === '' ? '' : `: ${remainingLagText} are left`}`, ...advice].join('\n');
+  const advice = [
+    ...describePersistentErrors(run),
+    ...(hasGivenUp ? [] : adviseOnOffByOneCommit(run)),
+  ];
+  return [
+    `the application ${problem}${remainingLagText === '' ? '' : `: ${remainingLagText} are left`}`,
+    ...advice,
+  ].join('\n');
 }

@@ -1,9 +1,11 @@
 /**
- * Feeds a sink that commits on a timer. Such a commit only overtakes the work for records that the client has just handed to the
- * application. A client may first collect a batch, so the commits themselves have to show how early these records must arrive.
+ * Feeds a sink that commits on a timer. Such a commit only overtakes the work for records that the
+ * client has just handed to the application. A client may first collect a batch, so the commits
+ * themselves have to show how early these records must arrive.
  *
- * The timers for batches and for commits start together, and both have round intervals. So each commit may fall on the end of
- * the work for a batch, whenever the records arrive. A suspension of the process moves the batches against the commits.
+ * The timers for batches and for commits start together, and both have round intervals. So each
+ * commit may fall on the end of the work for a batch, whenever the records arrive. A suspension of
+ * the process moves the batches against the commits.
  */
 import { fetchTopics } from '../client/metadata.ts';
 import type { Fault } from '../lab/faults.ts';
@@ -15,12 +17,20 @@ import type { Trial } from './trial.ts';
 
 /** Once to twice this time is enough to fetch records, but not to finish their work. */
 const MIN_LEAD_TIME_MS = 40;
-/** Each is twice the one before, so that the first one that a commit covers cannot reach an earlier batch. */
+/**
+ * Each is twice the one before, so that the first one that a commit covers cannot reach an earlier
+ * batch.
+ */
 const LONGER_LEAD_TIMES_MS = [200, 400, 800, 1600];
-/** A round time for a batch divides this one. It runs out in a suspension of this length, and again this long after it. */
+/**
+ * A round time for a batch divides this one. It runs out in a suspension of this length, and again
+ * this long after it.
+ */
 const SUSPENSION_MS = 1000;
 const POLL_INTERVAL_MS = 50;
-/** The leads of one strike that are tried again, because a busy machine has delayed their records. */
+/**
+ * The leads of one strike that are tried again, because a busy machine has delayed their records.
+ */
 const MAX_REPEATS = 3;
 /** A kill that comes this long after its commit says nothing about the work at that commit. */
 const MAX_KILL_DELAY_MS = 250;
@@ -33,7 +43,10 @@ export class CommitTimer {
   readonly #intervalMs: number;
   /** The index of the first lead of the next strike: the last one that was too short. */
   #firstLeadTimeIndex = 0;
-  /** How late the last two ticks were. After a stall, a tick ends before the broker reads the commit that has waited. */
+  /**
+   * How late the last two ticks were. After a stall, a tick ends before the broker reads the commit
+   * that has waited.
+   */
   #recentTimerDelaysMs: readonly number[] = [];
 
   constructor(trial: Trial, clock: Clock, intervalMs: number) {
@@ -48,8 +61,9 @@ export class CommitTimer {
   }
 
   /**
-   * Feeds the portion shortly before a commit. If this commit covers none of it, the fault spares the commit, and the records of
-   * `takeNextChunk` arrive earlier before the next one. Returns why the strike is misplaced, if it is.
+   * Feeds the portion shortly before a commit. If this commit covers none of it, the fault spares
+   * the commit, and the records of `takeNextChunk` arrive earlier before the next one. Returns why
+   * the strike is misplaced, if it is.
    */
   async produceBeforeCommit(
     inputChunk: readonly InputRecord[],
@@ -58,22 +72,27 @@ export class CommitTimer {
     randomFraction: number,
   ): Promise<string | undefined> {
     const trial = this.#trial;
-    const longerLeadTimesMs = LONGER_LEAD_TIMES_MS.map((leadTimeMs) => leadTimeMs * (1 + randomFraction / 4)).filter(
-      (leadTimeMs) => leadTimeMs < this.#intervalMs,
-    );
+    const longerLeadTimesMs = LONGER_LEAD_TIMES_MS.map(
+      (leadTimeMs) => leadTimeMs * (1 + randomFraction / 4),
+    ).filter((leadTimeMs) => leadTimeMs < this.#intervalMs);
     const leadTimesMs = [MIN_LEAD_TIME_MS * (1 + randomFraction), ...longerLeadTimesMs];
     const firstIndex = Math.min(this.#firstLeadTimeIndex, leadTimesMs.length - 1);
     let chunkStartOffsets: ReadonlyMap<string, number> = new Map();
     trial.broker.faults.setRequestFilter(fault, (request) => {
       const commit = trial.traffic.findAdvancingCommit(request);
       const offsets = commit === undefined ? [] : [...parseCommitRequest(commit).offsets];
-      return offsets.some(([partitionName, offset]) => offset > (chunkStartOffsets.get(partitionName) ?? Infinity));
+      return offsets.some(
+        ([partitionName, offset]) => offset > (chunkStartOffsets.get(partitionName) ?? Infinity),
+      );
     });
     const hasNoCommitYet = trial.traffic.lastCommitMs === 0;
     let repeatCount = 0;
     for (let index = firstIndex; index < leadTimesMs.length; ) {
       const leadTimeMs = leadTimesMs[index] ?? 0;
-      const { ends: endOffsets } = await fetchEndOffsets(await fetchTopics(trial.kafka), trial.kafka);
+      const { ends: endOffsets } = await fetchEndOffsets(
+        await fetchTopics(trial.kafka),
+        trial.kafka,
+      );
       // A batch then begins halfway between the records and the commit.
       const suspensionLeadMs = 2 * SUSPENSION_MS + leadTimeMs / 2;
       const shouldSuspend = index > 0 && suspensionLeadMs < this.#intervalMs;
@@ -91,27 +110,41 @@ export class CommitTimer {
       this.#firstLeadTimeIndex = Math.max(0, index - 1);
       await trial.produceInput(records);
       const isLate =
-        Math.max(resumedLateMs, this.#clock.now() - (dueMs - leadTimeMs)) > Math.max(leadTimeMs / 2, POLL_INTERVAL_MS);
+        Math.max(resumedLateMs, this.#clock.now() - (dueMs - leadTimeMs)) >
+        Math.max(leadTimeMs / 2, POLL_INTERVAL_MS);
       if (!isLate) index++;
       else if (++repeatCount > MAX_REPEATS) return MACHINE_BUSY_REASON;
     }
     if (hasNoCommitYet) return INPUT_TOO_SHORT_REASON;
     await this.#waitUntil(this.#clock.now() + this.#intervalMs, fault);
-    return this.#recentTimerDelaysMs.some((delayMs) => delayMs > MAX_KILL_DELAY_MS) ? MACHINE_BUSY_REASON : undefined;
+    return this.#recentTimerDelaysMs.some((delayMs) => delayMs > MAX_KILL_DELAY_MS)
+      ? MACHINE_BUSY_REASON
+      : undefined;
   }
 
   /** The time of the first commit that is more than `minDelayMs` away. */
   #predictCommitTimeMs(minDelayMs: number): number {
     const earliestMs = this.#clock.now() + minDelayMs;
-    return earliestMs + this.#intervalMs - ((earliestMs - this.#trial.traffic.lastCommitMs) % this.#intervalMs);
+    return (
+      earliestMs +
+      this.#intervalMs -
+      ((earliestMs - this.#trial.traffic.lastCommitMs) % this.#intervalMs)
+    );
   }
 
   /** Ends early if the fault has hit. */
   async #waitUntil(timeMs: number, fault: Fault): Promise<void> {
-    for (let nowMs = this.#clock.now(); fault.hits.length === 0 && nowMs < timeMs; nowMs = this.#clock.now()) {
+    for (
+      let nowMs = this.#clock.now();
+      fault.hits.length === 0 && nowMs < timeMs;
+      nowMs = this.#clock.now()
+    ) {
       const tickMs = Math.min(POLL_INTERVAL_MS, timeMs - nowMs);
       await this.#trial.pause(tickMs);
-      this.#recentTimerDelaysMs = [...this.#recentTimerDelaysMs.slice(-1), this.#clock.now() - nowMs - tickMs];
+      this.#recentTimerDelaysMs = [
+        ...this.#recentTimerDelaysMs.slice(-1),
+        this.#clock.now() - nowMs - tickMs,
+      ];
     }
   }
 }

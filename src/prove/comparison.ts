@@ -1,6 +1,7 @@
 /**
- * Compares the records that an application wrote with those of a run without an event. Records are compared by topic, key and
- * value, as a multiset. Partitions and offsets do not count. Order counts within a key, over the first appearance of each value.
+ * Compares the records that an application wrote with those of a run without an event. Records are
+ * compared by topic, key and value, as a multiset. Partitions and offsets do not count. Order
+ * counts within a key, over the first appearance of each value.
  */
 import { findFloorIndex } from '../basics/binary-search.ts';
 import { groupBy } from '../basics/grouped-by.ts';
@@ -29,7 +30,10 @@ export interface RecordDifference {
   readonly added: readonly OutputRecord[];
 }
 
-export function compareRecords(expected: readonly OutputRecord[], actual: readonly OutputRecord[]): RecordDifference {
+export function compareRecords(
+  expected: readonly OutputRecord[],
+  actual: readonly OutputRecord[],
+): RecordDifference {
   const difference = {
     lost: [] as OutputRecord[],
     doubled: [] as OutputRecord[],
@@ -52,20 +56,33 @@ export function compareRecords(expected: readonly OutputRecord[], actual: readon
       knownValues.add(record.value);
     }
     // Records without a key have nothing in common, so that none of them replaces another.
-    const pairCount = expectedRecords[0]?.key === null ? 0 : Math.min(lostRecords.length, newRecords.length);
-    for (let index = 0; index < pairCount; index++)
-      difference.wrong.push({ expected: lostRecords[index] as OutputRecord, found: newRecords[index] as OutputRecord });
+    const pairCount =
+      expectedRecords[0]?.key === null ? 0 : Math.min(lostRecords.length, newRecords.length);
+    for (let index = 0; index < pairCount; index++) {
+      difference.wrong.push({
+        expected: lostRecords[index] as OutputRecord,
+        found: newRecords[index] as OutputRecord,
+      });
+    }
     difference.lost.push(...lostRecords.slice(pairCount));
     difference.added.push(...newRecords.slice(pairCount));
-    if (expectedRecords[0]?.key !== null) difference.misplaced.push(...findOutOfOrderRecords(expectedRecords, actualRecords));
+    if (expectedRecords[0]?.key !== null) {
+      difference.misplaced.push(...findOutOfOrderRecords(expectedRecords, actualRecords));
+    }
   }
   return difference;
 }
 
 const toGroupKey = ({ topic, key }: OutputRecord): string => JSON.stringify([topic, key]);
 
-/** The records of `records` that are left after each record of `recordsToRemove` has removed one with its value. Keeps the first copies. */
-export function subtractRecords(records: readonly OutputRecord[], recordsToRemove: readonly OutputRecord[]): OutputRecord[] {
+/**
+ * The records of `records` that are left after each record of `recordsToRemove` has removed one
+ * with its value. Keeps the first copies.
+ */
+export function subtractRecords(
+  records: readonly OutputRecord[],
+  recordsToRemove: readonly OutputRecord[],
+): OutputRecord[] {
   const counts = new Map<string | null, number>();
   for (const { value } of recordsToRemove) counts.set(value, (counts.get(value) ?? 0) + 1);
   return records.filter(({ value }) => {
@@ -76,8 +93,13 @@ export function subtractRecords(records: readonly OutputRecord[], recordsToRemov
 }
 
 /** Returns the values outside of the longest sequence that has the expected order. */
-function findOutOfOrderRecords(expected: readonly OutputRecord[], actual: readonly OutputRecord[]): OutputRecord[] {
-  const rankByValue = new Map([...new Set(expected.map(({ value }) => value))].map((value, rank) => [value, rank]));
+function findOutOfOrderRecords(
+  expected: readonly OutputRecord[],
+  actual: readonly OutputRecord[],
+): OutputRecord[] {
+  const rankByValue = new Map(
+    [...new Set(expected.map(({ value }) => value))].map((value, rank) => [value, rank]),
+  );
   const seenValues = new Set<string | null>();
   const rankedRecords: { readonly rank: number; readonly record: OutputRecord }[] = [];
   for (const record of actual) {
@@ -87,7 +109,9 @@ function findOutOfOrderRecords(expected: readonly OutputRecord[], actual: readon
     rankedRecords.push({ rank, record });
   }
   const inOrderIndexes = findLongestIncreasingSubsequence(rankedRecords.map(({ rank }) => rank));
-  return rankedRecords.filter((_entry, index) => !inOrderIndexes.has(index)).map(({ record }) => record);
+  return rankedRecords
+    .filter((_entry, index) => !inOrderIndexes.has(index))
+    .map(({ record }) => record);
 }
 
 /** Returns the indexes of a longest ascending subsequence. All places differ. */
@@ -96,11 +120,17 @@ function findLongestIncreasingSubsequence(ranks: readonly number[]): ReadonlySet
   const tailIndexes: number[] = [];
   const predecessorIndexes: (number | undefined)[] = [];
   for (const [index, rank] of ranks.entries()) {
-    const tailPosition = findFloorIndex(tailIndexes.length, (position) => ranks[tailIndexes[position] as number] as number, rank);
+    const tailPosition = findFloorIndex(
+      tailIndexes.length,
+      (position) => ranks[tailIndexes[position] as number] as number,
+      rank,
+    );
     predecessorIndexes.push(tailIndexes[tailPosition]);
     tailIndexes[tailPosition + 1] = index;
   }
   const inOrderIndexes = new Set<number>();
-  for (let index = tailIndexes.at(-1); index !== undefined; index = predecessorIndexes[index]) inOrderIndexes.add(index);
+  for (let index = tailIndexes.at(-1); index !== undefined; index = predecessorIndexes[index]) {
+    inOrderIndexes.add(index);
+  }
   return inOrderIndexes;
 }

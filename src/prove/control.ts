@@ -1,4 +1,6 @@
-/** The control of a failed run: the same portions of input at the same moments, without the strikes. */
+/**
+ * The control of a failed run: the same portions of input at the same moments, without the strikes.
+ */
 import type { StrikePlan } from './plan.ts';
 import type { RunResult } from './run.ts';
 import type { StrikePoint } from './strike.ts';
@@ -10,7 +12,10 @@ const withHarmlessFault = (strikePoint: StrikePoint): StrikePoint => ({
 });
 
 export function buildControlPlan(
-  { event: { name, description, defaultStrikeCount, strikePoints, forbidsExit }, strikes }: StrikePlan,
+  {
+    event: { name, description, defaultStrikeCount, strikePoints, forbidsExit },
+    strikes,
+  }: StrikePlan,
   { tried }: RunResult,
 ): StrikePlan {
   return {
@@ -22,6 +27,8 @@ export function buildControlPlan(
       verifyOccurred: () => true,
       ...(forbidsExit && { forbidsExit }),
     },
-    strikes: strikes.slice(0, tried).map((strike) => ({ ...strike, place: withHarmlessFault(strike.place) })),
+    strikes: strikes
+      .slice(0, tried)
+      .map((strike) => ({ ...strike, place: withHarmlessFault(strike.place) })),
   };
 }

@@ -1,9 +1,15 @@
-/** Recognizes a count that includes further records. An application that never decodes values rightly counts a bad record. */
+/**
+ * Recognizes a count that includes further records. An application that never decodes values
+ * rightly counts a bad record.
+ */
 import type { ChangedRecord } from './comparison.ts';
 import { BASE64_PREFIX } from './outputs.ts';
 
 /** Whether the values differ only in one number, which has grown by at most `maxIncrease`. */
-export function isIncreasedCount({ expected, found: actual }: ChangedRecord, maxIncrease: number): boolean {
+export function isIncreasedCount(
+  { expected, found: actual }: ChangedRecord,
+  maxIncrease: number,
+): boolean {
   const expectedTokens = splitAtNumbers(expected.value ?? '');
   const actualTokens = splitAtNumbers(actual.value ?? '');
   const [growth = 0, ...otherDifferences] = actualTokens.flatMap((token, index) =>
@@ -18,8 +24,15 @@ export function isIncreasedCount({ expected, found: actual }: ChangedRecord, max
   );
 }
 
-/** Splits text at its numbers. Kafka's serializers write a binary number with its highest byte first. */
+/**
+ * Splits text at its numbers. Kafka's serializers write a binary number with its highest byte
+ * first.
+ */
 function splitAtNumbers(value: string): readonly string[] {
   if (!value.startsWith(BASE64_PREFIX)) return value.split(/(\d+(?:\.\d+)?)/);
-  return [String(BigInt(`0x0${Buffer.from(value.slice(BASE64_PREFIX.length), 'base64').toString('hex')}`))];
+  return [
+    String(
+      BigInt(`0x0${Buffer.from(value.slice(BASE64_PREFIX.length), 'base64').toString('hex')}`),
+    ),
+  ];
 }

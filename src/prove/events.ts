@@ -11,7 +11,10 @@ import type { Trial } from './trial.ts';
 
 /** A commit that comes before its write gets through in this time. */
 const EARLY_COMMIT_WAIT_MS = 700;
-/** After SIGTERM, an application that does not wait for its write ends in this time, even if it first leaves its group. */
+/**
+ * After SIGTERM, an application that does not wait for its write ends in this time, even if it
+ * first leaves its group.
+ */
 const SIGTERM_WRITE_HOLD_MS = 3000;
 /** The default of `auto.commit.interval.ms`. */
 const AUTO_COMMIT_MS = 5000;
@@ -43,18 +46,28 @@ export interface ProofEvent {
   readonly defaultStrikeCount: number;
   /** Empty for an event that lasts for the whole run. */
   readonly strikePoints: readonly StrikePoint[];
-  /** Returns true if the run shows that the event took place, or else what is missing. Without it, a run has no verdict. */
+  /**
+   * Returns true if the run shows that the event took place, or else what is missing. Without it, a
+   * run has no verdict.
+   */
   verifyOccurred(run: RunResult): true | string;
   /** Whether the event only happens to services. */
   readonly needsInput?: true;
   /** The signal with which the event ends the process. Such events do not happen to tests. */
   readonly stopSignal?: NodeJS.Signals;
-  /** Whether each written topic has to be struck, because each may have its own producer and its own handling of errors. */
+  /**
+   * Whether each written topic has to be struck, because each may have its own producer and its own
+   * handling of errors.
+   */
   readonly strikesEachTopic?: true;
   /** Says why the event cannot happen to this application, if it cannot. */
   findSkipReason?(baselineStats: BaselineStats): string | undefined;
   /** Runs before a service gets its input. */
-  onBeforeInput?(trial: Trial, baselineStats: BaselineStats, input: readonly InputRecord[]): Promise<unknown>;
+  onBeforeInput?(
+    trial: Trial,
+    baselineStats: BaselineStats,
+    input: readonly InputRecord[],
+  ): Promise<unknown>;
   /** Runs at each strike. */
   onStrike?(context: StrikeContext): Promise<unknown>;
   /** Runs after a strike, when the application has caught up. Returns the records that follow. */
@@ -69,53 +82,76 @@ export interface ProofEvent {
   readonly hidesSuccess?: true;
   /** Whether the broker runs with `--worst-case`, so that partitions arrive in another order. */
   readonly isWorstCase?: true;
-  /** Whether nothing fails in this event, so that the application has no reason to exit with an error. */
+  /**
+   * Whether nothing fails in this event, so that the application has no reason to exit with an
+   * error.
+   */
   readonly forbidsExit?: true;
 }
 
 const verifyRequestHit: ProofEvent['verifyOccurred'] = ({ struck }) =>
   struck.some(({ hit }) => hit !== undefined) || 'no request was hit';
-const verifyExtraRecord: ProofEvent['verifyOccurred'] = ({ observed }) => observed.extraRecords > 0 || INPUT_TOO_SHORT_REASON;
+
+const verifyExtraRecord: ProofEvent['verifyOccurred'] = ({ observed }) =>
+  observed.extraRecords > 0 || INPUT_TOO_SHORT_REASON;
+
 const INPUT_TOO_SHORT_REASON = 'no input record was left for the event. Give it more input';
 
-function verifySignalReceived(signal: NodeJS.Signals, { observed: { signals } }: RunResult): true | string {
+function verifySignalReceived(
+  signal: NodeJS.Signals,
+  { observed: { signals } }: RunResult,
+): true | string {
   if (signals.length === 0) return `the process had ended before it could get ${signal}`;
   const otherSignal = signals.find((receivedSignal) => receivedSignal !== signal);
   return (
-    otherSignal === undefined || `this system has sent ${otherSignal} in place of ${signal}. Leave the event out with --without`
+    otherSignal === undefined ||
+    `this system has sent ${otherSignal} in place of ${signal}. Leave the event out with --without`
   );
 }
 
 const holdRequest: StrikePoint['configureFault'] = (point) => point.hold();
+
 /** An application that writes no records commits offsets while it works. */
-const WRITE_OR_COMMIT_POINTS: readonly StrikePoint[] = [{ apis: ['Produce', ...COMMIT_APIS], configureFault: holdRequest }];
+const WRITE_OR_COMMIT_POINTS: readonly StrikePoint[] = [
+  { apis: ['Produce', ...COMMIT_APIS], configureFault: holdRequest },
+];
+
 const DURING_WRITE_POINT: StrikePoint = {
   apis: ['Produce'],
   description: 'while a write was under way',
   configureFault: holdRequest,
 };
+
 const DURING_COMMIT_POINT: StrikePoint = {
   apis: COMMIT_APIS,
   description: 'while a commit was under way',
   configureFault: holdRequest,
 };
+
 const BETWEEN_REQUESTS_POINT: StrikePoint = {
   apis: [],
   description: 'between requests, while input was not committed',
   configureFault: holdRequest,
 };
+
 const AFTER_COMMIT_POINT: StrikePoint = {
   ...DURING_COMMIT_POINT,
   isAfterProcessing: true,
   description: 'right after the broker had stored a commit',
 };
+
 const AFTER_FETCH_POINT: StrikePoint = {
   ...BETWEEN_REQUESTS_POINT,
   followsFetch: true,
   description: 'between requests, soon after a fetch had delivered records',
 };
-/** The writes of a sink cannot be held. Their strikes go to the places at which it is most likely at work. */
+
+/**
+ * The writes of a sink cannot be held. Their strikes go to the places at which it is most likely at
+ * work.
+ */
 const HELD_WRITE_POINT: StrikePoint = { ...DURING_WRITE_POINT, fallback: AFTER_FETCH_POINT };
+
 const listAllStrikePoints = (sinkFallback: StrikePoint): readonly StrikePoint[] => [
   HELD_WRITE_POINT,
   DURING_COMMIT_POINT,
@@ -128,6 +164,7 @@ const listAllStrikePoints = (sinkFallback: StrikePoint): readonly StrikePoint[] 
   AFTER_COMMIT_POINT,
   BETWEEN_REQUESTS_POINT,
 ];
+
 const createWriteStrikePoints = (fault: StrikePoint['configureFault']): readonly StrikePoint[] => [
   { apis: ['Produce'], configureFault: fault },
 ];
@@ -155,7 +192,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'session-ends',
     description: 'the group removed its members, as after a long pause',
-    verifyOccurred: ({ observed }) => observed.expelledMembers > 0 || 'no group had a member to remove',
+    verifyOccurred: ({ observed }) =>
+      observed.expelledMembers > 0 || 'no group had a member to remove',
     defaultStrikeCount: 2,
     strikePoints: [DURING_WRITE_POINT, DURING_COMMIT_POINT],
     needsInput: true,
@@ -189,7 +227,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     defaultStrikeCount: 2,
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
-    onStrike: ({ trial, recordsAfter }) => trial.produceAbortedInput(recordsAfter.slice(0, ABORTED_RECORD_COUNT)),
+    onStrike: ({ trial, recordsAfter }) =>
+      trial.produceAbortedInput(recordsAfter.slice(0, ABORTED_RECORD_COUNT)),
   },
   {
     name: 'bad-record',
@@ -200,9 +239,13 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     needsInput: true,
     addsInputRecord: true,
     hasUnreadableRecord: true,
-    // Records with this key follow in the same batch, so that a blocked partition or a dropped batch is noticed.
+    // Records with this key follow in the same batch, so that a blocked partition or a dropped
+    // batch is noticed.
     onCaughtUp: ({ recordsAfter }) =>
-      Promise.resolve([...recordsAfter.slice(0, 1).map((record) => withValue(record, UNDECODABLE_VALUE)), ...recordsAfter]),
+      Promise.resolve([
+        ...recordsAfter.slice(0, 1).map((record) => withValue(record, UNDECODABLE_VALUE)),
+        ...recordsAfter,
+      ]),
   },
   {
     name: 'tombstone',
@@ -214,7 +257,9 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     addsInputRecord: true,
     hasUnreadableRecord: true,
     findSkipReason: ({ compactedInputs }) =>
-      compactedInputs.length > 0 ? undefined : 'no input topic is compacted. If one is, pass --topic NAME:PARTITIONS:1:compact',
+      compactedInputs.length > 0
+        ? undefined
+        : 'no input topic is compacted. If one is, pass --topic NAME:PARTITIONS:1:compact',
     // Later on, a tombstone would rightly change the results of its key.
     onBeforeInput: (trial, { compactedInputs }, input) =>
       trial.produceInput(
@@ -240,7 +285,9 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
     findSkipReason: ({ hasState }) =>
-      hasState ? 'the application has internal topics for its partitions, which need a reset after it' : undefined,
+      hasState
+        ? 'the application has internal topics for its partitions, which need a reset after it'
+        : undefined,
     onCaughtUp: ({ trial, recordsAfter }) => addInputPartitions(trial, recordsAfter),
   },
   {
@@ -248,7 +295,9 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     description: 'the leader died after a write, before its followers had the records',
     verifyOccurred: verifyRequestHit,
     defaultStrikeCount: 4,
-    strikePoints: createWriteStrikePoints((point, isAckedByAll) => (isAckedByAll ? point.disconnect() : point.pretend())),
+    strikePoints: createWriteStrikePoints((point, isAckedByAll) =>
+      isAckedByAll ? point.disconnect() : point.pretend(),
+    ),
     strikesEachTopic: true,
   },
   {
@@ -256,7 +305,9 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     description: 'the connection of a write broke, and the broker was away for half a second',
     verifyOccurred: ({ observed }) => observed.brokerRestarts > 0 || 'the broker has not restarted',
     defaultStrikeCount: 2,
-    strikePoints: [{ apis: ['Produce', ...COMMIT_APIS], configureFault: (point) => point.disconnect() }],
+    strikePoints: [
+      { apis: ['Produce', ...COMMIT_APIS], configureFault: (point) => point.disconnect() },
+    ],
     onStrike: ({ trial }) => trial.restartBroker(BROKER_DOWNTIME_MS),
   },
   {
@@ -319,7 +370,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     name: 'worst-case',
     description: 'nothing failed, but the broker took each step as late as a healthy cluster may',
     verifyOccurred: ({ observed, requests }) =>
-      (observed.races !== undefined && requests.length > 0) || 'no request has reached a broker with delays',
+      (observed.races !== undefined && requests.length > 0) ||
+      'no request has reached a broker with delays',
     defaultStrikeCount: 1,
     strikePoints: [],
     isWorstCase: true,
@@ -334,13 +386,20 @@ const withValue = (record: InputRecord, value: Buffer | null): InputRecord => ({
 });
 
 /**
- * Clients look for new partitions only every few minutes, or after this error. They may ignore the error during a rebalance, and
- * some of them only read the partitions after a rebalance.
+ * Clients look for new partitions only every few minutes, or after this error. They may ignore the
+ * error during a rebalance, and some of them only read the partitions after a rebalance.
  */
-async function forceMetadataRefresh({ broker }: Trial, topic: string, groups: readonly string[]): Promise<void> {
+async function forceMetadataRefresh(
+  { broker }: Trial,
+  topic: string,
+  groups: readonly string[],
+): Promise<void> {
   const fault = broker.faults.on('Fetch', { topic }).error('NOT_LEADER_OR_FOLLOWER').everyTime();
   try {
-    await broker.waitFor({ request: 'Metadata', topic }, { timeoutMs: METADATA_REFRESH_TIMEOUT_MS });
+    await broker.waitFor(
+      { request: 'Metadata', topic },
+      { timeoutMs: METADATA_REFRESH_TIMEOUT_MS },
+    );
   } finally {
     // Otherwise, an application that does not look for partitions could not read any more.
     fault.remove();
@@ -349,10 +408,15 @@ async function forceMetadataRefresh({ broker }: Trial, topic: string, groups: re
 }
 
 /** Adds a partition to each input topic, and moves the records of some keys there. */
-async function addInputPartitions(trial: Trial, recordsAfter: readonly InputRecord[]): Promise<readonly InputRecord[]> {
+async function addInputPartitions(
+  trial: Trial,
+  recordsAfter: readonly InputRecord[],
+): Promise<readonly InputRecord[]> {
   const partitionCountByTopic = new Map<string, number>();
   const { groups } = await trial.measureLag();
-  for (const { name, partitions } of await fetchTopics(trial.kafka, [...new Set(recordsAfter.map(({ topic }) => topic))])) {
+  for (const { name, partitions } of await fetchTopics(trial.kafka, [
+    ...new Set(recordsAfter.map(({ topic }) => topic)),
+  ])) {
     partitionCountByTopic.set(name, partitions.length);
     await addPartitions(name, partitions.length + 1, trial.kafka);
     // Clients that wait for records get the error after the next ones. The run may end before.
@@ -371,24 +435,35 @@ async function addInputPartitions(trial: Trial, recordsAfter: readonly InputReco
     if (shouldMove) trial.observations.recordsInNewPartitions++;
     return {
       ...record,
-      partition: shouldMove ? count : (partition ?? (key === null ? 0 : hashKeyToPartition(key, count))) % count,
+      partition: shouldMove
+        ? count
+        : (partition ?? (key === null ? 0 : hashKeyToPartition(key, count))) % count,
     };
   });
 }
 
 /** Returns the API whose request is struck; undefined if the application uses none of them. */
-export const selectStrikeApi = ({ apis }: StrikePoint, counts: BaselineStats['requestCountByApi']): string | undefined =>
-  apis.find((api) => counts.has(api));
+export const selectStrikeApi = (
+  { apis }: StrikePoint,
+  counts: BaselineStats['requestCountByApi'],
+): string | undefined => apis.find((api) => counts.has(api));
 
-/** The places that the application reaches. Only the input of a service shows that work is under way between requests. */
+/**
+ * The places that the application reaches. Only the input of a service shows that work is under way
+ * between requests.
+ */
 export function listReachableStrikePoints(
   { strikePoints }: ProofEvent,
   { requestCountByApi, kind }: Pick<BaselineStats, 'requestCountByApi' | 'kind'>,
 ): readonly StrikePoint[] {
   const isReached = (strikePoint: StrikePoint): boolean =>
-    strikePoint.apis.length === 0 ? kind === 'service' : selectStrikeApi(strikePoint, requestCountByApi) !== undefined;
+    strikePoint.apis.length === 0
+      ? kind === 'service'
+      : selectStrikeApi(strikePoint, requestCountByApi) !== undefined;
   return strikePoints
-    .map((strikePoint) => (isReached(strikePoint) ? strikePoint : (strikePoint.fallback ?? strikePoint)))
+    .map((strikePoint) =>
+      isReached(strikePoint) ? strikePoint : (strikePoint.fallback ?? strikePoint),
+    )
     .filter(isReached);
 }
 
@@ -398,11 +473,16 @@ async function restartProcess(
   signal: NodeJS.Signals,
 ): Promise<void> {
   // An early commit on a timer may take a whole interval.
-  if (signal === 'SIGKILL' && strikePoint === HELD_WRITE_POINT)
-    await trial.pause(EARLY_COMMIT_WAIT_MS + Math.min(baselineStats.commitIntervalMs, AUTO_COMMIT_MS));
+  if (signal === 'SIGKILL' && strikePoint === HELD_WRITE_POINT) {
+    await trial.pause(
+      EARLY_COMMIT_WAIT_MS + Math.min(baselineStats.commitIntervalMs, AUTO_COMMIT_MS),
+    );
+  }
   const exitPromise = trial.kill(signal);
   const heldMs = strikePoint === HELD_WRITE_POINT ? SIGTERM_WRITE_HOLD_MS : EARLY_COMMIT_WAIT_MS;
-  const hasEnded = signal === 'SIGKILL' || (await Promise.race([exitPromise.then(() => true), trial.pause(heldMs)])) === true;
+  const hasEnded =
+    signal === 'SIGKILL' ||
+    (await Promise.race([exitPromise.then(() => true), trial.pause(heldMs)])) === true;
   if (!hasEnded) release();
   await exitPromise;
   // The broker may not have noticed yet that the connection is closed.

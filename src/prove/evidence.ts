@@ -1,32 +1,52 @@
-/** Describes the recorded requests around an event: the write that was hit, and the writes and commits near it. */
+/**
+ * Describes the recorded requests around an event: the write that was hit, and the writes and
+ * commits near it.
+ */
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { FaultHit } from '../lab/faults/fault.ts';
 import type { Race } from '../lab/worst-case/races.ts';
 import { COMMIT_APIS, parseCommitRequest } from './requests.ts';
 import type { RunResult } from './run.ts';
 
-const REPORTED_APIS = new Set(['Produce', 'OffsetCommit', 'TxnOffsetCommit', 'EndTxn', 'JoinGroup', 'InitProducerId']);
+const REPORTED_APIS = new Set([
+  'Produce',
+  'OffsetCommit',
+  'TxnOffsetCommit',
+  'EndTxn',
+  'JoinGroup',
+  'InitProducerId',
+]);
+
 const REQUESTS_BEFORE_STRIKE = 2;
 const REQUESTS_AFTER_STRIKE = 6;
 const isCommit = ({ api }: RecordedRequest): boolean => COMMIT_APIS.includes(api);
 
 const MAX_REPORTED_RACES = 3;
 
-/** The latest race of each delay, the likeliest cause first. A retried error may still have reached the application. */
+/**
+ * The latest race of each delay, the likeliest cause first. A retried error may still have reached
+ * the application.
+ */
 export function findSuspectRaces({ observed: { races = [] } }: RunResult): Race[] {
   const scoreRace = ({ outcome: { suspicion }, error }: Race): number =>
     ({ likely: 4, possible: 1, unlikely: 0 })[suspicion] + Number(error !== undefined);
   return races
     .toSorted((a, b) => scoreRace(b) - scoreRace(a))
-    .filter((race, index, sortedRaces) => sortedRaces.findIndex(({ delay }) => delay === race.delay) === index)
+    .filter(
+      (race, index, sortedRaces) =>
+        sortedRaces.findIndex(({ delay }) => delay === race.delay) === index,
+    )
     .slice(0, MAX_REPORTED_RACES);
 }
 
 /** Shows the last strike of a run, or its races if it has no strike. */
 export function formatEvidence(run: RunResult): string[] {
   const { requests, struck } = run;
-  if (struck.length === 0)
-    return findSuspectRaces(run).map(({ timeMs, delay, cause }) => `${formatTimeOfDay(timeMs)}  race "${delay}": ${cause}`);
+  if (struck.length === 0) {
+    return findSuspectRaces(run).map(
+      ({ timeMs, delay, cause }) => `${formatTimeOfDay(timeMs)}  race "${delay}": ${cause}`,
+    );
+  }
   const { hit, timeMs = 0, strike } = struck.at(-1) ?? {};
   const reportedRequests = requests.filter(({ api }) => REPORTED_APIS.has(api));
   const hitRequest = findHitRequest(reportedRequests, hit);
@@ -41,7 +61,8 @@ export function formatEvidence(run: RunResult): string[] {
     : reportedRequests.slice(0, startIndex).filter(isCommit).slice(-1);
   const formatLine = (request: RecordedRequest): string =>
     `${formatTimeOfDay(request.timeMs)}  ${describeRequest(request, request === hitRequest && strike?.place.isAfterProcessing === true)}${request === hitRequest ? '   <- here' : ''}`;
-  const strikeMarkerLines = hitRequest === undefined ? [`${formatTimeOfDay(timeMs)}  the strike   <- here`] : [];
+  const strikeMarkerLines =
+    hitRequest === undefined ? [`${formatTimeOfDay(timeMs)}  the strike   <- here`] : [];
   return [
     ...[...lastCommit, ...reportedRequests.slice(startIndex, strikeIndex)].map(formatLine),
     ...strikeMarkerLines,
@@ -50,16 +71,24 @@ export function formatEvidence(run: RunResult): string[] {
 }
 
 /** Clients with the same id may use the same correlation id, so the time decides. */
-export function findHitRequest(requests: readonly RecordedRequest[], hit: FaultHit | undefined): RecordedRequest | undefined {
+export function findHitRequest(
+  requests: readonly RecordedRequest[],
+  hit: FaultHit | undefined,
+): RecordedRequest | undefined {
   if (hit === undefined) return undefined;
   const getDistanceMs = ({ timeMs }: RecordedRequest): number => Math.abs(timeMs - hit.timeMs);
   return requests
     .filter(
-      (request) => request.api === hit.api && request.correlationId === hit.correlationId && request.clientId === hit.clientId,
+      (request) =>
+        request.api === hit.api &&
+        request.correlationId === hit.correlationId &&
+        request.clientId === hit.clientId,
     )
     .reduce<RecordedRequest | undefined>(
       (closestRequest, request) =>
-        closestRequest === undefined || getDistanceMs(request) < getDistanceMs(closestRequest) ? request : closestRequest,
+        closestRequest === undefined || getDistanceMs(request) < getDistanceMs(closestRequest)
+          ? request
+          : closestRequest,
       undefined,
     );
 }
@@ -74,7 +103,10 @@ function describeResponse({ durationMs, error }: RecordedRequest, isStored: bool
 function describeRequest(request: RecordedRequest, isStored: boolean): string {
   const responseText = describeResponse(request, isStored);
   const details = isCommit(request) ? describeCommit(request) : request.topics.join(', ');
-  return [`${request.api} ${details}`.trimEnd(), ...(responseText === '' ? [] : [responseText])].join(': ');
+  return [
+    `${request.api} ${details}`.trimEnd(),
+    ...(responseText === '' ? [] : [responseText]),
+  ].join(': ');
 }
 
 function describeCommit(request: RecordedRequest): string {

@@ -8,7 +8,11 @@ import { listShareGroupIds } from './requests.ts';
 import { findChangedRows, CHECK_ROWS_TOPIC, stripColumnCount } from './rows.ts';
 import type { RunResult } from './run.ts';
 import type { ProofSetup } from './setup.ts';
-import { type IntermediateTopics, findIntermediateTopics, findReadBackTopics } from './side-topics.ts';
+import {
+  type IntermediateTopics,
+  findIntermediateTopics,
+  findReadBackTopics,
+} from './side-topics.ts';
 import { hasTestResults } from './test-output.ts';
 import { type TopicNameNormalizer, createTopicNameNormalizer } from './topic-names.ts';
 import { type TopicComparison, selectComparedRecords, chooseTopicComparisons } from './topics.ts';
@@ -36,9 +40,14 @@ export interface ExpectedResults {
   readonly outputCountByTopic: ReadonlyMap<string, number>;
   readonly varyingFields: FieldPathsByTopic;
   readonly normalizeTopicName: TopicNameNormalizer;
-  /** Topics that differ even between runs without an event, with the kinds of differences. They prove nothing. */
+  /**
+   * Topics that differ even between runs without an event, with the kinds of differences. They
+   * prove nothing.
+   */
   readonly uncheckedKindsByTopic: ReadonlyMap<string, ReadonlySet<DifferenceKind>>;
-  /** Topics whose values are ignored so far that only the keys and the number of records are left. */
+  /**
+   * Topics whose values are ignored so far that only the keys and the number of records are left.
+   */
   readonly countOnlyTopics: ReadonlySet<string>;
   /** The topics of `--ignore-order`, or all topics if a share group reads the input. */
   readonly unorderedTopics: ReadonlySet<string>;
@@ -51,9 +60,16 @@ export interface ExpectedResults {
 }
 
 type RunOutputs = Pick<RunResult, 'outputs' | 'rows'>;
-export type ComparisonOptions = Pick<ProofSetup, 'input' | 'ignoredFields' | 'unorderedTopics' | 'comparisonModeByTopic'>;
 
-export const collectOutputRecords = ({ outputs, rows }: RunOutputs): OutputRecord[] => [...outputs, ...findChangedRows(rows)];
+export type ComparisonOptions = Pick<
+  ProofSetup,
+  'input' | 'ignoredFields' | 'unorderedTopics' | 'comparisonModeByTopic'
+>;
+
+export const collectOutputRecords = ({ outputs, rows }: RunOutputs): OutputRecord[] => [
+  ...outputs,
+  ...findChangedRows(rows),
+];
 
 export function deriveExpectedResults(
   firstRun: RunResult,
@@ -62,12 +78,16 @@ export function deriveExpectedResults(
   isExactlyOnce: boolean | undefined,
 ): ExpectedResults {
   const inputCountByTopic = countByTopic(options.input);
-  const normalizeTopicName = createTopicNameNormalizer(listOutputTopics(firstRun), listOutputTopics(secondRun));
+  const normalizeTopicName = createTopicNameNormalizer(
+    listOutputTopics(firstRun),
+    listOutputTopics(secondRun),
+  );
   const intermediateTopics = findIntermediateTopics(
     { ...firstRun, outputs: [...firstRun.outputs, ...secondRun.outputs] },
     inputCountByTopic,
   );
-  const normalizeNames = (topics: Iterable<string>): Set<string> => new Set([...topics].map(normalizeTopicName));
+  const normalizeNames = (topics: Iterable<string>): Set<string> =>
+    new Set([...topics].map(normalizeTopicName));
   const comparisons = chooseTopicComparisons(
     collectNormalizedResults(firstRun, normalizeTopicName),
     collectNormalizedResults(secondRun, normalizeTopicName),
@@ -79,16 +99,28 @@ export function deriveExpectedResults(
       comparisonModeByTopic: options.comparisonModeByTopic,
     },
   );
-  const firstRecords = selectComparedRecords(comparisons, collectNormalizedResults(firstRun, normalizeTopicName));
-  const secondRecords = selectComparedRecords(comparisons, collectNormalizedResults(secondRun, normalizeTopicName));
+  const firstRecords = selectComparedRecords(
+    comparisons,
+    collectNormalizedResults(firstRun, normalizeTopicName),
+  );
+  const secondRecords = selectComparedRecords(
+    comparisons,
+    collectNormalizedResults(secondRun, normalizeTopicName),
+  );
   const detectedFields = detectVaryingFields(
     firstRecords,
     secondRecords,
-    mergeFieldPaths(options.ignoredFields, resolveIgnoredColumns(options.ignoredFields, firstRecords)),
+    mergeFieldPaths(
+      options.ignoredFields,
+      resolveIgnoredColumns(options.ignoredFields, firstRecords),
+    ),
   ).varyingFields;
   const varyingFields = mergeFieldPaths(
     detectedFields,
-    findIncidentalFields(maskRecords(firstRecords, detectedFields), maskRecords(secondRecords, detectedFields)),
+    findIncidentalFields(
+      maskRecords(firstRecords, detectedFields),
+      maskRecords(secondRecords, detectedFields),
+    ),
   );
   const outputs = maskRecords(firstRecords, varyingFields);
   return {
@@ -99,12 +131,19 @@ export function deriveExpectedResults(
       ...countByTopic(collectNormalizedResults(firstRun, normalizeTopicName)),
     ]),
     varyingFields: new Map(
-      [...varyingFields].filter(([topic]) => outputs.some((record) => record.topic === topic) || topic !== CHECK_ROWS_ALIAS),
+      [...varyingFields].filter(
+        ([topic]) => outputs.some((record) => record.topic === topic) || topic !== CHECK_ROWS_ALIAS,
+      ),
     ),
     normalizeTopicName,
-    uncheckedKindsByTopic: collectUncheckedKinds(compareRecords(outputs, maskRecords(secondRecords, varyingFields))),
+    uncheckedKindsByTopic: collectUncheckedKinds(
+      compareRecords(outputs, maskRecords(secondRecords, varyingFields)),
+    ),
     countOnlyTopics: findCountOnlyTopics(outputs, varyingFields),
-    unorderedTopics: listShareGroupIds(firstRun.requests).length > 0 ? new Set(comparisons.keys()) : options.unorderedTopics,
+    unorderedTopics:
+      listShareGroupIds(firstRun.requests).length > 0
+        ? new Set(comparisons.keys())
+        : options.unorderedTopics,
     intermediateTopics,
     comparisons,
     hasTests: firstRun.isTest && hasTestResults(firstRun.printed),
@@ -118,7 +157,10 @@ export interface ComparisonResult {
   readonly incidentalFields: FieldPathsByTopic;
 }
 
-/** `retryTopics`: further topics that are not compared, because only this run has tried records again. */
+/**
+ * `retryTopics`: further topics that are not compared, because only this run has tried records
+ * again.
+ */
 export function compareWithExpected(
   expected: ExpectedResults,
   run: RunOutputs,
@@ -138,7 +180,10 @@ export function compareWithExpected(
   );
   const incidentalFields = findIncidentalFields(outputs, actualRecords);
   return {
-    difference: compareRecords(maskRecords(outputs, incidentalFields), maskRecords(actualRecords, incidentalFields)),
+    difference: compareRecords(
+      maskRecords(outputs, incidentalFields),
+      maskRecords(actualRecords, incidentalFields),
+    ),
     incidentalFields,
   };
 }
@@ -152,21 +197,33 @@ const collectNormalizedResults = (
     .filter(({ topic }) => !retryTopics.includes(topic))
     .map((record) => ({ ...record, topic: normalizeTopicName(record.topic) }));
 
-const listOutputTopics = ({ outputs }: RunResult): ReadonlySet<string> => new Set(outputs.map(({ topic }) => topic));
+const listOutputTopics = ({ outputs }: RunResult): ReadonlySet<string> =>
+  new Set(outputs.map(({ topic }) => topic));
 
 export const countByTopic = (records: readonly { readonly topic: string }[]): Map<string, number> =>
-  new Map([...groupBy(records, ({ topic }) => topic)].map(([topic, topicRecords]) => [topic, topicRecords.length]));
+  new Map(
+    [...groupBy(records, ({ topic }) => topic)].map(([topic, topicRecords]) => [
+      topic,
+      topicRecords.length,
+    ]),
+  );
 
-function resolveIgnoredColumns(ignoredFields: FieldPathsByTopic, records: readonly OutputRecord[]): FieldPathsByTopic {
+function resolveIgnoredColumns(
+  ignoredFields: FieldPathsByTopic,
+  records: readonly OutputRecord[],
+): FieldPathsByTopic {
   const ignoredColumns = ignoredFields.get(CHECK_ROWS_ALIAS);
   if (ignoredColumns === undefined) return new Map();
-  const paths = [...collectValuesByPath(records.filter(({ topic }) => topic === CHECK_ROWS_TOPIC)).keys()];
+  const paths = [
+    ...collectValuesByPath(records.filter(({ topic }) => topic === CHECK_ROWS_TOPIC)).keys(),
+  ];
   const isIgnored = (path: string): boolean =>
     [...ignoredColumns].some((column) => isPathWithinField(stripColumnCount(path), column));
   return new Map([[CHECK_ROWS_TOPIC, new Set(paths.filter(isIgnored))]]);
 }
 
-export const isPathWithinField = (path: string, field: string): boolean => path === field || path.startsWith(`${field}.`);
+export const isPathWithinField = (path: string, field: string): boolean =>
+  path === field || path.startsWith(`${field}.`);
 
 function collectUncheckedKinds({
   lost: lostRecords,
@@ -177,7 +234,9 @@ function collectUncheckedKinds({
 }: RecordDifference): ExpectedResults['uncheckedKindsByTopic'] {
   const uncheckedKindsByTopic = new Map<string, Set<DifferenceKind>>();
   const add = (kinds: readonly DifferenceKind[], records: readonly OutputRecord[]): void => {
-    for (const { topic } of records) for (const kind of kinds) getOrAdd(uncheckedKindsByTopic, topic, () => new Set()).add(kind);
+    for (const { topic } of records) {
+      for (const kind of kinds) getOrAdd(uncheckedKindsByTopic, topic, () => new Set()).add(kind);
+    }
   };
   // What one run lacks, another one may have too often.
   add(['lost', 'added'], [...lostRecords, ...addedRecords]);
@@ -190,7 +249,10 @@ function collectUncheckedKinds({
   return uncheckedKindsByTopic;
 }
 
-function findCountOnlyTopics(outputs: readonly OutputRecord[], varyingFields: FieldPathsByTopic): ReadonlySet<string> {
+function findCountOnlyTopics(
+  outputs: readonly OutputRecord[],
+  varyingFields: FieldPathsByTopic,
+): ReadonlySet<string> {
   const topics = new Set<string>();
   for (const [topic, records] of groupBy(outputs, (record) => record.topic)) {
     if ((varyingFields.get(topic)?.size ?? 0) === 0) continue;
@@ -204,11 +266,17 @@ function findCountOnlyTopics(outputs: readonly OutputRecord[], varyingFields: Fi
   return topics;
 }
 
-export const toTopicLabel = (topic: string): string => (topic === CHECK_ROWS_TOPIC ? '--check' : topic);
+export const toTopicLabel = (topic: string): string =>
+  topic === CHECK_ROWS_TOPIC ? '--check' : topic;
 
 /** The topics in which a lost record shows. */
-export const listCheckedTopics = ({ outputs, uncheckedKindsByTopic }: ExpectedResults): [topic: string, count: number][] =>
-  [...countByTopic(outputs)].filter(([topic]) => uncheckedKindsByTopic.get(topic)?.has('lost') !== true);
+export const listCheckedTopics = ({
+  outputs,
+  uncheckedKindsByTopic,
+}: ExpectedResults): [topic: string, count: number][] =>
+  [...countByTopic(outputs)].filter(
+    ([topic]) => uncheckedKindsByTopic.get(topic)?.has('lost') !== true,
+  );
 
 /** Names all that a verdict rests on. */
 export function describeComparedData(expected: ExpectedResults): string {
@@ -224,9 +292,13 @@ export function describeComparedData(expected: ExpectedResults): string {
 export const listFieldNames = (varyingFields: FieldPathsByTopic): string[] => [
   ...new Set(
     [...varyingFields].flatMap(([topic, paths]) =>
-      [...paths].map((path) => `${topic === CHECK_ROWS_TOPIC ? CHECK_ROWS_ALIAS : topic}.${stripColumnCount(path)}`),
+      [...paths].map(
+        (path) =>
+          `${topic === CHECK_ROWS_TOPIC ? CHECK_ROWS_ALIAS : topic}.${stripColumnCount(path)}`,
+      ),
     ),
   ),
 ];
 
-export const formatIgnoredFields = (varyingFields: FieldPathsByTopic): string => listFieldNames(varyingFields).join(', ');
+export const formatIgnoredFields = (varyingFields: FieldPathsByTopic): string =>
+  listFieldNames(varyingFields).join(', ');

@@ -1,11 +1,17 @@
 /**
- * Finds fields that are equal in two runs without an event, but that an event changes in a right application: serial ids, dates,
- * offsets and numbers of attempts. They are ignored only where this explains a difference.
+ * Finds fields that are equal in two runs without an event, but that an event changes in a right
+ * application: serial ids, dates, offsets and numbers of attempts. They are ignored only where this
+ * explains a difference.
  */
 import { groupBy } from '../basics/grouped-by.ts';
 import { compareRecords, type OutputRecord } from './comparison.ts';
 import { CHECK_ROWS_TOPIC } from './rows.ts';
-import { listRecordLeaves, maskRecords, type FieldPathsByTopic, collectValuesByPath } from './varying.ts';
+import {
+  listRecordLeaves,
+  maskRecords,
+  type FieldPathsByTopic,
+  collectValuesByPath,
+} from './varying.ts';
 
 const DELIVERY_FIELD_PATTERN = /(?:offset|partition|attempts?|retries|retry_?count)$/i;
 const ID_FIELD_PATTERN = /\.(?:_?id|rowid|seq)$/i;
@@ -14,7 +20,10 @@ const DATE_OR_MINUTE_PATTERN = /^(?:\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d)?|\d\d:\d\d)
 /** Fewer numbers may well be counts. */
 const MIN_SERIAL_ID_COUNT = 8;
 
-export function findIncidentalFields(expected: readonly OutputRecord[], actual: readonly OutputRecord[]): FieldPathsByTopic {
+export function findIncidentalFields(
+  expected: readonly OutputRecord[],
+  actual: readonly OutputRecord[],
+): FieldPathsByTopic {
   const actualByTopic = groupBy(actual, ({ topic }) => topic);
   const pathsByTopic = new Map<string, ReadonlySet<string>>();
   for (const [topic, records] of groupBy(expected, (record) => record.topic)) {
@@ -40,11 +49,15 @@ function findPathsExplainingDifference(
     return lostRecords.length + 2 * wrongRecords.length + addedRecords.length;
   };
   if (scoreDifference([]) === 0) return [];
-  const deliveryPaths = [...collectValuesByPath(expected).keys()].filter((path) => DELIVERY_FIELD_PATTERN.test(path));
+  const deliveryPaths = [...collectValuesByPath(expected).keys()].filter((path) =>
+    DELIVERY_FIELD_PATTERN.test(path),
+  );
   let paths = [
     ...new Set([
       ...deliveryPaths,
-      ...(topic === CHECK_ROWS_TOPIC ? [...findSerialIdColumns(expected, actual), ...findDateColumns(expected)] : []),
+      ...(topic === CHECK_ROWS_TOPIC
+        ? [...findSerialIdColumns(expected, actual), ...findDateColumns(expected)]
+        : []),
     ]),
   ];
   const cost = scoreDifference(paths);
@@ -53,7 +66,9 @@ function findPathsExplainingDifference(
     if (scoreDifference(remainingPaths) <= cost) paths = remainingPaths;
   }
   // Records that look alike without these fields would hide a loss.
-  return 2 * countDistinctRecords(maskPaths(expected, paths)) >= countDistinctRecords(expected) ? paths : [];
+  return 2 * countDistinctRecords(maskPaths(expected, paths)) >= countDistinctRecords(expected)
+    ? paths
+    : [];
 }
 
 export const countDistinctRecords = (records: readonly OutputRecord[]): number =>
@@ -61,12 +76,21 @@ export const countDistinctRecords = (records: readonly OutputRecord[]): number =
 
 const findDateColumns = (rows: readonly OutputRecord[]): string[] =>
   [...collectValuesByPath(rows)]
-    .filter(([, columnValues]) => [...columnValues].every((value) => DATE_OR_MINUTE_PATTERN.test(String(value))))
+    .filter(([, columnValues]) =>
+      [...columnValues].every((value) => DATE_OR_MINUTE_PATTERN.test(String(value))),
+    )
     .map(([path]) => path);
 
-/** Returns the likeliest ones first. A column with a number twice is no serial id, but shows a row that is there twice. */
-function findSerialIdColumns(expected: readonly OutputRecord[], actual: readonly OutputRecord[]): string[] {
-  const toTableKey = (row: OutputRecord): string => [...new Set(listRecordLeaves(row).map(([path]) => path))].join();
+/**
+ * Returns the likeliest ones first. A column with a number twice is no serial id, but shows a row
+ * that is there twice.
+ */
+function findSerialIdColumns(
+  expected: readonly OutputRecord[],
+  actual: readonly OutputRecord[],
+): string[] {
+  const toTableKey = (row: OutputRecord): string =>
+    [...new Set(listRecordLeaves(row).map(([path]) => path))].join();
   const actualByTable = groupBy(actual, toTableKey);
   const serialColumns = [...groupBy(expected, toTableKey)].flatMap(([table, rows]) => {
     const actualRows = actualByTable.get(table) ?? [];
@@ -74,7 +98,9 @@ function findSerialIdColumns(expected: readonly OutputRecord[], actual: readonly
     return [...collectValuesByPath(rows)]
       .filter(
         ([path, columnValues]) =>
-          columnValues.size === rows.length && values.get(path)?.size === actualRows.length && isSerial(path, [...columnValues]),
+          columnValues.size === rows.length &&
+          values.get(path)?.size === actualRows.length &&
+          isSerial(path, [...columnValues]),
       )
       .map(([path]) => path);
   });
@@ -89,5 +115,8 @@ function isSerial(path: string, values: readonly unknown[]): boolean {
   const numbers = values.map(Number).sort((a, b) => a - b);
   const minValue = numbers[0] ?? 0;
   const isDense = (numbers.at(-1) ?? 0) - minValue < 2 * numbers.length;
-  return isDense && (ID_FIELD_PATTERN.test(path) || (minValue <= 1 && numbers.length >= MIN_SERIAL_ID_COUNT));
+  return (
+    isDense &&
+    (ID_FIELD_PATTERN.test(path) || (minValue <= 1 && numbers.length >= MIN_SERIAL_ID_COUNT))
+  );
 }

@@ -21,24 +21,40 @@ export interface InputBatch extends TopicPartition {
   readonly records: readonly InputRecord[];
 }
 
-/** Keeps the order within each partition. A waiting fetch returns with the first batch, so the largest one of a topic leads. */
-export async function buildInputBatches(records: readonly InputRecord[], kafka: Kafka): Promise<InputBatch[]> {
+/**
+ * Keeps the order within each partition. A waiting fetch returns with the first batch, so the
+ * largest one of a topic leads.
+ */
+export async function buildInputBatches(
+  records: readonly InputRecord[],
+  kafka: Kafka,
+): Promise<InputBatch[]> {
   const batches: InputBatch[] = [];
   for (const [topic, topicRecords] of groupBy(records, (record) => record.topic)) {
-    const partitions = (await fetchTopics(kafka, [topic])).flatMap((topicMetadata) => topicMetadata.partitions);
+    const partitions = (await fetchTopics(kafka, [topic])).flatMap(
+      (topicMetadata) => topicMetadata.partitions,
+    );
     const partitionCount = partitions.length || 1;
     const recordsByPartition = groupBy(topicRecords, ({ partition = partitionCount, key }) =>
-      key === null || partition < partitionCount ? partition % partitionCount : hashKeyToPartition(key, partitionCount),
+      key === null || partition < partitionCount
+        ? partition % partitionCount
+        : hashKeyToPartition(key, partitionCount),
     );
-    for (const [partition, batch] of [...recordsByPartition].sort(([, a], [, b]) => b.length - a.length)) {
-      const leader = partitions.find(({ partitionIndex }) => partitionIndex === partition)?.leaderId ?? -1;
+    for (const [partition, batch] of [...recordsByPartition].sort(
+      ([, a], [, b]) => b.length - a.length,
+    )) {
+      const leader =
+        partitions.find(({ partitionIndex }) => partitionIndex === partition)?.leaderId ?? -1;
       batches.push({ topic, partition, leader, records: batch });
     }
   }
   return batches;
 }
 
-/** The broker, not the application, decides where a share group starts. By default, it skips what has arrived before. */
+/**
+ * The broker, not the application, decides where a share group starts. By default, it skips what
+ * has arrived before.
+ */
 export async function setShareGroupToEarliest(groupId: string, kafka: Kafka): Promise<void> {
   const configsToSet = [['share.auto.offset.reset', 'earliest']] as const;
   const { errorCode, errorMessage } = await alterConfigs(
@@ -46,7 +62,12 @@ export async function setShareGroupToEarliest(groupId: string, kafka: Kafka): Pr
     { added: configsToSet },
     kafka,
   );
-  throwOnErrorCode(`group ${groupId}`, 'does not start at the first record', errorCode, errorMessage);
+  throwOnErrorCode(
+    `group ${groupId}`,
+    'does not start at the first record',
+    errorCode,
+    errorMessage,
+  );
 }
 
 /** `withRetries` repeats a step while the broker refuses it. */
@@ -57,7 +78,10 @@ export async function produceAbortedTransaction(
 ): Promise<void> {
   const transactionalId = TRANSACTIONAL_ID;
   const producerState = await withRetries(async () => {
-    await kafka.sendToAnyBroker('findCoordinator', { key: transactionalId, keyType: TRANSACTION_KEY_TYPE });
+    await kafka.sendToAnyBroker('findCoordinator', {
+      key: transactionalId,
+      keyType: TRANSACTION_KEY_TYPE,
+    });
     const { errorCode, producerId, producerEpoch } = await kafka.sendToAnyBroker('initProducerId', {
       transactionalId,
       transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
@@ -65,11 +89,15 @@ export async function produceAbortedTransaction(
     throwOnErrorCode('the transaction for the input', 'has not begun', errorCode);
     return { transactionalId, producerId: Number(producerId), producerEpoch, baseSequence: 0 };
   });
-  for (const batch of batches) await withRetries(() => produceBatch(batch, batch.records, kafka, producerState));
+  for (const batch of batches) {
+    await withRetries(() => produceBatch(batch, batch.records, kafka, producerState));
+  }
   await abortTransaction(transactionalId, kafka);
-  // Many clients never commit past a marker at the end of a partition, so the next records have to follow the markers.
+  // Many clients never commit past a marker at the end of a partition, so the next records have to
+  // follow the markers.
   await withRetries(async () => {
-    if ((await findBlockedPartitions(batches, kafka)).length > 0)
+    if ((await findBlockedPartitions(batches, kafka)).length > 0) {
       throw new Refusal('unavailable', 'the transaction for the input is still open');
+    }
   });
 }

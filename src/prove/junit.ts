@@ -8,8 +8,12 @@ type JunitReportInput = Pick<ProofResult, 'outcomes' | 'isKnownFailure'> & {
   readonly baseline: Pick<ProofResult['baseline'], 'notes'>;
 };
 
-export function formatJunitReport(name: string, { baseline, outcomes, isKnownFailure }: JunitReportInput): string {
-  const isFailure = (outcome: EventOutcome): boolean => outcome.verdict === 'failed' && !isKnownFailure(outcome);
+export function formatJunitReport(
+  name: string,
+  { baseline, outcomes, isKnownFailure }: JunitReportInput,
+): string {
+  const isFailure = (outcome: EventOutcome): boolean =>
+    outcome.verdict === 'failed' && !isKnownFailure(outcome);
   const isSkipped = (outcome: EventOutcome): boolean =>
     outcome.verdict === 'missed' || (outcome.verdict === 'failed' && isKnownFailure(outcome));
   const totalDurationMs = outcomes.reduce((sum, { durationMs }) => sum + durationMs, 0);
@@ -35,11 +39,12 @@ function formatResultElement(outcome: EventOutcome, isKnownFailure: boolean): st
   const { verdict, note, compared: comparedDataText } = outcome;
   if (verdict === 'missed') return '<skipped message="no effect"/>';
   if (verdict === 'not-judged') return `<error message="${escapeXml(`not judged: ${note}`)}"/>`;
-  if (verdict !== 'failed')
+  if (verdict !== 'failed') {
     return formatSystemOut([
       ...(comparedDataText === undefined ? [] : [`compared: ${comparedDataText}`]),
       ...(note === undefined ? [] : [note]),
     ]);
+  }
   if (isKnownFailure) return '<skipped message="known"/>';
   return `<failure message="${escapeXml(describeOutcomeImpact(outcome))}">${escapeXml(formatOutcomeDetails(outcome).join('\n'))}</failure>`;
 }
@@ -47,7 +52,13 @@ function formatResultElement(outcome: EventOutcome, isKnownFailure: boolean): st
 const formatSystemOut = (notes: readonly string[]): string =>
   notes.length === 0 ? '' : `<system-out>${escapeXml(notes.join('\n'))}</system-out>`;
 
-const XML_ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', '\n': '&#10;' };
+const XML_ENTITIES: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  '\n': '&#10;',
+};
 
 /** XML has no way to write most control characters, and no lone surrogates. */
 const escapeXml = (text: string): string =>

@@ -29,7 +29,11 @@ const DESCRIPTION_BY_COMPARISON_MODE = {
   none: 'not compared',
 };
 
-export function buildComparisonNotes(expected: ExpectedResults, run: RunResult, options: ComparisonOptions): string[] {
+export function buildComparisonNotes(
+  expected: ExpectedResults,
+  run: RunResult,
+  options: ComparisonOptions,
+): string[] {
   const { uncheckedKindsByTopic, inputCountByTopic, intermediateTopics } = expected;
   const { unorderedTopics } = options;
   const shareGroups = listShareGroupIds(run.requests);
@@ -40,9 +44,12 @@ export function buildComparisonNotes(expected: ExpectedResults, run: RunResult, 
     }),
     ...explainFullyIgnoredParts(expected, run, options),
     ...[...expected.comparisons].flatMap(([topic, { mode, reason }]) => {
-      if (!expected.outputCountByTopic.has(topic) && options.comparisonModeByTopic.has(topic))
+      if (!expected.outputCountByTopic.has(topic) && options.comparisonModeByTopic.has(topic)) {
         return formatNote([topic], '--compare names it, but the application does not write to it');
-      return reason === undefined ? [] : formatNote([topic], `${DESCRIPTION_BY_COMPARISON_MODE[mode]}, because ${reason}`);
+      }
+      return reason === undefined
+        ? []
+        : formatNote([topic], `${DESCRIPTION_BY_COMPARISON_MODE[mode]}, because ${reason}`);
     }),
     ...formatNote(
       intermediateTopics.reorderingTopics,
@@ -65,7 +72,10 @@ export function buildComparisonNotes(expected: ExpectedResults, run: RunResult, 
       [...unorderedTopics].filter((topic) => !expected.outputCountByTopic.has(topic)),
       '--ignore-order names it, but the application does not write to it',
     ),
-    ...formatNote(findUnknownIgnoredFields(expected, run, options), '--ignore names it, but no record has this field'),
+    ...formatNote(
+      findUnknownIgnoredFields(expected, run, options),
+      '--ignore names it, but no record has this field',
+    ),
     ...formatNote(
       [...run.partitions].filter(([, count]) => count === 1).map(([topic]) => topic),
       'all input is in one partition. This weakens second-instance, because only one process gets records, and killed, deployed ' +
@@ -93,7 +103,9 @@ function explainFullyIgnoredParts(
       const formatDescription = texts.some((text) => text.startsWith(BASE64_PREFIX))
         ? 'binary data that no schema in the registry of the run decodes'
         : 'text without fields';
-      return [`${topic}: the ${part}s vary between runs, and are ${formatDescription}. So each ${part} is ignored as a whole`];
+      return [
+        `${topic}: the ${part}s vary between runs, and are ${formatDescription}. So each ${part} is ignored as a whole`,
+      ];
     }),
   );
 }
@@ -106,7 +118,9 @@ function findUnknownIgnoredFields(
   const records = collectOutputRecords(run);
   return [...ignoredFields].flatMap(([name, fields]) => {
     const topicRecords = records.filter(
-      ({ topic }) => normalizeTopicName(topic) === name || (topic === CHECK_ROWS_TOPIC && name === CHECK_ROWS_ALIAS),
+      ({ topic }) =>
+        normalizeTopicName(topic) === name ||
+        (topic === CHECK_ROWS_TOPIC && name === CHECK_ROWS_ALIAS),
     );
     const paths = [...collectValuesByPath(topicRecords).keys()].map(stripColumnCount);
     return [...fields]

@@ -1,37 +1,58 @@
-/** Says why the runs without an event leave nothing to compare. Then no verdict may be "survived". */
+/**
+ * Says why the runs without an event leave nothing to compare. Then no verdict may be "survived".
+ */
 import { formatCountWithNoun } from '../basics/plural.ts';
 import { listCheckedTopics, type ExpectedResults, toTopicLabel } from './expected.ts';
 import { findChangedRows, CHECK_ROWS_TOPIC, parseRows } from './rows.ts';
 import type { RunResult } from './run.ts';
 import { isDeadLetterTopic, mayBeDeadLetterTopic } from './side-topics.ts';
 
-const CHECK_FLAG_ADVICE = 'If it writes to a database or another service, pass --check COMMAND, which prints that state';
+const CHECK_FLAG_ADVICE =
+  'If it writes to a database or another service, pass --check COMMAND, which prints that state';
 
 /** Returns undefined if events can show anything. */
-export function explainNothingToCompare(runs: readonly [RunResult, RunResult], expected: ExpectedResults): string | undefined {
+export function explainNothingToCompare(
+  runs: readonly [RunResult, RunResult],
+  expected: ExpectedResults,
+): string | undefined {
   const [firstRun] = runs;
   const rowsProblem = runs.map(findRowsProblem).find((reason) => reason !== undefined);
   if (rowsProblem !== undefined) return rowsProblem;
-  if (expected.uncheckedKindsByTopic.get(CHECK_ROWS_TOPIC)?.has('lost') === true)
+  if (expected.uncheckedKindsByTopic.get(CHECK_ROWS_TOPIC)?.has('lost') === true) {
     return '--check prints other rows after each run without an event. Leave out the columns that vary, or empty the state with --between';
+  }
   if (firstRun.rows !== undefined || expected.hasTests) return undefined;
-  const inputCount = [...expected.inputCountByTopic.values()].reduce((sum, count) => sum + count, 0);
-  const inputCountText = inputCount === 0 ? '' : ` for its ${formatCountWithNoun(inputCount, 'input record')}`;
-  const skippedInputHint = inputCount === 0 ? '' : '. If it skips them, its output may say why: pass --keep DIR';
-  if (firstRun.outputs.length <= firstRun.outputsBefore)
+  const inputCount = [...expected.inputCountByTopic.values()].reduce(
+    (sum, count) => sum + count,
+    0,
+  );
+  const inputCountText =
+    inputCount === 0 ? '' : ` for its ${formatCountWithNoun(inputCount, 'input record')}`;
+  const skippedInputHint =
+    inputCount === 0 ? '' : '. If it skips them, its output may say why: pass --keep DIR';
+  if (firstRun.outputs.length <= firstRun.outputsBefore) {
     return `the application wrote no record${inputCountText}, so that nothing can be compared. ${CHECK_FLAG_ADVICE}${skippedInputHint}`;
+  }
   const topics = [...expected.outputCountByTopic.keys()];
-  const results = firstRun.outputs.filter(({ topic }) => !isDeadLetterOrRetryTopic(topic, expected));
+  const results = firstRun.outputs.filter(
+    ({ topic }) => !isDeadLetterOrRetryTopic(topic, expected),
+  );
   if (inputCount > 0 && results.length <= firstRun.outputsBefore) {
-    const sideTopicsText = topics.filter((topic) => isDeadLetterOrRetryTopic(topic, expected)).join(', ');
+    const sideTopicsText = topics
+      .filter((topic) => isDeadLetterOrRetryTopic(topic, expected))
+      .join(', ');
     return (
       `the application wrote only dead letters or retries${inputCountText}, to ${sideTopicsText}. ` +
       `If it cannot read them, its output may say why: pass --keep DIR. ${CHECK_FLAG_ADVICE}`
     );
   }
   if (listResultTopics(expected).length > 0) return undefined;
-  if (expected.outputs.length === 0) return 'no topic is left to compare. Choose one with --compare TOPIC=all';
-  const differingTopicsText = topics.filter((topic) => !isDeadLetterOrRetryTopic(topic, expected)).join(', ');
+  if (expected.outputs.length === 0) {
+    return 'no topic is left to compare. Choose one with --compare TOPIC=all';
+  }
+  const differingTopicsText = topics
+    .filter((topic) => !isDeadLetterOrRetryTopic(topic, expected))
+    .join(', ');
   return (
     `two runs without an event wrote different records to ${differingTopicsText}. Name the fields that vary with --ignore, or empty the state with --between. ` +
     'If a record replaces the earlier ones of its key, pass --compare TOPIC=last'
@@ -40,8 +61,9 @@ export function explainNothingToCompare(runs: readonly [RunResult, RunResult], e
 
 function findRowsProblem({ rows }: RunResult, index: number): string | undefined {
   if (rows === undefined || findChangedRows(rows).length > 0) return undefined;
-  if (parseRows(rows.after).length === 0)
+  if (parseRows(rows.after).length === 0) {
     return '--check printed no row after a run without an event. It has to print what the application has stored or sent';
+  }
   const advice =
     index === 0
       ? 'Either the application skips its input, or rows of an earlier run are left'
@@ -56,7 +78,10 @@ function isDeadLetterOrRetryTopic(
 ): boolean {
   if (inputCountByTopic.size === 0) return false;
   if (isDeadLetterTopic(topic) || intermediateTopics.retryTopics.includes(topic)) return true;
-  return mayBeDeadLetterTopic(topic) && (outputCountByTopic.get(topic) ?? 0) >= Math.min(...inputCountByTopic.values());
+  return (
+    mayBeDeadLetterTopic(topic) &&
+    (outputCountByTopic.get(topic) ?? 0) >= Math.min(...inputCountByTopic.values())
+  );
 }
 
 const listResultTopics = (expected: ExpectedResults): string[] =>
@@ -64,12 +89,23 @@ const listResultTopics = (expected: ExpectedResults): string[] =>
     .map(([topic]) => topic)
     .filter((topic) => !isDeadLetterOrRetryTopic(topic, expected));
 
-/** Returns undefined if values are compared. Otherwise, an event can still show a loss, but not that the results are right. */
+/**
+ * Returns undefined if values are compared. Otherwise, an event can still show a loss, but not that
+ * the results are right.
+ */
 export function explainUncomparedValues(expected: ExpectedResults): string | undefined {
   const { countOnlyTopics, hasTests } = expected;
-  const topics = countOnlyTopics.has(CHECK_ROWS_TOPIC) ? [CHECK_ROWS_TOPIC] : listResultTopics(expected);
-  if ((hasTests && !countOnlyTopics.has(CHECK_ROWS_TOPIC)) || !topics.every((topic) => countOnlyTopics.has(topic)))
+  const topics = countOnlyTopics.has(CHECK_ROWS_TOPIC)
+    ? [CHECK_ROWS_TOPIC]
+    : listResultTopics(expected);
+  if (
+    (hasTests && !countOnlyTopics.has(CHECK_ROWS_TOPIC)) ||
+    !topics.every((topic) => countOnlyTopics.has(topic))
+  ) {
     return undefined;
-  const comparedPartsText = topics.includes(CHECK_ROWS_TOPIC) ? 'the number of rows' : 'keys and the number of records';
+  }
+  const comparedPartsText = topics.includes(CHECK_ROWS_TOPIC)
+    ? 'the number of rows'
+    : 'keys and the number of records';
   return `the values of ${topics.map(toTopicLabel).join(', ')} are ignored, so that only ${comparedPartsText} could be compared`;
 }

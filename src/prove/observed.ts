@@ -20,7 +20,10 @@ export interface RunObservations {
   abortedRecords: number;
   recordsInNewPartitions: number;
   second?: SecondInstanceState;
-  /** The races up to the application's first exit, the latest first. Undefined if the broker delayed nothing. */
+  /**
+   * The races up to the application's first exit, the latest first. Undefined if the broker delayed
+   * nothing.
+   */
   races?: readonly Race[] | undefined;
 }
 

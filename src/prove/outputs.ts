@@ -6,16 +6,24 @@ import type { OutputRecord } from './comparison.ts';
 export const BASE64_PREFIX = 'base64:';
 
 /** Keys and values with a schema become JSON. */
-export const toOutputRecord = (topic: string, { keyBytes, valueBytes, decoded }: Message): OutputRecord => ({
+export const toOutputRecord = (
+  topic: string,
+  { keyBytes, valueBytes, decoded }: Message,
+): OutputRecord => ({
   topic,
   key: formatKeyOrValue(keyBytes, decoded?.key),
   value: formatKeyOrValue(valueBytes, decoded?.value),
 });
 
-/** Whether the application has passed on the marker of an aborted transaction, with or without its key. */
+/**
+ * Whether the application has passed on the marker of an aborted transaction, with or without its
+ * key.
+ */
 export function isAbortMarker({ key, value }: OutputRecord): boolean {
   const marker = writeControlRecord({ kind: 'Abort', value: { coordinatorEpoch: 0 } });
-  return value === toTextOrBase64(marker.value) && (key === null || key === toTextOrBase64(marker.key));
+  return (
+    value === toTextOrBase64(marker.value) && (key === null || key === toTextOrBase64(marker.key))
+  );
 }
 
 function formatKeyOrValue(bytes: Buffer | null, decoded: unknown): string | null {
@@ -23,8 +31,12 @@ function formatKeyOrValue(bytes: Buffer | null, decoded: unknown): string | null
   return typeof decoded === 'string' ? decoded : JSON.stringify(decoded);
 }
 
-/** Text stays readable. Other bytes are written in Base64, which no text contains after this prefix. */
+/**
+ * Text stays readable. Other bytes are written in Base64, which no text contains after this prefix.
+ */
 function toTextOrBase64(bytes: Buffer): string {
   const text = bytes.toString();
-  return Buffer.from(text).equals(bytes) && !text.includes('\0') ? text : `${BASE64_PREFIX}${bytes.toString('base64')}`;
+  return Buffer.from(text).equals(bytes) && !text.includes('\0')
+    ? text
+    : `${BASE64_PREFIX}${bytes.toString('base64')}`;
 }

@@ -8,7 +8,10 @@ import type { ProofSetup } from './setup.ts';
 import type { StrikePoint, Strike, StrikeHit } from './strike.ts';
 import type { Trial } from './trial.ts';
 
-/** With a single strike, the share of the work before it if `--at` is 1, and the share in which it strikes. */
+/**
+ * With a single strike, the share of the work before it if `--at` is 1, and the share in which it
+ * strikes.
+ */
 const MAX_START_FRACTION = 0.7;
 const STRIKE_WINDOW_FRACTION = 0.2;
 /** A portion needs several records, so that a strike can hit the middle of a batch. */
@@ -20,7 +23,10 @@ export interface StrikePlan {
   readonly strikes: readonly Strike[];
 }
 
-/** Tests and `--at` get one strike for each place, and a new run after a strike that ends the process. */
+/**
+ * Tests and `--at` get one strike for each place, and a new run after a strike that ends the
+ * process.
+ */
 export function buildStrikePlans(
   event: ProofEvent,
   baselineStats: BaselineStats,
@@ -29,10 +35,16 @@ export function buildStrikePlans(
   const strikePoints = listReachableStrikePoints(event, baselineStats);
   const getRandomFraction = (...seedParts: readonly unknown[]): number =>
     Number(xxh3(Buffer.from([seed, event.name, ...seedParts].join())) % 1000n) / 1000;
-  if (strikeAtFraction !== undefined || baselineStats.kind === 'tests' || event.defaultStrikeCount === 1) {
+  if (
+    strikeAtFraction !== undefined ||
+    baselineStats.kind === 'tests' ||
+    event.defaultStrikeCount === 1
+  ) {
     const startFraction = MAX_START_FRACTION * (strikeAtFraction ?? 0.5);
     const pointsPerRun =
-      event.stopSignal === undefined ? [strikePoints] : [...new Set(strikePoints)].map((strikePoint) => [strikePoint]);
+      event.stopSignal === undefined
+        ? [strikePoints]
+        : [...new Set(strikePoints)].map((strikePoint) => [strikePoint]);
     return pointsPerRun.map((runPoints) =>
       buildPlan(event, runPoints, startFraction, startFraction + STRIKE_WINDOW_FRACTION, () => 0),
     );
@@ -42,16 +54,24 @@ export function buildStrikePlans(
       ? Math.max(1, Math.floor(input.length / MIN_RECORDS_PER_STRIKE) - 2)
       : Number.POSITIVE_INFINITY;
   const count = strikeCount ?? event.defaultStrikeCount;
-  const shuffledRounds = Array.from({ length: Math.ceil(count / strikePoints.length) }, (_unused, round) =>
-    strikePoints.toSorted(
-      (a, b) => getRandomFraction(round, strikePoints.indexOf(a)) - getRandomFraction(round, strikePoints.indexOf(b)),
-    ),
+  const shuffledRounds = Array.from(
+    { length: Math.ceil(count / strikePoints.length) },
+    (_unused, round) =>
+      strikePoints.toSorted(
+        (a, b) =>
+          getRandomFraction(round, strikePoints.indexOf(a)) -
+          getRandomFraction(round, strikePoints.indexOf(b)),
+      ),
   );
   const plannedPoints = shuffledRounds.flat().slice(0, count);
-  // Strikes for which the input is too short get further runs. The first and the last portion of a run have no strike.
+  // Strikes for which the input is too short get further runs. The first and the last portion of a
+  // run have no strike.
   const runCount = Math.max(1, Math.ceil(count / maxStrikesPerRun));
   return Array.from({ length: runCount }, (_unused, run) => {
-    const runPoints = plannedPoints.slice(Math.floor((run * count) / runCount), Math.floor(((run + 1) * count) / runCount));
+    const runPoints = plannedPoints.slice(
+      Math.floor((run * count) / runCount),
+      Math.floor(((run + 1) * count) / runCount),
+    );
     const fractionPerStrike = 1 / (runPoints.length + 2);
     return buildPlan(event, runPoints, fractionPerStrike, 1 - fractionPerStrike, (index) =>
       getRandomFraction('portion', run, index),
@@ -80,7 +100,9 @@ function buildPlan(
 /** Strikes the first write to a topic, however late it comes. */
 export const buildTopicStrikePlan = (topic: string, event: ProofEvent): StrikePlan => ({
   event,
-  strikes: event.strikePoints.slice(0, 1).map((strikePoint) => ({ place: strikePoint, topic, from: 0, to: 1, chance: 0 })),
+  strikes: event.strikePoints
+    .slice(0, 1)
+    .map((strikePoint) => ({ place: strikePoint, topic, from: 0, to: 1, chance: 0 })),
 });
 
 /** An event that happens before the input, or when the application has caught up, hits no write. */
@@ -89,7 +111,9 @@ export const countWritesHit = (event: ProofEvent, strikeHits: readonly StrikeHit
     ? strikeHits.filter(({ hit }) => hit?.api === 'Produce').length
     : 0;
 
-/** Sets the fault of a strike. `skippedFraction`: the share of all work whose requests pass first. */
+/**
+ * Sets the fault of a strike. `skippedFraction`: the share of all work whose requests pass first.
+ */
 export function installStrikeFault(
   trial: Trial,
   { stopSignal }: ProofEvent,
@@ -100,19 +124,30 @@ export function installStrikeFault(
   const { broker, traffic } = trial;
   const api = selectStrikeApi(strikePoint, baselineStats.requestCountByApi);
   if (api === undefined) return undefined;
-  // Clients batch differently in each run, so only the first half of the usual requests is likely to come.
+  // Clients batch differently in each run, so only the first half of the usual requests is likely
+  // to come.
   const callNumber =
     1 +
     Math.floor(
-      (baselineStats.requestCountByApi.get(api) ?? 0) * (skippedFraction + (chance * (endFraction - startFraction)) / 2),
+      (baselineStats.requestCountByApi.get(api) ?? 0) *
+        (skippedFraction + (chance * (endFraction - startFraction)) / 2),
     );
   const point = broker.faults.on(api, topic === undefined ? {} : { topic });
   const fault = strikePoint
-    .configureFault(strikePoint.isAfterProcessing === true ? point.after() : point, baselineStats.usesAcksAll)
+    .configureFault(
+      strikePoint.isAfterProcessing === true ? point.after() : point,
+      baselineStats.usesAcksAll,
+    )
     .onCall(callNumber);
-  if (COMMIT_APIS.includes(api))
-    broker.faults.setRequestFilter(fault, (request) => traffic.findAdvancingCommit(request) !== undefined);
+  if (COMMIT_APIS.includes(api)) {
+    broker.faults.setRequestFilter(
+      fault,
+      (request) => traffic.findAdvancingCommit(request) !== undefined,
+    );
+  }
   // Work that a commit has overtaken may be done a few milliseconds later.
-  if (stopSignal !== undefined && strikePoint.isAfterProcessing === true) fault.onHit(() => void trial.kill(stopSignal));
+  if (stopSignal !== undefined && strikePoint.isAfterProcessing === true) {
+    fault.onHit(() => void trial.kill(stopSignal));
+  }
   return fault;
 }

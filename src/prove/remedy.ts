@@ -1,4 +1,7 @@
-/** Advice. It follows from what was found; the event and the requests only choose among the causes of this finding. */
+/**
+ * Advice. It follows from what was found; the event and the requests only choose among the causes
+ * of this finding.
+ */
 import type { OutputRecord } from './comparison.ts';
 import type { ProofEvent } from './events.ts';
 import { findHitRequest, findSuspectRaces } from './evidence.ts';
@@ -18,30 +21,52 @@ import type { Judgement } from './verdict.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
 
 export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunResult): string {
-  const { halt: haltReason, lost: lostRecords, doubled: duplicates, wrong: wrongRecords } = judgement;
+  const {
+    halt: haltReason,
+    lost: lostRecords,
+    doubled: duplicates,
+    wrong: wrongRecords,
+  } = judgement;
   const [race] = event.isWorstCase === true ? findSuspectRaces(run) : [];
   if (race !== undefined) return `${race.remedy}.`;
-  const hitTopics = run.struck.flatMap(({ hit }) => findHitRequest(run.requests, hit)?.topics ?? []);
+  const hitTopics = run.struck.flatMap(
+    ({ hit }) => findHitRequest(run.requests, hit)?.topics ?? [],
+  );
   const isResent =
     event.name === 'lost-answer' &&
-    duplicates.some(({ topic }) => hitTopics.some((hitTopic) => matchesNormalizedName(hitTopic, topic)));
+    duplicates.some(({ topic }) =>
+      hitTopics.some((hitTopic) => matchesNormalizedName(hitTopic, topic)),
+    );
   // Tests that end early write fewer records, which proves nothing about them.
-  if (run.isTest && run.exits.at(-1) !== 0)
-    return isResent ? adviseOnResentWrite(run) : 'Probably a client gives up after one error: let it try again.';
+  if (run.isTest && run.exits.at(-1) !== 0) {
+    return isResent
+      ? adviseOnResentWrite(run)
+      : 'Probably a client gives up after one error: let it try again.';
+  }
   // This event itself refuses fetches until the client looks for new partitions.
-  if (haltReason !== undefined)
-    return [...(event.name === 'more-partitions' ? [] : describePersistentErrors(run)), adviseOnHalt(event, run)].join(' ');
+  if (haltReason !== undefined) {
+    return [
+      ...(event.name === 'more-partitions' ? [] : describePersistentErrors(run)),
+      adviseOnHalt(event, run),
+    ].join(' ');
+  }
   if (event.name === 'aborted-input') return adviseOnAbortedInput(judgement, run);
-  if (wrongRecords.length > 0 || (lostRecords.length > 1 && lostRecords.length === duplicates.length))
+  if (
+    wrongRecords.length > 0 ||
+    (lostRecords.length > 1 && lostRecords.length === duplicates.length)
+  ) {
     return adviseOnWrongRecords(event, judgement, run);
+  }
   if (lostRecords.length > 0) return adviseOnLostRecords(event, run);
-  if (duplicates.length === 0 || judgement.order.length > 0)
+  if (duplicates.length === 0 || judgement.order.length > 0) {
     return (
       'Write the records of a key one after the other, and let only one request be in flight unless the producer is idempotent. ' +
       `If their order does not matter, pass --ignore-order ${judgement.order[0]?.topic}.`
     );
-  if (duplicates.some(isRow))
+  }
+  if (duplicates.some(isRow)) {
     return 'Give each row or request the id of its record, and let the receiver skip ids that it knows.';
+  }
   if (isResent) return adviseOnResentWrite(run);
   return hasSent(run, 'TxnOffsetCommit')
     ? 'The application commits offsets in transactions. Probably a result is not in the same transaction as the offset of its input.'
@@ -54,13 +79,18 @@ const adviseOnResentWrite = (run: RunResult): string =>
     : 'Use an idempotent producer (enable.idempotence=true), which the broker recognizes when it sends a batch again.';
 
 function adviseOnAbortedInput({ wrong: wrongRecords }: Judgement, run: RunResult): string {
-  if (wrongRecords.some(({ found: actual }) => isAbortMarker(actual)))
+  if (wrongRecords.some(({ found: actual }) => isAbortMarker(actual))) {
     return (
       `The client has delivered a transaction marker as a record, which no isolation.level allows. ${SWITCH_CLIENT_ADVICE} ` +
       'If aborted records do no harm, it is enough to skip markers: their key is the bytes 0 0 0 0 or 0 0 0 1, and their value has 6 bytes.'
     );
-  if (hasSent(run, 'ShareFetch')) return 'The share group needs the config share.isolation.level=read_committed.';
-  const fetches = run.requests.filter(({ api, topics }) => api === 'Fetch' && topics.some((topic) => run.partitions.has(topic)));
+  }
+  if (hasSent(run, 'ShareFetch')) {
+    return 'The share group needs the config share.isolation.level=read_committed.';
+  }
+  const fetches = run.requests.filter(
+    ({ api, topics }) => api === 'Fetch' && topics.some((topic) => run.partitions.has(topic)),
+  );
   return fetches.length > 0 && fetches.every(isReadCommitted)
     ? `The consumer already asks for read_committed. Probably its client delivers aborted records or markers all the same, or the application expects offsets without gaps. ${SWITCH_CLIENT_ADVICE}`
     : 'Read with isolation.level=read_committed.';
@@ -90,22 +120,33 @@ export function adviseOnOffByOneCommit({ stuckAt, partitions }: RunResult): stri
 
 const SWITCH_CLIENT_ADVICE =
   'Use a client that supports transactions, or pass --without aborted-input if no producer of the input uses them.';
+
 const STALLED_PROCESS_ADVICE =
   'The process runs, but no longer works. End it if the consumer or the producer fails for good, so that it is started again.';
+
 const SUBSCRIBE_ADVICE =
   'Subscribe to the topic in a group (group.id) instead of assigning partitions by hand, so that it gets new partitions.';
 
 const isRow = ({ topic }: OutputRecord): boolean => topic === CHECK_ROWS_TOPIC;
 
-function adviseOnHalt({ name, hasUnreadableRecord, stopSignal }: ProofEvent, run: RunResult): string {
+function adviseOnHalt(
+  { name, hasUnreadableRecord, stopSignal }: ProofEvent,
+  run: RunResult,
+): string {
   if (name === 'tombstone') return 'Handle records whose value is null: they delete their key.';
-  if (hasUnreadableRecord === true)
+  if (hasUnreadableRecord === true) {
     return 'Catch the error of the decoder, write such a record to a dead-letter topic, and go on.';
-  if (run.hasGivenUp) return 'Each new process ends, too. What it printed probably names the cause.';
+  }
+  if (run.hasGivenUp) {
+    return 'Each new process ends, too. What it printed probably names the cause.';
+  }
   if (name === 'more-partitions') return adviseOnNewPartition(run);
   const hits = run.struck.flatMap(({ hit }) => findHitRequest(run.requests, hit) ?? []);
-  const isDisconnected = stopSignal === undefined && hits.some(({ durationMs }) => durationMs === undefined);
-  if (!isDisconnected || findPersistentlyFailingRequests(run.requests).length > 0) return STALLED_PROCESS_ADVICE;
+  const isDisconnected =
+    stopSignal === undefined && hits.some(({ durationMs }) => durationMs === undefined);
+  if (!isDisconnected || findPersistentlyFailingRequests(run.requests).length > 0) {
+    return STALLED_PROCESS_ADVICE;
+  }
   return (
     `${STALLED_PROCESS_ADVICE} If a call hangs without an error, the client has not recovered from losing its only broker: ` +
     'try metadata.recovery.strategy=none if it has this setting, or end the process when it makes no progress.'
@@ -120,22 +161,35 @@ const adviseOnNewPartition = (run: RunResult): string =>
 function adviseOnLostRecords({ name, hasUnreadableRecord }: ProofEvent, run: RunResult): string {
   const hasProcessEnded = name === 'killed' || name === 'deployed' || run.exits.length > 0;
   const hasCommits = run.requests.some(({ api }) => COMMIT_APIS.includes(api));
-  const isProducer = !run.requests.some(({ api }) => api === 'Fetch' || api === 'ShareFetch') && !hasCommits && !hasMembers(run);
-  if (name === 'leader-dies' && run.requests.some((request) => (getProduceFields(request).acks ?? ACKS_ALL) !== ACKS_ALL))
+  const isProducer =
+    !run.requests.some(({ api }) => api === 'Fetch' || api === 'ShareFetch') &&
+    !hasCommits &&
+    !hasMembers(run);
+  if (
+    name === 'leader-dies' &&
+    run.requests.some((request) => (getProduceFields(request).acks ?? ACKS_ALL) !== ACKS_ALL)
+  ) {
     return 'Produce with acks=all.';
-  if (isProducer && hasProcessEnded) return 'Mark a record as sent only after the broker has acknowledged it.';
+  }
+  if (isProducer && hasProcessEnded) {
+    return 'Mark a record as sent only after the broker has acknowledged it.';
+  }
   if (name === 'more-partitions' && !hasProcessEnded) return adviseOnNewPartition(run);
-  if (hasUnreadableRecord === true && !hasProcessEnded)
+  if (hasUnreadableRecord === true && !hasProcessEnded) {
     return 'Good records are missing: probably the error ended their whole batch. Catch it for each record.';
-  if (hasProcessEnded && !hasCommits)
+  }
+  if (hasProcessEnded && !hasCommits) {
     return 'Commit offsets in a group (group.id), so that a new process continues where the last one ended.';
-  if (hasProcessEnded)
+  }
+  if (hasProcessEnded) {
     return (
       'Probably a record counted as done before its result was stored: its offset was committed, or its id was marked as seen. ' +
       'Wait for the write or the row first.'
     );
-  if (name === 'second-instance' || name === 'session-ends')
+  }
+  if (name === 'second-instance' || name === 'session-ends') {
     return 'Probably records in memory were dropped when their partition was revoked. Write them before the commit.';
+  }
   return 'Handle the errors of each write before the commit: probably one was ignored, or came too late.';
 }
 
@@ -147,24 +201,36 @@ function adviseOnWrongRecords(
   const topic = wrongRecords[0]?.found.topic;
   const countTopicRecords = (records: readonly OutputRecord[]): number =>
     records.filter((record) => record.topic === topic).length;
-  const addedRecords = wrongRecords.flatMap(({ expected, found: actual }) => (expected === undefined ? [actual] : []));
+  const addedRecords = wrongRecords.flatMap(({ expected, found: actual }) =>
+    expected === undefined ? [actual] : [],
+  );
   if (
     countTopicRecords(addedRecords) > 0 &&
-    countTopicRecords(addedRecords) + countTopicRecords(duplicates) === countTopicRecords(run.outputs)
-  )
+    countTopicRecords(addedRecords) + countTopicRecords(duplicates) ===
+      countTopicRecords(run.outputs)
+  ) {
     return (
       `Good input has led to records in ${topic}. Probably a record that came again was taken for an error: treat it as done. ` +
       `If these records do no harm, pass --compare ${topic}=none.`
     );
-  if (name === 'record-twice')
+  }
+  if (name === 'record-twice') {
     return 'Remember the ids of processed records, and skip those that come again. If producers never repeat a record, pass --without record-twice.';
-  if ([...findReadBackTopics(run)].some((readBackTopic) => run.compacted.has(readBackTopic)) && !hasSent(run, 'EndTxn'))
+  }
+  if (
+    [...findReadBackTopics(run)].some((readBackTopic) => run.compacted.has(readBackTopic)) &&
+    !hasSent(run, 'EndTxn')
+  ) {
     return 'Probably a record was counted twice. Write state, results and offsets in one transaction (processing.guarantee=exactly_once_v2 in Kafka Streams).';
+  }
   return (
     'Probably a record was counted twice or not at all, or a result in memory was lost. ' +
     'Store results and offsets together, or skip records that were processed before.'
   );
 }
 
-const hasSent = ({ requests }: RunResult, name: string): boolean => requests.some(({ api }) => api === name);
-const hasMembers = ({ requests }: RunResult): boolean => requests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api));
+const hasSent = ({ requests }: RunResult, name: string): boolean =>
+  requests.some(({ api }) => api === name);
+
+const hasMembers = ({ requests }: RunResult): boolean =>
+  requests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api));

@@ -28,10 +28,16 @@ export interface ProofResult {
 
 export const PROVE_EXIT_CODES = { survived: 0, failed: 1, unusable: 2 } as const;
 
-export function getProofExitCode({ outcomes, isKnownFailure }: Pick<ProofResult, 'outcomes' | 'isKnownFailure'>): number {
-  if (outcomes.some((outcome) => outcome.verdict === 'failed' && !isKnownFailure(outcome))) return PROVE_EXIT_CODES.failed;
+export function getProofExitCode({
+  outcomes,
+  isKnownFailure,
+}: Pick<ProofResult, 'outcomes' | 'isKnownFailure'>): number {
+  if (outcomes.some((outcome) => outcome.verdict === 'failed' && !isKnownFailure(outcome))) {
+    return PROVE_EXIT_CODES.failed;
+  }
   const isInconclusive =
-    outcomes.some(({ verdict }) => verdict === 'not-judged') || outcomes.every(({ verdict }) => verdict === 'missed');
+    outcomes.some(({ verdict }) => verdict === 'not-judged') ||
+    outcomes.every(({ verdict }) => verdict === 'missed');
   return isInconclusive ? PROVE_EXIT_CODES.unusable : PROVE_EXIT_CODES.survived;
 }
 
@@ -49,7 +55,8 @@ export function formatProofReport({
   const formatEventNames = (selectedOutcomes: readonly EventOutcome[]): string =>
     selectedOutcomes.map(({ event }) => event).join('  ');
   const newFailures = filterByVerdict('failed').filter((outcome) => !isKnownFailure(outcome));
-  const events = inconclusiveReason === undefined ? `, ${formatCountWithNoun(outcomes.length, 'event')}` : '';
+  const events =
+    inconclusiveReason === undefined ? `, ${formatCountWithNoun(outcomes.length, 'event')}` : '';
   const lines = [
     '',
     `${summarizeRecordCounts(expected)}${events}, ${Math.round(totalMs / MS_PER_SECOND)} s`,
@@ -62,22 +69,37 @@ export function formatProofReport({
       : []),
     ...formatRow('strikes', summarizeStrikes(outcomes, seed)),
     ...formatRow('survived', formatEventNames(filterByVerdict('survived'))),
-    ...filterByVerdict('twice').flatMap((outcome) => formatRow('twice', `${summarizeOutcome(outcome)}   fine for at-least-once`)),
-    ...formatRow('no effect', formatEventNames(filterByVerdict('missed')), 'they cannot happen to this application'),
-    ...[...groupBy(filterByVerdict('not-judged'), ({ note }) => note)].flatMap(([note, selectedOutcomes]) =>
-      formatRow(
-        'not judged',
-        `${selectedOutcomes.length === outcomes.length ? 'all events' : formatEventNames(selectedOutcomes)}: ${note}`,
-      ),
+    ...filterByVerdict('twice').flatMap((outcome) =>
+      formatRow('twice', `${summarizeOutcome(outcome)}   fine for at-least-once`),
+    ),
+    ...formatRow(
+      'no effect',
+      formatEventNames(filterByVerdict('missed')),
+      'they cannot happen to this application',
+    ),
+    ...[...groupBy(filterByVerdict('not-judged'), ({ note }) => note)].flatMap(
+      ([note, selectedOutcomes]) =>
+        formatRow(
+          'not judged',
+          `${selectedOutcomes.length === outcomes.length ? 'all events' : formatEventNames(selectedOutcomes)}: ${note}`,
+        ),
     ),
     ...filterByVerdict('failed').flatMap((outcome) =>
       formatRow(isKnownFailure(outcome) ? 'known' : 'FAILED', summarizeOutcome(outcome)),
     ),
     ...notes.flatMap((note) => formatRow('note', note)),
-    ...[...filterByVerdict('survived'), ...filterByVerdict('twice'), ...filterByVerdict('missed')].flatMap(({ event, note }) =>
+    ...[
+      ...filterByVerdict('survived'),
+      ...filterByVerdict('twice'),
+      ...filterByVerdict('missed'),
+    ].flatMap(({ event, note }) =>
       note === undefined ? [] : formatRow('note', `${event}: ${note}`),
     ),
-    ...newFailures.flatMap((outcome) => ['', ...formatOutcomeDetails(outcome), `  Again: ${formatRerunCommand(outcome.event)}`]),
+    ...newFailures.flatMap((outcome) => [
+      '',
+      ...formatOutcomeDetails(outcome),
+      `  Again: ${formatRerunCommand(outcome.event)}`,
+    ]),
   ];
   return `${lines.join('\n')}\n`;
 }
@@ -91,7 +113,9 @@ function summarizeStrikes(outcomes: readonly EventOutcome[], seed: number): stri
   const hitCount = judgedOutcomes.reduce((sum, { strikes }) => sum + strikes.hit, 0);
   const writeHitCount = judgedOutcomes.reduce((sum, { writesHit = 0 }) => sum + writesHit, 0);
   if (hitCount === 0) return '';
-  const findingsText = judgedOutcomes.some(({ verdict }) => verdict === 'failed') ? 'faults' : 'no fault';
+  const findingsText = judgedOutcomes.some(({ verdict }) => verdict === 'failed')
+    ? 'faults'
+    : 'no fault';
   const coverageText =
     writeHitCount === 0
       ? 'the broker could not see whether they hit any work'
@@ -103,7 +127,9 @@ function summarizeRecordCounts({ inputCountByTopic, outputCountByTopic }: Expect
   const topics = [...outputCountByTopic].filter(([topic]) => topic !== CHECK_ROWS_TOPIC);
   const records = topics.reduce((sum, [, count]) => sum + count, 0);
   const names = topics.map(([topic]) => topic);
-  const inputTexts = [...inputCountByTopic].map(([topic, count]) => `${formatCountWithNoun(count, 'record')} from ${topic}`);
+  const inputTexts = [...inputCountByTopic].map(
+    ([topic, count]) => `${formatCountWithNoun(count, 'record')} from ${topic}`,
+  );
   const rows = outputCountByTopic.get(CHECK_ROWS_TOPIC);
   return [
     ...inputTexts,
@@ -130,12 +156,20 @@ export function describeOutcomeImpact({
   stuck: remainingLag,
   ...defects
 }: EventOutcome): string {
-  if (verdict === 'survived') return comparedDataText === undefined ? verdict : `survived, compared: ${comparedDataText}`;
+  if (verdict === 'survived') {
+    return comparedDataText === undefined ? verdict : `survived, compared: ${comparedDataText}`;
+  }
   if (verdict === 'missed') return 'no effect';
   if (verdict === 'not-judged') return 'not judged';
   const uncommittedCount = sumLag({ lagByPartition: remainingLag ?? new Map() });
-  const uncommittedText = uncommittedCount > 0 ? `, ${formatCountWithNoun(uncommittedCount, 'input record')} not committed` : '';
-  const impacts = [...(haltReason === undefined ? [] : [`${haltReason}${uncommittedText}`]), ...formatDefectCounts(defects)];
+  const uncommittedText =
+    uncommittedCount > 0
+      ? `, ${formatCountWithNoun(uncommittedCount, 'input record')} not committed`
+      : '';
+  const impacts = [
+    ...(haltReason === undefined ? [] : [`${haltReason}${uncommittedText}`]),
+    ...formatDefectCounts(defects),
+  ];
   return impacts.length > 0 ? impacts.join(', ') : (note ?? 'stuck');
 }
 
@@ -171,21 +205,33 @@ export function formatOutcomeDetails(outcome: EventOutcome): string[] {
 }
 
 function formatExitDetails({ exits, outputLines, halt: haltReason }: EventOutcome): string[] {
-  const heading = haltReason === 'stuck' ? 'The last lines of the stuck application:' : 'It printed:';
+  const heading =
+    haltReason === 'stuck' ? 'The last lines of the stuck application:' : 'It printed:';
   const sentences = [
-    ...(exits.length === 0 ? [] : [`The application ended with exit code ${exits.join(', then ')}.`]),
+    ...(exits.length === 0
+      ? []
+      : [`The application ended with exit code ${exits.join(', then ')}.`]),
     ...(outputLines.length === 0 ? [] : [heading]),
   ];
-  return sentences.length === 0 ? [] : [`  ${sentences.join(' ')}`, ...outputLines.map((text) => `    ${truncateLine(text)}`)];
+  return sentences.length === 0
+    ? []
+    : [`  ${sentences.join(' ')}`, ...outputLines.map((text) => `    ${truncateLine(text)}`)];
 }
 
 function formatSampleRecord(name: string, records: readonly OutputRecord[]): string[] {
   const [firstRecord] = records;
   if (firstRecord === undefined) return [];
   const moreSuffix = records.length > 1 ? ` and ${records.length - 1} more` : '';
-  const location = firstRecord.topic === CHECK_ROWS_TOPIC ? 'row' : `${firstRecord.topic} ${firstRecord.key ?? ''}`;
-  const markerNote = isAbortMarker(firstRecord) ? ' (the bytes of a marker that aborts a transaction)' : '';
-  return [`  ${name}: ${truncateLine(`${location} ${firstRecord.value ?? 'null'}`)}${markerNote}${moreSuffix}`];
+  const location =
+    firstRecord.topic === CHECK_ROWS_TOPIC
+      ? 'row'
+      : `${firstRecord.topic} ${firstRecord.key ?? ''}`;
+  const markerNote = isAbortMarker(firstRecord)
+    ? ' (the bytes of a marker that aborts a transaction)'
+    : '';
+  return [
+    `  ${name}: ${truncateLine(`${location} ${firstRecord.value ?? 'null'}`)}${markerNote}${moreSuffix}`,
+  ];
 }
 
 const MAX_LINE_LENGTH = 200;
@@ -193,7 +239,13 @@ const truncateLine = (text: string): string => truncateText(text, MAX_LINE_LENGT
 
 /** `notes`: those of the baseline, so that each value tells everything. */
 export const formatOutcomeJson = (
-  { struck: lastHit, stuck: remainingLag, outputLines: _outputLines, writesHit: _writesHit, ...outcome }: EventOutcome,
+  {
+    struck: lastHit,
+    stuck: remainingLag,
+    outputLines: _outputLines,
+    writesHit: _writesHit,
+    ...outcome
+  }: EventOutcome,
   notes: readonly string[],
 ): string =>
   JSON.stringify({

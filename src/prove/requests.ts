@@ -5,8 +5,14 @@ import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import { READ_COMMITTED } from '../wire/special-values.ts';
 
 export const OFFSET_COMMIT_APIS: readonly string[] = ['OffsetCommit', 'TxnOffsetCommit'];
+
 /** Members of share groups commit with acknowledgements, which they may also add to a fetch. */
-export const COMMIT_APIS: readonly string[] = [...OFFSET_COMMIT_APIS, 'ShareAcknowledge', 'ShareFetch'];
+export const COMMIT_APIS: readonly string[] = [
+  ...OFFSET_COMMIT_APIS,
+  'ShareAcknowledge',
+  'ShareFetch',
+];
+
 /** The requests with which group members stay in their groups. */
 export const GROUP_MEMBERSHIP_APIS: readonly string[] = [
   'JoinGroup',
@@ -16,7 +22,10 @@ export const GROUP_MEMBERSHIP_APIS: readonly string[] = [
 ];
 
 /** The part of a recorded request that shows what the application does. */
-export type ObservedRequest = Pick<RecordedRequest, 'api' | 'clientId' | 'topics' | 'request' | 'error'>;
+export type ObservedRequest = Pick<
+  RecordedRequest,
+  'api' | 'clientId' | 'topics' | 'request' | 'error'
+>;
 
 interface ProduceFields {
   readonly acks?: number;
@@ -51,7 +60,10 @@ export const getProduceFields = ({ request }: Pick<ObservedRequest, 'request'>):
 export const isReadCommitted = ({ request }: Pick<ObservedRequest, 'request'>): boolean =>
   (request as { readonly isolationLevel?: number } | undefined)?.isolationLevel === READ_COMMITTED;
 
-export function parseCommitRequest({ request, topics: names }: Pick<ObservedRequest, 'request' | 'topics'>): Commit {
+export function parseCommitRequest({
+  request,
+  topics: names,
+}: Pick<ObservedRequest, 'request' | 'topics'>): Commit {
   const { groupId = '', memberId = '', topics = [] } = (request ?? {}) as CommitRequest;
   const offsets = topics.flatMap(({ name, partitions = [] }, index) =>
     partitions.map(({ partitionIndex: partition, committedOffset, acknowledgementBatches }) => {
@@ -66,12 +78,16 @@ export function parseCommitRequest({ request, topics: names }: Pick<ObservedRequ
 }
 
 export const listShareGroupIds = (requests: readonly ObservedRequest[]): string[] => [
-  ...new Set(requests.filter(({ api }) => api === 'ShareFetch').map((request) => parseCommitRequest(request).groupId)),
+  ...new Set(
+    requests
+      .filter(({ api }) => api === 'ShareFetch')
+      .map((request) => parseCommitRequest(request).groupId),
+  ),
 ];
 
 /**
- * Returns a test for the requests of a run, in their order: whether a request commits a higher offset than all before it. Many
- * clients also commit while they have nothing to do.
+ * Returns a test for the requests of a run, in their order: whether a request commits a higher
+ * offset than all before it. Many clients also commit while they have nothing to do.
  */
 export function createAdvancingCommitFilter(): (request: ObservedRequest) => boolean {
   const highestOffsetByKey = new Map<string, number>();
@@ -91,15 +107,24 @@ export function createAdvancingCommitFilter(): (request: ObservedRequest) => boo
 
 const MIN_REPEATED_ERRORS = 3;
 
-/** Returns the longest series of like requests with one error, after the last new commit and up to the end. */
-export function findPersistentlyFailingRequests(requests: readonly ObservedRequest[]): readonly ObservedRequest[] {
+/**
+ * Returns the longest series of like requests with one error, after the last new commit and up to
+ * the end.
+ */
+export function findPersistentlyFailingRequests(
+  requests: readonly ObservedRequest[],
+): readonly ObservedRequest[] {
   const completedRequests = requests
     .slice(requests.map(createAdvancingCommitFilter()).lastIndexOf(true) + 1)
     .filter(({ error }) => error !== undefined);
-  const [longestSeries = []] = [...groupBy(completedRequests, ({ api, topics }) => `${api} ${topics.join()}`).values()]
+  const [longestSeries = []] = [
+    ...groupBy(completedRequests, ({ api, topics }) => `${api} ${topics.join()}`).values(),
+  ]
     .map((similarRequests) =>
       similarRequests.slice(
-        similarRequests.findLastIndex(({ error }) => error === 'NONE' || error !== similarRequests.at(-1)?.error) + 1,
+        similarRequests.findLastIndex(
+          ({ error }) => error === 'NONE' || error !== similarRequests.at(-1)?.error,
+        ) + 1,
       ),
     )
     .sort((a, b) => b.length - a.length);

@@ -1,9 +1,15 @@
-/** Follows the records and rows of a run, to see whether they are complete and whether they still change. */
+/**
+ * Follows the records and rows of a run, to see whether they are complete and whether they still
+ * change.
+ */
 import type { BaselineStats } from './run.ts';
 import type { ProofSetup } from './setup.ts';
 import type { Trial } from './trial.ts';
 
-/** An application that has written this many times its usual results writes the same ones again and again. */
+/**
+ * An application that has written this many times its usual results writes the same ones again and
+ * again.
+ */
 const MAX_RESULT_COUNT_FACTOR = 2;
 
 export class Results {
@@ -29,7 +35,10 @@ export class Results {
     return Math.max(0, this.#lastPollMs - this.#lastChangeMs);
   }
 
-  /** Reads them again. Returns false if it is too early for that, because each look may run the command of `--check`. */
+  /**
+   * Reads them again. Returns false if it is too early for that, because each look may run the
+   * command of `--check`.
+   */
   async poll(): Promise<boolean> {
     const { clock, settleTimeMs } = this.#setup;
     if (clock.monotonic() - this.#lastPollMs < settleTimeMs) return false;
@@ -41,7 +50,9 @@ export class Results {
     this.#lastFingerprint = fingerprint;
     this.isComplete = this.#baselineStats?.isComplete(outputs, rows) === true;
     const count = outputs.length + (rows?.after.length ?? 0);
-    this.isExcessive = this.#baselineStats !== undefined && count > MAX_RESULT_COUNT_FACTOR * this.#baselineStats.resultCount;
+    this.isExcessive =
+      this.#baselineStats !== undefined &&
+      count > MAX_RESULT_COUNT_FACTOR * this.#baselineStats.resultCount;
     return true;
   }
 }

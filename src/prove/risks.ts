@@ -1,4 +1,7 @@
-/** Finds risks in the requests of a run without an event. They are no faults, because an application may allow for them. */
+/**
+ * Finds risks in the requests of a run without an event. They are no faults, because an application
+ * may allow for them.
+ */
 import { parseCommitRequest, type ObservedRequest, getProduceFields } from './requests.ts';
 import type { TopicNameNormalizer } from './topic-names.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
@@ -10,19 +13,28 @@ export function findRisks(
   const listTopics = (selectedRequests: readonly ObservedRequest[]): string[] =>
     [...new Set(selectedRequests.flatMap(({ topics }) => topics.map(normalizeTopicName)))].sort();
   const writes = requests.filter(({ api }) => api === 'Produce');
-  const idempotentClientIds = new Set(requests.filter(({ api }) => api === 'InitProducerId').map(({ clientId }) => clientId));
-  const writesWithoutAcksAll = writes.filter((request) => getProduceFields(request).acks !== ACKS_ALL);
+  const idempotentClientIds = new Set(
+    requests.filter(({ api }) => api === 'InitProducerId').map(({ clientId }) => clientId),
+  );
+  const writesWithoutAcksAll = writes.filter(
+    (request) => getProduceFields(request).acks !== ACKS_ALL,
+  );
   const nonIdempotentWrites = writes.filter(
-    (request) => getProduceFields(request).acks === ACKS_ALL && !idempotentClientIds.has(request.clientId),
+    (request) =>
+      getProduceFields(request).acks === ACKS_ALL && !idempotentClientIds.has(request.clientId),
   );
   const risks = [
-    ...formatRisk(listTopics(writesWithoutAcksAll), 'written without acks=all. If a leader dies, records may be lost'),
+    ...formatRisk(
+      listTopics(writesWithoutAcksAll),
+      'written without acks=all. If a leader dies, records may be lost',
+    ),
     ...formatRisk(
       listTopics(nonIdempotentWrites),
       'written without enable.idempotence. If an answer is lost, records may be there twice',
     ),
   ];
-  // Tests write their own input, often after the application has committed, and may read partitions by hand.
+  // Tests write their own input, often after the application has committed, and may read partitions
+  // by hand.
   if (isTest) return risks;
   return [
     ...risks,
@@ -30,20 +42,29 @@ export function findRisks(
       listTopics(findWritesAfterLastCommit(requests)),
       'written after the last commit. If the process ends in between, records may be lost',
     ),
-    ...formatRisk(findGroupsWithoutMembers(requests), 'a group without members. It does not share partitions between processes'),
+    ...formatRisk(
+      findGroupsWithoutMembers(requests),
+      'a group without members. It does not share partitions between processes',
+    ),
   ];
 }
 
 const formatRisk = (names: readonly string[], text: string): string[] =>
   names.length === 0 ? [] : [`${names.join(', ')}: ${text}`];
 
-/** Returns the writes after which no group has committed a higher offset. Transactions commit their offsets in any order. */
-function findWritesAfterLastCommit(requests: readonly ObservedRequest[]): readonly ObservedRequest[] {
+/**
+ * Returns the writes after which no group has committed a higher offset. Transactions commit their
+ * offsets in any order.
+ */
+function findWritesAfterLastCommit(
+  requests: readonly ObservedRequest[],
+): readonly ObservedRequest[] {
   const committedOffsetByKey = new Map<string, number>();
   let writesSinceCommit: ObservedRequest[] = [];
   for (const request of requests) {
-    if (request.api === 'Produce' && (getProduceFields(request).transactionalId ?? null) === null)
+    if (request.api === 'Produce' && (getProduceFields(request).transactionalId ?? null) === null) {
       writesSinceCommit.push(request);
+    }
     if (request.api !== 'OffsetCommit' || request.error !== 'NONE') continue;
     const { groupId, offsets } = parseCommitRequest(request);
     for (const [partitionName, offset] of offsets) {
@@ -58,5 +79,7 @@ function findWritesAfterLastCommit(requests: readonly ObservedRequest[]): readon
 
 function findGroupsWithoutMembers(requests: readonly ObservedRequest[]): string[] {
   const commits = requests.filter(({ api }) => api === 'OffsetCommit').map(parseCommitRequest);
-  return [...new Set(commits.filter(({ memberId }) => memberId === '').map(({ groupId }) => groupId))].sort();
+  return [
+    ...new Set(commits.filter(({ memberId }) => memberId === '').map(({ groupId }) => groupId)),
+  ].sort();
 }

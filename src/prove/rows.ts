@@ -1,4 +1,7 @@
-/** Turns the lines that `--check` prints into records without a key, so that they are compared field by field. */
+/**
+ * Turns the lines that `--check` prints into records without a key, so that they are compared field
+ * by field.
+ */
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { type OutputRecord, subtractRecords } from './comparison.ts';
 import type { CheckRows } from './setup.ts';
@@ -8,32 +11,52 @@ export const CHECK_ROWS_TOPIC = '(check)';
 
 /** Empty lines, and the rules and the count with which `psql` frames a table. */
 const TABLE_BORDER_PATTERN = /^(?:[-+=|\s]*|\(\d+ rows?\))$/;
-/** Rows with another number of columns belong to another table, so that a column's name contains both numbers. */
+/**
+ * Rows with another number of columns belong to another table, so that a column's name contains
+ * both numbers.
+ */
 const COLUMN_NAME_PATTERN = /^(value\.)?(\d+)\/(\d+)/;
 
 /** Returns the rows that are new or have changed during the run. */
 export const findChangedRows = (checkOutput: CheckRows | undefined): OutputRecord[] =>
-  checkOutput === undefined ? [] : subtractRecords(parseRows(checkOutput.after), parseRows(checkOutput.before));
+  checkOutput === undefined
+    ? []
+    : subtractRecords(parseRows(checkOutput.after), parseRows(checkOutput.before));
 
 export function parseRows(lines: readonly string[]): OutputRecord[] {
   const jsonDocument = tryParseJsonObjectOrArray(lines.join('\n'));
   let rows: readonly unknown[];
-  if (jsonDocument === undefined)
-    rows = lines.map((line) => line.trim()).flatMap((line) => (TABLE_BORDER_PATTERN.test(line) ? [] : [parseRow(line)]));
-  else rows = Array.isArray(jsonDocument) ? jsonDocument : [jsonDocument];
-  return rows.map((row) => ({ topic: CHECK_ROWS_TOPIC, key: null, value: JSON.stringify(withColumnNames(row)) }));
+  if (jsonDocument === undefined) {
+    rows = lines
+      .map((line) => line.trim())
+      .flatMap((line) => (TABLE_BORDER_PATTERN.test(line) ? [] : [parseRow(line)]));
+  } else {
+    rows = Array.isArray(jsonDocument) ? jsonDocument : [jsonDocument];
+  }
+  return rows.map((row) => ({
+    topic: CHECK_ROWS_TOPIC,
+    key: null,
+    value: JSON.stringify(withColumnNames(row)),
+  }));
 }
 
 const parseRow = (line: string): unknown =>
-  tryParseJsonObjectOrArray(line) ?? splitColumns(line).map((cell) => tryParseJsonObjectOrArray(cell) ?? cell);
+  tryParseJsonObjectOrArray(line) ??
+  splitColumns(line).map((cell) => tryParseJsonObjectOrArray(cell) ?? cell);
 
 function splitColumns(line: string): string[] {
   const jsonStartIndex = line.indexOf('{');
-  if (jsonStartIndex > 0 && tryParseJsonObjectOrArray(line.slice(jsonStartIndex)) !== undefined)
-    return [...splitColumns(line.slice(0, jsonStartIndex).replace(/[\s|,]+$/, '')), line.slice(jsonStartIndex)];
+  if (jsonStartIndex > 0 && tryParseJsonObjectOrArray(line.slice(jsonStartIndex)) !== undefined) {
+    return [
+      ...splitColumns(line.slice(0, jsonStartIndex).replace(/[\s|,]+$/, '')),
+      line.slice(jsonStartIndex),
+    ];
+  }
   const separator = ['\t', '|'].find((candidate) => line.includes(candidate));
   if (separator !== undefined) return line.split(separator).map((cell) => cell.trim());
-  const cells = [...line.matchAll(/(?:^|,)((?:"[^"]*"|[^,])*)/g)].map(([, cell = '']) => cell.trim());
+  const cells = [...line.matchAll(/(?:^|,)((?:"[^"]*"|[^,])*)/g)].map(([, cell = '']) =>
+    cell.trim(),
+  );
   // A single comma is more likely part of a line of a log than of CSV.
   return cells.length > 2 ? cells : line.split(/[\s,]+/);
 }
@@ -46,10 +69,21 @@ function withColumnNames(row: unknown): unknown {
 
 /** Writes the columns of a row as people know them. Other records stay as they are. */
 export function toReadableRecord(record: OutputRecord): OutputRecord {
-  const fields = Object.entries(record.topic === CHECK_ROWS_TOPIC ? (tryParseJsonObjectOrArray(record.value ?? '') ?? {}) : {});
-  if (fields.length === 0 || !fields.every(([name]) => COLUMN_NAME_PATTERN.test(name))) return record;
-  const cells = fields.sort(([a], [b]) => Number.parseInt(a, 10) - Number.parseInt(b, 10)).map(([, cell]): unknown => cell);
-  return { ...record, value: cells.map((cell) => (typeof cell === 'string' ? cell : JSON.stringify(cell))).join(' | ') };
+  const fields = Object.entries(
+    record.topic === CHECK_ROWS_TOPIC ? (tryParseJsonObjectOrArray(record.value ?? '') ?? {}) : {},
+  );
+  if (fields.length === 0 || !fields.every(([name]) => COLUMN_NAME_PATTERN.test(name))) {
+    return record;
+  }
+  const cells = fields
+    .sort(([a], [b]) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
+    .map(([, cell]): unknown => cell);
+  return {
+    ...record,
+    value: cells
+      .map((cell) => (typeof cell === 'string' ? cell : JSON.stringify(cell)))
+      .join(' | '),
+  };
 }
 
 /** The path as `--ignore` takes it: `value.2` for the second column of any table. */

@@ -3,7 +3,12 @@ import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { GroupSubscription } from './lag.ts';
 import type { RunObservations } from './observed.ts';
-import { createAdvancingCommitFilter, COMMIT_APIS, GROUP_MEMBERSHIP_APIS, getProduceFields } from './requests.ts';
+import {
+  createAdvancingCommitFilter,
+  COMMIT_APIS,
+  GROUP_MEMBERSHIP_APIS,
+  getProduceFields,
+} from './requests.ts';
 import type { CheckRows } from './setup.ts';
 import { findReadBackTopics } from './side-topics.ts';
 import type { StrikeHit } from './strike.ts';
@@ -13,11 +18,17 @@ import { ACKS_ALL } from '../wire/special-values.ts';
 export const NOT_CONNECTED_MESSAGE =
   'It has sent nothing to the broker of this run: KAFKA_BOOTSTRAP_SERVERS contains the address, and --env NAME sets another variable';
 
-/** A service whose commits are further apart than this, although input has come, probably commits on a timer. */
+/**
+ * A service whose commits are further apart than this, although input has come, probably commits on
+ * a timer.
+ */
 const TIMED_COMMIT_THRESHOLD_MS = 800;
 const MS_PER_SECOND = 1000;
 
-/** A `service` gets input. A `job` and a `relay` write without any: a job ends by itself, and a relay runs for ever. */
+/**
+ * A `service` gets input. A `job` and a `relay` write without any: a job ends by itself, and a
+ * relay runs for ever.
+ */
 export type ApplicationKind = 'service' | 'tests' | 'job' | 'relay';
 
 /** What the runs without an event have shown. */
@@ -79,7 +90,11 @@ export interface RunResult {
   readonly isProducer?: boolean;
 }
 
-export async function collectRunResult(trial: Trial, durationMs: number, remainingLag: RunResult['stuckAt']): Promise<RunResult> {
+export async function collectRunResult(
+  trial: Trial,
+  durationMs: number,
+  remainingLag: RunResult['stuckAt'],
+): Promise<RunResult> {
   const { traffic, exits, output } = trial;
   trial.captureRaces();
   const outputs = await trial.readOutputs();
@@ -107,15 +122,23 @@ export async function collectRunResult(trial: Trial, durationMs: number, remaini
   };
 }
 
-export function countRequestsByApi(requests: RunResult['requests']): BaselineStats['requestCountByApi'] {
+export function countRequestsByApi(
+  requests: RunResult['requests'],
+): BaselineStats['requestCountByApi'] {
   const isAdvancing = createAdvancingCommitFilter();
   return countOccurrences(
-    requests.filter((request) => isAdvancing(request) || !COMMIT_APIS.includes(request.api)).map(({ api }) => api),
+    requests
+      .filter((request) => isAdvancing(request) || !COMMIT_APIS.includes(request.api))
+      .map(({ api }) => api),
   );
 }
 
-export function computeBaselineStats(runs: readonly RunResult[], isComplete: BaselineStats['isComplete']): BaselineStats {
-  const maxOverRuns = (getValue: (run: RunResult) => number): number => Math.max(...runs.map(getValue));
+export function computeBaselineStats(
+  runs: readonly RunResult[],
+  isComplete: BaselineStats['isComplete'],
+): BaselineStats {
+  const maxOverRuns = (getValue: (run: RunResult) => number): number =>
+    Math.max(...runs.map(getValue));
   const allRequests = runs.flatMap(({ requests }) => requests);
   return {
     kind: classifyApplication(runs),
@@ -123,11 +146,15 @@ export function computeBaselineStats(runs: readonly RunResult[], isComplete: Bas
     usesAcksAll: allRequests.some(isAcksAllProduce),
     hasMembers: allRequests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api)),
     hasState: runs.some((run) =>
-      [...findReadBackTopics(run)].some((topic) => run.compacted.has(topic) || topic.endsWith('-repartition')),
+      [...findReadBackTopics(run)].some(
+        (topic) => run.compacted.has(topic) || topic.endsWith('-repartition'),
+      ),
     ),
     compactedInputs: runs
       .slice(0, 1)
-      .flatMap(({ compacted, partitions }) => [...partitions.keys()].filter((topic) => compacted.has(topic))),
+      .flatMap(({ compacted, partitions }) =>
+        [...partitions.keys()].filter((topic) => compacted.has(topic)),
+      ),
     subscriptions: runs[0]?.readers ?? [],
     hasInitialRows: runs.some(({ rows }) => (rows?.before.length ?? 0) > 0),
     resultCount: maxOverRuns(({ outputs, rows }) => outputs.length + (rows?.after.length ?? 0)),
@@ -150,31 +177,50 @@ function countOccurrences(names: readonly string[]): ReadonlyMap<string, number>
   return counts;
 }
 
-/** Clients batch differently in each run. An event has to strike at a request that each run sends. */
-function mergeMinCounts(countsPerRun: readonly ReadonlyMap<string, number>[]): ReadonlyMap<string, number> {
+/**
+ * Clients batch differently in each run. An event has to strike at a request that each run sends.
+ */
+function mergeMinCounts(
+  countsPerRun: readonly ReadonlyMap<string, number>[],
+): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
-  for (const [name, count] of countsPerRun.flatMap((runCounts) => [...runCounts]))
+  for (const [name, count] of countsPerRun.flatMap((runCounts) => [...runCounts])) {
     counts.set(name, Math.min(count, counts.get(name) ?? count));
+  }
   return counts;
 }
 
-/** The first run gets its second portion right after a commit, when the application is warm. Timers take whole seconds. */
-function measureCommitTiming(run: RunResult | undefined): Pick<BaselineStats, 'commitIntervalMs' | 'timePerRecordMs'> {
+/**
+ * The first run gets its second portion right after a commit, when the application is warm. Timers
+ * take whole seconds.
+ */
+function measureCommitTiming(
+  run: RunResult | undefined,
+): Pick<BaselineStats, 'commitIntervalMs' | 'timePerRecordMs'> {
   const [firstChunk, chunk = firstChunk, nextChunk] = run?.portions ?? [];
   if (run === undefined || chunk === undefined) return { commitIntervalMs: 0, timePerRecordMs: 0 };
   const measureDelays = (requests: RunResult['requests']): number[] =>
     requests.flatMap(({ timeMs }) =>
-      timeMs >= chunk.timeMs && timeMs < (nextChunk?.timeMs ?? Infinity) ? [timeMs - chunk.timeMs] : [],
+      timeMs >= chunk.timeMs && timeMs < (nextChunk?.timeMs ?? Infinity)
+        ? [timeMs - chunk.timeMs]
+        : [],
     );
   const commitDelaysMs = measureDelays(run.requests.filter(createAdvancingCommitFilter()));
   const [delayMs = 0] = commitDelaysMs;
   const previousMs =
-    run.requests.filter(createAdvancingCommitFilter()).findLast(({ timeMs }) => timeMs < chunk.timeMs)?.timeMs ?? chunk.timeMs;
+    run.requests
+      .filter(createAdvancingCommitFilter())
+      .findLast(({ timeMs }) => timeMs < chunk.timeMs)?.timeMs ?? chunk.timeMs;
   const intervalMs = chunk.timeMs + delayMs - previousMs;
-  const workMs = commitDelaysMs.at(-1) ?? measureDelays(run.requests.filter(({ api }) => api === 'Produce')).at(-1) ?? 0;
+  const workMs =
+    commitDelaysMs.at(-1) ??
+    measureDelays(run.requests.filter(({ api }) => api === 'Produce')).at(-1) ??
+    0;
   return {
     commitIntervalMs:
-      delayMs > 0 && intervalMs > TIMED_COMMIT_THRESHOLD_MS ? Math.round(intervalMs / MS_PER_SECOND) * MS_PER_SECOND : 0,
+      delayMs > 0 && intervalMs > TIMED_COMMIT_THRESHOLD_MS
+        ? Math.round(intervalMs / MS_PER_SECOND) * MS_PER_SECOND
+        : 0,
     timePerRecordMs: workMs / chunk.count,
   };
 }

@@ -6,7 +6,10 @@ import { extractFailureLines } from './test-output.ts';
 import type { Trial } from './trial.ts';
 
 const POLL_INTERVAL_MS = 100;
-/** A write is held for this time while a second process joins its group. Clients would soon send the write again. */
+/**
+ * A write is held for this time while a second process joins its group. Clients would soon send the
+ * write again.
+ */
 const MAX_WRITE_HOLD_MS = 15_000;
 /** Some frameworks first join their group, and then fail to open their port. */
 const LIVENESS_WAIT_MS = 1500;
@@ -23,7 +26,9 @@ export async function startSecondInstance(trial: Trial, release: () => void): Pr
     release();
     if (secondInstance.status === undefined) break;
     // The group would wait for the session of a member that has gone.
-    if ((await trial.listGroupMembers()).length > initialMembers.length) await trial.expelAllMembers();
+    if ((await trial.listGroupMembers()).length > initialMembers.length) {
+      await trial.expelAllMembers();
+    }
   }
   trial.traffic.markActivity();
 }
@@ -38,11 +43,16 @@ async function waitForSecondInstance(
   const fetchersBefore = countFetchingConnections(trial);
   const startedMs = clock.monotonic();
   reportProgress('waiting until the second process gets partitions');
-  while (secondInstance.status === undefined && clock.monotonic() - startedMs < JOIN_TIMEOUT_FACTOR * stuckTimeoutMs) {
+  while (
+    secondInstance.status === undefined &&
+    clock.monotonic() - startedMs < JOIN_TIMEOUT_FACTOR * stuckTimeoutMs
+  ) {
     await trial.pause(POLL_INTERVAL_MS);
     const members = await trial.listGroupMembers();
     const hasJoined =
-      initialMembers.length === 0 ? countFetchingConnections(trial) > fetchersBefore : members.length > initialMembers.length;
+      initialMembers.length === 0
+        ? countFetchingConnections(trial) > fetchersBefore
+        : members.length > initialMembers.length;
     if (hasJoined || clock.monotonic() - startedMs > MAX_WRITE_HOLD_MS) release();
     if (!hasJoined) continue;
     secondInstance.step = isWorkShared(initialMembers, members) ? 'sharing' : 'joined';
@@ -60,15 +70,25 @@ function countFetchingConnections(trial: Trial): number {
 }
 
 /** A new member may rightly stay idle if no other one has a partition to spare. */
-function isWorkShared(initialMembers: readonly GroupMemberDescription[], members: readonly GroupMemberDescription[]): boolean {
+function isWorkShared(
+  initialMembers: readonly GroupMemberDescription[],
+  members: readonly GroupMemberDescription[],
+): boolean {
   const countAssignedMembers = (groupMembers: readonly GroupMemberDescription[]): number =>
-    groupMembers.filter(({ assignment }) => assignment.some(({ partitions }) => partitions.length > 0)).length;
+    groupMembers.filter(({ assignment }) =>
+      assignment.some(({ partitions }) => partitions.length > 0),
+    ).length;
   const canSparePartition = ({ assignment }: GroupMemberDescription): boolean =>
     assignment.some(({ partitions }) => partitions.length > 1);
-  return countAssignedMembers(members) > countAssignedMembers(initialMembers) || !initialMembers.some(canSparePartition);
+  return (
+    countAssignedMembers(members) > countAssignedMembers(initialMembers) ||
+    !initialMembers.some(canSparePartition)
+  );
 }
 
-export function verifySecondInstanceSharedWork({ observed: { second: secondInstance } }: RunResult): true | string {
+export function verifySecondInstanceSharedWork({
+  observed: { second: secondInstance },
+}: RunResult): true | string {
   if (secondInstance === undefined) return 'no second process was started';
   const { step, status, printed: outputTail = '' } = secondInstance;
   if (step === 'sharing' && status === undefined) return true;
@@ -78,5 +98,8 @@ export function verifySecondInstanceSharedWork({ observed: { second: secondInsta
   const advice =
     'If each process needs its own port or directory, take them from BLUMFELD_INSTANCE_PORT and BLUMFELD_INSTANCE_DIR, ' +
     "as in sh -c 'PORT=$BLUMFELD_INSTANCE_PORT exec COMMAND'";
-  return [`the second process ${problem}. ${advice}${lines.length === 0 ? '' : '. It printed:'}`, ...lines].join('\n    ');
+  return [
+    `the second process ${problem}. ${advice}${lines.length === 0 ? '' : '. It printed:'}`,
+    ...lines,
+  ].join('\n    ');
 }

@@ -1,4 +1,7 @@
-/** Runs a service once. It gets its input in portions, and each strike of the plan belongs to one of them. */
+/**
+ * Runs a service once. It gets its input in portions, and each strike of the plan belongs to one of
+ * them.
+ */
 import type { Fault } from '../lab/faults.ts';
 import { CommitTimer } from './commit-timer.ts';
 import { listReachableStrikePoints } from './events.ts';
@@ -6,7 +9,12 @@ import { type InputBatch, setShareGroupToEarliest } from './input.ts';
 import { sumLag } from './lag.ts';
 import { installStrikeFault, type StrikePlan } from './plan.ts';
 import { COMMIT_APIS, listShareGroupIds } from './requests.ts';
-import { NOT_CONNECTED_MESSAGE, type BaselineStats, type RunResult, collectRunResult } from './run.ts';
+import {
+  NOT_CONNECTED_MESSAGE,
+  type BaselineStats,
+  type RunResult,
+  collectRunResult,
+} from './run.ts';
 import type { InputRecord, ProofSetup } from './setup.ts';
 import type { Strike } from './strike.ts';
 import { extractFailureLines } from './test-output.ts';
@@ -16,16 +24,28 @@ import { waitUntilCaughtUp, waitUntilFinished, UNTIL_COMMITTED } from './waiting
 
 const POLL_INTERVAL_MS = 50;
 const DELIVERY_POLL_INTERVAL_MS = 5;
-/** A client hands over its records in this time. The time for a record is far too long in a service that commits rarely. */
+/**
+ * A client hands over its records in this time. The time for a record is far too long in a service
+ * that commits rarely.
+ */
 const MAX_DELAY_AFTER_FETCH_MS = 60;
-/** The time for a service to do something towards its start, such as joining its group, and the time for the whole start. */
+/**
+ * The time for a service to do something towards its start, such as joining its group, and the time
+ * for the whole start.
+ */
 const STARTUP_IDLE_TIMEOUT_MS = 90_000;
 const MAX_STARTUP_MS = 300_000;
 /** The same for an application that already reads other partitions of the input. */
 const PARTIAL_READ_IDLE_TIMEOUT_MS = 30_000;
-/** In multiples of `stuckTimeoutMs`: after this time, only places that no strike has tried yet get one. */
+/**
+ * In multiples of `stuckTimeoutMs`: after this time, only places that no strike has tried yet get
+ * one.
+ */
 const STRIKE_TIME_BUDGET_FACTOR = 1 / 4;
-/** The share of the input in the first portion. It is odd, so that the portion ends within a window of regular input. */
+/**
+ * The share of the input in the first portion. It is odd, so that the portion ends within a window
+ * of regular input.
+ */
 const FIRST_CHUNK_FRACTION = 0.53;
 
 export async function runService(
@@ -42,15 +62,23 @@ export async function runService(
   const trial = await Trial.open(setup, name);
   try {
     await allowAnyTimestamps((topic) => trial.isInput(topic), trial.kafka);
-    if (baselineStats !== undefined)
-      await trial.commitInitialOffsets(baselineStats.subscriptions.filter(({ topic }) => trial.isInput(topic)));
+    if (baselineStats !== undefined) {
+      await trial.commitInitialOffsets(
+        baselineStats.subscriptions.filter(({ topic }) => trial.isInput(topic)),
+      );
+    }
     trial.start();
     await waitUntilReadingInput(trial, setup);
-    for (const groupId of listShareGroupIds(trial.traffic.requests)) await setShareGroupToEarliest(groupId, trial.kafka);
+    for (const groupId of listShareGroupIds(trial.traffic.requests)) {
+      await setShareGroupToEarliest(groupId, trial.kafka);
+    }
     await trial.captureInitialState(baselineStats?.hasInitialRows);
     const startedMs = clock.monotonic();
-    if (plan === undefined || baselineStats === undefined) await produceBaselineInput(trial, setup, baselineStats, input);
-    else await produceInputWithStrikes(trial, setup, baselineStats, plan, input);
+    if (plan === undefined || baselineStats === undefined) {
+      await produceBaselineInput(trial, setup, baselineStats, input);
+    } else {
+      await produceInputWithStrikes(trial, setup, baselineStats, plan, input);
+    }
     const remainingLag = await waitUntilFinished(trial, setup, baselineStats);
     return await collectRunResult(trial, clock.monotonic() - startedMs, remainingLag);
   } finally {
@@ -59,8 +87,9 @@ export async function runService(
 }
 
 /**
- * The two runs differ in their portions, and in the partitions that come last. So results vary that depend on batches or on
- * the order among partitions. Only the last topic is divided by partition, because it may refer to the others.
+ * The two runs differ in their portions, and in the partitions that come last. So results vary that
+ * depend on batches or on the order among partitions. Only the last topic is divided by partition,
+ * because it may refer to the others.
  */
 async function produceBaselineInput(
   trial: Trial,
@@ -71,7 +100,9 @@ async function produceBaselineInput(
   const isFirstRun = baselineStats === undefined;
   const isDeferredBatch = ({ topic, partition }: InputBatch): boolean =>
     topic === input.at(-1)?.topic && partition % 2 === Number(isFirstRun);
-  const remainingInput = input.slice(isFirstRun ? Math.floor(input.length * FIRST_CHUNK_FRACTION) : 0);
+  const remainingInput = input.slice(
+    isFirstRun ? Math.floor(input.length * FIRST_CHUNK_FRACTION) : 0,
+  );
   const steps = [
     () => trial.produceInput(input.slice(0, input.length - remainingInput.length)),
     () => trial.produceInput(remainingInput, (batch) => !isDeferredBatch(batch)),
@@ -81,8 +112,14 @@ async function produceBaselineInput(
     const previousChunkCount = trial.inputChunks.length;
     await produceChunk();
     // The first run waits for two commits, to learn their interval.
-    if (trial.inputChunks.length > previousChunkCount && index < 2)
-      await waitUntilCaughtUp(trial, setup, baselineStats, isFirstRun ? UNTIL_COMMITTED : undefined);
+    if (trial.inputChunks.length > previousChunkCount && index < 2) {
+      await waitUntilCaughtUp(
+        trial,
+        setup,
+        baselineStats,
+        isFirstRun ? UNTIL_COMMITTED : undefined,
+      );
+    }
   }
 }
 
@@ -96,7 +133,10 @@ async function produceInputWithStrikes(
   const { clock, stuckTimeoutMs } = setup;
   let remainingInput = input;
   const takeUpTo = (fraction: number, minCount = 0): readonly InputRecord[] => {
-    const chunk = remainingInput.slice(0, Math.max(minCount, remainingInput.length - Math.floor(input.length * (1 - fraction))));
+    const chunk = remainingInput.slice(
+      0,
+      Math.max(minCount, remainingInput.length - Math.floor(input.length * (1 - fraction))),
+    );
     remainingInput = remainingInput.slice(chunk.length);
     return chunk;
   };
@@ -104,29 +144,55 @@ async function produceInputWithStrikes(
   const startedMs = clock.monotonic();
   for (const [index, strike] of strikes.entries()) {
     const isOverTimeBudget =
-      setup.strikeCount === undefined && clock.monotonic() - startedMs > STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
+      setup.strikeCount === undefined &&
+      clock.monotonic() - startedMs > STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
     if (isOverTimeBudget && index >= listReachableStrikePoints(event, baselineStats).length) break;
     if (event.onBeforeInput === undefined) await trial.produceInput(takeUpTo(strike.from));
-    // Without a commit before its end, a process is followed by one that starts from the beginning, and misses nothing in memory.
-    const needsCommit = index === 0 && event.stopSignal !== undefined && baselineStats.subscriptions.length > 0;
+    // Without a commit before its end, a process is followed by one that starts from the beginning,
+    // and misses nothing in memory.
+    const needsCommit =
+      index === 0 && event.stopSignal !== undefined && baselineStats.subscriptions.length > 0;
     if (
       trial.inputChunks.length > 0 &&
-      !(await waitUntilCaughtUp(trial, setup, baselineStats, needsCommit ? UNTIL_COMMITTED : undefined))
-    )
+      !(await waitUntilCaughtUp(
+        trial,
+        setup,
+        baselineStats,
+        needsCommit ? UNTIL_COMMITTED : undefined,
+      ))
+    ) {
       break;
-    // A short input, or a strike that took several portions, may leave too few records for the share of this one.
+    }
+    // A short input, or a strike that took several portions, may leave too few records for the
+    // share of this one.
     const computeChunkSize = (): number =>
-      Math.floor(Math.min(input.length * (strike.to - strike.from), remainingInput.length / (strikes.length - index + 1)));
+      Math.floor(
+        Math.min(
+          input.length * (strike.to - strike.from),
+          remainingInput.length / (strikes.length - index + 1),
+        ),
+      );
     const recordsBefore = takeUpTo(strike.to, Math.max(1, computeChunkSize()));
-    // Each further portion takes a commit interval, and only a kill is sure to end the work at once.
+    // Each further portion takes a commit interval, and only a kill is sure to end the work at
+    // once.
     const isKill = event.stopSignal === 'SIGKILL';
     const takeNextChunk = (): readonly InputRecord[] =>
-      takeUpTo(0, isKill && remainingInput.length > strikes.length - index ? Math.max(1, computeChunkSize()) : 0);
+      takeUpTo(
+        0,
+        isKill && remainingInput.length > strikes.length - index
+          ? Math.max(1, computeChunkSize())
+          : 0,
+      );
     trial.attemptedStrikeCount++;
     await event.onBeforeInput?.(trial, baselineStats, input);
     const strikeInput = { chunk: recordsBefore, takeNextChunk, timer };
-    const { isHit, fault, mistimingReason } = await produceUntilHit(trial, setup, baselineStats, strike, strikeInput, () =>
-      installStrikeFault(trial, event, strike, baselineStats),
+    const { isHit, fault, mistimingReason } = await produceUntilHit(
+      trial,
+      setup,
+      baselineStats,
+      strike,
+      strikeInput,
+      () => installStrikeFault(trial, event, strike, baselineStats),
     );
     const release = (): void => fault?.release();
     const strikeContext = {
@@ -138,18 +204,25 @@ async function produceInputWithStrikes(
       release,
     };
     // A record that stops a service before its first request has struck, too.
-    if (isHit || event.onBeforeInput !== undefined)
+    if (isHit || event.onBeforeInput !== undefined) {
       trial.strikeHits.push({
         strike,
         timeMs: clock.now(),
         hit: fault?.hits[0],
         misplaced: isKill ? mistimingReason : undefined,
       });
+    }
     if (isHit) await event.onStrike?.(strikeContext);
     fault?.remove();
     if (!isHit || event.onCaughtUp === undefined) continue;
-    // Records that move to a new partition would overtake those that a slow service has not processed yet.
-    await waitUntilCaughtUp(trial, setup, baselineStats, event.defaultStrikeCount === 1 ? UNTIL_COMMITTED : undefined);
+    // Records that move to a new partition would overtake those that a slow service has not
+    // processed yet.
+    await waitUntilCaughtUp(
+      trial,
+      setup,
+      baselineStats,
+      event.defaultStrikeCount === 1 ? UNTIL_COMMITTED : undefined,
+    );
     remainingInput = await event.onCaughtUp(strikeContext);
   }
   if (event.onCaughtUp === undefined) await waitUntilCaughtUp(trial, setup, baselineStats);
@@ -171,15 +244,25 @@ async function produceUntilHit(
   { place: strikePoint, chance: randomFraction }: Strike,
   { chunk, takeNextChunk, timer }: StrikeInput,
   installFault: () => Fault | undefined,
-): Promise<{ readonly isHit: boolean; readonly fault?: Fault | undefined; readonly mistimingReason?: string | undefined }> {
+): Promise<{
+  readonly isHit: boolean;
+  readonly fault?: Fault | undefined;
+  readonly mistimingReason?: string | undefined;
+}> {
   const { commitIntervalMs, timePerRecordMs } = baselineStats;
-  if (strikePoint.followsFetch === true)
-    return { isHit: await produceAndAwaitProcessing(trial, setup, baselineStats, chunk, randomFraction) };
+  if (strikePoint.followsFetch === true) {
+    return {
+      isHit: await produceAndAwaitProcessing(trial, setup, baselineStats, chunk, randomFraction),
+    };
+  }
   if (strikePoint.apis.length === 0) {
     await trial.produceInput(chunk);
-    // Nothing shows when a service that commits rarely has finished its work, so early moments are more likely.
+    // Nothing shows when a service that commits rarely has finished its work, so early moments are
+    // more likely.
     await trial.pause(timePerRecordMs * chunk.length * (0.05 + randomFraction ** 2 / 2));
-    return { isHit: baselineStats.subscriptions.length === 0 || sumLag(await trial.measureLag()) > 0 };
+    return {
+      isHit: baselineStats.subscriptions.length === 0 || sumLag(await trial.measureLag()) > 0,
+    };
   }
   const remainingRecords = [...chunk];
   // Rows cannot be held like writes.
@@ -195,14 +278,24 @@ async function produceUntilHit(
   const fault = installFault();
   const isHit = (): boolean => fault?.hits[0] !== undefined;
   let mistimingReason: string | undefined;
-  if (isTimed && fault !== undefined)
-    mistimingReason = await timer.produceBeforeCommit(remainingRecords, takeNextChunk, fault, randomFraction);
-  else await trial.produceInput(remainingRecords);
+  if (isTimed && fault !== undefined) {
+    mistimingReason = await timer.produceBeforeCommit(
+      remainingRecords,
+      takeNextChunk,
+      fault,
+      randomFraction,
+    );
+  } else {
+    await trial.produceInput(remainingRecords);
+  }
   await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
   return { isHit: isHit(), fault, mistimingReason };
 }
 
-/** Waits until the service has probably begun its first batch, but not its last record. Returns false if it fetches none. */
+/**
+ * Waits until the service has probably begun its first batch, but not its last record. Returns
+ * false if it fetches none.
+ */
 async function produceAndAwaitProcessing(
   trial: Trial,
   { clock, stuckTimeoutMs }: ProofSetup,
@@ -219,24 +312,40 @@ async function produceAndAwaitProcessing(
     if (trial.hasExhaustedRestarts || clock.monotonic() > deadlineMs) return false;
     await trial.pause(DELIVERY_POLL_INTERVAL_MS);
   }
-  const maxDelayMs = Math.min(MAX_DELAY_AFTER_FETCH_MS, (timePerRecordMs * Math.max(1, batch.records.length - 1)) / 2);
+  const maxDelayMs = Math.min(
+    MAX_DELAY_AFTER_FETCH_MS,
+    (timePerRecordMs * Math.max(1, batch.records.length - 1)) / 2,
+  );
   const delayMs = (maxDelayMs * (1 + randomFraction)) / 2;
   await trial.pause(Math.max(0, delayMs - Math.max(0, clock.now() - deliveredMs)));
   return true;
 }
 
 /** Waits until the application reads all partitions, because it may start at their end. */
-async function waitUntilReadingInput(trial: Trial, { clock, input, reportProgress }: ProofSetup): Promise<void> {
+async function waitUntilReadingInput(
+  trial: Trial,
+  { clock, input, reportProgress }: ProofSetup,
+): Promise<void> {
   const deadlineMs = clock.monotonic() + MAX_STARTUP_MS;
   for (;;) {
     const idleMs = trial.traffic.getIdleMs();
-    const unreadPartitions = await trial.listUnreadPartitions([...new Set(input.map(({ topic }) => topic))]);
+    const unreadPartitions = await trial.listUnreadPartitions([
+      ...new Set(input.map(({ topic }) => topic)),
+    ]);
     if (unreadPartitions.length === 0) return;
-    reportProgress(`waiting until the application ${trial.traffic.isConnected ? `reads ${unreadPartitions[0]}` : 'connects'}`);
+    reportProgress(
+      `waiting until the application ${trial.traffic.isConnected ? `reads ${unreadPartitions[0]}` : 'connects'}`,
+    );
     const hasTimedOut =
-      clock.monotonic() > deadlineMs || idleMs > (trial.isReadingInput ? PARTIAL_READ_IDLE_TIMEOUT_MS : STARTUP_IDLE_TIMEOUT_MS);
-    if (hasTimedOut || trial.hasExhaustedRestarts)
-      throw new Error([explainUnreadInput(trial, unreadPartitions[0]), ...extractFailureLines(trial.output)].join('\n'));
+      clock.monotonic() > deadlineMs ||
+      idleMs > (trial.isReadingInput ? PARTIAL_READ_IDLE_TIMEOUT_MS : STARTUP_IDLE_TIMEOUT_MS);
+    if (hasTimedOut || trial.hasExhaustedRestarts) {
+      throw new Error(
+        [explainUnreadInput(trial, unreadPartitions[0]), ...extractFailureLines(trial.output)].join(
+          '\n',
+        ),
+      );
+    }
     await trial.pause(POLL_INTERVAL_MS);
   }
 }
@@ -245,8 +354,12 @@ function explainUnreadInput(
   { hasExhaustedRestarts, exits, traffic: { requests, fetchedPartitions } }: Trial,
   partitionName = '',
 ): string {
-  const problem = hasExhaustedRestarts ? `ended with exit code ${exits.at(-1)?.status} before it read` : 'does not read';
+  const problem = hasExhaustedRestarts
+    ? `ended with exit code ${exits.at(-1)?.status} before it read`
+    : 'does not read';
   const readPartitionsText =
-    fetchedPartitions.size === 0 ? 'It has read no topic' : `It reads only ${[...fetchedPartitions].join(', ')}`;
+    fetchedPartitions.size === 0
+      ? 'It has read no topic'
+      : `It reads only ${[...fetchedPartitions].join(', ')}`;
   return `the application ${problem} ${partitionName} of --input. ${requests.length === 0 ? NOT_CONNECTED_MESSAGE : readPartitionsText}`;
 }

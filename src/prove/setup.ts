@@ -1,4 +1,7 @@
-/** What a proof runs: the application, its input, and the access to this machine that only the command line has. */
+/**
+ * What a proof runs: the application, its input, and the access to this machine that only the
+ * command line has.
+ */
 import type { NewRecord } from '../client/writer/produce-request.ts';
 import type { Broker } from '../library/broker.ts';
 import type { Clock } from '../world/clock.ts';
@@ -9,8 +12,13 @@ export interface InputRecord extends NewRecord {
   /** Undefined: the key selects the partition. */
   readonly partition?: number | undefined;
   /** The JSON of a key or value with a schema. */
-  readonly decoded?: { readonly key?: string | undefined; readonly value?: string | undefined } | undefined;
-  /** The parts whose bytes have a format without a registry, even if they begin like the id of a schema. */
+  readonly decoded?:
+    | { readonly key?: string | undefined; readonly value?: string | undefined }
+    | undefined;
+  /**
+   * The parts whose bytes have a format without a registry, even if they begin like the id of a
+   * schema.
+   */
   readonly plainParts?: readonly ('key' | 'value')[];
 }
 
@@ -28,7 +36,10 @@ export interface InputSchemas {
 export const COMPARISON_MODES = ['all', 'last', 'none'] as const;
 export type ComparisonMode = (typeof COMPARISON_MODES)[number];
 
-/** All records stay, so that they can be compared later, whatever their timestamps and the retention of their topics are. */
+/**
+ * All records stay, so that they can be compared later, whatever their timestamps and the retention
+ * of their topics are.
+ */
 export const BROKER_SETTINGS = {
   'log.retention.check.interval.ms': String(Number.MAX_SAFE_INTEGER),
   'log.cleaner.enable': 'false',
@@ -36,7 +47,10 @@ export const BROKER_SETTINGS = {
 
 /** What the command of `--check` has printed, one row on each line. */
 export interface CheckRows {
-  /** Before the application got any input. Empty if the command failed then, for example because a table was missing. */
+  /**
+   * Before the application got any input. Empty if the command failed then, for example because a
+   * table was missing.
+   */
   readonly before: readonly string[];
   readonly after: readonly string[];
 }
@@ -49,7 +63,10 @@ export interface LaunchedProcess {
   signal(name: NodeJS.Signals): NodeJS.Signals | undefined;
 }
 
-/** Each instance has its own port, directory and output. A process that replaces another one is the same instance. */
+/**
+ * Each instance has its own port, directory and output. A process that replaces another one is the
+ * same instance.
+ */
 export const INSTANCE_NUMBERS = [1, 2] as const;
 export type InstanceNumber = (typeof INSTANCE_NUMBERS)[number];
 
@@ -65,13 +82,19 @@ export interface ProofSetup {
   readonly comparisonModeByTopic: ReadonlyMap<string, ComparisonMode>;
   /** Determines the plan of strikes. */
   readonly seed: number;
-  /** The number of strikes of each event that can be repeated. Undefined: that of the event, or fewer if they are slow. */
+  /**
+   * The number of strikes of each event that can be repeated. Undefined: that of the event, or
+   * fewer if they are slow.
+   */
   readonly strikeCount: number | undefined;
   /** The place of a single strike, as a share of the work. */
   readonly strikeAtFraction: number | undefined;
   /** A service without writes and commits for this time is done, if it has read everything. */
   readonly settleTimeMs: number;
-  /** An application that has input left and commits nothing for this time is stuck. The other limits are multiples of it. */
+  /**
+   * An application that has input left and commits nothing for this time is stuck. The other limits
+   * are multiples of it.
+   */
   readonly stuckTimeoutMs: number;
   /** Whether the command line says that it runs tests, which are never killed. */
   readonly isTestCommand: boolean;
@@ -84,10 +107,12 @@ export interface ProofSetup {
   /** Starts the application. Its output goes to a file in the folder. */
   launch(broker: Broker, folder: string, instance?: InstanceNumber): LaunchedProcess;
   /**
-   * Runs the command of `--check`, and returns the rows that it prints. Returns an Error if the command fails, and throws one if
-   * another try is of no use. Absent without the flag.
+   * Runs the command of `--check`, and returns the rows that it prints. Returns an Error if the
+   * command fails, and throws one if another try is of no use. Absent without the flag.
    */
-  readonly check?: ((broker: Broker, folder: string) => Promise<readonly string[] | Error>) | undefined;
+  readonly check?:
+    | ((broker: Broker, folder: string) => Promise<readonly string[] | Error>)
+    | undefined;
   /** The last lines that the application printed in this folder. */
   readOutputTail(folder: string, instance?: InstanceNumber): string;
   getOutputSizeBytes(folder: string): number;

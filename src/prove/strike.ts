@@ -3,7 +3,10 @@ import type { FaultFrequency, FaultHit, FaultPoint } from '../lab/faults/fault.t
 
 /** Where an event strikes, and what happens to the request there. */
 export interface StrikePoint {
-  /** The first of these APIs that the application uses. Empty for a moment between requests, while input is not committed. */
+  /**
+   * The first of these APIs that the application uses. Empty for a moment between requests, while
+   * input is not committed.
+   */
   readonly apis: readonly string[];
   /** Whether the broker stores the request first. */
   readonly isAfterProcessing?: true;
@@ -38,9 +41,14 @@ export interface StrikeHit {
   readonly misplaced?: string | undefined;
 }
 
-/** Says why these strikes cannot show that an event is survived: all those at one place were misplaced. */
+/**
+ * Says why these strikes cannot show that an event is survived: all those at one place were
+ * misplaced.
+ */
 export function explainMistimedStrikes(strikeHits: readonly StrikeHit[]): string | undefined {
-  const coveredPoints = new Set(strikeHits.filter(({ misplaced }) => misplaced === undefined).map(({ strike }) => strike.place));
+  const coveredPoints = new Set(
+    strikeHits.filter(({ misplaced }) => misplaced === undefined).map(({ strike }) => strike.place),
+  );
   const mistimedHit = strikeHits.find(({ strike }) => !coveredPoints.has(strike.place));
   return (
     mistimedHit &&

@@ -13,6 +13,7 @@ const FAILED_TEST_PATTERNS = [
   /^(\S.* > .+) FAILED$/m,
   /^\[ERROR\]\s+(\S+[.:]\S+)/m,
 ];
+
 const PASSED_PATTERN = /\b[1-9]\d* (?:passing|passed)\b|^(?:#|ℹ) pass [1-9]|^ok\b|BUILD SUCCESS/im;
 const TIMEOUT_PATTERN = /time[d -]?out|deadline exceeded|did not (?:arrive|complete) within/i;
 const MAX_EXCERPT_LINES = 12;
@@ -20,7 +21,9 @@ const MAX_EXCERPT_LINES = 12;
 const STACK_FRAME_PATTERN = /^\s+at /;
 
 /** Returns the output from the first failed test on. */
-function findFirstFailedTest(output: string): { readonly test: string; readonly text: string } | undefined {
+function findFirstFailedTest(
+  output: string,
+): { readonly test: string; readonly text: string } | undefined {
   for (const pattern of FAILED_TEST_PATTERNS) {
     const match = pattern.exec(output);
     if (match !== null) return { test: match[1] as string, text: output.slice(match.index) };
@@ -32,14 +35,20 @@ function findFirstFailedTest(output: string): { readonly test: string; readonly 
 export function describeCommandFailure(output: string): string {
   const failure = findFirstFailedTest(output);
   const failureText = TIMEOUT_PATTERN.test(failure?.text ?? output) ? 'ran out of time' : 'failed';
-  return failure === undefined ? `the command ${failureText}` : `the test ${failure.test} ${failureText}`;
+  return failure === undefined
+    ? `the command ${failureText}`
+    : `the test ${failure.test} ${failureText}`;
 }
 
 /** The lines that explain a failure: those of the first failed test, or the last ones. */
 export function extractFailureLines(output: string): string[] {
   const failure = findFirstFailedTest(output);
-  const lines = (failure?.text ?? output).split('\n').filter((line) => line.trim() !== '' && !STACK_FRAME_PATTERN.test(line));
-  return failure === undefined ? lines.slice(-MAX_EXCERPT_LINES) : lines.slice(0, MAX_EXCERPT_LINES);
+  const lines = (failure?.text ?? output)
+    .split('\n')
+    .filter((line) => line.trim() !== '' && !STACK_FRAME_PATTERN.test(line));
+  return failure === undefined
+    ? lines.slice(-MAX_EXCERPT_LINES)
+    : lines.slice(0, MAX_EXCERPT_LINES);
 }
 
 export const haveTestsPassed = (output: string): boolean =>

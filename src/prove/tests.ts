@@ -1,4 +1,7 @@
-/** Runs a command without input while an event strikes: tests, or a producer, which may run for ever. */
+/**
+ * Runs a command without input while an event strikes: tests, or a producer, which may run for
+ * ever.
+ */
 import { installStrikeFault, type StrikePlan } from './plan.ts';
 import { GROUP_MEMBERSHIP_APIS } from './requests.ts';
 import { Results } from './results.ts';
@@ -11,11 +14,15 @@ import { formatWholeSeconds, computeStuckTimeoutMs } from './waiting.ts';
 const POLL_INTERVAL_MS = 50;
 /** A command that takes this many times longer than without an event is late. */
 const OVERDUE_DURATION_FACTOR = 2;
-/** A test that has failed decides the run. After tests that have passed, others may still be waiting. */
+/**
+ * A test that has failed decides the run. After tests that have passed, others may still be
+ * waiting.
+ */
 const IDLE_TIMEOUT_AFTER_FAILURE_MS = 3000;
 /**
- * In multiples of `stuckTimeoutMs`: the time without writes after which a producer is done, the time after which a run ends, and
- * the time for a command that has not read anything, because it may compile something first.
+ * In multiples of `stuckTimeoutMs`: the time without writes after which a producer is done, the
+ * time after which a run ends, and the time for a command that has not read anything, because it
+ * may compile something first.
  */
 const PRODUCER_IDLE_FACTOR = 1 / 4;
 const RUN_TIMEOUT_FACTOR = 2;
@@ -36,12 +43,16 @@ export async function runTests(
     trial.isExpectedToExit = baselineStats?.kind !== 'relay';
     await trial.captureInitialState(baselineStats?.hasInitialRows);
     const strikeIfHit =
-      plan === undefined || baselineStats === undefined ? undefined : installStrikes(trial, setup, baselineStats, plan);
+      plan === undefined || baselineStats === undefined
+        ? undefined
+        : installStrikes(trial, setup, baselineStats, plan);
     const results = new Results(trial, setup, baselineStats);
     let startedMs = clock.monotonic();
     const detectEnd = async (): Promise<EndReason | undefined> => {
       const elapsedMs = clock.monotonic() - startedMs;
-      if (baselineStats?.kind === 'relay') return detectRelayEnd(trial, setup, baselineStats, results, elapsedMs);
+      if (baselineStats?.kind === 'relay') {
+        return detectRelayEnd(trial, setup, baselineStats, results, elapsedMs);
+      }
       if (!trial.isRunning) return 'exited';
       return baselineStats === undefined
         ? detectFirstRunEnd(trial, setup, elapsedMs)
@@ -52,11 +63,19 @@ export async function runTests(
     while (endReason === undefined) {
       await trial.pause(POLL_INTERVAL_MS);
       setup.reportProgress(
-        trial.isExpectedToExit ? 'waiting until the command ends' : 'waiting until the application stops writing',
+        trial.isExpectedToExit
+          ? 'waiting until the command ends'
+          : 'waiting until the application stops writing',
       );
       if ((await strikeIfHit?.()) === true) startedMs = clock.monotonic();
-      // Whatever runs a job starts it again after an error. Only then does it show whether records are lost.
-      if (baselineStats?.kind === 'job' && !trial.isRunning && trial.exits.at(-1)?.status !== 0 && !trial.hasExhaustedRestarts) {
+      // Whatever runs a job starts it again after an error. Only then does it show whether records
+      // are lost.
+      if (
+        baselineStats?.kind === 'job' &&
+        !trial.isRunning &&
+        trial.exits.at(-1)?.status !== 0 &&
+        !trial.hasExhaustedRestarts
+      ) {
         await trial.startAgain();
         startedMs = clock.monotonic();
       }
@@ -67,7 +86,11 @@ export async function runTests(
       baselineStats?.kind === 'relay' ||
       endReason === 'done' ||
       ((endReason === 'exited' || baselineStats?.kind === 'job') && isJob(trial, setup));
-    const run = await collectRunResult(trial, clock.monotonic() - startedMs, endReason === 'stuck' ? new Map() : undefined);
+    const run = await collectRunResult(
+      trial,
+      clock.monotonic() - startedMs,
+      endReason === 'stuck' ? new Map() : undefined,
+    );
     return { ...run, isProducer };
   } finally {
     await trial.close();
@@ -75,8 +98,8 @@ export async function runTests(
 }
 
 /**
- * Sets the faults of a plan. Returns a function that carries out the strikes that have hit, and says whether there were any.
- * The command chooses its own pace, so all faults are set at once.
+ * Sets the faults of a plan. Returns a function that carries out the strikes that have hit, and
+ * says whether there were any. The command chooses its own pace, so all faults are set at once.
  */
 function installStrikes(
   trial: Trial,
@@ -85,7 +108,10 @@ function installStrikes(
   { event, strikes }: StrikePlan,
 ): () => Promise<boolean> {
   const pendingFaultByStrike = new Map(
-    strikes.map((strike) => [strike, installStrikeFault(trial, event, strike, baselineStats, strike.from)]),
+    strikes.map((strike) => [
+      strike,
+      installStrikeFault(trial, event, strike, baselineStats, strike.from),
+    ]),
   );
   trial.attemptedStrikeCount = strikes.length;
   return async () => {
@@ -112,7 +138,10 @@ function installStrikes(
 /** Whether the command writes records, and nothing shows that it is a test or a consumer. */
 function mayBeProducer({ traffic, output }: Trial, { isTestCommand }: ProofSetup): boolean {
   if (isTestCommand || traffic.writeCount === 0) return false;
-  return !traffic.requests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api)) && !hasTestResults(output);
+  return (
+    !traffic.requests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api)) &&
+    !hasTestResults(output)
+  );
 }
 
 /** A command that reads what it wrote, and then ends, checks something. */
@@ -121,19 +150,29 @@ function isJob(trial: Trial, setup: ProofSetup): boolean {
   return trial.traffic.fetchedPartitions.size === 0 && mayBeProducer(trial, setup);
 }
 
-/** Without an earlier run, nobody knows how long the command takes. So it has time as long as it does or prints something. */
-function detectFirstRunEnd(trial: Trial, setup: ProofSetup, elapsedMs: number): EndReason | undefined {
+/**
+ * Without an earlier run, nobody knows how long the command takes. So it has time as long as it
+ * does or prints something.
+ */
+function detectFirstRunEnd(
+  trial: Trial,
+  setup: ProofSetup,
+  elapsedMs: number,
+): EndReason | undefined {
   const { stuckTimeoutMs } = setup;
   const { traffic } = trial;
   const idleMs = traffic.getIdleMs();
   if (idleMs > PRODUCER_IDLE_FACTOR * stuckTimeoutMs && mayBeProducer(trial, setup)) return 'done';
-  if (traffic.writeSpanMs > RUN_TIMEOUT_FACTOR * stuckTimeoutMs && mayBeProducer(trial, setup))
+  if (traffic.writeSpanMs > RUN_TIMEOUT_FACTOR * stuckTimeoutMs && mayBeProducer(trial, setup)) {
     throw createStillWritingError(elapsedMs);
+  }
   if (
     trial.getSilentMs() >
-    (traffic.fetchedPartitions.size > 0 ? RUN_TIMEOUT_FACTOR : SILENT_STARTUP_TIMEOUT_FACTOR) * stuckTimeoutMs
-  )
+    (traffic.fetchedPartitions.size > 0 ? RUN_TIMEOUT_FACTOR : SILENT_STARTUP_TIMEOUT_FACTOR) *
+      stuckTimeoutMs
+  ) {
     return 'stuck';
+  }
   return idleMs > stuckTimeoutMs && hasTestResults(trial.output) ? 'stuck' : undefined;
 }
 
@@ -146,8 +185,16 @@ function detectTestRunEnd(
   const idleMs = trial.traffic.getIdleMs();
   if (elapsedMs < OVERDUE_DURATION_FACTOR * baselineStats.durationMs) return undefined;
   if (idleMs > setup.stuckTimeoutMs) return 'stuck';
-  if (idleMs > IDLE_TIMEOUT_AFTER_FAILURE_MS && hasTestResults(trial.output) && !haveTestsPassed(trial.output)) return 'stuck';
-  if (elapsedMs < (RUN_TIMEOUT_FACTOR + 1) * computeStuckTimeoutMs(setup, baselineStats)) return undefined;
+  if (
+    idleMs > IDLE_TIMEOUT_AFTER_FAILURE_MS &&
+    hasTestResults(trial.output) &&
+    !haveTestsPassed(trial.output)
+  ) {
+    return 'stuck';
+  }
+  if (elapsedMs < (RUN_TIMEOUT_FACTOR + 1) * computeStuckTimeoutMs(setup, baselineStats)) {
+    return undefined;
+  }
   throw new Error(
     `the command still works after ${formatWholeSeconds(elapsedMs)}; without an event it takes ${formatWholeSeconds(baselineStats.durationMs)}`,
   );
@@ -164,14 +211,23 @@ async function detectRelayEnd(
   const { traffic } = trial;
   const idleMs = traffic.getIdleMs();
   const stuckTimeoutMs = computeStuckTimeoutMs(setup, baselineStats);
-  // Missing records may still come: a relay may wait until the locks of the process before it have expired.
+  // Missing records may still come: a relay may wait until the locks of the process before it have
+  // expired.
   if (idleMs > stuckTimeoutMs) {
-    if (traffic.requests.length === 0)
+    if (traffic.requests.length === 0) {
       throw new Error(`the application has not connected within ${formatWholeSeconds(elapsedMs)}`);
+    }
     return 'done';
   }
-  if (elapsedMs > (RUN_TIMEOUT_FACTOR + 1) * stuckTimeoutMs) throw createStillWritingError(elapsedMs);
-  if (!traffic.isConnected || idleMs < Math.max(setup.settleTimeMs, 2 * baselineStats.longestPauseMs)) return undefined;
+  if (elapsedMs > (RUN_TIMEOUT_FACTOR + 1) * stuckTimeoutMs) {
+    throw createStillWritingError(elapsedMs);
+  }
+  if (
+    !traffic.isConnected ||
+    idleMs < Math.max(setup.settleTimeMs, 2 * baselineStats.longestPauseMs)
+  ) {
+    return undefined;
+  }
   return (await results.poll()) && results.isComplete ? 'done' : undefined;
 }
 

@@ -1,10 +1,15 @@
-/** Gives topics with random names, which tests often use, the same name in every run: `orders-*`. */
+/**
+ * Gives topics with random names, which tests often use, the same name in every run: `orders-*`.
+ */
 
 const MIN_PREFIX_LENGTH = 3;
 
 export type TopicNameNormalizer = (topic: string) => string;
 
-/** Pairs the topics that only one of the two runs has, those with the longest common beginning first. */
+/**
+ * Pairs the topics that only one of the two runs has, those with the longest common beginning
+ * first.
+ */
 export function createTopicNameNormalizer(
   firstRunTopics: ReadonlySet<string>,
   secondRunTopics: ReadonlySet<string>,
@@ -13,7 +18,11 @@ export function createTopicNameNormalizer(
   const pairs = [...firstRunTopics]
     .filter((name) => !secondRunTopics.has(name))
     .flatMap((name) =>
-      secondRunOnlyTopics.map((otherName) => ({ name, other: otherName, length: getCommonPrefixLength(name, otherName) })),
+      secondRunOnlyTopics.map((otherName) => ({
+        name,
+        other: otherName,
+        length: getCommonPrefixLength(name, otherName),
+      })),
     )
     .sort((a, b) => b.length - a.length);
   const pairedNames = new Set<string>();
@@ -43,5 +52,8 @@ function getCommonPrefixLength(a: string, b: string): number {
   return length;
 }
 
-/** Random parts can begin with the same characters, so the prefix ends at a separator if there is one. */
+/**
+ * Random parts can begin with the same characters, so the prefix ends at a separator if there is
+ * one.
+ */
 const trimToLastSeparator = (prefix: string): string => /^.*[-._]/.exec(prefix)?.[0] ?? prefix;

@@ -35,11 +35,29 @@ export function chooseTopicComparisons(
   const chooseComparison = (topic: string): TopicComparison => {
     const mode = context.comparisonModeByTopic.get(topic);
     if (mode !== undefined) return { mode, reason: 'of --compare' };
-    if (context.retryTopics.includes(topic) || (context.readBackTopics.has(topic) && hasOtherResults))
-      return { mode: 'none', reason: 'the application reads it back. Only what it makes of these records counts' };
+    if (
+      context.retryTopics.includes(topic) ||
+      (context.readBackTopics.has(topic) && hasOtherResults)
+    ) {
+      return {
+        mode: 'none',
+        reason: 'the application reads it back. Only what it makes of these records counts',
+      };
+    }
     if (context.compactedTopics.has(topic)) return { mode: 'last', reason: 'it is compacted' };
-    if (hasUpdates(firstByTopic.get(topic) ?? [], secondByTopic.get(topic) ?? [], context.inputCount, hasState))
-      return { mode: 'last', reason: 'the earlier values differ between two runs without an event' };
+    if (
+      hasUpdates(
+        firstByTopic.get(topic) ?? [],
+        secondByTopic.get(topic) ?? [],
+        context.inputCount,
+        hasState,
+      )
+    ) {
+      return {
+        mode: 'last',
+        reason: 'the earlier values differ between two runs without an event',
+      };
+    }
     return { mode: 'all' };
   };
   return new Map(
@@ -54,7 +72,10 @@ export function chooseTopicComparisons(
   );
 }
 
-/** Whether the runs have the same keys, and agree on more in the last records of these keys than in all records. */
+/**
+ * Whether the runs have the same keys, and agree on more in the last records of these keys than in
+ * all records.
+ */
 function hasUpdates(
   firstRecords: readonly OutputRecord[],
   secondRecords: readonly OutputRecord[],
@@ -67,20 +88,32 @@ function hasUpdates(
     firstLatestByKey.has(null) ||
     firstLatestByKey.size !== secondLatestByKey.size ||
     [...firstLatestByKey.keys()].some((key) => !secondLatestByKey.has(key))
-  )
+  ) {
     return false;
+  }
   // A state store combines the updates between two commits, however many an input record causes.
   if (hasState && hasDifferentKeyCounts(firstRecords, secondRecords)) return true;
-  // Another application that combines updates writes far fewer records than it reads. Otherwise, it has lost some.
-  if (firstRecords.length !== secondRecords.length) return 2 * Math.min(firstRecords.length, secondRecords.length) <= inputCount;
+  // Another application that combines updates writes far fewer records than it reads. Otherwise, it
+  // has lost some.
+  if (firstRecords.length !== secondRecords.length) {
+    return 2 * Math.min(firstRecords.length, secondRecords.length) <= inputCount;
+  }
   const listVaryingPaths = (...runs: Parameters<typeof detectVaryingFields>): string[] =>
     [...detectVaryingFields(...runs).varyingFields.values()].flatMap((paths) => [...paths]);
-  const latestVaryingPaths = listVaryingPaths([...firstLatestByKey.values()], [...secondLatestByKey.values()]);
-  return listVaryingPaths(firstRecords, secondRecords).some((path) => !latestVaryingPaths.includes(path));
+  const latestVaryingPaths = listVaryingPaths(
+    [...firstLatestByKey.values()],
+    [...secondLatestByKey.values()],
+  );
+  return listVaryingPaths(firstRecords, secondRecords).some(
+    (path) => !latestVaryingPaths.includes(path),
+  );
 }
 
 /** Whether a key has more records in one run than in the other. */
-function hasDifferentKeyCounts(firstRecords: readonly OutputRecord[], secondRecords: readonly OutputRecord[]): boolean {
+function hasDifferentKeyCounts(
+  firstRecords: readonly OutputRecord[],
+  secondRecords: readonly OutputRecord[],
+): boolean {
   const secondByKey = groupBy(secondRecords, ({ key }) => key);
   return [...groupBy(firstRecords, ({ key }) => key)].some(
     ([key, keyRecords]) => keyRecords.length !== secondByKey.get(key)?.length,

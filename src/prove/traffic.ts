@@ -1,4 +1,6 @@
-/** Follows the requests of the application: whether it works, what it reads, and how much it writes. */
+/**
+ * Follows the requests of the application: whether it works, what it reads, and how much it writes.
+ */
 import type { FaultHit } from '../lab/faults/fault.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestRecorder } from '../lab/requests/request-recorder.ts';
@@ -6,7 +8,10 @@ import type { Clock } from '../world/clock.ts';
 import { createAdvancingCommitFilter } from './requests.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
-/** Requests that show work. Idle clients also send fetches and commits, which only count if their offsets move. */
+/**
+ * Requests that show work. Idle clients also send fetches and commits, which only count if their
+ * offsets move.
+ */
 const ACTIVITY_APIS = new Set([
   'Produce',
   'ShareAcknowledge',
@@ -41,7 +46,9 @@ function hasDeliveredRecords({ response, responseBytes }: RecordedRequest): bool
   // A large response is not kept.
   if (response === undefined) return responseBytes > 0;
   const { responses = [] } = response as FetchResponse;
-  return responses.some(({ partitions }) => partitions.some(({ records }) => (records?.sizeInBytes ?? 0) > 0));
+  return responses.some(({ partitions }) =>
+    partitions.some(({ records }) => (records?.sizeInBytes ?? 0) > 0),
+  );
 }
 
 export class TrafficMonitor {
@@ -70,7 +77,11 @@ export class TrafficMonitor {
   /** The last fetch offset for each connection and partition. */
   readonly #fetchOffsets = new Map<string, number | undefined>();
 
-  constructor(recorder: RequestRecorder, clock: Clock, resolveTopicName: (topicId: string) => string | undefined) {
+  constructor(
+    recorder: RequestRecorder,
+    clock: Clock,
+    resolveTopicName: (topicId: string) => string | undefined,
+  ) {
     this.#recorder = recorder;
     this.#clock = clock;
     this.#resolveTopicName = resolveTopicName;
@@ -104,22 +115,32 @@ export class TrafficMonitor {
   }
 
   /** Returns this commit, which has just arrived, if it has a higher offset than those before. */
-  findAdvancingCommit({ clientId, correlationId }: Pick<FaultHit, 'clientId' | 'correlationId'>): RecordedRequest | undefined {
+  findAdvancingCommit({
+    clientId,
+    correlationId,
+  }: Pick<FaultHit, 'clientId' | 'correlationId'>): RecordedRequest | undefined {
     this.processNewRequests();
     const isSame = (request: RecordedRequest): boolean =>
       request.clientId === clientId && request.correlationId === correlationId;
-    // A new process repeats the correlation ids of a killed one, whose last commit may never be answered.
+    // A new process repeats the correlation ids of a killed one, whose last commit may never be
+    // answered.
     return this.commits
       .slice(this.#commitCountAtRestart)
       .findLast((request) => isSame(request) && request.durationMs === undefined);
   }
 
-  /** Returns a function for the time at which the first fetch from now on has delivered records, if one has. */
+  /**
+   * Returns a function for the time at which the first fetch from now on has delivered records, if
+   * one has.
+   */
   watchNextDelivery(): () => number | undefined {
-    const completedRequests = new Set(this.requests.filter(({ durationMs }) => durationMs !== undefined));
+    const completedRequests = new Set(
+      this.requests.filter(({ durationMs }) => durationMs !== undefined),
+    );
     return () => {
       const fetch = this.requests.find(
-        (request) => !completedRequests.has(request) && isFetch(request) && hasDeliveredRecords(request),
+        (request) =>
+          !completedRequests.has(request) && isFetch(request) && hasDeliveredRecords(request),
       );
       return fetch && fetch.timeMs + (fetch.durationMs ?? 0);
     };
@@ -130,7 +151,9 @@ export class TrafficMonitor {
     const now = this.#clock.monotonic();
     const requests = this.#recorder.list();
     let firstNewIndex = requests.length;
-    while (firstNewIndex > 0 && (requests[firstNewIndex - 1]?.id ?? 0) > this.#lastId) firstNewIndex--;
+    while (firstNewIndex > 0 && (requests[firstNewIndex - 1]?.id ?? 0) > this.#lastId) {
+      firstNewIndex--;
+    }
     for (const request of requests.slice(firstNewIndex)) this.#trackRequest(request, now);
     this.#lastId = requests.at(-1)?.id ?? this.#lastId;
   }
@@ -155,17 +178,22 @@ export class TrafficMonitor {
 
   #trackFetch({ request, connectionId }: RecordedRequest, now: number): void {
     const { topics = [] } = (request ?? {}) as { readonly topics?: readonly FetchedTopic[] };
-    for (const { topic, topicId, partitions } of topics)
+    for (const { topic, topicId, partitions } of topics) {
       for (const { partition, partitionIndex = partition, fetchOffset } of partitions) {
         const partitionLabel = formatPartitionName(
           topic || String(this.#resolveTopicName(topicId ?? '')),
           String(partitionIndex),
         );
         const key = `${connectionId} ${partitionLabel}`;
-        if (!this.fetchedPartitions.has(partitionLabel) || (this.#fetchOffsets.get(key) ?? fetchOffset) !== fetchOffset)
+        if (
+          !this.fetchedPartitions.has(partitionLabel) ||
+          (this.#fetchOffsets.get(key) ?? fetchOffset) !== fetchOffset
+        ) {
           this.#lastActivityMs = now;
+        }
         this.fetchedPartitions.add(partitionLabel);
         this.#fetchOffsets.set(key, fetchOffset);
       }
+    }
   }
 }

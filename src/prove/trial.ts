@@ -1,4 +1,7 @@
-/** One run of the application, with a broker of its own. A service that exits is started again, as Kubernetes does. */
+/**
+ * One run of the application, with a broker of its own. A service that exits is started again, as
+ * Kubernetes does.
+ */
 import { describeConfigs } from '../admin/configs.ts';
 import { alterGroupOffsets } from '../admin/group-changes.ts';
 import { describeGroups, type GroupMemberDescription } from '../admin/group-kinds.ts';
@@ -28,14 +31,23 @@ import { formatPartitionName, SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 
 const MAX_RESTARTS = 3;
 const RESTART_DELAY_MS = 300;
-/** Time to react to SIGTERM, which a container needs to hear. The data of the run is not needed any more. */
+/**
+ * Time to react to SIGTERM, which a container needs to hear. The data of the run is not needed any
+ * more.
+ */
 const SHUTDOWN_GRACE_MS = 300;
-/** The same in a deployment. Kubernetes waits 30 seconds, but an application that still works after this time does not react. */
+/**
+ * The same in a deployment. Kubernetes waits 30 seconds, but an application that still works after
+ * this time does not react.
+ */
 const DEPLOYMENT_GRACE_MS = 5000;
 const POLL_INTERVAL_MS = 50;
 const MAX_REQUEST_ATTEMPTS = 400;
 const MAX_CHECK_ATTEMPTS = 20;
-/** Longer than `transaction.max.timeout.ms`. New consumers cannot read the offsets of an open transaction. */
+/**
+ * Longer than `transaction.max.timeout.ms`. New consumers cannot read the offsets of an open
+ * transaction.
+ */
 const TRANSACTION_EXPIRY_DURATION = '16m';
 
 export interface ProcessExit {
@@ -75,7 +87,13 @@ export class Trial {
   #isClosed = false;
   #lastOutputChange = { bytes: 0, atMs: 0 };
 
-  private constructor(setup: ProofSetup, folder: string, broker: Broker, laboratory: Laboratory, traffic: TrafficMonitor) {
+  private constructor(
+    setup: ProofSetup,
+    folder: string,
+    broker: Broker,
+    laboratory: Laboratory,
+    traffic: TrafficMonitor,
+  ) {
     this.setup = setup;
     this.#folder = folder;
     this.broker = broker;
@@ -94,10 +112,13 @@ export class Trial {
       setup.clock,
       (id) => laboratory.services.image.topicsById.get(id)?.name,
     );
-    // A cluster creates the topics of its coordinators only once in its life, so these races are no ordinary timing.
-    if (broker.timed.worstCase !== undefined)
-      for (const keyType of [GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE])
+    // A cluster creates the topics of its coordinators only once in its life, so these races are no
+    // ordinary timing.
+    if (broker.timed.worstCase !== undefined) {
+      for (const keyType of [GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE]) {
         await laboratory.kafka.sendToAnyBroker('findCoordinator', { key: name, keyType });
+      }
+    }
     return new Trial(setup, folder, broker, laboratory, traffic);
   }
 
@@ -117,11 +138,16 @@ export class Trial {
     return this.#program !== undefined;
   }
 
-  /** Whether the present process has fetched any input. Kafka Streams first restores its state from other topics. */
+  /**
+   * Whether the present process has fetched any input. Kafka Streams first restores its state from
+   * other topics.
+   */
   get isReadingInput(): boolean {
     return (
       this.isRunning &&
-      [...this.traffic.fetchedPartitions].some((partitionLabel) => this.isInput(partitionLabel.replace(/-\d+$/, '')))
+      [...this.traffic.fetchedPartitions].some((partitionLabel) =>
+        this.isInput(partitionLabel.replace(/-\d+$/, '')),
+      )
     );
   }
 
@@ -129,27 +155,37 @@ export class Trial {
     return this.traffic.writeCount > this.#writesBeforeInput;
   }
 
-  /** Whether the application has ended so often that it is not started again. A right one may end at each strike. */
+  /**
+   * Whether the application has ended so often that it is not started again. A right one may end at
+   * each strike.
+   */
   get hasExhaustedRestarts(): boolean {
     return this.exits.length >= MAX_RESTARTS + Math.max(1, this.strikeHits.length);
   }
 
   /** Returns the partitions of these topics that the application has not read since it started. */
   async listUnreadPartitions(topics: readonly string[]): Promise<readonly string[]> {
-    const partitionLabels = (await fetchTopics(this.kafka, topics)).flatMap(({ name, partitions }) =>
-      partitions.map(({ partitionIndex }) => toPartitionKey({ topic: name, partition: partitionIndex })),
+    const partitionLabels = (await fetchTopics(this.kafka, topics)).flatMap(
+      ({ name, partitions }) =>
+        partitions.map(({ partitionIndex }) =>
+          toPartitionKey({ topic: name, partition: partitionIndex }),
+        ),
     );
-    return partitionLabels.filter((partitionLabel) => !this.traffic.fetchedPartitions.has(partitionLabel));
+    return partitionLabels.filter(
+      (partitionLabel) => !this.traffic.fetchedPartitions.has(partitionLabel),
+    );
   }
 
   /**
-   * Commits the first offsets for groups, as if the application had run before. Otherwise, one that starts at the end of new
-   * partitions would skip records if it is killed before its first commit.
+   * Commits the first offsets for groups, as if the application had run before. Otherwise, one that
+   * starts at the end of new partitions would skip records if it is killed before its first commit.
    */
   async commitInitialOffsets(subscriptions: readonly GroupSubscription[]): Promise<void> {
     for (const { groupId, topic } of subscriptions) {
       await this.#findCoordinator(groupId);
-      const partitions = (await fetchTopics(this.kafka, [topic])).flatMap((topicMetadata) => topicMetadata.partitions);
+      const partitions = (await fetchTopics(this.kafka, [topic])).flatMap(
+        (topicMetadata) => topicMetadata.partitions,
+      );
       const offsets = partitions.map(({ partitionIndex: partition }) => ({
         topic,
         partition,
@@ -163,9 +199,15 @@ export class Trial {
   /** The first request for a coordinator creates the topic for offsets, which takes a moment. */
   async #findCoordinator(groupId: string): Promise<void> {
     const isReady = async (): Promise<boolean> => {
-      await this.kafka.sendToAnyBroker('findCoordinator', { key: groupId, keyType: GROUP_KEY_TYPE });
+      await this.kafka.sendToAnyBroker('findCoordinator', {
+        key: groupId,
+        keyType: GROUP_KEY_TYPE,
+      });
       const { groups } = await this.kafka.sendToAnyBroker('describeGroups', { groups: [groupId] });
-      return groups.every(({ errorCode }) => errorCode === ErrorCode.NONE || errorCode === ErrorCode.GROUP_ID_NOT_FOUND);
+      return groups.every(
+        ({ errorCode }) =>
+          errorCode === ErrorCode.NONE || errorCode === ErrorCode.GROUP_ID_NOT_FOUND,
+      );
     };
     while (!(await isReady())) await this.pause(POLL_INTERVAL_MS);
   }
@@ -189,9 +231,13 @@ export class Trial {
     await this.startAgain();
   }
 
-  /** Only the first call counts, because the requests of the next process would look like retries. */
+  /**
+   * Only the first call counts, because the requests of the next process would look like retries.
+   */
   captureRaces(): void {
-    this.observations.races ??= this.broker.timed.worstCase?.races.list().map((race) => ({ ...race }));
+    this.observations.races ??= this.broker.timed.worstCase?.races
+      .list()
+      .map((race) => ({ ...race }));
   }
 
   /** Starts a process in place of one that has ended, unless another one runs already. */
@@ -244,7 +290,9 @@ export class Trial {
     this.observations.second = secondInstance;
     this.#secondProgram = this.setup.launch(this.broker, this.#folder, 2);
     void this.#secondProgram.status.then((status) => {
-      if (!this.#isClosed) Object.assign(secondInstance, { status, printed: this.secondInstanceOutput });
+      if (!this.#isClosed) {
+        Object.assign(secondInstance, { status, printed: this.secondInstanceOutput });
+      }
     });
     return secondInstance;
   }
@@ -262,7 +310,10 @@ export class Trial {
     return groups.flatMap(({ members }) => members);
   }
 
-  /** Ends the sessions and the transactions of a process that has ended, so that a new one can go on at once. */
+  /**
+   * Ends the sessions and the transactions of a process that has ended, so that a new one can go on
+   * at once.
+   */
   async #expireSessionsAndTransactions(): Promise<void> {
     await this.expelAllMembers();
     const { time } = this.broker;
@@ -277,7 +328,10 @@ export class Trial {
     for (const group of (await this.measureLag()).groups) await this.broker.expel(group);
   }
 
-  /** `shouldProduce` selects partitions. Returns the batches in the order in which they were written. */
+  /**
+   * `shouldProduce` selects partitions. Returns the batches in the order in which they were
+   * written.
+   */
   async produceInput(
     records: readonly InputRecord[],
     shouldProduce = (_batch: InputBatch): boolean => true,
@@ -291,20 +345,30 @@ export class Trial {
     });
     for (const batch of batches) {
       const baseOffset = await produceBatch(batch, batch.records, this.kafka);
-      for (const index of batch.records.keys()) this.#inputRecordIds.add(`${toPartitionKey(batch)}@${baseOffset + index}`);
+      for (const index of batch.records.keys()) {
+        this.#inputRecordIds.add(`${toPartitionKey(batch)}@${baseOffset + index}`);
+      }
     }
-    this.observations.extraRecords = Math.max(0, this.#inputRecordIds.size - this.setup.input.length);
+    this.observations.extraRecords = Math.max(
+      0,
+      this.#inputRecordIds.size - this.setup.input.length,
+    );
     this.traffic.markActivity();
     return batches;
   }
 
   async produceAbortedInput(records: readonly InputRecord[]): Promise<void> {
-    await produceAbortedTransaction(await this.#buildBatches(records), this.kafka, (step) => this.#retryWhileRefused(step));
+    await produceAbortedTransaction(await this.#buildBatches(records), this.kafka, (step) =>
+      this.#retryWhileRefused(step),
+    );
     this.observations.abortedRecords += records.length;
   }
 
   async #buildBatches(records: readonly InputRecord[]): Promise<InputBatch[]> {
-    return buildInputBatches((await this.setup.schemas?.remapSchemaIds(records, this.broker)) ?? records, this.kafka);
+    return buildInputBatches(
+      (await this.setup.schemas?.remapSchemaIds(records, this.broker)) ?? records,
+      this.kafka,
+    );
   }
 
   measureLag(): Promise<ConsumerLag> {
@@ -314,7 +378,9 @@ export class Trial {
   measureBacklog(): Promise<Backlog> {
     return this.#retryWhileRefused(async () => {
       const backlog = await measureBacklog(this.#inputTopics, this.broker, this.kafka);
-      if (backlog.uncommittedSubscriptions.every(({ topic }) => this.isInput(topic))) return backlog;
+      if (backlog.uncommittedSubscriptions.every(({ topic }) => this.isInput(topic))) {
+        return backlog;
+      }
       // A group that keeps its state in a compacted topic never commits offsets for it.
       const compactedTopics = await this.listCompactedTopics();
       return {
@@ -341,10 +407,17 @@ export class Trial {
   /** What the application has written, in the order of time. */
   async readOutputs(): Promise<OutputRecord[]> {
     const records: OutputRecord[] = [];
-    for (const topic of await this.#listUserTopics())
-      for (const message of await this.broker.messages(topic, { decoded: true }))
-        if (!this.#inputRecordIds.has(`${formatPartitionName(topic, message.partition)}@${message.offset}`))
+    for (const topic of await this.#listUserTopics()) {
+      for (const message of await this.broker.messages(topic, { decoded: true })) {
+        if (
+          !this.#inputRecordIds.has(
+            `${formatPartitionName(topic, message.partition)}@${message.offset}`,
+          )
+        ) {
           records.push(toOutputRecord(topic, message));
+        }
+      }
+    }
     return records;
   }
 
@@ -357,7 +430,11 @@ export class Trial {
   async listCompactedTopics(): Promise<ReadonlySet<string>> {
     const compactedTopics = new Set<string>();
     for (const name of await this.#listUserTopics()) {
-      const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, this.kafka, ['cleanup.policy']);
+      const { configs } = await describeConfigs(
+        { type: ConfigResourceType.TOPIC, name },
+        this.kafka,
+        ['cleanup.policy'],
+      );
       if (configs.some(({ value }) => value?.includes('compact'))) compactedTopics.add(name);
     }
     return compactedTopics;
@@ -365,18 +442,30 @@ export class Trial {
 
   /** For each input topic, the number of partitions that got records. */
   get inputPartitionCountByTopic(): ReadonlyMap<string, number> {
-    const partitionLabels = new Set([...this.#inputRecordIds].map((record) => record.replace(/@\d+$/, '')));
-    const partitionsByTopic = groupBy([...partitionLabels], (partitionLabel) => partitionLabel.replace(/-\d+$/, ''));
-    return new Map([...partitionsByTopic].map(([topic, topicPartitions]) => [topic, topicPartitions.length]));
+    const partitionLabels = new Set(
+      [...this.#inputRecordIds].map((record) => record.replace(/@\d+$/, '')),
+    );
+    const partitionsByTopic = groupBy([...partitionLabels], (partitionLabel) =>
+      partitionLabel.replace(/-\d+$/, ''),
+    );
+    return new Map(
+      [...partitionsByTopic].map(([topic, topicPartitions]) => [topic, topicPartitions.length]),
+    );
   }
 
-  /** Remembers what is there before the application works. Throws an Error if there are rows, but `--check` keeps failing. */
+  /**
+   * Remembers what is there before the application works. Throws an Error if there are rows, but
+   * `--check` keeps failing.
+   */
   async captureInitialState(hasRows = false): Promise<void> {
     this.initialOutputCount = (await this.readOutputs()).length;
     let rows = await this.tryReadRows();
-    // The application may create its table only with the first row. But rows that a lock hides would later count as new ones.
+    // The application may create its table only with the first row. But rows that a lock hides
+    // would later count as new ones.
     for (let tries = 1; rows === undefined && hasRows; tries++) {
-      if (tries === MAX_CHECK_ATTEMPTS) throw new Error(`--check failed ${tries} times before the application got any work`);
+      if (tries === MAX_CHECK_ATTEMPTS) {
+        throw new Error(`--check failed ${tries} times before the application got any work`);
+      }
       await this.pause(tries * POLL_INTERVAL_MS);
       rows = await this.tryReadRows();
     }
@@ -425,7 +514,9 @@ export class Trial {
 
   async #stopAll(): Promise<void> {
     this.#isClosed = true;
-    if (this.#secondProgram !== undefined) await this.#stop(this.#secondProgram, 'SIGTERM', SHUTDOWN_GRACE_MS);
+    if (this.#secondProgram !== undefined) {
+      await this.#stop(this.#secondProgram, 'SIGTERM', SHUTDOWN_GRACE_MS);
+    }
     await this.kill('SIGTERM', SHUTDOWN_GRACE_MS);
     await this.#exitPromise;
   }

@@ -1,13 +1,16 @@
 /**
- * Finds the parts of records that vary from run to run, such as times and random ids, by comparing two runs without an event.
- * Only the other parts are compared later.
+ * Finds the parts of records that vary from run to run, such as times and random ids, by comparing
+ * two runs without an event. Only the other parts are compared later.
  */
 import { groupBy } from '../basics/grouped-by.ts';
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { compareRecords, type RecordDifference, type OutputRecord } from './comparison.ts';
 
-/** The varying parts of a topic: paths such as `value.created` or `value.items.*.id`. `key` and `value` stand for all of it. */
+/**
+ * The varying parts of a topic: paths such as `value.created` or `value.items.*.id`. `key` and
+ * `value` stand for all of it.
+ */
 export type FieldPathsByTopic = ReadonlyMap<string, ReadonlySet<string>>;
 
 export const MASK = '*';
@@ -28,17 +31,33 @@ export function detectVaryingFields(
 ): VaryingFieldsResult {
   const firstByTopic = groupBy(firstRecords, ({ topic }) => topic);
   const secondByTopic = groupBy(secondRecords, ({ topic }) => topic);
-  const varyingFields = new Map<string, Set<string>>([...ignoredFields].map(([topic, paths]) => [topic, new Set(paths)]));
+  const varyingFields = new Map<string, Set<string>>(
+    [...ignoredFields].map(([topic, paths]) => [topic, new Set(paths)]),
+  );
   const add = (topic: string, path: string): void => {
     getOrAdd(varyingFields, topic, () => new Set()).add(path);
   };
-  for (const [topic, records] of firstByTopic)
+  for (const [topic, records] of firstByTopic) {
     for (const path of findVaryingPaths(records, secondByTopic.get(topic) ?? [])) add(topic, path);
-  let remainingDifference = compareRecords(maskRecords(firstRecords, varyingFields), maskRecords(secondRecords, varyingFields));
-  for (let round = 0; round < MAX_DETECTION_ROUNDS && remainingDifference.wrong.length > 0; round++) {
-    for (const { expected, found: actual } of remainingDifference.wrong)
-      for (const path of findDifferingPaths(expected.value, actual.value)) add(expected.topic, path);
-    remainingDifference = compareRecords(maskRecords(firstRecords, varyingFields), maskRecords(secondRecords, varyingFields));
+  }
+  let remainingDifference = compareRecords(
+    maskRecords(firstRecords, varyingFields),
+    maskRecords(secondRecords, varyingFields),
+  );
+  for (
+    let round = 0;
+    round < MAX_DETECTION_ROUNDS && remainingDifference.wrong.length > 0;
+    round++
+  ) {
+    for (const { expected, found: actual } of remainingDifference.wrong) {
+      for (const path of findDifferingPaths(expected.value, actual.value)) {
+        add(expected.topic, path);
+      }
+    }
+    remainingDifference = compareRecords(
+      maskRecords(firstRecords, varyingFields),
+      maskRecords(secondRecords, varyingFields),
+    );
   }
   for (const topic of new Set(remainingDifference.lost.map((record) => record.topic))) {
     const path = findShuffledField(
@@ -49,14 +68,25 @@ export function detectVaryingFields(
   }
   return {
     varyingFields,
-    remainingDifference: compareRecords(maskRecords(firstRecords, varyingFields), maskRecords(secondRecords, varyingFields)),
+    remainingDifference: compareRecords(
+      maskRecords(firstRecords, varyingFields),
+      maskRecords(secondRecords, varyingFields),
+    ),
   };
 }
 
-/** Finds a field whose values only change places among records that no key pairs, such as the name of a worker. */
-function findShuffledField(firstRecords: readonly OutputRecord[], secondRecords: readonly OutputRecord[]): string | undefined {
+/**
+ * Finds a field whose values only change places among records that no key pairs, such as the name
+ * of a worker.
+ */
+function findShuffledField(
+  firstRecords: readonly OutputRecord[],
+  secondRecords: readonly OutputRecord[],
+): string | undefined {
   if (firstRecords.length !== secondRecords.length) return undefined;
-  const pathsByCardinality = [...collectValuesByPath(firstRecords)].sort(([, a], [, b]) => a.size - b.size).map(([path]) => path);
+  const pathsByCardinality = [...collectValuesByPath(firstRecords)]
+    .sort(([, a], [, b]) => a.size - b.size)
+    .map(([path]) => path);
   return pathsByCardinality.find((path) => {
     const varyingFields = new Map([[firstRecords[0]?.topic ?? '', new Set([path])]]);
     const { lost: lostRecords, wrong: wrongRecords } = compareRecords(
@@ -69,16 +99,21 @@ function findShuffledField(firstRecords: readonly OutputRecord[], secondRecords:
 
 export function mergeFieldPaths(...fieldMaps: readonly FieldPathsByTopic[]): FieldPathsByTopic {
   const varyingFields = new Map<string, ReadonlySet<string>>();
-  for (const [topic, paths] of fieldMaps.flatMap((fieldMap) => [...fieldMap]))
+  for (const [topic, paths] of fieldMaps.flatMap((fieldMap) => [...fieldMap])) {
     varyingFields.set(topic, new Set([...(varyingFields.get(topic) ?? []), ...paths]));
+  }
   return varyingFields;
 }
 
 /**
- * Returns the paths that have other values in the second run. This needs no pairs of records, so it also finds random keys. If a
- * run has fewer records, other values alone prove nothing: most of them have to differ.
+ * Returns the paths that have other values in the second run. This needs no pairs of records, so it
+ * also finds random keys. If a run has fewer records, other values alone prove nothing: most of
+ * them have to differ.
  */
-function findVaryingPaths(firstRecords: readonly OutputRecord[], secondRecords: readonly OutputRecord[]): string[] {
+function findVaryingPaths(
+  firstRecords: readonly OutputRecord[],
+  secondRecords: readonly OutputRecord[],
+): string[] {
   const firstValuesByPath = collectValuesByPath(firstRecords);
   const secondValuesByPath = collectValuesByPath(secondRecords);
   return [...firstValuesByPath].flatMap(([path, values]) => {
@@ -87,17 +122,22 @@ function findVaryingPaths(firstRecords: readonly OutputRecord[], secondRecords: 
     const commonCount = [...values].filter((value) => secondValues.has(value)).length;
     const isSame = commonCount === values.size && commonCount === secondValues.size;
     const isMostlySame =
-      firstRecords.length !== secondRecords.length && commonCount * 2 >= Math.min(values.size, secondValues.size);
+      firstRecords.length !== secondRecords.length &&
+      commonCount * 2 >= Math.min(values.size, secondValues.size);
     return isSame || isMostlySame ? [] : [path];
   });
 }
 
-export function collectValuesByPath(records: readonly OutputRecord[]): ReadonlyMap<string, ReadonlySet<unknown>> {
+export function collectValuesByPath(
+  records: readonly OutputRecord[],
+): ReadonlyMap<string, ReadonlySet<unknown>> {
   const values = new Map<string, Set<unknown>>();
   const add = (path: string, value: unknown): void => {
     getOrAdd(values, path, () => new Set()).add(value);
   };
-  for (const record of records) for (const [path, leaf] of listRecordLeaves(record)) add(path, leaf);
+  for (const record of records) {
+    for (const [path, leaf] of listRecordLeaves(record)) add(path, leaf);
+  }
   return values;
 }
 
@@ -109,8 +149,14 @@ function findDifferingPaths(expected: string | null, actual: string | null): str
   );
 }
 
-/** Replaces the varying parts, and writes JSON in one form, so that the order of fields does not count. */
-export function maskRecords(records: readonly OutputRecord[], varyingFields: FieldPathsByTopic): OutputRecord[] {
+/**
+ * Replaces the varying parts, and writes JSON in one form, so that the order of fields does not
+ * count.
+ */
+export function maskRecords(
+  records: readonly OutputRecord[],
+  varyingFields: FieldPathsByTopic,
+): OutputRecord[] {
   return records.map(({ topic, key, value }) => {
     const paths = varyingFields.get(topic) ?? new Set<string>();
     return { topic, key: maskText(key, 'key', paths), value: maskText(value, 'value', paths) };
@@ -126,17 +172,24 @@ function maskText(text: string | null, name: string, paths: ReadonlySet<string>)
 
 function maskJson(content: unknown, path: string, paths: ReadonlySet<string>): unknown {
   if (paths.has(path)) return MASK;
-  if (Array.isArray(content)) return (content as unknown[]).map((child) => maskJson(child, `${path}.*`, paths));
+  if (Array.isArray(content)) {
+    return (content as unknown[]).map((child) => maskJson(child, `${path}.*`, paths));
+  }
   if (typeof content !== 'object' || content === null) return content;
-  // Protobuf leaves out a field that has its default value, so that a varying field is missing at times.
+  // Protobuf leaves out a field that has its default value, so that a varying field is missing at
+  // times.
   const ignoredFields = [...paths]
     .filter((maskedPath) => maskedPath.startsWith(`${path}.`))
     .map((maskedPath) => maskedPath.slice(path.length + 1));
   const placeholderFields = Object.fromEntries(
     ignoredFields.filter((field) => !/[.*/]/.test(field)).map((field) => [field, MASK]),
   );
-  const fields = Object.entries({ ...placeholderFields, ...content }).sort(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(fields.map(([field, child]) => [field, maskJson(child, `${path}.${field}`, paths)]));
+  const fields = Object.entries({ ...placeholderFields, ...content }).sort(([a], [b]) =>
+    a < b ? -1 : 1,
+  );
+  return Object.fromEntries(
+    fields.map(([field, child]) => [field, maskJson(child, `${path}.${field}`, paths)]),
+  );
 }
 
 type Leaf = readonly [path: string, value: unknown];
@@ -151,7 +204,11 @@ function listTextLeaves(text: string | null, name: string): Leaf[] {
 }
 
 function listJsonLeaves(content: unknown, path: string): Leaf[] {
-  if (Array.isArray(content)) return (content as unknown[]).flatMap((child) => listJsonLeaves(child, `${path}.*`));
+  if (Array.isArray(content)) {
+    return (content as unknown[]).flatMap((child) => listJsonLeaves(child, `${path}.*`));
+  }
   if (typeof content !== 'object' || content === null) return [[path, content]];
-  return Object.entries(content).flatMap(([field, child]) => listJsonLeaves(child, `${path}.${field}`));
+  return Object.entries(content).flatMap(([field, child]) =>
+    listJsonLeaves(child, `${path}.${field}`),
+  );
 }

@@ -1,4 +1,7 @@
-/** Decides what an event has cost, from the records that the application wrote and the rows of `--check`. */
+/**
+ * Decides what an event has cost, from the records that the application wrote and the rows of
+ * `--check`.
+ */
 import { groupBy } from '../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
 import type { RecordDifference, OutputRecord } from './comparison.ts';
@@ -22,8 +25,8 @@ import { haveTestsPassed, hasTestResults, describeCommandFailure } from './test-
 import { mergeFieldPaths } from './varying.ts';
 
 /**
- * `twice`: records are there twice, which is fine for at-least-once. `missed`: the event cannot happen. `not-judged`: nothing
- * shows whether the application survived; the note says why.
+ * `twice`: records are there twice, which is fine for at-least-once. `missed`: the event cannot
+ * happen. `not-judged`: nothing shows whether the application survived; the note says why.
  */
 export type Verdict = 'survived' | 'twice' | 'failed' | 'missed' | 'not-judged';
 
@@ -53,9 +56,19 @@ export interface Judgement extends Defects {
 }
 
 /** The event never struck. */
-export const MISSED_JUDGEMENT: Judgement = { verdict: 'missed', note: undefined, lost: [], doubled: [], wrong: [], order: [] };
+export const MISSED_JUDGEMENT: Judgement = {
+  verdict: 'missed',
+  note: undefined,
+  lost: [],
+  doubled: [],
+  wrong: [],
+  order: [],
+};
 
-/** Compares one run. `proof.ts` keeps its verdict only with the evidence of the event, and a failure only with a control. */
+/**
+ * Compares one run. `proof.ts` keeps its verdict only with the evidence of the event, and a failure
+ * only with a control.
+ */
 export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedResults): Judgement {
   const { retryTopics, reorderingTopics } = findIntermediateTopics(run, expected.inputCountByTopic);
   // A run that loses records writes fewer of them to any topic, so that only its retries count.
@@ -67,7 +80,9 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
   const notes =
     incidentalFields.size === 0
       ? []
-      : [`also ignored, because an event may change them: ${formatIgnoredFields(incidentalFields)}`];
+      : [
+          `also ignored, because an event may change them: ${formatIgnoredFields(incidentalFields)}`,
+        ];
   const haltReason = getHaltReason(run, event);
   let defects = findDefects(
     filterCheckedDifferences(difference, expected, mayBeReordered),
@@ -76,20 +91,27 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     run.struck.length,
     notes,
   );
-  if (event.hasUnreadableRecord === true) defects = withoutIncreasedCounts(defects, expected, run.struck.length, notes);
+  if (event.hasUnreadableRecord === true) {
+    defects = withoutIncreasedCounts(defects, expected, run.struck.length, notes);
+  }
   if (haltReason !== undefined) defects = withoutUnprocessed(defects, run, expected, notes);
   else if (listRestartExitCodes(run).length > 0) notes.push(describeExits(run, event));
-  if (isHangingAfterTestsPassed(run)) notes.push('the tests passed, but the process stayed: a client is probably still open');
+  if (isHangingAfterTestsPassed(run)) {
+    notes.push('the tests passed, but the process stayed: a client is probably still open');
+  }
   const commonFields = {
     compared: describeComparedData(expected),
     ignored: listFieldNames(mergeFieldPaths(expected.varyingFields, incidentalFields)),
     halt: haltReason,
     ...toReadableDefects(defects),
   };
-  const exitJudgement = run.isTest && !isHangingAfterTestsPassed(run) ? judgeTestExit(run, event) : undefined;
+  const exitJudgement =
+    run.isTest && !isHangingAfterTestsPassed(run) ? judgeTestExit(run, event) : undefined;
   if (exitJudgement !== undefined) return { ...commonFields, ...exitJudgement };
-  const hasCrashed = event.forbidsExit === true && listRestartExitCodes(run).some((status) => status !== 0);
-  const verdict = haltReason === undefined && !hasCrashed ? decideVerdict(defects, expected) : 'failed';
+  const hasCrashed =
+    event.forbidsExit === true && listRestartExitCodes(run).some((status) => status !== 0);
+  const verdict =
+    haltReason === undefined && !hasCrashed ? decideVerdict(defects, expected) : 'failed';
   const reason = verdict === 'failed' ? undefined : explainUncomparedValues(expected);
   if (reason !== undefined) return { ...commonFields, verdict: 'not-judged', note: reason };
   return { ...commonFields, verdict, note: notes.length === 0 ? undefined : notes.join('; ') };
@@ -108,7 +130,12 @@ export const formatDefectCounts = ({
 ];
 
 function decideVerdict(
-  { lost: lostRecords, doubled: duplicates, wrong: wrongRecords, order: outOfOrderRecords }: Defects,
+  {
+    lost: lostRecords,
+    doubled: duplicates,
+    wrong: wrongRecords,
+    order: outOfOrderRecords,
+  }: Defects,
   { isExactlyOnce }: ExpectedResults,
 ): Verdict {
   if (lostRecords.length + outOfOrderRecords.length + wrongRecords.length > 0) return 'failed';
@@ -137,7 +164,9 @@ function filterCheckedDifferences(
     lost: lostRecords.filter((record) => isChecked('lost', record)),
     doubled: duplicates.filter((record) => isChecked('doubled', record)),
     wrong: wrongRecords.filter(({ found: actual }) => isChecked('wrong', actual)),
-    misplaced: outOfOrderRecords.filter((record) => isChecked('misplaced', record) && isOrdered(record)),
+    misplaced: outOfOrderRecords.filter(
+      (record) => isChecked('misplaced', record) && isOrdered(record),
+    ),
     added: addedRecords.filter((record) => isChecked('added', record)),
   };
 }
@@ -152,22 +181,30 @@ function findDefects(
 ): Defects {
   const { added: addedRecords, misplaced: outOfOrderRecords } = difference;
   const duplicates =
-    event.addsInputRecord === true ? dropResultsOfInputs(difference.doubled, expected, strikeCount) : difference.doubled;
-  if (duplicates.length < difference.doubled.length && event.hasUnreadableRecord !== true)
+    event.addsInputRecord === true
+      ? dropResultsOfInputs(difference.doubled, expected, strikeCount)
+      : difference.doubled;
+  if (duplicates.length < difference.doubled.length && event.hasUnreadableRecord !== true) {
     notes.push('the record that arrived twice has its result twice');
+  }
   const unexplainedRecords = findUnexplainedRecords(addedRecords, event, expected, strikeCount);
   for (const [topic, count] of countByTopic(
     addedRecords.filter((record) => !isRow(record) && !unexplainedRecords.includes(record)),
-  ))
+  )) {
     notes.push(`${formatCountWithNoun(count, 'more record')} in ${topic} than without the event`);
+  }
   const newRows = unexplainedRecords.filter(isRow);
   const deadLetters = addedRecords.filter(({ topic }) => mayBeDeadLetterTopic(topic));
   // Rows have no key, so that any new row may replace a missing one.
   const replacedRows = difference.lost.filter(isRow).slice(0, newRows.length);
   let lostRecords = difference.lost.filter((record) => !replacedRows.includes(record));
-  const isCoveredByDeadLetters = [...countByTopic(lostRecords).values()].every((count) => count <= deadLetters.length);
+  const isCoveredByDeadLetters = [...countByTopic(lostRecords).values()].every(
+    (count) => count <= deadLetters.length,
+  );
   if (event.mustBeReported === true && lostRecords.length > 0 && isCoveredByDeadLetters) {
-    notes.push(`the refused write became a dead letter, in place of ${formatCountWithNoun(lostRecords.length, 'result')}`);
+    notes.push(
+      `the refused write became a dead letter, in place of ${formatCountWithNoun(lostRecords.length, 'result')}`,
+    );
     lostRecords = [];
   }
   const surplusRecords = [...newRows, ...unexplainedRecords.filter((record) => !isRow(record))];
@@ -178,14 +215,19 @@ function findDefects(
   return { lost: lostRecords, doubled: duplicates, wrong: wrongRecords, order: outOfOrderRecords };
 }
 
-/** Each new record is wrong, unless it can come from a record that a strike has added, or from a write that it has failed. */
+/**
+ * Each new record is wrong, unless it can come from a record that a strike has added, or from a
+ * write that it has failed.
+ */
 function findUnexplainedRecords(
   addedRecords: readonly OutputRecord[],
   event: ProofEvent,
   expected: ExpectedResults,
   strikeCount: number,
 ): OutputRecord[] {
-  if (event.hasUnreadableRecord === true) return dropResultsOfInputs(addedRecords, expected, strikeCount);
+  if (event.hasUnreadableRecord === true) {
+    return dropResultsOfInputs(addedRecords, expected, strikeCount);
+  }
   const regularRecords = addedRecords.filter(({ topic }) => !mayBeDeadLetterTopic(topic));
   // One refusal fails a whole batch, and some clients then refuse further records by themselves.
   if (event.mustBeReported === true) return regularRecords;
@@ -217,15 +259,18 @@ const toReadableDefects = ({
   order: outOfOrderRecords,
 });
 
-function getHaltReason({ isTest, stuckAt, hasGivenUp }: RunResult, { hasUnreadableRecord }: ProofEvent): Judgement['halt'] {
+function getHaltReason(
+  { isTest, stuckAt, hasGivenUp }: RunResult,
+  { hasUnreadableRecord }: ProofEvent,
+): Judgement['halt'] {
   if (isTest || stuckAt === undefined) return undefined;
   if (!hasGivenUp) return 'stuck';
   return hasUnreadableRecord === true ? 'exits at a bad record' : 'exits again and again';
 }
 
 /**
- * Input that is not committed is read again later. So its results are late, and rows or last values that sum it up are not
- * final. Only the earliest missing results beyond its share are lost.
+ * Input that is not committed is read again later. So its results are late, and rows or last values
+ * that sum it up are not final. Only the earliest missing results beyond its share are lost.
  */
 function withoutUnprocessed(
   defects: Defects,
@@ -236,30 +281,57 @@ function withoutUnprocessed(
   const uncommittedCount = stuckAt.size === 0 ? Infinity : sumLag({ lagByPartition: stuckAt });
   if (uncommittedCount === 0) return defects;
   const wrongRecords = defects.wrong.filter(
-    ({ found: actual }) => !isRow(actual) && expected.comparisons.get(actual.topic)?.mode !== 'last',
+    ({ found: actual }) =>
+      !isRow(actual) && expected.comparisons.get(actual.topic)?.mode !== 'last',
   );
-  const lostRecords = dropResultsOfInputs(defects.lost.toReversed(), expected, uncommittedCount).reverse();
-  const pendingResultCount = defects.lost.length - lostRecords.length + defects.wrong.length - wrongRecords.length;
-  if (pendingResultCount > 0)
+  const lostRecords = dropResultsOfInputs(
+    defects.lost.toReversed(),
+    expected,
+    uncommittedCount,
+  ).reverse();
+  const pendingResultCount =
+    defects.lost.length - lostRecords.length + defects.wrong.length - wrongRecords.length;
+  if (pendingResultCount > 0) {
     notes.push(
       `${formatCountWithNoun(pendingResultCount, 'result is', 'results are')} missing, but not known to be lost: input is left`,
     );
+  }
   return { ...defects, lost: lostRecords, wrong: wrongRecords };
 }
 
 /** Leaves out the last values that count the unreadable records, too. */
-function withoutIncreasedCounts(defects: Defects, expected: ExpectedResults, strikeCount: number, notes: string[]): Defects {
+function withoutIncreasedCounts(
+  defects: Defects,
+  expected: ExpectedResults,
+  strikeCount: number,
+  notes: string[],
+): Defects {
   const increasedCounts = defects.wrong.flatMap(({ expected: expectedRecord, found: actual }) => {
-    const isLastValueMode = expectedRecord !== undefined && expected.comparisons.get(actual.topic)?.mode === 'last';
-    return isLastValueMode && isIncreasedCount({ expected: expectedRecord, found: actual }, strikeCount) ? [actual] : [];
+    const isLastValueMode =
+      expectedRecord !== undefined && expected.comparisons.get(actual.topic)?.mode === 'last';
+    return isLastValueMode &&
+      isIncreasedCount({ expected: expectedRecord, found: actual }, strikeCount)
+      ? [actual]
+      : [];
   });
-  if (increasedCounts.length === 0 || dropResultsOfInputs(increasedCounts, expected, strikeCount).length > 0) return defects;
-  notes.push(`${formatCountWithNoun(increasedCounts.length, 'count includes', 'counts include')} the records of the strikes`);
-  return { ...defects, wrong: defects.wrong.filter(({ found: actual }) => !increasedCounts.includes(actual)) };
+  if (
+    increasedCounts.length === 0 ||
+    dropResultsOfInputs(increasedCounts, expected, strikeCount).length > 0
+  ) {
+    return defects;
+  }
+  notes.push(
+    `${formatCountWithNoun(increasedCounts.length, 'count includes', 'counts include')} the records of the strikes`,
+  );
+  return {
+    ...defects,
+    wrong: defects.wrong.filter(({ found: actual }) => !increasedCounts.includes(actual)),
+  };
 }
 
 /** The exit codes after which the application was started again. */
-const listRestartExitCodes = ({ isTest, exits }: RunResult): readonly number[] => (isTest ? exits.slice(0, -1) : exits);
+const listRestartExitCodes = ({ isTest, exits }: RunResult): readonly number[] =>
+  isTest ? exits.slice(0, -1) : exits;
 
 const isHangingAfterTestsPassed = ({ isTest, exits, printed }: RunResult): boolean =>
   isTest && exits.length === 0 && haveTestsPassed(printed);
@@ -270,19 +342,36 @@ function describeExits(run: RunResult, { hasUnreadableRecord }: ProofEvent): str
 }
 
 /** Judges tests that do not pass or do not end. If they pass, only the records count. */
-function judgeTestExit(run: RunResult, event: ProofEvent): Pick<Judgement, 'verdict' | 'note' | 'compared'> | undefined {
+function judgeTestExit(
+  run: RunResult,
+  event: ProofEvent,
+): Pick<Judgement, 'verdict' | 'note' | 'compared'> | undefined {
   const { exits, printed, stuckAt, isProducer } = run;
   const status = stuckAt === undefined ? exits.at(-1) : undefined;
   if (status === 0) return undefined;
   const isHanging = status === undefined && !hasTestResults(printed);
   const problem = isHanging ? 'the command did not end' : describeCommandFailure(printed);
   // A producer has been started again, and should have finished its work then.
-  if (event.mustBeReported !== true || isProducer === true) return { verdict: 'failed', note: problem };
-  if (isHanging) return { verdict: 'not-judged', note: `${problem}, so that nothing shows whether it noticed the error` };
-  return { verdict: 'survived', note: `${problem}, so the error was noticed`, compared: 'only how the command ended' };
+  if (event.mustBeReported !== true || isProducer === true) {
+    return { verdict: 'failed', note: problem };
+  }
+  if (isHanging) {
+    return {
+      verdict: 'not-judged',
+      note: `${problem}, so that nothing shows whether it noticed the error`,
+    };
+  }
+  return {
+    verdict: 'survived',
+    note: `${problem}, so the error was noticed`,
+    compared: 'only how the command ended',
+  };
 }
 
-/** Leaves out the results of `count` input records: as many in each topic as the other records have on average. */
+/**
+ * Leaves out the results of `count` input records: as many in each topic as the other records have
+ * on average.
+ */
 function dropResultsOfInputs(
   records: readonly OutputRecord[],
   { inputCountByTopic, outputCountByTopic }: ExpectedResults,

@@ -1,6 +1,6 @@
 /**
- * Decides when a service is done, and when it is stuck. The broker's view decides: commits, fetches, rebalances and open
- * transactions. Time only counts while the service could work.
+ * Decides when a service is done, and when it is stuck. The broker's view decides: commits,
+ * fetches, rebalances and open transactions. Time only counts while the service could work.
  */
 import { type Backlog, includesSubscription } from './backlog.ts';
 import { sumLag } from './lag.ts';
@@ -10,13 +10,19 @@ import type { ProofSetup } from './setup.ts';
 import type { Trial } from './trial.ts';
 
 const POLL_INTERVAL_MS = 50;
-/** A tick that takes longer shows a busy machine, on which the service is slow as well. The rest of it does not count. */
+/**
+ * A tick that takes longer shows a busy machine, on which the service is slow as well. The rest of
+ * it does not count.
+ */
 const MAX_COUNTED_POLL_MS = 200;
 /** A service that has committed a part of its input gets the next one after this time. */
 const CAUGHT_UP_IDLE_MS = 300;
 /** In multiples of `settleTimeMs`: the time for results that are written after their commit. */
 const LATE_RESULTS_WAIT_FACTOR = 5;
-/** In multiples of `stuckTimeoutMs`: the time for a service that shows nothing but its writes, and the time after which a run ends. */
+/**
+ * In multiples of `stuckTimeoutMs`: the time for a service that shows nothing but its writes, and
+ * the time after which a run ends.
+ */
 const IDLE_TIMEOUT_FACTOR = 1 / 4;
 const RUN_TIMEOUT_FACTOR = 3;
 const MS_PER_SECOND = 1000;
@@ -24,8 +30,10 @@ const MS_PER_SECOND = 1000;
 export const formatWholeSeconds = (ms: number): string => `${Math.round(ms / MS_PER_SECOND)} s`;
 
 /** Grows with the time that the application takes without an event. */
-export const computeStuckTimeoutMs = ({ stuckTimeoutMs }: ProofSetup, baselineStats: BaselineStats | undefined): number =>
-  Math.max(stuckTimeoutMs, 2 * (baselineStats?.durationMs ?? 0));
+export const computeStuckTimeoutMs = (
+  { stuckTimeoutMs }: ProofSetup,
+  baselineStats: BaselineStats | undefined,
+): number => Math.max(stuckTimeoutMs, 2 * (baselineStats?.durationMs ?? 0));
 
 interface ServiceStatus {
   readonly backlog: Backlog;
@@ -40,8 +48,9 @@ interface ServiceStatus {
 }
 
 /**
- * Looks at the service again and again, except while it starts or rebalances. Ends when `shouldStop`, or when the service has
- * given up. Throws an Error if a start or a rebalance does not end.
+ * Looks at the service again and again, except while it starts or rebalances. Ends when
+ * `shouldStop`, or when the service has given up. Throws an Error if a start or a rebalance does
+ * not end.
  */
 async function* pollServiceStatus(
   trial: Trial,
@@ -62,7 +71,11 @@ async function* pollServiceStatus(
     if (shouldStop() || trial.hasExhaustedRestarts) return;
     // The backlog takes many requests, and seldom changes while the service does nothing.
     const ageMs = clock.monotonic() - backlogMeasuredAtMs;
-    if (backlog === undefined || ageMs > CAUGHT_UP_IDLE_MS || traffic.getIdleMs() < ageMs + POLL_INTERVAL_MS) {
+    if (
+      backlog === undefined ||
+      ageMs > CAUGHT_UP_IDLE_MS ||
+      traffic.getIdleMs() < ageMs + POLL_INTERVAL_MS
+    ) {
       backlogMeasuredAtMs = clock.monotonic();
       backlog = await trial.measureBacklog();
     }
@@ -76,22 +89,29 @@ async function* pollServiceStatus(
       setup.reportProgress(blockedReason);
       traffic.markActivity();
       blockedMs += elapsedMs;
-      if (blockedMs > RUN_TIMEOUT_FACTOR * computeStuckTimeoutMs(setup, baselineStats))
+      if (blockedMs > RUN_TIMEOUT_FACTOR * computeStuckTimeoutMs(setup, baselineStats)) {
         throw new Error(`after ${formatWholeSeconds(blockedMs)}, ${blockedReason}`);
+      }
       continue;
     }
     stalledMs += Math.min(elapsedMs, MAX_COUNTED_POLL_MS);
     const totalLag = sumLag(backlog);
-    setup.reportProgress(totalLag > 0 ? `records that are not committed: ${totalLag}` : 'waiting for the last results');
+    setup.reportProgress(
+      totalLag > 0 ? `records that are not committed: ${totalLag}` : 'waiting for the last results',
+    );
     const pendingSubscriptions = backlog.uncommittedSubscriptions.filter(
-      (subscription) => baselineStats === undefined || includesSubscription(baselineStats.subscriptions, subscription),
+      (subscription) =>
+        baselineStats === undefined ||
+        includesSubscription(baselineStats.subscriptions, subscription),
     );
     const isBusy =
       backlog.hasRecordsInOtherTopics ||
       backlog.hasOpenTransaction ||
       pendingSubscriptions.some(({ topic }) => !trial.isInput(topic));
-    const isDrained = backlog.hasCommittedInput && totalLag === 0 && pendingSubscriptions.length === 0 && !isBusy;
-    const isOnlyCommitPending = !isBusy && (backlog.memberCount > 0 || baselineStats?.hasMembers !== true);
+    const isDrained =
+      backlog.hasCommittedInput && totalLag === 0 && pendingSubscriptions.length === 0 && !isBusy;
+    const isOnlyCommitPending =
+      !isBusy && (backlog.memberCount > 0 || baselineStats?.hasMembers !== true);
     yield { backlog, idleMs, stalledMs, isDrained, isOnlyCommitPending };
   }
 }
@@ -103,7 +123,10 @@ function findBlockedReason(trial: Trial, { isRebalancing }: Backlog): string | u
 
 export const UNTIL_COMMITTED = (): boolean => false;
 
-/** Waits until the service has processed the input that it has got so far, or until `shouldStop`. Returns false if it has stalled. */
+/**
+ * Waits until the service has processed the input that it has got so far, or until `shouldStop`.
+ * Returns false if it has stalled.
+ */
 export async function waitUntilCaughtUp(
   trial: Trial,
   setup: ProofSetup,
@@ -112,31 +135,45 @@ export async function waitUntilCaughtUp(
 ): Promise<boolean> {
   const { settleTimeMs, stuckTimeoutMs } = setup;
   const maxStallMs =
-    baselineStats === undefined ? stuckTimeoutMs : Math.max(IDLE_TIMEOUT_FACTOR * stuckTimeoutMs, baselineStats.durationMs);
-  // Rows do not show at the broker, a state store may keep results until a commit, and a fault may wait for a commit.
-  const needsCommit = setup.check !== undefined || shouldStop !== undefined || baselineStats?.hasState === true;
-  for await (const { backlog, idleMs, stalledMs, isDrained, isOnlyCommitPending } of pollServiceStatus(
-    trial,
-    setup,
-    baselineStats,
-    shouldStop,
-  )) {
+    baselineStats === undefined
+      ? stuckTimeoutMs
+      : Math.max(IDLE_TIMEOUT_FACTOR * stuckTimeoutMs, baselineStats.durationMs);
+  // Rows do not show at the broker, a state store may keep results until a commit, and a fault may
+  // wait for a commit.
+  const needsCommit =
+    setup.check !== undefined || shouldStop !== undefined || baselineStats?.hasState === true;
+  for await (const {
+    backlog,
+    idleMs,
+    stalledMs,
+    isDrained,
+    isOnlyCommitPending,
+  } of pollServiceStatus(trial, setup, baselineStats, shouldStop)) {
     if (isDrained && idleMs > CAUGHT_UP_IDLE_MS) return true;
     if (stalledMs > maxStallMs) return !backlog.hasCommittedInput;
-    if (idleMs < Math.max(settleTimeMs, 2 * (baselineStats?.longestPauseMs ?? 0)) || !isOnlyCommitPending) continue;
+    if (
+      idleMs < Math.max(settleTimeMs, 2 * (baselineStats?.longestPauseMs ?? 0)) ||
+      !isOnlyCommitPending
+    ) {
+      continue;
+    }
     if (trial.hasWrittenSinceInput && !needsCommit) return true;
-    if (!mayCommit(backlog, baselineStats) && idleMs > IDLE_TIMEOUT_FACTOR * stuckTimeoutMs) return true;
+    if (!mayCommit(backlog, baselineStats) && idleMs > IDLE_TIMEOUT_FACTOR * stuckTimeoutMs) {
+      return true;
+    }
   }
   return !trial.hasExhaustedRestarts;
 }
 
 /** Members may commit rarely. Whether they ever do is only known after the first run. */
-const mayCommit = ({ hasCommittedInput, memberCount }: Backlog, baselineStats: BaselineStats | undefined): boolean =>
-  hasCommittedInput || (baselineStats === undefined && memberCount > 0);
+const mayCommit = (
+  { hasCommittedInput, memberCount }: Backlog,
+  baselineStats: BaselineStats | undefined,
+): boolean => hasCommittedInput || (baselineStats === undefined && memberCount > 0);
 
 /**
- * Waits until the service has finished. Returns the records that it never commits if it is stuck. Throws an Error if the time
- * runs out while it still works.
+ * Waits until the service has finished. Returns the records that it never commits if it is stuck.
+ * Throws an Error if the time runs out while it still works.
  */
 export async function waitUntilFinished(
   trial: Trial,
@@ -147,30 +184,50 @@ export async function waitUntilFinished(
   const stuckTimeoutMs = computeStuckTimeoutMs(setup, baselineStats);
   const pauseMs = 2 * (baselineStats?.longestPauseMs ?? 0);
   const results = new Results(trial, setup, baselineStats);
-  for await (const { backlog, idleMs, stalledMs, isDrained, isOnlyCommitPending } of pollServiceStatus(
-    trial,
-    setup,
-    baselineStats,
-  )) {
+  for await (const {
+    backlog,
+    idleMs,
+    stalledMs,
+    isDrained,
+    isOnlyCommitPending,
+  } of pollServiceStatus(trial, setup, baselineStats)) {
     const isStalled = stalledMs > stuckTimeoutMs;
     if ((idleMs < settleTimeMs && !isStalled) || !(await results.poll())) continue;
     const { isComplete, isExcessive, unchangedForMs } = results;
-    // A service that commits rarely need not be waited for. But its rows may still double, which the broker does not see.
-    const isInactive = isOnlyCommitPending && idleMs >= pauseMs && (setup.check === undefined || unchangedForMs > 0);
+    // A service that commits rarely need not be waited for. But its rows may still double, which
+    // the broker does not see.
+    const isInactive =
+      isOnlyCommitPending && idleMs >= pauseMs && (setup.check === undefined || unchangedForMs > 0);
     if (isComplete && (isDrained || isInactive || isStalled)) return undefined;
     const inactiveMs = Math.min(idleMs, unchangedForMs + settleTimeMs);
-    if (isDrained && unchangedForMs > 0 && inactiveMs >= Math.max(LATE_RESULTS_WAIT_FACTOR * settleTimeMs, pauseMs))
+    if (
+      isDrained &&
+      unchangedForMs > 0 &&
+      inactiveMs >= Math.max(LATE_RESULTS_WAIT_FACTOR * settleTimeMs, pauseMs)
+    ) {
       return undefined;
-    if (!mayCommit(backlog, baselineStats) && inactiveMs >= Math.max(IDLE_TIMEOUT_FACTOR * setup.stuckTimeoutMs, pauseMs))
+    }
+    if (
+      !mayCommit(backlog, baselineStats) &&
+      inactiveMs >= Math.max(IDLE_TIMEOUT_FACTOR * setup.stuckTimeoutMs, pauseMs)
+    ) {
       return undefined;
+    }
     if (!isStalled) continue;
-    if (unchangedForMs >= IDLE_TIMEOUT_FACTOR * setup.stuckTimeoutMs || isExcessive || isDrained)
+    if (unchangedForMs >= IDLE_TIMEOUT_FACTOR * setup.stuckTimeoutMs || isExcessive || isDrained) {
       return sumLag(backlog) > 0 ? backlog.lagByPartition : undefined;
-    if (stalledMs > RUN_TIMEOUT_FACTOR * stuckTimeoutMs)
-      throw new Error(`the application still writes, but has committed nothing for ${formatWholeSeconds(stalledMs)}`);
+    }
+    if (stalledMs > RUN_TIMEOUT_FACTOR * stuckTimeoutMs) {
+      throw new Error(
+        `the application still writes, but has committed nothing for ${formatWholeSeconds(stalledMs)}`,
+      );
+    }
   }
   const backlog = await trial.measureBacklog();
   // A service may end by itself whenever it has nothing to do.
-  const isDone = backlog.hasCommittedInput && sumLag(backlog) === 0 && trial.exits.every(({ status }) => status === 0);
+  const isDone =
+    backlog.hasCommittedInput &&
+    sumLag(backlog) === 0 &&
+    trial.exits.every(({ status }) => status === 0);
   return isDone ? undefined : backlog.lagByPartition;
 }

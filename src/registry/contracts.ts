@@ -1,10 +1,19 @@
 /**
- * Metadata and rule sets of data contracts. The registry stores and returns them, and clients execute the rules. Texts are sorted
- * where the order has no meaning, so that equal contracts have the same GUID.
+ * Metadata and rule sets of data contracts. The registry stores and returns them, and clients
+ * execute the rules. Texts are sorted where the order has no meaning, so that equal contracts have
+ * the same GUID.
  */
 import type { RegistryConfig, SchemaContent, SchemaMetadata, Rule, RuleSet } from './entities.ts';
 import { invalidRuleSetError } from './errors.ts';
-import { asBoolean, omitUndefined, asInteger, isObject, type JsonRecord, asArray, asString } from './json.ts';
+import {
+  asBoolean,
+  omitUndefined,
+  asInteger,
+  isObject,
+  type JsonRecord,
+  asArray,
+  asString,
+} from './json.ts';
 
 const VERSION_PROPERTY = 'confluent:version';
 const MAX_NAME_LENGTH = 256;
@@ -25,10 +34,13 @@ function toSortedRecord<T>(
     const parsedValue = parseValue(rawValue);
     return parsedValue === undefined ? [] : [[name, parsedValue] as const];
   });
-  return entries.length === 0 ? undefined : Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
+  return entries.length === 0
+    ? undefined
+    : Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-const toScalarString = (value: unknown): string | undefined => (value === null || isObject(value) ? undefined : String(value));
+const toScalarString = (value: unknown): string | undefined =>
+  value === null || isObject(value) ? undefined : String(value);
 
 export function parseMetadata(value: unknown): SchemaMetadata | undefined {
   if (!isObject(value)) return undefined;
@@ -74,11 +86,19 @@ export function parseRuleSet(value: unknown): RuleSet | undefined {
 /** Throws a RegistryError if a client could not execute the rules. */
 export function validateRuleSet(ruleSet: RuleSet | undefined): RuleSet | undefined {
   const names = new Set<string>();
-  const validateRules = (rules: readonly Rule[] = [], modes: readonly string[], category: string): void => {
+  const validateRules = (
+    rules: readonly Rule[] = [],
+    modes: readonly string[],
+    category: string,
+  ): void => {
     for (const rule of rules) {
-      const problem = names.has(rule.name) ? `Found rule with duplicate name '${rule.name}'` : findRuleProblem(rule);
+      const problem = names.has(rule.name)
+        ? `Found rule with duplicate name '${rule.name}'`
+        : findRuleProblem(rule);
       if (problem !== undefined) throw invalidRuleSetError(problem);
-      if (!modes.includes(rule.mode)) throw invalidRuleSetError(`${category} rules can only be ${modes.join(', ')}`);
+      if (!modes.includes(rule.mode)) {
+        throw invalidRuleSetError(`${category} rules can only be ${modes.join(', ')}`);
+      }
       names.add(rule.name);
     }
   };
@@ -88,18 +108,28 @@ export function validateRuleSet(ruleSet: RuleSet | undefined): RuleSet | undefin
   return ruleSet;
 }
 
-function findRuleProblem({ name, type, mode, onSuccess = '', onFailure = '' }: Rule): string | undefined {
+function findRuleProblem({
+  name,
+  type,
+  mode,
+  onSuccess = '',
+  onFailure = '',
+}: Rule): string | undefined {
   if (name === '') return 'Missing rule name';
   if (name.length > MAX_NAME_LENGTH) return 'Rule name too long';
   if (!/^[\p{L}_]/u.test(name)) return `Illegal initial character in rule name: ${name}`;
   if (!/^[\p{L}\p{Nd}_-]+$/u.test(name)) return `Illegal character in rule name: ${name}`;
   if (type === undefined) return 'Missing rule type';
-  if (/,/.test(onSuccess + onFailure) && mode !== 'WRITEREAD' && mode !== 'UPDOWN')
+  if (/,/.test(onSuccess + onFailure) && mode !== 'WRITEREAD' && mode !== 'UPDOWN') {
     return 'Multiple actions only valid with WRITEREAD and UPDOWN';
+  }
   return undefined;
 }
 
-function mergeMetadata(base: SchemaMetadata | undefined, overrides: SchemaMetadata | undefined): SchemaMetadata | undefined {
+function mergeMetadata(
+  base: SchemaMetadata | undefined,
+  overrides: SchemaMetadata | undefined,
+): SchemaMetadata | undefined {
   if (base === undefined || overrides === undefined) return overrides ?? base;
   return parseMetadata({
     tags: { ...base.tags, ...overrides.tags },
@@ -108,9 +138,15 @@ function mergeMetadata(base: SchemaMetadata | undefined, overrides: SchemaMetada
   });
 }
 
-function mergeRuleSets(base: RuleSet | undefined, overrides: RuleSet | undefined): RuleSet | undefined {
+function mergeRuleSets(
+  base: RuleSet | undefined,
+  overrides: RuleSet | undefined,
+): RuleSet | undefined {
   if (base === undefined || overrides === undefined) return overrides ?? base;
-  const mergeRules = (baseRules: readonly Rule[] = [], overridingRules: readonly Rule[] = []): readonly Rule[] | undefined => {
+  const mergeRules = (
+    baseRules: readonly Rule[] = [],
+    overridingRules: readonly Rule[] = [],
+  ): readonly Rule[] | undefined => {
     const names = new Set(overridingRules.map(({ name }) => name));
     const rules = [...baseRules.filter(({ name }) => !names.has(name)), ...overridingRules];
     return rules.length === 0 ? undefined : rules;
@@ -126,10 +162,14 @@ function mergeRuleSets(base: RuleSet | undefined, overrides: RuleSet | undefined
 type Contract = Pick<SchemaContent, 'metadata' | 'ruleSet'>;
 
 /**
- * Completes the contract of a schema: the configured defaults, then its own values or else those of the previous version, then
- * the configured overrides.
+ * Completes the contract of a schema: the configured defaults, then its own values or else those of
+ * the previous version, then the configured overrides.
  */
-export function completeContract(contract: Contract, previousContract: Contract | undefined, config: RegistryConfig): Contract {
+export function completeContract(
+  contract: Contract,
+  previousContract: Contract | undefined,
+  config: RegistryConfig,
+): Contract {
   return {
     metadata: mergeMetadata(
       mergeMetadata(config.defaultMetadata, contract.metadata ?? previousContract?.metadata),
@@ -146,8 +186,12 @@ export function completeContract(contract: Contract, previousContract: Contract 
 export const getConfluentVersion = (metadata: SchemaMetadata | undefined): number | undefined =>
   asInteger(metadata?.properties?.[VERSION_PROPERTY]);
 
-export function withConfluentVersion(metadata: SchemaMetadata | undefined, version: number | undefined): SchemaMetadata {
+export function withConfluentVersion(
+  metadata: SchemaMetadata | undefined,
+  version: number | undefined,
+): SchemaMetadata {
   const { [VERSION_PROPERTY]: _version, ...properties } = metadata?.properties ?? {};
-  const updatedProperties = version === undefined ? properties : { ...properties, [VERSION_PROPERTY]: String(version) };
+  const updatedProperties =
+    version === undefined ? properties : { ...properties, [VERSION_PROPERTY]: String(version) };
   return parseMetadata({ ...metadata, properties: updatedProperties }) ?? {};
 }

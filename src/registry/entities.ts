@@ -65,11 +65,19 @@ export const COMPATIBILITY_LEVELS = [
   'FULL',
   'FULL_TRANSITIVE',
 ] as const;
+
 export type CompatibilityLevel = (typeof COMPATIBILITY_LEVELS)[number];
 
 export const COMPATIBILITY_POLICIES = ['STRICT', 'LENIENT', 'LOGICAL'] as const;
 
-export const REGISTRY_MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT', 'FORWARD'] as const;
+export const REGISTRY_MODES = [
+  'READWRITE',
+  'READONLY',
+  'READONLY_OVERRIDE',
+  'IMPORT',
+  'FORWARD',
+] as const;
+
 export type RegistryMode = (typeof REGISTRY_MODES)[number];
 
 export interface RegistryConfig {

@@ -5,7 +5,9 @@ import { SCHEMA_FORMATS } from './formats/formats.ts';
 import { Registry, type RegistryOptions } from './registry.ts';
 import { createRegistryHandler, type RegistryHttpOptions } from './registry-http.ts';
 
-interface OpenRegistryOptions extends Omit<RegistryOptions, 'formats' | 'topic'>, Omit<RegistryHttpOptions, 'registry'> {
+interface OpenRegistryOptions
+  extends Omit<RegistryOptions, 'formats' | 'topic'>,
+    Omit<RegistryHttpOptions, 'registry'> {
   readonly topic?: string | undefined;
 }
 
@@ -20,7 +22,12 @@ export interface OpenRegistry {
   close(): void;
 }
 
-export function openRegistry({ access, log, topic = SCHEMAS_TOPIC, ...options }: OpenRegistryOptions): OpenRegistry {
+export function openRegistry({
+  access,
+  log,
+  topic = SCHEMAS_TOPIC,
+  ...options
+}: OpenRegistryOptions): OpenRegistry {
   const registry = new Registry({ ...options, topic, formats: SCHEMA_FORMATS });
   return {
     handle: createRegistryHandler({ registry, access, log }),

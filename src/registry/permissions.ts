@@ -1,6 +1,7 @@
 /**
- * Determines the permission that a request needs. Subjects that serializers name after a topic, such as `orders-value`, need the
- * permission for this topic. Other subjects need the permission for a topic of their whole name, which a prefixed ACL can grant.
+ * Determines the permission that a request needs. Subjects that serializers name after a topic,
+ * such as `orders-value`, need the permission for this topic. Other subjects need the permission
+ * for a topic of their whole name, which a prefixed ACL can grant.
  */
 import { RegistryError } from './errors.ts';
 import type { RegistryState } from './state/registry-state.ts';
@@ -8,10 +9,14 @@ import { parseSubject } from './subject.ts';
 
 export type Permission = 'read' | 'register' | 'delete' | 'configure';
 
-/** Returns whether a client has a permission for a topic, or for the whole registry if there is no topic. */
+/**
+ * Returns whether a client has a permission for a topic, or for the whole registry if there is no
+ * topic.
+ */
 export type PermissionCheck = (topic: string | undefined, permission: Permission) => boolean;
 
-const subjectToTopic = (subject: string): string => parseSubject(subject).name.replace(/-(?:key|value)$/, '');
+const subjectToTopic = (subject: string): string =>
+  parseSubject(subject).name.replace(/-(?:key|value)$/, '');
 
 /** A client that may read a schema may also read the schemas to which it refers. */
 export function canReadSubject(
@@ -23,7 +28,9 @@ export function canReadSubject(
   if (hasPermission(subjectToTopic(subject), 'read')) return true;
   if (visitedSubjects.has(subject)) return false;
   visitedSubjects.add(subject);
-  const referrers = state.getVersions(subject).flatMap(({ version }) => state.listReferrers(subject, version));
+  const referrers = state
+    .getVersions(subject)
+    .flatMap(({ version }) => state.listReferrers(subject, version));
   return [...new Set(referrers.map((referrer) => referrer.subject))].some((referrer) =>
     canReadSubject(state, hasPermission, referrer, visitedSubjects),
   );
@@ -37,10 +44,16 @@ export function isPermitted(
   permission: Permission,
 ): boolean {
   if (permission === 'read') return canReadSubject(state, hasPermission, subject);
-  return hasPermission(parseSubject(subject).name === '' ? undefined : subjectToTopic(subject), permission);
+  return hasPermission(
+    parseSubject(subject).name === '' ? undefined : subjectToTopic(subject),
+    permission,
+  );
 }
 
 export const unauthorizedError = (): RegistryError => new RegistryError(401, 'Unauthorized');
 
 export const forbiddenError = (subject: string): RegistryError =>
-  new RegistryError(40301, `User is denied operation on ${subject === '' ? 'this server' : `subject '${subject}'`}`);
+  new RegistryError(
+    40301,
+    `User is denied operation on ${subject === '' ? 'this server' : `subject '${subject}'`}`,
+  );

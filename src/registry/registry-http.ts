@@ -1,6 +1,6 @@
 /**
- * The HTTP interface of the registry, which is that of Confluent's registry. Every response, including an error, has a media type
- * that the client accepts.
+ * The HTTP interface of the registry, which is that of Confluent's registry. Every response,
+ * including an error, has a media type that the client accepts.
  */
 import { decodeTextFile } from '../basics/file-text.ts';
 import { tryParseJson } from '../basics/json.ts';
@@ -11,14 +11,27 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { RegistryError, storeFailedError, schemaTooLargeError } from './errors.ts';
 import { isObject, type JsonRecord } from './json.ts';
 import type { Registry } from './registry.ts';
-import { forbiddenError, isPermitted, canReadSubject, type PermissionCheck } from './permissions.ts';
+import {
+  forbiddenError,
+  isPermitted,
+  canReadSubject,
+  type PermissionCheck,
+} from './permissions.ts';
 import { BareText, QueryParameters, type RegistryRoute } from './routes/route.ts';
 import { splitPath, findRegistryRoute } from './routes/table.ts';
 import { RegistryState } from './state/registry-state.ts';
-import { parseContextName, normalizeSubject, toContextPrefix, resolveRelativeSubject } from './subject.ts';
+import {
+  parseContextName,
+  normalizeSubject,
+  toContextPrefix,
+  resolveRelativeSubject,
+} from './subject.ts';
 
 export interface RegistryAuthenticator {
-  /** Returns the permissions of the client that sent the request. Throws a RegistryError if the client is not authenticated. */
+  /**
+   * Returns the permissions of the client that sent the request. Throws a RegistryError if the
+   * client is not authenticated.
+   */
   authenticate(request: HttpRequest): Promise<PermissionCheck>;
 }
 
@@ -38,7 +51,11 @@ const MEDIA_TYPES = [
   'application/vnd.schemaregistry+json',
   'application/json',
 ] as const;
-const TOO_LARGE_ERROR_CODES: readonly number[] = [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE];
+
+const TOO_LARGE_ERROR_CODES: readonly number[] = [
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+];
 
 const EMPTY_STATE = new RegistryState();
 const ALLOW_ALL: PermissionCheck = () => true;
@@ -49,22 +66,40 @@ export function createRegistryHandler(options: RegistryHttpOptions): HttpHandler
     try {
       const { status, value } = await handleRequest(request, options);
       if (value === undefined) return { status, headers: {}, body: '' };
-      return buildResponse(status, mediaType, value instanceof BareText ? value.text : JSON.stringify(value));
+      return buildResponse(
+        status,
+        mediaType,
+        value instanceof BareText ? value.text : JSON.stringify(value),
+      );
     } catch (error) {
       const { status, code, message } = toRegistryError(error, options);
-      const challengeHeaders = status === 401 ? { 'www-authenticate': 'Basic realm="schema-registry"' } : {};
-      return buildResponse(status, mediaType, JSON.stringify({ error_code: code, message }), challengeHeaders);
+      const challengeHeaders =
+        status === 401 ? { 'www-authenticate': 'Basic realm="schema-registry"' } : {};
+      return buildResponse(
+        status,
+        mediaType,
+        JSON.stringify({ error_code: code, message }),
+        challengeHeaders,
+      );
     }
   };
 }
 
-const buildResponse = (status: number, mediaType: string, body: string, headers: HttpResponse['headers'] = {}): HttpResponse => ({
+const buildResponse = (
+  status: number,
+  mediaType: string,
+  body: string,
+  headers: HttpResponse['headers'] = {},
+): HttpResponse => ({
   status,
   headers: { ...headers, 'content-type': mediaType },
   body,
 });
 
-/** Returns the first of the registry's media types that the client accepts, or else the default type. */
+/**
+ * Returns the first of the registry's media types that the client accepts, or else the default
+ * type.
+ */
 function negotiateMediaType(accept = ''): string {
   if (accept === '' || accept === MEDIA_TYPES[0]) return MEDIA_TYPES[0];
   const acceptedTypes = accept.split(',').map((entry) => {
@@ -81,9 +116,12 @@ function negotiateMediaType(accept = ''): string {
 
 function toRegistryError(error: unknown, { log }: RegistryHttpOptions): RegistryError {
   if (error instanceof RegistryError) return error;
-  if (TOO_LARGE_ERROR_CODES.includes(errorCodeOf(error)))
+  if (TOO_LARGE_ERROR_CODES.includes(errorCodeOf(error))) {
     return schemaTooLargeError('Register operation failed because schema is too large');
-  if (error instanceof Refusal) return storeFailedError(`Error in the backend Kafka store: ${error.message}`);
+  }
+  if (error instanceof Refusal) {
+    return storeFailedError(`Error in the backend Kafka store: ${error.message}`);
+  }
   log('a request to the schema registry failed', { error });
   return new RegistryError(500, 'Internal Server Error');
 }
@@ -95,50 +133,91 @@ async function handleRequest(request: HttpRequest, { registry, access }: Registr
   const searchParams = new URLSearchParams(target.slice(pathEnd));
   const { route, parameters } = findRouteWithContext(request.method, splitPath(path), searchParams);
   // Any web page can send simple POST requests to this machine.
-  if (route.method !== 'GET' && request.headers['sec-fetch-site'] === 'cross-site')
+  if (route.method !== 'GET' && request.headers['sec-fetch-site'] === 'cross-site') {
     throw new RegistryError(403, 'A web page of another site sent this request');
+  }
   const hasPermission = (await access?.authenticate(request)) ?? ALLOW_ALL;
-  const body = request.method === 'POST' || request.method === 'PUT' ? await readJsonBody(request) : {};
+  const body =
+    request.method === 'POST' || request.method === 'PUT' ? await readJsonBody(request) : {};
   const needsState = route.path !== '/' && route.path !== '/schemas/types';
   const state = needsState ? await registry.readState() : EMPTY_STATE;
   const subject = resolveSubject(state, route.path, parameters['subject']);
-  if (route.requiredPermission !== undefined && !isPermitted(state, hasPermission, subject, route.requiredPermission))
+  if (
+    route.requiredPermission !== undefined &&
+    !isPermitted(state, hasPermission, subject, route.requiredPermission)
+  ) {
     throw forbiddenError(subject);
-  const isReadable = (candidateSubject: string): boolean => canReadSubject(state, hasPermission, candidateSubject);
+  }
+  const isReadable = (candidateSubject: string): boolean =>
+    canReadSubject(state, hasPermission, candidateSubject);
   const query = new QueryParameters(searchParams);
-  const value = await route.handle({ registry, state, subject, parameters, query, body, canRead: isReadable });
+  const value = await route.handle({
+    registry,
+    state,
+    subject,
+    parameters,
+    query,
+    body,
+    canRead: isReadable,
+  });
   return { status: route.status ?? 200, value };
 }
 
-/** A path may begin with a context, which then applies to the subject in the path and to the subjects in the query. */
-function findRouteWithContext(method: string, segments: readonly string[], query: URLSearchParams): RouteMatch<RegistryRoute> {
+/**
+ * A path may begin with a context, which then applies to the subject in the path and to the
+ * subjects in the query.
+ */
+function findRouteWithContext(
+  method: string,
+  segments: readonly string[],
+  query: URLSearchParams,
+): RouteMatch<RegistryRoute> {
   const [firstSegment, contextName, ...otherSegments] = segments;
-  if (firstSegment !== 'contexts' || contextName === undefined || otherSegments.length === 0)
+  if (firstSegment !== 'contexts' || contextName === undefined || otherSegments.length === 0) {
     return findRegistryRoute(method, segments);
+  }
   const context = parseContextName(contextName);
-  if (context === undefined) throw new RegistryError(400, `Context name '${contextName}' cannot contain a colon`);
+  if (context === undefined) {
+    throw new RegistryError(400, `Context name '${contextName}' cannot contain a colon`);
+  }
   const prefix = toContextPrefix(context);
-  const qualifySubject = (subject: string): string => (/^:[.*]/.test(subject) ? subject : prefix + subject);
-  const isList = otherSegments.length === 1 && (otherSegments[0] === 'subjects' || otherSegments[0] === 'schemas');
+  const qualifySubject = (subject: string): string =>
+    /^:[.*]/.test(subject) ? subject : prefix + subject;
+  const isList =
+    otherSegments.length === 1 &&
+    (otherSegments[0] === 'subjects' || otherSegments[0] === 'schemas');
   if (isList) query.set('subjectPrefix', qualifySubject(query.get('subjectPrefix') ?? ''));
-  if (otherSegments[0] === 'schemas' && otherSegments[1] === 'ids')
+  if (otherSegments[0] === 'schemas' && otherSegments[1] === 'ids') {
     query.set('subject', qualifySubject(query.get('subject') ?? ''));
-  const isSetting = otherSegments.length === 1 && (otherSegments[0] === 'config' || otherSegments[0] === 'mode');
-  const { route, parameters } = findRegistryRoute(method, isSetting ? [...otherSegments, prefix] : otherSegments);
+  }
+  const isSetting =
+    otherSegments.length === 1 && (otherSegments[0] === 'config' || otherSegments[0] === 'mode');
+  const { route, parameters } = findRegistryRoute(
+    method,
+    isSetting ? [...otherSegments, prefix] : otherSegments,
+  );
   const { subject } = parameters;
-  return { route, parameters: subject === undefined ? parameters : { ...parameters, subject: qualifySubject(subject) } };
+  return {
+    route,
+    parameters:
+      subject === undefined ? parameters : { ...parameters, subject: qualifySubject(subject) },
+  };
 }
 
 /** Replaces an alias by its subject, except in requests for settings. */
 function resolveSubject(state: RegistryState, path: string, rawSubject = ''): string {
   const subject = normalizeSubject(rawSubject);
-  const alias = path.includes('/subjects/{subject}') ? state.getConfig(subject || undefined)?.alias : undefined;
+  const alias = path.includes('/subjects/{subject}')
+    ? state.getConfig(subject || undefined)?.alias
+    : undefined;
   return alias ? resolveRelativeSubject(subject, alias) : subject;
 }
 
 async function readJsonBody(request: HttpRequest): Promise<JsonRecord> {
   const bytes = await request.body(MAX_BODY_BYTES);
-  if (bytes === undefined) throw schemaTooLargeError(`The request is larger than ${MAX_BODY_BYTES} bytes`);
+  if (bytes === undefined) {
+    throw schemaTooLargeError(`The request is larger than ${MAX_BODY_BYTES} bytes`);
+  }
   const body = bytes.length === 0 ? {} : tryParseJson(decodeTextFile(bytes));
   if (!isObject(body)) throw new RegistryError(400, 'The body is not a JSON object');
   return body;

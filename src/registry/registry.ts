@@ -1,9 +1,10 @@
 /**
- * The registry: its state, and the topic that stores it. Reads wait until all records of the topic are applied. Changes run one
- * after another, so that no id is assigned twice.
+ * The registry: its state, and the topic that stores it. Reads wait until all records of the topic
+ * are applied. Changes run one after another, so that no id is assigned twice.
  *
- * `schemas/` decides which records a change writes, and the response waits until they are committed and applied. The registry
- * uses only the interface `Kafka`, so the same code runs in a broker and for any other cluster.
+ * `schemas/` decides which records a change writes, and the response waits until they are committed
+ * and applied. The registry uses only the interface `Kafka`, so the same code runs in a broker and
+ * for any other cluster.
  */
 import type { Kafka } from '../client/kafka.ts';
 import type { Threads } from '../world/threads.ts';
@@ -40,7 +41,15 @@ export class Registry {
   #state: RegistryState;
   #lastChange: Promise<unknown> = Promise.resolve();
 
-  constructor({ kafka, formats, topic, getTopicEnd, yieldsToForeignWriter, threads, defaultLevel }: RegistryOptions) {
+  constructor({
+    kafka,
+    formats,
+    topic,
+    getTopicEnd,
+    yieldsToForeignWriter,
+    threads,
+    defaultLevel,
+  }: RegistryOptions) {
     this.#state = new RegistryState(defaultLevel);
     this.kafka = kafka;
     this.parser = new SchemaParser({ formats, clock: kafka.clock, threads });
@@ -66,10 +75,12 @@ export class Registry {
   }
 
   /**
-   * Writes the records that `decide` returns, and resolves with its answer once they are applied. If another registry has changed
-   * the topic in the meantime, `decide` is called again.
+   * Writes the records that `decide` returns, and resolves with its answer once they are applied.
+   * If another registry has changed the topic in the meantime, `decide` is called again.
    */
-  applyChange<T>(decide: (state: RegistryState) => RegistryChange<T> | Promise<RegistryChange<T>>): Promise<T> {
+  applyChange<T>(
+    decide: (state: RegistryState) => RegistryChange<T> | Promise<RegistryChange<T>>,
+  ): Promise<T> {
     return this.#runExclusively(async () => {
       for (let attempt = 1; ; attempt++) {
         await this.#topic.open();
@@ -89,9 +100,16 @@ export class Registry {
 
   async register(registration: Registration): Promise<RegisteredVersion> {
     const mismatchCache: MismatchCache = new Map();
-    const existingVersion = await findExistingRegistration(await this.readState(), registration, this.parser, mismatchCache);
+    const existingVersion = await findExistingRegistration(
+      await this.readState(),
+      registration,
+      this.parser,
+      mismatchCache,
+    );
     if (existingVersion !== undefined) return existingVersion;
-    return this.applyChange((state) => planRegistration(state, registration, this.parser, mismatchCache));
+    return this.applyChange((state) =>
+      planRegistration(state, registration, this.parser, mismatchCache),
+    );
   }
 
   close(): void {

@@ -1,7 +1,11 @@
 /** Files with schemas. */
 import type { SchemaType } from './formats/format.ts';
 
-const SCHEMA_TYPE_BY_EXTENSION: Readonly<Record<string, SchemaType>> = { avsc: 'AVRO', proto: 'PROTOBUF', json: 'JSON' };
+const SCHEMA_TYPE_BY_EXTENSION: Readonly<Record<string, SchemaType>> = {
+  avsc: 'AVRO',
+  proto: 'PROTOBUF',
+  json: 'JSON',
+};
 
 /** Returns undefined for endings other than `.avsc`, `.proto` and `.json`. */
 export const schemaTypeFromPath = (path: string): SchemaType | undefined =>

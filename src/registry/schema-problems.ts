@@ -16,14 +16,18 @@ export interface SchemaProblemReport {
 /** Messages about the comparison itself, which are not about a difference. */
 const COMPARISON_INFO_PATTERN = /^\{(?:oldSchemaVersion|oldSchema|validateFields|compatibility):/;
 
-export function parseSchemaProblems(messages: readonly string[], schema: string): SchemaProblemReport {
+export function parseSchemaProblems(
+  messages: readonly string[],
+  schema: string,
+): SchemaProblemReport {
   const version = messages
     .map((message) => /^\{oldSchemaVersion:\s*(\d+)/.exec(message)?.[1])
     .find((match) => match !== undefined);
   const problems = messages
     .filter((message) => !COMPARISON_INFO_PATTERN.test(message))
     .map((message) => {
-      const text = /description:\s*(['"])(.*?)\1(?:,\s*additionalInfo:.*)?\}$/s.exec(message)?.[2] ?? message;
+      const text =
+        /description:\s*(['"])(.*?)\1(?:,\s*additionalInfo:.*)?\}$/s.exec(message)?.[2] ?? message;
       const range = findProblemRange(text, schema);
       return range === undefined ? { text } : { text, range };
     });
@@ -48,32 +52,48 @@ function findLineRange(schema: string, line: number, column: number): SchemaProb
   const lines = schema.split('\n');
   const start = lines.slice(0, line - 1).reduce((sum, lineText) => sum + lineText.length + 1, 0);
   const { length = 0 } = lines[line - 1] ?? {};
-  return [Math.min(start + Math.max(0, column - 1), schema.length), Math.min(start + length, schema.length)];
+  return [
+    Math.min(start + Math.max(0, column - 1), schema.length),
+    Math.min(start + length, schema.length),
+  ];
 }
 
 /** Returns the range of the JSON value at the path, or of the innermost value that contains it. */
 function findValueRange(json: string, path: readonly string[]): SchemaProblem['range'] {
-  const openContainers: { start: number; name: string | number; readonly isMatching: boolean }[] = [];
-  let deepestMatch: { readonly depth: number; readonly range: readonly [number, number] } | undefined;
+  const openContainers: { start: number; name: string | number; readonly isMatching: boolean }[] =
+    [];
+  let deepestMatch:
+    | { readonly depth: number; readonly range: readonly [number, number] }
+    | undefined;
   const recordMatch = (depth: number, start: number, end: number): void => {
-    if (deepestMatch === undefined || depth > deepestMatch.depth) deepestMatch = { depth, range: [start, end] };
+    if (deepestMatch === undefined || depth > deepestMatch.depth) {
+      deepestMatch = { depth, range: [start, end] };
+    }
   };
   const isOnPath = (): boolean => {
     const parent = openContainers.at(-1);
-    return parent === undefined || (parent.isMatching && String(parent.name) === path[openContainers.length - 1]);
+    return (
+      parent === undefined ||
+      (parent.isMatching && String(parent.name) === path[openContainers.length - 1])
+    );
   };
   const tokens = [...json.matchAll(/"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g)];
   for (const [tokenIndex, { 0: token, index }] of tokens.entries()) {
     const parent = openContainers.at(-1);
-    if (token === '{' || token === '[')
+    if (token === '{' || token === '[') {
       openContainers.push({ start: index, name: token === '[' ? 0 : '', isMatching: isOnPath() });
-    else if (token === '}' || token === ']') {
+    } else if (token === '}' || token === ']') {
       const closedContainer = openContainers.pop();
-      if (closedContainer?.isMatching === true) recordMatch(openContainers.length, closedContainer.start, index + 1);
-    } else if (token === ',' && typeof parent?.name === 'number') parent.name++;
-    else if (parent !== undefined && tokens[tokenIndex + 1]?.[0] === ':')
+      if (closedContainer?.isMatching === true) {
+        recordMatch(openContainers.length, closedContainer.start, index + 1);
+      }
+    } else if (token === ',' && typeof parent?.name === 'number') {
+      parent.name++;
+    } else if (parent !== undefined && tokens[tokenIndex + 1]?.[0] === ':') {
       parent.name = token.startsWith('"') ? unquote(token) : token;
-    else if (token !== ',' && token !== ':' && isOnPath()) recordMatch(openContainers.length, index, index + token.length);
+    } else if (token !== ',' && token !== ':' && isOnPath()) {
+      recordMatch(openContainers.length, index, index + token.length);
+    }
   }
   return deepestMatch?.range;
 }

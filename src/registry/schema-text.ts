@@ -1,19 +1,33 @@
 /** Lays out schemas for people, and compares two of them line by line. */
 import type { SchemaType } from './formats/format.ts';
-import { isArray, isObject, type Json, parseJson, printJson, printString } from './formats/json-text.ts';
+import {
+  isArray,
+  isObject,
+  type Json,
+  parseJson,
+  printJson,
+  printString,
+} from './formats/json-text.ts';
 
 /** Objects and arrays that fit into this length are on one line, such as most fields. */
 const MAX_LINE_LENGTH = 100;
 const INDENT = '  ';
 
 /**
- * The registry returns Avro and JSON schemas without line breaks. Protobuf schemas already have them. `comparedSchema` is a schema to
- * compare with: members get the same order, because some registries sort them.
+ * The registry returns Avro and JSON schemas without line breaks. Protobuf schemas already have
+ * them. `comparedSchema` is a schema to compare with: members get the same order, because some
+ * registries sort them.
  */
-export function prettyPrintSchema(schemaType: SchemaType, schema: string, comparedSchema?: string): string {
+export function prettyPrintSchema(
+  schemaType: SchemaType,
+  schema: string,
+  comparedSchema?: string,
+): string {
   if (schemaType === 'PROTOBUF') return schema.trimEnd();
   try {
-    const [json, template] = [schema, comparedSchema ?? 'null'].map((text) => parseJson(text, { allowsComments: true }));
+    const [json, template] = [schema, comparedSchema ?? 'null'].map((text) =>
+      parseJson(text, { allowsComments: true }),
+    );
     return layOutJson(reorderToMatch(json ?? null, template), '', 0);
   } catch {
     // Other registries may accept more.
@@ -24,15 +38,21 @@ export function prettyPrintSchema(schemaType: SchemaType, schema: string, compar
 /** Items with a name, such as fields, correspond to those with the same name. */
 function reorderToMatch(json: Json, template: Json | undefined): Json {
   if (isArray(json) && isArray(template)) {
-    const nameOf = (item: Json): Json | undefined => (isObject(item) ? item.get('name') : undefined);
+    const nameOf = (item: Json): Json | undefined =>
+      isObject(item) ? item.get('name') : undefined;
     const templateItemsByName = new Map(template.map((item) => [nameOf(item), item]));
     return json.map((item, index) =>
-      reorderToMatch(item, nameOf(item) === undefined ? template[index] : templateItemsByName.get(nameOf(item))),
+      reorderToMatch(
+        item,
+        nameOf(item) === undefined ? template[index] : templateItemsByName.get(nameOf(item)),
+      ),
     );
   }
   if (!isObject(json) || !isObject(template)) return json;
   const names = new Set([...[...template.keys()].filter((name) => json.has(name)), ...json.keys()]);
-  return new Map([...names].map((name) => [name, reorderToMatch(json.get(name) ?? null, template.get(name))]));
+  return new Map(
+    [...names].map((name) => [name, reorderToMatch(json.get(name) ?? null, template.get(name))]),
+  );
 }
 
 /** `usedColumns`: the number of characters before the value on its line. */
@@ -44,7 +64,9 @@ function layOutJson(json: Json, indent: string, usedColumns: number): string {
       : [[], '', ''];
   if (entries.length === 0) return printJson(json);
   const innerIndent = indent + INDENT;
-  const parts = entries.map(([name, value]) => name + layOutJson(value, innerIndent, innerIndent.length + name.length));
+  const parts = entries.map(
+    ([name, value]) => name + layOutJson(value, innerIndent, innerIndent.length + name.length),
+  );
   const space = openBracket === '{' ? ' ' : '';
   // Otherwise, a new field of a small record would change the line of all its fields.
   const isList = openBracket === '[' && entries.some(([, value]) => isObject(value));
@@ -58,21 +80,30 @@ export interface DiffLine {
   readonly change?: 'added' | 'removed';
 }
 
-/** Above this product of their numbers of lines, two texts are not compared further, because it would take seconds. */
+/**
+ * Above this product of their numbers of lines, two texts are not compared further, because it
+ * would take seconds.
+ */
 const MAX_LINE_PAIRS = 16_000_000;
 
-/** Returns the lines of both texts in order. The comma after the last field of a record is no difference. */
+/**
+ * Returns the lines of both texts in order. The comma after the last field of a record is no
+ * difference.
+ */
 export function diffLines(oldText: string, newText: string): readonly DiffLine[] {
   const oldLines = oldText.split('\n');
   const newLines = newText.split('\n');
   const oldKeys = oldLines.map(withoutComma);
   const newKeys = newLines.map(withoutComma);
-  const isSameLine = (oldIndex: number, newIndex: number): boolean => oldKeys[oldIndex] === newKeys[newIndex];
+  const isSameLine = (oldIndex: number, newIndex: number): boolean =>
+    oldKeys[oldIndex] === newKeys[newIndex];
   let start = 0;
   while (start < Math.min(oldLines.length, newLines.length) && isSameLine(start, start)) start++;
   let oldEnd = oldLines.length;
   let newEnd = newLines.length;
-  while (oldEnd > start && newEnd > start && isSameLine(oldEnd - 1, newEnd - 1)) [oldEnd, newEnd] = [oldEnd - 1, newEnd - 1];
+  while (oldEnd > start && newEnd > start && isSameLine(oldEnd - 1, newEnd - 1)) {
+    [oldEnd, newEnd] = [oldEnd - 1, newEnd - 1];
+  }
 
   // The length of the longest common sequence of lines after each pair of lines.
   const rows = oldEnd - start + 1;
@@ -81,12 +112,15 @@ export function diffLines(oldText: string, newText: string): readonly DiffLine[]
   const commonLengths = new Uint32Array(isTooLarge ? 0 : rows * columns);
   const getCommonLength = (oldIndex: number, newIndex: number): number =>
     commonLengths[(oldIndex - start) * columns + newIndex - start] ?? 0;
-  if (!isTooLarge)
-    for (let i = oldEnd - 1; i >= start; i--)
-      for (let j = newEnd - 1; j >= start; j--)
+  if (!isTooLarge) {
+    for (let i = oldEnd - 1; i >= start; i--) {
+      for (let j = newEnd - 1; j >= start; j--) {
         commonLengths[(i - start) * columns + j - start] = isSameLine(i, j)
           ? getCommonLength(i + 1, j + 1) + 1
           : Math.max(getCommonLength(i + 1, j), getCommonLength(i, j + 1));
+      }
+    }
+  }
 
   const lines: DiffLine[] = newLines.slice(0, start).map((text) => ({ text }));
   let oldIndex = start;
@@ -97,10 +131,13 @@ export function diffLines(oldText: string, newText: string): readonly DiffLine[]
       [oldIndex, newIndex] = [oldIndex + 1, newIndex + 1];
     } else if (
       oldIndex < oldEnd &&
-      (newIndex === newEnd || getCommonLength(oldIndex + 1, newIndex) >= getCommonLength(oldIndex, newIndex + 1))
-    )
+      (newIndex === newEnd ||
+        getCommonLength(oldIndex + 1, newIndex) >= getCommonLength(oldIndex, newIndex + 1))
+    ) {
       lines.push({ text: oldLines[oldIndex++] ?? '', change: 'removed' });
-    else lines.push({ text: newLines[newIndex++] ?? '', change: 'added' });
+    } else {
+      lines.push({ text: newLines[newIndex++] ?? '', change: 'added' });
+    }
   }
   return [...lines, ...newLines.slice(newEnd).map((text) => ({ text }))];
 }

@@ -1,6 +1,6 @@
 /**
- * Subjects and their contexts. A subject outside of the default context is written `:.context:name`. Ids are unique within a
- * context only.
+ * Subjects and their contexts. A subject outside of the default context is written
+ * `:.context:name`. Ids are unique within a context only.
  */
 
 export const DEFAULT_CONTEXT = '.';
@@ -24,9 +24,11 @@ export function parseSubject(subject: string): QualifiedSubject {
 }
 
 /** Returns `:.context:`, or an empty string for the default context. */
-export const toContextPrefix = (context: string): string => (context === DEFAULT_CONTEXT ? '' : `:${context}:`);
+export const toContextPrefix = (context: string): string =>
+  context === DEFAULT_CONTEXT ? '' : `:${context}:`;
 
-export const formatSubject = ({ context, name }: QualifiedSubject): string => toContextPrefix(context) + name;
+export const formatSubject = ({ context, name }: QualifiedSubject): string =>
+  toContextPrefix(context) + name;
 
 /** Removes an explicit default context, and adds the final colon to a context without one. */
 export const normalizeSubject = (subject: string): string =>
@@ -34,10 +36,14 @@ export const normalizeSubject = (subject: string): string =>
 
 export const getSubjectContext = (subject: string): string => parseSubject(subject).context;
 
-/** References and aliases without a context refer to the context of the subject that contains them. */
+/**
+ * References and aliases without a context refer to the context of the subject that contains them.
+ */
 export function resolveRelativeSubject(parent: string, subject: string): string {
   const parts = parseSubject(subject);
-  return formatSubject(parts.context === DEFAULT_CONTEXT ? { ...parts, context: getSubjectContext(parent) } : parts);
+  return formatSubject(
+    parts.context === DEFAULT_CONTEXT ? { ...parts, context: getSubjectContext(parent) } : parts,
+  );
 }
 
 /** Whether the name identifies a whole context. */
@@ -56,7 +62,10 @@ export function isValidSubject(subject: string, isSettingScope = false): boolean
   return isSettingScope || (name !== '' && context !== GLOBAL_CONTEXT);
 }
 
-/** Returns `.context` for any spelling of a context: `context`, `.context` or `:.context:`. Undefined if it contains a colon. */
+/**
+ * Returns `.context` for any spelling of a context: `context`, `.context` or `:.context:`.
+ * Undefined if it contains a colon.
+ */
 export function parseContextName(text: string): string | undefined {
   const bareName = text.replace(/^:/, '').replace(/:$/, '');
   if (bareName.includes(':')) return undefined;
@@ -66,7 +75,8 @@ export function parseContextName(text: string): string | undefined {
 const ID_SUBJECT_PATTERN = /^__id-(\d+)$/;
 
 /** The subject by which former schemas refer to an id. It has one version, and is in no list. */
-export const toIdSubject = (context: string, id: number): string => formatSubject({ context, name: `__id-${id}` });
+export const toIdSubject = (context: string, id: number): string =>
+  formatSubject({ context, name: `__id-${id}` });
 
 export function parseIdSubject(subject: string): number | undefined {
   const [, digits] = ID_SUBJECT_PATTERN.exec(parseSubject(subject).name) ?? [];

@@ -1,4 +1,7 @@
-/** Finds the few ACLs for a principal and host that apply to a resource by name, by prefix or by wildcard. */
+/**
+ * Finds the few ACLs for a principal and host that apply to a resource by name, by prefix or by
+ * wildcard.
+ */
 import { appendToMultiMap, getOrAdd } from '../basics/map-entries.ts';
 import { type Acl, PatternType, PermissionType, WILDCARD } from '../wire/acl.ts';
 import { type AddressRangeMatcher, parseAddressRange } from '../wire/address-range.ts';
@@ -45,7 +48,10 @@ export class AclIndex {
   readonly #prefixes: string[] = [];
   /** The ACLs of all patterns, by `toAclKey`. */
   readonly #aclsByKey = new Map<string, Set<IndexedAcl>>();
-  /** Cached results of `findMatchingPatterns`, by resource name. Cleared when a pattern is added or removed. */
+  /**
+   * Cached results of `findMatchingPatterns`, by resource name. Cleared when a pattern is added or
+   * removed.
+   */
   readonly #patternCache = new Map<string, readonly AclsOfPattern[]>();
 
   add(acl: IndexedAcl): void {
@@ -88,7 +94,10 @@ export class AclIndex {
     return this.#aclsByKey.get(key) ?? [];
   }
 
-  /** The keys for which there is an ACL. Most requesters have only one or two, which makes it cheap to check many patterns. */
+  /**
+   * The keys for which there is an ACL. Most requesters have only one or two, which makes it cheap
+   * to check many patterns.
+   */
   filterUsedKeys(keys: readonly string[]): readonly string[] {
     return keys.filter((key) => this.#aclsByKey.has(key));
   }

@@ -5,15 +5,20 @@ import type { asn1 as Asn1 } from 'node-forge';
 export type Asn1Node = Asn1.Asn1;
 
 interface Asn1Library extends Omit<typeof Asn1, 'fromDer'> {
-  fromDer(bytes: string, options: { readonly parseAllBytes: boolean; readonly decodeBitStrings: boolean }): Asn1Node;
+  fromDer(
+    bytes: string,
+    options: { readonly parseAllBytes: boolean; readonly decodeBitStrings: boolean },
+  ): Asn1Node;
 }
 
 /** Loads only this part of node-forge, because the whole library takes ten times as long. */
 const loadLibrary = (): Asn1Library =>
   (cachedLibrary ??= createRequire(import.meta.url)('node-forge/lib/asn1.js') as Asn1Library);
+
 let cachedLibrary: Asn1Library | undefined;
 
-export const getChildNodes = (node: Asn1Node | undefined): readonly Asn1Node[] => (Array.isArray(node?.value) ? node.value : []);
+export const getChildNodes = (node: Asn1Node | undefined): readonly Asn1Node[] =>
+  Array.isArray(node?.value) ? node.value : [];
 
 /** The only type whose values node-forge decodes. */
 const BMP_STRING = 30;
@@ -22,7 +27,9 @@ const BMP_STRING = 30;
 export function readNodeBytes(node: Asn1Node | undefined): Buffer {
   const { value = '' } = node ?? {};
   if (typeof value !== 'string') return Buffer.concat(value.map(readNodeBytes));
-  return node?.type === BMP_STRING && node.tagClass === 0 ? Buffer.from(value, 'utf16le').swap16() : Buffer.from(value, 'latin1');
+  return node?.type === BMP_STRING && node.tagClass === 0
+    ? Buffer.from(value, 'utf16le').swap16()
+    : Buffer.from(value, 'latin1');
 }
 
 export function readOid(node: Asn1Node | undefined): string {
@@ -32,7 +39,10 @@ export function readOid(node: Asn1Node | undefined): string {
 
 /** Throws if the bytes are not valid ASN.1. */
 export const parseAsn1 = (bytes: Buffer): Asn1Node =>
-  loadLibrary().fromDer(bytes.toString('latin1'), { parseAllBytes: false, decodeBitStrings: false });
+  loadLibrary().fromDer(bytes.toString('latin1'), {
+    parseAllBytes: false,
+    decodeBitStrings: false,
+  });
 
 /** Reads a small non-negative integer. */
 export function readSmallInteger(node: Asn1Node | undefined): number {
@@ -41,4 +51,6 @@ export function readSmallInteger(node: Asn1Node | undefined): number {
 }
 
 export const toDer = (node: Asn1Node | undefined): Buffer =>
-  node === undefined ? Buffer.alloc(0) : Buffer.from(loadLibrary().toDer(node).getBytes(), 'latin1');
+  node === undefined
+    ? Buffer.alloc(0)
+    : Buffer.from(loadLibrary().toDer(node).getBytes(), 'latin1');

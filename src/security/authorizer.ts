@@ -1,8 +1,10 @@
 /**
- * Apache Kafka's StandardAuthorizer for the ACLs in the metadata log. Loaded only if `authorizer.class.name` selects it.
+ * Apache Kafka's StandardAuthorizer for the ACLs in the metadata log. Loaded only if
+ * `authorizer.class.name` selects it.
  *
- * A matching DENY overrides every ALLOW. If no ACL matches, access is denied. The exceptions are resources that have no ACL at
- * all: everyone may access them if `allow.everyone.if.no.acl.found` is true.
+ * A matching DENY overrides every ALLOW. If no ACL matches, access is denied. The exceptions are
+ * resources that have no ACL at all: everyone may access them if `allow.everyone.if.no.acl.found`
+ * is true.
  */
 import { formatJavaAddress } from '../basics/java-address.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
@@ -33,7 +35,10 @@ import {
   ADDRESS_RANGE_KEY,
 } from './acl-index.ts';
 
-/** Denied operations are logged at INFO, allowed ones at DEBUG, and checks that only filter results at TRACE. */
+/**
+ * Denied operations are logged at INFO, allowed ones at DEBUG, and checks that only filter results
+ * at TRACE.
+ */
 export interface AuditLog {
   isAt(level: 'INFO' | 'DEBUG' | 'TRACE'): boolean;
   info(message: string): void;
@@ -46,7 +51,8 @@ export interface AuthorizerOptions extends AuthorizerSettings {
 
 type Rule = IndexedAcl | 'SuperUser' | 'DefaultAllow' | 'DefaultDeny';
 
-const isAllowed = (rule: Rule): boolean => (typeof rule === 'string' ? rule !== 'DefaultDeny' : !rule.isDeny);
+const isAllowed = (rule: Rule): boolean =>
+  typeof rule === 'string' ? rule !== 'DefaultDeny' : !rule.isDeny;
 
 const aclOf = (rule: Rule): Acl | undefined => (typeof rule === 'string' ? undefined : rule);
 
@@ -55,7 +61,10 @@ const shouldReportDenial = (auditContext: AuthorizationLogContext | undefined): 
 
 const { READ, WRITE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS } = AclOperation;
 
-/** For each operation, the other operations that include it: an ALLOW for one of them also allows the operation. */
+/**
+ * For each operation, the other operations that include it: an ALLOW for one of them also allows
+ * the operation.
+ */
 const IMPLIED_BY: ReadonlyMap<number, ReadonlySet<number>> = new Map<number, ReadonlySet<number>>([
   [DESCRIBE, new Set([READ, WRITE, DELETE, ALTER])],
   [DESCRIBE_CONFIGS, new Set([ALTER_CONFIGS])],
@@ -117,8 +126,9 @@ export class StandardAuthorizer {
     for (const name of new Set(names)) {
       const rule = this.#findRule(identity, operation, resourceType, name);
       const isGranted = isAllowed(rule);
-      if (isGranted) allowedNames.add(name);
-      else if (shouldReportDenial(auditContext))
+      if (isGranted) {
+        allowedNames.add(name);
+      } else if (shouldReportDenial(auditContext)) {
         this.#onDenial?.({
           requester,
           operation,
@@ -127,6 +137,7 @@ export class StandardAuthorizer {
           apiName: auditContext?.apiName,
           matchedDenyAcl: aclOf(rule),
         });
+      }
       const level = selectLogLevel(isGranted, auditContext?.kind);
       if (!log.isAt(level)) continue;
       const count = names.reduce((sum, otherName) => (otherName === name ? sum + 1 : sum), 0);
@@ -148,8 +159,10 @@ export class StandardAuthorizer {
     auditContext?: AuthorizationLogContext,
   ): boolean {
     if (this.#allowsAny(requester, operation, resourceType, auditContext)) return true;
-    const denyAcl = aclOf(this.#findRule(this.#getIdentity(requester), operation, resourceType, ANY_NAME));
-    if (shouldReportDenial(auditContext))
+    const denyAcl = aclOf(
+      this.#findRule(this.#getIdentity(requester), operation, resourceType, ANY_NAME),
+    );
+    if (shouldReportDenial(auditContext)) {
       this.#onDenial?.({
         requester,
         operation,
@@ -158,6 +171,7 @@ export class StandardAuthorizer {
         apiName: auditContext?.apiName,
         matchedDenyAcl: denyAcl,
       });
+    }
     return false;
   }
 
@@ -169,7 +183,11 @@ export class StandardAuthorizer {
     auditContext?: AuthorizationLogContext,
   ): boolean {
     const filterContext = { apiName: auditContext?.apiName ?? 'unknown', kind: 'filter' } as const;
-    if (this.filterAllowed(requester, operation, resourceType, [ANY_NAME], filterContext).size > 0) return true;
+    if (
+      this.filterAllowed(requester, operation, resourceType, [ANY_NAME], filterContext).size > 0
+    ) {
+      return true;
+    }
     const identity = this.#getIdentity(requester);
     const index = this.#indexByResourceType.get(resourceType);
     if (index === undefined) return false;
@@ -177,7 +195,12 @@ export class StandardAuthorizer {
     const deniedPatterns = new Set<string>();
     for (const key of identity.keys) {
       for (const acl of index.getAcls(key)) {
-        if ((acl.operation !== operation && acl.operation !== ALL_OPERATIONS) || acl.range?.(identity.host) === false) continue;
+        if (
+          (acl.operation !== operation && acl.operation !== ALL_OPERATIONS) ||
+          acl.range?.(identity.host) === false
+        ) {
+          continue;
+        }
         if (!acl.isDeny) allowAcls.push(acl);
         else if (isWildcard(acl)) return false;
         else deniedPatterns.add(`${acl.patternType}${acl.resourceName}`);
@@ -200,7 +223,12 @@ export class StandardAuthorizer {
     return identity;
   }
 
-  #findRule(identity: AclIdentity, operation: AclOperation, resourceType: ResourceType, name: string): Rule {
+  #findRule(
+    identity: AclIdentity,
+    operation: AclOperation,
+    resourceType: ResourceType,
+    name: string,
+  ): Rule {
     const { superUsers, allowsWithoutAcl } = this.#options;
     if (superUsers.has(identity.principal)) return 'SuperUser';
     const index = this.#indexByResourceType.get(resourceType);
@@ -208,7 +236,9 @@ export class StandardAuthorizer {
     if (patterns.length === 0) return allowsWithoutAcl ? 'DefaultAllow' : 'DefaultDeny';
     const keys = index?.filterUsedKeys(identity.keys) ?? [];
     if (keys.length === 0) return 'DefaultDeny';
-    if (patterns.length <= MAX_UNCACHED_PATTERNS) return evaluatePatterns(patterns, keys, identity.host, operation);
+    if (patterns.length <= MAX_UNCACHED_PATTERNS) {
+      return evaluatePatterns(patterns, keys, identity.host, operation);
+    }
     // Names may contain any character. The length makes the key unambiguous.
     const key = `${operation},${resourceType},${identity.host},${name.length},${name}${identity.principal}`;
     let rule = this.#decisionCache.get(key);
@@ -238,10 +268,15 @@ function evaluatePatterns(
   return matchedAcl ?? 'DefaultDeny';
 }
 
-/** Apache Kafka checks this name first, to find out whether the operation is allowed for every name. */
+/**
+ * Apache Kafka checks this name first, to find out whether the operation is allowed for every name.
+ */
 const ANY_NAME = 'hardcode';
 
-/** Returns the first matching DENY; if there is none, the last matching ALLOW. Apache Kafka logs the same ACL. */
+/**
+ * Returns the first matching DENY; if there is none, the last matching ALLOW. Apache Kafka logs the
+ * same ACL.
+ */
 function findMatchingAcl(
   acls: AclsOfPattern,
   keys: readonly string[],
@@ -255,8 +290,11 @@ function findMatchingAcl(
     if (aclsWithKey === undefined) continue;
     for (const acl of aclsWithKey) {
       if (!coversOperation(acl, operation) || acl.range?.(host) === false) continue;
-      if (!acl.isDeny) allowAcl = allowAcl === undefined || compareAcls(acl, allowAcl) > 0 ? acl : allowAcl;
-      else if (denyAcl === undefined || compareAcls(acl, denyAcl) < 0) denyAcl = acl;
+      if (!acl.isDeny) {
+        allowAcl = allowAcl === undefined || compareAcls(acl, allowAcl) > 0 ? acl : allowAcl;
+      } else if (denyAcl === undefined || compareAcls(acl, denyAcl) < 0) {
+        denyAcl = acl;
+      }
     }
   }
   return denyAcl ?? allowAcl;
@@ -270,15 +308,26 @@ function coversOperation(acl: IndexedAcl, operation: AclOperation): boolean {
 const isWildcard = ({ patternType, resourceName }: Acl): boolean =>
   patternType === PatternType.LITERAL && resourceName === WILDCARD;
 
-function isOverridden({ patternType, resourceName }: Acl, deniedPatterns: ReadonlySet<string>): boolean {
-  if (patternType === PatternType.LITERAL && deniedPatterns.has(`${PatternType.LITERAL}${resourceName}`)) return true;
+function isOverridden(
+  { patternType, resourceName }: Acl,
+  deniedPatterns: ReadonlySet<string>,
+): boolean {
+  if (
+    patternType === PatternType.LITERAL &&
+    deniedPatterns.has(`${PatternType.LITERAL}${resourceName}`)
+  ) {
+    return true;
+  }
   for (let length = 1; length <= resourceName.length; length++) {
     if (deniedPatterns.has(`${PatternType.PREFIXED}${resourceName.slice(0, length)}`)) return true;
   }
   return false;
 }
 
-function selectLogLevel(isGranted: boolean, kind: AuthorizationLogContext['kind']): 'INFO' | 'DEBUG' | 'TRACE' {
+function selectLogLevel(
+  isGranted: boolean,
+  kind: AuthorizationLogContext['kind'],
+): 'INFO' | 'DEBUG' | 'TRACE' {
   if (kind === 'question') return 'TRACE';
   if (isGranted) return 'DEBUG';
   return kind === undefined ? 'INFO' : 'TRACE';
@@ -292,7 +341,8 @@ function formatRule(rule: Rule): string {
     patternType: findEnumName(PatternType, rule.patternType),
     principal: rule.principal,
     host: rule.host,
-    operation: rule.operation === ALL_OPERATIONS ? 'ALL' : findEnumName(AclOperation, rule.operation),
+    operation:
+      rule.operation === ALL_OPERATIONS ? 'ALL' : findEnumName(AclOperation, rule.operation),
     permissionType: findEnumName(PermissionType, rule.permissionType),
   };
   const fieldTexts = Object.entries(fields).map(([name, value]) => `${name}=${value}`);
@@ -321,10 +371,16 @@ export interface AuthorizerSettings {
 }
 
 /** `hasZooKeeper` is true if the broker imitates a release with ZooKeeper. Throws SettingsError. */
-export function readAuthorizerSettings(settings: Pick<BrokerConfigs, 'explicit'>, hasZooKeeper: boolean): AuthorizerSettings {
+export function readAuthorizerSettings(
+  settings: Pick<BrokerConfigs, 'explicit'>,
+  hasZooKeeper: boolean,
+): AuthorizerSettings {
   const explicitConfigs = settings.explicit();
   const name = explicitConfigs.get('authorizer.class.name')?.trim() ?? '';
-  if (name !== STANDARD_AUTHORIZER_CLASS && !(hasZooKeeper && ZOOKEEPER_AUTHORIZER_CLASSES.has(name))) {
+  if (
+    name !== STANDARD_AUTHORIZER_CLASS &&
+    !(hasZooKeeper && ZOOKEEPER_AUTHORIZER_CLASSES.has(name))
+  ) {
     const reason = ZOOKEEPER_AUTHORIZER_CLASSES.has(name)
       ? 'kept its ACLs in ZooKeeper, which Apache Kafka 4 no longer has, and works only with a release such as --like kafka:2.8'
       : 'cannot be loaded, since Blumfeld runs no Java';
@@ -344,6 +400,7 @@ export function readAuthorizerSettings(settings: Pick<BrokerConfigs, 'explicit'>
   }
   return {
     superUsers: new Set(superUsers),
-    allowsWithoutAcl: explicitConfigs.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true',
+    allowsWithoutAcl:
+      explicitConfigs.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true',
   };
 }

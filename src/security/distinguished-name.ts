@@ -1,10 +1,21 @@
 /**
- * Formats the subject of a certificate as Java does (X500Principal.getName, RFC 2253), with the last part first. ACLs and
- * `super.users` contain this text, so every escape must be the same as in Java.
+ * Formats the subject of a certificate as Java does (X500Principal.getName, RFC 2253), with the
+ * last part first. ACLs and `super.users` contain this text, so every escape must be the same as in
+ * Java.
  */
-import { readNodeBytes, toDer, readOid, type Asn1Node, parseAsn1, getChildNodes } from './asn1-nodes.ts';
+import {
+  readNodeBytes,
+  toDer,
+  readOid,
+  type Asn1Node,
+  parseAsn1,
+  getChildNodes,
+} from './asn1-nodes.ts';
 
-/** Attributes that have a keyword. All others are written as an object identifier and a hexadecimal value. */
+/**
+ * Attributes that have a keyword. All others are written as an object identifier and a hexadecimal
+ * value.
+ */
 const KEYWORD_BY_OID: Readonly<Record<string, string>> = {
   '2.5.4.3': 'CN',
   '2.5.4.6': 'C',
@@ -26,7 +37,8 @@ const VERSION_TAG_CLASS = 0x80;
 const SUBJECT_FIELD_INDEX = 4;
 
 /** Returns the subject of a certificate, which must be in DER. */
-export const readDistinguishedName = (certificate: Buffer): string => formatName(readSubject(certificate));
+export const readDistinguishedName = (certificate: Buffer): string =>
+  formatName(readSubject(certificate));
 
 function readSubject(certificate: Buffer): Asn1Node | undefined {
   const fields = getChildNodes(getChildNodes(parseAsn1(certificate))[0]);
@@ -47,7 +59,9 @@ function formatAttribute(attribute: Asn1Node): string {
   const [type, value] = getChildNodes(attribute);
   const oid = readOid(type);
   const keyword = KEYWORD_BY_OID[oid];
-  if (keyword === undefined || !STRING_TYPES.has(value?.type ?? -1)) return `${keyword ?? oid}=#${toDer(value).toString('hex')}`;
+  if (keyword === undefined || !STRING_TYPES.has(value?.type ?? -1)) {
+    return `${keyword ?? oid}=#${toDer(value).toString('hex')}`;
+  }
   return `${keyword}=${escapeValue(readNodeBytes(value).toString())}`;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Splits JAAS text into tokens in the same way as Java's StreamTokenizer, including its peculiarities: `/` starts a comment, a
- * word that starts with a digit or a hyphen is a number, and a quoted string ends at the end of its line.
+ * Splits JAAS text into tokens in the same way as Java's StreamTokenizer, including its
+ * peculiarities: `/` starts a comment, a word that starts with a digit or a hyphen is a number, and
+ * a quoted string ends at the end of its line.
  */
 export interface JaasToken {
   readonly kind: 'text' | 'number' | 'sign';
@@ -17,7 +18,15 @@ const NUMBER_PATTERN = /-?(?=[\d.])\d*\.?\d*/y;
 const WORD_PATTERN = /(?!-)[\w$\-.\u00a0-\uffff]+/y;
 const QUOTED_PATTERN = /(["'])((?:\\[\s\S]|(?!\1)[^\\\r\n])*)(\1?)/y;
 
-const ESCAPES: Readonly<Record<string, string>> = { a: '\u0007', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
+const ESCAPES: Readonly<Record<string, string>> = {
+  a: '\u0007',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+};
 
 export function tokenizeJaas(text: string): readonly JaasToken[] {
   const tokens: JaasToken[] = [];
@@ -37,25 +46,34 @@ export function tokenizeJaas(text: string): readonly JaasToken[] {
     const numberMatch = consume(NUMBER_PATTERN);
     const wordMatch = numberMatch ?? consume(WORD_PATTERN);
     const quotedMatch = wordMatch ?? consume(QUOTED_PATTERN);
-    if (numberMatch !== null) tokens.push({ kind: 'number', text: numberMatch[0], line: tokenLine });
-    else if (wordMatch !== null) tokens.push({ kind: 'text', text: wordMatch[0], line: tokenLine });
-    else if (quotedMatch !== null)
+    if (numberMatch !== null) {
+      tokens.push({ kind: 'number', text: numberMatch[0], line: tokenLine });
+    } else if (wordMatch !== null) {
+      tokens.push({ kind: 'text', text: wordMatch[0], line: tokenLine });
+    } else if (quotedMatch !== null) {
       tokens.push({
         kind: 'text',
         text: resolveEscapes(quotedMatch[2] ?? ''),
         line: tokenLine,
         isUnterminated: quotedMatch[3] === '',
       });
-    else tokens.push({ kind: 'sign', text: text.charAt(position++), line: tokenLine });
+    } else {
+      tokens.push({ kind: 'sign', text: text.charAt(position++), line: tokenLine });
+    }
   }
   return tokens;
 }
 
-/** Resolves octal escapes and the letter escapes of C. Any other escaped character stands for itself. */
+/**
+ * Resolves octal escapes and the letter escapes of C. Any other escaped character stands for
+ * itself.
+ */
 function resolveEscapes(quotedText: string): string {
   return quotedText.replaceAll(
     /\\(?:([0-3][0-7]{0,2}|[4-7][0-7]?)|([\s\S]))/g,
     (_match, octal?: string, character: string = '') =>
-      octal === undefined ? (ESCAPES[character] ?? character) : String.fromCharCode(Number.parseInt(octal, 8)),
+      octal === undefined
+        ? (ESCAPES[character] ?? character)
+        : String.fromCharCode(Number.parseInt(octal, 8)),
   );
 }

@@ -1,9 +1,9 @@
 /**
- * Parses login modules in JAAS text. `sasl.jaas.config` contains one module. A JAAS file contains sections, which may have
- * several.
+ * Parses login modules in JAAS text. `sasl.jaas.config` contains one module. A JAAS file contains
+ * sections, which may have several.
  *
- * Error messages name the missing part and its line. They never contain a value, or a word that may belong to a value, because it
- * may be a secret.
+ * Error messages name the missing part and its line. They never contain a value, or a word that may
+ * belong to a value, because it may be a secret.
  */
 import { SettingsError } from '../config/settings-error.ts';
 import { type JaasToken, tokenizeJaas } from './jaas-tokens.ts';
@@ -18,13 +18,22 @@ export interface JaasModule {
 /** Login modules by section name, such as KafkaServer or sasl_ssl.KafkaServer. */
 export type JaasSections = ReadonlyMap<string, readonly JaasModule[]>;
 
-const CONTROL_FLAGS: ReadonlySet<string> = new Set(['REQUIRED', 'REQUISITE', 'SUFFICIENT', 'OPTIONAL']);
+const CONTROL_FLAGS: ReadonlySet<string> = new Set([
+  'REQUIRED',
+  'REQUISITE',
+  'SUFFICIENT',
+  'OPTIONAL',
+]);
 
-/** Parses the value of `sasl.jaas.config`. Error messages start with `origin`. Throws SettingsError. */
+/**
+ * Parses the value of `sasl.jaas.config`. Error messages start with `origin`. Throws SettingsError.
+ */
 export function parseJaasModule(text: string, origin: string): JaasModule {
   const parser = new Parser(text, origin);
   const module = parser.parseModule();
-  if (!parser.isAtEnd) parser.fail('there is more than one login module, or a ; in a value without quotes');
+  if (!parser.isAtEnd) {
+    parser.fail('there is more than one login module, or a ; in a value without quotes');
+  }
   return module;
 }
 
@@ -64,8 +73,12 @@ class Parser {
   fail(problem: string): never {
     const token = this.#tokens[Math.min(this.#index, this.#tokens.length - 1)];
     const isMultiline = (this.#tokens.at(-1)?.line ?? 1) > 1;
-    const hint = this.#hasNoBreakSpace ? '; there is a no-break space, as web pages have them: type a plain one' : '';
-    throw new SettingsError(`${this.#origin}${isMultiline ? `, line ${token?.line}` : ''}: ${problem}${hint}`);
+    const hint = this.#hasNoBreakSpace
+      ? '; there is a no-break space, as web pages have them: type a plain one'
+      : '';
+    throw new SettingsError(
+      `${this.#origin}${isMultiline ? `, line ${token?.line}` : ''}: ${problem}${hint}`,
+    );
   }
 
   tryConsume(symbol: string): boolean {
@@ -90,7 +103,9 @@ class Parser {
   parseModule(): JaasModule {
     const className = this.readText('the class of a login module');
     const flag = this.#tokens[this.#index]?.text.toUpperCase() ?? '';
-    if (!CONTROL_FLAGS.has(flag)) this.fail('"required" is missing after the class of a login module');
+    if (!CONTROL_FLAGS.has(flag)) {
+      this.fail('"required" is missing after the class of a login module');
+    }
     this.#index++;
     const options = new Map<string, string>();
     let lastOptionName = 'required';
@@ -101,7 +116,10 @@ class Parser {
     return { className, options };
   }
 
-  /** An error message does not show the text after an unquoted value, because it may be the rest of that value. */
+  /**
+   * An error message does not show the text after an unquoted value, because it may be the rest of
+   * that value.
+   */
   #parseOption(options: Map<string, string>, lastOptionName: string): string {
     const [key, equals, value] = this.#tokens.slice(this.#index, this.#index + 3);
     if (key?.kind !== 'text' || equals?.kind !== 'sign' || equals.text !== '=') {

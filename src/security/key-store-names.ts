@@ -1,11 +1,23 @@
 /**
- * Compares the subjects and hosts in a listener's old and new key stores. A dynamic config change may always replace the keys. It
- * may change the subjects only if `ssl.allow.dn.changes` is true, and the hosts only if `ssl.allow.san.changes` is true.
+ * Compares the subjects and hosts in a listener's old and new key stores. A dynamic config change
+ * may always replace the keys. It may change the subjects only if `ssl.allow.dn.changes` is true,
+ * and the hosts only if `ssl.allow.san.changes` is true.
  *
  * Source: Apache Kafka 4.4's SslFactory.CertificateEntries.
  */
-import { readNodeBytes, toDer, readOid, type Asn1Node, parseAsn1, getChildNodes } from './asn1-nodes.ts';
-import { readDistinguishedName, formatDerName, formatSubjectForDisplay } from './distinguished-name.ts';
+import {
+  readNodeBytes,
+  toDer,
+  readOid,
+  type Asn1Node,
+  parseAsn1,
+  getChildNodes,
+} from './asn1-nodes.ts';
+import {
+  readDistinguishedName,
+  formatDerName,
+  formatSubjectForDisplay,
+} from './distinguished-name.ts';
 import type { StoreEntry } from './stores/entries.ts';
 
 export interface AllowedKeyStoreChanges {
@@ -36,7 +48,10 @@ export function findKeyStoreChangeProblem(
 type EntryPairs = readonly (readonly [existing: StoreEntry, next: StoreEntry])[];
 
 function findSubjectMismatch(pairs: EntryPairs): string | undefined {
-  const pair = pairs.find((entries) => new Set(entries.map(({ certificate }) => toComparableSubject(certificate))).size > 1);
+  const pair = pairs.find(
+    (entries) =>
+      new Set(entries.map(({ certificate }) => toComparableSubject(certificate))).size > 1,
+  );
   if (pair === undefined) return undefined;
   const [existingText, newText] = pair.map(
     ({ alias, certificate }) => `{alias=${alias}, DN=${formatSubjectForDisplay(certificate)}}`,
@@ -52,7 +67,9 @@ const toComparableSubject = (certificate: Buffer): string =>
 
 function findHostMismatch(pairs: EntryPairs): string | undefined {
   for (const pair of pairs) {
-    const [existingNames = [], newNames = []] = pair.map(({ certificate }) => readAlternativeNames(certificate));
+    const [existingNames = [], newNames = []] = pair.map(({ certificate }) =>
+      readAlternativeNames(certificate),
+    );
     if (existingNames.every((name) => newNames.includes(name))) continue;
     const [existingText, newText] = [existingNames, newNames].map(
       (names, index) => `{alias=${pair[index]?.alias}, SAN=[${names.join(', ')}]}`,
@@ -73,7 +90,9 @@ const REGISTERED_ID_TAG = 8;
 /** Returns the alternative names with their X.509 type numbers, as Java prints them. */
 function readAlternativeNames(certificate: Buffer): string[] {
   const fields = getChildNodes(getChildNodes(parseAsn1(certificate))[0]);
-  const extensions = fields.find(({ tagClass, type }) => tagClass === CONTEXT_CLASS && type === EXTENSIONS_TAG);
+  const extensions = fields.find(
+    ({ tagClass, type }) => tagClass === CONTEXT_CLASS && type === EXTENSIONS_TAG,
+  );
   const names = getChildNodes(getChildNodes(extensions)[0]).find(
     (extension) => readOid(getChildNodes(extension)[0]) === SUBJECT_ALT_NAME_OID,
   );
@@ -89,5 +108,7 @@ function formatAlternativeName(node: Asn1Node): string {
   const bytes = readNodeBytes(node);
   if (node.type !== IP_ADDRESS_TAG) return bytes.toString('latin1');
   if (bytes.length === 4) return bytes.join('.');
-  return Array.from({ length: bytes.length / 2 }, (_, group) => bytes.readUInt16BE(2 * group).toString(16)).join(':');
+  return Array.from({ length: bytes.length / 2 }, (_, group) =>
+    bytes.readUInt16BE(2 * group).toString(16),
+  ).join(':');
 }

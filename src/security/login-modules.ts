@@ -1,4 +1,7 @@
-/** The login modules that configure the users of each mechanism: finds them in settings, and formats them as settings. */
+/**
+ * The login modules that configure the users of each mechanism: finds them in settings, and formats
+ * them as settings.
+ */
 import { SettingsError } from '../config/settings-error.ts';
 import type { JaasModule } from './jaas.ts';
 
@@ -12,6 +15,7 @@ export const LOGIN_MODULES = {
   OAUTHBEARER: 'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule',
   AWS_MSK_IAM: 'software.amazon.msk.auth.iam.IAMLoginModule',
 } as const;
+
 type Mechanism = keyof typeof LOGIN_MODULES;
 
 /** A section may also list Java's own modules, such as the module for Kerberos. */
@@ -20,14 +24,22 @@ const KNOWN_MODULE_CLASSES: ReadonlySet<string> = new Set(Object.values(LOGIN_MO
 
 export const isMechanism = (name: string): name is Mechanism => Object.hasOwn(LOGIN_MODULES, name);
 
-/** Throws SettingsError, as Java does, for a module of an unknown class, with which no client could authenticate. */
-export function selectLoginModule(mechanism: string, modules: readonly JaasModule[], origin: string): JaasModule | undefined {
+/**
+ * Throws SettingsError, as Java does, for a module of an unknown class, with which no client could
+ * authenticate.
+ */
+export function selectLoginModule(
+  mechanism: string,
+  modules: readonly JaasModule[],
+  origin: string,
+): JaasModule | undefined {
   if (!isMechanism(mechanism)) return undefined;
   const expectedClass = LOGIN_MODULES[mechanism];
   const matchingModule = modules.find(({ className }) => className === expectedClass);
   if (matchingModule !== undefined) return matchingModule;
   const unknownModule = modules.find(
-    ({ className }) => !KNOWN_MODULE_CLASSES.has(className) && !className.startsWith(JDK_MODULE_PREFIX),
+    ({ className }) =>
+      !KNOWN_MODULE_CLASSES.has(className) && !className.startsWith(JDK_MODULE_PREFIX),
   );
   if (unknownModule === undefined) return undefined;
   throw new SettingsError(
@@ -42,7 +54,10 @@ export const toUserOptions = (users: Iterable<readonly [string, string]>): [stri
   [...users].map(([user, password]) => [USER_OPTION_PREFIX + user, password]);
 
 /** Returns the passwords by user name. A module of another mechanism has no users. */
-export function readModuleUsers(module: JaasModule | undefined, mechanism: Mechanism): ReadonlyMap<string, string> {
+export function readModuleUsers(
+  module: JaasModule | undefined,
+  mechanism: Mechanism,
+): ReadonlyMap<string, string> {
   const options = module?.className === LOGIN_MODULES[mechanism] ? [...module.options] : [];
   return new Map(
     options.flatMap(([name, value]) =>
@@ -51,7 +66,9 @@ export function readModuleUsers(module: JaasModule | undefined, mechanism: Mecha
   );
 }
 
-/** For a mechanism that has no other source of users. Throws SettingsError if the module is missing. */
+/**
+ * For a mechanism that has no other source of users. Throws SettingsError if the module is missing.
+ */
 export function requireModuleUsers(
   module: JaasModule | undefined,
   mechanism: Mechanism,
@@ -64,8 +81,14 @@ export function requireModuleUsers(
   );
 }
 
-/** Formats a login module as the value of `sasl.jaas.config`. The names and values of options may contain any characters. */
-export function formatJaasConfig(className: string, options: Iterable<readonly [string, string]>): string {
+/**
+ * Formats a login module as the value of `sasl.jaas.config`. The names and values of options may
+ * contain any characters.
+ */
+export function formatJaasConfig(
+  className: string,
+  options: Iterable<readonly [string, string]>,
+): string {
   return `${[`${className} required`, ...[...options].map(([name, value]) => `${quote(name)}=${quote(value)}`)].join(' ')};`;
 }
 

@@ -1,4 +1,7 @@
-/** Authenticates this node to others with the login module of its own listener of the same name, like Apache Kafka. */
+/**
+ * Authenticates this node to others with the login module of its own listener of the same name,
+ * like Apache Kafka.
+ */
 import type { BrokerConfigs } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import type { Random } from '../world/random.ts';
@@ -14,7 +17,9 @@ export interface NodeLogin {
 const SCRAM_MECHANISM_PATTERN = /^SCRAM-SHA-(256|512)$/;
 const NONCE_BYTES = 24;
 
-export type NodeMechanismSetting = 'sasl.mechanism.inter.broker.protocol' | 'sasl.mechanism.controller.protocol';
+export type NodeMechanismSetting =
+  | 'sasl.mechanism.inter.broker.protocol'
+  | 'sasl.mechanism.controller.protocol';
 
 /** Throws SettingsError. */
 export function createNodeLogin(
@@ -25,8 +30,11 @@ export function createNodeLogin(
 ): NodeLogin {
   const mechanism = settings.string(setting).toUpperCase();
   const isScram = SCRAM_MECHANISM_PATTERN.test(mechanism);
-  if (!isScram && mechanism !== 'PLAIN')
-    throw new SettingsError(`${setting}=${mechanism} is not supported; set it to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512`);
+  if (!isScram && mechanism !== 'PLAIN') {
+    throw new SettingsError(
+      `${setting}=${mechanism} is not supported; set it to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512`,
+    );
+  }
   const options = readLoginModule(settings, listenerName, mechanism)?.options;
   const username = options?.get('username');
   const password = options?.get('password');
@@ -40,6 +48,8 @@ export function createNodeLogin(
   return {
     mechanism,
     createResponder: () =>
-      isScram ? createScramResponder(hash, login, random.bytes(NONCE_BYTES).toString('base64url')) : createPlainResponder(login),
+      isScram
+        ? createScramResponder(hash, login, random.bytes(NONCE_BYTES).toString('base64url'))
+        : createPlainResponder(login),
   };
 }

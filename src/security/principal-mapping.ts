@@ -1,4 +1,7 @@
-/** `ssl.principal.mapping.rules` (KIP-371): maps the subject of a certificate to a user name. The first matching rule applies. */
+/**
+ * `ssl.principal.mapping.rules` (KIP-371): maps the subject of a certificate to a user name. The
+ * first matching rule applies.
+ */
 import { SettingsError } from '../config/settings-error.ts';
 
 const RULE_PATTERN = String.raw`(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?).*?|(.*?)`;
@@ -8,21 +11,29 @@ const SINGLE_RULE_PATTERN = new RegExp(`^(?:${RULE_PATTERN})`);
 /** Returns undefined if the rule does not match. */
 type Rule = (name: string) => string | undefined;
 
-/** Throws SettingsError. The returned function throws if no rule matches: the client is then rejected, as in Kafka. */
+/**
+ * Throws SettingsError. The returned function throws if no rule matches: the client is then
+ * rejected, as in Kafka.
+ */
 export function createPrincipalMapper(text: string): (distinguishedName: string) => string {
-  const rules = [...text.trim().matchAll(RULE_LIST_PATTERN)].flatMap(([, rule = '']) => parseRule(rule) ?? []);
+  const rules = [...text.trim().matchAll(RULE_LIST_PATTERN)].flatMap(
+    ([, rule = '']) => parseRule(rule) ?? [],
+  );
   return (distinguishedName) => {
     for (const rule of rules) {
       const name = rule(distinguishedName);
       if (name !== undefined) return name;
     }
-    throw new Error(`no rule of ssl.principal.mapping.rules applies to ${distinguishedName}: ${text}`);
+    throw new Error(
+      `no rule of ssl.principal.mapping.rules applies to ${distinguishedName}: ${text}`,
+    );
   };
 }
 
 /** Returns undefined if the rule is empty. */
 function parseRule(text: string): Rule | undefined {
-  const [matchedText = '', defaultKeyword, pattern, replacement = '', caseFlag] = SINGLE_RULE_PATTERN.exec(text) ?? [];
+  const [matchedText = '', defaultKeyword, pattern, replacement = '', caseFlag] =
+    SINGLE_RULE_PATTERN.exec(text) ?? [];
   if (matchedText.length < text.length) {
     throw new SettingsError(
       `ssl.principal.mapping.rules: Invalid rule: \`${text}\`, unmatched substring: \`${text.slice(matchedText.length)}\``,
@@ -32,13 +43,20 @@ function parseRule(text: string): Rule | undefined {
   if (pattern === undefined) return undefined;
   const expression = compileJavaPattern(pattern);
   validateGroupReferences(replacement, expression, text);
-  const fullMatchPattern = new RegExp(`^(?:${expression.source})$`, expression.flags.replace('g', ''));
+  const fullMatchPattern = new RegExp(
+    `^(?:${expression.source})$`,
+    expression.flags.replace('g', ''),
+  );
   return (name) => {
     if (!fullMatchPattern.test(name)) return undefined;
     const result = name.replaceAll(expression, (...replacerArgs: unknown[]) =>
       expandReplacement(replacement, toMatch(replacerArgs)),
     );
-    return caseFlag === 'L' ? result.toLowerCase() : caseFlag === 'U' ? result.toUpperCase() : result;
+    return caseFlag === 'L'
+      ? result.toLowerCase()
+      : caseFlag === 'U'
+        ? result.toUpperCase()
+        : result;
   };
 }
 
@@ -53,7 +71,9 @@ function compileJavaPattern(pattern: string): RegExp {
       // The next attempt is without the `u` flag, which does not allow unnecessary escapes.
     }
   }
-  throw new SettingsError(`ssl.principal.mapping.rules: ${pattern} is not a valid regular expression`);
+  throw new SettingsError(
+    `ssl.principal.mapping.rules: ${pattern} is not a valid regular expression`,
+  );
 }
 
 interface Match {
@@ -62,7 +82,10 @@ interface Match {
   readonly namedGroups: Readonly<Record<string, string | undefined>>;
 }
 
-/** The arguments of a String.replaceAll callback: the groups, a position, the whole text, and named groups if any. */
+/**
+ * The arguments of a String.replaceAll callback: the groups, a position, the whole text, and named
+ * groups if any.
+ */
 function toMatch(replacerArgs: readonly unknown[]): Match {
   const end = replacerArgs.findIndex((argument) => typeof argument === 'number');
   return {
@@ -73,27 +96,49 @@ function toMatch(replacerArgs: readonly unknown[]): Match {
 
 const GROUP_REFERENCE_PATTERN = /\\(.)|\$(\d+)|\$\{(\w+)\}|\$/gs;
 
-/** Rejects references to missing groups on startup. Java reports them only when the first client connects. */
-function validateGroupReferences(replacement: string, { source, flags }: RegExp, rule: string): void {
-  const { length = 1, groups = {} } = new RegExp(`${source}|`, flags.replace('g', '')).exec('') ?? {};
-  for (const [reference, escapedCharacter, digits, name] of replacement.matchAll(GROUP_REFERENCE_PATTERN)) {
-    const isKnown = digits === undefined ? name !== undefined && name in groups : length > 1 || digits.startsWith('0');
-    if (escapedCharacter === undefined && !isKnown)
-      throw new SettingsError(`ssl.principal.mapping.rules: ${rule} refers to ${reference}, but has no such group`);
+/**
+ * Rejects references to missing groups on startup. Java reports them only when the first client
+ * connects.
+ */
+function validateGroupReferences(
+  replacement: string,
+  { source, flags }: RegExp,
+  rule: string,
+): void {
+  const { length = 1, groups = {} } =
+    new RegExp(`${source}|`, flags.replace('g', '')).exec('') ?? {};
+  for (const [reference, escapedCharacter, digits, name] of replacement.matchAll(
+    GROUP_REFERENCE_PATTERN,
+  )) {
+    const isKnown =
+      digits === undefined
+        ? name !== undefined && name in groups
+        : length > 1 || digits.startsWith('0');
+    if (escapedCharacter === undefined && !isKnown) {
+      throw new SettingsError(
+        `ssl.principal.mapping.rules: ${rule} refers to ${reference}, but has no such group`,
+      );
+    }
   }
 }
 
 /**
- * Replaces group references as Java's Matcher does: a reference includes as many digits as there are groups for, and a backslash
- * escapes the next character. If there is no group for a number, the reference stays unchanged.
+ * Replaces group references as Java's Matcher does: a reference includes as many digits as there
+ * are groups for, and a backslash escapes the next character. If there is no group for a number,
+ * the reference stays unchanged.
  */
 function expandReplacement(replacement: string, { groups, namedGroups }: Match): string {
-  return replacement.replaceAll(GROUP_REFERENCE_PATTERN, (text, escapedCharacter?: string, digits?: string, name?: string) => {
-    if (escapedCharacter !== undefined) return escapedCharacter;
-    if (digits === undefined) return namedGroups[name ?? ''] ?? '';
-    let groupDigits = digits;
-    while (groupDigits.length > 1 && Number(groupDigits) >= groups.length) groupDigits = groupDigits.slice(0, -1);
-    if (Number(groupDigits) >= groups.length) return text;
-    return (groups[Number(groupDigits)] ?? '') + digits.slice(groupDigits.length);
-  });
+  return replacement.replaceAll(
+    GROUP_REFERENCE_PATTERN,
+    (text, escapedCharacter?: string, digits?: string, name?: string) => {
+      if (escapedCharacter !== undefined) return escapedCharacter;
+      if (digits === undefined) return namedGroups[name ?? ''] ?? '';
+      let groupDigits = digits;
+      while (groupDigits.length > 1 && Number(groupDigits) >= groups.length) {
+        groupDigits = groupDigits.slice(0, -1);
+      }
+      if (Number(groupDigits) >= groups.length) return text;
+      return (groups[Number(groupDigits)] ?? '') + digits.slice(groupDigits.length);
+    },
+  );
 }

@@ -1,4 +1,7 @@
-/** The client side of SASL, for nodes and tools. Source: RFC 4616 (PLAIN), RFC 5802 (SCRAM), RFC 7628 (OAUTHBEARER). */
+/**
+ * The client side of SASL, for nodes and tools. Source: RFC 4616 (PLAIN), RFC 5802 (SCRAM), RFC
+ * 7628 (OAUTHBEARER).
+ */
 import { createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto';
 
 interface Login {
@@ -8,7 +11,10 @@ interface Login {
   readonly isToken?: boolean;
 }
 
-/** Receives each challenge and returns the response, or undefined after the last challenge. The first challenge is empty. */
+/**
+ * Receives each challenge and returns the response, or undefined after the last challenge. The
+ * first challenge is empty.
+ */
 export type SaslResponder = (challenge: Buffer) => Buffer | undefined;
 
 export function createPlainResponder({ username, password }: Login): SaslResponder {
@@ -19,11 +25,20 @@ export function createPlainResponder({ username, password }: Login): SaslRespond
 const GS2_HEADER = 'n,,';
 
 /** If a broker rejects the token, its response has no error code but contains the reason. */
-export function createBearerResponder(token: string, extensions: readonly (readonly [string, string])[]): SaslResponder {
-  const pairs = [['auth', `Bearer ${token}`], ...extensions].map(([name, value]) => `${name}=${value}\u0001`);
+export function createBearerResponder(
+  token: string,
+  extensions: readonly (readonly [string, string])[],
+): SaslResponder {
+  const pairs = [['auth', `Bearer ${token}`], ...extensions].map(
+    ([name, value]) => `${name}=${value}\u0001`,
+  );
   const tokens = [Buffer.from(`${GS2_HEADER}\u0001${pairs.join('')}\u0001`)];
   return (challenge) => {
-    if (challenge.length > 0) throw new Error(`authentication failed, the broker rejected the token: ${challenge.toString()}`);
+    if (challenge.length > 0) {
+      throw new Error(
+        `authentication failed, the broker rejected the token: ${challenge.toString()}`,
+      );
+    }
     return tokens.shift();
   };
 }
@@ -34,14 +49,27 @@ const escapeSaslName = (text: string): string => text.replaceAll('=', '=3D').rep
 const parseAttributes = (message: string): ReadonlyMap<string, string> =>
   new Map(message.split(',').map((part) => [part.slice(0, 1), part.slice(2)]));
 
-/** `hash`: OpenSSL's name. `clientNonce`: printable, without commas. Throws if the server does not know the password. */
-export function createScramResponder(hash: string, login: Login, clientNonce: string): SaslResponder {
+/**
+ * `hash`: OpenSSL's name. `clientNonce`: printable, without commas. Throws if the server does not
+ * know the password.
+ */
+export function createScramResponder(
+  hash: string,
+  login: Login,
+  clientNonce: string,
+): SaslResponder {
   const clientFirstBare = `n=${escapeSaslName(login.username)},r=${clientNonce}${login.isToken === true ? ',tokenauth=true' : ''}`;
   let expectedSignature: Buffer | undefined;
   const steps = [
     () => Buffer.from(GS2_HEADER + clientFirstBare),
     (message: string) => {
-      const { proof, serverSignature } = computeProof(hash, login.password, clientFirstBare, message, clientNonce);
+      const { proof, serverSignature } = computeProof(
+        hash,
+        login.password,
+        clientFirstBare,
+        message,
+        clientNonce,
+      );
       expectedSignature = serverSignature;
       return Buffer.from(proof);
     },
@@ -51,27 +79,46 @@ export function createScramResponder(hash: string, login: Login, clientNonce: st
         expectedSignature === undefined ||
         signature.length !== expectedSignature.length ||
         !timingSafeEqual(signature, expectedSignature)
-      )
+      ) {
         throw new Error('it does not prove that it knows the password');
+      }
       return undefined;
     },
   ];
   return (challenge) => steps.shift()?.(challenge.toString());
 }
 
-function computeProof(hash: string, password: string, clientFirst: string, serverFirst: string, clientNonce: string) {
+function computeProof(
+  hash: string,
+  password: string,
+  clientFirst: string,
+  serverFirst: string,
+  clientNonce: string,
+) {
   const attributes = parseAttributes(serverFirst);
-  const [nonce = '', salt = '', iterations = ''] = ['r', 's', 'i'].map((name) => attributes.get(name));
-  if (!nonce.startsWith(clientNonce) || !(Number(iterations) > 0)) throw new Error('its response is not valid SCRAM');
+  const [nonce = '', salt = '', iterations = ''] = ['r', 's', 'i'].map((name) =>
+    attributes.get(name),
+  );
+  if (!nonce.startsWith(clientNonce) || !(Number(iterations) > 0)) {
+    throw new Error('its response is not valid SCRAM');
+  }
   const digest = (bytes: Buffer): Buffer => createHash(hash).update(bytes).digest();
   const hmac = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest();
   const { length } = digest(Buffer.alloc(0));
-  const saltedPassword = pbkdf2Sync(password, Buffer.from(salt, 'base64'), Number(iterations), length, hash);
+  const saltedPassword = pbkdf2Sync(
+    password,
+    Buffer.from(salt, 'base64'),
+    Number(iterations),
+    length,
+    hash,
+  );
   const clientKey = hmac(saltedPassword, 'Client Key');
   const clientFinalWithoutProof = `c=${Buffer.from(GS2_HEADER).toString('base64')},r=${nonce}`;
   const authMessage = `${clientFirst},${serverFirst},${clientFinalWithoutProof}`;
   const signature = hmac(digest(clientKey), authMessage);
-  const proof = Buffer.from(clientKey.map((byte, index) => byte ^ (signature[index] ?? 0))).toString('base64');
+  const proof = Buffer.from(
+    clientKey.map((byte, index) => byte ^ (signature[index] ?? 0)),
+  ).toString('base64');
   return {
     proof: `${clientFinalWithoutProof},p=${proof}`,
     serverSignature: hmac(hmac(saltedPassword, 'Server Key'), authMessage),

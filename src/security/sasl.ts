@@ -1,4 +1,7 @@
-/** The SASL configuration of a listener. Its clients must authenticate before they send other requests. */
+/**
+ * The SASL configuration of a listener. Its clients must authenticate before they send other
+ * requests.
+ */
 import type { BrokerConfigs } from '../config/reader.ts';
 import { splitCommaList } from '../config/list.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -15,7 +18,10 @@ export interface ListenerSasl {
   readonly maxReceiveBytes: number;
   /** How long the response to a failed authentication is delayed. */
   readonly failureDelayMs: number;
-  /** Called for each connection, and again for each re-authentication, with the previous identity as `previousIdentity`. */
+  /**
+   * Called for each connection, and again for each re-authentication, with the previous identity as
+   * `previousIdentity`.
+   */
   authenticate(previousIdentity?: SaslIdentity): Authentication;
 }
 
@@ -24,15 +30,25 @@ const BEARER_MECHANISM = 'OAUTHBEARER';
 const MAX_REAUTH_CONFIG = 'connections.max.reauth.ms';
 
 /** Throws SettingsError. */
-export function createListenerSasl(listenerName: string, settings: BrokerConfigs, resources: SaslResources): ListenerSasl {
-  const names = splitCommaList(getListenerConfig(settings, listenerName, ENABLED_MECHANISMS_CONFIG) ?? '');
+export function createListenerSasl(
+  listenerName: string,
+  settings: BrokerConfigs,
+  resources: SaslResources,
+): ListenerSasl {
+  const names = splitCommaList(
+    getListenerConfig(settings, listenerName, ENABLED_MECHANISMS_CONFIG) ?? '',
+  );
   // IAM has a second form, unless the listener uses OAUTHBEARER for tokens of its own.
   const hasIamTokens =
     names.includes(IAM_MECHANISM) &&
-    !(names.includes(BEARER_MECHANISM) && readLoginModule(settings, listenerName, BEARER_MECHANISM) !== undefined);
+    !(
+      names.includes(BEARER_MECHANISM) &&
+      readLoginModule(settings, listenerName, BEARER_MECHANISM) !== undefined
+    );
   const setUpByName = (name: string): OfferedMechanism => {
-    if (name === BEARER_MECHANISM && hasIamTokens)
+    if (name === BEARER_MECHANISM && hasIamTokens) {
       return setUpMechanism(IAM_MECHANISM, setUpIamBearer, listenerName, settings, resources);
+    }
     return setUpMechanism(
       name,
       name === IAM_MECHANISM ? setUpIam : SETUP_BY_MECHANISM.get(name),
@@ -41,11 +57,15 @@ export function createListenerSasl(listenerName: string, settings: BrokerConfigs
       resources,
     );
   };
-  const orderedNames = sortLikeJavaHashMap([...new Set(hasIamTokens ? [...names, BEARER_MECHANISM] : names)], (name) => name);
-  if (orderedNames.length === 0)
+  const orderedNames = sortLikeJavaHashMap(
+    [...new Set(hasIamTokens ? [...names, BEARER_MECHANISM] : names)],
+    (name) => name,
+  );
+  if (orderedNames.length === 0) {
     throw new SettingsError(
       `Listener ${listenerName} requires SASL, but ${ENABLED_MECHANISMS_CONFIG} is empty; ${MECHANISMS_HINT}`,
     );
+  }
   const mechanismsByName = new Map(orderedNames.map((name) => [name, setUpByName(name)]));
   return {
     maxReceiveBytes: settings.int('sasl.server.max.receive.size'),
@@ -64,15 +84,22 @@ function setUpMechanism(
   resources: SaslResources,
 ): OfferedMechanism {
   if (setup === undefined) {
-    const isSet = [...settings.explicit().keys()].some((name) => name.endsWith(ENABLED_MECHANISMS_CONFIG));
-    const origin = isSet ? ENABLED_MECHANISMS_CONFIG : `the default of ${ENABLED_MECHANISMS_CONFIG}`;
+    const isSet = [...settings.explicit().keys()].some((name) =>
+      name.endsWith(ENABLED_MECHANISMS_CONFIG),
+    );
+    const origin = isSet
+      ? ENABLED_MECHANISMS_CONFIG
+      : `the default of ${ENABLED_MECHANISMS_CONFIG}`;
     throw new SettingsError(
       `Listener ${listenerName} offers ${mechanism} (${origin}), which is not supported; ${MECHANISMS_HINT}`,
     );
   }
   const resolvedSettings = readMechanismSettings(settings, listenerName, mechanism, resources);
   const maxReauth = resolvedSettings.getConfig(MAX_REAUTH_CONFIG) ?? '0';
-  if (!/^[+-]?\d+$/.test(maxReauth.trim()))
-    throw new SettingsError(`Invalid value ${maxReauth} for configuration ${MAX_REAUTH_CONFIG}: Not a number of type LONG`);
+  if (!/^[+-]?\d+$/.test(maxReauth.trim())) {
+    throw new SettingsError(
+      `Invalid value ${maxReauth} for configuration ${MAX_REAUTH_CONFIG}: Not a number of type LONG`,
+    );
+  }
   return { beginExchange: setup(resolvedSettings), maxReauthMs: Number(maxReauth) };
 }

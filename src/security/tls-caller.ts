@@ -1,4 +1,7 @@
-/** TLS to other nodes, with the stores of this node's own listener of the same name, like Apache Kafka. */
+/**
+ * TLS to other nodes, with the stores of this node's own listener of the same name, like Apache
+ * Kafka.
+ */
 import { createListenerConfigReader } from '../config/listener-configs.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -6,7 +9,10 @@ import type { Files } from '../world/files.ts';
 import type { TlsCaller } from '../world/network.ts';
 import { computeTlsFingerprint, loadTlsOptions } from './tls-configs.ts';
 
-/** Throws SettingsError. If the files of the stores have changed, the next connection reads them again. */
+/**
+ * Throws SettingsError. If the files of the stores have changed, the next connection reads them
+ * again.
+ */
 export function createInterNodeTls(
   listenerName: string,
   settings: BrokerConfigs,

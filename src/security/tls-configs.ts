@@ -1,4 +1,7 @@
-/** Reads the `ssl.*` configs of a listener or a client, and the key stores and trust stores that they refer to. */
+/**
+ * Reads the `ssl.*` configs of a listener or a client, and the key stores and trust stores that
+ * they refer to.
+ */
 import type { ListenerConfigReader } from '../config/listener-configs.ts';
 import type { BrokerConfigName } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -6,7 +9,12 @@ import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
 import { type Files, StorageFailure } from '../world/files.ts';
 import type { TlsServerTerms, TlsTerms } from '../world/network.ts';
 import { toPem } from './stores/key-entries.ts';
-import { type KeyEntry, type KeyStoreContents, type StoreEntry, StoreProblem } from './stores/entries.ts';
+import {
+  type KeyEntry,
+  type KeyStoreContents,
+  type StoreEntry,
+  StoreProblem,
+} from './stores/entries.ts';
 import { readStore } from './stores/store.ts';
 
 const TLS_CONFIG_NAMES = [
@@ -27,7 +35,9 @@ const TLS_CONFIG_NAMES = [
 export function computeTlsFingerprint(configs: ListenerConfigReader, files: Files): string {
   const values = TLS_CONFIG_NAMES.map((name) => {
     const value = configs.optional(name) ?? '';
-    return name.endsWith('.location') && value !== '' ? [value, readModifiedMs(value, files)] : value;
+    return name.endsWith('.location') && value !== ''
+      ? [value, readModifiedMs(value, files)]
+      : value;
   });
   return JSON.stringify(values);
 }
@@ -60,21 +70,35 @@ interface WithStoreEntries {
 export type ListenerTlsOptions = TlsServerTerms & WithStoreEntries;
 
 /** Throws SettingsError. */
-export function loadServerTlsOptions(configs: ListenerConfigReader, files: Files, listenerName: string): ListenerTlsOptions {
+export function loadServerTlsOptions(
+  configs: ListenerConfigReader,
+  files: Files,
+  listenerName: string,
+): ListenerTlsOptions {
   const tlsOptions = loadTlsOptions(configs, files);
   if (tlsOptions.identities.length === 0) {
     const storeSource = findStoreSource('keystore', configs);
-    if (storeSource !== undefined)
-      throw new TlsConfigError(...storeSource, 'has no private key; a listener needs one with its certificate');
+    if (storeSource !== undefined) {
+      throw new TlsConfigError(
+        ...storeSource,
+        'has no private key; a listener needs one with its certificate',
+      );
+    }
     throw new SettingsError(
       `Listener ${listenerName} needs a certificate for TLS; set ssl.keystore.location, or ssl.keystore.certificate.chain and ssl.keystore.key`,
     );
   }
-  return { ...tlsOptions, clientAuth: configs.string('ssl.client.auth') as TlsServerTerms['clientAuth'] };
+  return {
+    ...tlsOptions,
+    clientAuth: configs.string('ssl.client.auth') as TlsServerTerms['clientAuth'],
+  };
 }
 
 /** Reads the configs that clients and servers have in common. Throws TlsConfigError. */
-export function loadTlsOptions(configs: ListenerConfigReader, files: Files): TlsTerms & WithStoreEntries {
+export function loadTlsOptions(
+  configs: ListenerConfigReader,
+  files: Files,
+): TlsTerms & WithStoreEntries {
   const suites = configs.list('ssl.cipher.suites');
   const ciphers = toOpensslCiphers(suites);
   if (ciphers === '') {
@@ -89,11 +113,22 @@ export function loadTlsOptions(configs: ListenerConfigReader, files: Files): Tls
     certificates: chain.map(toPem).join(''),
     key: key.export({ type: 'pkcs8', format: 'pem' }) as string,
   }));
-  const trustedCertificates = loadStore('truststore', configs, files)?.trustedCertificates.map(toPem);
-  return { identities, entries, trusted: trustedCertificates, protocols: configs.list('ssl.enabled.protocols'), ciphers };
+  const trustedCertificates = loadStore('truststore', configs, files)?.trustedCertificates.map(
+    toPem,
+  );
+  return {
+    identities,
+    entries,
+    trusted: trustedCertificates,
+    protocols: configs.list('ssl.enabled.protocols'),
+    ciphers,
+  };
 }
 
-/** Selects one key of each type. If there are several, selects the same one as Java: the first in its hash table of aliases. */
+/**
+ * Selects one key of each type. If there are several, selects the same one as Java: the first in
+ * its hash table of aliases.
+ */
 function selectPreferredKeys(keys: readonly KeyEntry[]): readonly KeyEntry[] {
   const entryByKeyType = new Map<string | undefined, KeyEntry>();
   for (const entry of sortLikeJavaHashMap(keys, ({ alias }) => alias)) {
@@ -106,7 +141,11 @@ function selectPreferredKeys(keys: readonly KeyEntry[]): readonly KeyEntry[] {
 type StoreKind = 'keystore' | 'truststore';
 
 /** The configs that contain the store itself, in PEM. */
-const INLINE_CONFIG_BY_KIND = { keystore: 'ssl.keystore.key', truststore: 'ssl.truststore.certificates' } as const;
+const INLINE_CONFIG_BY_KIND = {
+  keystore: 'ssl.keystore.key',
+  truststore: 'ssl.truststore.certificates',
+} as const;
+
 const CHAIN_CONFIG = 'ssl.keystore.certificate.chain';
 
 /** The store as error messages name it; undefined if none is configured. */
@@ -122,21 +161,27 @@ function findStoreSource(
     : [configs.resolveName(INLINE_CONFIG_BY_KIND[kind]), null];
 }
 
-function loadStore(kind: StoreKind, configs: ListenerConfigReader, files: Files): KeyStoreContents | undefined {
+function loadStore(
+  kind: StoreKind,
+  configs: ListenerConfigReader,
+  files: Files,
+): KeyStoreContents | undefined {
   const inlineConfig = INLINE_CONFIG_BY_KIND[kind];
   const locationConfig = `ssl.${kind}.location` as const;
   const text = configs.optional(inlineConfig);
   const path = configs.optional(locationConfig);
-  if (text !== null && path !== null)
+  if (text !== null && path !== null) {
     throw new TlsConfigError(
       configs.resolveName(inlineConfig),
       null,
       `and ${configs.resolveName(locationConfig)} are both set; remove one of them`,
     );
+  }
   const isKeyStore = kind === 'keystore';
   const chain = isKeyStore ? configs.optional(CHAIN_CONFIG) : null;
   if (isKeyStore && (chain === null) !== (text === null)) {
-    const [presentConfig, missingConfig] = chain === null ? [inlineConfig, CHAIN_CONFIG] : [CHAIN_CONFIG, inlineConfig];
+    const [presentConfig, missingConfig] =
+      chain === null ? [inlineConfig, CHAIN_CONFIG] : [CHAIN_CONFIG, inlineConfig];
     throw new TlsConfigError(
       configs.resolveName(presentConfig),
       null,
@@ -148,19 +193,29 @@ function loadStore(kind: StoreKind, configs: ListenerConfigReader, files: Files)
   const storePassword = configs.optional(`ssl.${kind}.password`) ?? undefined;
   const keyPassword = isKeyStore ? (configs.optional('ssl.key.password') ?? undefined) : undefined;
   try {
-    const bytes = text === null ? files.readFile(path ?? '') : Buffer.from(`${chain ?? ''}\n${text}`);
+    const bytes =
+      text === null ? files.readFile(path ?? '') : Buffer.from(`${chain ?? ''}\n${text}`);
     const contents = readStore(bytes, { storePassword, keyPassword }, isKeyStore);
-    if (!isKeyStore && contents.trustedCertificates.length === 0) throw new StoreProblem('has no certificate to trust');
+    if (!isKeyStore && contents.trustedCertificates.length === 0) {
+      throw new StoreProblem('has no certificate to trust');
+    }
     return contents;
   } catch (error) {
-    if (error instanceof StorageFailure)
-      throw new TlsConfigError(...source, error.code === 'ENOENT' ? 'does not exist' : `cannot be read: ${error.code}`);
+    if (error instanceof StorageFailure) {
+      throw new TlsConfigError(
+        ...source,
+        error.code === 'ENOENT' ? 'does not exist' : `cannot be read: ${error.code}`,
+      );
+    }
     if (!(error instanceof StoreProblem)) throw error;
     const { message, secret: passwordKind } = error;
-    const concernsStorePassword = passwordKind === 'store' || (keyPassword === undefined && storePassword !== undefined);
+    const concernsStorePassword =
+      passwordKind === 'store' || (keyPassword === undefined && storePassword !== undefined);
     const setting = concernsStorePassword ? (`ssl.${kind}.password` as const) : 'ssl.key.password';
     const remedy =
-      passwordKind === undefined ? '' : `; ${configs.isSet(setting) ? 'see' : 'set'} ${configs.resolveName(setting)}`;
+      passwordKind === undefined
+        ? ''
+        : `; ${configs.isSet(setting) ? 'see' : 'set'} ${configs.resolveName(setting)}`;
     throw new TlsConfigError(...source, `${message}${remedy}`);
   }
 }
@@ -168,13 +223,19 @@ function loadStore(kind: StoreKind, configs: ListenerConfigReader, files: Files)
 /** The standard names of cipher suites, which Java uses. */
 const CIPHER_SUITE_PATTERN = /^(?:TLS|SSL)_([A-Z_]+)_WITH_([A-Z0-9_]+)$/;
 
-/** Returns undefined to select the default suites. Returns an empty string if OpenSSL supports none of the given suites. */
+/**
+ * Returns undefined to select the default suites. Returns an empty string if OpenSSL supports none
+ * of the given suites.
+ */
 function toOpensslCiphers(suites: readonly string[]): string | undefined {
   if (suites.length === 0) return undefined;
   return suites.flatMap((suite) => toOpensslName(suite) ?? []).join(':');
 }
 
-/** Undefined for pseudo-suites such as TLS_EMPTY_RENEGOTIATION_INFO_SCSV. TLS 1.3 suites have the same name. */
+/**
+ * Undefined for pseudo-suites such as TLS_EMPTY_RENEGOTIATION_INFO_SCSV. TLS 1.3 suites have the
+ * same name.
+ */
 function toOpensslName(suite: string): string | undefined {
   const [, keyExchange = '', cipher = ''] = CIPHER_SUITE_PATTERN.exec(suite) ?? [];
   if (cipher === '') return /^TLS_(?:AES|CHACHA20)_/.test(suite) ? suite : undefined;

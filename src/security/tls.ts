@@ -1,4 +1,7 @@
-/** The TLS configuration of a listener: its own certificates, and its requirements for clients' certificates. */
+/**
+ * The TLS configuration of a listener: its own certificates, and its requirements for clients'
+ * certificates.
+ */
 import { X509Certificate } from 'node:crypto';
 import type { BrokerConfigs } from '../config/reader.ts';
 import { createListenerConfigReader } from '../config/listener-configs.ts';
@@ -10,9 +13,14 @@ import type { TlsPeer, TlsServerTerms, TlsTerms } from '../world/network.ts';
 import { readDistinguishedName } from './distinguished-name.ts';
 import { type AllowedKeyStoreChanges, findKeyStoreChangeProblem } from './key-store-names.ts';
 import { createPrincipalMapper } from './principal-mapping.ts';
-import { computeTlsFingerprint, type ListenerTlsOptions, loadServerTlsOptions } from './tls-configs.ts';
+import {
+  computeTlsFingerprint,
+  type ListenerTlsOptions,
+  loadServerTlsOptions,
+} from './tls-configs.ts';
 
-const RESTART_HINT = 'restart the broker to apply it, or allow such changes with ssl.allow.dn.changes and ssl.allow.san.changes';
+const RESTART_HINT =
+  'restart the broker to apply it, or allow such changes with ssl.allow.dn.changes and ssl.allow.san.changes';
 
 export class ListenerTls {
   /** Called with an error message if changed configs cannot be applied. */
@@ -24,7 +32,10 @@ export class ListenerTls {
   #tlsOptions: ListenerTlsOptions;
   #fingerprint: string;
   /** The certificates and the time of the last expiry check. */
-  #lastExpiryCheck: { readonly tlsOptions: TlsServerTerms | undefined; readonly checkedAtMs: number } = {
+  #lastExpiryCheck: {
+    readonly tlsOptions: TlsServerTerms | undefined;
+    readonly checkedAtMs: number;
+  } = {
     tlsOptions: undefined,
     checkedAtMs: 0,
   };
@@ -47,7 +58,10 @@ export class ListenerTls {
     return this.#tlsOptions;
   }
 
-  /** Applies the current configs. Must be called after each config change. Reads stores again if their files have changed. */
+  /**
+   * Applies the current configs. Must be called after each config change. Reads stores again if
+   * their files have changed.
+   */
   configure(brokerConfigs: Pick<BrokerConfigs, 'explicit'>): void {
     const configs = createListenerConfigReader(brokerConfigs, this.#listenerName);
     const fingerprint = computeTlsFingerprint(configs, this.#files);
@@ -63,17 +77,37 @@ export class ListenerTls {
     }
   }
 
-  /** Returns Kafka's error message if these configs cannot replace the current ones. Throws SettingsError. */
+  /**
+   * Returns Kafka's error message if these configs cannot replace the current ones. Throws
+   * SettingsError.
+   */
   findConfigProblem(brokerConfigs: Pick<BrokerConfigs, 'explicit'>): string | undefined {
     const configs = createListenerConfigReader(brokerConfigs, this.#listenerName);
-    const hasKeys = configs.optional('ssl.keystore.location') !== null || configs.optional('ssl.keystore.key') !== null;
-    if (!hasKeys) return 'Cannot remove the SSL keystore from an existing listener for which a keystore was configured.';
+    const hasKeys =
+      configs.optional('ssl.keystore.location') !== null ||
+      configs.optional('ssl.keystore.key') !== null;
+    if (!hasKeys) {
+      return 'Cannot remove the SSL keystore from an existing listener for which a keystore was configured.';
+    }
     return this.#findChangeProblem(loadServerTlsOptions(configs, this.#files, this.#listenerName));
   }
 
-  #findChangeProblem({ entries, trusted: trustedCertificates }: ListenerTlsOptions): string | undefined {
-    const problem = findKeyStoreChangeProblem(this.#tlsOptions.entries, entries, this.#allowedChanges);
-    if (problem !== undefined || trustedCertificates === undefined || this.#tlsOptions.trusted !== undefined) return problem;
+  #findChangeProblem({
+    entries,
+    trusted: trustedCertificates,
+  }: ListenerTlsOptions): string | undefined {
+    const problem = findKeyStoreChangeProblem(
+      this.#tlsOptions.entries,
+      entries,
+      this.#allowedChanges,
+    );
+    if (
+      problem !== undefined ||
+      trustedCertificates === undefined ||
+      this.#tlsOptions.trusted !== undefined
+    ) {
+      return problem;
+    }
     return 'Cannot add SSL truststore to an existing listener for which no truststore was configured.';
   }
 
@@ -84,12 +118,19 @@ export class ListenerTls {
   /** Returns a warning if certificates have expired or will expire soon, at most once a day. */
   checkExpiry(nowMs: number): string | undefined {
     const tlsOptions = this.#tlsOptions;
-    if (tlsOptions === this.#lastExpiryCheck.tlsOptions && nowMs - this.#lastExpiryCheck.checkedAtMs < DAY_MS) return undefined;
+    if (
+      tlsOptions === this.#lastExpiryCheck.tlsOptions &&
+      nowMs - this.#lastExpiryCheck.checkedAtMs < DAY_MS
+    ) {
+      return undefined;
+    }
     this.#lastExpiryCheck = { tlsOptions, checkedAtMs: nowMs };
     return buildExpiryWarning(tlsOptions, this.#listenerName, nowMs);
   }
 
-  /** Returns the principal of a client that does not use SASL. Throws if the client may not connect. */
+  /**
+   * Returns the principal of a client that does not use SASL. Throws if the client may not connect.
+   */
   resolvePrincipal(peer: TlsPeer | undefined): Principal {
     const [certificate] = peer?.certificates ?? [];
     return certificate === undefined
@@ -102,8 +143,14 @@ export const DAY_MS = 24 * 60 * 60 * 1000;
 const EXPIRY_WARNING_DAYS = 30;
 
 /** Clients reject expired certificates, and without this warning only they would report it. */
-export function buildExpiryWarning({ identities }: TlsTerms, listenerName: string, nowMs: number): string | undefined {
-  const expiryTimesMs = identities.map(({ certificates }) => Date.parse(new X509Certificate(certificates).validTo));
+export function buildExpiryWarning(
+  { identities }: TlsTerms,
+  listenerName: string,
+  nowMs: number,
+): string | undefined {
+  const expiryTimesMs = identities.map(({ certificates }) =>
+    Date.parse(new X509Certificate(certificates).validTo),
+  );
   const earliestExpiryMs = Math.min(...expiryTimesMs);
   if (!((earliestExpiryMs - nowMs) / DAY_MS < EXPIRY_WARNING_DAYS)) return undefined;
   const state = `${earliestExpiryMs <= nowMs ? 'expired' : 'expires'} on ${new Date(earliestExpiryMs).toISOString().slice(0, 10)}`;

@@ -1,9 +1,10 @@
 /**
- * Authenticates a client on a listener with SASL. The client sends at most one ApiVersions, then SaslHandshake, then the tokens
- * of its mechanism. Anything else ends the connection.
+ * Authenticates a client on a listener with SASL. The client sends at most one ApiVersions, then
+ * SaslHandshake, then the tokens of its mechanism. Anything else ends the connection.
  *
- * Source: Apache Kafka 4.4's SaslServerAuthenticator. This class keeps the order of its checks, which determines which failures
- * get a response, and which responses are delayed to slow down password guessing.
+ * Source: Apache Kafka 4.4's SaslServerAuthenticator. This class keeps the order of its checks,
+ * which determines which failures get a response, and which responses are delayed to slow down
+ * password guessing.
  */
 import { buildErrorResponse } from '../api/refusals/table.ts';
 import type { ListenerSasl } from '../security/sasl.ts';
@@ -29,14 +30,20 @@ export interface AuthenticatorOptions {
   readonly previousIdentity?: SaslIdentity | undefined;
 }
 
-/** The response, and what happens after it. A `failure` closes the connection, immediately or after the delay for failures. */
+/**
+ * The response, and what happens after it. A `failure` closes the connection, immediately or after
+ * the delay for failures.
+ */
 export interface AuthenticationStepResult {
   readonly response: ResponseChunks;
   readonly failure?: { readonly reason: string; readonly isDelayed: boolean };
 }
 
 const SASL_AUTHENTICATE_KEY = 36;
-/** Size, correlation id, error code and message: the fields before the token in a SaslAuthenticate response of version 0. */
+/**
+ * Size, correlation id, error code and message: the fields before the token in a SaslAuthenticate
+ * response of version 0.
+ */
 const TOKEN_POSITION_IN_RESPONSE = 12;
 
 export class Authenticator {
@@ -50,22 +57,32 @@ export class Authenticator {
     this.#isApiVersionsAllowed = options.previousIdentity === undefined;
   }
 
-  /** Processes one frame. Throws DecodeError or ProtocolViolation if the connection has to close immediately. */
+  /**
+   * Processes one frame. Throws DecodeError or ProtocolViolation if the connection has to close
+   * immediately.
+   */
   handleFrame(frame: Buffer): AuthenticationStepResult | Promise<AuthenticationStepResult> {
     if (!this.authentication.hasMechanism) return this.#handleHandshakeRequest(frame);
-    return this.authentication.usesSaslAuthenticate ? this.#handleTokenRequest(frame) : this.#handleRawToken(frame);
+    return this.authentication.usesSaslAuthenticate
+      ? this.#handleTokenRequest(frame)
+      : this.#handleRawToken(frame);
   }
 
-  #handleHandshakeRequest(frame: Buffer): AuthenticationStepResult | Promise<AuthenticationStepResult> {
+  #handleHandshakeRequest(
+    frame: Buffer,
+  ): AuthenticationStepResult | Promise<AuthenticationStepResult> {
     const head = parseRequestHeader(frame, this.#options.apis);
     this.#options.connection.clientId = head.clientId;
     const { name, api } = head.servedApi;
     if (name === 'saslHandshake') return this.#dispatchSaslRequest(head);
-    if (name !== 'apiVersions')
+    if (name !== 'apiVersions') {
       throw new ProtocolViolation(
         `${api.name} arrived before SaslHandshake; does the client's security.protocol match the listener?`,
       );
-    if (!this.#isApiVersionsAllowed) throw new ProtocolViolation('ApiVersions arrived where only SaslHandshake is allowed');
+    }
+    if (!this.#isApiVersionsAllowed) {
+      throw new ProtocolViolation('ApiVersions arrived where only SaslHandshake is allowed');
+    }
     const onResponse = (response: ResponseChunks): AuthenticationStepResult => {
       this.#isApiVersionsAllowed = readErrorCode(response) !== ErrorCode.NONE;
       return { response };
@@ -77,7 +94,10 @@ export class Authenticator {
   #handleTokenRequest(frame: Buffer): AuthenticationStepResult | Promise<AuthenticationStepResult> {
     const head = parseRequestHeader(frame, this.#options.apis);
     if (head.servedApi.name === 'saslAuthenticate') return this.#dispatchSaslRequest(head);
-    return buildDelayedFailure(`it sent ${head.servedApi.api.name} before it was authenticated`, buildIllegalStateResponse(head));
+    return buildDelayedFailure(
+      `it sent ${head.servedApi.api.name} before it was authenticated`,
+      buildIllegalStateResponse(head),
+    );
   }
 
   /** Raw tokens correspond to requests and responses of version 0 without headers. */
@@ -87,27 +107,49 @@ export class Authenticator {
     const sizePrefix = Buffer.alloc(4);
     sizePrefix.writeInt32BE(token.length);
     const body = new Reader(Buffer.concat([sizePrefix, token]));
-    const outcome = await this.#dispatchSaslRequest({ servedApi: apiEntry, apiVersion: 0, correlationId: 0, clientId: '', body });
+    const outcome = await this.#dispatchSaslRequest({
+      servedApi: apiEntry,
+      apiVersion: 0,
+      correlationId: 0,
+      clientId: '',
+      body,
+    });
     const { response = [] } = outcome;
     return outcome.failure !== undefined
       ? outcome
-      : { response: [Buffer.concat(response as readonly Buffer[]).subarray(TOKEN_POSITION_IN_RESPONSE)] };
+      : {
+          response: [
+            Buffer.concat(response as readonly Buffer[]).subarray(TOKEN_POSITION_IN_RESPONSE),
+          ],
+        };
   }
 
-  #dispatchSaslRequest(head: ParsedRequestHeader): AuthenticationStepResult | Promise<AuthenticationStepResult> {
+  #dispatchSaslRequest(
+    head: ParsedRequestHeader,
+  ): AuthenticationStepResult | Promise<AuthenticationStepResult> {
     const response = this.#options.dispatch(head, this.#options.connection);
     return response instanceof Promise
       ? response.then((delayedResponse) => this.#buildStepResult(head, delayedResponse))
       : this.#buildStepResult(head, response);
   }
 
-  #buildStepResult({ servedApi: apiEntry, apiVersion }: ParsedRequestHeader, response: ResponseChunks): AuthenticationStepResult {
+  #buildStepResult(
+    { servedApi: apiEntry, apiVersion }: ParsedRequestHeader,
+    response: ResponseChunks,
+  ): AuthenticationStepResult {
     const { failure, reason } = this.authentication;
     // A layer, such as an injected fault, may have replaced the response by an error.
-    if (failure === undefined && readErrorCode(response, apiVersion >= apiEntry.api.flexibleFrom) !== ErrorCode.NONE)
+    if (
+      failure === undefined &&
+      readErrorCode(response, apiVersion >= apiEntry.api.flexibleFrom) !== ErrorCode.NONE
+    ) {
       return buildDelayedFailure('the response was an error', response);
+    }
     if (failure === undefined) return { response };
-    return { response: failure === 'reported' ? response : undefined, failure: { reason, isDelayed: failure !== 'abrupt' } };
+    return {
+      response: failure === 'reported' ? response : undefined,
+      failure: { reason, isDelayed: failure !== 'abrupt' },
+    };
   }
 }
 
@@ -118,15 +160,25 @@ function buildIllegalStateResponse({
   body,
 }: ParsedRequestHeader): ResponseChunks {
   const request = apiEntry.api.readRequest(body, apiVersion);
-  const errorResponse = buildErrorResponse(apiEntry.name, request, ErrorCode.ILLEGAL_SASL_STATE, apiVersion);
+  const errorResponse = buildErrorResponse(
+    apiEntry.name,
+    request,
+    ErrorCode.ILLEGAL_SASL_STATE,
+    apiVersion,
+  );
   return encodeResponseFrame(apiEntry.api, apiVersion, correlationId, errorResponse);
 }
 
-const buildDelayedFailure = (reason: string, response?: ResponseChunks): AuthenticationStepResult => ({
+const buildDelayedFailure = (
+  reason: string,
+  response?: ResponseChunks,
+): AuthenticationStepResult => ({
   response,
   failure: { reason, isDelayed: true },
 });
 
-/** The error code follows the size, the correlation id, and the tagged fields of a flexible header. */
+/**
+ * The error code follows the size, the correlation id, and the tagged fields of a flexible header.
+ */
 const readErrorCode = (response: ResponseChunks = [], isFlexible = false): number =>
   (response[0] as Buffer).readInt16BE(isFlexible ? 9 : 8);

@@ -1,7 +1,8 @@
 /**
- * Logs connections that the broker closes because of a request: an unsupported API or version, an unreadable, failed or oversized
- * request, or the first bytes of another protocol. Clients and health checks reconnect constantly, so each client causes one
- * warning per API, not one per connection.
+ * Logs connections that the broker closes because of a request: an unsupported API or version, an
+ * unreadable, failed or oversized request, or the first bytes of another protocol. Clients and
+ * health checks reconnect constantly, so each client causes one warning per API, not one per
+ * connection.
  */
 import { DecodeError } from '../wire/decode-error.ts';
 import { type ImpossibleSize, ProtocolViolation } from '../wire/protocol-violation.ts';
@@ -15,23 +16,42 @@ const WARNING_INTERVAL_MS = 10 * 60 * 1000;
 const MAX_TRACKED_WARNINGS = 1000;
 /** Client ids may have thousands of characters. */
 const MAX_KEY_PART_LENGTH = 200;
-/** No Kafka client's first request is this large, but the first bytes of other protocols decode to such sizes. */
+/**
+ * No Kafka client's first request is this large, but the first bytes of other protocols decode to
+ * such sizes.
+ */
 const MAX_PLAUSIBLE_FIRST_REQUEST_BYTES = 200_000_000;
 
 /** The first three bytes of a handshake: its type, and the version from SSL 3.0 to TLS 1.3. */
 const TLS_HANDSHAKE_PREFIXES = [0x16_03_00, 0x16_03_01, 0x16_03_02, 0x16_03_03, 0x16_03_04];
+
 /** The first four bytes of each HTTP method. A request's size field has the same length. */
-const HTTP_METHOD_PREFIXES = new Set(['GET ', 'HEAD', 'POST', 'PUT ', 'DELE', 'OPTI', 'PATC', 'CONN', 'TRAC', 'PRI ']);
+const HTTP_METHOD_PREFIXES = new Set([
+  'GET ',
+  'HEAD',
+  'POST',
+  'PUT ',
+  'DELE',
+  'OPTI',
+  'PATC',
+  'CONN',
+  'TRAC',
+  'PRI ',
+]);
 
 /** The first bytes of a PROXY protocol header, versions 1 and 2. */
 const PROXY_PROTOCOL_PREFIXES = new Set(['PROX', '\r\n\r\n']);
 
-/** Returns the kind of peer whose first four bytes decode to `sizeInBytes`; undefined if the peer may be a Kafka client. */
+/**
+ * Returns the kind of peer whose first four bytes decode to `sizeInBytes`; undefined if the peer
+ * may be a Kafka client.
+ */
 export function describeNonKafkaPeer(sizeInBytes: number): string | undefined {
   const firstBytes = Buffer.alloc(4);
   firstBytes.writeInt32BE(sizeInBytes);
-  if (TLS_HANDSHAKE_PREFIXES.includes(sizeInBytes >> 8))
+  if (TLS_HANDSHAKE_PREFIXES.includes(sizeInBytes >> 8)) {
     return 'a TLS client: this listener is plain text; set security.protocol=PLAINTEXT in the client';
+  }
   const prefix = firstBytes.toString('latin1');
   if (HTTP_METHOD_PREFIXES.has(prefix)) {
     return "a web browser or another HTTP client: this port speaks Kafka's protocol; use a Kafka client, with this address in bootstrap.servers";
@@ -39,14 +59,16 @@ export function describeNonKafkaPeer(sizeInBytes: number): string | undefined {
   if (PROXY_PROTOCOL_PREFIXES.has(prefix)) {
     return 'a load balancer with the PROXY protocol: no Kafka broker reads that; have it pass connections on as they are (plain TCP)';
   }
-  if (prefix === 'SSH-')
+  if (prefix === 'SSH-') {
     return "an SSH client: this port speaks Kafka's protocol; give the SSH client the port of the SSH server";
+  }
   return undefined;
 }
 
 /** Whether to close the connection at once, even if the limit allows requests of this size. */
 export const isNonKafkaProtocol = (sizeInBytes: number): boolean =>
-  sizeInBytes > MAX_PLAUSIBLE_FIRST_REQUEST_BYTES && describeNonKafkaPeer(sizeInBytes) !== undefined;
+  sizeInBytes > MAX_PLAUSIBLE_FIRST_REQUEST_BYTES &&
+  describeNonKafkaPeer(sizeInBytes) !== undefined;
 
 export class ClosedConnectionLogger {
   readonly #log: Logger;
@@ -59,37 +81,62 @@ export class ClosedConnectionLogger {
     this.#clock = clock;
   }
 
-  /** `error` is the reason why the request could not be answered. `head` is undefined if the header could not be read. */
+  /**
+   * `error` is the reason why the request could not be answered. `head` is undefined if the header
+   * could not be read.
+   */
   log(
     error: unknown,
     head: ParsedRequestHeader | undefined,
     remoteHost: string,
     logFields: Facts & { readonly clientId: string },
   ): void {
-    const request = head === undefined ? 'a request' : `${head.servedApi.api.name} version ${head.apiVersion}`;
+    const request =
+      head === undefined ? 'a request' : `${head.servedApi.api.name} version ${head.apiVersion}`;
     const reason = isError(error) ? error.name : '';
-    // Only the message names an unknown API. Random bytes contain thousands of API keys, but rarely a client id.
-    const apiLabel = head?.servedApi.api.name ?? (logFields.clientId === '' ? '' : getErrorMessage(error));
-    const keyParts = [remoteHost, logFields.clientId, apiLabel, reason].map((part) => part.slice(0, MAX_KEY_PART_LENGTH));
+    // Only the message names an unknown API. Random bytes contain thousands of API keys, but rarely
+    // a client id.
+    const apiLabel =
+      head?.servedApi.api.name ?? (logFields.clientId === '' ? '' : getErrorMessage(error));
+    const keyParts = [remoteHost, logFields.clientId, apiLabel, reason].map((part) =>
+      part.slice(0, MAX_KEY_PART_LENGTH),
+    );
     const isFirstWarning = this.#shouldWarn(JSON.stringify(keyParts));
     if (error instanceof ProtocolViolation || error instanceof DecodeError) {
-      const explanation = error instanceof ProtocolViolation ? error.message : `${request} cannot be read: ${error.message}`;
-      this.#log[isFirstWarning ? 'warn' : 'info'](`closing a connection: ${explanation}`, logFields);
+      const explanation =
+        error instanceof ProtocolViolation
+          ? error.message
+          : `${request} cannot be read: ${error.message}`;
+      this.#log[isFirstWarning ? 'warn' : 'info'](
+        `closing a connection: ${explanation}`,
+        logFields,
+      );
     } else {
-      this.#log[isFirstWarning ? 'error' : 'info'](`closing a connection: ${request} failed`, { ...logFields, error });
+      this.#log[isFirstWarning ? 'error' : 'info'](`closing a connection: ${request} failed`, {
+        ...logFields,
+        error,
+      });
     }
   }
 
   /** `isFirstRequest`: this is the connection's first request. */
-  logInvalidSize({ sizeInBytes, message }: ImpossibleSize, isFirstRequest: boolean, remoteHost: string, logFields: Facts): void {
+  logInvalidSize(
+    { sizeInBytes, message }: ImpossibleSize,
+    isFirstRequest: boolean,
+    remoteHost: string,
+    logFields: Facts,
+  ): void {
     const peer = isFirstRequest ? describeNonKafkaPeer(sizeInBytes) : undefined;
     const logMessage =
       peer === undefined
         ? `closing a connection: ${message}${sizeInBytes < 0 ? '' : '; raise that, or lower max.request.size in the producer'}`
         : `closing a connection of what looks like ${peer}`;
     const isWarning = peer !== undefined || sizeInBytes > 0;
-    if (isWarning && this.#shouldWarn(`${remoteHost} ${peer ?? ''}`)) this.#log.warn(logMessage, logFields);
-    else this.#log.info(logMessage, logFields);
+    if (isWarning && this.#shouldWarn(`${remoteHost} ${peer ?? ''}`)) {
+      this.#log.warn(logMessage, logFields);
+    } else {
+      this.#log.info(logMessage, logFields);
+    }
   }
 
   #shouldWarn(warningKey: string): boolean {
@@ -98,7 +145,8 @@ export class ClosedConnectionLogger {
     if (lastWarningMs !== undefined && now - lastWarningMs < WARNING_INTERVAL_MS) return false;
     this.#lastWarningMsByKey.delete(warningKey);
     this.#lastWarningMsByKey.set(warningKey, now);
-    const [oldestKey] = this.#lastWarningMsByKey.size > MAX_TRACKED_WARNINGS ? this.#lastWarningMsByKey.keys() : [];
+    const [oldestKey] =
+      this.#lastWarningMsByKey.size > MAX_TRACKED_WARNINGS ? this.#lastWarningMsByKey.keys() : [];
     if (oldestKey !== undefined) this.#lastWarningMsByKey.delete(oldestKey);
     return true;
   }

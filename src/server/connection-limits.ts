@@ -1,7 +1,9 @@
 /**
- * Limits on the number of connections: `max.connections` limits the total, and `max.connections.per.ip`, with its overrides,
- * limits each address. A connection above the limit of its address is closed. A connection above the total limit stays unread
- * until another connection closes, as in a listen backlog. The limits can change at run time; existing connections stay open.
+ * Limits on the number of connections: `max.connections` limits the total, and
+ * `max.connections.per.ip`, with its overrides, limits each address. A connection above the limit
+ * of its address is closed. A connection above the total limit stays unread until another
+ * connection closes, as in a listen backlog. The limits can change at run time; existing
+ * connections stay open.
  *
  * `max.connection.creation.rate` is read here too, and enforced in connection-rates.ts.
  */
@@ -21,25 +23,41 @@ export interface ConnectionLimitSettings {
 
 export const isConnectionLimitConfig = (name: string): boolean => name.startsWith('max.connection');
 
-/** The configured limits. Throws SettingsError for overrides that are not host:count, and for host names that do not resolve. */
-export async function loadConnectionLimits(effectiveConfigs: ConfigReader, network: Network): Promise<ConnectionLimitSettings> {
+/**
+ * The configured limits. Throws SettingsError for overrides that are not host:count, and for host
+ * names that do not resolve.
+ */
+export async function loadConnectionLimits(
+  effectiveConfigs: ConfigReader,
+  network: Network,
+): Promise<ConnectionLimitSettings> {
   return {
     maxConnections: effectiveConfigs.int('max.connections'),
     maxPerSecond: effectiveConfigs.int('max.connection.creation.rate'),
     maxPerAddress: effectiveConfigs.int('max.connections.per.ip'),
-    overrides: await resolveOverrides(effectiveConfigs.string('max.connections.per.ip.overrides'), network),
+    overrides: await resolveOverrides(
+      effectiveConfigs.string('max.connections.per.ip.overrides'),
+      network,
+    ),
   };
 }
 
 async function resolveOverrides(text: string, network: Network): Promise<Map<string, number>> {
   const name = 'max.connections.per.ip.overrides';
   const parseResult = parseConnectionOverrides(text);
-  if (!parseResult.ok) throw new SettingsError(`${name}=${text}: ${parseResult.problem}; write host:count, such as 10.0.0.1:5`);
+  if (!parseResult.ok) {
+    throw new SettingsError(
+      `${name}=${text}: ${parseResult.problem}; write host:count, such as 10.0.0.1:5`,
+    );
+  }
   const overrides = new Map<string, number>();
   for (const [host, count] of parseResult.limitsByHost) {
     const address = await network.addressOf(host).catch(() => undefined);
-    if (address === undefined)
-      throw new SettingsError(`${name}=${text} names ${host}, which cannot be resolved; write its address`);
+    if (address === undefined) {
+      throw new SettingsError(
+        `${name}=${text} names ${host}, which cannot be resolved; write its address`,
+      );
+    }
     overrides.set(toAddressKey(address), count);
   }
   return overrides;
@@ -66,7 +84,10 @@ export class ConnectionLimits {
     return this.#limits.overrides.get(toAddressKey(address)) ?? this.#limits.maxPerAddress;
   }
 
-  /** Returns false if the address is at its limit. Otherwise counts the connection until `release` is called. */
+  /**
+   * Returns false if the address is at its limit. Otherwise counts the connection until `release`
+   * is called.
+   */
   tryAcquire(address: string): boolean {
     const key = toAddressKey(address);
     const count = this.#countsByAddress.get(key) ?? 0;

@@ -1,10 +1,10 @@
 /**
- * Limits on the rate of new connections (KIP-612): `connection_creation_rate` quotas limit each address, and
- * `max.connection.creation.rate` limits the total.
+ * Limits on the rate of new connections (KIP-612): `connection_creation_rate` quotas limit each
+ * address, and `max.connection.creation.rate` limits the total.
  *
- * A connection above its address's quota does not count, and is closed once the quota would allow the connection. Above the total
- * rate, the next connection and all connections behind it wait before they are accepted. Neither delay exceeds
- * `quota.window.size.seconds`.
+ * A connection above its address's quota does not count, and is closed once the quota would allow
+ * the connection. Above the total rate, the next connection and all connections behind it wait
+ * before they are accepted. Neither delay exceeds `quota.window.size.seconds`.
  */
 import { toAddressKey } from '../basics/java-address.ts';
 import type { ClientQuotaImage } from '../machine/metadata/image.ts';
@@ -30,7 +30,10 @@ export class ConnectionRates {
     this.#addressQuota = new RateQuota(new QuotaLimits([], QUOTA_KEY), windows, windows.sizeMs);
   }
 
-  /** Applies these quotas once their host names are resolved. Returns the host names that do not resolve. */
+  /**
+   * Applies these quotas once their host names are resolved. Returns the host names that do not
+   * resolve.
+   */
   async configure(quotas: Iterable<ClientQuotaImage>): Promise<readonly string[]> {
     const generation = ++this.#configGeneration;
     const unresolvedHosts: string[] = [];
@@ -38,22 +41,33 @@ export class ConnectionRates {
     for (const { entity, values } of quotas) {
       const host = entity.find(({ entityType }) => entityType === 'ip')?.entityName;
       if (host === undefined) continue;
-      const address = host === null ? null : await this.#network.addressOf(host).then(toAddressKey, () => undefined);
+      const address =
+        host === null
+          ? null
+          : await this.#network.addressOf(host).then(toAddressKey, () => undefined);
       if (address === undefined) unresolvedHosts.push(host ?? '');
       // The quota code expects an address in the place of the client id.
       else limits.push({ entity: [{ entityType: 'client-id', entityName: address }], values });
     }
-    if (generation === this.#configGeneration) this.#addressQuota.limits = new QuotaLimits(limits, QUOTA_KEY);
+    if (generation === this.#configGeneration) {
+      this.#addressQuota.limits = new QuotaLimits(limits, QUOTA_KEY);
+    }
     return unresolvedHosts;
   }
 
-  /** Counts one connection in the total rate. Returns the delay before the connection may be accepted; 0 for no delay. */
+  /**
+   * Counts one connection in the total rate. Returns the delay before the connection may be
+   * accepted; 0 for no delay.
+   */
   recordAndGetAcceptDelayMs(nowMs: number): number {
     this.#totalRate.record(1, nowMs);
     return Math.min(this.#totalRate.throttleTimeMs(this.maxPerSecond, nowMs), this.#windows.sizeMs);
   }
 
-  /** Counts one connection in the rate of its address. Returns the connection's throttle time; 0 if it may be accepted now. */
+  /**
+   * Counts one connection in the rate of its address. Returns the connection's throttle time; 0 if
+   * it may be accepted now.
+   */
   recordAndGetThrottleTimeMs(address: string, nowMs: number): number {
     const client = { user: '', clientId: toAddressKey(address) };
     const throttleTimeMs = this.#addressQuota.record(client, 1, nowMs);

@@ -3,23 +3,32 @@
  *
  * Invariants:
  * - Responses leave in the order of their requests.
- * - A request starts when all earlier requests are answered, as in Kafka, so that it sees their effects. Only consecutive Produce
- *   requests overlap: the next one starts once the previous one has appended its batches, and a single write covers them all.
- *   So a request that waits before its append, for whatever reason, keeps its place.
+ * - A request starts when all earlier requests are answered, as in Kafka, so that it sees their
+ *   effects. Only consecutive Produce requests overlap: the next one starts once the previous one
+ *   has appended its batches, and a single write covers them all. So a request that waits before
+ *   its append, for whatever reason, keeps its place.
  *   docs/reference/requests.md lists what the overlap must not change.
- * - The connection outlasts its client until each Produce request that has arrived is answered, whatever the request waits for.
- * - While requests wait, at most READ_AHEAD_BYTES, plus one chunk, are read beyond the next request.
- * - No request starts while the peer does not read its responses, or while the connection is muted because the client is over a
- *   quota (KIP-219).
- * - On shutdown, requests that have already arrived are answered normally. Until the client is quiet, later requests are answered
- *   as if partitions had no leader, so every request gets a response.
+ * - The connection outlasts its client until each Produce request that has arrived is answered,
+ *   whatever the request waits for.
+ * - While requests wait, at most READ_AHEAD_BYTES, plus one chunk, are read beyond the next
+ *   request.
+ * - No request starts while the peer does not read its responses, or while the connection is muted
+ *   because the client is over a quota (KIP-219).
+ * - On shutdown, requests that have already arrived are answered normally. Until the client is
+ *   quiet, later requests are answered as if partitions had no leader, so every request gets a
+ *   response.
  */
 import type { Authentication } from '../api/context.ts';
 import { EventLoopBudget } from '../log/loop-work.ts';
 import { MAX_RETAINED_BATCHES } from '../log/producer-entry.ts';
 import { FrameReader, releaseFrame } from '../wire/frame.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
-import { failedResponseOf, type ParsedRequestHeader, parseRequestHeader, type ServedApis } from '../wire/header.ts';
+import {
+  failedResponseOf,
+  type ParsedRequestHeader,
+  parseRequestHeader,
+  type ServedApis,
+} from '../wire/header.ts';
 import { ImpossibleSize, ProtocolViolation, UnreportedError } from '../wire/protocol-violation.ts';
 import { MIN_SHARED_VIEW_BYTES, releaseBuffer } from '../wire/recycled-memory.ts';
 import type { Principal, Requester } from '../wire/requester.ts';
@@ -32,7 +41,11 @@ import type { Chunk, StorageFailure } from '../world/files.ts';
 import type { Connection } from '../world/network.ts';
 import { APIS_SERVED_DURING_SHUTDOWN, buildProduceTimeoutResponse } from './stopping.ts';
 import type { ResponseChunks, Dispatch } from './dispatch.ts';
-import { type ClosedConnectionLogger, describeNonKafkaPeer, isNonKafkaProtocol } from './closed-clients.ts';
+import {
+  type ClosedConnectionLogger,
+  describeNonKafkaPeer,
+  isNonKafkaProtocol,
+} from './closed-clients.ts';
 import type { Logger } from './logger.ts';
 import type { RequestMemory } from './request-memory.ts';
 import type { SaslSession, SessionClient, SessionOptions } from './sasl-session.ts';
@@ -50,7 +63,10 @@ const PRODUCE_KEY = 0;
 const MAX_PIPELINED_PRODUCE_REQUESTS = 64;
 const MAX_PIPELINED_PRODUCE_BYTES = 8 * 1024 * 1024;
 
-/** `NOW.then` schedules a microtask, like `queueMicrotask`, but without an async resource for each call. */
+/**
+ * `NOW.then` schedules a microtask, like `queueMicrotask`, but without an async resource for each
+ * call.
+ */
 const RESOLVED_PROMISE = Promise.resolve();
 
 /** A client that has been silent for this long has no request in flight. */
@@ -62,7 +78,8 @@ const LONG_POLLING_APIS: ReadonlySet<string> = new Set(['fetch', 'joinGroup', 's
 /** Shared by all connections without pending responses; stays empty. */
 const NO_CHUNKS: Chunk[] = [];
 
-const isPooledBuffer = (chunk: Chunk): chunk is Buffer => chunk.length >= MIN_SHARED_VIEW_BYTES && Buffer.isBuffer(chunk);
+const isPooledBuffer = (chunk: Chunk): chunk is Buffer =>
+  chunk.length >= MIN_SHARED_VIEW_BYTES && Buffer.isBuffer(chunk);
 
 const ANONYMOUS = { type: 'User', name: 'ANONYMOUS' } as const;
 
@@ -80,7 +97,8 @@ interface ReceivedRequest {
   isResponseWithheld?: true;
 }
 
-const isProduce = (request: ReceivedRequest | undefined): boolean => request?.head.servedApi.name === 'produce';
+const isProduce = (request: ReceivedRequest | undefined): boolean =>
+  request?.head.servedApi.name === 'produce';
 
 /** What remains to do for a client that has closed its side of the connection. */
 interface ClientCloseState {
@@ -117,7 +135,10 @@ export interface ClientConnectionOptions {
   readonly clock: Clock;
   /** Called when the client stops keeping up with its responses. */
   readonly onSlowClient: () => void;
-  /** While quotas are set, Produce requests do not overlap, since the previous request may cause the next one to be throttled. */
+  /**
+   * While quotas are set, Produce requests do not overlap, since the previous request may cause the
+   * next one to be throttled.
+   */
   readonly quotas: { readonly hasAnyQuota: boolean };
 }
 
@@ -142,7 +163,10 @@ export class ClientConnection implements SessionClient {
   readonly openedAtMs: number;
   readonly #options: ClientConnectionOptions;
   readonly #requestReader: FrameReader;
-  /** Receives the client's bytes. This is `#requestReader`, or the reader of SASL tokens during authentication. */
+  /**
+   * Receives the client's bytes. This is `#requestReader`, or the reader of SASL tokens during
+   * authentication.
+   */
   #activeReader: FrameReader;
   #dispatch: Dispatch;
   /** Set only on listeners with SASL. */
@@ -184,11 +208,18 @@ export class ClientConnection implements SessionClient {
     this.remoteHost = connection.remoteHost;
     this.remotePort = connection.remotePort;
     const { listenerName, remoteHost: host } = this;
-    this.requester = { principal: ANONYMOUS, host, listenerName, securityProtocol: options.securityProtocol };
+    this.requester = {
+      principal: ANONYMOUS,
+      host,
+      listenerName,
+      securityProtocol: options.securityProtocol,
+    };
     this.lastActiveMs = options.clock.monotonic();
     this.openedAtMs = this.lastActiveMs;
     this.#requestReader = new FrameReader(options.maxRequestBytes, (bytes) => {
-      if (!this.#hasReceivedFrame && isNonKafkaProtocol(bytes)) throw new ImpossibleSize(bytes, ' as a first request');
+      if (!this.#hasReceivedFrame && isNonKafkaProtocol(bytes)) {
+        throw new ImpossibleSize(bytes, ' as a first request');
+      }
       return options.memory.tryAcquire(bytes, this.#onMemoryAvailable);
     });
     this.#activeReader = this.#requestReader;
@@ -216,8 +247,12 @@ export class ClientConnection implements SessionClient {
 
   /** The API of the latest request, if it waits for its response or got it within this time. */
   getActiveApi(withinMs: number): string | undefined {
-    const isActive = this.#inFlightRequests.length > 0 || this.#options.clock.monotonic() - this.lastActiveMs <= withinMs;
-    return isActive ? this.api?.replace(/^./, (firstLetter) => firstLetter.toUpperCase()) : undefined;
+    const isActive =
+      this.#inFlightRequests.length > 0 ||
+      this.#options.clock.monotonic() - this.lastActiveMs <= withinMs;
+    return isActive
+      ? this.api?.replace(/^./, (firstLetter) => firstLetter.toUpperCase())
+      : undefined;
   }
 
   /** Counts progress as activity: a client that reads a response slowly is not idle. */
@@ -237,7 +272,10 @@ export class ClientConnection implements SessionClient {
     const tls = security?.authenticate === undefined ? security?.tls : undefined;
     const onData = (chunk: Buffer): void => this.#handleData(chunk);
     connection.start({
-      data: tls === undefined ? onData : (chunk) => this.#identifyTlsClient(tls) && this.#handleData(chunk),
+      data:
+        tls === undefined
+          ? onData
+          : (chunk) => this.#identifyTlsClient(tls) && this.#handleData(chunk),
       target: () => (this.closed ? undefined : this.#activeReader.getReadBuffer()),
       drain: () => this.#handleDrain(),
       ended: () => this.#handleClientClose(true),
@@ -258,7 +296,9 @@ export class ClientConnection implements SessionClient {
   }
 
   withholdResponse(correlationId: number): void {
-    const request = this.#inFlightRequests.findLast(({ head }) => head.correlationId === correlationId);
+    const request = this.#inFlightRequests.findLast(
+      ({ head }) => head.correlationId === correlationId,
+    );
     if (request !== undefined) request.isResponseWithheld = true;
   }
 
@@ -313,7 +353,10 @@ export class ClientConnection implements SessionClient {
   }
 
   expire(): void {
-    this.#reportRejection('login', 'its session has expired, and it did not log in again (connections.max.reauth.ms)');
+    this.#reportRejection(
+      'login',
+      'its session has expired, and it did not log in again (connections.max.reauth.ms)',
+    );
     this.#closeAfter(this.#inFlightRequests.at(-2));
   }
 
@@ -323,7 +366,8 @@ export class ClientConnection implements SessionClient {
 
   /** The remaining time for which a quota mutes the client. */
   get throttledMs(): number {
-    const isThrottled = this.#muteTimer !== undefined && this.#muteTimer !== MUTED_UNTIL_AUTHENTICATED;
+    const isThrottled =
+      this.#muteTimer !== undefined && this.#muteTimer !== MUTED_UNTIL_AUTHENTICATED;
     return isThrottled ? Math.max(0, this.#mutedUntilMs - this.#options.clock.monotonic()) : 0;
   }
 
@@ -336,39 +380,54 @@ export class ClientConnection implements SessionClient {
       this.#shutdown !== undefined ||
       untilMs <= this.#mutedUntilMs ||
       this.#muteTimer === MUTED_UNTIL_AUTHENTICATED
-    )
+    ) {
       return;
+    }
     this.#mutedUntilMs = untilMs;
     this.#muteTimer?.cancel();
     this.#muteTimer = clock.after(durationMs, () => {
       this.#muteTimer = undefined;
-      // Without responses, nothing else shows that the requests of a client that has left make progress.
+      // Without responses, nothing else shows that the requests of a client that has left make
+      // progress.
       if (this.isClosedByClient) this.lastActiveMs = clock.monotonic();
       this.#processRequests();
     });
   }
 
-  /** Runs `onDrained` once all requests that have arrived are answered. The connection closes when the client is quiet. */
+  /**
+   * Runs `onDrained` once all requests that have arrived are answered. The connection closes when
+   * the client is quiet.
+   */
   stop(onDrained: () => void): void {
     const { clock, connection } = this.#options;
-    // A client that waits for a response does not count as silent, even if this process has stalled.
-    const isSilent = this.#inFlightRequests.length === 0 && clock.monotonic() - this.lastActiveMs > SILENCE_THRESHOLD_MS;
-    this.#shutdown = { bytesSinceShutdown: 0, onDrained, isQuiet: connection.whenQuiet === undefined || isSilent };
+    // A client that waits for a response does not count as silent, even if this process has
+    // stalled.
+    const isSilent =
+      this.#inFlightRequests.length === 0 &&
+      clock.monotonic() - this.lastActiveMs > SILENCE_THRESHOLD_MS;
+    this.#shutdown = {
+      bytesSinceShutdown: 0,
+      onDrained,
+      isQuiet: connection.whenQuiet === undefined || isSilent,
+    };
     this.#muteTimer?.cancel();
     if (this.#muteTimer !== MUTED_UNTIL_AUTHENTICATED) this.#muteTimer = undefined;
     this.#processRequests();
   }
 
   /**
-   * Ends a shutdown that takes too long. Produce requests that wait for replicas still get a response: if the first request of a
-   * connection gets none, clients assume a mismatch of SASL, and fail their sends.
+   * Ends a shutdown that takes too long. Produce requests that wait for replicas still get a
+   * response: if the first request of a connection gets none, clients assume a mismatch of SASL,
+   * and fail their sends.
    */
   timeOut(): void {
     if (this.closed) return;
     for (const { head, state, responseChunks, isResponseWithheld } of this.#inFlightRequests) {
       if (state === 'running' || isResponseWithheld === true) break;
       const response =
-        state === 'done' ? responseChunks : buildProduceTimeoutResponse(parseRequestHeader(head.body.buffer, this.#options.apis));
+        state === 'done'
+          ? responseChunks
+          : buildProduceTimeoutResponse(parseRequestHeader(head.body.buffer, this.#options.apis));
       if (response !== undefined) this.#enqueueResponse(response);
     }
     this.#flush();
@@ -386,11 +445,17 @@ export class ClientConnection implements SessionClient {
     this.#markClosed();
   }
 
-  /** The client's certificate is known when its first bytes arrive. Returns false if the client is refused. */
+  /**
+   * The client's certificate is known when its first bytes arrive. Returns false if the client is
+   * refused.
+   */
   #identifyTlsClient(tls: ListenerTls): boolean {
     if (this.#hasReceivedFrame || this.closed) return true;
     try {
-      this.requester = { ...this.requester, principal: tls.resolvePrincipal(this.#options.connection.tlsPeer) };
+      this.requester = {
+        ...this.requester,
+        principal: tls.resolvePrincipal(this.#options.connection.tlsPeer),
+      };
       return true;
     } catch (error) {
       this.refuse(getErrorMessage(error));
@@ -417,7 +482,10 @@ export class ClientConnection implements SessionClient {
     if (this.closed) return;
     if (failure === undefined) return this.#handleClientClose(false);
     const client = `${this.remoteHost}:${this.remotePort}`;
-    this.#options.log.warn(`closing a connection: ${failure.message}`, { client, listener: this.listenerName });
+    this.#options.log.warn(`closing a connection: ${failure.message}`, {
+      client,
+      listener: this.listenerName,
+    });
     this.#markClosed();
   }
 
@@ -428,14 +496,21 @@ export class ClientConnection implements SessionClient {
       canClientRead,
     };
     this.#isPeerSlow &&= canClientRead;
-    if (canClientRead || this.#hasWorkAfterClientClose(this.#clientCloseState)) this.#processRequests();
-    else this.#markClosed();
+    if (canClientRead || this.#hasWorkAfterClientClose(this.#clientCloseState)) {
+      this.#processRequests();
+    } else {
+      this.#markClosed();
+    }
   }
 
   #hasWorkAfterClientClose({ remainingFrames, canClientRead }: ClientCloseState): boolean {
     if (this.#withheldRequestCount > 0) return false;
     if (remainingFrames > 0 || isProduce(this.#nextRequest)) return true;
-    return canClientRead && this.#shutdown === undefined && (this.#isPeerSlow || isProduce(this.#inFlightRequests[0]));
+    return (
+      canClientRead &&
+      this.#shutdown === undefined &&
+      (this.#isPeerSlow || isProduce(this.#inFlightRequests[0]))
+    );
   }
 
   #finishClientClose({ canClientRead }: ClientCloseState): void {
@@ -449,7 +524,11 @@ export class ClientConnection implements SessionClient {
     this.#shutdown?.onDrained?.();
     this.#muteTimer?.cancel();
     this.#options.memory.cancelRetry(this.#onMemoryAvailable);
-    this.#options.memory.release(this.#requestReader.admittedBytes + (this.#nextRequest?.frameBytes ?? 0) + this.#inFlightBytes);
+    this.#options.memory.release(
+      this.#requestReader.admittedBytes +
+        (this.#nextRequest?.frameBytes ?? 0) +
+        this.#inFlightBytes,
+    );
     this.#inFlightBytes = 0;
     this.#nextRequest = undefined;
     this.#outgoingChunks = NO_CHUNKS;
@@ -471,28 +550,51 @@ export class ClientConnection implements SessionClient {
     if (this.closed) return;
     this.#flush();
     if (this.closed) return;
-    if (this.#lastRequestBeforeClose !== undefined && !this.#inFlightRequests.includes(this.#lastRequestBeforeClose))
+    if (
+      this.#lastRequestBeforeClose !== undefined &&
+      !this.#inFlightRequests.includes(this.#lastRequestBeforeClose)
+    ) {
       this.destroy();
-    else if (this.#clientCloseState === undefined) this.#updateBackpressure();
-    else if (!this.#hasWorkAfterClientClose(this.#clientCloseState)) this.#finishClientClose(this.#clientCloseState);
+    } else if (this.#clientCloseState === undefined) {
+      this.#updateBackpressure();
+    } else if (!this.#hasWorkAfterClientClose(this.#clientCloseState)) {
+      this.#finishClientClose(this.#clientCloseState);
+    }
   }
 
   #startNext(): boolean {
-    if (this.closed || this.#isPeerSlow || this.#muteTimer !== undefined || this.#lastRequestBeforeClose !== undefined)
+    if (
+      this.closed ||
+      this.#isPeerSlow ||
+      this.#muteTimer !== undefined ||
+      this.#lastRequestBeforeClose !== undefined
+    ) {
       return false;
+    }
     const shutdown = this.#shutdown;
     if (this.#nextRequest === undefined) {
       const frame = this.nextFrame();
       if (frame === undefined) return false;
       const isDuringShutdown =
         shutdown !== undefined &&
-        (shutdown.onDrained === undefined || this.#activeReader.bufferedBytes < shutdown.bytesSinceShutdown);
+        (shutdown.onDrained === undefined ||
+          this.#activeReader.bufferedBytes < shutdown.bytesSinceShutdown);
       const head = parseRequestHeader(frame, this.#options.apis);
-      this.#nextRequest = { head, frameBytes: frame.length, isDuringShutdown, state: 'running', responseChunks: undefined };
+      this.#nextRequest = {
+        head,
+        frameBytes: frame.length,
+        isDuringShutdown,
+        state: 'running',
+        responseChunks: undefined,
+      };
     }
     const request = this.#nextRequest;
-    if (!this.#canStart(request.head) || (shutdown !== undefined && !this.#canStartWhileStopping(request, shutdown)))
+    if (
+      !this.#canStart(request.head) ||
+      (shutdown !== undefined && !this.#canStartWhileStopping(request, shutdown))
+    ) {
       return false;
+    }
     this.#nextRequest = undefined;
     this.#inFlightRequests.push(request);
     this.#inFlightBytes += request.frameBytes;
@@ -504,13 +606,27 @@ export class ClientConnection implements SessionClient {
     const latestRequest = this.#inFlightRequests.at(-1);
     if (latestRequest === undefined) return true;
     if (latestRequest.head.servedApi.name !== 'produce') return false;
-    if (latestRequest.state === 'running' || head.servedApi.name !== 'produce' || this.#options.quotas.hasAnyQuota) return false;
-    return this.#inFlightRequests.length < this.#maxPipelinedRequests && this.#inFlightBytes < MAX_PIPELINED_PRODUCE_BYTES;
+    if (
+      latestRequest.state === 'running' ||
+      head.servedApi.name !== 'produce' ||
+      this.#options.quotas.hasAnyQuota
+    ) {
+      return false;
+    }
+    return (
+      this.#inFlightRequests.length < this.#maxPipelinedRequests &&
+      this.#inFlightBytes < MAX_PIPELINED_PRODUCE_BYTES
+    );
   }
 
-  #canStartWhileStopping({ head, isDuringShutdown }: ReceivedRequest, { isQuiet }: ShutdownState): boolean {
+  #canStartWhileStopping(
+    { head, isDuringShutdown }: ReceivedRequest,
+    { isQuiet }: ShutdownState,
+  ): boolean {
     const { name } = head.servedApi;
-    return isDuringShutdown ? !isQuiet && APIS_SERVED_DURING_SHUTDOWN.has(name) : !LONG_POLLING_APIS.has(name);
+    return isDuringShutdown
+      ? !isQuiet && APIS_SERVED_DURING_SHUTDOWN.has(name)
+      : !LONG_POLLING_APIS.has(name);
   }
 
   #dispatchRequest(request: ReceivedRequest): void {
@@ -544,9 +660,14 @@ export class ClientConnection implements SessionClient {
       this.#inFlightRequests.shift();
       this.#inFlightBytes -= oldestRequest.frameBytes;
       this.#options.memory.release(oldestRequest.frameBytes);
-      // Only the Produce handler is known to copy all data that it keeps, so only its request buffer is recycled.
-      if (oldestRequest.head.servedApi.name === 'produce') releaseFrame(oldestRequest.head.body.buffer);
-      if (oldestRequest.responseChunks !== undefined) this.#enqueueResponse(oldestRequest.responseChunks);
+      // Only the Produce handler is known to copy all data that it keeps, so only its request
+      // buffer is recycled.
+      if (oldestRequest.head.servedApi.name === 'produce') {
+        releaseFrame(oldestRequest.head.body.buffer);
+      }
+      if (oldestRequest.responseChunks !== undefined) {
+        this.#enqueueResponse(oldestRequest.responseChunks);
+      }
       oldestRequest = this.#inFlightRequests[0];
     }
     // If no other response can follow in this turn, there is nothing to wait for.
@@ -555,8 +676,11 @@ export class ClientConnection implements SessionClient {
   }
 
   #enqueueResponse(responseChunks: readonly Chunk[]): void {
-    if (this.#outgoingChunks.length === 0) this.#outgoingChunks = [...responseChunks];
-    else for (const chunk of responseChunks) this.#outgoingChunks.push(chunk);
+    if (this.#outgoingChunks.length === 0) {
+      this.#outgoingChunks = [...responseChunks];
+    } else {
+      for (const chunk of responseChunks) this.#outgoingChunks.push(chunk);
+    }
   }
 
   /** Responses that complete in the same turn share one write. */
@@ -587,9 +711,14 @@ export class ClientConnection implements SessionClient {
   #closeIfDone(): void {
     const shutdown = this.#shutdown;
     if (shutdown === undefined || this.closed || this.#outgoingChunks.length > 0) return;
-    if (this.#inFlightRequests.some(({ head }) => !LONG_POLLING_APIS.has(head.servedApi.name))) return;
+    if (this.#inFlightRequests.some(({ head }) => !LONG_POLLING_APIS.has(head.servedApi.name))) {
+      return;
+    }
     const shouldClose =
-      shutdown.isQuiet || this.#isPeerSlow || this.#nextRequest !== undefined || this.#inFlightRequests.length > 0;
+      shutdown.isQuiet ||
+      this.#isPeerSlow ||
+      this.#nextRequest !== undefined ||
+      this.#inFlightRequests.length > 0;
     if (shouldClose) return this.end();
     if (shutdown.onDrained === undefined) return;
     shutdown.onDrained();
@@ -616,17 +745,27 @@ export class ClientConnection implements SessionClient {
       clientId: head?.clientId ?? (error instanceof ProtocolViolation ? error.clientId : ''),
     };
     if (error instanceof ImpossibleSize) {
-      this.#options.closedConnectionLogger.logInvalidSize(error, !this.#hasReceivedFrame, this.remoteHost, logFields);
+      this.#options.closedConnectionLogger.logInvalidSize(
+        error,
+        !this.#hasReceivedFrame,
+        this.remoteHost,
+        logFields,
+      );
     } else {
       this.#options.closedConnectionLogger.log(error, head, this.remoteHost, logFields);
     }
     this.clientId = logFields.clientId || this.clientId;
     this.#reportFailure(error, head);
     const failedIndex = this.#inFlightRequests.findIndex((request) => request.head === head);
-    this.#closeAfter(this.#inFlightRequests[(failedIndex < 0 ? this.#inFlightRequests.length : failedIndex) - 1]);
+    this.#closeAfter(
+      this.#inFlightRequests[(failedIndex < 0 ? this.#inFlightRequests.length : failedIndex) - 1],
+    );
   }
 
-  /** Apache Kafka has answered the earlier Produce requests before it reads a bad one, so the client does not repeat them. */
+  /**
+   * Apache Kafka has answered the earlier Produce requests before it reads a bad one, so the client
+   * does not repeat them.
+   */
   #closeAfter(previousRequest: ReceivedRequest | undefined): void {
     if (isProduce(previousRequest)) {
       this.#lastRequestBeforeClose = previousRequest;
@@ -637,14 +776,26 @@ export class ClientConnection implements SessionClient {
   }
 
   #reportFailure(error: unknown, head: ParsedRequestHeader | undefined): void {
-    if (error instanceof UnreportedError && head !== undefined) return this.#reportErrorResponse(head, error.response, true);
-    const peer = error instanceof ImpossibleSize && !this.#hasReceivedFrame ? describeNonKafkaPeer(error.sizeInBytes) : undefined;
+    if (error instanceof UnreportedError && head !== undefined) {
+      return this.#reportErrorResponse(head, error.response, true);
+    }
+    const peer =
+      error instanceof ImpossibleSize && !this.#hasReceivedFrame
+        ? describeNonKafkaPeer(error.sizeInBytes)
+        : undefined;
     if (peer !== undefined) return this.#reportRejection('protocol', `it looks like ${peer}`);
-    if (this.authentication !== undefined) return this.#reportRejection('login', getErrorMessage(error));
+    if (this.authentication !== undefined) {
+      return this.#reportRejection('login', getErrorMessage(error));
+    }
     const isTooLarge = error instanceof ImpossibleSize && error.sizeInBytes > 0;
     const isMessageComplete = head === undefined || error instanceof ProtocolViolation;
-    const messagePrefix = isMessageComplete ? '' : `${head.servedApi.api.name} version ${head.apiVersion} failed: `;
-    this.#reportRejection(isTooLarge ? 'size' : 'request', `${messagePrefix}${getErrorMessage(error)}`);
+    const messagePrefix = isMessageComplete
+      ? ''
+      : `${head.servedApi.api.name} version ${head.apiVersion} failed: `;
+    this.#reportRejection(
+      isTooLarge ? 'size' : 'request',
+      `${messagePrefix}${getErrorMessage(error)}`,
+    );
   }
 
   #reportRejection(closeReason: ConnectionCloseReason, reason: string): void {
@@ -652,7 +803,11 @@ export class ClientConnection implements SessionClient {
   }
 
   /** The handler has moved the reader of `head`, so the header is read again. */
-  #reportErrorResponse(head: ParsedRequestHeader, response: object, isResponseUnsent: boolean): void {
+  #reportErrorResponse(
+    head: ParsedRequestHeader,
+    response: object,
+    isResponseUnsent: boolean,
+  ): void {
     this.#options.interceptor?.onErrorResponse(
       parseRequestHeader(head.body.buffer, this.#options.apis),
       this,

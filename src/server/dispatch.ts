@@ -1,12 +1,14 @@
 /**
- * Turns a parsed request header into a response frame: finds the handler, decodes the body, calls the handler, encodes the
- * response. This file also handles requests for unsupported versions and APIs.
+ * Turns a parsed request header into a response frame: finds the handler, decodes the body, calls
+ * the handler, encodes the response. This file also handles requests for unsupported versions and
+ * APIs.
  *
- * An unsupported version of ApiVersions gets a version 0 response with UNSUPPORTED_VERSION and the supported range, without
- * reading the body (KIP-511). Any other unsupported API or version is a ProtocolViolation. Trailing bytes after a request's body
- * are ignored, as in Kafka.
+ * An unsupported version of ApiVersions gets a version 0 response with UNSUPPORTED_VERSION and the
+ * supported range, without reading the body (KIP-511). Any other unsupported API or version is a
+ * ProtocolViolation. Trailing bytes after a request's body are ignored, as in Kafka.
  *
- * A client that exceeds its quota gets a throttle time, and its connection is muted for that time (KIP-219).
+ * A client that exceeds its quota gets a throttle time, and its connection is muted for that time
+ * (KIP-219).
  */
 import {
   type ConnectionInfo,
@@ -32,10 +34,17 @@ export type { ResponseChunks, Dispatch, MutableConnection } from '../api/dispatc
 
 type HandlerReply = Awaited<ReturnType<Handler<ApiName>>>;
 
-export type ForwardToController = (head: ParsedRequestHeader, connection: MutableConnection) => Promise<ResponseChunks>;
+export type ForwardToController = (
+  head: ParsedRequestHeader,
+  connection: MutableConnection,
+) => Promise<ResponseChunks>;
 
 /** `forward` is set on brokers whose controller is another node. */
-export function createDispatch(handlers: HandlerTable, services: BrokerServices, forward?: ForwardToController): Dispatch {
+export function createDispatch(
+  handlers: HandlerTable,
+  services: BrokerServices,
+  forward?: ForwardToController,
+): Dispatch {
   const createContext = createContextFactory(services);
   const { quotas, clock } = services;
   const dispatchWithQuota = (
@@ -51,17 +60,26 @@ export function createDispatch(handlers: HandlerTable, services: BrokerServices,
     const respond = (resolvedReply: HandlerReply): ResponseChunks =>
       throttleAndEncodeReply(head, resolvedReply, quotaCharge, connection);
     if (!(reply instanceof Promise)) return respond(reply);
-    return reply.then(respond, (error: unknown) => respond(toControllerErrorResponse(error, head, request)));
+    return reply.then(respond, (error: unknown) =>
+      respond(toControllerErrorResponse(error, head, request)),
+    );
   };
   return (head, connection, isDuringShutdown = false) => {
     const { servedApi, apiVersion } = head;
-    if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion)
+    if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) {
       return respondToUnsupportedVersion(head, services.olderRelease);
-    const handler = (isDuringShutdown ? createShutdownHandlers(handlers) : handlers)[servedApi.name] as Handler<ApiName> | null;
+    }
+    const handler = (isDuringShutdown ? createShutdownHandlers(handlers) : handlers)[
+      servedApi.name
+    ] as Handler<ApiName> | null;
     if (handler === null) throw new ProtocolViolation(`${servedApi.api.name} is not served`);
-    if (forward !== undefined && FORWARDABLE.has(servedApi.api.key)) return services.partitions.track(forward(head, connection));
+    if (forward !== undefined && FORWARDABLE.has(servedApi.api.key)) {
+      return services.partitions.track(forward(head, connection));
+    }
     // Clients that are not authenticated yet are not charged.
-    if (quotas.hasAnyQuota && connection.authentication === undefined) return dispatchWithQuota(head, connection, handler);
+    if (quotas.hasAnyQuota && connection.authentication === undefined) {
+      return dispatchWithQuota(head, connection, handler);
+    }
     const request = servedApi.api.readRequest(head.body, apiVersion);
     const reply = handler(request, createContext(head, connection, undefined));
     if (!(reply instanceof Promise)) return encodeReply(head, reply);
@@ -72,20 +90,32 @@ export function createDispatch(handlers: HandlerTable, services: BrokerServices,
   };
 }
 
-/** Converts the error of an unavailable controller to a response. Rethrows all other errors, which the connection handles. */
+/**
+ * Converts the error of an unavailable controller to a response. Rethrows all other errors, which
+ * the connection handles.
+ */
 function toControllerErrorResponse(
   error: unknown,
   { servedApi, apiVersion }: ParsedRequestHeader,
   request: ApiTypes[ApiName]['request'],
 ): HandlerReply {
-  if (error instanceof ControllerUnavailable) return buildErrorResponse(servedApi.name, request, error.error, apiVersion);
+  if (error instanceof ControllerUnavailable) {
+    return buildErrorResponse(servedApi.name, request, error.error, apiVersion);
+  }
   throw error;
 }
 
-/** Contexts inherit the services through their prototype, so that a request allocates only a small object. */
+/**
+ * Contexts inherit the services through their prototype, so that a request allocates only a small
+ * object.
+ */
 function createContextFactory(
   services: BrokerServices,
-): (head: ParsedRequestHeader, connection: MutableConnection, quotaCharge: RequestQuotaUsage | undefined) => RequestContext {
+): (
+  head: ParsedRequestHeader,
+  connection: MutableConnection,
+  quotaCharge: RequestQuotaUsage | undefined,
+) => RequestContext {
   class PerRequestContext {
     readonly apiVersion: number;
     readonly correlationId: number;
@@ -94,7 +124,11 @@ function createContextFactory(
     readonly requester: Requester;
     readonly quotaCharge: RequestQuotaUsage | undefined;
 
-    constructor(head: ParsedRequestHeader, connection: MutableConnection, quotaCharge: RequestQuotaUsage | undefined) {
+    constructor(
+      head: ParsedRequestHeader,
+      connection: MutableConnection,
+      quotaCharge: RequestQuotaUsage | undefined,
+    ) {
       this.apiVersion = head.apiVersion;
       this.correlationId = head.correlationId;
       this.clientId = head.clientId;
@@ -108,21 +142,30 @@ function createContextFactory(
     }
   }
   Object.setPrototypeOf(PerRequestContext.prototype, services);
-  return (head, connection, quotaCharge) => new PerRequestContext(head, connection, quotaCharge) as unknown as RequestContext;
+  return (head, connection, quotaCharge) =>
+    new PerRequestContext(head, connection, quotaCharge) as unknown as RequestContext;
 }
 
 function encodeReply(head: ParsedRequestHeader, reply: HandlerReply): ResponseChunks {
-  return reply === NO_REPLY ? undefined : encodeResponseFrame(head.servedApi.api, head.apiVersion, head.correlationId, reply);
+  return reply === NO_REPLY
+    ? undefined
+    : encodeResponseFrame(head.servedApi.api, head.apiVersion, head.correlationId, reply);
 }
 
-/** With acks=0, a producer is throttled only for the bytes it sends, not for its request time, as in Apache Kafka. */
+/**
+ * With acks=0, a producer is throttled only for the bytes it sends, not for its request time, as in
+ * Apache Kafka.
+ */
 function throttleAndEncodeReply(
   head: ParsedRequestHeader,
   reply: HandlerReply,
   quotaCharge: RequestQuotaUsage,
   connection: MutableConnection,
 ): ResponseChunks {
-  const produceThrottleMs = head.servedApi.name === 'produce' ? quotaCharge.chargeProducedBytes(head.body.buffer.length) : 0;
+  const produceThrottleMs =
+    head.servedApi.name === 'produce'
+      ? quotaCharge.chargeProducedBytes(head.body.buffer.length)
+      : 0;
   if (reply === NO_REPLY) {
     connection.mute(produceThrottleMs);
     return undefined;

@@ -1,9 +1,10 @@
 /**
- * The addresses that Metadata and FindCoordinator return. `advertised.listeners` takes precedence. If it is not set, clients get
- * the address and port to which they connected, so localhost, a container's name and a second network all work at once. TLS
- * clients get the host name that they requested, because the certificate has to match that name. In a cluster with several
- * brokers, clients get the address that each broker has registered: clients close their connections to a broker whose address
- * differs from the previous response.
+ * The addresses that Metadata and FindCoordinator return. `advertised.listeners` takes precedence.
+ * If it is not set, clients get the address and port to which they connected, so localhost, a
+ * container's name and a second network all work at once. TLS clients get the host name that they
+ * requested, because the certificate has to match that name. In a cluster with several brokers,
+ * clients get the address that each broker has registered: clients close their connections to a
+ * broker whose address differs from the previous response.
  */
 import type { ConnectionInfo, Endpoint } from '../api/context.ts';
 import { unmapIpv4Address } from '../basics/java-address.ts';
@@ -11,7 +12,10 @@ import type { ListenerEndpoint } from '../machine/metadata/broker-image.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { isLoopback, isWildcard, type Listener, type ListenerAddress } from './listener-config.ts';
 
-/** The concrete addresses that this broker registers for other nodes and tools. `boundListeners` contains the actual ports. */
+/**
+ * The concrete addresses that this broker registers for other nodes and tools. `boundListeners`
+ * contains the actual ports.
+ */
 export function buildRegistrationEndpoints(
   boundListeners: readonly Listener[],
   advertisedByListener: ReadonlyMap<string, ListenerAddress>,
@@ -21,7 +25,10 @@ export function buildRegistrationEndpoints(
     return {
       name,
       host: advertisedAddress?.host || (isWildcard(host) ? 'localhost' : host),
-      port: advertisedAddress === undefined || advertisedAddress.port === 0 ? port : advertisedAddress.port,
+      port:
+        advertisedAddress === undefined || advertisedAddress.port === 0
+          ? port
+          : advertisedAddress.port,
       securityProtocol,
     };
   });
@@ -35,22 +42,44 @@ export interface EndpointsOptions {
 }
 
 /** See Services.endpointOf. */
-export function createEndpointLookup({ nodeId, rack, image, advertisedByListener }: EndpointsOptions) {
+export function createEndpointLookup({
+  nodeId,
+  rack,
+  image,
+  advertisedByListener,
+}: EndpointsOptions) {
   return (brokerId: number, connection: ConnectionInfo): Endpoint | undefined => {
     const broker = image.brokers.get(brokerId);
-    const registeredEndpoint = broker?.endpoints.find(({ name }) => name === connection.listenerName);
-    if (brokerId === nodeId && (image.brokers.size < 2 || !isReachable(registeredEndpoint, connection))) {
+    const registeredEndpoint = broker?.endpoints.find(
+      ({ name }) => name === connection.listenerName,
+    );
+    if (
+      brokerId === nodeId &&
+      (image.brokers.size < 2 || !isReachable(registeredEndpoint, connection))
+    ) {
       const advertisedAddress = advertisedByListener.get(connection.listenerName);
-      const host = advertisedAddress?.host || connection.serverName || unmapIpv4Address(connection.localHost);
+      const host =
+        advertisedAddress?.host || connection.serverName || unmapIpv4Address(connection.localHost);
       const port =
-        advertisedAddress === undefined || advertisedAddress.port === 0 ? connection.localPort : advertisedAddress.port;
+        advertisedAddress === undefined || advertisedAddress.port === 0
+          ? connection.localPort
+          : advertisedAddress.port;
       return { nodeId, host, port, rack };
     }
     if (broker === undefined || registeredEndpoint === undefined) return undefined;
-    return { nodeId: brokerId, host: registeredEndpoint.host, port: registeredEndpoint.port, rack: broker.rack };
+    return {
+      nodeId: brokerId,
+      host: registeredEndpoint.host,
+      port: registeredEndpoint.port,
+      rack: broker.rack,
+    };
   };
 }
 
 /** Returns false for a registered loopback address if the client is on another machine. */
-const isReachable = (registeredEndpoint: ListenerEndpoint | undefined, { localHost }: ConnectionInfo): boolean =>
-  registeredEndpoint !== undefined && (!isLoopback(registeredEndpoint.host) || isLoopback(unmapIpv4Address(localHost)));
+const isReachable = (
+  registeredEndpoint: ListenerEndpoint | undefined,
+  { localHost }: ConnectionInfo,
+): boolean =>
+  registeredEndpoint !== undefined &&
+  (!isLoopback(registeredEndpoint.host) || isLoopback(unmapIpv4Address(localHost)));

@@ -6,6 +6,9 @@ export const createHandshakeFailureLogger =
   (log: Logger, listener: string): TlsListener['failed'] =>
   ({ remoteHost, remotePort }, reason) => {
     const logFields = { client: `${remoteHost}:${remotePort}`, listener };
-    if (reason === undefined) log.debug('SSL handshake failed: the client closed the connection', logFields);
-    else log.info(`SSL handshake failed: ${reason}`, logFields);
+    if (reason === undefined) {
+      log.debug('SSL handshake failed: the client closed the connection', logFields);
+    } else {
+      log.info(`SSL handshake failed: ${reason}`, logFields);
+    }
   };

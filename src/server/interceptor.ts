@@ -1,4 +1,7 @@
-/** How test functions see or change requests, outside the handlers. `lab/interception.ts` implements it. */
+/**
+ * How test functions see or change requests, outside the handlers. `lab/interception.ts` implements
+ * it.
+ */
 import type { ConnectionInfo, HandlerTable } from '../api/context.ts';
 import type { Dispatch } from '../api/dispatching.ts';
 import type { ParsedRequestHeader } from '../wire/header.ts';
@@ -20,8 +23,18 @@ export interface Interceptor {
   /** Sees the decoded requests, as far as the authorizer allows them. */
   wrapHandlers(handlers: HandlerTable): HandlerTable;
   /** Only for responses with an error. `head` is positioned before the body of the request. */
-  onErrorResponse(head: ParsedRequestHeader, connection: ConnectionInfo, response: object, isResponseUnsent: boolean): void;
-  onConnectionRejected(peer: Peer, clientId: string, closeReason: ConnectionCloseReason, reason: string): void;
+  onErrorResponse(
+    head: ParsedRequestHeader,
+    connection: ConnectionInfo,
+    response: object,
+    isResponseUnsent: boolean,
+  ): void;
+  onConnectionRejected(
+    peer: Peer,
+    clientId: string,
+    closeReason: ConnectionCloseReason,
+    reason: string,
+  ): void;
   /** `isClosedByClient`: the client has closed the connection, and not the broker. */
   onConnectionClosed(connection: ConnectionInfo, clientId: string, isClosedByClient: boolean): void;
 }

@@ -6,7 +6,10 @@ import { splitCommaList } from '../config/list.ts';
 import { SecurityProtocol, type SecurityProtocolName } from '../wire/security-protocol.ts';
 import { SettingsError } from '../config/settings-error.ts';
 
-/** As configured or bound. The metadata has ListenerEndpoints, and clients get Endpoints, which also have the node's id. */
+/**
+ * As configured or bound. The metadata has ListenerEndpoints, and clients get Endpoints, which also
+ * have the node's id.
+ */
 export interface ListenerAddress {
   /** The listener's name in upper case, as in Kafka. */
   readonly name: string;
@@ -24,7 +27,10 @@ export interface ListenerConfigs {
   readonly client: readonly Listener[];
   /** Controller listeners (`controller.listener.names`), where other brokers join. */
   readonly controller: readonly Listener[];
-  /** Advertised addresses by listener name. A listener without an entry advertises the address to which each client connected. */
+  /**
+   * Advertised addresses by listener name. A listener without an entry advertises the address to
+   * which each client connected.
+   */
   readonly advertisedByListener: ReadonlyMap<string, ListenerAddress>;
 }
 
@@ -37,16 +43,24 @@ const SECURITY_PROTOCOLS = Object.keys(SecurityProtocol);
 export function parseListenerConfigs(settings: BrokerConfigs): ListenerConfigs {
   const addresses = parseAddresses(settings, 'listeners');
   requireDistinctListeners(addresses, settings);
-  const controllerNames = new Set(settings.list('controller.listener.names').map((name) => name.toUpperCase()));
+  const controllerNames = new Set(
+    settings.list('controller.listener.names').map((name) => name.toUpperCase()),
+  );
   const protocols = parseProtocolMap(settings, controllerNames);
-  const allListeners = addresses.map((address) => ({ ...address, securityProtocol: requireProtocol(address.name, protocols) }));
+  const allListeners = addresses.map((address) => ({
+    ...address,
+    securityProtocol: requireProtocol(address.name, protocols),
+  }));
   const clientListeners = allListeners.filter(({ name }) => !controllerNames.has(name));
-  if (clientListeners.length === 0 && settings.list('process.roles').includes('broker'))
+  if (clientListeners.length === 0 && settings.list('process.roles').includes('broker')) {
     throw new SettingsError(
       `listeners=${settings.string('listeners')} has no listener for clients, only those in controller.listener.names; add one, such as PLAINTEXT://:9092`,
     );
+  }
   const allAdvertisedByListener = parseAdvertisedListeners(settings, controllerNames);
-  const advertisedByListener = new Map([...allAdvertisedByListener].filter(([name]) => !controllerNames.has(name)));
+  const advertisedByListener = new Map(
+    [...allAdvertisedByListener].filter(([name]) => !controllerNames.has(name)),
+  );
   for (const name of advertisedByListener.keys()) {
     if (clientListeners.some((listener) => listener.name === name)) continue;
     throw new SettingsError(
@@ -67,28 +81,40 @@ export function isWildcard(host: string): boolean {
 
 export const isLoopback = (host: string): boolean => LOOPBACK_PATTERN.test(host);
 
-function parseAddresses(settings: BrokerConfigs, setting: 'listeners' | 'advertised.listeners'): ListenerAddress[] {
+function parseAddresses(
+  settings: BrokerConfigs,
+  setting: 'listeners' | 'advertised.listeners',
+): ListenerAddress[] {
   return settings.list(setting).map((text) => {
     const [, name, ipv6, host, port] = ADDRESS_PATTERN.exec(text) ?? [];
     const portNumber = Number(port);
     if (name === undefined || !(portNumber >= 0 && portNumber <= 65535)) {
-      throw new SettingsError(`Invalid value ${text} for configuration ${setting}: Unable to parse it; write NAME://host:port`);
+      throw new SettingsError(
+        `Invalid value ${text} for configuration ${setting}: Unable to parse it; write NAME://host:port`,
+      );
     }
     return { name: name.toUpperCase(), host: ipv6 ?? host ?? '', port: portNumber };
   });
 }
 
-function requireDistinctListeners(listeners: readonly ListenerAddress[], settings: BrokerConfigs): void {
+function requireDistinctListeners(
+  listeners: readonly ListenerAddress[],
+  settings: BrokerConfigs,
+): void {
   const text = settings.optional('listeners') ?? '';
   if (listeners.length === 0) throw new SettingsError('listeners is empty; write NAME://host:port');
   if (new Set(listeners.map(({ name }) => name)).size < listeners.length) {
     throw new SettingsError(`Each listener must have a different name, listeners: ${text}`);
   }
   const listenersByPort = new Map<number, ListenerAddress[]>();
-  for (const listener of listeners) if (listener.port !== 0) appendToMultiMap(listenersByPort, listener.port, listener);
+  for (const listener of listeners) {
+    if (listener.port !== 0) appendToMultiMap(listenersByPort, listener.port, listener);
+  }
   for (const listenersOnPort of listenersByPort.values()) {
     if (listenersOnPort.length > 1 && !areDistinctHosts(listenersOnPort)) {
-      throw new SettingsError(`Each listener must have a different port unless their addresses differ, listeners: ${text}`);
+      throw new SettingsError(
+        `Each listener must have a different port unless their addresses differ, listeners: ${text}`,
+      );
     }
   }
 }
@@ -98,30 +124,55 @@ function areDistinctHosts(listeners: readonly ListenerAddress[]): boolean {
   return !hosts.some(isWildcard) && new Set(hosts).size === hosts.length;
 }
 
-/** Returns the security protocol of a listener on other nodes; PLAINTEXT if the map has no entry. Throws SettingsError. */
-export function resolveSecurityProtocol(listenerName: string, settings: BrokerConfigs): SecurityProtocol {
-  const controllerNames = new Set(settings.list('controller.listener.names').map((name) => name.toUpperCase()));
-  return parseProtocolMap(settings, controllerNames).get(listenerName) ?? SecurityProtocol.PLAINTEXT;
+/**
+ * Returns the security protocol of a listener on other nodes; PLAINTEXT if the map has no entry.
+ * Throws SettingsError.
+ */
+export function resolveSecurityProtocol(
+  listenerName: string,
+  settings: BrokerConfigs,
+): SecurityProtocol {
+  const controllerNames = new Set(
+    settings.list('controller.listener.names').map((name) => name.toUpperCase()),
+  );
+  return (
+    parseProtocolMap(settings, controllerNames).get(listenerName) ?? SecurityProtocol.PLAINTEXT
+  );
 }
 
-function parseProtocolMap(settings: BrokerConfigs, controllerNames: ReadonlySet<string>): Map<string, SecurityProtocol> {
+function parseProtocolMap(
+  settings: BrokerConfigs,
+  controllerNames: ReadonlySet<string>,
+): Map<string, SecurityProtocol> {
   const hasExplicitMap = settings.explicit().has('listener.security.protocol.map');
   const protocolsByListener = new Map<string, SecurityProtocol>();
-  if (!hasExplicitMap) for (const name of controllerNames) protocolsByListener.set(name, SecurityProtocol.PLAINTEXT);
+  if (!hasExplicitMap) {
+    for (const name of controllerNames) protocolsByListener.set(name, SecurityProtocol.PLAINTEXT);
+  }
   for (const entry of settings.string('listener.security.protocol.map').split(',')) {
     if (entry.trim() === '') continue;
     const [name = '', protocol = '', ...extraParts] = entry.trim().split(':');
-    if (name === '' || extraParts.length > 0 || !SECURITY_PROTOCOLS.includes(protocol.toUpperCase())) {
+    if (
+      name === '' ||
+      extraParts.length > 0 ||
+      !SECURITY_PROTOCOLS.includes(protocol.toUpperCase())
+    ) {
       throw new SettingsError(
         `Invalid value ${entry} for configuration listener.security.protocol.map: write LISTENER:PROTOCOL, one of ${SECURITY_PROTOCOLS.join(', ')}`,
       );
     }
-    protocolsByListener.set(name.toUpperCase(), SecurityProtocol[protocol.toUpperCase() as SecurityProtocolName]);
+    protocolsByListener.set(
+      name.toUpperCase(),
+      SecurityProtocol[protocol.toUpperCase() as SecurityProtocolName],
+    );
   }
   return protocolsByListener;
 }
 
-function requireProtocol(name: string, protocols: ReadonlyMap<string, SecurityProtocol>): SecurityProtocol {
+function requireProtocol(
+  name: string,
+  protocols: ReadonlyMap<string, SecurityProtocol>,
+): SecurityProtocol {
   const protocol = protocols.get(name);
   if (protocol !== undefined) return protocol;
   throw new SettingsError(
@@ -129,7 +180,10 @@ function requireProtocol(name: string, protocols: ReadonlyMap<string, SecurityPr
   );
 }
 
-/** Kafka refuses to start if a setting names a missing listener, even if the setting has no effect here. */
+/**
+ * Kafka refuses to start if a setting names a missing listener, even if the setting has no effect
+ * here.
+ */
 function requireKnownNames(
   allListeners: readonly ListenerAddress[],
   advertisedByListener: ReadonlyMap<string, ListenerAddress>,
@@ -138,9 +192,9 @@ function requireKnownNames(
   const controllerNames = settings.list('controller.listener.names');
   const isKnown = (name: string): boolean =>
     controllerNames.includes(name) || allListeners.some((listener) => listener.name === name);
-  const unknownEarlyListener = splitCommaList(settings.explicit().get('early.start.listeners') ?? '').find(
-    (name) => !isKnown(name),
-  );
+  const unknownEarlyListener = splitCommaList(
+    settings.explicit().get('early.start.listeners') ?? '',
+  ).find((name) => !isKnown(name));
   if (unknownEarlyListener !== undefined) {
     throw new SettingsError(
       `early.start.listeners contains listener ${unknownEarlyListener}, but this is not contained in listeners or controller.listener.names`,
@@ -152,20 +206,30 @@ function requireKnownNames(
   const protocolConfig = 'security.inter.broker.protocol';
   const explicitConfigs = settings.explicit();
   if (explicitConfigs.has(listenerNameConfig) && explicitConfigs.has(protocolConfig)) {
-    throw new SettingsError(`Only one of ${listenerNameConfig} and ${protocolConfig} should be set.`);
+    throw new SettingsError(
+      `Only one of ${listenerNameConfig} and ${protocolConfig} should be set.`,
+    );
   }
   const [interBrokerListener, setting] = explicitConfigs.has(listenerNameConfig)
     ? [settings.string(listenerNameConfig), listenerNameConfig]
     : [settings.string(protocolConfig), protocolConfig];
-  const availableNames = advertisedByListener.size > 0 ? [...advertisedByListener.keys()] : allListeners.map(({ name }) => name);
+  const availableNames =
+    advertisedByListener.size > 0
+      ? [...advertisedByListener.keys()]
+      : allListeners.map(({ name }) => name);
   const clientNames = availableNames.filter((name) => !controllerNames.includes(name));
-  if (!explicitConfigs.has(setting) || clientNames.includes(interBrokerListener.toUpperCase())) return;
+  if (!explicitConfigs.has(setting) || clientNames.includes(interBrokerListener.toUpperCase())) {
+    return;
+  }
   throw new SettingsError(
     `${setting}=${interBrokerListener} must be a listener name defined in advertised.listeners. The valid options based on currently configured listeners are ${clientNames.join(',')}`,
   );
 }
 
-function parseAdvertisedListeners(settings: BrokerConfigs, controllerNames: ReadonlySet<string>): Map<string, ListenerAddress> {
+function parseAdvertisedListeners(
+  settings: BrokerConfigs,
+  controllerNames: ReadonlySet<string>,
+): Map<string, ListenerAddress> {
   const advertisedByListener = new Map<string, ListenerAddress>();
   for (const address of parseAddresses(settings, 'advertised.listeners')) {
     if (address.host !== '' && isWildcard(address.host)) {
@@ -175,10 +239,11 @@ function parseAdvertisedListeners(settings: BrokerConfigs, controllerNames: Read
         `advertised.listeners cannot use the nonroutable meta-address ${address.host}. Use a routable IP address.`,
       );
     }
-    if (advertisedByListener.has(address.name))
+    if (advertisedByListener.has(address.name)) {
       throw new SettingsError(
         `Each listener must have a different name, advertised.listeners: ${settings.string('advertised.listeners')}`,
       );
+    }
     advertisedByListener.set(address.name, address);
   }
   return advertisedByListener;

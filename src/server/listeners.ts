@@ -1,11 +1,12 @@
 /**
  * The broker's listening sockets and their connections.
  *
- * Ports are bound before any file is touched, so a second broker with the same data directory fails before it can damage the
- * data.
+ * Ports are bound before any file is touched, so a second broker with the same data directory fails
+ * before it can damage the data.
  *
- * Invariant: no connection is closed because the node is not ready. Clients take that for a mismatch of TLS or SASL, and fail
- * their sends. Before `serve`, a connection either waits unread, or the operating system refuses it.
+ * Invariant: no connection is closed because the node is not ready. Clients take that for a
+ * mismatch of TLS or SASL, and fail their sends. Before `serve`, a connection either waits unread,
+ * or the operating system refuses it.
  */
 import type { BrokerConfigs, ConfigReader } from '../config/reader.ts';
 import type { ClientQuotaImage } from '../machine/metadata/image.ts';
@@ -59,7 +60,10 @@ interface ListenerPort {
   listener: Listener;
   readonly security: ListenerSecurity | undefined;
   readonly tls: TlsListener | undefined;
-  /** False for port 0. No client knows such a port yet, and the system could give it away, so it stays open, as in Kafka. */
+  /**
+   * False for port 0. No client knows such a port yet, and the system could give it away, so it
+   * stays open, as in Kafka.
+   */
   readonly isFixed: boolean;
   /** Undefined while the port refuses connections. */
   socket?: ListeningSocket | undefined;
@@ -71,15 +75,21 @@ const BIND_FAILURE_MESSAGES: Readonly<Record<string, string>> = {
   EACCES: 'may not be opened by this user; choose a port above 1023',
   EADDRNOTAVAIL: 'is not an address of this machine; see listeners',
   ENOTFOUND: 'cannot be resolved; see listeners',
-  EAI_AGAIN: 'cannot be resolved, since no name server answers; start again later, or see listeners',
+  EAI_AGAIN:
+    'cannot be resolved, since no name server answers; start again later, or see listeners',
 };
 
 function createBindError({ name, host, port }: Listener, error: unknown): SettingsError {
   const code = (error as { code?: string }).code ?? String(error);
-  if (/^ERR_(?:OS)?SSL_/.test(code))
-    return new SettingsError(`Listener ${name} cannot use its certificate and key: ${getErrorMessage(error)}`);
+  if (/^ERR_(?:OS)?SSL_/.test(code)) {
+    return new SettingsError(
+      `Listener ${name} cannot use its certificate and key: ${getErrorMessage(error)}`,
+    );
+  }
   const subject = code === 'EADDRINUSE' || code === 'EACCES' ? `Port ${port}` : `Address ${host}`;
-  return new SettingsError(`${subject} (listener ${name}) ${BIND_FAILURE_MESSAGES[code] ?? `cannot be opened: ${code}`}`);
+  return new SettingsError(
+    `${subject} (listener ${name}) ${BIND_FAILURE_MESSAGES[code] ?? `cannot be opened: ${code}`}`,
+  );
 }
 
 export class Listeners {
@@ -92,7 +102,10 @@ export class Listeners {
   readonly #closedConnectionLogger: ClosedConnectionLogger;
   readonly #ports: ListenerPort[] = [];
   readonly #connections = new Set<ClientConnection>();
-  /** Accepted but not read yet, because the broker is not ready, or has reached a limit of connections. */
+  /**
+   * Accepted but not read yet, because the broker is not ready, or has reached a limit of
+   * connections.
+   */
   readonly #pendingConnections: PendingConnection[] = [];
   readonly #maxRequestBytes: number;
   readonly #maxIdleMs: number;
@@ -101,7 +114,9 @@ export class Listeners {
   #isRefusingConnections = false;
   #dispatch: Dispatch | undefined;
   #quotas: { readonly hasAnyQuota: boolean } = NO_QUOTAS;
-  /** Close connections that exceeded the rate of their address. Called when the throttle time ends. */
+  /**
+   * Close connections that exceeded the rate of their address. Called when the throttle time ends.
+   */
   readonly #throttledCloseCallbacks = new Set<() => void>();
   #nextId = 1;
   #idleCheckTimer: Timer | undefined;
@@ -129,7 +144,10 @@ export class Listeners {
     return this.#connections;
   }
 
-  /** Applies the effective limits. If they are invalid, rejects with SettingsError and keeps the old limits. */
+  /**
+   * Applies the effective limits. If they are invalid, rejects with SettingsError and keeps the old
+   * limits.
+   */
   async configure(effectiveConfigs: ConfigReader): Promise<void> {
     const generation = ++this.#configGeneration;
     const limits = await loadConnectionLimits(effectiveConfigs, this.#options.network);
@@ -152,7 +170,8 @@ export class Listeners {
 
   async #listen(port: ListenerPort): Promise<void> {
     const { listener, security, tls } = port;
-    const accept = (connection: Connection): void => this.#accept({ listener, security, connection, isCountedInRate: false });
+    const accept = (connection: Connection): void =>
+      this.#accept({ listener, security, connection, isCountedInRate: false });
     try {
       port.socket = await this.#options.network.listen(listener.host, listener.port, accept, tls);
       port.listener = { ...listener, port: port.socket.port };
@@ -169,10 +188,17 @@ export class Listeners {
 
     const { notices: startupNotices } = this.#options.network;
     try {
-      port.startupNoticeSocket = await startupNotices?.post(listener.host, listener.port, () => this.waitReason ?? '');
+      port.startupNoticeSocket = await startupNotices?.post(
+        listener.host,
+        listener.port,
+        () => this.waitReason ?? '',
+      );
     } catch (error) {
-      // A node can start without its notice, but not on a port that another starting node is going to open.
-      if ((await startupNotices?.read(listener.host, listener.port)) !== undefined) throw createBindError(listener, error);
+      // A node can start without its notice, but not on a port that another starting node is going
+      // to open.
+      if ((await startupNotices?.read(listener.host, listener.port)) !== undefined) {
+        throw createBindError(listener, error);
+      }
     }
   }
 
@@ -192,7 +218,8 @@ export class Listeners {
       },
       failed: (peer, reason) => {
         logFailure(peer, reason);
-        const explanation = reason ?? 'the client ended the handshake; it may not trust the certificate';
+        const explanation =
+          reason ?? 'the client ended the handshake; it may not trust the certificate';
         this.#options.interceptor?.onConnectionRejected(
           { remoteHost: peer.remoteHost, listenerName: name },
           '',
@@ -209,13 +236,15 @@ export class Listeners {
 
   async limitRates(quotas: Iterable<ClientQuotaImage>): Promise<void> {
     for (const host of await this.#rates.configure(quotas)) {
-      this.#options.log.error(`connection_creation_rate of ${host} has no effect: the host name cannot be resolved`);
+      this.#options.log.error(
+        `connection_creation_rate of ${host} has no effect: the host name cannot be resolved`,
+      );
     }
   }
 
   /**
-   * Refuses new connections until `reopen`, so that clients use another broker while this node waits for other nodes. Afterwards,
-   * `bind` only checks its port.
+   * Refuses new connections until `reopen`, so that clients use another broker while this node
+   * waits for other nodes. Afterwards, `bind` only checks its port.
    */
   async refuseConnections(): Promise<void> {
     this.#isRefusingConnections = true;
@@ -240,19 +269,24 @@ export class Listeners {
   }
 
   /**
-   * Closes the listening sockets and answers the requests that have arrived, except requests that wait for other clients.
-   * Connections then close by themselves. The connections of busy clients may briefly outlive the broker, but no longer use it.
+   * Closes the listening sockets and answers the requests that have arrived, except requests that
+   * wait for other clients. Connections then close by themselves. The connections of busy clients
+   * may briefly outlive the broker, but no longer use it.
    */
   async stop(): Promise<void> {
     this.#isStopping = true;
     this.#admissionDelayTimer?.cancel();
     // The ports close first, so that a client whose connection ends is refused when it reconnects.
-    const sockets = this.#ports.splice(0).flatMap(({ socket, startupNoticeSocket }) => [socket, startupNoticeSocket]);
+    const sockets = this.#ports
+      .splice(0)
+      .flatMap(({ socket, startupNoticeSocket }) => [socket, startupNoticeSocket]);
     await Promise.all(sockets.flatMap((socket) => socket?.close() ?? []));
     for (const { connection } of this.#pendingConnections.splice(0)) connection.destroy();
     for (const close of this.#throttledCloseCallbacks) close();
     // Read what clients have sent so far, before any client counts as silent.
-    for (let turns = 0; turns < 2; turns++) await new Promise<void>((resolve) => this.#options.clock.endOfTurn(resolve));
+    for (let turns = 0; turns < 2; turns++) {
+      await new Promise<void>((resolve) => this.#options.clock.endOfTurn(resolve));
+    }
     await this.#drainConnections();
     this.#idleCheckTimer?.cancel();
   }
@@ -262,7 +296,10 @@ export class Listeners {
     const undrainedConnections = new Set(this.#connections);
     if (undrainedConnections.size === 0) return;
     await new Promise<void>((resolve) => {
-      const graceTimer = (this.#options.graceClock ?? this.#options.clock).after(STOP_GRACE_MS, resolve);
+      const graceTimer = (this.#options.graceClock ?? this.#options.clock).after(
+        STOP_GRACE_MS,
+        resolve,
+      );
       for (const connection of this.#connections) {
         connection.stop(() => {
           undrainedConnections.delete(connection);
@@ -277,22 +314,29 @@ export class Listeners {
 
   #accept(pendingConnection: PendingConnection): void {
     const { connection, listener } = pendingConnection;
-    const isOverBacklog = this.#dispatch !== undefined && this.#pendingConnections.length > this.#backlog;
+    const isOverBacklog =
+      this.#dispatch !== undefined && this.#pendingConnections.length > this.#backlog;
     if (this.#isStopping || isOverBacklog) {
       connection.destroy();
       return;
     }
     if (this.#dispatch !== undefined && this.#limits.isFull) {
-      this.#options.log.warn('max.connections reached: a connection waits until another one closes', {
-        client: connection.remoteHost,
-        listener: listener.name,
-      });
+      this.#options.log.warn(
+        'max.connections reached: a connection waits until another one closes',
+        {
+          client: connection.remoteHost,
+          listener: listener.name,
+        },
+      );
     }
     this.#pendingConnections.push(pendingConnection);
     this.#admitWaiting();
   }
 
-  #admitConnection({ connection, listener, security }: PendingConnection, dispatch: Dispatch): void {
+  #admitConnection(
+    { connection, listener, security }: PendingConnection,
+    dispatch: Dispatch,
+  ): void {
     const { clock, log } = this.#options;
     const address = connection.remoteHost;
     const throttleTimeMs = this.#rates.recordAndGetThrottleTimeMs(address, clock.monotonic());
@@ -300,7 +344,12 @@ export class Listeners {
     if (!this.#limits.tryAcquire(address)) {
       const reason = `${address} has all ${this.#limits.getAddressLimit(address)} it may have (max.connections.per.ip)`;
       log.warn(`closing a connection: ${reason}`, { listener: listener.name });
-      this.#options.interceptor?.onConnectionRejected({ remoteHost: address, listenerName: listener.name }, '', 'limit', reason);
+      this.#options.interceptor?.onConnectionRejected(
+        { remoteHost: address, listenerName: listener.name },
+        '',
+        'limit',
+        reason,
+      );
       connection.destroy();
       return;
     }
@@ -327,7 +376,10 @@ export class Listeners {
     if (this.#idleCheckTimer === undefined) this.#scheduleIdleCheck();
   }
 
-  /** Closes the connection after a delay, since a client whose connection closes at once also reconnects at once. */
+  /**
+   * Closes the connection after a delay, since a client whose connection closes at once also
+   * reconnects at once.
+   */
   #closeAfterDelay(connection: Connection, afterMs: number): void {
     const close = (): void => {
       timer.cancel();
@@ -345,7 +397,11 @@ export class Listeners {
   }
 
   #admitWaiting(): void {
-    while (this.#dispatch !== undefined && this.#admissionDelayTimer === undefined && !this.#limits.isFull) {
+    while (
+      this.#dispatch !== undefined &&
+      this.#admissionDelayTimer === undefined &&
+      !this.#limits.isFull
+    ) {
       const [nextConnection] = this.#pendingConnections;
       if (nextConnection === undefined || this.#delayIfOverRate(nextConnection)) return;
       this.#pendingConnections.shift();
@@ -368,7 +424,8 @@ export class Listeners {
 
   /** Counts all connections as active while the clock advances by this time. Calls add up. */
   keepOpen(durationMs: number): void {
-    this.#keepOpenUntilMs = Math.max(this.#options.clock.monotonic(), this.#keepOpenUntilMs) + durationMs;
+    this.#keepOpenUntilMs =
+      Math.max(this.#options.clock.monotonic(), this.#keepOpenUntilMs) + durationMs;
   }
 
   /** One timer for all connections: for the longest idle one, and for checks of slow readers. */
@@ -382,7 +439,10 @@ export class Listeners {
       oldestActivityMs = Math.min(oldestActivityMs, lastActiveMs);
       this.#isCheckingSlowReaders ||= isSlow;
     }
-    const dueInMs = Math.max(oldestActivityMs, this.#keepOpenUntilMs) + this.#maxIdleMs - this.#options.clock.monotonic();
+    const dueInMs =
+      Math.max(oldestActivityMs, this.#keepOpenUntilMs) +
+      this.#maxIdleMs -
+      this.#options.clock.monotonic();
     const delayMs = this.#isCheckingSlowReaders
       ? Math.min(dueInMs, this.#maxIdleMs / SLOW_READER_CHECKS_PER_IDLE_PERIOD)
       : dueInMs;

@@ -1,5 +1,11 @@
-/** Structured log lines for operators: time, level, sentence, then facts as key=value. loggers.ts applies the levels. */
-import { escapeJsonControlCharacters, escapeControlCharacters } from '../basics/control-characters.ts';
+/**
+ * Structured log lines for operators: time, level, sentence, then facts as key=value. loggers.ts
+ * applies the levels.
+ */
+import {
+  escapeJsonControlCharacters,
+  escapeControlCharacters,
+} from '../basics/control-characters.ts';
 import type { Clock } from '../world/clock.ts';
 import { isError } from '../basics/thrown.ts';
 
@@ -21,7 +27,9 @@ export function createLogger(clock: Clock, write: (line: string) => void): Logge
     (level: LogLevel) =>
     (message: string, fields: Facts = {}): void => {
       try {
-        write(`${new Date(clock.now()).toISOString()} ${level} ${escapeControlCharacters(message)}${formatFields(fields)}\n`);
+        write(
+          `${new Date(clock.now()).toISOString()} ${level} ${escapeControlCharacters(message)}${formatFields(fields)}\n`,
+        );
       } catch {
         // The error cannot be reported anywhere, for example if the disk is full.
       }
@@ -42,6 +50,9 @@ function formatFields(fields: Facts): string {
 
 function formatFieldValue(value: unknown): string {
   if (isError(value)) return JSON.stringify(value.stack ?? value.message);
-  const needsNoQuotes = typeof value === 'string' && /^[^\s"=]+$/.test(value) && escapeControlCharacters(value) === value;
+  const needsNoQuotes =
+    typeof value === 'string' &&
+    /^[^\s"=]+$/.test(value) &&
+    escapeControlCharacters(value) === value;
   return needsNoQuotes ? value : (JSON.stringify(value) ?? 'undefined');
 }

@@ -1,4 +1,7 @@
-/** Client quotas. The window sizes come from the settings, and the limits come from the metadata image. */
+/**
+ * Client quotas. The window sizes come from the settings, and the limits come from the metadata
+ * image.
+ */
 import type { BrokerConfigs } from '../config/reader.ts';
 import type { Controller, Metadata } from '../host/metadata/controller.ts';
 import type { PartitionChangeQuota } from '../machine/metadata/decision.ts';
@@ -11,8 +14,13 @@ export const readQuotaWindows = (settings: BrokerConfigs): QuotaWindows => ({
   sizeMs: settings.int('quota.window.size.seconds') * 1000,
 });
 
-/** Returns the client quotas. A changed quota is in force by the time AlterClientQuotas is answered. */
-export function createClientQuotas(controller: Controller & Metadata, settings: BrokerConfigs): ClientQuotas {
+/**
+ * Returns the client quotas. A changed quota is in force by the time AlterClientQuotas is answered.
+ */
+export function createClientQuotas(
+  controller: Controller & Metadata,
+  settings: BrokerConfigs,
+): ClientQuotas {
   const controllerWindows = {
     count: settings.int('controller.quota.window.num'),
     sizeMs: settings.int('controller.quota.window.size.seconds') * 1000,
@@ -26,8 +34,15 @@ export function createClientQuotas(controller: Controller & Metadata, settings: 
   return quotas;
 }
 
-/** To the controller, a broker is a client with its node id as client id. Its quota also covers internal topics. */
-export function createBrokerMutationQuota(quotas: ClientQuotas, nodeId: number, clock: Clock): () => PartitionChangeQuota {
+/**
+ * To the controller, a broker is a client with its node id as client id. Its quota also covers
+ * internal topics.
+ */
+export function createBrokerMutationQuota(
+  quotas: ClientQuotas,
+  nodeId: number,
+  clock: Clock,
+): () => PartitionChangeQuota {
   const brokerAsClient = { user: 'ANONYMOUS', clientId: String(nodeId) };
   return () => quotas.mutation.forRequest(brokerAsClient, true, () => clock.monotonic()).tryConsume;
 }

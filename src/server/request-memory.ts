@@ -1,8 +1,9 @@
 /**
- * Limits the memory that the queued requests of all connections use (`queued.max.request.bytes`; unlimited if not set).
+ * Limits the memory that the queued requests of all connections use (`queued.max.request.bytes`;
+ * unlimited if not set).
  *
- * While any memory is free, the next request is admitted as a whole, so that every request that has begun to arrive can complete.
- * A single request may therefore exceed the limit.
+ * While any memory is free, the next request is admitted as a whole, so that every request that has
+ * begun to arrive can complete. A single request may therefore exceed the limit.
  */
 export class RequestMemory {
   #freeBytes: number;
@@ -12,7 +13,10 @@ export class RequestMemory {
     this.#freeBytes = limitBytes > 0 ? limitBytes : Number.POSITIVE_INFINITY;
   }
 
-  /** Returns false if no memory is free. In that case, `retry` runs once when memory may be free again. */
+  /**
+   * Returns false if no memory is free. In that case, `retry` runs once when memory may be free
+   * again.
+   */
   tryAcquire(bytes: number, retry: () => void): boolean {
     if (this.#freeBytes <= 0) {
       this.#retryCallbacks.add(retry);

@@ -1,4 +1,7 @@
-/** Authenticates a connection through SASL, delays failures, and ends sessions that are not renewed in time (KIP-368). */
+/**
+ * Authenticates a connection through SASL, delays failures, and ends sessions that are not renewed
+ * in time (KIP-368).
+ */
 import type { Authentication as SaslAuthentication } from '../api/context.ts';
 import type { ListenerSasl } from '../security/sasl.ts';
 import type { SaslIdentity } from '../security/sasl/authentication.ts';
@@ -88,7 +91,9 @@ export class SaslSession {
     const { sasl, client: connection, dispatch, apis } = this.#options;
     const authenticator = new Authenticator({ sasl, connection, dispatch, apis, previousIdentity });
     this.#authenticator = authenticator;
-    connection.authenticate(new FrameReader(sasl.maxReceiveBytes, undefined, MAX_PREALLOCATED_TOKEN_BYTES));
+    connection.authenticate(
+      new FrameReader(sasl.maxReceiveBytes, undefined, MAX_PREALLOCATED_TOKEN_BYTES),
+    );
     return authenticator;
   }
 
@@ -105,7 +110,10 @@ export class SaslSession {
     );
   }
 
-  #applyOutcome({ authentication: { identity } }: Authenticator, { response, failure }: AuthenticationStepResult): void {
+  #applyOutcome(
+    { authentication: { identity } }: Authenticator,
+    { response, failure }: AuthenticationStepResult,
+  ): void {
     const { client } = this.#options;
     if (failure !== undefined) {
       const rejectClient = (): void => {
@@ -122,18 +130,25 @@ export class SaslSession {
       this.#authenticator = undefined;
       client.serve(
         identity.principal,
-        identity.endsAtMs === undefined ? this.#options.dispatch : this.#createExpiringDispatch(identity.endsAtMs),
+        identity.endsAtMs === undefined
+          ? this.#options.dispatch
+          : this.#createExpiringDispatch(identity.endsAtMs),
       );
     }
     client.send(response);
   }
 
-  /** Returns the dispatch of a session with a limited lifetime. SaslHandshake renews the session. */
+  /**
+   * Returns the dispatch of a session with a limited lifetime. SaslHandshake renews the session.
+   */
   #createExpiringDispatch(endsAtMs: number): Dispatch {
     const { client, clock, dispatch } = this.#options;
     return (head, connection, isDuringShutdown) => {
       const nowMs = clock.monotonic();
-      if (head.servedApi.name === 'saslHandshake' && nowMs - this.#renewedAtMs >= MIN_REAUTH_INTERVAL_MS) {
+      if (
+        head.servedApi.name === 'saslHandshake' &&
+        nowMs - this.#renewedAtMs >= MIN_REAUTH_INTERVAL_MS
+      ) {
         this.#renewedAtMs = nowMs;
         this.#processFrame(this.#beginAuthentication(this.#identity), head.body.buffer);
         return undefined;

@@ -1,7 +1,8 @@
 /**
- * Answers requests that arrive while the broker shuts down. The responses say that its partitions have no leader, as after
- * Kafka's controlled shutdown. Producers therefore know that nothing was appended, keep their records and retry. Partitions on a
- * failed disk still return KAFKA_STORAGE_ERROR, as in Apache Kafka.
+ * Answers requests that arrive while the broker shuts down. The responses say that its partitions
+ * have no leader, as after Kafka's controlled shutdown. Producers therefore know that nothing was
+ * appended, keep their records and retry. Partitions on a failed disk still return
+ * KAFKA_STORAGE_ERROR, as in Apache Kafka.
  *
  * Invariant: these handlers use only data in memory, since all files may be closed already.
  */
@@ -24,10 +25,18 @@ export const APIS_SERVED_DURING_SHUTDOWN: ReadonlySet<ApiName> = new Set([
 ]);
 
 export function createShutdownHandlers(handlers: HandlerTable): HandlerTable {
-  return { ...handlers, initProducerId: refuseProducerId, produce: refuseRecords, metadata: withoutLeaders(handlers.metadata) };
+  return {
+    ...handlers,
+    initProducerId: refuseProducerId,
+    produce: refuseRecords,
+    metadata: withoutLeaders(handlers.metadata),
+  };
 }
 
-/** After a refused batch, Java's producer requests a new epoch while records are in flight. This error makes it retry. */
+/**
+ * After a refused batch, Java's producer requests a new epoch while records are in flight. This
+ * error makes it retry.
+ */
 const refuseProducerId: Handler<'initProducerId'> = () => ({
   errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   producerId: -1n,
@@ -38,7 +47,9 @@ const refuseRecords: Handler<'produce'> = (request, { partitions }) => {
   if (request.acks === 0) return NO_REPLY;
   const getErrorCode = (name: string, topicId: string, index: number): ErrorCode => {
     const partition = partitions.find(name, index) ?? partitions.findById(topicId, index);
-    return partition?.failure === ErrorCode.KAFKA_STORAGE_ERROR ? partition.failure : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    return partition?.failure === ErrorCode.KAFKA_STORAGE_ERROR
+      ? partition.failure
+      : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   };
   return buildFailedProduceResponse(request, getErrorCode);
 };
@@ -59,8 +70,16 @@ function buildFailedProduceResponse(
   return { responses };
 }
 
-/** The response to a Produce request whose batches are appended, but still wait for replicas. Their outcome is unknown. */
-export function buildProduceTimeoutResponse({ servedApi, apiVersion, correlationId, body }: ParsedRequestHeader): ResponseChunks {
+/**
+ * The response to a Produce request whose batches are appended, but still wait for replicas. Their
+ * outcome is unknown.
+ */
+export function buildProduceTimeoutResponse({
+  servedApi,
+  apiVersion,
+  correlationId,
+  body,
+}: ParsedRequestHeader): ResponseChunks {
   const request = servedApi.api.readRequest(body, apiVersion) as ProduceRequest;
   if (request.acks === 0) return undefined;
   return encodeResponseFrame(
@@ -74,16 +93,29 @@ export function buildProduceTimeoutResponse({ servedApi, apiVersion, correlation
 function withoutLeaders(metadataHandler: Handler<'metadata'> | null): Handler<'metadata'> | null {
   if (metadataHandler === null) return null;
   return async (request, context) => {
-    const reply = (await metadataHandler({ ...request, allowAutoTopicCreation: false }, context)) as MetadataResponseDraft;
+    const reply = (await metadataHandler(
+      { ...request, allowAutoTopicCreation: false },
+      context,
+    )) as MetadataResponseDraft;
     const errorCode = ErrorCode.LEADER_NOT_AVAILABLE;
     const topics = reply.topics.map((topic) => ({
       ...topic,
-      partitions: topic.partitions.map((partition) => ({ ...partition, errorCode, leaderId: NO_BROKER })),
+      partitions: topic.partitions.map((partition) => ({
+        ...partition,
+        errorCode,
+        leaderId: NO_BROKER,
+      })),
     }));
-    // The last broker is fenced by now. Apache Kafka stops answering then, and lists itself until then. A client that gets no
-    // broker at all may forget every address.
+    // The last broker is fenced by now. Apache Kafka stops answering then, and lists itself until
+    // then. A client that gets no broker at all may forget every address.
     const localEndpoint =
-      listAliveBrokers(context).length === 0 ? context.endpointOf(context.nodeId, context.connection) : undefined;
-    return { ...reply, topics, ...(localEndpoint && { brokers: [localEndpoint], controllerId: localEndpoint.nodeId }) };
+      listAliveBrokers(context).length === 0
+        ? context.endpointOf(context.nodeId, context.connection)
+        : undefined;
+    return {
+      ...reply,
+      topics,
+      ...(localEndpoint && { brokers: [localEndpoint], controllerId: localEndpoint.nodeId }),
+    };
   };
 }

@@ -1,4 +1,7 @@
-/** The fields of an ACL, and Kafka's ids of ACL operations, resource types, pattern types and permissions. */
+/**
+ * The fields of an ACL, and Kafka's ids of ACL operations, resource types, pattern types and
+ * permissions.
+ */
 import { compareStrings } from '../basics/compare-texts.ts';
 import type { Requester } from './requester.ts';
 
@@ -61,9 +64,10 @@ export interface AuthorizationLogContext {
   /** Kafka's name of the request. */
   readonly apiName: string;
   /**
-   * `filter`: the client requested all resources that it may see, so a denial is not an unauthorized attempt. `question`: the
-   * client only asked which operations are allowed (KIP-430). `unlogged`: a denial refuses the client, but is logged like
-   * that of a filter. Undefined: the client named the resource in its request.
+   * `filter`: the client requested all resources that it may see, so a denial is not an
+   * unauthorized attempt. `question`: the client only asked which operations are allowed (KIP-430).
+   * `unlogged`: a denial refuses the client, but is logged like that of a filter. Undefined: the
+   * client named the resource in its request.
    */
   readonly kind?: 'filter' | 'question' | 'unlogged';
 }
@@ -124,10 +128,19 @@ export function matchesFilter(acl: Acl, filter: AclFilter): boolean {
 const matchesCode = (filterCode: number, actualCode: number): boolean =>
   filterCode === ACL_FILTER_ANY || filterCode === actualCode;
 
-/** MATCH selects all patterns that apply to the name. Other types select only the pattern with exactly this name. */
-function matchesPattern({ resourceName, patternType }: Acl, { patternTypeFilter, resourceNameFilter: name }: AclFilter): boolean {
-  if (patternTypeFilter !== PatternType.MATCH)
+/**
+ * MATCH selects all patterns that apply to the name. Other types select only the pattern with
+ * exactly this name.
+ */
+function matchesPattern(
+  { resourceName, patternType }: Acl,
+  { patternTypeFilter, resourceNameFilter: name }: AclFilter,
+): boolean {
+  if (patternTypeFilter !== PatternType.MATCH) {
     return matchesCode(patternTypeFilter, patternType) && (name ?? resourceName) === resourceName;
+  }
   if (name === null || name === resourceName) return true;
-  return patternType === PatternType.PREFIXED ? name.startsWith(resourceName) : resourceName === WILDCARD;
+  return patternType === PatternType.PREFIXED
+    ? name.startsWith(resourceName)
+    : resourceName === WILDCARD;
 }

@@ -1,10 +1,14 @@
-/** Ranges of IP addresses in CIDR notation (KIP-1276). Errors have the same text as in Apache Kafka. */
+/**
+ * Ranges of IP addresses in CIDR notation (KIP-1276). Errors have the same text as in Apache Kafka.
+ */
 import { formatJavaAddress } from '../basics/java-address.ts';
 
 /** Whether an address is in the range. The address must have Java's spelling. */
 export type AddressRangeMatcher = (address: string) => boolean;
 
-export type AddressRangeParseResult = { readonly range: AddressRangeMatcher } | { readonly problem: string };
+export type AddressRangeParseResult =
+  | { readonly range: AddressRangeMatcher }
+  | { readonly problem: string };
 
 const IPV4_PATTERN = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/;
 const IPV4_CIDR_PATTERN = /^(\d{1,3}\.\d{1,3}\.\d{1,3}\.\d{1,3})\/(\d{1,2})$/;
@@ -21,9 +25,13 @@ function parseIpv4Range(text: string): AddressRangeParseResult {
   const bytes = parseIpv4Octets(address);
   if (bytes === undefined) return { problem: `Could not parse [${text}]` };
   const invalidOctet = bytes.find((byte) => byte > 255);
-  if (invalidOctet !== undefined) return { problem: `Value [${invalidOctet}] not in range [0,255]` };
+  if (invalidOctet !== undefined) {
+    return { problem: `Value [${invalidOctet}] not in range [0,255]` };
+  }
   const prefixBits = Number(prefixLengthText);
-  if (prefixBits > IPV4_BITS) return { problem: `Value [${prefixBits}] not in range [0,${IPV4_BITS}]` };
+  if (prefixBits > IPV4_BITS) {
+    return { problem: `Value [${prefixBits}] not in range [0,${IPV4_BITS}]` };
+  }
   // Calculate with numbers, since JavaScript shifts by at most 31 bits.
   const addressCount = 2 ** (IPV4_BITS - prefixBits);
   const networkNumber = Math.floor(octetsToNumber(bytes) / addressCount);
@@ -41,17 +49,22 @@ function parseIpv4Octets(address: string): number[] | undefined {
   return IPV4_PATTERN.exec(address)?.slice(1).map(Number);
 }
 
-const octetsToNumber = (bytes: readonly number[]): number => bytes.reduce((sum, byte) => sum * 256 + byte, 0);
+const octetsToNumber = (bytes: readonly number[]): number =>
+  bytes.reduce((sum, byte) => sum * 256 + byte, 0);
 
 function parseIpv6Range(text: string): AddressRangeParseResult {
   const slashIndex = text.indexOf('/');
   const address = text.slice(0, slashIndex);
   const prefixLengthText = text.slice(slashIndex + 1);
   const prefixBits = Number(prefixLengthText);
-  if (!/^[+-]?\d+$/.test(prefixLengthText) || Math.abs(prefixBits) > 2 ** 31 - 1)
+  if (!/^[+-]?\d+$/.test(prefixLengthText) || Math.abs(prefixBits) > 2 ** 31 - 1) {
     return { problem: `Could not parse [${text}] - invalid prefix length` };
-  if (prefixBits < 0 || prefixBits > IPV6_BITS)
-    return { problem: `Could not parse [${text}] - prefix length must be between 0 and ${IPV6_BITS}` };
+  }
+  if (prefixBits < 0 || prefixBits > IPV6_BITS) {
+    return {
+      problem: `Could not parse [${text}] - prefix length must be between 0 and ${IPV6_BITS}`,
+    };
+  }
   // Refuse named zones, since their meaning depends on the machine. Numbered zones are allowed.
   const groups = /%.*\D/.test(address) ? undefined : parseIpv6Groups(address);
   if (groups === undefined) {
@@ -63,7 +76,9 @@ function parseIpv6Range(text: string): AddressRangeParseResult {
       const hostGroups = parseIpv6Groups(host);
       return (
         hostGroups !== undefined &&
-        groups.every((group, i) => hasSamePrefix(group, hostGroups[i] ?? 0, prefixBits - i * GROUP_BITS))
+        groups.every((group, i) =>
+          hasSamePrefix(group, hostGroups[i] ?? 0, prefixBits - i * GROUP_BITS),
+        )
       );
     },
   };
@@ -72,7 +87,9 @@ function parseIpv6Range(text: string): AddressRangeParseResult {
 /** The eight groups of an IPv6 address; undefined for other text. */
 function parseIpv6Groups(address: string): number[] | undefined {
   const groups = (formatJavaAddress(address).split('%', 1)[0] as string).split(':');
-  return groups.length === IPV6_BITS / GROUP_BITS ? groups.map((group) => Number.parseInt(group, 16)) : undefined;
+  return groups.length === IPV6_BITS / GROUP_BITS
+    ? groups.map((group) => Number.parseInt(group, 16))
+    : undefined;
 }
 
 /** Whether the first `prefixBits` of two groups are the same. */

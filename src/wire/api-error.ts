@@ -7,5 +7,12 @@ export interface ApiError {
   readonly message: string | null;
 }
 
-export const createInvalidRequestError = (message: string): ApiError => ({ error: ErrorCode.INVALID_REQUEST, message });
-export const createInvalidConfigError = (message: string): ApiError => ({ error: ErrorCode.INVALID_CONFIG, message });
+export const createInvalidRequestError = (message: string): ApiError => ({
+  error: ErrorCode.INVALID_REQUEST,
+  message,
+});
+
+export const createInvalidConfigError = (message: string): ApiError => ({
+  error: ErrorCode.INVALID_CONFIG,
+  message,
+});

@@ -1,4 +1,7 @@
-/** Subscriptions and assignments that consumers of the classic protocol exchange through the coordinator. */
+/**
+ * Subscriptions and assignments that consumers of the classic protocol exchange through the
+ * coordinator.
+ */
 import { DecodeError } from './decode-error.ts';
 import {
   type ConsumerProtocolAssignment,
@@ -18,14 +21,21 @@ export const CONSUMER_PROTOCOL_TYPE = 'consumer';
 
 const MAX_VERSION = 3;
 
-/** Null if `metadata` cannot be decoded. Versions after `MAX_VERSION` begin with the same fields. */
-export function decodeSubscription(metadata: Buffer): (ConsumerProtocolSubscription & { readonly version: number }) | null {
-  return decodeVersioned(metadata, (reader, version) => ({ ...readConsumerProtocolSubscription(reader, version), version }));
+/**
+ * Null if `metadata` cannot be decoded. Versions after `MAX_VERSION` begin with the same fields.
+ */
+export function decodeSubscription(
+  metadata: Buffer,
+): (ConsumerProtocolSubscription & { readonly version: number }) | null {
+  return decodeVersioned(metadata, (reader, version) => ({
+    ...readConsumerProtocolSubscription(reader, version),
+    version,
+  }));
 }
 
 /**
- * The topics in a subscription; null if it cannot be decoded. Read as version 0, since every later version begins with the same
- * fields.
+ * The topics in a subscription; null if it cannot be decoded. Read as version 0, since every later
+ * version begins with the same fields.
  */
 export function decodeSubscribedTopics(metadata: Buffer): readonly string[] | null {
   return decodeVersioned(metadata, (reader) => readConsumerProtocolSubscription(reader, 0).topics);
@@ -42,7 +52,10 @@ export function decodeAssignment(bytes: Buffer): ConsumerProtocolAssignment | nu
   return decodeVersioned(bytes, readConsumerProtocolAssignment);
 }
 
-function decodeVersioned<T>(bytes: Buffer, readBody: (reader: Reader, version: number) => T): T | null {
+function decodeVersioned<T>(
+  bytes: Buffer,
+  readBody: (reader: Reader, version: number) => T,
+): T | null {
   try {
     const reader = new Reader(bytes);
     const version = reader.int16();
@@ -53,7 +66,10 @@ function decodeVersioned<T>(bytes: Buffer, readBody: (reader: Reader, version: n
   }
 }
 
-/** Encodes an assignment in the version of the member's subscription, so that the member can read it. */
+/**
+ * Encodes an assignment in the version of the member's subscription, so that the member can read
+ * it.
+ */
 export function encodeAssignment(
   topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
   version: number,

@@ -1,13 +1,18 @@
 /**
- * Records of control batches: transaction markers in any log, and the quorum's records in the metadata log. The key contains a
- * version and the type (both int16), and the value contains the body. The value of a marker starts with an int16 version.
+ * Records of control batches: transaction markers in any log, and the quorum's records in the
+ * metadata log. The key contains a version and the type (both int16), and the value contains the
+ * body. The value of a marker starts with an int16 version.
  *
  * Kafka 4.4 writes version 0 of all these records. Unknown types are skipped without an error.
  *
  * Source: KIP-98 (markers), KIP-595, KIP-630, KIP-853 (quorum); `control` in the protocol data.
  */
 import { DecodeError } from './decode-error.ts';
-import { CONTROL_RECORDS, type ControlRecordKind as Schema, type ControlRecordTypes } from './generated/records/control.ts';
+import {
+  CONTROL_RECORDS,
+  type ControlRecordKind as Schema,
+  type ControlRecordTypes,
+} from './generated/records/control.ts';
 import { Reader } from './reader.ts';
 import { Writer } from './writer.ts';
 
@@ -20,20 +25,32 @@ const DEFINITION_BY_KIND = {
   SnapshotFooter: { schema: 'SnapshotFooterRecord', type: 4 },
   KRaftVersion: { schema: 'KRaftVersionRecord', type: 5 },
   KRaftVoters: { schema: 'VotersRecord', type: 6 },
-} as const satisfies { readonly [kind: string]: { readonly schema: Schema; readonly type: number } };
+} as const satisfies {
+  readonly [kind: string]: { readonly schema: Schema; readonly type: number };
+};
 
 type DefinitionByKind = typeof DEFINITION_BY_KIND;
 export type ControlRecordKind = keyof DefinitionByKind;
 
 export type ControlRecord = {
-  [K in ControlRecordKind]: { readonly kind: K; readonly value: ControlRecordTypes[DefinitionByKind[K]['schema']]['value'] };
+  [K in ControlRecordKind]: {
+    readonly kind: K;
+    readonly value: ControlRecordTypes[DefinitionByKind[K]['schema']]['value'];
+  };
 }[ControlRecordKind];
+
 export type ControlRecordDraft = {
-  [K in ControlRecordKind]: { readonly kind: K; readonly value: ControlRecordTypes[DefinitionByKind[K]['schema']]['valueDraft'] };
+  [K in ControlRecordKind]: {
+    readonly kind: K;
+    readonly value: ControlRecordTypes[DefinitionByKind[K]['schema']]['valueDraft'];
+  };
 }[ControlRecordKind];
 
 const kindByType = new Map(
-  Object.entries(DEFINITION_BY_KIND).map(([kind, { type }]) => [type as number, kind as ControlRecordKind]),
+  Object.entries(DEFINITION_BY_KIND).map(([kind, { type }]) => [
+    type as number,
+    kind as ControlRecordKind,
+  ]),
 );
 
 interface Codec {
@@ -42,10 +59,15 @@ interface Codec {
   write(writer: Writer, message: object, version: number): void;
 }
 
-const codecOf = (kind: ControlRecordKind): Codec => CONTROL_RECORDS[DEFINITION_BY_KIND[kind].schema];
+const codecOf = (kind: ControlRecordKind): Codec =>
+  CONTROL_RECORDS[DEFINITION_BY_KIND[kind].schema];
+
 const VERSION = 0;
 
-/** The kind of a control record; undefined for an unknown type. Throws DecodeError when `key` is not a control record key. */
+/**
+ * The kind of a control record; undefined for an unknown type. Throws DecodeError when `key` is not
+ * a control record key.
+ */
 export function readControlRecordKind(key: Buffer): ControlRecordKind | undefined {
   const reader = new Reader(key);
   const version = reader.int16();
@@ -53,7 +75,10 @@ export function readControlRecordKind(key: Buffer): ControlRecordKind | undefine
   return kindByType.get(reader.int16());
 }
 
-/** Undefined for an unknown type. Throws DecodeError when the value does not match the type's schema. */
+/**
+ * Undefined for an unknown type. Throws DecodeError when the value does not match the type's
+ * schema.
+ */
 export function readControlRecord(key: Buffer, value: Buffer): ControlRecord | undefined {
   const kind = readControlRecordKind(key);
   if (kind === undefined) return undefined;

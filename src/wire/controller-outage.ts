@@ -1,6 +1,9 @@
 /** The words with which a broker tells its clients that it has no active controller. */
 
-/** Begins the error message. The error code is Apache Kafka's REQUEST_TIMED_OUT, which has other causes, too. */
+/**
+ * Begins the error message. The error code is Apache Kafka's REQUEST_TIMED_OUT, which has other
+ * causes, too.
+ */
 export const NO_ACTIVE_CONTROLLER_MESSAGE = 'no active controller';
 
 /** A leader may have stored the change before it noticed the loss of its majority. */

@@ -1,7 +1,7 @@
 /**
- * Records of the coordinators' topics: `__consumer_offsets`, `__transaction_state` and `__share_group_state`. The record key
- * contains the type (int16) and a body of version 0. The value contains a version (int16) and a body; a null value is a
- * tombstone.
+ * Records of the coordinators' topics: `__consumer_offsets`, `__transaction_state` and
+ * `__share_group_state`. The record key contains the type (int16) and a body of version 0. The
+ * value contains a version (int16) and a body; a null value is a tombstone.
  *
  * Unknown types are skipped without an error, since a newer broker may have written them.
  *
@@ -10,7 +10,10 @@
 import { DecodeError } from './decode-error.ts';
 import { GROUP_RECORDS, type GroupRecordTypes } from './generated/records/group.ts';
 import { SHARE_RECORDS, type ShareRecordTypes } from './generated/records/share.ts';
-import { TRANSACTION_RECORDS, type TransactionRecordTypes } from './generated/records/transaction.ts';
+import {
+  TRANSACTION_RECORDS,
+  type TransactionRecordTypes,
+} from './generated/records/transaction.ts';
 import { Reader } from './reader.ts';
 import { Writer } from './writer.ts';
 
@@ -36,9 +39,15 @@ type DecodedRecordUnion<T> = {
     ? { readonly kind: K; readonly key: T[K]['key']; readonly value: T[K]['value'] | null }
     : never;
 }[keyof T];
+
 type DraftRecordUnion<T> = {
   [K in keyof T]: T[K] extends KeyValueTypes
-    ? { readonly kind: K; readonly key: T[K]['keyDraft']; readonly value: T[K]['valueDraft'] | null; readonly version?: number }
+    ? {
+        readonly kind: K;
+        readonly key: T[K]['keyDraft'];
+        readonly value: T[K]['valueDraft'] | null;
+        readonly version?: number;
+      }
     : never;
 }[keyof T];
 
@@ -65,7 +74,10 @@ interface CodecRegistry {
 
 function createCodecRegistry(records: { readonly [kind: string]: unknown }): CodecRegistry {
   const codecs = records as CodecRegistry['codecs'];
-  return { codecs, entriesByRecordType: new Map(Object.entries(codecs).map((entry) => [entry[1].key, entry])) };
+  return {
+    codecs,
+    entriesByRecordType: new Map(Object.entries(codecs).map((entry) => [entry[1].key, entry])),
+  };
 }
 
 const groupCodecs = createCodecRegistry(GROUP_RECORDS);
@@ -82,21 +94,36 @@ function readRecord(
   if (codecEntry === undefined) return undefined;
   const [kind, codec] = codecEntry;
   const keyBody = codec.readKey(keyReader, 0);
-  if (keyReader.remaining > 0)
-    throw new DecodeError(`${keyReader.remaining} bytes left after the key of ${kind}`, keyReader.position);
+  if (keyReader.remaining > 0) {
+    throw new DecodeError(
+      `${keyReader.remaining} bytes left after the key of ${kind}`,
+      keyReader.position,
+    );
+  }
   if (value === null) return { kind, key: keyBody, value: null };
   const valueReader = new Reader(value);
   const version = valueReader.int16();
-  if (version < codec.minVersion || version > codec.maxVersion) throw new DecodeError(`${kind} version ${version} is unknown`, 0);
+  if (version < codec.minVersion || version > codec.maxVersion) {
+    throw new DecodeError(`${kind} version ${version} is unknown`, 0);
+  }
   const body = codec.readValue(valueReader, version);
-  if (valueReader.remaining > 0)
-    throw new DecodeError(`${valueReader.remaining} bytes left after the value of ${kind}`, valueReader.position);
+  if (valueReader.remaining > 0) {
+    throw new DecodeError(
+      `${valueReader.remaining} bytes left after the value of ${kind}`,
+      valueReader.position,
+    );
+  }
   return { kind, key: keyBody, value: body };
 }
 
 function writeRecord(
   { codecs }: CodecRegistry,
-  record: { readonly kind: string; readonly key: object; readonly value: object | null; readonly version?: number },
+  record: {
+    readonly kind: string;
+    readonly key: object;
+    readonly value: object | null;
+    readonly version?: number;
+  },
   version = record.version ?? DEFAULT_VALUE_VERSION_BY_KIND[record.kind] ?? 0,
 ): { readonly key: Buffer; readonly value: Buffer | null } {
   const codec = codecs[record.kind] as Codec;
@@ -104,24 +131,34 @@ function writeRecord(
   keyWriter.int16(codec.key);
   codec.writeKey(keyWriter, record.key, 0);
   if (record.value === null) return { key: keyWriter.concat(), value: null };
-  if (version < codec.minVersion || version > codec.maxVersion) throw new RangeError(`${record.kind} has no version ${version}`);
+  if (version < codec.minVersion || version > codec.maxVersion) {
+    throw new RangeError(`${record.kind} has no version ${version}`);
+  }
   const valueWriter = new Writer(256);
   valueWriter.int16(version);
   codec.writeValue(valueWriter, record.value, version);
   return { key: keyWriter.concat(), value: valueWriter.concat() };
 }
 
-/** Undefined for an unknown type. Throws DecodeError for an unknown version, a malformed body or trailing bytes. */
+/**
+ * Undefined for an unknown type. Throws DecodeError for an unknown version, a malformed body or
+ * trailing bytes.
+ */
 export const readGroupRecord = (key: Buffer, value: Buffer | null) =>
   readRecord(groupCodecs, key, value) as GroupRecord | undefined;
-export const writeGroupRecord = (record: GroupRecordDraft, version?: number) => writeRecord(groupCodecs, record, version);
+
+export const writeGroupRecord = (record: GroupRecordDraft, version?: number) =>
+  writeRecord(groupCodecs, record, version);
 
 /** Like `readGroupRecord`. */
 export const readTransactionRecord = (key: Buffer, value: Buffer | null) =>
   readRecord(transactionCodecs, key, value) as TransactionRecord | undefined;
-export const writeTransactionRecord = (record: TransactionRecordDraft) => writeRecord(transactionCodecs, record);
+
+export const writeTransactionRecord = (record: TransactionRecordDraft) =>
+  writeRecord(transactionCodecs, record);
 
 /** Like `readGroupRecord`. */
 export const readShareRecord = (key: Buffer, value: Buffer | null) =>
   readRecord(shareCodecs, key, value) as ShareRecord | undefined;
+
 export const writeShareRecord = (record: ShareRecordDraft) => writeRecord(shareCodecs, record);

@@ -1,12 +1,14 @@
 /**
  * CRC-32C (Castagnoli), the checksum of record batches and producer snapshots.
  *
- * There are two implementations: table-driven JavaScript, and native code if its optional package is installed. A native call
- * costs more than the checksum of a short batch, so short input always uses the tables.
+ * There are two implementations: table-driven JavaScript, and native code if its optional package
+ * is installed. A native call costs more than the checksum of a short batch, so short input always
+ * uses the tables.
  *
- * Releases of the native package differ in speed: on x86-64, versions 1.10.3 to 1.10.7 of @node-rs/crc32 reach 20 GB/s, but
- * version 1.10.8 reaches only 5 GB/s, because it makes a function call for every eight bytes. That is a fifth of the broker's
- * CPU time for large batches. Measure a newer release before upgrading.
+ * Releases of the native package differ in speed: on x86-64, versions 1.10.3 to 1.10.7 of @node-rs/crc32
+ * reach 20 GB/s, but version 1.10.8 reaches only 5 GB/s, because it makes a function call for every
+ * eight bytes. That is a fifth of the broker's CPU time for large batches. Measure a newer release
+ * before upgrading.
  */
 import castagnoli from 'crc-32/crc32c.js';
 import { createNativeModuleLoader } from './compression/native-module.ts';
@@ -14,14 +16,20 @@ import { createNativeModuleLoader } from './compression/native-module.ts';
 /** Below this size the tables are faster than a native call. */
 const MIN_NATIVE_BYTES = 300;
 
-/** Loading the native code takes milliseconds and half a megabyte, which the few metadata records of a startup do not repay. */
+/**
+ * Loading the native code takes milliseconds and half a megabyte, which the few metadata records of
+ * a startup do not repay.
+ */
 let bytesUntilNativeLoad = 16 * 1024;
 
 const computeWithTables = (bytes: Buffer): number => castagnoli.buf(bytes, 0) >>> 0;
 
-const loadNativeCrc = createNativeModuleLoader<{ crc32c(bytes: Buffer): number }>('@node-rs/crc32', () => ({
-  crc32c: computeWithTables,
-}));
+const loadNativeCrc = createNativeModuleLoader<{ crc32c(bytes: Buffer): number }>(
+  '@node-rs/crc32',
+  () => ({
+    crc32c: computeWithTables,
+  }),
+);
 
 /** Checksum of `buffer[start, end)`, an unsigned 32-bit number. */
 export function crc32c(buffer: Buffer, start = 0, end = buffer.length): number {

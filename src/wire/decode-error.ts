@@ -1,4 +1,7 @@
-/** The only error that decoding throws: the bytes do not follow the protocol. `position` is the buffer position of the error. */
+/**
+ * The only error that decoding throws: the bytes do not follow the protocol. `position` is the
+ * buffer position of the error.
+ */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
   /** The message without the position. */

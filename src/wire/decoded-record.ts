@@ -4,7 +4,12 @@ import { readGroupRecord, readShareRecord, readTransactionRecord } from './coord
 import { DecodeError } from './decode-error.ts';
 import { readMetadataRecord } from './metadata-record.ts';
 import type { KafkaRecord } from './record.ts';
-import { CLUSTER_METADATA_TOPIC, OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from './topic-name.ts';
+import {
+  CLUSTER_METADATA_TOPIC,
+  OFFSETS_TOPIC,
+  SHARE_STATE_TOPIC,
+  TRANSACTION_TOPIC,
+} from './topic-name.ts';
 
 export interface DecodedRecord {
   readonly kind: string;
@@ -13,8 +18,14 @@ export interface DecodedRecord {
   readonly key?: unknown;
 }
 
-function decodeByTopic(topic: string, key: Buffer | null, value: Buffer | null): DecodedRecord | undefined {
-  if (topic === CLUSTER_METADATA_TOPIC) return value === null ? undefined : readMetadataRecord(value);
+function decodeByTopic(
+  topic: string,
+  key: Buffer | null,
+  value: Buffer | null,
+): DecodedRecord | undefined {
+  if (topic === CLUSTER_METADATA_TOPIC) {
+    return value === null ? undefined : readMetadataRecord(value);
+  }
   if (key === null) return undefined;
   if (topic === OFFSETS_TOPIC) return readGroupRecord(key, value);
   if (topic === TRANSACTION_TOPIC) return readTransactionRecord(key, value);
@@ -29,7 +40,9 @@ export function decodeRecord(
   { key, value }: Pick<KafkaRecord, 'key' | 'value'>,
 ): DecodedRecord | undefined {
   try {
-    if (isControl) return key === null || value === null ? undefined : readControlRecord(key, value);
+    if (isControl) {
+      return key === null || value === null ? undefined : readControlRecord(key, value);
+    }
     return topic === undefined ? undefined : decodeByTopic(topic, key, value);
   } catch (error) {
     if (error instanceof DecodeError) return { kind: `undecodable (${error.message})` };

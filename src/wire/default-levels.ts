@@ -6,7 +6,9 @@ import { METADATA_VERSION } from './special-values.ts';
 export function getDefaultFeatureLevels(metadataLevel: number): ReadonlyMap<string, number> {
   const defaults = FEATURES.map(({ name, levels }): [string, number] => [
     name,
-    levels.findLast((featureLevel) => Number(featureLevel['bootstrapMetadataVersion']) <= metadataLevel)?.level ?? 0,
+    levels.findLast(
+      (featureLevel) => Number(featureLevel['bootstrapMetadataVersion']) <= metadataLevel,
+    )?.level ?? 0,
   ]);
   return new Map(defaults).set(METADATA_VERSION, metadataLevel);
 }
@@ -16,5 +18,9 @@ export function getRequiredMetadataLevel(feature: string, level: number): number
   const matchingLevel = FEATURES.find(({ name }) => name === feature)?.levels.find(
     (featureLevel) => featureLevel.level === level,
   );
-  return (matchingLevel?.['dependencies'] as Readonly<Record<string, number>> | undefined)?.[METADATA_VERSION] ?? 0;
+  return (
+    (matchingLevel?.['dependencies'] as Readonly<Record<string, number>> | undefined)?.[
+      METADATA_VERSION
+    ] ?? 0
+  );
 }

@@ -1,4 +1,7 @@
-/** The log directory of a replica, as recorded in the metadata log (KIP-858). Source: Apache Kafka's DirectoryId. */
+/**
+ * The log directory of a replica, as recorded in the metadata log (KIP-858). Source: Apache Kafka's
+ * DirectoryId.
+ */
 import { ZERO_UUID } from './uuid.ts';
 
 /** The broker has not reported the replica's directory, as in records from before KIP-858. */
@@ -12,7 +15,11 @@ export const DIRECTORY_LOST = 'AAAAAAAAAAAAAAAAAAAAAg';
 
 /** Whether the id names an actual directory and is not one of the reserved values. */
 export function isAssignedDirectory(directory: string): boolean {
-  return directory !== DIRECTORY_MIGRATING && directory !== DIRECTORY_UNASSIGNED && directory !== DIRECTORY_LOST;
+  return (
+    directory !== DIRECTORY_MIGRATING &&
+    directory !== DIRECTORY_UNASSIGNED &&
+    directory !== DIRECTORY_LOST
+  );
 }
 
 /** Kafka reserves the UUIDs below 100 for special values such as the three above. */
@@ -21,10 +28,19 @@ export function isReservedDirectory(directory: string): boolean {
   return bytes.readUIntBE(10, 6) < 100 && bytes.subarray(0, 10).every((byte) => byte === 0);
 }
 
-/** `onlineDirectories`: the directories in the broker's registration. If there are none, the broker may have any directory. */
-export function isDirectoryOnline(directory: string, onlineDirectories: readonly string[]): boolean {
+/**
+ * `onlineDirectories`: the directories in the broker's registration. If there are none, the broker
+ * may have any directory.
+ */
+export function isDirectoryOnline(
+  directory: string,
+  onlineDirectories: readonly string[],
+): boolean {
   if (directory === DIRECTORY_MIGRATING || directory === DIRECTORY_UNASSIGNED) return true;
-  return directory !== DIRECTORY_LOST && (onlineDirectories.length === 0 || onlineDirectories.includes(directory));
+  return (
+    directory !== DIRECTORY_LOST &&
+    (onlineDirectories.length === 0 || onlineDirectories.includes(directory))
+  );
 }
 
 /** The directory of the broker's replica; DIRECTORY_UNASSIGNED when none is recorded. */

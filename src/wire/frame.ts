@@ -1,12 +1,13 @@
 /**
  * Splits a byte stream into frames: an int32 size, then that many bytes.
  *
- * Invariants: a size is validated before any allocation for it. Every frame has its own memory (small frames share Node's pool).
- * The receiver of a frame may release it. Memory for an incomplete frame never exceeds sixteen times its received bytes, or
- * `maxInitialAllocationBytes`.
+ * Invariants: a size is validated before any allocation for it. Every frame has its own memory
+ * (small frames share Node's pool). The receiver of a frame may release it. Memory for an
+ * incomplete frame never exceeds sixteen times its received bytes, or `maxInitialAllocationBytes`.
  *
- * `push` only keeps the chunk; `next` does the work. Chunks stay borrowed until `copyBorrowedChunks`. The network reads most of a large frame
- * directly into its place (`getReadBuffer`), without a copy.
+ * `push` only keeps the chunk; `next` does the work. Chunks stay borrowed until
+ * `copyBorrowedChunks`. The network reads most of a large frame directly into its place
+ * (`getReadBuffer`), without a copy.
  */
 import { ImpossibleSize } from './protocol-violation.ts';
 import { releaseBuffer, allocatePooledBuffer } from './recycled-memory.ts';
@@ -14,8 +15,9 @@ import { releaseBuffer, allocatePooledBuffer } from './recycled-memory.ts';
 const SIZE_FIELD_BYTES = 4;
 const API_KEY_BYTES = 2;
 /**
- * A larger frame gets this much memory first, then sixteen times as much, and then twice as much each time. So a client that
- * declares a large size but sends few bytes causes only a small allocation.
+ * A larger frame gets this much memory first, then sixteen times as much, and then twice as much
+ * each time. So a client that declares a large size but sends few bytes causes only a small
+ * allocation.
  */
 const MAX_INITIAL_ALLOCATION_BYTES = 1 << 20;
 const SECOND_ALLOCATION_FACTOR = 16;
@@ -25,8 +27,9 @@ const MIN_DIRECT_READ_BYTES = 16 * 1024;
 const NODE_POOL_THRESHOLD_BYTES = 4096;
 const EMPTY_BUFFER = Buffer.alloc(0);
 /**
- * A frame of this size is probably followed by another large one. The bytes that arrive with its size have to be copied, so the
- * next read gets only the memory of `sharedFrameStartBuffer`, which all readers share.
+ * A frame of this size is probably followed by another large one. The bytes that arrive with its
+ * size have to be copied, so the next read gets only the memory of `sharedFrameStartBuffer`, which
+ * all readers share.
  */
 const LARGE_FRAME_BYTES = 128 * 1024;
 const FRAME_START_BUFFER_BYTES = 4096;
@@ -55,7 +58,10 @@ export class FrameReader {
   #filledBytes = 0;
   #followsLargeFrame = false;
 
-  /** `tryAdmitFrame` is called before any allocation for a frame. While it returns false, every `next` calls it again. */
+  /**
+   * `tryAdmitFrame` is called before any allocation for a frame. While it returns false, every
+   * `next` calls it again.
+   */
   constructor(
     maxFrameBytes: number,
     tryAdmitFrame: (frameBytes: number) => boolean = () => true,
@@ -81,7 +87,10 @@ export class FrameReader {
     return this.#frame.length;
   }
 
-  /** Removes and returns the bytes that are not in a frame yet, for another reader. Only call it between frames. */
+  /**
+   * Removes and returns the bytes that are not in a frame yet, for another reader. Only call it
+   * between frames.
+   */
   takeBufferedBytes(): Buffer {
     const remainingData = Buffer.concat(this.#chunks).subarray(this.#position);
     this.#chunks.length = 0;
@@ -91,13 +100,22 @@ export class FrameReader {
     return remainingData;
   }
 
-  /** The first int16 of each complete frame that `next` has not returned yet. In a request, this is the API key. */
+  /**
+   * The first int16 of each complete frame that `next` has not returned yet. In a request, this is
+   * the API key.
+   */
   peekBufferedApiKeys(): number[] {
     const remainingData = Buffer.concat(this.#chunks).subarray(this.#position);
     const apiKeys: number[] = [];
     let end = this.#frameBytes < 0 ? 0 : this.#frameBytes - this.#filledBytes;
-    if (this.#frameBytes >= 0 && end <= remainingData.length)
-      apiKeys.push(Buffer.concat([this.#frame.subarray(0, this.#filledBytes), remainingData], API_KEY_BYTES).readInt16BE());
+    if (this.#frameBytes >= 0 && end <= remainingData.length) {
+      apiKeys.push(
+        Buffer.concat(
+          [this.#frame.subarray(0, this.#filledBytes), remainingData],
+          API_KEY_BYTES,
+        ).readInt16BE(),
+      );
+    }
     while (end + SIZE_FIELD_BYTES <= remainingData.length) {
       const start = end + SIZE_FIELD_BYTES;
       end = start + remainingData.readInt32BE(end);
@@ -107,7 +125,10 @@ export class FrameReader {
     return apiKeys;
   }
 
-  /** Adds received bytes. The caller must not change the memory of `chunk` until it has called `copyBorrowedChunks`. */
+  /**
+   * Adds received bytes. The caller must not change the memory of `chunk` until it has called
+   * `copyBorrowedChunks`.
+   */
   push(chunk: Buffer): void {
     if (chunk.length === 0) return;
     if (this.#unconsumedBytes === 0 && this.#wasReadIntoFrame(chunk)) {
@@ -121,15 +142,25 @@ export class FrameReader {
   #wasReadIntoFrame(chunk: Buffer): boolean {
     const frame = this.#frame;
     // Reading `buffer` is a call into C++, which most small requests can do without.
-    return frame.length > 0 && chunk.buffer === frame.buffer && chunk.byteOffset === frame.byteOffset + this.#filledBytes;
+    return (
+      frame.length > 0 &&
+      chunk.buffer === frame.buffer &&
+      chunk.byteOffset === frame.byteOffset + this.#filledBytes
+    );
   }
 
-  /** The memory for the next read, so that the network can read most of a large frame directly into its place. */
+  /**
+   * The memory for the next read, so that the network can read most of a large frame directly into
+   * its place.
+   */
   getReadBuffer(): Buffer | undefined {
     if (this.#unconsumedBytes > 0) return undefined;
-    if (this.#frameBytes < 0 && this.#followsLargeFrame)
+    if (this.#frameBytes < 0 && this.#followsLargeFrame) {
       return (sharedFrameStartBuffer ??= Buffer.allocUnsafeSlow(FRAME_START_BUFFER_BYTES));
-    if (this.#filledBytes === 0 || this.#frameBytes - this.#filledBytes < MIN_DIRECT_READ_BYTES) return undefined;
+    }
+    if (this.#filledBytes === 0 || this.#frameBytes - this.#filledBytes < MIN_DIRECT_READ_BYTES) {
+      return undefined;
+    }
     this.#ensureCapacity(MIN_DIRECT_READ_BYTES);
     return this.#frame.subarray(this.#filledBytes);
   }
@@ -147,7 +178,10 @@ export class FrameReader {
     this.#copiedChunkCount = chunks.length;
   }
 
-  /** The next complete frame, without its size. Throws ImpossibleSize for a size that is negative or above the limit. */
+  /**
+   * The next complete frame, without its size. Throws ImpossibleSize for a size that is negative or
+   * above the limit.
+   */
   next(): Buffer | undefined {
     if (this.#frameBytes < 0 && !this.#readSize()) return undefined;
     if (!this.#isAdmitted) {
@@ -178,8 +212,12 @@ export class FrameReader {
       size = (size << 8) | byte;
     }
     if (size < 0) throw new ImpossibleSize(size, ': a size is never negative');
-    if (size > this.#maxFrameBytes)
-      throw new ImpossibleSize(size, `, larger than socket.request.max.bytes = ${this.#maxFrameBytes}`);
+    if (size > this.#maxFrameBytes) {
+      throw new ImpossibleSize(
+        size,
+        `, larger than socket.request.max.bytes = ${this.#maxFrameBytes}`,
+      );
+    }
     this.#frameBytes = size;
     return true;
   }
@@ -215,9 +253,15 @@ export class FrameReader {
     const grownCapacity =
       this.#filledBytes < this.#maxInitialAllocationBytes
         ? this.#maxInitialAllocationBytes
-        : Math.max(this.#maxInitialAllocationBytes * SECOND_ALLOCATION_FACTOR, this.#frame.length * 2);
+        : Math.max(
+            this.#maxInitialAllocationBytes * SECOND_ALLOCATION_FACTOR,
+            this.#frame.length * 2,
+          );
     const capacity = Math.min(this.#frameBytes, Math.max(grownCapacity, requiredBytes));
-    const frame = capacity < NODE_POOL_THRESHOLD_BYTES ? Buffer.allocUnsafe(capacity) : allocatePooledBuffer(capacity);
+    const frame =
+      capacity < NODE_POOL_THRESHOLD_BYTES
+        ? Buffer.allocUnsafe(capacity)
+        : allocatePooledBuffer(capacity);
     if (this.#frame !== EMPTY_BUFFER) {
       this.#frame.copy(frame, 0, 0, this.#filledBytes);
       releaseBuffer(this.#frame);

@@ -1,7 +1,8 @@
 /**
- * Request headers and response frames. The header version depends on the API and its version. Requests have version 2 if
- * flexible, else 1; responses 1 if flexible, else 0. Responses of ApiVersions always have version 0, because a client must be
- * able to read them before it knows the broker's versions (KIP-511).
+ * Request headers and response frames. The header version depends on the API and its version.
+ * Requests have version 2 if flexible, else 1; responses 1 if flexible, else 0. Responses of
+ * ApiVersions always have version 0, because a client must be able to read them before it knows the
+ * broker's versions (KIP-511).
  */
 import type { Chunk } from '../world/files.ts';
 import type { ApiName } from './generated/apis.ts';
@@ -18,7 +19,10 @@ export interface ServedApi {
   readonly api: ServerApi;
   readonly minVersion: number;
   readonly maxVersion: number;
-  /** The range in ApiVersions. For Produce it is wider than the served range, because some clients need a lower minimum. */
+  /**
+   * The range in ApiVersions. For Produce it is wider than the served range, because some clients
+   * need a lower minimum.
+   */
   readonly advertised: AdvertisedRange;
 }
 
@@ -38,8 +42,13 @@ type ApiCodecs = { readonly [N in ApiName]: ServerApi<N> };
 const DEFAULT_SERVED_APIS: ServedApis = buildServedApis(BROKER_APIS);
 
 /** `apis`: the codecs. */
-export function buildServedApis(ranges: readonly AdvertisedRange[], apis: ApiCodecs = SERVER_APIS): ServedApis {
-  const namesByKey = new Map(Object.entries(SERVER_APIS).map(([name, api]) => [api.key, name as ApiName]));
+export function buildServedApis(
+  ranges: readonly AdvertisedRange[],
+  apis: ApiCodecs = SERVER_APIS,
+): ServedApis {
+  const namesByKey = new Map(
+    Object.entries(SERVER_APIS).map(([name, api]) => [api.key, name as ApiName]),
+  );
   const servedApisByKey = new Map<number, ServedApi>();
   for (const advertisedRange of ranges) {
     const name = namesByKey.get(advertisedRange.key);
@@ -47,7 +56,13 @@ export function buildServedApis(ranges: readonly AdvertisedRange[], apis: ApiCod
     const api = apis[name] as unknown as ServerApi;
     const minVersion = Math.max(advertisedRange.minVersion, api.minVersion);
     const maxVersion = Math.min(advertisedRange.maxVersion, api.maxVersion);
-    servedApisByKey.set(advertisedRange.key, { name, api, minVersion, maxVersion, advertised: advertisedRange });
+    servedApisByKey.set(advertisedRange.key, {
+      name,
+      api,
+      minVersion,
+      maxVersion,
+      advertised: advertisedRange,
+    });
   }
   return servedApisByKey;
 }
@@ -56,9 +71,17 @@ export function getServedApi(key: number): ServedApi | undefined {
   return DEFAULT_SERVED_APIS.get(key);
 }
 
-/** Throws ProtocolViolation for an unknown API, and DecodeError. Does not check whether the version is served. */
-export function parseRequestHeader(frame: Buffer, apis: ServedApis = DEFAULT_SERVED_APIS): ParsedRequestHeader {
-  if (frame.length < 4) throw new ProtocolViolation(`a request of ${frame.length} bytes has no room for a header`);
+/**
+ * Throws ProtocolViolation for an unknown API, and DecodeError. Does not check whether the version
+ * is served.
+ */
+export function parseRequestHeader(
+  frame: Buffer,
+  apis: ServedApis = DEFAULT_SERVED_APIS,
+): ParsedRequestHeader {
+  if (frame.length < 4) {
+    throw new ProtocolViolation(`a request of ${frame.length} bytes has no room for a header`);
+  }
   const key = frame.readInt16BE(0);
   const apiVersion = frame.readInt16BE(2);
   const servedApi = apis.get(key);
@@ -68,7 +91,13 @@ export function parseRequestHeader(frame: Buffer, apis: ServedApis = DEFAULT_SER
     throw new ProtocolViolation(`unknown API key ${key}, version ${apiVersion}`, clientId ?? '');
   }
   const header = readRequestHeader(body, apiVersion >= servedApi.api.flexibleFrom ? 2 : 1);
-  return { servedApi, apiVersion, correlationId: header.correlationId, clientId: header.clientId ?? '', body };
+  return {
+    servedApi,
+    apiVersion,
+    correlationId: header.correlationId,
+    clientId: header.clientId ?? '',
+    body,
+  };
 }
 
 /** Key of ApiVersions, the only API whose response header never changes. */
@@ -91,10 +120,13 @@ export function encodeResponseFrame<N extends ApiName>(
   return writer.hasError ? attachFailedResponse(chunks, body) : chunks;
 }
 
-/** A frame with errors carries its response, so that the broker need not examine other responses. */
+/**
+ * A frame with errors carries its response, so that the broker need not examine other responses.
+ */
 type Frame = readonly Chunk[] & { readonly failed?: object };
 
-export const attachFailedResponse = (chunks: Chunk[], response: object): Chunk[] => Object.assign(chunks, { failed: response });
+export const attachFailedResponse = (chunks: Chunk[], response: object): Chunk[] =>
+  Object.assign(chunks, { failed: response });
 
 /** Returns the response in a frame, or undefined if it has no error. */
 export const failedResponseOf = (frame: Frame): object | undefined => frame.failed;

@@ -1,6 +1,7 @@
 /**
- * Java's hash of strings. Kafka uses it to assign groups and transactional ids to the partitions of the coordinators' topics. It
- * also determines the order in which Kafka processes the items of some requests.
+ * Java's hash of strings. Kafka uses it to assign groups and transactional ids to the partitions of
+ * the coordinators' topics. It also determines the order in which Kafka processes the items of some
+ * requests.
  */
 
 /** `String.hashCode()`: a signed 32-bit hash of the string's UTF-16 units. */
@@ -27,8 +28,9 @@ const LOAD_FACTOR = 0.75;
 type KeySelector<T> = (entry: T) => string | number;
 
 /**
- * The iteration order of a `java.util.HashMap` after inserting `entries`. Keys are distinct, and are strings or hash codes. Not
- * correct for maps in which many keys share a hash. `initialCapacity` is the initial capacity, if one was passed to the constructor.
+ * The iteration order of a `java.util.HashMap` after inserting `entries`. Keys are distinct, and
+ * are strings or hash codes. Not correct for maps in which many keys share a hash.
+ * `initialCapacity` is the initial capacity, if one was passed to the constructor.
  */
 export function sortLikeJavaHashMap<T>(
   entries: readonly T[],
@@ -38,9 +40,19 @@ export function sortLikeJavaHashMap<T>(
   return sortByBucket([...entries], getKey, computeTableSize(entries.length, initialCapacity));
 }
 
-/** For keys that were inserted with `computeIfAbsent`: new keys come first in their bucket, and the table grows later. */
-export function sortLikeJavaComputeIfAbsent<T>(entries: readonly T[], getKey: KeySelector<T>): readonly T[] {
-  return sortByBucket([...entries].reverse(), getKey, computeTableSize(entries.length - 1, DEFAULT_INITIAL_CAPACITY));
+/**
+ * For keys that were inserted with `computeIfAbsent`: new keys come first in their bucket, and the
+ * table grows later.
+ */
+export function sortLikeJavaComputeIfAbsent<T>(
+  entries: readonly T[],
+  getKey: KeySelector<T>,
+): readonly T[] {
+  return sortByBucket(
+    [...entries].reverse(),
+    getKey,
+    computeTableSize(entries.length - 1, DEFAULT_INITIAL_CAPACITY),
+  );
 }
 
 function computeTableSize(entryCount: number, initialCapacity: number): number {
@@ -61,9 +73,10 @@ function sortByBucket<T>(entries: T[], getKey: KeySelector<T>, size: number): re
 const FIBONACCI_HASH_MULTIPLIER = 0x9e37_79b9_7f4a_7c15n;
 
 /**
- * The iteration order of Apache Kafka's `TimelineHashMap` after inserting `entries`. Kafka's coordinators store groups and
- * members in such maps. `peakEntryCount` is the largest number of entries for which the table has ever grown. Inserting an existing key
- * again counts as one more entry.
+ * The iteration order of Apache Kafka's `TimelineHashMap` after inserting `entries`. Kafka's
+ * coordinators store groups and members in such maps. `peakEntryCount` is the largest number of
+ * entries for which the table has ever grown. Inserting an existing key again counts as one more
+ * entry.
  */
 export function sortLikeTimelineHashMap<T>(
   entries: readonly T[],
@@ -75,7 +88,10 @@ export function sortLikeTimelineHashMap<T>(
   const slots = entries.map((entry) => {
     return {
       entry,
-      slot: Number(BigInt.asUintN(64, BigInt(javaStringHash(getKey(entry))) * FIBONACCI_HASH_MULTIPLIER) >> (64n - bits)),
+      slot: Number(
+        BigInt.asUintN(64, BigInt(javaStringHash(getKey(entry))) * FIBONACCI_HASH_MULTIPLIER) >>
+          (64n - bits),
+      ),
     };
   });
   return slots

@@ -1,10 +1,12 @@
 /**
- * Reads message sets of magic 0 and 1, as in old logs. `record/` converts them for clients of older releases.
+ * Reads message sets of magic 0 and 1, as in old logs. `record/` converts them for clients of older
+ * releases.
  *
- * Invariants: a compressed message contains uncompressed messages of its own magic, without further nesting. The checksums of
- * inner messages are verified, because the outer checksum covers only the compressed bytes. Magic 0 has absolute inner offsets.
- * Magic 1 has relative inner offsets, and the offset of the wrapper is the absolute offset of its last message (KIP-31).
- * Timestamps follow KIP-32.
+ * Invariants: a compressed message contains uncompressed messages of its own magic, without further
+ * nesting. The checksums of inner messages are verified, because the outer checksum covers only the
+ * compressed bytes. Magic 0 has absolute inner offsets. Magic 1 has relative inner offsets, and the
+ * offset of the wrapper is the absolute offset of its last message (KIP-31). Timestamps follow
+ * KIP-32.
  */
 import { decompress, LZ4 } from './compression/codec.ts';
 import { DecodeError } from './decode-error.ts';
@@ -22,19 +24,31 @@ export interface LegacyRecord {
   readonly headers: readonly never[];
 }
 
-function readBytesField(batch: RecordBatch, position: number, end: number): { value: Buffer | null; end: number } {
+function readBytesField(
+  batch: RecordBatch,
+  position: number,
+  end: number,
+): { value: Buffer | null; end: number } {
   if (end - position < 4) throw new DecodeError('message ends within a length', position);
   const length = batch.buffer.readInt32BE(position);
   const start = position + 4;
   if (length < 0) return { value: null, end: start };
-  if (length > end - start) throw new DecodeError(`field of ${length} bytes, ${end - start} left in the message`, position);
+  if (length > end - start) {
+    throw new DecodeError(`field of ${length} bytes, ${end - start} left in the message`, position);
+  }
   return { value: batch.buffer.subarray(start, start + length), end: start + length };
 }
 
 /** Key and value of one message, and the position after them. */
-export function readLegacyKeyAndValue(batch: RecordBatch): Pick<LegacyRecord, 'key' | 'value'> & { readonly end: number } {
+export function readLegacyKeyAndValue(
+  batch: RecordBatch,
+): Pick<LegacyRecord, 'key' | 'value'> & { readonly end: number } {
   const end = batch.position + batch.sizeInBytes;
-  const key = readBytesField(batch, batch.position + KEY_POSITION + (batch.magic === 1 ? TIMESTAMP_BYTES : 0), end);
+  const key = readBytesField(
+    batch,
+    batch.position + KEY_POSITION + (batch.magic === 1 ? TIMESTAMP_BYTES : 0),
+    end,
+  );
   const value = readBytesField(batch, key.end, end);
   return { key: key.value, value: value.value, end: value.end };
 }
@@ -42,7 +56,9 @@ export function readLegacyKeyAndValue(batch: RecordBatch): Pick<LegacyRecord, 'k
 function readCompleteMessage(batch: RecordBatch): Pick<LegacyRecord, 'key' | 'value'> {
   const message = readLegacyKeyAndValue(batch);
   const trailingBytes = batch.position + batch.sizeInBytes - message.end;
-  if (trailingBytes > 0) throw new DecodeError(`${trailingBytes} bytes left after the message`, message.end);
+  if (trailingBytes > 0) {
+    throw new DecodeError(`${trailingBytes} bytes left after the message`, message.end);
+  }
   return message;
 }
 
@@ -51,21 +67,29 @@ function toLegacyRecord(batch: RecordBatch, offset: number, timestamp: number): 
   return { offset, timestamp, key, value, headers: [] };
 }
 
-/** An uncompressed batch is itself the only message. `maxBytes` limits the decompressed size of inner messages. */
+/**
+ * An uncompressed batch is itself the only message. `maxBytes` limits the decompressed size of
+ * inner messages.
+ */
 export function decodeLegacyRecords(batch: RecordBatch, maxBytes: number): LegacyRecord[] {
   if (batch.codec === 0) return [toLegacyRecord(batch, batch.baseOffset, batch.maxTimestamp)];
   const { innerMessages, lastMessage } = decompressInnerMessages(batch, maxBytes);
   // Some versions of librdkafka leave the wrapper's offset at 0.
-  const offsetShift = batch.magic === 1 && batch.baseOffset !== 0 ? batch.baseOffset - lastMessage.baseOffset : 0;
-  if (offsetShift < 0)
+  const offsetShift =
+    batch.magic === 1 && batch.baseOffset !== 0 ? batch.baseOffset - lastMessage.baseOffset : 0;
+  if (offsetShift < 0) {
     throw new DecodeError(
       `compressed message has offset ${batch.baseOffset}, below its last inner offset ${lastMessage.baseOffset}`,
       batch.position,
     );
+  }
   return innerMessages.map((message) => decodeInnerRecord(message, batch, offsetShift));
 }
 
-/** Exact timestamps of a batch of magic 1, for values that a number would round (see exact-timestamps.ts). */
+/**
+ * Exact timestamps of a batch of magic 1, for values that a number would round (see
+ * exact-timestamps.ts).
+ */
 export function readExactLegacyTimestamps(batch: RecordBatch, maxBytes: number): bigint[] {
   const readExactTimestamp = ({ buffer, position }: RecordBatch): bigint =>
     buffer.readBigInt64BE(position + LEGACY_TIMESTAMP_POSITION);
@@ -81,21 +105,43 @@ function decompressInnerMessages(
   maxBytes: number,
 ): { readonly innerMessages: readonly RecordBatch[]; readonly lastMessage: RecordBatch } {
   const compressedValue = readCompleteMessage(batch).value;
-  if (compressedValue === null) throw new DecodeError('compressed message without a value', batch.position);
+  if (compressedValue === null) {
+    throw new DecodeError('compressed message without a value', batch.position);
+  }
   const hasBrokenHeaderChecksum = batch.codec === LZ4 && batch.magic === 0;
   const innerMessages = parseBatches(
-    decompress(batch.codec, compressedValue, maxBytes, { ignoreHeaderChecksum: hasBrokenHeaderChecksum }),
+    decompress(batch.codec, compressedValue, maxBytes, {
+      ignoreHeaderChecksum: hasBrokenHeaderChecksum,
+    }),
   );
   const lastMessage = innerMessages.at(-1);
-  if (lastMessage === undefined) throw new DecodeError('compressed message holds no messages', batch.position);
+  if (lastMessage === undefined) {
+    throw new DecodeError('compressed message holds no messages', batch.position);
+  }
   return { innerMessages, lastMessage };
 }
 
-function decodeInnerRecord(message: RecordBatch, wrapper: RecordBatch, offsetShift: number): LegacyRecord {
-  if (message.magic !== wrapper.magic)
-    throw new DecodeError(`message of magic ${message.magic} in one of ${wrapper.magic}`, message.position);
-  if (message.codec !== 0) throw new DecodeError('compressed message in a compressed message', message.position);
-  if (!message.isValid) throw new DecodeError(`message with checksum ${message.crc} is corrupt`, message.position);
+function decodeInnerRecord(
+  message: RecordBatch,
+  wrapper: RecordBatch,
+  offsetShift: number,
+): LegacyRecord {
+  if (message.magic !== wrapper.magic) {
+    throw new DecodeError(
+      `message of magic ${message.magic} in one of ${wrapper.magic}`,
+      message.position,
+    );
+  }
+  if (message.codec !== 0) {
+    throw new DecodeError('compressed message in a compressed message', message.position);
+  }
+  if (!message.isValid) {
+    throw new DecodeError(`message with checksum ${message.crc} is corrupt`, message.position);
+  }
   const isLogAppendTime = wrapper.magic === 1 && wrapper.timestampType === 'LogAppendTime';
-  return toLegacyRecord(message, message.baseOffset + offsetShift, isLogAppendTime ? wrapper.maxTimestamp : message.maxTimestamp);
+  return toLegacyRecord(
+    message,
+    message.baseOffset + offsetShift,
+    isLogAppendTime ? wrapper.maxTimestamp : message.maxTimestamp,
+  );
 }

@@ -1,4 +1,6 @@
-/** Says why partitions have no leader after a broker has lost a log directory, and how to elect one. */
+/**
+ * Says why partitions have no leader after a broker has lost a log directory, and how to elect one.
+ */
 import { formatHostAndPort } from '../basics/host-and-port.ts';
 import { pluralize } from '../basics/plural.ts';
 import { formatTruncatedList } from '../basics/shortened.ts';
@@ -26,7 +28,10 @@ export interface LostReplicasDiagnosis {
 
 export const MAX_LISTED_PARTITIONS = 5;
 
-/** A replica that is offline although its broker runs has lost its directory. `precaution` comes before the election. */
+/**
+ * A replica that is offline although its broker runs has lost its directory. `precaution` comes
+ * before the election.
+ */
 export function diagnoseLostReplicas(
   topic: string,
   partitions: readonly PartitionMetadata[],
@@ -39,11 +44,13 @@ export function diagnoseLostReplicas(
   );
   const partitionIndexes = leaderlessPartitions.map(({ partitionIndex }) => partitionIndex);
   // The precaution may stop another broker.
-  const broker = brokers.find(({ nodeId }) => leaderlessPartitions[0]?.offlineReplicas.includes(nodeId));
-  if (leaderlessPartitions.length === 0 || broker === undefined) return undefined;
-  const offlineReplicaIds = [...new Set(leaderlessPartitions.flatMap(({ offlineReplicas }) => offlineReplicas))].sort(
-    (a, b) => a - b,
+  const broker = brokers.find(({ nodeId }) =>
+    leaderlessPartitions[0]?.offlineReplicas.includes(nodeId),
   );
+  if (leaderlessPartitions.length === 0 || broker === undefined) return undefined;
+  const offlineReplicaIds = [
+    ...new Set(leaderlessPartitions.flatMap(({ offlineReplicas }) => offlineReplicas)),
+  ].sort((a, b) => a - b);
   const brokerIdsWithLostDirectory = offlineReplicaIds.filter(isBrokerRunning);
   const stoppedBrokerIds = offlineReplicaIds.filter((id) => !isBrokerRunning(id));
   const partitionNames = partitionIndexes.map((index) => formatPartitionName(topic, index));
@@ -66,7 +73,9 @@ export function diagnoseLostReplicas(
     partitionIndexes,
     reason:
       `${formatBrokerList('Broker', brokerIdsWithLostDirectory)} ${pluralize(brokerIdsWithLostDirectory.length, 'has', 'have')} lost the log directory of ` +
-      (brokerIdsWithLostDirectory.length > 1 && partitionNames.length > 1 ? 'one or more of ' : '') +
+      (brokerIdsWithLostDirectory.length > 1 && partitionNames.length > 1
+        ? 'one or more of '
+        : '') +
       `${formatTruncatedList(partitionNames, MAX_LISTED_PARTITIONS)}, and no running replica is known to have all records`,
     remedy: steps.join('. '),
   };

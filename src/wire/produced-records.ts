@@ -1,8 +1,17 @@
-/** Checks that do not depend on the partition. Source: Apache Kafka's ProduceRequest.validateRecords; KIP-110. */
+/**
+ * Checks that do not depend on the partition. Source: Apache Kafka's
+ * ProduceRequest.validateRecords; KIP-110.
+ */
 import { ZSTD } from './compression/codec.ts';
 import { DecodeError } from './decode-error.ts';
 import { ErrorCode } from './generated/errors.ts';
-import { MAGIC_POSITION, PRODUCER_ID_POSITION, RecordBatch, RECORDS_POSITION, readCompleteBatchSize } from './record-batch.ts';
+import {
+  MAGIC_POSITION,
+  PRODUCER_ID_POSITION,
+  RecordBatch,
+  RECORDS_POSITION,
+  readCompleteBatchSize,
+} from './record-batch.ts';
 
 /** Why a record set is invalid in any Produce request. */
 export interface ProduceRejection {
@@ -10,8 +19,9 @@ export interface ProduceRejection {
   /** Error message for the client, besides the code. */
   readonly message: string | null;
   /**
-   * Whether Kafka fails the whole request, so that all its partitions get this error. Kafka does this when the first batch has an
-   * invalid size or magic, or when a partition has an unknown codec.
+   * Whether Kafka fails the whole request, so that all its partitions get this error. Kafka does
+   * this when the first batch has an invalid size or magic, or when a partition has an unknown
+   * codec.
    */
   readonly failsWholeRequest: boolean;
   /** For the broker's own log; never empty. */
@@ -19,30 +29,53 @@ export interface ProduceRejection {
 }
 
 /**
- * Accepts exactly one batch of magic 2. Accepts zstd only from version 7 on. Below version 7, an unknown codec fails the whole
- * request, as in Kafka. A truncated second batch is ignored.
+ * Accepts exactly one batch of magic 2. Accepts zstd only from version 7 on. Below version 7, an
+ * unknown codec fails the whole request, as in Kafka. A truncated second batch is ignored.
  */
-export function checkProducedRecords(records: Buffer | null, apiVersion: number): ProduceRejection | undefined {
+export function checkProducedRecords(
+  records: Buffer | null,
+  apiVersion: number,
+): ProduceRejection | undefined {
   let isFirstBatch = true;
   try {
     const size = records === null ? undefined : readCompleteBatchSize(records, 0);
-    if (records === null || size === undefined)
-      return buildRejection(apiVersion, ErrorCode.INVALID_RECORD, 'must have at least one record batch per partition');
+    if (records === null || size === undefined) {
+      return buildRejection(
+        apiVersion,
+        ErrorCode.INVALID_RECORD,
+        'must have at least one record batch per partition',
+      );
+    }
     const batch = new RecordBatch(records);
-    if (batch.magic !== 2)
+    if (batch.magic !== 2) {
       return buildRejection(
         apiVersion,
         ErrorCode.INVALID_RECORD,
         'are only allowed to contain record batches with magic version 2',
       );
-    if (size < RECORDS_POSITION)
-      return buildRejection(apiVersion, ErrorCode.CORRUPT_MESSAGE, `hold a batch of ${size} bytes, less than its header`);
+    }
+    if (size < RECORDS_POSITION) {
+      return buildRejection(
+        apiVersion,
+        ErrorCode.CORRUPT_MESSAGE,
+        `hold a batch of ${size} bytes, less than its header`,
+      );
+    }
     if (apiVersion < 7 && batch.codec > ZSTD) {
       const reason = `compression type ${batch.codec} does not exist`;
-      return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null, failsWholeRequest: true, reason };
+      return {
+        error: ErrorCode.UNKNOWN_SERVER_ERROR,
+        message: null,
+        failsWholeRequest: true,
+        reason,
+      };
     }
     if (apiVersion < 7 && batch.codec === ZSTD) {
-      return buildRejection(apiVersion, ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, 'are not allowed to use ZStandard compression');
+      return buildRejection(
+        apiVersion,
+        ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
+        'are not allowed to use ZStandard compression',
+      );
     }
     isFirstBatch = false;
     if (readCompleteBatchSize(records, size) === undefined) return undefined;
@@ -63,10 +96,21 @@ export function checkProducedRecords(records: Buffer | null, apiVersion: number)
   }
 }
 
-function buildRejection(apiVersion: number, error: ErrorCode, requirement: string): ProduceRejection {
-  return { error, message: null, failsWholeRequest: false, reason: `Produce requests with version ${apiVersion} ${requirement}` };
+function buildRejection(
+  apiVersion: number,
+  error: ErrorCode,
+  requirement: string,
+): ProduceRejection {
+  return {
+    error,
+    message: null,
+    failsWholeRequest: false,
+    reason: `Produce requests with version ${apiVersion} ${requirement}`,
+  };
 }
 
 /** Whether the first batch has a producer id. It creates no object, since each request needs it. */
 export const isIdempotent = (records: Buffer): boolean =>
-  records.length >= RECORDS_POSITION && records[MAGIC_POSITION] === 2 && records.readInt8(PRODUCER_ID_POSITION) >= 0;
+  records.length >= RECORDS_POSITION &&
+  records[MAGIC_POSITION] === 2 &&
+  records.readInt8(PRODUCER_ID_POSITION) >= 0;

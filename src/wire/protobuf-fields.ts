@@ -57,7 +57,9 @@ export class ProtobufField<Bytes extends Uint8Array = Buffer> {
   /** Values beyond 2^53 are rounded. */
   get int64(): number {
     this.#assertWireType(VARINT);
-    if (this.#end - this.#start <= MAX_SAFE_VARINT_BYTES) return decodeVarintAsNumber(this.#message, this.#start, this.#end);
+    if (this.#end - this.#start <= MAX_SAFE_VARINT_BYTES) {
+      return decodeVarintAsNumber(this.#message, this.#start, this.#end);
+    }
     return Number(BigInt.asIntN(64, decodeVarintAsBigInt(this.#message, this.#start, this.#end)));
   }
 
@@ -81,15 +83,28 @@ export class ProtobufField<Bytes extends Uint8Array = Buffer> {
 
   #assertWireType(wireType: number): void {
     if (this.type === wireType) return;
-    throw new DecodeError(`field ${this.number} has wire type ${this.type}, not ${wireType}`, this.#start);
+    throw new DecodeError(
+      `field ${this.number} has wire type ${this.type}, not ${wireType}`,
+      this.#start,
+    );
   }
 }
 
-export function* readProtobufFields<Bytes extends Uint8Array>(message: Bytes): Generator<ProtobufField<Bytes>> {
+export function* readProtobufFields<Bytes extends Uint8Array>(
+  message: Bytes,
+): Generator<ProtobufField<Bytes>> {
   let position = 0;
   while (position < message.length) {
-    const { number: fieldNumber, type: wireType, start, end, next: nextFieldPosition } = locateField(message, position);
-    if (wireType === GROUP_END) throw new DecodeError(`field ${fieldNumber} ends a group that has not started`, position);
+    const {
+      number: fieldNumber,
+      type: wireType,
+      start,
+      end,
+      next: nextFieldPosition,
+    } = locateField(message, position);
+    if (wireType === GROUP_END) {
+      throw new DecodeError(`field ${fieldNumber} ends a group that has not started`, position);
+    }
     yield new ProtobufField(fieldNumber, wireType, message, start, end);
     position = nextFieldPosition;
   }
@@ -101,17 +116,33 @@ function locateField(message: Uint8Array, position: number) {
   const fieldNumber = Math.trunc(tag / 8);
   const wireType = tag % 8;
   if (fieldNumber === 0) throw new DecodeError('a field has the number 0', position);
-  if (tag > MAX_TAG) throw new DecodeError(`a field has the number ${fieldNumber}, which is too large`, position);
-  if (wireType === GROUP_START)
-    return { number: fieldNumber, type: wireType, start: tagEnd, ...findGroupEnd(message, tagEnd, fieldNumber) };
+  if (tag > MAX_TAG) {
+    throw new DecodeError(`a field has the number ${fieldNumber}, which is too large`, position);
+  }
+  if (wireType === GROUP_START) {
+    return {
+      number: fieldNumber,
+      type: wireType,
+      start: tagEnd,
+      ...findGroupEnd(message, tagEnd, fieldNumber),
+    };
+  }
   const start = wireType === LENGTH_DELIMITED ? findVarintEnd(message, tagEnd) : tagEnd;
   const end = findFieldEnd(wireType, message, tagEnd, start);
   if (end > message.length) throw new DecodeError(`field ${fieldNumber} is truncated`, position);
   return { number: fieldNumber, type: wireType, start, end, next: end };
 }
 
-/** Returns the end of a field. `start` is the position of its content, which follows the length if there is one. */
-function findFieldEnd(wireType: number, message: Uint8Array, tagEnd: number, start: number): number {
+/**
+ * Returns the end of a field. `start` is the position of its content, which follows the length if
+ * there is one.
+ */
+function findFieldEnd(
+  wireType: number,
+  message: Uint8Array,
+  tagEnd: number,
+  start: number,
+): number {
   if (wireType === VARINT) return findVarintEnd(message, start);
   if (wireType === FIXED64) return start + 8;
   if (wireType === LENGTH_DELIMITED) return start + decodeVarintAsNumber(message, tagEnd, start);
@@ -120,26 +151,40 @@ function findFieldEnd(wireType: number, message: Uint8Array, tagEnd: number, sta
   throw new DecodeError(`a field has the unknown wire type ${wireType}`, tagEnd);
 }
 
-/** Groups can contain groups. `end` is the position of the tag that ends the group, and `next` follows that tag. */
-function findGroupEnd(message: Uint8Array, start: number, fieldNumber: number): { readonly end: number; readonly next: number } {
+/**
+ * Groups can contain groups. `end` is the position of the tag that ends the group, and `next`
+ * follows that tag.
+ */
+function findGroupEnd(
+  message: Uint8Array,
+  start: number,
+  fieldNumber: number,
+): { readonly end: number; readonly next: number } {
   const openGroupNumbers = [fieldNumber];
   for (let position = start; ; ) {
     const tagEnd = findVarintEnd(message, position);
     const tag = decodeVarintAsNumber(message, position, tagEnd);
     const wireType = tag % 8;
     if (wireType === GROUP_START) openGroupNumbers.push(Math.trunc(tag / 8));
-    if (wireType === GROUP_END && openGroupNumbers.pop() !== Math.trunc(tag / 8))
-      throw new DecodeError(`field ${Math.trunc(tag / 8)} ends a group that has not started`, position);
+    if (wireType === GROUP_END && openGroupNumbers.pop() !== Math.trunc(tag / 8)) {
+      throw new DecodeError(
+        `field ${Math.trunc(tag / 8)} ends a group that has not started`,
+        position,
+      );
+    }
     if (openGroupNumbers.length === 0) return { end: position, next: tagEnd };
     const contentStart = wireType === LENGTH_DELIMITED ? findVarintEnd(message, tagEnd) : tagEnd;
-    position = wireType === GROUP_START ? tagEnd : findFieldEnd(wireType, message, tagEnd, contentStart);
+    position =
+      wireType === GROUP_START ? tagEnd : findFieldEnd(wireType, message, tagEnd, contentStart);
   }
 }
 
 function findVarintEnd(message: Uint8Array, start: number): number {
   let end = start;
   while (((message[end] ?? 0) & 0x80) !== 0) end++;
-  if (end >= message.length || end - start >= MAX_VARINT_BYTES) throw new DecodeError('a varint is truncated or too long', start);
+  if (end >= message.length || end - start >= MAX_VARINT_BYTES) {
+    throw new DecodeError('a varint is truncated or too long', start);
+  }
   return end + 1;
 }
 

@@ -1,4 +1,7 @@
-/** Thrown when a client violates the protocol. Only broker/connection catches this error, and closes the connection. */
+/**
+ * Thrown when a client violates the protocol. Only broker/connection catches this error, and closes
+ * the connection.
+ */
 export class ProtocolViolation extends Error {
   override readonly name = 'ProtocolViolation';
   /** The client id in the request header; empty if it could not be read. */
@@ -10,7 +13,10 @@ export class ProtocolViolation extends Error {
   }
 }
 
-/** The size of a request is out of range. The client may speak another protocol, whose first bytes were read as a size. */
+/**
+ * The size of a request is out of range. The client may speak another protocol, whose first bytes
+ * were read as a size.
+ */
 export class ImpossibleSize extends ProtocolViolation {
   readonly sizeInBytes: number;
 
@@ -20,7 +26,10 @@ export class ImpossibleSize extends ProtocolViolation {
   }
 }
 
-/** A Produce request with acks=0 has failed. `response` is what the producer would have got with other acks. */
+/**
+ * A Produce request with acks=0 has failed. `response` is what the producer would have got with
+ * other acks.
+ */
 export class UnreportedError extends ProtocolViolation {
   readonly response: object;
 

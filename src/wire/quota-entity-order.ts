@@ -1,4 +1,7 @@
-/** Apache Kafka's iteration order of client quotas. Kafka keeps the entities and their values in Java hash maps. */
+/**
+ * Apache Kafka's iteration order of client quotas. Kafka keeps the entities and their values in
+ * Java hash maps.
+ */
 import { sortLikeJavaHashMap, javaStringHash } from './java-hash.ts';
 
 interface EntityPart {
@@ -10,18 +13,31 @@ interface EntityPart {
 export function hashQuotaEntity(entity: readonly EntityPart[]): number {
   let hash = 31;
   for (const { entityType, entityName } of entity) {
-    hash = (hash + (javaStringHash(entityType) ^ (entityName === null ? 0 : javaStringHash(entityName)))) | 0;
+    hash =
+      (hash +
+        (javaStringHash(entityType) ^ (entityName === null ? 0 : javaStringHash(entityName)))) |
+      0;
   }
   return hash;
 }
 
-/** Apache Kafka rebuilds these maps on every change, with the smallest capacity instead of the default of 16. */
+/**
+ * Apache Kafka rebuilds these maps on every change, with the smallest capacity instead of the
+ * default of 16.
+ */
 const MIN_INITIAL_CAPACITY = 1;
 
 export const sortQuotaEntitiesLikeKafka = <T extends { readonly entity: readonly EntityPart[] }>(
   entries: readonly T[],
-): readonly T[] => sortLikeJavaHashMap(entries, ({ entity }) => hashQuotaEntity(entity), MIN_INITIAL_CAPACITY);
+): readonly T[] =>
+  sortLikeJavaHashMap(entries, ({ entity }) => hashQuotaEntity(entity), MIN_INITIAL_CAPACITY);
 
-/** Values that share a bucket keep the order of a map with default capacity, from which Kafka copies them. */
-export const sortQuotaKeysLikeKafka = <T>(entries: readonly T[], getKey: (entry: T) => string): readonly T[] =>
+/**
+ * Values that share a bucket keep the order of a map with default capacity, from which Kafka copies
+ * them.
+ */
+export const sortQuotaKeysLikeKafka = <T>(
+  entries: readonly T[],
+  getKey: (entry: T) => string,
+): readonly T[] =>
   sortLikeJavaHashMap(sortLikeJavaHashMap(entries, getKey), getKey, MIN_INITIAL_CAPACITY);

@@ -1,6 +1,7 @@
 /**
- * Regular expressions from clients, in RE2 syntax as in Apache Kafka since KIP-848: without look-around and back references, and
- * with matching in linear time. The package for RE2 is loaded with the first pattern.
+ * Regular expressions from clients, in RE2 syntax as in Apache Kafka since KIP-848: without
+ * look-around and back references, and with matching in linear time. The package for RE2 is loaded
+ * with the first pattern.
  */
 import { createRequire } from 'node:module';
 import { isError } from '../basics/thrown.ts';
@@ -23,11 +24,16 @@ export function compileRe2Pattern(pattern: string): Re2Pattern | undefined {
 /** A pattern of at most this size is compiled in a few milliseconds. */
 const LARGE_PATTERN_THRESHOLD = 500;
 
-/** Whether it may take long to compile the pattern, and to match it: repeated parts are copied, and classes have many ranges. */
+/**
+ * Whether it may take long to compile the pattern, and to match it: repeated parts are copied, and
+ * classes have many ranges.
+ */
 export function isLargePattern(pattern: string): boolean {
   if (pattern.length > LARGE_PATTERN_THRESHOLD) return true;
   let size = pattern.length + UNICODE_CLASS_COST * (pattern.split(/\\p/i).length - 1);
-  for (const [repeatCount] of pattern.matchAll(/\d+(?=\})/g)) size *= Math.max(1, Number(repeatCount));
+  for (const [repeatCount] of pattern.matchAll(/\d+(?=\})/g)) {
+    size *= Math.max(1, Number(repeatCount));
+  }
   return size > LARGE_PATTERN_THRESHOLD;
 }
 
@@ -40,24 +46,33 @@ export function findPatternError(pattern: string): string | undefined {
 }
 
 /**
- * Splits a pattern into quoted texts, escapes, classes and single characters. A quote or class that is not closed extends to the
- * end of the pattern, so that splitting takes linear time.
+ * Splits a pattern into quoted texts, escapes, classes and single characters. A quote or class that
+ * is not closed extends to the end of the pattern, so that splitting takes linear time.
  */
-const TOKEN_PATTERN = /\\Q[^]*?(?:\\E|$)|\\[^]|\[\^?\]?(?:\[:\^?\w+:\]|\\[^]|[^\]\\])*(?:\]|$)|[^]/gu;
+const TOKEN_PATTERN =
+  /\\Q[^]*?(?:\\E|$)|\\[^]|\[\^?\]?(?:\[:\^?\w+:\]|\\[^]|[^\]\\])*(?:\]|$)|[^]/gu;
+
 const REPETITION_OPERATORS = new Set(['*', '+', '?']);
 
-/** Apache Kafka's engine treats an escaped character beyond ASCII as the character itself; the package refuses it. */
+/**
+ * Apache Kafka's engine treats an escaped character beyond ASCII as the character itself; the
+ * package refuses it.
+ */
 function unescapeNonAscii(pattern: string): string {
   if (!/\\[^\0-\x7F]/u.test(pattern)) return pattern;
   const tokens = pattern.match(TOKEN_PATTERN) ?? [];
-  return tokens.map((token) => (token.startsWith('\\Q') ? token : token.replaceAll(/\\([^\0-\x7F])/gu, '$1'))).join('');
+  return tokens
+    .map((token) => (token.startsWith('\\Q') ? token : token.replaceAll(/\\([^\0-\x7F])/gu, '$1')))
+    .join('');
 }
 
 /** Whether the pattern repeats a literal brace, as in `{*`. Apache Kafka's engine refuses this. */
 function hasRepeatedBrace(pattern: string): boolean {
   if (!pattern.includes('{')) return false;
   const tokens = pattern.match(TOKEN_PATTERN) ?? [];
-  return tokens.some((token, index) => token === '{' && REPETITION_OPERATORS.has(tokens[index + 1] ?? ''));
+  return tokens.some(
+    (token, index) => token === '{' && REPETITION_OPERATORS.has(tokens[index + 1] ?? ''),
+  );
 }
 
 function compile(pattern: string): Re2Pattern | string {

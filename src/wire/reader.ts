@@ -1,22 +1,27 @@
 /**
  * Reads the primitive types of the Kafka protocol from a buffer.
  *
- * Invariants: `0 <= position <= end <= buffer.length`. Every read first checks the remaining bytes, and throws nothing but
- * DecodeError. An array's length is checked against the remaining bytes before any allocation for it. Byte fields are views, not
- * copies.
+ * Invariants: `0 <= position <= end <= buffer.length`. Every read first checks the remaining bytes,
+ * and throws nothing but DecodeError. An array's length is checked against the remaining bytes
+ * before any allocation for it. Byte fields are views, not copies.
  *
  * Source: protocol guide, "Protocol Primitive Types"; KIP-482 for compact types and tagged fields.
  */
 import { DecodeError } from './decode-error.ts';
 import { decodeUuid } from './uuid.ts';
 
-/** A tagged field that is not in the schema, kept so that the message can be written back unchanged. */
+/**
+ * A tagged field that is not in the schema, kept so that the message can be written back unchanged.
+ */
 export interface UnknownTag {
   readonly tag: number;
   readonly data: Buffer;
 }
 
-/** Longest string in bytes, compact or not (protocol guide: the length of the plain type is an int16). */
+/**
+ * Longest string in bytes, compact or not (protocol guide: the length of the plain type is an
+ * int16).
+ */
 const MAX_STRING_BYTES = 0x7fff;
 
 export class Reader {
@@ -36,7 +41,9 @@ export class Reader {
 
   #advance(size: number): number {
     const start = this.position;
-    if (size > this.end - start) throw new DecodeError(`${size} bytes wanted, ${this.end - start} left`, start);
+    if (size > this.end - start) {
+      throw new DecodeError(`${size} bytes wanted, ${this.end - start} left`, start);
+    }
     this.position = start + size;
     return start;
   }
@@ -127,8 +134,12 @@ export class Reader {
 
   #readStringOfLength(length: number): string | null {
     if (length < 0) return null;
-    if (length > MAX_STRING_BYTES)
-      throw new DecodeError(`string of ${length} bytes, more than ${MAX_STRING_BYTES}`, this.position);
+    if (length > MAX_STRING_BYTES) {
+      throw new DecodeError(
+        `string of ${length} bytes, more than ${MAX_STRING_BYTES}`,
+        this.position,
+      );
+    }
     const start = this.#advance(length);
     return this.buffer.toString('utf8', start, start + length);
   }
@@ -173,8 +184,12 @@ export class Reader {
 
   #checkArrayLength(length: number): number | null {
     if (length < 0) return null;
-    if (length > this.remaining)
-      throw new DecodeError(`array of ${length} elements with ${this.remaining} bytes left`, this.position);
+    if (length > this.remaining) {
+      throw new DecodeError(
+        `array of ${length} elements with ${this.remaining} bytes left`,
+        this.position,
+      );
+    }
     return length;
   }
 

@@ -1,9 +1,10 @@
 /**
- * Writes record batches of magic 2: the broker's own records (metadata, group and transaction state, markers), recompressed
- * batches, and batches for tests.
+ * Writes record batches of magic 2: the broker's own records (metadata, group and transaction
+ * state, markers), recompressed batches, and batches for tests.
  *
- * Invariants: offsets in a batch are contiguous from its base offset; timestamps are relative to the timestamp of the first
- * record; the checksum is valid. Uncompressed output is byte for byte the same as the output of Kafka's producer.
+ * Invariants: offsets in a batch are contiguous from its base offset; timestamps are relative to
+ * the timestamp of the first record; the checksum is valid. Uncompressed output is byte for byte
+ * the same as the output of Kafka's producer.
  *
  * Source: protocol guide, "Record Batch".
  */
@@ -48,22 +49,33 @@ interface DerivedHeaderFields {
   /** A bigint when a number would round it. */
   readonly baseTimestamp: number | bigint;
   readonly maxTimestamp: number | bigint;
-  /** Whether `baseTimestamp` is the delete horizon of the batch's tombstones and markers (KIP-534). */
+  /**
+   * Whether `baseTimestamp` is the delete horizon of the batch's tombstones and markers (KIP-534).
+   */
   readonly deleteHorizon?: boolean;
 }
 
 export interface BatchHeader extends CallerHeaderFields, DerivedHeaderFields {}
 
-/** Builds one batch. Throws an Error if there are no records, because only compaction leaves empty batches. */
+/**
+ * Builds one batch. Throws an Error if there are no records, because only compaction leaves empty
+ * batches.
+ */
 export function buildBatch(draft: BatchDraft): Buffer {
   const { records } = draft;
   const firstRecord = records[0];
-  if (firstRecord === undefined) throw new Error(`a batch at offset ${draft.baseOffset} needs at least one record`);
+  if (firstRecord === undefined) {
+    throw new Error(`a batch at offset ${draft.baseOffset} needs at least one record`);
+  }
   let maxTimestamp = firstRecord.timestamp;
-  for (const record of records) if (record.timestamp > maxTimestamp) maxTimestamp = record.timestamp;
+  for (const record of records) {
+    if (record.timestamp > maxTimestamp) maxTimestamp = record.timestamp;
+  }
   const writer = new Writer();
   let index = 0;
-  for (const record of records) encodeRecord(writer, record, index++, record.timestamp - firstRecord.timestamp);
+  for (const record of records) {
+    encodeRecord(writer, record, index++, record.timestamp - firstRecord.timestamp);
+  }
   return prependHeader(compress(draft.codec ?? 0, writer.concat(), draft.level), draft, {
     lastOffsetDelta: records.length - 1,
     count: records.length,
@@ -78,7 +90,11 @@ export function assembleBatch(records: Buffer, header: BatchHeader): Buffer {
 }
 
 /** Takes the header in two parts, since joining them costs more than writing a small batch. */
-function prependHeader(records: Buffer, header: CallerHeaderFields, derivedFields: DerivedHeaderFields): Buffer {
+function prependHeader(
+  records: Buffer,
+  header: CallerHeaderFields,
+  derivedFields: DerivedHeaderFields,
+): Buffer {
   const batch = Buffer.allocUnsafe(layout.RECORDS_POSITION + records.length);
   writeInt64(batch, header.baseOffset, layout.BASE_OFFSET_POSITION);
   batch.writeInt32BE(batch.length - layout.LOG_OVERHEAD, layout.LENGTH_POSITION);
@@ -89,7 +105,10 @@ function prependHeader(records: Buffer, header: CallerHeaderFields, derivedField
   writeTimestamp(batch, derivedFields.baseTimestamp, layout.BASE_TIMESTAMP_POSITION);
   writeTimestamp(batch, derivedFields.maxTimestamp, layout.MAX_TIMESTAMP_POSITION);
   writeInt64(batch, header.producerId ?? layout.NO_PRODUCER_ID, layout.PRODUCER_ID_POSITION);
-  batch.writeInt16BE(header.producerEpoch ?? layout.NO_PRODUCER_EPOCH, layout.PRODUCER_EPOCH_POSITION);
+  batch.writeInt16BE(
+    header.producerEpoch ?? layout.NO_PRODUCER_EPOCH,
+    layout.PRODUCER_EPOCH_POSITION,
+  );
   batch.writeInt32BE(header.baseSequence ?? layout.NO_SEQUENCE, layout.BASE_SEQUENCE_POSITION);
   batch.writeInt32BE(derivedFields.count, layout.RECORD_COUNT_POSITION);
   records.copy(batch, layout.RECORDS_POSITION);
@@ -114,7 +133,15 @@ function encodeAttributes(header: CallerHeaderFields, derivedFields: DerivedHead
 
 function sizeOfVarint(value: number): number {
   const zigzag = ((value << 1) ^ (value >> 31)) >>> 0;
-  return zigzag < 0x80 ? 1 : zigzag < 0x4000 ? 2 : zigzag < 0x20_0000 ? 3 : zigzag < 0x1000_0000 ? 4 : 5;
+  return zigzag < 0x80
+    ? 1
+    : zigzag < 0x4000
+      ? 2
+      : zigzag < 0x20_0000
+        ? 3
+        : zigzag < 0x1000_0000
+          ? 4
+          : 5;
 }
 
 function sizeOfVarlong(value: number | bigint): number {
@@ -124,8 +151,9 @@ function sizeOfVarlong(value: number | bigint): number {
       let remainingValue = BigInt.asUintN(64, (value << 1n) ^ (value >> 63n)) >> 7n;
       remainingValue > 0n;
       remainingValue >>= 7n
-    )
+    ) {
       bytes++;
+    }
     return bytes;
   }
   let remainingValue = value < 0 ? -value - 1 : value;
@@ -141,10 +169,18 @@ function sizeOfBytesField(value: Buffer | null): number {
   return value === null ? 1 : sizeOfVarint(value.length) + value.length;
 }
 
-function sizeOfRecordBody(record: RecordDraft, offsetDelta: number, timestampDelta: number | bigint): number {
+function sizeOfRecordBody(
+  record: RecordDraft,
+  offsetDelta: number,
+  timestampDelta: number | bigint,
+): number {
   const headers = record.headers ?? [];
   let size =
-    1 + sizeOfVarlong(timestampDelta) + sizeOfVarint(offsetDelta) + sizeOfBytesField(record.key) + sizeOfBytesField(record.value);
+    1 +
+    sizeOfVarlong(timestampDelta) +
+    sizeOfVarint(offsetDelta) +
+    sizeOfBytesField(record.key) +
+    sizeOfBytesField(record.value);
   size += sizeOfVarint(headers.length);
   for (const { key, value } of headers) {
     const keyBytes = Buffer.byteLength(key);
@@ -154,7 +190,11 @@ function sizeOfRecordBody(record: RecordDraft, offsetDelta: number, timestampDel
 }
 
 /** The size of a record in a batch without compression. */
-export function sizeOfRecord(record: RecordDraft, offsetDelta: number, timestampDelta: number): number {
+export function sizeOfRecord(
+  record: RecordDraft,
+  offsetDelta: number,
+  timestampDelta: number,
+): number {
   const size = sizeOfRecordBody(record, offsetDelta, timestampDelta);
   return sizeOfVarint(size) + size;
 }
@@ -169,12 +209,21 @@ function writeField(writer: Writer, value: Buffer | null): void {
 }
 
 function writeTimestampDelta(writer: Writer, timestampDelta: number | bigint): void {
-  if (typeof timestampDelta === 'number' && timestampDelta >= -0x4000_0000 && timestampDelta < 0x4000_0000)
+  if (
+    typeof timestampDelta === 'number' &&
+    timestampDelta >= -0x4000_0000 &&
+    timestampDelta < 0x4000_0000
+  ) {
     writer.varint(timestampDelta);
-  else writer.varlong(BigInt(timestampDelta));
+  } else {
+    writer.varlong(BigInt(timestampDelta));
+  }
 }
 
-/** Copies the record at `position` of a record section, but with another timestamp delta. The record must be valid. */
+/**
+ * Copies the record at `position` of a record section, but with another timestamp delta. The record
+ * must be valid.
+ */
 export function copyRecordWithTimestampDelta(
   writer: Writer,
   recordSection: Buffer,
@@ -205,7 +254,12 @@ function readRecordSize(bytes: Buffer, position: number): number {
   }
 }
 
-export function encodeRecord(writer: Writer, record: RecordDraft, offsetDelta: number, timestampDelta: number | bigint): void {
+export function encodeRecord(
+  writer: Writer,
+  record: RecordDraft,
+  offsetDelta: number,
+  timestampDelta: number | bigint,
+): void {
   writer.varint(sizeOfRecordBody(record, offsetDelta, timestampDelta));
   writer.int8(0);
   writeTimestampDelta(writer, timestampDelta);

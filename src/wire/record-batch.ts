@@ -1,10 +1,12 @@
 /**
- * A record batch as a view over its bytes. Fields are read in place and nothing is copied. The few fields that a broker may
- * change are patched in place. Message sets of magic 0 and 1 have the same outer layout and the same interface.
+ * A record batch as a view over its bytes. Fields are read in place and nothing is copied. The few
+ * fields that a broker may change are patched in place. Message sets of magic 0 and 1 have the same
+ * outer layout and the same interface.
  *
- * Invariants: a view covers `sizeInBytes` bytes from `position`, and the caller guarantees that they exist (`parseBatches` checks
- * it). Offsets, timestamps and producer ids are numbers, exact within 2^53 (see int64.ts). The checksum does not cover base
- * offset, size and leader epoch, so patching them keeps it valid.
+ * Invariants: a view covers `sizeInBytes` bytes from `position`, and the caller guarantees that
+ * they exist (`parseBatches` checks it). Offsets, timestamps and producer ids are numbers, exact
+ * within 2^53 (see int64.ts). The checksum does not cover base offset, size and leader epoch, so
+ * patching them keeps it valid.
  *
  * Source: protocol guide, "Record Batch"; KIP-98, KIP-534 (delete horizon).
  */
@@ -56,9 +58,14 @@ export type TimestampType = 'CreateTime' | 'LogAppendTime';
 
 const MAX_INT32 = 0x7fff_ffff;
 
-/** The sequence number `increment` records after `baseSequence`. Sequence numbers wrap from 2^31-1 to 0. */
+/**
+ * The sequence number `increment` records after `baseSequence`. Sequence numbers wrap from 2^31-1
+ * to 0.
+ */
 function incrementSequence(baseSequence: number, increment: number): number {
-  return baseSequence > MAX_INT32 - increment ? increment - (MAX_INT32 - baseSequence) - 1 : baseSequence + increment;
+  return baseSequence > MAX_INT32 - increment
+    ? increment - (MAX_INT32 - baseSequence) - 1
+    : baseSequence + increment;
 }
 
 export class RecordBatch {
@@ -80,7 +87,10 @@ export class RecordBatch {
     return this.buffer[magicPosition] === 2 ? 2 : this.buffer.readInt8(magicPosition);
   }
 
-  /** For a compressed message set of magic 0 or 1 this is the last offset: the first offset is known only after decompression. */
+  /**
+   * For a compressed message set of magic 0 or 1 this is the last offset: the first offset is known
+   * only after decompression.
+   */
   get baseOffset(): number {
     return readInt64(this.buffer, this.position + BASE_OFFSET_POSITION);
   }
@@ -94,12 +104,16 @@ export class RecordBatch {
   }
 
   get partitionLeaderEpoch(): number {
-    return this.magic < 2 ? NO_EPOCH : this.buffer.readInt32BE(this.position + PARTITION_LEADER_EPOCH_POSITION);
+    return this.magic < 2
+      ? NO_EPOCH
+      : this.buffer.readInt32BE(this.position + PARTITION_LEADER_EPOCH_POSITION);
   }
 
   /** The stored checksum. */
   get crc(): number {
-    return this.buffer.readUInt32BE(this.position + (this.magic < 2 ? LEGACY_CRC_POSITION : CRC_POSITION));
+    return this.buffer.readUInt32BE(
+      this.position + (this.magic < 2 ? LEGACY_CRC_POSITION : CRC_POSITION),
+    );
   }
 
   get attributes(): number {
@@ -125,10 +139,15 @@ export class RecordBatch {
     return this.magic >= 2 && (this.attributes & CONTROL_BIT) !== 0;
   }
 
-  /** When compaction may remove the batch's tombstones and markers; undefined before compaction has set it. */
+  /**
+   * When compaction may remove the batch's tombstones and markers; undefined before compaction has
+   * set it.
+   */
   get deleteHorizonMs(): number | undefined {
     const hasDeleteHorizon = this.magic >= 2 && (this.attributes & DELETE_HORIZON_BIT) !== 0;
-    return hasDeleteHorizon ? readInt64(this.buffer, this.position + BASE_TIMESTAMP_POSITION) : undefined;
+    return hasDeleteHorizon
+      ? readInt64(this.buffer, this.position + BASE_TIMESTAMP_POSITION)
+      : undefined;
   }
 
   get lastOffsetDelta(): number {
@@ -137,29 +156,42 @@ export class RecordBatch {
 
   /** The timestamps of the records are relative to this timestamp. */
   get baseTimestamp(): number {
-    return this.magic < 2 ? this.maxTimestamp : readInt64(this.buffer, this.position + BASE_TIMESTAMP_POSITION);
+    return this.magic < 2
+      ? this.maxTimestamp
+      : readInt64(this.buffer, this.position + BASE_TIMESTAMP_POSITION);
   }
 
   get maxTimestamp(): number {
     if (this.magic === 0) return NO_TIMESTAMP;
-    return readInt64(this.buffer, this.position + (this.magic === 1 ? LEGACY_TIMESTAMP_POSITION : MAX_TIMESTAMP_POSITION));
+    return readInt64(
+      this.buffer,
+      this.position + (this.magic === 1 ? LEGACY_TIMESTAMP_POSITION : MAX_TIMESTAMP_POSITION),
+    );
   }
 
   get producerId(): number {
-    return this.magic < 2 ? NO_PRODUCER_ID : readInt64(this.buffer, this.position + PRODUCER_ID_POSITION);
+    return this.magic < 2
+      ? NO_PRODUCER_ID
+      : readInt64(this.buffer, this.position + PRODUCER_ID_POSITION);
   }
 
   get producerEpoch(): number {
-    return this.magic < 2 ? NO_PRODUCER_EPOCH : this.buffer.readInt16BE(this.position + PRODUCER_EPOCH_POSITION);
+    return this.magic < 2
+      ? NO_PRODUCER_EPOCH
+      : this.buffer.readInt16BE(this.position + PRODUCER_EPOCH_POSITION);
   }
 
   get baseSequence(): number {
-    return this.magic < 2 ? NO_SEQUENCE : this.buffer.readInt32BE(this.position + BASE_SEQUENCE_POSITION);
+    return this.magic < 2
+      ? NO_SEQUENCE
+      : this.buffer.readInt32BE(this.position + BASE_SEQUENCE_POSITION);
   }
 
   get lastSequence(): number {
     const baseSequence = this.baseSequence;
-    return baseSequence === NO_SEQUENCE ? NO_SEQUENCE : incrementSequence(baseSequence, this.lastOffsetDelta);
+    return baseSequence === NO_SEQUENCE
+      ? NO_SEQUENCE
+      : incrementSequence(baseSequence, this.lastOffsetDelta);
   }
 
   /** Number of records. Always 1 for magic 0 and 1, even for a compressed message set. */
@@ -175,7 +207,9 @@ export class RecordBatch {
 
   /** Whether the size covers the header and the checksum is right. */
   get isValid(): boolean {
-    return (this.magic < 2 || this.sizeInBytes >= RECORDS_POSITION) && this.crc === this.computeCrc();
+    return (
+      (this.magic < 2 || this.sizeInBytes >= RECORDS_POSITION) && this.crc === this.computeCrc()
+    );
   }
 
   setBaseOffset(offset: number): void {
@@ -190,22 +224,38 @@ export class RecordBatch {
   /** Recomputes the checksum, unless neither field changes. Only for magic 2. */
   setMaxTimestamp(type: TimestampType, timestamp: number): void {
     if (this.timestampType === type && this.maxTimestamp === timestamp) return;
-    const attributes = type === 'LogAppendTime' ? this.attributes | TIMESTAMP_TYPE_BIT : this.attributes & ~TIMESTAMP_TYPE_BIT;
+    const attributes =
+      type === 'LogAppendTime'
+        ? this.attributes | TIMESTAMP_TYPE_BIT
+        : this.attributes & ~TIMESTAMP_TYPE_BIT;
     this.buffer.writeUInt16BE(attributes & 0x7f, this.position + ATTRIBUTES_POSITION);
     writeInt64(this.buffer, timestamp, this.position + MAX_TIMESTAMP_POSITION);
     this.buffer.writeUInt32BE(this.computeCrc(), this.position + CRC_POSITION);
   }
 }
 
-/** Undefined if the bytes end before the batch does. Throws DecodeError for an invalid length or magic. */
-export function readCompleteBatchSize(bytes: Buffer, position: number, end = bytes.length): number | undefined {
+/**
+ * Undefined if the bytes end before the batch does. Throws DecodeError for an invalid length or
+ * magic.
+ */
+export function readCompleteBatchSize(
+  bytes: Buffer,
+  position: number,
+  end = bytes.length,
+): number | undefined {
   if (end - position < LOG_OVERHEAD) return undefined;
   const length = bytes.readInt32BE(position + LENGTH_POSITION);
-  if (length < MIN_BATCH_LENGTH)
-    throw new DecodeError(`Record size ${length} is less than the minimum record overhead (${MIN_BATCH_LENGTH})`, position);
+  if (length < MIN_BATCH_LENGTH) {
+    throw new DecodeError(
+      `Record size ${length} is less than the minimum record overhead (${MIN_BATCH_LENGTH})`,
+      position,
+    );
+  }
   if (end - position < HEADER_SIZE_UP_TO_MAGIC) return undefined;
   const magic = bytes.readInt8(position + MAGIC_POSITION);
-  if (magic < 0 || magic > 2) throw new DecodeError(`Invalid magic found in record: ${magic}`, position);
+  if (magic < 0 || magic > 2) {
+    throw new DecodeError(`Invalid magic found in record: ${magic}`, position);
+  }
   const size = LOG_OVERHEAD + length;
   return size <= end - position ? size : undefined;
 }
@@ -216,11 +266,17 @@ export function parseBatches(bytes: Buffer): RecordBatch[] {
   let position = 0;
   while (position < bytes.length) {
     const size = readCompleteBatchSize(bytes, position);
-    if (size === undefined) throw new DecodeError(`torn record batch, ${bytes.length - position} bytes left`, position);
+    if (size === undefined) {
+      throw new DecodeError(`torn record batch, ${bytes.length - position} bytes left`, position);
+    }
     const batch = new RecordBatch(bytes, position);
     const headerBytes = batch.magic === 2 ? RECORDS_POSITION : batch.magic === 1 ? 34 : 26;
-    if (size < headerBytes)
-      throw new DecodeError(`record batch of ${size} bytes, less than its header of ${headerBytes}`, position);
+    if (size < headerBytes) {
+      throw new DecodeError(
+        `record batch of ${size} bytes, less than its header of ${headerBytes}`,
+        position,
+      );
+    }
     if (size === bytes.length) return [batch];
     batches.push(batch);
     position += size;
@@ -228,9 +284,18 @@ export function parseBatches(bytes: Buffer): RecordBatch[] {
   return batches;
 }
 
-/** Drops an incomplete last batch, since brokers limit responses by size. Throws DecodeError for an invalid length or magic. */
+/**
+ * Drops an incomplete last batch, since brokers limit responses by size. Throws DecodeError for an
+ * invalid length or magic.
+ */
 export function trimIncompleteBatch(bytes: Buffer): Buffer {
   let end = 0;
-  for (let size = readCompleteBatchSize(bytes, 0); size !== undefined; size = readCompleteBatchSize(bytes, end)) end += size;
+  for (
+    let size = readCompleteBatchSize(bytes, 0);
+    size !== undefined;
+    size = readCompleteBatchSize(bytes, end)
+  ) {
+    end += size;
+  }
   return bytes.subarray(0, end);
 }

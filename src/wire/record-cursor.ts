@@ -1,9 +1,11 @@
 /**
- * Iterates over the records of a batch of magic 2 without creating an object for each record: the cursor has the fields of the
- * current record as numbers. This is the hot path of validation, and the base of all other code that reads records.
+ * Iterates over the records of a batch of magic 2 without creating an object for each record: the
+ * cursor has the fields of the current record as numbers. This is the hot path of validation, and
+ * the base of all other code that reads records.
  *
- * Invariants: a read never goes beyond the end of the record, and a record never goes beyond the end of the data. Iterating
- * allocates nothing. Timestamp deltas beyond 2^53 are rounded but stay unsafe integers (see int64.ts).
+ * Invariants: a read never goes beyond the end of the record, and a record never goes beyond the
+ * end of the data. Iterating allocates nothing. Timestamp deltas beyond 2^53 are rounded but stay
+ * unsafe integers (see int64.ts).
  *
  * Source: protocol guide, "Record"; KIP-82 for headers.
  */
@@ -14,8 +16,8 @@ const MAX_INT32 = 0x7fff_ffff;
 const EMPTY_BUFFER = Buffer.alloc(0);
 
 /**
- * `whole`: a record must have exactly its declared size. `skim`: as in Kafka's validation of compressed batches, the declared
- * size is ignored.
+ * `whole`: a record must have exactly its declared size. `skim`: as in Kafka's validation of
+ * compressed batches, the declared size is ignored.
  */
 export type RecordReadMode = 'whole' | 'skim';
 
@@ -41,8 +43,17 @@ export class RecordCursor {
   #readLimit = 0;
   #maxBodyBytes = MAX_INT32;
 
-  /** Starts before the first record of `bytes[position, end)`. `maxBodyBytes` is the largest size that a record may declare. */
-  open(bytes: Buffer, position = 0, end = bytes.length, readMode: RecordReadMode = 'whole', maxBodyBytes = MAX_INT32): void {
+  /**
+   * Starts before the first record of `bytes[position, end)`. `maxBodyBytes` is the largest size
+   * that a record may declare.
+   */
+  open(
+    bytes: Buffer,
+    position = 0,
+    end = bytes.length,
+    readMode: RecordReadMode = 'whole',
+    maxBodyBytes = MAX_INT32,
+  ): void {
     this.#bytes = bytes;
     this.#readPosition = position;
     this.#end = end;
@@ -57,11 +68,15 @@ export class RecordCursor {
   }
 
   get key(): Buffer | null {
-    return this.keyLength < 0 ? null : this.#bytes.subarray(this.keyPosition, this.keyPosition + this.keyLength);
+    return this.keyLength < 0
+      ? null
+      : this.#bytes.subarray(this.keyPosition, this.keyPosition + this.keyLength);
   }
 
   get value(): Buffer | null {
-    return this.valueLength < 0 ? null : this.#bytes.subarray(this.valuePosition, this.valuePosition + this.valueLength);
+    return this.valueLength < 0
+      ? null
+      : this.#bytes.subarray(this.valuePosition, this.valuePosition + this.valueLength);
   }
 
   /** Moves to the next record. Throws DecodeError when there is none or it is malformed. */
@@ -70,10 +85,16 @@ export class RecordCursor {
     this.position = this.#readPosition;
     const size = this.#readVarint();
     const start = this.#readPosition;
-    if (size < 0 || size > this.#maxBodyBytes)
-      throw new DecodeError(`record of ${size} bytes, at most ${this.#maxBodyBytes} allowed`, start);
+    if (size < 0 || size > this.#maxBodyBytes) {
+      throw new DecodeError(
+        `record of ${size} bytes, at most ${this.#maxBodyBytes} allowed`,
+        start,
+      );
+    }
     if (this.#readMode === 'whole') {
-      if (size > this.#end - start) throw new DecodeError(`record of ${size} bytes, ${this.#end - start} left`, start);
+      if (size > this.#end - start) {
+        throw new DecodeError(`record of ${size} bytes, ${this.#end - start} left`, start);
+      }
       this.#readLimit = start + size;
     }
     this.#skip(1);
@@ -87,20 +108,29 @@ export class RecordCursor {
     this.#skip(this.valueLength);
     this.#skipHeaders();
     if (this.#readMode === 'whole' && this.#readPosition !== this.#readLimit) {
-      throw new DecodeError(`record of ${size} bytes ends after ${this.#readPosition - start}`, this.#readPosition);
+      throw new DecodeError(
+        `record of ${size} bytes ends after ${this.#readPosition - start}`,
+        this.#readPosition,
+      );
     }
     this.sizeInBytes = this.#readPosition - this.position;
   }
 
   #skipHeaders(): void {
     const count = this.#readVarint();
-    if (count < 0 || count > this.#readLimit - this.#readPosition)
-      throw new DecodeError(`${count} record headers, ${this.#readLimit - this.#readPosition} bytes left`, this.#readPosition);
+    if (count < 0 || count > this.#readLimit - this.#readPosition) {
+      throw new DecodeError(
+        `${count} record headers, ${this.#readLimit - this.#readPosition} bytes left`,
+        this.#readPosition,
+      );
+    }
     this.headerCount = count;
     this.headersPosition = this.#readPosition;
     for (let i = 0; i < count; i++) {
       const keyLength = this.#readVarint();
-      if (keyLength < 0) throw new DecodeError(`record header key of ${keyLength} bytes`, this.#readPosition);
+      if (keyLength < 0) {
+        throw new DecodeError(`record header key of ${keyLength} bytes`, this.#readPosition);
+      }
       this.#skip(keyLength);
       this.#skip(this.#readVarint());
     }
@@ -118,7 +148,10 @@ export class RecordCursor {
       const valueLength = this.#readVarint();
       headers.push({
         key,
-        value: valueLength < 0 ? null : this.#bytes.subarray(this.#readPosition, this.#readPosition + valueLength),
+        value:
+          valueLength < 0
+            ? null
+            : this.#bytes.subarray(this.#readPosition, this.#readPosition + valueLength),
       });
       if (valueLength > 0) this.#readPosition += valueLength;
     }
@@ -134,11 +167,16 @@ export class RecordCursor {
     for (let i = 0; i < this.headerCount; i++) {
       const keyLength = this.#readVarint();
       const isMatch =
-        keyLength === key.length && key.compare(this.#bytes, this.#readPosition, this.#readPosition + keyLength) === 0;
+        keyLength === key.length &&
+        key.compare(this.#bytes, this.#readPosition, this.#readPosition + keyLength) === 0;
       this.#readPosition += keyLength;
       const valueLength = this.#readVarint();
-      if (isMatch)
-        headerValue = valueLength < 0 ? null : this.#bytes.subarray(this.#readPosition, this.#readPosition + valueLength);
+      if (isMatch) {
+        headerValue =
+          valueLength < 0
+            ? null
+            : this.#bytes.subarray(this.#readPosition, this.#readPosition + valueLength);
+      }
       if (valueLength > 0) this.#readPosition += valueLength;
     }
     this.#readPosition = savedPosition;
@@ -155,16 +193,19 @@ export class RecordCursor {
 
   #skip(length: number): void {
     if (length <= 0) return;
-    if (length > this.#readLimit - this.#readPosition)
+    if (length > this.#readLimit - this.#readPosition) {
       throw new DecodeError(
         `${length} bytes wanted, ${this.#readLimit - this.#readPosition} left in the record`,
         this.#readPosition,
       );
+    }
     this.#readPosition += length;
   }
 
   #readByte(): number {
-    if (this.#readPosition >= this.#readLimit) throw new DecodeError('record ends within a number', this.#readPosition);
+    if (this.#readPosition >= this.#readLimit) {
+      throw new DecodeError('record ends within a number', this.#readPosition);
+    }
     return this.#bytes[this.#readPosition++] as number;
   }
 
@@ -217,21 +258,29 @@ export class RecordCursor {
   }
 }
 
-/** Decodes the zigzag value `low + rest * 2^28`. The result is a number, so only 53 bits are exact. */
+/**
+ * Decodes the zigzag value `low + rest * 2^28`. The result is a number, so only 53 bits are exact.
+ */
 function decodeZigzag(lowBits: number, highBits: number): number {
   const magnitude = highBits * 2 ** 27 + (lowBits >>> 1);
   return (lowBits & 1) === 0 ? magnitude : -magnitude - 1;
 }
 
-/** Checks records beyond the rules of the protocol, like the record interceptors of Confluent Server. */
+/**
+ * Checks records beyond the rules of the protocol, like the record interceptors of Confluent
+ * Server.
+ */
 export interface RecordCheck {
-  /** Keys of records without headers pass if they begin with one of these schema ids. Undefined: all keys pass. */
+  /**
+   * Keys of records without headers pass if they begin with one of these schema ids. Undefined: all
+   * keys pass.
+   */
   readonly allowedKeySchemaIds: ReadonlySet<number> | undefined;
   /** The same for values. */
   readonly allowedValueSchemaIds: ReadonlySet<number> | undefined;
   /**
-   * Returns the name of the interceptor and the reason if the record is refused. `bytes` contains the record at the positions of
-   * the cursor.
+   * Returns the name of the interceptor and the reason if the record is refused. `bytes` contains
+   * the record at the positions of the cursor.
    */
   findRejectionReason(record: RecordCursor, bytes: Buffer): string | undefined;
 }

@@ -1,8 +1,9 @@
 /**
- * Records as objects, for replaying logs, for tools and for tests. Produce and Fetch do not use them (see record-cursor.ts).
+ * Records as objects, for replaying logs, for tools and for tests. Produce and Fetch do not use
+ * them (see record-cursor.ts).
  *
- * Invariants: keys and values are views over the batch or its decompressed bytes. A list has all records of its batch, or
- * DecodeError is thrown.
+ * Invariants: keys and values are views over the batch or its decompressed bytes. A list has all
+ * records of its batch, or DecodeError is thrown.
  */
 import { decompress } from './compression/codec.ts';
 import { DecodeError } from './decode-error.ts';
@@ -26,25 +27,40 @@ export interface KafkaRecord {
 
 export const DEFAULT_MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024;
 
-/** The record section of a batch of magic 2, decompressed if needed. Throws DecodeError when it is larger than `maxBytes`. */
+/**
+ * The record section of a batch of magic 2, decompressed if needed. Throws DecodeError when it is
+ * larger than `maxBytes`.
+ */
 export function decompressRecordSection(batch: RecordBatch, maxBytes: number): Buffer {
-  const bytes = batch.buffer.subarray(batch.position + RECORDS_POSITION, batch.position + batch.sizeInBytes);
+  const bytes = batch.buffer.subarray(
+    batch.position + RECORDS_POSITION,
+    batch.position + batch.sizeInBytes,
+  );
   return batch.codec === 0 ? bytes : decompress(batch.codec, bytes, maxBytes);
 }
 
 const NO_HEADERS: readonly RecordHeader[] = [];
 
 /** All records of a batch of any magic. `maxBytes` limits its decompressed size. */
-export function decodeBatchRecords(batch: RecordBatch, maxBytes = DEFAULT_MAX_DECOMPRESSED_BYTES): KafkaRecord[] {
+export function decodeBatchRecords(
+  batch: RecordBatch,
+  maxBytes = DEFAULT_MAX_DECOMPRESSED_BYTES,
+): KafkaRecord[] {
   if (batch.magic < 2) return decodeLegacyRecords(batch, maxBytes);
-  return batch.count === 0 ? [] : decodeRecordSection(batch, decompressRecordSection(batch, maxBytes));
+  return batch.count === 0
+    ? []
+    : decodeRecordSection(batch, decompressRecordSection(batch, maxBytes));
 }
 
 /**
- * As `decodeBatchRecords`, but creates one record at a time: a small compressed batch may have more records than fit into the heap. Throws
- * DecodeError only when it reaches the damage. `recordSection` is the result of `decompressRecordSection`, if the caller has it.
+ * As `decodeBatchRecords`, but creates one record at a time: a small compressed batch may have more
+ * records than fit into the heap. Throws DecodeError only when it reaches the damage.
+ * `recordSection` is the result of `decompressRecordSection`, if the caller has it.
  */
-export function* iterateBatchRecords(batch: RecordBatch, recordSection?: Buffer): Generator<KafkaRecord> {
+export function* iterateBatchRecords(
+  batch: RecordBatch,
+  recordSection?: Buffer,
+): Generator<KafkaRecord> {
   if (batch.magic < 2 || batch.count === 0) return yield* decodeBatchRecords(batch);
   const readNextRecord = createRecordReader(
     batch,
@@ -57,12 +73,17 @@ export function* iterateBatchRecords(batch: RecordBatch, recordSection?: Buffer)
 export function decodeRecordSection(batch: RecordBatch, recordSection: Buffer): KafkaRecord[] {
   const readNextRecord = createRecordReader(batch, recordSection);
   const records: KafkaRecord[] = [];
-  for (let record = readNextRecord(); record !== undefined; record = readNextRecord()) records.push(record);
+  for (let record = readNextRecord(); record !== undefined; record = readNextRecord()) {
+    records.push(record);
+  }
   return records;
 }
 
 /** Returns a function that reads the next record, and returns undefined after the last. */
-function createRecordReader(batch: RecordBatch, recordSection: Buffer): () => KafkaRecord | undefined {
+function createRecordReader(
+  batch: RecordBatch,
+  recordSection: Buffer,
+): () => KafkaRecord | undefined {
   const { count, baseOffset, baseTimestamp } = batch;
   if (count < 0) throw new DecodeError(`record count ${count}`, batch.position);
   const cursor = new RecordCursor();
@@ -72,7 +93,10 @@ function createRecordReader(batch: RecordBatch, recordSection: Buffer): () => Ka
   return () => {
     if (remainingCount === 0) {
       if (cursor.isAtEnd) return undefined;
-      throw new DecodeError(`bytes left after the ${count} records that the batch declares`, batch.position);
+      throw new DecodeError(
+        `bytes left after the ${count} records that the batch declares`,
+        batch.position,
+      );
     }
     remainingCount--;
     cursor.next();

@@ -1,24 +1,31 @@
 /**
- * Reusable memory for bytes that pass through the broker: requests, cached log ends, and responses read from files.
+ * Reusable memory for bytes that pass through the broker: requests, cached log ends, and responses
+ * read from files.
  *
- * V8 counts the memory of buffers outside its heap, and runs a full garbage collection for every 64 MiB of new buffers. At
- * hundreds of megabytes per second, this takes a third of the broker's time. In addition, the operating system has to page in
- * every new buffer. Memory from this module can be reused as soon as it is released.
+ * V8 counts the memory of buffers outside its heap, and runs a full garbage collection for every 64
+ * MiB of new buffers. At hundreds of megabytes per second, this takes a third of the broker's time.
+ * In addition, the operating system has to page in every new buffer. Memory from this module can be
+ * reused as soon as it is released.
  *
- * Invariants: code that keeps a view beyond the call that passed it must retain it. Memory is reused only after all its users
- * have released it. Memory that is never released costs no more than a normal buffer, because the garbage collector frees it. So
- * code releases memory only if it is certain that no user is left.
+ * Invariants: code that keeps a view beyond the call that passed it must retain it. Memory is
+ * reused only after all its users have released it. Memory that is never released costs no more
+ * than a normal buffer, because the garbage collector frees it. So code releases memory only if it
+ * is certain that no user is left.
  */
 const MIN_SIZE_LOG2 = 13;
 const MAX_SIZE_LOG2 = 24;
-/** Limit for released memory. Above it, the garbage collector gets pieces of the least recently requested size. */
+/**
+ * Limit for released memory. Above it, the garbage collector gets pieces of the least recently
+ * requested size.
+ */
 const MAX_FREE_BYTES = 64 * 1024 * 1024;
 /** Smaller views are copied instead of lent, since the receiver would copy them anyway. */
 export const MIN_SHARED_VIEW_BYTES = 2048;
 
 /**
- * A request for at least this size may reuse a piece of up to eight times the size. Smaller pieces must fit exactly, since they
- * may be in use for a long time (cached log ends). V8 also allocates larger pieces as separate memory mappings.
+ * A request for at least this size may reuse a piece of up to eight times the size. Smaller pieces
+ * must fit exactly, since they may be in use for a long time (cached log ends). V8 also allocates
+ * larger pieces as separate memory mappings.
  */
 const LARGE_SIZE_LOG2 = 18;
 const MAX_OVERSIZE_CLASSES = 3;
@@ -27,7 +34,10 @@ const PAGE_BYTES = 64 * 1024;
 let canUseWasmMemory = true;
 
 declare const WebAssembly: {
-  readonly Memory: new (pages: { readonly initial: number; readonly maximum: number }) => { readonly buffer: ArrayBuffer };
+  readonly Memory: new (pages: {
+    readonly initial: number;
+    readonly maximum: number;
+  }) => { readonly buffer: ArrayBuffer };
 };
 
 const POISON_BYTE = 0xdb;
@@ -39,6 +49,7 @@ interface PooledBlock {
 }
 
 const blockByArrayBuffer = new WeakMap<ArrayBufferLike, PooledBlock>();
+
 interface SizeClass {
   readonly freeBlocks: PooledBlock[];
   /** When this size was last requested, counted in requests for memory. */
@@ -49,6 +60,7 @@ const sizeClasses: SizeClass[] = Array.from({ length: MAX_SIZE_LOG2 - MIN_SIZE_L
   freeBlocks: [],
   lastRequestNumber: 0,
 }));
+
 let freeBytes = 0;
 let requestCount = 0;
 let shouldPoisonReleased = false;
@@ -71,9 +83,10 @@ export function allocatePooledBuffer(size: number): Buffer {
 }
 
 /**
- * Allocates large pieces as WebAssembly memory, which goes back to the operating system once it is collected. Memory from malloc
- * does not always go back: glibc keeps freed memory for itself, and the larger the freed pieces, the more it keeps. In the end
- * that can be more than the memory in use.
+ * Allocates large pieces as WebAssembly memory, which goes back to the operating system once it is
+ * collected. Memory from malloc does not always go back: glibc keeps freed memory for itself, and
+ * the larger the freed pieces, the more it keeps. In the end that can be more than the memory in
+ * use.
  */
 function allocateBlockMemory(sizeLog2: number): Buffer {
   const size = 1 << sizeLog2;
@@ -82,8 +95,8 @@ function allocateBlockMemory(sizeLog2: number): Buffer {
   try {
     return Buffer.from(new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer);
   } catch {
-    // Each WebAssembly memory reserves ten gigabytes of address space. A process can have thirteen thousand of these, or fewer if
-    // its address space is limited (ulimit -v).
+    // Each WebAssembly memory reserves ten gigabytes of address space. A process can have thirteen
+    // thousand of these, or fewer if its address space is limited (ulimit -v).
     canUseWasmMemory = false;
     return Buffer.allocUnsafeSlow(size);
   }
@@ -91,7 +104,8 @@ function allocateBlockMemory(sizeLog2: number): Buffer {
 
 /** Prefers larger pieces over new memory, which has to be paged in and garbage-collected. */
 function takeFreeBlock(sizeClass: number): PooledBlock | undefined {
-  const maxSizeClass = sizeClass + (sizeClass + MIN_SIZE_LOG2 < LARGE_SIZE_LOG2 ? 0 : MAX_OVERSIZE_CLASSES);
+  const maxSizeClass =
+    sizeClass + (sizeClass + MIN_SIZE_LOG2 < LARGE_SIZE_LOG2 ? 0 : MAX_OVERSIZE_CLASSES);
   for (let i = sizeClass; i <= maxSizeClass; i++) {
     const block = sizeClasses[i]?.freeBlocks.pop();
     if (block !== undefined) return block;
@@ -99,19 +113,27 @@ function takeFreeBlock(sizeClass: number): PooledBlock | undefined {
   return undefined;
 }
 
-/** Adds a user to the memory of `view`. Does nothing for memory that is not from `allocatePooledBuffer`. */
+/**
+ * Adds a user to the memory of `view`. Does nothing for memory that is not from
+ * `allocatePooledBuffer`.
+ */
 export function retainBuffer(view: Buffer): void {
   const block = blockByArrayBuffer.get(view.buffer);
   if (block === undefined) return;
-  if (block.referenceCount === 0) throw new Error(`memory of ${block.bytes.length} bytes is to be used after it was released`);
+  if (block.referenceCount === 0) {
+    throw new Error(`memory of ${block.bytes.length} bytes is to be used after it was released`);
+  }
   block.referenceCount++;
 }
 
 export function releaseBuffer(view: Buffer): void {
   const block = blockByArrayBuffer.get(view.buffer);
   if (block === undefined) return;
-  if (block.referenceCount === 0)
-    throw new Error(`memory of ${block.bytes.length} bytes was released more often than it was used`);
+  if (block.referenceCount === 0) {
+    throw new Error(
+      `memory of ${block.bytes.length} bytes was released more often than it was used`,
+    );
+  }
   block.referenceCount--;
   if (block.referenceCount > 0) return;
   if (shouldPoisonReleased) block.bytes.fill(POISON_BYTE);
@@ -131,16 +153,23 @@ function evictFreeBlock(): void {
   for (const sizeClass of sizeClasses) {
     if (
       sizeClass.freeBlocks.length > 0 &&
-      (leastRecentClass === undefined || sizeClass.lastRequestNumber < leastRecentClass.lastRequestNumber)
-    )
+      (leastRecentClass === undefined ||
+        sizeClass.lastRequestNumber < leastRecentClass.lastRequestNumber)
+    ) {
       leastRecentClass = sizeClass;
+    }
   }
   const evictedBlock = leastRecentClass?.freeBlocks.pop();
-  if (evictedBlock === undefined) throw new Error(`${freeBytes} bytes are kept, and no piece has them`);
+  if (evictedBlock === undefined) {
+    throw new Error(`${freeBytes} bytes are kept, and no piece has them`);
+  }
   freeBytes -= evictedBlock.bytes.length;
 }
 
-/** Returns `view` for a receiver that may release it. Adds a user to its memory, or copies it if it is short. */
+/**
+ * Returns `view` for a receiver that may release it. Adds a user to its memory, or copies it if it
+ * is short.
+ */
 export function retainOrCopyBuffer(view: Buffer): Buffer {
   if (view.length < MIN_SHARED_VIEW_BYTES) return Buffer.from(view);
   retainBuffer(view);

@@ -1,13 +1,15 @@
 /**
- * Thrown when a requested operation cannot be done. The message is written for people and names the thing, the value and the
- * remedy. Programs in Node.js get this error; other programs get its message over HTTP.
+ * Thrown when a requested operation cannot be done. The message is written for people and names the
+ * thing, the value and the remedy. Programs in Node.js get this error; other programs get its
+ * message over HTTP.
  */
 import { ErrorCode } from './generated/errors.ts';
 
 /**
- * `invalid`: the request is not valid. `missing`: the request names something that does not exist. `conflict`: the current state
- * of the broker does not allow the operation. `timeout`: an expected event has not happened in time. `unavailable`: the broker
- * that would have to do the operation cannot be reached.
+ * `invalid`: the request is not valid. `missing`: the request names something that does not exist.
+ * `conflict`: the current state of the broker does not allow the operation. `timeout`: an expected
+ * event has not happened in time. `unavailable`: the broker that would have to do the operation
+ * cannot be reached.
  */
 export type RefusalKind = 'invalid' | 'missing' | 'conflict' | 'timeout' | 'unavailable';
 
@@ -20,7 +22,10 @@ export interface ProtocolError {
   readonly errorMessage?: string | null | undefined;
 }
 
-/** What a message says, for code that acts on it. The control interface sends these fields with the message. */
+/**
+ * What a message says, for code that acts on it. The control interface sends these fields with the
+ * message.
+ */
 export interface ErrorFields {
   /** The broker that can do the operation, and a clause for people that says why. */
   readonly referral?: { readonly brokerId: number; readonly reason: string };
@@ -46,12 +51,17 @@ export class Refusal extends Error {
 
 const REQUEST_DUMP_PATTERN = /^Request \S+\(.* (?:needs (\w+) permission|is not authorized)$/s;
 
-/** The reason in a broker's error message, or an empty string. Omits Apache Kafka's dump of a request that it has denied. */
+/**
+ * The reason in a broker's error message, or an empty string. Omits Apache Kafka's dump of a
+ * request that it has denied.
+ */
 export function extractErrorReason(errorMessage: string | null | undefined): string {
   const trimmedMessage = errorMessage?.replace(/\.\s*$/, '') ?? '';
   const [dump, permission] = REQUEST_DUMP_PATTERN.exec(trimmedMessage) ?? [];
   if (dump === undefined) return trimmedMessage;
-  return permission === undefined ? 'ACLs do not allow it' : `it needs the permission ${permission} on the cluster`;
+  return permission === undefined
+    ? 'ACLs do not allow it'
+    : `it needs the permission ${permission} on the cluster`;
 }
 
 /** Returns NONE for everything but a Refusal with a protocol error. */
@@ -59,10 +69,13 @@ export const errorCodeOf = (error: unknown): number =>
   (error instanceof Refusal ? error.error?.errorCode : undefined) ?? ErrorCode.NONE;
 
 /**
- * The error that a broker has answered with. A broker that is unavailable or unknown has not answered: the error code only tells
- * whether to retry, and the message of the Refusal names the cause.
+ * The error that a broker has answered with. A broker that is unavailable or unknown has not
+ * answered: the error code only tells whether to retry, and the message of the Refusal names the
+ * cause.
  */
 export const getBrokerResponseError = (error: unknown): ProtocolError | undefined =>
-  error instanceof Refusal && error.kind !== 'unavailable' && error.error?.errorCode !== ErrorCode.NETWORK_EXCEPTION
+  error instanceof Refusal &&
+  error.kind !== 'unavailable' &&
+  error.error?.errorCode !== ErrorCode.NETWORK_EXCEPTION
     ? error.error
     : undefined;

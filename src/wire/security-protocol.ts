@@ -8,4 +8,5 @@ export type SecurityProtocolName = keyof typeof SecurityProtocol;
 export const usesTls = (protocol: SecurityProtocol): boolean =>
   protocol === SecurityProtocol.SSL || protocol === SecurityProtocol.SASL_SSL;
 
-export const usesSasl = (protocol: SecurityProtocol): boolean => protocol >= SecurityProtocol.SASL_PLAINTEXT;
+export const usesSasl = (protocol: SecurityProtocol): boolean =>
+  protocol >= SecurityProtocol.SASL_PLAINTEXT;

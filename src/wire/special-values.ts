@@ -1,4 +1,7 @@
-/** Values with a special meaning in Kafka's protocol. Those of record batches and of ListOffsets have their own files. */
+/**
+ * Values with a special meaning in Kafka's protocol. Those of record batches and of ListOffsets
+ * have their own files.
+ */
 
 /** The `acks` with which a producer waits for all in-sync replicas. */
 export const ACKS_ALL = -1;

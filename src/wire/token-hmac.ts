@@ -11,11 +11,18 @@ interface Token {
   readonly tokenId: string;
 }
 
-/** Caches the HMACs of all tokens. A client sends only the HMAC, so the broker compares it with every token. */
-const cachedHmacByToken = new WeakMap<Token, { readonly secretKey: string; readonly hmac: Buffer }>();
+/**
+ * Caches the HMACs of all tokens. A client sends only the HMAC, so the broker compares it with
+ * every token.
+ */
+const cachedHmacByToken = new WeakMap<
+  Token,
+  { readonly secretKey: string; readonly hmac: Buffer }
+>();
 
 /** The crypto module is loaded on first use, to keep startup fast. */
-const loadCrypto = (): typeof Crypto => createRequire(import.meta.url)('node:crypto') as typeof Crypto;
+const loadCrypto = (): typeof Crypto =>
+  createRequire(import.meta.url)('node:crypto') as typeof Crypto;
 
 export function computeTokenHmac(token: Token, secretKey: string): Buffer {
   const cachedEntry = cachedHmacByToken.get(token);

@@ -1,9 +1,9 @@
 /**
- * Builds a message as a list of chunks. Small fields are written into growing blocks. Large byte fields are passed on as views
- * without a copy, and file ranges are passed on unread.
+ * Builds a message as a list of chunks. Small fields are written into growing blocks. Large byte
+ * fields are passed on as views without a copy, and file ranges are passed on unread.
  *
- * Invariants: the chunks, in order, are the message. The data of a tagged field is never passed on as a view, because the size is
- * inserted before the data when the field ends.
+ * Invariants: the chunks, in order, are the message. The data of a tagged field is never passed on
+ * as a view, because the size is inserted before the data when the field ends.
  *
  * Source: protocol guide, "Protocol Primitive Types"; KIP-482 for compact types and tagged fields.
  */
@@ -11,10 +11,16 @@ import type { Chunk, FileRange } from '../world/files.ts';
 import type { UnknownTag } from './reader.ts';
 import { writeUuid } from './uuid.ts';
 
-/** Byte fields of at least this size are passed on as views. For smaller fields, a copy is cheaper than another chunk. */
+/**
+ * Byte fields of at least this size are passed on as views. For smaller fields, a copy is cheaper
+ * than another chunk.
+ */
 const MIN_ZERO_COPY_BYTES = 2048;
 const FIRST_BLOCK_BYTES = 128;
-/** Strings up to this length are written character by character, which is faster than a call to Node.js. */
+/**
+ * Strings up to this length are written character by character, which is faster than a call to
+ * Node.js.
+ */
 const MAX_SHORT_STRING_LENGTH = 32;
 
 /** The value of a bytes field: one buffer, several, or a file range. */
@@ -43,12 +49,17 @@ export class Writer {
 
   /** The finished message. The writer cannot be used afterwards. */
   chunks(): Chunk[] {
-    if (this.#finishedChunks.length === 0 && this.#writePosition > 0) return [this.#block.subarray(0, this.#writePosition)];
+    if (this.#finishedChunks.length === 0 && this.#writePosition > 0) {
+      return [this.#block.subarray(0, this.#writePosition)];
+    }
     this.#finishPendingChunk();
     return this.#finishedChunks;
   }
 
-  /** The finished message in one buffer; it must not contain file ranges. The writer cannot be used afterwards. */
+  /**
+   * The finished message in one buffer; it must not contain file ranges. The writer cannot be used
+   * afterwards.
+   */
   concat(): Buffer {
     const chunks = this.chunks() as Buffer[];
     return chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
@@ -229,8 +240,11 @@ export class Writer {
   /** Bytes without a length. */
   raw(value: Bytes): void {
     if (!Buffer.isBuffer(value)) {
-      if ('hold' in value) this.#appendWithoutCopy(value);
-      else for (const part of value) this.raw(part);
+      if ('hold' in value) {
+        this.#appendWithoutCopy(value);
+      } else {
+        for (const part of value) this.raw(part);
+      }
     } else if (value.length >= MIN_ZERO_COPY_BYTES) {
       this.#appendWithoutCopy(value);
     } else {
@@ -272,12 +286,16 @@ export class Writer {
     return this.size;
   }
 
-  /** Inserts the size of the field's data before that data. `tagStart` is the result of `beginTag`. */
+  /**
+   * Inserts the size of the field's data before that data. `tagStart` is the result of `beginTag`.
+   */
   endTag(tagStart: number): void {
     const size = this.size - tagStart;
-    if (this.#writePosition - this.#pendingStart < size)
+    if (this.#writePosition - this.#pendingStart < size) {
       throw new Error(`a tagged field of ${size} bytes holds a passed-on view`);
-    const sizePrefixBytes = size < 0x80 ? 1 : size < 0x4000 ? 2 : size < 0x20_0000 ? 3 : size < 0x1000_0000 ? 4 : 5;
+    }
+    const sizePrefixBytes =
+      size < 0x80 ? 1 : size < 0x4000 ? 2 : size < 0x20_0000 ? 3 : size < 0x1000_0000 ? 4 : 5;
     this.#reserve(sizePrefixBytes);
     const dataStart = this.#writePosition - sizePrefixBytes - size;
     this.#block.copyWithin(dataStart + sizePrefixBytes, dataStart, dataStart + size);
@@ -287,7 +305,10 @@ export class Writer {
     this.#writePosition = end;
   }
 
-  /** Writes the unknown tagged fields with tags between `previousTag` and `nextTag`, to keep tags in ascending order. */
+  /**
+   * Writes the unknown tagged fields with tags between `previousTag` and `nextTag`, to keep tags in
+   * ascending order.
+   */
   unknownTags(tags: readonly UnknownTag[] | undefined, previousTag: number, nextTag: number): void {
     if (tags === undefined) return;
     for (const { tag, data } of tags) {
@@ -308,6 +329,8 @@ function byteLength(value: Bytes): number {
 
 function measureStringBytes(value: string): number {
   const size = Buffer.byteLength(value);
-  if (size > 0x7fff) throw new RangeError(`string of ${size} bytes, more than 32767, cannot be written`);
+  if (size > 0x7fff) {
+    throw new RangeError(`string of ${size} bytes, more than 32767, cannot be written`);
+  }
   return size;
 }

@@ -1,9 +1,13 @@
 /**
- * Tells which bytes of a file the disk may still be delivering. The quick check of the page cache counts their pages as present,
- * although a read would wait for them. Only these bytes need the slow check.
+ * Tells which bytes of a file the disk may still be delivering. The quick check of the page cache
+ * counts their pages as present, although a read would wait for them. Only these bytes need the
+ * slow check.
  */
 
-/** After a read, the system reads ahead by itself. Even a busy disk has delivered those bytes after this time. */
+/**
+ * After a read, the system reads ahead by itself. Even a busy disk has delivered those bytes after
+ * this time.
+ */
 const OS_READ_AHEAD_GRACE_MS = 2000;
 
 export class DiskReadTracker {

@@ -2,17 +2,27 @@
 export interface GivenClock {
   /** Milliseconds since the Unix epoch. May jump if the system clock is set. */
   now(): number;
-  /** Milliseconds since an arbitrary start. The value never decreases, so use it for durations and deadlines. */
+  /**
+   * Milliseconds since an arbitrary start. The value never decreases, so use it for durations and
+   * deadlines.
+   */
   monotonic(): number;
   /**
-   * Calls `run` once after at least `delayMs`. If `run` returns a promise, a clock that is moved by a test waits for the promise.
+   * Calls `run` once after at least `delayMs`. If `run` returns a promise, a clock that is moved by
+   * a test waits for the promise.
    */
   after(delayMs: number, run: () => void | Promise<void>): Timer;
   /** Calls `run` once at the end of the current turn of the event loop. */
   endOfTurn(run: () => void): void;
-  /** For timeouts between nodes: a clock that tests do not move. If absent, all nodes share this clock. */
+  /**
+   * For timeouts between nodes: a clock that tests do not move. If absent, all nodes share this
+   * clock.
+   */
   readonly steady?: GivenClock;
-  /** @internal The most items in a slice of long work. Simulations set a small number, so that small work gives way, too. */
+  /**
+   * @internal The most items in a slice of long work. Simulations set a small number, so that small
+   * work gives way, too.
+   */
   readonly maxItemsPerSlice?: number | undefined;
 }
 

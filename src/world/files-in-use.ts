@@ -1,18 +1,29 @@
 /**
- * Files that another program has open, such as a virus scanner, an indexer or a backup. Windows and NFS then refuse to remove
- * them or their folder. This is no failure of the disk.
+ * Files that another program has open, such as a virus scanner, an indexer or a backup. Windows and
+ * NFS then refuse to remove them or their folder. This is no failure of the disk.
  */
 import { type Files, StorageFailure } from './files.ts';
 
-export const FILE_IN_USE_ERROR_CODES: ReadonlySet<string> = new Set(['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY']);
+export const FILE_IN_USE_ERROR_CODES: ReadonlySet<string> = new Set([
+  'EPERM',
+  'EACCES',
+  'EBUSY',
+  'ENOTEMPTY',
+]);
 
 function rethrowUnlessInUse(error: unknown): StorageFailure {
   if (error instanceof StorageFailure && FILE_IN_USE_ERROR_CODES.has(error.code)) return error;
   throw error;
 }
 
-/** Removes a file or tree that does no harm if it stays. Resolves to the system's refusal if it is in use. */
-export const removeUnlessInUse = (files: Files, path: string): Promise<StorageFailure | undefined> =>
+/**
+ * Removes a file or tree that does no harm if it stays. Resolves to the system's refusal if it is
+ * in use.
+ */
+export const removeUnlessInUse = (
+  files: Files,
+  path: string,
+): Promise<StorageFailure | undefined> =>
   files.removeLater(path).then(() => undefined, rethrowUnlessInUse);
 
 /** Works like `removeUnlessInUse`, but synchronously and for a single file. */

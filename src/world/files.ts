@@ -1,9 +1,9 @@
 /**
- * The file system. Small operations are synchronous, because synchronous access to the page cache is several times faster. Syncs
- * and large reads are asynchronous.
+ * The file system. Small operations are synchronous, because synchronous access to the page cache
+ * is several times faster. Syncs and large reads are asynchronous.
  *
- * Every failure is a StorageFailure that names the path; nothing else is thrown. A failed sync is never retried, since the file's
- * content is unknown afterwards.
+ * Every failure is a StorageFailure that names the path; nothing else is thrown. A failed sync is
+ * never retried, since the file's content is unknown afterwards.
  */
 export interface GivenFiles {
   /** Only `create` creates a missing file; it never truncates. All modes can read. */
@@ -17,20 +17,25 @@ export interface GivenFiles {
   /** Replaces the content in place, without a sync. Use it only for files that may be lost. */
   writeFile(path: string, content: Buffer | string): void;
   /**
-   * Replaces the file atomically: writes and syncs `<path>.tmp`, renames it to `path` and syncs the directory. If `readers` is
-   * `owner`, only the file's owner may read it.
+   * Replaces the file atomically: writes and syncs `<path>.tmp`, renames it to `path` and syncs the
+   * directory. If `readers` is `owner`, only the file's owner may read it.
    */
   replaceFile(path: string, content: Buffer | string, readers?: 'owner'): Promise<void>;
   /**
-   * Creates the directory and its parents. Returns false if the directory exists. If several processes create it at the same
-   * time, all but one get false. Implementations for earlier releases return nothing.
+   * Creates the directory and its parents. Returns false if the directory exists. If several
+   * processes create it at the same time, all but one get false. Implementations for earlier
+   * releases return nothing.
    */
   makeDirectory(path: string): boolean | void;
   rename(sourcePath: string, targetPath: string): void;
-  /** Returns a promise if running reads or syncs prevent the renaming of this directory. Ask again when it has resolved. */
+  /**
+   * Returns a promise if running reads or syncs prevent the renaming of this directory. Ask again
+   * when it has resolved.
+   */
   busy?(directory: string): Promise<void> | undefined;
   /**
-   * Creates a hard link. Returns false if the file system does not support the link. If this method is absent, files are copied.
+   * Creates a hard link. Returns false if the file system does not support the link. If this method
+   * is absent, files are copied.
    */
   hardLink?(sourcePath: string, targetPath: string): boolean;
   setModified(path: string, modifiedMs: number): void;
@@ -41,9 +46,10 @@ export interface GivenFiles {
   syncDirectory(path: string): Promise<void>;
   space(path: string): { readonly totalBytes: number; readonly usableBytes: number };
   /**
-   * Locks the file. Creates it if it is missing, and leaves it empty in the end. Resolves to a function that unlocks the file, or
-   * to undefined if the file is already locked. The lock ends with the process. It excludes Apache Kafka on this system, and
-   * other Blumfeld brokers even on other machines that share the disk.
+   * Locks the file. Creates it if it is missing, and leaves it empty in the end. Resolves to a
+   * function that unlocks the file, or to undefined if the file is already locked. The lock ends
+   * with the process. It excludes Apache Kafka on this system, and other Blumfeld brokers even on
+   * other machines that share the disk.
    */
   lock(path: string): Promise<(() => void) | undefined>;
 }
@@ -67,19 +73,29 @@ export interface FileStat {
 export interface GivenFile {
   readonly path: string;
   size(): number;
-  /** Fills `target` from `position`. Returns the number of bytes read, which is less only at the end of the file. */
+  /**
+   * Fills `target` from `position`. Returns the number of bytes read, which is less only at the end
+   * of the file.
+   */
   read(target: Buffer, position: number): number;
   /** Works like `read`, but asynchronously. Use it for large reads. */
   readLater(target: Buffer, position: number): Promise<number>;
-  /** Whether all these bytes are in the page cache and can be sent from there. Returns false if this is unknown. */
+  /**
+   * Whether all these bytes are in the page cache and can be sent from there. Returns false if this
+   * is unknown.
+   */
   isInMemory(position: number, size: number): boolean;
   /**
-   * Loads these bytes into the page cache in another thread, without copying them. Resolves to false if the system cannot do
-   * that, or if the file ends before. Callers then read the bytes, as they do if this method is absent.
+   * Loads these bytes into the page cache in another thread, without copying them. Resolves to
+   * false if the system cannot do that, or if the file ends before. Callers then read the bytes, as
+   * they do if this method is absent.
    */
   cacheLater?(position: number, size: number): Promise<boolean>;
   write(chunks: readonly Buffer[], position: number): void;
-  /** @internal Allocates disk space for later writes, if that makes them cheaper. The size and the content of the file stay. */
+  /**
+   * @internal Allocates disk space for later writes, if that makes them cheaper. The size and the
+   * content of the file stay.
+   */
   reserve?(position: number, size: number): void;
   truncate(size: number): void;
   sync(): Promise<void>;
@@ -96,7 +112,8 @@ export interface FileRange {
   /** Size in bytes. All of these bytes have been written. */
   readonly length: number;
   /**
-   * Keeps the file open until the returned file is released. Throws StorageFailure if the file was deleted, truncated or closed.
+   * Keeps the file open until the returned file is released. Throws StorageFailure if the file was
+   * deleted, truncated or closed.
    */
   hold(): HeldFile;
 }
@@ -109,8 +126,8 @@ export interface HeldFile {
 export type Chunk = Buffer | FileRange;
 
 /**
- * The error of a failed disk operation. It takes the log directory that contains `path` offline, and no other code catches it.
- * `files-in-use.ts` has the exception.
+ * The error of a failed disk operation. It takes the log directory that contains `path` offline,
+ * and no other code catches it. `files-in-use.ts` has the exception.
  */
 export class StorageFailure extends Error {
   override readonly name = 'StorageFailure';

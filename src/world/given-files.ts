@@ -1,4 +1,7 @@
-/** Fills in the optional members of the files that a program passes, and converts their errors to StorageFailures. */
+/**
+ * Fills in the optional members of the files that a program passes, and converts their errors to
+ * StorageFailures.
+ */
 import {
   type FileStat,
   type Files,
@@ -21,7 +24,11 @@ function wrapErrors<T>(operation: string, path: string, run: () => T): T {
   }
 }
 
-async function wrapErrorsAsync<T>(operation: string, path: string, run: () => Promise<T>): Promise<T> {
+async function wrapErrorsAsync<T>(
+  operation: string,
+  path: string,
+  run: () => Promise<T>,
+): Promise<T> {
   try {
     return await run();
   } catch (error) {
@@ -31,18 +38,24 @@ async function wrapErrorsAsync<T>(operation: string, path: string, run: () => Pr
 
 export function adaptCustomFiles(files: GivenFiles): Files {
   return {
-    open: (path: string, mode: OpenMode): OpenFile => adaptCustomFile(wrapErrors('open', path, () => files.open(path, mode))),
+    open: (path: string, mode: OpenMode): OpenFile =>
+      adaptCustomFile(wrapErrors('open', path, () => files.open(path, mode))),
     stat: (path: string): FileStat | undefined => wrapErrors('stat', path, () => files.stat(path)),
     realPath: (path) => wrapErrors('resolve', path, () => files.realPath(path)),
     list: (path) => wrapErrors('list', path, () => files.list(path)),
     readFile: (path) => wrapErrors('read', path, () => files.readFile(path)),
     writeFile: (path, content) => wrapErrors('write', path, () => files.writeFile(path, content)),
-    replaceFile: (path, content, readers) => wrapErrorsAsync('replace', path, () => files.replaceFile(path, content, readers)),
-    makeDirectory: (path) => wrapErrors('make directory', path, () => files.makeDirectory(path)) !== false,
-    rename: (sourcePath, targetPath) => wrapErrors('rename', sourcePath, () => files.rename(sourcePath, targetPath)),
+    replaceFile: (path, content, readers) =>
+      wrapErrorsAsync('replace', path, () => files.replaceFile(path, content, readers)),
+    makeDirectory: (path) =>
+      wrapErrors('make directory', path, () => files.makeDirectory(path)) !== false,
+    rename: (sourcePath, targetPath) =>
+      wrapErrors('rename', sourcePath, () => files.rename(sourcePath, targetPath)),
     busy: (directory) => files.busy?.(directory),
-    hardLink: (sourcePath, targetPath) => wrapErrors('link', sourcePath, () => files.hardLink?.(sourcePath, targetPath) ?? false),
-    setModified: (path, modifiedMs) => wrapErrors('set the time', path, () => files.setModified(path, modifiedMs)),
+    hardLink: (sourcePath, targetPath) =>
+      wrapErrors('link', sourcePath, () => files.hardLink?.(sourcePath, targetPath) ?? false),
+    setModified: (path, modifiedMs) =>
+      wrapErrors('set the time', path, () => files.setModified(path, modifiedMs)),
     remove: (path) => wrapErrors('remove', path, () => files.remove(path)),
     removeLater: (path) => wrapErrorsAsync('remove', path, () => files.removeLater(path)),
     syncDirectory: (path) => wrapErrorsAsync('sync', path, () => files.syncDirectory(path)),
@@ -57,9 +70,11 @@ function adaptCustomFile(file: GivenFile): OpenFile {
     path,
     size: () => wrapErrors('size', path, () => file.size()),
     read: (target, position) => wrapErrors('read', path, () => file.read(target, position)),
-    readLater: (target, position) => wrapErrorsAsync('read', path, () => file.readLater(target, position)),
+    readLater: (target, position) =>
+      wrapErrorsAsync('read', path, () => file.readLater(target, position)),
     isInMemory: (position, size) => wrapErrors('read', path, () => file.isInMemory(position, size)),
-    cacheLater: (position, size) => wrapErrorsAsync('read', path, async () => (await file.cacheLater?.(position, size)) ?? false),
+    cacheLater: (position, size) =>
+      wrapErrorsAsync('read', path, async () => (await file.cacheLater?.(position, size)) ?? false),
     write: (chunks, position) => wrapErrors('write', path, () => file.write(chunks, position)),
     truncate: (size) => wrapErrors('truncate', path, () => file.truncate(size)),
     sync: () => wrapErrorsAsync('sync', path, () => file.sync()),

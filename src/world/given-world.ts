@@ -1,4 +1,7 @@
-/** Fills in the optional members of the clock and the network that a program passes. Each call still goes to its objects. */
+/**
+ * Fills in the optional members of the clock and the network that a program passes. Each call still
+ * goes to its objects.
+ */
 import type { Clock, GivenClock } from './clock.ts';
 import type { GivenNetwork, Network } from './network.ts';
 import { NodeClock } from './node-clock.ts';
@@ -22,7 +25,8 @@ export function adaptCustomClock(customClock: GivenClock): Clock {
   };
 }
 
-const CONNECT_UNSUPPORTED_MESSAGE = 'this network cannot open connections: give world.network a method connectTo';
+const CONNECT_UNSUPPORTED_MESSAGE =
+  'this network cannot open connections: give world.network a method connectTo';
 
 export const adaptCustomNetwork = (customNetwork: GivenNetwork): Network => ({
   listen: (...args) => customNetwork.listen(...args),

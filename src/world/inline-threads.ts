@@ -1,4 +1,7 @@
-/** Threads on the event loop of this process, for simulations, whose disk exists only here and whose order is fixed. */
+/**
+ * Threads on the event loop of this process, for simulations, whose disk exists only here and whose
+ * order is fixed.
+ */
 import type { Clock } from './clock.ts';
 import type { Port, Threads } from './threads.ts';
 
@@ -12,9 +15,14 @@ export const createInlineThreads = (clock: Clock, run: (parent: Port) => void): 
     const parentListeners: Listener[] = [];
     const deliver = (listeners: readonly Listener[], message: object): void =>
       clock.endOfTurn(() => {
-        if (!isEnded) for (const listener of listeners) listener(message);
+        if (!isEnded) {
+          for (const listener of listeners) listener(message);
+        }
       });
-    run({ post: (message) => deliver(parentListeners, message), onMessage: (listener) => void childListeners.push(listener) });
+    run({
+      post: (message) => deliver(parentListeners, message),
+      onMessage: (listener) => void childListeners.push(listener),
+    });
     return {
       post: (message) => deliver(childListeners, message),
       onMessage: (listener) => void parentListeners.push(listener),

@@ -1,4 +1,6 @@
-/** Listens on several addresses with the same port: clients may use either address of `localhost`. */
+/**
+ * Listens on several addresses with the same port: clients may use either address of `localhost`.
+ */
 import type { ListeningSocket } from './network.ts';
 
 /** The number of attempts to find a port that is free on all addresses. */
@@ -10,9 +12,9 @@ const ADDRESS_UNAVAILABLE_CODES = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EIN
 export type OpenListeningSocket = (address: string, port: number) => Promise<ListeningSocket>;
 
 /**
- * Opens the same port on all addresses. Skips an address that the machine does not have, for instance because IPv6 is disabled,
- * unless it is the only address. Any other error, such as a port in use, fails the whole call: otherwise some clients would not
- * reach this process.
+ * Opens the same port on all addresses. Skips an address that the machine does not have, for
+ * instance because IPv6 is disabled, unless it is the only address. Any other error, such as a port
+ * in use, fails the whole call: otherwise some clients would not reach this process.
  */
 export async function listenOnAllAddresses(
   addresses: readonly string[],
@@ -28,9 +30,14 @@ export async function listenOnAllAddresses(
   }
 }
 
-async function openAll(addresses: readonly string[], port: number, openSocket: OpenListeningSocket): Promise<ListeningSocket> {
+async function openAll(
+  addresses: readonly string[],
+  port: number,
+  openSocket: OpenListeningSocket,
+): Promise<ListeningSocket> {
   const sockets: ListeningSocket[] = [];
-  const close = async (): Promise<void> => void (await Promise.all(sockets.map((socket) => socket.close())));
+  const close = async (): Promise<void> =>
+    void (await Promise.all(sockets.map((socket) => socket.close())));
   let unavailableError: unknown;
   for (const address of addresses) {
     try {
@@ -49,7 +56,11 @@ async function openAll(addresses: readonly string[], port: number, openSocket: O
 }
 
 /** Throws the error of `openSocket` if the port is in use on any of the addresses. */
-export async function assertPortFree(addresses: readonly string[], port: number, openSocket: OpenListeningSocket): Promise<void> {
+export async function assertPortFree(
+  addresses: readonly string[],
+  port: number,
+  openSocket: OpenListeningSocket,
+): Promise<void> {
   for (const address of addresses) {
     try {
       await (await openSocket(address, port)).close();

@@ -1,9 +1,10 @@
 /**
- * The `World` of one node in this process, which can kill the node. A killed node writes, sends and receives nothing more, and
- * none of its timers fires. As after `kill -9`, data that the operating system has accepted is kept, and all other data is lost.
+ * The `World` of one node in this process, which can kill the node. A killed node writes, sends and
+ * receives nothing more, and none of its timers fires. As after `kill -9`, data that the operating
+ * system has accepted is kept, and all other data is lost.
  *
- * Invariant: once `kill` has resolved, no file operation of the node is in progress, and its files, locks, ports and connections
- * are free.
+ * Invariant: once `kill` has resolved, no file operation of the node is in progress, and its files,
+ * locks, ports and connections are free.
  */
 import type { GivenClock, Timer } from './clock.ts';
 import { type Files, type OpenFile, StorageFailure } from './files.ts';
@@ -37,7 +38,10 @@ export class KillableWorld implements GivenWorld {
     this.#resolveKilled = resolve;
   });
 
-  constructor({ clock, files, network, random, threads }: World, trafficTracker: InterNodeTrafficTracker) {
+  constructor(
+    { clock, files, network, random, threads }: World,
+    trafficTracker: InterNodeTrafficTracker,
+  ) {
     this.#trafficTracker = trafficTracker;
     this.random = random;
     this.clock = { ...this.#wrapClock(clock), steady: this.#wrapClock(clock.steady) };
@@ -66,20 +70,28 @@ export class KillableWorld implements GivenWorld {
       for (const connection of this.#connections) connection.destroy();
     }
     await Promise.all([...this.#threads].map((thread) => thread.end()));
-    // Wait for pending operations first: if a descriptor is closed too early, its number may be reused for another file.
-    while (this.#pendingOperationCount > 0) await new Promise<void>((resolve) => void this.#idleCallbacks.push(resolve));
+    // Wait for pending operations first: if a descriptor is closed too early, its number may be
+    // reused for another file.
+    while (this.#pendingOperationCount > 0) {
+      await new Promise<void>((resolve) => void this.#idleCallbacks.push(resolve));
+    }
     for (const release of this.#releaseCallbacks) release();
     this.#releaseCallbacks.clear();
     this.#resolveKilled();
   }
 
-  /** Passes on the result of a promise. If the node is killed before the promise settles, the returned promise stays pending. */
+  /**
+   * Passes on the result of a promise. If the node is killed before the promise settles, the
+   * returned promise stays pending.
+   */
   #trackOperation<T>(result: Promise<T>): Promise<T> {
     this.#pendingOperationCount++;
     return new Promise<T>((resolve, reject) => {
       const finishAndCheckAlive = (): boolean => {
         this.#pendingOperationCount--;
-        if (this.#pendingOperationCount === 0) for (const run of this.#idleCallbacks.splice(0)) run();
+        if (this.#pendingOperationCount === 0) {
+          for (const run of this.#idleCallbacks.splice(0)) run();
+        }
         return !this.#isKilled;
       };
       result.then(
@@ -112,7 +124,10 @@ export class KillableWorld implements GivenWorld {
     };
   }
 
-  /** Makes all methods throw once the node is killed, even between two steps of a method. `mapResult` gets their results. */
+  /**
+   * Makes all methods throw once the node is killed, even between two steps of a method.
+   * `mapResult` gets their results.
+   */
   #failAfterKill<T extends object>(
     target: T,
     path: string,
@@ -132,7 +147,9 @@ export class KillableWorld implements GivenWorld {
     return this.#failAfterKill(files, 'the disk', (name, result) => {
       if (name === 'open') return this.#wrapFile(result as OpenFile);
       if (name !== 'lock') return result;
-      return (result as Promise<(() => void) | undefined>).then((unlock) => unlock && this.#registerRelease(unlock));
+      return (result as Promise<(() => void) | undefined>).then(
+        (unlock) => unlock && this.#registerRelease(unlock),
+      );
     });
   }
 
@@ -156,7 +173,8 @@ export class KillableWorld implements GivenWorld {
     this.#threads.add(thread);
     return {
       post: (message, transferList) => void (this.#isKilled || thread.post(message, transferList)),
-      onMessage: (listener) => thread.onMessage((message) => void (this.#isKilled || listener(message))),
+      onMessage: (listener) =>
+        thread.onMessage((message) => void (this.#isKilled || listener(message))),
       onEnd: (listener) => thread.onEnd((reason) => void (this.#isKilled || listener(reason))),
       end: () => {
         this.#threads.delete(thread);
@@ -169,7 +187,10 @@ export class KillableWorld implements GivenWorld {
     const trackConnection = (connection: Connection, isOutbound: boolean): Connection => {
       this.#connections.add(connection);
       if (this.#isKilled) connection.destroy();
-      return this.#wrapConnection(connection, this.#trafficTracker.trackConnection(connection, isOutbound));
+      return this.#wrapConnection(
+        connection,
+        this.#trafficTracker.trackConnection(connection, isOutbound),
+      );
     };
     const trackSocket = (socket: ListeningSocket): ListeningSocket => {
       this.#sockets.add(socket);
@@ -185,10 +206,14 @@ export class KillableWorld implements GivenWorld {
       addressOf: (host) => this.#trackOperation(network.addressOf(host)),
       lookUp: (host) => this.#trackOperation(network.lookUp(host)),
       connectTo: (...args) =>
-        this.#trackOperation(network.connectTo(...args).then((connection) => trackConnection(connection, true))),
+        this.#trackOperation(
+          network.connectTo(...args).then((connection) => trackConnection(connection, true)),
+        ),
       listen: (host, port, accept, tls) =>
         this.#trackOperation(
-          network.listen(host, port, (connection) => accept(trackConnection(connection, false)), tls).then(trackSocket),
+          network
+            .listen(host, port, (connection) => accept(trackConnection(connection, false)), tls)
+            .then(trackSocket),
         ),
     };
   }
@@ -216,7 +241,9 @@ export class KillableWorld implements GivenWorld {
           },
           target: () => (isKilled() ? undefined : events.target?.()),
           drain: () => void (isKilled() || events.drain()),
-          ...(events.ended === undefined ? {} : { ended: () => void (isKilled() || events.ended?.()) }),
+          ...(events.ended === undefined
+            ? {}
+            : { ended: () => void (isKilled() || events.ended?.()) }),
           closed: () => {
             onClosed();
             if (!isKilled()) events.closed();
@@ -229,15 +256,22 @@ export class KillableWorld implements GivenWorld {
       },
       pause: () => connection.pause(),
       resume: () => connection.resume(),
-      ...(whenQuiet === undefined ? {} : { whenQuiet: (run: () => void) => whenQuiet.call(connection, run) }),
+      ...(whenQuiet === undefined
+        ? {}
+        : { whenQuiet: (run: () => void) => whenQuiet.call(connection, run) }),
       end: () => connection.end(),
       destroy: () => connection.destroy(),
     };
   }
 }
 
-/** Replaces each method of `target` by the result of `wrap`, which is called once for each method. */
-function wrapMethods<T extends object>(target: T, wrap: (name: string, method: Method) => Method): T {
+/**
+ * Replaces each method of `target` by the result of `wrap`, which is called once for each method.
+ */
+function wrapMethods<T extends object>(
+  target: T,
+  wrap: (name: string, method: Method) => Method,
+): T {
   const methods = new Map<string | symbol, Method>();
   return new Proxy(target, {
     get: (_target, name) => {

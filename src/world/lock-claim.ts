@@ -1,16 +1,18 @@
 /**
- * The claim in a lock file identifies the broker that uses the data directory. Claims are needed if brokers cannot see each
- * other's file locks, for instance on two machines that share a disk.
+ * The claim in a lock file identifies the broker that uses the data directory. Claims are needed if
+ * brokers cannot see each other's file locks, for instance on two machines that share a disk.
  *
- * A claim is one line of JSON. To check whether the owner is alive, another broker adds a line. A running owner responds by
- * changing its claim. This protocol does not compare clocks.
+ * A claim is one line of JSON. To check whether the owner is alive, another broker adds a line. A
+ * running owner responds by changing its claim. This protocol does not compare clocks.
  */
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 
 /** A process that holds the lock file or tries to acquire it. */
 export interface LockClaimant {
   readonly pid: number;
-  /** In system ticks, since process ids are reused. This and the next fields are null if unknown. */
+  /**
+   * In system ticks, since process ids are reused. This and the next fields are null if unknown.
+   */
   readonly startedAt: string | null;
   /** Identifies the operating system, and on Linux also its current boot. */
   readonly boot: string | null;
@@ -28,18 +30,27 @@ export interface LockClaim extends LockClaimant {
   readonly answer: string;
 }
 
-/** `free`: the owner is dead. `taken`: the owner is alive. `doubtful`: only a response from the owner can tell. */
+/**
+ * `free`: the owner is dead. `taken`: the owner is alive. `doubtful`: only a response from the
+ * owner can tell.
+ */
 export type LockStatus = 'free' | 'taken' | 'doubtful';
 
 export const formatClaim = (claim: LockClaim): string => `${JSON.stringify(claim)}\n`;
 
-/** Parses the claim in the first line; undefined if there is none. Other releases may have written fewer fields. */
+/**
+ * Parses the claim in the first line; undefined if there is none. Other releases may have written
+ * fewer fields.
+ */
 export function parseClaim(text: string): Partial<LockClaim> | undefined {
   const [line = ''] = text.split('\n');
   return tryParseJsonObjectOrArray(line);
 }
 
-/** Decides whether the owner of a claim is alive. `isRunning` is called only for process ids in the same namespace. */
+/**
+ * Decides whether the owner of a claim is alive. `isRunning` is called only for process ids in the
+ * same namespace.
+ */
 export function determineLockStatus(
   claim: Partial<LockClaim> | undefined,
   currentProcess: LockClaimant,
@@ -49,8 +60,13 @@ export function determineLockStatus(
   const isSameSystem = currentProcess.boot !== null && claim.boot === currentProcess.boot;
   // The system grants the file lock to only one process, so the owner no longer holds it.
   if (isSameSystem && claim.hasSystemLock === true && currentProcess.hasSystemLock) return 'free';
-  if (isSameSystem && claim.pidNamespace === currentProcess.pidNamespace && claim.pid !== undefined)
+  if (
+    isSameSystem &&
+    claim.pidNamespace === currentProcess.pidNamespace &&
+    claim.pid !== undefined
+  ) {
     return isRunning(claim.pid, claim.startedAt ?? null) ? 'taken' : 'free';
+  }
   // The system has been restarted since the claim was written, and no other machine uses its disk.
   if (
     !isSameSystem &&
@@ -58,7 +74,8 @@ export function determineLockStatus(
     currentProcess.boot !== null &&
     claim.hasOwnDisk === true &&
     currentProcess.hasOwnDisk
-  )
+  ) {
     return 'free';
+  }
   return 'doubtful';
 }

@@ -1,4 +1,7 @@
-/** Lets a test move the clock of a broker that uses the machine's time. Time passes as usual, and `advance` skips ahead. */
+/**
+ * Lets a test move the clock of a broker that uses the machine's time. Time passes as usual, and
+ * `advance` skips ahead.
+ */
 import type { Timer } from './clock.ts';
 import type { ClockMoveOptions } from './moved-clock.ts';
 import type { NodeClock } from './node-clock.ts';
@@ -36,7 +39,9 @@ export class MachineTime extends VirtualClock {
   }
 
   override advanceNow(): void {
-    throw new Error("only a virtual clock can move synchronously: start with clock: 'virtual', or call advance");
+    throw new Error(
+      "only a virtual clock can move synchronously: start with clock: 'virtual', or call advance",
+    );
   }
 
   override reset(): void {

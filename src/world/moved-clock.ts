@@ -1,9 +1,10 @@
 /**
- * Clients' clocks do not move, so their requests wait until the move is over, as if the machine had been suspended. Otherwise,
- * their sessions would expire every few seconds of a skipped week.
+ * Clients' clocks do not move, so their requests wait until the move is over, as if the machine had
+ * been suspended. Otherwise, their sessions would expire every few seconds of a skipped week.
  *
- * Periodic timers would make long moves slow, so the clock moves in steps that grow with the time already skipped. A timer
- * therefore fires late by at most half a percent of the skipped time, and a week takes a few thousand steps.
+ * Periodic timers would make long moves slow, so the clock moves in steps that grow with the time
+ * already skipped. A timer therefore fires late by at most half a percent of the skipped time, and
+ * a week takes a few thousand steps.
  */
 import type { NodeClock } from './node-clock.ts';
 
@@ -19,10 +20,16 @@ const STEP_FRACTION = 1 / 200;
 const DISK_WAIT_TIMEOUT_MS = 30_000;
 /** All work is considered done after this many idle turns of the event loop. */
 const REQUIRED_IDLE_TURNS = 3;
-/** Real time is reported in pieces of at least this length, since each report visits all members of groups. */
+/**
+ * Real time is reported in pieces of at least this length, since each report visits all members of
+ * groups.
+ */
 const MIN_REPORT_INTERVAL_MS = 100;
 
-/** These functions are saved when the module loads, since test runners may replace timers by fake ones. */
+/**
+ * These functions are saved when the module loads, since test runners may replace timers by fake
+ * ones.
+ */
 const { setImmediate, setTimeout } = globalThis;
 
 const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
@@ -44,8 +51,11 @@ export async function moveClock(
         onRealTime(realMs);
         reportedUntilMs += realMs;
       }
-      const untilNextTimerMs = (clock.getNextDeadlineMs() ?? Number.POSITIVE_INFINITY) - clock.monotonic();
-      const stepMs = Math.ceil(Math.min(ms - skippedMs, Math.max(0, untilNextTimerMs, skippedMs * STEP_FRACTION)));
+      const untilNextTimerMs =
+        (clock.getNextDeadlineMs() ?? Number.POSITIVE_INFINITY) - clock.monotonic();
+      const stepMs = Math.ceil(
+        Math.min(ms - skippedMs, Math.max(0, untilNextTimerMs, skippedMs * STEP_FRACTION)),
+      );
       clock.skip(stepMs);
       skippedMs += stepMs;
       await fireDueTimers(clock);
@@ -61,7 +71,9 @@ export async function moveClock(
 /** Fires the timers that are due now. Timers that are created meanwhile fire in the next step. */
 async function fireDueTimers(clock: NodeClock): Promise<void> {
   const nowMs = clock.monotonic();
-  const dueTimers = [...clock.timers].filter(({ deadlineMs }) => deadlineMs <= nowMs).sort((a, b) => a.deadlineMs - b.deadlineMs);
+  const dueTimers = [...clock.timers]
+    .filter(({ deadlineMs }) => deadlineMs <= nowMs)
+    .sort((a, b) => a.deadlineMs - b.deadlineMs);
   for (const timer of dueTimers) {
     // An earlier timer may have cancelled this timer, or this timer has already fired by itself.
     if (!clock.timers.has(timer)) continue;

@@ -3,15 +3,22 @@ import type { Chunk, StorageFailure } from './files.ts';
 /** The interface of TCP for servers, and for connections between nodes. */
 export interface GivenNetwork {
   /**
-   * Listens on `host`, which is an address, a name, or empty for all addresses of the machine. For a name, binds its address of
-   * each family, all with the same port. Port 0 selects a free port. Rejects with the error of the operating system, whose `code`
-   * is for example EADDRINUSE, and whose `address` may contain the address. With `tls`, connections are accepted before their
+   * Listens on `host`, which is an address, a name, or empty for all addresses of the machine. For
+   * a name, binds its address of each family, all with the same port. Port 0 selects a free port.
+   * Rejects with the error of the operating system, whose `code` is for example EADDRINUSE, and
+   * whose `address` may contain the address. With `tls`, connections are accepted before their
    * handshake, which begins when `start` is called.
    */
-  listen(host: string, port: number, accept: (connection: Connection) => void, tls?: TlsListener): Promise<ListeningSocket>;
+  listen(
+    host: string,
+    port: number,
+    accept: (connection: Connection) => void,
+    tls?: TlsListener,
+  ): Promise<ListeningSocket>;
   /**
-   * Connects to a node. Rejects with the error of the operating system or of TLS. `signal` may end the attempt early. `addresses`
-   * are a result of `lookUp` for `host`, which then needs no look-up.
+   * Connects to a node. Rejects with the error of the operating system or of TLS. `signal` may end
+   * the attempt early. `addresses` are a result of `lookUp` for `host`, which then needs no
+   * look-up.
    */
   connectTo?(
     host: string,
@@ -20,9 +27,15 @@ export interface GivenNetwork {
     signal?: AbortSignal,
     addresses?: readonly string[],
   ): Promise<Connection>;
-  /** Asks the resolver for all addresses of a node's host, in the order in which to try them. Rejects if it finds none. */
+  /**
+   * Asks the resolver for all addresses of a node's host, in the order in which to try them.
+   * Rejects if it finds none.
+   */
   lookUp?(host: string): Promise<readonly string[]>;
-  /** Resolves a name to an address in the format of `remoteHost`; an empty name to the address of this machine. */
+  /**
+   * Resolves a name to an address in the format of `remoteHost`; an empty name to the address of
+   * this machine.
+   */
   addressOf(host: string): Promise<string>;
 }
 
@@ -43,7 +56,10 @@ export interface TlsIdentity {
   readonly key: string;
 }
 
-/** One side of a TLS connection. Objects are compared by identity, so changed terms need a new object. */
+/**
+ * One side of a TLS connection. Objects are compared by identity, so changed terms need a new
+ * object.
+ */
 export interface TlsTerms {
   /** One identity for each type of key. */
   readonly identities: readonly TlsIdentity[];
@@ -56,7 +72,10 @@ export interface TlsTerms {
 }
 
 export interface TlsServerTerms extends TlsTerms {
-  /** Whether clients are asked for a certificate. If a client sends a certificate, it has to be valid. */
+  /**
+   * Whether clients are asked for a certificate. If a client sends a certificate, it has to be
+   * valid.
+   */
   readonly clientAuth: 'none' | 'requested' | 'required';
 }
 
@@ -69,25 +88,36 @@ export interface TlsCaller {
   /** Selects the remedies in `reason`. Default: the caller is a node. */
   readonly isClient?: boolean;
   /**
-   * Called when the handshake fails. `reason` continues a sentence that begins with the address. `isRejection` is true if one
-   * side rejects the other, and false if the connection is only lost.
+   * Called when the handshake fails. `reason` continues a sentence that begins with the address.
+   * `isRejection` is true if one side rejects the other, and false if the connection is only lost.
    */
-  failed(remoteAddress: Pick<Connection, 'remoteHost' | 'remotePort'>, reason: string, isRejection: boolean): void;
+  failed(
+    remoteAddress: Pick<Connection, 'remoteHost' | 'remotePort'>,
+    reason: string,
+    isRejection: boolean,
+  ): void;
 }
 
 export interface TlsListener {
   /** This property is read for each new connection. */
   readonly terms: TlsServerTerms;
-  /** `reason`: a sentence without its full stop; undefined if the client simply closed the connection. */
+  /**
+   * `reason`: a sentence without its full stop; undefined if the client simply closed the
+   * connection.
+   */
   failed(client: Pick<Connection, 'remoteHost' | 'remotePort'>, reason: string | undefined): void;
-  /** Called once per `terms` if the certificate is below OpenSSL's security level. It is used nevertheless. */
+  /**
+   * Called once per `terms` if the certificate is below OpenSSL's security level. It is used
+   * nevertheless.
+   */
   weak?(reason: string): void;
 }
 
 /** The certificates and SNI name that the client of a TLS connection has sent. */
 export interface TlsPeer {
   /**
-   * The client's certificate, followed by the certificates of its issuers, as DER. Empty if the client has sent no certificate.
+   * The client's certificate, followed by the certificates of its issuers, as DER. Empty if the
+   * client has sent no certificate.
    */
   readonly certificates: readonly Buffer[];
   /** The name by which the client requested this server (SNI). */
@@ -105,23 +135,30 @@ export interface ConnectionEvents {
   /** Passes received bytes. The network may reuse its own memory once `data` has returned. */
   data(chunk: Buffer): void;
   /**
-   * Provides memory for the next bytes, which saves a copy; undefined to use the network's own memory. Connections may share this
-   * memory, so `data` has to follow each read at once.
+   * Provides memory for the next bytes, which saves a copy; undefined to use the network's own
+   * memory. Connections may share this memory, so `data` has to follow each read at once.
    */
   target?(): Buffer | undefined;
   /** Called when the operating system has accepted all bytes, after `write` had returned false. */
   drain(): void;
   /**
-   * Called after the last `data` if the peer has closed its side. It may still read, so this side stays open until `end`. Without
-   * this member, the connection closes by itself. A network may call only `closed`.
+   * Called after the last `data` if the peer has closed its side. It may still read, so this side
+   * stays open until `end`. Without this member, the connection closes by itself. A network may
+   * call only `closed`.
    */
   ended?(): void;
-  /** Called once when the connection has closed for any reason. `failure` is set if a file range could not be sent. */
+  /**
+   * Called once when the connection has closed for any reason. `failure` is set if a file range
+   * could not be sent.
+   */
   closed(failure?: StorageFailure): void;
 }
 
 export interface Connection {
-  /** The address at which the peer reaches this machine. This address is also advertised to the peer. */
+  /**
+   * The address at which the peer reaches this machine. This address is also advertised to the
+   * peer.
+   */
   readonly localHost: string;
   readonly localPort: number;
   readonly remoteHost: string;
@@ -131,19 +168,29 @@ export interface Connection {
   /** Starts to pass events. Must be called once. */
   start(events: ConnectionEvents): void;
   /**
-   * Writes all chunks. Returns false if the peer is slow; the caller then waits for `drain`. `onWritten` runs once the memory of
-   * the chunks is free, but never if the connection closes first. If a file range cannot be read, the connection closes, because
-   * the peer expects the full length of the range.
+   * Writes all chunks. Returns false if the peer is slow; the caller then waits for `drain`.
+   * `onWritten` runs once the memory of the chunks is free, but never if the connection closes
+   * first. If a file range cannot be read, the connection closes, because the peer expects the full
+   * length of the range.
    */
   write(chunks: readonly Chunk[], onWritten?: () => void): boolean;
-  /** The number of written bytes that the operating system has accepted. It grows while the peer reads; undefined if unknown. */
+  /**
+   * The number of written bytes that the operating system has accepted. It grows while the peer
+   * reads; undefined if unknown.
+   */
   readonly takenBytes?: number;
   /** Stops `data` events until `resume` is called. */
   pause(): void;
   resume(): void;
-  /** Calls `run` once the peer has been quiet for a moment, or after a time limit. If absent, the peer counts as quiet. */
+  /**
+   * Calls `run` once the peer has been quiet for a moment, or after a time limit. If absent, the
+   * peer counts as quiet.
+   */
   whenQuiet?(run: () => void): void;
-  /** Sends what has been written, then closes. The peer has a short time to do the same. Only `closed` follows. */
+  /**
+   * Sends what has been written, then closes. The peer has a short time to do the same. Only
+   * `closed` follows.
+   */
   end(): void;
   /** Closes the connection immediately. */
   destroy(): void;

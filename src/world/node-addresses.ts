@@ -5,31 +5,43 @@ import { hostname, networkInterfaces } from 'node:os';
 export const LOOPBACK_ADDRESSES: readonly string[] = ['127.0.0.1', '::1'];
 
 /**
- * All addresses of a machine, by family. A single IPv6 socket could serve both families, as in Java. But software that forwards
- * connections to a virtual machine, such as WSL, may assume that IPv4 clients cannot reach that socket.
+ * All addresses of a machine, by family. A single IPv6 socket could serve both families, as in
+ * Java. But software that forwards connections to a virtual machine, such as WSL, may assume that
+ * IPv4 clients cannot reach that socket.
  */
 export const WILDCARD_ADDRESSES: readonly string[] = ['0.0.0.0', '::'];
 
 /**
- * Converts an IPv4 address that is mapped to IPv6: `::ffff:127.0.0.1` becomes `127.0.0.1`, which all code but the socket uses.
+ * Converts an IPv4 address that is mapped to IPv6: `::ffff:127.0.0.1` becomes `127.0.0.1`, which
+ * all code but the socket uses.
  */
 export function unmapIpv4Address(address: string): string {
   return /^::ffff:\d+\.\d+\.\d+\.\d+$/i.test(address) ? address.slice(7) : address;
 }
 
-/** Whether `host` stands for all addresses of both families. As in Java, this includes `0.0.0.0`. */
+/**
+ * Whether `host` stands for all addresses of both families. As in Java, this includes `0.0.0.0`.
+ */
 export function isWildcardHost(host: string): boolean {
-  return host === '' || (/^[0:.]+$/.test(unmapIpv4Address(host)) && (WILDCARD_ADDRESSES.includes(host) || isIP(host) !== 0));
+  return (
+    host === '' ||
+    (/^[0:.]+$/.test(unmapIpv4Address(host)) &&
+      (WILDCARD_ADDRESSES.includes(host) || isIP(host) !== 0))
+  );
 }
 
 /** Returns the first address of each family, IPv4 before IPv6. Rejects if the name is unknown. */
 export async function resolveBindAddresses(host: string): Promise<readonly string[]> {
-  // The result of a resolver would depend on the files of this machine, while clients use their own files.
+  // The result of a resolver would depend on the files of this machine, while clients use their own
+  // files.
   if (/^localhost\.?$/i.test(host)) return LOOPBACK_ADDRESSES;
   if (isIP(host) !== 0) return [host];
   const { lookup } = await import('node:dns/promises');
   const lookupResults = await lookup(host, { all: true });
-  return [4, 6].flatMap((requiredFamily) => lookupResults.find(({ family }) => family === requiredFamily)?.address ?? []);
+  return [4, 6].flatMap(
+    (requiredFamily) =>
+      lookupResults.find(({ family }) => family === requiredFamily)?.address ?? [],
+  );
 }
 
 /** Returns the addresses that node:net would try. Rejects if the name is unknown. */
@@ -43,7 +55,10 @@ export async function resolveConnectAddresses(host: string): Promise<readonly st
   return lookupResults.map(({ address }) => address);
 }
 
-/** Returns the first address of a name, IPv4 before IPv6. For an empty name, returns the address of this machine. */
+/**
+ * Returns the first address of a name, IPv4 before IPv6. For an empty name, returns the address of
+ * this machine.
+ */
 export async function resolveFirstAddress(host: string): Promise<string> {
   const bracketedAddress = /^\[(.*)\]$/.exec(host)?.[1] ?? '';
   const name = isIP(bracketedAddress) === 6 ? bracketedAddress : host;
@@ -53,9 +68,9 @@ export async function resolveFirstAddress(host: string): Promise<string> {
 }
 
 /**
- * Returns the address that a client should use after it has connected to `localAddress`. A link-local address (`fe80::1%eth0`) contains
- * the name of an interface of this machine, which other machines do not know. In this case, another address of the same interface
- * is returned.
+ * Returns the address that a client should use after it has connected to `localAddress`. A
+ * link-local address (`fe80::1%eth0`) contains the name of an interface of this machine, which
+ * other machines do not know. In this case, another address of the same interface is returned.
  */
 export function chooseAdvertisedAddress(localAddress: string, remoteAddress: string): string {
   const [, linkLocalAddress, zone] = /^(fe[89ab][\da-f]:.*)%(.+)$/i.exec(localAddress) ?? [];
@@ -66,10 +81,16 @@ export function chooseAdvertisedAddress(localAddress: string, remoteAddress: str
     Object.values(interfaces).some((interfaceAddresses) =>
       interfaceAddresses?.some(({ address }) => address === remoteWithoutZone),
     )
-  )
+  ) {
     return localAddress;
-  const routableAddresses = (interfaces[zone] ?? []).filter(({ address }) => !/^fe[89ab]/i.test(address));
-  return (routableAddresses.find(({ family }) => family === 'IPv4') ?? routableAddresses[0])?.address ?? localAddress;
+  }
+  const routableAddresses = (interfaces[zone] ?? []).filter(
+    ({ address }) => !/^fe[89ab]/i.test(address),
+  );
+  return (
+    (routableAddresses.find(({ family }) => family === 'IPv4') ?? routableAddresses[0])?.address ??
+    localAddress
+  );
 }
 
 /** The address for clients that connect through a published port of a container. */
@@ -82,8 +103,14 @@ export interface PublishedAddress {
 /** The gateway of Docker Desktop. It is not in any of the container's networks. */
 const DOCKER_DESKTOP_GATEWAY = '192.168.65.1';
 
-/** The container engine forwards published ports from its own address, the first address of each network. */
-export function isContainerGateway(remoteAddress: string, interfaces = networkInterfaces()): boolean {
+/**
+ * The container engine forwards published ports from its own address, the first address of each
+ * network.
+ */
+export function isContainerGateway(
+  remoteAddress: string,
+  interfaces = networkInterfaces(),
+): boolean {
   if (remoteAddress === DOCKER_DESKTOP_GATEWAY) return true;
   return Object.values(interfaces).some((interfaceAddresses) =>
     interfaceAddresses?.some(({ address, netmask, family, internal }) => {
@@ -100,21 +127,32 @@ export function isContainerGateway(remoteAddress: string, interfaces = networkIn
 }
 
 const ipv4ToNumber = (address: string): number | undefined =>
-  isIP(address) === 4 ? address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0) : undefined;
+  isIP(address) === 4
+    ? address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0)
+    : undefined;
 
 /** Replaces the zone in an address by the number of the interface, as Java does. */
 export function withZoneNumber(address: string): string {
   const [addressWithoutZone = '', zone] = address.split('%');
   if (zone === undefined) return address;
-  const scopeId = networkInterfaces()[zone]?.find((addressInfo) => addressInfo.family === 'IPv6')?.scopeid;
+  const scopeId = networkInterfaces()[zone]?.find(
+    (addressInfo) => addressInfo.family === 'IPv6',
+  )?.scopeid;
   return scopeId === undefined ? address : `${addressWithoutZone}%${scopeId}`;
 }
 
-/** Where clients may reach this machine, for its certificate. `listensOnAllAddresses`: the broker listens on all addresses. */
+/**
+ * Where clients may reach this machine, for its certificate. `listensOnAllAddresses`: the broker
+ * listens on all addresses.
+ */
 export function listLocalHosts(listensOnAllAddresses: boolean): readonly string[] {
-  const interfaceAddresses = Object.values(networkInterfaces()).flatMap((addressInfos) => addressInfos ?? []);
+  const interfaceAddresses = Object.values(networkInterfaces()).flatMap(
+    (addressInfos) => addressInfos ?? [],
+  );
   // A link-local address is meaningless on another machine.
-  const reachableAddresses = interfaceAddresses.filter(({ address, internal }) => !internal && !/^fe[89ab]/i.test(address));
+  const reachableAddresses = interfaceAddresses.filter(
+    ({ address, internal }) => !internal && !/^fe[89ab]/i.test(address),
+  );
   return [
     'localhost',
     ...LOOPBACK_ADDRESSES,

@@ -1,13 +1,16 @@
 /**
- * Child processes of this program. They stop cleanly when the channel to this process closes, so they never outlive this process.
- * Signals that a terminal sends to this process's group do not reach them.
+ * Child processes of this program. They stop cleanly when the channel to this process closes, so
+ * they never outlive this process. Signals that a terminal sends to this process's group do not
+ * reach them.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Environment } from '../basics/environment.ts';
 
 export interface ChildHandle {
   readonly pid: number;
-  /** The first line of the child's output; undefined if the process ended before it printed a line. */
+  /**
+   * The first line of the child's output; undefined if the process ended before it printed a line.
+   */
   readonly readyLine: Promise<string | undefined>;
   /** The exit code, or the name of the signal that ended the process. */
   readonly exitStatus: Promise<number | string>;
@@ -17,7 +20,10 @@ export interface ChildHandle {
   kill(): void;
 }
 
-/** `onStderrLine` receives each line that the child writes to standard error once it is ready, after the earlier ones that are kept. */
+/**
+ * `onStderrLine` receives each line that the child writes to standard error once it is ready, after
+ * the earlier ones that are kept.
+ */
 export function startChild(
   args: readonly string[],
   environment: Environment,
@@ -36,13 +42,21 @@ export function startChild(
       startupStderr ||= error.message;
       resolve(1);
     });
-    // Wait for the end of standard error. The child's `close` event is never emitted once this process has closed the channel.
+    // Wait for the end of standard error. The child's `close` event is never emitted once this
+    // process has closed the channel.
     const stderrClosed = new Promise<void>((done) => void child.stderr?.once('close', done));
-    child.once('exit', (code, signal) => void stderrClosed.then(() => resolve(signal ?? code ?? 1)));
+    child.once(
+      'exit',
+      (code, signal) => void stderrClosed.then(() => resolve(signal ?? code ?? 1)),
+    );
   });
   const firstLine = new Promise<string | undefined>((resolve) => {
     forEachLine(child.stdout, (line) => {
-      if (!isReady) for (const earlyLine of startupStderr.split('\n').filter(shouldForward)) onStderrLine(earlyLine);
+      if (!isReady) {
+        for (const earlyLine of startupStderr.split('\n').filter(shouldForward)) {
+          onStderrLine(earlyLine);
+        }
+      }
       isReady = true;
       resolve(line);
     });
@@ -79,7 +93,10 @@ export function onParentDisconnect(stop: () => void): void {
   else stop();
 }
 
-/** Called in a child that has finished. Closes the channel, which would otherwise keep the process alive. */
+/**
+ * Called in a child that has finished. Closes the channel, which would otherwise keep the process
+ * alive.
+ */
 export function disconnectFromParent(): void {
   process.removeAllListeners('disconnect');
   if (process.connected) process.disconnect();

@@ -1,12 +1,16 @@
 /**
- * Facts about this process and other processes. They make it possible to recognise the lock file of a dead broker immediately.
+ * Facts about this process and other processes. They make it possible to recognise the lock file of
+ * a dead broker immediately.
  */
 import * as fs from 'node:fs';
 import { hostname } from 'node:os';
 import { getSystemErrorCode } from './node-failures.ts';
 import type { LockClaimant } from './lock-claim.ts';
 
-/** The statfs types of Linux's local file systems: ext4, XFS, Btrfs, tmpfs, overlay, ZFS, F2FS, bcachefs. */
+/**
+ * The statfs types of Linux's local file systems: ext4, XFS, Btrfs, tmpfs, overlay, ZFS, F2FS,
+ * bcachefs.
+ */
 const LOCAL_FILE_SYSTEM_TYPES: ReadonlySet<number> = new Set([
   0xef53, 0x58465342, 0x9123683e, 0x01021994, 0x794c7630, 0x2fc12fc1, 0xf2f52010, 0xca451a4e,
 ]);
@@ -20,16 +24,22 @@ function tryReadText(read: () => string): string | null {
 }
 
 /**
- * Returns the start time from field 22 of /proc/PID/stat, in ticks since boot. The process name in an earlier field may contain
- * any character. The states `Z` and `X` mean that the process is dead.
+ * Returns the start time from field 22 of /proc/PID/stat, in ticks since boot. The process name in
+ * an earlier field may contain any character. The states `Z` and `X` mean that the process is dead.
  */
 function readProcessStartTime(pid: number | 'self'): string | null {
   const statLine = tryReadText(() => fs.readFileSync(`/proc/${pid}/stat`, 'latin1'));
-  const [state, ...remainingFields] = statLine?.slice(statLine.lastIndexOf(')') + 2).split(' ') ?? [];
-  return state === undefined || state === 'Z' || state === 'X' ? null : (remainingFields[18] ?? null);
+  const [state, ...remainingFields] =
+    statLine?.slice(statLine.lastIndexOf(')') + 2).split(' ') ?? [];
+  return state === undefined || state === 'Z' || state === 'X'
+    ? null
+    : (remainingFields[18] ?? null);
 }
 
-export function describeCurrentProcess(): Pick<LockClaimant, 'pid' | 'startedAt' | 'boot' | 'pidNamespace'> {
+export function describeCurrentProcess(): Pick<
+  LockClaimant,
+  'pid' | 'startedAt' | 'boot' | 'pidNamespace'
+> {
   const isLinux = process.platform === 'linux';
   return {
     pid: process.pid,

@@ -1,7 +1,13 @@
-/** The system clock. `endOfTurn` runs after all events of the poll phase, so that one write serves many connections. */
+/**
+ * The system clock. `endOfTurn` runs after all events of the poll phase, so that one write serves
+ * many connections.
+ */
 import type { Clock, Timer } from './clock.ts';
 
-/** Saved when the module loads: test runners may replace timers by fake ones, but clients still need responses. */
+/**
+ * Saved when the module loads: test runners may replace timers by fake ones, but clients still need
+ * responses.
+ */
 const { clearTimeout, setImmediate, setTimeout } = globalThis;
 const { hrtime } = process;
 
@@ -26,7 +32,10 @@ class NodeTimer implements Timer {
 
   #arm(delayMs: number): void {
     const cappedDelayMs = Math.min(delayMs, MAX_TIMEOUT_MS);
-    this.#handle = setTimeout(() => (delayMs > cappedDelayMs ? this.#arm(delayMs - cappedDelayMs) : this.fire()), cappedDelayMs);
+    this.#handle = setTimeout(
+      () => (delayMs > cappedDelayMs ? this.#arm(delayMs - cappedDelayMs) : this.fire()),
+      cappedDelayMs,
+    );
   }
 
   fire(): void {
@@ -71,7 +80,10 @@ export class NodeClock implements Clock {
     return seconds * MS_PER_SECOND + nanoseconds / NS_PER_MS + this.#skippedMs;
   }
 
-  /** Moves the clock forward. The caller has to fire the timers that become due, and to rearm all other timers. */
+  /**
+   * Moves the clock forward. The caller has to fire the timers that become due, and to rearm all
+   * other timers.
+   */
   skip(ms: number): void {
     this.wallClockOffsetMs += ms;
     this.#skippedMs += ms;
@@ -84,8 +96,11 @@ export class NodeClock implements Clock {
   /** The deadline of the next timer; undefined if there is none. */
   getNextDeadlineMs(): number | undefined {
     let earliestDeadlineMs: number | undefined;
-    for (const { deadlineMs } of this.timers)
-      if (earliestDeadlineMs === undefined || deadlineMs < earliestDeadlineMs) earliestDeadlineMs = deadlineMs;
+    for (const { deadlineMs } of this.timers) {
+      if (earliestDeadlineMs === undefined || deadlineMs < earliestDeadlineMs) {
+        earliestDeadlineMs = deadlineMs;
+      }
+    }
     return earliestDeadlineMs;
   }
 
@@ -103,7 +118,10 @@ export class NodeClock implements Clock {
     if (this.#endOfTurnCallbacks.push(run) === 1) setImmediate(() => this.#runEndOfTurnCallbacks());
   }
 
-  /** Callbacks that are added meanwhile run at the end of the next turn. If a callback throws, the others still run. */
+  /**
+   * Callbacks that are added meanwhile run at the end of the next turn. If a callback throws, the
+   * others still run.
+   */
   #runEndOfTurnCallbacks(): void {
     const callbacks = this.#endOfTurnCallbacks;
     this.#endOfTurnCallbacks = [];

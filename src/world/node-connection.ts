@@ -14,25 +14,33 @@ import { endGracefully, runWhenSocketIdle } from './node-ending.ts';
 import { SocketSendQueue, countFlushedBytes, writeBypassingStream } from './node-outgoing.ts';
 
 /**
- * A buffer that receives the data of all connections. The data is processed or copied before the next read. If each read
- * allocated its own buffer, as streams do, these buffers would cause most of the garbage collector's work.
+ * A buffer that receives the data of all connections. The data is processed or copied before the
+ * next read. If each read allocated its own buffer, as streams do, these buffers would cause most
+ * of the garbage collector's work.
  */
 const READ_BUFFER_BYTES = 256 * 1024;
 let sharedReadBuffer: Buffer | undefined;
 
-/** Responses up to this size are joined, since a copy costs less than an additional chunk in a vectored write. */
+/**
+ * Responses up to this size are joined, since a copy costs less than an additional chunk in a
+ * vectored write.
+ */
 const MAX_CONCAT_BYTES = 8 * 1024;
 
 /** If a socket holds more unsent bytes than this, the writer waits, as with streams. */
 const WRITE_HIGH_WATER_MARK_BYTES = 16 * 1024;
 
-/** The handle of a socket. `onread` is documented only for `net.connect`, so its support has to be checked. */
+/**
+ * The handle of a socket. `onread` is documented only for `net.connect`, so its support has to be
+ * checked.
+ */
 interface SocketInternals {
   _handle: { readonly useUserBuffer?: unknown } | null;
 }
 
 /**
- * Returns the socket `acceptedSocket`, changed to read into reused memory; undefined if this release of Node.js does not support that.
+ * Returns the socket `acceptedSocket`, changed to read into reused memory; undefined if this
+ * release of Node.js does not support that.
  */
 function createZeroCopySocket(
   acceptedSocket: Socket,
@@ -45,7 +53,8 @@ function createZeroCopySocket(
   if (handle === null || typeof handle.useUserBuffer !== 'function') return undefined;
   internals._handle = null;
   const onread = {
-    // Undefined keeps the current buffer, which saves Node.js the work of passing it to the operating system again.
+    // Undefined keeps the current buffer, which saves Node.js the work of passing it to the
+    // operating system again.
     buffer: (): Buffer | undefined => {
       const nextBuffer = getReadBuffer();
       if (nextBuffer === currentBuffer) return undefined;
@@ -57,17 +66,23 @@ function createZeroCopySocket(
       return true;
     },
   };
-  const socket = new Socket({ handle, onread, pauseOnCreate: true } as ConstructorParameters<typeof Socket>[0]);
+  const socket = new Socket({ handle, onread, pauseOnCreate: true } as ConstructorParameters<
+    typeof Socket
+  >[0]);
   replaceTrackedSocket(acceptedSocket, socket);
   return socket;
 }
 
 const NOOP = (): void => undefined;
 
-const areInMemory = (chunks: readonly Chunk[]): chunks is readonly Buffer[] => chunks.every(Buffer.isBuffer);
+const areInMemory = (chunks: readonly Chunk[]): chunks is readonly Buffer[] =>
+  chunks.every(Buffer.isBuffer);
 
 /** The addresses of both ends, in the form in which clients get them. */
-export type ConnectionAddresses = Pick<Connection, 'localHost' | 'localPort' | 'remoteHost' | 'remotePort'>;
+export type ConnectionAddresses = Pick<
+  Connection,
+  'localHost' | 'localPort' | 'remoteHost' | 'remotePort'
+>;
 
 export function getConnectionAddresses(
   socket: Socket,
@@ -76,10 +91,14 @@ export function getConnectionAddresses(
 ): ConnectionAddresses {
   const localAddress = unmapIpv4Address(socket.localAddress ?? '');
   const remoteAddress = unmapIpv4Address(socket.remoteAddress ?? '');
-  const advertisedAddress = publishedAddress !== undefined && isContainerGateway(remoteAddress) ? publishedAddress : undefined;
+  const advertisedAddress =
+    publishedAddress !== undefined && isContainerGateway(remoteAddress)
+      ? publishedAddress
+      : undefined;
   return {
     localHost:
-      advertisedAddress?.host ?? (isWildcardListener ? chooseAdvertisedAddress(localAddress, remoteAddress) : localAddress),
+      advertisedAddress?.host ??
+      (isWildcardListener ? chooseAdvertisedAddress(localAddress, remoteAddress) : localAddress),
     localPort: advertisedAddress?.port ?? socket.localPort ?? 0,
     remoteHost: withZoneNumber(remoteAddress),
     remotePort: socket.remotePort ?? 0,
@@ -99,12 +118,17 @@ export class NodeConnection implements Connection {
   readonly remoteHost: string;
   readonly remotePort: number;
   readonly tlsPeer: TlsPeer | undefined;
-  /** The socket that the operating system knows. For TLS, this is the socket below the encryption. */
+  /**
+   * The socket that the operating system knows. For TLS, this is the socket below the encryption.
+   */
   readonly #rawSocket: Socket;
   readonly #socket: Socket;
   readonly #usesZeroCopyReads: boolean;
   #events: ConnectionEvents | undefined;
-  /** The number of bytes that `writeBuffer` has passed to the socket and that the socket has not yet sent. */
+  /**
+   * The number of bytes that `writeBuffer` has passed to the socket and that the socket has not yet
+   * sent.
+   */
   #unsentBytes = 0;
   #needsDrain = false;
   /** Set when the first response with a file range is written. */
@@ -115,7 +139,9 @@ export class NodeConnection implements Connection {
     const socket = isPlaintext
       ? createZeroCopySocket(
           acceptedSocket,
-          () => this.#events?.target?.() ?? (sharedReadBuffer ??= Buffer.allocUnsafeSlow(READ_BUFFER_BYTES)),
+          () =>
+            this.#events?.target?.() ??
+            (sharedReadBuffer ??= Buffer.allocUnsafeSlow(READ_BUFFER_BYTES)),
           (chunk) => this.#events?.data(chunk),
         )
       : undefined;
@@ -127,7 +153,8 @@ export class NodeConnection implements Connection {
     this.localPort = addresses.localPort;
     this.remoteHost = addresses.remoteHost;
     this.remotePort = addresses.remotePort;
-    // An `error` event is always followed by `close`. If there were no listener, the error would end the process.
+    // An `error` event is always followed by `close`. If there were no listener, the error would
+    // end the process.
     this.#socket.on('error', () => undefined);
     if (!isPlaintext) return;
     this.#socket.setNoDelay(true);
@@ -142,8 +169,8 @@ export class NodeConnection implements Connection {
     }
     this.#events = events;
     if (!this.#usesZeroCopyReads) socket.on('data', (chunk: Buffer) => events.data(chunk));
-    // While responses wait, the socket drains after each piece of a response, so the event is passed on only when no response
-    // waits.
+    // While responses wait, the socket drains after each piece of a response, so the event is
+    // passed on only when no response waits.
     socket.on('drain', () => {
       if (this.#sendQueue?.isEmpty !== false) events.drain();
     });
@@ -164,38 +191,48 @@ export class NodeConnection implements Connection {
         : (error?: Error | null): void => {
             if (error === undefined || error === null) onWritten();
           };
-    if (this.#sendQueue?.isEmpty === false || !areInMemory(chunks)) return this.#enqueue(chunks, done);
-    if (chunks.length === 1 && this.tlsPeer === undefined) return this.#writeBuffer(chunks[0] as Buffer, done);
+    if (this.#sendQueue?.isEmpty === false || !areInMemory(chunks)) {
+      return this.#enqueue(chunks, done);
+    }
+    if (chunks.length === 1 && this.tlsPeer === undefined) {
+      return this.#writeBuffer(chunks[0] as Buffer, done);
+    }
     let size = 0;
     for (const chunk of chunks) size += chunk.length;
     if (this.tlsPeer !== undefined && size > MAX_CONCAT_BYTES) return this.#enqueue(chunks, done);
     if (size <= MAX_CONCAT_BYTES) return this.#writeBuffer(Buffer.concat(chunks, size), done);
     socket.cork();
     let canWriteMore = true;
-    for (const [index, chunk] of chunks.entries())
+    for (const [index, chunk] of chunks.entries()) {
       canWriteMore = socket.write(chunk, index === chunks.length - 1 ? done : undefined);
+    }
     socket.uncork();
     return canWriteMore;
   }
 
   #enqueue(chunks: readonly Chunk[], done: () => void): boolean {
-    this.#sendQueue ??= new SocketSendQueue(this.#socket, () => this.#events?.drain(), this.tlsPeer !== undefined);
+    this.#sendQueue ??= new SocketSendQueue(
+      this.#socket,
+      () => this.#events?.drain(),
+      this.tlsPeer !== undefined,
+    );
     return this.#sendQueue.add(chunks, done);
   }
 
   /** Works like `socket.write`, but writes directly if the stream buffers nothing. */
   #writeBuffer(bytes: Buffer, done: (error?: Error | null) => void): boolean {
     const socket = this.#socket;
-    // Bytes that the stream buffers have to be sent first. TLS accepts a single write at a time, and a second direct write would
-    // end the process.
+    // Bytes that the stream buffers have to be sent first. TLS accepts a single write at a time,
+    // and a second direct write would end the process.
     if (socket.writableLength > 0 || this.tlsPeer !== undefined) return socket.write(bytes, done);
     this.#unsentBytes += bytes.length;
     writeBypassingStream(socket, bytes, (error) => {
       if (socket.destroyed) return;
       this.#unsentBytes -= bytes.length;
       done(error);
-      if (error !== undefined && error !== null) socket.destroy();
-      else if (this.#needsDrain && this.#unsentBytes === 0) {
+      if (error !== undefined && error !== null) {
+        socket.destroy();
+      } else if (this.#needsDrain && this.#unsentBytes === 0) {
         this.#needsDrain = false;
         this.#events?.drain();
       }

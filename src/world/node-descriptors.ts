@@ -1,18 +1,25 @@
 /**
  * Divides the file descriptors of this process (`ulimit -n`) among files and connections.
  *
- * Invariants: files and connections together leave a reserve for Node.js, worker threads and files that are open only briefly.
- * A file gives up its descriptor whenever another one is needed, unless the disk is working on it. Connections leave enough
- * descriptors for such files; further connections are refused.
+ * Invariants: files and connections together leave a reserve for Node.js, worker threads and files
+ * that are open only briefly. A file gives up its descriptor whenever another one is needed, unless
+ * the disk is working on it. Connections leave enough descriptors for such files; further
+ * connections are refused.
  */
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 
 const RESERVED_DESCRIPTORS = 64;
-/** The number of asynchronous reads and syncs that run at once. It is enough to keep the disk threads of Node.js busy. */
+/**
+ * The number of asynchronous reads and syncs that run at once. It is enough to keep the disk
+ * threads of Node.js busy.
+ */
 const MAX_CONCURRENT_DISK_JOBS = 16;
 const MIN_OPEN_FILES = MAX_CONCURRENT_DISK_JOBS + 8;
-/** The limit is looked up when this many descriptors are used. Systems other than Linux need a process for that. */
+/**
+ * The limit is looked up when this many descriptors are used. Systems other than Linux need a
+ * process for that.
+ */
 const LIMIT_LOOKUP_THRESHOLD = process.platform === 'linux' ? 16 : 128;
 
 /** An open file that can open itself again. */
@@ -35,7 +42,9 @@ function lookUpLimit(): number {
     const text =
       process.platform === 'linux'
         ? /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'latin1'))?.[1]
-        : process.getBuiltinModule('node:child_process').execSync('ulimit -n', { encoding: 'latin1' });
+        : process
+            .getBuiltinModule('node:child_process')
+            .execSync('ulimit -n', { encoding: 'latin1' });
     return Number(text) || Number.POSITIVE_INFINITY;
   } catch {
     // Without a known limit, `tryFreeDescriptor` still reacts to a shortage.
@@ -45,13 +54,16 @@ function lookUpLimit(): number {
 
 /** The number of descriptors for files and connections. */
 function getDescriptorBudget(): number {
-  if (openFiles.size + openSockets.size >= LIMIT_LOOKUP_THRESHOLD) descriptorLimit ??= lookUpLimit();
+  if (openFiles.size + openSockets.size >= LIMIT_LOOKUP_THRESHOLD) {
+    descriptorLimit ??= lookUpLimit();
+  }
   return descriptorLimit === undefined
     ? Number.POSITIVE_INFINITY
     : Math.max(descriptorLimit - RESERVED_DESCRIPTORS, descriptorLimit / 2);
 }
 
-const getMaxSockets = (): number => Math.max(getDescriptorBudget() - MIN_OPEN_FILES, getDescriptorBudget() / 2);
+const getMaxSockets = (): number =>
+  Math.max(getDescriptorBudget() - MIN_OPEN_FILES, getDescriptorBudget() / 2);
 
 /** `listener` is called once, at the next shortage. It replaces the previous listener. */
 export function onDescriptorShortage(listener: (message: string) => void): void {
@@ -70,13 +82,19 @@ function reportShortage(): void {
 }
 
 function suspendOldestFile(): boolean {
-  for (const file of openFiles) if (file.suspend()) return true;
+  for (const file of openFiles) {
+    if (file.suspend()) return true;
+  }
   return false;
 }
 
 function suspendExcessFiles(): void {
-  while (openFiles.size >= Math.min(maxOpenFiles, getDescriptorBudget() - openSockets.size) && suspendOldestFile())
+  while (
+    openFiles.size >= Math.min(maxOpenFiles, getDescriptorBudget() - openSockets.size) &&
+    suspendOldestFile()
+  ) {
     reportShortage();
+  }
 }
 
 /** Call it as soon as the file has a descriptor. */
@@ -95,12 +113,17 @@ export function trackSocket(socket: Socket): void {
   socket.once('close', () => openSockets.delete(socket));
 }
 
-/** Call it when `newSocket` takes over the descriptor of `oldSocket`, which then never emits `close`. */
+/**
+ * Call it when `newSocket` takes over the descriptor of `oldSocket`, which then never emits
+ * `close`.
+ */
 export function replaceTrackedSocket(oldSocket: Socket, newSocket: Socket): void {
   if (openSockets.delete(oldSocket)) trackSocket(newSocket);
 }
 
-/** Counts an accepted connection. Closes it and returns false if its descriptor is needed for files. */
+/**
+ * Counts an accepted connection. Closes it and returns false if its descriptor is needed for files.
+ */
 export function admitSocket(socket: Socket): boolean {
   if (openSockets.size < getMaxSockets()) {
     trackSocket(socket);
@@ -112,26 +135,34 @@ export function admitSocket(socket: Socket): boolean {
 }
 
 /**
- * If `code` means that no descriptor is left, frees one: that of a file, or else that of the newest connection. Returns whether
- * the operation can be tried again.
+ * If `code` means that no descriptor is left, frees one: that of a file, or else that of the newest
+ * connection. Returns whether the operation can be tried again.
  */
 export function tryFreeDescriptor(code: string | undefined): boolean {
   if (code !== 'EMFILE' && code !== 'ENFILE') return false;
   reportShortage();
-  maxOpenFiles = Math.max(MIN_OPEN_FILES, Math.min(maxOpenFiles, openFiles.size - RESERVED_DESCRIPTORS));
+  maxOpenFiles = Math.max(
+    MIN_OPEN_FILES,
+    Math.min(maxOpenFiles, openFiles.size - RESERVED_DESCRIPTORS),
+  );
   if (suspendOldestFile()) return true;
   const newestSocket = [...openSockets].findLast((socket) => !socket.destroyed);
   newestSocket?.destroy();
   return newestSocket !== undefined;
 }
 
-/** Elections and commits of metadata do not queue behind the work of partitions. They run only a few jobs at once. */
+/**
+ * Elections and commits of metadata do not queue behind the work of partitions. They run only a few
+ * jobs at once.
+ */
 export const isMetadataLogPath = (path: string): boolean => path.includes('__cluster_metadata-0');
 
 let runningJobs = 0;
 const waitingJobs = new Set<() => void>();
 
-/** Runs a job that needs a descriptor until it ends. A single request may start thousands of them. */
+/**
+ * Runs a job that needs a descriptor until it ends. A single request may start thousands of them.
+ */
 export async function runDiskJob<T>(path: string, run: () => Promise<T>): Promise<T> {
   if (isMetadataLogPath(path)) return run();
   if (runningJobs < MAX_CONCURRENT_DISK_JOBS) runningJobs++;
@@ -140,8 +171,9 @@ export async function runDiskJob<T>(path: string, run: () => Promise<T>): Promis
     return await run();
   } finally {
     const [resumeNextJob] = waitingJobs;
-    if (resumeNextJob === undefined) runningJobs--;
-    else {
+    if (resumeNextJob === undefined) {
+      runningJobs--;
+    } else {
       waitingJobs.delete(resumeNextJob);
       resumeNextJob();
     }

@@ -1,4 +1,7 @@
-/** Reads documents from files and servers. Node's HTTP client is loaded with the first document from a server. */
+/**
+ * Reads documents from files and servers. Node's HTTP client is loaded with the first document from
+ * a server.
+ */
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +15,10 @@ const MAX_REDIRECTS = 5;
 type Headers = Readonly<Record<string, string>>;
 
 export class NodeDocumentFetcher implements DocumentFetcher {
-  /** Reads the document at `url`. `headers` are sent only to the server in the URL, not after a redirect. */
+  /**
+   * Reads the document at `url`. `headers` are sent only to the server in the URL, not after a
+   * redirect.
+   */
   async read(url: string, tls?: TlsTerms, headers: Headers = {}): Promise<string> {
     const parsedUrl = new URL(url);
     return parsedUrl.protocol === 'file:'
@@ -42,8 +48,9 @@ async function fetchText(
     response.destroy();
     const redirectUrl = new URL(headers.location, url);
     // As in Java, redirects from https to http are refused.
-    if (redirectUrl.protocol !== url.protocol || remainingRedirects === 0)
+    if (redirectUrl.protocol !== url.protocol || remainingRedirects === 0) {
       throw new Error(`${redactUrl(url)} leads to ${redactUrl(redirectUrl)}`);
+    }
     return fetchText(redirectUrl, remainingRedirects - 1, tls);
   }
   if (statusCode !== 200) {
@@ -66,15 +73,26 @@ async function sendRequest(
   requestHeaders: Headers,
   body?: string,
 ): Promise<IncomingMessage> {
-  const { request } = await (url.protocol === 'https:' ? import('node:https') : import('node:http'));
-  const tlsOptions = tls === undefined ? {} : { secureContext: (await import('./node-tls.ts')).getSecureContext(tls) };
+  const { request } = await (url.protocol === 'https:'
+    ? import('node:https')
+    : import('node:http'));
+  const tlsOptions =
+    tls === undefined
+      ? {}
+      : { secureContext: (await import('./node-tls.ts')).getSecureContext(tls) };
   return new Promise((resolve, reject) => {
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     // Do not use pooled connections, which would outlive the broker.
     const method = body === undefined ? 'GET' : 'POST';
     request(
       url,
-      { method, ...tlsOptions, agent: false, signal, headers: { accept: 'application/json', ...requestHeaders } },
+      {
+        method,
+        ...tlsOptions,
+        agent: false,
+        signal,
+        headers: { accept: 'application/json', ...requestHeaders },
+      },
       resolve,
     )
       .on('error', reject)

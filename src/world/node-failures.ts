@@ -6,17 +6,32 @@ import { tryFreeDescriptor } from './node-descriptors.ts';
 
 /** In the realm of a test runner, system errors are not `instanceof Error`. */
 export function getSystemErrorCode(error: unknown): string | undefined {
-  const hasCode = typeof error === 'object' && error !== null && 'code' in error && typeof error.code === 'string';
+  const hasCode =
+    typeof error === 'object' &&
+    error !== null &&
+    'code' in error &&
+    typeof error.code === 'string';
   return hasCode ? (error.code as string) : undefined;
 }
 
-export function createStorageFailure(operation: string, path: string, error: unknown): StorageFailure {
-  const storageFailure = new StorageFailure(operation, path, getSystemErrorCode(error) ?? String(error));
+export function createStorageFailure(
+  operation: string,
+  path: string,
+  error: unknown,
+): StorageFailure {
+  const storageFailure = new StorageFailure(
+    operation,
+    path,
+    getSystemErrorCode(error) ?? String(error),
+  );
   if (storageFailure.code === 'EACCES') storageFailure.message += describeOwnerMismatch(path);
   return storageFailure;
 }
 
-/** Names both users if the path, or else its nearest visible parent, belongs to another user. The image needs group 0. */
+/**
+ * Names both users if the path, or else its nearest visible parent, belongs to another user. The
+ * image needs group 0.
+ */
 function describeOwnerMismatch(path: string): string {
   const processUid = process.geteuid?.();
   if (processUid === undefined) return '';
@@ -29,14 +44,18 @@ function describeOwnerMismatch(path: string): string {
   }
 }
 
-/** A lack of file descriptors is no failure of the disk: `run` is repeated when one has been freed. */
+/**
+ * A lack of file descriptors is no failure of the disk: `run` is repeated when one has been freed.
+ */
 export function runFsOperation<T>(operation: string, path: string, run: () => T): T {
   for (;;) {
     try {
       return run();
     } catch (error) {
       if (error instanceof StorageFailure) throw error;
-      if (!tryFreeDescriptor(getSystemErrorCode(error))) throw createStorageFailure(operation, path, error);
+      if (!tryFreeDescriptor(getSystemErrorCode(error))) {
+        throw createStorageFailure(operation, path, error);
+      }
     }
   }
 }
@@ -48,9 +67,13 @@ export function runFsOperationAsync<T>(
 ): Promise<T> {
   return new Promise((resolve, reject) => {
     start((error, value) => {
-      if (error === null || error === undefined) resolve(value);
-      else if (tryFreeDescriptor(getSystemErrorCode(error))) resolve(runFsOperationAsync(operation, path, start));
-      else reject(createStorageFailure(operation, path, error));
+      if (error === null || error === undefined) {
+        resolve(value);
+      } else if (tryFreeDescriptor(getSystemErrorCode(error))) {
+        resolve(runFsOperationAsync(operation, path, start));
+      } else {
+        reject(createStorageFailure(operation, path, error));
+      }
     });
   });
 }

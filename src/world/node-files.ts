@@ -1,32 +1,53 @@
 /**
  * The file system through node:fs.
  *
- * Each write is a single vectored call, which is repeated after a short write. Syncs use fdatasync, which persists the data and
- * the file size that is needed to read it.
+ * Each write is a single vectored call, which is repeated after a short write. Syncs use fdatasync,
+ * which persists the data and the file size that is needed to read it.
  *
- * An open file gives up its descriptor when descriptors are short, and opens itself again when it is used, so other code may hold
- * any number of files. Only a few asynchronous reads and syncs run at once. Those of the metadata log do not wait for their turn.
+ * An open file gives up its descriptor when descriptors are short, and opens itself again when it
+ * is used, so other code may hold any number of files. Only a few asynchronous reads and syncs run
+ * at once. Those of the metadata log do not wait for their turn.
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { DiskReadTracker } from './arrivals.ts';
-import { type FileStat, type Files, type OpenFile, type OpenMode, StorageFailure } from './files.ts';
+import {
+  type FileStat,
+  type Files,
+  type OpenFile,
+  type OpenMode,
+  StorageFailure,
+} from './files.ts';
 import { FILE_IN_USE_ERROR_CODES } from './files-in-use.ts';
-import { trackFile, runDiskJob, untrackFile, isMetadataLogPath, type SuspendableFile } from './node-descriptors.ts';
-import { runFsOperation, getSystemErrorCode, createStorageFailure, runFsOperationAsync } from './node-failures.ts';
+import {
+  trackFile,
+  runDiskJob,
+  untrackFile,
+  isMetadataLogPath,
+  type SuspendableFile,
+} from './node-descriptors.ts';
+import {
+  runFsOperation,
+  getSystemErrorCode,
+  createStorageFailure,
+  runFsOperationAsync,
+} from './node-failures.ts';
 import { assertDirectoryOwned, tryScheduleRemovalOnUnlock, lockFile } from './node-lock.ts';
 import { getSystemCalls } from './node-system-calls.ts';
 
 /**
- * The number of files that are replaced concurrently. Thousands of partitions replace small files at startup, which would exhaust
- * the file descriptors. The limit is one less than the number of disk threads of Node.js, so that a sync finds a free thread.
+ * The number of files that are replaced concurrently. Thousands of partitions replace small files
+ * at startup, which would exhaust the file descriptors. The limit is one less than the number of
+ * disk threads of Node.js, so that a sync finds a free thread.
  */
 const MAX_CONCURRENT_REPLACEMENTS = 3;
+
 const OPEN_FLAGS_BY_MODE: Readonly<Record<OpenMode, number>> = {
   read: fs.constants.O_RDONLY,
   write: fs.constants.O_RDWR,
   create: fs.constants.O_RDWR | fs.constants.O_CREAT,
 };
+
 /** The maximum number of chunks in one writev call (IOV_MAX). */
 const CHUNKS_PER_WRITE = 1024;
 
@@ -42,21 +63,33 @@ const openFilesByDirectory = new Map<string, Set<NodeFile>>();
 /** The open files that have this path, or are directly in this directory. */
 function findOpenFiles(path: string): NodeFile[] {
   const siblingFiles = [...(openFilesByDirectory.get(dirname(path)) ?? [])];
-  return [...siblingFiles.filter((file) => file.currentPath === path), ...(openFilesByDirectory.get(path) ?? [])];
+  return [
+    ...siblingFiles.filter((file) => file.currentPath === path),
+    ...(openFilesByDirectory.get(path) ?? []),
+  ];
 }
 
-/** An open file. It gives up its descriptor if descriptors are short, and opens the same file again when it is used. */
+/**
+ * An open file. It gives up its descriptor if descriptors are short, and opens the same file again
+ * when it is used.
+ */
 export class NodeFile implements OpenFile, SuspendableFile {
   readonly path: string;
   /** The current path, which differs from `path` after a renaming. */
   currentPath: string;
-  /** The sets of open files contain this object, while `this` is a proxy in a node that can be killed. */
+  /**
+   * The sets of open files contain this object, while `this` is a proxy in a node that can be
+   * killed.
+   */
   readonly #unproxiedSelf: NodeFile = this;
   readonly #flags: number;
   #openDescriptor: number | undefined;
   /** Identifies the file while it has no descriptor. */
   #inode = 0;
-  /** The number of reasons to keep the descriptor: running disk jobs, and the removal of the file's name. */
+  /**
+   * The number of reasons to keep the descriptor: running disk jobs, and the removal of the file's
+   * name.
+   */
   #pinCount = 0;
   #isClosed = false;
   /** Set while the file is being read from the disk. */
@@ -90,9 +123,13 @@ export class NodeFile implements OpenFile, SuspendableFile {
 
   #resume(): number {
     if (this.#isClosed) throw new StorageFailure('open', this.path, 'EBADF');
-    const descriptor = runFsOperation('open', this.currentPath, () => fs.openSync(this.currentPath, this.#flags));
+    const descriptor = runFsOperation('open', this.currentPath, () =>
+      fs.openSync(this.currentPath, this.#flags),
+    );
     this.#openDescriptor = descriptor;
-    if (runFsOperation('stat', this.currentPath, () => fs.fstatSync(descriptor).ino) !== this.#inode) {
+    if (
+      runFsOperation('stat', this.currentPath, () => fs.fstatSync(descriptor).ino) !== this.#inode
+    ) {
       this.#closeDescriptor();
       throw new StorageFailure('open', this.currentPath, 'replaced by another program');
     }
@@ -116,20 +153,27 @@ export class NodeFile implements OpenFile, SuspendableFile {
 
   #register(): void {
     const directory = dirname(this.currentPath);
-    openFilesByDirectory.set(directory, (openFilesByDirectory.get(directory) ?? new Set<NodeFile>()).add(this.#unproxiedSelf));
+    openFilesByDirectory.set(
+      directory,
+      (openFilesByDirectory.get(directory) ?? new Set<NodeFile>()).add(this.#unproxiedSelf),
+    );
   }
 
   #unregister(): void {
     const directory = dirname(this.currentPath);
     const siblingFiles = openFilesByDirectory.get(directory);
-    if (siblingFiles?.delete(this.#unproxiedSelf) === true && siblingFiles.size === 0) openFilesByDirectory.delete(directory);
+    if (siblingFiles?.delete(this.#unproxiedSelf) === true && siblingFiles.size === 0) {
+      openFilesByDirectory.delete(directory);
+    }
   }
 
   #closeDescriptor(): void {
     const openDescriptor = this.#openDescriptor;
     this.#openDescriptor = undefined;
     untrackFile(this.#unproxiedSelf);
-    if (openDescriptor !== undefined) runFsOperation('close', this.path, () => fs.closeSync(openDescriptor));
+    if (openDescriptor !== undefined) {
+      runFsOperation('close', this.path, () => fs.closeSync(openDescriptor));
+    }
   }
 
   #runJob<T>(
@@ -140,7 +184,9 @@ export class NodeFile implements OpenFile, SuspendableFile {
       const { descriptor } = this;
       this.#pinCount++;
       try {
-        return await runFsOperationAsync<T>(operation, this.path, (callback) => start(descriptor, callback));
+        return await runFsOperationAsync<T>(operation, this.path, (callback) =>
+          start(descriptor, callback),
+        );
       } finally {
         this.#pinCount--;
       }
@@ -170,7 +216,13 @@ export class NodeFile implements OpenFile, SuspendableFile {
     return runFsOperation('read', this.path, () => {
       let totalBytes = 0;
       while (totalBytes < target.length) {
-        const bytesRead = fs.readSync(this.descriptor, target, totalBytes, target.length - totalBytes, position + totalBytes);
+        const bytesRead = fs.readSync(
+          this.descriptor,
+          target,
+          totalBytes,
+          target.length - totalBytes,
+          position + totalBytes,
+        );
         if (bytesRead === 0) break;
         totalBytes += bytesRead;
       }
@@ -183,7 +235,14 @@ export class NodeFile implements OpenFile, SuspendableFile {
     while (totalBytes < target.length) {
       const chunkStart = totalBytes;
       const bytesRead = await this.#runReadJob(position + chunkStart, (descriptor, callback) =>
-        fs.read(descriptor, target, chunkStart, target.length - chunkStart, position + chunkStart, callback),
+        fs.read(
+          descriptor,
+          target,
+          chunkStart,
+          target.length - chunkStart,
+          position + chunkStart,
+          callback,
+        ),
       );
       if (bytesRead === 0) break;
       totalBytes += bytesRead;
@@ -197,7 +256,9 @@ export class NodeFile implements OpenFile, SuspendableFile {
     if (this.#readTracker?.isIdle(performance.now()) === true) this.#readTracker = undefined;
     const { descriptor } = this;
     const readTracker = this.#readTracker;
-    if (readTracker?.mayBePending(position, size) !== true) return syscalls.isInMemory(descriptor, position, size);
+    if (readTracker?.mayBePending(position, size) !== true) {
+      return syscalls.isInMemory(descriptor, position, size);
+    }
     const isLoaded = syscalls.isFullyLoaded(descriptor, position, size);
     if (isLoaded) readTracker.markLoaded(position, size);
     return isLoaded;
@@ -221,7 +282,8 @@ export class NodeFile implements OpenFile, SuspendableFile {
     runMutatingFsOperation('write', this.path, () => {
       let writePosition = position;
       for (let i = 0; i < chunks.length; i += CHUNKS_PER_WRITE) {
-        const chunkGroup = chunks.length <= CHUNKS_PER_WRITE ? chunks : chunks.slice(i, i + CHUNKS_PER_WRITE);
+        const chunkGroup =
+          chunks.length <= CHUNKS_PER_WRITE ? chunks : chunks.slice(i, i + CHUNKS_PER_WRITE);
         writePosition += this.#writeAll(chunkGroup, writePosition);
       }
     });
@@ -246,12 +308,16 @@ export class NodeFile implements OpenFile, SuspendableFile {
       if (completeChunkCount === remainingChunks.length) return totalBytes;
       const partialChunk = remainingChunks[completeChunkCount];
       remainingChunks =
-        partialChunk === undefined ? [] : [partialChunk.subarray(bytesWritten), ...remainingChunks.slice(completeChunkCount + 1)];
+        partialChunk === undefined
+          ? []
+          : [partialChunk.subarray(bytesWritten), ...remainingChunks.slice(completeChunkCount + 1)];
     }
   }
 
   reserve(position: number, size: number): void {
-    runMutatingFsOperation('write', this.path, () => getSystemCalls()?.reserve(this.descriptor, position, size));
+    runMutatingFsOperation('write', this.path, () =>
+      getSystemCalls()?.reserve(this.descriptor, position, size),
+    );
   }
 
   truncate(size: number): void {
@@ -259,7 +325,9 @@ export class NodeFile implements OpenFile, SuspendableFile {
   }
 
   async sync(): Promise<void> {
-    await this.#runJob<void>('sync', (descriptor, callback) => fs.fdatasync(descriptor, (error) => callback(error, undefined)));
+    await this.#runJob<void>('sync', (descriptor, callback) =>
+      fs.fdatasync(descriptor, (error) => callback(error, undefined)),
+    );
   }
 
   close(): void {
@@ -270,8 +338,9 @@ export class NodeFile implements OpenFile, SuspendableFile {
 }
 
 /**
- * Creates the missing parents one by one. The `recursive` option of Node's mkdir never returns if the system silently creates
- * nothing in an existing directory, as in /proc. Throws the error of the first directory that cannot be created.
+ * Creates the missing parents one by one. The `recursive` option of Node's mkdir never returns if
+ * the system silently creates nothing in an existing directory, as in /proc. Throws the error of
+ * the first directory that cannot be created.
  */
 function makeDirectoryRecursive(path: string): boolean {
   if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return false;
@@ -282,7 +351,12 @@ function makeDirectoryRecursive(path: string): boolean {
     return true;
   } catch (error) {
     // Another process may have created the directory meanwhile.
-    if (getSystemErrorCode(error) !== 'EEXIST' || !fs.statSync(path, { throwIfNoEntry: false })?.isDirectory()) throw error;
+    if (
+      getSystemErrorCode(error) !== 'EEXIST' ||
+      !fs.statSync(path, { throwIfNoEntry: false })?.isDirectory()
+    ) {
+      throw error;
+    }
     return false;
   }
 }
@@ -290,9 +364,14 @@ function makeDirectoryRecursive(path: string): boolean {
 const MAX_ATTEMPTS = 20;
 const RETRY_DELAY_MS = 10;
 
-/** On Windows, a program that reads a file prevents its renaming or removal, usually only for a moment. */
+/**
+ * On Windows, a program that reads a file prevents its renaming or removal, usually only for a
+ * moment.
+ */
 const shouldRetry = (error: unknown, attemptCount: number): boolean =>
-  process.platform === 'win32' && attemptCount < MAX_ATTEMPTS && FILE_IN_USE_ERROR_CODES.has(getSystemErrorCode(error) ?? '');
+  process.platform === 'win32' &&
+  attemptCount < MAX_ATTEMPTS &&
+  FILE_IN_USE_ERROR_CODES.has(getSystemErrorCode(error) ?? '');
 
 function retryWhileInUse(run: () => void): void {
   for (let attemptCount = 1; ; attemptCount++) {
@@ -306,25 +385,55 @@ function retryWhileInUse(run: () => void): void {
 }
 
 /** The option `maxRetries` of Node.js would multiply the tries with each level of the tree. */
-function removeTree(path: string, callback: (error: Error | null, value: undefined) => void, attemptCount = 1): void {
+function removeTree(
+  path: string,
+  callback: (error: Error | null, value: undefined) => void,
+  attemptCount = 1,
+): void {
   fs.rm(path, { recursive: true, force: true }, (error) => {
-    if (shouldRetry(error, attemptCount)) setTimeout(removeTree, RETRY_DELAY_MS, path, callback, attemptCount + 1);
-    else callback(error, undefined);
+    if (shouldRetry(error, attemptCount)) {
+      setTimeout(removeTree, RETRY_DELAY_MS, path, callback, attemptCount + 1);
+    } else {
+      callback(error, undefined);
+    }
   });
 }
 
-/** For another file system, a file system without hard links, or a file with the maximum number of links. */
-const HARD_LINK_UNSUPPORTED_CODES = new Set(['EXDEV', 'EPERM', 'EACCES', 'EMLINK', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP', 'EINVAL']);
+/**
+ * For another file system, a file system without hard links, or a file with the maximum number of
+ * links.
+ */
+const HARD_LINK_UNSUPPORTED_CODES = new Set([
+  'EXDEV',
+  'EPERM',
+  'EACCES',
+  'EMLINK',
+  'ENOSYS',
+  'ENOTSUP',
+  'EOPNOTSUPP',
+  'EINVAL',
+]);
 
-/** Some file systems, such as those of Windows, cannot sync directories, and persist file names by themselves. */
-const DIRECTORY_SYNC_UNSUPPORTED_CODES: ReadonlySet<string> = new Set(['EPERM', 'EACCES', 'EISDIR', 'EINVAL', 'ENOTSUP']);
+/**
+ * Some file systems, such as those of Windows, cannot sync directories, and persist file names by
+ * themselves.
+ */
+const DIRECTORY_SYNC_UNSUPPORTED_CODES: ReadonlySet<string> = new Set([
+  'EPERM',
+  'EACCES',
+  'EISDIR',
+  'EINVAL',
+  'ENOTSUP',
+]);
 
 async function syncDirectoryNow(path: string): Promise<void> {
   let descriptor: number | undefined;
   try {
     descriptor = runFsOperation('open', path, () => fs.openSync(path, 'r'));
     const openDescriptor = descriptor;
-    await runFsOperationAsync<void>('sync', path, (callback) => fs.fsync(openDescriptor, (error) => callback(error, undefined)));
+    await runFsOperationAsync<void>('sync', path, (callback) =>
+      fs.fsync(openDescriptor, (error) => callback(error, undefined)),
+    );
   } catch (error) {
     if (!DIRECTORY_SYNC_UNSUPPORTED_CODES.has(getSystemErrorCode(error) ?? '')) throw error;
   } finally {
@@ -339,7 +448,10 @@ interface DirectorySync {
 }
 
 export class NodeFiles implements Files {
-  /** Thousands of new partitions sync the same directory, so all requests that arrive during a sync share the next sync. */
+  /**
+   * Thousands of new partitions sync the same directory, so all requests that arrive during a sync
+   * share the next sync.
+   */
   readonly #directorySyncs = new Map<string, DirectorySync>();
   #activeReplacementCount = 0;
   readonly #replacementWaiters: (() => void)[] = [];
@@ -356,7 +468,13 @@ export class NodeFiles implements Files {
   stat(path: string): FileStat | undefined {
     const stat = runFsOperation('stat', path, () => fs.statSync(path, { throwIfNoEntry: false }));
     return (
-      stat && { size: stat.size, directory: stat.isDirectory(), modifiedMs: stat.mtimeMs, inode: stat.ino, links: stat.nlink }
+      stat && {
+        size: stat.size,
+        directory: stat.isDirectory(),
+        modifiedMs: stat.mtimeMs,
+        inode: stat.ino,
+        links: stat.nlink,
+      }
     );
   }
 
@@ -365,7 +483,9 @@ export class NodeFiles implements Files {
   }
 
   list(path: string): { name: string; directory: boolean }[] {
-    const entries = runFsOperation('list', path, () => fs.readdirSync(path, { withFileTypes: true }));
+    const entries = runFsOperation('list', path, () =>
+      fs.readdirSync(path, { withFileTypes: true }),
+    );
     return entries.map((entry) => ({ name: entry.name, directory: entry.isDirectory() }));
   }
 
@@ -382,8 +502,9 @@ export class NodeFiles implements Files {
   async replaceFile(path: string, content: Buffer | string, readableBy?: 'owner'): Promise<void> {
     const mode = readableBy === 'owner' ? 0o600 : 0o644;
     if (isMetadataLogPath(path)) return this.#replaceNow(path, content, mode);
-    while (this.#activeReplacementCount >= MAX_CONCURRENT_REPLACEMENTS)
+    while (this.#activeReplacementCount >= MAX_CONCURRENT_REPLACEMENTS) {
       await new Promise<void>((resolve) => this.#replacementWaiters.push(resolve));
+    }
     this.#activeReplacementCount++;
     try {
       await this.#replaceNow(path, content, mode);
@@ -395,7 +516,9 @@ export class NodeFiles implements Files {
 
   async #replaceNow(path: string, content: Buffer | string, mode: number): Promise<void> {
     const temporaryPath = `${path}.tmp`;
-    const descriptor = runMutatingFsOperation('open', temporaryPath, () => fs.openSync(temporaryPath, 'w', mode));
+    const descriptor = runMutatingFsOperation('open', temporaryPath, () =>
+      fs.openSync(temporaryPath, 'w', mode),
+    );
     try {
       runMutatingFsOperation('write', temporaryPath, () => fs.writeFileSync(descriptor, content));
       await runFsOperationAsync<void>('sync', temporaryPath, (callback) =>
@@ -415,20 +538,27 @@ export class NodeFiles implements Files {
   rename(oldPath: string, newPath: string): void {
     const movedFiles = findOpenFiles(oldPath);
     // Windows does not rename a directory that contains open files.
-    if (process.platform === 'win32') for (const file of movedFiles) file.suspend();
+    if (process.platform === 'win32') {
+      for (const file of movedFiles) file.suspend();
+    }
     for (const file of findOpenFiles(newPath)) file.pin();
-    runMutatingFsOperation(`rename to ${newPath}`, oldPath, () => retryWhileInUse(() => fs.renameSync(oldPath, newPath)));
+    runMutatingFsOperation(`rename to ${newPath}`, oldPath, () =>
+      retryWhileInUse(() => fs.renameSync(oldPath, newPath)),
+    );
     for (const file of movedFiles) file.onRenamed(oldPath, newPath);
   }
 
   busy(directory: string): Promise<void> | undefined {
-    if (process.platform !== 'win32' || !findOpenFiles(directory).some((file) => file.isBusy)) return undefined;
+    if (process.platform !== 'win32' || !findOpenFiles(directory).some((file) => file.isBusy)) {
+      return undefined;
+    }
     return new Promise((resolve) => setTimeout(resolve, 1));
   }
 
   hardLink(oldPath: string, newPath: string): boolean {
     assertDirectoryOwned('link', newPath);
-    // In Wine, a removed name stays while the file is open under another name, and so does its folder. Windows is untested.
+    // In Wine, a removed name stays while the file is open under another name, and so does its
+    // folder. Windows is untested.
     if (process.platform === 'win32') return false;
     try {
       fs.linkSync(oldPath, newPath);
@@ -440,7 +570,9 @@ export class NodeFiles implements Files {
   }
 
   setModified(path: string, modifiedMs: number): void {
-    runMutatingFsOperation('set the time', path, () => fs.utimesSync(path, modifiedMs / 1000, modifiedMs / 1000));
+    runMutatingFsOperation('set the time', path, () =>
+      fs.utimesSync(path, modifiedMs / 1000, modifiedMs / 1000),
+    );
   }
 
   remove(path: string): void {
@@ -450,8 +582,9 @@ export class NodeFiles implements Files {
       try {
         fs.unlinkSync(path);
       } catch (error) {
-        if (getSystemErrorCode(error) !== 'ENOENT' && !tryScheduleRemovalOnUnlock(path))
+        if (getSystemErrorCode(error) !== 'ENOENT' && !tryScheduleRemovalOnUnlock(path)) {
           throw createStorageFailure('remove', path, error);
+        }
       }
     });
   }
@@ -471,7 +604,10 @@ export class NodeFiles implements Files {
   }
 
   #startDirectorySync(path: string): Promise<void> {
-    const sync: DirectorySync = { runningSync: runDiskJob(path, () => syncDirectoryNow(path)), queuedSync: undefined };
+    const sync: DirectorySync = {
+      runningSync: runDiskJob(path, () => syncDirectoryNow(path)),
+      queuedSync: undefined,
+    };
     this.#directorySyncs.set(path, sync);
     const onSettled = (): void => {
       if (sync.queuedSync === undefined) this.#directorySyncs.delete(path);

@@ -1,4 +1,7 @@
-/** Reads requests from accepted sockets and writes the responses. Slow clients are disconnected after a time limit. */
+/**
+ * Reads requests from accepted sockets and writes the responses. Slow clients are disconnected
+ * after a time limit.
+ */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -28,9 +31,11 @@ export class HttpConnectionServer {
     const onRequest = (request: IncomingMessage, response: ServerResponse): void =>
       void serveRequest(handler, request, response, tls);
     this.#server = createServer(SERVER_LIMITS, onRequest);
-    // For a large body, clients wait for "100 Continue", which is sent only if the handler reads the body.
+    // For a large body, clients wait for "100 Continue", which is sent only if the handler reads
+    // the body.
     this.#server.on('checkContinue', onRequest);
-    // This event starts the timeout checks. A server that has no listening socket of its own never emits the event itself.
+    // This event starts the timeout checks. A server that has no listening socket of its own never
+    // emits the event itself.
     this.#server.emit('listening');
   }
 
@@ -111,14 +116,21 @@ async function serveRequest(
   try {
     await sendResponse(response, await handler(httpRequest), httpRequest);
   } catch {
-    // The client has disconnected, or the response failed midway. In the latter case, only a closed connection can tell the
-    // client.
+    // The client has disconnected, or the response failed midway. In the latter case, only a closed
+    // connection can tell the client.
     response.destroy();
   }
 }
 
-/** Reads even an oversized body to its end, since most clients read no response before they have sent all of it. */
-async function readBody(request: IncomingMessage, response: ServerResponse, maxBytes: number): Promise<Buffer | undefined> {
+/**
+ * Reads even an oversized body to its end, since most clients read no response before they have
+ * sent all of it.
+ */
+async function readBody(
+  request: IncomingMessage,
+  response: ServerResponse,
+  maxBytes: number,
+): Promise<Buffer | undefined> {
   const isDeclaredTooLarge = Number(request.headers['content-length'] ?? 0) > maxBytes;
   if (request.headers.expect !== undefined) {
     if (isDeclaredTooLarge) return undefined;

@@ -4,7 +4,11 @@ import { TLSSocket } from 'node:tls';
 import type { TlsListener, TlsPeer } from './network.ts';
 import { unmapIpv4Address } from './node-addresses.ts';
 import { getSecureContext, HANDSHAKE_TIMEOUT_MS, HANDSHAKE_TIMEOUT_MESSAGE } from './node-tls.ts';
-import { readTlsPeer, explainHandshakeError, findClientCertificateProblem } from './node-tls-peer.ts';
+import {
+  readTlsPeer,
+  explainHandshakeError,
+  findClientCertificateProblem,
+} from './node-tls-peer.ts';
 
 export class HttpTls {
   readonly #listener: TlsListener;
@@ -18,7 +22,10 @@ export class HttpTls {
   /** Calls `accept` after the handshake, unless the client's certificate is refused. */
   startHandshake(socket: Socket, accept: (tlsSocket: Socket) => void): void {
     const { terms: tlsSettings } = this.#listener;
-    const client = { remoteHost: unmapIpv4Address(socket.remoteAddress ?? ''), remotePort: socket.remotePort ?? 0 };
+    const client = {
+      remoteHost: unmapIpv4Address(socket.remoteAddress ?? ''),
+      remotePort: socket.remotePort ?? 0,
+    };
     const tlsSocket = new TLSSocket(socket, {
       isServer: true,
       secureContext: getSecureContext(tlsSettings, (reason) => this.#listener.weak?.(reason)),

@@ -18,8 +18,8 @@ export interface HttpListenOptions {
 const MAX_CONNECTIONS = 4096;
 
 /**
- * Listens on `host` and `port`, which work as in `Network.listen`. `loadHandler` runs with the first connection, so an unused interface
- * costs only a socket. Closing also closes connections.
+ * Listens on `host` and `port`, which work as in `Network.listen`. `loadHandler` runs with the
+ * first connection, so an unused interface costs only a socket. Closing also closes connections.
  */
 export async function listenHttp(
   host: string,
@@ -37,7 +37,8 @@ export async function listenHttp(
   const accept = async (socket: Socket): Promise<void> => {
     socket.on('error', () => undefined);
     if (!admitSocket(socket)) return;
-    // Only a failure to load is forgotten. A server that refuses one connection may have others, which `close` has to close.
+    // Only a failure to load is forgotten. A server that refuses one connection may have others,
+    // which `close` has to close.
     serverPromise ??= loadServer().catch((error: unknown) => {
       serverPromise = undefined;
       throw error as Error;
@@ -50,7 +51,10 @@ export async function listenHttp(
     }
   };
   const open = (address: string, requestedPort: number): Promise<ListeningSocket> => {
-    const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => void accept(socket));
+    const server = createServer(
+      { pauseOnConnect: true, noDelay: true },
+      (socket) => void accept(socket),
+    );
     server.maxConnections = MAX_CONNECTIONS;
     return listenOnAddress(server, address, requestedPort);
   };
@@ -63,9 +67,16 @@ export async function listenHttp(
   return { host: listeningSocket.host, port: listeningSocket.port, close };
 }
 
-/** Returns a response for the case that the code fails to load. If the connection simply closed, clients would retry forever. */
+/**
+ * Returns a response for the case that the code fails to load. If the connection simply closed,
+ * clients would retry forever.
+ */
 function formatLoadFailureResponse(error: unknown): string {
   const text = `This cannot be loaded: ${getErrorMessage(error)}\n`;
-  const headers = ['HTTP/1.1 500 Internal Server Error', 'Content-Type: text/plain; charset=utf-8', 'Connection: close'];
+  const headers = [
+    'HTTP/1.1 500 Internal Server Error',
+    'Content-Type: text/plain; charset=utf-8',
+    'Connection: close',
+  ];
   return `${headers.join('\r\n')}\r\n\r\n${text}`;
 }

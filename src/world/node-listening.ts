@@ -1,8 +1,8 @@
 /**
  * Opens a listening node:net socket on an address.
  *
- * Node.js first checks an address with a regular expression and loads node:cluster. Together, this takes a twentieth of the
- * startup time, and the usual addresses need neither.
+ * Node.js first checks an address with a regular expression and loads node:cluster. Together, this
+ * takes a twentieth of the startup time, and the usual addresses need neither.
  */
 import type { AddressInfo, Server } from 'node:net';
 import type { ListeningSocket } from './network.ts';
@@ -21,9 +21,18 @@ const FAMILY_BY_ADDRESS: ReadonlyMap<string, number> = new Map([
   ['::1', 6],
 ]);
 
-/** The last step of `listen` in Node.js. It is neither documented nor typed, so it may be missing. */
+/**
+ * The last step of `listen` in Node.js. It is neither documented nor typed, so it may be missing.
+ */
 interface ServerInternals {
-  _listen2?(address: string, port: number, family: number, backlog: number, fd: undefined, flags: number): void;
+  _listen2?(
+    address: string,
+    port: number,
+    family: number,
+    backlog: number,
+    fd: undefined,
+    flags: number,
+  ): void;
 }
 
 /** Node.js 27 warns of `_listen2`. */
@@ -45,23 +54,45 @@ export async function listenOnAddress(
       server.removeListener('error', reject);
       resolve();
     });
-    if (family === undefined || port > MAX_PORT || isClusterWorker() || internals._listen2 === undefined)
+    if (
+      family === undefined ||
+      port > MAX_PORT ||
+      isClusterWorker() ||
+      internals._listen2 === undefined
+    ) {
       server.listen({ host, port, backlog, ipv6Only: host === '::' });
-    else internals._listen2(host, port, family, backlog, undefined, flags);
+    } else {
+      internals._listen2(host, port, family, backlog, undefined, flags);
+    }
   });
   server.on('error', () => undefined);
   const { address, port: boundPort } = server.address() as AddressInfo;
   // The callback of `close` waits for all connections, but the port is free before that.
-  return { host: unmapIpv4Address(address), port: boundPort, close: async () => void server.close() };
+  return {
+    host: unmapIpv4Address(address),
+    port: boundPort,
+    close: async () => void server.close(),
+  };
 }
 
 /** Listens on the name of a socket, which workers of node:cluster do not share. */
 export function listenOnNamedSocket(server: Server, name: string): void {
   const internals = getServerInternals(server);
-  if (internals._listen2 === undefined) server.listen({ path: name, exclusive: true });
-  else internals._listen2(name, NAMED_SOCKET_PLACEHOLDER, NAMED_SOCKET_PLACEHOLDER, DEFAULT_BACKLOG, undefined, 0);
+  if (internals._listen2 === undefined) {
+    server.listen({ path: name, exclusive: true });
+  } else {
+    internals._listen2(
+      name,
+      NAMED_SOCKET_PLACEHOLDER,
+      NAMED_SOCKET_PLACEHOLDER,
+      DEFAULT_BACKLOG,
+      undefined,
+      0,
+    );
+  }
 }
 
 /** Workers of node:cluster share the ports of their parent, to which they have a channel. */
 const isClusterWorker = (): boolean =>
-  process.send !== undefined && (process.getBuiltinModule('node:cluster') as unknown as { readonly isWorker: boolean }).isWorker;
+  process.send !== undefined &&
+  (process.getBuiltinModule('node:cluster') as unknown as { readonly isWorker: boolean }).isWorker;

@@ -1,19 +1,25 @@
 /**
  * Locks a data directory for one broker, by means of its lock file.
  *
- * - The system's file lock excludes Apache Kafka and every other broker on this system, including brokers in other containers.
- *   The lock ends with the process.
- * - A claim in the file (see lock-claim.ts) excludes brokers that do not see the file lock, because they run on other machines or
- *   because the file system has no locks.
+ * - The system's file lock excludes Apache Kafka and every other broker on this system, including
+ *   brokers in other containers. The lock ends with the process.
+ * - A claim in the file (see lock-claim.ts) excludes brokers that do not see the file lock, because
+ *   they run on other machines or because the file system has no locks.
  *
- * Invariant: nothing is written to a directory that another broker may have claimed. If this process was paused, it therefore
- * reads the claim before it writes.
+ * Invariant: nothing is written to a directory that another broker may have claimed. If this
+ * process was paused, it therefore reads the claim before it writes.
  */
 import * as fs from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname } from 'node:path';
 import { StorageFailure } from './files.ts';
-import { type LockClaim, type LockClaimant, formatClaim, determineLockStatus, parseClaim } from './lock-claim.ts';
+import {
+  type LockClaim,
+  type LockClaimant,
+  formatClaim,
+  determineLockStatus,
+  parseClaim,
+} from './lock-claim.ts';
 import { isLocalDisk, isProcessRunning, describeCurrentProcess } from './node-claimant.ts';
 import { runFsOperation, getSystemErrorCode } from './node-failures.ts';
 import { listenOnNamedSocket } from './node-listening.ts';
@@ -21,27 +27,40 @@ import { lockOpenFile, type SystemLockState } from './node-system-calls.ts';
 import { NodeRandom } from './node-random.ts';
 import { isTemporaryPath } from './node-temporary.ts';
 
-/** These functions are saved when the module loads, since test runners may replace timers by fake ones. */
+/**
+ * These functions are saved when the module loads, since test runners may replace timers by fake
+ * ones.
+ */
 const { clearInterval, setInterval, setTimeout } = globalThis;
 const { hrtime } = process;
 /** Works like performance.now(), which Node.js would have to load at the first call. */
 const getMonotonicMs = (): number => hrtime()[0] * 1000;
 
-/** The interval at which an owner checks whether another broker has added a question to the file. */
+/**
+ * The interval at which an owner checks whether another broker has added a question to the file.
+ */
 const CLAIM_CHECK_INTERVAL_MS = 1000;
 /**
- * How long an owner may write without reading its claim. This is less than the time for which other brokers wait for a response.
+ * How long an owner may write without reading its claim. This is less than the time for which other
+ * brokers wait for a response.
  */
 const CLAIM_VALIDITY_MS = 3000;
 const OWNER_POLL_INTERVAL_MS = 100;
-/** If several brokers find the file free at the same moment, they all write their claims within this time. */
+/**
+ * If several brokers find the file free at the same moment, they all write their claims within this
+ * time.
+ */
 const CLAIM_RACE_WINDOW_MS = 50;
 
 /**
- * Flags with which Windows and macOS lock a file when it is opened. Node.js has no names for them: O_EXLOCK with O_NONBLOCK on
- * macOS, and a file without sharing on Windows.
+ * Flags with which Windows and macOS lock a file when it is opened. Node.js has no names for them:
+ * O_EXLOCK with O_NONBLOCK on macOS, and a file without sharing on Windows.
  */
-const LOCKING_FLAGS: Readonly<Partial<Record<NodeJS.Platform, number>>> = { darwin: 0x20 | 0x4, win32: 0x1000_0000 };
+const LOCKING_FLAGS: Readonly<Partial<Record<NodeJS.Platform, number>>> = {
+  darwin: 0x20 | 0x4,
+  win32: 0x1000_0000,
+};
+
 const LOCK_UNSUPPORTED_CODES = new Set(['ENOTSUP', 'EOPNOTSUPP', 'ENOLCK', 'EINVAL']);
 
 /** Functions that depend on the machine. Tests replace them to simulate several machines. */
@@ -51,7 +70,10 @@ export const DEFAULT_LOCK_FUNCTIONS = {
   isOwnDisk: isLocalDisk,
   open: openLocked,
   claimName: bindAbstractSocket,
-  /** How often the owner is checked for a response. Counted, not timed, since both brokers may be paused together. */
+  /**
+   * How often the owner is checked for a response. Counted, not timed, since both brokers may be
+   * paused together.
+   */
   looksForAnswer: 60,
 };
 
@@ -60,7 +82,10 @@ export type LockFunctions = typeof DEFAULT_LOCK_FUNCTIONS;
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const generateRandomToken = (): string => new NodeRandom().bytes(8).toString('hex');
 
-/** For operations that only help other brokers. A failed disk also causes errors in this broker's own writes. */
+/**
+ * For operations that only help other brokers. A failed disk also causes errors in this broker's
+ * own writes.
+ */
 function ignoreErrors<T>(run: () => T): T | undefined {
   try {
     return run();
@@ -69,7 +94,8 @@ function ignoreErrors<T>(run: () => T): T | undefined {
   }
 }
 
-const readText = (path: string): string | undefined => ignoreErrors(() => fs.readFileSync(path, 'latin1'));
+const readText = (path: string): string | undefined =>
+  ignoreErrors(() => fs.readFileSync(path, 'latin1'));
 
 class HeldLock {
   readonly path: string;
@@ -78,7 +104,9 @@ class HeldLock {
   #claim: LockClaim;
   #claimText = '';
   #isLost = false;
-  /** If true, the file is removed when it is unlocked, since Windows does not remove locked files. */
+  /**
+   * If true, the file is removed when it is unlocked, since Windows does not remove locked files.
+   */
   shouldRemoveOnUnlock = false;
   #lastCheckWallMs = 0;
   #lastCheckMonotonicMs = 0;
@@ -107,7 +135,10 @@ class HeldLock {
     this.#lastCheckMonotonicMs = getMonotonicMs();
   }
 
-  /** Responds to questions from other brokers. A missing or unreadable file is no sign of another broker. */
+  /**
+   * Responds to questions from other brokers. A missing or unreadable file is no sign of another
+   * broker.
+   */
   checkClaim(): void {
     const text = readText(this.path);
     this.#recordCheckTime();
@@ -122,15 +153,25 @@ class HeldLock {
     return !this.#isLost;
   }
 
-  /** Uses both clocks, since the monotonic clock stops while the machine sleeps, and the wall clock can be changed. */
+  /**
+   * Uses both clocks, since the monotonic clock stops while the machine sleeps, and the wall clock
+   * can be changed.
+   */
   get #mayBeLost(): boolean {
     const elapsedMs = Math.abs(Date.now() - this.#lastCheckWallMs);
-    return this.#isLost || Math.max(elapsedMs, getMonotonicMs() - this.#lastCheckMonotonicMs) > CLAIM_VALIDITY_MS;
+    return (
+      this.#isLost ||
+      Math.max(elapsedMs, getMonotonicMs() - this.#lastCheckMonotonicMs) > CLAIM_VALIDITY_MS
+    );
   }
 
   assertOwned(operation: string, path: string): void {
     if (!path.startsWith(this.#directoryPrefix) || !this.#mayBeLost || this.isStillOwned) return;
-    throw new StorageFailure(operation, path, 'another broker has taken the data directory over while this one was paused');
+    throw new StorageFailure(
+      operation,
+      path,
+      'another broker has taken the data directory over while this one was paused',
+    );
   }
 
   release(): void {
@@ -141,7 +182,10 @@ class HeldLock {
 
 const heldLocks = new Set<HeldLock>();
 
-/** Called before each write to `path`. Throws StorageFailure if another broker has taken over the directory. */
+/**
+ * Called before each write to `path`. Throws StorageFailure if another broker has taken over the
+ * directory.
+ */
 export function assertDirectoryOwned(operation: string, path: string): void {
   for (const lock of heldLocks) lock.assertOwned(operation, path);
 }
@@ -154,16 +198,19 @@ export function tryScheduleRemovalOnUnlock(path: string): boolean {
 }
 
 /**
- * Locks the file. Creates it if it is missing, and leaves it empty in the end. Resolves to a function that unlocks the file, or
- * to undefined if the file is already locked. This takes several seconds only if the file contains a claim whose owner may or may
- * not be alive.
+ * Locks the file. Creates it if it is missing, and leaves it empty in the end. Resolves to a
+ * function that unlocks the file, or to undefined if the file is already locked. This takes several
+ * seconds only if the file contains a claim whose owner may or may not be alive.
  */
 export async function lockFile(
   path: string,
   lockFunctions: LockFunctions = DEFAULT_LOCK_FUNCTIONS,
 ): Promise<(() => void) | undefined> {
-  // macOS has no names to claim, so only the file lock shows `verify` that a temporary directory is in use.
-  if (isTemporaryPath(dirname(path)) && process.platform !== 'darwin') return lockWithAbstractSocket(path);
+  // macOS has no names to claim, so only the file lock shows `verify` that a temporary directory is
+  // in use.
+  if (isTemporaryPath(dirname(path)) && process.platform !== 'darwin') {
+    return lockWithAbstractSocket(path);
+  }
   const isNew = runFsOperation('open', path, () => createIfAbsent(path));
   const openedFile = runFsOperation('open', path, () => lockFunctions.open(path));
   if (openedFile === undefined) return undefined;
@@ -173,8 +220,11 @@ export async function lockFile(
     for (const step of cleanupSteps.splice(0).reverse()) step();
   };
   try {
-    // Other processes cannot have locked a new file. Reading the kernel's list of locks takes milliseconds.
-    const isTaken = systemLock === 'taken' || (systemLock === 'unknown' && !isNew && (await hasRecordLock(descriptor)));
+    // Other processes cannot have locked a new file. Reading the kernel's list of locks takes
+    // milliseconds.
+    const isTaken =
+      systemLock === 'taken' ||
+      (systemLock === 'unknown' && !isNew && (await hasRecordLock(descriptor)));
     const release = isTaken ? undefined : await lockFunctions.claimName(descriptor);
     if (release !== undefined) {
       cleanupSteps.push(release);
@@ -186,7 +236,9 @@ export async function lockFile(
       const lock = await tryClaim(path, descriptor, claimant, isNew, lockFunctions);
       if (lock !== undefined) {
         heldLocks.add(lock);
-        cleanupSteps.unshift(() => lock.shouldRemoveOnUnlock && ignoreErrors(() => fs.unlinkSync(path)));
+        cleanupSteps.unshift(
+          () => lock.shouldRemoveOnUnlock && ignoreErrors(() => fs.unlinkSync(path)),
+        );
         cleanupSteps.push(
           () => heldLocks.delete(lock),
           () => lock.release(),
@@ -202,7 +254,10 @@ export async function lockFile(
   return undefined;
 }
 
-/** No other broker is configured to use a temporary directory, so this lock needs no claim in the file. */
+/**
+ * No other broker is configured to use a temporary directory, so this lock needs no claim in the
+ * file.
+ */
 async function lockWithAbstractSocket(path: string): Promise<(() => void) | undefined> {
   const descriptor = runFsOperation('open', path, () => fs.openSync(path, 'a+', 0o644));
   const release = await bindAbstractSocket(descriptor);
@@ -222,8 +277,15 @@ async function tryClaim(
   isNew: boolean,
   lockFunctions: LockFunctions,
 ): Promise<HeldLock | undefined> {
-  const status = isNew ? 'free' : determineLockStatus(parseClaim(readText(path) ?? ''), claimant, lockFunctions.isRunning);
-  if (status === 'taken' || (status === 'doubtful' && (await probeOwner(path, lockFunctions.looksForAnswer)))) return undefined;
+  const status = isNew
+    ? 'free'
+    : determineLockStatus(parseClaim(readText(path) ?? ''), claimant, lockFunctions.isRunning);
+  if (
+    status === 'taken' ||
+    (status === 'doubtful' && (await probeOwner(path, lockFunctions.looksForAnswer)))
+  ) {
+    return undefined;
+  }
   const lock = new HeldLock(path, descriptor, claimant);
   if (isNew || (status === 'free' && claimant.hasSystemLock)) return lock;
   await sleep(CLAIM_RACE_WINDOW_MS);
@@ -257,8 +319,8 @@ function createIfAbsent(path: string): boolean {
 }
 
 /**
- * A start as the wrong user fails and leaves its lock file, which must not lock out the owner of the data. A group that may write
- * to the directory could replace the file anyway.
+ * A start as the wrong user fails and leaves its lock file, which must not lock out the owner of
+ * the data. A group that may write to the directory could replace the file anyway.
  */
 function shareWithGroup(path: string): void {
   const { S_IWGRP, S_IWOTH } = fs.constants;
@@ -267,8 +329,12 @@ function shareWithGroup(path: string): void {
   if ((directory.mode & writeBit) !== 0) fs.chmodSync(path, 0o664);
 }
 
-/** Opens and locks the file. Undefined if the system refuses to open the file because it is locked. */
-function openLocked(path: string): { readonly descriptor: number; readonly systemLock: SystemLockState } | undefined {
+/**
+ * Opens and locks the file. Undefined if the system refuses to open the file because it is locked.
+ */
+function openLocked(
+  path: string,
+): { readonly descriptor: number; readonly systemLock: SystemLockState } | undefined {
   const flags = LOCKING_FLAGS[process.platform];
   const open = (extraFlags: number): number => fs.openSync(path, fs.constants.O_RDWR | extraFlags);
   if (flags === undefined) {
@@ -279,33 +345,43 @@ function openLocked(path: string): { readonly descriptor: number; readonly syste
     return { descriptor: open(flags), systemLock: 'held' };
   } catch (error) {
     if (['EAGAIN', 'EBUSY'].includes(getSystemErrorCode(error) ?? '')) return undefined;
-    if (LOCK_UNSUPPORTED_CODES.has(getSystemErrorCode(error) ?? '')) return { descriptor: open(0), systemLock: 'unknown' };
+    if (LOCK_UNSUPPORTED_CODES.has(getSystemErrorCode(error) ?? '')) {
+      return { descriptor: open(0), systemLock: 'unknown' };
+    }
     throw error;
   }
 }
 
 /**
- * Whether a process holds a POSIX record lock on the file, as Apache Kafka does. Used if this process cannot acquire a lock
- * itself. Linux lists the locks of visible processes as `major:minor:inode`, in hexadecimal and decimal. The device number comes
- * from the mount table, and may differ from the result of `stat`.
+ * Whether a process holds a POSIX record lock on the file, as Apache Kafka does. Used if this
+ * process cannot acquire a lock itself. Linux lists the locks of visible processes as
+ * `major:minor:inode`, in hexadecimal and decimal. The device number comes from the mount table,
+ * and may differ from the result of `stat`.
  */
 async function hasRecordLock(descriptor: number): Promise<boolean> {
   if (process.platform !== 'linux') return false;
-  const read = (path: string): Promise<string> => fs.promises.readFile(path, 'latin1').catch(() => '');
+  const read = (path: string): Promise<string> =>
+    fs.promises.readFile(path, 'latin1').catch(() => '');
   const [fdInfo, mounts, locks] = await Promise.all(
     [`/proc/self/fdinfo/${descriptor}`, '/proc/self/mountinfo', '/proc/locks'].map(read),
   );
   const mountId = /^mnt_id:\s*(\d+)$/m.exec(fdInfo ?? '')?.[1];
-  const [, major = '', minor = ''] = new RegExp(`^${mountId} \\d+ (\\d+):(\\d+) `, 'm').exec(mounts ?? '') ?? [];
-  const device = [major, minor].map((number) => Number(number).toString(16).padStart(2, '0')).join(':');
+  const [, major = '', minor = ''] =
+    new RegExp(`^${mountId} \\d+ (\\d+):(\\d+) `, 'm').exec(mounts ?? '') ?? [];
+  const device = [major, minor]
+    .map((number) => Number(number).toString(16).padStart(2, '0'))
+    .join(':');
   const fileId = ` ${device}:${fs.fstatSync(descriptor).ino} `;
-  return (locks ?? '').split('\n').some((line) => / (POSIX|OFDLCK) .* WRITE /.test(line) && line.includes(fileId));
+  return (locks ?? '')
+    .split('\n')
+    .some((line) => / (POSIX|OFDLCK) .* WRITE /.test(line) && line.includes(fileId));
 }
 
 /**
- * Claims a name that only one process can have: the name of a listening abstract socket, which the kernel closes with the
- * process. This works only on Linux. It excludes brokers that have no file lock. The name contains the file's inode. It stays
- * unique while the file is open, since file systems do not reuse the inodes of open files.
+ * Claims a name that only one process can have: the name of a listening abstract socket, which the
+ * kernel closes with the process. This works only on Linux. It excludes brokers that have no file
+ * lock. The name contains the file's inode. It stays unique while the file is open, since file
+ * systems do not reuse the inodes of open files.
  */
 function bindAbstractSocket(descriptor: number): Promise<(() => void) | undefined> {
   if (process.platform !== 'linux') return Promise.resolve(() => undefined);

@@ -1,7 +1,17 @@
-/** TCP through node:net. IPv4 addresses never appear in their IPv6-mapped form, since clients receive these addresses. */
+/**
+ * TCP through node:net. IPv4 addresses never appear in their IPv6-mapped form, since clients
+ * receive these addresses.
+ */
 import { createServer, isIP, type LookupFunction, Socket } from 'node:net';
 import { listenOnAllAddresses, assertPortFree } from './joint-listening.ts';
-import type { Connection, ListeningSocket, Network, PortNotices, TlsCaller, TlsListener } from './network.ts';
+import type {
+  Connection,
+  ListeningSocket,
+  Network,
+  PortNotices,
+  TlsCaller,
+  TlsListener,
+} from './network.ts';
 import {
   resolveBindAddresses,
   resolveConnectAddresses,
@@ -11,22 +21,36 @@ import {
   LOOPBACK_ADDRESSES,
   type PublishedAddress,
 } from './node-addresses.ts';
-import { type ConnectionAddresses, getConnectionAddresses, NodeConnection } from './node-connection.ts';
+import {
+  type ConnectionAddresses,
+  getConnectionAddresses,
+  NodeConnection,
+} from './node-connection.ts';
 import { admitSocket, trackSocket } from './node-descriptors.ts';
 import { listenOnAddress } from './node-listening.ts';
 
-/** Other systems open a port on all addresses even if another process already uses it on one, and gets its clients. */
+/**
+ * Other systems open a port on all addresses even if another process already uses it on one, and
+ * gets its clients.
+ */
 const OS_ALLOWS_OVERLAPPING_BINDS = process.platform !== 'linux';
 
-const createPlaintextConnection = (socket: Socket, connectionAddresses: ConnectionAddresses): Connection =>
-  new NodeConnection(socket, connectionAddresses);
+const createPlaintextConnection = (
+  socket: Socket,
+  connectionAddresses: ConnectionAddresses,
+): Connection => new NodeConnection(socket, connectionAddresses);
 
-/** Gives node:net addresses that are known already. It still tries both families, unless that is switched off. */
+/**
+ * Gives node:net addresses that are known already. It still tries both families, unless that is
+ * switched off.
+ */
 function createStaticLookup(addresses: readonly string[]): LookupFunction {
   const lookupResults = addresses.map((address) => ({ address, family: isIP(address) }));
   return (_host, options, callback) =>
     process.nextTick(() =>
-      options.all === true ? callback(null, lookupResults) : callback(null, addresses[0] ?? '', lookupResults[0]?.family),
+      options.all === true
+        ? callback(null, lookupResults)
+        : callback(null, addresses[0] ?? '', lookupResults[0]?.family),
     );
 }
 
@@ -57,17 +81,24 @@ export class NodeNetwork implements Network {
     tls?: TlsListener,
   ): Promise<ListeningSocket> {
     const createConnection =
-      tls === undefined ? createPlaintextConnection : (await import('./node-tls.ts')).createTlsAcceptor(tls);
+      tls === undefined
+        ? createPlaintextConnection
+        : (await import('./node-tls.ts')).createTlsAcceptor(tls);
     const open = (address: string, requestedPort: number): Promise<ListeningSocket> =>
-      this.#open(address, requestedPort, (socket, connectionAddresses) => accept(createConnection(socket, connectionAddresses)));
-    if (!isWildcardHost(host)) return listenOnAllAddresses(await resolveBindAddresses(host), port, open);
+      this.#open(address, requestedPort, (socket, connectionAddresses) =>
+        accept(createConnection(socket, connectionAddresses)),
+      );
+    if (!isWildcardHost(host)) {
+      return listenOnAllAddresses(await resolveBindAddresses(host), port, open);
+    }
     const checkLoopbackPortFree = async (): Promise<void> =>
       port === 0 ? undefined : assertPortFree(LOOPBACK_ADDRESSES, port, open);
     if (OS_ALLOWS_OVERLAPPING_BINDS) await checkLoopbackPortFree();
     try {
       return await listenOnAllAddresses(WILDCARD_ADDRESSES, port, open);
     } catch (error) {
-      // Check each address, since an error that contains the occupied address helps to find the other process.
+      // Check each address, since an error that contains the occupied address helps to find the
+      // other process.
       await checkLoopbackPortFree();
       throw error;
     }
@@ -96,7 +127,13 @@ export class NodeNetwork implements Network {
     const connectionAddresses = getConnectionAddresses(socket, false);
     return tls === undefined
       ? new NodeConnection(socket, connectionAddresses)
-      : (await import('./node-tls-caller.ts')).connectTls(socket, host, tls, connectionAddresses, signal);
+      : (await import('./node-tls-caller.ts')).connectTls(
+          socket,
+          host,
+          tls,
+          connectionAddresses,
+          signal,
+        );
   }
 
   #open(
@@ -106,7 +143,9 @@ export class NodeNetwork implements Network {
   ): Promise<ListeningSocket> {
     const isWildcardListener = WILDCARD_ADDRESSES.includes(address);
     const server = createServer({ pauseOnConnect: true }, (socket) => {
-      if (admitSocket(socket)) accept(socket, getConnectionAddresses(socket, isWildcardListener, this.#publishedAddress));
+      if (admitSocket(socket)) {
+        accept(socket, getConnectionAddresses(socket, isWildcardListener, this.#publishedAddress));
+      }
     });
     return listenOnAddress(server, address, port, this.#backlog);
   }

@@ -1,14 +1,20 @@
 /**
- * Port notices through UDP, on the address and the number of the TCP port. A question is MARK with padding, and an answer is
- * MARK with the text.
+ * Port notices through UDP, on the address and the number of the TCP port. A question is MARK with
+ * padding, and an answer is MARK with the text.
  *
- * Invariant: an answer is shorter than a question. So a forged sender gains no traffic, and no answer is ever answered.
+ * Invariant: an answer is shorter than a question. So a forged sender gains no traffic, and no
+ * answer is ever answered.
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { listenOnAllAddresses } from './joint-listening.ts';
 import type { ListeningSocket } from './network.ts';
-import { resolveBindAddresses, WILDCARD_ADDRESSES, isWildcardHost, LOOPBACK_ADDRESSES } from './node-addresses.ts';
+import {
+  resolveBindAddresses,
+  WILDCARD_ADDRESSES,
+  isWildcardHost,
+  LOOPBACK_ADDRESSES,
+} from './node-addresses.ts';
 
 const MESSAGE_PREFIX = 'blumfeld-notice-1\n';
 /** Fits into one packet on every network that carries IPv6. */
@@ -19,17 +25,29 @@ const RESPONSE_TIMEOUT_MS = 1000;
 const createUdpSocket = (address: string): Socket =>
   createSocket(address.includes(':') ? { type: 'udp6', ipv6Only: true } : { type: 'udp4' });
 
-export async function servePortNotice(host: string, port: number, getText: () => string): Promise<ListeningSocket> {
+export async function servePortNotice(
+  host: string,
+  port: number,
+  getText: () => string,
+): Promise<ListeningSocket> {
   const addresses = isWildcardHost(host) ? WILDCARD_ADDRESSES : await resolveBindAddresses(host);
   return listenOnAllAddresses(addresses, port, (address) => serveOnAddress(address, port, getText));
 }
 
-async function serveOnAddress(address: string, port: number, getText: () => string): Promise<ListeningSocket> {
+async function serveOnAddress(
+  address: string,
+  port: number,
+  getText: () => string,
+): Promise<ListeningSocket> {
   const socket = createUdpSocket(address);
   socket.on('error', () => undefined);
   socket.on('message', (message, sender) => {
     if (!message.equals(QUERY_PACKET) || sender.port === 0) return;
-    socket.send(Buffer.from(MESSAGE_PREFIX + getText()).subarray(0, QUERY_PACKET.length - 1), sender.port, sender.address);
+    socket.send(
+      Buffer.from(MESSAGE_PREFIX + getText()).subarray(0, QUERY_PACKET.length - 1),
+      sender.port,
+      sender.address,
+    );
   });
 
   try {
@@ -42,12 +60,20 @@ async function serveOnAddress(address: string, port: number, getText: () => stri
   }
 
   let closePromise: Promise<void> | undefined;
-  return { host: address, port, close: () => (closePromise ??= new Promise((resolve) => socket.close(resolve))) };
+  return {
+    host: address,
+    port,
+    close: () => (closePromise ??= new Promise((resolve) => socket.close(resolve))),
+  };
 }
 
 export async function readPortNotice(host: string, port: number): Promise<string | undefined> {
-  const addresses = isWildcardHost(host) ? LOOPBACK_ADDRESSES : await resolveBindAddresses(host).catch(() => []);
-  const responses = await Promise.all(addresses.map((address) => queryNotice(address, port).catch(() => undefined)));
+  const addresses = isWildcardHost(host)
+    ? LOOPBACK_ADDRESSES
+    : await resolveBindAddresses(host).catch(() => []);
+  const responses = await Promise.all(
+    addresses.map((address) => queryNotice(address, port).catch(() => undefined)),
+  );
   return responses.find((response) => response !== undefined);
 }
 

@@ -1,16 +1,24 @@
 /**
- * Sends responses that contain file ranges. If possible, the operating system sends a range directly from the page cache. Other
- * ranges are read asynchronously, one piece ahead of the socket.
+ * Sends responses that contain file ranges. If possible, the operating system sends a range
+ * directly from the page cache. Other ranges are read asynchronously, one piece ahead of the
+ * socket.
  *
  * Invariants:
- * - Bytes are sent in order. Bytes of a file are sent from the page cache only while no other bytes wait in the process.
- * - A file is open only while a piece of it is sent or read, so that a slow reader does not keep the disk space of a deleted
- *   file.
- * - If the socket is full, the next bytes of the file are written through the socket, because the socket reports only such bytes
- *   as sent.
+ * - Bytes are sent in order. Bytes of a file are sent from the page cache only while no other bytes
+ *   wait in the process.
+ * - A file is open only while a piece of it is sent or read, so that a slow reader does not keep
+ *   the disk space of a deleted file.
+ * - If the socket is full, the next bytes of the file are written through the socket, because the
+ *   socket reports only such bytes as sent.
  */
 import type { Socket } from 'node:net';
-import { type Chunk, type FileRange, type HeldFile, type GivenFile, StorageFailure } from './files.ts';
+import {
+  type Chunk,
+  type FileRange,
+  type HeldFile,
+  type GivenFile,
+  StorageFailure,
+} from './files.ts';
 import { NodeFile } from './node-files.ts';
 import { getSystemCalls } from './node-system-calls.ts';
 
@@ -19,32 +27,49 @@ const DRAIN_PROBE_BYTES = 16 * 1024;
 /** The largest piece that is checked for being in the page cache and then sent by a single call. */
 const MAX_SENDFILE_BYTES = 1024 * 1024;
 /**
- * The size of all other reads. A slow reader costs the process no more memory than two pieces: one for the socket, and the next
- * one. Node.js passes ten buffers of 16 KiB at a time from TLS to the socket. A piece of this size fills them with ten records,
- * including the bytes that encryption adds to each record.
+ * The size of all other reads. A slow reader costs the process no more memory than two pieces: one
+ * for the socket, and the next one. Node.js passes ten buffers of 16 KiB at a time from TLS to the
+ * socket. A piece of this size fills them with ten records, including the bytes that encryption
+ * adds to each record.
  */
 const READ_CHUNK_BYTES = 10 * (16 * 1024 - 32);
-/** For pieces from the page cache. Encryption copies them immediately, so all connections share this memory. */
+/**
+ * For pieces from the page cache. Encryption copies them immediately, so all connections share this
+ * memory.
+ */
 let sharedPlaintextBuffer: Buffer | undefined;
 /** The largest buffer that is copied to the front of a piece. */
 const MAX_PREFIX_BYTES = 8 * 1024;
-/** The number of pieces that are kept for reuse. If each piece were allocated, the garbage collector would be busy. */
+/**
+ * The number of pieces that are kept for reuse. If each piece were allocated, the garbage collector
+ * would be busy.
+ */
 const MAX_SPARE_BUFFERS = 64;
 const spareBuffers: Buffer[] = [];
 
 /** The encoding that sockets use for buffers. It is not one of the string encodings. */
 const BUFFER_ENCODING: string = 'buffer';
 
-/** The internal handle of a socket. It is undocumented. If it is missing, files are sent piece by piece. */
+/**
+ * The internal handle of a socket. It is undocumented. If it is missing, files are sent piece by
+ * piece.
+ */
 interface SocketInternals {
-  readonly _handle: { readonly fd?: number; readonly writeQueueSize?: number; readonly bytesWritten?: number } | null;
+  readonly _handle: {
+    readonly fd?: number;
+    readonly writeQueueSize?: number;
+    readonly bytesWritten?: number;
+  } | null;
 }
 
 interface FileTransfer {
   readonly range: FileRange;
   position: number;
   readonly end: number;
-  /** The position up to which bytes were loaded into the page cache, so that the system can send them. */
+  /**
+   * The position up to which bytes were loaded into the page cache, so that the system can send
+   * them.
+   */
   cachedTo: number;
   /** Keeps the file open until the end of the connection, since the log may be closed before. */
   kept: HeldFile | undefined;
@@ -56,12 +81,22 @@ interface FileChunk {
   readonly size: number;
 }
 
-/** Saves the overhead of the stream, a tenth of the cost of a small response. The stream must buffer nothing. */
-export function writeBypassingStream(socket: Socket, bytes: Buffer, onWritten: (error?: Error | null) => void): void {
+/**
+ * Saves the overhead of the stream, a tenth of the cost of a small response. The stream must buffer
+ * nothing.
+ */
+export function writeBypassingStream(
+  socket: Socket,
+  bytes: Buffer,
+  onWritten: (error?: Error | null) => void,
+): void {
   socket._write(bytes, BUFFER_ENCODING as BufferEncoding, onWritten);
 }
 
-/** The number of bytes of `socket` that the operating system has accepted, including bytes from files. */
+/**
+ * The number of bytes of `socket` that the operating system has accepted, including bytes from
+ * files.
+ */
 export function countFlushedBytes(socket: Socket, sendQueue: SocketSendQueue | undefined): number {
   const { _handle: handle } = socket as unknown as SocketInternals;
   return (handle?.bytesWritten ?? 0) - (handle?.writeQueueSize ?? 0) + (sendQueue?.sentBytes ?? 0);
@@ -74,13 +109,16 @@ export class SocketSendQueue {
   failure: StorageFailure | undefined;
   readonly #socket: Socket;
   readonly #onDrain: () => void;
-  /** True for TLS. The socket then has to process all bytes, and copies the bytes that it is given. */
+  /**
+   * True for TLS. The socket then has to process all bytes, and copies the bytes that it is given.
+   */
   readonly #isEncrypted: boolean;
   /** Chunks that are still to be sent. A function in this list runs when its turn comes. */
   readonly #queuedItems: (Buffer | FileTransfer | (() => void))[] = [];
   #currentTransfer: FileTransfer | undefined;
   /**
-   * Bytes to encrypt together with the first bytes of the part. A separate write for them would cost as much as a whole piece.
+   * Bytes to encrypt together with the first bytes of the part. A separate write for them would
+   * cost as much as a whole piece.
    */
   #pendingPrefix: Buffer | undefined;
   /** The next piece of the current part, which has already been read. */
@@ -90,7 +128,10 @@ export class SocketSendQueue {
   /** The operating system has not yet taken all bytes of the socket. */
   #isSocketBusy = false;
 
-  /** `onDrain` is called once the operating system has accepted all bytes, if `add` has returned false. */
+  /**
+   * `onDrain` is called once the operating system has accepted all bytes, if `add` has returned
+   * false.
+   */
   constructor(socket: Socket, onDrain: () => void, isEncrypted = false) {
     this.#socket = socket;
     this.#onDrain = onDrain;
@@ -99,20 +140,30 @@ export class SocketSendQueue {
   }
 
   get isEmpty(): boolean {
-    return !this.#isSocketBusy && this.#currentTransfer === undefined && this.#queuedItems.length === 0;
+    return (
+      !this.#isSocketBusy && this.#currentTransfer === undefined && this.#queuedItems.length === 0
+    );
   }
 
-  /** Returns whether the operating system has accepted all bytes. `onWritten` runs once it has accepted these chunks. */
+  /**
+   * Returns whether the operating system has accepted all bytes. `onWritten` runs once it has
+   * accepted these chunks.
+   */
   add(chunks: readonly Chunk[], onWritten: () => void): boolean {
     this.#runOrDestroySocket(() => {
-      for (const chunk of chunks) this.#queuedItems.push(Buffer.isBuffer(chunk) ? chunk : createFileTransfer(chunk));
+      for (const chunk of chunks) {
+        this.#queuedItems.push(Buffer.isBuffer(chunk) ? chunk : createFileTransfer(chunk));
+      }
       this.#queuedItems.push(onWritten);
       this.#processQueue();
     });
     return this.isEmpty;
   }
 
-  /** Sends the rest, then calls `onWritten`. Keeps all files open until then, because shutdown closes the logs. */
+  /**
+   * Sends the rest, then calls `onWritten`. Keeps all files open until then, because shutdown
+   * closes the logs.
+   */
   end(onWritten: () => void): void {
     this.#runOrDestroySocket(() => {
       if (this.#currentTransfer !== undefined) this.#currentTransfer.kept ??= this.#fileBeingRead;
@@ -136,7 +187,8 @@ export class SocketSendQueue {
     } catch (error) {
       if (!(error instanceof StorageFailure)) throw error;
       this.failure = error;
-      // The peer expects the full length, so the connection has to be closed. The log detects a disk failure by itself.
+      // The peer expects the full length, so the connection has to be closed. The log detects a
+      // disk failure by itself.
       this.#socket.destroy();
       this.#discardQueue();
     }
@@ -146,7 +198,9 @@ export class SocketSendQueue {
     while (!this.#isSocketBusy) {
       if (this.#currentTransfer === undefined) {
         if (!this.#startItem(this.#queuedItems.shift())) return;
-      } else if (!this.#continueTransfer(this.#currentTransfer)) return;
+      } else if (!this.#continueTransfer(this.#currentTransfer)) {
+        return;
+      }
     }
   }
 
@@ -159,10 +213,17 @@ export class SocketSendQueue {
 
   #startItem(nextItem: Buffer | FileTransfer | (() => void) | undefined): boolean {
     if (nextItem === undefined) return false;
-    if (typeof nextItem === 'function') nextItem();
-    else if (Buffer.isBuffer(nextItem))
-      this.#writeToSocket(this.#isEncrypted ? this.#takeFirstTlsChunk(nextItem) : this.#sendPrefixAndGetRemainder(nextItem));
-    else this.#currentTransfer = nextItem;
+    if (typeof nextItem === 'function') {
+      nextItem();
+    } else if (Buffer.isBuffer(nextItem)) {
+      this.#writeToSocket(
+        this.#isEncrypted
+          ? this.#takeFirstTlsChunk(nextItem)
+          : this.#sendPrefixAndGetRemainder(nextItem),
+      );
+    } else {
+      this.#currentTransfer = nextItem;
+    }
     return true;
   }
 
@@ -182,12 +243,22 @@ export class SocketSendQueue {
     return bytes.subarray(0, READ_CHUNK_BYTES);
   }
 
-  /** Sends the bytes before a file range with it, so that the peer wakes up once. Returns the rest. */
+  /**
+   * Sends the bytes before a file range with it, so that the peer wakes up once. Returns the rest.
+   */
   #sendPrefixAndGetRemainder(bytes: Buffer): Buffer {
     const [nextItem] = this.#queuedItems;
     const { _handle: handle } = this.#socket as unknown as SocketInternals;
-    if (nextItem === undefined || typeof nextItem === 'function' || Buffer.isBuffer(nextItem)) return bytes;
-    if (handle?.fd === undefined || handle.writeQueueSize !== 0 || this.#socket.writableLength > 0) return bytes;
+    if (nextItem === undefined || typeof nextItem === 'function' || Buffer.isBuffer(nextItem)) {
+      return bytes;
+    }
+    if (
+      handle?.fd === undefined ||
+      handle.writeQueueSize !== 0 ||
+      this.#socket.writableLength > 0
+    ) {
+      return bytes;
+    }
     const sentBytes = getSystemCalls()?.sendWithMoreFlag(handle.fd, bytes) ?? 0;
     this.sentBytes += sentBytes;
     return bytes.subarray(sentBytes);
@@ -195,9 +266,11 @@ export class SocketSendQueue {
 
   /** Sends the next bytes of the part. Returns false if it has to wait for the disk. */
   #continueTransfer(transfer: FileTransfer): boolean {
-    if (this.#prefetchedChunk !== undefined) this.#writeFileChunk(transfer, this.#prefetchedChunk);
-    else if (this.#fileBeingRead !== undefined) return false;
-    else if (!this.#sendFromPageCache(transfer)) {
+    if (this.#prefetchedChunk !== undefined) {
+      this.#writeFileChunk(transfer, this.#prefetchedChunk);
+    } else if (this.#fileBeingRead !== undefined) {
+      return false;
+    } else if (!this.#sendFromPageCache(transfer)) {
       const pendingPrefix = this.#pendingPrefix;
       this.#pendingPrefix = undefined;
       if (pendingPrefix !== undefined) this.#writeToSocket(pendingPrefix);
@@ -211,7 +284,8 @@ export class SocketSendQueue {
   }
 
   /**
-   * Sends as many bytes as the socket accepts. Returns false if the bytes are not in the page cache or cannot be sent from there.
+   * Sends as many bytes as the socket accepts. Returns false if the bytes are not in the page cache
+   * or cannot be sent from there.
    */
   #sendFromPageCache(transfer: FileTransfer): boolean {
     if (this.#isEncrypted) return this.#encryptFromPageCache(transfer);
@@ -221,10 +295,16 @@ export class SocketSendQueue {
       const endPosition = transfer.position < transfer.cachedTo ? transfer.cachedTo : transfer.end;
       const size = Math.min(MAX_SENDFILE_BYTES, endPosition - transfer.position);
       if (!(file instanceof NodeFile) || !file.isInMemory(transfer.position, size)) return false;
-      // Looked up last: opening the file may have closed this connection, and the file may have its descriptor now.
+      // Looked up last: opening the file may have closed this connection, and the file may have its
+      // descriptor now.
       const socketDescriptor = (this.#socket as unknown as SocketInternals)._handle?.fd;
       if (socketDescriptor === undefined) return false;
-      const sentBytes = syscalls.sendFile(socketDescriptor, file.descriptor, transfer.position, size);
+      const sentBytes = syscalls.sendFile(
+        socketDescriptor,
+        file.descriptor,
+        transfer.position,
+        size,
+      );
       transfer.position += sentBytes;
       this.sentBytes += sentBytes;
       if (sentBytes < size) this.#writeDrainProbe(transfer, file, size - sentBytes);
@@ -242,16 +322,26 @@ export class SocketSendQueue {
       sharedPlaintextBuffer = undefined;
       this.#pendingPrefix?.copy(memory);
       this.#pendingPrefix = undefined;
-      assertFullRead(file, file.read(memory.subarray(prefixBytes, prefixBytes + size), transfer.position), size);
+      assertFullRead(
+        file,
+        file.read(memory.subarray(prefixBytes, prefixBytes + size), transfer.position),
+        size,
+      );
       transfer.position += size;
       const filledBytes =
-        prefixBytes + size + (transfer.position === transfer.end ? this.#copyNextQueuedBuffer(memory, prefixBytes + size) : 0);
+        prefixBytes +
+        size +
+        (transfer.position === transfer.end
+          ? this.#copyNextQueuedBuffer(memory, prefixBytes + size)
+          : 0);
       this.#writeToSocket(memory.subarray(0, filledBytes), () => (sharedPlaintextBuffer = memory));
       return true;
     });
   }
 
-  /** Copies the next buffer to `memory` if there is room for it. Returns the number of bytes copied. */
+  /**
+   * Copies the next buffer to `memory` if there is room for it. Returns the number of bytes copied.
+   */
   #copyNextQueuedBuffer(memory: Buffer, position: number): number {
     const [nextItem] = this.#queuedItems;
     if (!Buffer.isBuffer(nextItem) || nextItem.length > memory.length - position) return 0;
@@ -259,7 +349,10 @@ export class SocketSendQueue {
     return nextItem.copy(memory, position);
   }
 
-  /** Writes a few bytes of the file through the full socket. When the socket has sent them, it has room for more. */
+  /**
+   * Writes a few bytes of the file through the full socket. When the socket has sent them, it has
+   * room for more.
+   */
   #writeDrainProbe(transfer: FileTransfer, file: GivenFile, cachedBytes: number): void {
     const bytes = Buffer.allocUnsafeSlow(Math.min(DRAIN_PROBE_BYTES, cachedBytes));
     assertFullRead(file, file.read(bytes, transfer.position), bytes.length);
@@ -277,15 +370,19 @@ export class SocketSendQueue {
   }
 
   /**
-   * Reads the next bytes in another thread. If the system can send files, they are only loaded into the page cache, which saves
-   * copies and switches between threads. If they are not in the page cache when it is their turn, they are read as a piece.
+   * Reads the next bytes in another thread. If the system can send files, they are only loaded into
+   * the page cache, which saves copies and switches between threads. If they are not in the page
+   * cache when it is their turn, they are read as a piece.
    */
   #readAhead(transfer: FileTransfer): void {
     const { position, end } = transfer;
     const heldFile = transfer.kept ?? transfer.range.hold();
     const { file } = heldFile;
     const shouldOnlyCache =
-      !this.#isEncrypted && position >= transfer.cachedTo && file instanceof NodeFile && getSystemCalls() !== null;
+      !this.#isEncrypted &&
+      position >= transfer.cachedTo &&
+      file instanceof NodeFile &&
+      getSystemCalls() !== null;
     const size = Math.min(shouldOnlyCache ? MAX_SENDFILE_BYTES : READ_CHUNK_BYTES, end - position);
     const pendingRead = shouldOnlyCache
       ? file.cacheLater(position, size).then(() => undefined)
@@ -324,7 +421,8 @@ export class SocketSendQueue {
       if (isAsyncCompletion) this.#resumeProcessing();
     };
     this.#isSocketBusy = true;
-    // Bytes that the stream buffers have to be sent first, and TLS accepts a single write at a time.
+    // Bytes that the stream buffers have to be sent first, and TLS accepts a single write at a
+    // time.
     if (socket.writableLength > 0 || this.#isEncrypted) socket.write(bytes, onWritten);
     else writeBypassingStream(socket, bytes, onWritten);
     if (isCopied) done?.();
@@ -333,7 +431,9 @@ export class SocketSendQueue {
 
   #discardQueue(): void {
     // A file that is being read is released when the read has finished.
-    for (const { kept } of this.#listTransfers()) if (kept !== this.#fileBeingRead) kept?.giveBack();
+    for (const { kept } of this.#listTransfers()) {
+      if (kept !== this.#fileBeingRead) kept?.giveBack();
+    }
     this.#currentTransfer = undefined;
     this.#prefetchedChunk = undefined;
     this.#pendingPrefix = undefined;

@@ -1,4 +1,7 @@
-/** Runs other programs: in place of this process, with its terminal, or beside it, with their output in a file. */
+/**
+ * Runs other programs: in place of this process, with its terminal, or beside it, with their output
+ * in a file.
+ */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -10,7 +13,10 @@ import { getErrorMessage } from '../basics/thrown.ts';
 type Command = readonly string[] | string;
 
 export interface RunningProgram {
-  /** The status that a shell would report: the exit code, or 128 plus the number of the signal that ended the program. */
+  /**
+   * The status that a shell would report: the exit code, or 128 plus the number of the signal that
+   * ended the program.
+   */
   readonly status: Promise<number>;
   /** Does nothing once the program has ended. */
   signal(name: NodeJS.Signals): void;
@@ -21,12 +27,22 @@ export interface BackgroundProgram extends RunningProgram {
   signal(name: NodeJS.Signals): NodeJS.Signals | undefined;
 }
 
-/** The status that a shell reports for a program that does not exist, and for a program that cannot be executed. */
+/**
+ * The status that a shell reports for a program that does not exist, and for a program that cannot
+ * be executed.
+ */
 const EXIT_NOT_FOUND = 127;
 const EXIT_NOT_EXECUTABLE = 126;
-const UNSTARTED_PROGRAM: BackgroundProgram = { status: Promise.resolve(EXIT_NOT_EXECUTABLE), signal: () => undefined };
 
-/** `onSpawnError` gets the operating system's error code, or another reason, if the program cannot be started. */
+const UNSTARTED_PROGRAM: BackgroundProgram = {
+  status: Promise.resolve(EXIT_NOT_EXECUTABLE),
+  signal: () => undefined,
+};
+
+/**
+ * `onSpawnError` gets the operating system's error code, or another reason, if the program cannot
+ * be started.
+ */
 export function runProgram(
   command: readonly string[],
   environment: Environment,
@@ -34,16 +50,28 @@ export function runProgram(
 ): RunningProgram {
   const child = spawnCommand(command, { env: environment, stdio: 'inherit' }, onSpawnError);
   if (child === undefined) return UNSTARTED_PROGRAM;
-  return { status: waitForExitStatus(child, onSpawnError), signal: (signal) => void child.kill(signal) };
+  return {
+    status: waitForExitStatus(child, onSpawnError),
+    signal: (signal) => void child.kill(signal),
+  };
 }
 
-function spawnCommand(command: Command, options: SpawnOptions, onSpawnError: (code: string) => void): ChildProcess | undefined {
-  // This process has read the same NODE_OPTIONS, and holds the debugger's port that is meant for the command.
-  if (options.env?.NODE_OPTIONS?.includes('--inspect') && process.features.inspector)
+function spawnCommand(
+  command: Command,
+  options: SpawnOptions,
+  onSpawnError: (code: string) => void,
+): ChildProcess | undefined {
+  // This process has read the same NODE_OPTIONS, and holds the debugger's port that is meant for
+  // the command.
+  if (options.env?.NODE_OPTIONS?.includes('--inspect') && process.features.inspector) {
     process.getBuiltinModule('node:inspector').close();
+  }
   try {
-    if (typeof command === 'string') return spawn(command, { ...options, shell: process.platform === 'win32' || 'sh' });
-    // On Windows, `npm` is a batch file, which only cmd.exe can run. Node.js does not quote arguments for it.
+    if (typeof command === 'string') {
+      return spawn(command, { ...options, shell: process.platform === 'win32' || 'sh' });
+    }
+    // On Windows, `npm` is a batch file, which only cmd.exe can run. Node.js does not quote
+    // arguments for it.
     return crossSpawn(command[0] ?? '', command.slice(1), options);
   } catch (error) {
     onSpawnError((error as NodeJS.ErrnoException).code ?? getErrorMessage(error));
@@ -51,19 +79,25 @@ function spawnCommand(command: Command, options: SpawnOptions, onSpawnError: (co
   }
 }
 
-function waitForExitStatus(child: ChildProcess, onSpawnError: (code: string) => void): Promise<number> {
+function waitForExitStatus(
+  child: ChildProcess,
+  onSpawnError: (code: string) => void,
+): Promise<number> {
   return new Promise<number>((resolve) => {
     child.once('error', (error: NodeJS.ErrnoException) => {
       onSpawnError(error.code ?? error.message);
       resolve(error.code === 'ENOENT' ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE);
     });
-    child.once('exit', (code, signal) => resolve(signal === null ? (code ?? 1) : signalToExitStatus(signal)));
+    child.once('exit', (code, signal) =>
+      resolve(signal === null ? (code ?? 1) : signalToExitStatus(signal)),
+    );
   });
 }
 
 /**
- * Runs a program without a terminal, and appends its output to files. Signals also reach the programs that it started, such as
- * the service behind `npm start`. When the program ends, they are killed.
+ * Runs a program without a terminal, and appends its output to files. Signals also reach the
+ * programs that it started, such as the service behind `npm start`. When the program ends, they are
+ * killed.
  */
 export function runInBackground(
   command: Command,
@@ -72,12 +106,17 @@ export function runInBackground(
   onSpawnError: (code: string) => void,
 ): BackgroundProgram {
   const isWindows = process.platform === 'win32';
-  const outputDescriptors = (typeof paths === 'string' ? [paths, paths] : [paths.output, paths.errors]).map((path) =>
-    openSync(path, 'a'),
-  );
+  const outputDescriptors = (
+    typeof paths === 'string' ? [paths, paths] : [paths.output, paths.errors]
+  ).map((path) => openSync(path, 'a'));
   const child = spawnCommand(
     command,
-    { env: environment, stdio: ['ignore', ...outputDescriptors], detached: !isWindows, windowsHide: true },
+    {
+      env: environment,
+      stdio: ['ignore', ...outputDescriptors],
+      detached: !isWindows,
+      windowsHide: true,
+    },
     onSpawnError,
   );
   for (const output of outputDescriptors) closeSync(output);
@@ -86,7 +125,8 @@ export function runInBackground(
   const signalProcessTree: BackgroundProgram['signal'] = (signal) => {
     const { pid } = child;
     if (hasEnded || pid === undefined) return undefined;
-    // macOS answers EPERM if all processes of the group have ended, but their parents have not waited for them yet.
+    // macOS answers EPERM if all processes of the group have ended, but their parents have not
+    // waited for them yet.
     if (!isWindows) return signalGroup(pid, signal, process.platform === 'darwin');
     // Windows cannot suspend a process with a signal.
     if (signal === 'SIGSTOP' || signal === 'SIGCONT') return undefined;
@@ -105,7 +145,11 @@ export function runInBackground(
 }
 
 /** Returns the signal if a process has got it. */
-function signalGroup(pid: number, signal: NodeJS.Signals, shouldIgnorePermissionError: boolean): NodeJS.Signals | undefined {
+function signalGroup(
+  pid: number,
+  signal: NodeJS.Signals,
+  shouldIgnorePermissionError: boolean,
+): NodeJS.Signals | undefined {
   try {
     process.kill(-pid, signal);
     return signal;
@@ -116,4 +160,5 @@ function signalGroup(pid: number, signal: NodeJS.Signals, shouldIgnorePermission
   }
 }
 
-export const signalToExitStatus = (signal: NodeJS.Signals): number => 128 + constants.signals[signal];
+export const signalToExitStatus = (signal: NodeJS.Signals): number =>
+  128 + constants.signals[signal];

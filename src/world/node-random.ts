@@ -1,4 +1,7 @@
-/** Random numbers of the kernel. Loading node:crypto, which uses them, too, takes a tenth of the startup time. */
+/**
+ * Random numbers of the kernel. Loading node:crypto, which uses them, too, takes a tenth of the
+ * startup time.
+ */
 import * as fs from 'node:fs';
 import type { Random } from './random.ts';
 
@@ -17,7 +20,9 @@ function readKernelRandomBytes(size: number): Buffer | undefined {
   }
   try {
     const bytes = Buffer.alloc(size);
-    for (let bytesRead = 0; bytesRead < size; ) bytesRead += fs.readSync(descriptor, bytes, bytesRead, size - bytesRead, null);
+    for (let bytesRead = 0; bytesRead < size; ) {
+      bytesRead += fs.readSync(descriptor, bytes, bytesRead, size - bytesRead, null);
+    }
     return bytes;
   } finally {
     fs.closeSync(descriptor);
@@ -30,7 +35,9 @@ export class NodeRandom implements Random {
   bytes(size: number): Buffer {
     if (size > this.#unusedBytes.length) {
       const refillBytes = Math.max(size, READ_AHEAD_BYTES);
-      this.#unusedBytes = readKernelRandomBytes(refillBytes) ?? process.getBuiltinModule('node:crypto').randomBytes(refillBytes);
+      this.#unusedBytes =
+        readKernelRandomBytes(refillBytes) ??
+        process.getBuiltinModule('node:crypto').randomBytes(refillBytes);
     }
     const bytes = Buffer.alloc(size);
     this.#unusedBytes.copy(bytes, 0, 0, size);

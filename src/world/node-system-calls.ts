@@ -1,25 +1,29 @@
 /**
- * Linux system calls that Node.js does not offer: sending a file from the page cache, loading it into the page cache, checking
- * whether it is there, and locking a file.
+ * Linux system calls that Node.js does not offer: sending a file from the page cache, loading it
+ * into the page cache, checking whether it is there, and locking a file.
  *
- * The package koffi makes these calls. For each architecture, an optional package contains koffi's binary, which is loaded on
- * first use. No call waits for a socket or a lock. No call waits for the disk either, if the caller has checked that the bytes
- * are in the page cache.
+ * The package koffi makes these calls. For each architecture, an optional package contains koffi's
+ * binary, which is loaded on first use. No call waits for a socket or a lock. No call waits for the
+ * disk either, if the caller has checked that the bytes are in the page cache.
  *
- * Only 64-bit Linux has these calls. Other systems read ahead with ordinary reads, and their lookups may wait for the disk on the
- * event loop.
+ * Only 64-bit Linux has these calls. Other systems read ahead with ordinary reads, and their
+ * lookups may wait for the disk on the event loop.
  */
 import { closeSync, constants, existsSync, openSync } from 'node:fs';
 import { createRequire } from 'node:module';
 
 export interface SystemCalls {
-  /** Whether all these bytes are in the page cache. Pages that the disk is still filling may count, too. */
+  /**
+   * Whether all these bytes are in the page cache. Pages that the disk is still filling may count,
+   * too.
+   */
   isInMemory(fileDescriptor: number, position: number, size: number): boolean;
   /** Like `isInMemory`, but slower, and pages that the disk is still filling never count. */
   isFullyLoaded(fileDescriptor: number, position: number, size: number): boolean;
   /**
-   * Loads bytes of the file into the page cache in another thread. `done` gets the number of bytes that are there now, which is 0
-   * at the end of the file and if the system cannot do this. It gets an error only if the disk fails.
+   * Loads bytes of the file into the page cache in another thread. `done` gets the number of bytes
+   * that are there now, which is 0 at the end of the file and if the system cannot do this. It gets
+   * an error only if the disk fails.
    */
   loadIntoPageCache(
     fileDescriptor: number,
@@ -27,11 +31,24 @@ export interface SystemCalls {
     size: number,
     done: (error: Error | null, size: number) => void,
   ): void;
-  /** Sends bytes of the file. Returns the number of bytes that the socket has accepted; 0 if the socket is full. */
-  sendFile(socketDescriptor: number, fileDescriptor: number, position: number, size: number): number;
-  /** Returns the number of bytes accepted. The system may delay them until the next bytes are sent. */
+  /**
+   * Sends bytes of the file. Returns the number of bytes that the socket has accepted; 0 if the
+   * socket is full.
+   */
+  sendFile(
+    socketDescriptor: number,
+    fileDescriptor: number,
+    position: number,
+    size: number,
+  ): number;
+  /**
+   * Returns the number of bytes accepted. The system may delay them until the next bytes are sent.
+   */
   sendWithMoreFlag(socketDescriptor: number, bytes: Buffer): number;
-  /** Allocates disk space on ext4, without changing the size of the file. If that fails, the writes allocate the space. */
+  /**
+   * Allocates disk space on ext4, without changing the size of the file. If that fails, the writes
+   * allocate the space.
+   */
   reserve(fileDescriptor: number, position: number, size: number): void;
 }
 
@@ -43,7 +60,9 @@ type NativeArgument = number | Buffer | null;
 interface NativeFunction {
   (...values: readonly NativeArgument[]): number;
   /** Makes the call in a disk thread of Node.js. */
-  async(...values: readonly [...NativeArgument[], (error: Error | null, result: number) => void]): void;
+  async(
+    ...values: readonly [...NativeArgument[], (error: Error | null, result: number) => void]
+  ): void;
 }
 
 interface NativeLibrary {
@@ -72,7 +91,11 @@ export function getSystemCalls(): SystemCalls | null {
 }
 
 /** If `emulatesOldKernel` is true, the calls behave as on Linux before 6.5. */
-export function loadSystemCalls({ emulatesOldKernel }: { readonly emulatesOldKernel: boolean }): SystemCalls | null {
+export function loadSystemCalls({
+  emulatesOldKernel,
+}: {
+  readonly emulatesOldKernel: boolean;
+}): SystemCalls | null {
   try {
     const koffiModule = getKoffi();
     return koffiModule === null ? null : createSystemCalls(koffiModule, emulatesOldKernel);
@@ -82,14 +105,16 @@ export function loadSystemCalls({ emulatesOldKernel }: { readonly emulatesOldKer
 }
 
 /**
- * Locks the open file description until it is closed. Until then, neither this process nor Java can lock the file again. An
- * ordinary process lock would be lost as soon as the process closes any descriptor of the file.
+ * Locks the open file description until it is closed. Until then, neither this process nor Java can
+ * lock the file again. An ordinary process lock would be lost as soon as the process closes any
+ * descriptor of the file.
  */
 export function lockOpenFile(fileDescriptor: number): SystemLockState {
   const koffiModule = getKoffi();
   if (koffiModule === null) return 'unknown';
   const fcntl = koffiModule.load(null).func('int fcntl(int file, int command, void *lock)');
-  // The lock type comes first. The remaining bytes are zero, which means the whole file, regardless of the layout of the struct.
+  // The lock type comes first. The remaining bytes are zero, which means the whole file, regardless
+  // of the layout of the struct.
   const request = Buffer.from(new Int16Array([F_WRLCK, ...new Array<number>(31).fill(0)]).buffer);
   if (fcntl(fileDescriptor, F_OFD_SETLK, request) !== -1) return 'held';
   return [EAGAIN, EACCES].includes(koffiModule.errno()) ? 'taken' : 'unknown';
@@ -120,7 +145,10 @@ function getKoffi(): Koffi | null {
 /** The names that musl uses for the architectures for which the package has binaries. */
 const MUSL_NAMES: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
 
-/** Every startup locks the data directory, and the package takes five times as long to find the binary as to load it. */
+/**
+ * Every startup locks the data directory, and the package takes five times as long to find the
+ * binary as to load it.
+ */
 function loadKoffi(requireModule: NodeJS.Require): Koffi {
   const { arch } = process;
   const muslName = MUSL_NAMES[arch];
@@ -136,19 +164,24 @@ function loadKoffi(requireModule: NodeJS.Require): Koffi {
 
 function createSystemCalls(koffiModule: Koffi, emulatesOldKernel: boolean): SystemCalls {
   const library = koffiModule.load(null);
-  const sendfile = library.func('int64 sendfile(int socket, int file, void *position, uint64 size)');
+  const sendfile = library.func(
+    'int64 sendfile(int socket, int file, void *position, uint64 size)',
+  );
   const send = library.func('int64 send(int socket, void *bytes, uint64 size, int flags)');
   const pageBytes = library.func('int getpagesize()')();
   const countCachedPages = emulatesOldKernel ? (): number => -1 : createCachedPageCounter(library);
   const arePagesResident = createResidencyCheck(library, pageBytes);
   const positionPointer = Buffer.alloc(8);
-  const countPages = (position: number, size: number): number => Math.ceil(((position % pageBytes) + size) / pageBytes);
+  const countPages = (position: number, size: number): number =>
+    Math.ceil(((position % pageBytes) + size) / pageBytes);
   const isFullyLoaded: SystemCalls['isFullyLoaded'] = (fileDescriptor, position, size) =>
     arePagesResident(fileDescriptor, position - (position % pageBytes), countPages(position, size));
   return {
     isInMemory: (fileDescriptor, position, size) => {
       const count = countCachedPages(fileDescriptor, position, size);
-      return count < 0 ? isFullyLoaded(fileDescriptor, position, size) : count === countPages(position, size);
+      return count < 0
+        ? isFullyLoaded(fileDescriptor, position, size)
+        : count === countPages(position, size);
     },
     isFullyLoaded,
     loadIntoPageCache: createPageCacheLoader(koffiModule, sendfile),
@@ -157,7 +190,10 @@ function createSystemCalls(koffiModule: Koffi, emulatesOldKernel: boolean): Syst
       return Math.max(0, sendfile(socketDescriptor, fileDescriptor, positionPointer, size));
     },
     sendWithMoreFlag: (socketDescriptor, bytes) =>
-      Math.max(0, send(socketDescriptor, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE)),
+      Math.max(
+        0,
+        send(socketDescriptor, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE),
+      ),
     reserve: createSpaceReserver(library),
   };
 }
@@ -166,8 +202,9 @@ const EXT4_SUPER_MAGIC = 0xef53n;
 const FALLOC_FL_KEEP_SIZE = 1;
 
 /**
- * ext4 accounts for each new block of a write separately, unless the block is allocated already. Other file systems are left
- * alone: XFS allocates ahead by itself, Btrfs would stop compressing the file, and tmpfs would use memory.
+ * ext4 accounts for each new block of a write separately, unless the block is allocated already.
+ * Other file systems are left alone: XFS allocates ahead by itself, Btrfs would stop compressing
+ * the file, and tmpfs would use memory.
  */
 function createSpaceReserver(library: NativeLibrary): SystemCalls['reserve'] {
   const fstatfs = library.func('int fstatfs(int file, void *facts)');
@@ -176,16 +213,21 @@ function createSpaceReserver(library: NativeLibrary): SystemCalls['reserve'] {
   const statfsFields = new BigInt64Array(32);
   const bytes = Buffer.from(statfsFields.buffer);
   return (fileDescriptor, position, size) => {
-    if (fstatfs(fileDescriptor, bytes) === 0 && statfsFields[0] === EXT4_SUPER_MAGIC)
+    if (fstatfs(fileDescriptor, bytes) === 0 && statfsFields[0] === EXT4_SUPER_MAGIC) {
       fallocate(fileDescriptor, FALLOC_FL_KEEP_SIZE, position, size);
+    }
   };
 }
 
 /**
- * Sends the bytes to /dev/null, which copies nothing. Unlike posix_fadvise(WILLNEED), this tells when the bytes have arrived and
- * whether the disk has failed. It also fills the page cache with large pages, which takes a sixth of the CPU time.
+ * Sends the bytes to /dev/null, which copies nothing. Unlike posix_fadvise(WILLNEED), this tells
+ * when the bytes have arrived and whether the disk has failed. It also fills the page cache with
+ * large pages, which takes a sixth of the CPU time.
  */
-function createPageCacheLoader(koffiModule: Koffi, sendfile: NativeFunction): SystemCalls['loadIntoPageCache'] {
+function createPageCacheLoader(
+  koffiModule: Koffi,
+  sendfile: NativeFunction,
+): SystemCalls['loadIntoPageCache'] {
   return (fileDescriptor, position, size, done) => {
     let devNullDescriptor: number;
     try {
@@ -198,8 +240,11 @@ function createPageCacheLoader(koffiModule: Koffi, sendfile: NativeFunction): Sy
     sendfile.async(devNullDescriptor, fileDescriptor, positionPointer, size, (error, sentBytes) => {
       const hasFailed = error === null && sentBytes < 0 && koffiModule.errno() === EIO;
       closeSync(devNullDescriptor);
-      if (hasFailed) return done(Object.assign(new Error('the disk has failed'), { code: 'EIO' }), 0);
-      // The system has advanced `from`. Reading it here also keeps its memory until the call has ended.
+      if (hasFailed) {
+        return done(Object.assign(new Error('the disk has failed'), { code: 'EIO' }), 0);
+      }
+      // The system has advanced `from`. Reading it here also keeps its memory until the call has
+      // ended.
       done(null, Number(positionPointer.readBigInt64LE()) - position);
     });
   };
@@ -208,15 +253,24 @@ function createPageCacheLoader(koffiModule: Koffi, sendfile: NativeFunction): Sy
 /** The number of the system call `cachestat`, which is the same on all architectures. */
 const SYS_CACHESTAT = 451;
 
-/** Returns a function that counts the cached pages of a file range. The result is negative on Linux before 6.5. */
-function createCachedPageCounter(library: NativeLibrary): (fileDescriptor: number, position: number, size: number) => number {
-  const syscall = library.func('int64 syscall(int64 number, int64 file, void *part, void *counts, int64 flags)');
+/**
+ * Returns a function that counts the cached pages of a file range. The result is negative on Linux
+ * before 6.5.
+ */
+function createCachedPageCounter(
+  library: NativeLibrary,
+): (fileDescriptor: number, position: number, size: number) => number {
+  const syscall = library.func(
+    'int64 syscall(int64 number, int64 file, void *part, void *counts, int64 flags)',
+  );
   const rangeStruct = Buffer.alloc(16);
   const resultStruct = Buffer.alloc(40);
   return (fileDescriptor, position, size) => {
     rangeStruct.writeBigInt64LE(BigInt(position), 0);
     rangeStruct.writeBigInt64LE(BigInt(size), 8);
-    return syscall(SYS_CACHESTAT, fileDescriptor, rangeStruct, resultStruct, 0) < 0 ? -1 : Number(resultStruct.readBigInt64LE(0));
+    return syscall(SYS_CACHESTAT, fileDescriptor, rangeStruct, resultStruct, 0) < 0
+      ? -1
+      : Number(resultStruct.readBigInt64LE(0));
   };
 }
 
@@ -228,7 +282,9 @@ function createResidencyCheck(
   library: NativeLibrary,
   pageBytes: number,
 ): (fileDescriptor: number, position: number, pages: number) => boolean {
-  const mmap = library.func('int64 mmap(int64 at, uint64 size, int protection, int flags, int file, int64 position)');
+  const mmap = library.func(
+    'int64 mmap(int64 at, uint64 size, int protection, int flags, int file, int64 position)',
+  );
   const munmap = library.func('int munmap(int64 at, uint64 size)');
   const mincore = library.func('int mincore(int64 at, uint64 size, void *pages)');
   return (fileDescriptor, position, count) => {

@@ -1,4 +1,7 @@
-/** Temporary directories for brokers. They are removed when the broker stops, or when the process exits normally. */
+/**
+ * Temporary directories for brokers. They are removed when the broker stops, or when the process
+ * exits normally.
+ */
 import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,7 +37,9 @@ function removeAll(): void {
     try {
       rmSync(path, { recursive: true, force: true });
     } catch (error) {
-      process.stderr.write(`blumfeld: the temporary directory ${path} stays (${getErrorMessage(error)}); remove it later\n`);
+      process.stderr.write(
+        `blumfeld: the temporary directory ${path} stays (${getErrorMessage(error)}); remove it later\n`,
+      );
     }
   }
 }

@@ -1,7 +1,9 @@
 /** Threads through node:worker_threads: each runs one file of this program. */
 import type { Port, Threads } from './threads.ts';
 
-/** The module is loaded when the first thread starts, because loading it would delay the startup. */
+/**
+ * The module is loaded when the first thread starts, because loading it would delay the startup.
+ */
 const loadWorkerThreads = () => process.getBuiltinModule('node:worker_threads');
 
 /** Each thread runs the file to which `getWorkerUrl` points. */
@@ -38,7 +40,10 @@ export function getParentPort(): Port {
     heldBytes: () => {
       const heap = process.getBuiltinModule('node:v8').getHeapStatistics();
       // Node.js 26 does not count the memory of WebAssembly.
-      return Math.max(heap.total_physical_size + heap.external_memory, process.memoryUsage.rss() - rssAtStart);
+      return Math.max(
+        heap.total_physical_size + heap.external_memory,
+        process.memoryUsage.rss() - rssAtStart,
+      );
     },
   };
 }

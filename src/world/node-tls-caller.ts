@@ -7,7 +7,10 @@ import { getSecureContext, HANDSHAKE_TIMEOUT_MS } from './node-tls.ts';
 import { EstablishedTlsConnection } from './node-tls-connection.ts';
 import { readTlsPeer } from './node-tls-peer.ts';
 
-/** Secures the connection `rawSocket`. If that fails, rejects with the reason and also passes the reason to `clientConfig`. */
+/**
+ * Secures the connection `rawSocket`. If that fails, rejects with the reason and also passes the
+ * reason to `clientConfig`.
+ */
 export async function connectTls(
   rawSocket: Socket,
   host: string,
@@ -17,7 +20,8 @@ export async function connectTls(
 ): Promise<Connection> {
   rawSocket.setNoDelay(true);
   rawSocket.setKeepAlive(true);
-  // An `error` event is always followed by `close`. If there were no listener, the error would end the process.
+  // An `error` event is always followed by `close`. If there were no listener, the error would end
+  // the process.
   rawSocket.on('error', () => undefined);
   try {
     signal?.throwIfAborted();
@@ -42,7 +46,8 @@ function performHandshake(
       secureContext: getSecureContext(tlsSettings),
       // SNI does not allow IP addresses.
       servername: isIP(host) === 0 ? host : '',
-      checkServerIdentity: (_name, certificate) => (checksHost ? checkServerIdentity(host, certificate) : undefined),
+      checkServerIdentity: (_name, certificate) =>
+        checksHost ? checkServerIdentity(host, certificate) : undefined,
     });
     let hasFailed = false;
     const fail = (reason: string, isRejection = false): void => {
@@ -67,9 +72,13 @@ function performHandshake(
       socket.removeListener('error', onError);
       // With TLS 1.3, the server verifies this node's certificate only after the handshake.
       socket.on('error', (error: TlsError) => {
-        if (/ALERT/.test(error.code ?? '')) clientConfig.failed(addresses, explainTlsError(error, clientConfig), true);
+        if (/ALERT/.test(error.code ?? '')) {
+          clientConfig.failed(addresses, explainTlsError(error, clientConfig), true);
+        }
       });
-      resolve(new EstablishedTlsConnection({ socket, rawSocket, peer: readTlsPeer(socket) }, addresses));
+      resolve(
+        new EstablishedTlsConnection({ socket, rawSocket, peer: readTlsPeer(socket) }, addresses),
+      );
     });
   });
 }
@@ -77,28 +86,40 @@ function performHandshake(
 type TlsError = Error & { readonly code?: string; readonly reason?: string };
 
 const CONNECTION_LOST_PATTERN = /^(?:ECONNRESET|EPIPE|ETIMEDOUT)$/;
-const UNTRUSTED_CERTIFICATE_PATTERN = /^(?:SELF_SIGNED_CERT_IN_CHAIN|DEPTH_ZERO_SELF_SIGNED_CERT|UNABLE_TO_(?:VERIFY|GET)_\w+)$/;
+
+const UNTRUSTED_CERTIFICATE_PATTERN =
+  /^(?:SELF_SIGNED_CERT_IN_CHAIN|DEPTH_ZERO_SELF_SIGNED_CERT|UNABLE_TO_(?:VERIFY|GET)_\w+)$/;
+
 const NOT_TLS_PATTERN = /^ERR_SSL_WRONG_VERSION_NUMBER$|^ERR_SSL_PACKET_LENGTH_TOO_LONG$/;
 const CERTIFICATE_REJECTED_PATTERN = /_ALERT_(?:\w*CERTIFICATE\w*|UNKNOWN_CA)$/;
-/** With TLS 1.2, brokers refuse a client without a certificate in these ways, which have other causes too. */
+/**
+ * With TLS 1.2, brokers refuse a client without a certificate in these ways, which have other
+ * causes too.
+ */
 const GENERIC_FAILURE_PATTERN = /_HANDSHAKE_FAILURE$|_UNEXPECTED_MESSAGE$/;
 
-/** A listener without TLS takes the handshake for a request that is too large, and closes the connection. */
+/**
+ * A listener without TLS takes the handshake for a request that is too large, and closes the
+ * connection.
+ */
 const explainClosedHandshake = ({ isClient }: TlsCaller): string =>
   `it closed the connection during the TLS handshake${isClient ? '; check that this port uses TLS' : ''}`;
 
 function explainTlsError(error: TlsError, clientConfig: TlsCaller): string {
   const { code = '', reason = error.message } = error;
   const { isClient = false, terms: tlsSettings } = clientConfig;
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
     return `its certificate is for another host (${reason}): correct it, or empty ssl.endpoint.identification.algorithm`;
-  if (UNTRUSTED_CERTIFICATE_PATTERN.test(code))
+  }
+  if (UNTRUSTED_CERTIFICATE_PATTERN.test(code)) {
     return `its certificate is not trusted: add its CA to ssl.truststore.location${isClient ? '' : ' of this listener'}`;
+  }
   if (code === 'CERT_HAS_EXPIRED') return 'its certificate has expired';
   if (NOT_TLS_PATTERN.test(code)) return 'it does not speak TLS at this port';
   if (CONNECTION_LOST_PATTERN.test(code)) return explainClosedHandshake(clientConfig);
-  if (isClient && tlsSettings.identities.length === 0 && GENERIC_FAILURE_PATTERN.test(code))
+  if (isClient && tlsSettings.identities.length === 0 && GENERIC_FAILURE_PATTERN.test(code)) {
     return `${reason}: it may require a client certificate; set ssl.keystore.location`;
+  }
   if (!CERTIFICATE_REJECTED_PATTERN.test(code)) return reason;
   if (!isClient) return "it does not accept this node's certificate";
   return tlsSettings.identities.length === 0

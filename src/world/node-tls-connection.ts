@@ -1,22 +1,37 @@
 /**
- * A connection after its TLS handshake. By default, Node.js passes on each record of 16 KiB separately, in newly allocated
- * memory. The garbage collector then takes as much time as the decryption. This class decrypts records directly into the
- * receiver's memory.
+ * A connection after its TLS handshake. By default, Node.js passes on each record of 16 KiB
+ * separately, in newly allocated memory. The garbage collector then takes as much time as the
+ * decryption. This class decrypts records directly into the receiver's memory.
  */
 import type { TLSSocket } from 'node:tls';
 import type { ConnectionEvents } from './network.ts';
-import { type EncryptedSocket, type ConnectionAddresses, NodeConnection } from './node-connection.ts';
+import {
+  type EncryptedSocket,
+  type ConnectionAddresses,
+  NodeConnection,
+} from './node-connection.ts';
 
-/** For a single record, if the receiver provides no memory. It is processed or copied before the next record. */
+/**
+ * For a single record, if the receiver provides no memory. It is processed or copied before the
+ * next record.
+ */
 const TLS_RECORD_BYTES = 16 * 1024;
 let sharedReadBuffer: Buffer | undefined;
 
-/** The internal properties that the `onread` option of `tls.connect` sets. Accepted sockets have no such option. */
+/**
+ * The internal properties that the `onread` option of `tls.connect` sets. Accepted sockets have no
+ * such option.
+ */
 const ONREAD_SYMBOL_NAMES = ['kBuffer', 'kBufferGen', 'kBufferCb'] as const;
 
-/** If this release of Node.js does not support that, does nothing, and the socket emits `data` events. */
+/**
+ * If this release of Node.js does not support that, does nothing, and the socket emits `data`
+ * events.
+ */
 function enableZeroCopyReads(socket: TLSSocket, events: ConnectionEvents): void {
-  const { _handle: handle } = socket as unknown as { readonly _handle: { useUserBuffer?(memory: Buffer): void } | null };
+  const { _handle: handle } = socket as unknown as {
+    readonly _handle: { useUserBuffer?(memory: Buffer): void } | null;
+  };
   const symbols = Object.getOwnPropertySymbols(socket);
   const [bufferSymbol, bufferGeneratorSymbol, callbackSymbol] = ONREAD_SYMBOL_NAMES.map((name) =>
     symbols.find(({ description }) => description === name),
@@ -26,14 +41,17 @@ function enableZeroCopyReads(socket: TLSSocket, events: ConnectionEvents): void 
     bufferSymbol === undefined ||
     bufferGeneratorSymbol === undefined ||
     callbackSymbol === undefined
-  )
+  ) {
     return;
+  }
   /**
-   * Whether records wait that arrived together with the record after which the receiver paused. They have to be delivered first.
+   * Whether records wait that arrived together with the record after which the receiver paused.
+   * They have to be delivered first.
    */
   const hasBufferedRecords = (): boolean => socket.isPaused() || socket.readableLength > 0;
   const getReadBuffer = (): Buffer =>
-    (hasBufferedRecords() ? undefined : events.target?.()) ?? (sharedReadBuffer ??= Buffer.allocUnsafeSlow(TLS_RECORD_BYTES));
+    (hasBufferedRecords() ? undefined : events.target?.()) ??
+    (sharedReadBuffer ??= Buffer.allocUnsafeSlow(TLS_RECORD_BYTES));
   const initialBuffer = getReadBuffer();
   Object.assign(socket, {
     [bufferSymbol]: initialBuffer,
@@ -51,7 +69,10 @@ function enableZeroCopyReads(socket: TLSSocket, events: ConnectionEvents): void 
 export class EstablishedTlsConnection extends NodeConnection {
   readonly #socket: TLSSocket;
 
-  constructor(encryptedSocket: EncryptedSocket & { readonly socket: TLSSocket }, addresses: ConnectionAddresses) {
+  constructor(
+    encryptedSocket: EncryptedSocket & { readonly socket: TLSSocket },
+    addresses: ConnectionAddresses,
+  ) {
     super(encryptedSocket, addresses);
     this.#socket = encryptedSocket.socket;
   }

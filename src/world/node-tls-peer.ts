@@ -1,9 +1,12 @@
-/** Reads the client's certificates after the TLS handshake, and determines whether to refuse them. */
+/**
+ * Reads the client's certificates after the TLS handshake, and determines whether to refuse them.
+ */
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import type { TlsPeer, TlsServerTerms } from './network.ts';
 import { BAD_CERTIFICATE, CERTIFICATE_UNKNOWN } from './node-tls-alert.ts';
 
-const NO_CERTIFICATE_MESSAGE = 'the client sends no certificate, but ssl.client.auth=required; set ssl.keystore.location in it';
+const NO_CERTIFICATE_MESSAGE =
+  'the client sends no certificate, but ssl.client.auth=required; set ssl.keystore.location in it';
 
 /** What to do about certificates that are not accepted, by a part of OpenSSL's error code. */
 const REMEDY_BY_ERROR_PATTERN: readonly (readonly [RegExp, string])[] = [
@@ -13,25 +16,37 @@ const REMEDY_BY_ERROR_PATTERN: readonly (readonly [RegExp, string])[] = [
   [/PURPOSE/, 'issue it for the authentication of clients'],
 ];
 
-/** An undocumented function that Node's own server uses in the same way. If it is missing, no certificate is accepted. */
+/**
+ * An undocumented function that Node's own server uses in the same way. If it is missing, no
+ * certificate is accepted.
+ */
 interface TlsSocketInternals {
-  readonly _handle: { readonly verifyError?: () => (Error & { readonly code?: string }) | null } | null;
+  readonly _handle: {
+    readonly verifyError?: () => (Error & { readonly code?: string }) | null;
+  } | null;
 }
 
 /**
- * Returns why the client is refused although OpenSSL has completed the handshake, and the TLS alert that it gets, as in Java.
- * Undefined if the client is accepted.
+ * Returns why the client is refused although OpenSSL has completed the handshake, and the TLS alert
+ * that it gets, as in Java. Undefined if the client is accepted.
  */
-export function findClientCertificateProblem(socket: TLSSocket, clientAuth: TlsServerTerms['clientAuth']) {
+export function findClientCertificateProblem(
+  socket: TLSSocket,
+  clientAuth: TlsServerTerms['clientAuth'],
+) {
   if (clientAuth === 'none') return undefined;
   const certificate = socket.getPeerX509Certificate();
-  if (certificate === undefined)
-    return clientAuth === 'required' ? { reason: NO_CERTIFICATE_MESSAGE, alert: BAD_CERTIFICATE } : undefined;
+  if (certificate === undefined) {
+    return clientAuth === 'required'
+      ? { reason: NO_CERTIFICATE_MESSAGE, alert: BAD_CERTIFICATE }
+      : undefined;
+  }
   const { _handle: handle } = socket as unknown as TlsSocketInternals;
   const verifyError = handle?.verifyError?.();
   if (verifyError === null) return undefined;
   const { message = 'it cannot be verified', code = '' } = verifyError ?? {};
-  const remedy = REMEDY_BY_ERROR_PATTERN.find(([pattern]) => pattern.test(code))?.[1] ?? 'use another one';
+  const remedy =
+    REMEDY_BY_ERROR_PATTERN.find(([pattern]) => pattern.test(code))?.[1] ?? 'use another one';
   const subject = certificate.subject.replaceAll('\n', ', ');
   const reason = `the client's certificate ${subject} is not accepted: ${message}; ${remedy}`;
   return { reason, alert: CERTIFICATE_UNKNOWN };
@@ -43,18 +58,29 @@ export function readTlsPeer(socket: TLSSocket): TlsPeer {
   // A self-signed certificate is its own issuer.
   while (
     certificate?.raw !== undefined &&
-    !certificates.some((seenCertificate) => seenCertificate.equals(certificate?.raw ?? seenCertificate))
+    !certificates.some((seenCertificate) =>
+      seenCertificate.equals(certificate?.raw ?? seenCertificate),
+    )
   ) {
     certificates.push(certificate.raw);
     certificate = certificate.issuerCertificate;
   }
   const { servername } = socket as unknown as { readonly servername?: string | false | null };
-  return { certificates, serverName: typeof servername === 'string' && servername !== '' ? servername : undefined };
+  return {
+    certificates,
+    serverName: typeof servername === 'string' && servername !== '' ? servername : undefined,
+  };
 }
 
-/** Messages that replace OpenSSL's errors and name a remedy for users of Kafka. All other errors stay unchanged. */
+/**
+ * Messages that replace OpenSSL's errors and name a remedy for users of Kafka. All other errors
+ * stay unchanged.
+ */
 const MESSAGE_BY_ERROR_PATTERN: readonly (readonly [RegExp, string])[] = [
-  [/alert unknown ca/, 'the client does not trust this certificate: add its CA to the truststore of the client'],
+  [
+    /alert unknown ca/,
+    'the client does not trust this certificate: add its CA to the truststore of the client',
+  ],
   [
     /alert certificate unknown/,
     'the client does not accept this certificate: it does not trust the CA, or expects another host name',
@@ -62,13 +88,25 @@ const MESSAGE_BY_ERROR_PATTERN: readonly (readonly [RegExp, string])[] = [
   [/alert bad certificate/, 'the client does not accept this certificate'],
   [/alert certificate expired/, 'the client says that this certificate has expired'],
   [/did not return a certificate/, NO_CERTIFICATE_MESSAGE],
-  [/no shared cipher/, 'the client has none of the cipher suites that ssl.cipher.suites and the key allow'],
-  [/unsupported protocol|version too low/, 'the client has none of the versions of ssl.enabled.protocols'],
+  [
+    /no shared cipher/,
+    'the client has none of the cipher suites that ssl.cipher.suites and the key allow',
+  ],
+  [
+    /unsupported protocol|version too low/,
+    'the client has none of the versions of ssl.enabled.protocols',
+  ],
   [/http request/, 'the client speaks HTTP'],
 ];
 
-export function explainHandshakeError(error: Error & { readonly code?: string }): string | undefined {
+export function explainHandshakeError(
+  error: Error & { readonly code?: string },
+): string | undefined {
   if (error.code === 'ECONNRESET' || error.code === 'EPIPE') return undefined;
   const { reason = error.message } = error as { readonly reason?: string };
-  return MESSAGE_BY_ERROR_PATTERN.find(([pattern]) => pattern.test(reason) || pattern.test(error.message))?.[1] ?? reason;
+  return (
+    MESSAGE_BY_ERROR_PATTERN.find(
+      ([pattern]) => pattern.test(reason) || pattern.test(error.message),
+    )?.[1] ?? reason
+  );
 }

@@ -1,18 +1,30 @@
 /**
- * TLS for accepted connections, through node:tls. Loaded only by a node that has a listener with TLS.
+ * TLS for accepted connections, through node:tls. Loaded only by a node that has a listener with
+ * TLS.
  *
- * Until a client's first bytes arrive, the connection costs no more than a plain socket, since the state of the handshake is
- * allocated only then. If the handshake does not finish in time, the connection is closed.
+ * Until a client's first bytes arrive, the connection costs no more than a plain socket, since the
+ * state of the handshake is allocated only then. If the handshake does not finish in time, the
+ * connection is closed.
  */
 import type { Socket } from 'node:net';
-import { createSecureContext, DEFAULT_CIPHERS, type SecureContext, type SecureContextOptions, TLSSocket } from 'node:tls';
+import {
+  createSecureContext,
+  DEFAULT_CIPHERS,
+  type SecureContext,
+  type SecureContextOptions,
+  TLSSocket,
+} from 'node:tls';
 import type { Chunk } from './files.ts';
 import type { Connection, ConnectionEvents, TlsListener, TlsPeer, TlsTerms } from './network.ts';
 import type { ConnectionAddresses } from './node-connection.ts';
 import { endGracefully, runWhenSocketIdle } from './node-ending.ts';
 import { createAlertEncoder } from './node-tls-alert.ts';
 import { EstablishedTlsConnection } from './node-tls-connection.ts';
-import { readTlsPeer, explainHandshakeError, findClientCertificateProblem } from './node-tls-peer.ts';
+import {
+  readTlsPeer,
+  explainHandshakeError,
+  findClientCertificateProblem,
+} from './node-tls-peer.ts';
 
 /** The maximum time between accepting the connection and the end of the handshake. */
 export const HANDSHAKE_TIMEOUT_MS = 30_000;
@@ -21,14 +33,18 @@ export const HANDSHAKE_TIMEOUT_MESSAGE = `the handshake did not finish within ${
 /** The first byte of a TLS connection, which identifies a handshake record. */
 const HANDSHAKE_RECORD_TYPE = 0x16;
 
-/** The alert internal_error, which Java sends to a client that does not use TLS. Some clients use it to report the cause. */
+/**
+ * The alert internal_error, which Java sends to a client that does not use TLS. Some clients use it
+ * to report the cause.
+ */
 const INTERNAL_ERROR_ALERT = Buffer.from([0x15, 3, 3, 0, 2, 2, 80]);
 
 const SUPPORTED_VERSIONS_EXTENSION = Buffer.from([0, 43, 0]);
 const TLS_13 = Buffer.from([3, 4]);
 
 /**
- * A shared session id context, so that a session from one address of a listener can be resumed on the listener's other addresses.
+ * A shared session id context, so that a session from one address of a listener can be resumed on
+ * the listener's other addresses.
  */
 const SESSION_ID_CONTEXT = 'blumfeld';
 
@@ -36,11 +52,20 @@ const TLS_VERSIONS = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'] as const;
 
 const contextBySettings = new WeakMap<TlsTerms, SecureContext>();
 
-/** OpenSSL's error codes for certificates below its security level, which are signed with SHA-1 or have a short key. */
+/**
+ * OpenSSL's error codes for certificates below its security level, which are signed with SHA-1 or
+ * have a short key.
+ */
 const WEAK_CERTIFICATE_PATTERN = /_TOO_(?:WEAK|SMALL)$/;
 
-/** Throws OpenSSL's error for invalid certificates or ciphers. As in Java, weak certificates are used; `weak` gets the reason. */
-export function getSecureContext(tlsSettings: TlsTerms, onWeakCertificate?: (reason: string) => void): SecureContext {
+/**
+ * Throws OpenSSL's error for invalid certificates or ciphers. As in Java, weak certificates are
+ * used; `weak` gets the reason.
+ */
+export function getSecureContext(
+  tlsSettings: TlsTerms,
+  onWeakCertificate?: (reason: string) => void,
+): SecureContext {
   const cachedContext = contextBySettings.get(tlsSettings);
   if (cachedContext !== undefined) return cachedContext;
   const { identities, trusted: trustedCertificates, protocols, ciphers } = tlsSettings;
@@ -48,7 +73,9 @@ export function getSecureContext(tlsSettings: TlsTerms, onWeakCertificate?: (rea
   const options: SecureContextOptions = {
     cert: identities.map(({ certificates }) => certificates),
     key: identities.map(({ key }) => key),
-    ...(trustedCertificates === undefined ? {} : { ca: [...trustedCertificates], allowPartialTrustChain: true }),
+    ...(trustedCertificates === undefined
+      ? {}
+      : { ca: [...trustedCertificates], allowPartialTrustChain: true }),
     ...(ciphers === undefined ? {} : { ciphers, honorCipherOrder: true }),
     minVersion: versions[0] ?? 'TLSv1.2',
     maxVersion: versions.at(-1) ?? 'TLSv1.3',
@@ -59,11 +86,17 @@ export function getSecureContext(tlsSettings: TlsTerms, onWeakCertificate?: (rea
   return context;
 }
 
-function createContext(options: SecureContextOptions, onWeakCertificate: ((reason: string) => void) | undefined): SecureContext {
+function createContext(
+  options: SecureContextOptions,
+  onWeakCertificate: ((reason: string) => void) | undefined,
+): SecureContext {
   try {
     return createSecureContext(options);
   } catch (error) {
-    const { code = '', reason = '' } = error as { readonly code?: string; readonly reason?: string };
+    const { code = '', reason = '' } = error as {
+      readonly code?: string;
+      readonly reason?: string;
+    };
     if (!WEAK_CERTIFICATE_PATTERN.test(code)) throw error;
     const { ciphers = DEFAULT_CIPHERS } = options;
     // The security level can only be set together with a TLS 1.2 cipher suite.
@@ -78,8 +111,13 @@ function createContext(options: SecureContextOptions, onWeakCertificate: ((reaso
   }
 }
 
-/** Returns a function that secures accepted sockets. Throws OpenSSL's error if OpenSSL does not accept the current terms. */
-export function createTlsAcceptor(listener: TlsListener): (socket: Socket, addresses: ConnectionAddresses) => Connection {
+/**
+ * Returns a function that secures accepted sockets. Throws OpenSSL's error if OpenSSL does not
+ * accept the current terms.
+ */
+export function createTlsAcceptor(
+  listener: TlsListener,
+): (socket: Socket, addresses: ConnectionAddresses) => Connection {
   getSecureContext(listener.terms, (reason) => listener.weak?.(reason));
   return (socket, addresses) => new TlsConnection(socket, addresses, listener);
 }
@@ -87,7 +125,10 @@ export function createTlsAcceptor(listener: TlsListener): (socket: Socket, addre
 /** Whether a ClientHello contains version 1.3 in its extension supported_versions. */
 function supportsTls13(clientHello: Buffer): boolean {
   const extensionPosition = clientHello.indexOf(SUPPORTED_VERSIONS_EXTENSION);
-  const versions = clientHello.subarray(extensionPosition + 5, extensionPosition + 5 + (clientHello[extensionPosition + 4] ?? 0));
+  const versions = clientHello.subarray(
+    extensionPosition + 5,
+    extensionPosition + 5 + (clientHello[extensionPosition + 4] ?? 0),
+  );
   return extensionPosition !== -1 && versions.includes(TLS_13);
 }
 
@@ -114,7 +155,8 @@ class TlsConnection implements Connection {
     this.remotePort = addresses.remotePort;
     socket.setNoDelay(true);
     socket.setKeepAlive(true);
-    // An `error` event is always followed by `close`. If there were no listener, the error would end the process.
+    // An `error` event is always followed by `close`. If there were no listener, the error would
+    // end the process.
     socket.on('error', () => undefined);
   }
 
@@ -128,7 +170,10 @@ class TlsConnection implements Connection {
       queueMicrotask(() => events.closed());
       return;
     }
-    this.#handshakeTimer = setTimeout(() => this.#fail(HANDSHAKE_TIMEOUT_MESSAGE), HANDSHAKE_TIMEOUT_MS);
+    this.#handshakeTimer = setTimeout(
+      () => this.#fail(HANDSHAKE_TIMEOUT_MESSAGE),
+      HANDSHAKE_TIMEOUT_MS,
+    );
     const onClose = (): void => {
       clearTimeout(this.#handshakeTimer);
       events.closed();
@@ -154,7 +199,10 @@ class TlsConnection implements Connection {
     });
   }
 
-  #startHandshake(firstChunk: Buffer, done: (establishedConnection: EstablishedTlsConnection) => void): void {
+  #startHandshake(
+    firstChunk: Buffer,
+    done: (establishedConnection: EstablishedTlsConnection) => void,
+  ): void {
     const rawSocket = this.#socket;
     const { terms: tlsSettings } = this.#listener;
     const { clientAuth } = tlsSettings;
@@ -163,7 +211,9 @@ class TlsConnection implements Connection {
       secureContext: getSecureContext(tlsSettings, (reason) => this.#listener.weak?.(reason)),
       requestCert: clientAuth !== 'none',
       // If OpenSSL does not reject the certificate, this side sends the client an alert itself.
-      rejectUnauthorized: clientAuth === 'required' && !(tlsSettings.protocols.includes('TLSv1.3') && supportsTls13(firstChunk)),
+      rejectUnauthorized:
+        clientAuth === 'required' &&
+        !(tlsSettings.protocols.includes('TLSv1.3') && supportsTls13(firstChunk)),
     });
     const encodeAlert = clientAuth === 'none' ? undefined : createAlertEncoder(socket);
     let isDone = false;

@@ -26,27 +26,42 @@ export function createNodeEventLoopMeter(): EventLoopMeter {
   };
 }
 
-/** Linux counts the CPU time of each thread. The file stays open, so that no shortage of descriptors matters. */
+/**
+ * Linux counts the CPU time of each thread. The file stays open, so that no shortage of descriptors
+ * matters.
+ */
 function createThreadCpuTimeReader(): (() => number) | undefined {
   try {
     const descriptor = openSync('/proc/thread-self/schedstat', 'r');
     const bytes = Buffer.alloc(64);
     const readCpuMs = (): number =>
-      Number.parseInt(bytes.toString('latin1', 0, readSync(descriptor, bytes, 0, bytes.length, 0)), 10) / NS_PER_MS;
+      Number.parseInt(
+        bytes.toString('latin1', 0, readSync(descriptor, bytes, 0, bytes.length, 0)),
+        10,
+      ) / NS_PER_MS;
     return readCpuMs() > 0 ? readCpuMs : undefined;
   } catch {
     return undefined;
   }
 }
 
-/** The CPU time of the process includes its other threads, so it counts only as far as the loop was busy. */
+/**
+ * The CPU time of the process includes its other threads, so it counts only as far as the loop was
+ * busy.
+ */
 function createProcessCpuTimeReader(): () => number {
   let sumMs = 0;
   let previousSample = { cpuMs: 0, busyMs: 0 };
   return () => {
     const { user, system } = process.cpuUsage();
-    const currentSample = { cpuMs: (user + system) / US_PER_MS, busyMs: performance.eventLoopUtilization().active };
-    sumMs += Math.min(currentSample.cpuMs - previousSample.cpuMs, currentSample.busyMs - previousSample.busyMs);
+    const currentSample = {
+      cpuMs: (user + system) / US_PER_MS,
+      busyMs: performance.eventLoopUtilization().active,
+    };
+    sumMs += Math.min(
+      currentSample.cpuMs - previousSample.cpuMs,
+      currentSample.busyMs - previousSample.busyMs,
+    );
     previousSample = currentSample;
     return sumMs;
   };

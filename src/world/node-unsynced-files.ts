@@ -12,7 +12,11 @@ export class NodeUnsyncedFiles extends NodeFiles {
   }
 
   /** Readers still see the file change atomically. */
-  override async replaceFile(path: string, content: Buffer | string, readableBy?: 'owner'): Promise<void> {
+  override async replaceFile(
+    path: string,
+    content: Buffer | string,
+    readableBy?: 'owner',
+  ): Promise<void> {
     const temporaryPath = `${path}.tmp`;
     this.writeFile(temporaryPath, content, readableBy);
     this.rename(temporaryPath, path);

@@ -1,6 +1,11 @@
 /** Metrics of this process, from Node.js and /proc. */
 import { readdir, readFile } from 'node:fs/promises';
-import { constants, type EventLoopUtilization, performance, PerformanceObserver } from 'node:perf_hooks';
+import {
+  constants,
+  type EventLoopUtilization,
+  performance,
+  PerformanceObserver,
+} from 'node:perf_hooks';
 import type { ProcessMetricsCollector, ProcessMetrics } from './vitals.ts';
 
 const GC_KIND_NAMES: ReadonlyMap<number, string> = new Map([
@@ -17,7 +22,9 @@ interface GcEntry {
 }
 
 export class NodeProcessMetricsCollector implements ProcessMetricsCollector {
-  readonly #gcStatsByKind = new Map([...GC_KIND_NAMES.values()].map((kind) => [kind, { kind, count: 0, seconds: 0 }]));
+  readonly #gcStatsByKind = new Map(
+    [...GC_KIND_NAMES.values()].map((kind) => [kind, { kind, count: 0, seconds: 0 }]),
+  );
   #previousLoopUtilization: EventLoopUtilization | undefined;
 
   constructor() {
@@ -68,7 +75,8 @@ export class NodeProcessMetricsCollector implements ProcessMetricsCollector {
   }
 }
 
-const readProcFile = (name: string): Promise<string> => readFile(`/proc/self/${name}`, 'utf8').catch(() => '');
+const readProcFile = (name: string): Promise<string> =>
+  readFile(`/proc/self/${name}`, 'utf8').catch(() => '');
 
 const countOpenFiles = (): Promise<number | undefined> =>
   readdir(process.platform === 'darwin' ? '/dev/fd' : '/proc/self/fd').then(

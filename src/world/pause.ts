@@ -8,7 +8,11 @@ export interface CancellableDelay {
 }
 
 /** `ms` can be infinite. The signal ends the pause, too. */
-export function startDelay(clock: Pick<Clock, 'after'>, delayMs: number, signal?: AbortSignal): CancellableDelay {
+export function startDelay(
+  clock: Pick<Clock, 'after'>,
+  delayMs: number,
+  signal?: AbortSignal,
+): CancellableDelay {
   let resolvePromise = (): void => undefined;
   const promise = new Promise<void>((resolve) => (resolvePromise = resolve));
   const end = (): void => {

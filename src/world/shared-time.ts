@@ -4,7 +4,10 @@ import { VirtualClock } from './virtual-clock.ts';
 /** All work is considered done after this many idle turns of the event loop. */
 const REQUIRED_IDLE_TURNS = 3;
 
-/** These functions are saved when the module loads, since test runners may replace timers by fake ones. */
+/**
+ * These functions are saved when the module loads, since test runners may replace timers by fake
+ * ones.
+ */
 const { setImmediate, setTimeout } = globalThis;
 
 export class SharedVirtualClock extends VirtualClock {
@@ -38,8 +41,8 @@ export class SharedVirtualClock extends VirtualClock {
     for (;;) {
       await this.#waitUntilIdle();
       if (isSettled) return work;
-      // Some work, such as loading code, is invisible here and takes real time. If there were no pause, nodes would run into
-      // timeouts.
+      // Some work, such as loading code, is invisible here and takes real time. If there were no
+      // pause, nodes would run into timeouts.
       await new Promise<void>((resolve) => void setTimeout(resolve, 1));
       const nextDeadlineMs = this.nextAt();
       if (nextDeadlineMs !== undefined) this.advanceNow(nextDeadlineMs - this.monotonic());
@@ -47,7 +50,12 @@ export class SharedVirtualClock extends VirtualClock {
   }
 
   async #waitUntilIdle(): Promise<void> {
-    for (let idleTurns = 0; idleTurns < REQUIRED_IDLE_TURNS; idleTurns = this.#isBusy() ? 0 : idleTurns + 1)
+    for (
+      let idleTurns = 0;
+      idleTurns < REQUIRED_IDLE_TURNS;
+      idleTurns = this.#isBusy() ? 0 : idleTurns + 1
+    ) {
       await new Promise<void>((resolve) => void setImmediate(resolve));
+    }
   }
 }

@@ -3,19 +3,23 @@
  *
  * Invariants:
  * - Work on a few items reads no clock and creates no promise.
- * - A slice ends after a few milliseconds or after a number of items, so work also gives way on a clock that stands still.
+ * - A slice ends after a few milliseconds or after a number of items, so work also gives way on a
+ *   clock that stands still.
  * - Of all the work that rests on one clock, one continues in each turn, in the order of arrival.
  *
- * An asynchronous loop has `if (pace.isDue()) await pace.rest()`. Code without a clock, such as a state machine, is a generator
- * that yields after each item (`basics/stepwise.ts`). Any state may change at a pause, so work prepares in slices and publishes
- * in one step. A simulation has tiny slices, so that crashes also happen in the middle of work.
+ * An asynchronous loop has `if (pace.isDue()) await pace.rest()`. Code without a clock, such as a
+ * state machine, is a generator that yields after each item (`basics/stepwise.ts`). Any state may
+ * change at a pause, so work prepares in slices and publishes in one step. A simulation has tiny
+ * slices, so that crashes also happen in the middle of work.
  */
 import type { StepwiseTask } from '../basics/stepwise.ts';
 import type { Clock } from './clock.ts';
 
 export type SliceClock = Pick<Clock, 'monotonic' | 'endOfTurn' | 'maxItemsPerSlice'>;
 
-/** Use it as `if (pace.isDue()) await pace.rest()`. Any state may have changed after the `await`. */
+/**
+ * Use it as `if (pace.isDue()) await pace.rest()`. Any state may have changed after the `await`.
+ */
 export interface TimeSlicer {
   /** Counts finished items, one by default. Returns true if the slice is over. */
   shouldYield(itemCount?: number): boolean;
@@ -71,7 +75,10 @@ export class ClockTimeSlicer implements TimeSlicer {
   }
 }
 
-/** Runs the first slice synchronously. Returns a promise only if the work needs more. Other work may run at each `yield`. */
+/**
+ * Runs the first slice synchronously. Returns a promise only if the work needs more. Other work may
+ * run at each `yield`.
+ */
 export function runInSlices<T>(work: StepwiseTask<T>, timeSlicer: TimeSlicer): T | Promise<T> {
   const step = runSlice(work, timeSlicer);
   return step.done === true ? step.value : runRemainingSlices(work, timeSlicer);
@@ -93,8 +100,8 @@ async function runRemainingSlices<T>(work: StepwiseTask<T>, timeSlicer: TimeSlic
 }
 
 /**
- * Calls `run` for each item, for a few items at once, in slices. For work that may wait for the disk, but often does not. Rejects
- * only when all calls have ended.
+ * Calls `run` for each item, for a few items at once, in slices. For work that may wait for the
+ * disk, but often does not. Rejects only when all calls have ended.
  */
 export async function forEachConcurrently<T>(
   items: readonly T[],
@@ -116,7 +123,10 @@ export async function forEachConcurrently<T>(
 
 const resumeQueueByClock = new WeakMap<object, (() => void)[]>();
 
-/** Ends a slice unconditionally. Without the queue, fifty pieces of work would block the loop for fifty slices. */
+/**
+ * Ends a slice unconditionally. Without the queue, fifty pieces of work would block the loop for
+ * fifty slices.
+ */
 export function yieldFairly(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
   return new Promise((resolve) => {
     const existingQueue = resumeQueueByClock.get(clock);
@@ -132,7 +142,10 @@ export function yieldFairly(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
   });
 }
 
-/** Waits for work that others have scheduled for the end of this turn. Long work uses `ClockTimeSlicer` or `yieldFairly` instead. */
+/**
+ * Waits for work that others have scheduled for the end of this turn. Long work uses
+ * `ClockTimeSlicer` or `yieldFairly` instead.
+ */
 export function waitForEndOfTurn(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
   return new Promise((resolve) => clock.endOfTurn(resolve));
 }

@@ -1,7 +1,13 @@
-/** Threads for long computations. They share nothing with the event loop; messages are copied and arrive in order. */
+/**
+ * Threads for long computations. They share nothing with the event loop; messages are copied and
+ * arrive in order.
+ */
 
 export interface Port {
-  /** The memory in `transferList` is part of the message. It is not copied, and the sender must not use it again. */
+  /**
+   * The memory in `transferList` is part of the message. It is not copied, and the sender must not
+   * use it again.
+   */
   post(message: object, transferList?: readonly ArrayBuffer[]): void;
   /** Sets the listener. It is called from the next turn of the event loop on. */
   onMessage(listener: (message: unknown) => void): void;

@@ -1,7 +1,7 @@
 /**
- * A clock that advances only on request. Timers fire in the order of their deadlines, and timers with the same deadline in the
- * order of their creation. While a timer runs, `now` returns its deadline. `endOfTurn` works as with the system clock, since it
- * does not depend on time.
+ * A clock that advances only on request. Timers fire in the order of their deadlines, and timers
+ * with the same deadline in the order of their creation. While a timer runs, `now` returns its
+ * deadline. `endOfTurn` works as with the system clock, since it does not depend on time.
  */
 import { parseDurationMs, formatDuration } from '../basics/duration.ts';
 import type { Clock, GivenClock, Timer } from './clock.ts';
@@ -16,8 +16,8 @@ export interface Advanced {
 
 export interface AdvanceOptions {
   /**
-   * Members stay in their groups, as if they had been active all the time. By default, their sessions expire, as do always those
-   * of members whose clients have disconnected.
+   * Members stay in their groups, as if they had been active all the time. By default, their
+   * sessions expire, as do always those of members whose clients have disconnected.
    */
   readonly keepMembers?: boolean | undefined;
 }
@@ -46,8 +46,14 @@ export class VirtualClock implements GivenClock {
   readonly #keepers = new Set<(ms: number) => void>();
   readonly #atEndOfTurn: (run: () => void) => void;
 
-  /** `atEndOfTurn` runs a function at the end of the current turn; a simulation passes its own implementation. */
-  constructor(epochMs = Date.now(), scheduleAtEndOfTurn: (run: () => void) => void = (run) => void setImmediate(run)) {
+  /**
+   * `atEndOfTurn` runs a function at the end of the current turn; a simulation passes its own
+   * implementation.
+   */
+  constructor(
+    epochMs = Date.now(),
+    scheduleAtEndOfTurn: (run: () => void) => void = (run) => void setImmediate(run),
+  ) {
     this.#epochMs = epochMs;
     this.#atEndOfTurn = scheduleAtEndOfTurn;
   }
@@ -76,21 +82,32 @@ export class VirtualClock implements GivenClock {
   }
 
   /**
-   * Advances the time and fires the timers that become due. Between timers, disk operations and promises can make progress. Takes
-   * milliseconds, or a duration such as '7d', '90s' or '1h30m'.
+   * Advances the time and fires the timers that become due. Between timers, disk operations and
+   * promises can make progress. Takes milliseconds, or a duration such as '7d', '90s' or '1h30m'.
    */
   advance(ms: number, options?: AdvanceOptions): Promise<void>;
   advance(duration: string, options?: AdvanceOptions): Promise<Advanced>;
-  async advance(duration: number | string, { keepMembers = false }: AdvanceOptions = {}): Promise<unknown> {
+  async advance(
+    duration: number | string,
+    { keepMembers = false }: AdvanceOptions = {},
+  ): Promise<unknown> {
     const advancedMs = parseDurationMs(duration);
     const extendSessions = (ms: number): void => {
-      if (keepMembers) for (const keepAlive of this.#keepers) keepAlive(ms);
+      if (keepMembers) {
+        for (const keepAlive of this.#keepers) keepAlive(ms);
+      }
     };
     // Connections that clients have closed by now are noticed first.
-    if (keepMembers) for (let turns = 0; turns < 2; turns++) await this.#turn();
+    if (keepMembers) {
+      for (let turns = 0; turns < 2; turns++) await this.#turn();
+    }
     extendSessions(advancedMs);
     await this.move(advancedMs, extendSessions);
-    return { now: this.now(), advancedMs, note: formatClockSkewNote(this.aheadMs) } satisfies Advanced;
+    return {
+      now: this.now(),
+      advancedMs,
+      note: formatClockSkewNote(this.aheadMs),
+    } satisfies Advanced;
   }
 
   /** Calls `keepAlive` before each advance that keeps the members of groups. */
@@ -131,15 +148,19 @@ export class VirtualClock implements GivenClock {
     await this.#turn();
   }
 
-  /** Works like `advance`, but synchronously and without turns in between. It is for owners that run turns themselves. */
+  /**
+   * Works like `advance`, but synchronously and without turns in between. It is for owners that run
+   * turns themselves.
+   */
   advanceNow(ms: number): void {
     const targetMs = this.#elapsedMs + ms;
     for (
       let nextTimer = this.#earliest();
       nextTimer !== undefined && nextTimer.deadlineMs <= targetMs;
       nextTimer = this.#earliest()
-    )
+    ) {
       void this.#fire(nextTimer);
+    }
     this.#elapsedMs = targetMs;
   }
 
@@ -156,8 +177,9 @@ export class VirtualClock implements GivenClock {
         earliestTimer === undefined ||
         entry.deadlineMs < earliestTimer.deadlineMs ||
         (entry.deadlineMs === earliestTimer.deadlineMs && entry.order < earliestTimer.order)
-      )
+      ) {
         earliestTimer = entry;
+      }
     }
     return earliestTimer;
   }
@@ -168,8 +190,8 @@ export class VirtualClock implements GivenClock {
 }
 
 /**
- * Whether the work is done after a few microtasks. Most periodic tasks find nothing to do. If each of them got a turn of the
- * event loop, these turns would dominate the cost of long moves.
+ * Whether the work is done after a few microtasks. Most periodic tasks find nothing to do. If each
+ * of them got a turn of the event loop, these turns would dominate the cost of long moves.
  */
 async function settlesWithinMicrotasks(work: void | Promise<void>): Promise<boolean> {
   if (work === undefined) return false;

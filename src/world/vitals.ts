@@ -1,4 +1,7 @@
-/** Metrics of this process. Values are undefined if the operating system does not provide them. Most of them need Linux. */
+/**
+ * Metrics of this process. Values are undefined if the operating system does not provide them. Most
+ * of them need Linux.
+ */
 
 export interface ProcessMetrics {
   readonly cpuSeconds: number;
@@ -15,8 +18,14 @@ export interface ProcessMetrics {
   readonly heapBytes: number;
   readonly outsideHeapBytes: number;
   /** Garbage collection pauses by kind, since the first call. */
-  readonly garbageCollections: readonly { readonly kind: string; readonly count: number; readonly seconds: number }[];
-  /** The fraction of time in which the event loop was idle, since the last call or since startup. */
+  readonly garbageCollections: readonly {
+    readonly kind: string;
+    readonly count: number;
+    readonly seconds: number;
+  }[];
+  /**
+   * The fraction of time in which the event loop was idle, since the last call or since startup.
+   */
   readonly idleRatio: number;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Tracks data that one node of this process has sent and another node has not yet read. A virtual clock must not advance before
- * this data has arrived. Client connections are not tracked, since it is unknown how much clients have read.
+ * Tracks data that one node of this process has sent and another node has not yet read. A virtual
+ * clock must not advance before this data has arrived. Client connections are not tracked, since it
+ * is unknown how much clients have read.
  */
 import type { Connection } from './network.ts';
 
@@ -44,8 +45,13 @@ export class InterNodeTrafficTracker {
   }
 
   get isIdle(): boolean {
-    for (const { hasLocalInitiator, bytesToInitiator, bytesFromInitiator } of this.#inFlightByPorts.values())
+    for (const {
+      hasLocalInitiator,
+      bytesToInitiator,
+      bytesFromInitiator,
+    } of this.#inFlightByPorts.values()) {
       if (hasLocalInitiator && (bytesToInitiator !== 0 || bytesFromInitiator !== 0)) return false;
+    }
     return true;
   }
 }

@@ -1,8 +1,13 @@
-/** A clock for short waits within a request, which have to end although a virtual clock stands still. */
+/**
+ * A clock for short waits within a request, which have to end although a virtual clock stands
+ * still.
+ */
 import type { Clock } from './clock.ts';
 import { NodeClock } from './node-clock.ts';
 
-/** A timer of the result fires when its time has passed on `virtualClock` or on the machine's clock. */
+/**
+ * A timer of the result fires when its time has passed on `virtualClock` or on the machine's clock.
+ */
 export function withRealTime(virtualClock: Clock): Clock {
   const systemClock = new NodeClock();
   return {
@@ -18,7 +23,10 @@ export function withRealTime(virtualClock: Clock): Clock {
         void run();
       };
       // The clock of a killed node runs nothing.
-      const timers = [virtualClock.after(delayMs, fire), systemClock.after(delayMs, () => virtualClock.endOfTurn(fire))];
+      const timers = [
+        virtualClock.after(delayMs, fire),
+        systemClock.after(delayMs, () => virtualClock.endOfTurn(fire)),
+      ];
       return { cancel };
     },
   };

@@ -1,9 +1,11 @@
 /**
- * Runs long computations in a worker thread. The first computation starts the thread, which ends after a minute without work.
- * A thread without work collects no garbage, so it ends much sooner if its last computation has left much memory behind.
+ * Runs long computations in a worker thread. The first computation starts the thread, which ends
+ * after a minute without work. A thread without work collects no garbage, so it ends much sooner if
+ * its last computation has left much memory behind.
  *
- * Invariants: every computation resolves once. If the thread fails, pending computations resolve with undefined, and the next
- * computation starts a new thread. Failed computations are not repeated on the event loop, because they would block it.
+ * Invariants: every computation resolves once. If the thread fails, pending computations resolve
+ * with undefined, and the next computation starts a new thread. Failed computations are not
+ * repeated on the event loop, because they would block it.
  */
 import type { Clock, Timer } from './clock.ts';
 import type { Port, Thread, Threads } from './threads.ts';
@@ -13,7 +15,10 @@ const LARGE_THREAD_BYTES = 64 * 1024 * 1024;
 /** Long enough that a steady flow of large work does not start a thread for each computation. */
 const LARGE_THREAD_IDLE_MS = 500;
 
-/** Bytes travel beside the work and its result. Within a message, a view would be copied twice, with all memory around it. */
+/**
+ * Bytes travel beside the work and its result. Within a message, a view would be copied twice, with
+ * all memory around it.
+ */
 type TransferredBuffers = readonly (ArrayBuffer | null)[];
 
 interface WorkRequest {
@@ -43,8 +48,10 @@ export interface WorkBuffers {
 
 const copyForTransfer = (bytes: readonly (Buffer | null)[]): TransferredBuffers =>
   bytes.map((buffer) => buffer && new Uint8Array(buffer).buffer);
+
 const toBuffers = (transferredBuffers: TransferredBuffers): (Buffer | null)[] =>
   transferredBuffers.map((buffer) => buffer && Buffer.from(buffer));
+
 const toTransferList = (transferredBuffers: TransferredBuffers): ArrayBuffer[] =>
   transferredBuffers.filter((buffer) => buffer !== null);
 
@@ -52,7 +59,10 @@ export class WorkThread<Work, Result> {
   readonly #kind: string;
   readonly #threads: Threads;
   readonly #clock: Clock;
-  readonly #resolversByRequestId = new Map<number, (result: WorkResult<Result> | undefined) => void>();
+  readonly #resolversByRequestId = new Map<
+    number,
+    (result: WorkResult<Result> | undefined) => void
+  >();
   #thread: Thread | undefined;
   #idleTimer: Timer | undefined;
   #nextRequestId = 0;
@@ -83,7 +93,10 @@ export class WorkThread<Work, Result> {
   }
 
   /** As `run`. Copies the bytes before it returns, so the caller may reuse their memory. */
-  runWithBuffers(work: Work, bytes: readonly (Buffer | null)[]): Promise<WorkResult<Result> | undefined> {
+  runWithBuffers(
+    work: Work,
+    bytes: readonly (Buffer | null)[],
+  ): Promise<WorkResult<Result> | undefined> {
     if (this.#isEnded) return Promise.resolve(undefined);
     this.#idleTimer?.cancel();
     const thread = (this.#thread ??= this.#start());
@@ -93,7 +106,12 @@ export class WorkThread<Work, Result> {
     );
     const transferredBuffers = copyForTransfer(bytes);
     thread.post(
-      { kind: this.#kind, number: requestId, work, moved: transferredBuffers } satisfies WorkRequest,
+      {
+        kind: this.#kind,
+        number: requestId,
+        work,
+        moved: transferredBuffers,
+      } satisfies WorkRequest,
       toTransferList(transferredBuffers),
     );
     return resultPromise;
@@ -111,15 +129,21 @@ export class WorkThread<Work, Result> {
     return thread;
   }
 
-  #handleReport({ number: requestId, result, moved: transferredBuffers, heldBytes: memoryUsageBytes }: WorkReport): void {
+  #handleReport({
+    number: requestId,
+    result,
+    moved: transferredBuffers,
+    heldBytes: memoryUsageBytes,
+  }: WorkReport): void {
     const resolve = this.#resolversByRequestId.get(requestId);
     // The last message of a thread may arrive after its end.
     if (resolve === undefined) return;
     this.#resolversByRequestId.delete(requestId);
     resolve({ result: result as Result, bytes: toBuffers(transferredBuffers) });
     if (this.#resolversByRequestId.size > 0) return;
-    this.#idleTimer = this.#clock.after(memoryUsageBytes > LARGE_THREAD_BYTES ? LARGE_THREAD_IDLE_MS : IDLE_TIMEOUT_MS, () =>
-      this.#stopThread(),
+    this.#idleTimer = this.#clock.after(
+      memoryUsageBytes > LARGE_THREAD_BYTES ? LARGE_THREAD_IDLE_MS : IDLE_TIMEOUT_MS,
+      () => this.#stopThread(),
     );
   }
 
@@ -137,26 +161,41 @@ export class WorkThread<Work, Result> {
     void thread?.end();
   }
 
-  /** Ends the thread, even during a computation. Later computations start no other one, which would keep the process alive. */
+  /**
+   * Ends the thread, even during a computation. Later computations start no other one, which would
+   * keep the process alive.
+   */
   end(): void {
     this.#isEnded = true;
     this.#stopThread();
   }
 }
 
-/** Serves computations until the thread ends. Ignores other kinds of messages, which have their own listeners. */
+/**
+ * Serves computations until the thread ends. Ignores other kinds of messages, which have their own
+ * listeners.
+ */
 export function serveWork<Work, Result>(
   port: Port,
   kind: string,
   compute: (work: Work, bytes: WorkBuffers) => Result | Promise<Result>,
 ): void {
-  const serve = async ({ number: requestId, work, moved: inputBuffers }: WorkRequest): Promise<void> => {
+  const serve = async ({
+    number: requestId,
+    work,
+    moved: inputBuffers,
+  }: WorkRequest): Promise<void> => {
     const bytes: WorkBuffers = { inputs: toBuffers(inputBuffers), outputs: [] };
     const result = await compute(work as Work, bytes);
     const transferredBuffers = copyForTransfer(bytes.outputs);
     const memoryUsageBytes = port.heldBytes?.() ?? 0;
     port.post(
-      { number: requestId, result, moved: transferredBuffers, heldBytes: memoryUsageBytes } satisfies WorkReport,
+      {
+        number: requestId,
+        result,
+        moved: transferredBuffers,
+        heldBytes: memoryUsageBytes,
+      } satisfies WorkReport,
       toTransferList(transferredBuffers),
     );
   };

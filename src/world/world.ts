@@ -4,7 +4,10 @@ import type { GivenNetwork, Network } from './network.ts';
 import type { Random } from './random.ts';
 import type { Threads } from './threads.ts';
 
-/** The broker's access to the machine. Implementations are created only in broker/ and cli/, and in tests. */
+/**
+ * The broker's access to the machine. Implementations are created only in broker/ and cli/, and in
+ * tests.
+ */
 export interface GivenWorld {
   readonly clock: GivenClock;
   readonly files: GivenFiles;

@@ -1,17 +1,35 @@
-/** Applies the authorizer to one request. Guards pass the allowed part of the request to the handler and refuse the rest. */
-import { AclOperation, CLUSTER_RESOURCE_NAME, type AuthorizationLogContext, ResourceType } from '../../wire/acl.ts';
+/**
+ * Applies the authorizer to one request. Guards pass the allowed part of the request to the handler
+ * and refuse the rest.
+ */
+import {
+  AclOperation,
+  CLUSTER_RESOURCE_NAME,
+  type AuthorizationLogContext,
+  ResourceType,
+} from '../../wire/acl.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { SERVER_APIS } from '../../wire/generated/server-apis.ts';
 import type { Authorizer } from '../authorizer.ts';
 import { buildOperationsBitField } from '../shared/authorized-operations.ts';
-import { type RequestContext, type Handler, NO_REPLY, type Reply, type Request, type Response } from '../context.ts';
+import {
+  type RequestContext,
+  type Handler,
+  NO_REPLY,
+  type Reply,
+  type Request,
+  type Response,
+} from '../context.ts';
 import { buildErrorResponse } from '../refusals/table.ts';
 
 export type HandlerResult<N extends ApiName> = Reply<N> | Promise<Reply<N>>;
 export type { Request, Response };
 
-export type AuthorizationGuard<N extends ApiName> = (request: Request<N>, access: RequestAccess<N>) => HandlerResult<N>;
+export type AuthorizationGuard<N extends ApiName> = (
+  request: Request<N>,
+  access: RequestAccess<N>,
+) => HandlerResult<N>;
 
 export interface AuthorizationSplit<T> {
   readonly allowed: T[];
@@ -42,15 +60,26 @@ export class RequestAccess<N extends ApiName> {
     resourceName: string,
     checkKind?: AuthorizationLogContext['kind'],
   ): boolean {
-    return this.splitByPermission(operation, resourceType, [resourceName], (item) => item, checkKind).denied.length === 0;
+    return (
+      this.splitByPermission(operation, resourceType, [resourceName], (item) => item, checkKind)
+        .denied.length === 0
+    );
   }
 
-  isAllowedOnCluster(operation: AclOperation, checkKind?: AuthorizationLogContext['kind']): boolean {
+  isAllowedOnCluster(
+    operation: AclOperation,
+    checkKind?: AuthorizationLogContext['kind'],
+  ): boolean {
     return this.isAllowed(operation, ResourceType.CLUSTER, CLUSTER_RESOURCE_NAME, checkKind);
   }
 
   isAllowedOnAnyResource(operation: AclOperation, resourceType: ResourceType): boolean {
-    return this.#authorizer.allowsAny(this.context.requester, operation, resourceType, this.#buildAuditInfo());
+    return this.#authorizer.allowsAny(
+      this.context.requester,
+      operation,
+      resourceType,
+      this.#buildAuditInfo(),
+    );
   }
 
   splitByPermission<T>(
@@ -75,14 +104,25 @@ export class RequestAccess<N extends ApiName> {
     };
   }
 
-  /** Topics with unknown ids count as allowed, since the handler returns an error for them. `usesTopicIds`: topics have ids. */
+  /**
+   * Topics with unknown ids count as allowed, since the handler returns an error for them.
+   * `usesTopicIds`: topics have ids.
+   */
   splitTopicsByPermission<T extends { readonly name: string; readonly topicId: string }>(
     operation: AclOperation,
     topics: readonly T[],
     usesTopicIds: boolean,
     checkKind?: AuthorizationLogContext['kind'],
   ): AuthorizationSplit<T> {
-    if (!usesTopicIds) return this.splitByPermission(operation, ResourceType.TOPIC, topics, ({ name }) => name, checkKind);
+    if (!usesTopicIds) {
+      return this.splitByPermission(
+        operation,
+        ResourceType.TOPIC,
+        topics,
+        ({ name }) => name,
+        checkKind,
+      );
+    }
     const { topicsById } = this.context.image;
     const existingTopics = topics.filter(({ topicId }) => topicsById.has(topicId));
     const { denied } = this.splitByPermission(
@@ -97,7 +137,9 @@ export class RequestAccess<N extends ApiName> {
 
   #buildAuditInfo(checkKind?: AuthorizationLogContext['kind']): AuthorizationLogContext {
     const requestName = SERVER_APIS[this.#apiName].name;
-    return checkKind === undefined ? { apiName: requestName } : { apiName: requestName, kind: checkKind };
+    return checkKind === undefined
+      ? { apiName: requestName }
+      : { apiName: requestName, kind: checkKind };
   }
 
   /** The operations that the requester is authorized to perform on the resource (KIP-430). */
@@ -111,13 +153,20 @@ export class RequestAccess<N extends ApiName> {
     return this.#handler(request, this.context);
   }
 
-  handleAndTransform(request: Request<N>, transformResponse: (response: Response<N>) => Response<N>): HandlerResult<N> {
-    const transformReply = (reply: Reply<N>): Reply<N> => (reply === NO_REPLY ? reply : transformResponse(reply));
+  handleAndTransform(
+    request: Request<N>,
+    transformResponse: (response: Response<N>) => Response<N>,
+  ): HandlerResult<N> {
+    const transformReply = (reply: Reply<N>): Reply<N> =>
+      reply === NO_REPLY ? reply : transformResponse(reply);
     const result = this.#handler(request, this.context);
     return result instanceof Promise ? result.then(transformReply) : transformReply(result);
   }
 
-  /** Returns the handler's response to `allowed`. The errors for `denied` are appended to the response's `listField`. */
+  /**
+   * Returns the handler's response to `allowed`. The errors for `denied` are appended to the
+   * response's `listField`.
+   */
   handleAndAppendErrors(
     listField: keyof Response<N>,
     allowedRequest: Request<N>,
@@ -125,9 +174,14 @@ export class RequestAccess<N extends ApiName> {
     errorCode: ErrorCode,
     message?: string,
   ): HandlerResult<N> {
-    const errorEntries = this.buildErrorResponse(deniedRequest, errorCode, message)[listField] as readonly unknown[];
+    const errorEntries = this.buildErrorResponse(deniedRequest, errorCode, message)[
+      listField
+    ] as readonly unknown[];
     return this.handleAndTransform(allowedRequest, (response) => {
-      return { ...response, [listField]: [...((response[listField] ?? []) as readonly unknown[]), ...errorEntries] };
+      return {
+        ...response,
+        [listField]: [...((response[listField] ?? []) as readonly unknown[]), ...errorEntries],
+      };
     });
   }
 
@@ -137,13 +191,19 @@ export class RequestAccess<N extends ApiName> {
       : 0;
   }
 
-  buildErrorResponse(request: Request<N>, errorCode: ErrorCode, message: string | null = null): Response<N> {
+  buildErrorResponse(
+    request: Request<N>,
+    errorCode: ErrorCode,
+    message: string | null = null,
+  ): Response<N> {
     return buildErrorResponse(this.#apiName, request, errorCode, this.context.apiVersion, message);
   }
 
   buildMissingPermissionResponse(operation: AclOperation, request: Request<N>): Response<N> {
     const { type, name } = this.context.requester.principal;
-    const operationName = Object.entries(AclOperation).find(([, operationCode]) => operationCode === operation)?.[0] ?? operation;
+    const operationName =
+      Object.entries(AclOperation).find(([, operationCode]) => operationCode === operation)?.[0] ??
+      operation;
     const message = `Request ${this.#apiName} of ${type}:${name} needs ${operationName} permission.`;
     return this.buildErrorResponse(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, message);
   }

@@ -1,4 +1,7 @@
-/** Guards of requests for configs. Configs of brokers and client metrics need permissions on the cluster. */
+/**
+ * Guards of requests for configs. Configs of brokers and client metrics need permissions on the
+ * cluster.
+ */
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -20,9 +23,13 @@ function authorizeResource(
 ): ErrorCode {
   switch (resourceType) {
     case ConfigResourceType.TOPIC:
-      return isAllowed(operation, ResourceType.TOPIC, resourceName) ? ErrorCode.NONE : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      return isAllowed(operation, ResourceType.TOPIC, resourceName)
+        ? ErrorCode.NONE
+        : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     case ConfigResourceType.GROUP:
-      return isAllowed(operation, ResourceType.GROUP, resourceName) ? ErrorCode.NONE : ErrorCode.GROUP_AUTHORIZATION_FAILED;
+      return isAllowed(operation, ResourceType.GROUP, resourceName)
+        ? ErrorCode.NONE
+        : ErrorCode.GROUP_AUTHORIZATION_FAILED;
     case ConfigResourceType.BROKER:
     case ConfigResourceType.BROKER_LOGGER:
     case ConfigResourceType.CLIENT_METRICS:
@@ -39,7 +46,9 @@ function collectAuthorizationErrors<R extends ConfigResource>(
   operation: AclOperation,
   isAllowed: PermissionCheck,
 ): Map<R, ErrorCode> {
-  const errors = resources.map((resource) => [resource, authorizeResource(resource, operation, isAllowed)] as const);
+  const errors = resources.map(
+    (resource) => [resource, authorizeResource(resource, operation, isAllowed)] as const,
+  );
   return new Map(errors.filter(([, error]) => error !== ErrorCode.NONE));
 }
 
@@ -47,13 +56,23 @@ export const guardDescribeConfigs: AuthorizationGuard<'describeConfigs'> = (requ
   const knownResourceTypes: readonly number[] = Object.values(ConfigResourceType).filter(
     (type) => type !== ConfigResourceType.UNKNOWN,
   );
-  if (request.resources.some(({ resourceType }) => !knownResourceTypes.includes(resourceType))) return access.handle(request);
-  const errorsByResource = collectAuthorizationErrors(request.resources, AclOperation.DESCRIBE_CONFIGS, (...args) =>
-    access.isAllowed(...args),
+  if (request.resources.some(({ resourceType }) => !knownResourceTypes.includes(resourceType))) {
+    return access.handle(request);
+  }
+  const errorsByResource = collectAuthorizationErrors(
+    request.resources,
+    AclOperation.DESCRIBE_CONFIGS,
+    (...args) => access.isAllowed(...args),
   );
   const resources = request.resources.filter((resource) => !errorsByResource.has(resource));
   const deniedResults = [...errorsByResource].map(([{ resourceType, resourceName }, errorCode]) => {
-    return { errorCode, errorMessage: getDefaultErrorMessage(errorCode), resourceType, resourceName, configs: [] };
+    return {
+      errorCode,
+      errorMessage: getDefaultErrorMessage(errorCode),
+      resourceType,
+      resourceName,
+      configs: [],
+    };
   });
   return access.handleAndTransform({ ...request, resources }, (response) => ({
     ...response,
@@ -61,8 +80,14 @@ export const guardDescribeConfigs: AuthorizationGuard<'describeConfigs'> = (requ
   }));
 };
 
-/** Apache Kafka's brokers refuse these resource types without a message, and its controller refuses the others with one. */
-const TYPES_WITHOUT_ERROR_MESSAGE: ReadonlySet<number> = new Set([ConfigResourceType.BROKER, ConfigResourceType.BROKER_LOGGER]);
+/**
+ * Apache Kafka's brokers refuse these resource types without a message, and its controller refuses
+ * the others with one.
+ */
+const TYPES_WITHOUT_ERROR_MESSAGE: ReadonlySet<number> = new Set([
+  ConfigResourceType.BROKER,
+  ConfigResourceType.BROKER_LOGGER,
+]);
 
 interface ConfigChange {
   readonly name: string;
@@ -70,11 +95,16 @@ interface ConfigChange {
   readonly configOperation?: number;
 }
 
-/** Whether a config is repeated or has no value. The handler refuses such invalid requests for every requester. */
+/**
+ * Whether a config is repeated or has no value. The handler refuses such invalid requests for every
+ * requester.
+ */
 function hasInvalidChange(configs: readonly ConfigChange[]): boolean {
   const isValueMissing = ({ value, configOperation }: ConfigChange): boolean =>
     value === null && configOperation !== ConfigOperation.DELETE;
-  return new Set(configs.map(({ name }) => name)).size < configs.length || configs.some(isValueMissing);
+  return (
+    new Set(configs.map(({ name }) => name)).size < configs.length || configs.some(isValueMissing)
+  );
 }
 
 export function guardAlterConfigs<N extends 'alterConfigs' | 'incrementalAlterConfigs'>(
@@ -83,17 +113,22 @@ export function guardAlterConfigs<N extends 'alterConfigs' | 'incrementalAlterCo
 ): HandlerResult<N> {
   const { BROKER_LOGGER } = ConfigResourceType;
   const isLegacy = access.isApi('alterConfigs');
-  const toResourceKey = ({ resourceType, resourceName }: ConfigResource): string => `${resourceType}/${resourceName}`;
+  const toResourceKey = ({ resourceType, resourceName }: ConfigResource): string =>
+    `${resourceType}/${resourceName}`;
   const keys = request.resources.map(toResourceKey);
   // The handler refuses resources that are repeated in the request.
   const unrepeatedResources = request.resources.filter(
-    (resource) => keys.indexOf(toResourceKey(resource)) === keys.lastIndexOf(toResourceKey(resource)),
+    (resource) =>
+      keys.indexOf(toResourceKey(resource)) === keys.lastIndexOf(toResourceKey(resource)),
   );
   const validResources = unrepeatedResources.filter(
-    ({ configs, resourceType }) => !hasInvalidChange(configs) && !(isLegacy && resourceType === BROKER_LOGGER),
+    ({ configs, resourceType }) =>
+      !hasInvalidChange(configs) && !(isLegacy && resourceType === BROKER_LOGGER),
   );
-  const errorsByResource = collectAuthorizationErrors<ConfigResource>(validResources, AclOperation.ALTER_CONFIGS, (...args) =>
-    access.isAllowed(...args),
+  const errorsByResource = collectAuthorizationErrors<ConfigResource>(
+    validResources,
+    AclOperation.ALTER_CONFIGS,
+    (...args) => access.isAllowed(...args),
   );
   if (errorsByResource.size === 0) return access.handle(request);
   const resources = request.resources.filter((resource) => !errorsByResource.has(resource));
@@ -105,7 +140,9 @@ export function guardAlterConfigs<N extends 'alterConfigs' | 'incrementalAlterCo
       const { resourceType, resourceName } = resource;
       return {
         errorCode,
-        errorMessage: TYPES_WITHOUT_ERROR_MESSAGE.has(resourceType) ? null : getDefaultErrorMessage(errorCode),
+        errorMessage: TYPES_WITHOUT_ERROR_MESSAGE.has(resourceType)
+          ? null
+          : getDefaultErrorMessage(errorCode),
         resourceType,
         resourceName,
       };

@@ -6,16 +6,31 @@ import type { AuthorizationGuard, Response } from './access.ts';
 
 const { GROUP, TOPIC } = ResourceType;
 
-export const guardConsumerGroupHeartbeat: AuthorizationGuard<'consumerGroupHeartbeat'> = (request, access) => {
-  if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId))
+export const guardConsumerGroupHeartbeat: AuthorizationGuard<'consumerGroupHeartbeat'> = (
+  request,
+  access,
+) => {
+  if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId)) {
     return access.buildErrorResponse(request, ErrorCode.GROUP_AUTHORIZATION_FAILED);
-  const { denied } = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, request.subscribedTopicNames ?? [], (name) => name);
-  return denied.length > 0 ? access.buildErrorResponse(request, ErrorCode.TOPIC_AUTHORIZATION_FAILED) : access.handle(request);
+  }
+  const { denied } = access.splitByPermission(
+    AclOperation.DESCRIBE,
+    TOPIC,
+    request.subscribedTopicNames ?? [],
+    (name) => name,
+  );
+  return denied.length > 0
+    ? access.buildErrorResponse(request, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    : access.handle(request);
 };
 
-const listAssignedTopics = ({ members }: Response<'consumerGroupDescribe'>['groups'][number]): string[] =>
+const listAssignedTopics = ({
+  members,
+}: Response<'consumerGroupDescribe'>['groups'][number]): string[] =>
   members.flatMap(({ assignment, targetAssignment }) =>
-    [...assignment.topicPartitions, ...targetAssignment.topicPartitions].map(({ topicName }) => topicName),
+    [...assignment.topicPartitions, ...targetAssignment.topicPartitions].map(
+      ({ topicName }) => topicName,
+    ),
   );
 
 /** The description of a group that has topics which the client may not describe. */
@@ -35,13 +50,21 @@ export function buildRedactedGroup(groupId: string) {
 type GroupDescribeApiName = 'consumerGroupDescribe' | 'shareGroupDescribe' | 'streamsGroupDescribe';
 type DescribedGroup<N extends GroupDescribeApiName> = Response<N>['groups'][number];
 
-/** `redactGroup` returns the replacement for a group that has topics which the client may not describe. */
+/**
+ * `redactGroup` returns the replacement for a group that has topics which the client may not
+ * describe.
+ */
 export function createGroupDescribeGuard<N extends GroupDescribeApiName>(
   listTopics: (group: DescribedGroup<N>) => readonly string[],
   redactGroup: (groupId: string) => DescribedGroup<N>,
 ): AuthorizationGuard<N> {
   return (request, access) => {
-    const { allowed, denied } = access.splitByPermission(AclOperation.DESCRIBE, GROUP, request.groupIds, (groupId) => groupId);
+    const { allowed, denied } = access.splitByPermission(
+      AclOperation.DESCRIBE,
+      GROUP,
+      request.groupIds,
+      (groupId) => groupId,
+    );
     const { groups: deniedGroups } = access.buildErrorResponse(
       { ...request, groupIds: denied },
       ErrorCode.GROUP_AUTHORIZATION_FAILED,
@@ -49,7 +72,9 @@ export function createGroupDescribeGuard<N extends GroupDescribeApiName>(
     return access.handleAndTransform({ ...request, groupIds: allowed }, (response) => {
       const groups: readonly DescribedGroup<N>[] = response.groups;
       const topicNames = [...new Set(groups.flatMap(listTopics))];
-      const deniedTopics = new Set(access.splitByPermission(AclOperation.DESCRIBE, TOPIC, topicNames, (name) => name).denied);
+      const deniedTopics = new Set(
+        access.splitByPermission(AclOperation.DESCRIBE, TOPIC, topicNames, (name) => name).denied,
+      );
       const visibleGroups = groups.map((group) => {
         const { groupId, authorizedOperations = AUTHORIZED_OPERATIONS_OMITTED } = group;
         if (listTopics(group).some((name) => deniedTopics.has(name))) return redactGroup(groupId);

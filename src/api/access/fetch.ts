@@ -1,4 +1,7 @@
-/** Finds unreadable topics of a fetch. Handlers call it, since the requests of a session do not name all of its topics. */
+/**
+ * Finds unreadable topics of a fetch. Handlers call it, since the requests of a session do not name
+ * all of its topics.
+ */
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import type { RequestContext, FetchContext } from '../context.ts';
 
@@ -11,9 +14,13 @@ export function findUnreadableFetchTopics(
   context: RequestContext,
 ): ReadonlySet<string | undefined> {
   const { authorizer, requester } = context;
-  if (!isFollower || authorizer === undefined || authorizer.allowsAll) return findUnreadableTopics(partitions, context);
+  if (!isFollower || authorizer === undefined || authorizer.allowsAll) {
+    return findUnreadableTopics(partitions, context);
+  }
   const isBroker =
-    authorizer.filterAllowed(requester, AclOperation.CLUSTER_ACTION, ResourceType.CLUSTER, [CLUSTER_RESOURCE_NAME]).size > 0;
+    authorizer.filterAllowed(requester, AclOperation.CLUSTER_ACTION, ResourceType.CLUSTER, [
+      CLUSTER_RESOURCE_NAME,
+    ]).size > 0;
   return isBroker ? NO_UNREADABLE_TOPICS : new Set(partitions.map(({ topic }) => topic));
 }
 
@@ -23,8 +30,15 @@ export function findUnreadableTopics(
 ): ReadonlySet<string> {
   if (authorizer === undefined || authorizer.allowsAll) return NO_UNREADABLE_TOPICS;
   const topics = new Set<string>();
-  for (const { topic } of partitions) if (topic !== undefined) topics.add(topic);
+  for (const { topic } of partitions) {
+    if (topic !== undefined) topics.add(topic);
+  }
   const names = [...topics];
-  const allowedNames = authorizer.filterAllowed(requester, AclOperation.READ, ResourceType.TOPIC, names);
+  const allowedNames = authorizer.filterAllowed(
+    requester,
+    AclOperation.READ,
+    ResourceType.TOPIC,
+    names,
+  );
   return new Set(names.filter((name) => !allowedNames.has(name)));
 }

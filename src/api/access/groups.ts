@@ -3,21 +3,38 @@ import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { AUTHORIZED_OPERATIONS_OMITTED } from '../shared/authorized-operations.ts';
 import { isRequiredProtocolMissing } from '../sync-group.ts';
-import type { RequestAccess, HandlerResult, AuthorizationGuard, Request, Response } from './access.ts';
+import type {
+  RequestAccess,
+  HandlerResult,
+  AuthorizationGuard,
+  Request,
+  Response,
+} from './access.ts';
 import { SHARE_KEY_TYPE } from '../../wire/special-values.ts';
 
 const { GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED } = ErrorCode;
 const { GROUP, TOPIC } = ResourceType;
 
-type GroupMemberApiName = 'heartbeat' | 'joinGroup' | 'leaveGroup' | 'syncGroup' | 'offsetCommit' | 'txnOffsetCommit';
+type GroupMemberApiName =
+  | 'heartbeat'
+  | 'joinGroup'
+  | 'leaveGroup'
+  | 'syncGroup'
+  | 'offsetCommit'
+  | 'txnOffsetCommit';
 
-/** Checks the permission for the group. The handlers check the permissions for the topics of an OffsetCommit. */
+/**
+ * Checks the permission for the group. The handlers check the permissions for the topics of an
+ * OffsetCommit.
+ */
 export function guardGroupMemberRequest<N extends GroupMemberApiName>(
   request: Request<N>,
   access: RequestAccess<N>,
 ): HandlerResult<N> {
   const canReadGroup = access.isAllowed(AclOperation.READ, GROUP, request.groupId);
-  return canReadGroup ? access.handle(request) : access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
+  return canReadGroup
+    ? access.handle(request)
+    : access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
 }
 
 export const guardSyncGroup: AuthorizationGuard<'syncGroup'> = (request, access) =>
@@ -26,11 +43,17 @@ export const guardSyncGroup: AuthorizationGuard<'syncGroup'> = (request, access)
     : guardGroupMemberRequest(request, access);
 
 export const guardDescribeGroups: AuthorizationGuard<'describeGroups'> = (request, access) => {
-  const { allowed, denied } = access.splitByPermission(AclOperation.DESCRIBE, GROUP, request.groups, (name) => name);
+  const { allowed, denied } = access.splitByPermission(
+    AclOperation.DESCRIBE,
+    GROUP,
+    request.groups,
+    (name) => name,
+  );
   return access.handleAndTransform({ ...request, groups: allowed }, (response) => ({
     ...response,
     groups: [
-      ...access.buildErrorResponse({ ...request, groups: denied }, GROUP_AUTHORIZATION_FAILED).groups,
+      ...access.buildErrorResponse({ ...request, groups: denied }, GROUP_AUTHORIZATION_FAILED)
+        .groups,
       ...response.groups.map((group) => {
         const { groupId, authorizedOperations = AUTHORIZED_OPERATIONS_OMITTED } = group;
         if (authorizedOperations === AUTHORIZED_OPERATIONS_OMITTED) return group;
@@ -44,27 +67,51 @@ export const guardListGroups: AuthorizationGuard<'listGroups'> = (request, acces
   if (access.isAllowedOnCluster(AclOperation.DESCRIBE, 'filter')) return access.handle(request);
   return access.handleAndTransform(request, (response) => ({
     ...response,
-    groups: access.splitByPermission(AclOperation.DESCRIBE, GROUP, response.groups, ({ groupId }) => groupId, 'filter').allowed,
+    groups: access.splitByPermission(
+      AclOperation.DESCRIBE,
+      GROUP,
+      response.groups,
+      ({ groupId }) => groupId,
+      'filter',
+    ).allowed,
   }));
 };
 
 export const guardDeleteGroups: AuthorizationGuard<'deleteGroups'> = (request, access) => {
   const names = [...new Set(request.groupsNames)];
-  const { allowed, denied } = access.splitByPermission(AclOperation.DELETE, GROUP, names, (name) => name);
-  return access.handleAndAppendErrors('results', { groupsNames: allowed }, { groupsNames: denied }, GROUP_AUTHORIZATION_FAILED);
+  const { allowed, denied } = access.splitByPermission(
+    AclOperation.DELETE,
+    GROUP,
+    names,
+    (name) => name,
+  );
+  return access.handleAndAppendErrors(
+    'results',
+    { groupsNames: allowed },
+    { groupsNames: denied },
+    GROUP_AUTHORIZATION_FAILED,
+  );
 };
 
 export const guardOffsetDelete: AuthorizationGuard<'offsetDelete'> = (request, access) => {
-  if (!access.isAllowed(AclOperation.DELETE, GROUP, request.groupId))
+  if (!access.isAllowed(AclOperation.DELETE, GROUP, request.groupId)) {
     return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
-  const { allowed, denied } = access.splitByPermission(AclOperation.READ, TOPIC, request.topics, ({ name }) => name);
+  }
+  const { allowed, denied } = access.splitByPermission(
+    AclOperation.READ,
+    TOPIC,
+    request.topics,
+    ({ name }) => name,
+  );
   const errorCode = TOPIC_AUTHORIZATION_FAILED;
   const deniedResults = denied.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
   }));
   return access.handleAndTransform({ ...request, topics: allowed }, (response) =>
-    response.errorCode === ErrorCode.NONE ? { ...response, topics: [...deniedResults, ...response.topics] } : response,
+    response.errorCode === ErrorCode.NONE
+      ? { ...response, topics: [...deniedResults, ...response.topics] }
+      : response,
   );
 };
 
@@ -76,7 +123,12 @@ type OffsetFetchResponseGroups = Response<'offsetFetch'>['groups'] & {};
 export const guardOffsetFetch: AuthorizationGuard<'offsetFetch'> = (request, access) => {
   const { apiVersion } = access.context;
   if (apiVersion < SEVERAL_GROUPS_FROM_VERSION) return guardSingleGroupOffsetFetch(request, access);
-  const { denied } = access.splitByPermission(AclOperation.DESCRIBE, GROUP, request.groups, ({ groupId }) => groupId);
+  const { denied } = access.splitByPermission(
+    AclOperation.DESCRIBE,
+    GROUP,
+    request.groups,
+    ({ groupId }) => groupId,
+  );
   const deniedTopicsByGroup = new Map<
     Request<'offsetFetch'>['groups'][number],
     OffsetFetchResponseGroups[number]['topics'] & {}
@@ -95,12 +147,21 @@ export const guardOffsetFetch: AuthorizationGuard<'offsetFetch'> = (request, acc
   return access.handleAndTransform({ ...request, groups }, (response) => {
     const handlerResults = (response.groups ?? []).values();
     const groupResults = request.groups.flatMap((group) => {
-      if (denied.includes(group)) return { groupId: group.groupId, topics: [], errorCode: GROUP_AUTHORIZATION_FAILED };
+      if (denied.includes(group)) {
+        return { groupId: group.groupId, topics: [], errorCode: GROUP_AUTHORIZATION_FAILED };
+      }
       const groupResult = handlerResults.next().value;
-      if (groupResult === undefined || (groupResult.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return groupResult ?? [];
+      if (
+        groupResult === undefined ||
+        (groupResult.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE
+      ) {
+        return groupResult ?? [];
+      }
       const topics = groupResult.topics ?? [];
       const visibleTopics =
-        group.topics === null ? filterDescribableTopics(topics, access) : [...topics, ...(deniedTopicsByGroup.get(group) ?? [])];
+        group.topics === null
+          ? filterDescribableTopics(topics, access)
+          : [...topics, ...(deniedTopicsByGroup.get(group) ?? [])];
       return { ...groupResult, topics: visibleTopics };
     });
     return { ...response, groups: groupResults };
@@ -111,18 +172,30 @@ function guardSingleGroupOffsetFetch(
   request: Request<'offsetFetch'>,
   access: RequestAccess<'offsetFetch'>,
 ): HandlerResult<'offsetFetch'> {
-  if (!access.isAllowed(AclOperation.DESCRIBE, GROUP, request.groupId))
+  if (!access.isAllowed(AclOperation.DESCRIBE, GROUP, request.groupId)) {
     return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
-  const { allowed, denied } = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, request.topics ?? [], ({ name }) => name);
+  }
+  const { allowed, denied } = access.splitByPermission(
+    AclOperation.DESCRIBE,
+    TOPIC,
+    request.topics ?? [],
+    ({ name }) => name,
+  );
   const topics = request.topics === null ? null : allowed;
   return access.handleAndTransform({ ...request, topics }, (response) => {
     if ((response.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return response;
     const fetchedTopics = response.topics ?? [];
-    if (topics === null)
+    if (topics === null) {
       return {
         ...response,
-        topics: access.splitByPermission(AclOperation.DESCRIBE, TOPIC, fetchedTopics, ({ name = '' }) => name).allowed,
+        topics: access.splitByPermission(
+          AclOperation.DESCRIBE,
+          TOPIC,
+          fetchedTopics,
+          ({ name = '' }) => name,
+        ).allowed,
       };
+    }
     const deniedResults = denied.map(({ name, partitionIndexes }) => ({
       name,
       partitions: partitionIndexes.map(buildDeniedPartitionOffset),
@@ -131,10 +204,19 @@ function guardSingleGroupOffsetFetch(
   });
 }
 
-function filterDescribableTopics(topics: OffsetFetchResponseGroups[number]['topics'] & {}, access: RequestAccess<'offsetFetch'>) {
-  const namedTopics = topics.map((topic) => ({ topic, name: topic.name ?? '', topicId: topic.topicId ?? '' }));
+function filterDescribableTopics(
+  topics: OffsetFetchResponseGroups[number]['topics'] & {},
+  access: RequestAccess<'offsetFetch'>,
+) {
+  const namedTopics = topics.map((topic) => ({
+    topic,
+    name: topic.name ?? '',
+    topicId: topic.topicId ?? '',
+  }));
   const usesTopicIds = access.context.apiVersion >= FETCH_BY_ID_FROM_VERSION;
-  return access.splitTopicsByPermission(AclOperation.DESCRIBE, namedTopics, usesTopicIds).allowed.map(({ topic }) => topic);
+  return access
+    .splitTopicsByPermission(AclOperation.DESCRIBE, namedTopics, usesTopicIds)
+    .allowed.map(({ topic }) => topic);
 }
 
 function buildDeniedTopicOffsets({
@@ -146,7 +228,12 @@ function buildDeniedTopicOffsets({
 }
 
 function buildDeniedPartitionOffset(partitionIndex: number) {
-  return { partitionIndex, committedOffset: -1, metadata: '', errorCode: TOPIC_AUTHORIZATION_FAILED };
+  return {
+    partitionIndex,
+    committedOffset: -1,
+    metadata: '',
+    errorCode: TOPIC_AUTHORIZATION_FAILED,
+  };
 }
 
 /** Before version 4, a request has a single key. From version 4 on, it has a list of keys. */
@@ -156,7 +243,9 @@ export const guardFindCoordinator: AuthorizationGuard<'findCoordinator'> = (requ
   if (aclResource === undefined) {
     const isShareKey = request.keyType === SHARE_KEY_TYPE && apiVersion >= SHARE_FROM_VERSION;
     const isAuthorized = !isShareKey || access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION);
-    return isAuthorized ? access.handle(request) : access.buildMissingPermissionResponse(AclOperation.CLUSTER_ACTION, request);
+    return isAuthorized
+      ? access.handle(request)
+      : access.buildMissingPermissionResponse(AclOperation.CLUSTER_ACTION, request);
   }
   const { resourceType, errorCode } = aclResource;
   if (apiVersion < BATCHED_FROM_VERSION) {
@@ -172,7 +261,9 @@ export const guardFindCoordinator: AuthorizationGuard<'findCoordinator'> = (requ
   return access.handleAndTransform({ ...request, coordinatorKeys: allowed }, (response) => {
     const handlerResults = (response.coordinators ?? []).values();
     const coordinators = request.coordinatorKeys.flatMap((key) =>
-      denied.includes(key) ? { key, errorCode, nodeId: -1, host: '', port: -1 } : (handlerResults.next().value ?? []),
+      denied.includes(key)
+        ? { key, errorCode, nodeId: -1, host: '', port: -1 }
+        : (handlerResults.next().value ?? []),
     );
     return { ...response, coordinators };
   });
@@ -180,7 +271,14 @@ export const guardFindCoordinator: AuthorizationGuard<'findCoordinator'> = (requ
 
 const BATCHED_FROM_VERSION = 4;
 const SHARE_FROM_VERSION = 6;
+
 const ACL_RESOURCES_BY_KEY_TYPE = new Map([
   [0, { resourceType: GROUP, errorCode: GROUP_AUTHORIZATION_FAILED }],
-  [1, { resourceType: ResourceType.TRANSACTIONAL_ID, errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED }],
+  [
+    1,
+    {
+      resourceType: ResourceType.TRANSACTIONAL_ID,
+      errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+    },
+  ],
 ]);

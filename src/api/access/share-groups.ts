@@ -4,18 +4,35 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getDefaultErrorMessage } from '../shared/error-text.ts';
 import { isValidShareMemberId } from '../share-group-heartbeat.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import type { RequestAccess, HandlerResult, AuthorizationGuard, Request, Response } from './access.ts';
+import type {
+  RequestAccess,
+  HandlerResult,
+  AuthorizationGuard,
+  Request,
+  Response,
+} from './access.ts';
 import { createGroupDescribeGuard, buildRedactedGroup } from './consumer-groups.ts';
 
 const { GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED } = ErrorCode;
 const { GROUP, TOPIC } = ResourceType;
 
-export const guardShareGroupHeartbeat: AuthorizationGuard<'shareGroupHeartbeat'> = (request, access) => {
-  if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId))
+export const guardShareGroupHeartbeat: AuthorizationGuard<'shareGroupHeartbeat'> = (
+  request,
+  access,
+) => {
+  if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId)) {
     return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
+  }
   if (!isValidShareMemberId(request.memberId)) return access.handle(request);
-  const { denied } = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, request.subscribedTopicNames ?? [], (name) => name);
-  return denied.length > 0 ? access.buildErrorResponse(request, TOPIC_AUTHORIZATION_FAILED) : access.handle(request);
+  const { denied } = access.splitByPermission(
+    AclOperation.DESCRIBE,
+    TOPIC,
+    request.subscribedTopicNames ?? [],
+    (name) => name,
+  );
+  return denied.length > 0
+    ? access.buildErrorResponse(request, TOPIC_AUTHORIZATION_FAILED)
+    : access.handle(request);
 };
 
 /** Checks the permission for the group. The handlers check the permissions for the topics. */
@@ -30,13 +47,26 @@ export function guardShareMemberRequest<N extends 'shareFetch' | 'shareAcknowled
     : access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
 }
 
-const listAssignedTopics = ({ members }: Response<'shareGroupDescribe'>['groups'][number]): string[] =>
+const listAssignedTopics = ({
+  members,
+}: Response<'shareGroupDescribe'>['groups'][number]): string[] =>
   members.flatMap(({ assignment }) => assignment.topicPartitions.map(({ topicName }) => topicName));
 
-export const guardShareGroupDescribe = createGroupDescribeGuard<'shareGroupDescribe'>(listAssignedTopics, buildRedactedGroup);
+export const guardShareGroupDescribe = createGroupDescribeGuard<'shareGroupDescribe'>(
+  listAssignedTopics,
+  buildRedactedGroup,
+);
 
-export const guardDescribeShareGroupOffsets: AuthorizationGuard<'describeShareGroupOffsets'> = (request, access) => {
-  const { denied } = access.splitByPermission(AclOperation.DESCRIBE, GROUP, request.groups, ({ groupId }) => groupId);
+export const guardDescribeShareGroupOffsets: AuthorizationGuard<'describeShareGroupOffsets'> = (
+  request,
+  access,
+) => {
+  const { denied } = access.splitByPermission(
+    AclOperation.DESCRIBE,
+    GROUP,
+    request.groups,
+    ({ groupId }) => groupId,
+  );
   const deniedTopicsByGroupId = new Map<
     string,
     readonly { readonly topicName: string; readonly partitions: readonly number[] }[]
@@ -44,7 +74,12 @@ export const guardDescribeShareGroupOffsets: AuthorizationGuard<'describeShareGr
   const groups = request.groups.flatMap((group) => {
     if (denied.includes(group)) return [];
     if (group.topics === null) return [group];
-    const topicSplit = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, group.topics, ({ topicName }) => topicName);
+    const topicSplit = access.splitByPermission(
+      AclOperation.DESCRIBE,
+      TOPIC,
+      group.topics,
+      ({ topicName }) => topicName,
+    );
     deniedTopicsByGroupId.set(group.groupId, topicSplit.denied);
     return [{ ...group, topics: topicSplit.allowed }];
   });
@@ -52,19 +87,30 @@ export const guardDescribeShareGroupOffsets: AuthorizationGuard<'describeShareGr
     const handlerResults = response.groups.values();
     const groupResults = request.groups.flatMap((group) => {
       const { groupId } = group;
-      if (denied.includes(group)) return { groupId, topics: [], errorCode: GROUP_AUTHORIZATION_FAILED, errorMessage: null };
+      if (denied.includes(group)) {
+        return { groupId, topics: [], errorCode: GROUP_AUTHORIZATION_FAILED, errorMessage: null };
+      }
       const groupResult = handlerResults.next().value;
-      if (groupResult === undefined || groupResult.errorCode !== ErrorCode.NONE) return groupResult ?? [];
+      if (groupResult === undefined || groupResult.errorCode !== ErrorCode.NONE) {
+        return groupResult ?? [];
+      }
       if (group.topics === null) {
         return {
           ...groupResult,
-          topics: access.splitByPermission(AclOperation.DESCRIBE, TOPIC, groupResult.topics, ({ topicName }) => topicName)
-            .allowed,
+          topics: access.splitByPermission(
+            AclOperation.DESCRIBE,
+            TOPIC,
+            groupResult.topics,
+            ({ topicName }) => topicName,
+          ).allowed,
         };
       }
       return {
         ...groupResult,
-        topics: [...groupResult.topics, ...(deniedTopicsByGroupId.get(groupId) ?? []).map(buildDeniedTopicOffsets)],
+        topics: [
+          ...groupResult.topics,
+          ...(deniedTopicsByGroupId.get(groupId) ?? []).map(buildDeniedTopicOffsets),
+        ],
       };
     });
     return { ...response, groups: groupResults };
@@ -93,10 +139,19 @@ function buildDeniedTopicOffsets({
   };
 }
 
-export const guardAlterShareGroupOffsets: AuthorizationGuard<'alterShareGroupOffsets'> = (request, access) => {
-  if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId))
+export const guardAlterShareGroupOffsets: AuthorizationGuard<'alterShareGroupOffsets'> = (
+  request,
+  access,
+) => {
+  if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId)) {
     return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
-  const { allowed, denied } = access.splitByPermission(AclOperation.READ, TOPIC, request.topics, ({ topicName }) => topicName);
+  }
+  const { allowed, denied } = access.splitByPermission(
+    AclOperation.READ,
+    TOPIC,
+    request.topics,
+    ({ topicName }) => topicName,
+  );
   const errorCode = TOPIC_AUTHORIZATION_FAILED;
   const deniedTopicsWithPartitions = denied.filter(({ partitions }) => partitions.length > 0);
   const deniedResults = deniedTopicsWithPartitions.map(({ topicName, partitions }) => ({
@@ -109,19 +164,37 @@ export const guardAlterShareGroupOffsets: AuthorizationGuard<'alterShareGroupOff
     })),
   }));
   return access.handleAndTransform({ ...request, topics: allowed }, (response) =>
-    response.errorCode === ErrorCode.NONE ? { ...response, responses: [...deniedResults, ...response.responses] } : response,
+    response.errorCode === ErrorCode.NONE
+      ? { ...response, responses: [...deniedResults, ...response.responses] }
+      : response,
   );
 };
 
-export const guardDeleteShareGroupOffsets: AuthorizationGuard<'deleteShareGroupOffsets'> = (request, access) => {
-  if (!access.isAllowed(AclOperation.DELETE, GROUP, request.groupId))
+export const guardDeleteShareGroupOffsets: AuthorizationGuard<'deleteShareGroupOffsets'> = (
+  request,
+  access,
+) => {
+  if (!access.isAllowed(AclOperation.DELETE, GROUP, request.groupId)) {
     return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
-  const { allowed, denied } = access.splitByPermission(AclOperation.READ, TOPIC, request.topics, ({ topicName }) => topicName);
+  }
+  const { allowed, denied } = access.splitByPermission(
+    AclOperation.READ,
+    TOPIC,
+    request.topics,
+    ({ topicName }) => topicName,
+  );
   const errorCode = TOPIC_AUTHORIZATION_FAILED;
   const deniedResults = denied.map(({ topicName }) => {
-    return { topicName, topicId: ZERO_UUID, errorCode, errorMessage: getDefaultErrorMessage(errorCode) };
+    return {
+      topicName,
+      topicId: ZERO_UUID,
+      errorCode,
+      errorMessage: getDefaultErrorMessage(errorCode),
+    };
   });
   return access.handleAndTransform({ ...request, topics: allowed }, (response) =>
-    response.errorCode === ErrorCode.NONE ? { ...response, responses: [...deniedResults, ...response.responses] } : response,
+    response.errorCode === ErrorCode.NONE
+      ? { ...response, responses: [...deniedResults, ...response.responses] }
+      : response,
   );
 };

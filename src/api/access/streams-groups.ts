@@ -7,12 +7,23 @@ import { createGroupDescribeGuard } from './consumer-groups.ts';
 
 const { GROUP, TOPIC } = ResourceType;
 
-export const guardStreamsGroupHeartbeat: AuthorizationGuard<'streamsGroupHeartbeat'> = (request, access) => {
-  if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId))
+export const guardStreamsGroupHeartbeat: AuthorizationGuard<'streamsGroupHeartbeat'> = (
+  request,
+  access,
+) => {
+  if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId)) {
     return access.buildErrorResponse(request, ErrorCode.GROUP_AUTHORIZATION_FAILED);
+  }
   if (findTopologyTopicsProblem(request) !== undefined) return access.handle(request);
-  const { denied } = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, listTopologyTopics(request), (name) => name);
-  return denied.length > 0 ? access.buildErrorResponse(request, ErrorCode.TOPIC_AUTHORIZATION_FAILED) : access.handle(request);
+  const { denied } = access.splitByPermission(
+    AclOperation.DESCRIBE,
+    TOPIC,
+    listTopologyTopics(request),
+    (name) => name,
+  );
+  return denied.length > 0
+    ? access.buildErrorResponse(request, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    : access.handle(request);
 };
 
 type DescribedStreamsGroup = Response<'streamsGroupDescribe'>['groups'][number];
@@ -43,10 +54,11 @@ export const guardStreamsGroupDescribe = createGroupDescribeGuard<'streamsGroupD
   buildRedactedStreamsGroup,
 );
 
-export const guardStreamsGroupTopologyDescriptionUpdate: AuthorizationGuard<'streamsGroupTopologyDescriptionUpdate'> = (
-  request,
-  access,
-) => {
+export const guardStreamsGroupTopologyDescriptionUpdate: AuthorizationGuard<
+  'streamsGroupTopologyDescriptionUpdate'
+> = (request, access) => {
   const canReadGroup = access.isAllowed(AclOperation.READ, GROUP, request.groupId);
-  return canReadGroup ? access.handle(request) : access.buildErrorResponse(request, ErrorCode.GROUP_AUTHORIZATION_FAILED);
+  return canReadGroup
+    ? access.handle(request)
+    : access.buildErrorResponse(request, ErrorCode.GROUP_AUTHORIZATION_FAILED);
 };

@@ -1,5 +1,6 @@
 /**
- * The guard of each API, which checks permissions before the handler runs. The compiler rejects an API without a guard.
+ * The guard of each API, which checks permissions before the handler runs. The compiler rejects an
+ * API without a guard.
  *
  * Source: Apache Kafka's KafkaApis, ControllerApis and AclApis.
  */
@@ -9,7 +10,12 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Authorizer } from '../authorizer.ts';
 import { type RequestContext, type Handler, type HandlerTable, NO_REPLY } from '../context.ts';
 import { type GroupProtocol, isGroupProtocolEnabled } from '../shared/group-protocols.ts';
-import { RequestAccess, type HandlerResult, type AuthorizationGuard, type Request } from './access.ts';
+import {
+  RequestAccess,
+  type HandlerResult,
+  type AuthorizationGuard,
+  type Request,
+} from './access.ts';
 import { guardAlterConfigs, guardDescribeConfigs } from './configs.ts';
 import { guardConsumerGroupDescribe, guardConsumerGroupHeartbeat } from './consumer-groups.ts';
 import {
@@ -58,9 +64,13 @@ import {
 
 type GuardTable = { readonly [N in ApiName]: AuthorizationGuard<N> };
 
-/** For APIs that every requester may use, and for APIs whose handler calls the authorizer itself. */
-const skipAuthorization = <N extends ApiName>(request: Request<N>, access: RequestAccess<N>): HandlerResult<N> =>
-  access.handle(request);
+/**
+ * For APIs that every requester may use, and for APIs whose handler calls the authorizer itself.
+ */
+const skipAuthorization = <N extends ApiName>(
+  request: Request<N>,
+  access: RequestAccess<N>,
+): HandlerResult<N> => access.handle(request);
 
 const requireClusterPermission =
   (operation: AclOperation) =>
@@ -72,13 +82,20 @@ const requireClusterPermission =
 const requireClusterPermissionWithMessage =
   (operation: AclOperation) =>
   <N extends ApiName>(request: Request<N>, access: RequestAccess<N>): HandlerResult<N> =>
-    access.isAllowedOnCluster(operation) ? access.handle(request) : access.buildMissingPermissionResponse(operation, request);
+    access.isAllowedOnCluster(operation)
+      ? access.handle(request)
+      : access.buildMissingPermissionResponse(operation, request);
 
 /** If the protocol is disabled, the handler returns that error to every requester. */
 const guardIfProtocolEnabled =
-  <N extends ApiName>(protocol: GroupProtocol, guard: AuthorizationGuard<N>): AuthorizationGuard<N> =>
+  <N extends ApiName>(
+    protocol: GroupProtocol,
+    guard: AuthorizationGuard<N>,
+  ): AuthorizationGuard<N> =>
   (request, access) =>
-    isGroupProtocolEnabled(protocol, access.context) ? guard(request, access) : access.handle(request);
+    isGroupProtocolEnabled(protocol, access.context)
+      ? guard(request, access)
+      : access.handle(request);
 
 const requireClusterAction = requireClusterPermissionWithMessage(AclOperation.CLUSTER_ACTION);
 
@@ -178,7 +195,10 @@ const GUARDS: GuardTable = {
   describeShareGroupOffsets: guardIfProtocolEnabled('share', guardDescribeShareGroupOffsets),
   alterShareGroupOffsets: guardIfProtocolEnabled('share', guardAlterShareGroupOffsets),
   deleteShareGroupOffsets: guardIfProtocolEnabled('share', guardDeleteShareGroupOffsets),
-  streamsGroupTopologyDescriptionUpdate: guardIfProtocolEnabled('streams', guardStreamsGroupTopologyDescriptionUpdate),
+  streamsGroupTopologyDescriptionUpdate: guardIfProtocolEnabled(
+    'streams',
+    guardStreamsGroupTopologyDescriptionUpdate,
+  ),
   unregisterController: requireClusterPermissionWithMessage(AclOperation.ALTER),
 };
 
@@ -188,7 +208,11 @@ export const CONTROLLER_GUARDS: Partial<GuardTable> = {
   describeCluster: requireClusterPermissionWithMessage(AclOperation.ALTER),
 };
 
-function withGuard<N extends ApiName>(name: N, handler: Handler<N>, guard: AuthorizationGuard<N>): Handler<N> {
+function withGuard<N extends ApiName>(
+  name: N,
+  handler: Handler<N>,
+  guard: AuthorizationGuard<N>,
+): Handler<N> {
   return (request, context) => {
     const { authorizer } = context;
     if (authorizer === undefined || authorizer.allowsAll) return handler(request, context);
@@ -196,7 +220,10 @@ function withGuard<N extends ApiName>(name: N, handler: Handler<N>, guard: Autho
   };
 }
 
-/** Repeats the checks of a request that the controller has refused, so that the client's own broker learns of the denials. */
+/**
+ * Repeats the checks of a request that the controller has refused, so that the client's own broker
+ * learns of the denials.
+ */
 export function repeatAuthorizationChecks<N extends ApiName>(
   name: N,
   request: Request<N>,
@@ -206,20 +233,34 @@ export function repeatAuthorizationChecks<N extends ApiName>(
   const nonLoggingAuthorizer: Authorizer = {
     allowsAll: false,
     filterAllowed: (requester, operation, type, names, auditInfo) =>
-      authorizer.filterAllowed(requester, operation, type, names, { apiName: name, kind: 'unlogged', ...auditInfo }),
+      authorizer.filterAllowed(requester, operation, type, names, {
+        apiName: name,
+        kind: 'unlogged',
+        ...auditInfo,
+      }),
     allowsAny: (...args) => authorizer.allowsAny(...args),
   };
-  void GUARDS[name](request, new RequestAccess(name, () => NO_REPLY, context, nonLoggingAuthorizer));
+  void GUARDS[name](
+    request,
+    new RequestAccess(name, () => NO_REPLY, context, nonLoggingAuthorizer),
+  );
 }
 
 /** Wraps each handler in its guard. Guards in `guardOverrides` take precedence. */
-export function wrapHandlersInGuards(handlers: HandlerTable, guardOverrides: Partial<GuardTable> = {}): HandlerTable {
-  const guards = { ...GUARDS, ...guardOverrides } as { readonly [N in ApiName]: AuthorizationGuard<ApiName> };
+export function wrapHandlersInGuards(
+  handlers: HandlerTable,
+  guardOverrides: Partial<GuardTable> = {},
+): HandlerTable {
+  const guards = { ...GUARDS, ...guardOverrides } as {
+    readonly [N in ApiName]: AuthorizationGuard<ApiName>;
+  };
   const names = Object.keys(handlers) as ApiName[];
   return Object.fromEntries(
     names.map((name) => [
       name,
-      handlers[name] === null ? null : withGuard(name, handlers[name] as Handler<ApiName>, guards[name]),
+      handlers[name] === null
+        ? null
+        : withGuard(name, handlers[name] as Handler<ApiName>, guards[name]),
     ]),
   ) as unknown as HandlerTable;
 }

@@ -1,4 +1,7 @@
-/** Guards of the requests that create topics, add partitions and delete topics. The handler refuses repeated topics. */
+/**
+ * Guards of the requests that create topics, add partitions and delete topics. The handler refuses
+ * repeated topics.
+ */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
@@ -21,7 +24,9 @@ function filterUnrepeatedTopics<T extends NamedTopic>(topics: readonly T[]): T[]
 }
 
 export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, access) => {
-  const unrepeatedTopics = filterUnrepeatedTopics(request.topics).filter(({ name }) => name !== CLUSTER_METADATA_TOPIC);
+  const unrepeatedTopics = filterUnrepeatedTopics(request.topics).filter(
+    ({ name }) => name !== CLUSTER_METADATA_TOPIC,
+  );
   const deniedTopics = access.isAllowedOnCluster(AclOperation.CREATE, 'filter')
     ? []
     : access.splitByPermission(AclOperation.CREATE, TOPIC, unrepeatedTopics, getTopicName).denied;
@@ -36,25 +41,44 @@ export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, a
   const topics = request.topics.filter((topic) => !deniedTopics.includes(topic));
   return access.handleAndTransform({ ...request, topics }, (response) => {
     const failure = response.topics.find(isRequestLevelError);
-    if (failure !== undefined) return access.buildErrorResponse(request, failure.errorCode as ErrorCode, failure.errorMessage);
+    if (failure !== undefined) {
+      return access.buildErrorResponse(
+        request,
+        failure.errorCode as ErrorCode,
+        failure.errorMessage,
+      );
+    }
     return {
       ...response,
       topics: [
         ...response.topics.map((topic) =>
-          topic.errorCode === ErrorCode.NONE && topicsWithHiddenConfigs.has(topic.name) ? withoutConfigs(topic) : topic,
+          topic.errorCode === ErrorCode.NONE && topicsWithHiddenConfigs.has(topic.name)
+            ? withoutConfigs(topic)
+            : topic,
         ),
-        ...access.buildErrorResponse({ ...request, topics: deniedTopics }, TOPIC_AUTHORIZATION_FAILED, 'Authorization failed.')
-          .topics,
+        ...access.buildErrorResponse(
+          { ...request, topics: deniedTopics },
+          TOPIC_AUTHORIZATION_FAILED,
+          'Authorization failed.',
+        ).topics,
       ],
     };
   });
 };
 
-/** An error for the whole request. It replaces all other errors in the response, including authorization errors. */
+/**
+ * An error for the whole request. It replaces all other errors in the response, including
+ * authorization errors.
+ */
 const isRequestLevelError = ({ errorCode }: { readonly errorCode?: number }): boolean =>
   errorCode === ErrorCode.POLICY_VIOLATION || errorCode === ErrorCode.UNKNOWN_SERVER_ERROR;
 
-function withoutConfigs({ name, topicId, errorCode, errorMessage }: Response<'createTopics'>['topics'][number]) {
+function withoutConfigs({
+  name,
+  topicId,
+  errorCode,
+  errorMessage,
+}: Response<'createTopics'>['topics'][number]) {
   return {
     name,
     topicId: topicId ?? ZERO_UUID,
@@ -65,21 +89,42 @@ function withoutConfigs({ name, topicId, errorCode, errorMessage }: Response<'cr
 }
 
 export const guardCreatePartitions: AuthorizationGuard<'createPartitions'> = (request, access) => {
-  const { denied } = access.splitByPermission(AclOperation.ALTER, TOPIC, filterUnrepeatedTopics(request.topics), getTopicName);
+  const { denied } = access.splitByPermission(
+    AclOperation.ALTER,
+    TOPIC,
+    filterUnrepeatedTopics(request.topics),
+    getTopicName,
+  );
   const topics = request.topics.filter((topic) => !denied.includes(topic));
   return access.handleAndTransform({ ...request, topics }, (response) => {
     const failure = response.results.find(isRequestLevelError);
-    if (failure !== undefined) return access.buildErrorResponse(request, failure.errorCode as ErrorCode, failure.errorMessage);
-    const deniedResults = access.buildErrorResponse({ ...request, topics: denied }, TOPIC_AUTHORIZATION_FAILED).results;
+    if (failure !== undefined) {
+      return access.buildErrorResponse(
+        request,
+        failure.errorCode as ErrorCode,
+        failure.errorMessage,
+      );
+    }
+    const deniedResults = access.buildErrorResponse(
+      { ...request, topics: denied },
+      TOPIC_AUTHORIZATION_FAILED,
+    ).results;
     return { ...response, results: [...deniedResults, ...response.results] };
   });
 };
 
-/** Without the permission DESCRIBE, the response reveals neither whether a topic exists nor which name belongs to an id. */
+/**
+ * Without the permission DESCRIBE, the response reveals neither whether a topic exists nor which
+ * name belongs to an id.
+ */
 export const guardDeleteTopics: AuthorizationGuard<'deleteTopics'> = (request, access) => {
   const { image, settings, olderRelease } = access.context;
-  if (!settings.boolean('delete.topic.enable') || access.isAllowedOnCluster(AclOperation.DELETE, 'filter'))
+  if (
+    !settings.boolean('delete.topic.enable') ||
+    access.isAllowedOnCluster(AclOperation.DELETE, 'filter')
+  ) {
     return access.handle(request);
+  }
   const requestedNames = [
     ...request.topicNames,
     ...request.topics.flatMap(({ name, topicId }) => (topicId === ZERO_UUID ? (name ?? []) : [])),
@@ -88,26 +133,55 @@ export const guardDeleteTopics: AuthorizationGuard<'deleteTopics'> = (request, a
     name === null ? (image.topicsById.get(topicId)?.name ?? []) : [],
   );
   const names = [...new Set([...requestedNames, ...namesOfRequestedIds])];
-  const undescribableNames = new Set(access.splitByPermission(AclOperation.DESCRIBE, TOPIC, names, (name) => name).denied);
-  const undeletableNames = new Set(access.splitByPermission(AclOperation.DELETE, TOPIC, names, (name) => name).denied);
+  const undescribableNames = new Set(
+    access.splitByPermission(AclOperation.DESCRIBE, TOPIC, names, (name) => name).denied,
+  );
+  const undeletableNames = new Set(
+    access.splitByPermission(AclOperation.DELETE, TOPIC, names, (name) => name).denied,
+  );
   const deniedResults: Response<'deleteTopics'>['responses'][number][] = [];
-  const addErrorResult = (name: string | null, topicId: string, errorCode: ErrorCode = TOPIC_AUTHORIZATION_FAILED): void => {
-    deniedResults.push({ name, topicId, errorCode, errorMessage: getDefaultErrorMessage(errorCode) });
+  const addErrorResult = (
+    name: string | null,
+    topicId: string,
+    errorCode: ErrorCode = TOPIC_AUTHORIZATION_FAILED,
+  ): void => {
+    deniedResults.push({
+      name,
+      topicId,
+      errorCode,
+      errorMessage: getDefaultErrorMessage(errorCode),
+    });
   };
-  const isNameRepeated = (name: string): boolean => requestedNames.indexOf(name) !== requestedNames.lastIndexOf(name);
+  const isNameRepeated = (name: string): boolean =>
+    requestedNames.indexOf(name) !== requestedNames.lastIndexOf(name);
   const authorizeTopicName = (name: string): boolean => {
-    if (isNameRepeated(name) || !(undescribableNames.has(name) || undeletableNames.has(name))) return true;
-    // The controller must not get the name of a missing topic either: it may already have decided to create it.
-    // Brokers with ZooKeeper check DELETE before they look for the topic.
-    const isMissing = olderRelease?.hasZooKeeper !== true && !undescribableNames.has(name) && !image.topicsByName.has(name);
-    addErrorResult(name, ZERO_UUID, isMissing ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : TOPIC_AUTHORIZATION_FAILED);
+    if (isNameRepeated(name) || !(undescribableNames.has(name) || undeletableNames.has(name))) {
+      return true;
+    }
+    // The controller must not get the name of a missing topic either: it may already have decided
+    // to create it. Brokers with ZooKeeper check DELETE before they look for the topic.
+    const isMissing =
+      olderRelease?.hasZooKeeper !== true &&
+      !undescribableNames.has(name) &&
+      !image.topicsByName.has(name);
+    addErrorResult(
+      name,
+      ZERO_UUID,
+      isMissing ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : TOPIC_AUTHORIZATION_FAILED,
+    );
     return false;
   };
   const topicNames = request.topicNames.filter(authorizeTopicName);
   const topics = request.topics.filter(({ name, topicId }) => {
     if (name !== null) return topicId !== ZERO_UUID || authorizeTopicName(name);
     const resolvedName = image.topicsById.get(topicId)?.name;
-    if (resolvedName === undefined || !undeletableNames.has(resolvedName) || isTopicIdRepeated(topicId, request)) return true;
+    if (
+      resolvedName === undefined ||
+      !undeletableNames.has(resolvedName) ||
+      isTopicIdRepeated(topicId, request)
+    ) {
+      return true;
+    }
     addErrorResult(undescribableNames.has(resolvedName) ? null : resolvedName, topicId);
     return false;
   });

@@ -1,4 +1,7 @@
-/** Guards of requests for topics. Responses combine the errors for refused topics with the handler's results. */
+/**
+ * Guards of requests for topics. Responses combine the errors for refused topics with the handler's
+ * results.
+ */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
@@ -21,20 +24,27 @@ export const guardProduce: AuthorizationGuard<'produce'> = (request, access) => 
   const batchKind = detectInvalidOrTransactionalBatch(topicData, access.context.apiVersion);
   if (batchKind === 'wrong') return access.handle(request);
   const canWriteTransactionalId = (): boolean =>
-    transactionalId !== null && access.isAllowed(AclOperation.WRITE, TRANSACTIONAL_ID, transactionalId);
-  if (batchKind === 'transactional' && !canWriteTransactionalId())
+    transactionalId !== null &&
+    access.isAllowed(AclOperation.WRITE, TRANSACTIONAL_ID, transactionalId);
+  if (batchKind === 'transactional' && !canWriteTransactionalId()) {
     return access.buildErrorResponse(request, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+  }
   const topicSplit = access.splitTopicsByPermission(
     AclOperation.WRITE,
     topicData,
     access.context.apiVersion >= PRODUCE_BY_ID_FROM_VERSION,
   );
   const { allowed } = topicSplit;
-  const deniedTopics = [...mergeDuplicateTopics(topicSplit.denied, 'partitionData', ({ index }) => index)];
+  const deniedTopics = [
+    ...mergeDuplicateTopics(topicSplit.denied, 'partitionData', ({ index }) => index),
+  ];
   if (deniedTopics.length === 0) return access.handle({ ...request, topicData: allowed });
   // With acks=0, a refusal closes the connection, but only after the allowed batches are appended.
   const appendDeniedResults = (reply: Reply<'produce'>): Reply<'produce'> => {
-    const { responses } = access.buildErrorResponse({ ...request, topicData: deniedTopics }, TOPIC_AUTHORIZATION_FAILED);
+    const { responses } = access.buildErrorResponse(
+      { ...request, topicData: deniedTopics },
+      TOPIC_AUTHORIZATION_FAILED,
+    );
     return reply === NO_REPLY ? reply : { ...reply, responses: [...reply.responses, ...responses] };
   };
   const result = access.handle({ ...request, topicData: allowed });
@@ -43,7 +53,10 @@ export const guardProduce: AuthorizationGuard<'produce'> = (request, access) => 
 
 const PRODUCE_BY_ID_FROM_VERSION = 13;
 
-/** Apache Kafka checks permissions after the first transactional batch or unreadable record, which fails the whole request. */
+/**
+ * Apache Kafka checks permissions after the first transactional batch or unreadable record, which
+ * fails the whole request.
+ */
 function detectInvalidOrTransactionalBatch(
   topics: Request<'produce'>['topicData'],
   apiVersion: number,
@@ -51,7 +64,12 @@ function detectInvalidOrTransactionalBatch(
   for (const { partitionData } of topics) {
     for (const { records } of partitionData) {
       const rejection = checkProducedRecords(records, apiVersion);
-      if (rejection?.failsWholeRequest === true && rejection.error !== ErrorCode.UNKNOWN_SERVER_ERROR) return 'wrong';
+      if (
+        rejection?.failsWholeRequest === true &&
+        rejection.error !== ErrorCode.UNKNOWN_SERVER_ERROR
+      ) {
+        return 'wrong';
+      }
       if (readTransactionalBatch(records) !== undefined) return 'transactional';
     }
   }
@@ -59,7 +77,12 @@ function detectInvalidOrTransactionalBatch(
 }
 
 export const guardListOffsets: AuthorizationGuard<'listOffsets'> = (request, access) => {
-  const { allowed, denied } = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, request.topics, getTopicName);
+  const { allowed, denied } = access.splitByPermission(
+    AclOperation.DESCRIBE,
+    TOPIC,
+    request.topics,
+    getTopicName,
+  );
   return access.handleAndAppendErrors(
     'topics',
     { ...request, topics: allowed },
@@ -69,8 +92,15 @@ export const guardListOffsets: AuthorizationGuard<'listOffsets'> = (request, acc
 };
 
 export const guardDeleteRecords: AuthorizationGuard<'deleteRecords'> = (request, access) => {
-  const { allowed, denied } = access.splitByPermission(AclOperation.DELETE, TOPIC, request.topics, getTopicName);
-  const mergedDeniedTopics = [...mergeDuplicateTopics(denied, 'partitions', ({ partitionIndex }) => partitionIndex)];
+  const { allowed, denied } = access.splitByPermission(
+    AclOperation.DELETE,
+    TOPIC,
+    request.topics,
+    getTopicName,
+  );
+  const mergedDeniedTopics = [
+    ...mergeDuplicateTopics(denied, 'partitions', ({ partitionIndex }) => partitionIndex),
+  ];
   return access.handleAndAppendErrors(
     'topics',
     { ...request, topics: allowed },
@@ -80,9 +110,19 @@ export const guardDeleteRecords: AuthorizationGuard<'deleteRecords'> = (request,
 };
 
 /** Followers need the permission CLUSTER_ACTION, and consumers need DESCRIBE. */
-export const guardOffsetForLeaderEpoch: AuthorizationGuard<'offsetForLeaderEpoch'> = (request, access) => {
-  if (access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION, 'filter')) return access.handle(request);
-  const { allowed, denied } = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, request.topics, ({ topic }) => topic);
+export const guardOffsetForLeaderEpoch: AuthorizationGuard<'offsetForLeaderEpoch'> = (
+  request,
+  access,
+) => {
+  if (access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION, 'filter')) {
+    return access.handle(request);
+  }
+  const { allowed, denied } = access.splitByPermission(
+    AclOperation.DESCRIBE,
+    TOPIC,
+    request.topics,
+    ({ topic }) => topic,
+  );
   return access.handleAndAppendErrors(
     'topics',
     { ...request, topics: allowed },
@@ -91,9 +131,14 @@ export const guardOffsetForLeaderEpoch: AuthorizationGuard<'offsetForLeaderEpoch
   );
 };
 
-export const guardDescribeProducers: AuthorizationGuard<'describeProducers'> = (request, access) => {
+export const guardDescribeProducers: AuthorizationGuard<'describeProducers'> = (
+  request,
+  access,
+) => {
   const validTopics = request.topics.filter(({ name }) => findTopicNameError(name) === null);
-  const deniedTopics = new Set(access.splitByPermission(AclOperation.READ, TOPIC, validTopics, getTopicName).denied);
+  const deniedTopics = new Set(
+    access.splitByPermission(AclOperation.READ, TOPIC, validTopics, getTopicName).denied,
+  );
   const allowedTopics = request.topics.filter((topic) => !deniedTopics.has(topic));
   return access.handleAndTransform({ ...request, topics: allowedTopics }, (response) => {
     const handlerResults = response.topics.values();
@@ -106,7 +151,10 @@ export const guardDescribeProducers: AuthorizationGuard<'describeProducers'> = (
       if (!deniedTopics.has(topic)) return handlerResults.next().value ?? [];
       return {
         name: topic.name,
-        partitions: topic.partitionIndexes.map((partitionIndex) => ({ partitionIndex, ...errorFields })),
+        partitions: topic.partitionIndexes.map((partitionIndex) => ({
+          partitionIndex,
+          ...errorFields,
+        })),
       };
     });
     return { ...response, topics };
@@ -116,11 +164,16 @@ export const guardDescribeProducers: AuthorizationGuard<'describeProducers'> = (
 export const guardMetadata: AuthorizationGuard<'metadata'> = (request, access) => {
   const { apiVersion, image, settings } = access.context;
   const requestedTopics = request.topics ?? [];
-  if (request.topics === null || (apiVersion === 0 && requestedTopics.length === 0))
+  if (request.topics === null || (apiVersion === 0 && requestedTopics.length === 0)) {
     return guardAllTopicsMetadata(request, access);
+  }
   const usesTopicIds = requestedTopics.some(({ topicId }) => topicId !== ZERO_UUID);
-  if (apiVersion < 12 && (usesTopicIds || requestedTopics.some(({ name }) => name === null))) return access.handle(request);
-  const topicsToLookUp = usesTopicIds ? requestedTopics.filter(({ topicId }) => topicId !== ZERO_UUID) : requestedTopics;
+  if (apiVersion < 12 && (usesTopicIds || requestedTopics.some(({ name }) => name === null))) {
+    return access.handle(request);
+  }
+  const topicsToLookUp = usesTopicIds
+    ? requestedTopics.filter(({ topicId }) => topicId !== ZERO_UUID)
+    : requestedTopics;
   const topics = [
     ...new Map(
       topicsToLookUp.map((topic) => [
@@ -130,9 +183,13 @@ export const guardMetadata: AuthorizationGuard<'metadata'> = (request, access) =
     ).values(),
   ];
   const describeSplit = access.splitTopicsByPermission(AclOperation.DESCRIBE, topics, usesTopicIds);
-  const missingTopics = usesTopicIds ? [] : describeSplit.allowed.filter(({ name }) => !image.topicsByName.has(name));
+  const missingTopics = usesTopicIds
+    ? []
+    : describeSplit.allowed.filter(({ name }) => !image.topicsByName.has(name));
   const shouldAutoCreate =
-    missingTopics.length > 0 && request.allowAutoTopicCreation && settings.boolean('auto.create.topics.enable');
+    missingTopics.length > 0 &&
+    request.allowAutoTopicCreation &&
+    settings.boolean('auto.create.topics.enable');
   const uncreatableTopics =
     shouldAutoCreate && !access.isAllowedOnCluster(AclOperation.CREATE, 'filter')
       ? access.splitByPermission(AclOperation.CREATE, TOPIC, missingTopics, getTopicName).denied
@@ -141,7 +198,11 @@ export const guardMetadata: AuthorizationGuard<'metadata'> = (request, access) =
   const allowedTopics = describeSplit.allowed.filter((topic) => !excludedTopics.has(topic));
   const errorFields = { errorCode: TOPIC_AUTHORIZATION_FAILED, partitions: [] };
   const deniedResults = [
-    ...uncreatableTopics.map(({ name }) => ({ ...errorFields, name, isInternal: INTERNAL_TOPICS.has(name) })),
+    ...uncreatableTopics.map(({ name }) => ({
+      ...errorFields,
+      name,
+      isInternal: INTERNAL_TOPICS.has(name),
+    })),
     ...describeSplit.denied.map(({ name, topicId }) => ({
       ...errorFields,
       name: usesTopicIds ? null : name,
@@ -150,18 +211,30 @@ export const guardMetadata: AuthorizationGuard<'metadata'> = (request, access) =
     })),
   ];
   return access.handleAndTransform(
-    { ...request, topics: allowedTopics.map((topic) => (usesTopicIds ? { ...topic, name: null } : topic)) },
+    {
+      ...request,
+      topics: allowedTopics.map((topic) => (usesTopicIds ? { ...topic, name: null } : topic)),
+    },
     (response) => {
       // In version 0, a request without topics means all topics.
       const visibleTopics = allowedTopics.length === 0 ? [] : response.topics;
-      return withAuthorizedOperations({ ...response, topics: visibleTopics }, access, deniedResults);
+      return withAuthorizedOperations(
+        { ...response, topics: visibleTopics },
+        access,
+        deniedResults,
+      );
     },
   );
 };
 
-type MetadataResponse = Parameters<Parameters<RequestAccess<'metadata'>['handleAndTransform']>[1]>[0];
+type MetadataResponse = Parameters<
+  Parameters<RequestAccess<'metadata'>['handleAndTransform']>[1]
+>[0];
 
-function guardAllTopicsMetadata(request: Parameters<AuthorizationGuard<'metadata'>>[0], access: RequestAccess<'metadata'>) {
+function guardAllTopicsMetadata(
+  request: Parameters<AuthorizationGuard<'metadata'>>[0],
+  access: RequestAccess<'metadata'>,
+) {
   return access.handleAndTransform(request, (response) => {
     const { allowed } = access.splitByPermission(
       AclOperation.DESCRIBE,
@@ -183,7 +256,10 @@ function withAuthorizedOperations(
   const topics = response.topics.map((topic) => {
     const { name, topicAuthorizedOperations = AUTHORIZED_OPERATIONS_OMITTED } = topic;
     if (topicAuthorizedOperations === AUTHORIZED_OPERATIONS_OMITTED) return topic;
-    return { ...topic, topicAuthorizedOperations: access.getAuthorizedOperations(TOPIC, name ?? '') };
+    return {
+      ...topic,
+      topicAuthorizedOperations: access.getAuthorizedOperations(TOPIC, name ?? ''),
+    };
   });
   return {
     ...response,
@@ -196,15 +272,28 @@ function withAuthorizedOperations(
 }
 
 /** Pages contain only topics that the requester may describe. */
-export const guardDescribeTopicPartitions: AuthorizationGuard<'describeTopicPartitions'> = (request, access) => {
+export const guardDescribeTopicPartitions: AuthorizationGuard<'describeTopicPartitions'> = (
+  request,
+  access,
+) => {
   const { cursor } = request;
   const isForAllTopics = request.topics.length === 0;
-  const names = isForAllTopics ? [...access.context.image.topicsByName.keys()] : [...new Set(request.topics.map(getTopicName))];
+  const names = isForAllTopics
+    ? [...access.context.image.topicsByName.keys()]
+    : [...new Set(request.topics.map(getTopicName))];
   const isCursorInvalid =
-    cursor !== null && (cursor.partitionIndex < 0 || (!isForAllTopics && !names.includes(cursor.topicName)));
+    cursor !== null &&
+    (cursor.partitionIndex < 0 || (!isForAllTopics && !names.includes(cursor.topicName)));
   if (isCursorInvalid) return access.handle(request);
-  const namesFromCursor = names.filter((name) => cursor === null || name >= cursor.topicName).sort();
-  const { allowed, denied } = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, namesFromCursor, (name) => name);
+  const namesFromCursor = names
+    .filter((name) => cursor === null || name >= cursor.topicName)
+    .sort();
+  const { allowed, denied } = access.splitByPermission(
+    AclOperation.DESCRIBE,
+    TOPIC,
+    namesFromCursor,
+    (name) => name,
+  );
   const errorFields = { errorCode: TOPIC_AUTHORIZATION_FAILED, isInternal: false, partitions: [] };
   const deniedResults = isForAllTopics
     ? []

@@ -16,20 +16,29 @@ export const guardInitProducerId: AuthorizationGuard<'initProducerId'> = (reques
     const canWrite =
       access.isAllowedOnCluster(AclOperation.IDEMPOTENT_WRITE, 'filter') ||
       access.isAllowedOnAnyResource(AclOperation.WRITE, TOPIC);
-    return canWrite ? access.handle(request) : access.buildErrorResponse(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+    return canWrite
+      ? access.handle(request)
+      : access.buildErrorResponse(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
   }
   const canWrite = access.isAllowed(AclOperation.WRITE, TRANSACTIONAL_ID, transactionalId);
-  const canPrepare = !request.enable2Pc || access.isAllowed(AclOperation.TWO_PHASE_COMMIT, TRANSACTIONAL_ID, transactionalId);
+  const canPrepare =
+    !request.enable2Pc ||
+    access.isAllowed(AclOperation.TWO_PHASE_COMMIT, TRANSACTIONAL_ID, transactionalId);
   return canWrite && canPrepare
     ? access.handle(request)
     : access.buildErrorResponse(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
 };
 
 /** Only brokers may use version 4 and later. */
-export const guardAddPartitionsToTxn: AuthorizationGuard<'addPartitionsToTxn'> = (request, access) => {
+export const guardAddPartitionsToTxn: AuthorizationGuard<'addPartitionsToTxn'> = (
+  request,
+  access,
+) => {
   if (access.context.apiVersion >= BATCHED_FROM_VERSION) {
     const isBroker = access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION);
-    return isBroker ? access.handle(request) : access.buildMissingPermissionResponse(AclOperation.CLUSTER_ACTION, request);
+    return isBroker
+      ? access.handle(request)
+      : access.buildMissingPermissionResponse(AclOperation.CLUSTER_ACTION, request);
   }
   const { v3AndBelowTransactionalId: transactionalId, v3AndBelowTopics: topics } = request;
   if (!access.isAllowed(AclOperation.WRITE, TRANSACTIONAL_ID, transactionalId)) {
@@ -37,10 +46,18 @@ export const guardAddPartitionsToTxn: AuthorizationGuard<'addPartitionsToTxn'> =
   }
   // A topic without partitions needs no permission.
   const topicsWithPartitions = topics.filter(({ partitions }) => partitions.length > 0);
-  const { denied } = access.splitByPermission(AclOperation.WRITE, TOPIC, topicsWithPartitions, ({ name }) => name);
+  const { denied } = access.splitByPermission(
+    AclOperation.WRITE,
+    TOPIC,
+    topicsWithPartitions,
+    ({ name }) => name,
+  );
   if (denied.length === 0) return access.handle(request);
   const deniedNames = new Set(denied.map(({ name }) => name));
-  return { throttleTimeMs: 0, resultsByTopicV3AndBelow: buildNotAttemptedResults(topics, deniedNames, access.context) };
+  return {
+    throttleTimeMs: 0,
+    resultsByTopicV3AndBelow: buildNotAttemptedResults(topics, deniedNames, access.context),
+  };
 };
 
 export const guardAddOffsetsToTxn: AuthorizationGuard<'addOffsetsToTxn'> = (request, access) => {
@@ -48,12 +65,16 @@ export const guardAddOffsetsToTxn: AuthorizationGuard<'addOffsetsToTxn'> = (requ
     return access.buildErrorResponse(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
   }
   const canReadGroup = access.isAllowed(AclOperation.READ, GROUP, request.groupId);
-  return canReadGroup ? access.handle(request) : access.buildErrorResponse(request, ErrorCode.GROUP_AUTHORIZATION_FAILED);
+  return canReadGroup
+    ? access.handle(request)
+    : access.buildErrorResponse(request, ErrorCode.GROUP_AUTHORIZATION_FAILED);
 };
 
 export const guardEndTxn: AuthorizationGuard<'endTxn'> = (request, access) => {
   const canWrite = access.isAllowed(AclOperation.WRITE, TRANSACTIONAL_ID, request.transactionalId);
-  return canWrite ? access.handle(request) : access.buildErrorResponse(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+  return canWrite
+    ? access.handle(request)
+    : access.buildErrorResponse(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
 };
 
 export const guardTxnOffsetCommit: AuthorizationGuard<'txnOffsetCommit'> = (request, access) => {
@@ -63,22 +84,39 @@ export const guardTxnOffsetCommit: AuthorizationGuard<'txnOffsetCommit'> = (requ
     : access.buildErrorResponse(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
 };
 
-/** Administrators use this API to end hanging transactions (KIP-664), and brokers use it to end all other transactions. */
+/**
+ * Administrators use this API to end hanging transactions (KIP-664), and brokers use it to end all
+ * other transactions.
+ */
 export const guardWriteTxnMarkers: AuthorizationGuard<'writeTxnMarkers'> = (request, access) => {
   const canEndTransactions =
-    access.isAllowedOnCluster(AclOperation.ALTER, 'filter') || access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION);
+    access.isAllowedOnCluster(AclOperation.ALTER, 'filter') ||
+    access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION);
   return canEndTransactions
     ? access.handle(request)
     : access.buildMissingPermissionResponse(AclOperation.CLUSTER_ACTION, request);
 };
 
-export const guardDescribeTransactions: AuthorizationGuard<'describeTransactions'> = (request, access) => {
+export const guardDescribeTransactions: AuthorizationGuard<'describeTransactions'> = (
+  request,
+  access,
+) => {
   const { transactionalIds } = request;
-  const { allowed, denied } = access.splitByPermission(AclOperation.DESCRIBE, TRANSACTIONAL_ID, transactionalIds, (id) => id);
+  const { allowed, denied } = access.splitByPermission(
+    AclOperation.DESCRIBE,
+    TRANSACTIONAL_ID,
+    transactionalIds,
+    (id) => id,
+  );
   return access.handleAndTransform({ transactionalIds: allowed }, (response) => {
     const visibleStates = response.transactionStates.map((state) => ({
       ...state,
-      topics: access.splitByPermission(AclOperation.DESCRIBE, TOPIC, state.topics, ({ topic }) => topic).allowed,
+      topics: access.splitByPermission(
+        AclOperation.DESCRIBE,
+        TOPIC,
+        state.topics,
+        ({ topic }) => topic,
+      ).allowed,
     }));
     const allowedResults = visibleStates.values();
     const deniedResults = access

@@ -1,6 +1,7 @@
 /**
- * The configs of an older release: defaults that differed, and topic configs that did not exist yet, or no longer exist. Topics
- * store only today's configs, so that their data can be used without the older release.
+ * The configs of an older release: defaults that differed, and topic configs that did not exist
+ * yet, or no longer exist. Topics store only today's configs, so that their data can be used
+ * without the older release.
  */
 import { TOPIC_CONFIGS_BY_NAME } from '../../config/topic-configs.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
@@ -35,12 +36,24 @@ interface NamedValue {
 }
 
 /** Defaults of broker configs, if the release has others than today. */
-export function buildOlderBrokerDefaults(isReleaseAtLeast: ReleaseAtLeastCheck): ReadonlyMap<string, string> {
-  return new Map(OLDER_DEFAULTS.filter((row) => isReleaseInRange(row, isReleaseAtLeast)).map((row) => [row.name, row.default]));
+export function buildOlderBrokerDefaults(
+  isReleaseAtLeast: ReleaseAtLeastCheck,
+): ReadonlyMap<string, string> {
+  return new Map(
+    OLDER_DEFAULTS.filter((row) => isReleaseInRange(row, isReleaseAtLeast)).map((row) => [
+      row.name,
+      row.default,
+    ]),
+  );
 }
 
-export function buildOlderTopicConfigs(isReleaseAtLeast: ReleaseAtLeastCheck, hasZooKeeper: boolean): OlderConfigs {
-  const rows = OLDER_TOPIC_CONFIGS.filter(({ zooKeeper: needsZooKeeper = false }) => hasZooKeeper || !needsZooKeeper);
+export function buildOlderTopicConfigs(
+  isReleaseAtLeast: ReleaseAtLeastCheck,
+  hasZooKeeper: boolean,
+): OlderConfigs {
+  const rows = OLDER_TOPIC_CONFIGS.filter(
+    ({ zooKeeper: needsZooKeeper = false }) => hasZooKeeper || !needsZooKeeper,
+  );
   return buildOlderConfigs(TOPIC_CONFIGS_BY_NAME.keys(), rows, isReleaseAtLeast);
 }
 
@@ -65,7 +78,9 @@ function buildOlderConfigs(
   isReleaseAtLeast: ReleaseAtLeastCheck,
 ): OlderConfigs {
   const configs = new Map([...currentNames].map((name): [string, OlderConfig] => [name, { name }]));
-  for (const { name, since: sinceRelease } of olderDefinitions) if (sinceRelease !== undefined) configs.delete(name);
+  for (const { name, since: sinceRelease } of olderDefinitions) {
+    if (sinceRelease !== undefined) configs.delete(name);
+  }
   for (const config of olderDefinitions) {
     const { name, since: sinceRelease, type } = config;
     const isDefined = type !== undefined || sinceRelease !== undefined || configs.has(name);
@@ -74,31 +89,57 @@ function buildOlderConfigs(
   return configs;
 }
 
-/** Returns the error message for an invalid value of a config that no longer exists, and for a value that the release refuses. */
-export function validateOlderConfigValue({ name, value }: NamedValue, configs: OlderConfigs): string | undefined {
+/**
+ * Returns the error message for an invalid value of a config that no longer exists, and for a value
+ * that the release refuses.
+ */
+export function validateOlderConfigValue(
+  { name, value }: NamedValue,
+  configs: OlderConfigs,
+): string | undefined {
   const { type, without: unsupportedValues = [] }: Partial<OlderConfig> = configs.get(name) ?? {};
   const currentDefinition = TOPIC_CONFIGS_BY_NAME.get(name);
-  if (currentDefinition !== undefined && unsupportedValues.includes(toConfigDisplayValue(currentDefinition, value) ?? ''))
+  if (
+    currentDefinition !== undefined &&
+    unsupportedValues.includes(toConfigDisplayValue(currentDefinition, value) ?? '')
+  ) {
     return `Invalid value ${value} for configuration ${name}`;
+  }
   if (type === undefined || value === null) return undefined;
   const parseResult = parseConfig({ name, type, importance: 'MEDIUM' }, value);
   return parseResult.ok ? undefined : parseResult.message;
 }
 
 /**
- * Expresses a config of the older release by today's configs: by none if it no longer has an effect. `requestConfigs` are the configs of the
- * request, which take precedence over a config that they have replaced.
+ * Expresses a config of the older release by today's configs: by none if it no longer has an
+ * effect. `requestConfigs` are the configs of the request, which take precedence over a config that
+ * they have replaced.
  */
-export function toCurrentConfigs<C extends NamedValue>(config: C, requestConfigs: readonly C[], configs: OlderConfigs): C[] {
+export function toCurrentConfigs<C extends NamedValue>(
+  config: C,
+  requestConfigs: readonly C[],
+  configs: OlderConfigs,
+): C[] {
   const olderDefinition: OlderConfig = configs.get(config.name) ?? { name: config.name };
   const { type, now: successorNames = [], least: formerMin } = olderDefinition;
-  if (type !== undefined)
+  if (type !== undefined) {
     return successorNames.flatMap((name) =>
-      requestConfigs.some((requestConfig) => requestConfig.name === name) ? [] : { ...config, name },
+      requestConfigs.some((requestConfig) => requestConfig.name === name)
+        ? []
+        : { ...config, name },
     );
+  }
   if (formerMin === undefined || config.value === null) return [config];
-  const currentMin = Number(/^\[(-?\d+)/.exec(TOPIC_CONFIGS_BY_NAME.get(config.name)?.valid ?? '')?.[1]);
-  const parseResult = parseConfig({ name: config.name, type: 'LONG', importance: 'MEDIUM' }, config.value);
-  const isBelowCurrentMin = parseResult.ok && Number(parseResult.value) >= formerMin && Number(parseResult.value) < currentMin;
+  const currentMin = Number(
+    /^\[(-?\d+)/.exec(TOPIC_CONFIGS_BY_NAME.get(config.name)?.valid ?? '')?.[1],
+  );
+  const parseResult = parseConfig(
+    { name: config.name, type: 'LONG', importance: 'MEDIUM' },
+    config.value,
+  );
+  const isBelowCurrentMin =
+    parseResult.ok &&
+    Number(parseResult.value) >= formerMin &&
+    Number(parseResult.value) < currentMin;
   return [isBelowCurrentMin ? { ...config, value: String(currentMin) } : config];
 }

@@ -1,7 +1,8 @@
 /**
- * The features of an imitated release (KIP-584, KIP-1022). From 4.0 on, a new metadata log stores the release's levels, so they
- * take effect and can be changed. A log of a newer release is never downgraded: a stored level that the release does not support
- * counts as the level of a new cluster.
+ * The features of an imitated release (KIP-584, KIP-1022). From 4.0 on, a new metadata log stores
+ * the release's levels, so they take effect and can be changed. A log of a newer release is never
+ * downgraded: a stored level that the release does not support counts as the level of a new
+ * cluster.
  */
 import { getDefaultFeatureLevels, getRequiredMetadataLevel } from '../../wire/default-levels.ts';
 import { FEATURES } from '../../wire/generated/features.ts';
@@ -19,13 +20,15 @@ type ReleaseFeatures = Pick<
   | 'buildFeatureLevelsWarning'
   | 'finalizedFeatures'
 >;
+
 type FeatureLevels = Readonly<Record<string, number>>;
 
 const KRAFT_VERSION = 'kraft.version';
 const ELR_VERSION = 'eligible.leader.replicas.version';
 const METADATA_VERSION_FEATURE = FEATURES.find(({ name }) => name === METADATA_VERSION);
 
-const isInRange = (level: number, { min, max } = { min: 0, max: 0 }): boolean => level >= min && level <= max;
+const isInRange = (level: number, { min, max } = { min: 0, max: 0 }): boolean =>
+  level >= min && level <= max;
 
 /** Metadata records contain neither kraft.version nor level 0. */
 const selectStorableLevels = (levels: ReadonlyMap<string, number>) =>
@@ -33,20 +36,34 @@ const selectStorableLevels = (levels: ReadonlyMap<string, number>) =>
 
 function listMetadataLevels(isReleaseAtLeast: ReleaseAtLeastCheck): number[] {
   const levels = METADATA_VERSION_FEATURE?.levels ?? [];
-  return levels.filter(({ name }) => isReleaseAtLeast(name.replace(/^IBP_(\d+)_(\d+)_.*$/, '$1.$2'))).map(({ level }) => level);
+  return levels
+    .filter(({ name }) => isReleaseAtLeast(name.replace(/^IBP_(\d+)_(\d+)_.*$/, '$1.$2')))
+    .map(({ level }) => level);
 }
 
-export function buildReleaseFeatures(isReleaseAtLeast: ReleaseAtLeastCheck, requestedLevels: FeatureLevels): ReleaseFeatures {
+export function buildReleaseFeatures(
+  isReleaseAtLeast: ReleaseAtLeastCheck,
+  requestedLevels: FeatureLevels,
+): ReleaseFeatures {
   const supportedMetadataLevels = listMetadataLevels(isReleaseAtLeast);
   const maxMetadataLevel = Math.max(...supportedMetadataLevels);
-  const features = new Map([[METADATA_VERSION, { min: Math.min(...supportedMetadataLevels), max: maxMetadataLevel }]]);
-  for (const { name, level, since: sinceRelease } of FEATURE_LEVELS_ADDED)
+  const features = new Map([
+    [METADATA_VERSION, { min: Math.min(...supportedMetadataLevels), max: maxMetadataLevel }],
+  ]);
+  for (const { name, level, since: sinceRelease } of FEATURE_LEVELS_ADDED) {
     if (isReleaseAtLeast(sinceRelease)) features.set(name, { min: 0, max: level });
-  const isSupported = (name: string, level: number): boolean => isInRange(level, features.get(name));
-  const metadataLevel = supportedMetadataLevels.find((level) => level === requestedLevels[METADATA_VERSION]) ?? maxMetadataLevel;
+  }
+  const isSupported = (name: string, level: number): boolean =>
+    isInRange(level, features.get(name));
+  const metadataLevel =
+    supportedMetadataLevels.find((level) => level === requestedLevels[METADATA_VERSION]) ??
+    maxMetadataLevel;
   const levels = new Map(getDefaultFeatureLevels(metadataLevel));
-  for (const [name, level] of Object.entries(requestedLevels))
-    if (isSupported(name, level) && getRequiredMetadataLevel(name, level) <= metadataLevel) levels.set(name, level);
+  for (const [name, level] of Object.entries(requestedLevels)) {
+    if (isSupported(name, level) && getRequiredMetadataLevel(name, level) <= metadataLevel) {
+      levels.set(name, level);
+    }
+  }
   const initialFeatures = selectStorableLevels(levels);
   const getEffectiveFeatureLevel = (name: string, storedLevel: number): number =>
     isSupported(name, storedLevel) ? storedLevel : (initialFeatures.get(name) ?? 0);
@@ -60,7 +77,9 @@ export function buildReleaseFeatures(isReleaseAtLeast: ReleaseAtLeastCheck, requ
       if (storedLevels.get(METADATA_VERSION) === metadataLevel) return undefined;
       const differences = [...levels].flatMap(([name, expectedLevel]) => {
         const level = getEffectiveFeatureLevel(name, storedLevels.get(name) ?? 0);
-        return name === KRAFT_VERSION || level === expectedLevel ? [] : `${name}=${level} instead of ${expectedLevel}`;
+        return name === KRAFT_VERSION || level === expectedLevel
+          ? []
+          : `${name}=${level} instead of ${expectedLevel}`;
       });
       if (differences.length === 0) return undefined;
       return `the data directory keeps feature levels of another release: ${differences.join(', ')}; change them with kafka-features, or use a new directory`;
@@ -72,7 +91,10 @@ export function buildReleaseFeatures(isReleaseAtLeast: ReleaseAtLeastCheck, requ
   };
 }
 
-/** Before 4.0, only KRaft has a feature: the metadata version. Clients see its level, and the log stores today's levels. */
+/**
+ * Before 4.0, only KRaft has a feature: the metadata version. Clients see its level, and the log
+ * stores today's levels.
+ */
 export function buildFixedReleaseFeatures(
   isReleaseAtLeast: ReleaseAtLeastCheck,
   isKraft: boolean,
@@ -86,11 +108,15 @@ export function buildFixedReleaseFeatures(
   });
   return {
     features,
-    // Eligible leader replicas would restrict changes of min.insync.replicas, which these releases allow.
+    // Eligible leader replicas would restrict changes of min.insync.replicas, which these releases
+    // allow.
     initialFeatures: selectStorableLevels(
       new Map(getDefaultFeatureLevels(METADATA_VERSION_FEATURE?.max ?? 0)).set(ELR_VERSION, 0),
     ),
-    ignoredFeatures: listIgnoredFeatures(requestedLevels, new Map(reportedLevels.map(({ name, level }) => [name, level]))),
+    ignoredFeatures: listIgnoredFeatures(
+      requestedLevels,
+      new Map(reportedLevels.map(({ name, level }) => [name, level])),
+    ),
     getEffectiveFeatureLevel: (_name, storedLevel) => storedLevel,
     buildFeatureLevelsWarning: () => undefined,
     finalizedFeatures: () => reportedLevels,
@@ -98,7 +124,10 @@ export function buildFixedReleaseFeatures(
 }
 
 /** The level of kraft.version follows from the settings of the quorum. */
-const listIgnoredFeatures = (requestedLevels: FeatureLevels, appliedLevels: ReadonlyMap<string, number>): string[] =>
+const listIgnoredFeatures = (
+  requestedLevels: FeatureLevels,
+  appliedLevels: ReadonlyMap<string, number>,
+): string[] =>
   Object.entries(requestedLevels)
     .filter(([name, level]) => name !== KRAFT_VERSION && level !== (appliedLevels.get(name) ?? 0))
     .map(([name, level]) => `${name}=${level}`);

@@ -1,14 +1,22 @@
 /**
  * Fetch, versions 0 to 3: the records are converted to message format 0 (versions 0 and 1) or 1.
  *
- * In versions 0 to 2, a partition whose first batch exceeds its limit gets no records, or the beginning of this batch. From it,
- * old clients see that they have to increase the limit. The batch is converted before it is cut, as if the topic had an older
- * `message.format.version`, because these clients misread the beginning of a batch in format 2.
+ * In versions 0 to 2, a partition whose first batch exceeds its limit gets no records, or the
+ * beginning of this batch. From it, old clients see that they have to increase the limit. The batch
+ * is converted before it is cut, as if the topic had an older `message.format.version`, because
+ * these clients misread the beginning of a batch in format 2.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { downConvertRecords } from '../../wire/record/down-conversion.ts';
 import type { Bytes } from '../../wire/writer.ts';
-import { type RequestContext, type Handler, NO_REPLY, type Reply, type Request, type Response } from '../context.ts';
+import {
+  type RequestContext,
+  type Handler,
+  NO_REPLY,
+  type Reply,
+  type Request,
+  type Response,
+} from '../context.ts';
 
 type FetchPartitionRequest = Request<'fetch'>['topics'][number]['partitions'][number];
 type FetchPartitionResponse = Response<'fetch'>['responses'][number]['partitions'][number];
@@ -17,7 +25,9 @@ const WHOLE_BATCH_FROM_VERSION = 3;
 const TIMESTAMPS_FROM_VERSION = 2;
 const EMPTY_BUFFER = Buffer.alloc(0);
 
-type SinglePartitionFetcher = (partition: FetchPartitionRequest) => Promise<FetchPartitionResponse | undefined>;
+type SinglePartitionFetcher = (
+  partition: FetchPartitionRequest,
+) => Promise<FetchPartitionResponse | undefined>;
 
 export async function handleOlderFetch(
   request: Request<'fetch'>,
@@ -28,7 +38,9 @@ export async function handleOlderFetch(
   if (reply === NO_REPLY) return reply;
   const requestsByPartitionKey = new Map(
     request.topics.flatMap(({ topic, partitions }) =>
-      partitions.map((partitionRequest) => [`${topic}/${partitionRequest.partition}`, partitionRequest] as const),
+      partitions.map(
+        (partitionRequest) => [`${topic}/${partitionRequest.partition}`, partitionRequest] as const,
+      ),
     ),
   );
   const responses = [];
@@ -38,10 +50,12 @@ export async function handleOlderFetch(
         { ...request, maxWaitMs: 0, topics: [{ topic, topicId: '', partitions: [partition] }] },
         context,
       );
-      return singlePartitionReply === NO_REPLY ? undefined : singlePartitionReply.responses[0]?.partitions[0];
+      return singlePartitionReply === NO_REPLY
+        ? undefined
+        : singlePartitionReply.responses[0]?.partitions[0];
     };
     const partitionResponses: FetchPartitionResponse[] = [];
-    for (const partitionResponse of partitions)
+    for (const partitionResponse of partitions) {
       partitionResponses.push(
         await downConvertPartition(
           partitionResponse,
@@ -50,6 +64,7 @@ export async function handleOlderFetch(
           fetchSinglePartition,
         ),
       );
+    }
     responses.push({ topic, partitions: partitionResponses });
   }
   return { ...reply, responses };
@@ -61,23 +76,51 @@ async function downConvertPartition(
   context: RequestContext,
   fetchSinglePartition: SinglePartitionFetcher,
 ): Promise<FetchPartitionResponse> {
-  if (partitionRequest === undefined || partitionResponse.records === null || partitionResponse.errorCode !== ErrorCode.NONE)
+  if (
+    partitionRequest === undefined ||
+    partitionResponse.records === null ||
+    partitionResponse.errorCode !== ErrorCode.NONE
+  ) {
     return partitionResponse;
+  }
   const { apiVersion, olderRelease } = context;
   const { partitionMaxBytes: maxBytes, fetchOffset } = partitionRequest;
-  const canTruncateBatch = apiVersion < WHOLE_BATCH_FROM_VERSION && olderRelease?.behaviour.returnsTornBatch === true;
+  const canTruncateBatch =
+    apiVersion < WHOLE_BATCH_FROM_VERSION && olderRelease?.behaviour.returnsTornBatch === true;
   let storedBytes = await readRecordBytes(partitionResponse.records);
   // The response contains a batch that exceeds the limit only for the first partition.
-  if (storedBytes.length === 0 && canTruncateBatch && maxBytes > 0 && fetchOffset < partitionResponse.highWatermark)
-    storedBytes = await readRecordBytes((await fetchSinglePartition(partitionRequest))?.records ?? EMPTY_BUFFER);
+  if (
+    storedBytes.length === 0 &&
+    canTruncateBatch &&
+    maxBytes > 0 &&
+    fetchOffset < partitionResponse.highWatermark
+  ) {
+    storedBytes = await readRecordBytes(
+      (await fetchSinglePartition(partitionRequest))?.records ?? EMPTY_BUFFER,
+    );
+  }
   if (storedBytes.length === 0) return partitionResponse;
   const isTooLarge = apiVersion < WHOLE_BATCH_FROM_VERSION && storedBytes.length > maxBytes;
   if (isTooLarge && !canTruncateBatch) return { ...partitionResponse, records: EMPTY_BUFFER };
   const magic = apiVersion < TIMESTAMPS_FROM_VERSION ? 0 : 1;
-  const { error, records } = downConvertRecords(storedBytes, magic, Number(fetchOffset), olderRelease?.behaviour);
-  if (error !== ErrorCode.NONE)
-    return { partitionIndex: partitionResponse.partitionIndex, errorCode: error, highWatermark: -1, records: EMPTY_BUFFER };
-  return { ...partitionResponse, records: isTooLarge ? records.subarray(0, Math.max(0, maxBytes)) : records };
+  const { error, records } = downConvertRecords(
+    storedBytes,
+    magic,
+    Number(fetchOffset),
+    olderRelease?.behaviour,
+  );
+  if (error !== ErrorCode.NONE) {
+    return {
+      partitionIndex: partitionResponse.partitionIndex,
+      errorCode: error,
+      highWatermark: -1,
+      records: EMPTY_BUFFER,
+    };
+  }
+  return {
+    ...partitionResponse,
+    records: isTooLarge ? records.subarray(0, Math.max(0, maxBytes)) : records,
+  };
 }
 
 async function readRecordBytes(records: Bytes): Promise<Buffer> {

@@ -10,33 +10,56 @@ const EMPTY_BUFFER = Buffer.alloc(0);
 export function withEmptyGroupDeletion(handler: Handler<'offsetDelete'>): Handler<'offsetDelete'> {
   return async (request, context) => {
     const reply = await handler(request, context);
-    const hasDeletedOffsets = reply !== NO_REPLY && (reply.topics ?? []).some(({ partitions }) => partitions?.some(hasNoError));
+    const hasDeletedOffsets =
+      reply !== NO_REPLY &&
+      (reply.topics ?? []).some(({ partitions }) => partitions?.some(hasNoError));
     if (hasDeletedOffsets) await context.groups.expire(request.groupId);
     return reply;
   };
 }
 
-const hasNoError = ({ errorCode }: { readonly errorCode?: number }): boolean => errorCode === ErrorCode.NONE;
+const hasNoError = ({ errorCode }: { readonly errorCode?: number }): boolean =>
+  errorCode === ErrorCode.NONE;
 
 /** In every version, a commit of a member to an unknown group returns ILLEGAL_GENERATION. */
-export function withoutGroupNotFoundError(handler: Handler<'offsetCommit'>): Handler<'offsetCommit'> {
+export function withoutGroupNotFoundError(
+  handler: Handler<'offsetCommit'>,
+): Handler<'offsetCommit'> {
   return async (request, context) =>
-    replaceErrorCodes(await handler(request, context), [ErrorCode.GROUP_ID_NOT_FOUND], ErrorCode.ILLEGAL_GENERATION);
+    replaceErrorCodes(
+      await handler(request, context),
+      [ErrorCode.GROUP_ID_NOT_FOUND],
+      ErrorCode.ILLEGAL_GENERATION,
+    );
 }
 
-const MEMBERSHIP_ERRORS: readonly number[] = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION];
+const MEMBERSHIP_ERRORS: readonly number[] = [
+  ErrorCode.UNKNOWN_MEMBER_ID,
+  ErrorCode.ILLEGAL_GENERATION,
+];
 
-/** For releases that refuse every commit while the group is completing a rebalance, before they check the member. */
+/**
+ * For releases that refuse every commit while the group is completing a rebalance, before they
+ * check the member.
+ */
 export function withRebalanceErrorFirst(handler: Handler<'offsetCommit'>): Handler<'offsetCommit'> {
   return async (request, context) => {
     const reply = await handler(request, context);
-    const rebalanceErrorReply = replaceErrorCodes(reply, MEMBERSHIP_ERRORS, ErrorCode.REBALANCE_IN_PROGRESS);
-    return rebalanceErrorReply !== reply && (await isCompletingRebalance(request.groupId, context)) ? rebalanceErrorReply : reply;
+    const rebalanceErrorReply = replaceErrorCodes(
+      reply,
+      MEMBERSHIP_ERRORS,
+      ErrorCode.REBALANCE_IN_PROGRESS,
+    );
+    return rebalanceErrorReply !== reply && (await isCompletingRebalance(request.groupId, context))
+      ? rebalanceErrorReply
+      : reply;
   };
 }
 
 /** For releases that refuse heartbeats while the group is completing a rebalance. */
-export function withHeartbeatsRejectedBeforeSync(handler: Handler<'heartbeat'>): Handler<'heartbeat'> {
+export function withHeartbeatsRejectedBeforeSync(
+  handler: Handler<'heartbeat'>,
+): Handler<'heartbeat'> {
   return async (request, context) => {
     const reply = await handler(request, context);
     if (reply === NO_REPLY || reply.errorCode !== ErrorCode.NONE) return reply;
@@ -59,7 +82,12 @@ function replaceErrorCodes(
 ): Reply<'offsetCommit'> {
   const shouldReplace = (partitionResult: { readonly errorCode: number }): boolean =>
     errorsToReplace.includes(partitionResult.errorCode);
-  if (reply === NO_REPLY || !reply.topics.some(({ partitions }) => partitions.some(shouldReplace))) return reply;
+  if (
+    reply === NO_REPLY ||
+    !reply.topics.some(({ partitions }) => partitions.some(shouldReplace))
+  ) {
+    return reply;
+  }
   const topics = reply.topics.map((topic) => ({
     ...topic,
     partitions: topic.partitions.map((partitionResult) =>
@@ -69,8 +97,13 @@ function replaceErrorCodes(
   return { ...reply, topics };
 }
 
-/** Shows assignments only of stable groups. Some releases call the state CompletingRebalance AwaitingSync. */
-export function withOlderGroupDescriptions(handler: Handler<'describeGroups'>): Handler<'describeGroups'> {
+/**
+ * Shows assignments only of stable groups. Some releases call the state CompletingRebalance
+ * AwaitingSync.
+ */
+export function withOlderGroupDescriptions(
+  handler: Handler<'describeGroups'>,
+): Handler<'describeGroups'> {
   return async (request, context) => {
     const reply = await handler(request, context);
     if (reply === NO_REPLY) return reply;
@@ -81,7 +114,9 @@ export function withOlderGroupDescriptions(handler: Handler<'describeGroups'>): 
         : {
             ...group,
             groupState:
-              usesAwaitingSyncName && group.groupState === COMPLETING_REBALANCE_STATE ? 'AwaitingSync' : group.groupState,
+              usesAwaitingSyncName && group.groupState === COMPLETING_REBALANCE_STATE
+                ? 'AwaitingSync'
+                : group.groupState,
             members: group.members.map((member) => ({ ...member, memberAssignment: EMPTY_BUFFER })),
           },
     );
@@ -91,8 +126,13 @@ export function withOlderGroupDescriptions(handler: Handler<'describeGroups'>): 
 
 type GroupMemberApiName = 'heartbeat' | 'leaveGroup' | 'syncGroup';
 
-/** For releases that do not check the group id of these requests. They know no members of a group without name. */
-export function withoutInvalidGroupIdError<N extends GroupMemberApiName>(handler: Handler<N> | null): Handler<N> | null {
+/**
+ * For releases that do not check the group id of these requests. They know no members of a group
+ * without name.
+ */
+export function withoutInvalidGroupIdError<N extends GroupMemberApiName>(
+  handler: Handler<N> | null,
+): Handler<N> | null {
   if (handler === null) return null;
   return async (request, context) => {
     const reply = (await handler(request, context)) as Reply<GroupMemberApiName>;

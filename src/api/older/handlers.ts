@@ -1,4 +1,7 @@
-/** Handlers for the versions that only older releases serve. Newer versions go on to the usual handlers unchanged. */
+/**
+ * Handlers for the versions that only older releases serve. Newer versions go on to the usual
+ * handlers unchanged.
+ */
 import type { ApiName } from '../../wire/generated/apis.ts';
 import type { Handler, HandlerTable, OlderRelease } from '../context.ts';
 import { waitForMetadataCatchUp } from '../shared/caught-up.ts';
@@ -22,17 +25,29 @@ import {
 import { createOlderOffsetHandlers } from './offsets.ts';
 import { handleOlderProduce, withoutInvalidRecordError } from './produce.ts';
 import { withZeroTimeoutError } from './timeouts.ts';
-import { adaptAlterConfigsToRelease, adaptCreateTopicsToRelease, adaptDescribeConfigsToRelease } from './topic-configs.ts';
+import {
+  adaptAlterConfigsToRelease,
+  adaptCreateTopicsToRelease,
+  adaptDescribeConfigsToRelease,
+} from './topic-configs.ts';
 
-export function buildOlderHandlers(currentHandlers: HandlerTable, release: OlderRelease): HandlerTable {
-  const handlers = release.hasZooKeeper ? withZooKeeperBehaviour(currentHandlers, release) : currentHandlers;
+export function buildOlderHandlers(
+  currentHandlers: HandlerTable,
+  release: OlderRelease,
+): HandlerTable {
+  const handlers = release.hasZooKeeper
+    ? withZooKeeperBehaviour(currentHandlers, release)
+    : currentHandlers;
   const { alterConfigs, createTopics, describeConfigs, incrementalAlterConfigs } = handlers;
   return {
-    ...(release.behaviour.servesOldestVersions ? withPreKafka4Behaviour(handlers, release) : handlers),
+    ...(release.behaviour.servesOldestVersions
+      ? withPreKafka4Behaviour(handlers, release)
+      : handlers),
     alterConfigs: alterConfigs && adaptAlterConfigsToRelease(alterConfigs, release),
     createTopics: createTopics && adaptCreateTopicsToRelease(createTopics, release),
     describeConfigs: describeConfigs && adaptDescribeConfigsToRelease(describeConfigs, release),
-    incrementalAlterConfigs: incrementalAlterConfigs && adaptAlterConfigsToRelease(incrementalAlterConfigs, release),
+    incrementalAlterConfigs:
+      incrementalAlterConfigs && adaptAlterConfigsToRelease(incrementalAlterConfigs, release),
   };
 }
 
@@ -40,10 +55,14 @@ export function buildOlderHandlers(currentHandlers: HandlerTable, release: Older
 function withPreKafka4Behaviour(handlers: HandlerTable, release: OlderRelease): HandlerTable {
   const { describeGroups, offsetDelete } = handlers;
   const offsetHandlers = createOlderOffsetHandlers(release);
-  const { checksGroupIds, checksMembersFirst, countsEarlyHeartbeats, returnsInvalidRecord } = release.behaviour;
+  const { checksGroupIds, checksMembersFirst, countsEarlyHeartbeats, returnsInvalidRecord } =
+    release.behaviour;
   const offsetCommit = handlers.offsetCommit && withoutGroupNotFoundError(handlers.offsetCommit);
   const heartbeat =
-    handlers.heartbeat && (countsEarlyHeartbeats ? handlers.heartbeat : withHeartbeatsRejectedBeforeSync(handlers.heartbeat));
+    handlers.heartbeat &&
+    (countsEarlyHeartbeats
+      ? handlers.heartbeat
+      : withHeartbeatsRejectedBeforeSync(handlers.heartbeat));
   const produce = routeVersionsBelow(3, handleOlderProduce, handlers.produce);
   return {
     ...handlers,
@@ -68,7 +87,10 @@ function withPreKafka4Behaviour(handlers: HandlerTable, release: OlderRelease): 
 }
 
 function withZooKeeperBehaviour(handlers: HandlerTable, { behaviour }: OlderRelease): HandlerTable {
-  const createTopics = withRewrittenMessages(toZooKeeperMessage, withZeroTimeoutError('createTopics', handlers.createTopics));
+  const createTopics = withRewrittenMessages(
+    toZooKeeperMessage,
+    withZeroTimeoutError('createTopics', handlers.createTopics),
+  );
   const describeAcls = withMetadataCatchUp(handlers.describeAcls);
   const describeConfigs = withMetadataCatchUp(handlers.describeConfigs);
   const { saslAuthenticate: baseSaslAuthenticate } = handlers;
@@ -81,7 +103,9 @@ function withZooKeeperBehaviour(handlers: HandlerTable, { behaviour }: OlderRele
       toZooKeeperMessage,
       withZeroTimeoutError('createPartitions', handlers.createPartitions),
     ),
-    createTopics: behaviour.hasLowerCaseMessages ? withRewrittenMessages(toLowerCaseMessage, createTopics) : createTopics,
+    createTopics: behaviour.hasLowerCaseMessages
+      ? withRewrittenMessages(toLowerCaseMessage, createTopics)
+      : createTopics,
     deleteTopics: withZeroTimeoutError('deleteTopics', handlers.deleteTopics),
     describeAcls,
     describeClientQuotas: withMetadataCatchUp(handlers.describeClientQuotas),
@@ -122,5 +146,7 @@ function routeVersionsBelow<N extends ApiName>(
 ): Handler<N> | null {
   if (handler === null || olderHandler === null) return handler;
   return (request, context) =>
-    context.apiVersion < firstCurrentVersion ? olderHandler(request, context, handler) : handler(request, context);
+    context.apiVersion < firstCurrentVersion
+      ? olderHandler(request, context, handler)
+      : handler(request, context);
 }

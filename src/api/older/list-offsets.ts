@@ -1,6 +1,6 @@
 /**
- * ListOffsets, version 0: returns the offsets at which segments begin, the latest first, and the end of the log. A client finds
- * the segment that was written before a timestamp in this way.
+ * ListOffsets, version 0: returns the offsets at which segments begin, the latest first, and the
+ * end of the log. A client finds the segment that was written before a timestamp in this way.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type {
@@ -20,7 +20,8 @@ export function handleOlderListOffsets(
   _handler: Handler<'listOffsets'>,
 ): Reply<'listOffsets'> {
   const { replicaId, topics } = request as OlderListOffsetsRequest;
-  const canReadPastHighWatermark = replicaId !== CONSUMER_REPLICA_ID && replicaId !== DEBUGGING_REPLICA_ID;
+  const canReadPastHighWatermark =
+    replicaId !== CONSUMER_REPLICA_ID && replicaId !== DEBUGGING_REPLICA_ID;
   const response: ListOffsetsResponseDraft = {
     topics: topics.map(({ name, partitions }) => ({
       name,
@@ -28,12 +29,18 @@ export function handleOlderListOffsets(
         const { partitionIndex } = partitionRequest;
         const partition = findHostedPartitionOrError(name, partitionIndex, context);
         if (typeof partition === 'number') return { partitionIndex, errorCode: partition };
-        const errorCode = replicaId === DEBUGGING_REPLICA_ID ? ErrorCode.NONE : partition.checkLeader(-1);
+        const errorCode =
+          replicaId === DEBUGGING_REPLICA_ID ? ErrorCode.NONE : partition.checkLeader(-1);
         if (errorCode !== ErrorCode.NONE) return { partitionIndex, errorCode };
         return {
           partitionIndex,
           errorCode,
-          oldStyleOffsets: listSegmentOffsetsBefore(partitionRequest, partition, canReadPastHighWatermark, context.clock.now()),
+          oldStyleOffsets: listSegmentOffsetsBefore(
+            partitionRequest,
+            partition,
+            canReadPastHighWatermark,
+            context.clock.now(),
+          ),
         };
       }),
     })),
@@ -52,7 +59,9 @@ function listSegmentOffsetsBefore(
     offset: Math.max(segment.baseOffset, log.logStartOffset),
     modifiedMs: segment.getLastModifiedMs(),
   }));
-  if ((segments.at(-1)?.size ?? 0) > 0) segmentStarts.push({ offset: log.logEndOffset, modifiedMs: nowMs });
+  if ((segments.at(-1)?.size ?? 0) > 0) {
+    segmentStarts.push({ offset: log.logEndOffset, modifiedMs: nowMs });
+  }
   const targetTimestamp = Number(timestamp);
   const matchingCount =
     targetTimestamp === LATEST_TIMESTAMP

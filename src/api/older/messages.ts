@@ -1,4 +1,7 @@
-/** The error messages of releases with ZooKeeper, where the test suites of their clients compare them. */
+/**
+ * The error messages of releases with ZooKeeper, where the test suites of their clients compare
+ * them.
+ */
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type Handler, NO_REPLY, type Reply } from '../context.ts';
@@ -13,7 +16,10 @@ const ZOOKEEPER_MESSAGE_REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
     'Replication factor: $1 larger than available brokers: $2.',
   ],
   [/^Replication factor must be larger than 0, .*$/, 'Replication factor must be larger than 0.'],
-  [/^Number of partitions was set to an invalid .*$/, 'Number of partitions must be larger than 0.'],
+  [
+    /^Number of partitions was set to an invalid .*$/,
+    'Number of partitions must be larger than 0.',
+  ],
   [/^Topic already has (\d+) partition\(s\)\.$/, 'Topic already has $1 partitions.'],
   [
     /^The topic \S+ currently has (\d+) partition\(s\); (-?\d+) would not be an increase\.$/,
@@ -29,7 +35,9 @@ export const toZooKeeperMessage: ErrorMessageRewriter = (message) =>
 
 /** Release 0.11 has the messages about counts in lower case and without a full stop. */
 export const toLowerCaseMessage: ErrorMessageRewriter = (message) =>
-  /^(?:Replication factor|Number of partitions)\b.*\.$/.test(message) ? message.slice(0, -1).toLowerCase() : message;
+  /^(?:Replication factor|Number of partitions)\b.*\.$/.test(message)
+    ? message.slice(0, -1).toLowerCase()
+    : message;
 
 export const toShortSaslMessage: ErrorMessageRewriter = (message) =>
   message.replace(' during authentication due to ', ' due to ');
@@ -50,10 +58,15 @@ export function withRewrittenMessages<N extends ApiName>(
 }
 
 function rewriteErrorMessages(value: unknown, rewriteMessage: ErrorMessageRewriter): unknown {
-  if (Array.isArray(value)) return value.map((element) => rewriteErrorMessages(element, rewriteMessage));
+  if (Array.isArray(value)) {
+    return value.map((element) => rewriteErrorMessages(element, rewriteMessage));
+  }
   if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return value;
   const fields = Object.fromEntries(
-    Object.entries(value).map(([name, field]) => [name, rewriteErrorMessages(field, rewriteMessage)]),
+    Object.entries(value).map(([name, field]) => [
+      name,
+      rewriteErrorMessages(field, rewriteMessage),
+    ]),
   );
   // A missing message is encoded as empty text.
   const { errorCode, errorMessage = '' } = fields;

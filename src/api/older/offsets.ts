@@ -1,6 +1,7 @@
 /**
- * OffsetCommit and OffsetFetch, version 0: offsets that brokers store in ZooKeeper, apart from those of later versions and
- * without a coordinator. Blumfeld keeps them in memory. Brokers with KRaft refuse these requests.
+ * OffsetCommit and OffsetFetch, version 0: offsets that brokers store in ZooKeeper, apart from
+ * those of later versions and without a coordinator. Blumfeld keeps them in memory. Brokers with
+ * KRaft refuse these requests.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { RequestContext, Handler, HandlerTable, OlderRelease } from '../context.ts';
@@ -13,11 +14,20 @@ export function createOlderOffsetHandlers({
 }: OlderRelease): Pick<HandlerTable, 'offsetCommit' | 'offsetFetch'> {
   const offsetsByKey = new Map<string, number>();
   /** The partition's key for the group, or the error of a partition that cannot have offsets. */
-  const buildOffsetKey = (groupId: string, topic: string, index: number, { image }: RequestContext): string | ErrorCode => {
+  const buildOffsetKey = (
+    groupId: string,
+    topic: string,
+    index: number,
+    { image }: RequestContext,
+  ): string | ErrorCode => {
     if (!hasZooKeeper) return ErrorCode.UNSUPPORTED_VERSION;
     const topicId = image.topicsByName.get(topic)?.id;
-    if (topicId === undefined || (!behaviour.checksOnlyTopics && image.partition(topic, index) === undefined))
+    if (
+      topicId === undefined ||
+      (!behaviour.checksOnlyTopics && image.partition(topic, index) === undefined)
+    ) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    }
     return JSON.stringify([groupId, topicId, index]);
   };
 
@@ -27,8 +37,9 @@ export function createOlderOffsetHandlers({
       partitions: partitions.map(({ partitionIndex, committedOffset, committedMetadata }) => {
         const keyOrError = buildOffsetKey(groupId, name, partitionIndex, context);
         if (typeof keyOrError === 'number') return { partitionIndex, errorCode: keyOrError };
-        if ((committedMetadata?.length ?? 0) > context.configs.int('offset.metadata.max.bytes'))
+        if ((committedMetadata?.length ?? 0) > context.configs.int('offset.metadata.max.bytes')) {
           return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
+        }
         offsetsByKey.set(keyOrError, Number(committedOffset));
         return { partitionIndex, errorCode: ErrorCode.NONE };
       }),
@@ -40,9 +51,13 @@ export function createOlderOffsetHandlers({
       name,
       partitions: partitionIndexes.map((partitionIndex) => {
         const keyOrError = buildOffsetKey(groupId, name, partitionIndex, context);
-        const committedOffset = typeof keyOrError === 'string' ? offsetsByKey.get(keyOrError) : undefined;
-        if (committedOffset !== undefined) return { partitionIndex, committedOffset, metadata: '', errorCode: ErrorCode.NONE };
-        const errorCode = typeof keyOrError === 'number' ? keyOrError : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+        const committedOffset =
+          typeof keyOrError === 'string' ? offsetsByKey.get(keyOrError) : undefined;
+        if (committedOffset !== undefined) {
+          return { partitionIndex, committedOffset, metadata: '', errorCode: ErrorCode.NONE };
+        }
+        const errorCode =
+          typeof keyOrError === 'number' ? keyOrError : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
         return { partitionIndex, committedOffset: NO_OFFSET, metadata: '', errorCode };
       }),
     })),

@@ -1,6 +1,6 @@
 /**
- * Produce, versions 0 to 2: the records have message format 0 or 1, and are stored as record batches. The response to an empty
- * message set has no error and the offset -1.
+ * Produce, versions 0 to 2: the records have message format 0 or 1, and are stored as record
+ * batches. The response to an empty message set has no error and the offset -1.
  */
 import { DecodeError } from '../../wire/decode-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -8,7 +8,14 @@ import { checkProducedRecords } from '../../wire/produced-records.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import { readCompleteBatchSize } from '../../wire/record-batch.ts';
 import { upConvertMessageSet } from '../../wire/record/up-conversion.ts';
-import { type RequestContext, type Handler, NO_REPLY, type Reply, type Request, type Response } from '../context.ts';
+import {
+  type RequestContext,
+  type Handler,
+  NO_REPLY,
+  type Reply,
+  type Request,
+  type Response,
+} from '../context.ts';
 import { findHostedPartitionOrError } from '../shared/hosted-partition.ts';
 import { mergeDuplicateTopics } from '../shared/merged-topics.ts';
 import { finishWithoutResponse } from '../shared/produce-answers.ts';
@@ -27,17 +34,23 @@ export function handleOlderProduce(
   currentHandler: Handler<'produce'>,
 ): Reply<'produce'> | Promise<Reply<'produce'>> {
   const topics = mergeDuplicateTopics(request.topicData, 'partitionData', ({ index }) => index);
-  const { readsFirstMessage: shouldCheckFirstMessage = true, readsAllMessages: shouldCheckAllMessages = false } =
-    context.olderRelease?.behaviour ?? {};
+  const {
+    readsFirstMessage: shouldCheckFirstMessage = true,
+    readsAllMessages: shouldCheckAllMessages = false,
+  } = context.olderRelease?.behaviour ?? {};
   if (
     shouldCheckFirstMessage &&
     topics.some(({ name, partitionData }) =>
       partitionData.some(({ index, records }) =>
-        isUnreadable(records ?? EMPTY_BUFFER, shouldCheckAllMessages && context.image.partition(name ?? '', index) !== undefined),
+        isUnreadable(
+          records ?? EMPTY_BUFFER,
+          shouldCheckAllMessages && context.image.partition(name ?? '', index) !== undefined,
+        ),
       ),
     )
-  )
+  ) {
     return buildCorruptMessageReply(topics, request.acks);
+  }
   /** Partitions to which nothing is appended. */
   const earlyResponsesByPartition = new Map<Topic['partitionData'][number], PartitionResponse>();
   const topicData = topics.map((topic) => ({
@@ -53,7 +66,10 @@ export function handleOlderProduce(
   if (earlyResponsesByPartition.size === 0) return reply;
   const mergeResponses = (handlerReply: Reply<'produce'>): Reply<'produce'> => {
     const appendResponsesByTopic = new Map(
-      (handlerReply === NO_REPLY ? [] : handlerReply.responses).map((topic) => [topic.name, topic.partitionResponses]),
+      (handlerReply === NO_REPLY ? [] : handlerReply.responses).map((topic) => [
+        topic.name,
+        topic.partitionResponses,
+      ]),
     );
     const responses = topics.map(({ name, topicId, partitionData }): TopicResponse => {
       const appendResponses = (appendResponsesByTopic.get(name) ?? []).values();
@@ -65,17 +81,27 @@ export function handleOlderProduce(
         ),
       };
     });
-    return handlerReply === NO_REPLY ? finishWithoutResponse(responses) : { ...handlerReply, responses };
+    return handlerReply === NO_REPLY
+      ? finishWithoutResponse(responses)
+      : { ...handlerReply, responses };
   };
   return reply instanceof Promise ? reply.then(mergeResponses) : mergeResponses(reply);
 }
 
-/** Whether a message, or only the first one, has an invalid size or magic. Since 2.1, this refuses the whole request. */
+/**
+ * Whether a message, or only the first one, has an invalid size or magic. Since 2.1, this refuses
+ * the whole request.
+ */
 function isUnreadable(records: Buffer, shouldCheckAllMessages: boolean): boolean {
   try {
     let size = readCompleteBatchSize(records, 0);
-    for (let position = 0; shouldCheckAllMessages && size !== undefined; size = readCompleteBatchSize(records, position))
+    for (
+      let position = 0;
+      shouldCheckAllMessages && size !== undefined;
+      size = readCompleteBatchSize(records, position)
+    ) {
       position += size;
+    }
     return false;
   } catch (error) {
     if (error instanceof DecodeError) return true;
@@ -98,8 +124,12 @@ function checkFormats({ topicData }: Request<'produce'>, apiVersion: number): vo
   if (apiVersion < RECORD_BATCHES_FROM_VERSION) return;
   for (const { records } of topicData.flatMap(({ partitionData }) => partitionData)) {
     const rejection = checkProducedRecords(records, apiVersion);
-    if (rejection?.error === ErrorCode.INVALID_RECORD || rejection?.error === ErrorCode.CORRUPT_MESSAGE)
+    if (
+      rejection?.error === ErrorCode.INVALID_RECORD ||
+      rejection?.error === ErrorCode.CORRUPT_MESSAGE
+    ) {
       throw new ProtocolViolation(rejection.reason);
+    }
   }
 }
 
@@ -113,9 +143,15 @@ export function withoutInvalidRecordError(currentHandler: Handler<'produce'>): H
     const toOlderErrors = (reply: Reply<'produce'>): Reply<'produce'> => {
       if (reply === NO_REPLY) return reply;
       const responses = reply.responses.map((topic) => {
-        const replacementByErrorCode = new Map<number, ErrorCode>([[ErrorCode.INVALID_RECORD, ErrorCode.CORRUPT_MESSAGE]]);
-        if (hasInvalidAcks && context.image.topicsByName.has(topic.name ?? ''))
-          replacementByErrorCode.set(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.INVALID_REQUIRED_ACKS);
+        const replacementByErrorCode = new Map<number, ErrorCode>([
+          [ErrorCode.INVALID_RECORD, ErrorCode.CORRUPT_MESSAGE],
+        ]);
+        if (hasInvalidAcks && context.image.topicsByName.has(topic.name ?? '')) {
+          replacementByErrorCode.set(
+            ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+            ErrorCode.INVALID_REQUIRED_ACKS,
+          );
+        }
         const partitionResponses = topic.partitionResponses.map((partitionResponse) => {
           const errorCode = replacementByErrorCode.get(partitionResponse.errorCode);
           return errorCode === undefined ? partitionResponse : { ...partitionResponse, errorCode };
@@ -137,6 +173,12 @@ function upConvertRecords(
 ) {
   const partition = findHostedPartitionOrError(topic, index, context);
   if (typeof partition === 'number') return { error: partition, records: EMPTY_BUFFER };
-  if (!VALID_ACKS.includes(acks)) return { error: ErrorCode.INVALID_REQUIRED_ACKS, records: EMPTY_BUFFER };
-  return upConvertMessageSet(records ?? EMPTY_BUFFER, partition.log.config, context.olderRelease?.behaviour);
+  if (!VALID_ACKS.includes(acks)) {
+    return { error: ErrorCode.INVALID_REQUIRED_ACKS, records: EMPTY_BUFFER };
+  }
+  return upConvertMessageSet(
+    records ?? EMPTY_BUFFER,
+    partition.log.config,
+    context.olderRelease?.behaviour,
+  );
 }

@@ -1,6 +1,7 @@
 /**
- * An older release that this broker imitates for its clients. Everything that differs between releases is data of this object,
- * and read where the decision is made. Loaded only if a release is chosen.
+ * An older release that this broker imitates for its clients. Everything that differs between
+ * releases is data of this object, and read where the decision is made. Loaded only if a release is
+ * chosen.
  */
 import { SettingsError } from '../../config/settings-error.ts';
 import { APIS } from '../../wire/generated/apis.ts';
@@ -24,14 +25,21 @@ import { buildOlderHandlers } from './handlers.ts';
 
 /** Clients of 0.10 have to ask for versions that 0.11 serves as well. */
 const RELEASES = OLDER_RELEASES.filter(({ release }) => release !== '0.10.2');
-const RELEASE_NAMES = RELEASES.map(({ release }) => `kafka:${release.replace(/^0\.11\.0$/, '0.11')}`);
+
+const RELEASE_NAMES = RELEASES.map(
+  ({ release }) => `kafka:${release.replace(/^0\.11\.0$/, '0.11')}`,
+);
 
 /**
- * Understands `kafka:2.8`, `kafka:2.8.2` and `kafka:3.9-kraft`. Up to 3.9, a release stands for a cluster with ZooKeeper.
- * `featureLevels` override the release's default levels of features.
+ * Understands `kafka:2.8`, `kafka:2.8.2` and `kafka:3.9-kraft`. Up to 3.9, a release stands for a
+ * cluster with ZooKeeper. `featureLevels` override the release's default levels of features.
  */
-export function parseOlderRelease(text: string, featureLevels: Readonly<Record<string, number>> = {}): OlderRelease {
-  const [, version = '', mode] = /^(?:kafka:)?v?(\d+\.\d+)(?:\.\d+)*(?:-(kraft|zookeeper))?$/.exec(text.trim()) ?? [];
+export function parseOlderRelease(
+  text: string,
+  featureLevels: Readonly<Record<string, number>> = {},
+): OlderRelease {
+  const [, version = '', mode] =
+    /^(?:kafka:)?v?(\d+\.\d+)(?:\.\d+)*(?:-(kraft|zookeeper))?$/.exec(text.trim()) ?? [];
   const releaseIndex = RELEASE_NAMES.indexOf(`kafka:${version}`);
   const releaseEntry = RELEASES[releaseIndex];
   const hasOnlyKraft = releaseEntry?.zooKeeper === undefined;
@@ -52,13 +60,19 @@ export function parseOlderRelease(text: string, featureLevels: Readonly<Record<s
   const release: OlderRelease = {
     name: `${RELEASE_NAMES[releaseIndex]}${isKraft && !hasOnlyKraft ? '-kraft' : ''}`,
     apis: buildServedApis(apiVersionRows.map(toApiVersionRange), codecs),
-    advertisedApis: apiVersionRows.map(([apiKey, minVersion, maxVersion]) => ({ apiKey, minVersion, maxVersion })),
+    advertisedApis: apiVersionRows.map(([apiKey, minVersion, maxVersion]) => ({
+      apiKey,
+      minVersion,
+      maxVersion,
+    })),
     forwardedApis: buildServedApis(
       CONTROLLER_APIS.map((range) => ({ ...range, minVersion: 0 })),
       codecs,
     ),
     hasZooKeeper: !isKraft,
-    creatingTopicError: isKraft ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.LEADER_NOT_AVAILABLE,
+    creatingTopicError: isKraft
+      ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+      : ErrorCode.LEADER_NOT_AVAILABLE,
     behaviour,
     defaults: buildOlderBrokerDefaults(isReleaseAtLeast),
     topicConfigs: buildOlderTopicConfigs(isReleaseAtLeast, !isKraft),
@@ -68,7 +82,9 @@ export function parseOlderRelease(text: string, featureLevels: Readonly<Record<s
       ? buildReleaseFeatures(isReleaseAtLeast, featureLevels)
       : buildFixedReleaseFeatures(isReleaseAtLeast, isKraft, featureLevels)),
     extendHandlers: (currentHandlers) =>
-      releaseEntry === RELEASES.at(-1) ? currentHandlers : buildOlderHandlers(currentHandlers, release),
+      releaseEntry === RELEASES.at(-1)
+        ? currentHandlers
+        : buildOlderHandlers(currentHandlers, release),
   };
   return release;
 }

@@ -1,12 +1,16 @@
 /**
- * CreateTopics, DeleteTopics and CreatePartitions without a timeout. Brokers with ZooKeeper do not wait for the controller then:
- * they return REQUEST_TIMED_OUT, although the change is made.
+ * CreateTopics, DeleteTopics and CreatePartitions without a timeout. Brokers with ZooKeeper do not
+ * wait for the controller then: they return REQUEST_TIMED_OUT, although the change is made.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type Handler, NO_REPLY } from '../context.ts';
 
 /** The field of each response that contains the results. */
-const RESULTS_FIELD_BY_API = { createPartitions: 'results', createTopics: 'topics', deleteTopics: 'responses' } as const;
+const RESULTS_FIELD_BY_API = {
+  createPartitions: 'results',
+  createTopics: 'topics',
+  deleteTopics: 'responses',
+} as const;
 
 interface TopicResult {
   readonly errorCode: number;
@@ -22,11 +26,14 @@ export function withZeroTimeoutError<N extends keyof typeof RESULTS_FIELD_BY_API
     const isValidateOnly = 'validateOnly' in request && request.validateOnly;
     if (reply === NO_REPLY || request.timeoutMs > 0 || isValidateOnly) return reply;
     const field = RESULTS_FIELD_BY_API[name];
-    const results = (reply as unknown as Readonly<Record<string, readonly TopicResult[]>>)[field] ?? [];
+    const results =
+      (reply as unknown as Readonly<Record<string, readonly TopicResult[]>>)[field] ?? [];
     const errorCode = ErrorCode.REQUEST_TIMED_OUT;
     return {
       ...reply,
-      [field]: results.map((result) => (result.errorCode === ErrorCode.NONE ? { ...result, errorCode } : result)),
+      [field]: results.map((result) =>
+        result.errorCode === ErrorCode.NONE ? { ...result, errorCode } : result,
+      ),
     };
   };
 }

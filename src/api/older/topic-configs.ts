@@ -1,7 +1,15 @@
-/** CreateTopics, AlterConfigs, IncrementalAlterConfigs and DescribeConfigs with the configs of an older release. */
+/**
+ * CreateTopics, AlterConfigs, IncrementalAlterConfigs and DescribeConfigs with the configs of an
+ * older release.
+ */
 import { TOPIC_CONFIGS_BY_NAME } from '../../config/topic-configs.ts';
 import { toConfigDisplayValue } from '../../config/value.ts';
-import { ConfigOperation, ConfigResourceType, ConfigSource, ConfigType } from '../../wire/config-resource.ts';
+import {
+  ConfigOperation,
+  ConfigResourceType,
+  ConfigSource,
+  ConfigType,
+} from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { DescribeConfigsResponseDraft } from '../../wire/generated/older/describe-configs.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
@@ -26,15 +34,23 @@ interface ValidationProblem {
 
 const UNKNOWN_CONFIG_MESSAGE_PREFIX = 'Unknown topic config name: ';
 
-export function adaptCreateTopicsToRelease(handler: Handler<'createTopics'>, release: OlderRelease): Handler<'createTopics'> {
+export function adaptCreateTopicsToRelease(
+  handler: Handler<'createTopics'>,
+  release: OlderRelease,
+): Handler<'createTopics'> {
   return async (request, context) => {
     const errorResults: CreateTopicResult[] = [];
     const isRepeated = createDuplicateCheck(request.topics, ({ name }) => name);
     const topics = request.topics.flatMap((topic) => {
       if (isRepeated(topic)) return topic;
-      const problem = validateTopicCounts(topic, release) ?? validateTopicConfigs(topic.configs, release);
-      if (problem === undefined)
-        return { ...topic, configs: translateToCurrentConfigs(topic.configs, 'topic', topic.name, release, context) };
+      const problem =
+        validateTopicCounts(topic, release) ?? validateTopicConfigs(topic.configs, release);
+      if (problem === undefined) {
+        return {
+          ...topic,
+          configs: translateToCurrentConfigs(topic.configs, 'topic', topic.name, release, context),
+        };
+      }
       errorResults.push({ name: topic.name, ...problem });
       return [];
     });
@@ -43,37 +59,65 @@ export function adaptCreateTopicsToRelease(handler: Handler<'createTopics'>, rel
     const topicResults = reply.topics.map((topic) => {
       const resultWithId = withOlderError(topic, release);
       // ZooKeeper assigns the id only when the topic is stored.
-      const topicResult = request.validateOnly && release.hasZooKeeper ? { ...resultWithId, topicId: ZERO_UUID } : resultWithId;
+      const topicResult =
+        request.validateOnly && release.hasZooKeeper
+          ? { ...resultWithId, topicId: ZERO_UUID }
+          : resultWithId;
       if ((topicResult.configs ?? []).length === 0) return topicResult;
       const configs = translateToOlderConfigs(topicResult.configs ?? [], 'topic', release);
-      return { ...topicResult, configs: release.hasZooKeeper ? configs.map(withParsedValue) : configs };
+      return {
+        ...topicResult,
+        configs: release.hasZooKeeper ? configs.map(withParsedValue) : configs,
+      };
     });
     return { ...reply, topics: [...topicResults, ...errorResults] };
   };
 }
 
 /** Today's handlers refuse every entry of a repeated name, so they have to see all of them. */
-function createDuplicateCheck<T>(entries: readonly T[], getKey: (entry: T) => string): (entry: T) => boolean {
+function createDuplicateCheck<T>(
+  entries: readonly T[],
+  getKey: (entry: T) => string,
+): (entry: T) => boolean {
   const isRepeatedByKey = new Map<string, boolean>();
   for (const key of entries.map(getKey)) isRepeatedByKey.set(key, isRepeatedByKey.has(key));
   return (entry) => isRepeatedByKey.get(getKey(entry)) === true;
 }
 
-/** Brokers with ZooKeeper return `true` for a new topic with the value `TRUE`, and those with KRaft return the given text. */
+/**
+ * Brokers with ZooKeeper return `true` for a new topic with the value `TRUE`, and those with KRaft
+ * return the given text.
+ */
 function withParsedValue<C extends PartialDescribedConfig>(config: C): C {
   const definition = TOPIC_CONFIGS_BY_NAME.get(config.name ?? '');
-  return definition === undefined ? config : { ...config, value: toConfigDisplayValue(definition, config.value) };
+  return definition === undefined
+    ? config
+    : { ...config, value: toConfigDisplayValue(definition, config.value) };
 }
 
-function validateTopicCounts(topic: NewTopic, { behaviour }: OlderRelease): ValidationProblem | undefined {
+function validateTopicCounts(
+  topic: NewTopic,
+  { behaviour }: OlderRelease,
+): ValidationProblem | undefined {
   if (behaviour.acceptsDefaultCounts || topic.assignments.length > 0) return undefined;
-  if (topic.numPartitions === -1)
-    return { errorCode: ErrorCode.INVALID_PARTITIONS, errorMessage: 'Number of partitions must be larger than 0.' };
+  if (topic.numPartitions === -1) {
+    return {
+      errorCode: ErrorCode.INVALID_PARTITIONS,
+      errorMessage: 'Number of partitions must be larger than 0.',
+    };
+  }
   if (topic.replicationFactor !== -1) return undefined;
-  return { errorCode: ErrorCode.INVALID_REPLICATION_FACTOR, errorMessage: 'Replication factor must be larger than 0.' };
+  return {
+    errorCode: ErrorCode.INVALID_REPLICATION_FACTOR,
+    errorMessage: 'Replication factor must be larger than 0.',
+  };
 }
 
-type ConfigEntries = readonly { readonly name: string; readonly value: string | null; readonly configOperation?: number }[];
+type ConfigEntries = readonly {
+  readonly name: string;
+  readonly value: string | null;
+  readonly configOperation?: number;
+}[];
 
 type ConfigOwnerType = 'topic' | 'broker';
 
@@ -91,8 +135,15 @@ function translateToCurrentConfigs<C extends ConfigEntries[number]>(
     const currentConfigs = toCurrentConfigs(config, configs, olderConfigs);
     const [firstCurrentConfig] = currentConfigs;
     const defaultValue = brokerConfigs.get(ownerType === 'topic' ? `log.${name}` : name)?.default;
-    if (firstCurrentConfig?.value !== value && value !== defaultValue && configOperation !== ConfigOperation.DELETE) {
-      const effect = firstCurrentConfig === undefined ? 'has no effect' : `counts as ${firstCurrentConfig.value}`;
+    if (
+      firstCurrentConfig?.value !== value &&
+      value !== defaultValue &&
+      configOperation !== ConfigOperation.DELETE
+    ) {
+      const effect =
+        firstCurrentConfig === undefined
+          ? 'has no effect'
+          : `counts as ${firstCurrentConfig.value}`;
       const displayText = olderConfigs.get(name)?.type === 'PASSWORD' ? name : `${name}=${value}`;
       loggers
         .getLogger('kafka.server.ConfigAdminManager')
@@ -103,36 +154,57 @@ function translateToCurrentConfigs<C extends ConfigEntries[number]>(
 }
 
 /** With KRaft, the deletion of an unknown config succeeds. */
-const isNotDeletion = ({ configOperation }: ConfigEntries[number]): boolean => configOperation !== ConfigOperation.DELETE;
+const isNotDeletion = ({ configOperation }: ConfigEntries[number]): boolean =>
+  configOperation !== ConfigOperation.DELETE;
 
 function validateTopicConfigs(
   configs: ConfigEntries,
   { topicConfigs, behaviour, hasZooKeeper }: OlderRelease,
 ): ValidationProblem | undefined {
-  const unknownConfig = (hasZooKeeper ? configs : configs.filter(isNotDeletion)).find(({ name }) => !topicConfigs.has(name));
-  if (unknownConfig !== undefined)
-    return { errorCode: ErrorCode.INVALID_CONFIG, errorMessage: `${UNKNOWN_CONFIG_MESSAGE_PREFIX}${unknownConfig.name}` };
+  const unknownConfig = (hasZooKeeper ? configs : configs.filter(isNotDeletion)).find(
+    ({ name }) => !topicConfigs.has(name),
+  );
+  if (unknownConfig !== undefined) {
+    return {
+      errorCode: ErrorCode.INVALID_CONFIG,
+      errorMessage: `${UNKNOWN_CONFIG_MESSAGE_PREFIX}${unknownConfig.name}`,
+    };
+  }
   const errorMessage = configs
     .map((config) => validateOlderConfigValue(config, topicConfigs))
     .find((message) => message !== undefined);
-  return errorMessage === undefined ? undefined : { errorCode: getInvalidValueErrorCode(behaviour), errorMessage };
+  return errorMessage === undefined
+    ? undefined
+    : { errorCode: getInvalidValueErrorCode(behaviour), errorMessage };
 }
 
 const hasGroupConfigs = ({ behaviour }: OlderRelease): boolean => !behaviour.hasFormerCoordinator;
 
-function validateGroupConfigs(configs: ConfigEntries, { groupConfigs }: OlderRelease): ValidationProblem | undefined {
+function validateGroupConfigs(
+  configs: ConfigEntries,
+  { groupConfigs }: OlderRelease,
+): ValidationProblem | undefined {
   const unknownConfig = configs.filter(isNotDeletion).find(({ name }) => !groupConfigs.has(name));
   return (
-    unknownConfig && { errorCode: ErrorCode.INVALID_CONFIG, errorMessage: `Unknown group config name: ${unknownConfig.name}` }
+    unknownConfig && {
+      errorCode: ErrorCode.INVALID_CONFIG,
+      errorMessage: `Unknown group config name: ${unknownConfig.name}`,
+    }
   );
 }
 
-const getInvalidValueErrorCode = ({ returnsInvalidConfig }: OlderRelease['behaviour']): ErrorCode =>
+const getInvalidValueErrorCode = ({
+  returnsInvalidConfig,
+}: OlderRelease['behaviour']): ErrorCode =>
   returnsInvalidConfig ? ErrorCode.INVALID_CONFIG : ErrorCode.UNKNOWN_SERVER_ERROR;
 
 function withOlderError(topic: CreateTopicResult, { behaviour }: OlderRelease): CreateTopicResult {
-  if (topic.errorCode !== ErrorCode.INVALID_CONFIG || topic.errorMessage?.startsWith(UNKNOWN_CONFIG_MESSAGE_PREFIX) === true)
+  if (
+    topic.errorCode !== ErrorCode.INVALID_CONFIG ||
+    topic.errorMessage?.startsWith(UNKNOWN_CONFIG_MESSAGE_PREFIX) === true
+  ) {
     return topic;
+  }
   return { ...topic, errorCode: getInvalidValueErrorCode(behaviour) };
 }
 
@@ -153,15 +225,25 @@ export function adaptAlterConfigsToRelease<N extends AlterConfigsApiName>(
     const resources = requestedResources.flatMap((resource) => {
       if (isRepeated(resource)) return resource;
       const { resourceType, resourceName, configs } = resource;
-      if (resourceType === ConfigResourceType.BROKER)
-        return { ...resource, configs: translateToCurrentConfigs(configs, 'broker', resourceName, release, context) };
+      if (resourceType === ConfigResourceType.BROKER) {
+        return {
+          ...resource,
+          configs: translateToCurrentConfigs(configs, 'broker', resourceName, release, context),
+        };
+      }
       const isGroup = resourceType === ConfigResourceType.GROUP && hasGroupConfigs(release);
       if (resourceType !== ConfigResourceType.TOPIC && !isGroup) return resource;
-      const problem = isGroup ? validateGroupConfigs(configs, release) : validateTopicConfigs(configs, release);
-      if (problem === undefined)
+      const problem = isGroup
+        ? validateGroupConfigs(configs, release)
+        : validateTopicConfigs(configs, release);
+      if (problem === undefined) {
         return isGroup
           ? resource
-          : { ...resource, configs: translateToCurrentConfigs(configs, 'topic', resourceName, release, context) };
+          : {
+              ...resource,
+              configs: translateToCurrentConfigs(configs, 'topic', resourceName, release, context),
+            };
+      }
       errorResults.push({ ...problem, resourceType, resourceName });
       return [];
     });
@@ -172,6 +254,7 @@ export function adaptAlterConfigsToRelease<N extends AlterConfigsApiName>(
 }
 
 type DescribedConfig = Response<'describeConfigs'>['results'][number]['configs'][number];
+
 type OlderDescribedConfig = DescribedConfig &
   Pick<DescribeConfigsResponseDraft['results'][number]['configs'][number], 'isDefault'>;
 
@@ -181,22 +264,38 @@ export function adaptDescribeConfigsToRelease(
 ): Handler<'describeConfigs'> {
   return async (request, context) => {
     const resources = request.resources.map((resource) => {
-      const olderConfigs = resource.resourceType === ConfigResourceType.TOPIC ? release.topicConfigs : release.brokerConfigs;
+      const olderConfigs =
+        resource.resourceType === ConfigResourceType.TOPIC
+          ? release.topicConfigs
+          : release.brokerConfigs;
       const configurationKeys =
-        resource.configurationKeys?.flatMap((name) => [name, ...findSuccessorsUnknownToRelease(name, olderConfigs)]) ?? null;
+        resource.configurationKeys?.flatMap((name) => [
+          name,
+          ...findSuccessorsUnknownToRelease(name, olderConfigs),
+        ]) ?? null;
       return { ...resource, configurationKeys };
     });
     const reply = await handler({ ...request, resources }, context);
     if (reply === NO_REPLY) return reply;
     const shouldFlagDefaults = context.apiVersion === 0 && release.behaviour.showsDefaults;
     const results = reply.results.map((result, index) => {
-      if (result.resourceType === ConfigResourceType.GROUP && hasGroupConfigs(release))
-        return { ...result, configs: result.configs.filter(({ name }) => release.groupConfigs.has(name)) };
+      if (result.resourceType === ConfigResourceType.GROUP && hasGroupConfigs(release)) {
+        return {
+          ...result,
+          configs: result.configs.filter(({ name }) => release.groupConfigs.has(name)),
+        };
+      }
       const isTopic = result.resourceType === ConfigResourceType.TOPIC;
-      const isBroker = result.resourceType === ConfigResourceType.BROKER && result.resourceName !== '';
+      const isBroker =
+        result.resourceType === ConfigResourceType.BROKER && result.resourceName !== '';
       if (result.errorCode !== ErrorCode.NONE || !(isTopic || isBroker)) return result;
       const requestedKeys = request.resources[index]?.configurationKeys ?? [];
-      const configs = translateToOlderConfigs(result.configs, isTopic ? 'topic' : 'broker', release, requestedKeys);
+      const configs = translateToOlderConfigs(
+        result.configs,
+        isTopic ? 'topic' : 'broker',
+        release,
+        requestedKeys,
+      );
       return { ...result, configs: shouldFlagDefaults ? configs.map(withIsDefaultFlag) : configs };
     });
     return { ...reply, results };
@@ -208,17 +307,21 @@ const withIsDefaultFlag = (config: DescribedConfig): OlderDescribedConfig => ({
   isDefault: config.configSource === ConfigSource.DEFAULT_CONFIG,
 });
 
-const LISTENER_PREFIX_PATTERN = /^listener\.name\.[^.]+\.(?:[^.]+\.(?=sasl\.|connections\.max\.reauth))?/;
+const LISTENER_PREFIX_PATTERN =
+  /^listener\.name\.[^.]+\.(?:[^.]+\.(?=sasl\.|connections\.max\.reauth))?/;
 
 type PartialDescribedConfig = Partial<Pick<DescribedConfig, 'name' | 'value' | 'configSource'>>;
 
 /** The configs that have replaced this one, and that the release does not have yet. */
-const findSuccessorsUnknownToRelease = (name: string, olderConfigs: OlderConfigs): readonly string[] =>
+const findSuccessorsUnknownToRelease = (
+  name: string,
+  olderConfigs: OlderConfigs,
+): readonly string[] =>
   olderConfigs.get(name)?.now?.filter((successor) => !olderConfigs.has(successor)) ?? [];
 
 /**
- * Expresses the configs of a topic or broker by those of the older release. A config that no longer exists has the value of its
- * successor, or else its default.
+ * Expresses the configs of a topic or broker by those of the older release. A config that no longer
+ * exists has the value of its successor, or else its default.
  */
 function translateToOlderConfigs<C extends PartialDescribedConfig>(
   configs: readonly C[],
@@ -227,27 +330,35 @@ function translateToOlderConfigs<C extends PartialDescribedConfig>(
   requestedKeys: readonly string[] = [],
 ): (C | DescribedConfig)[] {
   const olderConfigs = ownerType === 'topic' ? topicConfigs : brokerConfigs;
-  const removedConfigs = [...olderConfigs.values()].flatMap(({ name, type, ...definition }): (C | DescribedConfig)[] => {
-    if (type === undefined || (requestedKeys.length > 0 && !requestedKeys.includes(name))) return [];
-    const [successor] = findSuccessorsUnknownToRelease(name, olderConfigs);
-    const configuredSuccessor = configs.find(
-      (config) => config.name === successor && config.configSource !== ConfigSource.DEFAULT_CONFIG,
-    );
-    if (configuredSuccessor !== undefined) return [{ ...configuredSuccessor, name, synonyms: [] }];
-    const value = (ownerType === 'topic' ? brokerConfigs.get(`log.${name}`) : definition)?.default ?? null;
-    return [
-      {
-        name,
-        value,
-        readOnly: ownerType === 'broker',
-        configSource: ConfigSource.DEFAULT_CONFIG,
-        isSensitive: type === 'PASSWORD',
-        synonyms: [],
-        configType: ConfigType[type],
-        documentation: null,
-      },
-    ];
-  });
+  const removedConfigs = [...olderConfigs.values()].flatMap(
+    ({ name, type, ...definition }): (C | DescribedConfig)[] => {
+      if (type === undefined || (requestedKeys.length > 0 && !requestedKeys.includes(name))) {
+        return [];
+      }
+      const [successor] = findSuccessorsUnknownToRelease(name, olderConfigs);
+      const configuredSuccessor = configs.find(
+        (config) =>
+          config.name === successor && config.configSource !== ConfigSource.DEFAULT_CONFIG,
+      );
+      if (configuredSuccessor !== undefined) {
+        return [{ ...configuredSuccessor, name, synonyms: [] }];
+      }
+      const value =
+        (ownerType === 'topic' ? brokerConfigs.get(`log.${name}`) : definition)?.default ?? null;
+      return [
+        {
+          name,
+          value,
+          readOnly: ownerType === 'broker',
+          configSource: ConfigSource.DEFAULT_CONFIG,
+          isSensitive: type === 'PASSWORD',
+          synonyms: [],
+          configType: ConfigType[type],
+          documentation: null,
+        },
+      ];
+    },
+  );
   const commonConfigs = configs
     .filter(({ name = '' }) => olderConfigs.has(name.replace(LISTENER_PREFIX_PATTERN, '')))
     .map((config) => withOlderSource(config, ownerType, defaults));
@@ -261,7 +372,10 @@ function withOlderSource<C extends PartialDescribedConfig>(
   defaults: OlderRelease['defaults'],
 ): C {
   if (config.configSource !== ConfigSource.STATIC_BROKER_CONFIG) return config;
-  const brokerSynonyms = ownerType === 'topic' ? TOPIC_CONFIGS_BY_NAME.get(config.name ?? '')?.broker : config.name;
+  const brokerSynonyms =
+    ownerType === 'topic' ? TOPIC_CONFIGS_BY_NAME.get(config.name ?? '')?.broker : config.name;
   const name = typeof brokerSynonyms === 'object' ? brokerSynonyms[0]?.name : brokerSynonyms;
-  return defaults.get(name ?? '') === config.value ? { ...config, configSource: ConfigSource.DEFAULT_CONFIG } : config;
+  return defaults.get(name ?? '') === config.value
+    ? { ...config, configSource: ConfigSource.DEFAULT_CONFIG }
+    : config;
 }

@@ -20,19 +20,29 @@ export const NODE_ERROR_RESPONSE_BUILDERS = {
   vote: (_request, errorCode) => ({ errorCode, topics: [] }),
   beginQuorumEpoch: (_request, errorCode) => ({ errorCode, topics: [] }),
   endQuorumEpoch: (_request, errorCode) => ({ errorCode, topics: [] }),
-  describeQuorum: (request, errorCode) => ({ ...buildErrorWithDefaultMessage(request, errorCode), topics: [], nodes: [] }),
+  describeQuorum: (request, errorCode) => ({
+    ...buildErrorWithDefaultMessage(request, errorCode),
+    topics: [],
+    nodes: [],
+  }),
   alterPartition: (_request, errorCode) => ({ errorCode, topics: [] }),
   envelope: buildErrorCodeOnly,
   fetchSnapshot: (_request, errorCode) => ({ errorCode, topics: [] }),
   brokerRegistration: buildErrorCodeOnly,
   brokerHeartbeat: (_request, errorCode) => ({ errorCode, shouldShutDown: false }),
-  allocateProducerIds: (_request, errorCode) => ({ errorCode, producerIdStart: 0, producerIdLen: 0 }),
+  allocateProducerIds: (_request, errorCode) => ({
+    errorCode,
+    producerIdStart: 0,
+    producerIdLen: 0,
+  }),
   controllerRegistration: buildErrorWithDefaultMessage,
   assignReplicasToDirs: (_request, errorCode) => ({ errorCode, directories: [] }),
   addRaftVoter: buildErrorWithDefaultMessage,
   removeRaftVoter: buildErrorWithDefaultMessage,
   updateRaftVoter: buildErrorCodeOnly,
-  initializeShareGroupState: ({ topics }, errorCode) => ({ results: buildShareStateErrors(topics, { errorCode }) }),
+  initializeShareGroupState: ({ topics }, errorCode) => ({
+    results: buildShareStateErrors(topics, { errorCode }),
+  }),
   readShareGroupState: ({ topics }, errorCode) => ({
     results: buildShareStateErrors(topics, {
       errorCode,
@@ -43,9 +53,14 @@ export const NODE_ERROR_RESPONSE_BUILDERS = {
     }),
   }),
   writeShareGroupState: ({ topics }, errorCode) => ({
-    results: buildShareStateErrors(topics, { errorCode, errorMessage: getDefaultErrorMessage(errorCode) }),
+    results: buildShareStateErrors(topics, {
+      errorCode,
+      errorMessage: getDefaultErrorMessage(errorCode),
+    }),
   }),
-  deleteShareGroupState: ({ topics }, errorCode) => ({ results: buildShareStateErrors(topics, { errorCode }) }),
+  deleteShareGroupState: ({ topics }, errorCode) => ({
+    results: buildShareStateErrors(topics, { errorCode }),
+  }),
   readShareGroupStateSummary: ({ topics }, errorCode) => ({
     results: buildShareStateErrors(topics, {
       errorCode,
@@ -59,7 +74,10 @@ export const NODE_ERROR_RESPONSE_BUILDERS = {
 } satisfies Partial<ErrorResponseBuilderTable>;
 
 function buildShareStateErrors<P extends object>(
-  topics: readonly { readonly topicId: string; readonly partitions: readonly { readonly partition: number }[] }[],
+  topics: readonly {
+    readonly topicId: string;
+    readonly partitions: readonly { readonly partition: number }[];
+  }[],
   errorFields: P,
 ) {
   return topics.map(({ topicId, partitions }) => ({

@@ -2,7 +2,10 @@
 import type { ApiName, ApiTypes } from '../../wire/generated/apis.ts';
 import { getDefaultErrorMessage } from '../shared/error-text.ts';
 
-/** Creates the error response of an API. `message` adds details to the error code. The caller adds the throttle time. */
+/**
+ * Creates the error response of an API. `message` adds details to the error code. The caller adds
+ * the throttle time.
+ */
 export type ErrorResponseBuilder<N extends ApiName> = (
   request: ApiTypes[N]['request'],
   errorCode: number,
@@ -42,10 +45,9 @@ export const buildErrorWithDefaultMessage = (_request: unknown, errorCode: numbe
   errorMessage: getDefaultErrorMessage(errorCode),
 });
 
-export function buildPartitionErrors<T extends { readonly partitions: readonly { readonly partitionIndex: number }[] }>(
-  topics: readonly T[],
-  errorCode: number,
-) {
+export function buildPartitionErrors<
+  T extends { readonly partitions: readonly { readonly partitionIndex: number }[] },
+>(topics: readonly T[], errorCode: number) {
   return topics.map((topic) => ({
     ...topic,
     partitions: topic.partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),

@@ -1,6 +1,6 @@
 /**
- * The response of each API if the whole request fails. It equals the result of getErrorResponse in Apache Kafka's request
- * classes.
+ * The response of each API if the whole request fails. It equals the result of getErrorResponse in
+ * Apache Kafka's request classes.
  *
  * It is used if authorization fails, or if no controller is available.
  */
@@ -24,8 +24,16 @@ const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
   ...GROUP_ERROR_RESPONSE_BUILDERS,
   ...NODE_ERROR_RESPONSE_BUILDERS,
   produce: ({ acks, topicData }, errorCode, apiVersion, errorMessage) => {
-    if (acks === 0) throw new ProtocolViolation(`produce with acks=0 failed with error ${errorCode}: no response can report it`);
-    const errorFields = { errorCode, baseOffset: -1, errorMessage: apiVersion < 8 ? null : errorMessage };
+    if (acks === 0) {
+      throw new ProtocolViolation(
+        `produce with acks=0 failed with error ${errorCode}: no response can report it`,
+      );
+    }
+    const errorFields = {
+      errorCode,
+      baseOffset: -1,
+      errorMessage: apiVersion < 8 ? null : errorMessage,
+    };
     return {
       responses: mergeDuplicateTopics(topicData, 'partitionData', ({ index }) => index).map(
         ({ name, topicId, partitionData }) => ({
@@ -52,7 +60,12 @@ const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
   listOffsets: ({ topics }, errorCode) => ({ topics: buildPartitionErrors(topics, errorCode) }),
   metadata: ({ topics }, errorCode) => ({
     brokers: [],
-    topics: (topics ?? []).map(({ name, topicId }) => ({ name, topicId, errorCode, partitions: [] })),
+    topics: (topics ?? []).map(({ name, topicId }) => ({
+      name,
+      topicId,
+      errorCode,
+      partitions: [],
+    })),
     errorCode,
   }),
   saslHandshake: (_request, errorCode) => ({ errorCode, mechanisms: [] }),
@@ -69,7 +82,11 @@ const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
   deleteRecords: ({ topics }, errorCode) => ({
     topics: topics.map(({ name, partitions }) => ({
       name,
-      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, lowWatermark: -1, errorCode })),
+      partitions: partitions.map(({ partitionIndex }) => ({
+        partitionIndex,
+        lowWatermark: -1,
+        errorCode,
+      })),
     })),
   }),
   initProducerId: (_request, errorCode) => ({ errorCode, producerId: -1, producerEpoch: -1 }),
@@ -84,7 +101,10 @@ const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
     return {
       resultsByTopicV3AndBelow: v3AndBelowTopics.map(({ name, partitions }) => ({
         name,
-        resultsByPartition: partitions.map((partitionIndex) => ({ partitionIndex, partitionErrorCode: errorCode })),
+        resultsByPartition: partitions.map((partitionIndex) => ({
+          partitionIndex,
+          partitionErrorCode: errorCode,
+        })),
       })),
     };
   },
@@ -95,7 +115,9 @@ const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
     resources: [],
   }),
   createAcls: (request, errorCode, version, message) => ({
-    results: request.creations.map(() => buildErrorWithOptionalMessage(request, errorCode, version, message)),
+    results: request.creations.map(() =>
+      buildErrorWithOptionalMessage(request, errorCode, version, message),
+    ),
   }),
   deleteAcls: (request, errorCode, version, message) => ({
     filterResults: request.filters.map(() => ({
@@ -161,7 +183,11 @@ const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
     errorMessage,
     responses: topics.map(({ name, partitions }) => ({
       name,
-      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode, errorMessage })),
+      partitions: partitions.map(({ partitionIndex }) => ({
+        partitionIndex,
+        errorCode,
+        errorMessage,
+      })),
     })),
   }),
   listPartitionReassignments: ({ topics }, errorCode, _version, errorMessage) => ({
@@ -182,10 +208,14 @@ const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
     entries: null,
   }),
   alterClientQuotas: ({ entries }, errorCode) => ({
-    entries: entries.map(({ entity }) => ({ errorCode, errorMessage: getDefaultErrorMessage(errorCode), entity })),
+    entries: entries.map(({ entity }) => ({
+      errorCode,
+      errorMessage: getDefaultErrorMessage(errorCode),
+      entity,
+    })),
   }),
-  // The user names are empty, as in Apache Kafka. If all users were requested, this broker returns no results, while Apache Kafka
-  // does not respond.
+  // The user names are empty, as in Apache Kafka. If all users were requested, this broker returns
+  // no results, while Apache Kafka does not respond.
   describeUserScramCredentials: ({ users }, errorCode, _version, errorMessage) => ({
     errorCode,
     errorMessage,
@@ -210,7 +240,11 @@ const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
   describeProducers: ({ topics }, errorCode) => ({
     topics: topics.map(({ name, partitionIndexes }) => ({
       name,
-      partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode, activeProducers: [] })),
+      partitions: partitionIndexes.map((partitionIndex) => ({
+        partitionIndex,
+        errorCode,
+        activeProducers: [],
+      })),
     })),
   }),
   unregisterBroker: buildErrorWithMessageOrDefault,
@@ -226,7 +260,11 @@ const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
       topics: [],
     })),
   }),
-  listTransactions: (_request, errorCode) => ({ errorCode, unknownStateFilters: [], transactionStates: [] }),
+  listTransactions: (_request, errorCode) => ({
+    errorCode,
+    unknownStateFilters: [],
+    transactionStates: [],
+  }),
   getTelemetrySubscriptions: (_request, errorCode) => ({
     errorCode,
     clientInstanceId: ZERO_UUID,
@@ -260,5 +298,10 @@ function buildResourceErrors(
   errorCode: number,
   errorMessage: string | null,
 ) {
-  return resources.map(({ resourceType, resourceName }) => ({ errorCode, errorMessage, resourceType, resourceName }));
+  return resources.map(({ resourceType, resourceName }) => ({
+    errorCode,
+    errorMessage,
+    resourceType,
+    resourceName,
+  }));
 }

@@ -1,6 +1,13 @@
-/** The response to an unsupported version. Only ApiVersions has such a response, which every client can read (KIP-511). */
+/**
+ * The response to an unsupported version. Only ApiVersions has such a response, which every client
+ * can read (KIP-511).
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { API_VERSIONS_KEY, type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
+import {
+  API_VERSIONS_KEY,
+  type ParsedRequestHeader,
+  encodeResponseFrame,
+} from '../../wire/header.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import type { OlderRelease } from '../context.ts';
 import type { ResponseChunks } from '../dispatching.ts';
@@ -16,7 +23,9 @@ export function respondToUnsupportedVersion(
   if (servedApi.api.key !== API_VERSIONS_KEY) {
     const hint = apiVersion < minVersion ? OLD_CLIENT_HINT : '';
     const rangeText = `versions ${minVersion} to ${maxVersion} are`;
-    throw new ProtocolViolation(`${servedApi.api.name} version ${apiVersion} is not served, ${rangeText}${hint}`);
+    throw new ProtocolViolation(
+      `${servedApi.api.name} version ${apiVersion} is not served, ${rangeText}${hint}`,
+    );
   }
   const apiVersionsRange = { apiKey: API_VERSIONS_KEY, minVersion, maxVersion };
   return encodeResponseFrame(servedApi.api, 0, correlationId, {

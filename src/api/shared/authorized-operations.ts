@@ -5,19 +5,38 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 /** The value in a response if the request does not ask for authorized operations. */
 export const AUTHORIZED_OPERATIONS_OMITTED = -2147483648;
 
-const { READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE } =
-  AclOperation;
+const {
+  READ,
+  WRITE,
+  CREATE,
+  DELETE,
+  ALTER,
+  DESCRIBE,
+  CLUSTER_ACTION,
+  DESCRIBE_CONFIGS,
+  ALTER_CONFIGS,
+  IDEMPOTENT_WRITE,
+} = AclOperation;
 
 const OPERATIONS_BY_RESOURCE_TYPE: ReadonlyMap<ResourceType, readonly AclOperation[]> = new Map<
   ResourceType,
   readonly AclOperation[]
 >([
-  [ResourceType.TOPIC, [READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS]],
+  [
+    ResourceType.TOPIC,
+    [READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS],
+  ],
   [ResourceType.GROUP, [READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS]],
-  [ResourceType.CLUSTER, [CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE]],
+  [
+    ResourceType.CLUSTER,
+    [CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE],
+  ],
 ]);
 
-/** Bit fields with every operation. Guards replace them by the operations that the authorizer allows. */
+/**
+ * Bit fields with every operation. Guards replace them by the operations that the authorizer
+ * allows.
+ */
 export const ALL_TOPIC_OPERATIONS = buildOperationsBitField(ResourceType.TOPIC);
 export const ALL_GROUP_OPERATIONS = buildOperationsBitField(ResourceType.GROUP);
 export const ALL_CLUSTER_OPERATIONS = buildOperationsBitField(ResourceType.CLUSTER);
@@ -29,7 +48,9 @@ export function withGroupOperations<G extends { readonly errorCode?: number }>(
 ) {
   if (!shouldIncludeOperations) return groups;
   return groups.map((group) =>
-    group.errorCode === ErrorCode.NONE ? { ...group, authorizedOperations: ALL_GROUP_OPERATIONS } : group,
+    group.errorCode === ErrorCode.NONE
+      ? { ...group, authorizedOperations: ALL_GROUP_OPERATIONS }
+      : group,
   );
 }
 

@@ -6,8 +6,8 @@ import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../../wire/
 type CreatableTopic = CreateTopicsRequest['topics'][number];
 
 /**
- * Does not wait: clients retry, as in Apache Kafka, and do not learn the reason for a failure. The metadata log reports a failed
- * disk.
+ * Does not wait: clients retry, as in Apache Kafka, and do not learn the reason for a failure. The
+ * metadata log reports a failed disk.
  */
 export function createTopicsInBackground(names: readonly string[], context: RequestContext): void {
   context.partitions.track(createTopics(names, context)).catch(() => undefined);
@@ -15,13 +15,24 @@ export function createTopicsInBackground(names: readonly string[], context: Requ
 
 async function createTopics(names: readonly string[], context: RequestContext): Promise<void> {
   const topics = names.map((name) => buildAutoCreatedTopic(name, context));
-  const request = { topics, timeoutMs: context.configs.int('request.timeout.ms'), validateOnly: false };
-  // If the quota is exceeded, no topic is created. The client is not throttled, because it did not request the creation.
+  const request = {
+    topics,
+    timeoutMs: context.configs.int('request.timeout.ms'),
+    validateOnly: false,
+  };
+  // If the quota is exceeded, no topic is created. The client is not throttled, because it did not
+  // request the creation.
   const mayChangePartitions = context.quotaCharge?.createMutationQuota(true).tryConsume;
-  await context.controller.submit('createTopics', request, { requester: context.requester, mayChangePartitions });
+  await context.controller.submit('createTopics', request, {
+    requester: context.requester,
+    mayChangePartitions,
+  });
 }
 
-function buildAutoCreatedTopic(name: string, { groups, transactions, shareStateTopic }: RequestContext): CreatableTopic {
+function buildAutoCreatedTopic(
+  name: string,
+  { groups, transactions, shareStateTopic }: RequestContext,
+): CreatableTopic {
   switch (name) {
     case OFFSETS_TOPIC:
       return toCreatableTopic(groups.topic.definition);

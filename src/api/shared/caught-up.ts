@@ -1,6 +1,6 @@
 /**
- * Waits until a broker's copy of the metadata has all acknowledged changes. The control interface promises this. So do brokers
- * with ZooKeeper, which read and write configs, ACLs and quotas there.
+ * Waits until a broker's copy of the metadata has all acknowledged changes. The control interface
+ * promises this. So do brokers with ZooKeeper, which read and write configs, ACLs and quotas there.
  */
 import { withTimeoutFallback } from '../../world/pause.ts';
 import type { BrokerServices } from '../context.ts';
@@ -14,5 +14,8 @@ export function waitForMetadataCatchUp({
   clock,
 }: Pick<BrokerServices, 'controller' | 'clock'>): Promise<boolean> | undefined {
   const catchUpPromise = controller.upToDate?.().then(() => true);
-  return catchUpPromise && withTimeoutFallback(clock.steady, CATCH_UP_TIMEOUT_MS, catchUpPromise, false).catch(() => false);
+  return (
+    catchUpPromise &&
+    withTimeoutFallback(clock.steady, CATCH_UP_TIMEOUT_MS, catchUpPromise, false).catch(() => false)
+  );
 }

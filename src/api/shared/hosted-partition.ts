@@ -2,9 +2,15 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { RequestContext, Partition } from '../context.ts';
 
-export function findHostedPartitionOrError(topic: string, index: number, context: RequestContext): Partition | ErrorCode {
+export function findHostedPartitionOrError(
+  topic: string,
+  index: number,
+  context: RequestContext,
+): Partition | ErrorCode {
   const partition = context.partitions.find(topic, index);
-  if (partition !== undefined) return partition.failure === ErrorCode.NONE ? partition : partition.failure;
+  if (partition !== undefined) {
+    return partition.failure === ErrorCode.NONE ? partition : partition.failure;
+  }
   return context.image.partition(topic, index) === undefined
     ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     : ErrorCode.NOT_LEADER_OR_FOLLOWER;

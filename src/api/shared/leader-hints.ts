@@ -1,4 +1,7 @@
-/** Finds the current leaders of partitions that this broker does not lead, and the leaders' endpoints (KIP-951). */
+/**
+ * Finds the current leaders of partitions that this broker does not lead, and the leaders'
+ * endpoints (KIP-951).
+ */
 import type { RequestContext, Endpoint } from '../context.ts';
 
 export interface LeaderHint {
@@ -17,15 +20,19 @@ export class LeaderHints {
   }
 
   get endpoints(): readonly Endpoint[] {
-    return this.#endpointsByNodeId === undefined ? NO_ENDPOINTS : [...this.#endpointsByNodeId.values()];
+    return this.#endpointsByNodeId === undefined
+      ? NO_ENDPOINTS
+      : [...this.#endpointsByNodeId.values()];
   }
 
   resolveLeader(topic: string, index: number): LeaderHint {
-    // The replica passes through each former leader while this broker catches up. The image already has the last one.
+    // The replica passes through each former leader while this broker catches up. The image already
+    // has the last one.
     const partitionImage = this.#context.image.partition(topic, index);
     const leaderId = partitionImage?.leader ?? -1;
     const leaderEpoch = partitionImage?.leaderEpoch ?? -1;
-    const endpoint = leaderId < 0 ? undefined : this.#context.endpointOf(leaderId, this.#context.connection);
+    const endpoint =
+      leaderId < 0 ? undefined : this.#context.endpointOf(leaderId, this.#context.connection);
     if (endpoint !== undefined) {
       this.#endpointsByNodeId ??= new Map();
       this.#endpointsByNodeId.set(leaderId, endpoint);

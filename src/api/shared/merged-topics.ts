@@ -7,13 +7,19 @@ interface Topic {
 }
 
 /** If a partition is repeated, only its last entry is kept. */
-export function mergeDuplicateTopics<K extends string, T extends Topic & { readonly [key in K]: readonly object[] }>(
+export function mergeDuplicateTopics<
+  K extends string,
+  T extends Topic & { readonly [key in K]: readonly object[] },
+>(
   topics: readonly T[],
   partitionsField: K,
   getPartitionIndex: (partition: T[K][number]) => number,
 ): readonly T[] {
   if (topics.length === 1 && topics[0]?.[partitionsField].length === 1) return topics;
-  const entriesByTopic = new Map<string | undefined, { readonly topic: T; readonly partitions: Map<number, T[K][number]> }>();
+  const entriesByTopic = new Map<
+    string | undefined,
+    { readonly topic: T; readonly partitions: Map<number, T[K][number]> }
+  >();
   let isChanged = false;
   for (const topic of topics) {
     const partitions: readonly T[K][number][] = topic[partitionsField];
@@ -22,7 +28,10 @@ export function mergeDuplicateTopics<K extends string, T extends Topic & { reado
       continue;
     }
     const topicKey = topic.name === '' ? topic.topicId : topic.name;
-    const mergedEntry = entriesByTopic.get(topicKey) ?? { topic, partitions: new Map<number, T[K][number]>() };
+    const mergedEntry = entriesByTopic.get(topicKey) ?? {
+      topic,
+      partitions: new Map<number, T[K][number]>(),
+    };
     if (mergedEntry.topic === topic) entriesByTopic.set(topicKey, mergedEntry);
     else isChanged = true;
     for (const partition of partitions) {
@@ -32,5 +41,8 @@ export function mergeDuplicateTopics<K extends string, T extends Topic & { reado
     }
   }
   if (!isChanged) return topics;
-  return [...entriesByTopic.values()].map(({ topic, partitions }) => ({ ...topic, [partitionsField]: [...partitions.values()] }));
+  return [...entriesByTopic.values()].map(({ topic, partitions }) => ({
+    ...topic,
+    [partitionsField]: [...partitions.values()],
+  }));
 }

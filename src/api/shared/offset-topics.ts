@@ -1,10 +1,11 @@
 /**
- * The topics of an OffsetCommit or TxnOffsetCommit request, by name or by id. The coordinator handles the existing topics. This
- * class returns errors for the other topics.
+ * The topics of an OffsetCommit or TxnOffsetCommit request, by name or by id. The coordinator
+ * handles the existing topics. This class returns errors for the other topics.
  *
  * Invariants:
  * - Each topic is listed once in the response, however often the request contains it.
- * - A topic that is unknown, or that the requester may not read, is listed even if it has no partitions.
+ * - A topic that is unknown, or that the requester may not read, is listed even if it has no
+ *   partitions.
  * - Refused topics come first, in the order of the request.
  */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
@@ -38,7 +39,10 @@ export function createReadableTopicsFilter(
   requestName: string,
 ): ReadableTopicsFilter | undefined {
   if (authorizer === undefined || authorizer.allowsAll) return undefined;
-  return (names) => authorizer.filterAllowed(requester, AclOperation.READ, ResourceType.TOPIC, names, { apiName: requestName });
+  return (names) =>
+    authorizer.filterAllowed(requester, AclOperation.READ, ResourceType.TOPIC, names, {
+      apiName: requestName,
+    });
 }
 
 export class OffsetCommitTopics<T extends RequestedTopic> {
@@ -49,8 +53,8 @@ export class OffsetCommitTopics<T extends RequestedTopic> {
   readonly #responsesByTopic = new Map<string, TopicResponse>();
 
   /**
-   * `usesTopicIds` is true if requests and responses identify topics by id. With `acceptsAnyPartition`, all partitions of existing topics count
-   * as existing.
+   * `usesTopicIds` is true if requests and responses identify topics by id. With
+   * `acceptsAnyPartition`, all partitions of existing topics count as existing.
    */
   constructor(
     requestedTopics: readonly T[],
@@ -61,19 +65,25 @@ export class OffsetCommitTopics<T extends RequestedTopic> {
   ) {
     this.#usesTopicIds = usesTopicIds;
     this.#acceptsAnyPartition = acceptsAnyPartition;
-    const names = requestedTopics.map(({ name, topicId }) => (usesTopicIds ? image.topicsById.get(topicId)?.name : name));
+    const names = requestedTopics.map(({ name, topicId }) =>
+      usesTopicIds ? image.topicsById.get(topicId)?.name : name,
+    );
     const readableNames = filterReadable?.(names.filter((name) => name !== undefined));
     for (const [i, requestedTopic] of requestedTopics.entries()) {
       const name = names[i];
-      if (name === undefined || readableNames === undefined || readableNames.has(name))
+      if (name === undefined || readableNames === undefined || readableNames.has(name)) {
         this.#classifyTopic(requestedTopic, image);
-      else this.#rejectTopic({ ...requestedTopic, name }, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+      } else {
+        this.#rejectTopic({ ...requestedTopic, name }, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+      }
     }
   }
 
   #rejectTopic(topic: T, errorCode: ErrorCode): void {
     this.#getOrAddTopicResponse(topic);
-    for (const { partitionIndex } of topic.partitions) this.addPartitionResult(topic, partitionIndex, errorCode);
+    for (const { partitionIndex } of topic.partitions) {
+      this.addPartitionResult(topic, partitionIndex, errorCode);
+    }
   }
 
   #classifyTopic(requestedTopic: T, image: MetadataImage): void {
@@ -84,12 +94,22 @@ export class OffsetCommitTopics<T extends RequestedTopic> {
       ? { ...requestedTopic, name: topicImage?.name ?? '' }
       : { ...requestedTopic, topicId: topicImage?.id ?? ZERO_UUID };
     const { UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION } = ErrorCode;
-    if (topicImage === undefined)
-      return this.#rejectTopic(topic, this.#usesTopicIds ? UNKNOWN_TOPIC_ID : UNKNOWN_TOPIC_OR_PARTITION);
-    const hasPartition = (index: number): boolean => this.#acceptsAnyPartition || topicImage.partitions.has(index);
-    const partitions = requestedTopic.partitions.filter(({ partitionIndex }) => hasPartition(partitionIndex));
-    for (const { partitionIndex } of requestedTopic.partitions)
-      if (!hasPartition(partitionIndex)) this.addPartitionResult(topic, partitionIndex, UNKNOWN_TOPIC_OR_PARTITION);
+    if (topicImage === undefined) {
+      return this.#rejectTopic(
+        topic,
+        this.#usesTopicIds ? UNKNOWN_TOPIC_ID : UNKNOWN_TOPIC_OR_PARTITION,
+      );
+    }
+    const hasPartition = (index: number): boolean =>
+      this.#acceptsAnyPartition || topicImage.partitions.has(index);
+    const partitions = requestedTopic.partitions.filter(({ partitionIndex }) =>
+      hasPartition(partitionIndex),
+    );
+    for (const { partitionIndex } of requestedTopic.partitions) {
+      if (!hasPartition(partitionIndex)) {
+        this.addPartitionResult(topic, partitionIndex, UNKNOWN_TOPIC_OR_PARTITION);
+      }
+    }
     if (partitions.length > 0) this.existingTopics.push({ ...topic, partitions });
   }
 
@@ -113,7 +133,11 @@ export class OffsetCommitTopics<T extends RequestedTopic> {
   }
 
   /** Identifies the topic by name or by id, as the request does. */
-  withNameOrId<P>({ name = '', topicId = ZERO_UUID, partitions }: NamedTopic & { readonly partitions: P }) {
+  withNameOrId<P>({
+    name = '',
+    topicId = ZERO_UUID,
+    partitions,
+  }: NamedTopic & { readonly partitions: P }) {
     return this.#usesTopicIds ? { topicId, partitions } : { name, partitions };
   }
 }

@@ -5,10 +5,15 @@ import type { RequestContext, Endpoint } from '../context.ts';
 import { NO_BROKER } from '../../wire/special-values.ts';
 
 export function listAliveBrokers(context: RequestContext): readonly Endpoint[] {
-  return [...context.image.brokers.keys()].flatMap((id) => findAliveBrokerEndpoint(id, context) ?? []);
+  return [...context.image.brokers.keys()].flatMap(
+    (id) => findAliveBrokerEndpoint(id, context) ?? [],
+  );
 }
 
-/** Any live broker forwards requests to the controller (KIP-590), so responses report this one as the controller. */
+/**
+ * Any live broker forwards requests to the controller (KIP-590), so responses report this one as
+ * the controller.
+ */
 export function chooseAdvertisedControllerId(context: RequestContext): number {
   if (findAliveBrokerEndpoint(context.nodeId, context) !== undefined) return context.nodeId;
   return listAliveBrokers(context)[0]?.nodeId ?? NO_BROKER;
@@ -38,7 +43,9 @@ export class BrokerView {
 
   /** Returns the brokers that are alive. If all are alive, returns the same list. */
   filterAlive(brokers: readonly number[]): readonly number[] {
-    return brokers.every((id) => this.isAlive(id)) ? brokers : brokers.filter((id) => this.isAlive(id));
+    return brokers.every((id) => this.isAlive(id))
+      ? brokers
+      : brokers.filter((id) => this.isAlive(id));
   }
 
   listOfflineReplicas(partition: PartitionImage): readonly number[] {
@@ -50,5 +57,7 @@ export class BrokerView {
 }
 
 function findAliveBrokerEndpoint(id: number, context: RequestContext): Endpoint | undefined {
-  return context.image.brokers.get(id)?.fenced === false ? context.endpointOf(id, context.connection) : undefined;
+  return context.image.brokers.get(id)?.fenced === false
+    ? context.endpointOf(id, context.connection)
+    : undefined;
 }

@@ -2,18 +2,26 @@
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { UnreportedError } from '../../wire/protocol-violation.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
-import { type AppendResult, NO_REPLY, type Partition, type Response, type VerificationSupport } from '../context.ts';
+import {
+  type AppendResult,
+  NO_REPLY,
+  type Partition,
+  type Response,
+  type VerificationSupport,
+} from '../context.ts';
 
 type ProduceTopicResponses = Response<'produce'>['responses'];
 
-export type ProducePartitionResponse = ProduceTopicResponses[number]['partitionResponses'][number] & {
-  /** May change until the response is sent. */
-  errorCode: ErrorCode;
-  /** Why the log has refused the records, also if the response has no place for it. */
-  readonly reason?: string | null;
-};
+export type ProducePartitionResponse =
+  ProduceTopicResponses[number]['partitionResponses'][number] & {
+    /** May change until the response is sent. */
+    errorCode: ErrorCode;
+    /** Why the log has refused the records, also if the response has no place for it. */
+    readonly reason?: string | null;
+  };
 
-const VERIFICATION_FAILED_PREFIX = 'Unable to verify the partition has been added to the transaction. Underlying error: ';
+const VERIFICATION_FAILED_PREFIX =
+  'Unable to verify the partition has been added to the transaction. Underlying error: ';
 
 const ERRORS_WITHOUT_LOG_START_OFFSET: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -29,7 +37,14 @@ export function buildProduceSuccess(
   index: number,
   { firstOffset, logAppendTimeMs, logStartOffset }: AppendResult & { ok: true },
 ): ProducePartitionResponse {
-  return { index, errorCode: ErrorCode.NONE, baseOffset: firstOffset, logAppendTimeMs, logStartOffset, errorMessage: null };
+  return {
+    index,
+    errorCode: ErrorCode.NONE,
+    baseOffset: firstOffset,
+    logAppendTimeMs,
+    logStartOffset,
+    errorMessage: null,
+  };
 }
 
 export function buildProduceError(
@@ -37,24 +52,46 @@ export function buildProduceError(
   errorCode: ErrorCode,
   errorMessage: string | null = null,
 ): ProducePartitionResponse {
-  return { index, errorCode, baseOffset: -1, logAppendTimeMs: -1, logStartOffset: -1, errorMessage };
+  return {
+    index,
+    errorCode,
+    baseOffset: -1,
+    logAppendTimeMs: -1,
+    logStartOffset: -1,
+    errorMessage,
+  };
 }
 
-/** There is no log start offset if the log is missing or the records are invalid. Only record errors have a message. */
+/**
+ * There is no log start offset if the log is missing or the records are invalid. Only record errors
+ * have a message.
+ */
 export function buildLogAppendError(
   index: number,
   partition: Partition,
   result: AppendResult & { ok: false },
 ): ProducePartitionResponse {
   return {
-    ...buildProduceError(index, result.error, result.recordErrors.length > 0 ? result.message : null),
+    ...buildProduceError(
+      index,
+      result.error,
+      result.recordErrors.length > 0 ? result.message : null,
+    ),
     reason: result.reason ?? result.message,
-    logStartOffset: ERRORS_WITHOUT_LOG_START_OFFSET.has(result.error) ? -1 : partition.log.logStartOffset,
-    recordErrors: result.recordErrors.map(({ batchIndex, message }) => ({ batchIndex, batchIndexErrorMessage: message })),
+    logStartOffset: ERRORS_WITHOUT_LOG_START_OFFSET.has(result.error)
+      ? -1
+      : partition.log.logStartOffset,
+    recordErrors: result.recordErrors.map(({ batchIndex, message }) => ({
+      batchIndex,
+      batchIndexErrorMessage: message,
+    })),
   };
 }
 
-/** For a batch that the transaction coordinator did not verify. Source: ReplicaManager.handleProduceAppend. */
+/**
+ * For a batch that the transaction coordinator did not verify. Source:
+ * ReplicaManager.handleProduceAppend.
+ */
 export function buildVerificationError(
   index: number,
   error: ErrorCode,
@@ -64,7 +101,9 @@ export function buildVerificationError(
     case ErrorCode.INVALID_TXN_STATE:
       return buildProduceError(index, error, 'Partition was not added to the transaction');
     case ErrorCode.CONCURRENT_TRANSACTIONS:
-      return verificationSupport === 'adds' ? buildProduceError(index, error) : buildRetriableVerificationError(index, error);
+      return verificationSupport === 'adds'
+        ? buildProduceError(index, error)
+        : buildRetriableVerificationError(index, error);
     case ErrorCode.NETWORK_EXCEPTION:
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:
@@ -75,8 +114,15 @@ export function buildVerificationError(
   }
 }
 
-const buildRetriableVerificationError = (index: number, error: ErrorCode): ProducePartitionResponse =>
-  buildProduceError(index, ErrorCode.NOT_ENOUGH_REPLICAS, `${VERIFICATION_FAILED_PREFIX}${ERROR_NAMES.get(error) ?? error}`);
+const buildRetriableVerificationError = (
+  index: number,
+  error: ErrorCode,
+): ProducePartitionResponse =>
+  buildProduceError(
+    index,
+    ErrorCode.NOT_ENOUGH_REPLICAS,
+    `${VERIFICATION_FAILED_PREFIX}${ERROR_NAMES.get(error) ?? error}`,
+  );
 
 /** With acks=0, an error closes the connection, since no response can report it. */
 export function finishWithoutResponse(topics: ProduceTopicResponses): typeof NO_REPLY {

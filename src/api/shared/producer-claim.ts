@@ -12,7 +12,16 @@ export function toTransactionalProducer(request: {
   return { transactionalId, producerId: Number(request.producerId), producerEpoch };
 }
 
-/** PRODUCER_FENCED exists from version `producerFencedFromVersion` of the API on. Older clients get INVALID_PRODUCER_EPOCH (KIP-588). */
-export function adaptFencingErrorToVersion(error: ErrorCode, apiVersion: number, producerFencedFromVersion: number): ErrorCode {
-  return error === ErrorCode.PRODUCER_FENCED && apiVersion < producerFencedFromVersion ? ErrorCode.INVALID_PRODUCER_EPOCH : error;
+/**
+ * PRODUCER_FENCED exists from version `producerFencedFromVersion` of the API on. Older clients get
+ * INVALID_PRODUCER_EPOCH (KIP-588).
+ */
+export function adaptFencingErrorToVersion(
+  error: ErrorCode,
+  apiVersion: number,
+  producerFencedFromVersion: number,
+): ErrorCode {
+  return error === ErrorCode.PRODUCER_FENCED && apiVersion < producerFencedFromVersion
+    ? ErrorCode.INVALID_PRODUCER_EPOCH
+    : error;
 }

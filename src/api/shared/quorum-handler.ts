@@ -1,4 +1,7 @@
-/** Passes the requests of the quorum's protocol to the quorum, which validates and answers them (KIP-595, KIP-630, KIP-853). */
+/**
+ * Passes the requests of the quorum's protocol to the quorum, which validates and answers them
+ * (KIP-595, KIP-630, KIP-853).
+ */
 import type { RequestContext, Handler, QuorumApi, Request, Response } from '../context.ts';
 
 type QuorumHandlers = {
@@ -11,7 +14,9 @@ type QuorumHandlers = {
 export function createQuorumHandler<N extends QuorumApi>(name: N): Handler<N> {
   return (request, { quorum, apiVersion, getControllerEndpoints, connection }) => {
     const [localEndpoint] = getControllerEndpoints(connection);
-    if (quorum === undefined || localEndpoint === undefined) throw new Error(`only a controller listener serves ${name}`);
+    if (quorum === undefined || localEndpoint === undefined) {
+      throw new Error(`only a controller listener serves ${name}`);
+    }
     const handlers: QuorumHandlers = quorum;
     return handlers[name](request, { apiVersion, localAddress: localEndpoint });
   };

@@ -13,9 +13,14 @@ interface Voter {
 export const formatVoter = ({ voterId, voterDirectoryId }: Voter): string =>
   `ReplicaKey(id=${voterId}, directoryId=${voterDirectoryId === ZERO_UUID ? '<undefined>' : voterDirectoryId})`;
 
-export const formatVoters = ({ controller }: RequestContext): string => `[${controller.voters().map(formatVoter).join(', ')}]`;
+export const formatVoters = ({ controller }: RequestContext): string =>
+  `[${controller.voters().map(formatVoter).join(', ')}]`;
 
-export function buildUnsupportedVoterChangeError(voter: Voter, verb: 'add' | 'remove', { nodeId }: RequestContext): ApiError {
+export function buildUnsupportedVoterChangeError(
+  voter: Voter,
+  verb: 'add' | 'remove',
+  { nodeId }: RequestContext,
+): ApiError {
   const message = `Cannot ${verb} voter ${formatVoter(voter)}: the leader of the quorum, node ${nodeId}, runs Blumfeld, which does not add or remove voters. To change the voters, stop the cluster and use blumfeld export-quorum`;
   return { error: ErrorCode.UNSUPPORTED_VERSION, message };
 }

@@ -1,10 +1,21 @@
-/** The acknowledgements of ShareFetch and ShareAcknowledge. Source of the checks: KafkaApis.handleAcknowledgements. */
+/**
+ * The acknowledgements of ShareFetch and ShareAcknowledge. Source of the checks:
+ * KafkaApis.handleAcknowledgements.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { RequestContext, Request, ShareAcknowledgement, SharePartitions, SharePlace } from '../context.ts';
+import type {
+  RequestContext,
+  Request,
+  ShareAcknowledgement,
+  SharePartitions,
+  SharePlace,
+} from '../context.ts';
 import type { ShareMember } from './share-member.ts';
 
 type AcknowledgeRequest = Pick<Request<'shareAcknowledge'>, 'topics' | 'isRenewAck'>;
-type AcknowledgementBatch = AcknowledgeRequest['topics'][number]['partitions'][number]['acknowledgementBatches'][number];
+
+type AcknowledgementBatch =
+  AcknowledgeRequest['topics'][number]['partitions'][number]['acknowledgementBatches'][number];
 
 export interface AcknowledgeResult {
   readonly topicPartition: SharePlace;
@@ -16,7 +27,10 @@ const MAX_ACKNOWLEDGE_TYPE_WITHOUT_RENEW = 3;
 const RENEW_ACKNOWLEDGE_TYPE = 4;
 const RENEW_FROM_VERSION = 2;
 
-/** Resolves once all accepted acknowledgements are persisted. The requester may not read the topics in `unreadableTopicNames`. */
+/**
+ * Resolves once all accepted acknowledgements are persisted. The requester may not read the topics
+ * in `unreadableTopicNames`.
+ */
 export async function acknowledgeAll(
   member: ShareMember,
   request: AcknowledgeRequest,
@@ -26,7 +40,10 @@ export async function acknowledgeAll(
 ): Promise<readonly AcknowledgeResult[]> {
   const errorResults: AcknowledgeResult[] = [];
   const emptyResults: AcknowledgeResult[] = [];
-  const validEntries: { readonly topicPartition: SharePlace; readonly acknowledgements: readonly ShareAcknowledgement[] }[] = [];
+  const validEntries: {
+    readonly topicPartition: SharePlace;
+    readonly acknowledgements: readonly ShareAcknowledgement[];
+  }[] = [];
   for (const { topicId, partitions } of request.topics) {
     const topic = context.image.topicsById.get(topicId)?.name;
     for (const { partitionIndex: index, acknowledgementBatches } of partitions) {
@@ -42,21 +59,42 @@ export async function acknowledgeAll(
               : context.image.partition(topic, index) === undefined
                 ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
                 : ErrorCode.NONE;
-      if (error !== ErrorCode.NONE) errorResults.push({ topicPartition, error, message: null });
-      else if (acknowledgements.length === 0) emptyResults.push({ topicPartition, error, message: null });
-      else validEntries.push({ topicPartition, acknowledgements });
+      if (error !== ErrorCode.NONE) {
+        errorResults.push({ topicPartition, error, message: null });
+      } else if (acknowledgements.length === 0) {
+        emptyResults.push({ topicPartition, error, message: null });
+      } else {
+        validEntries.push({ topicPartition, acknowledgements });
+      }
     }
   }
   if (validEntries.length === 0) return errorResults;
   const pendingResults = validEntries.map(async ({ topicPartition, acknowledgements }) => {
-    const failure = await sharePartitions.acknowledge(member.groupId, member.memberId, topicPartition, acknowledgements);
-    return { topicPartition, error: failure?.error ?? ErrorCode.NONE, message: failure?.message ?? null };
+    const failure = await sharePartitions.acknowledge(
+      member.groupId,
+      member.memberId,
+      topicPartition,
+      acknowledgements,
+    );
+    return {
+      topicPartition,
+      error: failure?.error ?? ErrorCode.NONE,
+      message: failure?.message ?? null,
+    };
   });
   return [...(await Promise.all(pendingResults)), ...errorResults, ...emptyResults];
 }
 
-function toShareAcknowledgement({ firstOffset, lastOffset, acknowledgeTypes }: AcknowledgementBatch): ShareAcknowledgement {
-  return { firstOffset: Number(firstOffset), lastOffset: Number(lastOffset), types: acknowledgeTypes };
+function toShareAcknowledgement({
+  firstOffset,
+  lastOffset,
+  acknowledgeTypes,
+}: AcknowledgementBatch): ShareAcknowledgement {
+  return {
+    firstOffset: Number(firstOffset),
+    lastOffset: Number(lastOffset),
+    types: acknowledgeTypes,
+  };
 }
 
 function areAcknowledgementsValid(
@@ -64,16 +102,20 @@ function areAcknowledgementsValid(
   isRenewAck: boolean,
   apiVersion: number,
 ): boolean {
-  const maxType = apiVersion >= RENEW_FROM_VERSION ? RENEW_ACKNOWLEDGE_TYPE : MAX_ACKNOWLEDGE_TYPE_WITHOUT_RENEW;
+  const maxType =
+    apiVersion >= RENEW_FROM_VERSION ? RENEW_ACKNOWLEDGE_TYPE : MAX_ACKNOWLEDGE_TYPE_WITHOUT_RENEW;
   let previousLastOffset = -1;
   return acknowledgements.every(({ firstOffset, lastOffset, types }) => {
     const isInOrder = firstOffset <= lastOffset && firstOffset >= previousLastOffset;
     previousLastOffset = lastOffset;
-    const hasMatchingTypeCount = types.length === 1 || (types.length > 1 && lastOffset - firstOffset === types.length - 1);
+    const hasMatchingTypeCount =
+      types.length === 1 || (types.length > 1 && lastOffset - firstOffset === types.length - 1);
     return (
       isInOrder &&
       hasMatchingTypeCount &&
-      types.every((type) => type >= 0 && type <= maxType && (type !== RENEW_ACKNOWLEDGE_TYPE || isRenewAck))
+      types.every(
+        (type) => type >= 0 && type <= maxType && (type !== RENEW_ACKNOWLEDGE_TYPE || isRenewAck),
+      )
     );
   });
 }

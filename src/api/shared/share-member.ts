@@ -15,21 +15,33 @@ export function validateShareMember(
   context: RequestContext,
 ): ShareMember | ErrorCode {
   if (!isGroupProtocolEnabled('share', context)) return ErrorCode.UNSUPPORTED_VERSION;
-  if (groupId === null || memberId === null || !isValidShareMemberId(memberId)) return ErrorCode.INVALID_REQUEST;
+  if (groupId === null || memberId === null || !isValidShareMemberId(memberId)) {
+    return ErrorCode.INVALID_REQUEST;
+  }
   return { groupId, memberId };
 }
 
 interface ShareTopic<P> {
   readonly topicId: string;
-  readonly partitions: (P & { readonly partitionIndex: number; readonly currentLeader: LeaderHint })[];
+  readonly partitions: (P & {
+    readonly partitionIndex: number;
+    readonly currentLeader: LeaderHint;
+  })[];
 }
 
 interface SharePartitionResult {
-  readonly topicPartition: { readonly topicId: string; readonly topic: string | undefined; readonly index: number };
+  readonly topicPartition: {
+    readonly topicId: string;
+    readonly topic: string | undefined;
+    readonly index: number;
+  };
   readonly error: ErrorCode;
 }
 
-/** Groups the results by topic, and adds the current leaders of partitions that this broker does not lead. */
+/**
+ * Groups the results by topic, and adds the current leaders of partitions that this broker does not
+ * lead.
+ */
 export function groupShareResultsByTopic<A extends SharePartitionResult, P>(
   results: readonly A[],
   toPartitionData: (result: A) => P,
@@ -40,9 +52,17 @@ export function groupShareResultsByTopic<A extends SharePartitionResult, P>(
   for (const result of results) {
     const { topicId, topic, index } = result.topicPartition;
     const topicResponse: ShareTopic<P> = topicsById.get(topicId) ?? { topicId, partitions: [] };
-    const hasLeaderMoved = result.error === ErrorCode.NOT_LEADER_OR_FOLLOWER || result.error === ErrorCode.FENCED_LEADER_EPOCH;
-    const currentLeader = hasLeaderMoved ? leaderHints.resolveLeader(topic ?? '', index) : NO_LEADER;
-    topicResponse.partitions.push({ ...toPartitionData(result), partitionIndex: index, currentLeader });
+    const hasLeaderMoved =
+      result.error === ErrorCode.NOT_LEADER_OR_FOLLOWER ||
+      result.error === ErrorCode.FENCED_LEADER_EPOCH;
+    const currentLeader = hasLeaderMoved
+      ? leaderHints.resolveLeader(topic ?? '', index)
+      : NO_LEADER;
+    topicResponse.partitions.push({
+      ...toPartitionData(result),
+      partitionIndex: index,
+      currentLeader,
+    });
     topicsById.set(topicId, topicResponse);
   }
   return { responses: [...topicsById.values()], nodeEndpoints: leaderHints.endpoints };

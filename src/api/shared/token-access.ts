@@ -5,12 +5,17 @@ import type { Principal, Requester } from '../../wire/requester.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import type { RequestContext } from '../context.ts';
 
-/** Only clients that authenticated without a token may request tokens. The first broker checks forwarded requests. */
+/**
+ * Only clients that authenticated without a token may request tokens. The first broker checks
+ * forwarded requests.
+ */
 export function canRequestTokens({ principal, securityProtocol, isForwarded }: Requester): boolean {
   if (principal.tokenAuthenticated === true) return false;
   if (isForwarded === true) return true;
   if (securityProtocol === SecurityProtocol.PLAINTEXT) return false;
-  return securityProtocol !== SecurityProtocol.SSL || !isSamePrincipal(principal, ANONYMOUS_PRINCIPAL);
+  return (
+    securityProtocol !== SecurityProtocol.SSL || !isSamePrincipal(principal, ANONYMOUS_PRINCIPAL)
+  );
 }
 
 type AuthorizationContext = Pick<RequestContext, 'authorizer' | 'requester'>;
@@ -22,7 +27,9 @@ function isAllowed(
   name: string,
 ): boolean {
   return (
-    authorizer === undefined || authorizer.allowsAll || authorizer.filterAllowed(requester, operation, type, [name]).has(name)
+    authorizer === undefined ||
+    authorizer.allowsAll ||
+    authorizer.filterAllowed(requester, operation, type, [name]).has(name)
   );
 }
 
@@ -32,6 +39,10 @@ export const canCreateTokenForOwner = (context: AuthorizationContext, owner: Pri
   isAllowed(context, AclOperation.CREATE_TOKENS, ResourceType.USER, formatPrincipal(owner));
 
 /** Whether the requester may see a token that it neither owns nor may renew. */
-export const canDescribeToken = (context: AuthorizationContext, tokenId: string, owner: string): boolean =>
+export const canDescribeToken = (
+  context: AuthorizationContext,
+  tokenId: string,
+  owner: string,
+): boolean =>
   isAllowed(context, AclOperation.DESCRIBE, ResourceType.DELEGATION_TOKEN, tokenId) ||
   isAllowed(context, AclOperation.DESCRIBE_TOKENS, ResourceType.USER, owner);

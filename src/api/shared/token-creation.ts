@@ -8,6 +8,7 @@ import { buildErrorResponse } from '../refusals/table.ts';
 import { canRequestTokens, canCreateTokenForOwner } from './token-access.ts';
 
 const REQUESTER_FROM_VERSION = 3;
+
 const EMPTY_TOKEN_FIELDS = {
   issueTimestampMs: -1,
   expiryTimestampMs: -1,
@@ -23,8 +24,13 @@ export function parseTokenCreation(
   const { type, name } = context.requester.principal;
   const { ownerPrincipalType, ownerPrincipalName } = request;
   const hasExplicitOwner = ownerPrincipalName !== null && ownerPrincipalName !== '';
-  const owner = hasExplicitOwner ? { type: ownerPrincipalType ?? '', name: ownerPrincipalName } : { type, name };
-  const renewers = request.renewers.map(({ principalType, principalName }) => ({ type: principalType, name: principalName }));
+  const owner = hasExplicitOwner
+    ? { type: ownerPrincipalType ?? '', name: ownerPrincipalName }
+    : { type, name };
+  const renewers = request.renewers.map(({ principalType, principalName }) => ({
+    type: principalType,
+    name: principalName,
+  }));
   const hasRequester = context.apiVersion >= REQUESTER_FROM_VERSION;
   /** The fields that successful and failed responses have in common. */
   const commonFields = {
@@ -48,7 +54,8 @@ export function parseTokenCreation(
     owner,
     renewers,
     about: commonFields,
-    refusal: errorCode === undefined ? undefined : { ...commonFields, ...EMPTY_TOKEN_FIELDS, errorCode },
+    refusal:
+      errorCode === undefined ? undefined : { ...commonFields, ...EMPTY_TOKEN_FIELDS, errorCode },
   };
 }
 
@@ -58,6 +65,10 @@ function findTokenCreationError(
   context: Pick<RequestContext, 'requester' | 'authorizer'>,
 ): ErrorCode | undefined {
   if (!canRequestTokens(context.requester)) return ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
-  if (!canCreateTokenForOwner(context, owner)) return ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED;
-  return renewers.some(({ type }) => type !== USER_PRINCIPAL_TYPE) ? ErrorCode.INVALID_PRINCIPAL_TYPE : undefined;
+  if (!canCreateTokenForOwner(context, owner)) {
+    return ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED;
+  }
+  return renewers.some(({ type }) => type !== USER_PRINCIPAL_TYPE)
+    ? ErrorCode.INVALID_PRINCIPAL_TYPE
+    : undefined;
 }

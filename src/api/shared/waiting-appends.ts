@@ -1,7 +1,8 @@
 /**
- * Appends the batches of a Produce request in their order, without blocking other clients. A batch waits for a worker thread if
- * it is large. It waits for its turn if earlier batches have used up the slice. A repeated batch may wait for a read of the log.
- * Most requests never wait, and get no promise.
+ * Appends the batches of a Produce request in their order, without blocking other clients. A batch
+ * waits for a worker thread if it is large. It waits for its turn if earlier batches have used up
+ * the slice. A repeated batch may wait for a read of the log. Most requests never wait, and get no
+ * promise.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { fillsTimeSlice, yieldFairly, ClockTimeSlicer } from '../../world/slices.ts';
@@ -30,7 +31,10 @@ export type AppendAttempt<T> = { readonly kind: 'done'; readonly result: T } | A
 
 export interface QueuedBatch {
   readonly data: Request<'produce'>['topicData'][number]['partitionData'][number];
-  /** The result of the worker thread. The batch goes there again if the config of its topic has changed meanwhile. */
+  /**
+   * The result of the worker thread. The batch goes there again if the config of its topic has
+   * changed meanwhile.
+   */
   prevalidated: PrevalidationResult | undefined;
   response: ProducePartitionResponse | undefined;
 }
@@ -40,20 +44,32 @@ interface BatchQueue {
   readonly batches: readonly QueuedBatch[];
 }
 
-type BatchAppender<Q extends BatchQueue> = (batch: Q['batches'][number], queue: Q) => AppendAttempt<ProducePartitionResponse>;
+type BatchAppender<Q extends BatchQueue> = (
+  batch: Q['batches'][number],
+  queue: Q,
+) => AppendAttempt<ProducePartitionResponse>;
 
 const WAIT_FOR_NEXT_TURN: AppendWait = { kind: 'turn' };
 const THREAD_ENDED_MESSAGE = 'The thread that validates large batches has ended';
 /** The write at the end of the turn takes about as long as the append. */
 const WORK_ITEMS_PER_BATCH = 2;
-/** Longer than usual, because consecutive requests share their writes only if they append in one turn. */
+/**
+ * Longer than usual, because consecutive requests share their writes only if they append in one
+ * turn.
+ */
 const DEFAULT_TIME_SLICE = { sliceMs: 50 };
 const MANY_PARTITIONS_TIME_SLICE = { sliceMs: 10 };
 
 export const toCompletedAttempt = <T>(result: T): AppendAttempt<T> => ({ kind: 'done', result });
 
-export function tryAppend(partition: Partition, records: Buffer, options: PartitionAppendOptions): AppendAttempt<AppendResult> {
-  const pendingRead = partition.isLeader ? partition.log.loadEarlierProducerBatches(records) : undefined;
+export function tryAppend(
+  partition: Partition,
+  records: Buffer,
+  options: PartitionAppendOptions,
+): AppendAttempt<AppendResult> {
+  const pendingRead = partition.isLeader
+    ? partition.log.loadEarlierProducerBatches(records)
+    : undefined;
   if (pendingRead !== undefined) return { kind: 'read', pendingRead };
   try {
     return toCompletedAttempt(partition.append(records, options));
@@ -65,11 +81,16 @@ export function tryAppend(partition: Partition, records: Buffer, options: Partit
 
 /** The decoding of a request for thousands of partitions takes a slice by itself. */
 export function yieldIfManyBatches({ batches, context }: BatchQueue): Promise<void> | undefined {
-  return fillsTimeSlice(context.clock, batches.length) ? context.partitions.track(yieldFairly(context.clock)) : undefined;
+  return fillsTimeSlice(context.clock, batches.length)
+    ? context.partitions.track(yieldFairly(context.clock))
+    : undefined;
 }
 
 /** Gives each batch its answer. */
-export function appendInOrder<Q extends BatchQueue>(queue: Q, append: BatchAppender<Q>): Promise<void> | undefined {
+export function appendInOrder<Q extends BatchQueue>(
+  queue: Q,
+  append: BatchAppender<Q>,
+): Promise<void> | undefined {
   const pendingAppends = appendFromIndex(0, queue, append);
   return pendingAppends && queue.context.partitions.track(pendingAppends);
 }
@@ -81,14 +102,18 @@ function appendFromIndex<Q extends BatchQueue>(
 ): Promise<void> | undefined {
   const { batches, context } = queue;
   const { eventLoopWork } = context.connection;
-  const sliceOptions = fillsTimeSlice(context.clock, batches.length) ? MANY_PARTITIONS_TIME_SLICE : DEFAULT_TIME_SLICE;
+  const sliceOptions = fillsTimeSlice(context.clock, batches.length)
+    ? MANY_PARTITIONS_TIME_SLICE
+    : DEFAULT_TIME_SLICE;
   let timeSlicer: ClockTimeSlicer | undefined;
   for (let batchIndex = firstIndex; batchIndex < batches.length; batchIndex++) {
     const batch = batches[batchIndex] as QueuedBatch;
     const shouldYield =
       eventLoopWork?.isExhausted === true ||
       (batchIndex > firstIndex &&
-        (timeSlicer ??= new ClockTimeSlicer(context.clock, sliceOptions)).shouldYield(WORK_ITEMS_PER_BATCH));
+        (timeSlicer ??= new ClockTimeSlicer(context.clock, sliceOptions)).shouldYield(
+          WORK_ITEMS_PER_BATCH,
+        ));
     const attempt = shouldYield ? WAIT_FOR_NEXT_TURN : append(batch, queue);
     eventLoopWork?.resetAfterTurn(context.clock);
     if (attempt.kind !== 'done') return appendAfterWait(attempt, batchIndex, queue, append);
@@ -117,8 +142,13 @@ async function appendAfterWait<Q extends BatchQueue>(
       origin: 'client',
       recordCheck,
     });
-    if (batch.prevalidated === undefined)
-      batch.response = buildProduceError(batch.data.index, ErrorCode.NOT_ENOUGH_REPLICAS, THREAD_ENDED_MESSAGE);
+    if (batch.prevalidated === undefined) {
+      batch.response = buildProduceError(
+        batch.data.index,
+        ErrorCode.NOT_ENOUGH_REPLICAS,
+        THREAD_ENDED_MESSAGE,
+      );
+    }
   }
   connection.eventLoopWork?.reset();
   return appendFromIndex(batch.response === undefined ? batchIndex : batchIndex + 1, queue, append);

@@ -21,15 +21,24 @@ export interface StorageOptions {
   /** The release that the broker imitates. Default: the newest. */
   readonly olderRelease?: OlderRelease | undefined;
   readonly worstCase?: WorstCase | undefined;
-  /** Called when the broker cannot continue, because its metadata or all of its data has become unavailable. */
+  /**
+   * Called when the broker cannot continue, because its metadata or all of its data has become
+   * unavailable.
+   */
   onFatal(reason: Error): void;
-  /** Called with the reason while this node waits for its controllers, and with undefined afterwards. */
+  /**
+   * Called with the reason while this node waits for its controllers, and with undefined
+   * afterwards.
+   */
   onWaiting?(reason: string | undefined): void;
   /** Called with what the node does next while it stops. */
   onStopStep?(step: string): void;
 }
 
-/** This node in its cluster: the only voter of its quorum, one of several controllers, or a broker with remote controllers. */
+/**
+ * This node in its cluster: the only voter of its quorum, one of several controllers, or a broker
+ * with remote controllers.
+ */
 export interface ClusterNode {
   /** This node's copy of the metadata log. */
   readonly metadata: MetadataLog;
@@ -44,6 +53,8 @@ export interface ClusterNode {
   serve(): Promise<unknown>;
   /** Controlled shutdown: moves this broker's leaderships to other brokers before it stops. */
   readonly runControlledShutdown?: (() => Promise<void>) | undefined;
-  /** Closes connections, stops heartbeats and leaves the quorum, including after a failed startup. */
+  /**
+   * Closes connections, stops heartbeats and leaves the quorum, including after a failed startup.
+   */
   close?(): void | Promise<void>;
 }

@@ -1,4 +1,7 @@
-/** Creates the topics that a broker of a cluster was started with. The topics may need more brokers than have joined yet. */
+/**
+ * Creates the topics that a broker of a cluster was started with. The topics may need more brokers
+ * than have joined yet.
+ */
 import { withTimeoutFallback } from '../../world/pause.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
@@ -9,10 +12,16 @@ import type { TopicToCreate } from '../settings/environment.ts';
 import type { Logger } from '../../server/logger.ts';
 import { tryCreateTopics } from '../topics.ts';
 
-/** The longest time that startup waits for other brokers, since brokers may be started one after another. */
+/**
+ * The longest time that startup waits for other brokers, since brokers may be started one after
+ * another.
+ */
 const TIMEOUT_MS = 10_000;
 const RETRY_BACKOFF_MS = 100;
-/** Brokers that start together are unfenced within this time. If the first broker did not wait, it would lead all partitions. */
+/**
+ * Brokers that start together are unfenced within this time. If the first broker did not wait, it
+ * would lead all partitions.
+ */
 const JOIN_WINDOW_MS = 3000;
 
 export interface TopicCreationOptions {
@@ -22,14 +31,24 @@ export interface TopicCreationOptions {
   readonly isStopped: () => boolean;
 }
 
-/** Resolves when all topics exist, or after TIMEOUT_MS. Rejects with SettingsError if more brokers would not help. */
-export async function createClusterTopics(options: TopicCreationOptions, topics: readonly TopicToCreate[]): Promise<void> {
+/**
+ * Resolves when all topics exist, or after TIMEOUT_MS. Rejects with SettingsError if more brokers
+ * would not help.
+ */
+export async function createClusterTopics(
+  options: TopicCreationOptions,
+  topics: readonly TopicToCreate[],
+): Promise<void> {
   if (topics.length === 0) return;
   const { clock, log } = options;
   const creationPromise = createWithEnoughBrokers(options, topics);
-  if ((await withTimeoutFallback<unknown>(clock, TIMEOUT_MS, creationPromise, 'late')) !== 'late') return;
+  if ((await withTimeoutFallback<unknown>(clock, TIMEOUT_MS, creationPromise, 'late')) !== 'late') {
+    return;
+  }
   const names = topics.map(({ name }) => name).join(', ');
-  log.warn(`too few brokers have joined for the replicas of some of these topics, which will be created later: ${names}`);
+  log.warn(
+    `too few brokers have joined for the replicas of some of these topics, which will be created later: ${names}`,
+  );
   creationPromise.catch((error: unknown) => log.error(getErrorMessage(error)));
 }
 
@@ -46,7 +65,9 @@ async function createWithEnoughBrokers(
   for (;;) {
     while (shouldWaitForBrokers() && !isStopped()) await sleep(clock, RETRY_BACKOFF_MS);
     const failures = await tryCreateTopics(controller, missingTopics);
-    const fatalFailure = failures.find(({ errorCode }) => errorCode !== ErrorCode.INVALID_REPLICATION_FACTOR);
+    const fatalFailure = failures.find(
+      ({ errorCode }) => errorCode !== ErrorCode.INVALID_REPLICATION_FACTOR,
+    );
     if (fatalFailure !== undefined) throw fatalFailure.toError();
     const names = new Set(failures.map(({ name }) => name));
     missingTopics = missingTopics.filter(({ name }) => names.has(name));

@@ -1,4 +1,7 @@
-/** A combined controller and broker among other brokers: it replicates, and moves its leaderships before it stops. */
+/**
+ * A combined controller and broker among other brokers: it replicates, and moves its leaderships
+ * before it stops.
+ */
 import { sleep } from '../../basics/sleep.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { isBrokerActive } from '../../machine/metadata/broker-image.ts';
@@ -14,7 +17,9 @@ import type { Clock } from '../../world/clock.ts';
 import type { ClusterNode, StorageOptions } from './cluster-node.ts';
 import { createPeerServices } from './peers.ts';
 
-type CombinedNodeServices = Required<Pick<ClusterNode, 'replication' | 'remoteBrokers' | 'runControlledShutdown' | 'close'>>;
+type CombinedNodeServices = Required<
+  Pick<ClusterNode, 'replication' | 'remoteBrokers' | 'runControlledShutdown' | 'close'>
+>;
 
 const ALTER_PARTITION_VERSION = 3;
 const RETRY_BACKOFF_MS = 10;
@@ -26,7 +31,8 @@ export async function createCombinedNodeServices(
   const { settings, world } = options;
   const { clock } = world;
   const peers = await createPeerServices(options, controller, async (draft) => {
-    // The request is encoded and decoded, so that the controller gets it in the same form as from other brokers.
+    // The request is encoded and decoded, so that the controller gets it in the same form as from
+    // other brokers.
     const request = encodeAndDecode(draft, writeAlterPartitionRequest, readAlterPartitionRequest);
     try {
       const response = await controller.submit('alterPartition', request);
@@ -39,7 +45,8 @@ export async function createCombinedNodeServices(
   });
   return {
     ...peers,
-    runControlledShutdown: () => handOverLeaderships(controller, clock, settings.int('broker.session.timeout.ms')),
+    runControlledShutdown: () =>
+      handOverLeaderships(controller, clock, settings.int('broker.session.timeout.ms')),
   };
 }
 
@@ -53,8 +60,15 @@ function encodeAndDecode<Draft, T>(
   return read(new Reader(writer.concat()), ALTER_PARTITION_VERSION);
 }
 
-/** Controlled shutdown (KIP-841): resolves when the other brokers know the new leaders, or after `timeoutMs`. */
-async function handOverLeaderships(controller: MetadataLog, clock: Clock, timeoutMs: number): Promise<void> {
+/**
+ * Controlled shutdown (KIP-841): resolves when the other brokers know the new leaders, or after
+ * `timeoutMs`.
+ */
+async function handOverLeaderships(
+  controller: MetadataLog,
+  clock: Clock,
+  timeoutMs: number,
+): Promise<void> {
   const { image, nodeId, brokerEpoch } = controller;
   const deadline = clock.monotonic() + timeoutMs;
   const sendHeartbeat = (wantShutDown: boolean) =>
@@ -69,7 +83,8 @@ async function handOverLeaderships(controller: MetadataLog, clock: Clock, timeou
     });
   const hasOtherActiveBrokers = (): boolean =>
     [...image.brokers.values()].some((broker) => broker.id !== nodeId && isBrokerActive(broker));
-  // A combined node sends heartbeats only here. The first heartbeat begins the session that a controlled shutdown needs.
+  // A combined node sends heartbeats only here. The first heartbeat begins the session that a
+  // controlled shutdown needs.
   if (controller.isClosed || !hasOtherActiveBrokers()) return;
   await sendHeartbeat(false);
   while (!controller.isClosed && hasOtherActiveBrokers() && clock.monotonic() < deadline) {

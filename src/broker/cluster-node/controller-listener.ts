@@ -1,4 +1,7 @@
-/** The controller listener, where voters elect their leader, and brokers register and fetch the metadata log. */
+/**
+ * The controller listener, where voters elect their leader, and brokers register and fetch the
+ * metadata log.
+ */
 import { CONTROLLER_GUARDS, wrapHandlersInGuards } from '../../api/access/table.ts';
 import { CONTROLLER_HANDLERS, withDelayedAdministration } from '../../api/controller-table.ts';
 import type { Endpoint, BrokerServices } from '../../api/context.ts';
@@ -37,7 +40,10 @@ const APIS_SERVED_WITHOUT_CLUSTER_ID: ReadonlySet<ApiName> = new Set([
   'describeCluster',
 ]);
 
-/** The port is bound before the metadata is opened, since the quorum's voters record contains the port. */
+/**
+ * The port is bound before the metadata is opened, since the quorum's voters record contains the
+ * port.
+ */
 export class ControllerListener {
   readonly #options: StorageOptions;
   readonly #log: Logger;
@@ -47,7 +53,12 @@ export class ControllerListener {
   #dispatch: Dispatch | undefined;
   #stopPromise: Promise<void> | undefined;
 
-  private constructor(options: StorageOptions, log: Logger, listeners: Listeners, boundListener: Listener) {
+  private constructor(
+    options: StorageOptions,
+    log: Logger,
+    listeners: Listeners,
+    boundListener: Listener,
+  ) {
     this.#options = options;
     this.#log = log;
     this.#listeners = listeners;
@@ -62,8 +73,19 @@ export class ControllerListener {
   ): Promise<ControllerListener> {
     const { network, clock } = options.world;
     const log = options.loggers.getLogger('kafka.network.SocketServer');
-    const listeners = new Listeners({ network, clock, settings: options.settings, log, apis: SERVED_APIS });
-    const controllerListener = new ControllerListener(options, log, listeners, await listeners.bind(listener, security));
+    const listeners = new Listeners({
+      network,
+      clock,
+      settings: options.settings,
+      log,
+      apis: SERVED_APIS,
+    });
+    const controllerListener = new ControllerListener(
+      options,
+      log,
+      listeners,
+      await listeners.bind(listener, security),
+    );
     cleanups.push(() => controllerListener.stop());
     return controllerListener;
   }
@@ -74,7 +96,10 @@ export class ControllerListener {
     return this.#stopPromise;
   }
 
-  /** Tells the other voters that this node has no cluster id, until `discoverClusterId` has found one. */
+  /**
+   * Tells the other voters that this node has no cluster id, until `discoverClusterId` has found
+   * one.
+   */
   async serveWithoutClusterId(discoverClusterId: () => Promise<string>): Promise<string> {
     const { world, settings, loggers } = this.#options;
     const services: Partial<BrokerServices> = {
@@ -92,12 +117,21 @@ export class ControllerListener {
       {
         ...CONTROLLER_HANDLERS,
         describeCluster: (request, { apiVersion }) =>
-          buildErrorResponse('describeCluster', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion, NOT_FORMATTED_MESSAGE),
+          buildErrorResponse(
+            'describeCluster',
+            request,
+            ErrorCode.UNSUPPORTED_VERSION,
+            apiVersion,
+            NOT_FORMATTED_MESSAGE,
+          ),
       },
       services as BrokerServices,
     );
     this.#setDispatch((header, connection) =>
-      (APIS_SERVED_WITHOUT_CLUSTER_ID.has(header.servedApi.name) ? dispatch : closeConnection)(header, connection),
+      (APIS_SERVED_WITHOUT_CLUSTER_ID.has(header.servedApi.name) ? dispatch : closeConnection)(
+        header,
+        connection,
+      ),
     );
     try {
       return await discoverClusterId();
@@ -113,9 +147,13 @@ export class ControllerListener {
       parseListenerConfigs(this.#options.settings).advertisedByListener,
     ) as [ListenerEndpoint];
     this.serve(services, metadata, endpoint);
-    this.#log.info(`other brokers may join at ${endpoint.host}:${endpoint.port} (listener ${endpoint.name})`);
+    this.#log.info(
+      `other brokers may join at ${endpoint.host}:${endpoint.port} (listener ${endpoint.name})`,
+    );
     // This fails only if the node stops or its disk fails, which is reported elsewhere.
-    metadata.submit('registerController', { controllerId: metadata.nodeId, endpoints: [endpoint] }).catch(() => undefined);
+    metadata
+      .submit('registerController', { controllerId: metadata.nodeId, endpoints: [endpoint] })
+      .catch(() => undefined);
     runControllerTasks(this.#options, metadata);
     cleanups.push(async () => {
       await metadata.resign();
@@ -123,7 +161,10 @@ export class ControllerListener {
     });
   }
 
-  /** Serves all requests with these services, also on open connections. `endpoint` is the address that this node registers. */
+  /**
+   * Serves all requests with these services, also on open connections. `endpoint` is the address
+   * that this node registers.
+   */
   serve(services: NodeServices, metadata: MetadataLog, endpoint: ListenerEndpoint): void {
     const listenerServices = {
       ...services,
@@ -133,11 +174,17 @@ export class ControllerListener {
       advertisedApis: () => API_VERSION_RANGES,
     } satisfies Partial<BrokerServices> as BrokerServices;
     const authorizedHandlers =
-      services.authorizer === undefined ? CONTROLLER_HANDLERS : wrapHandlersInGuards(CONTROLLER_HANDLERS, CONTROLLER_GUARDS);
-    // While this node's broker opens its logs, handlers and guards would see outdated topics, configs and ACLs.
-    const handlers = withDelayedAdministration(authorizedHandlers, () => metadata.waitUntilUnfrozen());
+      services.authorizer === undefined
+        ? CONTROLLER_HANDLERS
+        : wrapHandlersInGuards(CONTROLLER_HANDLERS, CONTROLLER_GUARDS);
+    // While this node's broker opens its logs, handlers and guards would see outdated topics,
+    // configs and ACLs.
+    const handlers = withDelayedAdministration(authorizedHandlers, () =>
+      metadata.waitUntilUnfrozen(),
+    );
     const { olderRelease } = services;
-    const olderReleaseDispatch = olderRelease && createDispatch(olderRelease.extendHandlers(handlers), listenerServices);
+    const olderReleaseDispatch =
+      olderRelease && createDispatch(olderRelease.extendHandlers(handlers), listenerServices);
     const dispatch: Dispatch = createDispatch(handlers, {
       ...listenerServices,
       handleForwardedRequest: (data, caller, connection) =>
@@ -155,7 +202,11 @@ export class ControllerListener {
   #setDispatch(dispatch: Dispatch): void {
     const isFirst = this.#dispatch === undefined;
     this.#dispatch = dispatch;
-    if (isFirst) this.#listeners.serve((header, connection, isLate) => this.#dispatch?.(header, connection, isLate));
+    if (isFirst) {
+      this.#listeners.serve((header, connection, isLate) =>
+        this.#dispatch?.(header, connection, isLate),
+      );
+    }
   }
 
   #createControllerLister(
@@ -168,7 +219,8 @@ export class ControllerListener {
       : endpoint.host;
     const listOtherControllers = (): Endpoint[] =>
       [...image.controllers].flatMap(([id, { endpoints }]) => {
-        const matchingEndpoint = id === nodeId ? undefined : endpoints.find((candidate) => candidate.name === name);
+        const matchingEndpoint =
+          id === nodeId ? undefined : endpoints.find((candidate) => candidate.name === name);
         return matchingEndpoint === undefined
           ? []
           : [{ nodeId: id, host: matchingEndpoint.host, port: matchingEndpoint.port, rack: null }];

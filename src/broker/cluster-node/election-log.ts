@@ -1,6 +1,6 @@
 /**
- * Warns of unclean elections, and of partitions that wait for one. The active controller logs both, and so does the broker that
- * is concerned, because the controller may be Apache Kafka's.
+ * Warns of unclean elections, and of partitions that wait for one. The active controller logs both,
+ * and so does the broker that is concerned, because the controller may be Apache Kafka's.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
@@ -22,7 +22,11 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
 /** Whether this node logs what concerns the broker. */
 type BrokerFilter = (brokerId: number) => boolean;
 
-export function logElections(metadata: Pick<Metadata, 'image' | 'onChange'>, log: Logger, shouldReport: BrokerFilter): void {
+export function logElections(
+  metadata: Pick<Metadata, 'image' | 'onChange'>,
+  log: Logger,
+  shouldReport: BrokerFilter,
+): void {
   let loggedLines: readonly string[] = [];
   metadata.onChange((changes) => {
     for (const line of describeEmptyRestarts(metadata.image, changes, shouldReport)) log.warn(line);
@@ -30,13 +34,16 @@ export function logElections(metadata: Pick<Metadata, 'image' | 'onChange'>, log
     if (!changes.some(canLeavePartitionLeaderless)) return;
     const lines = describeLeaderlessPartitions(metadata.image, shouldReport);
     const previousLines = new Set(loggedLines);
-    for (const line of lines) if (!previousLines.has(line)) log.warn(line);
+    for (const line of lines) {
+      if (!previousLines.has(line)) log.warn(line);
+    }
     loggedLines = lines;
   });
 }
 
 const canLeavePartitionLeaderless = (change: MetadataChange): boolean =>
-  change.kind === 'brokerChanged' || (change.kind === 'partitionChanged' && change.partition.leader === NO_LEADER);
+  change.kind === 'brokerChanged' ||
+  (change.kind === 'partitionChanged' && change.partition.leader === NO_LEADER);
 
 function describeEmptyRestarts(
   image: MetadataImage,
@@ -44,11 +51,17 @@ function describeEmptyRestarts(
   shouldReport: BrokerFilter,
 ): readonly string[] {
   const emptiedPartitions = changes.flatMap((change) => {
-    if (change.kind !== 'partitionChanged' || !hasLostAllDirectories(image, change.previous)) return [];
+    if (change.kind !== 'partitionChanged' || !hasLostAllDirectories(image, change.previous)) {
+      return [];
+    }
     const { topic, partition } = change;
-    const [brokerId, ...otherReplicaIds] = partition.replicas.filter((id) => !isReportedLost(partition, id));
+    const [brokerId, ...otherReplicaIds] = partition.replicas.filter(
+      (id) => !isReportedLost(partition, id),
+    );
     if (brokerId === undefined || otherReplicaIds.length > 0 || !shouldReport(brokerId)) return [];
-    return hasOnlineDirectory(image, partition, brokerId) ? [{ topic: topic.name, index: partition.index }] : [];
+    return hasOnlineDirectory(image, partition, brokerId)
+      ? [{ topic: topic.name, index: partition.index }]
+      : [];
   });
   return [...groupBy(emptiedPartitions, ({ topic }) => topic).values()].map((topicPartitions) => {
     const names = topicPartitions.map(({ topic, index }) => formatPartitionName(topic, index));
@@ -56,13 +69,20 @@ function describeEmptyRestarts(
   });
 }
 
-/** The only replica of a partition is left out: it is elected in this way after each crash, and replaces no other. */
-function describeUncleanElections(changes: readonly MetadataChange[], shouldReport: BrokerFilter): readonly string[] {
+/**
+ * The only replica of a partition is left out: it is elected in this way after each crash, and
+ * replaces no other.
+ */
+function describeUncleanElections(
+  changes: readonly MetadataChange[],
+  shouldReport: BrokerFilter,
+): readonly string[] {
   const elections = changes.flatMap((change) => {
     if (change.kind !== 'partitionChanged') return [];
     const { topic, partition, previous } = change;
     const { leader, replicas, recovering, index } = partition;
-    const wasEligible = leader === NO_LEADER || previous.isr.includes(leader) || previous.elr.includes(leader);
+    const wasEligible =
+      leader === NO_LEADER || previous.isr.includes(leader) || previous.elr.includes(leader);
     if (!recovering || wasEligible || replicas.length < 2 || !shouldReport(leader)) return [];
     return [
       {
@@ -74,7 +94,10 @@ function describeUncleanElections(changes: readonly MetadataChange[], shouldRepo
     ];
   });
   return [
-    ...groupBy(elections, ({ leader, topic, wasLast: wasLastLeader }) => `${leader} ${topic} ${wasLastLeader}`).values(),
+    ...groupBy(
+      elections,
+      ({ leader, topic, wasLast: wasLastLeader }) => `${leader} ${topic} ${wasLastLeader}`,
+    ).values(),
   ].map((similarElections) => {
     const effect = similarElections[0]?.wasLast
       ? 'it was the last leader, so records are lost only if its own disk has lost them'
@@ -83,31 +106,46 @@ function describeUncleanElections(changes: readonly MetadataChange[], shouldRepo
   });
 }
 
-function describeLeaderlessPartitions(image: MetadataImage, shouldReport: BrokerFilter): readonly string[] {
+function describeLeaderlessPartitions(
+  image: MetadataImage,
+  shouldReport: BrokerFilter,
+): readonly string[] {
   const unfencedBrokers = [...image.brokers.values()].filter(({ fenced }) => !fenced);
-  const isUnfenced = (brokerId: number): boolean => unfencedBrokers.some(({ id }) => id === brokerId);
+  const isUnfenced = (brokerId: number): boolean =>
+    unfencedBrokers.some(({ id }) => id === brokerId);
   const brokers = unfencedBrokers.flatMap(({ id, endpoints: [firstEndpoint] }) =>
     firstEndpoint === undefined ? [] : [{ ...firstEndpoint, nodeId: id }],
   );
   const needsUncleanElection = (partition: PartitionImage): boolean => {
     const { leader, replicas, isr, elr, lastKnownElr } = partition;
-    if (leader !== NO_LEADER || !replicas.some((id) => shouldReport(id) && isLostReplica(image, partition, id))) return false;
+    if (
+      leader !== NO_LEADER ||
+      !replicas.some((id) => shouldReport(id) && isLostReplica(image, partition, id))
+    ) {
+      return false;
+    }
     if (hasLostAllDirectories(image, partition)) return false;
     const candidates = isr.length > 0 ? isr : [...elr, ...lastKnownElr];
     return !candidates.some((id) => hasOnlineDirectory(image, partition, id));
   };
   return [...image.topicsByName.values()].flatMap(({ name, partitions }) => {
-    const leaderlessPartitions = [...partitions.values()].filter(needsUncleanElection).map((partition) => ({
-      partitionIndex: partition.index,
-      leaderId: NO_LEADER,
-      offlineReplicas: partition.replicas.filter((id) => !isUnfenced(id) || !hasOnlineDirectory(image, partition, id)),
-    }));
+    const leaderlessPartitions = [...partitions.values()]
+      .filter(needsUncleanElection)
+      .map((partition) => ({
+        partitionIndex: partition.index,
+        leaderId: NO_LEADER,
+        offlineReplicas: partition.replicas.filter(
+          (id) => !isUnfenced(id) || !hasOnlineDirectory(image, partition, id),
+        ),
+      }));
     const diagnosis = diagnoseLostReplicas(
       name,
       leaderlessPartitions,
       brokers,
       `First run \`blumfeld topic describe ${name}\`, which compares the replicas`,
     );
-    return diagnosis === undefined ? [] : [`no leader can be elected. ${diagnosis.reason}. ${diagnosis.remedy}`];
+    return diagnosis === undefined
+      ? []
+      : [`no leader can be elected. ${diagnosis.reason}. ${diagnosis.remedy}`];
   });
 }

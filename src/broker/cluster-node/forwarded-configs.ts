@@ -1,11 +1,22 @@
-/** Handles the parts of config changes that concern this broker before the rest is forwarded, like Kafka's ConfigAdminManager. */
+/**
+ * Handles the parts of config changes that concern this broker before the rest is forwarded, like
+ * Kafka's ConfigAdminManager.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { alterConfigs, incrementalAlterConfigs } from '../../machine/metadata/config-operations.ts';
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.ts';
-import { decodeRequestBody, decodeResponseBody, type Struct, withRequest } from '../../lab/decoding.ts';
-import type { AlterConfigsRequest, AlterConfigsResponse } from '../../wire/generated/alter-configs.ts';
+import {
+  decodeRequestBody,
+  decodeResponseBody,
+  type Struct,
+  withRequest,
+} from '../../lab/decoding.ts';
+import type {
+  AlterConfigsRequest,
+  AlterConfigsResponse,
+} from '../../wire/generated/alter-configs.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { IncrementalAlterConfigsRequest } from '../../wire/generated/incremental-alter-configs.ts';
 import { type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
@@ -13,16 +24,30 @@ import type { Requester } from '../../wire/requester.ts';
 import type { Chunk } from '../../world/files.ts';
 import type { KeyStoreValidator } from '../security/tls-changes.ts';
 
-type ConfigResourceKey = Pick<IncrementalAlterConfigsRequest['resources'][number], 'resourceType' | 'resourceName'>;
+type ConfigResourceKey = Pick<
+  IncrementalAlterConfigsRequest['resources'][number],
+  'resourceType' | 'resourceName'
+>;
+
 type ResourceResponse = AlterConfigsResponse['responses'][number];
-type ValidationResults = readonly { readonly errorCode: number; readonly errorMessage: string | null }[];
+
+type ValidationResults = readonly {
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+}[];
 
 /** The controller's response has no size field. */
 const SIZE_PLACEHOLDER = Buffer.alloc(4);
 
-const AUTHORIZATION_FAILED_RESULT = { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, errorMessage: null };
+const AUTHORIZATION_FAILED_RESULT = {
+  errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  errorMessage: null,
+};
 
-const BROKER_RESOURCE_TYPES: ReadonlySet<number> = new Set([ConfigResourceType.BROKER, ConfigResourceType.BROKER_LOGGER]);
+const BROKER_RESOURCE_TYPES: ReadonlySet<number> = new Set([
+  ConfigResourceType.BROKER,
+  ConfigResourceType.BROKER_LOGGER,
+]);
 
 interface ForwardConfigsContext {
   readonly settings: BrokerConfigs;
@@ -42,14 +67,25 @@ export async function forwardConfigs(
   const isAllowed = (): boolean =>
     authorizer === undefined ||
     requester.isInternalRequest === true ||
-    authorizer.filterAllowed(requester, AclOperation.ALTER_CONFIGS, ResourceType.CLUSTER, [CLUSTER_RESOURCE_NAME], auditContext)
-      .size > 0;
-  const validationContext = { image: services.image, nodeId: services.nodeId, brokerConfigs: settings };
+    authorizer.filterAllowed(
+      requester,
+      AclOperation.ALTER_CONFIGS,
+      ResourceType.CLUSTER,
+      [CLUSTER_RESOURCE_NAME],
+      auditContext,
+    ).size > 0;
+  const validationContext = {
+    image: services.image,
+    nodeId: services.nodeId,
+    brokerConfigs: settings,
+  };
   if (header.servedApi.name === 'incrementalAlterConfigs') {
     const request = decodeRequestBody(header) as unknown as IncrementalAlterConfigsRequest;
     return handleLocallyAndForwardRest(header, request, forward, {
       isAllowed,
-      validate: (resources) => incrementalAlterConfigs({ ...request, resources, validateOnly: true }, validationContext).reply,
+      validate: (resources) =>
+        incrementalAlterConfigs({ ...request, resources, validateOnly: true }, validationContext)
+          .reply,
       findKeyStoreProblem: ({ configs }) => keyStoreValidator?.validateIncremental(configs),
       applyLocally: (resource) => {
         if (!request.validateOnly) changeLogLevels(resource, services);
@@ -59,7 +95,8 @@ export async function forwardConfigs(
   const request = decodeRequestBody(header) as unknown as AlterConfigsRequest;
   return handleLocallyAndForwardRest(header, request, forward, {
     isAllowed,
-    validate: (resources) => alterConfigs({ ...request, resources, validateOnly: true }, validationContext).reply,
+    validate: (resources) =>
+      alterConfigs({ ...request, resources, validateOnly: true }, validationContext).reply,
     findKeyStoreProblem: ({ configs }) => keyStoreValidator?.validateReplacement(configs),
     applyLocally: () => undefined,
   });
@@ -69,15 +106,18 @@ function changeLogLevels(
   { configs }: Pick<IncrementalAlterConfigsRequest['resources'][number], 'configs'>,
   { loggers }: BrokerServices,
 ): void {
-  for (const { name, configOperation, value } of configs)
+  for (const { name, configOperation, value } of configs) {
     loggers.setLevel(name, configOperation === ConfigOperation.DELETE ? null : value);
+  }
 }
 
 interface LocalConfigHandlers<R extends ConfigResourceKey> {
   /** Whether the client may change the configs of brokers and their loggers. */
   isAllowed(): boolean;
   validate(resources: R[]): ValidationResults;
-  /** Returns the problem with the key stores in a change of broker configs that is valid otherwise. */
+  /**
+   * Returns the problem with the key stores in a change of broker configs that is valid otherwise.
+   */
   findKeyStoreProblem(resource: R): string | undefined;
   /** Handles a valid resource that is not forwarded to the controller. */
   applyLocally(resource: R): void;
@@ -91,7 +131,9 @@ async function handleLocallyAndForwardRest<R extends ConfigResourceKey>(
   handlers: LocalConfigHandlers<R>,
 ): Promise<readonly Chunk[] | undefined> {
   const { resources } = request;
-  const brokerResources = resources.filter(({ resourceType }) => BROKER_RESOURCE_TYPES.has(resourceType));
+  const brokerResources = resources.filter(({ resourceType }) =>
+    BROKER_RESOURCE_TYPES.has(resourceType),
+  );
   const validationResults =
     brokerResources.length === 0 || handlers.isAllowed()
       ? handlers.validate(brokerResources)
@@ -102,7 +144,9 @@ async function handleLocallyAndForwardRest<R extends ConfigResourceKey>(
     const { resourceType, resourceName } = resource;
     const isLogger = resourceType === ConfigResourceType.BROKER_LOGGER;
     const problem =
-      errorCode === ErrorCode.NONE && !isLogger && resourceName !== '' ? handlers.findKeyStoreProblem(resource) : undefined;
+      errorCode === ErrorCode.NONE && !isLogger && resourceName !== ''
+        ? handlers.findKeyStoreProblem(resource)
+        : undefined;
     if (problem !== undefined) {
       localResponseByResource.set(resource, {
         errorCode: ErrorCode.INVALID_REQUEST,
@@ -123,12 +167,18 @@ async function handleLocallyAndForwardRest<R extends ConfigResourceKey>(
       SIZE_PLACEHOLDER,
       await forward(withRequest(header, { ...request, resources: forwardedResources }).body.buffer),
     ]);
-  const controllerResponse = remainingResources.length === 0 ? {} : await forwardResources(remainingResources);
-  const { throttleTimeMs = 0, responses: forwardedResponses = [] } = controllerResponse as Partial<AlterConfigsResponse>;
+  const controllerResponse =
+    remainingResources.length === 0 ? {} : await forwardResources(remainingResources);
+  const { throttleTimeMs = 0, responses: forwardedResponses = [] } =
+    controllerResponse as Partial<AlterConfigsResponse>;
   const forwardedResponseIterator = forwardedResponses.values();
   const responses = resources.flatMap(
-    (resource) => localResponseByResource.get(resource) ?? forwardedResponseIterator.next().value ?? [],
+    (resource) =>
+      localResponseByResource.get(resource) ?? forwardedResponseIterator.next().value ?? [],
   );
   const { servedApi, apiVersion, correlationId } = header;
-  return encodeResponseFrame(servedApi.api, apiVersion, correlationId, { throttleTimeMs, responses });
+  return encodeResponseFrame(servedApi.api, apiVersion, correlationId, {
+    throttleTimeMs,
+    responses,
+  });
 }

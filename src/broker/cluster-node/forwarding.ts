@@ -1,20 +1,30 @@
 /**
- * Forwards requests that only the controller can handle. The controller processes them as if the client had sent them directly
- * (KIP-590).
+ * Forwards requests that only the controller can handle. The controller processes them as if the
+ * client had sent them directly (KIP-590).
  *
- * The envelope contains the request's bytes, the client's principal and its address. The response contains the client's whole
- * response, including its header.
+ * The envelope contains the request's bytes, the client's principal and its address. The response
+ * contains the client's whole response, including its header.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { buildErrorResponse } from '../../api/refusals/table.ts';
 import { waitForMetadataCatchUp } from '../../api/shared/caught-up.ts';
 import { toAddressKey } from '../../basics/java-address.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
-import { ControllerUnavailable, type ForwardedCaller, type InternalCaller } from '../../host/metadata/controller.ts';
+import {
+  ControllerUnavailable,
+  type ForwardedCaller,
+  type InternalCaller,
+} from '../../host/metadata/controller.ts';
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
-import { MAY_TAKE_EFFECT_MESSAGE, NO_ACTIVE_CONTROLLER_MESSAGE } from '../../wire/controller-outage.ts';
+import {
+  MAY_TAKE_EFFECT_MESSAGE,
+  NO_ACTIVE_CONTROLLER_MESSAGE,
+} from '../../wire/controller-outage.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
-import { readDefaultPrincipalData, writeDefaultPrincipalData } from '../../wire/generated/records/default-principal-data.ts';
+import {
+  readDefaultPrincipalData,
+  writeDefaultPrincipalData,
+} from '../../wire/generated/records/default-principal-data.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
 import {
@@ -32,7 +42,12 @@ import type { Requester } from '../../wire/requester.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { Chunk } from '../../world/files.ts';
 import type { KeyStoreValidator } from '../security/tls-changes.ts';
-import type { ResponseChunks, Dispatch, ForwardToController, MutableConnection } from '../../server/dispatch.ts';
+import type {
+  ResponseChunks,
+  Dispatch,
+  ForwardToController,
+  MutableConnection,
+} from '../../server/dispatch.ts';
 
 const PRINCIPAL_VERSION = 0;
 
@@ -42,10 +57,17 @@ const DELEGATION_TOKEN_APIS: ReadonlySet<string> = new Set([
   'expireDelegationToken',
 ]);
 
-const TOPIC_ADMIN_APIS: ReadonlySet<string> = new Set(['createTopics', 'createPartitions', 'deleteTopics']);
+const TOPIC_ADMIN_APIS: ReadonlySet<string> = new Set([
+  'createTopics',
+  'createPartitions',
+  'deleteTopics',
+]);
 
 /** APIs whose response has no throttle time, or has it in a place other than the first field. */
-const APIS_WITHOUT_LEADING_THROTTLE_TIME: ReadonlySet<string> = new Set([...DELEGATION_TOKEN_APIS, 'describeQuorum']);
+const APIS_WITHOUT_LEADING_THROTTLE_TIME: ReadonlySet<string> = new Set([
+  ...DELEGATION_TOKEN_APIS,
+  'describeQuorum',
+]);
 
 /** Forwards requests to the controller, and returns its responses unchanged. */
 export function createForwarder(
@@ -64,18 +86,27 @@ export function createForwarder(
         : { principal: encodePrincipal(requester), address: encodeAddress(requester.host) };
     // Other requests of clients outlast an outage, as in Apache Kafka.
     const isDescribeQuorum = header.servedApi.name === 'describeQuorum';
-    const shouldFailFast = (): boolean => isDescribeQuorum || requester.isInternalRequest === true || connection.closed;
+    const shouldFailFast = (): boolean =>
+      isDescribeQuorum || requester.isInternalRequest === true || connection.closed;
     try {
-      const send = (requestData: Buffer): Promise<Buffer> => forward(requestData, caller, shouldFailFast);
-      const response = await forwardRequest(header, connection, { services, settings, keyStoreValidator }, send);
+      const send = (requestData: Buffer): Promise<Buffer> =>
+        forward(requestData, caller, shouldFailFast);
+      const response = await forwardRequest(
+        header,
+        connection,
+        { services, settings, keyStoreValidator },
+        send,
+      );
       await recordAuthorizationFailures(header, response, connection, services);
       if (services.olderRelease?.hasZooKeeper === true) await waitForMetadataCatchUp(services);
       return response;
     } catch (error) {
       if (!(error instanceof ControllerUnavailable)) throw error;
-      const errorMessage = error.error === ErrorCode.REQUEST_TIMED_OUT ? describeOutage(requester, services) : null;
-      if (errorMessage === null || requester.isInternalRequest !== true || isDescribeQuorum)
+      const errorMessage =
+        error.error === ErrorCode.REQUEST_TIMED_OUT ? describeOutage(requester, services) : null;
+      if (errorMessage === null || requester.isInternalRequest !== true || isDescribeQuorum) {
         return buildErrorFrame(header, error.error, errorMessage);
+      }
       // Not all responses have an error message, and the caller is in this process.
       throw new Refusal('conflict', `${errorMessage}; ${MAY_TAKE_EFFECT_MESSAGE}`, {
         what: header.servedApi.api.name,
@@ -101,24 +132,53 @@ async function recordAuthorizationFailures(
 ): Promise<void> {
   const { authorizer } = services;
   const { requester } = connection;
-  if (authorizer === undefined || requester.isInternalRequest === true || encodedResponse === undefined) return;
+  if (
+    authorizer === undefined ||
+    requester.isInternalRequest === true ||
+    encodedResponse === undefined
+  ) {
+    return;
+  }
   const { decodeRequestBody, decodeResponseBody } = await import('../../lab/decoding.ts');
   const response = await decodeResponseBody(header, encodedResponse);
   if (!AUTHORIZATION_ERRORS.some((error) => hasError(response, error))) return;
   const { repeatAuthorizationChecks } = await import('../../api/access/table.ts');
   const { servedApi, apiVersion, correlationId, clientId } = header;
-  const context = { ...services, apiVersion, correlationId, clientId, connection, requester, principal: requester.principal };
-  repeatAuthorizationChecks(servedApi.name, decodeRequestBody(header) as never, context, authorizer);
+  const context = {
+    ...services,
+    apiVersion,
+    correlationId,
+    clientId,
+    connection,
+    requester,
+    principal: requester.principal,
+  };
+  repeatAuthorizationChecks(
+    servedApi.name,
+    decodeRequestBody(header) as never,
+    context,
+    authorizer,
+  );
 }
 
 /** The addresses of the voters need the same permission as in DescribeQuorum. */
-function describeOutage(requester: Requester, { controller: { outageReason }, authorizer }: BrokerServices): string | null {
+function describeOutage(
+  requester: Requester,
+  { controller: { outageReason }, authorizer }: BrokerServices,
+): string | null {
   if (outageReason === undefined) return null;
-  if (requester.isInternalRequest === true || authorizer === undefined || authorizer.allowsAll) return outageReason;
+  if (requester.isInternalRequest === true || authorizer === undefined || authorizer.allowsAll) {
+    return outageReason;
+  }
   const auditContext = { apiName: 'DescribeQuorum', kind: 'filter' } as const;
   const isAllowed =
-    authorizer.filterAllowed(requester, AclOperation.DESCRIBE, ResourceType.CLUSTER, [CLUSTER_RESOURCE_NAME], auditContext).size >
-    0;
+    authorizer.filterAllowed(
+      requester,
+      AclOperation.DESCRIBE,
+      ResourceType.CLUSTER,
+      [CLUSTER_RESOURCE_NAME],
+      auditContext,
+    ).size > 0;
   return isAllowed ? outageReason : `${NO_ACTIVE_CONTROLLER_MESSAGE}: its log says why`;
 }
 
@@ -126,7 +186,10 @@ function createInternalCaller(header: ParsedRequestHeader): InternalCaller {
   return {
     isNotController: async (response) => {
       const { decodeResponseBody } = await import('../../lab/decoding.ts');
-      return hasError(await decodeResponseBody(header, [Buffer.alloc(4), response]), ErrorCode.NOT_CONTROLLER);
+      return hasError(
+        await decodeResponseBody(header, [Buffer.alloc(4), response]),
+        ErrorCode.NOT_CONTROLLER,
+      );
     },
   };
 }
@@ -158,25 +221,43 @@ async function forwardRequest(
   }
   if (DELEGATION_TOKEN_APIS.has(name)) {
     const { rejectTokenRequestIfNotAllowed } = await import('../security/forwarded-tokens.ts');
-    const localResponse = rejectTokenRequestIfNotAllowed(parseRequestHeader(requestData), services, connection.requester);
+    const localResponse = rejectTokenRequestIfNotAllowed(
+      parseRequestHeader(requestData),
+      services,
+      connection.requester,
+    );
     if (localResponse !== undefined) return localResponse;
   }
   const response = await forward(requestData);
   const sizePrefix = Buffer.alloc(4);
   sizePrefix.writeInt32BE(response.length);
-  if (!APIS_WITHOUT_LEADING_THROTTLE_TIME.has(name))
+  if (!APIS_WITHOUT_LEADING_THROTTLE_TIME.has(name)) {
     connection.mute(response.readInt32BE(header.apiVersion >= api.flexibleFrom ? 5 : 4));
+  }
   if (!TOPIC_ADMIN_APIS.has(name)) return [sizePrefix, response];
   // The connection remembers the errors of topics for `explain`.
   const { decodeResponseBody } = await import('../../lab/decoding.ts');
-  return attachFailedResponse([sizePrefix, response], await decodeResponseBody(header, [sizePrefix, response]));
+  return attachFailedResponse(
+    [sizePrefix, response],
+    await decodeResponseBody(header, [sizePrefix, response]),
+  );
 }
 
 /** Returns the response for the case that no controller has answered. */
-function buildErrorFrame(header: ParsedRequestHeader, error: ErrorCode, errorMessage: string | null): ResponseChunks {
+function buildErrorFrame(
+  header: ParsedRequestHeader,
+  error: ErrorCode,
+  errorMessage: string | null,
+): ResponseChunks {
   const { servedApi, apiVersion, correlationId, body } = header;
   const request = servedApi.api.readRequest(body, apiVersion);
-  const errorResponse = buildErrorResponse(servedApi.name, request, error, apiVersion, errorMessage);
+  const errorResponse = buildErrorResponse(
+    servedApi.name,
+    request,
+    error,
+    apiVersion,
+    errorMessage,
+  );
   // The refusal of DescribeQuorum otherwise has the default text of its error.
   return encodeResponseFrame(
     servedApi.api,
@@ -198,21 +279,34 @@ export async function handleForwardedRequest(
     const header = parseRequestHeader(requestData, apis);
     if (!FORWARDABLE.has(header.servedApi.api.key)) return ErrorCode.INVALID_REQUEST;
     const host = decodeAddress(address);
-    const requester: Requester = { ...connection.requester, principal: decodePrincipal(principal), host, isForwarded: true };
+    const requester: Requester = {
+      ...connection.requester,
+      principal: decodePrincipal(principal),
+      host,
+      isForwarded: true,
+    };
     const chunks = await dispatch(header, withRequester(connection, requester));
     if (chunks === undefined) return ErrorCode.INVALID_REQUEST;
-    // The controller has lost its leadership meanwhile. The broker, not its client, has to find the new one.
-    if (hasError(failedResponseOf(chunks), ErrorCode.NOT_CONTROLLER)) return ErrorCode.NOT_CONTROLLER;
+    // The controller has lost its leadership meanwhile. The broker, not its client, has to find the
+    // new one.
+    if (hasError(failedResponseOf(chunks), ErrorCode.NOT_CONTROLLER)) {
+      return ErrorCode.NOT_CONTROLLER;
+    }
     return Buffer.concat(chunks.map(chunkToBuffer)).subarray(4);
   } catch (error) {
-    if (error instanceof DecodeError || error instanceof ProtocolViolation) return ErrorCode.INVALID_REQUEST;
+    if (error instanceof DecodeError || error instanceof ProtocolViolation) {
+      return ErrorCode.INVALID_REQUEST;
+    }
     throw error;
   }
 }
 
 function hasError(value: unknown, error: ErrorCode): boolean {
   if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return false;
-  return ('errorCode' in value && value.errorCode === error) || Object.values(value).some((child) => hasError(child, error));
+  return (
+    ('errorCode' in value && value.errorCode === error) ||
+    Object.values(value).some((child) => hasError(child, error))
+  );
 }
 
 function chunkToBuffer(chunk: Chunk): Buffer {
@@ -220,7 +314,9 @@ function chunkToBuffer(chunk: Chunk): Buffer {
   throw new Error('a response of the controller contains a file range');
 }
 
-function encodePrincipal({ principal: { type, name, tokenAuthenticated = false } }: Requester): Buffer {
+function encodePrincipal({
+  principal: { type, name, tokenAuthenticated = false },
+}: Requester): Buffer {
   const writer = new Writer();
   writer.int16(PRINCIPAL_VERSION);
   writeDefaultPrincipalData(writer, { type, name, tokenAuthenticated }, PRINCIPAL_VERSION);
@@ -238,13 +334,17 @@ function encodeAddress(host: string): Buffer {
   const address = toAddressKey(host);
   if (!address.includes(':')) return Buffer.from(address.split('.').map(Number));
   const bytes = Buffer.alloc(16);
-  for (const [i, group] of address.split(':').entries()) bytes.writeUInt16BE(Number.parseInt(group, 16), 2 * i);
+  for (const [i, group] of address.split(':').entries()) {
+    bytes.writeUInt16BE(Number.parseInt(group, 16), 2 * i);
+  }
   return bytes;
 }
 
 function decodeAddress(bytes: Buffer): string {
   if (bytes.length === 4) return bytes.join('.');
-  return Array.from({ length: 8 }, (_unused, i) => bytes.readUInt16BE(2 * i).toString(16)).join(':');
+  return Array.from({ length: 8 }, (_unused, i) => bytes.readUInt16BE(2 * i).toString(16)).join(
+    ':',
+  );
 }
 
 /** Returns the forwarding broker's connection, with the original client as the requester. */

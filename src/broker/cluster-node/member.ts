@@ -1,4 +1,7 @@
-/** Makes a broker a member of its cluster, unless its node is the only voter: registration, heartbeats and replication. */
+/**
+ * Makes a broker a member of its cluster, unless its node is the only voter: registration,
+ * heartbeats and replication.
+ */
 import { unmapIpv4Address } from '../../basics/java-address.ts';
 import { BrokerLifecycle } from '../../host/metadata/broker-lifecycle.ts';
 import { ControllerChannel } from '../../host/metadata/controller-channel.ts';
@@ -10,7 +13,12 @@ import type { DescribeClusterResponse } from '../../wire/generated/describe-clus
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { DataDirectories } from '../storage/data-directories.ts';
 import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
-import { isLoopback, isWildcard, type Listener, type ListenerConfigs } from '../../server/listener-config.ts';
+import {
+  isLoopback,
+  isWildcard,
+  type Listener,
+  type ListenerConfigs,
+} from '../../server/listener-config.ts';
 import type { PeerSecurity } from '../security/peer-security.ts';
 import { getControllerAddresses, isBrokerOnly, hasMultipleControllers } from '../roles.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
@@ -56,8 +64,11 @@ export function createBrokerLifecycle(
     rack: settings.optional('broker.rack'),
     logDirIds: () => listOnlineDirectoryIds(directories),
     offlineLogDirIds: () =>
-      directories.logDirs.filter(({ failure }) => failure !== undefined).map(({ directoryId }) => directoryId),
-    cordonedLogDirIds: () => (supportsCordonedLogDirs(metadata.image) ? listCordonedDirectoryIds(directories) : null),
+      directories.logDirs
+        .filter(({ failure }) => failure !== undefined)
+        .map(({ directoryId }) => directoryId),
+    cordonedLogDirIds: () =>
+      supportsCordonedLogDirs(metadata.image) ? listCordonedDirectoryIds(directories) : null,
     isStalled: () => metadata.quorum.state.isStalled,
     getRestoreHint: () => formatClusterIdMismatchHint(metadata.quorum, directories.clusterId),
     previousBrokerEpoch: directories.previousBrokerEpoch,
@@ -69,7 +80,10 @@ export function createBrokerLifecycle(
   });
 }
 
-/** Gets the cluster id from the controller, for a broker that has no data yet. Rejects with an error message for the operator. */
+/**
+ * Gets the cluster id from the controller, for a broker that has no data yet. Rejects with an error
+ * message for the operator.
+ */
 export async function fetchClusterId(options: StorageOptions): Promise<string> {
   const { settings } = options;
   const formatWaitReason = (): string =>
@@ -80,10 +94,15 @@ export async function fetchClusterId(options: StorageOptions): Promise<string> {
     : warnWhileWaiting(options, describeCluster(options), formatWaitReason);
   const { errorCode, clusterId } = (await descriptionPromise).response;
   if (errorCode === ErrorCode.NONE) return clusterId;
-  throw new Error(`the controller did not return the cluster id (${ERROR_NAMES.get(errorCode) ?? errorCode}): set CLUSTER_ID`);
+  throw new Error(
+    `the controller did not return the cluster id (${ERROR_NAMES.get(errorCode) ?? errorCode}): set CLUSTER_ID`,
+  );
 }
 
-/** Rejects if a controller has this node.id. Resolves with the address at which the controller reaches this node. */
+/**
+ * Rejects if a controller has this node.id. Resolves with the address at which the controller
+ * reaches this node.
+ */
 export async function discoverBrokerLocalHost(options: StorageOptions): Promise<string> {
   const nodeId = options.settings.int('node.id');
   const { response, localHost } = await describeClusterAsBroker(options);
@@ -94,7 +113,9 @@ export async function discoverBrokerLocalHost(options: StorageOptions): Promise<
 /** The address at which the leader of the quorum reaches this node. */
 export async function discoverVoterLocalHost(channel: ControllerChannel): Promise<string> {
   for (;;) {
-    const localHost = await channel.requestFromLeader((peer) => peer.getApiVersions().then(() => peer.localHost ?? ''));
+    const localHost = await channel.requestFromLeader((peer) =>
+      peer.getApiVersions().then(() => peer.localHost ?? ''),
+    );
     if (localHost !== undefined || channel.isStopped) return unmapIpv4Address(localHost ?? '');
   }
 }
@@ -108,7 +129,10 @@ function describeClusterAsBroker(options: StorageOptions): Promise<DescribeClust
   const voters = listConfiguredVoters(options.settings);
   return withOtherVoters(options, voters, (otherVoters) =>
     warnWhileWaiting(options, describeCluster(options), async () => {
-      const lostMajorityMessage = describeLostMajority(voters, await findUnresponsiveVoters(otherVoters));
+      const lostMajorityMessage = describeLostMajority(
+        voters,
+        await findUnresponsiveVoters(otherVoters),
+      );
       return `this broker waits for its controllers: ${lostMajorityMessage ?? 'they answer, but have not told it the cluster id yet; see their logs'}`;
     }),
   );
@@ -131,7 +155,8 @@ async function describeCluster(options: StorageOptions): Promise<DescribeCluster
         const response = await peer.request('describeCluster', DESCRIBE_CONTROLLERS_REQUEST);
         return { response, localHost: unmapIpv4Address(peer.localHost ?? '') };
       });
-      // An Apache Kafka controller returns this error until it has read the cluster's metadata.version.
+      // An Apache Kafka controller returns this error until it has read the cluster's
+      // metadata.version.
       if (result?.response.errorCode !== ErrorCode.UNSUPPORTED_VERSION) {
         if (result !== undefined) return result;
         continue;
@@ -150,7 +175,10 @@ async function describeCluster(options: StorageOptions): Promise<DescribeCluster
 }
 
 /** Also tells `report` why authentication between this node and a controller failed. */
-function withAuthFailureReporting({ login, tls }: PeerSecurity, report: (message: string) => void): PeerSecurity {
+function withAuthFailureReporting(
+  { login, tls }: PeerSecurity,
+  report: (message: string) => void,
+): PeerSecurity {
   return {
     login: login && {
       ...login,
@@ -165,20 +193,29 @@ function withAuthFailureReporting({ login, tls }: PeerSecurity, report: (message
       },
       checksHost: tls.checksHost,
       failed: (socketAddresses, reason, isRejection) => {
-        report(`${socketAddresses.remoteHost}:${socketAddresses.remotePort} cannot be used over TLS: ${reason}`);
+        report(
+          `${socketAddresses.remoteHost}:${socketAddresses.remotePort} cannot be used over TLS: ${reason}`,
+        );
         tls.failed(socketAddresses, reason, isRejection);
       },
     },
   };
 }
 
-const listCordonedDirectoryIds = ({ logDirs: logDirectories }: DataDirectories): readonly string[] =>
+const listCordonedDirectoryIds = ({
+  logDirs: logDirectories,
+}: DataDirectories): readonly string[] =>
   logDirectories.filter(({ isCordoned }) => isCordoned).map(({ directoryId }) => directoryId);
 
 const listOnlineDirectoryIds = ({ logDirs: logDirectories }: DataDirectories): readonly string[] =>
-  logDirectories.filter(({ failure }) => failure === undefined).map(({ directoryId }) => directoryId);
+  logDirectories
+    .filter(({ failure }) => failure === undefined)
+    .map(({ directoryId }) => directoryId);
 
-/** Replaces wildcard addresses by the address that controllers see, unless the whole cluster is on this machine. */
+/**
+ * Replaces wildcard addresses by the address that controllers see, unless the whole cluster is on
+ * this machine.
+ */
 function resolveWildcardHosts(
   endpoints: readonly ListenerEndpoint[],
   clientListeners: readonly Listener[],
@@ -187,7 +224,9 @@ function resolveWildcardHosts(
 ): readonly ListenerEndpoint[] {
   if (isLoopback(localHost)) return endpoints;
   return endpoints.map((endpoint, i) => {
-    const lacksHost = (advertisedByListener.get(endpoint.name)?.host ?? '') === '' && isWildcard(clientListeners[i]?.host ?? '');
+    const lacksHost =
+      (advertisedByListener.get(endpoint.name)?.host ?? '') === '' &&
+      isWildcard(clientListeners[i]?.host ?? '');
     return lacksHost ? { ...endpoint, host: localHost } : endpoint;
   });
 }

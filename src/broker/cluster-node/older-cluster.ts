@@ -5,26 +5,39 @@ import { PEER_APIS } from '../../client/connections/peer-apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getServedApi, type ServedApis } from '../../wire/header.ts';
 
-/** Adds the newest versions of the requests that brokers send to each other, often to the same listener as clients. */
+/**
+ * Adds the newest versions of the requests that brokers send to each other, often to the same
+ * listener as clients.
+ */
 export function withInterBrokerVersions(olderApis: ServedApis): ServedApis {
   const servedApis = new Map(olderApis);
   for (const { key } of Object.values(PEER_APIS)) {
     const newestApi = getServedApi(key);
-    if (newestApi !== undefined) servedApis.set(key, { ...newestApi, ...olderApis.get(key), maxVersion: newestApi.maxVersion });
+    if (newestApi !== undefined) {
+      servedApis.set(key, {
+        ...newestApi,
+        ...olderApis.get(key),
+        maxVersion: newestApi.maxVersion,
+      });
+    }
   }
   return servedApis;
 }
 
 /**
- * Advertises the newest versions to the other brokers, which choose the versions of their requests from this list. A broker names
- * Blumfeld as its software, and its node id as its client id.
+ * Advertises the newest versions to the other brokers, which choose the versions of their requests
+ * from this list. A broker names Blumfeld as its software, and its node id as its client id.
  */
-export function withPeerApiVersionsHandler(olderHandlers: HandlerTable, latestHandlers: HandlerTable): HandlerTable {
+export function withPeerApiVersionsHandler(
+  olderHandlers: HandlerTable,
+  latestHandlers: HandlerTable,
+): HandlerTable {
   const { apiVersions: clientHandler } = olderHandlers;
   if (clientHandler === null) return olderHandlers;
   const apiKeys = listAdvertisedApis(latestHandlers);
   const apiVersions: Handler<'apiVersions'> = (request, context) => {
-    const isPeer = request.clientSoftwareName === 'blumfeld' && /^\d+$/.test(context.clientId ?? '');
+    const isPeer =
+      request.clientSoftwareName === 'blumfeld' && /^\d+$/.test(context.clientId ?? '');
     return isPeer ? { errorCode: ErrorCode.NONE, apiKeys } : clientHandler(request, context);
   };
   return { ...olderHandlers, apiVersions };

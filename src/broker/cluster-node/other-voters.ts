@@ -20,31 +20,44 @@ const POLLS_PER_REPEATED_WARNING = 10;
 /** The time between two checks of a node that stops. */
 const MAJORITY_POLL_INTERVAL_MS = 100;
 
-export const isMajority = (count: number, voters: readonly unknown[]): boolean => 2 * count > voters.length;
+export const isMajority = (count: number, voters: readonly unknown[]): boolean =>
+  2 * count > voters.length;
 
 export const formatVoters = (voters: readonly ListedVoter[]): string =>
-  voters.map((voter) => `${voter.id < 0 ? '' : `${voter.id}@`}${formatHostAndPort(voter)}`).join(', ');
+  voters
+    .map((voter) => `${voter.id < 0 ? '' : `${voter.id}@`}${formatHostAndPort(voter)}`)
+    .join(', ');
 
 /** The voters first wait for their silent leader, and then for up to twice the election timeout. */
 export const computeMaxElectionMs = (settings: StorageOptions['settings']): number =>
-  settings.int('controller.quorum.fetch.timeout.ms') + 2 * settings.int('controller.quorum.election.timeout.ms');
+  settings.int('controller.quorum.fetch.timeout.ms') +
+  2 * settings.int('controller.quorum.election.timeout.ms');
 
 /** The controllers in the settings. Bootstrap servers have the id -1. */
-export const listConfiguredVoters = (settings: StorageOptions['settings']): readonly ListedVoter[] =>
+export const listConfiguredVoters = (
+  settings: StorageOptions['settings'],
+): readonly ListedVoter[] =>
   getControllerAddresses(settings).map((address) => ({ id: -1, ...address }));
 
 /** Names the missing voters and the remedy. Undefined if the others are a majority. */
-export function describeLostMajority(voters: readonly ListedVoter[], missingVoters: readonly ListedVoter[]): string | undefined {
+export function describeLostMajority(
+  voters: readonly ListedVoter[],
+  missingVoters: readonly ListedVoter[],
+): string | undefined {
   const neededCount = (voters.length >> 1) + 1 - (voters.length - missingVoters.length);
   if (neededCount <= 0) return undefined;
-  if (voters.length === 1) return `the controller ${formatVoters(missingVoters)} does not answer; start it, or check the network`;
+  if (voters.length === 1) {
+    return `the controller ${formatVoters(missingVoters)} does not answer; start it, or check the network`;
+  }
   return `no majority of the ${voters.length} controllers answers; missing: ${formatVoters(missingVoters)}; start ${neededCount} of them, or check the network`;
 }
 
 export function listQuorumVoters(metadata: MetadataLog): readonly ListedVoter[] {
   return metadata
     .voters()
-    .flatMap(({ voterId, endpoints }) => endpoints.slice(0, 1).map(({ host, port }) => ({ id: voterId, host, port })));
+    .flatMap(({ voterId, endpoints }) =>
+      endpoints.slice(0, 1).map(({ host, port }) => ({ id: voterId, host, port })),
+    );
 }
 
 /** The connections close when `callback` has finished. */
@@ -70,10 +83,14 @@ export async function withOtherVoters<T>(
   }
 }
 
-export async function findUnresponsiveVoters(otherVoters: readonly OtherVoter[]): Promise<readonly OtherVoter[]> {
+export async function findUnresponsiveVoters(
+  otherVoters: readonly OtherVoter[],
+): Promise<readonly OtherVoter[]> {
   const request = { clientSoftwareName: '', clientSoftwareVersion: '' };
   const responses = await Promise.all(
-    otherVoters.map(({ peer }) => ignoreConnectionFailure(peer.request('apiVersions', request, { version: 0 }))),
+    otherVoters.map(({ peer }) =>
+      ignoreConnectionFailure(peer.request('apiVersions', request, { version: 0 })),
+    ),
   );
   return otherVoters.filter((_voter, index) => responses[index] === undefined);
 }
@@ -110,8 +127,9 @@ export async function warnWhileWaiting<T>(
     const message = [await formatWaitReason(), ...describePortMismatch(options)].join('. ');
     if (isSettled()) return true;
     options.onWaiting?.(message);
-    if (pollCount++ % POLLS_PER_REPEATED_WARNING === 0 || message !== lastMessage)
+    if (pollCount++ % POLLS_PER_REPEATED_WARNING === 0 || message !== lastMessage) {
       options.loggers.getLogger('kafka.server.BrokerServer').warn(message);
+    }
     lastMessage = message;
     return false;
   });
@@ -119,17 +137,24 @@ export async function warnWhileWaiting<T>(
   return work;
 }
 
-/** Only a hint for a node that waits, since a container may publish its listener on another port. */
+/**
+ * Only a hint for a node that waits, since a container may publish its listener on another port.
+ */
 function describePortMismatch({ settings }: StorageOptions): readonly string[] {
   const listedVoter = parseQuorumVoters(settings).find(({ id }) => id === settings.int('node.id'));
   const [listener] = parseListenerConfigs(settings).controller;
-  if (listedVoter === undefined || listener === undefined || listedVoter.port === listener.port) return [];
+  if (listedVoter === undefined || listener === undefined || listedVoter.port === listener.port) {
+    return [];
+  }
   return [
     `controller.quorum.voters has port ${listedVoter.port} for node.id=${listedVoter.id}, but this node's listener ${listener.name} has port ${listener.port}: check both settings`,
   ];
 }
 
-/** Waits without a time limit until this node has the committed metadata, and logs which voters are missing. */
+/**
+ * Waits without a time limit until this node has the committed metadata, and logs which voters are
+ * missing.
+ */
 export function waitForLeader(options: StorageOptions, metadata: MetadataLog): Promise<void> {
   const voters = listQuorumVoters(metadata);
   const formatWaitReason = async (otherVoters: readonly OtherVoter[]): Promise<string> => {
@@ -139,12 +164,17 @@ export function waitForLeader(options: StorageOptions, metadata: MetadataLog): P
     }
     const unresponsiveVoters = await findUnresponsiveVoters(otherVoters);
     const names = formatVoters(unresponsiveVoters);
-    if (!isMajority(voters.length - unresponsiveVoters.length, voters))
+    if (!isMajority(voters.length - unresponsiveVoters.length, voters)) {
       return `waiting for a majority of the ${voters.length} controllers: no answer from ${names}; start them, or correct their addresses`;
-    const unresponsiveBootstrapVoters = unresponsiveVoters.filter(({ id }) => id === metadata.quorum.state.legacyLeaderId);
-    if (unresponsiveBootstrapVoters.length > 0)
+    }
+    const unresponsiveBootstrapVoters = unresponsiveVoters.filter(
+      ({ id }) => id === metadata.quorum.state.legacyLeaderId,
+    );
+    if (unresponsiveBootstrapVoters.length > 0) {
       return `waiting for the controller ${formatVoters(unresponsiveBootstrapVoters)}: a new or upgraded cluster elects its first leader only with this node, which may have data of an earlier release; start it`;
-    const reachabilityText = unresponsiveVoters.length === 0 ? 'all of them answer' : `no answer from ${names}`;
+    }
+    const reachabilityText =
+      unresponsiveVoters.length === 0 ? 'all of them answer' : `no answer from ${names}`;
     return `waiting for the controllers to elect a leader: ${reachabilityText}; check that they are upgraded, have the same cluster id and voters, have different node ids, and have the permission CLUSTER_ACTION`;
   };
   return withOtherVoters(options, voters, (otherVoters) =>
@@ -152,7 +182,9 @@ export function waitForLeader(options: StorageOptions, metadata: MetadataLog): P
   );
 }
 
-/** Waits for `work`, which needs an active controller, but only while a majority of the voters runs. */
+/**
+ * Waits for `work`, which needs an active controller, but only while a majority of the voters runs.
+ */
 export function waitWhileMajorityRuns(
   options: StorageOptions,
   voters: readonly ListedVoter[],

@@ -1,4 +1,7 @@
-/** Connects a broker to the other brokers of its cluster: for replication, transactions, share groups and offsets. */
+/**
+ * Connects a broker to the other brokers of its cluster: for replication, transactions, share
+ * groups and offsets.
+ */
 import { EffectiveBrokerConfigs } from '../../config/in-force.ts';
 import { buildConfigLayers } from '../../config/sources.ts';
 import { RemoteCoordinator } from '../../host/transactions/remote-coordinator.ts';
@@ -38,8 +41,17 @@ export async function createPeerServices(
   const clock = world.clock.steady;
   const { image, nodeId } = controller;
   const listenerName = getInterBrokerListenerName(settings);
-  const security = await loadPeerSecurity(listenerName, 'sasl.mechanism.inter.broker.protocol', options);
-  const brokerConnections = new BrokerConnectionPool({ ...buildConnectionOptions(options), ...security, image, listenerName });
+  const security = await loadPeerSecurity(
+    listenerName,
+    'sasl.mechanism.inter.broker.protocol',
+    options,
+  );
+  const brokerConnections = new BrokerConnectionPool({
+    ...buildConnectionOptions(options),
+    ...security,
+    image,
+    listenerName,
+  });
   const fetchConnections = brokerConnections.withSeparateConnections();
   const shareStateConnections = brokerConnections.withSeparateConnections();
   const produceConnections = brokerConnections.withSeparateConnections();
@@ -65,7 +77,10 @@ export async function createPeerServices(
         : undefined,
     throttles: createReplicationThrottles(settings, image, clock),
     createLeaderEndPoint: (brokerId) => {
-      const peer = image.brokers.get(brokerId)?.fenced === false ? fetchConnections.getPeer(brokerId) : undefined;
+      const peer =
+        image.brokers.get(brokerId)?.fenced === false
+          ? fetchConnections.getPeer(brokerId)
+          : undefined;
       const versions = () => getRecordVersions(image);
       return (
         peer &&
@@ -79,27 +94,38 @@ export async function createPeerServices(
       );
     },
     alterPartition,
-    log: (message, level) => loggers.getLogger('org.apache.kafka.storage.internals.log.LogManager')[level](message),
-    onIsrShrinkBlocked: (missingReplicasByPartition) => log.warn(formatBlockedWritesWarning(missingReplicasByPartition)),
+    log: (message, level) =>
+      loggers.getLogger('org.apache.kafka.storage.internals.log.LogManager')[level](message),
+    onIsrShrinkBlocked: (missingReplicasByPartition) =>
+      log.warn(formatBlockedWritesWarning(missingReplicasByPartition)),
   });
   controller.onChange((changes) => {
-    for (const change of changes) if (change.kind === 'brokerChanged') void replication.handleBrokerChange(change.brokerId);
+    for (const change of changes) {
+      if (change.kind === 'brokerChanged') void replication.handleBrokerChange(change.brokerId);
+    }
   });
   logElections(controller, log, (brokerId) => brokerId === nodeId && !controller.isActive);
   const stopReplicaWatch = watchReplicas({ clock, metadata: controller, configs: settings, log });
   return {
     replication,
     remoteBrokers: {
-      writeMarker: (brokerId, topic, index, marker) => markers.write(brokerId, topic, index, marker),
+      writeMarker: (brokerId, topic, index, marker) =>
+        markers.write(brokerId, topic, index, marker),
       createVerificationCoordinator: (localCoordinator) =>
         new RemoteCoordinator({ nodeId, image, localCoordinator, brokers: brokerConnections }),
       listOffsets: (brokerId, request) =>
-        ignoreConnectionFailure(brokerConnections.getPeer(brokerId)?.request('listOffsets', request)),
-      produce: (brokerId, request) => ignoreConnectionFailure(produceConnections.getPeer(brokerId)?.request('produce', request)),
+        ignoreConnectionFailure(
+          brokerConnections.getPeer(brokerId)?.request('listOffsets', request),
+        ),
+      produce: (brokerId, request) =>
+        ignoreConnectionFailure(produceConnections.getPeer(brokerId)?.request('produce', request)),
       request: (brokerId, name, request, version) =>
-        ignoreConnectionFailure(produceConnections.getPeer(brokerId)?.request(name, request, { version })),
+        ignoreConnectionFailure(
+          produceConnections.getPeer(brokerId)?.request(name, request, { version }),
+        ),
       getShareStatePeer: (brokerId) => ({
-        request: (name, request) => ignoreConnectionFailure(shareStateConnections.getPeer(brokerId)?.request(name, request)),
+        request: (name, request) =>
+          ignoreConnectionFailure(shareStateConnections.getPeer(brokerId)?.request(name, request)),
       }),
     },
     close: () => {
@@ -112,7 +138,10 @@ export async function createPeerServices(
   };
 }
 
-/** Replication throttles from the effective configs: the broker's rates, and the throttled replicas of each topic. */
+/**
+ * Replication throttles from the effective configs: the broker's rates, and the throttled replicas
+ * of each topic.
+ */
 function createReplicationThrottles(settings: Settings, image: MetadataImage, clock: Clock) {
   const nodeId = settings.int('node.id');
   const configs = new EffectiveBrokerConfigs(() => buildConfigLayers(image, nodeId, settings));
@@ -129,16 +158,25 @@ function createReplicationThrottles(settings: Settings, image: MetadataImage, cl
         const rate = configs.long(rateConfig);
         return rate === Number.MAX_SAFE_INTEGER ? undefined : rate;
       },
-      getThrottledReplicas: (topic) => image.configsOf(ConfigResourceType.TOPIC, topic).get(replicasConfig) ?? '',
+      getThrottledReplicas: (topic) =>
+        image.configsOf(ConfigResourceType.TOPIC, topic).get(replicasConfig) ?? '',
     });
   return {
-    leader: createThrottle('leader.replication.throttled.rate', 'leader.replication.throttled.replicas'),
-    follower: createThrottle('follower.replication.throttled.rate', 'follower.replication.throttled.replicas'),
+    leader: createThrottle(
+      'leader.replication.throttled.rate',
+      'leader.replication.throttled.replicas',
+    ),
+    follower: createThrottle(
+      'follower.replication.throttled.rate',
+      'follower.replication.throttled.replicas',
+    ),
   };
 }
 
 /** Resolves with undefined if the other node does not respond. */
-export async function ignoreConnectionFailure<T>(response: Promise<T> | undefined): Promise<T | undefined> {
+export async function ignoreConnectionFailure<T>(
+  response: Promise<T> | undefined,
+): Promise<T | undefined> {
   try {
     return await response;
   } catch (error) {
@@ -162,7 +200,10 @@ const buildConnectionOptions = ({ settings, world: { network, clock } }: Storage
   backoffMs: RECONNECT_BACKOFF_MS,
 });
 
-/** Security of connections to other nodes, which configure the listener `listenerName` like this one. */
+/**
+ * Security of connections to other nodes, which configure the listener `listenerName` like this
+ * one.
+ */
 async function loadPeerSecurity(
   listenerName: string,
   mechanism: NodeMechanismSetting,
@@ -170,18 +211,37 @@ async function loadPeerSecurity(
 ): Promise<PeerSecurity> {
   const protocol = resolveSecurityProtocol(listenerName, options.settings);
   if (protocol === SecurityProtocol.PLAINTEXT) return {};
-  return (await import('../security/peer-security.ts')).createPeerSecurity(listenerName, protocol, mechanism, options);
+  return (await import('../security/peer-security.ts')).createPeerSecurity(
+    listenerName,
+    protocol,
+    mechanism,
+    options,
+  );
 }
 
 export async function buildControllerConnectionOptions(options: StorageOptions) {
   const [name = ''] = options.settings.list('controller.listener.names');
-  const security = await loadPeerSecurity(name.toUpperCase(), 'sasl.mechanism.controller.protocol', options);
-  return { ...buildConnectionOptions(options), ...security, bootstrap: getControllerAddresses(options.settings) };
+  const security = await loadPeerSecurity(
+    name.toUpperCase(),
+    'sasl.mechanism.controller.protocol',
+    options,
+  );
+  return {
+    ...buildConnectionOptions(options),
+    ...security,
+    bootstrap: getControllerAddresses(options.settings),
+  };
 }
 
 const RECONNECT_BACKOFF_MS = 50;
 
-/** Returns the name of the inter-broker listener. All brokers have to register a listener with this name. */
+/**
+ * Returns the name of the inter-broker listener. All brokers have to register a listener with this
+ * name.
+ */
 function getInterBrokerListenerName(settings: Settings): string {
-  return (settings.optional('inter.broker.listener.name') ?? settings.string('security.inter.broker.protocol')).toUpperCase();
+  return (
+    settings.optional('inter.broker.listener.name') ??
+    settings.string('security.inter.broker.protocol')
+  ).toUpperCase();
 }

@@ -1,10 +1,12 @@
 /**
- * Assembles a node that is not the only voter of its quorum: one of several controllers, a broker, or both.
+ * Assembles a node that is not the only voter of its quorum: one of several controllers, a broker,
+ * or both.
  *
- * Among several voters, the controller listener serves before the node's broker starts, with its own services
- * (`broker/node-services.ts`), because the broker needs an elected leader. Voters without data agree on a cluster id first
- * (`cluster-id.ts`). Only the active controller runs the periodic tasks (`controller-tasks.ts`). The broker of a combined node
- * registers like any other, even while its own node is the leader. Both roles share one log and one image.
+ * Among several voters, the controller listener serves before the node's broker starts, with its
+ * own services (`broker/node-services.ts`), because the broker needs an elected leader. Voters
+ * without data agree on a cluster id first (`cluster-id.ts`). Only the active controller runs the
+ * periodic tasks (`controller-tasks.ts`). The broker of a combined node registers like any other,
+ * even while its own node is the leader. Both roles share one log and one image.
  */
 import { SettingsError } from '../../config/settings-error.ts';
 import type { BrokerLifecycle } from '../../host/metadata/broker-lifecycle.ts';
@@ -31,7 +33,11 @@ import type { ClusterNode, StorageOptions } from './cluster-node.ts';
 import type { NodeListeners } from './listening.ts';
 import type { ControllerListener } from './controller-listener.ts';
 import { runControllerTasks } from './controller-tasks.ts';
-import { createBrokerLifecycle, discoverBrokerLocalHost, discoverVoterLocalHost } from './member.ts';
+import {
+  createBrokerLifecycle,
+  discoverBrokerLocalHost,
+  discoverVoterLocalHost,
+} from './member.ts';
 import { listQuorumVoters, waitForLeader, waitWhileMajorityRuns } from './other-voters.ts';
 import { buildControllerConnectionOptions, createPeerServices } from './peers.ts';
 import { watchQuorum } from './quorum-watch.ts';
@@ -44,14 +50,19 @@ export async function openQuorumNode(
   metadata: MetadataLog,
 ): Promise<ClusterNode> {
   const { settings, world } = options;
-  // The controller listener stays open until a successor is elected, since the election needs this node's vote.
+  // The controller listener stays open until a successor is elected, since the election needs this
+  // node's vote.
   const cleanups: Cleanup[] = [() => metadata.resign(), () => metadata.stop()];
   const { logEndOffset } = metadata.log;
   try {
     await nodeListeners.refuseClients();
-    const brokerLocalHost = isBrokerOnly(settings) ? await discoverBrokerLocalHost(options) : undefined;
+    const brokerLocalHost = isBrokerOnly(settings)
+      ? await discoverBrokerLocalHost(options)
+      : undefined;
     const channel = joinQuorum(metadata, await buildControllerConnectionOptions(options));
-    if (!isBrokerOnly(settings)) cleanups.push(await joinAsController(options, nodeListeners, directories, metadata, channel));
+    if (!isBrokerOnly(settings)) {
+      cleanups.push(await joinAsController(options, nodeListeners, directories, metadata, channel));
+    }
     const getOutageReason = watchQuorum(options, metadata);
     const buildJoinContext = async () => ({
       metadata,
@@ -69,7 +80,8 @@ export async function openQuorumNode(
       brokerEpoch: () => brokerLifecycle?.brokerEpoch ?? -1,
       timeoutMs: settings.int('request.timeout.ms'),
       outageReason: getOutageReason,
-      awaitsTopics: (confirmedTopics) => options.worstCase?.shouldAwaitTopics(confirmedTopics) ?? true,
+      awaitsTopics: (confirmedTopics) =>
+        options.worstCase?.shouldAwaitTopics(confirmedTopics) ?? true,
     });
     cleanups.push(async () => {
       await nodeListeners.controllerListener?.stop();
@@ -84,33 +96,59 @@ export async function openQuorumNode(
     if (brokerLifecycle === undefined) return { ...node, serve: () => Promise.resolve() };
     cleanups.push(() => brokerLifecycle.kill());
     await joinAsBroker(brokerLifecycle, metadata);
-    const { close, ...peers } = await createPeerServices(options, controller, (request) => controller.alterPartition(request));
+    const { close, ...peers } = await createPeerServices(options, controller, (request) =>
+      controller.alterPartition(request),
+    );
     cleanups.push(close);
     const runControlledShutdown = (): Promise<void> => {
-      const shutdownPromise = brokerLifecycle.runControlledShutdown(settings.int('broker.session.timeout.ms'));
+      const shutdownPromise = brokerLifecycle.runControlledShutdown(
+        settings.int('broker.session.timeout.ms'),
+      );
       const voters = listQuorumVoters(metadata);
-      return voters.length > 1 ? waitWhileMajorityRuns(options, voters, shutdownPromise) : shutdownPromise;
+      return voters.length > 1
+        ? waitWhileMajorityRuns(options, voters, shutdownPromise)
+        : shutdownPromise;
     };
     return { ...node, ...peers, serve: () => brokerLifecycle.serve(), runControlledShutdown };
   } catch (error) {
     await runCleanups(cleanups);
-    if (error instanceof OtherHistory && metadata.log.logEndOffset === logEndOffset) await restoreShutdownMarkers(directories);
+    if (error instanceof OtherHistory && metadata.log.logEndOffset === logEndOffset) {
+      await restoreShutdownMarkers(directories);
+    }
     throw error;
   }
 }
 
-/** The controller judges a broker by its offset alone. Partitions are opened only after a fetch has compared the histories. */
-async function joinAsBroker(brokerLifecycle: BrokerLifecycle, { quorum }: MetadataLog): Promise<void> {
+/**
+ * The controller judges a broker by its offset alone. Partitions are opened only after a fetch has
+ * compared the histories.
+ */
+async function joinAsBroker(
+  brokerLifecycle: BrokerLifecycle,
+  { quorum }: MetadataLog,
+): Promise<void> {
   const { conditions } = quorum;
   await Promise.race([brokerLifecycle.join(), conditions.waitUntil(() => quorum.isStopped)]);
-  await conditions.waitUntil(() => quorum.isStopped || quorum.firstKnownHighWatermark !== undefined);
+  await conditions.waitUntil(
+    () => quorum.isStopped || quorum.firstKnownHighWatermark !== undefined,
+  );
   if (quorum.failure !== undefined) throw quorum.failure;
 }
 
-/** Without its mark of a clean shutdown, the broker would no longer be an eligible leader in its own cluster. */
-async function restoreShutdownMarkers({ logDirs: logDirectories, metadata }: DataDirectories): Promise<void> {
-  for (const directory of new Set([...logDirectories, metadata]))
-    await directory.stop({ clean: directory.cleanShutdown, brokerEpoch: directory.previousBrokerEpoch });
+/**
+ * Without its mark of a clean shutdown, the broker would no longer be an eligible leader in its own
+ * cluster.
+ */
+async function restoreShutdownMarkers({
+  logDirs: logDirectories,
+  metadata,
+}: DataDirectories): Promise<void> {
+  for (const directory of new Set([...logDirectories, metadata])) {
+    await directory.stop({
+      clean: directory.cleanShutdown,
+      brokerEpoch: directory.previousBrokerEpoch,
+    });
+  }
 }
 
 export function discoverClusterIdAsVoter(
@@ -118,11 +156,16 @@ export function discoverClusterIdAsVoter(
   nodeListeners: NodeListeners,
   voters: readonly ListedVoter[],
 ): Promise<string> {
-  return requireControllerListener(options, nodeListeners).serveWithoutClusterId(() => negotiateClusterId(options, voters));
+  return requireControllerListener(options, nodeListeners).serveWithoutClusterId(() =>
+    negotiateClusterId(options, voters),
+  );
 }
 
 /** Warns if `controller.quorum.voters` promises a controller more votes than its quorum has. */
-export function checkListedVoters({ settings, loggers }: StorageOptions, metadata: MetadataLog): void {
+export function checkListedVoters(
+  { settings, loggers }: StorageOptions,
+  metadata: MetadataLog,
+): void {
   const log = loggers.getLogger('kafka.server.BrokerServer');
   const voterIds = metadata.voters().map(({ voterId }) => voterId);
   if (parseQuorumVoters(settings).some(({ id }) => !voterIds.includes(id))) {
@@ -136,7 +179,10 @@ export function checkListedVoters({ settings, loggers }: StorageOptions, metadat
   }
 }
 
-function requireControllerListener({ settings }: StorageOptions, { controllerListener }: NodeListeners): ControllerListener {
+function requireControllerListener(
+  { settings }: StorageOptions,
+  { controllerListener }: NodeListeners,
+): ControllerListener {
   if (controllerListener !== undefined) return controllerListener;
   const [name = 'CONTROLLER'] = settings.list('controller.listener.names');
   throw new SettingsError(
@@ -144,7 +190,10 @@ function requireControllerListener({ settings }: StorageOptions, { controllerLis
   );
 }
 
-/** If neither the listener nor `advertised.listeners` has a host, the voters contain the address of this node. */
+/**
+ * If neither the listener nor `advertised.listeners` has a host, the voters contain the address of
+ * this node.
+ */
 function resolveControllerEndpoint(
   { boundListener }: ControllerListener,
   { advertisedByListener }: ListenerConfigs,
@@ -155,11 +204,20 @@ function resolveControllerEndpoint(
     boundListener,
     listQuorumVoters(metadata).find(({ id }) => id === metadata.nodeId),
   ];
-  const concreteAddress = candidates.find((candidate) => candidate !== undefined && !isWildcard(candidate.host));
-  return { ...boundListener, host: concreteAddress?.host ?? 'localhost', port: concreteAddress?.port || boundListener.port };
+  const concreteAddress = candidates.find(
+    (candidate) => candidate !== undefined && !isWildcard(candidate.host),
+  );
+  return {
+    ...boundListener,
+    host: concreteAddress?.host ?? 'localhost',
+    port: concreteAddress?.port || boundListener.port,
+  };
 }
 
-/** Resolves when this node has the metadata that the quorum has committed, with the function that ends its registration. */
+/**
+ * Resolves when this node has the metadata that the quorum has committed, with the function that
+ * ends its registration.
+ */
 async function joinAsController(
   options: StorageOptions,
   nodeListeners: NodeListeners,
@@ -170,29 +228,48 @@ async function joinAsController(
   const { authorizers, addresses } = nodeListeners;
   const listener = requireControllerListener(options, nodeListeners);
   const endpoint = resolveControllerEndpoint(listener, addresses, metadata);
-  const services = createNodeServices(options, { clusterId: directories.clusterId, controller: metadata });
-  // The voters have to talk before they know what is committed, so the users and ACLs of the whole local log apply until then.
+  const services = createNodeServices(options, {
+    clusterId: directories.clusterId,
+    controller: metadata,
+  });
+  // The voters have to talk before they know what is committed, so the users and ACLs of the whole
+  // local log apply until then.
   const isSecured = authorizers !== undefined || usesSasl(listener.boundListener.securityProtocol);
   const image = isSecured ? loadStoredImage(options, directories, metadata) : metadata.image;
-  listener.serve({ ...services, image, authorizer: authorizers?.createFromImage(image) }, metadata, endpoint);
+  listener.serve(
+    { ...services, image, authorizer: authorizers?.createFromImage(image) },
+    metadata,
+    endpoint,
+  );
   await waitForLeader(options, metadata);
   if (metadata.failure !== undefined) throw metadata.failure;
-  listener.serve({ ...services, authorizer: authorizers?.getLiveAuthorizer(metadata, directories) }, metadata, endpoint);
+  listener.serve(
+    { ...services, authorizer: authorizers?.getLiveAuthorizer(metadata, directories) },
+    metadata,
+    endpoint,
+  );
   runControllerTasks(options, metadata);
   return registerWithLeader(metadata, channel.withSeparateConnections(), [endpoint]);
 }
 
-/** The metadata in the local log, committed or not; in a new cluster, the records with which the directory was formatted. */
+/**
+ * The metadata in the local log, committed or not; in a new cluster, the records with which the
+ * directory was formatted.
+ */
 function loadStoredImage(
   { world: { files } }: StorageOptions,
   directories: DataDirectories,
   { log }: MetadataLog,
 ): MetadataImage {
-  const loggedImage = log.logEndOffset === 0 ? undefined : readMetadataCopy(files, log.directory).state.committedImage;
+  const loggedImage =
+    log.logEndOffset === 0
+      ? undefined
+      : readMetadataCopy(files, log.directory).state.committedImage;
   if (loggedImage !== undefined && loggedImage.features.size > 0) return loggedImage;
   const image = new MetadataImage();
   const replay = new MetadataReplay(image);
-  for (const draft of loadBootstrapRecords(files, directories.metadata.path, log.directory, 1))
+  for (const draft of loadBootstrapRecords(files, directories.metadata.path, log.directory, 1)) {
     replay.replay(readMetadataRecord(writeMetadataRecord(draft, 0)), new MetadataChanges());
+  }
   return image;
 }

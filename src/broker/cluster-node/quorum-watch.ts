@@ -1,8 +1,9 @@
 /**
- * Says what is wrong with the quorum: why this node has no active controller, and why this controller has no vote.
+ * Says what is wrong with the quorum: why this node has no active controller, and why this
+ * controller has no vote.
  *
- * The reason goes to the log, `/health` and DescribeQuorum, which the client sends while a request waits for the controller
- * (`client/controller-outage.ts`).
+ * The reason goes to the log, `/health` and DescribeQuorum, which the client sends while a request
+ * waits for the controller (`client/controller-outage.ts`).
  */
 import { dirname } from 'node:path';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
@@ -27,10 +28,13 @@ const POLL_INTERVAL_MS = 1000;
 const NO_VOTE_WARNING_INTERVAL_MS = 600_000;
 
 /**
- * Watches until the metadata log stops. The returned function tells why there is no active controller. It returns undefined
- * during an election, while a majority answers.
+ * Watches until the metadata log stops. The returned function tells why there is no active
+ * controller. It returns undefined during an election, while a majority answers.
  */
-export function watchQuorum(options: StorageOptions, metadata: MetadataLog): () => string | undefined {
+export function watchQuorum(
+  options: StorageOptions,
+  metadata: MetadataLog,
+): () => string | undefined {
   const { quorum } = metadata;
   const { state, conditions, steadyClock: clock } = quorum;
   const log = options.loggers.getLogger('kafka.server.BrokerServer');
@@ -41,15 +45,25 @@ export function watchQuorum(options: StorageOptions, metadata: MetadataLog): () 
     (state.role === 'follower' && state.leaderContact === 'alive');
   let outageReason: string | undefined;
 
-  const describeOutage = async (voters: readonly ListedVoter[], otherVoters: readonly OtherVoter[], outageStartMs: number) => {
+  const describeOutage = async (
+    voters: readonly ListedVoter[],
+    otherVoters: readonly OtherVoter[],
+    outageStartMs: number,
+  ) => {
     const selfIfNonVoting = isVoter(state) ? [] : voters.filter(({ id }) => id === metadata.nodeId);
     const missingVoters = [...(await findUnresponsiveVoters(otherVoters)), ...selfIfNonVoting];
     const lostMajorityMessage = describeLostMajority(voters, missingVoters);
-    if (lostMajorityMessage !== undefined && selfIfNonVoting.length > 0)
+    if (lostMajorityMessage !== undefined && selfIfNonVoting.length > 0) {
       return `${lostMajorityMessage}. This controller counts as missing, since it has no vote`;
-    if (lostMajorityMessage !== undefined || clock.monotonic() - outageStartMs < 2 * computeMaxElectionMs(options.settings))
+    }
+    if (
+      lostMajorityMessage !== undefined ||
+      clock.monotonic() - outageStartMs < 2 * computeMaxElectionMs(options.settings)
+    ) {
       return lostMajorityMessage;
-    const reachabilityText = missingVoters.length === 0 ? 'all of them answer' : `missing: ${formatVoters(missingVoters)}`;
+    }
+    const reachabilityText =
+      missingVoters.length === 0 ? 'all of them answer' : `missing: ${formatVoters(missingVoters)}`;
     return `the controllers elect no leader; ${reachabilityText}; check that a majority of them has a vote and a working disk, and that they reach each other`;
   };
 
@@ -61,17 +75,29 @@ export function watchQuorum(options: StorageOptions, metadata: MetadataLog): () 
     if (await conditions.waitUntil(isHealthyOrStopping, POLL_INTERVAL_MS)) return;
     await withOtherVoters(options, voters, async (otherVoters) => {
       do {
-        const reason = await Promise.race([recoveryPromise, describeOutage(voters, otherVoters, outageStartMs)]);
+        const reason = await Promise.race([
+          recoveryPromise,
+          describeOutage(voters, otherVoters, outageStartMs),
+        ]);
         if (reason === true) return;
         outageReason = reason ? `${NO_ACTIVE_CONTROLLER_MESSAGE}: ${reason}` : undefined;
         options.onWaiting?.(outageReason);
-        if (outageReason !== undefined && outageReason !== loggedReason) log.warn((loggedReason = outageReason));
-      } while (!(await Promise.race([recoveryPromise, conditions.waitUntil(isHealthyOrStopping, POLL_INTERVAL_MS)])));
+        if (outageReason !== undefined && outageReason !== loggedReason) {
+          log.warn((loggedReason = outageReason));
+        }
+      } while (
+        !(await Promise.race([
+          recoveryPromise,
+          conditions.waitUntil(isHealthyOrStopping, POLL_INTERVAL_MS),
+        ]))
+      );
     });
     outageReason = undefined;
     options.onWaiting?.(undefined);
     if (loggedReason === undefined || quorum.isStopped || state.isStopping) return;
-    log.warn(`a controller is active again, after ${((clock.monotonic() - outageStartMs) / 1000).toFixed(1)} s`);
+    log.warn(
+      `a controller is active again, after ${((clock.monotonic() - outageStartMs) / 1000).toFixed(1)} s`,
+    );
   };
 
   const watch = async (): Promise<void> => {
@@ -86,8 +112,14 @@ export function watchQuorum(options: StorageOptions, metadata: MetadataLog): () 
   return () => outageReason;
 }
 
-/** A broker may have only the bootstrap servers of a static quorum, whose log names its voters without their addresses. */
-function resolveKnownVoters({ settings }: StorageOptions, metadata: MetadataLog): readonly ListedVoter[] {
+/**
+ * A broker may have only the bootstrap servers of a static quorum, whose log names its voters
+ * without their addresses.
+ */
+function resolveKnownVoters(
+  { settings }: StorageOptions,
+  metadata: MetadataLog,
+): readonly ListedVoter[] {
   const quorumVoters = listQuorumVoters(metadata);
   if (quorumVoters.length > 0) return quorumVoters;
   const { controllers } = metadata.image;
@@ -97,15 +129,25 @@ function resolveKnownVoters({ settings }: StorageOptions, metadata: MetadataLog)
     (controllers.get(id)?.endpoints ?? []).slice(0, 1).map((endpoint) => ({ ...endpoint, id })),
   );
   const servers = listConfiguredVoters(settings);
-  // This node may reach the controllers only at the bootstrap addresses, so these are preferred if they are as many.
-  if (ids.length > 0 && ids.length === registeredVoters.length && ids.length !== servers.length) return registeredVoters;
+  // This node may reach the controllers only at the bootstrap addresses, so these are preferred if
+  // they are as many.
+  if (ids.length > 0 && ids.length === registeredVoters.length && ids.length !== servers.length) {
+    return registeredVoters;
+  }
   return servers.map(
-    (server) => registeredVoters.find((voter) => formatHostAndPort(voter) === formatHostAndPort(server)) ?? server,
+    (server) =>
+      registeredVoters.find((voter) => formatHostAndPort(voter) === formatHostAndPort(server)) ??
+      server,
   );
 }
 
-/** Call this when the node has the committed metadata, since earlier records may name other voters. */
-async function watchVote({ settings, loggers }: StorageOptions, metadata: MetadataLog): Promise<void> {
+/**
+ * Call this when the node has the committed metadata, since earlier records may name other voters.
+ */
+async function watchVote(
+  { settings, loggers }: StorageOptions,
+  metadata: MetadataLog,
+): Promise<void> {
   if (isBrokerOnly(settings)) return;
   const { quorum, nodeId } = metadata;
   const log = loggers.getLogger('kafka.server.BrokerServer');
@@ -113,7 +155,9 @@ async function watchVote({ settings, loggers }: StorageOptions, metadata: Metada
   // `checkListedVoters` warns of a node that only `controller.quorum.voters` names.
   const isListed = parseQuorumVoters(settings).length > 1;
   const lacksVote = (): boolean =>
-    quorum.kraftVersion > 0 && !isVoter(quorum.state) && (!isListed || findLocalVoter() !== undefined);
+    quorum.kraftVersion > 0 &&
+    !isVoter(quorum.state) &&
+    (!isListed || findLocalVoter() !== undefined);
   const hasVote = (): boolean => quorum.isStopped || !lacksVote();
   for (;;) {
     await quorum.conditions.waitUntil(() => quorum.isStopped || lacksVote());
@@ -126,9 +170,13 @@ async function watchVote({ settings, loggers }: StorageOptions, metadata: Metada
   }
 }
 
-function formatNoVoteWarning({ quorum, log, nodeId }: MetadataLog, voterDirectoryId: string | undefined): string {
-  if (voterDirectoryId === undefined)
+function formatNoVoteWarning(
+  { quorum, log, nodeId }: MetadataLog,
+  voterDirectoryId: string | undefined,
+): string {
+  if (voterDirectoryId === undefined) {
     return `this controller has no vote and cannot take over, since node ${nodeId} is not among the voters in the metadata log; to add it, run kafka-metadata-quorum.sh add-controller if Apache Kafka leads the quorum, or else stop the cluster and use blumfeld export-quorum`;
+  }
   return (
     `this controller has no vote, so the quorum survives one failure fewer: voter ${nodeId} has the directory ${voterDirectoryId}, but this node has ${quorum.options.self.directoryId}, as after a replaced disk; ` +
     `when all other voters run and all replicas are in sync, stop this node, set directory.id=${voterDirectoryId} in ${dirname(log.directory)}/meta.properties, and start it`

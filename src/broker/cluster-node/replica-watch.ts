@@ -1,6 +1,6 @@
 /**
- * Logs when partitions lose or regain their leader or in-sync replicas. One delayed message covers all partitions. Also warns of
- * internal topics with one replica.
+ * Logs when partitions lose or regain their leader or in-sync replicas. One delayed message covers
+ * all partitions. Also warns of internal topics with one replica.
  */
 import { formatCountWithNoun, pluralize } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
@@ -30,6 +30,7 @@ const MESSAGES_BY_PROBLEM = {
     ends: 'every replica of the partitions that this broker leads is in sync again',
   },
 } as const;
+
 type ReplicaProblem = keyof typeof MESSAGES_BY_PROBLEM;
 const PROBLEM_KINDS = Object.keys(MESSAGES_BY_PROBLEM) as ReplicaProblem[];
 
@@ -47,13 +48,23 @@ export interface ReplicaWatchOptions {
 
 export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOptions): () => void {
   const { image, nodeId } = metadata;
-  /** The affected partitions for each kind of trouble, with the brokers whose replicas are missing. */
-  const partitionsByProblem = new Map(PROBLEM_KINDS.map((kind) => [kind, new Map<string, readonly number[]>()]));
-  const loggedNamesByProblem = new Map<ReplicaProblem, ReadonlySet<string>>(PROBLEM_KINDS.map((kind) => [kind, new Set()]));
+  /**
+   * The affected partitions for each kind of trouble, with the brokers whose replicas are missing.
+   */
+  const partitionsByProblem = new Map(
+    PROBLEM_KINDS.map((kind) => [kind, new Map<string, readonly number[]>()]),
+  );
+  const loggedNamesByProblem = new Map<ReplicaProblem, ReadonlySet<string>>(
+    PROBLEM_KINDS.map((kind) => [kind, new Set()]),
+  );
   let timer: Timer | undefined;
   let isStopped = false;
 
-  const checkPartition = ({ name }: TopicImage, partition: PartitionImage, isDeleted: boolean): void => {
+  const checkPartition = (
+    { name }: TopicImage,
+    partition: PartitionImage,
+    isDeleted: boolean,
+  ): void => {
     const problems = isDeleted ? {} : findProblems(name, partition);
     for (const [kind, partitions] of partitionsByProblem) {
       const key = formatPartitionName(name, partition.index);
@@ -71,7 +82,10 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
     if (leader === NO_LEADER) return replicas.includes(nodeId) ? { offline: [] } : {};
     if (leader !== nodeId || isr.length >= replicas.length) return {};
     const missingReplicaIds = replicas.filter((id) => !isr.includes(id));
-    const minIsr = Math.min(resolveTopicLogConfig(image, nodeId, configs, topic).minInsyncReplicas, replicas.length);
+    const minIsr = Math.min(
+      resolveTopicLogConfig(image, nodeId, configs, topic).minInsyncReplicas,
+      replicas.length,
+    );
     return isr.length < minIsr
       ? { underMinIsr: missingReplicaIds, underReplicated: missingReplicaIds }
       : { underReplicated: missingReplicaIds };
@@ -79,14 +93,18 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
 
   const logChanges = (): void => {
     // After startup, partitions may have no leader until this broker is unfenced.
-    timer = isBrokerActive(image.brokers.get(nodeId)) ? undefined : clock.after(LOG_DELAY_MS, logChanges);
+    timer = isBrokerActive(image.brokers.get(nodeId))
+      ? undefined
+      : clock.after(LOG_DELAY_MS, logChanges);
     if (timer !== undefined) return;
     for (const [kind, partitions] of partitionsByProblem) {
       const previousNames = loggedNamesByProblem.get(kind) ?? new Set();
       const names = [...partitions.keys()];
-      if (names.length === 0 && previousNames.size > 0) log.warn(MESSAGES_BY_PROBLEM[kind].ends);
-      else if (names.some((name) => !previousNames.has(name)))
+      if (names.length === 0 && previousNames.size > 0) {
+        log.warn(MESSAGES_BY_PROBLEM[kind].ends);
+      } else if (names.some((name) => !previousNames.has(name))) {
         log.warn(MESSAGES_BY_PROBLEM[kind].begins(formatPartitions(partitions)));
+      }
       loggedNamesByProblem.set(kind, new Set(names));
     }
   };
@@ -98,8 +116,9 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
     for (const name of uncheckedTopics) {
       const partitions = [...(image.topicsByName.get(name)?.partitions.values() ?? [])];
       if (partitions.length > 0) uncheckedTopics.delete(name);
-      if (partitions.some(({ replicas }) => replicas.length === 1))
+      if (partitions.some(({ replicas }) => replicas.length === 1)) {
         log.warn(formatSingleReplicaWarning(name, image.brokers.size));
+      }
     }
   };
 
@@ -108,8 +127,11 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
     checkInternalTopics();
     for (const change of changes) {
       if (!('topic' in change)) continue;
-      const partitions = 'partition' in change ? [change.partition] : change.topic.partitions.values();
-      for (const partition of partitions) checkPartition(change.topic, partition, change.kind === 'topicDeleted');
+      const partitions =
+        'partition' in change ? [change.partition] : change.topic.partitions.values();
+      for (const partition of partitions) {
+        checkPartition(change.topic, partition, change.kind === 'topicDeleted');
+      }
     }
     const hasUnloggedChanges = [...partitionsByProblem].some(
       ([kind, partitions]) => !hasSameNames(partitions, loggedNamesByProblem.get(kind)),
@@ -125,19 +147,30 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
 const formatSingleReplicaWarning = (topic: string, brokerCount: number): string =>
   `${topic} has partitions with one replica in a cluster of ${brokerCount} brokers: their groups or transactions stop while one broker is down, and are lost with its disk; give them three replicas with Apache Kafka's kafka-reassign-partitions.sh`;
 
-function hasSameNames(partitions: ReadonlyMap<string, unknown>, loggedNames: ReadonlySet<string> = new Set()): boolean {
-  return partitions.size === loggedNames.size && [...partitions.keys()].every((name) => loggedNames.has(name));
+function hasSameNames(
+  partitions: ReadonlyMap<string, unknown>,
+  loggedNames: ReadonlySet<string> = new Set(),
+): boolean {
+  return (
+    partitions.size === loggedNames.size &&
+    [...partitions.keys()].every((name) => loggedNames.has(name))
+  );
 }
 
 /** The message for writes that are blocked because both replicas and the controller have failed. */
-export const formatBlockedWritesWarning = (missingReplicasByPartition: ReadonlyMap<string, readonly number[]>): string =>
+export const formatBlockedWritesWarning = (
+  missingReplicasByPartition: ReadonlyMap<string, readonly number[]>,
+): string =>
   `writes with acks=all wait for failed replicas: ${formatPartitions(missingReplicasByPartition)}; only a controller can remove these from the in-sync sets, and none responds: start the controller`;
 
 /** Example: 7 partitions (orders-0, orders-1, orders-2 and 4 more; missing: broker 2). */
 function formatPartitions(partitions: ReadonlyMap<string, readonly number[]>): string {
   const names = [...partitions.keys()];
   const brokers = [...new Set([...partitions.values()].flat())].sort((a, b) => a - b);
-  const missingText = brokers.length === 0 ? '' : `; missing: ${pluralize(brokers.length, 'broker')} ${brokers.join(', ')}`;
+  const missingText =
+    brokers.length === 0
+      ? ''
+      : `; missing: ${pluralize(brokers.length, 'broker')} ${brokers.join(', ')}`;
   const countText = formatCountWithNoun(names.length, 'partition');
   return `${countText} (${formatTruncatedList(names, MAX_LISTED_PARTITIONS)}${missingText})`;
 }

@@ -20,7 +20,9 @@ export function findMissingAcls({ acls = [] }: Profile, image: MetadataImage) {
   return acls
     .map(toNumericAcl)
     .flatMap((acl, index) =>
-      existingAclKeys.has(buildAclKey(acl)) ? [] : { ...acl, resourcePatternType: acl.patternType, index },
+      existingAclKeys.has(buildAclKey(acl))
+        ? []
+        : { ...acl, resourcePatternType: acl.patternType, index },
     );
 }
 
@@ -36,10 +38,19 @@ export function findMissingQuotas({ quotas }: Profile, image: MetadataImage) {
   });
 }
 
-/** Returns the records to which a reset returns, and how the metadata differs from them. The metadata must lack nothing. */
-export function buildProfileAdminRecords(profile: Profile, { image, settings }: Pick<BrokerServices, 'image' | 'settings'>) {
-  const profileAclKeys = profile.acls && new Set(profile.acls.map((acl) => buildAclKey(toNumericAcl(acl))));
-  const quotaValuesByKey = new Map(profile.quotas.map((quota) => [buildQuotaKey(toQuotaEntityComponents(quota)), quota.values]));
+/**
+ * Returns the records to which a reset returns, and how the metadata differs from them. The
+ * metadata must lack nothing.
+ */
+export function buildProfileAdminRecords(
+  profile: Profile,
+  { image, settings }: Pick<BrokerServices, 'image' | 'settings'>,
+) {
+  const profileAclKeys =
+    profile.acls && new Set(profile.acls.map((acl) => buildAclKey(toNumericAcl(acl))));
+  const quotaValuesByKey = new Map(
+    profile.quotas.map((quota) => [buildQuotaKey(toQuotaEntityComponents(quota)), quota.values]),
+  );
   const settingNames = new Set([...profile.settings.keys()].flatMap(listSynonymNames));
   const differences: string[] = [];
   const principals: string[] = [];
@@ -54,19 +65,32 @@ export function buildProfileAdminRecords(profile: Profile, { image, settings }: 
       const entityText = value.entity
         .map(({ entityType, entityName }) => `${entityType} ${entityName ?? '(default)'}`)
         .join(', ');
-      if (expectedValue !== value.value)
-        differences.push(`${entityText} has ${value.key}=${value.value}, not ${expectedValue ?? 'unlimited'}`);
-      return expectedValue === undefined ? [] : [{ kind, value: { ...value, value: expectedValue } }];
+      if (expectedValue !== value.value) {
+        differences.push(
+          `${entityText} has ${value.key}=${value.value}, not ${expectedValue ?? 'unlimited'}`,
+        );
+      }
+      return expectedValue === undefined
+        ? []
+        : [{ kind, value: { ...value, value: expectedValue } }];
     }
-    if (kind !== 'ConfigRecord' || value.resourceType !== ConfigResourceType.BROKER || !settingNames.has(value.name))
+    if (
+      kind !== 'ConfigRecord' ||
+      value.resourceType !== ConfigResourceType.BROKER ||
+      !settingNames.has(value.name)
+    ) {
       return [record];
+    }
     const expectedValue = settings.explicit().get(value.name);
-    if (expectedValue !== value.value) differences.push(`the dynamic config ${value.name}=${value.value} overrides the setting`);
+    if (expectedValue !== value.value) {
+      differences.push(`the dynamic config ${value.name}=${value.value} overrides the setting`);
+    }
     return expectedValue === undefined ? [] : [{ kind, value: { ...value, value: expectedValue } }];
   });
-  if (principals.length > 0)
+  if (principals.length > 0) {
     differences.push(
       `it has ${formatCountWithNoun(principals.length, 'more ACL')} for ${formatTruncatedList([...new Set(principals)], MAX_LISTED_PRINCIPALS)}`,
     );
+  }
   return { records, differences };
 }

@@ -1,4 +1,7 @@
-/** Turns a profile into what a broker already takes: a release, a source of settings, topics, and records of its registry. */
+/**
+ * Turns a profile into what a broker already takes: a release, a source of settings, topics, and
+ * records of its registry.
+ */
 import type { OlderRelease } from '../../api/context.ts';
 import { toCurrentConfigs } from '../../api/older/configs.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -41,16 +44,23 @@ export async function loadProfile(
   const { profile } = profileFile;
   const release = await resolveProfileRelease(profileFile);
   const brokers = createImitatedBrokers(profile, release);
-  const topics = [...buildSchemasTopics(profile, brokers), ...buildProfileTopics(profileFile, release)];
+  const topics = [
+    ...buildSchemasTopics(profile, brokers),
+    ...buildProfileTopics(profileFile, release),
+  ];
   const settings = new Map(
-    [...profile.settings].filter(([name]) => keepsInitialRebalanceDelay || !name.endsWith('.initial.rebalance.delay.ms')),
+    [...profile.settings].filter(
+      ([name]) => keepsInitialRebalanceDelay || !name.endsWith('.initial.rebalance.delay.ms'),
+    ),
   );
   return {
     ...profileFile,
     file,
     release,
     brokers,
-    schemas: profile.schemas && (await (await import('./schemas.ts')).prepareSchemaImport(profile.schemas, profileFile)),
+    schemas:
+      profile.schemas &&
+      (await (await import('./schemas.ts')).prepareSchemaImport(profile.schemas, profileFile)),
     getSettingsNotOverridden: (otherSources) => ({
       origin: file,
       values: getSettingsNotOverridden({ ...profile, settings }, otherSources),
@@ -84,7 +94,9 @@ function getSettingsNotOverridden(
 ): ReadonlyMap<string, string> {
   const values = new Map(settings);
   if (acls !== undefined) values.set('authorizer.class.name', STANDARD_AUTHORIZER_CLASS);
-  for (const source of otherSources) for (const name of [...source.values.keys()].flatMap(listSynonymNames)) values.delete(name);
+  for (const source of otherSources) {
+    for (const name of [...source.values.keys()].flatMap(listSynonymNames)) values.delete(name);
+  }
   return values;
 }
 
@@ -92,31 +104,56 @@ function buildProfileTopics(
   { profile, createErrorAtPath }: ProfileFile,
   release: OlderRelease | undefined,
 ): readonly TopicToCreate[] {
-  return Array.from(profile.topics, ([name, { partitions = -1, replicationFactor = -1, configs }]) => {
-    const profileConfigs = Array.from(configs, ([config, value]) => ({ name: config, value }));
-    const currentReleaseConfigs =
-      release === undefined
-        ? profileConfigs
-        : profileConfigs.flatMap((config) => toCurrentConfigs(config, profileConfigs, release.topicConfigs));
-    return {
-      name,
-      partitions,
-      replicationFactor,
-      configs: Object.fromEntries(currentReleaseConfigs.map((config) => [config.name, config.value])),
-      createError: (reason) => createErrorAtPath(['topics', name], reason),
-    };
-  });
+  return Array.from(
+    profile.topics,
+    ([name, { partitions = -1, replicationFactor = -1, configs }]) => {
+      const profileConfigs = Array.from(configs, ([config, value]) => ({ name: config, value }));
+      const currentReleaseConfigs =
+        release === undefined
+          ? profileConfigs
+          : profileConfigs.flatMap((config) =>
+              toCurrentConfigs(config, profileConfigs, release.topicConfigs),
+            );
+      return {
+        name,
+        partitions,
+        replicationFactor,
+        configs: Object.fromEntries(
+          currentReleaseConfigs.map((config) => [config.name, config.value]),
+        ),
+        createError: (reason) => createErrorAtPath(['topics', name], reason),
+      };
+    },
+  );
 }
 
-/** The registry of the cluster may store its schemas elsewhere, so a low limit for batches must not keep them out. */
-function buildSchemasTopics({ schemas, settings }: Profile, { count: brokerCount }: ImitatedBrokers): readonly TopicToCreate[] {
+/**
+ * The registry of the cluster may store its schemas elsewhere, so a low limit for batches must not
+ * keep them out.
+ */
+function buildSchemasTopics(
+  { schemas, settings }: Profile,
+  { count: brokerCount }: ImitatedBrokers,
+): readonly TopicToCreate[] {
   if (
     schemas === undefined ||
-    Number(settings.get('message.max.bytes') ?? DEFAULT_MAX_MESSAGE_BYTES) >= DEFAULT_MAX_MESSAGE_BYTES
-  )
+    Number(settings.get('message.max.bytes') ?? DEFAULT_MAX_MESSAGE_BYTES) >=
+      DEFAULT_MAX_MESSAGE_BYTES
+  ) {
     return [];
-  const configs = { 'cleanup.policy': 'compact', 'max.message.bytes': String(DEFAULT_MAX_MESSAGE_BYTES) };
-  return [{ name: SCHEMAS_TOPIC, partitions: 1, replicationFactor: Math.min(SCHEMAS_REPLICATION_FACTOR, brokerCount), configs }];
+  }
+  const configs = {
+    'cleanup.policy': 'compact',
+    'max.message.bytes': String(DEFAULT_MAX_MESSAGE_BYTES),
+  };
+  return [
+    {
+      name: SCHEMAS_TOPIC,
+      partitions: 1,
+      replicationFactor: Math.min(SCHEMAS_REPLICATION_FACTOR, brokerCount),
+      configs,
+    },
+  ];
 }
 
 function mergeTopics(
@@ -126,9 +163,17 @@ function mergeTopics(
   const topics = new Map(profileTopics.map((topic) => [topic.name, topic]));
   for (const topic of configuredTopics) {
     const baseTopic = topics.get(topic.name) ?? topic;
-    const resolveCount = (name: 'partitions' | 'replicationFactor'): number => (topic[name] === -1 ? baseTopic : topic)[name];
-    const counts = { partitions: resolveCount('partitions'), replicationFactor: resolveCount('replicationFactor') };
-    topics.set(topic.name, { ...topic, ...counts, configs: { ...baseTopic.configs, ...topic.configs } });
+    const resolveCount = (name: 'partitions' | 'replicationFactor'): number =>
+      (topic[name] === -1 ? baseTopic : topic)[name];
+    const counts = {
+      partitions: resolveCount('partitions'),
+      replicationFactor: resolveCount('replicationFactor'),
+    };
+    topics.set(topic.name, {
+      ...topic,
+      ...counts,
+      configs: { ...baseTopic.configs, ...topic.configs },
+    });
   }
   return [...topics.values()];
 }

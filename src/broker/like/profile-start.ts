@@ -1,6 +1,7 @@
 /**
- * Creates what a profile has and the cluster lacks, and logs the gaps and the differences. Each node does this when it starts.
- * So the state to which it returns in a reset has the profile's ACLs and quotas, whichever controller is active then.
+ * Creates what a profile has and the cluster lacks, and logs the gaps and the differences. Each
+ * node does this when it starts. So the state to which it returns in a reset has the profile's ACLs
+ * and quotas, whichever controller is active then.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
@@ -22,7 +23,12 @@ import type { TopicToCreate } from '../settings/environment.ts';
 import { tryCreateTopics } from '../topics.ts';
 import { buildProfileAdminRecords, findMissingAcls, findMissingQuotas } from './administered.ts';
 import type { LoadedProfile } from './imitation.ts';
-import { throwIfControllerUnavailable, retryDuringOutage, PROFILE_TIMEOUT_MS, pollUntil } from './waits.ts';
+import {
+  throwIfControllerUnavailable,
+  retryDuringOutage,
+  PROFILE_TIMEOUT_MS,
+  pollUntil,
+} from './waits.ts';
 import { toCurrentConfigs } from '../../api/older/configs.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -38,7 +44,10 @@ export interface ApplyProfileOptions {
   readonly loadedProfile: LoadedProfile;
   /** Those of the profile and of the options. */
   readonly topics: readonly TopicToCreate[];
-  /** The number of brokers, if one program starts them all. Broker 1 then writes the schemas and the warnings. */
+  /**
+   * The number of brokers, if one program starts them all. Broker 1 then writes the schemas and the
+   * warnings.
+   */
   readonly clusterBrokerCount: number | undefined;
   readonly isRestart: boolean;
 }
@@ -51,16 +60,26 @@ export interface ProfileState {
 }
 
 /** Rejects with SettingsError. */
-export async function applyProfile(options: ApplyProfileOptions, localBroker: LocalBroker): Promise<ProfileState> {
+export async function applyProfile(
+  options: ApplyProfileOptions,
+  localBroker: LocalBroker,
+): Promise<ProfileState> {
   const { loadedProfile, topics, clusterBrokerCount } = options;
   const { services } = localBroker;
-  await retryDuringOutage(services, 'ACLs and quotas', () => createAclsAndQuotas(loadedProfile, localBroker));
+  await retryDuringOutage(services, 'ACLs and quotas', () =>
+    createAclsAndQuotas(loadedProfile, localBroker),
+  );
   const { records, differences } = buildProfileAdminRecords(loadedProfile.profile, services);
-  const state = { initialAdminRecords: records, listUnchangedTopics: () => listUnchangedTopics(topics, services) };
+  const state = {
+    initialAdminRecords: records,
+    listUnchangedTopics: () => listUnchangedTopics(topics, services),
+  };
   if (!isBroker(services.settings)) return state;
   const hadSchemas = services.image.topicsByName.has(SCHEMAS_TOPIC);
   await createMissingTopics(options, services);
-  if (options.isRestart || (clusterBrokerCount !== undefined && services.nodeId !== 1)) return state;
+  if (options.isRestart || (clusterBrokerCount !== undefined && services.nodeId !== 1)) {
+    return state;
+  }
   const schemaDifferences =
     (await loadedProfile.schemas?.write(localBroker).catch((error: unknown) => {
       // The leader of the topic may wait for this broker's start.
@@ -76,8 +95,9 @@ export async function applyProfile(options: ApplyProfileOptions, localBroker: Lo
     ...schemaDifferences,
   ];
   const log = services.loggers.getLogger('kafka.server.BrokerServer');
-  for (const message of generateWarnings(options, services, allDifferences))
+  for (const message of generateWarnings(options, services, allDifferences)) {
     log.warn(`profile ${loadedProfile.file}: ${message}`);
+  }
   return state;
 }
 
@@ -88,52 +108,87 @@ function* generateWarnings(
 ): Iterable<string> {
   const { profile, release, brokers, schemas } = loadedProfile;
   for (const line of formatGapLines(findUnresolvedGaps(profile))) yield `not imitated: ${line}`;
-  for (const feature of release?.ignoredFeatures ?? []) yield `not imitated: ${release?.name} cannot have ${feature}`;
-  for (const line of formatGapLines(new Map(findAlteredConfigs(loadedProfile)))) yield `not imitated: ${line}`;
+  for (const feature of release?.ignoredFeatures ?? []) {
+    yield `not imitated: ${release?.name} cannot have ${feature}`;
+  }
+  for (const line of formatGapLines(new Map(findAlteredConfigs(loadedProfile)))) {
+    yield `not imitated: ${line}`;
+  }
   yield* generateAclWarnings(profile, settings);
   yield* schemas?.warnings ?? [];
   const runningBrokerCount = clusterBrokerCount ?? image.brokers.size;
-  if (runningBrokerCount < brokers.count)
+  if (runningBrokerCount < brokers.count) {
     yield `a replication factor up to ${brokers.count} is accepted, but each partition keeps at most ${formatCountWithNoun(runningBrokerCount, 'replica')}`;
+  }
   const bracketedDifferences = differences.map((difference) => `[${difference}]`);
-  if (bracketedDifferences.length > 0)
+  if (bracketedDifferences.length > 0) {
     yield `the existing data differs, and stays as it is: ${formatTruncatedList(bracketedDifferences, MAX_LISTED_DIFFERENCES)}`;
+  }
 }
 
-/** The topic configs of an older release that do not take effect as they are, each with its effect. */
-function* findAlteredConfigs({ profile, release }: LoadedProfile): Iterable<readonly [string, string]> {
+/**
+ * The topic configs of an older release that do not take effect as they are, each with its effect.
+ */
+function* findAlteredConfigs({
+  profile,
+  release,
+}: LoadedProfile): Iterable<readonly [string, string]> {
   if (release === undefined) return;
-  for (const [topic, { configs }] of profile.topics)
+  for (const [topic, { configs }] of profile.topics) {
     for (const [name, value] of configs) {
       const [currentReleaseConfig] = toCurrentConfigs({ name, value }, [], release.topicConfigs);
       if (currentReleaseConfig?.value === value) continue;
       yield [
         `topics.${topic}.configs.${name}`,
-        currentReleaseConfig === undefined ? 'it has no effect' : `it counts as ${currentReleaseConfig.value}`,
+        currentReleaseConfig === undefined
+          ? 'it has no effect'
+          : `it counts as ${currentReleaseConfig.value}`,
       ];
     }
+  }
 }
 
-async function createAclsAndQuotas({ profile, createErrorAtPath }: LoadedProfile, localBroker: LocalBroker): Promise<void> {
+async function createAclsAndQuotas(
+  { profile, createErrorAtPath }: LoadedProfile,
+  localBroker: LocalBroker,
+): Promise<void> {
   const { services } = localBroker;
   const { image } = services;
   const kafka = createInProcessClient(localBroker);
   // A setting may have turned the authorizer off.
-  const listMissingAcls = () => (services.authorizer === undefined ? [] : findMissingAcls(profile, image));
+  const listMissingAcls = () =>
+    services.authorizer === undefined ? [] : findMissingAcls(profile, image);
   for (const creations of chunkBySize(listMissingAcls(), MAX_RECORDS_PER_OPERATION, () => 1)) {
     const { results } = await kafka.sendToController('createAcls', { creations });
     throwIfControllerUnavailable(results);
-    for (const [resultIndex, { errorCode, errorMessage }] of results.entries())
-      if (errorCode !== ErrorCode.NONE)
-        throw createErrorAtPath(['acls', creations[resultIndex]?.index ?? 0], errorMessage ?? `error ${errorCode}`);
+    for (const [resultIndex, { errorCode, errorMessage }] of results.entries()) {
+      if (errorCode !== ErrorCode.NONE) {
+        throw createErrorAtPath(
+          ['acls', creations[resultIndex]?.index ?? 0],
+          errorMessage ?? `error ${errorCode}`,
+        );
+      }
+    }
   }
-  for (const entries of chunkBySize(findMissingQuotas(profile, image), MAX_RECORDS_PER_OPERATION, ({ ops }) => ops.length)) {
-    const response = await kafka.sendToController('alterClientQuotas', { entries, validateOnly: false });
+  for (const entries of chunkBySize(
+    findMissingQuotas(profile, image),
+    MAX_RECORDS_PER_OPERATION,
+    ({ ops }) => ops.length,
+  )) {
+    const response = await kafka.sendToController('alterClientQuotas', {
+      entries,
+      validateOnly: false,
+    });
     throwIfControllerUnavailable(response.entries);
     const failedEntry = response.entries.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (failedEntry === undefined) continue;
-    const index = entries.findLast(({ entity }) => buildQuotaKey(entity) === buildQuotaKey(failedEntry.entity))?.index ?? 0;
-    throw createErrorAtPath(['quotas', index], failedEntry.errorMessage ?? `error ${failedEntry.errorCode}`);
+    const index =
+      entries.findLast(({ entity }) => buildQuotaKey(entity) === buildQuotaKey(failedEntry.entity))
+        ?.index ?? 0;
+    throw createErrorAtPath(
+      ['quotas', index],
+      failedEntry.errorMessage ?? `error ${failedEntry.errorCode}`,
+    );
   }
   if (
     !(await pollUntil(
@@ -141,10 +196,11 @@ async function createAclsAndQuotas({ profile, createErrorAtPath }: LoadedProfile
       PROFILE_TIMEOUT_MS,
       () => listMissingAcls().length + findMissingQuotas(profile, image).length === 0,
     ))
-  )
+  ) {
     throw new Error(
       `node ${services.nodeId} has not received the ACLs and quotas of its profile within ${PROFILE_TIMEOUT_MS} ms`,
     );
+  }
 }
 
 async function createMissingTopics(
@@ -153,52 +209,80 @@ async function createMissingTopics(
 ): Promise<void> {
   const { image, controller } = services;
   const listMissingTopics = () => topics.filter(({ name }) => !image.topicsByName.has(name));
-  // A topic gets no replicas on brokers that join later. Once there are topics, a fenced broker may have stopped for long.
+  // A topic gets no replicas on brokers that join later. Once there are topics, a fenced broker may
+  // have stopped for long.
   const countJoinedBrokers = (): number =>
-    [...image.brokers.values()].filter(({ fenced }) => !fenced || image.topicsByName.size > 0).length;
-  const haveAllBrokersJoined = (): boolean => countJoinedBrokers() >= (clusterBrokerCount ?? loadedProfile.brokers.count);
+    [...image.brokers.values()].filter(({ fenced }) => !fenced || image.topicsByName.size > 0)
+      .length;
+  const haveAllBrokersJoined = (): boolean =>
+    countJoinedBrokers() >= (clusterBrokerCount ?? loadedProfile.brokers.count);
   if (
     controller.forward !== undefined &&
-    (listMissingTopics().length > 0 || (loadedProfile.schemas !== undefined && image.topicsByName.size === 0))
-  )
-    await pollUntil(services, clusterBrokerCount === undefined ? JOIN_TIMEOUT_MS : PROFILE_TIMEOUT_MS, haveAllBrokersJoined);
+    (listMissingTopics().length > 0 ||
+      (loadedProfile.schemas !== undefined && image.topicsByName.size === 0))
+  ) {
+    await pollUntil(
+      services,
+      clusterBrokerCount === undefined ? JOIN_TIMEOUT_MS : PROFILE_TIMEOUT_MS,
+      haveAllBrokersJoined,
+    );
+  }
   const defaultFactor = services.settings.int('default.replication.factor');
   const hasEnoughBrokers = ({ replicationFactor }: TopicToCreate): boolean =>
-    (replicationFactor === -1 ? defaultFactor : replicationFactor) <= Math.max(loadedProfile.brokers.count, image.brokers.size);
+    (replicationFactor === -1 ? defaultFactor : replicationFactor) <=
+    Math.max(loadedProfile.brokers.count, image.brokers.size);
   await retryDuringOutage(services, 'topics', async () => {
     const failures = await tryCreateTopics(controller, listMissingTopics());
     throwIfControllerUnavailable(failures);
     const [firstFailure] = failures;
     if (firstFailure === undefined) {
       // The controller has the topics, but a hanging disk can keep them from this broker.
-      if (listMissingTopics().length > 0) throw new ControllerUnavailable('this broker has not received the latest metadata');
+      if (listMissingTopics().length > 0) {
+        throw new ControllerUnavailable('this broker has not received the latest metadata');
+      }
       return;
     }
     // After an outage, all brokers may be fenced for a moment.
     const lacksBrokers =
-      firstFailure.errorCode === ErrorCode.INVALID_REPLICATION_FACTOR && listMissingTopics().every(hasEnoughBrokers);
+      firstFailure.errorCode === ErrorCode.INVALID_REPLICATION_FACTOR &&
+      listMissingTopics().every(hasEnoughBrokers);
     throw lacksBrokers && controller.forward !== undefined
       ? new ControllerUnavailable(firstFailure.toError().message)
       : firstFailure.toError();
   });
 }
 
-function* findFeatureDifferences({ profile, release }: LoadedProfile, services: BrokerServices): Iterable<string> {
+function* findFeatureDifferences(
+  { profile, release }: LoadedProfile,
+  services: BrokerServices,
+): Iterable<string> {
   const levels = new Map(services.finalizedFeatures().map(({ name, level }) => [name, level]));
   for (const [name, expectedLevel] of profile.features) {
     const level = levels.get(name) ?? 0;
-    const isIgnored = name === KRAFT_VERSION || release?.ignoredFeatures.includes(`${name}=${expectedLevel}`) === true;
-    if (level !== expectedLevel && !isIgnored) yield `the feature ${name} has level ${level}, not ${expectedLevel}`;
+    const isIgnored =
+      name === KRAFT_VERSION ||
+      release?.ignoredFeatures.includes(`${name}=${expectedLevel}`) === true;
+    if (level !== expectedLevel && !isIgnored) {
+      yield `the feature ${name} has level ${level}, not ${expectedLevel}`;
+    }
   }
 }
 
-function listUnchangedTopics(topics: readonly TopicToCreate[], services: BrokerServices): readonly string[] {
+function listUnchangedTopics(
+  topics: readonly TopicToCreate[],
+  services: BrokerServices,
+): readonly string[] {
   const { settings } = services;
   return topics.flatMap((topic) => {
     const partitions = topic.partitions === -1 ? settings.int('num.partitions') : topic.partitions;
     const replicationFactor =
-      topic.replicationFactor === -1 ? settings.int('default.replication.factor') : topic.replicationFactor;
-    const [difference] = findTopicDifferences([{ ...topic, partitions, replicationFactor }], services);
+      topic.replicationFactor === -1
+        ? settings.int('default.replication.factor')
+        : topic.replicationFactor;
+    const [difference] = findTopicDifferences(
+      [{ ...topic, partitions, replicationFactor }],
+      services,
+    );
     const topicImage = services.image.topicsByName.get(topic.name);
     // A test may have created the topic again, with another factor and the same replicas.
     const placement = {
@@ -206,23 +290,35 @@ function listUnchangedTopics(topics: readonly TopicToCreate[], services: BrokerS
       topicId: topicImage?.id ?? '',
       replicas: topicImage?.partitions.get(0)?.replicas ?? [],
     };
-    const factor = settings.imitatedBrokers?.getReplicationFactor?.(placement, services.image.brokers.size) ?? replicationFactor;
+    const factor =
+      settings.imitatedBrokers?.getReplicationFactor?.(placement, services.image.brokers.size) ??
+      replicationFactor;
     return difference === undefined && factor === replicationFactor ? topic.name : [];
   });
 }
 
-function* findTopicDifferences(topics: readonly TopicToCreate[], { image, settings }: BrokerServices): Iterable<string> {
+function* findTopicDifferences(
+  topics: readonly TopicToCreate[],
+  { image, settings }: BrokerServices,
+): Iterable<string> {
   for (const { name, partitions, replicationFactor, configs } of topics) {
     const partitionCount = image.topicsByName.get(name)?.partitions.size ?? 0;
-    if (partitions !== -1 && partitionCount !== partitions)
+    if (partitions !== -1 && partitionCount !== partitions) {
       yield `topic ${name} has ${formatCountWithNoun(partitionCount, 'partition')}, not ${partitions}`;
+    }
     const replicas = image.partition(name, 0)?.replicas.length ?? 0;
-    if (replicationFactor !== -1 && replicas !== Math.min(replicationFactor, image.brokers.size))
+    if (replicationFactor !== -1 && replicas !== Math.min(replicationFactor, image.brokers.size)) {
       yield `topic ${name} has ${formatCountWithNoun(replicas, 'replica')}, not ${replicationFactor}`;
+    }
     const storedConfigs = image.configsOf(ConfigResourceType.TOPIC, name);
-    const actualConfigs = settings.allowsSmallSegments === true ? restoreLegacySegmentBytes(storedConfigs) : storedConfigs;
-    for (const config of new Set([...Object.keys(configs), ...actualConfigs.keys()]))
-      if (actualConfigs.get(config) !== configs[config])
+    const actualConfigs =
+      settings.allowsSmallSegments === true
+        ? restoreLegacySegmentBytes(storedConfigs)
+        : storedConfigs;
+    for (const config of new Set([...Object.keys(configs), ...actualConfigs.keys()])) {
+      if (actualConfigs.get(config) !== configs[config]) {
         yield `topic ${name} has ${config}=${actualConfigs.get(config) ?? '(default)'}, not ${configs[config] ?? 'the default'}`;
+      }
+    }
   }
 }

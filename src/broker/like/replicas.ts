@@ -9,18 +9,33 @@ export function createImitatedBrokers(
 ): ImitatedBrokers {
   const defaultFactor = Number(settings.get('default.replication.factor') ?? 1);
   const brokerCount =
-    brokers ?? [...topics.values()].reduce((max, topic) => Math.max(max, topic.replicationFactor ?? 1), defaultFactor);
+    brokers ??
+    [...topics.values()].reduce(
+      (max, topic) => Math.max(max, topic.replicationFactor ?? 1),
+      defaultFactor,
+    );
   if (release?.behaviour.limitsMinIsr !== false) return { count: brokerCount };
   // The metadata log has no place for the replicas that are not kept.
   const replicationFactorByTopicId = new Map<string, number>();
   return {
     count: brokerCount,
     recordReplicationFactor(name, topicId, factor) {
-      if (factor !== (topics.get(name)?.replicationFactor ?? brokerCount)) replicationFactorByTopicId.set(topicId, factor);
+      if (factor !== (topics.get(name)?.replicationFactor ?? brokerCount)) {
+        replicationFactorByTopicId.set(topicId, factor);
+      }
     },
-    getReplicationFactor({ topic, topicId, replicas: { length: replicaCount } }, registeredBrokerCount) {
-      if (replicaCount < registeredBrokerCount || registeredBrokerCount >= brokerCount) return replicaCount;
-      return replicationFactorByTopicId.get(topicId) ?? topics.get(topic)?.replicationFactor ?? brokerCount;
+    getReplicationFactor(
+      { topic, topicId, replicas: { length: replicaCount } },
+      registeredBrokerCount,
+    ) {
+      if (replicaCount < registeredBrokerCount || registeredBrokerCount >= brokerCount) {
+        return replicaCount;
+      }
+      return (
+        replicationFactorByTopicId.get(topicId) ??
+        topics.get(topic)?.replicationFactor ??
+        brokerCount
+      );
     },
   };
 }

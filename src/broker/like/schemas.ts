@@ -1,6 +1,6 @@
 /**
- * Writes the schemas of a profile to the topic `_schemas`, with their ids and versions. They are parsed only once, in a state of
- * their own, so that a reset only has to write records.
+ * Writes the schemas of a profile to the topic `_schemas`, with their ids and versions. They are
+ * parsed only once, in a state of their own, so that a reset only has to write records.
  */
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts';
@@ -23,14 +23,20 @@ import { VirtualClock } from '../../world/virtual-clock.ts';
 import { withRealTime } from '../../world/with-real-time.ts';
 
 export interface SchemaImport {
-  /** One sentence for each schema that cannot be parsed. Another registry may have accepted it, so it is stored as it is. */
+  /**
+   * One sentence for each schema that cannot be parsed. Another registry may have accepted it, so
+   * it is stored as it is.
+   */
   readonly warnings: readonly string[];
   /** Writes what the registry lacks. Resolves with what it has in another form. */
   readonly write: (broker: LocalBroker) => Promise<readonly string[]>;
 }
 
 /** Rejects with SettingsError. */
-export async function prepareSchemaImport(schemas: ProfileSchemas, { createErrorAtPath }: ProfileFile): Promise<SchemaImport> {
+export async function prepareSchemaImport(
+  schemas: ProfileSchemas,
+  { createErrorAtPath }: ProfileFile,
+): Promise<SchemaImport> {
   const state = new RegistryState();
   const parser = new SchemaParser({ formats: SCHEMA_FORMATS, clock: new NodeClock() });
   const warnings: string[] = [];
@@ -38,18 +44,32 @@ export async function prepareSchemaImport(schemas: ProfileSchemas, { createError
   const subjectVersions = [...schemas.subjects].flatMap(([subject, profileSubject]) =>
     profileSubject.versions.map((profileVersion) => ({ subject, one: profileVersion })),
   );
-  let highestId = subjectVersions.reduce((highest, { one: profileVersion }) => Math.max(highest, profileVersion.id ?? 0), 0);
-  const versionsOf = (subject: string): readonly ProfileVersion[] => schemas.subjects.get(subject)?.versions ?? [];
-  const addVersion = async (subject: string, profileVersion: ProfileVersion, depth: number): Promise<void> => {
+  let highestId = subjectVersions.reduce(
+    (highest, { one: profileVersion }) => Math.max(highest, profileVersion.id ?? 0),
+    0,
+  );
+  const versionsOf = (subject: string): readonly ProfileVersion[] =>
+    schemas.subjects.get(subject)?.versions ?? [];
+  const addVersion = async (
+    subject: string,
+    profileVersion: ProfileVersion,
+    depth: number,
+  ): Promise<void> => {
     const { version, id: explicitId, ...rawContent } = profileVersion;
     if (state.getVersion(subject, version) !== undefined) return;
     const createError = (reason: string) =>
-      createErrorAtPath(['schemas', 'subjects', subject, 'versions', versionsOf(subject).indexOf(profileVersion)], reason);
-    if (depth > MAX_REFERENCES) throw createError('the references of this schema form a cycle; remove one');
+      createErrorAtPath(
+        ['schemas', 'subjects', subject, 'versions', versionsOf(subject).indexOf(profileVersion)],
+        reason,
+      );
+    if (depth > MAX_REFERENCES) {
+      throw createError('the references of this schema form a cycle; remove one');
+    }
     for (const reference of profileVersion.references) {
       const referencedSubject = resolveRelativeSubject(subject, reference.subject);
       const target = versionsOf(referencedSubject).findLast(
-        (candidate) => candidate !== profileVersion && [-1, candidate.version].includes(reference.version),
+        (candidate) =>
+          candidate !== profileVersion && [-1, candidate.version].includes(reference.version),
       );
       if (target !== undefined) await addVersion(referencedSubject, target, depth + 1);
     }
@@ -58,18 +78,31 @@ export async function prepareSchemaImport(schemas: ProfileSchemas, { createError
       const parsedSchema = await parser.parse(state, subject, rawContent, { isRegistered: true });
       content = { ...parsedSchema.content, schema: parsedSchema.text };
     } catch (error) {
-      if (explicitId === undefined || !isInvalidSchema(error)) throw createError(getErrorMessage(error));
-      warnings.push(`version ${version} of ${subject} is stored, but cannot be compared with others: ${getErrorMessage(error)}`);
+      if (explicitId === undefined || !isInvalidSchema(error)) {
+        throw createError(getErrorMessage(error));
+      }
+      warnings.push(
+        `version ${version} of ${subject} is stored, but cannot be compared with others: ${getErrorMessage(error)}`,
+      );
     }
     const ids = state.getIds(getSubjectContext(subject));
-    const id = explicitId ?? ids.findIdByGuid(formatGuid(hashSchemaContent(content))) ?? ++highestId;
-    state.apply({ ...buildSchemaRecord({ subject, version, id, ...content, isDeleted: false }), timestamp: 0 });
+    const id =
+      explicitId ?? ids.findIdByGuid(formatGuid(hashSchemaContent(content))) ?? ++highestId;
+    state.apply({
+      ...buildSchemaRecord({ subject, version, id, ...content, isDeleted: false }),
+      timestamp: 0,
+    });
     const storedVersion = state.getVersion(subject, version);
-    if (storedVersion === undefined)
-      throw createError(`another schema of ${ids.getFirstVersion(id)?.subject} has the id ${id}; change one of the ids`);
+    if (storedVersion === undefined) {
+      throw createError(
+        `another schema of ${ids.getFirstVersion(id)?.subject} has the id ${id}; change one of the ids`,
+      );
+    }
     versions.push(storedVersion);
   };
-  for (const { subject, one: profileVersion } of subjectVersions) await addVersion(subject, profileVersion, 0);
+  for (const { subject, one: profileVersion } of subjectVersions) {
+    await addVersion(subject, profileVersion, 0);
+  }
   return { warnings, write: (broker) => writeMissingSchemas(schemas, versions, broker) };
 }
 
@@ -79,7 +112,10 @@ async function writeMissingSchemas(
   broker: LocalBroker,
 ): Promise<readonly string[]> {
   const { clock } = broker.services;
-  const kafka = { ...createInProcessClient(broker), clock: clock instanceof VirtualClock ? withRealTime(clock) : clock };
+  const kafka = {
+    ...createInProcessClient(broker),
+    clock: clock instanceof VirtualClock ? withRealTime(clock) : clock,
+  };
   const registry = new Registry({ kafka, formats: [], topic: SCHEMAS_TOPIC });
   const state = await registry.readState();
   const missingRecords: NewRecord[] = [];
@@ -87,26 +123,40 @@ async function writeMissingSchemas(
   for (const expectedVersion of versions) {
     const { subject, version, id, guid } = expectedVersion;
     const existingVersion = state.getVersion(subject, version);
-    const versionWithSameId = existingVersion ?? state.getIds(getSubjectContext(subject)).getFirstVersion(id);
-    if (existingVersion?.isDeleted === true) differences.push(`version ${version} of ${subject} is deleted`);
-    else if (existingVersion !== undefined && (existingVersion.guid !== guid || existingVersion.id !== id))
+    const versionWithSameId =
+      existingVersion ?? state.getIds(getSubjectContext(subject)).getFirstVersion(id);
+    if (existingVersion?.isDeleted === true) {
+      differences.push(`version ${version} of ${subject} is deleted`);
+    } else if (
+      existingVersion !== undefined &&
+      (existingVersion.guid !== guid || existingVersion.id !== id)
+    ) {
       differences.push(`version ${version} of ${subject} has another schema or id`);
-    else if (versionWithSameId !== undefined && versionWithSameId.guid !== guid)
-      differences.push(`version ${version} of ${subject} is missing, because ${versionWithSameId.subject} has its id ${id}`);
-    else if (existingVersion === undefined)
-      missingRecords.push(...buildContextRecords(state, subject), buildSchemaRecord(expectedVersion));
+    } else if (versionWithSameId !== undefined && versionWithSameId.guid !== guid) {
+      differences.push(
+        `version ${version} of ${subject} is missing, because ${versionWithSameId.subject} has its id ${id}`,
+      );
+    } else if (existingVersion === undefined) {
+      missingRecords.push(
+        ...buildContextRecords(state, subject),
+        buildSchemaRecord(expectedVersion),
+      );
+    }
   }
   const emptyState = new RegistryState();
   for (const [subject, { compatibility }] of [[undefined, schemas] as const, ...schemas.subjects]) {
     const config = state.getConfig(subject);
     if (compatibility === undefined || config?.compatibilityLevel === compatibility) continue;
-    if (config === undefined) missingRecords.push(...changeConfig(emptyState, subject, { compatibility }).records);
-    else
+    if (config === undefined) {
+      missingRecords.push(...changeConfig(emptyState, subject, { compatibility }).records);
+    } else {
       differences.push(
         `${subject ?? 'the registry'} has the compatibility level ${config.compatibilityLevel ?? 'of all subjects'}, not ${compatibility}`,
       );
+    }
   }
-  for (const records of splitIntoSchemaBatches(missingRecords))
+  for (const records of splitIntoSchemaBatches(missingRecords)) {
     await registry.applyChange(() => ({ records, result: undefined }));
+  }
   return differences;
 }

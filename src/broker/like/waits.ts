@@ -8,17 +8,25 @@ import { Refusal } from '../../wire/refusal.ts';
 export const PROFILE_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 10;
 const RETRY_BACKOFF_MS = 100;
-/** A longer step counts as this time. The machine may have been suspended, and the other nodes with it. */
+/**
+ * A longer step counts as this time. The machine may have been suspended, and the other nodes with
+ * it.
+ */
 const MAX_STEP_MS = 10_000;
 
 const isOutage = (errorCode: number | undefined): boolean =>
   errorCode === ErrorCode.REQUEST_TIMED_OUT || errorCode === ErrorCode.NOT_CONTROLLER;
 
 /** Throws ControllerUnavailable if an error is not the profile's fault. */
-export function throwIfControllerUnavailable(results: readonly { readonly errorCode: number }[]): void {
+export function throwIfControllerUnavailable(
+  results: readonly { readonly errorCode: number }[],
+): void {
   const failedResult = results.find(({ errorCode }) => isOutage(errorCode));
-  if (failedResult !== undefined)
-    throw new ControllerUnavailable(`the controller answers with ${ERROR_NAMES.get(failedResult.errorCode)}`);
+  if (failedResult !== undefined) {
+    throw new ControllerUnavailable(
+      `the controller answers with ${ERROR_NAMES.get(failedResult.errorCode)}`,
+    );
+  }
 }
 
 /** Resolves with false after the timeout. */
@@ -36,7 +44,10 @@ export async function pollUntil(
   }
 }
 
-/** Repeats `create` during an outage. A failed request may take effect, so `create` must send only what is missing. */
+/**
+ * Repeats `create` during an outage. A failed request may take effect, so `create` must send only
+ * what is missing.
+ */
 export async function retryDuringOutage(
   services: BrokerServices,
   resourceDescription: string,
@@ -50,13 +61,22 @@ export async function retryDuringOutage(
       return true;
     } catch (error) {
       if (controller.forward === undefined || controller.isClosed) throw error;
-      if (!(error instanceof ControllerUnavailable || (error instanceof Refusal && isOutage(error.error?.errorCode))))
+      if (
+        !(
+          error instanceof ControllerUnavailable ||
+          (error instanceof Refusal && isOutage(error.error?.errorCode))
+        )
+      ) {
         throw error;
+      }
       reason = error.message;
       await sleep(clock, RETRY_BACKOFF_MS);
       return false;
     }
   };
-  if (!(await pollUntil(services, PROFILE_TIMEOUT_MS, attempt)))
-    throw new Error(`node ${nodeId} cannot create the ${resourceDescription} of its profile: ${reason}`);
+  if (!(await pollUntil(services, PROFILE_TIMEOUT_MS, attempt))) {
+    throw new Error(
+      `node ${nodeId} cannot create the ${resourceDescription} of its profile: ${reason}`,
+    );
+  }
 }

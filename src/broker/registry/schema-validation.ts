@@ -1,11 +1,15 @@
 /**
- * Checks the schema ids in records, if topics have `confluent.key.schema.validation` or `confluent.value.schema.validation`. The
- * broker reads the schemas from the topic `_schemas`, whichever registry writes them. The code of the registry is loaded with the
- * first record for such a topic.
+ * Checks the schema ids in records, if topics have `confluent.key.schema.validation` or
+ * `confluent.value.schema.validation`. The broker reads the schemas from the topic `_schemas`,
+ * whichever registry writes them. The code of the registry is loaded with the first record for such
+ * a topic.
  */
 import type { LocalBroker } from '../../lab/own-broker.ts';
 import type { SchemaValidation } from '../../api/context.ts';
-import type { TopicValidationConfig, RegistrySchemas } from '../../registry/records/registry-schemas.ts';
+import type {
+  TopicValidationConfig,
+  RegistrySchemas,
+} from '../../registry/records/registry-schemas.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { RecordCheck } from '../../wire/record-cursor.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -13,7 +17,10 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 const RECORD_PARTS = ['key', 'value'] as const;
 const DEFAULT_STRATEGY = 'TopicNameStrategy';
 
-/** Sets `services.schemas.validation` while there are such topics, so that other brokers do not check anything. */
+/**
+ * Sets `services.schemas.validation` while there are such topics, so that other brokers do not
+ * check anything.
+ */
 export function watchSchemaValidationConfigs(broker: LocalBroker): void {
   const { controller, image, schemas } = broker.services;
   const topics = new Map<string, TopicValidationConfig>();
@@ -22,17 +29,25 @@ export function watchSchemaValidationConfigs(broker: LocalBroker): void {
     const configs = image.configsOf(ConfigResourceType.TOPIC, name);
     const validatedParts = RECORD_PARTS.filter(
       (part) => configs.get(`confluent.${part}.schema.validation`)?.trim().toLowerCase() === 'true',
-    ).map((part) => ({ part, strategy: configs.get(`confluent.${part}.subject.name.strategy`)?.trim() ?? DEFAULT_STRATEGY }));
+    ).map((part) => ({
+      part,
+      strategy: configs.get(`confluent.${part}.subject.name.strategy`)?.trim() ?? DEFAULT_STRATEGY,
+    }));
     if (validatedParts.length > 0) topics.set(name, { name, parts: validatedParts });
     else topics.delete(name);
     schemas.validation = topics.size > 0 ? validation : undefined;
   };
-  for (const { resource } of image.configuredResources())
+  for (const { resource } of image.configuredResources()) {
     if (resource.type === ConfigResourceType.TOPIC) configure(resource.name);
+  }
   controller.onChange((changes) => {
     for (const change of changes) {
-      if (change.kind === 'topicCreated' || change.kind === 'topicDeleted') configure(change.topic.name);
-      if (change.kind === 'configsChanged' && change.resource.type === ConfigResourceType.TOPIC) configure(change.resource.name);
+      if (change.kind === 'topicCreated' || change.kind === 'topicDeleted') {
+        configure(change.topic.name);
+      }
+      if (change.kind === 'configsChanged' && change.resource.type === ConfigResourceType.TOPIC) {
+        configure(change.resource.name);
+      }
     }
   });
 }
@@ -54,7 +69,9 @@ class LazySchemaValidation implements SchemaValidation {
   }
 
   readSchemas(topics: readonly string[]): Promise<string | undefined> | undefined {
-    if (this.#schemas?.isCurrent === true || !topics.some((topic) => this.#topics.has(topic))) return undefined;
+    if (this.#schemas?.isCurrent === true || !topics.some((topic) => this.#topics.has(topic))) {
+      return undefined;
+    }
     this.#schemasPromise ??= this.#open();
     return this.#schemasPromise
       .then((schemas) => schemas.catchUp())
@@ -65,7 +82,11 @@ class LazySchemaValidation implements SchemaValidation {
   }
 
   async #open(): Promise<RegistrySchemas> {
-    const [{ RegistrySchemas: RegistrySchemasClass }, { createInProcessClient }, { getInSyncTopicEnd }] = await Promise.all([
+    const [
+      { RegistrySchemas: RegistrySchemasClass },
+      { createInProcessClient },
+      { getInSyncTopicEnd },
+    ] = await Promise.all([
       import('../../registry/records/registry-schemas.ts'),
       import('../../lab/own-broker.ts'),
       import('./topic-end.ts'),

@@ -1,4 +1,7 @@
-/** The end of the registry's topic, by which readers of the topic notice without a request that they have read all of it. */
+/**
+ * The end of the registry's topic, by which readers of the topic notice without a request that they
+ * have read all of it.
+ */
 import type { Partition } from '../../partition/partition.ts';
 import type { TopicEnd } from '../../registry/topic/schemas-topic.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -9,7 +12,10 @@ export function getLeaderTopicEnd(partition: Partition | undefined): TopicEnd | 
 }
 
 /** In-sync followers have all committed records, too, but may have others after them. */
-export function getInSyncTopicEnd(partition: Partition | undefined, nodeId: number): TopicEnd | undefined {
+export function getInSyncTopicEnd(
+  partition: Partition | undefined,
+  nodeId: number,
+): TopicEnd | undefined {
   if (partition === undefined || partition.failure !== ErrorCode.NONE) return undefined;
   return (
     getLeaderTopicEnd(partition) ??
@@ -17,4 +23,8 @@ export function getInSyncTopicEnd(partition: Partition | undefined, nodeId: numb
   );
 }
 
-const toTopicEnd = ({ log }: Partition, endOffset: number): TopicEnd => ({ log, startOffset: log.logStartOffset, endOffset });
+const toTopicEnd = ({ log }: Partition, endOffset: number): TopicEnd => ({
+  log,
+  startOffset: log.logStartOffset,
+  endOffset,
+});

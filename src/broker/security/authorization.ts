@@ -1,10 +1,16 @@
-/** Creates the authorizer for this node's metadata. Loaded only if `authorizer.class.name` is set. */
+/**
+ * Creates the authorizer for this node's metadata. Loaded only if `authorizer.class.name` is set.
+ */
 import { join } from 'node:path';
 import type { Authorizer } from '../../api/authorizer.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { type AuthorizerSettings, readAuthorizerSettings, StandardAuthorizer } from '../../security/authorizer.ts';
+import {
+  type AuthorizerSettings,
+  readAuthorizerSettings,
+  StandardAuthorizer,
+} from '../../security/authorizer.ts';
 import type { Files } from '../../world/files.ts';
 import type { Logger } from '../../server/logger.ts';
 import type { Loggers } from '../loggers.ts';
@@ -13,13 +19,18 @@ import type { DataDirectories } from '../storage/data-directories.ts';
 const LOGGER_NAME = 'kafka.authorizer.logger';
 
 export interface AuthorizerFactory {
-  /** The node's authorizer, which follows the ACLs in the metadata. Each call returns the same one. */
+  /**
+   * The node's authorizer, which follows the ACLs in the metadata. Each call returns the same one.
+   */
   getLiveAuthorizer(metadata: Metadata, directories: DataDirectories): Authorizer;
   /** An authorizer with the ACLs that the image has now. */
   createFromImage(image: MetadataImage): Authorizer;
 }
 
-/** Checks the settings. The authorizers are created once the metadata is loaded. Throws SettingsError. */
+/**
+ * Checks the settings. The authorizers are created once the metadata is loaded. Throws
+ * SettingsError.
+ */
 export function createAuthorizerFactory(
   settings: BrokerConfigs,
   loggers: Loggers,
@@ -43,21 +54,29 @@ export function createAuthorizerFactory(
     // The ACLs of a profile are stored later.
     if (settings.imitatedBrokers === undefined) warnIfAllDenied(image, authorizerConfig, log);
     metadata.onChange((changes) => {
-      for (const change of changes) if (change.kind === 'aclChanged') authorizer.put(change.id, image.acls.get(change.id));
+      for (const change of changes) {
+        if (change.kind === 'aclChanged') authorizer.put(change.id, image.acls.get(change.id));
+      }
     });
     return authorizer;
   };
   let liveAuthorizer: Authorizer | undefined;
   return {
     createFromImage,
-    getLiveAuthorizer: (metadata, directories) => (liveAuthorizer ??= createLiveAuthorizer(metadata, directories)),
+    getLiveAuthorizer: (metadata, directories) =>
+      (liveAuthorizer ??= createLiveAuthorizer(metadata, directories)),
   };
 }
 
-/** This file is next to the data. It records that the ACLs in the data have been enforced before. */
+/**
+ * This file is next to the data. It records that the ACLs in the data have been enforced before.
+ */
 const ENFORCEMENT_MARKER_FILE = '.acls-are-enforced';
 
-/** Warns that ACLs are now enforced, since earlier releases allowed every request regardless of the settings and ACLs. */
+/**
+ * Warns that ACLs are now enforced, since earlier releases allowed every request regardless of the
+ * settings and ACLs.
+ */
 function warnIfNewlyEnforced(
   image: MetadataImage,
   files: Files,
@@ -67,17 +86,25 @@ function warnIfNewlyEnforced(
 ): void {
   const markerPath = join(metadata.path, ENFORCEMENT_MARKER_FILE);
   const superUsersText =
-    superUsers.size === 0 ? 'super.users is empty' : `super.users (${[...superUsers].join(', ')}) may perform any operation`;
+    superUsers.size === 0
+      ? 'super.users is empty'
+      : `super.users (${[...superUsers].join(', ')}) may perform any operation`;
   if (files.stat(markerPath) === undefined) {
     files.writeFile(markerPath, '');
     const affectedCount = image.acls.size + (allowsWithoutAcl ? 0 : image.topicsByName.size);
     if (!areNew && affectedCount > 0) {
-      log.warn(`ACLs are now enforced (authorizer.class.name); before this start, every request was allowed; ${superUsersText}`);
+      log.warn(
+        `ACLs are now enforced (authorizer.class.name); before this start, every request was allowed; ${superUsersText}`,
+      );
     }
   }
 }
 
-function warnIfAllDenied(image: MetadataImage, { superUsers, allowsWithoutAcl }: AuthorizerSettings, log: Logger): void {
+function warnIfAllDenied(
+  image: MetadataImage,
+  { superUsers, allowsWithoutAcl }: AuthorizerSettings,
+  log: Logger,
+): void {
   if (superUsers.size > 0 || allowsWithoutAcl || image.acls.size > 0) return;
   log.warn(
     'every request will be denied, and Apache Kafka would not start, since its broker needs CLUSTER_ACTION permission: ' +

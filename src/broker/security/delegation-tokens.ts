@@ -1,4 +1,7 @@
-/** Removes expired delegation tokens. Loaded only by a controller with a `delegation.token.secret.key`. */
+/**
+ * Removes expired delegation tokens. Loaded only by a controller with a
+ * `delegation.token.secret.key`.
+ */
 import type { Controller } from '../../host/metadata/controller.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
@@ -11,8 +14,16 @@ export interface TokenExpiryOptions {
   readonly log: Logger;
 }
 
-/** Runs every `delegation.token.expiry.check.interval.ms`, until the returned function is called or the controller fails. */
-export function scheduleExpiredTokenRemoval({ controller, settings, clock, log }: TokenExpiryOptions): () => void {
+/**
+ * Runs every `delegation.token.expiry.check.interval.ms`, until the returned function is called or
+ * the controller fails.
+ */
+export function scheduleExpiredTokenRemoval({
+  controller,
+  settings,
+  clock,
+  log,
+}: TokenExpiryOptions): () => void {
   const intervalMs = settings.long('delegation.token.expiry.check.interval.ms');
   let timer: Timer | undefined;
   let isStopped = false;

@@ -1,4 +1,7 @@
-/** With a profile, warns once of each refusal by the ACLs, because tests under `run` and `prove` print no report. */
+/**
+ * With a profile, warns once of each refusal by the ACLs, because tests under `run` and `prove`
+ * print no report.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import { truncateForStorage } from '../../lab/client-errors.ts';
 import { formatDenial } from '../../lab/explain/denials.ts';
@@ -6,17 +9,26 @@ import type { AuthorizationDenial } from '../../wire/acl.ts';
 
 const MAX_WARNINGS = 20;
 
-export function createDenialLogger(services: BrokerServices): (denial: AuthorizationDenial) => void {
+export function createDenialLogger(
+  services: BrokerServices,
+): (denial: AuthorizationDenial) => void {
   const log = services.loggers.getLogger('kafka.authorizer.logger');
   const loggedKeys = new Set<string>();
   return (denial) => {
     if (loggedKeys.size >= MAX_WARNINGS) return;
     const name = denial.name && truncateForStorage(denial.name);
-    const key = JSON.stringify([denial.requester.principal.name, denial.operation, denial.resourceType, name]);
+    const key = JSON.stringify([
+      denial.requester.principal.name,
+      denial.operation,
+      denial.resourceType,
+      name,
+    ]);
     const message = loggedKeys.has(key) ? undefined : formatDenial({ ...denial, name }, services);
     if (message === undefined) return;
     loggedKeys.add(key);
     log.warn(message);
-    if (loggedKeys.size === MAX_WARNINGS) log.warn('further refusals by the ACLs are logged only with --log-level info');
+    if (loggedKeys.size === MAX_WARNINGS) {
+      log.warn('further refusals by the ACLs are logged only with --log-level info');
+    }
   };
 }

@@ -1,4 +1,7 @@
-/** Refuses delegation tokens by the client's listener, which a remote controller does not know. Loaded only in clusters. */
+/**
+ * Refuses delegation tokens by the client's listener, which a remote controller does not know.
+ * Loaded only in clusters.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import { canRequestTokens } from '../../api/shared/token-access.ts';
 import { parseTokenCreation } from '../../api/shared/token-creation.ts';
@@ -15,10 +18,20 @@ export function rejectTokenRequestIfNotAllowed(
 ): readonly Chunk[] | undefined {
   if (servedApi.name === 'createDelegationToken') {
     const request = readCreateDelegationTokenRequest(body, apiVersion);
-    const { refusal: errorResponse } = parseTokenCreation(request, { apiVersion, requester, authorizer });
-    return errorResponse && encodeResponseFrame(servedApi.api, apiVersion, correlationId, errorResponse);
+    const { refusal: errorResponse } = parseTokenCreation(request, {
+      apiVersion,
+      requester,
+      authorizer,
+    });
+    return (
+      errorResponse && encodeResponseFrame(servedApi.api, apiVersion, correlationId, errorResponse)
+    );
   }
   if (canRequestTokens(requester)) return undefined;
   const errorCode = ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
-  return encodeResponseFrame(servedApi.api, apiVersion, correlationId, { errorCode, expiryTimestampMs: -1, throttleTimeMs: 0 });
+  return encodeResponseFrame(servedApi.api, apiVersion, correlationId, {
+    errorCode,
+    expiryTimestampMs: -1,
+    throttleTimeMs: 0,
+  });
 }

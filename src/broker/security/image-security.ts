@@ -1,6 +1,7 @@
 /**
- * Derives security settings from the variables of container images: `KAFKA_OPTS` with a JAAS file, the key stores and passwords
- * in /etc/kafka/secrets (Apache Kafka, Confluent), and the users and certificates of Bitnami's image.
+ * Derives security settings from the variables of container images: `KAFKA_OPTS` with a JAAS file,
+ * the key stores and passwords in /etc/kafka/secrets (Apache Kafka, Confluent), and the users and
+ * certificates of Bitnami's image.
  */
 import type { Environment } from '../../basics/environment.ts';
 import { splitCommaList } from '../../config/list.ts';
@@ -9,17 +10,37 @@ import { decodeTextFile } from '../../basics/file-text.ts';
 import { splitShellWords } from '../../basics/shell-words.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { parseJaasSections } from '../../security/jaas.ts';
-import { isMechanism, formatJaasConfig, LOGIN_MODULES, selectLoginModule, toUserOptions } from '../../security/login-modules.ts';
+import {
+  isMechanism,
+  formatJaasConfig,
+  LOGIN_MODULES,
+  selectLoginModule,
+  toUserOptions,
+} from '../../security/login-modules.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import type { SettingsSource } from '../settings/settings.ts';
 
 const SECRETS_DIRECTORY = '/etc/kafka/secrets';
-const BITNAMI_CERTIFICATE_DIRECTORIES = ['/opt/bitnami/kafka/config/certs', '/bitnami/kafka/config/certs'];
+
+const BITNAMI_CERTIFICATE_DIRECTORIES = [
+  '/opt/bitnami/kafka/config/certs',
+  '/bitnami/kafka/config/certs',
+];
+
 const BITNAMI_MECHANISMS = 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512';
-const USER_VARIABLES = ['KAFKA_CLIENT_USERS', 'KAFKA_CLIENT_PASSWORDS', 'KAFKA_BROKER_USER', 'KAFKA_BROKER_PASSWORD'];
+
+const USER_VARIABLES = [
+  'KAFKA_CLIENT_USERS',
+  'KAFKA_CLIENT_PASSWORDS',
+  'KAFKA_BROKER_USER',
+  'KAFKA_BROKER_PASSWORD',
+];
+
 const JAAS_FILE_PROPERTY = 'java.security.auth.login.config';
 
-/** Adds a source with the lowest precedence. Throws SettingsError, whose message names the variable. */
+/**
+ * Adds a source with the lowest precedence. Throws SettingsError, whose message names the variable.
+ */
 export function withContainerImageSecurity(
   sources: readonly SettingsSource[],
   environment: Environment,
@@ -28,7 +49,10 @@ export function withContainerImageSecurity(
   const explicitSettings = new Map(sources.flatMap(({ values }) => [...values]));
   const protocols = resolveListenerProtocols(explicitSettings);
   const values = new Map<string, string>();
-  const variables: VariableReader = { files, getVariable: (name) => readVariable(name, environment, files) };
+  const variables: VariableReader = {
+    files,
+    getVariable: (name) => readVariable(name, environment, files),
+  };
   const systemProperties = parseSystemProperties(variables.getVariable('KAFKA_OPTS') ?? '');
   if ([...protocols.values()].some((protocol) => protocol.endsWith('SSL'))) {
     addSecrets(values, variables);
@@ -37,18 +61,24 @@ export function withContainerImageSecurity(
     );
     if (!hasKeystore) addBitnamiCertificates(values, variables);
   }
-  const listeners = [...protocols].filter(([, protocol]) => protocol.startsWith('SASL')).map(([name]) => name.toLowerCase());
+  const listeners = [...protocols]
+    .filter(([, protocol]) => protocol.startsWith('SASL'))
+    .map(([name]) => name.toLowerCase());
   if (listeners.length > 0) {
     addUsers(values, variables, listeners, explicitSettings);
     const file = systemProperties.get(JAAS_FILE_PROPERTY);
     if (file !== undefined) addJaasFile(values, files, file, listeners, explicitSettings);
   }
   const unusedVariables =
-    listeners.length > 0 ? [] : USER_VARIABLES.filter((name) => environment[name] || environment[`${name}_FILE`]);
+    listeners.length > 0
+      ? []
+      : USER_VARIABLES.filter((name) => environment[name] || environment[`${name}_FILE`]);
   const warnings =
     unusedVariables.length === 0
       ? []
-      : [`clients do not authenticate: no listener has SASL; without effect: ${unusedVariables.join(', ')}`];
+      : [
+          `clients do not authenticate: no listener has SASL; without effect: ${unusedVariables.join(', ')}`,
+        ];
   if (values.size + systemProperties.size + warnings.length === 0) return sources;
   return [{ origin: 'environment', values, isFound: true, systemProperties, warnings }, ...sources];
 }
@@ -58,7 +88,10 @@ interface VariableReader {
   getVariable(name: string): string | undefined;
 }
 
-/** As in Bitnami's image, `NAME_FILE` names a file with the value of `NAME`. Empty variables count as not set. */
+/**
+ * As in Bitnami's image, `NAME_FILE` names a file with the value of `NAME`. Empty variables count
+ * as not set.
+ */
 function readVariable(name: string, environment: Environment, files: Files): string | undefined {
   const file = environment[`${name}_FILE`];
   if (file) return readTrimmedFile(files, file, `${name}_FILE`);
@@ -99,27 +132,42 @@ function addSecrets(values: Map<string, string>, { files, getVariable }: Variabl
     ['KAFKA_SSL_TRUSTSTORE_CREDENTIALS', 'ssl.truststore.password'],
   ] as const) {
     const file = getVariable(name);
-    if (file !== undefined) values.set(setting, readTrimmedFile(files, `${SECRETS_DIRECTORY}/${file}`, name));
+    if (file !== undefined) {
+      values.set(setting, readTrimmedFile(files, `${SECRETS_DIRECTORY}/${file}`, name));
+    }
   }
 }
 
-function addBitnamiCertificates(values: Map<string, string>, { files, getVariable }: VariableReader): void {
+function addBitnamiCertificates(
+  values: Map<string, string>,
+  { files, getVariable }: VariableReader,
+): void {
   const isPem = getVariable('KAFKA_TLS_TYPE')?.toUpperCase() === 'PEM';
   const extension = isPem ? 'pem' : 'jks';
   const folder = BITNAMI_CERTIFICATE_DIRECTORIES.find(
     (directory) => files.stat(`${directory}/kafka.keystore.${extension}`) !== undefined,
   );
   if (folder === undefined) return;
-  const truststore = getVariable('KAFKA_TLS_TRUSTSTORE_FILE') ?? `${folder}/kafka.truststore.${extension}`;
+  const truststore =
+    getVariable('KAFKA_TLS_TRUSTSTORE_FILE') ?? `${folder}/kafka.truststore.${extension}`;
   const password = getVariable('KAFKA_CERTIFICATE_PASSWORD');
   values.set('ssl.client.auth', getVariable('KAFKA_TLS_CLIENT_AUTH') ?? 'required');
   values.set('ssl.keystore.type', isPem ? 'PEM' : 'JKS');
   values.set('ssl.truststore.type', isPem ? 'PEM' : 'JKS');
   if (password !== undefined) values.set('ssl.key.password', password);
   if (isPem) {
-    values.set('ssl.keystore.key', readTrimmedFile(files, `${folder}/kafka.keystore.key`, 'KAFKA_TLS_TYPE=PEM'));
-    values.set('ssl.keystore.certificate.chain', readTrimmedFile(files, `${folder}/kafka.keystore.pem`, 'KAFKA_TLS_TYPE=PEM'));
-    values.set('ssl.truststore.certificates', readTrimmedFile(files, truststore, 'KAFKA_TLS_TYPE=PEM'));
+    values.set(
+      'ssl.keystore.key',
+      readTrimmedFile(files, `${folder}/kafka.keystore.key`, 'KAFKA_TLS_TYPE=PEM'),
+    );
+    values.set(
+      'ssl.keystore.certificate.chain',
+      readTrimmedFile(files, `${folder}/kafka.keystore.pem`, 'KAFKA_TLS_TYPE=PEM'),
+    );
+    values.set(
+      'ssl.truststore.certificates',
+      readTrimmedFile(files, truststore, 'KAFKA_TLS_TYPE=PEM'),
+    );
     return;
   }
   values.set('ssl.keystore.location', `${folder}/kafka.keystore.jks`);
@@ -143,8 +191,13 @@ function addUsers(
   if (enabledMechanisms === undefined) values.set('sasl.enabled.mechanisms', BITNAMI_MECHANISMS);
   for (const listener of listeners) {
     const variablePrefix = findNodeCredentialPrefix(listener, explicitSettings);
-    const [name, password] = (variablePrefix === undefined ? undefined : readCredentials(variablePrefix, variables)) ?? firstUser;
-    const login = variablePrefix === undefined ? [] : [['username', name] as const, ['password', password] as const];
+    const [name, password] =
+      (variablePrefix === undefined ? undefined : readCredentials(variablePrefix, variables)) ??
+      firstUser;
+    const login =
+      variablePrefix === undefined
+        ? []
+        : [['username', name] as const, ['password', password] as const];
     for (const mechanism of splitCommaList(enabledMechanisms ?? BITNAMI_MECHANISMS)) {
       if (!isMechanism(mechanism) || mechanism === 'OAUTHBEARER') continue;
       const text = formatJaasConfig(LOGIN_MODULES[mechanism], [...login, ...toUserOptions(users)]);
@@ -158,10 +211,11 @@ function readUsers(variables: VariableReader): ReadonlyMap<string, string> {
   const [names, passwords] = ['KAFKA_CLIENT_USERS', 'KAFKA_CLIENT_PASSWORDS'].map((name) => {
     return (variables.getVariable(name) ?? '').split(/[,;\s]+/).filter(Boolean);
   }) as [string[], string[]];
-  if (names.length !== passwords.length)
+  if (names.length !== passwords.length) {
     throw new SettingsError(
       `KAFKA_CLIENT_USERS has ${names.length} names and KAFKA_CLIENT_PASSWORDS ${passwords.length} passwords; write one for each`,
     );
+  }
   const logins = ['KAFKA_INTER_BROKER', 'KAFKA_CONTROLLER', 'KAFKA_BROKER'].map((variablePrefix) =>
     readCredentials(variablePrefix, variables),
   );
@@ -180,16 +234,29 @@ function readCredentials(
   return name === undefined || password === undefined ? undefined : [name, password];
 }
 
-/** The prefix of the variables with the nodes' credentials; undefined if only clients use this listener. */
-function findNodeCredentialPrefix(listener: string, explicitSettings: ReadonlyMap<string, string>): string | undefined {
+/**
+ * The prefix of the variables with the nodes' credentials; undefined if only clients use this
+ * listener.
+ */
+function findNodeCredentialPrefix(
+  listener: string,
+  explicitSettings: ReadonlyMap<string, string>,
+): string | undefined {
   const interBrokerListener =
-    explicitSettings.get('inter.broker.listener.name') ?? explicitSettings.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
+    explicitSettings.get('inter.broker.listener.name') ??
+    explicitSettings.get('security.inter.broker.protocol') ??
+    'PLAINTEXT';
   if (interBrokerListener.trim().toLowerCase() === listener) return 'KAFKA_INTER_BROKER';
-  const controllerListeners = splitCommaList((explicitSettings.get('controller.listener.names') ?? '').toLowerCase());
+  const controllerListeners = splitCommaList(
+    (explicitSettings.get('controller.listener.names') ?? '').toLowerCase(),
+  );
   return controllerListeners.includes(listener) ? 'KAFKA_CONTROLLER' : undefined;
 }
 
-/** Adds the settings of a JAAS file. A section `<listener>.KafkaServer` takes precedence over `KafkaServer`. */
+/**
+ * Adds the settings of a JAAS file. A section `<listener>.KafkaServer` takes precedence over
+ * `KafkaServer`.
+ */
 function addJaasFile(
   values: Map<string, string>,
   files: Files,
@@ -197,7 +264,10 @@ function addJaasFile(
   listeners: readonly string[],
   explicitSettings: ReadonlyMap<string, string>,
 ): void {
-  const sections = parseJaasSections(readTrimmedFile(files, file, `KAFKA_OPTS (${JAAS_FILE_PROPERTY})`), file);
+  const sections = parseJaasSections(
+    readTrimmedFile(files, file, `KAFKA_OPTS (${JAAS_FILE_PROPERTY})`),
+    file,
+  );
   for (const listener of listeners) {
     const modules = sections.get(`${listener}.KafkaServer`) ?? sections.get('KafkaServer');
     const enabledMechanisms =
@@ -207,13 +277,17 @@ function addJaasFile(
       const name = `listener.name.${listener}.${mechanism.toLowerCase()}.sasl.jaas.config`;
       if (modules === undefined) {
         // SCRAM credentials are stored in the metadata, so SCRAM needs no section.
-        if (explicitSettings.has(name) || values.has(name) || mechanism.startsWith('SCRAM')) continue;
+        if (explicitSettings.has(name) || values.has(name) || mechanism.startsWith('SCRAM')) {
+          continue;
+        }
         throw new SettingsError(
           `${file} (KAFKA_OPTS) has no section KafkaServer or ${listener}.KafkaServer, which ${mechanism} takes its users from; it has ${[...sections.keys()].join(', ') || 'none'}`,
         );
       }
       const module = selectLoginModule(mechanism, modules, `${file}, section KafkaServer`);
-      if (module !== undefined) values.set(name, formatJaasConfig(module.className, module.options));
+      if (module !== undefined) {
+        values.set(name, formatJaasConfig(module.className, module.options));
+      }
     }
   }
 }

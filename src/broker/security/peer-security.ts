@@ -1,4 +1,7 @@
-/** Authentication and TLS for connections to other nodes. Loaded only if the listeners of these nodes do not use PLAINTEXT. */
+/**
+ * Authentication and TLS for connections to other nodes. Loaded only if the listeners of these
+ * nodes do not use PLAINTEXT.
+ */
 import type { PeerOptions } from '../../client/connections/peer.ts';
 import { type NodeMechanismSetting, createNodeLogin } from '../../security/node-login.ts';
 import { createInterNodeTls } from '../../security/tls-caller.ts';
@@ -8,7 +11,10 @@ import type { StorageOptions } from '../cluster-node/cluster-node.ts';
 
 export type PeerSecurity = Pick<PeerOptions, 'login' | 'tls'>;
 
-/** The same failure is logged again only after this interval, since nodes reconnect several times a second. */
+/**
+ * The same failure is logged again only after this interval, since nodes reconnect several times a
+ * second.
+ */
 const LOG_REPEAT_INTERVAL_MS = 60_000;
 
 /** Returns the security settings for connections to other nodes. Throws SettingsError. */
@@ -22,14 +28,24 @@ export function createPeerSecurity(
   const lastLoggedMsByMessage = new Map<string, number>();
   const logThrottled = (message: string): void => {
     const nowMs = world.clock.monotonic();
-    if (nowMs - (lastLoggedMsByMessage.get(message) ?? Number.NEGATIVE_INFINITY) < LOG_REPEAT_INTERVAL_MS) return;
+    if (
+      nowMs - (lastLoggedMsByMessage.get(message) ?? Number.NEGATIVE_INFINITY) <
+      LOG_REPEAT_INTERVAL_MS
+    ) {
+      return;
+    }
     lastLoggedMsByMessage.set(message, nowMs);
     log.error(message);
   };
   return {
     login: usesSasl(securityProtocol)
-      ? { ...createNodeLogin(listenerName, mechanism, settings, world.random), onRejected: logThrottled }
+      ? {
+          ...createNodeLogin(listenerName, mechanism, settings, world.random),
+          onRejected: logThrottled,
+        }
       : undefined,
-    tls: usesTls(securityProtocol) ? createInterNodeTls(listenerName, settings, new NodeFiles(), logThrottled) : undefined,
+    tls: usesTls(securityProtocol)
+      ? createInterNodeTls(listenerName, settings, new NodeFiles(), logThrottled)
+      : undefined,
   };
 }

@@ -1,4 +1,6 @@
-/** Says where the rights of clients here may differ from their rights in the cluster of a profile. */
+/**
+ * Says where the rights of clients here may differ from their rights in the cluster of a profile.
+ */
 import type { NamedAcl } from '../../admin/acls.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
@@ -28,11 +30,15 @@ export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs):
       ? 'the profile has no ACLs'
       : `the ACLs name ${formatTruncatedList(aclPrincipals, MAX_LISTED_NAMES)}`;
   for (const user of users) {
-    if (superUsers.has(user)) yield `${user} is in super.users, so no ACL limits it`;
-    else if (aclPrincipals.includes(user)) continue;
-    else if (user !== `User:${ANONYMOUS_PRINCIPAL.name}`) yield `no ACL names ${user}; ${principalsText}`;
-    else
+    if (superUsers.has(user)) {
+      yield `${user} is in super.users, so no ACL limits it`;
+    } else if (aclPrincipals.includes(user)) {
+      continue;
+    } else if (user !== `User:${ANONYMOUS_PRINCIPAL.name}`) {
+      yield `no ACL names ${user}; ${principalsText}`;
+    } else {
       yield `clients do not log in, and no ACL names ${user}; ${principalsText}; add --user NAME:PASSWORD, or --override super.users=${user} to allow everything`;
+    }
   }
   const applicableAcls = acls.filter(
     ({ principal }) => users.length === 0 || principal === 'User:*' || users.includes(principal),
@@ -41,22 +47,36 @@ export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs):
   yield* generateHostWarnings(applicableAcls, 'DENY', 'allowed');
 }
 
-function* generateHostWarnings(acls: readonly NamedAcl[], permission: string, outcome: string): Iterable<string> {
-  const hosts = acls.flatMap(({ host, permissionType }) => (permissionType === permission && host !== WILDCARD ? host : []));
+function* generateHostWarnings(
+  acls: readonly NamedAcl[],
+  permission: string,
+  outcome: string,
+): Iterable<string> {
+  const hosts = acls.flatMap(({ host, permissionType }) =>
+    permissionType === permission && host !== WILDCARD ? host : [],
+  );
   if (hosts.length === 0) return;
   const names = formatTruncatedList([...new Set(hosts)], MAX_LISTED_NAMES);
   yield `it has ${formatCountWithNoun(hosts.length, `${permission} ACL`)} for certain hosts (${names}), so a client at another address may be ${outcome} only here; set "host" to "*" where the application runs on that host`;
 }
 
-/** The users of the first listener. Empty if certificates, tokens or stored credentials determine them. */
+/**
+ * The users of the first listener. Empty if certificates, tokens or stored credentials determine
+ * them.
+ */
 function listClientUsers(settings: BrokerConfigs): readonly string[] {
   const [listener] = parseListenerConfigs(settings).client;
   if (listener === undefined) return [];
-  const getListenerSetting = (name: string) => settings.explicit().get(`listener.name.${listener.name.toLowerCase()}.${name}`);
+  const getListenerSetting = (name: string) =>
+    settings.explicit().get(`listener.name.${listener.name.toLowerCase()}.${name}`);
   if (!usesSasl(listener.securityProtocol)) {
     const clientAuth = getListenerSetting('ssl.client.auth') ?? settings.string('ssl.client.auth');
-    return usesTls(listener.securityProtocol) && clientAuth !== 'none' ? [] : [ANONYMOUS_PRINCIPAL.name];
+    return usesTls(listener.securityProtocol) && clientAuth !== 'none'
+      ? []
+      : [ANONYMOUS_PRINCIPAL.name];
   }
   const jaasConfig = getListenerSetting('plain.sasl.jaas.config');
-  return jaasConfig === undefined ? [] : [...readModuleUsers(parseJaasModule(jaasConfig, 'sasl.jaas.config'), 'PLAIN').keys()];
+  return jaasConfig === undefined
+    ? []
+    : [...readModuleUsers(parseJaasModule(jaasConfig, 'sasl.jaas.config'), 'PLAIN').keys()];
 }

@@ -1,8 +1,8 @@
 /**
  * TLS and SASL for listeners. Loaded only by a node with a listener that does not use PLAINTEXT.
  *
- * TLS is prepared before ports are bound, so that an invalid certificate prevents startup. SASL sessions need the users in the
- * metadata, which is loaded later.
+ * TLS is prepared before ports are bound, so that an invalid certificate prevents startup. SASL
+ * sessions need the users in the metadata, which is loaded later.
  */
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { createListenerSasl } from '../../security/sasl.ts';
@@ -16,10 +16,19 @@ import type { ListenerSecurity } from '../../server/connection.ts';
 import { SaslSession } from '../../server/sasl-session.ts';
 
 /** Returns the security of a listener. Throws SettingsError. */
-export function createListenerSecurity({ name, securityProtocol }: Listener, settings: BrokerConfigs): ListenerSecurity {
+export function createListenerSecurity(
+  { name, securityProtocol }: Listener,
+  settings: BrokerConfigs,
+): ListenerSecurity {
   const files = new NodeFiles();
-  const saslDependencies = { documents: new NodeDocumentFetcher(), files, machineClock: new NodeClock() };
-  const sasl = usesSasl(securityProtocol) ? createListenerSasl(name, settings, saslDependencies) : undefined;
+  const saslDependencies = {
+    documents: new NodeDocumentFetcher(),
+    files,
+    machineClock: new NodeClock(),
+  };
+  const sasl = usesSasl(securityProtocol)
+    ? createListenerSasl(name, settings, saslDependencies)
+    : undefined;
   return {
     tls: usesTls(securityProtocol) ? new ListenerTls(name, settings, files) : undefined,
     sasl,

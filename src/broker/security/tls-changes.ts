@@ -1,4 +1,7 @@
-/** Reads changed key stores before the configs are stored, not at the next connection. Loaded only with TLS listeners. */
+/**
+ * Reads changed key stores before the configs are stored, not at the next connection. Loaded only
+ * with TLS listeners.
+ */
 import type { RequestContext, Handler, HandlerTable } from '../../api/context.ts';
 import { createListenerConfigReader } from '../../config/listener-configs.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
@@ -12,7 +15,8 @@ import { TlsConfigError } from '../../security/tls-configs.ts';
 type AlterConfigsResult = Awaited<ReturnType<Handler<'alterConfigs'>>>;
 type ConfigChange = ApiTypes['alterConfigs']['request']['resources'][number]['configs'][number];
 
-type IncrementalChange = ApiTypes['incrementalAlterConfigs']['request']['resources'][number]['configs'][number];
+type IncrementalChange =
+  ApiTypes['incrementalAlterConfigs']['request']['resources'][number]['configs'][number];
 
 interface Resource {
   readonly resourceType: number;
@@ -38,7 +42,10 @@ interface KeyStoreValidationContext {
   readonly configs: Pick<BrokerConfigs, 'explicit'>;
 }
 
-/** Returns Kafka's error message for an invalid change of a broker's key stores. Called only if the change is valid otherwise. */
+/**
+ * Returns Kafka's error message for an invalid change of a broker's key stores. Called only if the
+ * change is valid otherwise.
+ */
 export interface KeyStoreValidator {
   validateIncremental(changes: readonly IncrementalChange[]): string | undefined;
   /** Checks AlterConfigs, which replaces all dynamic configs. */
@@ -51,28 +58,45 @@ export function createKeyStoreValidator(context: KeyStoreValidationContext): Key
     validateIncremental: (changes) => {
       const nextConfigs = new Map(effectiveConfigs.explicit());
       for (const { name, configOperation, value } of changes) {
-        const newValue = configOperation === ConfigOperation.DELETE ? settings.explicit().get(name) : value;
+        const newValue =
+          configOperation === ConfigOperation.DELETE ? settings.explicit().get(name) : value;
         if (newValue === undefined || newValue === null) nextConfigs.delete(name);
         else nextConfigs.set(name, newValue);
       }
       return findKeyStoreProblem(changes, nextConfigs, context);
     },
     validateReplacement: (configs) => {
-      const requestedEntries = configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const]));
-      return findKeyStoreProblem(configs, new Map([...settings.explicit(), ...requestedEntries]), context);
+      const requestedEntries = configs.flatMap(({ name, value }) =>
+        value === null ? [] : [[name, value] as const],
+      );
+      return findKeyStoreProblem(
+        configs,
+        new Map([...settings.explicit(), ...requestedEntries]),
+        context,
+      );
     },
   };
 }
 
 /** Adds the check to the handlers of AlterConfigs and IncrementalAlterConfigs. */
-export function withKeyStoreValidation(handlers: HandlerTable, nodeId: number, validator: KeyStoreValidator): HandlerTable {
+export function withKeyStoreValidation(
+  handlers: HandlerTable,
+  nodeId: number,
+  validator: KeyStoreValidator,
+): HandlerTable {
   const { incrementalAlterConfigs, alterConfigs } = handlers;
   return {
     ...handlers,
     incrementalAlterConfigs:
       incrementalAlterConfigs &&
-      wrapAlterHandler(incrementalAlterConfigs, nodeId, ({ configs }) => validator.validateIncremental(configs)),
-    alterConfigs: alterConfigs && wrapAlterHandler(alterConfigs, nodeId, ({ configs }) => validator.validateReplacement(configs)),
+      wrapAlterHandler(incrementalAlterConfigs, nodeId, ({ configs }) =>
+        validator.validateIncremental(configs),
+      ),
+    alterConfigs:
+      alterConfigs &&
+      wrapAlterHandler(alterConfigs, nodeId, ({ configs }) =>
+        validator.validateReplacement(configs),
+      ),
   };
 }
 
@@ -86,23 +110,41 @@ function wrapAlterHandler<R extends Resource>(
   return async (request, context) => {
     const [brokerResource, duplicateResource] = request.resources.filter(isThisBroker);
     // If one request names a resource twice, the handler refuses it.
-    const problem = brokerResource === undefined || duplicateResource !== undefined ? undefined : findProblem(brokerResource);
+    const problem =
+      brokerResource === undefined || duplicateResource !== undefined
+        ? undefined
+        : findProblem(brokerResource);
     if (brokerResource === undefined || problem === undefined) return alter(request, context);
     const otherResourcesResponse = await alter(
-      { ...request, resources: request.resources.filter((resource) => resource !== brokerResource) },
+      {
+        ...request,
+        resources: request.resources.filter((resource) => resource !== brokerResource),
+      },
       context,
     );
     // All other errors take precedence over errors of key stores.
-    const validationResponse = await alter({ ...request, resources: [brokerResource], validateOnly: true }, context);
-    if (typeof otherResourcesResponse === 'symbol' || typeof validationResponse === 'symbol') return otherResourcesResponse;
+    const validationResponse = await alter(
+      { ...request, resources: [brokerResource], validateOnly: true },
+      context,
+    );
+    if (typeof otherResourcesResponse === 'symbol' || typeof validationResponse === 'symbol') {
+      return otherResourcesResponse;
+    }
     const [validationResult] = validationResponse.responses;
     const { resourceType, resourceName } = brokerResource;
-    const errorResult = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: problem, resourceType, resourceName };
+    const errorResult = {
+      errorCode: ErrorCode.INVALID_REQUEST,
+      errorMessage: problem,
+      resourceType,
+      resourceName,
+    };
     const responses = [...otherResourcesResponse.responses];
     responses.splice(
       request.resources.indexOf(brokerResource),
       0,
-      validationResult?.errorCode === ErrorCode.NONE ? errorResult : (validationResult ?? errorResult),
+      validationResult?.errorCode === ErrorCode.NONE
+        ? errorResult
+        : (validationResult ?? errorResult),
     );
     return { ...otherResourcesResponse, responses };
   };
@@ -117,17 +159,25 @@ function findKeyStoreProblem(
     const prefix = `listener.name.${listenerName.toLowerCase()}.ssl.`;
     const isChanged = ([name, value]: readonly [string, string]): boolean =>
       name.startsWith(prefix) && proposedConfigs.get(name) !== value;
-    if (!changes.some(({ name }) => name.startsWith(prefix)) && ![...context.configs.explicit()].some(isChanged)) continue;
+    if (
+      !changes.some(({ name }) => name.startsWith(prefix)) &&
+      ![...context.configs.explicit()].some(isChanged)
+    ) {
+      continue;
+    }
     const nextConfigs = { explicit: () => proposedConfigs };
     try {
       const problem = tls.findConfigProblem(nextConfigs);
-      if (problem !== undefined) return formatValidationError(`org.apache.kafka.common.config.ConfigException: ${problem}`);
+      if (problem !== undefined) {
+        return formatValidationError(`org.apache.kafka.common.config.ConfigException: ${problem}`);
+      }
     } catch (error) {
       if (!(error instanceof SettingsError)) throw error;
       const listenerConfigs = createListenerConfigReader(nextConfigs, listenerName);
       const store = (['keystore', 'truststore'] as const).find(
         (storeKind) =>
-          error instanceof TlsConfigError && error.setting === listenerConfigs.resolveName(`ssl.${storeKind}.location`),
+          error instanceof TlsConfigError &&
+          error.setting === listenerConfigs.resolveName(`ssl.${storeKind}.location`),
       );
       const message =
         store === undefined

@@ -1,7 +1,7 @@
 /**
- * `config.providers` (KIP-297, KIP-421): other settings may contain `${file:PATH:KEY}`, `${directory:PATH:KEY}` and
- * `${env:NAME}`, where `file`, `directory` and `env` are the configured provider names. If no provider resolves a reference, its
- * text is kept and a warning is logged.
+ * `config.providers` (KIP-297, KIP-421): other settings may contain `${file:PATH:KEY}`,
+ * `${directory:PATH:KEY}` and `${env:NAME}`, where `file`, `directory` and `env` are the configured
+ * provider names. If no provider resolves a reference, its text is kept and a warning is logged.
  */
 import { isAbsolute, normalize } from 'node:path';
 import type { Environment } from '../../basics/environment.ts';
@@ -24,7 +24,10 @@ const SECRET_SETTING_PATTERN = /passw|jaas|secret|\.key$/i;
 const ALLOWED_PROVIDERS_PROPERTY = 'org.apache.kafka.automatic.config.providers';
 const REFERENCE_PATTERN = /\$\{([^}]*?):(?:([^}]*?):)?([^}]*?)\}/g;
 
-/** Replaces references by their values. Throws SettingsError, whose message never contains a resolved value. */
+/**
+ * Replaces references by their values. Throws SettingsError, whose message never contains a
+ * resolved value.
+ */
 export function resolveConfigProviders(
   sources: readonly SettingsSource[],
   environment: Environment,
@@ -42,13 +45,16 @@ export function resolveConfigProviders(
       const setting = `${PROVIDERS_SETTING}.${name}.class`;
       const className = explicitSettings.get(setting);
       if (className === undefined) return [];
-      if (allowedClasses !== undefined && !splitCommaList(allowedClasses).includes(className))
+      if (allowedClasses !== undefined && !splitCommaList(allowedClasses).includes(className)) {
         throw new SettingsError(
           `${className} is not allowed. Update System property '${ALLOWED_PROVIDERS_PROPERTY}' to allow ${className}`,
         );
+      }
       const prefix = `${PROVIDERS_SETTING}.${name}.param.`;
       const parameters = new Map(
-        [...explicitSettings].flatMap(([key, value]) => (key.startsWith(prefix) ? [[key.slice(prefix.length), value]] : [])),
+        [...explicitSettings].flatMap(([key, value]) =>
+          key.startsWith(prefix) ? [[key.slice(prefix.length), value]] : [],
+        ),
       );
       return [[name, createProvider(className, parameters, environment, files)] as const];
     }),
@@ -56,8 +62,11 @@ export function resolveConfigProviders(
   const explainUnresolved = (name: string, setting: string): string => {
     if (providers.get(name) !== undefined) return 'there is no such value';
     const reason = `${PROVIDERS_SETTING}.${name}.class=${explicitSettings.get(`${PROVIDERS_SETTING}.${name}.class`)} is not supported; use ${SUPPORTED_PROVIDERS_TEXT}`;
-    // If a password's reference stayed as text, that text would be the password, and anyone who can read the file would know it.
-    if (SECRET_SETTING_PATTERN.test(setting)) throw new SettingsError(`${setting} needs a value, but ${reason}`);
+    // If a password's reference stayed as text, that text would be the password, and anyone who can
+    // read the file would know it.
+    if (SECRET_SETTING_PATTERN.test(setting)) {
+      throw new SettingsError(`${setting} needs a value, but ${reason}`);
+    }
     return reason;
   };
   return sources.map((source) => {
@@ -106,14 +115,23 @@ function createFileProvider(files: GivenFiles, isAllowed: (path: string) => bool
   return (path, key) => {
     if (path === '' || !isAllowed(path)) return undefined;
     const values = getOrAdd(propertiesByPath, path, () =>
-      parseProperties(readTextFile(files, path, `Could not read properties from file ${path}`), path),
+      parseProperties(
+        readTextFile(files, path, `Could not read properties from file ${path}`),
+        path,
+      ),
     );
     return values.get(key);
   };
 }
 
-/** The value of a key is the whole content of a file, including a trailing newline, as in Apache Kafka. */
-function createDirectoryProvider(files: GivenFiles, isAllowed: (path: string) => boolean): Provider {
+/**
+ * The value of a key is the whole content of a file, including a trailing newline, as in Apache
+ * Kafka.
+ */
+function createDirectoryProvider(
+  files: GivenFiles,
+  isAllowed: (path: string) => boolean,
+): Provider {
   return (path, key) => {
     if (path === '' || key.includes('/') || !isAllowed(path)) return undefined;
     const file = `${path}/${key}`;
@@ -125,7 +143,11 @@ function createDirectoryProvider(files: GivenFiles, isAllowed: (path: string) =>
 function createEnvVarProvider(environment: Environment, pattern = '.*'): Provider {
   const allowlistPattern = new RegExp(`^(?:${pattern})$`);
   return (path, key) => {
-    if (path !== '') throw new SettingsError(`Path is not supported for EnvVarConfigProvider, invalid value '${path}'`);
+    if (path !== '') {
+      throw new SettingsError(
+        `Path is not supported for EnvVarConfigProvider, invalid value '${path}'`,
+      );
+    }
     return allowlistPattern.test(key) ? environment[key] : undefined;
   };
 }
@@ -134,7 +156,9 @@ function readTextFile(files: GivenFiles, path: string, failureMessage: string): 
   try {
     return files.readFile(path).toString();
   } catch (error) {
-    throw new SettingsError(`${failureMessage}: ${error instanceof StorageFailure ? error.code : String(error)}`);
+    throw new SettingsError(
+      `${failureMessage}: ${error instanceof StorageFailure ? error.code : String(error)}`,
+    );
   }
 }
 
@@ -147,5 +171,7 @@ function createPathFilter(parameters: Parameters, files: GivenFiles): (path: str
     if (files.stat(path) === undefined) throw new SettingsError(`Path ${path} does not exist`);
   }
   return (path) =>
-    allowedRoots.some((root) => root === '/' || normalize(path) === root || normalize(path).startsWith(`${root}/`));
+    allowedRoots.some(
+      (root) => root === '/' || normalize(path) === root || normalize(path).startsWith(`${root}/`),
+    );
 }

@@ -1,9 +1,11 @@
 /**
- * Settings from environment variables, as the container images of Apache Kafka, Confluent (`KAFKA_LOG_RETENTION_MS`), Bitnami
- * (`KAFKA_CFG_LOG_RETENTION_MS`) and wurstmeister map them: names become lower case, `_` becomes a dot, `__` becomes an
- * underscore, and `___` becomes a hyphen. `KAFKA_CREATE_TOPICS` lists topics to create.
+ * Settings from environment variables, as the container images of Apache Kafka, Confluent
+ * (`KAFKA_LOG_RETENTION_MS`), Bitnami (`KAFKA_CFG_LOG_RETENTION_MS`) and wurstmeister map them:
+ * names become lower case, `_` becomes a dot, `__` becomes an underscore, and `___` becomes a
+ * hyphen. `KAFKA_CREATE_TOPICS` lists topics to create.
  *
- * Variables that only the images, the JVM or linked services use are ignored. Commands in variables are never run.
+ * Variables that only the images, the JVM or linked services use are ignored. Commands in variables
+ * are never run.
  */
 import type { Environment } from '../../basics/environment.ts';
 import type { SettingsSource } from './settings.ts';
@@ -16,13 +18,18 @@ export interface TopicToCreate {
   /** -1 stands for `default.replication.factor`. */
   readonly replicationFactor: number;
   readonly configs: Readonly<Record<string, string>>;
-  /** Whether a single broker creates the topic with one replica, regardless of `replicationFactor`. */
+  /**
+   * Whether a single broker creates the topic with one replica, regardless of `replicationFactor`.
+   */
   readonly mayHaveFewerReplicas?: boolean;
   /** @internal Creates the error for a topic that is refused, with its place in a file. */
   readonly createError?: (reason: string) => SettingsError;
 }
 
-/** Variables of images, scripts, the JVM and clients, which are no broker configs. `*`: any suffix. `_FILE` may follow. */
+/**
+ * Variables of images, scripts, the JVM and clients, which are no broker configs. `*`: any suffix.
+ * `_FILE` may follow.
+ */
 const NON_SETTING_VARIABLES = [
   'KAFKA_BASE_DIR', 'KAFKA_BOOTSTRAP_SERVERS', 'KAFKA_BROKER_PASSWORD', 'KAFKA_BROKER_USER', 'KAFKA_CERTIFICATE_PASSWORD', 'KAFKA_CERTS_DIR',
   'KAFKA_CLASSPATH', 'KAFKA_CLIENT_LISTENER*',
@@ -50,7 +57,10 @@ const ALIASES: Readonly<Record<string, string>> = {
   'segment.bytes': 'log.segment.bytes',
 };
 
-/** Variables of wurstmeister's image whose value is a command, in addition to all variables named `KAFKA_..._COMMAND`. */
+/**
+ * Variables of wurstmeister's image whose value is a command, in addition to all variables named
+ * `KAFKA_..._COMMAND`.
+ */
 const COMMAND_VARIABLES = ['BROKER_ID_COMMAND', 'HOSTNAME_COMMAND', 'PORT_COMMAND', 'RACK_COMMAND'];
 
 function isNonSettingVariable(variable: string): boolean {
@@ -59,7 +69,9 @@ function isNonSettingVariable(variable: string): boolean {
     SERVICE_LINK_PATTERN.test(variable) ||
     variable.endsWith('_COMMAND') ||
     NON_SETTING_VARIABLES.some((name) =>
-      name.endsWith('*') ? variable.startsWith(name.slice(0, -1)) : variable === name || baseName === name,
+      name.endsWith('*')
+        ? variable.startsWith(name.slice(0, -1))
+        : variable === name || baseName === name,
     )
   );
 }
@@ -71,12 +83,19 @@ export function variableToSettingName(variable: string): string | undefined {
   if (!isBitnami && isNonSettingVariable(variable)) return undefined;
   const suffix = variable.slice(isBitnami ? 'KAFKA_CFG_'.length : 'KAFKA_'.length);
   if (suffix === '') return undefined;
-  const name = suffix.toLowerCase().replaceAll('_', '.').replaceAll('...', '-').replaceAll('..', '_');
+  const name = suffix
+    .toLowerCase()
+    .replaceAll('_', '.')
+    .replaceAll('...', '-')
+    .replaceAll('..', '_');
   // Restores the underscore in listener names such as SASL_SSL within `listener.name.*`.
   return ALIASES[name] ?? name.replace(/^(listener\.name\.sasl)\.(ssl|plaintext)\./, '$1_$2.');
 }
 
-/** Ignores empty variables. As in Bitnami's images, `KAFKA_NUM_PARTITIONS` overrides `KAFKA_CFG_NUM_PARTITIONS`. */
+/**
+ * Ignores empty variables. As in Bitnami's images, `KAFKA_NUM_PARTITIONS` overrides
+ * `KAFKA_CFG_NUM_PARTITIONS`.
+ */
 export function readEnvironmentSettings(environment: Environment): SettingsSource {
   const values = new Map<string, string>();
   const variableBySetting = new Map<string, string>();
@@ -84,10 +103,13 @@ export function readEnvironmentSettings(environment: Environment): SettingsSourc
     (variable) => variable.startsWith('KAFKA_') && environment[variable]?.trim(),
   );
   const lacksCfgPrefix = (variable: string): boolean => !variable.startsWith('KAFKA_CFG_');
-  kafkaVariables.sort((a, b) => Number(lacksCfgPrefix(a)) - Number(lacksCfgPrefix(b)) || (a < b ? -1 : 1));
+  kafkaVariables.sort(
+    (a, b) => Number(lacksCfgPrefix(a)) - Number(lacksCfgPrefix(b)) || (a < b ? -1 : 1),
+  );
   for (const variable of kafkaVariables) {
     const value = environment[variable] ?? '';
-    const name = variableToSettingName(variable) ?? mapLegacyPortVariable(variable, value, environment);
+    const name =
+      variableToSettingName(variable) ?? mapLegacyPortVariable(variable, value, environment);
     if (name === undefined || SERVICE_URL_PATTERN.test(value)) continue;
     values.set(name, withoutCommands(value));
     variableBySetting.set(name, variable);
@@ -101,13 +123,26 @@ export function readEnvironmentSettings(environment: Environment): SettingsSourc
   };
 }
 
-/** Without `KAFKA_ZOOKEEPER_CONNECT`, `KAFKA_PORT` usually tells an application the address of its broker. */
-function mapLegacyPortVariable(variable: string, value: string, environment: Environment): string | undefined {
-  const isPort = variable === 'KAFKA_PORT' && /^\d+$/.test(value) && environment['KAFKA_ZOOKEEPER_CONNECT'] !== undefined;
+/**
+ * Without `KAFKA_ZOOKEEPER_CONNECT`, `KAFKA_PORT` usually tells an application the address of its
+ * broker.
+ */
+function mapLegacyPortVariable(
+  variable: string,
+  value: string,
+  environment: Environment,
+): string | undefined {
+  const isPort =
+    variable === 'KAFKA_PORT' &&
+    /^\d+$/.test(value) &&
+    environment['KAFKA_ZOOKEEPER_CONNECT'] !== undefined;
   return isPort ? 'port' : undefined;
 }
 
-/** Removes commands of wurstmeister's image, so that the broker advertises the address to which a client connected. */
+/**
+ * Removes commands of wurstmeister's image, so that the broker advertises the address to which a
+ * client connected.
+ */
 function withoutCommands(value: string): string {
   return value.replaceAll('_{HOSTNAME_COMMAND}', '').replaceAll('_{PORT_COMMAND}', '0');
 }
@@ -115,34 +150,53 @@ function withoutCommands(value: string): string {
 function collectCommandWarnings(environment: Environment): string[] {
   const warnings: string[] = [];
   const commands = Object.keys(environment).filter(
-    (name) => environment[name] !== '' && (COMMAND_VARIABLES.includes(name) || /^KAFKA_\w+_COMMAND$/.test(name)),
+    (name) =>
+      environment[name] !== '' &&
+      (COMMAND_VARIABLES.includes(name) || /^KAFKA_\w+_COMMAND$/.test(name)),
   );
-  if (commands.length > 0) warnings.push(`commands in variables are not run: ${commands.join(', ')}; set their output instead`);
+  if (commands.length > 0) {
+    warnings.push(
+      `commands in variables are not run: ${commands.join(', ')}; set their output instead`,
+    );
+  }
   return warnings;
 }
 
 /**
- * Parses a list such as `a:1:1,b:3:1:compact`: name, partitions, replicas and cleanup policy of each topic. If the last field
- * contains `=`, it is a list of configs instead, such as `retention.ms=1000`.
+ * Parses a list such as `a:1:1,b:3:1:compact`: name, partitions, replicas and cleanup policy of
+ * each topic. If the last field contains `=`, it is a list of configs instead, such as
+ * `retention.ms=1000`.
  */
 export function parseTopicsFromEnvironment(environment: Environment): TopicToCreate[] {
   const text = environment['KAFKA_CREATE_TOPICS'];
   // Applications often use a variable of this name as a boolean flag.
   if (text === undefined || /^\s*(?:true|false)?\s*$/i.test(text)) return [];
   // Each character is a separator, as in a shell's IFS.
-  const separators = (environment['KAFKA_CREATE_TOPICS_SEPARATOR'] || ',\n').replaceAll('\\n', '\n');
+  const separators = (environment['KAFKA_CREATE_TOPICS_SEPARATOR'] || ',\n').replaceAll(
+    '\\n',
+    '\n',
+  );
   return text
     .split(new RegExp(`[${separators.replaceAll(/[\]\\^-]/g, '\\$&')}]`))
     .map((part) => part.trim())
     .filter((part) => part !== '')
-    .map((part) => ({ ...parseTopicSpec(part, 'KAFKA_CREATE_TOPICS'), mayHaveFewerReplicas: true }));
+    .map((part) => ({
+      ...parseTopicSpec(part, 'KAFKA_CREATE_TOPICS'),
+      mayHaveFewerReplicas: true,
+    }));
 }
 
-/** Parses `name[:partitions[:replicas[:policy or configs]]]`. Throws SettingsError, whose message names `origin`. */
+/**
+ * Parses `name[:partitions[:replicas[:policy or configs]]]`. Throws SettingsError, whose message
+ * names `origin`.
+ */
 export function parseTopicSpec(text: string, origin: string): TopicToCreate {
   const [name = '', partitions, replicas, ...policy] = text.split(':').map((part) => part.trim());
-  if (name === '')
-    throw new SettingsError(`${origin}: '${text}' has no topic name; write name[:partitions[:replicas[:cleanup policy]]]`);
+  if (name === '') {
+    throw new SettingsError(
+      `${origin}: '${text}' has no topic name; write name[:partitions[:replicas[:cleanup policy]]]`,
+    );
+  }
   return {
     name,
     partitions: parseCount(partitions, text, origin, 'partitions', MAX_PARTITIONS),
@@ -155,21 +209,38 @@ export function parseTopicSpec(text: string, origin: string): TopicToCreate {
 export const MAX_PARTITIONS = 0x7fff_ffff;
 export const MAX_REPLICAS = 0x7fff;
 
-function parseCount(text: string | undefined, topicSpec: string, origin: string, fieldName: string, max: number): number {
+function parseCount(
+  text: string | undefined,
+  topicSpec: string,
+  origin: string,
+  fieldName: string,
+  max: number,
+): number {
   if (text === undefined || text === '' || text === '-1') return -1;
   const count = /^\d+$/.test(text) ? Number(text) : 0;
-  if (count < 1 || count > max)
-    throw new SettingsError(`${origin}: '${text}' in '${topicSpec}' is not a valid number of ${fieldName}; write 1 to ${max}`);
+  if (count < 1 || count > max) {
+    throw new SettingsError(
+      `${origin}: '${text}' in '${topicSpec}' is not a valid number of ${fieldName}; write 1 to ${max}`,
+    );
+  }
   return count;
 }
 
-function parseTopicConfigs(text: string, topicSpec: string, origin: string): Record<string, string> {
+function parseTopicConfigs(
+  text: string,
+  topicSpec: string,
+  origin: string,
+): Record<string, string> {
   if (text === '') return {};
   if (!text.includes('=')) return { 'cleanup.policy': text };
   const configs: Record<string, string> = {};
   for (const part of text.split(/[;\s]+/)) {
     const separatorIndex = part.indexOf('=');
-    if (separatorIndex < 1) throw new SettingsError(`${origin}: '${part}' in '${topicSpec}' is not a config; write name=value`);
+    if (separatorIndex < 1) {
+      throw new SettingsError(
+        `${origin}: '${part}' in '${topicSpec}' is not a config; write name=value`,
+      );
+    }
     configs[part.slice(0, separatorIndex)] = part.slice(separatorIndex + 1);
   }
   return configs;

@@ -2,12 +2,20 @@
 import { parseSecurityProtocolMap } from '../../config/listener-protocols.ts';
 import type { Settings, SettingsSource } from './settings.ts';
 
-/** All brokers should suggest the same port, and one of them often serves clients on Apache Kafka's usual 9093. */
+/**
+ * All brokers should suggest the same port, and one of them often serves clients on Apache Kafka's
+ * usual 9093.
+ */
 const CONTROLLER_PORT = 9190;
 const PROTOCOL_MAP_SETTING = 'listener.security.protocol.map';
 
-export function formatClusterSetupAdvice(settings: Settings, sources: readonly SettingsSource[]): string {
-  const assignments = suggestClusterSettings(settings).map(([name, value]) => `${formatSettingName(name, sources)}=${value}`);
+export function formatClusterSetupAdvice(
+  settings: Settings,
+  sources: readonly SettingsSource[],
+): string {
+  const assignments = suggestClusterSettings(settings).map(
+    ([name, value]) => `${formatSettingName(name, sources)}=${value}`,
+  );
   return (
     `A single broker needs no change. To join several, give each its own ${formatSettingName('broker.id', sources)} and an empty data ` +
     `directory, and set ${assignments.join(' ')} with the id and host of each broker; see docs/image.md#brokers-with-zookeeper`
@@ -17,13 +25,22 @@ export function formatClusterSetupAdvice(settings: Settings, sources: readonly S
 function suggestClusterSettings(settings: Settings): (readonly [name: string, value: string])[] {
   const name = (settings.list('controller.listener.names')[0] ?? 'CONTROLLER').toUpperCase();
   const listeners = settings.list('listeners');
-  const existingListener = listeners.find((listener) => listener.toUpperCase().startsWith(`${name}:`));
-  const port = existingListener === undefined ? findUnusedPort(listeners) : parsePort(existingListener);
+  const existingListener = listeners.find((listener) =>
+    listener.toUpperCase().startsWith(`${name}:`),
+  );
+  const port =
+    existingListener === undefined ? findUnusedPort(listeners) : parsePort(existingListener);
   const addedSettings: [string, string][] = [];
-  if (existingListener === undefined) addedSettings.push(['listeners', [...listeners, `${name}://:${port}`].join()]);
+  if (existingListener === undefined) {
+    addedSettings.push(['listeners', [...listeners, `${name}://:${port}`].join()]);
+  }
   const protocols = parseSecurityProtocolMap(settings.explicit());
-  if (protocols.size > 0 && !protocols.has(name))
-    addedSettings.push([PROTOCOL_MAP_SETTING, [...protocols.set(name, 'PLAINTEXT')].map((pair) => pair.join(':')).join()]);
+  if (protocols.size > 0 && !protocols.has(name)) {
+    addedSettings.push([
+      PROTOCOL_MAP_SETTING,
+      [...protocols.set(name, 'PLAINTEXT')].map((pair) => pair.join(':')).join(),
+    ]);
+  }
   return [...addedSettings, ['controller.quorum.voters', `ID@HOST:${port},ID@HOST:${port},...`]];
 }
 
@@ -36,9 +53,17 @@ function findUnusedPort(listeners: readonly string[]): number {
   return port;
 }
 
-/** The name as the user has written it. A new setting is spelled like `zookeeper.connect`: as a property or a variable. */
+/**
+ * The name as the user has written it. A new setting is spelled like `zookeeper.connect`: as a
+ * property or a variable.
+ */
 function formatSettingName(name: string, sources: readonly SettingsSource[]): string {
-  const findVariableName = (setting: string) => sources.findLast(({ values }) => values.has(setting))?.written?.get(setting);
+  const findVariableName = (setting: string) =>
+    sources.findLast(({ values }) => values.has(setting))?.written?.get(setting);
   const suffix = name.toUpperCase().replaceAll('.', '_');
-  return findVariableName(name) ?? findVariableName('zookeeper.connect')?.replace(/ZOOKEEPER.CONNECT/i, suffix) ?? name;
+  return (
+    findVariableName(name) ??
+    findVariableName('zookeeper.connect')?.replace(/ZOOKEEPER.CONNECT/i, suffix) ??
+    name
+  );
 }

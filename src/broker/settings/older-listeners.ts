@@ -1,34 +1,56 @@
 /**
- * Derives `listeners` when it is not set: container images use the ports of `advertised.listeners` from environment variables,
- * and releases before 3.0 had `host.name`, `port`, `advertised.host.name` and `advertised.port`.
+ * Derives `listeners` when it is not set: container images use the ports of `advertised.listeners`
+ * from environment variables, and releases before 3.0 had `host.name`, `port`,
+ * `advertised.host.name` and `advertised.port`.
  */
 import { getControllerAddresses, parseQuorumVoters, hasMultipleControllers } from '../roles.ts';
 import { Settings, type SettingsSource } from './settings.ts';
 import { isLoopback } from '../../server/listener-config.ts';
 
 const DEFAULT_PORT = '9092';
-const LEGACY_ADDRESS_SETTINGS = ['host.name', 'port', 'advertised.host.name', 'advertised.port'] as const;
+
+const LEGACY_ADDRESS_SETTINGS = [
+  'host.name',
+  'port',
+  'advertised.host.name',
+  'advertised.port',
+] as const;
+
 const ADVERTISED_HOST_PATTERN = /:\/\/(?:\[[^\]]*\]|[^:,[]*):(\d+)/g;
 
-/** Puts a source with the derived listeners first. `port` is an explicit option and overrides any `port` setting. */
-export function withDerivedListeners(sources: readonly SettingsSource[], port?: number): readonly SettingsSource[] {
+/**
+ * Puts a source with the derived listeners first. `port` is an explicit option and overrides any
+ * `port` setting.
+ */
+export function withDerivedListeners(
+  sources: readonly SettingsSource[],
+  port?: number,
+): readonly SettingsSource[] {
   const isSet = (name: string): boolean => sources.some(({ values }) => values.has(name));
   if (isSet('listeners')) return sources;
-  const environmentSource = sources.find(({ written: originalNames }) => originalNames !== undefined);
+  const environmentSource = sources.find(
+    ({ written: originalNames }) => originalNames !== undefined,
+  );
   const advertisedListeners = environmentSource?.values.get('advertised.listeners');
   if (advertisedListeners !== undefined) {
     const listeners = advertisedListeners.replaceAll(
       ADVERTISED_HOST_PATTERN,
       (_match, port: string) => `://:${port === '0' ? DEFAULT_PORT : port}`,
     );
-    return [{ origin: environmentSource?.origin ?? '', values: new Map([['listeners', listeners]]) }, ...sources];
+    return [
+      { origin: environmentSource?.origin ?? '', values: new Map([['listeners', listeners]]) },
+      ...sources,
+    ];
   }
   return isSet('advertised.listeners') || !LEGACY_ADDRESS_SETTINGS.some(isSet)
     ? sources
     : translateLegacyAddresses(sources, port);
 }
 
-function translateLegacyAddresses(sources: readonly SettingsSource[], requestedPort?: number): readonly SettingsSource[] {
+function translateLegacyAddresses(
+  sources: readonly SettingsSource[],
+  requestedPort?: number,
+): readonly SettingsSource[] {
   const getSetting = (name: (typeof LEGACY_ADDRESS_SETTINGS)[number]): string | undefined =>
     sources
       .findLast(({ values }) => values.has(name))
@@ -39,13 +61,23 @@ function translateLegacyAddresses(sources: readonly SettingsSource[], requestedP
   const values = new Map([['listeners', `PLAINTEXT://${host}:${port}`]]);
   const advertisedHost = getSetting('advertised.host.name');
   const advertisedPort = getSetting('advertised.port');
-  if (advertisedHost !== undefined || advertisedPort !== undefined)
-    values.set('advertised.listeners', `PLAINTEXT://${advertisedHost ?? host}:${advertisedPort ?? port}`);
-  const legacyNames = LEGACY_ADDRESS_SETTINGS.filter((name) => getSetting(name) !== undefined).join(', ');
+  if (advertisedHost !== undefined || advertisedPort !== undefined) {
+    values.set(
+      'advertised.listeners',
+      `PLAINTEXT://${advertisedHost ?? host}:${advertisedPort ?? port}`,
+    );
+  }
+  const legacyNames = LEGACY_ADDRESS_SETTINGS.filter((name) => getSetting(name) !== undefined).join(
+    ', ',
+  );
   const replacementText = [...values].map(([name, value]) => `${name}=${value}`).join(' and ');
   const remainingSources = sources.map((source) => ({
     ...source,
-    values: new Map([...source.values].filter(([name]) => !(LEGACY_ADDRESS_SETTINGS as readonly string[]).includes(name))),
+    values: new Map(
+      [...source.values].filter(
+        ([name]) => !(LEGACY_ADDRESS_SETTINGS as readonly string[]).includes(name),
+      ),
+    ),
   }));
   return [
     {
@@ -59,16 +91,22 @@ function translateLegacyAddresses(sources: readonly SettingsSource[], requestedP
 
 const HOSTNAME_PATTERN = /:\/\/([A-Za-z][\w.-]*):/g;
 
-/** Whether the settings show that other nodes have to reach this one, whose listeners have these hosts. */
+/**
+ * Whether the settings show that other nodes have to reach this one, whose listeners have these
+ * hosts.
+ */
 function isMultiNodeCluster(settings: Settings, listenerHosts: ReadonlySet<string>): boolean {
   if (settings.list('process.roles').length === 1 || hasMultipleControllers(settings)) return true;
-  const isRemoteHost = ({ host }: { readonly host: string }): boolean => !listenerHosts.has(host) && !isLoopback(host);
-  return parseQuorumVoters(settings).length === 0 && getControllerAddresses(settings).some(isRemoteHost);
+  const isRemoteHost = ({ host }: { readonly host: string }): boolean =>
+    !listenerHosts.has(host) && !isLoopback(host);
+  return (
+    parseQuorumVoters(settings).length === 0 && getControllerAddresses(settings).some(isRemoteHost)
+  );
 }
 
 /**
- * Compose files bind listeners to the container's host name. Outside the container, a single broker listens on loopback. A node
- * of a cluster keeps the name, and fails to start unless it resolves.
+ * Compose files bind listeners to the container's host name. Outside the container, a single broker
+ * listens on loopback. A node of a cluster keeps the name, and fails to start unless it resolves.
  */
 export async function replaceUnresolvableHosts(
   sources: readonly SettingsSource[],
@@ -82,10 +120,17 @@ export async function replaceUnresolvableHosts(
   hosts.delete('localhost');
   const unresolvedHosts = new Set<string>();
   for (const host of hosts) await resolveHost(host).catch(() => unresolvedHosts.add(host));
-  if (unresolvedHosts.size === 0 || isMultiNodeCluster(new Settings(sources, { like: imitatedRelease }), hosts)) return sources;
+  if (
+    unresolvedHosts.size === 0 ||
+    isMultiNodeCluster(new Settings(sources, { like: imitatedRelease }), hosts)
+  ) {
+    return sources;
+  }
   const values = new Map(listenersSource.values).set(
     'listeners',
-    listeners.replaceAll(HOSTNAME_PATTERN, (match, host: string) => (unresolvedHosts.has(host) ? '://127.0.0.1:' : match)),
+    listeners.replaceAll(HOSTNAME_PATTERN, (match, host: string) =>
+      unresolvedHosts.has(host) ? '://127.0.0.1:' : match,
+    ),
   );
   const warning = `listeners (${listenersSource.origin}) name ${[...unresolvedHosts].join(', ')}, which cannot be resolved; 127.0.0.1 is used instead`;
   return sources.map((source) =>

@@ -1,6 +1,7 @@
 /**
- * Configs and values that Apache Kafka 0.10 to 3.9 accept but 4.4 does not. Many properties files still contain them, so this
- * table lists their replacements. Source: a comparison of the config definitions of these releases.
+ * Configs and values that Apache Kafka 0.10 to 3.9 accept but 4.4 does not. Many properties files
+ * still contain them, so this table lists their replacements. Source: a comparison of the config
+ * definitions of these releases.
  */
 import { LEGACY_MIN_SEGMENT_BYTES } from '../../config/small-segments.ts';
 import { parseConfig } from '../../config/value.ts';
@@ -8,13 +9,19 @@ import type { ConfigFact } from '../../wire/generated/configs.ts';
 
 const NO_ZOOKEEPER_REASON = 'there is no ZooKeeper since Apache Kafka 4';
 const NO_GENERATED_IDS_REASON = 'since Apache Kafka 4, node.id is never generated';
-const SHUTDOWN_VIA_HEARTBEAT_REASON = 'since Apache Kafka 4, brokers announce a controlled shutdown in their heartbeats';
+
+const SHUTDOWN_VIA_HEARTBEAT_REASON =
+  'since Apache Kafka 4, brokers announce a controlled shutdown in their heartbeats';
+
 const NO_PLUGINS_REASON = 'plug-ins are not loaded';
 const DEFAULT_QUOTA_HINT = 'set a default quota with kafka-configs';
 
 let hintByRemovedConfig: ReadonlyMap<string, string> | undefined;
 
-/** Returns why a config of an older release has no effect, and its replacement; undefined for any other name. */
+/**
+ * Returns why a config of an older release has no effect, and its replacement; undefined for any
+ * other name.
+ */
 export function explainRemovedConfig(name: string): string | undefined {
   if (/^(?:authorizer\.)?zookeeper\.|^password\.encoder\./.test(name)) return NO_ZOOKEEPER_REASON;
   // The table is built on first use, since it is rarely needed at startup.
@@ -27,16 +34,25 @@ export function explainRemovedConfig(name: string): string | undefined {
     ['controlled.shutdown.max.retries', SHUTDOWN_VIA_HEARTBEAT_REASON],
     ['controlled.shutdown.retry.backoff.ms', SHUTDOWN_VIA_HEARTBEAT_REASON],
     ['delegation.token.master.key', 'use delegation.token.secret.key'],
-    ['eligible.leader.replicas.enable', 'Apache Kafka 4 has the feature eligible.leader.replicas.version instead'],
+    [
+      'eligible.leader.replicas.enable',
+      'Apache Kafka 4 has the feature eligible.leader.replicas.version instead',
+    ],
     ['group.coordinator.new.enable', 'Apache Kafka 4 has one group coordinator'],
     ['group.share.enable', 'Apache Kafka 4 has the feature share.version instead'],
     ['group.share.max.groups', 'Apache Kafka 4 has no such limit'],
     ['host.name', 'use listeners'],
     ['inter.broker.protocol.version', 'Apache Kafka 4 has metadata.version instead'],
-    ['leader.imbalance.per.broker.percentage', 'Apache Kafka 4 brings back every leader that was moved'],
+    [
+      'leader.imbalance.per.broker.percentage',
+      'Apache Kafka 4 brings back every leader that was moved',
+    ],
     ['log.message.downconversion.enable', 'Apache Kafka 4 converts no messages'],
     ['log.message.format.version', 'Apache Kafka 4 writes one format'],
-    ['log.message.timestamp.difference.max.ms', 'use log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms'],
+    [
+      'log.message.timestamp.difference.max.ms',
+      'use log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms',
+    ],
     ['metadata.log.segment.min.bytes', 'use metadata.log.segment.bytes'],
     ['offsets.commit.required.acks', 'Apache Kafka 4 waits for all replicas in sync'],
     ['port', 'use listeners'],
@@ -47,14 +63,28 @@ export function explainRemovedConfig(name: string): string | undefined {
   return hintByRemovedConfig.get(name);
 }
 
-/** Whether `imitatedRelease`, such as `kafka:3.9`, names a release before this one. Settings are read without the table of releases. */
-export function isReleaseBefore(imitatedRelease: string | undefined, major: number, minor: number): boolean {
+/**
+ * Whether `imitatedRelease`, such as `kafka:3.9`, names a release before this one. Settings are
+ * read without the table of releases.
+ */
+export function isReleaseBefore(
+  imitatedRelease: string | undefined,
+  major: number,
+  minor: number,
+): boolean {
   const [, releaseMajor, releaseMinor] = /(\d+)\.(\d+)/.exec(imitatedRelease ?? '') ?? [];
-  return Number(releaseMajor) < major || (Number(releaseMajor) === major && Number(releaseMinor) < minor);
+  return (
+    Number(releaseMajor) < major || (Number(releaseMajor) === major && Number(releaseMinor) < minor)
+  );
 }
 
-/** For releases before 4.0: sets today's two limits of timestamps by the former one, unless they are set. */
-export function withTimestampLimits(values: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+/**
+ * For releases before 4.0: sets today's two limits of timestamps by the former one, unless they are
+ * set.
+ */
+export function withTimestampLimits(
+  values: ReadonlyMap<string, string>,
+): ReadonlyMap<string, string> {
   const toSettingName = (limit: string): string => `log.message.timestamp.${limit}.max.ms`;
   const text = values.get(toSettingName('difference'));
   const otherEntries = [...values].filter(([name]) => name !== toSettingName('difference'));
@@ -82,25 +112,38 @@ const FORMERLY_UNBOUNDED_PATTERN =
 /** Lists that must not be empty. */
 const NON_EMPTY_LIST_SETTINGS: ReadonlySet<string> = new Set(['listeners', 'log.dir', 'log.dirs']);
 
-/** Translates a value that only an older release or a plug-in accepts; undefined for all other values. */
-export function translateLegacyValue(definition: ConfigFact, text: string): TranslatedValue | undefined {
+/**
+ * Translates a value that only an older release or a plug-in accepts; undefined for all other
+ * values.
+ */
+export function translateLegacyValue(
+  definition: ConfigFact,
+  text: string,
+): TranslatedValue | undefined {
   const { name, type } = definition;
-  if ((name === 'broker.id' || name === 'node.id') && /^\s*-\d+\s*$/.test(text))
+  if ((name === 'broker.id' || name === 'node.id') && /^\s*-\d+\s*$/.test(text)) {
     return { text: undefined, reason: NO_GENERATED_IDS_REASON };
-  if (name === 'principal.builder.class' && text.trim() !== definition.default)
+  }
+  if (name === 'principal.builder.class' && text.trim() !== definition.default) {
     return { text: undefined, reason: NO_PLUGINS_REASON };
+  }
   if (parseConfig(definition, text).ok) return undefined;
   switch (type) {
     case 'CLASS':
       return { text: undefined, reason: NO_PLUGINS_REASON };
     case 'LIST': {
       const members = text.split(',').filter((member) => member.trim() !== '');
-      if (members.length > 0) return { text: members.join(','), reason: 'a list may not have empty entries' };
-      return NON_EMPTY_LIST_SETTINGS.has(name) ? undefined : { text: undefined, reason: 'it may not be empty' };
+      if (members.length > 0) {
+        return { text: members.join(','), reason: 'a list may not have empty entries' };
+      }
+      return NON_EMPTY_LIST_SETTINGS.has(name)
+        ? undefined
+        : { text: undefined, reason: 'it may not be empty' };
     }
     case 'STRING': {
       if (name === 'compression.type') {
-        // `none` is a value of the producer's config. Environments often set producer configs next to the broker's configs.
+        // `none` is a value of the producer's config. Environments often set producer configs next
+        // to the broker's configs.
         const codec = text.trim().toLowerCase();
         return {
           text: codec === 'none' ? undefined : codec,
@@ -122,11 +165,20 @@ export function translateLegacyValue(definition: ConfigFact, text: string): Tran
   }
 }
 
-function clampLegacyNumber({ name, valid: validRange = '' }: ConfigFact, text: string): TranslatedValue | undefined {
+function clampLegacyNumber(
+  { name, valid: validRange = '' }: ConfigFact,
+  text: string,
+): TranslatedValue | undefined {
   const value = text.trim() === '' ? Number.NaN : Number(text);
-  const legacyMinimum = FORMERLY_UNBOUNDED_PATTERN.test(name) ? Number.NEGATIVE_INFINITY : LEGACY_MINIMUM_BY_CONFIG[name];
+  const legacyMinimum = FORMERLY_UNBOUNDED_PATTERN.test(name)
+    ? Number.NEGATIVE_INFINITY
+    : LEGACY_MINIMUM_BY_CONFIG[name];
   const [, min, max] = /^\[(-?[\d.]+?)?,?\.\.\.,?(-?[\d.]+)?\]/.exec(validRange) ?? [];
   if (legacyMinimum === undefined || !(value >= legacyMinimum)) return undefined;
-  if (min !== undefined && value < Number(min)) return { text: min, reason: `${min} is the least since Apache Kafka 4` };
-  return max !== undefined && value > Number(max) ? { text: max, reason: `${max} is the most since Apache Kafka 4` } : undefined;
+  if (min !== undefined && value < Number(min)) {
+    return { text: min, reason: `${min} is the least since Apache Kafka 4` };
+  }
+  return max !== undefined && value > Number(max)
+    ? { text: max, reason: `${max} is the most since Apache Kafka 4` }
+    : undefined;
 }

@@ -25,32 +25,45 @@ export function readSettingsFile(files: Files, file: string): SettingsSource {
       `${name} (${file}): ${utf8Paths.join(', ')} exists and stays in use; Apache Kafka reads the name as ISO 8859-1, so write \\uXXXX for non-ASCII characters`,
     );
   }
-  const misreadEntries = isAscii(bytes) || !isUtf8(bytes) ? [] : [...values].filter(([, value]) => isNonAsciiUtf8(value));
-  if (misreadEntries.length > 0)
+  const misreadEntries =
+    isAscii(bytes) || !isUtf8(bytes)
+      ? []
+      : [...values].filter(([, value]) => isNonAsciiUtf8(value));
+  if (misreadEntries.length > 0) {
     warnings.push(
       `${misreadEntries.map(([name]) => name).join(', ')} (${file}): the value is UTF-8, but is read as ISO 8859-1, as Java reads it; write \\uXXXX for non-ASCII characters`,
     );
-  // Properties files cannot escape the commas of a list, and `blumfeld cluster` writes such files for any folder.
+  }
+  // Properties files cannot escape the commas of a list, and `blumfeld cluster` writes such files
+  // for any folder.
   const dirs = values.get('log.dirs') ?? '';
   const isOnePath = dirs.includes(',') && existsAsSinglePath(dirs, files);
   return { origin: file, values, isFound: true, warnings, ...(isOnePath && { isOnePath }) };
 }
 
-const isNonAsciiUtf8 = (value: string): boolean => /[\x80-\xff]/.test(value) && isUtf8(Buffer.from(value, 'latin1'));
+const isNonAsciiUtf8 = (value: string): boolean =>
+  /[\x80-\xff]/.test(value) && isUtf8(Buffer.from(value, 'latin1'));
 
 function readFileBytes(files: Files, file: string): Buffer {
   try {
     return files.readFile(file);
   } catch (error) {
-    throw new SettingsError(`${file} cannot be read: ${error instanceof StorageFailure ? error.code : String(error)}`);
+    throw new SettingsError(
+      `${file} cannot be read: ${error instanceof StorageFailure ? error.code : String(error)}`,
+    );
   }
 }
 
-/** Earlier releases decoded paths as UTF-8. Such a directory stays in use, unless the path that Java reads exists. */
+/**
+ * Earlier releases decoded paths as UTF-8. Such a directory stays in use, unless the path that Java
+ * reads exists.
+ */
 function resolvePathEncoding(files: Files, path: string): string {
   const bytes = Buffer.from(path, 'latin1');
   const utf8Path = bytes.toString();
   if (utf8Path === path || bytes.toString('latin1') !== path) return path;
   const pathExists = (candidate: string): boolean => files.stat(candidate) !== undefined;
-  return !utf8Path.includes('\ufffd') && !pathExists(path) && pathExists(utf8Path) ? utf8Path : path;
+  return !utf8Path.includes('\ufffd') && !pathExists(path) && pathExists(utf8Path)
+    ? utf8Path
+    : path;
 }

@@ -1,6 +1,12 @@
-/** Combinations of settings that are valid individually but that this broker refuses at startup, as Apache Kafka does. */
+/**
+ * Combinations of settings that are valid individually but that this broker refuses at startup, as
+ * Apache Kafka does.
+ */
 import type { BrokerConfigs } from '../../config/reader.ts';
-import { findBrokerRequirementProblem, REQUIREMENT_FAILED_PREFIX } from '../../config/broker-requirements.ts';
+import {
+  findBrokerRequirementProblem,
+  REQUIREMENT_FAILED_PREFIX,
+} from '../../config/broker-requirements.ts';
 import type { ConfigLayers } from '../../config/sources.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { hasMultipleControllers } from '../roles.ts';
@@ -15,13 +21,18 @@ export function createStartupConfigLayers(settings: BrokerConfigs): ConfigLayers
 export function checkRequirements(settings: BrokerConfigs): void {
   const problem = findBrokerRequirementProblem(createStartupConfigLayers(settings));
   if (problem !== null) throw new SettingsError(problem.replace(REQUIREMENT_FAILED_PREFIX, ''));
-  if (settings.list('process.roles').length === 1 || hasMultipleControllers(settings)) checkClusterRequirements(settings);
+  if (settings.list('process.roles').length === 1 || hasMultipleControllers(settings)) {
+    checkClusterRequirements(settings);
+  }
 }
 
 /** The `replica.selector.class` that lets consumers fetch from the replica in their rack. */
 export const RACK_AWARE_SELECTOR_CLASS = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
 
-/** Only clusters need these checks: each partition of a single broker has one replica, on the broker's own disks. */
+/**
+ * Only clusters need these checks: each partition of a single broker has one replica, on the
+ * broker's own disks.
+ */
 function checkClusterRequirements(settings: BrokerConfigs): void {
   const selector = settings.optional('replica.selector.class');
   if (selector !== null && selector !== '' && selector !== RACK_AWARE_SELECTOR_CLASS) {

@@ -1,4 +1,7 @@
-/** Collects warnings about settings. Those with the same cause and source share a sentence. Secrets are hidden. */
+/**
+ * Collects warnings about settings. Those with the same cause and source share a sentence. Secrets
+ * are hidden.
+ */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
@@ -7,46 +10,83 @@ import { findClosestName } from '../../basics/nearest-name.ts';
 /** Returns the value as messages show it: hidden if it is or contains a secret. */
 export function redactSettingValue(definition: ConfigFact, text: string): string {
   const isSecret =
-    definition.sensitive === true || definition.type === 'PASSWORD' || /passw|secret|:\/\/[^/\s]*:[^/\s]*@/i.test(text);
+    definition.sensitive === true ||
+    definition.type === 'PASSWORD' ||
+    /passw|secret|:\/\/[^/\s]*:[^/\s]*@/i.test(text);
   return isSecret ? '[hidden]' : text;
 }
 
-/** As in Apache Kafka, users, certificates and ACL settings have no effect without SASL, TLS and an authorizer. */
-export function findIneffectiveSecuritySettings(explicitSettings: ReadonlyMap<string, string>): string[] {
+/**
+ * As in Apache Kafka, users, certificates and ACL settings have no effect without SASL, TLS and an
+ * authorizer.
+ */
+export function findIneffectiveSecuritySettings(
+  explicitSettings: ReadonlyMap<string, string>,
+): string[] {
   const protocols = [...resolveListenerProtocols(explicitSettings).values()];
   const hasSasl = protocols.some((protocol) => protocol.startsWith('SASL'));
   const hasTls = protocols.some((protocol) => protocol.endsWith('SSL'));
   const hasAuthorizer = (explicitSettings.get('authorizer.class.name') ?? '').trim() !== '';
-  const listIneffective = (isEnabled: boolean, isRelevant: (name: string, text: string) => boolean): string =>
-    isEnabled ? '' : [...explicitSettings].flatMap(([name, text]) => (isRelevant(name, text) ? [name] : [])).join(', ');
+  const listIneffective = (
+    isEnabled: boolean,
+    isRelevant: (name: string, text: string) => boolean,
+  ): string =>
+    isEnabled
+      ? ''
+      : [...explicitSettings]
+          .flatMap(([name, text]) => (isRelevant(name, text) ? [name] : []))
+          .join(', ');
   const saslSettings = listIneffective(hasSasl, (name) =>
-    /(?:^|\.)sasl\.(?:jaas\.config|enabled\.mechanisms|server\.callback\.handler\.class)$/.test(name),
+    /(?:^|\.)sasl\.(?:jaas\.config|enabled\.mechanisms|server\.callback\.handler\.class)$/.test(
+      name,
+    ),
   );
-  const tlsSettings = listIneffective(hasTls, (name, text) => /(?:^|\.)ssl\.client\.auth$/.test(name) && /^\s*requ/i.test(text));
+  const tlsSettings = listIneffective(
+    hasTls,
+    (name, text) => /(?:^|\.)ssl\.client\.auth$/.test(name) && /^\s*requ/i.test(text),
+  );
   const aclSettings = listIneffective(
     hasAuthorizer,
-    (name, text) => name === 'super.users' || (name === 'allow.everyone.if.no.acl.found' && !/^\s*true\s*$/i.test(text)),
+    (name, text) =>
+      name === 'super.users' ||
+      (name === 'allow.everyone.if.no.acl.found' && !/^\s*true\s*$/i.test(text)),
   );
   return [
-    ...(aclSettings === '' ? [] : [`ACLs are not enforced: authorizer.class.name is not set; without effect: ${aclSettings}`]),
-    ...(saslSettings === '' ? [] : [`clients do not authenticate: no listener has SASL; without effect: ${saslSettings}`]),
-    ...(tlsSettings === '' ? [] : [`clients need no certificate: no listener has TLS; without effect: ${tlsSettings}`]),
+    ...(aclSettings === ''
+      ? []
+      : [
+          `ACLs are not enforced: authorizer.class.name is not set; without effect: ${aclSettings}`,
+        ]),
+    ...(saslSettings === ''
+      ? []
+      : [`clients do not authenticate: no listener has SASL; without effect: ${saslSettings}`]),
+    ...(tlsSettings === ''
+      ? []
+      : [`clients need no certificate: no listener has TLS; without effect: ${tlsSettings}`]),
   ];
 }
 
 export class SettingsWarnings {
   readonly #warnings: string[] = [];
-  readonly #groups = new Map<string, { readonly origin: string; readonly problem: string; readonly names: Set<string> }>();
+  readonly #groups = new Map<
+    string,
+    { readonly origin: string; readonly problem: string; readonly names: Set<string> }
+  >();
   readonly #unknownNames = new Set<string>();
 
   add(message: string): void {
     this.#warnings.push(message);
   }
 
-  /** `problem` follows the names and their origin. Its first word, `is` or `has`, becomes plural for several names. */
+  /**
+   * `problem` follows the names and their origin. Its first word, `is` or `has`, becomes plural for
+   * several names.
+   */
   addForSetting(name: string, origin: string, problem: string): void {
     const key = `${origin}\n${problem}`;
-    getOrAdd(this.#groups, key, () => ({ origin, problem, names: new Set<string>() })).names.add(name);
+    getOrAdd(this.#groups, key, () => ({ origin, problem, names: new Set<string>() })).names.add(
+      name,
+    );
   }
 
   /** `name` is the name as the user wrote it, which may be an environment variable. */
@@ -54,19 +94,30 @@ export class SettingsWarnings {
     this.#unknownNames.add(name);
   }
 
-  /** `knownConfigs` contains the valid config names. `resolveSettingName` returns the config that corresponds to a name as the user wrote it. */
-  toMessages(knownConfigs: ReadonlyMap<string, unknown>, resolveSettingName: (originalName: string) => string): string[] {
+  /**
+   * `knownConfigs` contains the valid config names. `resolveSettingName` returns the config that
+   * corresponds to a name as the user wrote it.
+   */
+  toMessages(
+    knownConfigs: ReadonlyMap<string, unknown>,
+    resolveSettingName: (originalName: string) => string,
+  ): string[] {
     const messages = [...this.#warnings];
     for (const { origin, problem, names } of this.#groups.values()) {
-      const problemText = names.size === 1 ? problem : problem.replace(/^is /, 'are ').replace(/^has /, 'have ');
+      const problemText =
+        names.size === 1 ? problem : problem.replace(/^is /, 'are ').replace(/^has /, 'have ');
       messages.push(`${[...names].join(', ')} (${origin}) ${problemText}`);
     }
     if (this.#unknownNames.size > 0) {
       const namesWithHints = [...this.#unknownNames].map((originalName) => {
         const suggestion = findClosestName(resolveSettingName(originalName), knownConfigs.keys());
-        return suggestion === undefined ? originalName : `${originalName} (did you mean ${suggestion}?)`;
+        return suggestion === undefined
+          ? originalName
+          : `${originalName} (did you mean ${suggestion}?)`;
       });
-      messages.push(`Apache Kafka has no such settings, so these have no effect: ${namesWithHints.join(', ')}`);
+      messages.push(
+        `Apache Kafka has no such settings, so these have no effect: ${namesWithHints.join(', ')}`,
+      );
     }
     return messages;
   }

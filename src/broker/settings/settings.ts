@@ -1,17 +1,30 @@
-/** The broker's static configs. Types, defaults, valid values and messages come from `protocol/configs.json`. */
+/**
+ * The broker's static configs. Types, defaults, valid values and messages come from
+ * `protocol/configs.json`.
+ */
 import { ConfigValues, type ImitatedBrokers } from '../../config/reader.ts';
 import { withLegacyMinSegmentBytes } from '../../config/small-segments.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
 import { type ConfigValue, parseConfig } from '../../config/value.ts';
 import { BROKER_CONFIGS, type ConfigFact } from '../../wire/generated/configs.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
-import { isReleaseBefore, translateLegacyValue, explainRemovedConfig, withTimestampLimits } from './older-releases.ts';
+import {
+  isReleaseBefore,
+  translateLegacyValue,
+  explainRemovedConfig,
+  withTimestampLimits,
+} from './older-releases.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { SettingsWarnings, redactSettingValue, findIneffectiveSecuritySettings } from './settings-remarks.ts';
+import {
+  SettingsWarnings,
+  redactSettingValue,
+  findIneffectiveSecuritySettings,
+} from './settings-remarks.ts';
 
 /**
- * Blumfeld's own defaults for development: one replica and no rebalance delay. `--like-production` disables them. They apply only
- * to configs that no source sets. They count as explicitly set, so DescribeConfigs shows them as static broker configs.
+ * Blumfeld's own defaults for development: one replica and no rebalance delay. `--like-production`
+ * disables them. They apply only to configs that no source sets. They count as explicitly set, so
+ * DescribeConfigs shows them as static broker configs.
  */
 export const DEVELOPMENT_DEFAULTS: ReadonlyMap<string, string> = new Map(
   BROKER_CONFIGS.flatMap(({ name, development: developmentDefault }) =>
@@ -23,23 +36,38 @@ export const DEVELOPMENT_DEFAULTS: ReadonlyMap<string, string> = new Map(
 const REPLICA_SETTING_PATTERN = /^(.+\.)(?:replication\.factor|min\.isr)$/;
 const TYPICAL_REPLICATION_FACTOR = 3;
 
-/** Required configs for which Kafka has no default. They count as explicitly set, since Kafka requires them in the properties. */
+/**
+ * Required configs for which Kafka has no default. They count as explicitly set, since Kafka
+ * requires them in the properties.
+ */
 const STANDALONE_DEFAULTS: ReadonlyMap<string, string> = new Map([
   ['controller.listener.names', 'CONTROLLER'],
   ['process.roles', 'broker,controller'],
 ]);
+
 const STANDALONE_NODE_ID = '1';
 
-/** Overrides a config for one listener (KIP-103). For SASL configs, the mechanism comes before the config name. */
-const LISTENER_PREFIX_PATTERN = /^listener\.name\.[^.]+\.(?:(?:gssapi|plain|scram-sha-\d+|oauthbearer|aws_msk_iam)\.)?(.+)$/;
+/**
+ * Overrides a config for one listener (KIP-103). For SASL configs, the mechanism comes before the
+ * config name.
+ */
+const LISTENER_PREFIX_PATTERN =
+  /^listener\.name\.[^.]+\.(?:(?:gssapi|plain|scram-sha-\d+|oauthbearer|aws_msk_iam)\.)?(.+)$/;
+
 /** Only these configs can differ between listeners in this broker. */
 const PER_LISTENER_SETTING_PATTERN = /^(?:ssl|sasl)\.|^connections\.max\.reauth\.ms$/;
 
 /** Properties of the authorizer and of config providers, which are not broker configs. */
-const PLUGIN_SETTING_PATTERN = /^(?:super\.users|allow\.everyone\.if\.no\.acl\.found|config\.providers\..+)$/;
-/** Configs without effect or warning: they select parts of Java's TLS, or authenticate this node to others. */
+const PLUGIN_SETTING_PATTERN =
+  /^(?:super\.users|allow\.everyone\.if\.no\.acl\.found|config\.providers\..+)$/;
+
+/**
+ * Configs without effect or warning: they select parts of Java's TLS, or authenticate this node to
+ * others.
+ */
 const SILENTLY_IGNORED_PATTERN =
   /^(?:security\.providers|ssl\.(?:endpoint\.identification\.algorithm|keymanager\.algorithm|protocol|provider|secure\.random\.implementation|trustmanager\.algorithm)|sasl\.(?:client|login|mechanism)\..*)$/;
+
 /** System properties of Apache Kafka's JVM. A properties file may contain them as well. */
 const JVM_PROPERTY_PATTERN = /^org\.apache\.kafka\./;
 
@@ -49,12 +77,15 @@ export interface SettingsSource {
   readonly origin: string;
   readonly values: ReadonlyMap<string, string>;
   /**
-   * True for files and environment variables, which may be older than this release. In these sources, unknown names and values
-   * that only older releases accept cause warnings, as in Apache Kafka. In options and flags, which are written for this release,
-   * they are errors.
+   * True for files and environment variables, which may be older than this release. In these
+   * sources, unknown names and values that only older releases accept cause warnings, as in Apache
+   * Kafka. In options and flags, which are written for this release, they are errors.
    */
   readonly isFound?: boolean;
-  /** The names as the user wrote them, if they differ from the config names. For example, the names of environment variables. */
+  /**
+   * The names as the user wrote them, if they differ from the config names. For example, the names
+   * of environment variables.
+   */
   readonly written?: ReadonlyMap<string, string>;
   /** If true, `log.dirs` is a single path, even if it contains commas. */
   readonly isOnePath?: boolean;
@@ -63,7 +94,9 @@ export interface SettingsSource {
   readonly warnings?: readonly string[];
   /** @internal Settings that only Blumfeld lacks do have an effect on another Kafka. */
   readonly isForOtherKafka?: boolean;
-  /** @internal The user has not written these settings, so those without effect cause no warning. */
+  /**
+   * @internal The user has not written these settings, so those without effect cause no warning.
+   */
   readonly isImplied?: boolean;
 }
 
@@ -81,7 +114,10 @@ export class Settings extends ConfigValues {
   readonly #explicitSettings: ReadonlyMap<string, string>;
   readonly #values = new Map<string, ConfigValue>();
 
-  /** Later sources override earlier ones. Throws SettingsError, whose message names the setting and its source. */
+  /**
+   * Later sources override earlier ones. Throws SettingsError, whose message names the setting and
+   * its source.
+   */
   constructor(
     sources: readonly SettingsSource[],
     options: { readonly likeProduction?: boolean; readonly like?: string | undefined } = {},
@@ -91,31 +127,45 @@ export class Settings extends ConfigValues {
     this.allowsSmallSegments = isReleaseBefore(options.like, 4, 1);
     const explicitSettings = new Map<string, string>();
     const warningCollector = new SettingsWarnings();
-    /** The origin of each value that comes from a file or the environment. Such a value may be valid only in an older release. */
+    /**
+     * The origin of each value that comes from a file or the environment. Such a value may be valid
+     * only in an older release.
+     */
     const lenientOriginByName = new Map<string, string>();
-    const systemProperties = new Map(sources.flatMap((source) => [...(source.systemProperties ?? [])]));
+    const systemProperties = new Map(
+      sources.flatMap((source) => [...(source.systemProperties ?? [])]),
+    );
     for (const source of sources) {
       const values = this.isBeforeKafka4 ? withTimestampLimits(source.values) : source.values;
-      applySource({ ...source, values }, { explicitSettings, lenientOriginByName, warningCollector, systemProperties });
+      applySource(
+        { ...source, values },
+        { explicitSettings, lenientOriginByName, warningCollector, systemProperties },
+      );
     }
     this.systemProperties = systemProperties;
-    for (const [name, origin] of lenientOriginByName)
+    for (const [name, origin] of lenientOriginByName) {
       applyLegacyValue(this.#getDefinition(name), origin, explicitSettings, warningCollector);
-    const developmentEntries = options.likeProduction === true ? [] : selectDevelopmentDefaults(explicitSettings);
+    }
+    const developmentEntries =
+      options.likeProduction === true ? [] : selectDevelopmentDefaults(explicitSettings);
     this.developmentDefaults = new Map(developmentEntries);
-    const id = explicitSettings.get('node.id') ?? explicitSettings.get('broker.id') ?? STANDALONE_NODE_ID;
+    const id =
+      explicitSettings.get('node.id') ?? explicitSettings.get('broker.id') ?? STANDALONE_NODE_ID;
     for (const [name, value] of [
       ...developmentEntries,
       ...STANDALONE_DEFAULTS,
       ['node.id', id] as const,
       ['broker.id', id] as const,
-    ])
+    ]) {
       if (!explicitSettings.has(name)) explicitSettings.set(name, value);
+    }
     this.#explicitSettings = explicitSettings;
     this.whyAlone = explainStandaloneMode(sources, explicitSettings);
     this.warnings = [
       ...findIneffectiveSecuritySettings(explicitSettings),
-      ...warningCollector.toMessages(BROKER_CONFIGS_BY_NAME, (originalName) => resolveSettingName(originalName, sources)),
+      ...warningCollector.toMessages(BROKER_CONFIGS_BY_NAME, (originalName) =>
+        resolveSettingName(originalName, sources),
+      ),
     ];
     const logDirsSource = sources.findLast(({ values }) => values.has('log.dirs'));
     for (const [name, text] of explicitSettings) {
@@ -123,7 +173,9 @@ export class Settings extends ConfigValues {
       if (definition === undefined) continue;
       this.#values.set(
         name,
-        name === 'log.dirs' && logDirsSource?.isOnePath === true ? [text] : parseOrThrow(definition, text, name),
+        name === 'log.dirs' && logDirsSource?.isOnePath === true
+          ? [text]
+          : parseOrThrow(definition, text, name),
       );
     }
   }
@@ -135,7 +187,9 @@ export class Settings extends ConfigValues {
 
   #getDefinition(name: string): ConfigFact | undefined {
     const definition = BROKER_CONFIGS_BY_NAME.get(name);
-    return definition !== undefined && this.isBeforeKafka4 ? withLegacyMinSegmentBytes(definition) : definition;
+    return definition !== undefined && this.isBeforeKafka4
+      ? withLegacyMinSegmentBytes(definition)
+      : definition;
   }
 
   explicit(): ReadonlyMap<string, string> {
@@ -154,24 +208,43 @@ export class Settings extends ConfigValues {
   }
 }
 
-function selectDevelopmentDefaults(explicitSettings: ReadonlyMap<string, string>): readonly (readonly [string, string])[] {
+function selectDevelopmentDefaults(
+  explicitSettings: ReadonlyMap<string, string>,
+): readonly (readonly [string, string])[] {
   const explicitBaseNames = new Set([...explicitSettings.keys()].map(stripMinMax));
   const isReplicated = (name: string): boolean => {
     const prefix = REPLICA_SETTING_PATTERN.exec(name)?.[1];
-    return prefix !== undefined && isInCombinedCluster(explicitSettings) && !explicitSettings.has(`${prefix}replication.factor`);
+    return (
+      prefix !== undefined &&
+      isInCombinedCluster(explicitSettings) &&
+      !explicitSettings.has(`${prefix}replication.factor`)
+    );
   };
-  return [...DEVELOPMENT_DEFAULTS].filter(([name]) => !explicitBaseNames.has(stripMinMax(name)) && !isReplicated(name));
+  return [...DEVELOPMENT_DEFAULTS].filter(
+    ([name]) => !explicitBaseNames.has(stripMinMax(name)) && !isReplicated(name),
+  );
 }
 
-/** The number of controllers that the settings of a combined node name. Undefined for a node with one role. */
-function countControllersOfCombinedNode(explicitSettings: ReadonlyMap<string, string>): number | undefined {
+/**
+ * The number of controllers that the settings of a combined node name. Undefined for a node with
+ * one role.
+ */
+function countControllersOfCombinedNode(
+  explicitSettings: ReadonlyMap<string, string>,
+): number | undefined {
   const countListItems = (name: string): number =>
     (explicitSettings.get(name) ?? STANDALONE_DEFAULTS.get(name))?.match(/[^\s,]+/g)?.length ?? 0;
   if (countListItems('process.roles') < 2) return undefined;
-  return Math.max(countListItems('controller.quorum.voters'), countListItems('controller.quorum.bootstrap.servers'));
+  return Math.max(
+    countListItems('controller.quorum.voters'),
+    countListItems('controller.quorum.bootstrap.servers'),
+  );
 }
 
-/** Such a cluster has three brokers, and is meant to keep its groups and transactions when one of them fails. */
+/**
+ * Such a cluster has three brokers, and is meant to keep its groups and transactions when one of
+ * them fails.
+ */
 const isInCombinedCluster = (explicitSettings: ReadonlyMap<string, string>): boolean =>
   (countControllersOfCombinedNode(explicitSettings) ?? 0) >= TYPICAL_REPLICATION_FACTOR;
 
@@ -180,14 +253,17 @@ function explainStandaloneMode(
   explicitSettings: ReadonlyMap<string, string>,
 ): string | undefined {
   const source = sources.findLast(({ values }) => values.has('zookeeper.connect'));
-  if (source === undefined || countControllersOfCombinedNode(explicitSettings) !== 0) return undefined;
+  if (source === undefined || countControllersOfCombinedNode(explicitSettings) !== 0) {
+    return undefined;
+  }
   const name = source.written?.get('zookeeper.connect') ?? 'zookeeper.connect';
   return `This broker stays alone: Blumfeld uses no ZooKeeper, so brokers with the same ${name} are separate clusters`;
 }
 
 /**
- * Returns the part of the name that a setting shares with its minimum and maximum. If a file sets one of the three, the other two
- * get Apache Kafka's defaults, since a development default could make a valid file fail.
+ * Returns the part of the name that a setting shares with its minimum and maximum. If a file sets
+ * one of the three, the other two get Apache Kafka's defaults, since a development default could
+ * make a valid file fail.
  */
 function stripMinMax(name: string): string {
   return name.replace(/^(group\.\w+\.)(?:min|max)\./, '$1');
@@ -201,9 +277,14 @@ function resolveSettingName(originalName: string, sources: readonly SettingsSour
 function parseOrThrow(definition: ConfigFact, text: string, name: string): ConfigValue {
   const parsed = parseConfig(definition, text);
   if (parsed.ok) return parsed.value;
-  const message = parsed.message.replaceAll(`configuration ${definition.name}:`, `configuration ${name}:`);
+  const message = parsed.message.replaceAll(
+    `configuration ${definition.name}:`,
+    `configuration ${name}:`,
+  );
   throw new SettingsError(
-    redactSettingValue(definition, text) === text ? message : `Invalid value [hidden] for configuration ${name}`,
+    redactSettingValue(definition, text) === text
+      ? message
+      : `Invalid value [hidden] for configuration ${name}`,
   );
 }
 
@@ -216,7 +297,12 @@ interface SettingsAccumulator {
 
 function applySource(
   source: SettingsSource,
-  { explicitSettings, lenientOriginByName, warningCollector, systemProperties }: SettingsAccumulator,
+  {
+    explicitSettings,
+    lenientOriginByName,
+    warningCollector,
+    systemProperties,
+  }: SettingsAccumulator,
 ): void {
   const { origin, values, isFound: isLenient = false, written: originalNames } = source;
   for (const warning of source.warnings ?? []) warningCollector.add(warning);
@@ -236,18 +322,26 @@ function applySource(
       continue;
     }
     if (definition.dynamicOnly === true) {
-      throw new SettingsError(`${name} (${origin}) cannot be set at start; set it with an admin client while the broker runs`);
+      throw new SettingsError(
+        `${name} (${origin}) cannot be set at start; set it with an admin client while the broker runs`,
+      );
     }
     if (unprefixedName !== name && !isLenient) parseOrThrow(definition, text, name);
     const isUnimplemented =
-      definition.does === undefined || (unprefixedName !== name && !PER_LISTENER_SETTING_PATTERN.test(unprefixedName));
+      definition.does === undefined ||
+      (unprefixedName !== name && !PER_LISTENER_SETTING_PATTERN.test(unprefixedName));
     if (
       isUnimplemented &&
       !SILENTLY_IGNORED_PATTERN.test(unprefixedName) &&
       source.isForOtherKafka !== true &&
       source.isImplied !== true
-    )
-      warningCollector.addForSetting(`${name}=${redactSettingValue(definition, text)}`, origin, 'has no effect yet');
+    ) {
+      warningCollector.addForSetting(
+        `${name}=${redactSettingValue(definition, text)}`,
+        origin,
+        'has no effect yet',
+      );
+    }
     explicitSettings.set(name, text);
     if (isLenient) lenientOriginByName.set(name, origin);
     else lenientOriginByName.delete(name);
@@ -261,10 +355,15 @@ function handleUnknownSetting(
   warningCollector: SettingsWarnings,
 ): void {
   const replacement = explainRemovedConfig(name);
-  if (replacement !== undefined) return warningCollector.addForSetting(name, origin, `has no effect: ${replacement}`);
+  if (replacement !== undefined) {
+    return warningCollector.addForSetting(name, origin, `has no effect: ${replacement}`);
+  }
   if (isLenient === true) return warningCollector.addUnknownSetting(originalName);
   const suggestion = findClosestName(name, BROKER_CONFIGS_BY_NAME.keys());
-  const hint = suggestion === undefined ? 'see the broker configs of Apache Kafka' : `did you mean ${suggestion}?`;
+  const hint =
+    suggestion === undefined
+      ? 'see the broker configs of Apache Kafka'
+      : `did you mean ${suggestion}?`;
   throw new SettingsError(`Unknown setting ${name} (${origin}); ${hint}`);
 }
 
@@ -282,7 +381,9 @@ function applyLegacyValue(
   if (translation.text === undefined) explicitSettings.delete(name);
   else explicitSettings.set(name, translation.text);
   const effectText =
-    translation.text === undefined ? 'has no effect' : `counts as ${redactSettingValue(definition, translation.text)}`;
+    translation.text === undefined
+      ? 'has no effect'
+      : `counts as ${redactSettingValue(definition, translation.text)}`;
   warningCollector.addForSetting(
     `${name}=${redactSettingValue(definition, text)}`,
     origin,

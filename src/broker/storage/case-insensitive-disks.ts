@@ -1,8 +1,10 @@
 /**
- * Support for case-insensitive file systems, such as those of Windows and macOS, where `Orders` and `orders` are the same name.
+ * Support for case-insensitive file systems, such as those of Windows and macOS, where `Orders` and
+ * `orders` are the same name.
  *
- * Such a pair of topics cannot be created on these file systems (see machine/metadata/topic-operations.ts). Earlier releases did
- * create them: the second topic was in the metadata but had no directories, and the broker could not start again.
+ * Such a pair of topics cannot be created on these file systems (see
+ * machine/metadata/topic-operations.ts). Earlier releases did create them: the second topic was in
+ * the metadata but had no directories, and the broker could not start again.
  */
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
@@ -12,8 +14,8 @@ import type { TopicImage } from '../../machine/metadata/topic-image.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 
 /**
- * Whether the file system at `path` is case-insensitive. The directory must be formatted. Returns false if the disk fails: only
- * that disk goes offline, when its partitions are opened.
+ * Whether the file system at `path` is case-insensitive. The directory must be formatted. Returns
+ * false if the disk fails: only that disk goes offline, when its partitions are opened.
  */
 export function isCaseInsensitive(files: Files, path: string): boolean {
   const readInode = (name: string): number | undefined => files.stat(`${path}/${name}`)?.inode;
@@ -27,8 +29,9 @@ export function isCaseInsensitive(files: Files, path: string): boolean {
 }
 
 /**
- * Deletes topics whose directories belong to another topic, and returns a warning for each deleted topic. Call it before
- * partitions are opened. Rejects with an Error that names the remedy if such a topic has records.
+ * Deletes topics whose directories belong to another topic, and returns a warning for each deleted
+ * topic. Call it before partitions are opened. Rejects with an Error that names the remedy if such
+ * a topic has records.
  */
 export async function removeTopicsWithoutDirectories(
   files: Files,
@@ -37,19 +40,31 @@ export async function removeTopicsWithoutDirectories(
 ): Promise<string[]> {
   const logDirByFolder = new Map<string, string>();
   for (const { path, failure } of directories) {
-    if (failure === undefined) for (const name of listFoldersIfCaseInsensitive(files, path)) logDirByFolder.set(name, path);
+    if (failure === undefined) {
+      for (const name of listFoldersIfCaseInsensitive(files, path)) logDirByFolder.set(name, path);
+    }
   }
   if (logDirByFolder.size === 0) return [];
-  const folderByLowercaseName = new Map([...logDirByFolder.keys()].map((name) => [name.toLowerCase(), name]));
+  const folderByLowercaseName = new Map(
+    [...logDirByFolder.keys()].map((name) => [name.toLowerCase(), name]),
+  );
   const warnings: string[] = [];
   for (const topic of [...controller.image.topicsByName.values()]) {
-    const names = [...topic.partitions.keys()].map((partition) => formatDirectoryName(topic.name, partition));
+    const names = [...topic.partitions.keys()].map((partition) =>
+      formatDirectoryName(topic.name, partition),
+    );
     const conflictingFolder = names
       .map((name) => folderByLowercaseName.get(name.toLowerCase()))
       .find((name, i) => name !== undefined && name !== names[i]);
     if (conflictingFolder === undefined) continue;
-    for (const name of names) throwIfHasRecords(files, logDirByFolder.get(name), name, topic, conflictingFolder);
-    await controller.submit('deleteTopics', { topics: [{ name: null, topicId: topic.id }], topicNames: [], timeoutMs: 0 });
+    for (const name of names) {
+      throwIfHasRecords(files, logDirByFolder.get(name), name, topic, conflictingFolder);
+    }
+    await controller.submit('deleteTopics', {
+      topics: [{ name: null, topicId: topic.id }],
+      topicNames: [],
+      timeoutMs: 0,
+    });
     warnings.push(
       `the topic ${topic.name} is removed: it has no records, and its directories are those of another topic, such as ${conflictingFolder}, because the disk is case-insensitive`,
     );

@@ -1,4 +1,7 @@
-/** Entry point of worker threads with access to the disk. It loads only the code that these threads need. */
+/**
+ * Entry point of worker threads with access to the disk. It loads only the code that these threads
+ * need.
+ */
 import { NodeFiles } from '../../world/node-files.ts';
 import { getParentPort } from '../../world/node-threads.ts';
 import { serveThread } from './thread.ts';

@@ -20,7 +20,9 @@ export interface CompactionOptions {
 
 /** Starts compaction, unless log.cleaner.enable is false. */
 export function startCompaction({ world, settings, directories, log, configs }: CompactionOptions) {
-  if (!settings.boolean('log.cleaner.enable')) return { reconfigure: () => undefined, stop: () => Promise.resolve() };
+  if (!settings.boolean('log.cleaner.enable')) {
+    return { reconfigure: () => undefined, stop: () => Promise.resolve() };
+  }
   const { clock, threads } = world;
   let currentSettings = readCleanerSettings(configs);
   const cleaner = new LogCleaner({
@@ -28,11 +30,15 @@ export function startCompaction({ world, settings, directories, log, configs }: 
     threads,
     directories,
     settings: currentSettings,
-    onCompacted: ({ topic, partition, ...stats }) => log.info(`compacted ${formatPartitionName(topic, partition)}`, stats),
+    onCompacted: ({ topic, partition, ...stats }) =>
+      log.info(`compacted ${formatPartitionName(topic, partition)}`, stats),
     onUncleanable: ({ topic, partition }, error) =>
-      log.warn(`${formatPartitionName(topic, partition)} cannot be compacted and stays uncompacted until the next start`, {
-        error,
-      }),
+      log.warn(
+        `${formatPartitionName(topic, partition)} cannot be compacted and stays uncompacted until the next start`,
+        {
+          error,
+        },
+      ),
   });
   cleaner.start();
   const reconfigure = (): void => {

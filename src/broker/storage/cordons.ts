@@ -1,6 +1,7 @@
 /**
- * Cordoned log directories (KIP-1066) keep their partitions but get no new partitions. The static or dynamic config
- * `cordoned.log.dirs` lists these directories, and the broker reports every change to the controller.
+ * Cordoned log directories (KIP-1066) keep their partitions but get no new partitions. The static
+ * or dynamic config `cordoned.log.dirs` lists these directories, and the broker reports every
+ * change to the controller.
  *
  * Source: Apache Kafka's LogManager.updateCordonedLogDirs and BrokerLifecycleManager.
  */
@@ -8,7 +9,11 @@ import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import { buildConfigLayers } from '../../config/sources.ts';
-import { CORDONED_LOG_DIRS, computeCordonedFlags, findCordonedDirsProblem } from '../../config/cordoned-directories.ts';
+import {
+  CORDONED_LOG_DIRS,
+  computeCordonedFlags,
+  findCordonedDirsProblem,
+} from '../../config/cordoned-directories.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import { supportsCordonedLogDirs } from '../../machine/metadata/record-versions.ts';
 import { createStartupConfigLayers } from '../settings/requirements.ts';
@@ -17,13 +22,19 @@ import { SettingsError } from '../../config/settings-error.ts';
 /** Throws SettingsError for values with which Apache Kafka refuses to start. */
 export function checkCordons(settings: BrokerConfigs): void {
   const problem = findCordonedDirsProblem(createStartupConfigLayers(settings));
-  if (problem !== null) throw new SettingsError(`${problem}; use the paths of log.dirs, or only * for all`);
+  if (problem !== null) {
+    throw new SettingsError(`${problem}; use the paths of log.dirs, or only * for all`);
+  }
 }
 
 export const affectsCordons = (change: MetadataChange): boolean =>
-  change.kind === 'featureChanged' || (change.kind === 'configsChanged' && change.names.includes(CORDONED_LOG_DIRS));
+  change.kind === 'featureChanged' ||
+  (change.kind === 'configsChanged' && change.names.includes(CORDONED_LOG_DIRS));
 
-/** `directories` must be in the order of log.dirs. Resolves when the controller has recorded the change. */
+/**
+ * `directories` must be in the order of log.dirs. Resolves when the controller has recorded the
+ * change.
+ */
 export function applyCordons(
   controller: Controller & Metadata,
   settings: BrokerConfigs,
@@ -32,9 +43,12 @@ export function applyCordons(
   const { image, nodeId } = controller;
   const isCordoningSupported = supportsCordonedLogDirs(image);
   const cordonFlags = computeCordonedFlags(buildConfigLayers(image, nodeId, settings));
-  for (const [index, directory] of directories.entries())
+  for (const [index, directory] of directories.entries()) {
     directory.isCordoned = isCordoningSupported && cordonFlags[index] === true;
-  const onlineCordonedDirectories = directories.filter(({ isCordoned, failure }) => isCordoned && failure === undefined);
+  }
+  const onlineCordonedDirectories = directories.filter(
+    ({ isCordoned, failure }) => isCordoned && failure === undefined,
+  );
   return controller.submit('cordonDirectories', {
     brokerId: nodeId,
     directoryIds: onlineCordonedDirectories.map(({ directoryId }) => directoryId),

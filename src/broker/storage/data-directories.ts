@@ -1,9 +1,10 @@
 /**
  * Opens the configured data directories and checks that they belong to this node and one cluster.
  *
- * A directory that cannot be read or locked goes offline, and the other directories stay available. Only the directory of the
- * metadata log has to work. A directory without meta.properties is formatted. Source: Apache Kafka's
- * KafkaRaftServer.initializeLogDirs, MetaPropertiesEnsemble and LogManager.
+ * A directory that cannot be read or locked goes offline, and the other directories stay available.
+ * Only the directory of the metadata log has to work. A directory without meta.properties is
+ * formatted. Source: Apache Kafka's KafkaRaftServer.initializeLogDirs, MetaPropertiesEnsemble and
+ * LogManager.
  */
 import { isAbsolute, join } from 'node:path';
 import type { BrokerConfigs } from '../../config/reader.ts';
@@ -33,7 +34,10 @@ export interface DataDirectories {
   readonly areNew: boolean;
   /** Paths that were formatted although other directories already contained data. */
   readonly newlyFormattedPaths: readonly string[];
-  /** The broker epoch at the last clean shutdown; -1 if the directories disagree or if any directory is offline. */
+  /**
+   * The broker epoch at the last clean shutdown; -1 if the directories disagree or if any directory
+   * is offline.
+   */
   readonly previousBrokerEpoch: number;
   /** How the file systems of `log.dirs` treat the names of partition directories. */
   readonly namingRules: FileSystemNameRules;
@@ -64,14 +68,25 @@ interface DirectoryInspection {
   readonly failure: StorageFailure | undefined;
 }
 
-/** Absolute paths. `log.dirs` takes precedence over `log.dir`, and its first path is the default of `metadata.log.dir`. */
-function resolveDirectoryPaths(settings: BrokerConfigs): { readonly logDirs: readonly string[]; readonly metadata: string } {
+/**
+ * Absolute paths. `log.dirs` takes precedence over `log.dir`, and its first path is the default of
+ * `metadata.log.dir`.
+ */
+function resolveDirectoryPaths(settings: BrokerConfigs): {
+  readonly logDirs: readonly string[];
+  readonly metadata: string;
+} {
   const dirs = settings.list('log.dirs');
   const configuredPaths = dirs.length > 0 ? dirs : settings.list('log.dir');
   const paths = configuredPaths.map(toAbsolutePath);
-  if (paths.length === 0 || paths.includes('')) throw new SettingsError('log.dirs is empty; name at least one directory');
+  if (paths.length === 0 || paths.includes('')) {
+    throw new SettingsError('log.dirs is empty; name at least one directory');
+  }
   const metadataPath = settings.optional('metadata.log.dir');
-  return { logDirs: paths, metadata: metadataPath === null ? (paths[0] as string) : toAbsolutePath(metadataPath) };
+  return {
+    logDirs: paths,
+    metadata: metadataPath === null ? (paths[0] as string) : toAbsolutePath(metadataPath),
+  };
 }
 
 /** Resolves a path as Java does: removes repeated and trailing slashes, keeps dots. */
@@ -90,25 +105,39 @@ export async function openDirectories(
 ): Promise<DataDirectories> {
   const { logDirs: paths, metadata: metadataPath } = resolveDirectoryPaths(settings);
   const nodeId = settings.int('node.id');
-  const inspections = [...new Set([...paths, metadataPath])].map((path) => inspectDirectory(world, path, path === metadataPath));
+  const inspections = [...new Set([...paths, metadataPath])].map((path) =>
+    inspectDirectory(world, path, path === metadataPath),
+  );
   checkNoDuplicatePaths(paths, inspections);
   checkOwnership(inspections, nodeId, metadataPath);
   checkNoOrphanedPartitions(inspections, metadataPath);
   const existingMeta = inspections.find(({ meta }) => meta !== undefined)?.meta;
-  const resolvedClusterId = existingMeta?.clusterId ?? (await resolveClusterId()) ?? randomUuid(world.random);
+  const resolvedClusterId =
+    existingMeta?.clusterId ?? (await resolveClusterId()) ?? randomUuid(world.random);
   const tailMemory = new TailCacheMemory();
   const directoryByPath = new Map<string, LogDirectory>();
   try {
     for (const inspection of inspections) {
-      const requestedDirectoryId = inspection.path === metadataPath ? metadataDirectoryId : undefined;
-      const directoryId = inspection.meta?.directoryId || (requestedDirectoryId ?? randomUuid(world.random));
+      const requestedDirectoryId =
+        inspection.path === metadataPath ? metadataDirectoryId : undefined;
+      const directoryId =
+        inspection.meta?.directoryId || (requestedDirectoryId ?? randomUuid(world.random));
       const identity = { clusterId: resolvedClusterId, nodeId, directoryId };
-      const options = { ...buildDirectoryOptions(world, settings, inspection.path, identity, events), tailMemory, batchThread };
-      directoryByPath.set(inspection.path, await openDirectory(options, inspection, inspection.path === metadataPath));
+      const options = {
+        ...buildDirectoryOptions(world, settings, inspection.path, identity, events),
+        tailMemory,
+        batchThread,
+      };
+      directoryByPath.set(
+        inspection.path,
+        await openDirectory(options, inspection, inspection.path === metadataPath),
+      );
     }
     checkAnyUsable(paths, directoryByPath);
   } catch (error) {
-    for (const directory of directoryByPath.values()) await directory.stop({ clean: false, brokerEpoch: -1 });
+    for (const directory of directoryByPath.values()) {
+      await directory.stop({ clean: false, brokerEpoch: -1 });
+    }
     throw error;
   }
   const getDirectory = (path: string): LogDirectory => {
@@ -118,7 +147,9 @@ export async function openDirectories(
   };
   const logDirs = paths.map(getDirectory);
   const newlyFormatted =
-    existingMeta === undefined ? [] : inspections.filter(({ meta, failure }) => meta === undefined && failure === undefined);
+    existingMeta === undefined
+      ? []
+      : inspections.filter(({ meta, failure }) => meta === undefined && failure === undefined);
   return {
     logDirs,
     metadata: getDirectory(metadataPath),
@@ -127,13 +158,19 @@ export async function openDirectories(
     newlyFormattedPaths: newlyFormatted.map(({ path }) => path),
     previousBrokerEpoch: findCommonBrokerEpoch(logDirs),
     namingRules: {
-      isCaseInsensitive: logDirs.some(({ failure, path }) => failure === undefined && isCaseInsensitive(world.files, path)),
+      isCaseInsensitive: logDirs.some(
+        ({ failure, path }) => failure === undefined && isCaseInsensitive(world.files, path),
+      ),
       hasReservedDeviceNames: process.platform === 'win32',
     },
   };
 }
 
-function inspectDirectory({ files }: World, path: string, isMetadata: boolean): DirectoryInspection {
+function inspectDirectory(
+  { files }: World,
+  path: string,
+  isMetadata: boolean,
+): DirectoryInspection {
   try {
     files.makeDirectory(path);
     const meta = readMetaProperties(files, path);
@@ -147,25 +184,57 @@ function inspectDirectory({ files }: World, path: string, isMetadata: boolean): 
       failure: undefined,
     };
   } catch (error) {
-    if (isMetadata || !isError(error) || error instanceof SettingsError) throw withRemedy(path, error);
-    const failure = error instanceof StorageFailure ? error : new StorageFailure('use', path, error.message);
-    return { path, realPath: path, meta: undefined, holdsMetadataLog: false, partition: undefined, failure };
+    if (isMetadata || !isError(error) || error instanceof SettingsError) {
+      throw withRemedy(path, error);
+    }
+    const failure =
+      error instanceof StorageFailure ? error : new StorageFailure('use', path, error.message);
+    return {
+      path,
+      realPath: path,
+      meta: undefined,
+      holdsMetadataLog: false,
+      partition: undefined,
+      failure,
+    };
   }
 }
 
-function checkNoDuplicatePaths(paths: readonly string[], inspections: readonly DirectoryInspection[]): void {
-  const realPaths = paths.map((path) => inspections.find((inspection) => inspection.path === path)?.realPath);
-  if (new Set(realPaths).size < paths.length)
-    throw new SettingsError(`Duplicate log directory found: ${paths.join(', ')}; name each directory once in log.dirs`);
+function checkNoDuplicatePaths(
+  paths: readonly string[],
+  inspections: readonly DirectoryInspection[],
+): void {
+  const realPaths = paths.map(
+    (path) => inspections.find((inspection) => inspection.path === path)?.realPath,
+  );
+  if (new Set(realPaths).size < paths.length) {
+    throw new SettingsError(
+      `Duplicate log directory found: ${paths.join(', ')}; name each directory once in log.dirs`,
+    );
+  }
 }
 
-const isPartition = ({ name, directory }: { readonly name: string; readonly directory: boolean }): boolean =>
+const isPartition = ({
+  name,
+  directory,
+}: {
+  readonly name: string;
+  readonly directory: boolean;
+}): boolean =>
   directory && name !== METADATA_DIRECTORY && parseDirectoryName(name)?.state === 'live';
 
 /** With a new, empty metadata log, all partitions would be strays. */
-function checkNoOrphanedPartitions(inspections: readonly DirectoryInspection[], metadataPath: string): void {
+function checkNoOrphanedPartitions(
+  inspections: readonly DirectoryInspection[],
+  metadataPath: string,
+): void {
   const orphanedDirectory = inspections.find(({ partition }) => partition !== undefined);
-  if (orphanedDirectory === undefined || inspections.some(({ holdsMetadataLog }) => holdsMetadataLog)) return;
+  if (
+    orphanedDirectory === undefined ||
+    inspections.some(({ holdsMetadataLog }) => holdsMetadataLog)
+  ) {
+    return;
+  }
   throw new SettingsError(
     `${orphanedDirectory.path} holds ${orphanedDirectory.partition}, but ${metadataPath} has no ${METADATA_DIRECTORY}, which maps partitions to topics: ` +
       'restore that directory, set metadata.log.dir to its location, or name an empty data directory',
@@ -173,7 +242,11 @@ function checkNoOrphanedPartitions(inspections: readonly DirectoryInspection[], 
 }
 
 /** Refuses directories that belong to other nodes or clusters, and copies of another directory. */
-function checkOwnership(inspections: readonly DirectoryInspection[], nodeId: number, metadataPath: string): void {
+function checkOwnership(
+  inspections: readonly DirectoryInspection[],
+  nodeId: number,
+  metadataPath: string,
+): void {
   const checkedDirectories: DirectoryInspection[] = [];
   for (const inspection of inspections) {
     const { path, meta } = inspection;
@@ -194,7 +267,9 @@ function checkOwnership(inspections: readonly DirectoryInspection[], nodeId: num
         `log.dirs hold data of two clusters: ${firstDirectory.path} of ${firstDirectory.meta.clusterId} and ${path} of ${meta.clusterId}; name directories of one`,
       );
     }
-    const duplicate = checkedDirectories.find((other) => other.meta?.directoryId === meta.directoryId && meta.directoryId !== '');
+    const duplicate = checkedDirectories.find(
+      (other) => other.meta?.directoryId === meta.directoryId && meta.directoryId !== '',
+    );
     if (duplicate !== undefined) {
       throw new SettingsError(
         `Duplicate directory ID ${meta.directoryId}: ${duplicate.path} and ${path} have the same; remove the copy`,
@@ -209,7 +284,10 @@ async function openDirectory(
   { failure }: DirectoryInspection,
   isMetadata: boolean,
 ): Promise<LogDirectory> {
-  const lostDirectoryOptions = { ...options, identity: { ...options.identity, directoryId: DIRECTORY_LOST } };
+  const lostDirectoryOptions = {
+    ...options,
+    identity: { ...options.identity, directoryId: DIRECTORY_LOST },
+  };
   if (failure !== undefined) return LogDirectory.createOffline(lostDirectoryOptions, failure);
   try {
     return await LogDirectory.open(options);
@@ -219,7 +297,10 @@ async function openDirectory(
   }
 }
 
-function checkAnyUsable(paths: readonly string[], directoryByPath: ReadonlyMap<string, LogDirectory>): void {
+function checkAnyUsable(
+  paths: readonly string[],
+  directoryByPath: ReadonlyMap<string, LogDirectory>,
+): void {
   const failures = paths.map((path) => directoryByPath.get(path)?.failure);
   if (failures.includes(undefined)) return;
   throw new SettingsError(
@@ -228,7 +309,11 @@ function checkAnyUsable(paths: readonly string[], directoryByPath: ReadonlyMap<s
 }
 
 function findCommonBrokerEpoch(logDirs: readonly LogDirectory[]): number {
-  const epochs = new Set(logDirs.map((directory) => (directory.failure === undefined ? directory.previousBrokerEpoch : -1)));
+  const epochs = new Set(
+    logDirs.map((directory) =>
+      directory.failure === undefined ? directory.previousBrokerEpoch : -1,
+    ),
+  );
   const [epoch] = epochs;
   return epochs.size === 1 && epoch !== undefined ? epoch : -1;
 }
@@ -249,8 +334,12 @@ function buildDirectoryOptions(
     initialTaskDelayMs: settings.long('log.initial.task.delay.ms'),
     flushSchedulerIntervalMs: settings.long('log.flush.scheduler.interval.ms'),
     flushOffsetCheckpointIntervalMs: settings.int('log.flush.offset.checkpoint.interval.ms'),
-    flushStartOffsetCheckpointIntervalMs: settings.int('log.flush.start.offset.checkpoint.interval.ms'),
-    highWatermarkCheckpointIntervalMs: settings.long('replica.high.watermark.checkpoint.interval.ms'),
+    flushStartOffsetCheckpointIntervalMs: settings.int(
+      'log.flush.start.offset.checkpoint.interval.ms',
+    ),
+    highWatermarkCheckpointIntervalMs: settings.long(
+      'replica.high.watermark.checkpoint.interval.ms',
+    ),
     retentionCheckIntervalMs: settings.long('log.retention.check.interval.ms'),
     dynamicSettings: {
       producerIdExpirationMs: settings.int('producer.id.expiration.ms'),
@@ -264,27 +353,39 @@ function buildDirectoryOptions(
   };
 }
 
-/** Remedies by error code. Other codes indicate a failure of the disk, not a mistake in the settings. */
+/**
+ * Remedies by error code. Other codes indicate a failure of the disk, not a mistake in the
+ * settings.
+ */
 const REMEDY_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   EEXIST: 'it is not a directory; name another one',
   ENOTDIR: 'a parent in its path is not a directory; name another one',
   ENOENT: 'the system cannot create a directory there; name another one',
   ELOOP: 'its symbolic links form a loop; name another one',
   ENAMETOOLONG: 'its path is too long; name another one',
-  EACCES: 'this user may not write there; give the directory to the user that runs the broker, or name another one',
-  EPERM: 'this user may not write there; give the directory to the user that runs the broker, or name another one',
+  EACCES:
+    'this user may not write there; give the directory to the user that runs the broker, or name another one',
+  EPERM:
+    'this user may not write there; give the directory to the user that runs the broker, or name another one',
   EROFS: 'its file system is read-only; mount it writable, or name another one',
 };
 
 function withRemedy(path: string, error: unknown): unknown {
   const remedy = error instanceof StorageFailure ? REMEDY_BY_ERROR_CODE[error.code] : undefined;
   if (remedy === undefined) return error;
-  return new SettingsError(`the data directory ${path} cannot be used: ${(error as StorageFailure).message}: ${remedy}`);
+  return new SettingsError(
+    `the data directory ${path} cannot be used: ${(error as StorageFailure).message}: ${remedy}`,
+  );
 }
 
-/** Checks a directory without meta.properties. Throws SettingsError if it contains subdirectories that are not partitions. */
+/**
+ * Checks a directory without meta.properties. Throws SettingsError if it contains subdirectories
+ * that are not partitions.
+ */
 function checkNoUnexpectedFolders(files: Files, path: string): void {
-  const unexpectedFolder = files.list(path).find(({ name, directory }) => directory && parseDirectoryName(name) === undefined);
+  const unexpectedFolder = files
+    .list(path)
+    .find(({ name, directory }) => directory && parseDirectoryName(name) === undefined);
   if (unexpectedFolder === undefined) return;
   throw new SettingsError(
     `${path} is not a data directory: it contains ${unexpectedFolder.name}, which is not a partition; name an empty one, such as ${path}/kafka`,

@@ -1,4 +1,7 @@
-/** Writes what a new metadata log starts with: bootstrap records, and the voters of a dynamic quorum (KIP-853). */
+/**
+ * Writes what a new metadata log starts with: bootstrap records, and the voters of a dynamic quorum
+ * (KIP-853).
+ */
 import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 import { formatSnapshotName, writeSnapshot } from '../../host/metadata/metadata-snapshot.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
@@ -13,7 +16,10 @@ export interface InitialVoter extends ListedVoter {
 export interface StorageFormatOptions {
   /** Feature levels and users. Without records, the first leader writes its default levels. */
   readonly records: readonly MetadataRecordDraft[];
-  /** Empty for a controller that joins an existing quorum; undefined if the settings determine the voters. */
+  /**
+   * Empty for a controller that joins an existing quorum; undefined if the settings determine the
+   * voters.
+   */
   readonly voters: readonly InitialVoter[] | undefined;
   /** The name of the voters' controller listener. */
   readonly listenerName: string;
@@ -27,10 +33,22 @@ async function writeBootstrapSnapshot(
   path: string,
   { records, voters, listenerName }: StorageFormatOptions,
 ): Promise<void> {
-  const write = (directory: string, kraftVersion: number, initialVoters: readonly InitialVoter[]): Promise<void> => {
+  const write = (
+    directory: string,
+    kraftVersion: number,
+    initialVoters: readonly InitialVoter[],
+  ): Promise<void> => {
     const voterRecords =
-      initialVoters.length === 0 ? undefined : initialVoters.map((voter) => toVoterRecord(voter, listenerName));
-    const contents = { id: BOOTSTRAP_SNAPSHOT_ID, lastTimestampMs: 0, kraftVersion, voters: voterRecords, records };
+      initialVoters.length === 0
+        ? undefined
+        : initialVoters.map((voter) => toVoterRecord(voter, listenerName));
+    const contents = {
+      id: BOOTSTRAP_SNAPSHOT_ID,
+      lastTimestampMs: 0,
+      kraftVersion,
+      voters: voterRecords,
+      records,
+    };
     return writeSnapshot(files, directory, contents, clock.now());
   };
   if (voters !== undefined) {
@@ -38,7 +56,10 @@ async function writeBootstrapSnapshot(
     await write(`${path}/${METADATA_DIRECTORY}`, 1, voters);
   } else if (records.length > 0) {
     await write(path, 0, []);
-    files.rename(`${path}/${formatSnapshotName(BOOTSTRAP_SNAPSHOT_ID)}`, `${path}/${LEGACY_BOOTSTRAP_FILE}`);
+    files.rename(
+      `${path}/${formatSnapshotName(BOOTSTRAP_SNAPSHOT_ID)}`,
+      `${path}/${LEGACY_BOOTSTRAP_FILE}`,
+    );
   }
   await files.syncDirectory(path);
 }
@@ -51,8 +72,11 @@ export async function formatIfNew(
 ): Promise<void> {
   const { files } = world;
   const directory = `${path}/${METADATA_DIRECTORY}`;
-  const names = files.stat(directory) === undefined ? [] : files.list(directory).map(({ name }) => name);
-  if (names.every((name) => name.endsWith('.part'))) await writeBootstrapSnapshot(world, path, formatOptions);
+  const names =
+    files.stat(directory) === undefined ? [] : files.list(directory).map(({ name }) => name);
+  if (names.every((name) => name.endsWith('.part'))) {
+    await writeBootstrapSnapshot(world, path, formatOptions);
+  }
 }
 
 function toVoterRecord({ id, directoryId, host, port }: InitialVoter, name: string) {

@@ -1,6 +1,7 @@
 /**
- * Finds data directories that are missing at startup. The metadata contains their ids, but not their paths. The partitions of a
- * missing directory are created again in the other directories, without records, as in Apache Kafka.
+ * Finds data directories that are missing at startup. The metadata contains their ids, but not
+ * their paths. The partitions of a missing directory are created again in the other directories,
+ * without records, as in Apache Kafka.
  */
 import { appendToMultiMap } from '../../basics/map-entries.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
@@ -19,8 +20,13 @@ const MAX_LISTED_PARTITIONS = 3;
 /** The partitions in each directory, by directory id. */
 export type PartitionsByDirectoryId = ReadonlyMap<string, readonly string[]>;
 
-export function groupPartitionsByDirectory(image: MetadataImage, nodeId: number): PartitionsByDirectoryId {
-  const partitionsByDirectory = new Map<string, string[]>(image.brokers.get(nodeId)?.logDirs.map((id) => [id, []]));
+export function groupPartitionsByDirectory(
+  image: MetadataImage,
+  nodeId: number,
+): PartitionsByDirectoryId {
+  const partitionsByDirectory = new Map<string, string[]>(
+    image.brokers.get(nodeId)?.logDirs.map((id) => [id, []]),
+  );
   for (const { name, partitions } of image.topicsByName.values()) {
     for (const partition of partitions.values()) {
       const id = directoryOf(partition, nodeId);
@@ -35,15 +41,23 @@ export function formatPartitionNames(names: readonly string[]): string {
   return names.length === 0 ? 'no partitions' : formatTruncatedList(names, MAX_LISTED_PARTITIONS);
 }
 
-/** Reads no folder, since one outside log.dirs may be unreadable, a backup, or on a disk that does not respond. */
+/**
+ * Reads no folder, since one outside log.dirs may be unreadable, a backup, or on a disk that does
+ * not respond.
+ */
 export function describeMissingDirectories(
   image: MetadataImage,
   nodeId: number,
   presentDirectoryIds: ReadonlySet<string>,
   metadataDirectoryId: string,
 ): readonly string[] {
-  const missingEntries = [...groupPartitionsByDirectory(image, nodeId)].filter(([id]) => !presentDirectoryIds.has(id));
-  const effect = image.brokers.size > 1 ? 'those that no other directory or broker has start empty' : 'they start empty';
+  const missingEntries = [...groupPartitionsByDirectory(image, nodeId)].filter(
+    ([id]) => !presentDirectoryIds.has(id),
+  );
+  const effect =
+    image.brokers.size > 1
+      ? 'those that no other directory or broker has start empty'
+      : 'they start empty';
   return missingEntries.map(([id, partitions]) => {
     const description = `the data directory with directory.id=${id} in its ${META_PROPERTIES_FILE} is missing from log.dirs, and has ${formatPartitionNames(partitions)}`;
     if (partitions.length === 0) return description;
@@ -54,14 +68,19 @@ export function describeMissingDirectories(
 }
 
 /**
- * The assignments that report the replicas in unused directories as lost. An empty disk may get the id of the directory that it
- * replaces, as with `--initial-controllers`, and the controller cannot see that loss. A used directory may lack the partitions
- * that were created while its node was down, but nothing is created without the only voter.
+ * The assignments that report the replicas in unused directories as lost. An empty disk may get the
+ * id of the directory that it replaces, as with `--initial-controllers`, and the controller cannot
+ * see that loss. A used directory may lack the partitions that were created while its node was
+ * down, but nothing is created without the only voter.
  */
 export function findEmptiedReplicas(
   files: Files,
   directories: readonly LogDirectory[],
-  { image, nodeId, isOnlyVoter }: { readonly image: MetadataImage; readonly nodeId: number; readonly isOnlyVoter: boolean },
+  {
+    image,
+    nodeId,
+    isOnlyVoter,
+  }: { readonly image: MetadataImage; readonly nodeId: number; readonly isOnlyVoter: boolean },
 ): ReplicaAssignment[] {
   if (isOnlyVoter && image.brokers.size < 2) return [];
   const isUnused = ({ path, failure }: LogDirectory): boolean =>
@@ -72,7 +91,10 @@ export function findEmptiedReplicas(
   if (unusedIds.length === 0) return [];
   return [...image.topicsById].flatMap(([topicId, { partitions }]) =>
     [...partitions.values()]
-      .filter((partition) => partition.replicas.length > 1 && unusedIds.includes(directoryOf(partition, nodeId)))
+      .filter(
+        (partition) =>
+          partition.replicas.length > 1 && unusedIds.includes(directoryOf(partition, nodeId)),
+      )
       .map(({ index }) => ({ topicId, partitionIndex: index, directoryId: DIRECTORY_LOST })),
   );
 }

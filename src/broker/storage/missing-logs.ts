@@ -1,4 +1,7 @@
-/** Finds replicas whose logs are missing at startup, although the checkpoints of their directory name them. */
+/**
+ * Finds replicas whose logs are missing at startup, although the checkpoints of their directory
+ * name them.
+ */
 import type { LogDirectory } from '../../log/log-directory.ts';
 import { formatDirectoryName, listPartitionFolders } from '../../log/partition-directory-name.ts';
 import { readPartitionMetadata } from '../../log/partition-metadata.ts';
@@ -7,7 +10,12 @@ import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { isReportedLost, findLastKnownLeader } from '../../machine/metadata/lost-replicas.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
-import { DIRECTORY_LOST, DIRECTORY_UNASSIGNED, directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
+import {
+  DIRECTORY_LOST,
+  DIRECTORY_UNASSIGNED,
+  directoryOf,
+  isDirectoryOnline,
+} from '../../wire/directory-id.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import { formatPartitionNames } from './known-directories.ts';
@@ -17,7 +25,10 @@ interface NodeMetadata {
   readonly nodeId: number;
 }
 
-/** Warns of missing logs, and returns the assignments that report them as lost. The only replica needs no report. */
+/**
+ * Warns of missing logs, and returns the assignments that report them as lost. The only replica
+ * needs no report.
+ */
 export function findMissingLogs(
   files: Files,
   directories: readonly LogDirectory[],
@@ -28,14 +39,20 @@ export function findMissingLogs(
   return onlineDirectories.flatMap((directory) => {
     const missingReplicas = findMissingInDirectory(files, directory, onlineDirectories, node);
     for (const isReplicated of [true, false]) {
-      const names = missingReplicas.filter((replica) => replica.isReplicated === isReplicated).map(({ name }) => name);
+      const names = missingReplicas
+        .filter((replica) => replica.isReplicated === isReplicated)
+        .map(({ name }) => name);
       if (names.length === 0) continue;
       const effect = isReplicated
         ? 'each replica counts as lost until it has copied the log of a leader'
         : 'each starts empty; to bring the records back, stop this broker, and replace the new folder with the former one';
-      warn(`${directory.path} lacks the log of ${formatPartitionNames(names)}, which its checkpoints name: ${effect}`);
+      warn(
+        `${directory.path} lacks the log of ${formatPartitionNames(names)}, which its checkpoints name: ${effect}`,
+      );
     }
-    return missingReplicas.filter(({ isReplicated }) => isReplicated).map(({ assignment }) => assignment);
+    return missingReplicas
+      .filter(({ isReplicated }) => isReplicated)
+      .map(({ assignment }) => assignment);
   });
 }
 
@@ -57,22 +74,37 @@ function findMissingInDirectory(
       const folder = folders.get(name);
       const isReplicated = partition.replicas.length > 1;
       // A look into each folder would delay the startup of a single broker.
-      if (folder !== undefined && !(isReplicated && isLogLost(files, directory, folder, topic.id))) continue;
-      const assignment = { topicId: topic.id, partitionIndex: partition.index, directoryId: DIRECTORY_LOST };
+      if (
+        folder !== undefined &&
+        !(isReplicated && isLogLost(files, directory, folder, topic.id))
+      ) {
+        continue;
+      }
+      const assignment = {
+        topicId: topic.id,
+        partitionIndex: partition.index,
+        directoryId: DIRECTORY_LOST,
+      };
       missingReplicas.push({ name, isReplicated, assignment });
     }
   }
   return missingReplicas;
 }
 
-/** Paths by partition. A log may be in another directory, or be the future log of a move. Undefined if `assignedDirectory` is unreadable. */
+/**
+ * Paths by partition. A log may be in another directory, or be the future log of a move. Undefined
+ * if `assignedDirectory` is unreadable.
+ */
 function mapLogFolders(
   files: Files,
   assignedDirectory: LogDirectory,
   onlineDirectories: readonly LogDirectory[],
 ): Map<string, string> | undefined {
   const paths = new Map<string, string>();
-  for (const directory of [assignedDirectory, ...onlineDirectories.filter((candidate) => candidate !== assignedDirectory)]) {
+  for (const directory of [
+    assignedDirectory,
+    ...onlineDirectories.filter((candidate) => candidate !== assignedDirectory),
+  ]) {
     const folders = tryRead(() => listPartitionFolders(files, directory.path));
     if (folders === undefined && directory === assignedDirectory) return undefined;
     for (const { topic, partition, state, name } of folders ?? []) {
@@ -84,9 +116,18 @@ function mapLogFolders(
   return paths;
 }
 
-/** The checkpoints beside the folder of a deleted topic describe that topic. In another directory, such a folder says nothing. */
-function isLogLost(files: Files, assignedDirectory: LogDirectory, folder: string, topicId: string): boolean {
-  const belongsToOtherTopic = (): boolean => (tryRead(() => readPartitionMetadata(files, folder)) ?? topicId) !== topicId;
+/**
+ * The checkpoints beside the folder of a deleted topic describe that topic. In another directory,
+ * such a folder says nothing.
+ */
+function isLogLost(
+  files: Files,
+  assignedDirectory: LogDirectory,
+  folder: string,
+  topicId: string,
+): boolean {
+  const belongsToOtherTopic = (): boolean =>
+    (tryRead(() => readPartitionMetadata(files, folder)) ?? topicId) !== topicId;
   const isInAssignedDirectory = folder.slice(0, folder.lastIndexOf('/')) === assignedDirectory.path;
   if (isInAssignedDirectory) return lacksSegments(files, folder) && !belongsToOtherTopic();
   return lacksSegments(files, folder) || belongsToOtherTopic();
@@ -105,14 +146,30 @@ function tryRead<T>(read: () => T): T | undefined {
   }
 }
 
-/** The assignments that report lost logs as back. The last leader had nobody to copy records from, so they are its own. */
-export function findRestoredLogs(partitions: Partitions, { image, nodeId }: NodeMetadata): ReplicaAssignment[] {
+/**
+ * The assignments that report lost logs as back. The last leader had nobody to copy records from,
+ * so they are its own.
+ */
+export function findRestoredLogs(
+  partitions: Partitions,
+  { image, nodeId }: NodeMetadata,
+): ReplicaAssignment[] {
   const assignments: ReplicaAssignment[] = [];
   for (const replica of partitions.listAll()) {
     const partition = image.partition(replica.topic, replica.index);
-    if (partition === undefined || !isReportedLost(partition, nodeId) || findLastKnownLeader(partition) !== nodeId) continue;
+    if (
+      partition === undefined ||
+      !isReportedLost(partition, nodeId) ||
+      findLastKnownLeader(partition) !== nodeId
+    ) {
+      continue;
+    }
     if (replica.failure !== ErrorCode.NONE || replica.log.logEndOffset === 0) continue;
-    assignments.push({ topicId: replica.topicId, partitionIndex: replica.index, directoryId: DIRECTORY_UNASSIGNED });
+    assignments.push({
+      topicId: replica.topicId,
+      partitionIndex: replica.index,
+      directoryId: DIRECTORY_UNASSIGNED,
+    });
   }
   return assignments;
 }

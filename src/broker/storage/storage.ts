@@ -1,8 +1,9 @@
 /**
- * Opens a broker's storage in order: data directories, metadata log, partitions. Also handles storage failures.
+ * Opens a broker's storage in order: data directories, metadata log, partitions. Also handles
+ * storage failures.
  *
- * Invariants: directory assignments are recorded before the broker leads any of the replicas. Directories get their clean
- * shutdown mark only if the metadata log closed cleanly.
+ * Invariants: directory assignments are recorded before the broker leads any of the replicas.
+ * Directories get their clean shutdown mark only if the metadata log closed cleanly.
  */
 import { EffectiveBrokerConfigs } from '../../config/in-force.ts';
 import type { BrokerConfigs, ConfigReader } from '../../config/reader.ts';
@@ -19,7 +20,11 @@ import type { Replication } from '../../partition/replication.ts';
 import { StorageFailure } from '../../world/files.ts';
 import { removeTopicsWithoutDirectories } from './case-insensitive-disks.ts';
 import { applyCordons, affectsCordons } from './cordons.ts';
-import { type DataDirectories, type NewDirectoryIdentity, openDirectories } from './data-directories.ts';
+import {
+  type DataDirectories,
+  type NewDirectoryIdentity,
+  openDirectories,
+} from './data-directories.ts';
 import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
 import { findEmptiedReplicas, describeMissingDirectories } from './known-directories.ts';
 import { findMissingLogs, findRestoredLogs } from './missing-logs.ts';
@@ -36,36 +41,68 @@ export interface Storage extends ClusterNode {
   readonly configs: BrokerConfigs;
 }
 
-/** Rejects with StorageFailure or a one-sentence Error. `cleanups` closes everything that was opened, even then. */
-export async function openStorage(options: StorageOptions, nodeListeners: NodeListeners, cleanups: Cleanup[]): Promise<Storage> {
+/**
+ * Rejects with StorageFailure or a one-sentence Error. `cleanups` closes everything that was
+ * opened, even then.
+ */
+export async function openStorage(
+  options: StorageOptions,
+  nodeListeners: NodeListeners,
+  cleanups: Cleanup[],
+): Promise<Storage> {
   const earlyFailures: [path: string, failure: StorageFailure][] = [];
-  let onFailure = (path: string, failure: StorageFailure): void => void earlyFailures.push([path, failure]);
+  let onFailure = (path: string, failure: StorageFailure): void =>
+    void earlyFailures.push([path, failure]);
   const { world, settings } = options;
   const batchThread = new BatchThread(world.threads, world.clock);
   cleanups.push(() => batchThread.end());
-  const directories = await openDirectories(world, settings, createNewDirectoryIdentity(options, nodeListeners), batchThread, {
-    onFailure: (path, failure) => onFailure(path, failure),
-    onStray: (folder, reason = 'the metadata has no such partition in this directory') =>
-      getLogManagerLogger(options).warn(`${folder} is a stray and gets the suffix -stray: ${reason}`),
-    onRemovalRefused: ({ path, code }) =>
-      getLogManagerLogger(options).warn(
-        `${path} cannot be removed yet (${code}), and the broker keeps trying; ` +
-          'if it stays, check its permissions, and close programs that have it open, such as a virus scanner',
-      ),
-  });
+  const directories = await openDirectories(
+    world,
+    settings,
+    createNewDirectoryIdentity(options, nodeListeners),
+    batchThread,
+    {
+      onFailure: (path, failure) => onFailure(path, failure),
+      onStray: (folder, reason = 'the metadata has no such partition in this directory') =>
+        getLogManagerLogger(options).warn(
+          `${folder} is a stray and gets the suffix -stray: ${reason}`,
+        ),
+      onRemovalRefused: ({ path, code }) =>
+        getLogManagerLogger(options).warn(
+          `${path} cannot be removed yet (${code}), and the broker keeps trying; ` +
+            'if it stays, check its permissions, and close programs that have it open, such as a virus scanner',
+        ),
+    },
+  );
   batchThread.onFailure(({ message }) =>
-    getLogManagerLogger(options).warn(`the thread for large batches has failed, and starts again for the next one: ${message}`),
+    getLogManagerLogger(options).warn(
+      `the thread for large batches has failed, and starts again for the next one: ${message}`,
+    ),
   );
   const shutdown = { brokerEpoch: -1, clean: false, isOnlyBroker: false };
-  cleanups.push(() => stopDirectories([...new Set([...directories.logDirs, directories.metadata])], shutdown, options));
+  cleanups.push(() =>
+    stopDirectories(
+      [...new Set([...directories.logDirs, directories.metadata])],
+      shutdown,
+      options,
+    ),
+  );
   logDirectoryStates(directories, getLogManagerLogger(options));
-  if (options.formatOptions !== undefined)
-    await (await import('./formatting.ts')).formatIfNew(world, directories.metadata.path, options.formatOptions);
+  if (options.formatOptions !== undefined) {
+    await (await import('./formatting.ts')).formatIfNew(
+      world,
+      directories.metadata.path,
+      options.formatOptions,
+    );
+  }
 
   const node = await openNode(options, nodeListeners, directories);
   const { controller } = node;
-  const isOnlyBroker = (): boolean => node.metadata.isOnlyVoter && controller.image.brokers.size === 1;
-  for (const directory of directories.logDirs) directory.hasOtherBrokers = () => isBroker(settings) && !isOnlyBroker();
+  const isOnlyBroker = (): boolean =>
+    node.metadata.isOnlyVoter && controller.image.brokers.size === 1;
+  for (const directory of directories.logDirs) {
+    directory.hasOtherBrokers = () => isBroker(settings) && !isOnlyBroker();
+  }
   shutdown.brokerEpoch = controller.brokerEpoch;
   cleanups.push(async () => {
     await node.close?.();
@@ -73,18 +110,29 @@ export async function openStorage(options: StorageOptions, nodeListeners: NodeLi
     shutdown.clean = true;
     shutdown.isOnlyBroker = isOnlyBroker();
   });
-  if (!isBrokerOnly(settings) && parseQuorumVoters(settings).length > 1)
+  if (!isBrokerOnly(settings) && parseQuorumVoters(settings).length > 1) {
     (await import('../cluster-node/quorum-node.ts')).checkListedVoters(options, node.metadata);
+  }
 
   const { image, nodeId } = controller;
   const configs = new EffectiveBrokerConfigs(() => buildConfigLayers(image, nodeId, settings));
-  const assignments = new ReplicaAssignments(world.clock, controller, (message) => getLogManagerLogger(options).warn(message));
-  const partitions = createPartitions(options, { directories, controller, assignments, configs }, node.replication);
+  const assignments = new ReplicaAssignments(world.clock, controller, (message) =>
+    getLogManagerLogger(options).warn(message),
+  );
+  const partitions = createPartitions(
+    options,
+    { directories, controller, assignments, configs },
+    node.replication,
+  );
   cleanups.push(() => partitions.stop());
   const components = { directories, partitions, controller, assignments, configs };
   onFailure = (path, failure) => handleDirectoryFailure(options, components, path, failure);
   for (const [path, failure] of earlyFailures) onFailure(path, failure);
-  const removedTopics = await removeTopicsWithoutDirectories(world.files, directories.logDirs, controller);
+  const removedTopics = await removeTopicsWithoutDirectories(
+    world.files,
+    directories.logDirs,
+    controller,
+  );
   for (const message of removedTopics) getLogManagerLogger(options).warn(message);
   // Once the empty logs exist, nothing shows that they replace others.
   const emptiedAssignments = findEmptiedReplicas(world.files, directories.logDirs, {
@@ -92,38 +140,61 @@ export async function openStorage(options: StorageOptions, nodeListeners: NodeLi
     nodeId,
     isOnlyVoter: node.metadata.isOnlyVoter,
   });
-  const missingAssignments = findMissingLogs(world.files, directories.logDirs, controller, (message) =>
-    getLogManagerLogger(options).warn(message),
+  const missingAssignments = findMissingLogs(
+    world.files,
+    directories.logDirs,
+    controller,
+    (message) => getLogManagerLogger(options).warn(message),
   );
-  for (const lostAssignment of [...emptiedAssignments, ...missingAssignments]) void assignments.assign(lostAssignment);
+  for (const lostAssignment of [...emptiedAssignments, ...missingAssignments]) {
+    void assignments.assign(lostAssignment);
+  }
   await assignments.waitUntilSent();
   await node.withMetadataFrozen(async () => {
-    if (!node.metadata.isOnlyVoter) warnOfMissingDirectories(options, directories, controller.image);
+    if (!node.metadata.isOnlyVoter) {
+      warnOfMissingDirectories(options, directories, controller.image);
+    }
     await partitions.start(controller.image, controller.log);
     const { failure } = directories.metadata;
     if (failure !== undefined) throw failure;
-    for (const restoredAssignment of findRestoredLogs(partitions, controller)) void assignments.assign(restoredAssignment);
+    for (const restoredAssignment of findRestoredLogs(partitions, controller)) {
+      void assignments.assign(restoredAssignment);
+    }
     await subscribeToMetadata(options, components);
   });
   // Directory assignments are recorded before the broker may lead, as in Kafka.
   await assignments.waitUntilSent();
   await node.serve();
-  const runControlledShutdown = settings.boolean('controlled.shutdown.enable') ? node.runControlledShutdown : undefined;
+  const runControlledShutdown = settings.boolean('controlled.shutdown.enable')
+    ? node.runControlledShutdown
+    : undefined;
   return { ...node, runControlledShutdown, directories, partitions, configs };
 }
 
 /** A node without data and without a cluster id gets the id from the other nodes. */
-function createNewDirectoryIdentity(options: StorageOptions, nodeListeners: NodeListeners): NewDirectoryIdentity {
+function createNewDirectoryIdentity(
+  options: StorageOptions,
+  nodeListeners: NodeListeners,
+): NewDirectoryIdentity {
   const { settings, formatOptions } = options;
   const voters = formatOptions?.voters ?? parseQuorumVoters(settings);
   const localVoter = formatOptions?.voters?.find(({ id }) => id === settings.int('node.id'));
   const isVoter = voters.some(({ id }) => id === settings.int('node.id'));
-  const hasOtherNodes = isBrokerOnly(settings) || formatOptions?.voters !== undefined || hasMultipleControllers(settings);
+  const hasOtherNodes =
+    isBrokerOnly(settings) ||
+    formatOptions?.voters !== undefined ||
+    hasMultipleControllers(settings);
   const resolveClusterId = async (): Promise<string | undefined> => {
-    if (options.clusterId !== undefined || (isVoter ? voters.length === 1 : !hasOtherNodes)) return options.clusterId;
+    if (options.clusterId !== undefined || (isVoter ? voters.length === 1 : !hasOtherNodes)) {
+      return options.clusterId;
+    }
     await nodeListeners.refuseClients();
     if (!isVoter) return (await import('../cluster-node/member.ts')).fetchClusterId(options);
-    return (await import('../cluster-node/quorum-node.ts')).discoverClusterIdAsVoter(options, nodeListeners, voters);
+    return (await import('../cluster-node/quorum-node.ts')).discoverClusterIdAsVoter(
+      options,
+      nodeListeners,
+      voters,
+    );
   };
   return { resolveClusterId, metadataDirectoryId: localVoter?.directoryId };
 }
@@ -135,8 +206,14 @@ async function openNode(
   directories: DataDirectories,
 ): Promise<ClusterNode> {
   const controller = await openMetadata(options, nodeListeners, directories);
-  if (!controller.isOnlyVoter)
-    return (await import('../cluster-node/quorum-node.ts')).openQuorumNode(options, nodeListeners, directories, controller);
+  if (!controller.isOnlyVoter) {
+    return (await import('../cluster-node/quorum-node.ts')).openQuorumNode(
+      options,
+      nodeListeners,
+      directories,
+      controller,
+    );
+  }
   const hasBrokerRole = isBroker(options.settings);
   return {
     metadata: controller,
@@ -146,7 +223,10 @@ async function openNode(
       if (hasBrokerRole) await controller.submit('unfenceBroker', { brokerId: controller.nodeId });
     },
     ...(hasBrokerRole && nodeListeners.addresses.controller.length > 0
-      ? await (await import('../cluster-node/combined.ts')).createCombinedNodeServices(options, controller)
+      ? await (await import('../cluster-node/combined.ts')).createCombinedNodeServices(
+          options,
+          controller,
+        )
       : {}),
   };
 }
@@ -155,10 +235,14 @@ const getLogManagerLogger = ({ loggers }: Pick<StorageOptions, 'loggers'>): Logg
   loggers.getLogger('org.apache.kafka.storage.internals.log.LogManager');
 
 function logDirectoryStates({ logDirs, newlyFormattedPaths }: DataDirectories, log: Logger): void {
-  for (const path of newlyFormattedPaths)
-    log.warn(`the data directory ${path} was empty and has been formatted; it has no partitions yet`);
-  for (const { path, failure } of logDirs)
+  for (const path of newlyFormattedPaths) {
+    log.warn(
+      `the data directory ${path} was empty and has been formatted; it has no partitions yet`,
+    );
+  }
+  for (const { path, failure } of logDirs) {
     if (failure !== undefined) log.error(`data directory ${path} is offline: ${failure.message}`);
+  }
 }
 
 /** Logs no warning while a directory is offline, since that may be the missing directory. */
@@ -169,13 +253,24 @@ function warnOfMissingDirectories(
 ): void {
   if (!isBroker(settings) || logDirs.some(({ failure }) => failure !== undefined)) return;
   const presentDirectoryIds = new Set(logDirs.map(({ directoryId }) => directoryId));
-  for (const message of describeMissingDirectories(image, settings.int('node.id'), presentDirectoryIds, metadata.directoryId))
+  for (const message of describeMissingDirectories(
+    image,
+    settings.int('node.id'),
+    presentDirectoryIds,
+    metadata.directoryId,
+  )) {
     getLogManagerLogger(options).warn(message);
+  }
 }
 
 function createPartitions(
   { world, settings, worstCase }: StorageOptions,
-  { directories: { logDirs }, controller, assignments, configs }: Omit<StorageComponents, 'partitions'>,
+  {
+    directories: { logDirs },
+    controller,
+    assignments,
+    configs,
+  }: Omit<StorageComponents, 'partitions'>,
   replication: Replication | undefined,
 ): Partitions {
   const { image, nodeId } = controller;
@@ -185,9 +280,12 @@ function createPartitions(
     directories: logDirs,
     replication,
     worstCaseDelays: worstCase?.steps,
-    logConfigOf: (topic, upcomingImage = image) => resolveTopicLogConfig(upcomingImage, nodeId, settings, topic),
+    logConfigOf: (topic, upcomingImage = image) =>
+      resolveTopicLogConfig(upcomingImage, nodeId, settings, topic),
     assignReplicaToDirectory: (assignment) => assignments.assign(assignment),
-    maxConcurrentMoves: Number(settings.optional('num.replica.alter.log.dirs.threads') ?? logDirs.length),
+    maxConcurrentMoves: Number(
+      settings.optional('num.replica.alter.log.dirs.threads') ?? logDirs.length,
+    ),
     maxMoveBytesPerSecond: () => configs.long('replica.alter.log.dirs.io.max.bytes.per.second'),
   });
 }
@@ -222,8 +320,10 @@ function openMetadata(
   const { world, settings } = options;
   const { files, clock, random } = world;
   const controllerListener = addresses.controller[0];
-  const controllerName = controllerListener?.name ?? settings.list('controller.listener.names')[0] ?? 'CONTROLLER';
-  const advertisedAddress = controllerListener && addresses.advertisedByListener.get(controllerName);
+  const controllerName =
+    controllerListener?.name ?? settings.list('controller.listener.names')[0] ?? 'CONTROLLER';
+  const advertisedAddress =
+    controllerListener && addresses.advertisedByListener.get(controllerName);
   const host = advertisedAddress?.host || (controllerListener?.host ?? '');
   const clientPort = clientListeners[0]?.port ?? 0;
   const log = options.loggers.getLogger('org.apache.kafka.raft.KafkaRaftClient');
@@ -232,7 +332,10 @@ function openMetadata(
     clock,
     random,
     directory: directories.metadata,
-    logDirIds: () => directories.logDirs.filter(({ failure }) => failure === undefined).map(({ directoryId }) => directoryId),
+    logDirIds: () =>
+      directories.logDirs
+        .filter(({ failure }) => failure === undefined)
+        .map(({ directoryId }) => directoryId),
     nodeId: settings.int('node.id'),
     listedVoters: parseQuorumVoters(settings),
     joinsQuorum: hasMultipleControllers(settings),
@@ -250,7 +353,9 @@ function openMetadata(
     isEndpointGuessed: isWildcard(host),
     onFailure: (error) => {
       // The data directory reports its own failures.
-      if (!(error instanceof StorageFailure)) log.error(`this node can no longer follow the metadata log: ${error.message}`);
+      if (!(error instanceof StorageFailure)) {
+        log.error(`this node can no longer follow the metadata log: ${error.message}`);
+      }
       options.onFatal(error);
     },
     report: (level, message) => log[level](message),
@@ -266,14 +371,18 @@ function openMetadata(
     },
     segments: {
       segmentBytes: Number(
-        settings.optional('internal.metadata.log.segment.bytes') ?? settings.int('metadata.log.segment.bytes'),
+        settings.optional('internal.metadata.log.segment.bytes') ??
+          settings.int('metadata.log.segment.bytes'),
       ),
       segmentMs: settings.long('metadata.log.segment.ms'),
     },
   });
 }
 
-/** Stops every directory, so that a failed disk does not prevent a clean shutdown of the other disks. */
+/**
+ * Stops every directory, so that a failed disk does not prevent a clean shutdown of the other
+ * disks.
+ */
 async function stopDirectories(
   directories: readonly LogDirectory[],
   stopOptions: Parameters<LogDirectory['stop']>[0],
@@ -305,7 +414,10 @@ interface StorageComponents {
   readonly configs: BrokerConfigs;
 }
 
-/** The partitions lose their leader. The broker stops if the metadata log or the last data directory has failed. */
+/**
+ * The partitions lose their leader. The broker stops if the metadata log or the last data directory
+ * has failed.
+ */
 function handleDirectoryFailure(
   options: StorageOptions,
   { directories, partitions, controller, assignments }: StorageComponents,
@@ -314,14 +426,22 @@ function handleDirectoryFailure(
 ): void {
   const log = getLogManagerLogger(options);
   log.error(`data directory ${path} is offline: ${failure.message}`);
-  const directory: LogDirectory | undefined = directories.logDirs.find((candidate) => candidate.path === path);
+  const directory: LogDirectory | undefined = directories.logDirs.find(
+    (candidate) => candidate.path === path,
+  );
   if (directory !== undefined) partitions.handleDirectoryFailure(directory);
-  const allFailed = directories.logDirs.every((candidate) => candidate === directory || candidate.failure !== undefined);
+  const allFailed = directories.logDirs.every(
+    (candidate) => candidate === directory || candidate.failure !== undefined,
+  );
   if (allFailed || path === directories.metadata.path) return options.onFatal(failure);
   const directoryIds = directory === undefined ? [] : [directory.directoryId];
   // Send pending directory assignments first, then report the directory offline.
   const reportPromise = assignments
     .waitUntilSent()
-    .then(() => controller.submit('directoriesOffline', { brokerId: controller.nodeId, directoryIds }));
-  reportPromise.catch((error: unknown) => log.error(`cannot record that data directory ${path} is offline`, { error }));
+    .then(() =>
+      controller.submit('directoriesOffline', { brokerId: controller.nodeId, directoryIds }),
+    );
+  reportPromise.catch((error: unknown) =>
+    log.error(`cannot record that data directory ${path} is offline`, { error }),
+  );
 }

@@ -1,9 +1,9 @@
 /**
  * The program of worker threads. Each thread handles the tasks that its owner sends.
  *
- * Compaction has its own threads. Large batches, the assignments of large groups, large schemas and the console's filters have
- * one thread each (`world/work-thread.ts`). Sizes and counts decide what goes to a thread, and not a clock, so that simulations
- * stay deterministic.
+ * Compaction has its own threads. Large batches, the assignments of large groups, large schemas and
+ * the console's filters have one thread each (`world/work-thread.ts`). Sizes and counts decide what
+ * goes to a thread, and not a clock, so that simulations stay deterministic.
  */
 import { serveGroupWork } from '../../host/groups/group-work.ts';
 import { serveFilterWork } from '../../inspect/filter/filter-work.ts';

@@ -1,5 +1,9 @@
-/** Creates worker threads with access to the disk. Their entry point is next to this file, including in the package. */
+/**
+ * Creates worker threads with access to the disk. Their entry point is next to this file, including
+ * in the package.
+ */
 import { createNodeThreads } from '../../world/node-threads.ts';
 import type { Threads } from '../../world/threads.ts';
 
-export const workerThreads = (): Threads => createNodeThreads(() => new URL('./cleaner-main.js', import.meta.url));
+export const workerThreads = (): Threads =>
+  createNodeThreads(() => new URL('./cleaner-main.js', import.meta.url));

@@ -1,7 +1,7 @@
 /**
- * Reads the connection settings of a client from a flag, a Java client's properties file, or an environment variable. Reports
- * configs that would silently make the connection less secure, or fail later with an obscure error. Ignores unknown configs, as
- * Java clients do.
+ * Reads the connection settings of a client from a flag, a Java client's properties file, or an
+ * environment variable. Reports configs that would silently make the connection less secure, or
+ * fail later with an obscure error. Ignores unknown configs, as Java clients do.
  */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import { waitForPropagation } from '../../admin/shown-changes.ts';
@@ -35,7 +35,10 @@ export const CONNECTION_FLAGS = {
     defaultDescription:
       '`bootstrap.servers` in the file of `--command-config`, else `KAFKA_BOOTSTRAP_SERVERS`, else `localhost:9092`',
   }),
-  'command-config': valueFlag('FILE', 'properties file of a Java client, for example with `security.protocol`'),
+  'command-config': valueFlag(
+    'FILE',
+    'properties file of a Java client, for example with `security.protocol`',
+  ),
 };
 
 const DEFAULT_SERVERS = 'localhost:9092';
@@ -45,7 +48,10 @@ const CONNECT_TIMEOUT_MS = 10_000;
 
 const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
 
-/** The TLS versions that Java still uses. Java accepts the names of older versions, but ignores them. */
+/**
+ * The TLS versions that Java still uses. Java accepts the names of older versions, but ignores
+ * them.
+ */
 const TLS_VERSIONS = ['TLSv1.2', 'TLSv1.3'];
 const JAVA_TLS_PROTOCOLS = ['SSLv2Hello', 'SSLv3', 'TLSv1', 'TLSv1.1', ...TLS_VERSIONS];
 
@@ -54,10 +60,14 @@ const TLS_CLASS_CONFIGS = ['ssl.engine.factory.class'];
 
 const SECURITY_CONFIG_PATTERN = /^(?:ssl|sasl|security)\./;
 
-const warnOnStandardError = (warning: string): void => void process.stderr.write(`Warning: ${escapeMultilineText(warning)}\n`);
+const warnOnStandardError = (warning: string): void =>
+  void process.stderr.write(`Warning: ${escapeMultilineText(warning)}\n`);
 
 /** Reads a properties file, and warns about values that are not read as they were meant. */
-export function readPropertiesFile(file: string | undefined, warn = warnOnStandardError): Properties {
+export function readPropertiesFile(
+  file: string | undefined,
+  warn = warnOnStandardError,
+): Properties {
   if (file === undefined) return new Map();
   const { values, warnings = [] } = readSettingsFile(new NodeFiles(), file);
   for (const warning of warnings) warn(warning);
@@ -89,13 +99,22 @@ export function loadClientConfig(
   for (const warning of findMisspeltConfigWarnings(properties.keys(), sourceName)) warn(warning);
   warnAboutIgnoredConfigs(properties, IGNORED_CONNECTION_CONFIGS, warn);
   const protocol = properties.get('security.protocol')?.toUpperCase() ?? 'PLAINTEXT';
-  if (!SECURITY_PROTOCOLS.includes(protocol))
-    throw createConfigFailure('security.protocol', sourceName, `${protocol} is not one of ${SECURITY_PROTOCOLS.join(', ')}`);
+  if (!SECURITY_PROTOCOLS.includes(protocol)) {
+    throw createConfigFailure(
+      'security.protocol',
+      sourceName,
+      `${protocol} is not one of ${SECURITY_PROTOCOLS.join(', ')}`,
+    );
+  }
   const servers =
-    options.servers ?? properties.get('bootstrap.servers') ?? (environment['KAFKA_BOOTSTRAP_SERVERS'] || DEFAULT_SERVERS);
+    options.servers ??
+    properties.get('bootstrap.servers') ??
+    (environment['KAFKA_BOOTSTRAP_SERVERS'] || DEFAULT_SERVERS);
   const { count: readMsLeniently } = createLenientConfigReader(properties, warn);
   const readTimeoutMs = (name: string): number | undefined =>
-    options.rejectsInvalidTimeouts === true ? readMsProperty(properties, name, sourceName) : readMsLeniently(name);
+    options.rejectsInvalidTimeouts === true
+      ? readMsProperty(properties, name, sourceName)
+      : readMsLeniently(name);
   const brokers = parseBootstrapServers(servers);
   const hosts = brokers.map(({ host }) => host);
   return {
@@ -103,8 +122,13 @@ export function loadClientConfig(
     brokers,
     connectTimeoutMs: readTimeoutMs('socket.connection.setup.timeout.ms') ?? CONNECT_TIMEOUT_MS,
     requestTimeoutMs: readTimeoutMs('request.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
-    maxIdleMs: properties.get('connections.max.idle.ms')?.startsWith('-') ? Infinity : readMsLeniently('connections.max.idle.ms'),
-    backoff: { initialMs: readMsLeniently('retry.backoff.ms'), maxMs: readMsLeniently('retry.backoff.max.ms') },
+    maxIdleMs: properties.get('connections.max.idle.ms')?.startsWith('-')
+      ? Infinity
+      : readMsLeniently('connections.max.idle.ms'),
+    backoff: {
+      initialMs: readMsLeniently('retry.backoff.ms'),
+      maxMs: readMsLeniently('retry.backoff.max.ms'),
+    },
     reconnectBackoffMs: readMsLeniently('reconnect.backoff.ms'),
     metadataMaxAgeMs: readMsLeniently('metadata.max.age.ms'),
     tls: protocol.endsWith('SSL') ? buildTlsClientOptions(properties, sourceName) : undefined,
@@ -128,7 +152,12 @@ export function loadClientConfig(
 export const createKafkaClient = (config: ClientConfig): KafkaClient =>
   new KafkaClient(
     config,
-    { network: new NodeNetwork(), clock: new NodeClock(), random: new NodeRandom(), warn: warnOfOutage },
+    {
+      network: new NodeNetwork(),
+      clock: new NodeClock(),
+      random: new NodeRandom(),
+      warn: warnOfOutage,
+    },
     waitForPropagation,
   );
 
@@ -139,8 +168,8 @@ function parseSystemProperties(environment: Environment): Properties {
 }
 
 /**
- * Resolves the references to `config.providers`, as Java clients do. Also trims all values like Java, because a blank after a
- * password is easily overlooked.
+ * Resolves the references to `config.providers`, as Java clients do. Also trims all values like
+ * Java, because a blank after a password is easily overlooked.
  */
 function provided(
   properties: Properties,
@@ -149,11 +178,20 @@ function provided(
   systemProperties: Properties,
 ): ReadonlyMap<string, string> {
   const source: SettingsSource = { origin: sourceName, values: properties, systemProperties };
-  const [{ values } = source] = resolveConfigProviders([source], environment, new NodeFiles(), (setting, warning) => {
-    // An unresolved reference would be sent as the password.
-    if (SECURITY_CONFIG_PATTERN.test(setting)) throw new Failure(`${sourceName}: ${warning}`, EXIT_CODE.misused);
-  });
-  return new Map([...values].map(([name, value]) => [name, value.replaceAll(/^[\0- ]+|[\0- ]+$/g, '')]));
+  const [{ values } = source] = resolveConfigProviders(
+    [source],
+    environment,
+    new NodeFiles(),
+    (setting, warning) => {
+      // An unresolved reference would be sent as the password.
+      if (SECURITY_CONFIG_PATTERN.test(setting)) {
+        throw new Failure(`${sourceName}: ${warning}`, EXIT_CODE.misused);
+      }
+    },
+  );
+  return new Map(
+    [...values].map(([name, value]) => [name, value.replaceAll(/^[\0- ]+|[\0- ]+$/g, '')]),
+  );
 }
 
 export function parseBootstrapServers(servers: string): Address[] {
@@ -161,20 +199,29 @@ export function parseBootstrapServers(servers: string): Address[] {
     .split(',')
     .map((part) => part.trim())
     .filter((part) => part !== '');
-  if (parts.length === 0) throw new Failure('The list of brokers is empty; write HOST:PORT', EXIT_CODE.misused);
+  if (parts.length === 0) {
+    throw new Failure('The list of brokers is empty; write HOST:PORT', EXIT_CODE.misused);
+  }
   return parts.map((part) => {
     const [, ipv6Host, host = ipv6Host, port = DEFAULT_PORT] =
       /^(?:[A-Z][\w-]*:\/\/)?(?:\[([^\]]+)\]|([^\s:/[\]]+))(?::(\d+))?$/i.exec(part) ?? [];
-    if (host === undefined || !(Number(port) >= 1 && Number(port) <= 65535))
+    if (host === undefined || !(Number(port) >= 1 && Number(port) <= 65535)) {
       throw new Failure(`${part} is not a broker address; write HOST:PORT`, EXIT_CODE.misused);
+    }
     return { host, port: Number(port) };
   });
 }
 
-export function readMsProperty(properties: Properties, name: string, sourceName: string): number | undefined {
+export function readMsProperty(
+  properties: Properties,
+  name: string,
+  sourceName: string,
+): number | undefined {
   const text = properties.get(name);
   if (text === undefined) return undefined;
-  if (!/^\d+$/.test(text)) throw createConfigFailure(name, sourceName, 'is not a number of milliseconds');
+  if (!/^\d+$/.test(text)) {
+    throw createConfigFailure(name, sourceName, 'is not a number of milliseconds');
+  }
   return Number(text);
 }
 
@@ -191,19 +238,28 @@ function buildTlsClientOptions(properties: Properties, sourceName: string): TlsC
 function loadClientTlsSettings(properties: Properties, sourceName: string): TlsTerms {
   const protocols = parseEnabledTlsProtocols(properties, sourceName);
   const effectiveProperties = new Map(properties);
-  if (effectiveProperties.has('ssl.truststore.certificates')) effectiveProperties.delete('ssl.truststore.location');
-  if (effectiveProperties.has('ssl.keystore.key'))
+  if (effectiveProperties.has('ssl.truststore.certificates')) {
+    effectiveProperties.delete('ssl.truststore.location');
+  }
+  if (effectiveProperties.has('ssl.keystore.key')) {
     effectiveProperties
       .set(CERTIFICATE_CHAIN_CONFIG, effectiveProperties.get(CERTIFICATE_CHAIN_CONFIG) ?? '')
       .delete('ssl.keystore.location');
-  else effectiveProperties.delete(CERTIFICATE_CHAIN_CONFIG);
+  } else {
+    effectiveProperties.delete(CERTIFICATE_CHAIN_CONFIG);
+  }
   try {
     return {
-      ...storedTermsOf(createListenerConfigReader({ explicit: () => effectiveProperties }, ''), new NodeFiles()),
+      ...storedTermsOf(
+        createListenerConfigReader({ explicit: () => effectiveProperties }, ''),
+        new NodeFiles(),
+      ),
       protocols,
     };
   } catch (error) {
-    throw error instanceof TlsConfigError ? createConfigFailure(error.setting, sourceName, error.problem) : error;
+    throw error instanceof TlsConfigError
+      ? createConfigFailure(error.setting, sourceName, error.problem)
+      : error;
   }
 }
 
@@ -211,25 +267,31 @@ function validateTlsSettings(tlsSettings: TlsTerms, sourceName: string): void {
   try {
     getSecureContext(tlsSettings);
   } catch (error) {
-    throw createConfigFailure('ssl.keystore.location', sourceName, `cannot be used: ${getErrorMessage(error)}`);
+    throw createConfigFailure(
+      'ssl.keystore.location',
+      sourceName,
+      `cannot be used: ${getErrorMessage(error)}`,
+    );
   }
 }
 
 function parseEnabledTlsProtocols(properties: Properties, sourceName: string): readonly string[] {
   const protocols = splitCommaList(properties.get('ssl.enabled.protocols') ?? '');
   const unknownProtocol = protocols.find((protocol) => !JAVA_TLS_PROTOCOLS.includes(protocol));
-  if (unknownProtocol !== undefined)
+  if (unknownProtocol !== undefined) {
     throw createConfigFailure(
       'ssl.enabled.protocols',
       sourceName,
       `has ${unknownProtocol}; there are ${TLS_VERSIONS.join(', ')}`,
     );
+  }
   const supportedProtocols = protocols.filter((protocol) => TLS_VERSIONS.includes(protocol));
-  if (supportedProtocols.length === 0 && protocols.length > 0)
+  if (supportedProtocols.length === 0 && protocols.length > 0) {
     throw createConfigFailure(
       'ssl.enabled.protocols',
       sourceName,
       `has only ${protocols.join(', ')}; add ${TLS_VERSIONS.join(', ')}`,
     );
+  }
   return supportedProtocols;
 }

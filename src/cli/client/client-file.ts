@@ -12,10 +12,21 @@ export const createConfigFailure = (name: string, sourceName: string, reason: st
   new Failure(`${name} (${sourceName}) ${reason}`, EXIT_CODE.misused);
 
 /** Rejects configs that name any other Java class, because this client cannot run it. */
-export function requireBuiltInClasses(configNames: readonly string[], properties: Properties, sourceName: string): void {
-  const unsupportedConfig = configNames.find((name) => !BUILT_IN_CLASS_PATTERN.test(properties.get(name) ?? ''));
-  if (unsupportedConfig !== undefined)
-    throw createConfigFailure(unsupportedConfig, sourceName, 'names a Java class, which this client cannot run');
+export function requireBuiltInClasses(
+  configNames: readonly string[],
+  properties: Properties,
+  sourceName: string,
+): void {
+  const unsupportedConfig = configNames.find(
+    (name) => !BUILT_IN_CLASS_PATTERN.test(properties.get(name) ?? ''),
+  );
+  if (unsupportedConfig !== undefined) {
+    throw createConfigFailure(
+      unsupportedConfig,
+      sourceName,
+      'names a Java class, which this client cannot run',
+    );
+  }
 }
 
 export function readConfiguredFile(path: string, setting: string): Buffer {

@@ -1,4 +1,6 @@
-/** Declares the commands for any Kafka cluster. They share flags and exit codes, and get a client. */
+/**
+ * Declares the commands for any Kafka cluster. They share flags and exit codes, and get a client.
+ */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
@@ -21,20 +23,29 @@ export interface CommandSession {
 /** Runs the command after its arguments were parsed. */
 export type CommandAction = (session: CommandSession) => Promise<void>;
 
-export const CLIENT_FLAGS = { ...CONNECTION_FLAGS, json: booleanFlag('prints one JSON value per line, for programs') };
+export const CLIENT_FLAGS = {
+  ...CONNECTION_FLAGS,
+  json: booleanFlag('prints one JSON value per line, for programs'),
+};
 
 /** For servers, which accept `--json` but print no data. */
 export const IGNORED_JSON_FLAG = { json: booleanFlag('has no effect', { isHidden: true }) };
 
 interface ClientCommandDeclaration<F extends Flags> extends CommandSyntax<F> {
-  /** Returns Java's configs for the connection that the command takes from environment variables of its own. */
+  /**
+   * Returns Java's configs for the connection that the command takes from environment variables of
+   * its own.
+   */
   readEnvProperties?(environment: Environment): ReadonlyMap<string, string>;
   /** Whether a flag of another subcommand is an error. By default, it causes a warning. */
   rejectsFlag?(subcommand: string, flag: keyof F): boolean;
   /** Whether the output leaves out the data of brokers that do not answer. */
   readonly mayBePartial?: boolean;
   /** Throws an Error whose message is one sentence. */
-  createAction(values: FlagValues<F> & FlagValues<typeof CLIENT_FLAGS>, positionals: readonly string[]): CommandAction;
+  createAction(
+    values: FlagValues<F> & FlagValues<typeof CLIENT_FLAGS>,
+    positionals: readonly string[],
+  ): CommandAction;
 }
 
 /** Requires a known subcommand, and reports the flags of other subcommands. */
@@ -47,17 +58,29 @@ function checkSubcommand(
   if (subcommands === undefined) return;
   const [subcommand = ''] = positionals;
   const helpHint = `see blumfeld ${name} --help`;
-  if (!subcommands.includes(subcommand)) throw new Error(`Write blumfeld ${name} ${subcommands.join('|')}; ${helpHint}`);
+  if (!subcommands.includes(subcommand)) {
+    throw new Error(`Write blumfeld ${name} ${subcommands.join('|')}; ${helpHint}`);
+  }
   const misplacedFlags = Object.entries(declaration.flags)
     .filter(
       ([flag, { onlyForSubcommand: flagSubcommand = subcommand }]) =>
         flagSubcommand !== subcommand && givenFlags.some((givenFlag) => givenFlag.name === flag),
     )
-    .map(([flag, { onlyForSubcommand: flagSubcommand }]) => ({ flag, owner: `blumfeld ${name} ${flagSubcommand}` }));
-  const rejectedFlag = misplacedFlags.find(({ flag }) => declaration.rejectsFlag?.(subcommand, flag));
-  if (rejectedFlag !== undefined)
-    throw new Error(`--${rejectedFlag.flag} belongs to ${rejectedFlag.owner}, not to ${subcommand}; ${helpHint}`);
-  for (const { flag, owner } of misplacedFlags) warn(`--${flag} has no effect on ${subcommand}; it belongs to ${owner}`);
+    .map(([flag, { onlyForSubcommand: flagSubcommand }]) => ({
+      flag,
+      owner: `blumfeld ${name} ${flagSubcommand}`,
+    }));
+  const rejectedFlag = misplacedFlags.find(({ flag }) =>
+    declaration.rejectsFlag?.(subcommand, flag),
+  );
+  if (rejectedFlag !== undefined) {
+    throw new Error(
+      `--${rejectedFlag.flag} belongs to ${rejectedFlag.owner}, not to ${subcommand}; ${helpHint}`,
+    );
+  }
+  for (const { flag, owner } of misplacedFlags) {
+    warn(`--${flag} has no effect on ${subcommand}; it belongs to ${owner}`);
+  }
 }
 
 /** Converts `--from -10` to `--from=-10`, because Node's parser takes `-10` for a flag. */
@@ -65,21 +88,28 @@ function joinNegativeValues(args: readonly string[]): string[] {
   const joinedArgs: string[] = [];
   for (const arg of args) {
     const previousArg = joinedArgs.at(-1) ?? '';
-    if (/^-\d/.test(arg) && /^--[a-z-]+$/.test(previousArg) && previousArg !== '--')
+    if (/^-\d/.test(arg) && /^--[a-z-]+$/.test(previousArg) && previousArg !== '--') {
       joinedArgs[joinedArgs.length - 1] = `${previousArg}=${arg}`;
-    else joinedArgs.push(arg);
+    } else {
+      joinedArgs.push(arg);
+    }
   }
   return joinedArgs;
 }
 
-export function defineClientCommand<F extends Flags>(declaration: ClientCommandDeclaration<F>): Command {
+export function defineClientCommand<F extends Flags>(
+  declaration: ClientCommandDeclaration<F>,
+): Command {
   return defineCommand({
     ...declaration,
     // The command's own flags come first, and replace shared flags with the same name.
     flags: { ...declaration.flags, ...CLIENT_FLAGS, ...declaration.flags },
     splitArgs: (args) => ({ argsToParse: joinNegativeValues(args) }),
     suggestForShortFlag: suggestForKcatFlag,
-    describeError: (error) => ({ line: `blumfeld: ${escapeMultilineText(getErrorMessage(error))}`, exitCode: EXIT_CODE.misused }),
+    describeError: (error) => ({
+      line: `blumfeld: ${escapeMultilineText(getErrorMessage(error))}`,
+      exitCode: EXIT_CODE.misused,
+    }),
     run(args, name) {
       checkSubcommand(name, declaration, args);
       const values = args.values as FlagValues<F> & FlagValues<typeof CLIENT_FLAGS>;
@@ -89,14 +119,22 @@ export function defineClientCommand<F extends Flags>(declaration: ClientCommandD
         { servers: values['bootstrap-server'], file: values['command-config'], properties },
         process.env,
       );
-      const session = { client: createKafkaClient(config), output: new CommandOutput(process.stdout), isJson: values.json };
+      const session = {
+        client: createKafkaClient(config),
+        output: new CommandOutput(process.stdout),
+        isJson: values.json,
+      };
       return runAction(action, session, declaration.mayBePartial);
     },
   });
 }
 
 /** Returns the exit code. */
-async function runAction(action: CommandAction, session: CommandSession, mayBePartial = false): Promise<number> {
+async function runAction(
+  action: CommandAction,
+  session: CommandSession,
+  mayBePartial = false,
+): Promise<number> {
   try {
     await action(session);
     if (mayBePartial) session.client.warnAboutUnreachableBrokers();
@@ -104,7 +142,9 @@ async function runAction(action: CommandAction, session: CommandSession, mayBePa
   } catch (caughtError) {
     const error = toCommandFailure(caughtError);
     const exitCode = error instanceof Failure ? error.exitCode : EXIT_CODE.failed;
-    if (exitCode !== EXIT_CODE.done) process.stderr.write(`blumfeld: ${escapeMultilineText(getErrorMessage(error))}\n`);
+    if (exitCode !== EXIT_CODE.done) {
+      process.stderr.write(`blumfeld: ${escapeMultilineText(getErrorMessage(error))}\n`);
+    }
     return exitCode;
   } finally {
     session.client.close();

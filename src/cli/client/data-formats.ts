@@ -1,4 +1,6 @@
-/** Reads and writes keys and values in the formats that `--key-format` and `--value-format` name. */
+/**
+ * Reads and writes keys and values in the formats that `--key-format` and `--value-format` name.
+ */
 import { dirname, join, resolve } from 'node:path';
 import { formatCountWithNoun, pluralize } from '../../basics/plural.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -50,8 +52,14 @@ export interface LoadedFormat {
 }
 
 /** Throws a Failure if the file of a schema cannot be used. */
-export async function loadFormats({ key, value }: ByRecordPart<DataFormat>): Promise<ByRecordPart<LoadedFormat>> {
-  return { key: key && (await loadFormat('key', key)), value: value && (await loadFormat('value', value)) };
+export async function loadFormats({
+  key,
+  value,
+}: ByRecordPart<DataFormat>): Promise<ByRecordPart<LoadedFormat>> {
+  return {
+    key: key && (await loadFormat('key', key)),
+    value: value && (await loadFormat('value', value)),
+  };
 }
 
 async function loadFormat(part: RecordPart, format: DataFormat): Promise<LoadedFormat> {
@@ -69,7 +77,10 @@ async function loadFormat(part: RecordPart, format: DataFormat): Promise<LoadedF
   }
 }
 
-/** Imports are relative to a root, which is the file's folder, a folder above it, or the current one. */
+/**
+ * Imports are relative to a root, which is the file's folder, a folder above it, or the current
+ * one.
+ */
 async function loadProtoImports(file: string, schema: string): Promise<WholeSchema['references']> {
   const { loadProtoOutline } = await import('../../registry/records/plain/codecs.ts');
   const roots = [...listAncestorDirectories(resolve(file)), '.'];
@@ -77,7 +88,9 @@ async function loadProtoImports(file: string, schema: string): Promise<WholeSche
   const references: WholeSchema['references'][number][] = [];
   const importNames = new Set((await loadProtoOutline(schema)).imports);
   for (const name of importNames) {
-    const path = roots.map((root) => join(root, name)).find((candidatePath) => files.stat(candidatePath) !== undefined);
+    const path = roots
+      .map((root) => join(root, name))
+      .find((candidatePath) => files.stat(candidatePath) !== undefined);
     if (path === undefined) continue;
     const text = await readInputText(path);
     references.unshift({ name, schema: text });
@@ -98,9 +111,12 @@ export function createFormatEncoder({ format, codec, flag }: LoadedFormat): Reco
       return convert();
     } catch (error) {
       const advice = getAdvice();
-      throw new Error(`does not fit ${flag}: ${getErrorMessage(error)}${advice === undefined ? '' : `; ${advice}`}`, {
-        cause: error,
-      });
+      throw new Error(
+        `does not fit ${flag}: ${getErrorMessage(error)}${advice === undefined ? '' : `; ${advice}`}`,
+        {
+          cause: error,
+        },
+      );
     }
   };
   const encodeJson = (json: string): Buffer =>
@@ -135,22 +151,31 @@ export class FormatDecoder {
     for (const part of RECORD_PARTS) {
       const loadedFormat = this.#formats[part];
       const bytes = topicRecord.record[part];
-      if (loadedFormat !== undefined && bytes !== null) result = this.#decodePart(result, part, bytes, loadedFormat);
+      if (loadedFormat !== undefined && bytes !== null) {
+        result = this.#decodePart(result, part, bytes, loadedFormat);
+      }
     }
-    if (result.errors !== undefined && ++this.#undecodableCount === MAX_WARNINGS)
+    if (result.errors !== undefined && ++this.#undecodableCount === MAX_WARNINGS) {
       warn('Further records that do not fit are only marked in the output');
+    }
     return result;
   }
 
   /** Throws a Failure if a record did not fit. */
   end(): void {
-    if (this.#undecodableCount > 0)
+    if (this.#undecodableCount > 0) {
       throw new Failure(
         `${formatCountWithNoun(this.#undecodableCount, 'record')} ${pluralize(this.#undecodableCount, 'does', 'do')} not fit the format`,
       );
+    }
   }
 
-  #decodePart(topicRecord: TopicRecord, part: RecordPart, bytes: Buffer, { format, codec, flag }: LoadedFormat): TopicRecord {
+  #decodePart(
+    topicRecord: TopicRecord,
+    part: RecordPart,
+    bytes: Buffer,
+    { format, codec, flag }: LoadedFormat,
+  ): TopicRecord {
     try {
       const json = codec.decode(bytes);
       return {
@@ -161,10 +186,11 @@ export class FormatDecoder {
       };
     } catch (error) {
       const reason = getErrorMessage(error);
-      if (this.#undecodableCount < MAX_WARNINGS)
+      if (this.#undecodableCount < MAX_WARNINGS) {
         warn(
           `The record at offset ${topicRecord.record.offset} of ${formatPartitionName(topicRecord.topic, topicRecord.partition)} does not fit ${flag}: ${reason}`,
         );
+      }
       const placeholder = `<not ${stringifyDataFormat(format)}: ${bytes.toString('hex')}>`;
       return {
         ...topicRecord,

@@ -1,7 +1,12 @@
 /** Errors of the client commands, with exit codes for scripts. */
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
-import { getBrokerResponseError, extractErrorReason, Refusal, type RefusalKind } from '../../wire/refusal.ts';
+import {
+  getBrokerResponseError,
+  extractErrorReason,
+  Refusal,
+  type RefusalKind,
+} from '../../wire/refusal.ts';
 
 export const EXIT_CODE = {
   done: 0,
@@ -20,7 +25,8 @@ const EXIT_CODE_BY_REFUSAL_KIND: { readonly [K in RefusalKind]?: number } = {
   unavailable: EXIT_CODE.unreachable,
 };
 
-export const exitCodeOf = (kind: RefusalKind): number => EXIT_CODE_BY_REFUSAL_KIND[kind] ?? EXIT_CODE.failed;
+export const exitCodeOf = (kind: RefusalKind): number =>
+  EXIT_CODE_BY_REFUSAL_KIND[kind] ?? EXIT_CODE.failed;
 
 /** Ends the command with one sentence on standard error. */
 export class Failure extends Error {
@@ -42,8 +48,14 @@ const NOT_FOUND_ERROR_CODES: readonly number[] = [
 const getErrorName = (code: number): string => ERROR_NAMES.get(code) ?? `error ${code}`;
 
 /** Converts an error code of a response, with the broker's error message if there is one. */
-export function failureFromErrorCode(subject: string, code: number, message?: string | null): Failure {
-  if (NOT_FOUND_ERROR_CODES.includes(code)) return new Failure(`${subject} does not exist`, EXIT_CODE.missing);
+export function failureFromErrorCode(
+  subject: string,
+  code: number,
+  message?: string | null,
+): Failure {
+  if (NOT_FOUND_ERROR_CODES.includes(code)) {
+    return new Failure(`${subject} does not exist`, EXIT_CODE.missing);
+  }
   return new Failure(`${subject}: ${extractErrorReason(message) || getErrorName(code)}`);
 }
 
@@ -51,7 +63,9 @@ const capitalize = (text: string): string => `${text.slice(0, 1).toUpperCase()}$
 
 /** Converts a Refusal to a Failure. Returns other errors unchanged. */
 export function toCommandFailure(caughtError: unknown): unknown {
-  if (caughtError instanceof RegistryRefusal) return new Failure(capitalize(caughtError.message), exitCodeOf(caughtError.kind));
+  if (caughtError instanceof RegistryRefusal) {
+    return new Failure(capitalize(caughtError.message), exitCodeOf(caughtError.kind));
+  }
   if (!(caughtError instanceof Refusal)) return caughtError;
   const error = getBrokerResponseError(caughtError);
   if (error === undefined) return new Failure(caughtError.message, exitCodeOf(caughtError.kind));

@@ -1,4 +1,7 @@
-/** Reads Amazon MSK's IAM login from a client's file. The keys come only from variables, so that no command calls AWS. */
+/**
+ * Reads Amazon MSK's IAM login from a client's file. The keys come only from variables, so that no
+ * command calls AWS.
+ */
 import type { Environment } from '../../basics/environment.ts';
 import type { SaslLogin } from '../../client/connections/login.ts';
 import type { AwsKeys } from '../../security/msk-iam/signature.ts';
@@ -18,41 +21,60 @@ export const IAM_HANDLER_CLASS_PATTERN =
   /(?:^|\.)software\.amazon\.msk\.auth\.iam\.IAM(?:Client|OAuthBearerLogin)CallbackHandler$/;
 
 const UNSUPPORTED_IDENTITY_OPTIONS = ['awsRoleArn', 'awsProfileName'];
-const REGION_PATTERN = /\b(?:af|ap|ca|cn|eu|eusc|il|me|mx|sa|us)(?:-[a-z]+)?-(?:north|south|east|west|central)+-\d+\b/g;
-/** Matches parameters with keys, signatures, and tokens, which begin with `https://` in base64. */
-const SECRETS_PATTERN = /(?<=X-Amz-(?:Credential|Security-Token)(?:=|":"))[^&"\s]+|[\da-f]{64}|aHR0cHM6Ly9[\w-]+/gi;
 
-const formatExportCommand = (flags: string): string => `eval "$(aws configure export-credentials ${flags})"`;
+const REGION_PATTERN =
+  /\b(?:af|ap|ca|cn|eu|eusc|il|me|mx|sa|us)(?:-[a-z]+)?-(?:north|south|east|west|central)+-\d+\b/g;
+
+/** Matches parameters with keys, signatures, and tokens, which begin with `https://` in base64. */
+const SECRETS_PATTERN =
+  /(?<=X-Amz-(?:Credential|Security-Token)(?:=|":"))[^&"\s]+|[\da-f]{64}|aHR0cHM6Ly9[\w-]+/gi;
+
+const formatExportCommand = (flags: string): string =>
+  `eval "$(aws configure export-credentials ${flags})"`;
 
 /** Takes the last match, because the name of a cluster may contain another region. */
-const findRegionInHost = (host: string): string | undefined => host.toLowerCase().match(REGION_PATTERN)?.at(-1);
+const findRegionInHost = (host: string): string | undefined =>
+  host.toLowerCase().match(REGION_PATTERN)?.at(-1);
 
 const readEnvVariable = ({ environment }: IamLoginContext, name: string): string | undefined =>
   environment[name]?.trim() || undefined;
 
 /** `options`: those of the login module. */
-export function createIamLogin(mechanism: string, options: Properties, context: IamLoginContext): SaslLogin {
+export function createIamLogin(
+  mechanism: string,
+  options: Properties,
+  context: IamLoginContext,
+): SaslLogin {
   const keys = readAwsKeys(options, context);
   const region =
     context.hosts.map(findRegionInHost).find(Boolean) ??
     readEnvVariable(context, 'AWS_REGION') ??
     readEnvVariable(context, 'AWS_DEFAULT_REGION');
-  if (region === undefined)
+  if (region === undefined) {
     throw createConfigFailure(
       'sasl.mechanism',
       context.sourceName,
       "selects IAM, but the brokers' names contain no region; set AWS_REGION",
     );
+  }
   return {
     mechanism,
     isIam: true,
     createResponder: async (host) => {
       const { createIamResponder } = await import('../../security/msk-iam/answers.ts');
-      return createIamResponder(mechanism, keys, host, findRegionInHost(host) ?? region, new NodeClock().now());
+      return createIamResponder(
+        mechanism,
+        keys,
+        host,
+        findRegionInHost(host) ?? region,
+        new NodeClock().now(),
+      );
     },
     redactSecrets: (message) => {
       const redactedMessage = message.replaceAll(SECRETS_PATTERN, '[hidden]');
-      return keys.sessionToken === undefined ? redactedMessage : redactedMessage.replaceAll(keys.sessionToken, '[hidden]');
+      return keys.sessionToken === undefined
+        ? redactedMessage
+        : redactedMessage.replaceAll(keys.sessionToken, '[hidden]');
     },
   };
 }
@@ -60,12 +82,13 @@ export function createIamLogin(mechanism: string, options: Properties, context: 
 function readAwsKeys(options: Properties, context: IamLoginContext): AwsKeys {
   // The keys in the variables may belong to someone with other rights.
   const unsupportedOption = UNSUPPORTED_IDENTITY_OPTIONS.find((name) => options.has(name));
-  if (unsupportedOption !== undefined)
+  if (unsupportedOption !== undefined) {
     throw createConfigFailure(
       'sasl.jaas.config',
       context.sourceName,
       `has ${unsupportedOption}, but this client takes keys only from variables; remove it, and run ${formatExportCommand('--profile NAME --format env')}`,
     );
+  }
   const requireEnvVariable = (name: string): string => {
     const value = readEnvVariable(context, name);
     if (value !== undefined) return value;

@@ -1,10 +1,16 @@
 /** Finds the configs that would change what Java's client does, and that have no effect here. */
 import type { Properties } from './client-file.ts';
 
-/** For each config, the value that asks for nothing else than what the command does, or a test for such values. */
+/**
+ * For each config, the value that asks for nothing else than what the command does, or a test for
+ * such values.
+ */
 export type NoOpConfigValues = Readonly<Record<string, string | ((value: string) => boolean)>>;
 
-/** The size of a buffer is left to the operating system. Pauses and timeouts of connection attempts do not grow. */
+/**
+ * The size of a buffer is left to the operating system. Pauses and timeouts of connection attempts
+ * do not grow.
+ */
 export const IGNORED_CONNECTION_CONFIGS: NoOpConfigValues = {
   'client.dns.lookup': 'use_all_dns_ips',
   'metadata.recovery.strategy': 'rebootstrap',
@@ -16,11 +22,22 @@ export const IGNORED_CONNECTION_CONFIGS: NoOpConfigValues = {
 };
 
 /** Warns in one line. */
-export function warnAboutIgnoredConfigs(configs: Properties, noOpValues: NoOpConfigValues, warn: (text: string) => void): void {
+export function warnAboutIgnoredConfigs(
+  configs: Properties,
+  noOpValues: NoOpConfigValues,
+  warn: (text: string) => void,
+): void {
   const ignoredConfigs = Object.entries(noOpValues).flatMap(([name, noOpValue]) => {
     const value = configs.get(name);
-    if (value === undefined || (typeof noOpValue === 'string' ? value.toLowerCase() === noOpValue : noOpValue(value))) return [];
+    if (
+      value === undefined ||
+      (typeof noOpValue === 'string' ? value.toLowerCase() === noOpValue : noOpValue(value))
+    ) {
+      return [];
+    }
     return [`${name}=${value}`];
   });
-  if (ignoredConfigs.length > 0) warn(`These client configs have no effect on this command: ${ignoredConfigs.join(', ')}`);
+  if (ignoredConfigs.length > 0) {
+    warn(`These client configs have no effect on this command: ${ignoredConfigs.join(', ')}`);
+  }
 }

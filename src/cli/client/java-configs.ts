@@ -20,10 +20,17 @@ export type JavaClientConfigs = ReadonlyMap<string, string>;
 export function createConfigReader(configs: JavaClientConfigs) {
   const createInvalidValueError = (name: string, reason: string): Error =>
     new Error(`Invalid value ${configs.get(name)} for configuration ${name}: ${reason}`);
-  const readChoice = (name: string, values: readonly string[], defaultValue: string, ignoresCase = false): string => {
+  const readChoice = (
+    name: string,
+    values: readonly string[],
+    defaultValue: string,
+    ignoresCase = false,
+  ): string => {
     const text = configs.get(name) ?? defaultValue;
     const value = ignoresCase ? text.toLowerCase() : text;
-    if (!values.includes(value)) throw createInvalidValueError(name, `String must be one of: ${values.join(', ')}`);
+    if (!values.includes(value)) {
+      throw createInvalidValueError(name, `String must be one of: ${values.join(', ')}`);
+    }
     return value;
   };
   const readBoolean = (name: string): boolean | undefined =>
@@ -33,18 +40,25 @@ export function createConfigReader(configs: JavaClientConfigs) {
     if (text === undefined) return undefined;
     if (!/^[+-]?\d+$/.test(text)) throw createInvalidValueError(name, 'Not a number');
     if (Number(text) < min) throw createInvalidValueError(name, `Value must be at least ${min}`);
-    if (Number(text) > max) throw createInvalidValueError(name, `Value must be no more than ${max}`);
+    if (Number(text) > max) {
+      throw createInvalidValueError(name, `Value must be no more than ${max}`);
+    }
     return Number(text);
   };
-  return { invalid: createInvalidValueError, oneOf: readChoice, flag: readBoolean, count: readInteger };
+  return {
+    invalid: createInvalidValueError,
+    oneOf: readChoice,
+    flag: readBoolean,
+    count: readInteger,
+  };
 }
 
 /** Several parts of a command read the same config. */
 const warnedNamesByConfigs = new WeakMap<JavaClientConfigs, Set<string>>();
 
 /**
- * Like `createConfigReader`, but an unusable value causes one warning, and counts as not set. An application's file often has empty values
- * and placeholders, which its framework fills in.
+ * Like `createConfigReader`, but an unusable value causes one warning, and counts as not set. An
+ * application's file often has empty values and placeholders, which its framework fills in.
  */
 export function createLenientConfigReader(configs: JavaClientConfigs, warn = warnOnStandardError) {
   const { flag: readBoolean, count: readInteger } = createConfigReader(configs);
@@ -54,8 +68,11 @@ export function createLenientConfigReader(configs: JavaClientConfigs, warn = war
     try {
       return read();
     } catch {
-      if (!warnedConfigNames.has(name))
-        warn(`The client config ${name}=${configs.get(name)} is not ${expectedFormat}; the command uses the default`);
+      if (!warnedConfigNames.has(name)) {
+        warn(
+          `The client config ${name}=${configs.get(name)} is not ${expectedFormat}; the command uses the default`,
+        );
+      }
       warnedConfigNames.add(name);
       return undefined;
     }
@@ -73,7 +90,8 @@ export function createLenientConfigReader(configs: JavaClientConfigs, warn = war
 export const IGNORED_CONSUMER_CONFIGS: NoOpConfigValues = {
   'client.rack': '',
   'interceptor.classes': '',
-  'partition.assignment.strategy': (value) => value.split(',').every((name) => ASSIGNOR_BY_JAVA_CLASS.has(name.trim())),
+  'partition.assignment.strategy': (value) =>
+    value.split(',').every((name) => ASSIGNOR_BY_JAVA_CLASS.has(name.trim())),
 };
 
 /** The sizes and times that apply to every command that reads records. */
@@ -92,7 +110,10 @@ export function parseFetchLimits(
 }
 
 /** The same for every member of a group. */
-export function parseGroupMemberLimits(configs: JavaClientConfigs, { count: readInteger } = createLenientConfigReader(configs)) {
+export function parseGroupMemberLimits(
+  configs: JavaClientConfigs,
+  { count: readInteger } = createLenientConfigReader(configs),
+) {
   return {
     heartbeatIntervalMs: readInteger('heartbeat.interval.ms'),
     sessionTimeoutMs: readInteger('session.timeout.ms', 0, MAX_INT32),
@@ -109,18 +130,29 @@ export type ConsumerConfigs = ReturnType<typeof parseConsumerConfigs>;
 /** Returns the options of a member, and those of its reader in `reader`. Throws an Error. */
 export function parseConsumerConfigs(configs: JavaClientConfigs) {
   const { oneOf: readChoice, flag: readBoolean } = createConfigReader(configs);
-  const isolationLevel = readChoice('isolation.level', ['read_committed', 'read_uncommitted'], 'read_uncommitted');
+  const isolationLevel = readChoice(
+    'isolation.level',
+    ['read_committed', 'read_uncommitted'],
+    'read_uncommitted',
+  );
   const assignorClasses = configs.get('partition.assignment.strategy')?.split(',') ?? [];
-  const assignors = assignorClasses.flatMap((name) => ASSIGNOR_BY_JAVA_CLASS.get(name.trim()) ?? []);
+  const assignors = assignorClasses.flatMap(
+    (name) => ASSIGNOR_BY_JAVA_CLASS.get(name.trim()) ?? [],
+  );
   return {
     reader: {
       isolationLevel: isolationLevel === 'read_committed' ? 1 : 0,
       autoOffsetReset:
         parseResetByDuration(configs) ??
-        (readChoice('auto.offset.reset', ['earliest', 'latest', 'none'], 'latest') as 'earliest' | 'latest' | 'none'),
+        (readChoice('auto.offset.reset', ['earliest', 'latest', 'none'], 'latest') as
+          | 'earliest'
+          | 'latest'
+          | 'none'),
       ...parseFetchLimits(configs, createConfigReader(configs)),
     },
-    protocol: readChoice('group.protocol', ['classic', 'consumer'], 'classic', true) as 'classic' | 'consumer',
+    protocol: readChoice('group.protocol', ['classic', 'consumer'], 'classic', true) as
+      | 'classic'
+      | 'consumer',
     instanceId: configs.get('group.instance.id'),
     assignors: assignors.length > 0 ? assignors : undefined,
     serverAssignor: configs.get('group.remote.assignor'),

@@ -1,8 +1,16 @@
-/** Reads the lines of `produce --json`, and warns once of each way in which the records differ from what the lines say. */
+/**
+ * Reads the lines of `produce --json`, and warns once of each way in which the records differ from
+ * what the lines say.
+ */
 import { findRecordSchemaId } from '../../registry/records/schema-id.ts';
 import { RECORD_PARTS } from './data-formats.ts';
 import { warn } from './output.ts';
-import { type KeyValueEncoders, type JsonRecord, createLineWarningReporter, parseJsonRecord } from './record-json.ts';
+import {
+  type KeyValueEncoders,
+  type JsonRecord,
+  createLineWarningReporter,
+  parseJsonRecord,
+} from './record-json.ts';
 import type { RecordSchemas } from './record-schemas.ts';
 import type { RawRecordBatches } from './record-sender.ts';
 
@@ -27,12 +35,20 @@ export class JsonInput {
 
   read(line: string, lineNumber: number): JsonRecord {
     const { encoders, prefersDecoded, keepsTimestamps } = this.#options;
-    const record = parseJsonRecord(line, encoders, this.#createWarnForLine(`Line ${lineNumber}`), prefersDecoded);
+    const record = parseJsonRecord(
+      line,
+      encoders,
+      this.#createWarnForLine(`Line ${lineNumber}`),
+      prefersDecoded,
+    );
     this.#uncheckedRecords.push([record, lineNumber]);
     return keepsTimestamps ? record : { ...record, timestamp: undefined };
   }
 
-  /** Checks the records of each group of lines after they were read. Schema ids differ between clusters. */
+  /**
+   * Checks the records of each group of lines after they were read. Schema ids differ between
+   * clusters.
+   */
   async *withSchemaChecks(input: RawRecordBatches): AsyncGenerator<readonly Buffer[]> {
     let hasWarned = false;
     for await (const lines of input) {
@@ -42,13 +58,16 @@ export class JsonInput {
     }
   }
 
-  async #warnAboutSchemaMismatch(records: readonly (readonly [JsonRecord, number])[]): Promise<boolean> {
+  async #warnAboutSchemaMismatch(
+    records: readonly (readonly [JsonRecord, number])[],
+  ): Promise<boolean> {
     const { topic, schemas, prefersDecoded } = this.#options;
-    for (const [record, lineNumber] of records)
+    for (const [record, lineNumber] of records) {
       for (const part of RECORD_PARTS) {
         const expectedJson = record.expectedJsonByPart[part];
         // Binary numbers in keys look like ids.
-        const lacksDecodedValue = prefersDecoded && part === 'value' && part in record.expectedJsonByPart;
+        const lacksDecodedValue =
+          prefersDecoded && part === 'value' && part in record.expectedJsonByPart;
         if (expectedJson === undefined && !lacksDecodedValue) continue;
         const headers = record.headers.map(([key, value]) => ({ key: key.toString(), value }));
         const schemaReference = findRecordSchemaId({ ...record, headers }, part);
@@ -60,9 +79,12 @@ export class JsonInput {
         const advice = lacksDecodedValue
           ? 'let consume read the schemas of the source'
           : 'add --from-decoded to encode "decoded" instead';
-        warn(`Line ${lineNumber} has a ${part} that keeps the id of schema ${schemaReference.id}, ${reason}; ${advice}`);
+        warn(
+          `Line ${lineNumber} has a ${part} that keeps the id of schema ${schemaReference.id}, ${reason}; ${advice}`,
+        );
         return true;
       }
+    }
     return false;
   }
 }

@@ -1,4 +1,7 @@
-/** Finds misspelt names in a client's file that may lead to a less secure connection, or to another cluster. */
+/**
+ * Finds misspelt names in a client's file that may lead to a less secure connection, or to another
+ * cluster.
+ */
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { BROKER_CONFIGS } from '../../wire/generated/configs.ts';
 
@@ -10,21 +13,44 @@ const CLIENT_ONLY_CONFIGS = [
   'bootstrap.controllers',
   'security.protocol',
   'sasl.mechanism',
-  ...['algorithm', 'claim.aud', 'claim.exp.seconds', 'claim.iss', 'claim.jti.include', 'claim.nbf.seconds', 'claim.sub', 'file']
+  ...[
+    'algorithm',
+    'claim.aud',
+    'claim.exp.seconds',
+    'claim.iss',
+    'claim.jti.include',
+    'claim.nbf.seconds',
+    'claim.sub',
+    'file',
+  ]
     .concat('private.key.file', 'private.key.passphrase', 'template.file')
     .map((name) => `sasl.oauthbearer.assertion.${name}`),
-  ...['client.credentials.client.id', 'client.credentials.client.secret', 'header.urlencode', 'jwt.retriever.class', 'scope']
+  ...[
+    'client.credentials.client.id',
+    'client.credentials.client.secret',
+    'header.urlencode',
+    'jwt.retriever.class',
+    'scope',
+  ]
     .concat('jwt.validator.class', 'token.endpoint.url')
     .map((name) => `sasl.oauthbearer.${name}`),
 ];
 
-/** Returns a warning for each unknown name. Broker configs are valid, because people use the files of brokers for clients. */
-export function findMisspeltConfigWarnings(names: Iterable<string>, sourceName: string): readonly string[] {
+/**
+ * Returns a warning for each unknown name. Broker configs are valid, because people use the files
+ * of brokers for clients.
+ */
+export function findMisspeltConfigWarnings(
+  names: Iterable<string>,
+  sourceName: string,
+): readonly string[] {
   const connectionConfigNames = [...names].filter((name) => CONNECTION_CONFIG_PATTERN.test(name));
   if (connectionConfigNames.length === 0) return [];
   const knownNames = new Set([
     ...CLIENT_ONLY_CONFIGS,
-    ...BROKER_CONFIGS.map(({ name }) => name).filter((name) => CONNECTION_CONFIG_PATTERN.test(name)),
+    ...BROKER_CONFIGS.map(({ name }) => name).filter((name) =>
+      CONNECTION_CONFIG_PATTERN.test(name),
+    ),
   ]);
   return connectionConfigNames
     .filter((name) => !knownNames.has(name))

@@ -1,6 +1,6 @@
 /**
- * Gets tokens for OAUTHBEARER from the same sources as Java clients: a token endpoint, a file, or the claims of an unsecured
- * token in the login module.
+ * Gets tokens for OAUTHBEARER from the same sources as Java clients: a token endpoint, a file, or
+ * the claims of an unsecured token in the login module.
  */
 import { type SaslResponder, createBearerResponder } from '../../security/sasl-client.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -32,40 +32,61 @@ const REFRESH_WINDOW_FACTOR = 0.8;
 
 /** Returns a function that begins an authentication with a valid token. */
 export function createBearerLogin(context: OAuthLoginContext): () => Promise<SaslResponder> {
-  const isSigned = context.properties.get(CALLBACK_HANDLER_CONFIG)?.endsWith('.OAuthBearerLoginCallbackHandler') === true;
-  const getToken = isSigned ? createSignedTokenProvider(context) : createUnsecuredTokenProvider(context);
-  const extensions = pickOptionsWithPrefix(isSigned ? 'extension_' : 'unsecuredLoginExtension_', context.options);
+  const isSigned =
+    context.properties
+      .get(CALLBACK_HANDLER_CONFIG)
+      ?.endsWith('.OAuthBearerLoginCallbackHandler') === true;
+  const getToken = isSigned
+    ? createSignedTokenProvider(context)
+    : createUnsecuredTokenProvider(context);
+  const extensions = pickOptionsWithPrefix(
+    isSigned ? 'extension_' : 'unsecuredLoginExtension_',
+    context.options,
+  );
   return async () => {
     try {
       return createBearerResponder(await getToken(), extensions);
     } catch (error) {
-      throw new Error(`the client has no token from ${URL_CONFIG}: ${getErrorMessage(error)}`, { cause: error });
+      throw new Error(`the client has no token from ${URL_CONFIG}: ${getErrorMessage(error)}`, {
+        cause: error,
+      });
     }
   };
 }
 
 const pickOptionsWithPrefix = (prefix: string, options: Properties): [string, string][] =>
-  [...options].filter(([name]) => name.startsWith(prefix)).map(([name, value]) => [name.slice(prefix.length), value]);
+  [...options]
+    .filter(([name]) => name.startsWith(prefix))
+    .map(([name, value]) => [name.slice(prefix.length), value]);
 
 function createUnsecuredTokenProvider({ options, sourceName }: OAuthLoginContext): () => string {
   const stringClaims = pickOptionsWithPrefix('unsecuredLoginStringClaim_', options);
-  const numberClaims = pickOptionsWithPrefix('unsecuredLoginNumberClaim_', options).map(([name, value]) => [name, Number(value)]);
-  const listClaims = pickOptionsWithPrefix('unsecuredLoginListClaim_', options).map(([name, value]) => [
-    name,
-    value.slice(1).split(value[0] ?? ''),
-  ]);
-  const claims = Object.fromEntries([...stringClaims, ...numberClaims, ...listClaims]) as Readonly<Record<string, unknown>>;
+  const numberClaims = pickOptionsWithPrefix('unsecuredLoginNumberClaim_', options).map(
+    ([name, value]) => [name, Number(value)],
+  );
+  const listClaims = pickOptionsWithPrefix('unsecuredLoginListClaim_', options).map(
+    ([name, value]) => [name, value.slice(1).split(value[0] ?? '')],
+  );
+  const claims = Object.fromEntries([...stringClaims, ...numberClaims, ...listClaims]) as Readonly<
+    Record<string, unknown>
+  >;
   const principalClaimName = options.get('unsecuredLoginPrincipalClaimName') ?? 'sub';
-  if (claims[principalClaimName] === undefined)
+  if (claims[principalClaimName] === undefined) {
     throw createConfigFailure(
       'sasl.jaas.config',
       sourceName,
       `has no unsecuredLoginStringClaim_${principalClaimName}; for tokens of an endpoint or a file set ${CALLBACK_HANDLER_CONFIG}=${OAUTH_JAVA_PACKAGE}.OAuthBearerLoginCallbackHandler`,
     );
-  const lifetimeSeconds = Number(options.get('unsecuredLoginLifetimeSeconds') ?? DEFAULT_TOKEN_LIFETIME_SECONDS);
+  }
+  const lifetimeSeconds = Number(
+    options.get('unsecuredLoginLifetimeSeconds') ?? DEFAULT_TOKEN_LIFETIME_SECONDS,
+  );
   return () => {
     const issuedAtSeconds = new NodeClock().now() / 1000;
-    const parts = [{ alg: 'none' }, { iat: issuedAtSeconds, exp: issuedAtSeconds + lifetimeSeconds, ...claims }];
+    const parts = [
+      { alg: 'none' },
+      { iat: issuedAtSeconds, exp: issuedAtSeconds + lifetimeSeconds, ...claims },
+    ];
     return `${parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')}.`;
   };
 }
@@ -73,33 +94,50 @@ function createUnsecuredTokenProvider({ options, sourceName }: OAuthLoginContext
 function createSignedTokenProvider(context: OAuthLoginContext): () => Promise<string> {
   const { properties, sourceName, options } = context;
   const retriever = properties.get(JWT_RETRIEVER_CONFIG);
-  if (retriever !== undefined && !SUPPORTED_RETRIEVER_PATTERN.test(retriever))
+  if (retriever !== undefined && !SUPPORTED_RETRIEVER_PATTERN.test(retriever)) {
     throw createConfigFailure(
       JWT_RETRIEVER_CONFIG,
       sourceName,
       `${retriever} is not supported; there are ${OAUTH_JAVA_PACKAGE}.ClientCredentialsJwtRetriever and FileJwtRetriever`,
     );
+  }
   const urlText = properties.get(URL_CONFIG) ?? '';
   const url = URL.canParse(urlText) ? new URL(urlText) : undefined;
-  if (url?.protocol === 'file:') return async () => (await new NodeDocumentFetcher().read(urlText)).trim();
-  if (url === undefined || !/^https?:$/.test(url.protocol))
+  if (url?.protocol === 'file:') {
+    return async () => (await new NodeDocumentFetcher().read(urlText)).trim();
+  }
+  if (url === undefined || !/^https?:$/.test(url.protocol)) {
     throw createConfigFailure(URL_CONFIG, sourceName, 'has to be an https, http or file URL');
+  }
   const readCredential = (part: 'id' | 'secret', option: string): string => {
     const name = `sasl.oauthbearer.client.credentials.client.${part}`;
     const value = properties.get(name) ?? options.get(option);
-    if (value === undefined) throw createConfigFailure(name, sourceName, `is missing, and so is ${option} in sasl.jaas.config`);
-    return properties.get('sasl.oauthbearer.header.urlencode') === 'true' ? encodeURIComponent(value) : value;
+    if (value === undefined) {
+      throw createConfigFailure(
+        name,
+        sourceName,
+        `is missing, and so is ${option} in sasl.jaas.config`,
+      );
+    }
+    return properties.get('sasl.oauthbearer.header.urlencode') === 'true'
+      ? encodeURIComponent(value)
+      : value;
   };
   const basicCredentials = Buffer.from(
     `${readCredential('id', 'clientId')}:${readCredential('secret', 'clientSecret')}`,
   ).toString('base64');
   const scope = properties.get('sasl.oauthbearer.scope') ?? options.get('scope');
-  const form = new URLSearchParams({ grant_type: 'client_credentials', ...(scope === undefined ? {} : { scope }) });
+  const form = new URLSearchParams({
+    grant_type: 'client_credentials',
+    ...(scope === undefined ? {} : { scope }),
+  });
   // The login module may have `ssl.*` options for this endpoint.
   const tls = url.protocol === 'https:' ? context.loadTlsSettings(options, sourceName) : undefined;
   return withTokenCache(async () => {
     const token = parseAccessToken(
-      await new NodeDocumentFetcher().post(urlText, form, tls, { authorization: `Basic ${basicCredentials}` }),
+      await new NodeDocumentFetcher().post(urlText, form, tls, {
+        authorization: `Basic ${basicCredentials}`,
+      }),
     );
     if (token === undefined) throw new Error(`the response of ${url.host} has no access_token`);
     return token;
@@ -107,17 +145,26 @@ function createSignedTokenProvider(context: OAuthLoginContext): () => Promise<st
 }
 
 /**
- * Shares a token between connections, and requests the next one before it expires. While the endpoint fails, the old token is
- * used until it expires.
+ * Shares a token between connections, and requests the next one before it expires. While the
+ * endpoint fails, the old token is used until it expires.
  */
-export function withTokenCache(requestToken: () => Promise<string>, clock: Pick<Clock, 'now'>): () => Promise<string> {
-  let cachedToken: { readonly token: string; readonly renewsAtMs: number; readonly expiresAtMs: number } | undefined;
+export function withTokenCache(
+  requestToken: () => Promise<string>,
+  clock: Pick<Clock, 'now'>,
+): () => Promise<string> {
+  let cachedToken:
+    | { readonly token: string; readonly renewsAtMs: number; readonly expiresAtMs: number }
+    | undefined;
   let pendingRenewal: Promise<string> | undefined;
   const renewToken = async (): Promise<string> => {
     try {
       const token = await requestToken();
       const expiresAtMs = parseTokenExpiryMs(token);
-      cachedToken = { token, expiresAtMs, renewsAtMs: clock.now() + REFRESH_WINDOW_FACTOR * (expiresAtMs - clock.now()) };
+      cachedToken = {
+        token,
+        expiresAtMs,
+        renewsAtMs: clock.now() + REFRESH_WINDOW_FACTOR * (expiresAtMs - clock.now()),
+      };
       return token;
     } catch (error) {
       if (cachedToken === undefined || clock.now() >= cachedToken.expiresAtMs) throw error;
@@ -134,7 +181,9 @@ export function withTokenCache(requestToken: () => Promise<string>, clock: Pick<
 /** Returns 0 for a token without a readable expiry, which is therefore never reused. */
 function parseTokenExpiryMs(token: string): number {
   try {
-    const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as { readonly exp?: unknown };
+    const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as {
+      readonly exp?: unknown;
+    };
     return typeof exp === 'number' ? exp * 1000 : 0;
   } catch {
     return 0;

@@ -1,6 +1,7 @@
 /**
- * Writes the output of commands. Programs get unchanged bytes and JSON. On a terminal, control characters and binary data in
- * untrusted text are escaped, so that they cannot move the cursor or break a table.
+ * Writes the output of commands. Programs get unchanged bytes and JSON. On a terminal, control
+ * characters and binary data in untrusted text are escaped, so that they cannot move the cursor or
+ * break a table.
  */
 import {
   escapeCharacter,
@@ -32,10 +33,16 @@ export function tryDecodeUtf8(bytes: Buffer): string | undefined {
 
 /** Escapes control characters and binary data, for a terminal. */
 export const escapeBytesForTerminal = (bytes: Buffer): string =>
-  escapeMultilineText(tryDecodeUtf8(bytes) ?? bytes.toString('latin1').replaceAll(/[\x80-\xff]/g, escapeCharacter));
+  escapeMultilineText(
+    tryDecodeUtf8(bytes) ?? bytes.toString('latin1').replaceAll(/[\x80-\xff]/g, escapeCharacter),
+  );
 
 /** The errors of writes to a closed pipe: on Unix, on a socket, and on Windows. */
-const CLOSED_PIPE_ERROR_CODES: ReadonlySet<string | undefined> = new Set(['EPIPE', 'ECONNRESET', 'EOF']);
+const CLOSED_PIPE_ERROR_CODES: ReadonlySet<string | undefined> = new Set([
+  'EPIPE',
+  'ECONNRESET',
+  'EOF',
+]);
 
 export class CommandOutput {
   readonly #stream: NodeJS.WriteStream;
@@ -67,13 +74,16 @@ export class CommandOutput {
   }
 
   /**
-   * Writes bytes unchanged, and escapes control characters in text for a terminal. Resolves when the operating system has taken
-   * them. Rejects with ReaderGone if the reader has closed the pipe, and with a Failure after any other error.
+   * Writes bytes unchanged, and escapes control characters in text for a terminal. Resolves when
+   * the operating system has taken them. Rejects with ReaderGone if the reader has closed the pipe,
+   * and with a Failure after any other error.
    */
   async write(bytes: Buffer | string): Promise<void> {
     const chunk = typeof bytes === 'string' && this.isTerminal ? escapeMultilineText(bytes) : bytes;
     if (this.#failure === undefined) {
-      const error = await new Promise<Error | null | undefined>((resolve) => void this.#stream.write(chunk, resolve));
+      const error = await new Promise<Error | null | undefined>(
+        (resolve) => void this.#stream.write(chunk, resolve),
+      );
       if (error) this.#fail(error);
     }
     if (this.#failure !== undefined) throw this.#failure;
@@ -89,19 +99,33 @@ export class CommandOutput {
   }
 
   /** Columns of numbers are aligned to the right. */
-  async writeTable(columnNames: readonly string[], rows: readonly (readonly TableCell[])[]): Promise<void> {
-    const textRows = rows.map((row) => columnNames.map((_name, i) => escapeControlCharacters(String(row[i] ?? '-'))));
-    const widths = columnNames.map((name, i) => Math.max(name.length, ...textRows.map((row) => (row[i] as string).length)));
+  async writeTable(
+    columnNames: readonly string[],
+    rows: readonly (readonly TableCell[])[],
+  ): Promise<void> {
+    const textRows = rows.map((row) =>
+      columnNames.map((_name, i) => escapeControlCharacters(String(row[i] ?? '-'))),
+    );
+    const widths = columnNames.map((name, i) =>
+      Math.max(name.length, ...textRows.map((row) => (row[i] as string).length)),
+    );
     const isNumericColumn = columnNames.map(
       (_name, i) => rows.length > 0 && rows.every((row) => typeof (row[i] ?? 0) === 'number'),
     );
     const formatRow = (row: readonly string[]): string =>
       row
-        .map((cell, i) => (isNumericColumn[i] === true ? cell.padStart(widths[i] as number) : cell.padEnd(widths[i] as number)))
+        .map((cell, i) =>
+          isNumericColumn[i] === true
+            ? cell.padStart(widths[i] as number)
+            : cell.padEnd(widths[i] as number),
+        )
         .join('  ');
-    await this.write(`${[columnNames, ...textRows].map((row) => formatRow(row).trimEnd()).join('\n')}\n`);
+    await this.write(
+      `${[columnNames, ...textRows].map((row) => formatRow(row).trimEnd()).join('\n')}\n`,
+    );
   }
 }
 
 /** Writes a line to standard error. The command continues. */
-export const warn = (text: string): void => void process.stderr.write(`blumfeld: ${escapeMultilineText(text)}\n`);
+export const warn = (text: string): void =>
+  void process.stderr.write(`blumfeld: ${escapeMultilineText(text)}\n`);

@@ -2,7 +2,11 @@
 import { CODEC_NAMES, type CompressionCodec } from '../../wire/compression/codec.ts';
 import type { WriterOptions } from '../../client/writer/writer-options.ts';
 import type { NoOpConfigValues } from './ignored-configs.ts';
-import { type JavaClientConfigs, createLenientConfigReader, createConfigReader } from './java-configs.ts';
+import {
+  type JavaClientConfigs,
+  createLenientConfigReader,
+  createConfigReader,
+} from './java-configs.ts';
 
 /** Undefined values were not set. */
 export type ProducerConfigs = ReturnType<typeof parseProducerConfigs>;
@@ -10,7 +14,11 @@ export type ProducerConfigs = ReturnType<typeof parseProducerConfigs>;
 export const ACKS_BY_NAME: Readonly<Record<string, number>> = { all: -1, '-1': -1, 0: 0, 1: 1 };
 
 const ROUND_ROBIN_PARTITIONER_CLASS = 'org.apache.kafka.clients.producer.RoundRobinPartitioner';
-/** Classes of Apache Kafka 3 that files still name. Without `partitioner.class`, producers now work like these. */
+
+/**
+ * Classes of Apache Kafka 3 that files still name. Without `partitioner.class`, producers now work
+ * like these.
+ */
 const BUILT_IN_PARTITIONER_PATTERN =
   /^(?:org\.apache\.kafka\.clients\.producer\.internals\.(?:Default|(UniformSticky))Partitioner)?$/;
 
@@ -24,16 +32,27 @@ export function parseProducerConfigs(configs: JavaClientConfigs) {
   } = createConfigReader(configs);
   const partitioner = configs.get('partitioner.class') ?? '';
   const builtInMatch = BUILT_IN_PARTITIONER_PATTERN.exec(partitioner);
-  if (builtInMatch === null && partitioner !== ROUND_ROBIN_PARTITIONER_CLASS)
-    throw createInvalidValueError('partitioner.class', `only ${ROUND_ROBIN_PARTITIONER_CLASS} is supported`);
-  if (configs.has('transactional.id'))
-    throw createInvalidValueError('transactional.id', 'the tool does not start transactions; remove this config');
+  if (builtInMatch === null && partitioner !== ROUND_ROBIN_PARTITIONER_CLASS) {
+    throw createInvalidValueError(
+      'partitioner.class',
+      `only ${ROUND_ROBIN_PARTITIONER_CLASS} is supported`,
+    );
+  }
+  if (configs.has('transactional.id')) {
+    throw createInvalidValueError(
+      'transactional.id',
+      'the tool does not start transactions; remove this config',
+    );
+  }
   const acks = ACKS_BY_NAME[readChoice('acks', ['all', '-1', '0', '1'], 'all')] as number;
   const compression = readChoice('compression.type', CODEC_NAMES, 'none');
   const isIdempotent = readBoolean('enable.idempotence');
-  if (isIdempotent === true && acks !== -1) throw new Error('Must set acks to all in order to use the idempotent producer.');
-  if (isIdempotent === true && readInteger('retries') === 0)
+  if (isIdempotent === true && acks !== -1) {
+    throw new Error('Must set acks to all in order to use the idempotent producer.');
+  }
+  if (isIdempotent === true && readInteger('retries') === 0) {
     throw new Error('Must set retries to non-zero when using the idempotent producer.');
+  }
   return {
     acks,
     codec: CODEC_NAMES.findIndex((name) => name === compression) as CompressionCodec,
@@ -41,13 +60,18 @@ export function parseProducerConfigs(configs: JavaClientConfigs) {
     compressionLevel: readInteger(`compression.${compression}.level`, -Infinity),
     ...parseProducerLimits(configs, createConfigReader(configs)),
     ignoresKeys:
-      partitioner === ROUND_ROBIN_PARTITIONER_CLASS || builtInMatch?.[1] !== undefined || readBoolean('partitioner.ignore.keys'),
+      partitioner === ROUND_ROBIN_PARTITIONER_CLASS ||
+      builtInMatch?.[1] !== undefined ||
+      readBoolean('partitioner.ignore.keys'),
     isRoundRobin: partitioner === ROUND_ROBIN_PARTITIONER_CLASS,
   };
 }
 
 /** The sizes, times and counts, which apply to every command that writes records. */
-export function parseProducerLimits(configs: JavaClientConfigs, { count: readInteger } = createLenientConfigReader(configs)) {
+export function parseProducerLimits(
+  configs: JavaClientConfigs,
+  { count: readInteger } = createLenientConfigReader(configs),
+) {
   // Java forgets the leaders of an idle topic. Released tools accept any value for this time.
   const idleMs = createLenientConfigReader(configs).count('metadata.max.idle.ms');
   const agesMs = [readInteger('metadata.max.age.ms'), idleMs].filter((ms) => ms !== undefined);

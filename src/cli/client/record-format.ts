@@ -40,7 +40,10 @@ function encodeInt32(value: number): Buffer {
 const lengthOf = (bytes: Buffer | null): number => bytes?.length ?? -1;
 
 function formatHeaders(headers: readonly RecordHeader[]): Buffer {
-  const parts = headers.flatMap(({ key, value }, i) => [toBuffer(`${i === 0 ? '' : ','}${key}=`), value ?? toBuffer('NULL')]);
+  const parts = headers.flatMap(({ key, value }, i) => [
+    toBuffer(`${i === 0 ? '' : ','}${key}=`),
+    value ?? toBuffer('NULL'),
+  ]);
   return Buffer.concat(parts);
 }
 
@@ -67,17 +70,25 @@ const FORMATTER_BY_LETTER: Readonly<Record<string, FieldFormatter>> = {
 
 const SUPPORTED_LETTERS_TEXT = Object.keys(FORMATTER_BY_LETTER).join(', %');
 
-/** Prints the text of the format unchanged. On a terminal, it escapes control characters in the contents of records. */
+/**
+ * Prints the text of the format unchanged. On a terminal, it escapes control characters in the
+ * contents of records.
+ */
 export type RecordFormatter = (topicRecord: TopicRecord, isTerminal: boolean) => Buffer;
 
 /** Throws an Error that names an unknown letter. */
 export function compileRecordFormat(format: string): RecordFormatter {
   const parts: (Buffer | FieldFormatter)[] = [];
   for (const [token, letter] of format.matchAll(/%([\s\S]?)|[^%]+/g)) {
-    if (letter === undefined) parts.push(parseBackslashEscapes(token));
-    else if (letter === '%') parts.push(toBuffer('%'));
-    else if (Object.hasOwn(FORMATTER_BY_LETTER, letter)) parts.push(FORMATTER_BY_LETTER[letter] as FieldFormatter);
-    else throw new Error(`--format does not support ${token}; use %${SUPPORTED_LETTERS_TEXT} and %%`);
+    if (letter === undefined) {
+      parts.push(parseBackslashEscapes(token));
+    } else if (letter === '%') {
+      parts.push(toBuffer('%'));
+    } else if (Object.hasOwn(FORMATTER_BY_LETTER, letter)) {
+      parts.push(FORMATTER_BY_LETTER[letter] as FieldFormatter);
+    } else {
+      throw new Error(`--format does not support ${token}; use %${SUPPORTED_LETTERS_TEXT} and %%`);
+    }
   }
   return (topicRecord, isTerminal) =>
     Buffer.concat(

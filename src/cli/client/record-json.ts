@@ -1,10 +1,18 @@
 /**
- * Converts records to and from JSON. `produce --json` creates the same records from the output of `consume --json`. Text becomes
- * a string, and binary data `{"base64": ...}`. Headers are a list of pairs, because a name can occur several times. `decoded`
- * contains the JSON of keys and values with a schema or a chosen format, beside their bytes, and `errors` says why they do not
- * fit that format. If a record to produce has no bytes, it is encoded. So is other JSON in place of the bytes.
+ * Converts records to and from JSON. `produce --json` creates the same records from the output of
+ * `consume --json`. Text becomes a string, and binary data `{"base64": ...}`. Headers are a list of
+ * pairs, because a name can occur several times. `decoded` contains the JSON of keys and values
+ * with a schema or a chosen format, beside their bytes, and `errors` says why they do not fit that
+ * format. If a record to produce has no bytes, it is encoded. So is other JSON in place of the
+ * bytes.
  */
-import { isArray, isObject, type Json, parseJson, printJson } from '../../registry/formats/json-text.ts';
+import {
+  isArray,
+  isObject,
+  type Json,
+  parseJson,
+  printJson,
+} from '../../registry/formats/json-text.ts';
 import { type RecordPart, schemaHeaderName } from '../../registry/records/schema-id.ts';
 import { tryDecodeBase64 } from '../../basics/base64.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
@@ -21,7 +29,14 @@ function toJsonBytes(bytes: Buffer | null): JsonBytes {
 }
 
 /** Returns one line. */
-export function formatRecordAsJson({ topic, partition, record, decoded, formats, errors }: TopicRecord): string {
+export function formatRecordAsJson({
+  topic,
+  partition,
+  record,
+  decoded,
+  formats,
+  errors,
+}: TopicRecord): string {
   const { offset, timestamp, key, value, headers } = record;
   const headerPairs = headers.map((header) => [header.key, toJsonBytes(header.value)] as const);
   const line = JSON.stringify({
@@ -39,10 +54,15 @@ export function formatRecordAsJson({ topic, partition, record, decoded, formats,
   const decodedMembers = Object.entries(decoded ?? {}).flatMap(([part, json]) =>
     json === undefined ? [] : [`"${part}":${json}`],
   );
-  return decodedMembers.length === 0 ? line : `${line.slice(0, -1)},"decoded":{${decodedMembers.join(',')}}}`;
+  return decodedMembers.length === 0
+    ? line
+    : `${line.slice(0, -1)},"decoded":{${decodedMembers.join(',')}}}`;
 }
 
-/** A record to produce. Topic, partition and offset in the JSON are ignored, because they describe where it was consumed. */
+/**
+ * A record to produce. Topic, partition and offset in the JSON are ignored, because they describe
+ * where it was consumed.
+ */
 export interface InputRecord {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
@@ -68,6 +88,7 @@ export interface RecordPartEncoder {
 }
 
 const RECORD_PARTS = ['key', 'value'] as const;
+
 const KNOWN_MEMBER_NAMES = [
   ...RECORD_PARTS,
   'headers',
@@ -79,6 +100,7 @@ const KNOWN_MEMBER_NAMES = [
   'partition',
   'offset',
 ];
+
 const MAX_NAME_LENGTH = 40;
 const MAX_WARNINGS = 10;
 
@@ -100,8 +122,8 @@ interface ParsedJsonLine {
 }
 
 /**
- * The message of an Error, and each warning, completes a sentence that begins with `Line 7`. With `prefersDecoded`, `decoded`
- * is encoded even if the line has the bytes.
+ * The message of an Error, and each warning, completes a sentence that begins with `Line 7`. With
+ * `prefersDecoded`, `decoded` is encoded even if the line has the bytes.
  */
 export function parseJsonRecord(
   text: string,
@@ -114,9 +136,13 @@ export function parseJsonRecord(
   const decodedMembers = toJsonObject(members['decoded']);
   warnAboutUnknownMembers(members, KNOWN_MEMBER_NAMES, '', warn);
   warnAboutUnknownMembers(decodedMembers, RECORD_PARTS, ' in "decoded"', warn);
-  if (members['value'] === undefined && decodedMembers['value'] === undefined) throw new Error('has no value');
+  if (members['value'] === undefined && decodedMembers['value'] === undefined) {
+    throw new Error('has no value');
+  }
   const { timestamp } = members;
-  if (timestamp !== undefined && !Number.isSafeInteger(timestamp)) throw new Error('has a timestamp that is not a number');
+  if (timestamp !== undefined && !Number.isSafeInteger(timestamp)) {
+    throw new Error('has a timestamp that is not a number');
+  }
   const sourceJsonByPart: JsonRecord['sourceJsonByPart'] = {};
   const expectedJsonByPart: JsonRecord['expectedJsonByPart'] = {};
   let headers = parseHeaders(line);
@@ -124,32 +150,51 @@ export function parseJsonRecord(
     const encoder = encoders[part];
     const hasFormat = toJsonObject(members['formats'])[part] !== undefined;
     // The bytes of a format name no schema, so they are valid in any cluster.
-    const isReplaced = members[part] === undefined || (prefersDecoded && (encoder !== undefined || !hasFormat));
+    const isReplaced =
+      members[part] === undefined || (prefersDecoded && (encoder !== undefined || !hasFormat));
     const isDecoded = isReplaced && decodedMembers[part] !== undefined;
     const bytes = isDecoded ? undefined : parseJsonBytes(part, members[part], warn);
     if (bytes !== undefined) {
-      // Otherwise, the key "198" would be stored as text among Longs. A copy keeps the records that `consume` has marked.
-      if (bytes !== null && toJsonObject(members['errors'])[part] === undefined) encoder?.validateBytes?.(bytes);
+      // Otherwise, the key "198" would be stored as text among Longs. A copy keeps the records that
+      // `consume` has marked.
+      if (bytes !== null && toJsonObject(members['errors'])[part] === undefined) {
+        encoder?.validateBytes?.(bytes);
+      }
       if (!hasFormat) expectedJsonByPart[part] = decodedMembers[part];
       return bytes;
     }
     const json = line.extractJson(isDecoded ? ['decoded', part] : [part]);
     sourceJsonByPart[part] = json;
-    if (encoder === undefined && isDecoded)
+    if (encoder === undefined && isDecoded) {
       throw new Error(
         `has a decoded ${part}, for which there is no schema; name one with --${part}-schema, or use --${part}-format`,
       );
+    }
     if (encoder === undefined) return Buffer.from(json);
-    if (encoder.encodeText !== undefined) return isDecoded ? encoder.encodeJson(json) : encoder.encodeText(json);
+    if (encoder.encodeText !== undefined) {
+      return isDecoded ? encoder.encodeJson(json) : encoder.encodeText(json);
+    }
     // Readers would take the former id from the header, and the new one for data.
     headers = headers.filter(([name]) => name.toString() !== schemaHeaderName(part));
     return encoder.encodeJson(json);
   });
-  return { key, value, headers, timestamp: timestamp as number | undefined, sourceJsonByPart, expectedJsonByPart };
+  return {
+    key,
+    value,
+    headers,
+    timestamp: timestamp as number | undefined,
+    sourceJsonByPart,
+    expectedJsonByPart,
+  };
 }
 
-/** Returns the function for the warnings of a line, such as `Line 7`. Only the first line with a warning is reported. */
-export function createLineWarningReporter(report: (message: string) => void): (lineLabel: string) => ParsedJsonLine['warn'] {
+/**
+ * Returns the function for the warnings of a line, such as `Line 7`. Only the first line with a
+ * warning is reported.
+ */
+export function createLineWarningReporter(
+  report: (message: string) => void,
+): (lineLabel: string) => ParsedJsonLine['warn'] {
   const reportedWarnings = new Set<string>();
   return (lineLabel) => (warning) => {
     if (reportedWarnings.has(warning) || reportedWarnings.size === MAX_WARNINGS) return;
@@ -158,7 +203,8 @@ export function createLineWarningReporter(report: (message: string) => void): (l
   };
 }
 
-const toJsonObject = (json: unknown): JsonObject => (typeof json === 'object' ? (json ?? {}) : {}) as JsonObject;
+const toJsonObject = (json: unknown): JsonObject =>
+  (typeof json === 'object' ? (json ?? {}) : {}) as JsonObject;
 
 function warnAboutUnknownMembers(
   members: JsonObject,
@@ -170,15 +216,20 @@ function warnAboutUnknownMembers(
     if (knownNames.includes(name)) continue;
     const suggestion = findClosestName(name, knownNames);
     const advice =
-      suggestion === undefined ? 'the data belongs in "key", "value" and "headers"' : `did you mean "${suggestion}"?`;
-    warn(`has the unknown member "${truncateText(name, MAX_NAME_LENGTH)}"${locationSuffix}, which is ignored; ${advice}`);
+      suggestion === undefined
+        ? 'the data belongs in "key", "value" and "headers"'
+        : `did you mean "${suggestion}"?`;
+    warn(
+      `has the unknown member "${truncateText(name, MAX_NAME_LENGTH)}"${locationSuffix}, which is ignored; ${advice}`,
+    );
   }
 }
 
 function extractJson(text: string, path: JsonPath): string {
   const onDuplicate = (duplicatePath: JsonPath): void => {
-    if (path[0] !== 'decoded' && path.every((name, i) => duplicatePath[i] === name))
+    if (path[0] !== 'decoded' && path.every((name, i) => duplicatePath[i] === name)) {
       throw new Error(`has the member "${duplicatePath.at(-1)}" twice`);
+    }
   };
   let json: Json | undefined = parseJson(text, { onDuplicate });
   for (const name of path) {
@@ -197,7 +248,11 @@ function parseJsonLine(line: string): unknown {
     json = JSON.parse(line);
   } catch {
     const advice = line.trimStart().startsWith('[') ? NO_ARRAY_ADVICE : suggestJsonFix(line);
-    throw new Error(line.includes('\0') ? NUL_BYTES_MESSAGE : `is not valid JSON${advice === undefined ? '' : `; ${advice}`}`);
+    throw new Error(
+      line.includes('\0')
+        ? NUL_BYTES_MESSAGE
+        : `is not valid JSON${advice === undefined ? '' : `; ${advice}`}`,
+    );
   }
   if (Array.isArray(json)) throw new Error(`is not a record; ${NO_ARRAY_ADVICE}`);
   return json;
@@ -208,21 +263,43 @@ export function suggestJsonFix(line: string): string | undefined {
   if (line.trimEnd().includes('\r')) return 'save the file with LF or CRLF as line ends, not CR';
   if (/^\s*(?:#|\/\/|```)/.test(line)) return 'remove comments and Markdown from the file';
   if (/(?:,\s*[\]}]|[\]}]\s*,)$/.test(line.trimEnd())) return 'remove the last comma';
-  const brackets = /^\s*[[{]/.test(line) ? line.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[^[\]{}"]+/g, '') : '';
-  return 2 * brackets.replaceAll(/[^[{]/g, '').length > brackets.length ? ONE_RECORD_PER_LINE_ADVICE : undefined;
+  const brackets = /^\s*[[{]/.test(line)
+    ? line.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[^[\]{}"]+/g, '')
+    : '';
+  return 2 * brackets.replaceAll(/[^[{]/g, '').length > brackets.length
+    ? ONE_RECORD_PER_LINE_ADVICE
+    : undefined;
 }
 
 /** Returns undefined for JSON that does not describe bytes. */
-function parseJsonBytes(fieldName: string, value: unknown, warn: ParsedJsonLine['warn']): Buffer | null | undefined {
+function parseJsonBytes(
+  fieldName: string,
+  value: unknown,
+  warn: ParsedJsonLine['warn'],
+): Buffer | null | undefined {
   if (value === null || value === undefined) return null;
   if (typeof value === 'string') return encodeUtf8(fieldName, value);
-  const { base64, ...otherMembers } = Array.isArray(value) ? toJsonObject(null) : toJsonObject(value);
+  const { base64, ...otherMembers } = Array.isArray(value)
+    ? toJsonObject(null)
+    : toJsonObject(value);
   const [firstOtherName, secondOtherName] = Object.keys(otherMembers);
-  if (base64 === undefined && secondOtherName === undefined && firstOtherName?.toLowerCase() === 'base64')
-    warn(`has a ${fieldName} with the member "${firstOtherName}", so it is taken as JSON; did you mean "base64"?`);
-  if (base64 === undefined || (typeof base64 !== 'string' && firstOtherName !== undefined)) return undefined;
-  if (firstOtherName !== undefined)
-    warn(`has a ${fieldName} with other members beside "base64", which are ignored; write JSON as a string`);
+  if (
+    base64 === undefined &&
+    secondOtherName === undefined &&
+    firstOtherName?.toLowerCase() === 'base64'
+  ) {
+    warn(
+      `has a ${fieldName} with the member "${firstOtherName}", so it is taken as JSON; did you mean "base64"?`,
+    );
+  }
+  if (base64 === undefined || (typeof base64 !== 'string' && firstOtherName !== undefined)) {
+    return undefined;
+  }
+  if (firstOtherName !== undefined) {
+    warn(
+      `has a ${fieldName} with other members beside "base64", which are ignored; write JSON as a string`,
+    );
+  }
   const bytes = typeof base64 === 'string' ? tryDecodeBase64(base64) : undefined;
   if (bytes === undefined) throw new Error(`has a ${fieldName} that is not valid base64`);
   return bytes;
@@ -230,21 +307,36 @@ function parseJsonBytes(fieldName: string, value: unknown, warn: ParsedJsonLine[
 
 /** UTF-8 cannot store an escape such as `\ud83d` without its second half. */
 function encodeUtf8(fieldName: string, text: string): Buffer {
-  if (/\p{Surrogate}/u.test(text))
-    throw new Error(`has a ${fieldName} with half of a UTF-16 character; write such bytes as {"base64": ...}`);
+  if (/\p{Surrogate}/u.test(text)) {
+    throw new Error(
+      `has a ${fieldName} with half of a UTF-16 character; write such bytes as {"base64": ...}`,
+    );
+  }
   return Buffer.from(text);
 }
 
-function parseHeaders({ members: { headers }, extractJson, warn }: ParsedJsonLine): [Buffer, Buffer | null][] {
+function parseHeaders({
+  members: { headers },
+  extractJson,
+  warn,
+}: ParsedJsonLine): [Buffer, Buffer | null][] {
   if (headers === undefined || headers === null) return [];
-  if (typeof headers !== 'object')
-    warn('has headers that are neither {NAME: VALUE} nor [[NAME, VALUE]], so their names are wrong');
+  if (typeof headers !== 'object') {
+    warn(
+      'has headers that are neither {NAME: VALUE} nor [[NAME, VALUE]], so their names are wrong',
+    );
+  }
   const isList = Array.isArray(headers);
   const headerPairs = isList ? (headers as unknown[]) : Object.entries(headers);
   return headerPairs.map((pair, index) => {
-    if (!Array.isArray(pair) || typeof pair[0] !== 'string') throw new Error('has a header that is not [NAME, VALUE]');
+    if (!Array.isArray(pair) || typeof pair[0] !== 'string') {
+      throw new Error('has a header that is not [NAME, VALUE]');
+    }
     const bytes = parseJsonBytes('header', pair[1], warn);
     const path = isList ? ['headers', index, 1] : ['headers', pair[0]];
-    return [encodeUtf8('header', pair[0]), bytes === undefined ? Buffer.from(extractJson(path)) : bytes];
+    return [
+      encodeUtf8('header', pair[0]),
+      bytes === undefined ? Buffer.from(extractJson(path)) : bytes,
+    ];
   });
 }

@@ -1,6 +1,10 @@
 /** Splits standard input and files into records. */
 import { isUtf8 } from 'node:buffer';
-import { detectUtf16Encoding, describeEncodingProblem, Utf16Converter } from '../../basics/file-text.ts';
+import {
+  detectUtf16Encoding,
+  describeEncodingProblem,
+  Utf16Converter,
+} from '../../basics/file-text.ts';
 
 /** With an empty delimiter, the whole input is one record. */
 class Splitter {
@@ -33,8 +37,14 @@ class Splitter {
   }
 }
 
-/** Yields the records that each chunk completes, so that a record can be sent as soon as its line is complete. */
-async function* splitStream(input: AsyncIterable<Buffer>, splitter: Pick<Splitter, 'push' | 'end'>): AsyncGenerator<Buffer[]> {
+/**
+ * Yields the records that each chunk completes, so that a record can be sent as soon as its line is
+ * complete.
+ */
+async function* splitStream(
+  input: AsyncIterable<Buffer>,
+  splitter: Pick<Splitter, 'push' | 'end'>,
+): AsyncGenerator<Buffer[]> {
   for await (const chunk of input) {
     const records = splitter.push(chunk);
     if (records.length > 0) yield records;
@@ -44,8 +54,10 @@ async function* splitStream(input: AsyncIterable<Buffer>, splitter: Pick<Splitte
 }
 
 /** Keeps all bytes as they are. */
-export const splitByDelimiter = (input: AsyncIterable<Buffer>, delimiter: Buffer): AsyncGenerator<Buffer[]> =>
-  splitStream(input, new Splitter(delimiter));
+export const splitByDelimiter = (
+  input: AsyncIterable<Buffer>,
+  delimiter: Buffer,
+): AsyncGenerator<Buffer[]> => splitStream(input, new Splitter(delimiter));
 
 const LF = Buffer.from('\n');
 
@@ -56,7 +68,9 @@ class LineEndingNormalizer {
   convert(chunk: Buffer): Buffer {
     const bytes = this.#isAfterCr && chunk[0] === LF[0] ? chunk.subarray(1) : chunk;
     if (chunk.length > 0) this.#isAfterCr = chunk.at(-1) === 0x0d;
-    return bytes.includes('\r') ? Buffer.from(bytes.toString('latin1').replaceAll(/\r\n?/g, '\n'), 'latin1') : bytes;
+    return bytes.includes('\r')
+      ? Buffer.from(bytes.toString('latin1').replaceAll(/\r\n?/g, '\n'), 'latin1')
+      : bytes;
   }
 }
 
@@ -64,7 +78,10 @@ class LineEndingNormalizer {
 export function splitLinesLikeJava(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> {
   const splitter = new Splitter(LF);
   const lineEndingNormalizer = new LineEndingNormalizer();
-  return splitStream(input, { push: (chunk) => splitter.push(lineEndingNormalizer.convert(chunk)), end: () => splitter.end() });
+  return splitStream(input, {
+    push: (chunk) => splitter.push(lineEndingNormalizer.convert(chunk)),
+    end: () => splitter.end(),
+  });
 }
 
 const WHITESPACE_BYTES = Buffer.from(' \t\r\n');
@@ -73,7 +90,9 @@ const BYTE_ORDER_MARK = Buffer.from('\ufeff');
 /** `text` converts the line ends, `json` leaves out blank lines, and `json text` does both. */
 export type LineKind = 'text' | 'json' | 'json text';
 
-/** Lines as editors and Windows save them. Converts UTF-16 to UTF-8, and removes byte-order marks. */
+/**
+ * Lines as editors and Windows save them. Converts UTF-16 to UTF-8, and removes byte-order marks.
+ */
 export class TextLineSplitter {
   readonly #splitter: Splitter;
   readonly #lineEndingNormalizer: LineEndingNormalizer | undefined;
@@ -85,7 +104,9 @@ export class TextLineSplitter {
   #utf16Converter: Utf16Converter | undefined;
 
   constructor(delimiter: Buffer = LF, kind: LineKind = 'json') {
-    this.#splitter = new Splitter(kind === 'json' ? delimiter : new LineEndingNormalizer().convert(delimiter));
+    this.#splitter = new Splitter(
+      kind === 'json' ? delimiter : new LineEndingNormalizer().convert(delimiter),
+    );
     this.#lineEndingNormalizer = kind === 'json' ? undefined : new LineEndingNormalizer();
     this.#keepsBlankLines = kind === 'text';
   }
@@ -116,7 +137,8 @@ export class TextLineSplitter {
   }
 
   end(): Buffer[] {
-    const remainingBytes = this.#leadingBytes ?? this.#utf16Converter?.convert(Buffer.alloc(0), true) ?? Buffer.alloc(0);
+    const remainingBytes =
+      this.#leadingBytes ?? this.#utf16Converter?.convert(Buffer.alloc(0), true) ?? Buffer.alloc(0);
     return [
       ...this.#splitLines(remainingBytes),
       ...this.#cleanAndNumberLines(this.#splitter.end()).filter((line) => line.length > 0),
@@ -124,7 +146,9 @@ export class TextLineSplitter {
   }
 
   #splitLines(utf8: Buffer): Buffer[] {
-    return this.#cleanAndNumberLines(this.#splitter.push(this.#lineEndingNormalizer?.convert(utf8) ?? utf8));
+    return this.#cleanAndNumberLines(
+      this.#splitter.push(this.#lineEndingNormalizer?.convert(utf8) ?? utf8),
+    );
   }
 
   #cleanAndNumberLines(rawLines: readonly Buffer[]): Buffer[] {
@@ -132,7 +156,8 @@ export class TextLineSplitter {
     for (const rawLine of rawLines) {
       this.#lineCount++;
       // Files that were joined have a mark in the middle.
-      const hasByteOrderMark = rawLine[0] === BYTE_ORDER_MARK[0] && rawLine.indexOf(BYTE_ORDER_MARK) === 0;
+      const hasByteOrderMark =
+        rawLine[0] === BYTE_ORDER_MARK[0] && rawLine.indexOf(BYTE_ORDER_MARK) === 0;
       const line = hasByteOrderMark ? rawLine.subarray(BYTE_ORDER_MARK.length) : rawLine;
       if (!this.#keepsBlankLines && line.every((byte) => WHITESPACE_BYTES.includes(byte))) continue;
       this.#lineNumbers.set(line, this.#lineCount);
@@ -144,12 +169,15 @@ export class TextLineSplitter {
 
 /** Throws an Error whose message completes a sentence that begins with `Line 7`. */
 export function decodeUtf8Line(line: Buffer): string {
-  if (!isUtf8(line)) throw new Error(line.includes(0) ? NUL_BYTES_MESSAGE : describeEncodingProblem(line));
+  if (!isUtf8(line)) {
+    throw new Error(line.includes(0) ? NUL_BYTES_MESSAGE : describeEncodingProblem(line));
+  }
   return line.toString();
 }
 
 /** PowerShell's `>>` appends UTF-16 to a file in UTF-8. */
-export const NUL_BYTES_MESSAGE = 'has NUL bytes, so the file is binary or partly UTF-16; save it as UTF-8';
+export const NUL_BYTES_MESSAGE =
+  'has NUL bytes, so the file is binary or partly UTF-16; save it as UTF-8';
 
 /** Returns a line of a text file. Throws like `decodeUtf8Line`. */
 export function requireTextLine(line: Buffer): Buffer {

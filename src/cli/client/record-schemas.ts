@@ -1,4 +1,6 @@
-/** Reads records by the schemas that they name, and writes records by the schemas of their topic. */
+/**
+ * Reads records by the schemas that they name, and writes records by the schemas of their topic.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
@@ -6,7 +8,11 @@ import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { RegistryRefusal, RejectedLogin } from '../../registry/client/registry-requests.ts';
 import { InvalidSchema } from '../../registry/formats/format.ts';
 import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
-import { type RecordPart, findRecordSchemaId, type SchemaIdAndData } from '../../registry/records/schema-id.ts';
+import {
+  type RecordPart,
+  findRecordSchemaId,
+  type SchemaIdAndData,
+} from '../../registry/records/schema-id.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
@@ -23,7 +29,9 @@ import {
 } from './registry.ts';
 
 export const SCHEMA_FLAGS = {
-  raw: booleanFlag('uses bytes as they are, instead of [JSON for data with a schema](schema-registry.md#records-as-json)'),
+  raw: booleanFlag(
+    'uses bytes as they are, instead of [JSON for data with a schema](schema-registry.md#records-as-json)',
+  ),
   ...REGISTRY_FLAGS,
 };
 
@@ -35,7 +43,10 @@ export function createRecordSchemasFactory(
   return (client) => (values.raw ? undefined : new RecordSchemas(client, explicitRegistry));
 }
 
-/** A schema that was not found is requested again after this time, because it may have been registered. */
+/**
+ * A schema that was not found is requested again after this time, because it may have been
+ * registered.
+ */
 const SCHEMA_LOOKUP_RETRY_MS = 10_000;
 
 export interface ResolvedSchema {
@@ -58,7 +69,10 @@ export class RecordSchemas {
   /** Schemas whose records could not be decoded. */
   readonly #reportedSchemaIds = new Set<number | string>();
 
-  /** `explicitRegistry`: the registry to use instead of the one that `find` returns. `advice`: what to do if that one cannot be read. */
+  /**
+   * `explicitRegistry`: the registry to use instead of the one that `find` returns. `advice`: what
+   * to do if that one cannot be read.
+   */
   constructor(
     client: KafkaClient,
     explicitRegistry: SchemaRegistry | undefined,
@@ -73,8 +87,12 @@ export class RecordSchemas {
 
   /** Decodes only these parts of the record. */
   async decode(topicRecord: TopicRecord, parts: readonly RecordPart[]): Promise<TopicRecord> {
-    const keySchemaReference = parts.includes('key') ? findRecordSchemaId(topicRecord.record, 'key') : undefined;
-    const valueSchemaReference = parts.includes('value') ? findRecordSchemaId(topicRecord.record, 'value') : undefined;
+    const keySchemaReference = parts.includes('key')
+      ? findRecordSchemaId(topicRecord.record, 'key')
+      : undefined;
+    const valueSchemaReference = parts.includes('value')
+      ? findRecordSchemaId(topicRecord.record, 'value')
+      : undefined;
     if (keySchemaReference === undefined && valueSchemaReference === undefined) return topicRecord;
     return {
       ...topicRecord,
@@ -86,9 +104,9 @@ export class RecordSchemas {
   }
 
   /**
-   * Returns an encoder that puts the schema's id before the data. `schema` is an id, or a subject, whose latest
-   * schema is used. `subject` is that of the topic, and selects the context of an id. `message` is the name of a Protobuf
-   * message. Returns undefined if there is no such schema.
+   * Returns an encoder that puts the schema's id before the data. `schema` is an id, or a subject,
+   * whose latest schema is used. `subject` is that of the topic, and selects the context of an id.
+   * `message` is the name of a Protobuf message. Returns undefined if there is no such schema.
    */
   async createEncoder(
     schema: string,
@@ -100,7 +118,11 @@ export class RecordSchemas {
     const registeredSchema = await ignoreNotFound(async () => {
       if (registry === undefined) return undefined;
       if (/^\d+$/.test(schema)) return registry.getSchemaById(Number(schema), signal, subject);
-      return registry.getSchemaById((await registry.getVersion(schema, 'latest', signal)).id, signal, schema);
+      return registry.getSchemaById(
+        (await registry.getVersion(schema, 'latest', signal)).id,
+        signal,
+        schema,
+      );
     });
     if (registeredSchema === undefined) return undefined;
     const codec = await loadSchemaCodec(registeredSchema);
@@ -112,16 +134,27 @@ export class RecordSchemas {
       } catch (error) {
         if (error instanceof InvalidSchema) {
           // With --raw, broken JSON would be stored.
-          const advice = suggestJsonFix(json) ?? (/^\s*["[{]/.test(json) ? error.message : '--raw writes it as it is');
-          throw new Error(`is not the JSON that schema ${registeredSchema.id} (${schema}) needs; ${advice}`, { cause: error });
+          const advice =
+            suggestJsonFix(json) ??
+            (/^\s*["[{]/.test(json) ? error.message : '--raw writes it as it is');
+          throw new Error(
+            `is not the JSON that schema ${registeredSchema.id} (${schema}) needs; ${advice}`,
+            { cause: error },
+          );
         }
-        throw new Error(`does not match schema ${registeredSchema.id} (${schema}): ${getErrorMessage(error)}`, { cause: error });
+        throw new Error(
+          `does not match schema ${registeredSchema.id} (${schema}): ${getErrorMessage(error)}`,
+          { cause: error },
+        );
       }
     };
     return { encodeJson };
   }
 
-  /** Says why readers in this cluster would not get the `expectedJson` JSON from the data. Returns undefined if they get it. */
+  /**
+   * Says why readers in this cluster would not get the `expectedJson` JSON from the data. Returns
+   * undefined if they get it.
+   */
   async explainDecodeMismatch(
     { id, data }: SchemaIdAndData,
     subject: string,
@@ -129,12 +162,15 @@ export class RecordSchemas {
   ): Promise<string | undefined> {
     try {
       const resolvedSchema = await this.findSchema(id, subject);
-      if (resolvedSchema !== undefined)
+      if (resolvedSchema !== undefined) {
         return isDeepStrictEqual(JSON.parse(resolvedSchema.codec.decode(data)), expectedJson)
           ? undefined
           : 'by which it reads here as data other than "decoded"';
+      }
       const hasRegistry = (await this.getRegistry()) !== undefined;
-      return hasRegistry ? 'which the registry does not have' : 'which cannot be checked without --schema-registry URL';
+      return hasRegistry
+        ? 'which the registry does not have'
+        : 'which cannot be checked without --schema-registry URL';
     } catch (error) {
       return `by which it cannot be read here (${getErrorMessage(error)})`;
     }
@@ -155,34 +191,58 @@ export class RecordSchemas {
       if (this.#reportedSchemaIds.has(warningKey)) return undefined;
       this.#reportedSchemaIds.add(warningKey);
       const recordLocation = `offset ${topicRecord.record.offset} of ${formatPartitionName(topicRecord.topic, topicRecord.partition)}`;
-      return void process.stderr.write(escapeMultilineText(`blumfeld: The record at ${recordLocation} ${problem}\n`));
+      return void process.stderr.write(
+        escapeMultilineText(`blumfeld: The record at ${recordLocation} ${problem}\n`),
+      );
     };
     let resolvedSchema: ResolvedSchema | undefined;
     try {
       resolvedSchema = await this.findSchema(schema.id, `${topicRecord.topic}-${part}`);
     } catch (error) {
-      if (error instanceof RejectedLogin || (error instanceof RegistryRefusal && error.kind === 'unavailable')) throw error;
+      if (
+        error instanceof RejectedLogin ||
+        (error instanceof RegistryRefusal && error.kind === 'unavailable')
+      ) {
+        throw error;
+      }
       return warnOnce(
         schema.id,
         `has schema ${schema.id}, which cannot be used, so its bytes are printed: ${getErrorMessage(error)}`,
       );
     }
-    // Binary numbers in keys look like ids, and a cluster without schemas has no records that need them.
-    if (resolvedSchema === undefined && part === 'value' && (await this.getRegistry()) !== undefined)
-      return warnOnce('unknown', `names schema ${schema.id}, which the registry does not have, so its bytes are printed`);
+    // Binary numbers in keys look like ids, and a cluster without schemas has no records that need
+    // them.
+    if (
+      resolvedSchema === undefined &&
+      part === 'value' &&
+      (await this.getRegistry()) !== undefined
+    ) {
+      return warnOnce(
+        'unknown',
+        `names schema ${schema.id}, which the registry does not have, so its bytes are printed`,
+      );
+    }
     try {
       return resolvedSchema?.codec.decode(schema.data);
     } catch (error) {
-      return warnOnce(schema.id, `does not match schema ${schema.id}, so its bytes are printed: ${getErrorMessage(error)}`);
+      return warnOnce(
+        schema.id,
+        `does not match schema ${schema.id}, so its bytes are printed: ${getErrorMessage(error)}`,
+      );
     }
   }
 
-  /** Returns undefined if the registry does not know the schema. `subject` selects the context of an id. */
+  /**
+   * Returns undefined if the registry does not know the schema. `subject` selects the context of an
+   * id.
+   */
   findSchema(id: number | string, subject: string): Promise<ResolvedSchema | undefined> {
     const cacheKey = `${id} ${subject}`;
     const now = this.#client.clock.monotonic();
     const cachedLookup = this.#schemasByCacheKey.get(cacheKey);
-    if (cachedLookup !== undefined && now < (this.#retryAtMsByCacheKey.get(cacheKey) ?? Infinity)) return cachedLookup;
+    if (cachedLookup !== undefined && now < (this.#retryAtMsByCacheKey.get(cacheKey) ?? Infinity)) {
+      return cachedLookup;
+    }
     this.#retryAtMsByCacheKey.set(cacheKey, now + SCHEMA_LOOKUP_RETRY_MS);
     const pendingLookup = this.#load(id, subject).then((resolvedSchema) => {
       if (resolvedSchema !== undefined) this.#retryAtMsByCacheKey.delete(cacheKey);
@@ -196,7 +256,9 @@ export class RecordSchemas {
     const registry = await this.getRegistry();
     const { signal } = new AbortController();
     const schema = await ignoreNotFound(async () =>
-      typeof id === 'number' ? registry?.getSchemaById(id, signal, subject) : registry?.getSchemaByGuid(id, signal),
+      typeof id === 'number'
+        ? registry?.getSchemaById(id, signal, subject)
+        : registry?.getSchemaByGuid(id, signal),
     );
     return schema && { schema, codec: await loadSchemaCodec(schema) };
   }
@@ -210,9 +272,11 @@ export class RecordSchemas {
   async #openRegistry(): Promise<SchemaRegistry | undefined> {
     if (this.#explicitRegistry !== undefined) return this.#explicitRegistry;
     const errorCode = await fetchSchemasTopicErrorCode(this.#client);
-    if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
       this.unknownSchemaReason = `you may not read topic ${SCHEMAS_TOPIC}, which has the schemas`;
-    else if (errorCode !== 0) this.unknownSchemaReason = 'the cluster has no schemas';
+    } else if (errorCode !== 0) {
+      this.unknownSchemaReason = 'the cluster has no schemas';
+    }
     if (errorCode !== 0) return undefined;
     try {
       const registry = await this.#findClusterRegistry(this.#client);

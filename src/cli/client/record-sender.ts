@@ -1,8 +1,14 @@
-/** Writes the input of a command to a topic. After a failure, it tells which records were stored. */
+/**
+ * Writes the input of a command to a topic. After a failure, it tells which records were stored.
+ */
 import { ZSTD } from '../../wire/compression/codec.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import { type FailedOutcome, isRecordLevelError, type DeliveryOutcome } from '../../client/writer/outcome.ts';
+import {
+  type FailedOutcome,
+  isRecordLevelError,
+  type DeliveryOutcome,
+} from '../../client/writer/outcome.ts';
 import { RecordWriter } from '../../client/writer/record-writer.ts';
 import type { WriterOptions } from '../../client/writer/writer-options.ts';
 import { EXIT_CODE, exitCodeOf, Failure } from './failure.ts';
@@ -12,7 +18,11 @@ import { warn } from './output.ts';
 import { buildIgnoredProducerConfigs, parseProducerLimits } from './producer-configs.ts';
 import type { InputRecord } from './record-json.ts';
 import { RetentionWarning } from './retention-warning.ts';
-import { type UnconfirmedRecordNumbers, formatUnconfirmedLines, formatUnconfirmedRecords } from './unconfirmed.ts';
+import {
+  type UnconfirmedRecordNumbers,
+  formatUnconfirmedLines,
+  formatUnconfirmedRecords,
+} from './unconfirmed.ts';
 
 /** The first versions of Produce with record batches, and with zstd. */
 const MIN_PRODUCE_VERSION_FOR_BATCHES = 3;
@@ -30,8 +40,8 @@ export interface SenderOptions extends WriterOptions {
   /** What the command offers for records that are too old for the topic's retention. */
   readonly retentionAdvice?: readonly string[];
   /**
-   * Called with each record that a broker rejects; the other records are written. If undefined, the first rejected record causes
-   * an error.
+   * Called with each record that a broker rejects; the other records are written. If undefined, the
+   * first rejected record causes an error.
    */
   readonly onRejected?: (record: InputRecord, reason: string) => void;
 }
@@ -61,12 +71,19 @@ export class RecordSender {
   /** Lets the broker create a missing topic, if auto.create.topics.enable allows it. */
   static async open(client: KafkaClient, options: SenderOptions): Promise<RecordSender> {
     const { topic, partition, onRejected } = options;
-    if (!(await client.supportsApi('produce', MIN_PRODUCE_VERSION_FOR_BATCHES)))
+    if (!(await client.supportsApi('produce', MIN_PRODUCE_VERSION_FOR_BATCHES))) {
       throw new Failure(
         'This command writes records only to Apache Kafka 0.11 and later; use a client of the same release as the cluster',
       );
-    if (options.codec === ZSTD && !(await client.supportsApi('produce', MIN_PRODUCE_VERSION_FOR_ZSTD)))
-      throw new Failure('The cluster is older than Apache Kafka 2.1, and does not know zstd; choose another compression');
+    }
+    if (
+      options.codec === ZSTD &&
+      !(await client.supportsApi('produce', MIN_PRODUCE_VERSION_FOR_ZSTD))
+    ) {
+      throw new Failure(
+        'The cluster is older than Apache Kafka 2.1, and does not know zstd; choose another compression',
+      );
+    }
     const { properties: configs, timeoutMs, requestTimeoutMs } = client.config;
     const writerOptions = {
       ...parseProducerLimits(configs),
@@ -76,38 +93,47 @@ export class RecordSender {
       skipsInvalidRecords: onRejected !== undefined,
       ...options,
     };
-    if (!warnedClients.has(client)) warnAboutIgnoredConfigs(configs, buildIgnoredProducerConfigs(writerOptions), warn);
+    if (!warnedClients.has(client)) {
+      warnAboutIgnoredConfigs(configs, buildIgnoredProducerConfigs(writerOptions), warn);
+    }
     warnedClients.add(client);
     const writer = await RecordWriter.open(client, topic, writerOptions);
-    if (partition !== undefined && partition >= writer.partitionCount)
+    if (partition !== undefined && partition >= writer.partitionCount) {
       throw new Failure(`Topic ${topic} has no partition ${partition}`, EXIT_CODE.missing);
+    }
     return new RecordSender(client, writer, options);
   }
 
   /**
-   * Parses each piece with `parseRecord` and sends the records. If `parseRecord` throws, the records before that piece are still sent.
-   * `getLineNumber` returns the number of a line, if the input leaves out lines.
+   * Parses each piece with `parseRecord` and sends the records. If `parseRecord` throws, the
+   * records before that piece are still sent. `getLineNumber` returns the number of a line, if the
+   * input leaves out lines.
    */
   async sendAll(
     input: RawRecordBatches,
     parseRecord: (rawRecord: Buffer, recordNumber: number) => InputRecord,
     getLineNumber?: (rawRecord: Buffer) => number | undefined,
   ): Promise<void> {
-    const batchIterator = Symbol.asyncIterator in input ? input[Symbol.asyncIterator]() : input[Symbol.iterator]();
+    const batchIterator =
+      Symbol.asyncIterator in input ? input[Symbol.asyncIterator]() : input[Symbol.iterator]();
     let isInputExhausted = false;
     try {
       while (this.#firstFailure === undefined && !isInputExhausted) {
-        const nextBatch = await new Promise<IteratorResult<readonly Buffer[], unknown> | undefined>((resolve, reject) => {
-          this.#interruptInputWait = () => resolve(undefined);
-          Promise.resolve(batchIterator.next()).then(resolve, reject);
-        });
+        const nextBatch = await new Promise<IteratorResult<readonly Buffer[], unknown> | undefined>(
+          (resolve, reject) => {
+            this.#interruptInputWait = () => resolve(undefined);
+            Promise.resolve(batchIterator.next()).then(resolve, reject);
+          },
+        );
         isInputExhausted = nextBatch?.done === true;
         if (nextBatch === undefined || nextBatch.done === true) break;
         for (const rawRecord of nextBatch.value) {
           const recordNumber = getLineNumber?.(rawRecord) ?? this.#lastRecordNumber + 1;
           this.#write(parseRecord(rawRecord, recordNumber), recordNumber);
         }
-        await (this.#options.isSync === true ? this.#writer.flush() : this.#writer.waitForBufferSpace());
+        await (this.#options.isSync === true
+          ? this.#writer.flush()
+          : this.#writer.waitForBufferSpace());
       }
     } finally {
       await this.#finish(() =>
@@ -120,15 +146,23 @@ export class RecordSender {
     }
   }
 
-  /** Resolves when the writer has room for more records. Throws a Failure if an earlier record has failed. */
-  async send(records: readonly InputRecord[], onStored?: (record: InputRecord) => void): Promise<void> {
+  /**
+   * Resolves when the writer has room for more records. Throws a Failure if an earlier record has
+   * failed.
+   */
+  async send(
+    records: readonly InputRecord[],
+    onStored?: (record: InputRecord) => void,
+  ): Promise<void> {
     for (const record of records) this.#write(record, this.#lastRecordNumber + 1, onStored);
     await (this.#firstFailure === undefined ? this.#writer.waitForBufferSpace() : this.flush());
   }
 
   /** Resolves when the brokers have acknowledged all records. Throws Failure. */
   flush(): Promise<void> {
-    return this.#finish(() => formatUnconfirmedRecords(this.#unconfirmedNumbers, this.#storedCount));
+    return this.#finish(() =>
+      formatUnconfirmedRecords(this.#unconfirmedNumbers, this.#storedCount),
+    );
   }
 
   /** Waits for the outcomes of all records, but reports no failure. */
@@ -136,15 +170,23 @@ export class RecordSender {
     await this.#writer.flush();
     this.#writer.close();
     await this.#retentionWarning.pendingConfigRequest;
-    if (this.#possibleDuplicateCount > 0)
+    if (this.#possibleDuplicateCount > 0) {
       warn(
         `${this.#possibleDuplicateCount} of the records may be stored twice, because they were sent again without idempotence, or after a change of leader`,
       );
+    }
   }
 
-  #write(record: InputRecord, recordNumber: number, onStored?: (record: InputRecord) => void): void {
+  #write(
+    record: InputRecord,
+    recordNumber: number,
+    onStored?: (record: InputRecord) => void,
+  ): void {
     const { key, value, timestamp, partition = this.#options.partition } = record;
-    const headers = record.headers.map(([name, content]) => ({ key: name.toString(), value: content }));
+    const headers = record.headers.map(([name, content]) => ({
+      key: name.toString(),
+      value: content,
+    }));
     this.#lastRecordNumber = recordNumber;
     this.#retentionWarning.observeTimestamp(timestamp);
     this.#writer.write({ key, value, headers, timestamp, partition }, (outcome) => {
@@ -175,6 +217,9 @@ export class RecordSender {
     const { kind, error } = this.#firstFailure.refusal;
     const isDeleted = error?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     const exitCode = exitCodeOf(isDeleted ? 'missing' : kind);
-    throw new Failure(`Topic ${this.#options.topic}: ${this.#firstFailure.refusal.message}\n${formatReport()}`, exitCode);
+    throw new Failure(
+      `Topic ${this.#options.topic}: ${this.#firstFailure.refusal.message}\n${formatReport()}`,
+      exitCode,
+    );
   }
 }

@@ -1,12 +1,17 @@
 /**
- * Finds the schema registry for a command. Without flags, the command reads the cluster's topic of schemas itself. So it finds
- * the schemas of Blumfeld's registry with the connection that it has already.
+ * Finds the schema registry for a command. Without flags, the command reads the cluster's topic of
+ * schemas itself. So it finds the schemas of Blumfeld's registry with the connection that it has
+ * already.
  */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { RegistryConfig } from '../../library/laboratory/control-config.ts';
-import { isRegistryAddress, REGISTRY_ADDRESS_DESCRIPTION, readRegistryCa } from '../../library/laboratory/registry-config.ts';
+import {
+  isRegistryAddress,
+  REGISTRY_ADDRESS_DESCRIPTION,
+  readRegistryCa,
+} from '../../library/laboratory/registry-config.ts';
 import { createInProcessHttpCaller } from '../../library/registry/own-caller.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
@@ -24,9 +29,14 @@ import { REGISTRY_CA_FLAG, parseRegistryConfig } from '../start/control-options.
 import type { CommandSession } from './command.ts';
 
 export const REGISTRY_FLAGS = {
-  'schema-registry': valueFlag('URL', 'schema registry, such as `https://USER:PASSWORD@HOST:8081`', {
-    defaultDescription: '`BLUMFELD_SCHEMA_REGISTRY`, else the schemas in the Kafka cluster itself',
-  }),
+  'schema-registry': valueFlag(
+    'URL',
+    'schema registry, such as `https://USER:PASSWORD@HOST:8081`',
+    {
+      defaultDescription:
+        '`BLUMFELD_SCHEMA_REGISTRY`, else the schemas in the Kafka cluster itself',
+    },
+  ),
   'schema-registry-ca': REGISTRY_CA_FLAG,
 };
 
@@ -35,12 +45,18 @@ export interface RegistrySession extends CommandSession {
   readonly signal: AbortSignal;
 }
 
-/** Returns the client that the flags or the variables describe. Throws an Error if they are invalid. */
+/**
+ * Returns the client that the flags or the variables describe. Throws an Error if they are invalid.
+ */
 export function createRegistryFromFlags(
   values: FlagValues<typeof REGISTRY_FLAGS>,
   environment: Environment,
 ): SchemaRegistry | undefined {
-  return createRegistryFromAddress(values['schema-registry'], values['schema-registry-ca'], environment);
+  return createRegistryFromAddress(
+    values['schema-registry'],
+    values['schema-registry-ca'],
+    environment,
+  );
 }
 
 /** `urlOrPort`: a URL, or a port of this machine. */
@@ -59,16 +75,22 @@ export function createSourceRegistry(values: {
   readonly 'from-schema-registry-ca': string | undefined;
 }): SchemaRegistry | undefined {
   const schemaRegistry = values['from-schema-registry'];
-  if (schemaRegistry !== undefined && !isRegistryAddress(schemaRegistry))
+  if (schemaRegistry !== undefined && !isRegistryAddress(schemaRegistry)) {
     throw new Error(`--from-schema-registry takes ${REGISTRY_ADDRESS_DESCRIPTION}`);
-  return createRegistryFromConfig({ schemaRegistry, schemaRegistryCa: values['from-schema-registry-ca'] });
+  }
+  return createRegistryFromConfig({
+    schemaRegistry,
+    schemaRegistryCa: values['from-schema-registry-ca'],
+  });
 }
 
 /** Returns undefined if the config contains no address. */
 function createRegistryFromConfig(config: RegistryConfig): SchemaRegistry | undefined {
   if (config.schemaRegistry === undefined) return undefined;
   const retries = { clock: new NodeClock(), random: new NodeRandom() };
-  return new SchemaRegistry(config.schemaRegistry, createHttpClient(readRegistryCa(config)), { retries });
+  return new SchemaRegistry(config.schemaRegistry, createHttpClient(readRegistryCa(config)), {
+    retries,
+  });
 }
 
 /** Reads and writes the cluster's topic of schemas. */
@@ -79,7 +101,9 @@ export const openClusterRegistry = async (client: KafkaClient): Promise<SchemaRe
 export function createLazyClusterRegistry(client: KafkaClient): SchemaRegistry {
   let callerPromise: Promise<HttpClient> | undefined;
   return new SchemaRegistry(formatKafkaUrl(client), async (request) => {
-    callerPromise ??= openEmbeddedRegistry(client).then((embeddedRegistry) => embeddedRegistry.call);
+    callerPromise ??= openEmbeddedRegistry(client).then(
+      (embeddedRegistry) => embeddedRegistry.call,
+    );
     callerPromise.catch(() => {
       callerPromise = undefined;
     });
@@ -88,40 +112,56 @@ export function createLazyClusterRegistry(client: KafkaClient): SchemaRegistry {
 }
 
 /**
- * The same as `openClusterRegistry`, but returns undefined if a registry of another vendor writes to the topic. Scripts for earlier
- * releases write and read the bytes of such records.
+ * The same as `openClusterRegistry`, but returns undefined if a registry of another vendor writes
+ * to the topic. Scripts for earlier releases write and read the bytes of such records.
  */
-export async function openBuiltInRegistry(client: KafkaClient): Promise<SchemaRegistry | undefined> {
+export async function openBuiltInRegistry(
+  client: KafkaClient,
+): Promise<SchemaRegistry | undefined> {
   const { registry, isOfOther: isWrittenByOtherVendor } = await openEmbeddedRegistry(client);
   return (await isWrittenByOtherVendor()) ? undefined : registry;
 }
 
 async function openEmbeddedRegistry(client: KafkaClient) {
-  if ((await fetchSchemasTopicErrorCode(client)) === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-    throw new Refusal('conflict', `You may not read topic ${SCHEMAS_TOPIC}; name the schema registry with --schema-registry URL`);
+  if ((await fetchSchemasTopicErrorCode(client)) === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+    throw new Refusal(
+      'conflict',
+      `You may not read topic ${SCHEMAS_TOPIC}; name the schema registry with --schema-registry URL`,
+    );
+  }
   const { openRegistry } = await import('../../registry/open-registry.ts');
   const log = (message: string, { error }: { readonly error: unknown }): void =>
-    void process.stderr.write(`blumfeld: ${escapeMultilineText(`${message}: ${getErrorMessage(error)}`)}\n`);
+    void process.stderr.write(
+      `blumfeld: ${escapeMultilineText(`${message}: ${getErrorMessage(error)}`)}\n`,
+    );
   const { handleInternal, hasForeignWriter: isWrittenByOtherVendor } = openRegistry({
     kafka: client,
     yieldsToForeignWriter: true,
     log,
   });
   const httpCall = createInProcessHttpCaller(handleInternal);
-  return { registry: new SchemaRegistry(formatKafkaUrl(client), httpCall), call: httpCall, isOfOther: isWrittenByOtherVendor };
+  return {
+    registry: new SchemaRegistry(formatKafkaUrl(client), httpCall),
+    call: httpCall,
+    isOfOther: isWrittenByOtherVendor,
+  };
 }
 
-const formatKafkaUrl = ({ config }: KafkaClient): string => `kafka://${config.brokers.map(formatHostAndPort)[0]}`;
+const formatKafkaUrl = ({ config }: KafkaClient): string =>
+  `kafka://${config.brokers.map(formatHostAndPort)[0]}`;
 
-/** The error code with which the cluster describes this topic. It takes less time than to load the code that reads it. */
+/**
+ * The error code with which the cluster describes this topic. It takes less time than to load the
+ * code that reads it.
+ */
 export async function fetchSchemasTopicErrorCode(client: KafkaClient): Promise<number> {
   const request = { topics: [{ name: SCHEMAS_TOPIC }], allowAutoTopicCreation: false };
   return (await client.sendToAnyBroker('metadata', request)).topics[0]?.errorCode ?? 0;
 }
 
 /**
- * Returns false if the cluster's topic of schemas has no subject or alias that contains this name of a topic. With many subjects,
- * that takes much less time than to open the registry.
+ * Returns false if the cluster's topic of schemas has no subject or alias that contains this name
+ * of a topic. With many subjects, that takes much less time than to open the registry.
  */
 export async function mayHaveSubjects(client: KafkaClient, topic: string): Promise<boolean> {
   if ((await fetchSchemasTopicErrorCode(client)) !== 0) return false;
@@ -129,7 +169,8 @@ export async function mayHaveSubjects(client: KafkaClient, topic: string): Promi
   const subjects = [`${topic}-key"`, `${topic}-value"`];
   let isFound = false;
   const recordHandler = {
-    apply: ({ key }: { readonly key: string }) => void (isFound ||= subjects.some((subject) => key.includes(subject))),
+    apply: ({ key }: { readonly key: string }) =>
+      void (isFound ||= subjects.some((subject) => key.includes(subject))),
     restart: () => undefined,
   };
   // The registry explains why the topic cannot be read.

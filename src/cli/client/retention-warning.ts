@@ -1,4 +1,7 @@
-/** Warns once if a command writes a record that is so old that the topic's retention deletes it soon. */
+/**
+ * Warns once if a command writes a record that is so old that the topic's retention deletes it
+ * soon.
+ */
 import { describeConfigs } from '../../admin/configs.ts';
 import { formatDuration } from '../../basics/duration.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -39,12 +42,22 @@ export class RetentionWarning {
 
   async #fetchRetentionConfigs(): Promise<void> {
     const resource = { type: ConfigResourceType.TOPIC, name: this.#topic };
-    const configsResult = await describeConfigs(resource, this.#kafka, RETENTION_CONFIG_NAMES).catch(() => undefined);
+    const configsResult = await describeConfigs(
+      resource,
+      this.#kafka,
+      RETENTION_CONFIG_NAMES,
+    ).catch(() => undefined);
     const [retention, policy, timestampType] = RETENTION_CONFIG_NAMES.map(
       (config) => configsResult?.configs.find(({ name }) => name === config)?.value,
     );
     const retentionMs = Number(retention ?? DEFAULT_RETENTION_MS);
-    if (retentionMs < 0 || policy?.includes('delete') === false || timestampType === 'LogAppendTime') return;
+    if (
+      retentionMs < 0 ||
+      policy?.includes('delete') === false ||
+      timestampType === 'LogAppendTime'
+    ) {
+      return;
+    }
     const caveat = retention === undefined ? ', whose configs cannot be read, by default' : '';
     const reason = `topic ${this.#topic}${caveat} keeps records for ${formatDuration(retentionMs)}`;
     this.#warningThreshold = { ageMs: NEAR_EXPIRY_RATIO * retentionMs, reason };
@@ -52,7 +65,9 @@ export class RetentionWarning {
   }
 
   #warnIfNearExpiry(): void {
-    if (this.#warningThreshold === undefined || this.#oldestAgeMs < this.#warningThreshold.ageMs) return;
+    if (this.#warningThreshold === undefined || this.#oldestAgeMs < this.#warningThreshold.ageMs) {
+      return;
+    }
     const age = formatDuration(this.#oldestAgeMs);
     warn(
       `A record is ${age} old, and ${this.#warningThreshold.reason}, so the broker may delete it soon; ${this.#suggestions.join(', or ')}`,

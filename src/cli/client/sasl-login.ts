@@ -6,7 +6,12 @@ import { type JaasModule, parseJaasModule, parseJaasSections } from '../../secur
 import { IAM_MECHANISM } from '../../security/login-modules.ts';
 import { createPlainResponder, createScramResponder } from '../../security/sasl-client.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { readConfiguredFile, type Properties, createConfigFailure, requireBuiltInClasses } from './client-file.ts';
+import {
+  readConfiguredFile,
+  type Properties,
+  createConfigFailure,
+  requireBuiltInClasses,
+} from './client-file.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import { IAM_HANDLER_CLASS_PATTERN, createIamLogin, type IamLoginContext } from './iam-login.ts';
 import { createBearerLogin, type TlsSettingsLoader } from './oauth-login.ts';
@@ -24,76 +29,147 @@ const JAAS_SECTION = 'KafkaClient';
 
 const HASH_BY_SCRAM_MECHANISM = { 'SCRAM-SHA-256': 'sha256', 'SCRAM-SHA-512': 'sha512' } as const;
 const OAUTHBEARER_MECHANISM = 'OAUTHBEARER';
-const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', OAUTHBEARER_MECHANISM, IAM_MECHANISM] as const;
+
+const MECHANISMS = [
+  'PLAIN',
+  'SCRAM-SHA-256',
+  'SCRAM-SHA-512',
+  OAUTHBEARER_MECHANISM,
+  IAM_MECHANISM,
+] as const;
+
 type Mechanism = (typeof MECHANISMS)[number];
 
 const LOGIN_HANDLER_CONFIG = 'sasl.login.callback.handler.class';
-const SASL_CLASS_CONFIGS = ['sasl.client.callback.handler.class', LOGIN_HANDLER_CONFIG, 'sasl.login.class'];
+
+const SASL_CLASS_CONFIGS = [
+  'sasl.client.callback.handler.class',
+  LOGIN_HANDLER_CONFIG,
+  'sasl.login.class',
+];
+
 const NONCE_BYTES = 18;
 
 export function createSaslLogin(context: SaslLoginContext): SaslLogin {
   const { properties, sourceName } = context;
   const mechanism = (properties.get('sasl.mechanism') ?? 'GSSAPI') as Mechanism;
-  if (!MECHANISMS.includes(mechanism))
-    throw createConfigFailure('sasl.mechanism', sourceName, `${mechanism} is not supported; there are ${MECHANISMS.join(', ')}`);
-  const nonIamClassConfigs = SASL_CLASS_CONFIGS.filter((name) => !IAM_HANDLER_CLASS_PATTERN.test(properties.get(name) ?? ''));
+  if (!MECHANISMS.includes(mechanism)) {
+    throw createConfigFailure(
+      'sasl.mechanism',
+      sourceName,
+      `${mechanism} is not supported; there are ${MECHANISMS.join(', ')}`,
+    );
+  }
+  const nonIamClassConfigs = SASL_CLASS_CONFIGS.filter(
+    (name) => !IAM_HANDLER_CLASS_PATTERN.test(properties.get(name) ?? ''),
+  );
   if (
     mechanism === IAM_MECHANISM ||
     (mechanism === OAUTHBEARER_MECHANISM && !nonIamClassConfigs.includes(LOGIN_HANDLER_CONFIG))
   ) {
     requireBuiltInClasses(nonIamClassConfigs, properties, sourceName);
     const hasModule = properties.has('sasl.jaas.config') || context.jaasFile !== undefined;
-    return createIamLogin(mechanism, hasModule ? readLoginModule(context).options : new Map(), context);
+    return createIamLogin(
+      mechanism,
+      hasModule ? readLoginModule(context).options : new Map(),
+      context,
+    );
   }
   requireBuiltInClasses(SASL_CLASS_CONFIGS, properties, sourceName);
   const { options } = readLoginModule(context);
-  if (mechanism === OAUTHBEARER_MECHANISM)
+  if (mechanism === OAUTHBEARER_MECHANISM) {
     return {
       mechanism,
-      createResponder: createBearerLogin({ properties, sourceName, options, loadTlsSettings: context.loadTlsSettings }),
+      createResponder: createBearerLogin({
+        properties,
+        sourceName,
+        options,
+        loadTlsSettings: context.loadTlsSettings,
+      }),
     };
+  }
   const requireOption = (name: string): string => {
     const value = options.get(name);
-    if (value === undefined)
+    if (value === undefined) {
       throw createConfigFailure(
         'sasl.jaas.config',
         sourceName,
         `has no ${name}; write ... required username="..." password="...";`,
       );
+    }
     return value;
   };
   const user = { username: requireOption('username'), password: requireOption('password') };
-  if (mechanism === 'PLAIN') return { mechanism, createResponder: () => createPlainResponder(user) };
+  if (mechanism === 'PLAIN') {
+    return { mechanism, createResponder: () => createPlainResponder(user) };
+  }
   const isToken = options.get('tokenauth')?.toLowerCase() === 'true';
   const generateNonce = (): string => new NodeRandom().bytes(NONCE_BYTES).toString('base64url');
   return {
     mechanism,
-    createResponder: () => createScramResponder(HASH_BY_SCRAM_MECHANISM[mechanism], { ...user, isToken }, generateNonce()),
+    createResponder: () =>
+      createScramResponder(
+        HASH_BY_SCRAM_MECHANISM[mechanism],
+        { ...user, isToken },
+        generateNonce(),
+      ),
   };
 }
 
-/** Reads the login module from `sasl.jaas.config`, or from the section KafkaClient of the JAAS file. */
-function readLoginModule({ properties, sourceName, jaasFile, warn }: SaslLoginContext): Pick<JaasModule, 'options'> {
+/**
+ * Reads the login module from `sasl.jaas.config`, or from the section KafkaClient of the JAAS file.
+ */
+function readLoginModule({
+  properties,
+  sourceName,
+  jaasFile,
+  warn,
+}: SaslLoginContext): Pick<JaasModule, 'options'> {
   const text = properties.get('sasl.jaas.config');
-  if (text !== undefined) return parseJaasModuleLeniently(text, `sasl.jaas.config (${sourceName})`, warn);
-  if (jaasFile === undefined)
-    throw createConfigFailure('sasl.jaas.config', sourceName, 'is missing; write ... required username="..." password="...";');
-  const content = decodeTextFile(readConfiguredFile(jaasFile, `KAFKA_OPTS (${JAAS_FILE_PROPERTY})`));
+  if (text !== undefined) {
+    return parseJaasModuleLeniently(text, `sasl.jaas.config (${sourceName})`, warn);
+  }
+  if (jaasFile === undefined) {
+    throw createConfigFailure(
+      'sasl.jaas.config',
+      sourceName,
+      'is missing; write ... required username="..." password="...";',
+    );
+  }
+  const content = decodeTextFile(
+    readConfiguredFile(jaasFile, `KAFKA_OPTS (${JAAS_FILE_PROPERTY})`),
+  );
   const [module] = parseJaasSections(content, jaasFile).get(JAAS_SECTION) ?? [];
-  if (module === undefined) throw new Failure(`${jaasFile} has no login module in a section ${JAAS_SECTION}`, EXIT_CODE.misused);
+  if (module === undefined) {
+    throw new Failure(
+      `${jaasFile} has no login module in a section ${JAAS_SECTION}`,
+      EXIT_CODE.misused,
+    );
+  }
   return module;
 }
 
-const JAAS_OPTION_PATTERN = /(?<![\w.])(\w+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"]+))/g;
+const JAAS_OPTION_PATTERN =
+  /(?<![\w.])(\w+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"]+))/g;
 
-/** Also accepts text that Java rejects, for example without the final `;`, as long as the text contains a user and a password. */
-function parseJaasModuleLeniently(text: string, origin: string, warn: SaslLoginContext['warn']): Pick<JaasModule, 'options'> {
+/**
+ * Also accepts text that Java rejects, for example without the final `;`, as long as the text
+ * contains a user and a password.
+ */
+function parseJaasModuleLeniently(
+  text: string,
+  origin: string,
+  warn: SaslLoginContext['warn'],
+): Pick<JaasModule, 'options'> {
   try {
     return parseJaasModule(text, origin);
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
     const optionEntries = [...text.matchAll(JAAS_OPTION_PATTERN)].map(
-      ([, name = '', doubleQuotedValue, singleQuotedValue, unquotedValue = '']): [string, string] => [
+      ([, name = '', doubleQuotedValue, singleQuotedValue, unquotedValue = '']): [
+        string,
+        string,
+      ] => [
         name,
         (doubleQuotedValue ?? singleQuotedValue)?.replaceAll(/\\(.)/g, '$1') ?? unquotedValue,
       ],

@@ -1,10 +1,16 @@
-/** Notices text whose encoding or line ends would become part of the records, if a command keeps the bytes of its input. */
+/**
+ * Notices text whose encoding or line ends would become part of the records, if a command keeps the
+ * bytes of its input.
+ */
 import { isAscii } from 'node:buffer';
 
 export interface EncodingIssue {
   /** Completes a sentence that begins with `The input`. */
   readonly problem: string;
-  /** Whether the characters are certain. Encodings other than UTF-8 and UTF-16 could only be guessed. */
+  /**
+   * Whether the characters are certain. Encodings other than UTF-8 and UTF-16 could only be
+   * guessed.
+   */
   readonly isUnicode: boolean;
 }
 
@@ -17,7 +23,10 @@ const UTF8_BOM_PATTERN = /(?:^|\n)\xef\xbb\xbf/;
 /** The escapes of colours in logs are text, too. */
 const BINARY_DATA_PATTERN = /[^\t\n\f\r -\xff](?!\[[\d;]*[mK])/;
 
-/** Yields the chunks unchanged, and calls `onIssue` at most once. Stops looking when it finds binary data. */
+/**
+ * Yields the chunks unchanged, and calls `onIssue` at most once. Stops looking when it finds binary
+ * data.
+ */
 export async function* detectEncodingIssues(
   input: AsyncIterable<Buffer> | Iterable<Buffer>,
   delimiter: Buffer,
@@ -27,7 +36,9 @@ export async function* detectEncodingIssues(
   let isFirstChunk = true;
   let isDetectionDone = false;
   const reportProblems = (problems: readonly string[], isUnicode: boolean): void => {
-    const allProblems = isUnicode ? problems : ['is not UTF-8, so readers of text get wrong characters', ...problems];
+    const allProblems = isUnicode
+      ? problems
+      : ['is not UTF-8, so readers of text get wrong characters', ...problems];
     isDetectionDone = allProblems.length > 0;
     if (isDetectionDone) onIssue({ problem: allProblems.join(', and '), isUnicode });
   };
@@ -44,15 +55,20 @@ export async function* detectEncodingIssues(
     if (
       (isFirstChunk && UTF16_BOM_PATTERN.test(text)) ||
       (chunk.includes(0) && !delimiter.includes(0) && UTF16_TEXT_PATTERN.test(text))
-    )
+    ) {
       return reportProblems(['is UTF-16, so the records contain NUL bytes'], true);
+    }
     isDetectionDone = BINARY_DATA_PATTERN.test(text);
     if (isDetectionDone) return;
     const isAsciiOnly = isAscii(chunk);
     const bomProblems =
-      !isAsciiOnly && UTF8_BOM_PATTERN.test(text) ? ['has a byte-order mark, which becomes part of a record'] : [];
+      !isAsciiOnly && UTF8_BOM_PATTERN.test(text)
+        ? ['has a byte-order mark, which becomes part of a record']
+        : [];
     reportProblems(
-      text.includes('\r') && !delimiter.includes('\r') ? [...bomProblems, CARRIAGE_RETURN_PROBLEM] : bomProblems,
+      text.includes('\r') && !delimiter.includes('\r')
+        ? [...bomProblems, CARRIAGE_RETURN_PROBLEM]
+        : bomProblems,
       isAsciiOnly || isStillValidUtf8(chunk),
     );
   };

@@ -14,7 +14,10 @@ export const SCHEMA_FILE_FLAGS = {
   type: valueFlag('TYPE', '`register`, `check`, `diff`: `avro`, `protobuf` or `json`', {
     defaultDescription: 'by the ending of FILE: `.avsc`, `.proto` or `.json`',
   }),
-  reference: repeatableFlag('NAME=SUBJECT[:VERSION]', '`register`, `check`: a schema to which FILE refers as NAME'),
+  reference: repeatableFlag(
+    'NAME=SUBJECT[:VERSION]',
+    '`register`, `check`: a schema to which FILE refers as NAME',
+  ),
 };
 
 export type SchemaFileFlagValues = FlagValues<typeof SCHEMA_FILE_FLAGS>;
@@ -26,21 +29,32 @@ export async function readSchemaFile(
   { registry, signal }: RegistrySession,
 ): Promise<NewSchema> {
   const requestedType = values.type?.toUpperCase();
-  const schemaType = requestedType ?? schemaTypeFromPath(file) ?? (file === '-' ? 'AVRO' : undefined);
-  if (schemaType === undefined || !['AVRO', 'PROTOBUF', 'JSON'].includes(schemaType))
+  const schemaType =
+    requestedType ?? schemaTypeFromPath(file) ?? (file === '-' ? 'AVRO' : undefined);
+  if (schemaType === undefined || !['AVRO', 'PROTOBUF', 'JSON'].includes(schemaType)) {
     throw new Failure(
       requestedType === undefined
         ? `${file} does not end with .avsc, .proto or .json; name its type with --type avro, protobuf or json`
         : `--type ${values.type} is not one of avro, protobuf, json`,
       EXIT_CODE.misused,
     );
+  }
   const references = await Promise.all(
     values.reference.map(async (text): Promise<SchemaReference> => {
       const [, name, subject, version] = /^([^=]+)=(.+?)(?::(\d+))?$/.exec(text) ?? [];
-      if (name === undefined || subject === undefined)
-        throw new Failure(`--reference ${text} is not valid; write NAME=SUBJECT or NAME=SUBJECT:VERSION`, EXIT_CODE.misused);
-      const fetchLatestVersion = async (): Promise<number> => (await registry.getVersion(subject, 'latest', signal)).version;
-      return { name, subject, version: version === undefined ? await fetchLatestVersion() : Number(version) };
+      if (name === undefined || subject === undefined) {
+        throw new Failure(
+          `--reference ${text} is not valid; write NAME=SUBJECT or NAME=SUBJECT:VERSION`,
+          EXIT_CODE.misused,
+        );
+      }
+      const fetchLatestVersion = async (): Promise<number> =>
+        (await registry.getVersion(subject, 'latest', signal)).version;
+      return {
+        name,
+        subject,
+        version: version === undefined ? await fetchLatestVersion() : Number(version),
+      };
     }),
   );
   return { schemaType: schemaType as SchemaType, schema: await readInputText(file), references };
@@ -51,7 +65,10 @@ export async function readInputText(file: string): Promise<string> {
   try {
     return decodeTextFileStrictly(bytes);
   } catch (error) {
-    throw new Failure(`${file === '-' ? 'Standard input' : file}: ${getErrorMessage(error)}`, EXIT_CODE.misused);
+    throw new Failure(
+      `${file === '-' ? 'Standard input' : file}: ${getErrorMessage(error)}`,
+      EXIT_CODE.misused,
+    );
   }
 }
 

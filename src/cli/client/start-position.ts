@@ -21,15 +21,27 @@ export type StartPosition = Exclude<OffsetResetTarget, { readonly shiftBy: numbe
 /** The name in `12:00 UTC` and `12:00 GMT+0200`. */
 const UTC_NAME_PATTERN = /\s*(?:UTC|GMT)(?=[+-]|$)/i;
 
-/** Throws an Error that lists the valid forms. `reportWarning` reports a date that means another time in the machine's zone. */
-export function parseStartPosition(flag: string, value: string, now: number, reportWarning = warn): StartPosition {
+/**
+ * Throws an Error that lists the valid forms. `reportWarning` reports a date that means another
+ * time in the machine's zone.
+ */
+export function parseStartPosition(
+  flag: string,
+  value: string,
+  now: number,
+  reportWarning = warn,
+): StartPosition {
   if (value === 'beginning' || value === 'earliest') return 'earliest';
   if (value === 'end' || value === 'latest') return 'latest';
   if (/^-?\d+$/.test(value)) return { offset: Number(value) };
   if (/^\d+[smhd]$/.test(value)) return { timeMs: now - parseDurationMs(value) };
-  const timeMs = /^@\d+$/.test(value) ? Number(value.slice(1)) : parseIsoDate(value.replace(UTC_NAME_PATTERN, ''));
+  const timeMs = /^@\d+$/.test(value)
+    ? Number(value.slice(1))
+    : parseIsoDate(value.replace(UTC_NAME_PATTERN, ''));
   if (timeMs !== undefined && timeMs <= MAX_DATE_MS) {
-    if (lacksTimeZone(value)) warnAboutTimeZone(`${flag} ${value}`, new Date(timeMs), reportWarning);
+    if (lacksTimeZone(value)) {
+      warnAboutTimeZone(`${flag} ${value}`, new Date(timeMs), reportWarning);
+    }
     return { timeMs };
   }
   throw new Error(
@@ -37,14 +49,20 @@ export function parseStartPosition(flag: string, value: string, now: number, rep
   );
 }
 
-function warnAboutTimeZone(flagText: string, date: Date, reportWarning: (text: string) => void): void {
+function warnAboutTimeZone(
+  flagText: string,
+  date: Date,
+  reportWarning: (text: string) => void,
+): void {
   const wallClock = date.toISOString().slice(0, -1);
   // JavaScript reads a time without a zone as local time.
   const zoneOffsetMinutes = Math.round((date.getTime() - Date.parse(wallClock)) / 60_000);
   if (zoneOffsetMinutes === 0) return;
   const zone = `${zoneOffsetMinutes < 0 ? '-' : '+'}${new Date(Math.abs(zoneOffsetMinutes) * 60_000).toISOString().slice(11, 16)}`;
   const time = wallClock.replace(/(?::00)?\.000$/, '');
-  reportWarning(`${flagText} is read as UTC (${time}Z); for this machine's time zone, write ${time}${zone}`);
+  reportWarning(
+    `${flagText} is read as UTC (${time}Z); for this machine's time zone, write ${time}${zone}`,
+  );
 }
 
 /** Returns the offset of each partition, limited to the range of its log. */
@@ -56,13 +74,33 @@ export async function resolvePositionOffsets(
   isolationLevel = READ_UNCOMMITTED,
 ): Promise<Map<number, number>> {
   const fetchOffsets = (timestamp: number): Promise<Map<number, number>> =>
-    fetchOffsetsForTime(client, { topic, partitions }, timestamp, { isolationLevel, timeoutMs: client.config.timeoutMs });
-  if (typeof position === 'string') return fetchOffsets(position === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP);
+    fetchOffsetsForTime(client, { topic, partitions }, timestamp, {
+      isolationLevel,
+      timeoutMs: client.config.timeoutMs,
+    });
+  if (typeof position === 'string') {
+    return fetchOffsets(position === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP);
+  }
   if ('timeMs' in position) return fetchOffsets(Math.max(0, position.timeMs));
-  const [startOffsets, endOffsets] = await Promise.all([fetchOffsets(EARLIEST_TIMESTAMP), fetchOffsets(LATEST_TIMESTAMP)]);
-  const ranges = [...endOffsets].map(([partition, end]) => ({ topic, partition, start: startOffsets.get(partition) ?? 0, end }));
-  if (position.offset < 0) return findOffsetsOfLastRecords(client, ranges, -position.offset, isolationLevel);
-  return new Map(ranges.map(({ partition, start, end }) => [partition, Math.min(end, Math.max(start, position.offset))]));
+  const [startOffsets, endOffsets] = await Promise.all([
+    fetchOffsets(EARLIEST_TIMESTAMP),
+    fetchOffsets(LATEST_TIMESTAMP),
+  ]);
+  const ranges = [...endOffsets].map(([partition, end]) => ({
+    topic,
+    partition,
+    start: startOffsets.get(partition) ?? 0,
+    end,
+  }));
+  if (position.offset < 0) {
+    return findOffsetsOfLastRecords(client, ranges, -position.offset, isolationLevel);
+  }
+  return new Map(
+    ranges.map(({ partition, start, end }) => [
+      partition,
+      Math.min(end, Math.max(start, position.offset)),
+    ]),
+  );
 }
 
 interface LogRange extends TopicPartition {
@@ -70,7 +108,10 @@ interface LogRange extends TopicPartition {
   readonly end: number;
 }
 
-/** Reads backwards in growing steps, because markers, aborted records and compaction leave offsets without records. */
+/**
+ * Reads backwards in growing steps, because markers, aborted records and compaction leave offsets
+ * without records.
+ */
 async function findOffsetsOfLastRecords(
   client: KafkaClient,
   ranges: readonly LogRange[],
@@ -92,14 +133,17 @@ async function findOffsetsOfLastRecords(
       autoOffsetReset: 'earliest',
       timeoutMs: client.config.timeoutMs,
     });
-    const offsetsByPartition = new Map(pendingRanges.map(({ partition }): [number, number[]] => [partition, []]));
+    const offsetsByPartition = new Map(
+      pendingRanges.map(({ partition }): [number, number[]] => [partition, []]),
+    );
     for (const range of pendingRanges) {
       const { topic, partition, start, end } = range;
       range.end = Math.max(start, end - step);
       reader.assign({ topic, partition, start: { offset: range.end }, endOffset: end });
     }
-    for await (const { partition, records } of reader)
+    for await (const { partition, records } of reader) {
       for (const { record } of records) offsetsByPartition.get(partition)?.push(record.offset);
+    }
     for (const range of pendingRanges) {
       const recordOffsets = offsetsByPartition.get(range.partition) ?? [];
       const firstOffset = recordOffsets.at(-range.missing);

@@ -8,10 +8,15 @@ export interface TopicPartitions {
 
 const MAX_PARTITION = 2 ** 31 - 1;
 
-/** Parses `NAME` or `NAME:0,2`. Returns undefined if the text is neither, because a wrong partition could lose its offset. */
+/**
+ * Parses `NAME` or `NAME:0,2`. Returns undefined if the text is neither, because a wrong partition
+ * could lose its offset.
+ */
 export function parseTopicPartitions(text: string): TopicPartitions | undefined {
   const [, topic, partitionList] = /^([^:]+)(?::(\d+(?:,\d+)*))?$/.exec(text) ?? [];
   const partitions = partitionList?.split(',').map(Number);
-  if (topic === undefined || partitions?.some((partition) => partition > MAX_PARTITION)) return undefined;
+  if (topic === undefined || partitions?.some((partition) => partition > MAX_PARTITION)) {
+    return undefined;
+  }
   return { topic, partitions };
 }

@@ -1,4 +1,7 @@
-/** Tells which part of a command's input was stored before a failure, so that users know what to send again. */
+/**
+ * Tells which part of a command's input was stored before a failure, so that users know what to
+ * send again.
+ */
 import { pluralize } from '../../basics/plural.ts';
 import type { FailedOutcome } from '../../client/writer/outcome.ts';
 
@@ -14,11 +17,17 @@ export function formatUnconfirmedLines(
   lastReadLine: number | undefined,
 ): string {
   const { 'not stored': notStoredLines, unknown: unknownStatusNumbers } = unconfirmedNumbers;
-  const unreadInputTexts = lastReadLine === undefined ? [] : [`any input after line ${lastReadLine}`];
-  const notStoredTexts = [...(notStoredLines.length === 0 ? [] : [formatLineRanges(notStoredLines)]), ...unreadInputTexts];
+  const unreadInputTexts =
+    lastReadLine === undefined ? [] : [`any input after line ${lastReadLine}`];
+  const notStoredTexts = [
+    ...(notStoredLines.length === 0 ? [] : [formatLineRanges(notStoredLines)]),
+    ...unreadInputTexts,
+  ];
   return [
     ...(notStoredTexts.length === 0 ? [] : [`Not stored: ${notStoredTexts.join(', and ')}`]),
-    ...(unknownStatusNumbers.length === 0 ? [] : [`Unknown whether stored: ${formatLineRanges(unknownStatusNumbers)}`]),
+    ...(unknownStatusNumbers.length === 0
+      ? []
+      : [`Unknown whether stored: ${formatLineRanges(unknownStatusNumbers)}`]),
     ...(storedCount === 0 ? [] : [`Stored: all other lines (${storedCount})`]),
   ].join('\n');
 }
@@ -36,10 +45,14 @@ function formatLineRanges(lineNumbers: readonly number[]): string {
     if (range?.last === lineNumber - 1) range.last = lineNumber;
     else ranges.push({ first: lineNumber, last: lineNumber });
   }
-  const rangeTexts = ranges.slice(0, MAX_RANGES).map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`));
+  const rangeTexts = ranges
+    .slice(0, MAX_RANGES)
+    .map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`));
   const omittedRanges = ranges.slice(MAX_RANGES);
   const omittedCount = omittedRanges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
   const omittedSuffix =
-    omittedCount === 0 ? '' : ` and ${omittedCount} of the lines ${omittedRanges[0]?.first}-${omittedRanges.at(-1)?.last}`;
+    omittedCount === 0
+      ? ''
+      : ` and ${omittedCount} of the lines ${omittedRanges[0]?.first}-${omittedRanges.at(-1)?.last}`;
   return `${pluralize(lineNumbers.length, 'line')} ${rangeTexts.join(', ')}${omittedSuffix}`;
 }

@@ -38,11 +38,20 @@ export async function findFreeAddresses({
   const getNextPort = (): number => (firstPort === 0 ? 0 : firstPort + sockets.length);
   const controllerLabel = controllers === 1 ? 'of the controller' : 'of a controller';
   try {
-    for (let i = 0; i < brokers; i++) sockets.push(await probePort(network, host, getNextPort(), 'of a broker'));
-    for (let i = 0; i < controllers; i++) sockets.push(await probePort(network, CONTROLLER_HOST, getNextPort(), controllerLabel));
+    for (let i = 0; i < brokers; i++) {
+      sockets.push(await probePort(network, host, getNextPort(), 'of a broker'));
+    }
+    for (let i = 0; i < controllers; i++) {
+      sockets.push(await probePort(network, CONTROLLER_HOST, getNextPort(), controllerLabel));
+    }
     const addresses = sockets.map(({ port }, i) => {
-      if (i >= brokers) return { listener: `${CONTROLLER_HOST}:${port}`, address: `${CONTROLLER_HOST}:${port}` };
-      return { listener: formatHostAndPort({ host, port }), address: formatHostAndPort({ host: advertisedHost, port }) };
+      if (i >= brokers) {
+        return { listener: `${CONTROLLER_HOST}:${port}`, address: `${CONTROLLER_HOST}:${port}` };
+      }
+      return {
+        listener: formatHostAndPort({ host, port }),
+        address: formatHostAndPort({ host: advertisedHost, port }),
+      };
     });
     if (schemaRegistry?.port !== 0) return { addresses, registryPort: schemaRegistry?.port };
     for (;;) {
@@ -56,16 +65,27 @@ export async function findFreeAddresses({
   }
 }
 
-async function probePort(network: NodeNetwork, host: string, port: number, ownerLabel: string): Promise<ListeningSocket> {
+async function probePort(
+  network: NodeNetwork,
+  host: string,
+  port: number,
+  ownerLabel: string,
+): Promise<ListeningSocket> {
   try {
     if (port === 0) return await reserveFreePort(network, host);
-    // Clients of an earlier run may know this port, so it must not stay open while the other ports are checked.
+    // Clients of an earlier run may know this port, so it must not stay open while the other ports
+    // are checked.
     const socket = await network.listen(host, port, (connection) => connection.destroy());
     await socket.close();
     return socket;
   } catch (error) {
     const { code } = error as { code?: string };
-    const reason = code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be opened: ${code ?? getErrorMessage(error)}`;
-    throw new SettingsError(`Port ${port} (${ownerLabel}) ${reason}; stop that one or choose other ports with --port`);
+    const reason =
+      code === 'EADDRINUSE'
+        ? 'is in use by another process'
+        : `cannot be opened: ${code ?? getErrorMessage(error)}`;
+    throw new SettingsError(
+      `Port ${port} (${ownerLabel}) ${reason}; stop that one or choose other ports with --port`,
+    );
   }
 }

@@ -1,4 +1,7 @@
-/** `blumfeld cluster`: starts controllers and brokers as processes, prints a ready line with their addresses, and stops them. */
+/**
+ * `blumfeld cluster`: starts controllers and brokers as processes, prints a ready line with their
+ * addresses, and stops them.
+ */
 import { isController } from '../../library/cluster/cluster-settings.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import { NodeClock } from '../../world/node-clock.ts';
@@ -11,7 +14,8 @@ import { formatWorstCaseNotice } from '../start/ready-message.ts';
 
 export const CLUSTER_COMMAND = defineCommand({
   usage: '[options]',
-  description: 'runs several brokers and their controllers as separate processes; `KAFKA_...` variables have no effect',
+  description:
+    'runs several brokers and their controllers as separate processes; `KAFKA_...` variables have no effect',
   flags: CLUSTER_FLAGS,
   run: async (args) => runCluster(await parseClusterOptions(args)),
 });
@@ -30,8 +34,9 @@ async function runCluster(command: ClusterCommandOptions): Promise<number> {
     const { ready, ended, control } = processes;
     if ((await Promise.race([ready, stopRequested])) !== 'stopped') {
       process.stdout.write(formatReadyMessage(command, processes, control, process.stdout.isTTY));
-      if (command.tls !== undefined || command.users !== undefined)
+      if (command.tls !== undefined || command.users !== undefined) {
         process.stdout.write(`\n${await formatClusterClientSettings(command, processes)}`);
+      }
     }
     return (await Promise.race([ended, stopRequested])) === 'stopped' ? 0 : 1;
   } finally {
@@ -56,12 +61,16 @@ function formatReadyMessage(
   if (isTerminal) {
     const consoleText = controlAddress === undefined ? '' : `Console: ${controlAddress}\n`;
     const registryText = registryUrl === undefined ? '' : `Schema registry: ${registryUrl}\n`;
-    const controllerPidsText = hasMultipleControllers ? `Processes of the controllers: ${formatNodePids(controllers)}\n` : '';
+    const controllerPidsText = hasMultipleControllers
+      ? `Processes of the controllers: ${formatNodePids(controllers)}\n`
+      : '';
     return `${consoleText}${readyText}, ${startupMs} ms after its start\nData: ${dataDir}\n${registryText}Processes of the brokers: ${brokerPidsText}\n${controllerPidsText}${worstCaseText}`;
   }
   const consoleText = controlAddress === undefined ? '' : `; control at ${controlAddress}`;
   const registryText = registryUrl === undefined ? '' : `; schema registry on ${registryUrl}`;
-  const controllerPidsText = hasMultipleControllers ? `; processes of the controllers: ${formatNodePids(controllers)}` : '';
+  const controllerPidsText = hasMultipleControllers
+    ? `; processes of the controllers: ${formatNodePids(controllers)}`
+    : '';
   return `${readyText}, data in ${dataDir}, ${startupMs} ms since the process began; processes of the brokers: ${brokerPidsText}${controllerPidsText}${worstCaseText}${registryText}${consoleText}\n`;
 }
 
@@ -75,6 +84,12 @@ async function formatClusterClientSettings(
   const { formatClientSettings } = await import('../start/client-settings.ts');
   const userNames = Object.keys(users);
   const transport = tls === undefined ? 'PLAINTEXT' : 'SSL';
-  const securityProtocol = SecurityProtocol[userNames.length > 0 ? (`SASL_${transport}` as const) : transport];
-  return formatClientSettings({ bootstrapServers, securityProtocol, caFile: security?.certificates?.caFile, users: userNames });
+  const securityProtocol =
+    SecurityProtocol[userNames.length > 0 ? (`SASL_${transport}` as const) : transport];
+  return formatClientSettings({
+    bootstrapServers,
+    securityProtocol,
+    caFile: security?.certificates?.caFile,
+    users: userNames,
+  });
 }

@@ -1,6 +1,6 @@
 /**
- * The control interface of `blumfeld cluster`. This process serves one interface for the whole cluster, and calls the interface
- * of each node.
+ * The control interface of `blumfeld cluster`. This process serves one interface for the whole
+ * cluster, and calls the interface of each node.
  */
 import { createLogger } from '../../server/logger.ts';
 import { openControlServer } from '../../library/laboratory/control.ts';
@@ -15,7 +15,11 @@ import {
 } from '../../library/cluster/cluster-settings.ts';
 import type { ControlledBroker } from '../../control/acting.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
-import { waitForActiveController, type ControllerState, toControllerStates } from '../../lab/controllers.ts';
+import {
+  waitForActiveController,
+  type ControllerState,
+  toControllerStates,
+} from '../../lab/controllers.ts';
 import type { Fork, Forks } from '../../lab/snapshots/forks.ts';
 import type { Restorable } from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
@@ -44,13 +48,17 @@ interface NodeProcessManager {
 }
 
 /** The directory for forks is next to the data directory of the cluster. */
-export const getForksDirectory = ({ dataDir }: Pick<ClusterCommandOptions, 'dataDir'>): string => `${dataDir}.forks`;
+export const getForksDirectory = ({ dataDir }: Pick<ClusterCommandOptions, 'dataDir'>): string =>
+  `${dataDir}.forks`;
 
 const getPropertiesPath = ({ dataDir }: ClusterCommandOptions, id: number): string =>
   `${dataDir}/${getNodeFolderName(id)}.properties`;
 
 export class ClusterControl implements Restorable {
-  /** The token for the control interfaces of the nodes and for the schema registry, which only this process uses. */
+  /**
+   * The token for the control interfaces of the nodes and for the schema registry, which only this
+   * process uses.
+   */
   readonly #token = new NodeRandom().bytes(16).toString('base64url');
   readonly #controlUrlByNodeId = new Map<number, string>();
   readonly #command: ClusterCommandOptions;
@@ -86,7 +94,10 @@ export class ClusterControl implements Restorable {
     return { BLUMFELD_CONTROL_TOKEN: this.#token };
   }
 
-  /** Writes the settings of a node, and a file through which this process finds the node after a manual restart. */
+  /**
+   * Writes the settings of a node, and a file through which this process finds the node after a
+   * manual restart.
+   */
   async writeNodeFiles(id: number, properties: string): Promise<string> {
     const files = new NodeFiles();
     const file = getPropertiesPath(this.#command, id);
@@ -96,7 +107,10 @@ export class ClusterControl implements Restorable {
     return file;
   }
 
-  /** Stores the control URL from the ready line of a node. `readyLine` is undefined once the node has ended. */
+  /**
+   * Stores the control URL from the ready line of a node. `readyLine` is undefined once the node
+   * has ended.
+   */
   setReadyLine(id: number, readyLine: string | undefined): void {
     this.registryUrl = REGISTRY_URL_PATTERN.exec(readyLine ?? '')?.[1] ?? this.registryUrl;
     const url = CONTROL_URL_PATTERN.exec(readyLine ?? '')?.[1];
@@ -120,7 +134,10 @@ export class ClusterControl implements Restorable {
     });
   }
 
-  async getDataSource(input: ValidatedInput, actors: readonly ControlledBroker[]): Promise<InspectionSource> {
+  async getDataSource(
+    input: ValidatedInput,
+    actors: readonly ControlledBroker[],
+  ): Promise<InspectionSource> {
     const { createRemoteSource } = await import('../../control/remote-source.ts');
     return createRemoteSource(actors, input, { clock: new NodeClock(), random: new NodeRandom() });
   }
@@ -139,10 +156,14 @@ export class ClusterControl implements Restorable {
     ]);
     const files = new NodeFiles();
     const findControlEndpoint = (id: number): { url: string; token: string } | undefined => {
-      const url = this.#controlUrlByNodeId.get(id) ?? readNodeControl(files, getPropertiesPath(this.#command, id))?.url;
+      const url =
+        this.#controlUrlByNodeId.get(id) ??
+        readNodeControl(files, getPropertiesPath(this.#command, id))?.url;
       return url === undefined ? undefined : { url, token: this.#token };
     };
-    return ids.map((id) => createRemoteControlledBroker(id, () => findControlEndpoint(id), createHttpClient()));
+    return ids.map((id) =>
+      createRemoteControlledBroker(id, () => findControlEndpoint(id), createHttpClient()),
+    );
   }
 
   /** Resets the cluster, takes snapshots of it and restores them. */
@@ -157,7 +178,11 @@ export class ClusterControl implements Restorable {
     const brokers = await this.#createNodeActors(listBrokerIds(this.#command));
     const getActiveControllerId = async (): Promise<number> =>
       controllers.length === 1 ? FIRST_CONTROLLER_ID : (await this.activeController()).nodeId;
-    return new ProcessSnapshotsClass(new NodeFiles(), this.#command.dataDir, { controllers, brokers, getActiveControllerId });
+    return new ProcessSnapshotsClass(new NodeFiles(), this.#command.dataDir, {
+      controllers,
+      brokers,
+      getActiveControllerId,
+    });
   }
 
   async controllers(): Promise<readonly ControllerState[]> {
@@ -167,7 +192,12 @@ export class ClusterControl implements Restorable {
       const epoch = await fetchActiveEpoch(actor);
       const { address, isAlive } = this.#processes.getNode(actor.id);
       // A controller that was restarted manually is known only by its response.
-      return { nodeId: actor.id, address, isRunning: isAlive || epoch !== undefined, activeEpoch: epoch ?? -1 };
+      return {
+        nodeId: actor.id,
+        address,
+        isRunning: isAlive || epoch !== undefined,
+        activeEpoch: epoch ?? -1,
+      };
     });
     return toControllerStates(await Promise.all(reports));
   }
@@ -185,7 +215,9 @@ export class ClusterControl implements Restorable {
     const { Forks: ForksClass } = await import('../../lab/snapshots/forks.ts');
     // Removes forks that an earlier, killed process has left.
     await removeUnlessInUse(new NodeFiles(), getForksDirectory(this.#command));
-    return new ForksClass(async () => this.#processes.fork(await this.snapshotStore, this.#controlServer?.token));
+    return new ForksClass(async () =>
+      this.#processes.fork(await this.snapshotStore, this.#controlServer?.token),
+    );
   }
 
   stopNode(...args: Parameters<Restorable['stopNode']>): Promise<void> {
@@ -201,10 +233,9 @@ export class ClusterControl implements Restorable {
     const { schemas } = this.#command.schemaRegistry ?? {};
     const registry = schemas && (await this.#createRegistryClient());
     if (schemas === undefined || registry === undefined) return;
-    this.#registerStartSchemas ??= (await import('../../library/registry/start-schemas.ts')).createSchemaRegistrar(
-      schemas,
-      new NodeFiles(),
-    );
+    this.#registerStartSchemas ??= (
+      await import('../../library/registry/start-schemas.ts')
+    ).createSchemaRegistrar(schemas, new NodeFiles());
     await this.#registerStartSchemas(registry);
   }
 

@@ -1,6 +1,6 @@
 /**
- * A file with the control URL and token of a node, next to its properties file. `blumfeld cluster` reads this file to find a node
- * that was restarted manually.
+ * A file with the control URL and token of a node, next to its properties file. `blumfeld cluster`
+ * reads this file to find a node that was restarted manually.
  */
 import type { Files } from '../../world/files.ts';
 
@@ -11,14 +11,22 @@ export interface NodeControlEndpoint {
   readonly url?: string | undefined;
 }
 
-const getControlFilePath = (propertiesPath: string): string => propertiesPath.replace(/\.properties$/, '.control');
+const getControlFilePath = (propertiesPath: string): string =>
+  propertiesPath.replace(/\.properties$/, '.control');
 
 /** Only the owner can read the file. */
-export const writeNodeControl = (files: Files, propertiesPath: string, control: NodeControlEndpoint): Promise<void> =>
+export const writeNodeControl = (
+  files: Files,
+  propertiesPath: string,
+  control: NodeControlEndpoint,
+): Promise<void> =>
   files.replaceFile(getControlFilePath(propertiesPath), `${JSON.stringify(control)}\n`, 'owner');
 
 /** Returns undefined if the node does not belong to a cluster. */
-export function readNodeControl(files: Files, propertiesPath: string): NodeControlEndpoint | undefined {
+export function readNodeControl(
+  files: Files,
+  propertiesPath: string,
+): NodeControlEndpoint | undefined {
   const file = getControlFilePath(propertiesPath);
   if (file === propertiesPath || files.stat(file) === undefined) return undefined;
   return JSON.parse(files.readFile(file).toString()) as NodeControlEndpoint;

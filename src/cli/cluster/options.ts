@@ -20,9 +20,18 @@ import { NodeRandom } from '../../world/node-random.ts';
 import { reserveTemporaryPath } from '../../world/node-temporary.ts';
 import type { ParsedArguments } from '../arguments.ts';
 import { parseHost, parsePort, valueFlag, createIntegerParser } from '../flags.ts';
-import { parseControlConfig, parseBuiltInRegistryConfig, DEFAULT_REGISTRY_PORT } from '../start/control-options.ts';
+import {
+  parseControlConfig,
+  parseBuiltInRegistryConfig,
+  DEFAULT_REGISTRY_PORT,
+} from '../start/control-options.ts';
 import { parseSecurityOptions } from '../start/security-options.ts';
-import { shouldUseTemporaryDir, NODE_FLAGS, parseNodeOptions, parseSettingFlags } from '../start/options.ts';
+import {
+  shouldUseTemporaryDir,
+  NODE_FLAGS,
+  parseNodeOptions,
+  parseSettingFlags,
+} from '../start/options.ts';
 import { withProfile } from '../../library/like-option.ts';
 import type { BrokerSources } from '../../library/options.ts';
 
@@ -33,16 +42,29 @@ export const CLUSTER_FLAGS = {
     parse: createIntegerParser(1, MAX_BROKERS),
     default: '3',
   }),
-  controllers: valueFlag('N', `number of controllers, up to ${MAX_CONTROLLERS}. With 3, any one node may fail`, {
-    parse: createIntegerParser(1, MAX_CONTROLLERS),
-    default: '1',
+  controllers: valueFlag(
+    'N',
+    `number of controllers, up to ${MAX_CONTROLLERS}. With 3, any one node may fail`,
+    {
+      parse: createIntegerParser(1, MAX_CONTROLLERS),
+      default: '1',
+    },
+  ),
+  port: valueFlag(
+    'N',
+    'port of the first broker; the others and the controllers use the next ones. 0 selects free ports',
+    {
+      parse: parsePort,
+      default: '9092',
+    },
+  ),
+  host: valueFlag('HOST', 'address or name of this machine for all brokers', {
+    parse: parseHost,
+    default: 'localhost',
   }),
-  port: valueFlag('N', 'port of the first broker; the others and the controllers use the next ones. 0 selects free ports', {
-    parse: parsePort,
-    default: '9092',
+  'data-dir': valueFlag('DIR', 'data directory, with a folder for each node', {
+    defaultDescription: `\`${DEFAULT_DATA_DIR}\``,
   }),
-  host: valueFlag('HOST', 'address or name of this machine for all brokers', { parse: parseHost, default: 'localhost' }),
-  'data-dir': valueFlag('DIR', 'data directory, with a folder for each node', { defaultDescription: `\`${DEFAULT_DATA_DIR}\`` }),
   ...NODE_FLAGS,
 };
 
@@ -70,12 +92,18 @@ export async function parseClusterOptions({
   values,
   positionals,
 }: ParsedArguments<typeof CLUSTER_FLAGS>): Promise<ClusterCommandOptions> {
-  if (positionals.length > 0)
-    throw new SettingsError(`What is ${positionals.join(' ')}? Settings of a cluster are written --override KEY=VALUE`);
+  if (positionals.length > 0) {
+    throw new SettingsError(
+      `What is ${positionals.join(' ')}? Settings of a cluster are written --override KEY=VALUE`,
+    );
+  }
   const { brokers, controllers, port } = values;
   const controllersText = controllers === 1 ? 'their controller' : `${controllers} controllers`;
-  if (port > 0 && port + brokers + controllers - 1 > 65535)
-    throw new SettingsError(`--port ${port} leaves no ports for ${brokers} brokers and ${controllersText}; use a lower one`);
+  if (port > 0 && port + brokers + controllers - 1 > 65535) {
+    throw new SettingsError(
+      `--port ${port} leaves no ports for ${brokers} brokers and ${controllersText}; use a lower one`,
+    );
+  }
   const { 'log-level': logLevel, topic: topics } = values;
   const dataDir = shouldUseTemporaryDir(values)
     ? reserveTemporaryDirectory()
@@ -95,7 +123,11 @@ export async function parseClusterOptions({
     { ...nodeOptions, ...parseBuiltInRegistryConfig(values, process.env) },
     { port: port === 0 ? 0 : DEFAULT_REGISTRY_PORT },
   );
-  const sources = [imitation?.getSettingsNotOverridden([sharedProperties, overrides]) ?? [], sharedProperties, overrides].flat();
+  const sources = [
+    imitation?.getSettingsNotOverridden([sharedProperties, overrides]) ?? [],
+    sharedProperties,
+    overrides,
+  ].flat();
   // Validates the settings here, so that an error is reported once and not by each process.
   const settings = new Settings(sources, { ...nodeOptions, like: imitatedSystem });
   // These warnings depend on the listeners and the authorizer, which the cluster adds later.
@@ -112,7 +144,8 @@ export async function parseClusterOptions({
     overrides: new Map(sources.flatMap((source) => [...source.values])),
     warnings: settings.warnings.filter((warning) => !prematureWarnings.includes(warning)),
     // A node may be restarted from another directory.
-    nodeOptions: imitation === undefined ? nodeOptions : { ...nodeOptions, like: resolve(imitation.file) },
+    nodeOptions:
+      imitation === undefined ? nodeOptions : { ...nodeOptions, like: resolve(imitation.file) },
     logLevel,
     control: parseControlConfig(values, process.env),
     ...(schemaRegistry && { schemaRegistry }),
@@ -121,8 +154,12 @@ export async function parseClusterOptions({
 }
 
 function resolveSingleDirectory(text: string): string {
-  if (createDataDirSource(text, '--data-dir', new NodeFiles()).isOnePath === true) return resolve(text);
-  throw new SettingsError(`--data-dir ${text} is a list of directories, but a cluster has one; name only one`);
+  if (createDataDirSource(text, '--data-dir', new NodeFiles()).isOnePath === true) {
+    return resolve(text);
+  }
+  throw new SettingsError(
+    `--data-dir ${text} is a list of directories, but a cluster has one; name only one`,
+  );
 }
 
 /** The exit of this process removes the directory, and the folders of its snapshots and forks. */

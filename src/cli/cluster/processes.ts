@@ -1,5 +1,11 @@
-/** The processes of a cluster: controllers and brokers. Each runs `blumfeld start` with a properties file next to its data. */
-import { inspectClusterDirectory, lockClusterDirectory } from '../../library/cluster/cluster-directory.ts';
+/**
+ * The processes of a cluster: controllers and brokers. Each runs `blumfeld start` with a properties
+ * file next to its data.
+ */
+import {
+  inspectClusterDirectory,
+  lockClusterDirectory,
+} from '../../library/cluster/cluster-directory.ts';
 import type { ClusterSecurity } from '../../library/cluster/cluster-security.ts';
 import {
   listBrokerIds,
@@ -35,16 +41,22 @@ import { CLUSTER_NODE_COMMAND } from '../client-commands.ts';
 import { isProfilePath } from '../../library/like-option.ts';
 import { BROKER_COUNT_ENV_VARIABLE } from './node-control.ts';
 
-/** This broker creates the topics before it is ready. The active controller creates them again after a reset. */
+/**
+ * This broker creates the topics before it is ready. The active controller creates them again after
+ * a reset.
+ */
 const FIRST_BROKER_ID = 1;
 /**
- * The controller fences a dead broker after this time. The time is longer than in tests, because a busy machine delays
- * heartbeats.
+ * The controller fences a dead broker after this time. The time is longer than in tests, because a
+ * busy machine delays heartbeats.
  */
 const BROKER_SESSION_TIMEOUT_MS = 2000;
 const POLL_INTERVAL_MS = 50;
 
-/** The nodes do not get the settings of a single broker, such as those of Apache Kafka's images, or what their flags decide. */
+/**
+ * The nodes do not get the settings of a single broker, such as those of Apache Kafka's images, or
+ * what their flags decide.
+ */
 const EXCLUDED_ENV_PATTERN = /^KAFKA_|^CLUSTER_ID$|^BLUMFELD_(?:SCHEMA_REGISTRY|WORST_CASE)/;
 
 export interface NodeProcess {
@@ -104,11 +116,15 @@ export class ClusterProcesses {
     await node.pendingRestart;
     if (node.child !== child) return this.#watchNodeExit(node);
     node.hasExitedUnexpectedly = true;
-    if (!this.#isStopping && (await child.readyLine) !== undefined)
+    if (!this.#isStopping && (await child.readyLine) !== undefined) {
       process.stderr.write(formatNodeExitMessage(node, exitStatus, this.#command));
+    }
   }
 
-  /** Ends the process of a node, and starts another one with the same data. Resolves when the node is ready. */
+  /**
+   * Ends the process of a node, and starts another one with the same data. Resolves when the node
+   * is ready.
+   */
   async restart(nodeId: number, restartOptions: NodeRestartOptions): Promise<void> {
     const node = this.#getNode(nodeId);
     node.endPause?.();
@@ -120,7 +136,10 @@ export class ClusterProcesses {
     return isController(id) && this.#command.controllers > 1;
   }
 
-  /** Waits until a controller is ready. Without a majority it cannot become ready, and the caller has to restart others. */
+  /**
+   * Waits until a controller is ready. Without a majority it cannot become ready, and the caller
+   * has to restart others.
+   */
   async #waitForReadyWhileQuorumRuns(node: NodeProcess): Promise<void> {
     const ready = waitUntilReady(node);
     const readySettled = ready.then(
@@ -129,10 +148,14 @@ export class ClusterProcesses {
     );
     const clock = new NodeClock();
     do {
-      if (await Promise.race([readySettled, sleep(clock, POLL_INTERVAL_MS).then(() => false)])) return ready;
+      if (await Promise.race([readySettled, sleep(clock, POLL_INTERVAL_MS).then(() => false)])) {
+        return ready;
+      }
     } while (isMajorityRunning(await this.control.controllers()));
     ready.catch((error: unknown) => {
-      if (!this.#isStopping && node.pendingRestart === undefined) process.stderr.write(`${getErrorMessage(error)}\n`);
+      if (!this.#isStopping && node.pendingRestart === undefined) {
+        process.stderr.write(`${getErrorMessage(error)}\n`);
+      }
     });
   }
 
@@ -145,11 +168,16 @@ export class ClusterProcesses {
 
   #getNode(nodeId: number): NodeProcess {
     const node = this.nodes.find(({ id }) => id === nodeId);
-    if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${describeNodeIds(this.#command)}`);
+    if (node === undefined) {
+      throw new Refusal('missing', `there is no node ${nodeId}; ${describeNodeIds(this.#command)}`);
+    }
     return node;
   }
 
-  #replaceProcess(node: NodeProcess, { pauseMs = 0, kill = false }: NodeRestartOptions): Promise<void> {
+  #replaceProcess(
+    node: NodeProcess,
+    { pauseMs = 0, kill = false }: NodeRestartOptions,
+  ): Promise<void> {
     const stopAndRespawn = async (): Promise<void> => {
       if (kill) node.child.kill();
       else node.child.stop();
@@ -173,12 +201,15 @@ export class ClusterProcesses {
     const files = new NodeFiles();
     const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
     for (const warning of command.warnings) log.warn(warning);
-    const clusterId = (await inspectClusterDirectory(files, dataDir, command)) ?? randomUuid(new NodeRandom());
+    const clusterId =
+      (await inspectClusterDirectory(files, dataDir, command)) ?? randomUuid(new NodeRandom());
     const { addresses, registryPort } = await findFreeAddresses(command);
     const unlock = await lockClusterDirectory(files, dataDir);
     let processes: ClusterProcesses | undefined;
     const requireStarted = (): ClusterProcesses => {
-      if (processes === undefined) throw new Refusal('unavailable', 'the cluster is still starting');
+      if (processes === undefined) {
+        throw new Refusal('unavailable', 'the cluster is still starting');
+      }
       return processes;
     };
     const control = new ClusterControl(command, {
@@ -187,7 +218,9 @@ export class ClusterProcesses {
       getNode: (nodeId) => requireStarted().#getNode(nodeId),
       stopNode: async (nodeId, restartOptions) => processes?.stopNode(nodeId, restartOptions),
     });
-    const inheritedVariables = Object.entries(process.env).filter(([name]) => !EXCLUDED_ENV_PATTERN.test(name));
+    const inheritedVariables = Object.entries(process.env).filter(
+      ([name]) => !EXCLUDED_ENV_PATTERN.test(name),
+    );
     const environment = {
       ...Object.fromEntries(inheritedVariables),
       ...control.environment,
@@ -203,11 +236,18 @@ export class ClusterProcesses {
         const file = await control.writeNodeFiles(id, formatProperties(values));
         const flags = [
           ...Object.entries(command.nodeOptions).flatMap(optionToFlagArgs),
-          ...(id === FIRST_BROKER_ID && registryPort !== undefined ? ['--schema-registry', `${registryPort}`] : []),
+          ...(id === FIRST_BROKER_ID && registryPort !== undefined
+            ? ['--schema-registry', `${registryPort}`]
+            : []),
         ];
         const { worstCase, like: imitatedSystem } = command.nodeOptions;
-        // In the worst case, a broker delays the topics of which it learns after its start. With a profile, any may be first.
-        const hasTopics = id === FIRST_BROKER_ID || isController(id) || worstCase !== undefined || isProfilePath(imitatedSystem);
+        // In the worst case, a broker delays the topics of which it learns after its start. With a
+        // profile, any may be first.
+        const hasTopics =
+          id === FIRST_BROKER_ID ||
+          isController(id) ||
+          worstCase !== undefined ||
+          isProfilePath(imitatedSystem);
         const args = [
           CLUSTER_NODE_COMMAND,
           file,
@@ -217,13 +257,29 @@ export class ClusterProcesses {
           ...flags,
           ...(hasTopics ? command.topics.flatMap((topic) => ['--topic', topic]) : []),
         ];
-        const printNodeLine = (line: string): void => void process.stderr.write(`${getNodeFolderName(id)}: ${line}\n`);
-        // This command reports the settings and the progress of a start itself, but only the node sees the data.
+        const printNodeLine = (line: string): void =>
+          void process.stderr.write(`${getNodeFolderName(id)}: ${line}\n`);
+        // This command reports the settings and the progress of a start itself, but only the node
+        // sees the data.
         const shouldForwardLine = (line: string): boolean =>
-          line.includes(`${dataDir}/${getNodeFolderName(id)}`) || line.includes(` profile ${imitatedSystem}: `);
+          line.includes(`${dataDir}/${getNodeFolderName(id)}`) ||
+          line.includes(` profile ${imitatedSystem}: `);
         const start = (brokers = 0): ChildHandle =>
-          startChild(args, { ...environment, [BROKER_COUNT_ENV_VARIABLE]: String(brokers) }, printNodeLine, shouldForwardLine);
-        nodes.push({ id, address, file, flags, start, child: start(command.brokers), isAlive: true });
+          startChild(
+            args,
+            { ...environment, [BROKER_COUNT_ENV_VARIABLE]: String(brokers) },
+            printNodeLine,
+            shouldForwardLine,
+          );
+        nodes.push({
+          id,
+          address,
+          file,
+          flags,
+          start,
+          child: start(command.brokers),
+          isAlive: true,
+        });
       }
       processes = new ClusterProcesses(command, nodes, { control, security }, unlock);
       return processes;
@@ -256,8 +312,15 @@ export class ClusterProcesses {
   }
 }
 
-/** Starts a copy of the cluster. The copy's data is on the same file system as the original, so that both can share files. */
-async function forkCluster(command: ClusterCommandOptions, store: Snapshots, token: string | undefined): Promise<Fork> {
+/**
+ * Starts a copy of the cluster. The copy's data is on the same file system as the original, so that
+ * both can share files.
+ */
+async function forkCluster(
+  command: ClusterCommandOptions,
+  store: Snapshots,
+  token: string | undefined,
+): Promise<Fork> {
   const files = new NodeFiles();
   const dataDir = `${getForksDirectory(command)}/fork-${new NodeRandom().bytes(4).toString('hex')}`;
   let processes: ClusterProcesses | undefined;
@@ -311,7 +374,10 @@ async function waitUntilReady({ id, child }: NodeProcess): Promise<void> {
 }
 
 /** Returns undefined for a cluster without TLS and users. */
-async function setUpSecurity(command: ClusterCommandOptions, files: NodeFiles): Promise<ClusterSecurity | undefined> {
+async function setUpSecurity(
+  command: ClusterCommandOptions,
+  files: NodeFiles,
+): Promise<ClusterSecurity | undefined> {
   const { dataDir: folder, host, overrides } = command;
   if (!isSecured(command, overrides)) return undefined;
   const { createClusterSecurity } = await import('../../library/cluster/cluster-security.ts');
@@ -354,7 +420,8 @@ function buildSettingsByNodeId(
   return new Map(
     nodes.map(({ id, listener, address }) => {
       const nodeSpecificSettings = buildNodeSettings(id, listener, controllers);
-      const advertisedListenerEntries = listener === address ? [] : [['advertised.listeners', `PLAINTEXT://${address}`] as const];
+      const advertisedListenerEntries =
+        listener === address ? [] : [['advertised.listeners', `PLAINTEXT://${address}`] as const];
       const settingsWithoutSecurity = new Map([
         ...defaults,
         ...overrides,
@@ -364,7 +431,13 @@ function buildSettingsByNodeId(
       ]);
       return [
         id,
-        { address, values: new Map([...settingsWithoutSecurity, ...(security?.buildSettings(settingsWithoutSecurity) ?? [])]) },
+        {
+          address,
+          values: new Map([
+            ...settingsWithoutSecurity,
+            ...(security?.buildSettings(settingsWithoutSecurity) ?? []),
+          ]),
+        },
       ];
     }),
   );

@@ -1,4 +1,7 @@
-/** Resets a cluster of processes, takes snapshots of it and restores them, through the control interfaces of its nodes. */
+/**
+ * Resets a cluster of processes, takes snapshots of it and restores them, through the control
+ * interfaces of its nodes.
+ */
 import { basename, dirname } from 'node:path';
 import type { ControlledBroker } from '../../control/acting.ts';
 import { toFailure } from '../../control/failure.ts';
@@ -14,7 +17,9 @@ interface ClusterActors {
   getActiveControllerId(): Promise<number>;
 }
 
-/** A controller that is silent for this time may be suspended, and the others continue without it. */
+/**
+ * A controller that is silent for this time may be suspended, and the others continue without it.
+ */
 const CONTROLLER_RESPONSE_TIMEOUT_MS = 1000;
 
 /** Returns -1 for a controller that is not active, and undefined for one that does not respond. */
@@ -28,22 +33,35 @@ export class ProcessSnapshots extends Snapshots {
   readonly #dataDir: string;
 
   /** `dataDir`: the directory of the whole cluster. */
-  constructor(files: Files, dataDir: string, { controllers, brokers, getActiveControllerId }: ClusterActors) {
+  constructor(
+    files: Files,
+    dataDir: string,
+    { controllers, brokers, getActiveControllerId }: ClusterActors,
+  ) {
     super(files, [dataDir], async () => {
       const id = await getActiveControllerId();
       const activeController = controllers.find((controller) => controller.id === id);
       if (activeController === undefined) throw new Error(`node ${id} is no controller`);
       const [standbys, runningBrokers] = await Promise.all([
-        filterResponsiveControllers(controllers.filter((controller) => controller !== activeController)),
+        filterResponsiveControllers(
+          controllers.filter((controller) => controller !== activeController),
+        ),
         filterRunningBrokers(brokers),
       ]);
-      return { controller: createRemoteSnapshotNode(activeController), standbys, brokers: runningBrokers };
+      return {
+        controller: createRemoteSnapshotNode(activeController),
+        standbys,
+        brokers: runningBrokers,
+      };
     });
     this.#files = files;
     this.#dataDir = dataDir;
   }
 
-  /** The nodes write snapshots only next to their cluster, so a snapshot for another place is moved there. */
+  /**
+   * The nodes write snapshots only next to their cluster, so a snapshot for another place is moved
+   * there.
+   */
   override async snapshotTo([folder = '']: readonly string[]): Promise<void> {
     const [localFolder = ''] = resolveSnapshotFolders([this.#dataDir], basename(folder));
     await super.snapshotTo([localFolder]);
@@ -53,13 +71,21 @@ export class ProcessSnapshots extends Snapshots {
   }
 }
 
-async function filterResponsiveControllers(controllers: readonly ControlledBroker[]): Promise<readonly SnapshotNode[]> {
+async function filterResponsiveControllers(
+  controllers: readonly ControlledBroker[],
+): Promise<readonly SnapshotNode[]> {
   const epochs = await Promise.all(controllers.map(fetchActiveEpoch));
-  return controllers.flatMap((controller, index) => (epochs[index] === undefined ? [] : [createRemoteSnapshotNode(controller)]));
+  return controllers.flatMap((controller, index) =>
+    epochs[index] === undefined ? [] : [createRemoteSnapshotNode(controller)],
+  );
 }
 
-async function filterRunningBrokers(brokers: readonly ControlledBroker[]): Promise<readonly SnapshotNode[]> {
-  return (await Promise.all(brokers.map((broker) => keepIfRunning(createRemoteSnapshotNode(broker))))).flat();
+async function filterRunningBrokers(
+  brokers: readonly ControlledBroker[],
+): Promise<readonly SnapshotNode[]> {
+  return (
+    await Promise.all(brokers.map((broker) => keepIfRunning(createRemoteSnapshotNode(broker))))
+  ).flat();
 }
 
 async function keepIfRunning(node: SnapshotNode): Promise<readonly SnapshotNode[]> {

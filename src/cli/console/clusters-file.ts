@@ -1,5 +1,6 @@
 /**
- * Reads the file of `blumfeld console --clusters`. It has a section for each cluster, with the settings of a Java client:
+ * Reads the file of `blumfeld console --clusters`. It has a section for each cluster, with the
+ * settings of a Java client:
  *
  *     [production]
  *     bootstrap.servers = kafka-1:9092, kafka-2:9092
@@ -16,7 +17,11 @@ import { SettingsError } from '../../config/settings-error.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { readConfiguredFile } from '../client/client-file.ts';
-import { parseBootstrapServers, loadClientConfig, createKafkaClient } from '../client/client-config.ts';
+import {
+  parseBootstrapServers,
+  loadClientConfig,
+  createKafkaClient,
+} from '../client/client-config.ts';
 import { createLazyClusterRegistry, createRegistryFromAddress } from '../client/registry.ts';
 
 export interface NamedCluster {
@@ -35,6 +40,7 @@ const CONSOLE_SETTING_NAMES = [
   'schema.registry.ca',
   'colour',
 ] as const;
+
 type ConsoleSettingName = (typeof CONSOLE_SETTING_NAMES)[number];
 
 /** The flags of the command, and other ways to write the settings. */
@@ -63,6 +69,7 @@ const HEX_COLOUR_BY_NAME: Readonly<Record<string, string>> = {
   pink: '#d6409f',
   grey: '#8b8d98',
 };
+
 const HEX_COLOUR_PATTERN = /^#(?:[\da-f]{3}|[\da-f]{6})$/i;
 
 interface Section {
@@ -74,7 +81,9 @@ interface Section {
 /** Throws an Error that names the line. */
 export function readClustersFile(file: string, environment: Environment): readonly NamedCluster[] {
   const sections = parseSections(decodeTextFile(readConfiguredFile(file, '--clusters')), file);
-  if (sections.length === 0) throw new SettingsError(`${file} names no cluster; write a line such as [production]`);
+  if (sections.length === 0) {
+    throw new SettingsError(`${file} names no cluster; write a line such as [production]`);
+  }
   return sections.map((section) => createNamedCluster(section, file, environment));
 }
 
@@ -90,19 +99,36 @@ function parseSections(text: string, file: string): readonly Section[] {
     if (lineText.startsWith('[')) {
       const [, bracketContent = ''] = /^\[([^\]]*)\]\s*(?:[#;].*)?$/.exec(lineText) ?? [];
       const name = stripQuotes(bracketContent.trim());
-      if (name === '') throw createLineError(file, line, `a cluster begins with its name in brackets, as in [production]`);
-      if (sections.has(name))
-        throw createLineError(file, line, `there is another cluster ${name} in line ${sections.get(name)?.line}`);
+      if (name === '') {
+        throw createLineError(
+          file,
+          line,
+          `a cluster begins with its name in brackets, as in [production]`,
+        );
+      }
+      if (sections.has(name)) {
+        throw createLineError(
+          file,
+          line,
+          `there is another cluster ${name} in line ${sections.get(name)?.line}`,
+        );
+      }
       section = { name, line, settings: new Map() };
       sections.set(name, section);
       continue;
     }
-    if (section === undefined)
-      throw createLineError(file, line, `${property.name} belongs to no cluster; write a line such as [production] above it`);
+    if (section === undefined) {
+      throw createLineError(
+        file,
+        line,
+        `${property.name} belongs to no cluster; write a line such as [production] above it`,
+      );
+    }
     const name = resolveSettingName(property.name, file, line);
     const previousSetting = section.settings.get(name);
-    if (previousSetting !== undefined)
+    if (previousSetting !== undefined) {
       throw createLineError(file, line, `${name} is already set in line ${previousSetting.line}`);
+    }
     section.settings.set(name, { ...property, name, value: stripQuotes(property.value.trim()) });
   }
   return [...sections.values()];
@@ -112,7 +138,9 @@ function resolveSettingName(rawName: string, file: string, line: number): string
   const settingName = SETTING_BY_ALIAS[rawName.toLowerCase().replaceAll(/[-_.]/g, '')];
   if (settingName !== undefined) return settingName;
   const suggestion = findClosestName(rawName, CONSOLE_SETTING_NAMES);
-  if ((rawName.includes('.') && suggestion === undefined) || DOTLESS_CONFIG_PATTERN.test(rawName)) return rawName;
+  if ((rawName.includes('.') && suggestion === undefined) || DOTLESS_CONFIG_PATTERN.test(rawName)) {
+    return rawName;
+  }
   throw createLineError(
     file,
     line,
@@ -123,14 +151,25 @@ function resolveSettingName(rawName: string, file: string, line: number): string
 /** People put values in quotation marks, which Java would keep. */
 const stripQuotes = (text: string): string => /^(["'])(.*)\1$/s.exec(text)?.[2] ?? text;
 
-function createNamedCluster(section: Section, file: string, environment: Environment): NamedCluster {
+function createNamedCluster(
+  section: Section,
+  file: string,
+  environment: Environment,
+): NamedCluster {
   const { name, line, settings } = section;
-  const getSetting = (settingName: ConsoleSettingName): string | undefined => settings.get(settingName)?.value;
+  const getSetting = (settingName: ConsoleSettingName): string | undefined =>
+    settings.get(settingName)?.value;
   /** Adds the line of the setting with which the sentence begins, or else of `settingName`. */
   const createSettingError = (settingName: ConsoleSettingName, reason: string): SettingsError => {
-    const mentionedSetting = [...settings.values()].find((setting) => reason.startsWith(`${setting.name} `));
+    const mentionedSetting = [...settings.values()].find((setting) =>
+      reason.startsWith(`${setting.name} `),
+    );
     const lineNumber = (mentionedSetting ?? settings.get(settingName))?.line ?? line;
-    return createLineError(file, lineNumber, mentionedSetting === undefined ? reason : reason.replace(/ \([^)]*\)/, ''));
+    return createLineError(
+      file,
+      lineNumber,
+      mentionedSetting === undefined ? reason : reason.replace(/ \([^)]*\)/, ''),
+    );
   };
   const withSettingLocation = <T>(settingName: ConsoleSettingName, action: () => T): T => {
     try {
@@ -140,25 +179,41 @@ function createNamedCluster(section: Section, file: string, environment: Environ
     }
   };
   const warn = (warning: string): void =>
-    void process.stderr.write(`Warning: ${createSettingError('command.config', warning).message}\n`);
+    void process.stderr.write(
+      `Warning: ${createSettingError('command.config', warning).message}\n`,
+    );
   const servers = getSetting('bootstrap.servers');
-  if (servers !== undefined) withSettingLocation('bootstrap.servers', () => parseBootstrapServers(servers));
+  if (servers !== undefined) {
+    withSettingLocation('bootstrap.servers', () => parseBootstrapServers(servers));
+  }
   const commandConfigPath = getSetting('command.config');
   const sources = {
     servers,
     file: commandConfigPath === undefined ? undefined : resolve(dirname(file), commandConfigPath),
     properties: new Map([...settings.values()].map((setting) => [setting.name, setting.value])),
   };
-  const config = withSettingLocation('command.config', () => loadClientConfig(sources, environment, warn));
-  if (!config.properties.has('bootstrap.servers')) throw createLineError(file, line, `${name} has no bootstrap.servers`);
+  const config = withSettingLocation('command.config', () =>
+    loadClientConfig(sources, environment, warn),
+  );
+  if (!config.properties.has('bootstrap.servers')) {
+    throw createLineError(file, line, `${name} has no bootstrap.servers`);
+  }
   const client = createKafkaClient(config);
   const registry = withSettingLocation('schema.registry.url', () =>
     createSectionRegistry(getSetting('schema.registry.url'), getSetting('schema.registry.ca')),
   );
-  return { name, colour: parseColour(section, file), client, registry: registry ?? createLazyClusterRegistry(client) };
+  return {
+    name,
+    colour: parseColour(section, file),
+    client,
+    registry: registry ?? createLazyClusterRegistry(client),
+  };
 }
 
-function createSectionRegistry(url: string | undefined, ca: string | undefined): SchemaRegistry | undefined {
+function createSectionRegistry(
+  url: string | undefined,
+  ca: string | undefined,
+): SchemaRegistry | undefined {
   try {
     return createRegistryFromAddress(url, ca);
   } catch (error) {

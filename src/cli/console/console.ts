@@ -6,9 +6,19 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { parseHost, valueFlag, booleanFlag, type FlagValues, createIntegerParser } from '../flags.ts';
+import {
+  parseHost,
+  valueFlag,
+  booleanFlag,
+  type FlagValues,
+  createIntegerParser,
+} from '../flags.ts';
 import { defineClientCommand, IGNORED_JSON_FLAG } from '../client/command.ts';
-import { createLazyClusterRegistry, createRegistryFromFlags, REGISTRY_FLAGS } from '../client/registry.ts';
+import {
+  createLazyClusterRegistry,
+  createRegistryFromFlags,
+  REGISTRY_FLAGS,
+} from '../client/registry.ts';
 import { readClustersFile } from './clusters-file.ts';
 import { CONTROL_FLAGS, formatControlUrl, parseControlConfig } from '../start/control-options.ts';
 import { onShutdownSignals } from '../signals.ts';
@@ -16,31 +26,51 @@ import { onShutdownSignals } from '../signals.ts';
 const LOOPBACK_HOST_PATTERN = /^(?:localhost|127\.[\d.]+|::1)$/;
 
 const FLAGS = {
-  'allow-changes': booleanFlag('lets the console change the cluster. Without this flag, it only reads'),
-  clusters: valueFlag('FILE', 'shows [several clusters](console.md#several-clusters), each in a section such as `[production]`'),
-  'consumer-byte-rate': valueFlag('N', 'bytes a second that all searches together read from a cluster', {
-    parse: createIntegerParser(),
-    default: String(10 * 1024 * 1024),
-  }),
+  'allow-changes': booleanFlag(
+    'lets the console change the cluster. Without this flag, it only reads',
+  ),
+  clusters: valueFlag(
+    'FILE',
+    'shows [several clusters](console.md#several-clusters), each in a section such as `[production]`',
+  ),
+  'consumer-byte-rate': valueFlag(
+    'N',
+    'bytes a second that all searches together read from a cluster',
+    {
+      parse: createIntegerParser(),
+      default: String(10 * 1024 * 1024),
+    },
+  ),
   control: { ...CONTROL_FLAGS.control, description: 'port of the console; 0 selects a free port' },
   'control-host': {
     ...CONTROL_FLAGS['control-host'],
     description: 'another host name for the console',
     defaultDescription: 'none',
   },
-  host: valueFlag('HOST', 'address to listen on; `0.0.0.0` selects all. Beyond this machine, every request needs the token', {
-    parse: parseHost,
-    default: 'localhost',
-  }),
+  host: valueFlag(
+    'HOST',
+    'address to listen on; `0.0.0.0` selects all. Beyond this machine, every request needs the token',
+    {
+      parse: parseHost,
+      default: 'localhost',
+    },
+  ),
   'ready-file': valueFlag('FILE', 'file that exists while the console is ready, with its address'),
   ...REGISTRY_FLAGS,
   ...IGNORED_JSON_FLAG,
 };
 
 /** Flags that describe one cluster. */
-const SINGLE_CLUSTER_FLAGS = ['bootstrap-server', 'command-config', 'schema-registry', 'schema-registry-ca'] as const;
+const SINGLE_CLUSTER_FLAGS = [
+  'bootstrap-server',
+  'command-config',
+  'schema-registry',
+  'schema-registry-ca',
+] as const;
 
-function parseListenConfig(values: FlagValues<typeof FLAGS>): ControlConfig & { readonly isRemotelyReachable: boolean } {
+function parseListenConfig(
+  values: FlagValues<typeof FLAGS>,
+): ControlConfig & { readonly isRemotelyReachable: boolean } {
   const flags = { control: values.control, 'control-host': values['control-host'] };
   // `createRegistryFromFlags` reads the address of the registry.
   const environment = { ...process.env, BLUMFELD_SCHEMA_REGISTRY: undefined };
@@ -60,30 +90,50 @@ export const CONSOLE_COMMAND = defineClientCommand({
   description: 'shows any Kafka cluster in a browser',
   flags: FLAGS,
   createAction(values, positionals) {
-    if (positionals.length > 0) throw new Error(`What is ${positionals.join(' ')}? See blumfeld console --help`);
-    const { 'allow-changes': allowsChanges, 'consumer-byte-rate': byteRate, clusters: file, 'ready-file': readyFile } = values;
+    if (positionals.length > 0) {
+      throw new Error(`What is ${positionals.join(' ')}? See blumfeld console --help`);
+    }
+    const {
+      'allow-changes': allowsChanges,
+      'consumer-byte-rate': byteRate,
+      clusters: file,
+      'ready-file': readyFile,
+    } = values;
     const { isRemotelyReachable, ...listenConfig } = parseListenConfig(values);
     const files = new NodeFiles();
-    const conflictingFlag = SINGLE_CLUSTER_FLAGS.find((flag) => file !== undefined && values[flag] !== undefined);
-    if (conflictingFlag !== undefined)
-      throw new Error(`--${conflictingFlag} is for a single cluster; write it into the file of --clusters`);
+    const conflictingFlag = SINGLE_CLUSTER_FLAGS.find(
+      (flag) => file !== undefined && values[flag] !== undefined,
+    );
+    if (conflictingFlag !== undefined) {
+      throw new Error(
+        `--${conflictingFlag} is for a single cluster; write it into the file of --clusters`,
+      );
+    }
     const namedClusters = file === undefined ? undefined : readClustersFile(file, process.env);
     const registry = createRegistryFromFlags(values, file === undefined ? process.env : {});
     return async ({ client }) => {
       // Collects garbage earlier. Lists of thousands of topics would otherwise add 30 MB.
       setFlagsFromString('--heap-growing-percent=20');
-      const clusters = namedClusters ?? [{ name: '', client, registry: registry ?? createLazyClusterRegistry(client) }];
+      const clusters = namedClusters ?? [
+        { name: '', client, registry: registry ?? createLazyClusterRegistry(client) },
+      ];
       const stopRequested = new Promise<void>((resolve) => onShutdownSignals(resolve));
-      // The other commands for any Kafka cluster are in the same program, and start faster without this code.
+      // The other commands for any Kafka cluster are in the same program, and start faster without
+      // this code.
       const { openControlServer } = await import('../../library/laboratory/control.ts');
       const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
-      const needsLogin = clusters.some(({ client: { config } }) => (config.login ?? config.tls) !== undefined);
+      const needsLogin = clusters.some(
+        ({ client: { config } }) => (config.login ?? config.tls) !== undefined,
+      );
       const controlServer = await openControlServer(listenConfig, {
         log,
         random: new NodeRandom(),
         handlerOf: async (handlerContext) => {
           const { createConsoleHandler } = await import('../../control/clusters.ts');
-          const consoleClusters = clusters.map(({ client: kafka, ...cluster }) => ({ ...cluster, kafka }));
+          const consoleClusters = clusters.map(({ client: kafka, ...cluster }) => ({
+            ...cluster,
+            kafka,
+          }));
           return createConsoleHandler(consoleClusters, { allowsChanges, byteRate }, handlerContext);
         },
         // Otherwise, the port would publish data for which the cluster demands a login.
@@ -91,13 +141,23 @@ export const CONSOLE_COMMAND = defineClientCommand({
       });
       if (controlServer === undefined) throw new Error('no port is free; name one with --control');
       try {
-        const address = formatControlUrl({ controlUrl: controlServer.url, controlToken: controlServer.token }, listenConfig);
-        if (readyFile !== undefined) await files.replaceFile(readyFile, `${controlServer.url.replace('http://', '')}\n`);
+        const address = formatControlUrl(
+          { controlUrl: controlServer.url, controlToken: controlServer.token },
+          listenConfig,
+        );
+        if (readyFile !== undefined) {
+          await files.replaceFile(readyFile, `${controlServer.url.replace('http://', '')}\n`);
+        }
         process.stdout.write(`blumfeld console is ready on ${address}\n`);
-        for (const { name, client: clusterClient } of clusters)
+        for (const { name, client: clusterClient } of clusters) {
           clusterClient
             .getClusterMetadata()
-            .catch((error: unknown) => log.warn(`${name && `${name}: `}${getErrorMessage(error)}; the console will try again`));
+            .catch((error: unknown) =>
+              log.warn(
+                `${name && `${name}: `}${getErrorMessage(error)}; the console will try again`,
+              ),
+            );
+        }
         await stopRequested;
       } finally {
         if (readyFile !== undefined) files.remove(readyFile);

@@ -1,4 +1,7 @@
-/** `blumfeld copy`: copies records from any Kafka cluster to another one, to debug with them. The source is only read. */
+/**
+ * `blumfeld copy`: copies records from any Kafka cluster to another one, to debug with them. The
+ * source is only read.
+ */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
@@ -7,14 +10,24 @@ import { canEncode, type DataFormat } from '../../registry/records/plain/data-fo
 import { NodeClock } from '../../world/node-clock.ts';
 import { loadClientConfig, createKafkaClient } from '../client/client-config.ts';
 import { defineClientCommand, type CommandSession } from '../client/command.ts';
-import { type ByRecordPart, FORMAT_FLAGS, loadFormats, RECORD_PARTS } from '../client/data-formats.ts';
+import {
+  type ByRecordPart,
+  FORMAT_FLAGS,
+  loadFormats,
+  RECORD_PARTS,
+} from '../client/data-formats.ts';
 import { Failure } from '../client/failure.ts';
 import { warn } from '../client/output.ts';
 import { parseFetchLimits } from '../client/java-configs.ts';
 import type { InputRecord } from '../client/record-json.ts';
 import { RecordSchemas } from '../client/record-schemas.ts';
 import { RecordSender } from '../client/record-sender.ts';
-import { openClusterRegistry, createRegistryFromFlags, REGISTRY_FLAGS, createSourceRegistry } from '../client/registry.ts';
+import {
+  openClusterRegistry,
+  createRegistryFromFlags,
+  REGISTRY_FLAGS,
+  createSourceRegistry,
+} from '../client/registry.ts';
 import { POSITION_HELP_TEXT, parseStartPosition } from '../client/start-position.ts';
 import { type TopicPartitions, parseTopicPartitions } from '../client/topic-partitions.ts';
 import { hasMasks, parseMaskedField, Unmaskable } from './fields.ts';
@@ -24,8 +37,19 @@ import { type MaskableFormat, type CopyOptions, RecordCopier } from './records.t
 import { MaskReport } from './report.ts';
 import { SchemaCopier, type TargetSchemas } from './schemas.ts';
 import { getFormatShape } from './shapes.ts';
-import { prepareTargetTopic, planTopicCopy, requireDistinctClusters, type TopicPlan } from './topic.ts';
-import { repeatableFlag, valueFlag, booleanFlag, type FlagValues, createIntegerParser } from '../flags.ts';
+import {
+  prepareTargetTopic,
+  planTopicCopy,
+  requireDistinctClusters,
+  type TopicPlan,
+} from './topic.ts';
+import {
+  repeatableFlag,
+  valueFlag,
+  booleanFlag,
+  type FlagValues,
+  createIntegerParser,
+} from '../flags.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
@@ -43,11 +67,22 @@ const FLAGS = {
     defaultDescription: 'the schemas in its Kafka cluster',
   }),
   'from-schema-registry-ca': valueFlag('FILE', 'PEM file with its CA'),
-  topic: repeatableFlag('NAME[:0,2]', "topic to copy, or only these partitions; `'orders-*'` copies all topics that match"),
-  last: valueFlag('N', 'copies the N records of each topic with the latest timestamps', { parse: createIntegerParser() }),
+  topic: repeatableFlag(
+    'NAME[:0,2]',
+    "topic to copy, or only these partitions; `'orders-*'` copies all topics that match",
+  ),
+  last: valueFlag('N', 'copies the N records of each topic with the latest timestamps', {
+    parse: createIntegerParser(),
+  }),
   since: valueFlag('POSITION', `instead, copies from this position on: ${POSITION_HELP_TEXT}`),
-  mask: repeatableFlag('FIELD', 'replaces a field: `value.customer.email`, `key.id`, `header.authorization`, `value` or `key`'),
-  'mask-all-except': repeatableFlag('FIELD', 'replaces everything in keys, values and headers, except this field'),
+  mask: repeatableFlag(
+    'FIELD',
+    'replaces a field: `value.customer.email`, `key.id`, `header.authorization`, `value` or `key`',
+  ),
+  'mask-all-except': repeatableFlag(
+    'FIELD',
+    'replaces everything in keys, values and headers, except this field',
+  ),
   ...FORMAT_FLAGS,
   append: booleanFlag('also copies to topics that have records, if they have enough partitions'),
   ...REGISTRY_FLAGS,
@@ -59,7 +94,9 @@ export const COPY_COMMAND = defineClientCommand({
   flags: FLAGS,
   createAction(values, positionals) {
     const [unexpectedArg] = positionals;
-    if (unexpectedArg !== undefined) throw new Error(`blumfeld copy takes no ${unexpectedArg}; write --topic ${unexpectedArg}`);
+    if (unexpectedArg !== undefined) {
+      throw new Error(`blumfeld copy takes no ${unexpectedArg}; write --topic ${unexpectedArg}`);
+    }
     const { from: servers, 'from-command-config': file } = values;
     if (servers === undefined) throw new Error('From which cluster? Write --from HOST:PORT');
     const config = loadClientConfig({ servers, file }, process.env);
@@ -72,10 +109,16 @@ export const COPY_COMMAND = defineClientCommand({
     const requestedFormats = { key: values['key-format'], value: values['value-format'] };
     for (const part of RECORD_PARTS) {
       const format = requestedFormats[part];
-      if (format !== undefined && !canEncode(format) && hasMasks(fields, part))
-        throw new Error(`--${part}-format ${format.name} cannot be masked; name the schema's file, such as order.proto`);
+      if (format !== undefined && !canEncode(format) && hasMasks(fields, part)) {
+        throw new Error(
+          `--${part}-format ${format.name} cannot be masked; name the schema's file, such as order.proto`,
+        );
+      }
     }
-    const registries = { from: createSourceRegistry(values), to: createRegistryFromFlags(values, process.env) };
+    const registries = {
+      from: createSourceRegistry(values),
+      to: createRegistryFromFlags(values, process.env),
+    };
     return async (session) => {
       const formats = await loadCopyFormats(requestedFormats);
       const source = createKafkaClient(config);
@@ -89,7 +132,13 @@ export const COPY_COMMAND = defineClientCommand({
       let schemaCopier: Promise<SchemaCopier | undefined> | undefined;
       const createSchemaCopier = async (): Promise<SchemaCopier | undefined> => {
         const sourceRegistry = await schemas.getRegistry();
-        return sourceRegistry && new SchemaCopier(sourceRegistry, registries.to ?? (await openClusterRegistry(session.client)));
+        return (
+          sourceRegistry &&
+          new SchemaCopier(
+            sourceRegistry,
+            registries.to ?? (await openClusterRegistry(session.client)),
+          )
+        );
       };
       const copier = new RecordCopier({
         fields,
@@ -104,18 +153,27 @@ export const COPY_COMMAND = defineClientCommand({
         const readRange = createRangeReader(source);
         const ranges = await resolveCopyRanges(source, topics, start, readRange);
         const plans: TopicPlan[] = [];
-        for (const range of ranges) plans.push(await planTopicCopy(range, session.client, values.append));
+        for (const range of ranges) {
+          plans.push(await planTopicCopy(range, session.client, values.append));
+        }
         await requireMaskedFieldsExist(ranges.map(readRange), { fields, masks, formats, schemas });
         for (const plan of plans) {
           const finalizeTopic = await prepareTargetTopic(plan, clusters);
-          await copyTopic(session, plan.topic.name, readRange(plan), copier, new MaskReport(plan.topic.name, fields));
+          await copyTopic(
+            session,
+            plan.topic.name,
+            readRange(plan),
+            copier,
+            new MaskReport(plan.topic.name, fields),
+          );
           await finalizeTopic();
         }
         await (await schemaCopier)?.finish();
-        if (copier.unmappedSchemaIdCount > 0)
+        if (copier.unmappedSchemaIdCount > 0) {
           warn(
             `The schemas of ${copier.unmappedSchemaIdCount} keys and values were not copied, because ${schemas.unknownSchemaReason}; name the registry of the source with --from-schema-registry URL`,
           );
+        }
       } finally {
         source.close();
       }
@@ -123,7 +181,9 @@ export const COPY_COMMAND = defineClientCommand({
   },
 });
 
-async function loadCopyFormats(requestedFormats: ByRecordPart<DataFormat>): Promise<ByRecordPart<MaskableFormat>> {
+async function loadCopyFormats(
+  requestedFormats: ByRecordPart<DataFormat>,
+): Promise<ByRecordPart<MaskableFormat>> {
   const { key, value } = await loadFormats(requestedFormats);
   return {
     key: key && { ...key, shape: await getFormatShape(key.format) },
@@ -133,15 +193,22 @@ async function loadCopyFormats(requestedFormats: ByRecordPart<DataFormat>): Prom
 
 function parseTopicFlag(text: string): TopicPartitions {
   const topicPartitions = parseTopicPartitions(text);
-  if (topicPartitions === undefined) throw new Error(`--topic ${text} is not valid; write NAME, or NAME:0,2 for some partitions`);
+  if (topicPartitions === undefined) {
+    throw new Error(`--topic ${text} is not valid; write NAME, or NAME:0,2 for some partitions`);
+  }
   return topicPartitions;
 }
 
 function parseCopyStart(values: FlagValues<typeof FLAGS>): CopyStart {
   const { last: lastCount, since: sinceText } = values;
-  if ((lastCount === undefined) === (sinceText === undefined))
-    throw new Error('How many records? Write either --last 1000, or --since 1h; --since beginning copies all');
-  return lastCount === undefined ? parseStartPosition('--since', sinceText ?? '', new NodeClock().now()) : { lastCount };
+  if ((lastCount === undefined) === (sinceText === undefined)) {
+    throw new Error(
+      'How many records? Write either --last 1000, or --since 1h; --since beginning copies all',
+    );
+  }
+  return lastCount === undefined
+    ? parseStartPosition('--since', sinceText ?? '', new NodeClock().now())
+    : { lastCount };
 }
 
 /** Limits the load on the source, even if several topics are read in turns. */
@@ -157,21 +224,34 @@ function createRangeReader(source: KafkaClient): RangeReader {
     rateLimiter: new ByteRateLimiter(MAX_BYTES_PER_SECOND, source.clock),
     warn,
   } as const;
-  return async function* ({ topic: { name: topic, topicId }, startOffsets, endOffsets, selectedOffsets }) {
+  return async function* ({
+    topic: { name: topic, topicId },
+    startOffsets,
+    endOffsets,
+    selectedOffsets,
+  }) {
     if (startOffsets.size === 0) return;
     const reader = new PartitionReader(source, options);
-    for (const [partition, offset] of startOffsets)
-      reader.assign({ topic, topicId, partition, start: { offset }, endOffset: endOffsets.get(partition) ?? 0 });
-    for await (const { partition, records } of reader)
+    for (const [partition, offset] of startOffsets) {
+      reader.assign({
+        topic,
+        topicId,
+        partition,
+        start: { offset },
+        endOffset: endOffsets.get(partition) ?? 0,
+      });
+    }
+    for await (const { partition, records } of reader) {
       yield selectedOffsets === undefined
         ? records
         : records.filter(({ record }) => selectedOffsets.get(partition)?.has(record.offset));
+    }
   };
 }
 
 /**
- * Reads records until each mask has found its field, before anything is written. Throws a Failure if a mask finds none, because
- * its name may be misspelt.
+ * Reads records until each mask has found its field, before anything is written. Throws a Failure
+ * if a mask finds none, because its name may be misspelt.
  */
 async function requireMaskedFieldsExist(
   topics: readonly ReturnType<RangeReader>[],
@@ -180,10 +260,16 @@ async function requireMaskedFieldsExist(
   const unmatchedFields = new Set(options.fields.filter(({ staysReadable }) => !staysReadable));
   let firstMaskError = '';
   const identitySchemaMapping: TargetSchemas = { resolveTargetId: (id) => Promise.resolve(id) };
-  const copier = new RecordCopier({ ...options, getTargetSchemas: () => Promise.resolve(identitySchemaMapping) });
+  const copier = new RecordCopier({
+    ...options,
+    getTargetSchemas: () => Promise.resolve(identitySchemaMapping),
+  });
   let count = 0;
   // In turns, because the first topic may be large and have no such field.
-  for (const remainingTopics = new Set(topics); remainingTopics.size > 0 && unmatchedFields.size > 0; ) {
+  for (
+    const remainingTopics = new Set(topics);
+    remainingTopics.size > 0 && unmatchedFields.size > 0;
+  ) {
     for (const topic of remainingTopics) {
       const nextBatch = await topic.next();
       if (nextBatch.done === true) {
@@ -193,7 +279,9 @@ async function requireMaskedFieldsExist(
       count += nextBatch.value.length;
       for (const topicRecord of nextBatch.value) {
         try {
-          for (const field of (await copier.copyRecord(topicRecord)).traces.matchedFields) unmatchedFields.delete(field);
+          for (const field of (await copier.copyRecord(topicRecord)).traces.matchedFields) {
+            unmatchedFields.delete(field);
+          }
         } catch (error) {
           rethrowUnlessUnmaskable(error);
           firstMaskError ||= `at offset ${topicRecord.record.offset} of ${formatPartitionName(topicRecord.topic, topicRecord.partition)}, ${error.message}`;
@@ -204,8 +292,12 @@ async function requireMaskedFieldsExist(
   for (const topic of topics) await topic.return();
   if (count === 0 || unmatchedFields.size === 0) return;
   const names = [...unmatchedFields].map(({ text }) => text).join(' or ');
-  if (firstMaskError === '') throw new Failure(`No record has ${names}, so nothing was copied; check the name`);
-  throw new Failure(`No record that can be masked has ${names}, so nothing was copied: ${firstMaskError}`);
+  if (firstMaskError === '') {
+    throw new Failure(`No record has ${names}, so nothing was copied; check the name`);
+  }
+  throw new Failure(
+    `No record that can be masked has ${names}, so nothing was copied: ${firstMaskError}`,
+  );
 }
 
 function rethrowUnlessUnmaskable(error: unknown): asserts error is Unmaskable {
@@ -244,11 +336,25 @@ async function copyTopic(
   } finally {
     await sender.close();
   }
-  if (isJson) await output.writeJson({ topic, copied: copiedCount, leftOut: skippedCount, ...report.toJsonCounts() });
-  else
-    for (const line of [`Copied ${formatCountWithNoun(copiedCount, 'record')} of topic ${topic}`, ...report.formatLines()])
+  if (isJson) {
+    await output.writeJson({
+      topic,
+      copied: copiedCount,
+      leftOut: skippedCount,
+      ...report.toJsonCounts(),
+    });
+  } else {
+    for (const line of [
+      `Copied ${formatCountWithNoun(copiedCount, 'record')} of topic ${topic}`,
+      ...report.formatLines(),
+    ]) {
       await output.writeLine(line);
+    }
+  }
   for (const warning of report.formatWarnings()) warn(warning);
-  if (skippedCount > 0)
-    warn(`Left out ${formatCountWithNoun(skippedCount, 'record')} of topic ${topic} that cannot be masked: ${firstMaskError}`);
+  if (skippedCount > 0) {
+    warn(
+      `Left out ${formatCountWithNoun(skippedCount, 'record')} of topic ${topic} that cannot be masked: ${firstMaskError}`,
+    );
+  }
 }

@@ -1,4 +1,7 @@
-/** Finds the fields to mask in keys, values and headers, by the names that the user wrote: `value.customer.email`. */
+/**
+ * Finds the fields to mask in keys, values and headers, by the names that the user wrote:
+ * `value.customer.email`.
+ */
 import {
   isArray,
   isObject,
@@ -28,8 +31,11 @@ export interface MaskedField {
 export function parseMaskedField(flag: 'mask' | 'mask-all-except', text: string): MaskedField {
   const [partName, ...names] = text.split('.');
   const part = MASKABLE_PARTS.find((candidate) => candidate === partName);
-  if (part === undefined || names.includes('') || (part === 'header' && names.length === 0))
-    throw new Error(`--${flag} ${text} names no field; write value.FIELD, key.FIELD, header.NAME, or value or key for all of it`);
+  if (part === undefined || names.includes('') || (part === 'header' && names.length === 0)) {
+    throw new Error(
+      `--${flag} ${text} names no field; write value.FIELD, key.FIELD, header.NAME, or value or key for all of it`,
+    );
+  }
   return { text, part, names, staysReadable: flag === 'mask-all-except' };
 }
 
@@ -37,12 +43,15 @@ export function parseMaskedField(flag: 'mask' | 'mask-all-except', text: string)
 export function hasMasks(fields: readonly MaskedField[], part: MaskablePart): boolean {
   const partFields = fields.filter((field) => field.part === part);
   if (partFields.some(({ staysReadable }) => !staysReadable)) return true;
-  return fields.some(({ staysReadable }) => staysReadable) && !partFields.some(({ names }) => names.length === 0);
+  return (
+    fields.some(({ staysReadable }) => staysReadable) &&
+    !partFields.some(({ names }) => names.length === 0)
+  );
 }
 
 /**
- * The name of a member. `field`: a part of the schema. `key`: data, as in a map. `unknown`: no schema tells. `branch`: the type
- * of a union's value, which is no part of a path.
+ * The name of a member. `field`: a part of the schema. `key`: data, as in a map. `unknown`: no
+ * schema tells. `branch`: the type of a union's value, which is no part of a path.
  */
 type NameKind = 'field' | 'key' | 'unknown' | 'branch';
 
@@ -58,7 +67,9 @@ export interface ValueShape {
   readonly encoding?: 'latin1' | 'base64';
   /** The value says how to read other values, so only a mask with its own path changes it. */
   readonly isFixed?: boolean;
-  /** The text that the decoder prints for a field that is not set. It is no data, so it cannot leak. */
+  /**
+   * The text that the decoder prints for a field that is not set. It is no data, so it cannot leak.
+   */
   readonly unsetText?: string | undefined;
   /** What the value is, if paths cannot find the fields within it. */
   readonly opaqueDescription?: string;
@@ -66,7 +77,10 @@ export interface ValueShape {
 
 export const ANY_SHAPE: ValueShape = {};
 
-/** A value that cannot be masked, because its fields cannot be read, or because the mask does not match the schema. */
+/**
+ * A value that cannot be masked, because its fields cannot be read, or because the mask does not
+ * match the schema.
+ */
 export class Unmaskable extends Error {}
 
 /** Texts in lower case, by their path. */
@@ -104,7 +118,8 @@ interface ValueLocation {
   readonly staysReadable: boolean;
 }
 
-const isMasked = ({ mask, staysReadable }: ValueLocation): boolean => mask !== undefined || !staysReadable;
+const isMasked = ({ mask, staysReadable }: ValueLocation): boolean =>
+  mask !== undefined || !staysReadable;
 
 /** Addresses, ids, numbers and names with spaces are data. */
 const FIELD_NAME_PATTERN = /^[$@]?[A-Za-z_]+(?:[-_][A-Za-z]+)*\d?$/;
@@ -127,7 +142,13 @@ export class RecordMasker {
   }
 
   maskHeader(name: string, value: Buffer | null): Buffer | null {
-    if (this.#fields.length === 0 || name === schemaHeaderName('key') || name === schemaHeaderName('value')) return value;
+    if (
+      this.#fields.length === 0 ||
+      name === schemaHeaderName('key') ||
+      name === schemaHeaderName('value')
+    ) {
+      return value;
+    }
     this.traces.readableNames.add('the names of headers', name);
     const location = this.#descendToMember(this.#createRootLocation('header'), name, name);
     return value === null ? null : this.#maskBytes(value, location);
@@ -137,21 +158,30 @@ export class RecordMasker {
   maskSchemalessPart(part: RecordPart, bytes: Buffer): Buffer {
     if (this.#fields.length === 0) return bytes;
     const location = this.#createRootLocation(part);
-    if (this.lacksFields(part, () => tryDecodeUtf8(bytes)))
+    if (this.lacksFields(part, () => tryDecodeUtf8(bytes))) {
       throw new Unmaskable(
         `the ${part} has no fields, because it is neither JSON nor data with a schema; name its format with --${part}-format`,
       );
+    }
     return this.#trackKeyMasking(part, () => this.#maskBytes(bytes, location));
   }
 
   /** Whether a mask names a field of the part, which is not JSON with fields. */
   lacksFields(part: RecordPart, getText: () => string | undefined): boolean {
-    return !isMasked(this.#createRootLocation(part)) && this.hasMasksForPart(part) && !hasFields(tryParseJson(getText()));
+    return (
+      !isMasked(this.#createRootLocation(part)) &&
+      this.hasMasksForPart(part) &&
+      !hasFields(tryParseJson(getText()))
+    );
   }
 
   /** Masks the JSON of data with a schema or a format. Throws Unmaskable. */
   maskJsonPart(part: RecordPart, json: string, shape: ValueShape): string {
-    return printJson(this.#trackKeyMasking(part, () => this.#maskJson(parseJson(json), this.#createRootLocation(part), shape)));
+    return printJson(
+      this.#trackKeyMasking(part, () =>
+        this.#maskJson(parseJson(json), this.#createRootLocation(part), shape),
+      ),
+    );
   }
 
   #trackKeyMasking<T>(part: RecordPart, applyMask: () => T): T {
@@ -162,7 +192,9 @@ export class RecordMasker {
   }
 
   #createRootLocation(part: MaskablePart): ValueLocation {
-    const searches = this.#fields.filter((field) => field.part === part).map((field) => ({ field, names: field.names }));
+    const searches = this.#fields
+      .filter((field) => field.part === part)
+      .map((field) => ({ field, names: field.names }));
     return this.#applyMatchedFields({
       path: part,
       searches,
@@ -175,21 +207,30 @@ export class RecordMasker {
   #descendToMember(location: ValueLocation, name: string, displayName: string): ValueLocation {
     const searches = location.searches.flatMap(({ field, names }) =>
       names.flatMap((_name, i) =>
-        isSameFieldName(names.slice(0, i + 1).join('.'), name) ? [{ field, names: names.slice(i + 1) }] : [],
+        isSameFieldName(names.slice(0, i + 1).join('.'), name)
+          ? [{ field, names: names.slice(i + 1) }]
+          : [],
       ),
     );
-    return this.#applyMatchedFields({ ...location, path: `${location.path}.${displayName}`, searches });
+    return this.#applyMatchedFields({
+      ...location,
+      path: `${location.path}.${displayName}`,
+      searches,
+    });
   }
 
   #applyMatchedFields(location: ValueLocation): ValueLocation {
-    const matchedFields = location.searches.filter(({ names }) => names.length === 0).map(({ field }) => field);
+    const matchedFields = location.searches
+      .filter(({ names }) => names.length === 0)
+      .map(({ field }) => field);
     if (matchedFields.length === 0) return location;
     for (const field of matchedFields) this.traces.matchedFields.add(field);
     return {
       path: location.path,
       searches: location.searches.filter(({ names }) => names.length > 0),
       mask: location.mask ?? matchedFields.find(({ staysReadable }) => !staysReadable),
-      staysReadable: location.staysReadable || matchedFields.some(({ staysReadable }) => staysReadable),
+      staysReadable:
+        location.staysReadable || matchedFields.some(({ staysReadable }) => staysReadable),
     };
   }
 
@@ -208,44 +249,69 @@ export class RecordMasker {
   #maskBytes(bytes: Buffer, location: ValueLocation): Buffer {
     const text = tryDecodeUtf8(bytes);
     // Numbers in binary contain control characters, even if they are valid UTF-8.
-    if (text === undefined || (/(?![\t\n\r])\p{Cc}/u.test(text) && !hasFields(tryParseJson(text))))
-      return this.#traceAndShouldMask(location, ...listPossibleDecodings(bytes)) ? this.#masks.maskBytes(bytes) : bytes;
+    if (
+      text === undefined ||
+      (/(?![\t\n\r])\p{Cc}/u.test(text) && !hasFields(tryParseJson(text)))
+    ) {
+      return this.#traceAndShouldMask(location, ...listPossibleDecodings(bytes))
+        ? this.#masks.maskBytes(bytes)
+        : bytes;
+    }
     const json = tryParseJson(text);
     const maskedCountBefore = this.#maskedCount;
     const isJson = typeof json === 'string' || hasFields(json);
-    const maskedValue = isJson ? printJson(this.#maskJson(json ?? null, location, ANY_SHAPE)) : this.#maskText(text, location);
+    const maskedValue = isJson
+      ? printJson(this.#maskJson(json ?? null, location, ANY_SHAPE))
+      : this.#maskText(text, location);
     // The JSON may have had a name twice, and only the last one was read.
-    return this.#maskedCount > maskedCountBefore || (isJson && location.searches.length > 0) ? Buffer.from(maskedValue) : bytes;
+    return this.#maskedCount > maskedCountBefore || (isJson && location.searches.length > 0)
+      ? Buffer.from(maskedValue)
+      : bytes;
   }
 
   #maskJson(json: Json, location: ValueLocation, shape: ValueShape): Json {
-    if (json === null || (shape.isFixed === true && !isSameFieldName(location.mask?.text ?? '', location.path))) return json;
+    if (
+      json === null ||
+      (shape.isFixed === true && !isSameFieldName(location.mask?.text ?? '', location.path))
+    ) {
+      return json;
+    }
     if (
       shape.opaqueDescription !== undefined &&
       !isMasked(location) &&
       location.searches.some(({ field }) => !field.staysReadable)
-    )
+    ) {
       throw new Unmaskable(`${location.path} is ${shape.opaqueDescription}`);
+    }
     if (isArray(json)) {
       const itemShape = shape.getItemShape?.() ?? ANY_SHAPE;
       const { tupleShapes } = shape;
-      const childLocation = tupleShapes === undefined ? location : { ...location, path: `${location.path}.*` };
-      return json.map((item, index) => this.#maskJson(item, childLocation, tupleShapes?.[index] ?? itemShape));
+      const childLocation =
+        tupleShapes === undefined ? location : { ...location, path: `${location.path}.*` };
+      return json.map((item, index) =>
+        this.#maskJson(item, childLocation, tupleShapes?.[index] ?? itemShape),
+      );
     }
     if (isObject(json)) return this.#maskObject(json, location, shape);
     const traceAndShouldMask = (text: string): boolean =>
       this.#traceAndShouldMask(location, text === shape.unsetText ? '' : text);
-    if (json instanceof JsonNumber) return traceAndShouldMask(json.text) ? new JsonNumber(this.#masks.maskText(json.text)) : json;
+    if (json instanceof JsonNumber) {
+      return traceAndShouldMask(json.text) ? new JsonNumber(this.#masks.maskText(json.text)) : json;
+    }
     // Either value would reveal the other one.
     if (typeof json === 'boolean') return this.#traceAndShouldMask(location) ? false : json;
     const { encoding } = shape;
     if (encoding !== undefined) {
       const bytes = Buffer.from(json, encoding);
-      if (!isMasked(location) || location.searches.length > 0) return this.#maskBytes(bytes, location).toString(encoding);
+      if (!isMasked(location) || location.searches.length > 0) {
+        return this.#maskBytes(bytes, location).toString(encoding);
+      }
       this.#traceAndShouldMask(location, ...listPossibleDecodings(bytes));
       return this.#masks.maskBytes(bytes).toString(encoding);
     }
-    if (shape.mask === undefined || JSON_START_PATTERN.test(json)) return this.#maskText(json, location);
+    if (shape.mask === undefined || JSON_START_PATTERN.test(json)) {
+      return this.#maskText(json, location);
+    }
     return traceAndShouldMask(json) ? shape.mask(json, this.#masks) : json;
   }
 
@@ -256,8 +322,12 @@ export class RecordMasker {
       // JSON that is cut off may contain the field.
       const mask =
         location.mask ??
-        (JSON_START_PATTERN.test(text) ? location.searches.find(({ field }) => !field.staysReadable)?.field : undefined);
-      return this.#traceAndShouldMask({ ...location, mask }, text) ? this.#masks.maskText(text) : text;
+        (JSON_START_PATTERN.test(text)
+          ? location.searches.find(({ field }) => !field.staysReadable)?.field
+          : undefined);
+      return this.#traceAndShouldMask({ ...location, mask }, text)
+        ? this.#masks.maskText(text)
+        : text;
     }
     const maskedCountBefore = this.#maskedCount;
     const maskedValue = this.#maskJson(nestedJson, location, ANY_SHAPE);
@@ -270,15 +340,21 @@ export class RecordMasker {
       const [kind, memberShape] = shape.describeMember?.(name, object) ?? ['unknown', ANY_SHAPE];
       const isKey = kind === 'key' || (kind === 'unknown' && !FIELD_NAME_PATTERN.test(name));
       const childLocation =
-        kind === 'branch' ? location : this.#descendToMember(location, name, isKey && !this.#isNamedByUser(name) ? '*' : name);
+        kind === 'branch'
+          ? location
+          : this.#descendToMember(location, name, isKey && !this.#isNamedByUser(name) ? '*' : name);
       const isOnKeptPath =
         location.mask === undefined &&
-        (childLocation.staysReadable || childLocation.searches.some(({ field }) => field.staysReadable));
+        (childLocation.staysReadable ||
+          childLocation.searches.some(({ field }) => field.staysReadable));
       const isNameMasked = isKey && !isOnKeptPath && this.#traceAndShouldMask(location, name);
       if (!isNameMasked && (isKey || kind === 'unknown')) {
         this.traces.readableNames.add(`the names within ${location.path}`, name);
-        if (isMasked(location) && !isOnKeptPath)
-          this.traces.pathsWithReadableNames.add(location.mask?.text ?? location.path.split('.', 1).join());
+        if (isMasked(location) && !isOnKeptPath) {
+          this.traces.pathsWithReadableNames.add(
+            location.mask?.text ?? location.path.split('.', 1).join(),
+          );
+        }
       }
       let outputName = isNameMasked ? this.#masks.maskText(name) : name;
       // Short keys with letters beyond ASCII can have the same mask.
@@ -290,18 +366,24 @@ export class RecordMasker {
 
   /** The user has written this name, so messages can show it. */
   #isNamedByUser(name: string): boolean {
-    return this.#fields.some(({ names }) => names.some((candidate) => isSameFieldName(candidate, name)));
+    return this.#fields.some(({ names }) =>
+      names.some((candidate) => isSameFieldName(candidate, name)),
+    );
   }
 }
 
 /** Protobuf's JSON writes `user_id` as `userId`. */
-export const isSameFieldName = (a: string, b: string): boolean => normalizeFieldName(a) === normalizeFieldName(b);
+export const isSameFieldName = (a: string, b: string): boolean =>
+  normalizeFieldName(a) === normalizeFieldName(b);
+
 const normalizeFieldName = (name: string): string => name.replaceAll('_', '').toLowerCase();
 
 /** Binary data can contain text, or be a number of Java's serializers. */
 function listPossibleDecodings(bytes: Buffer): readonly string[] {
   if (bytes.length === 4) return [bytes.toString(), String(bytes.readInt32BE())];
-  return bytes.length === 8 ? [bytes.toString(), String(bytes.readBigInt64BE())] : [bytes.toString()];
+  return bytes.length === 8
+    ? [bytes.toString(), String(bytes.readBigInt64BE())]
+    : [bytes.toString()];
 }
 
 const hasFields = (json: Json | undefined): boolean =>

@@ -1,6 +1,7 @@
 /**
- * Replaces values by others of the same form. Equal values get equal masks, whichever field contains them, so that records can
- * still be joined. Different values of the same form get different masks, because the values are shuffled with a secret key.
+ * Replaces values by others of the same form. Equal values get equal masks, whichever field
+ * contains them, so that records can still be joined. Different values of the same form get
+ * different masks, because the values are shuffled with a secret key.
  */
 import { createHash } from 'node:crypto';
 
@@ -12,7 +13,11 @@ const HEX_DIGITS = `${DIGITS}abcdef`;
 const FEISTEL_ROUNDS = 8;
 
 const NUMBER_PATTERN = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?([eE][+-]?\d+)?$/;
-/** A mask stays on the same side of each limit, so that it fits into the same types: times of a day, and integers. */
+
+/**
+ * A mask stays on the same side of each limit, so that it fits into the same types: times of a day,
+ * and integers.
+ */
 const INTEGER_TYPE_LIMITS = [
   86_399_999n,
   2n ** 31n - 1n,
@@ -22,6 +27,7 @@ const INTEGER_TYPE_LIMITS = [
   2n ** 63n - 1n,
   2n ** 64n - 1n,
 ];
+
 /** Numbers with more digits do not fit into any of these types. */
 const MAX_DIGITS = 20;
 const SHORT_LIMIT = 2n ** 15n - 1n;
@@ -33,7 +39,9 @@ const UUID_PATTERN = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 const UUID_VERSION_INDEX = 14;
 const UUID_VARIANT_INDEX = 19;
 
-const DATE_TIME_PATTERN = /^(\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d)?)?)(\.\d+)?(Z|[+-]\d\d(?::?\d\d)?)?$/;
+const DATE_TIME_PATTERN =
+  /^(\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d)?)?)(\.\d+)?(Z|[+-]\d\d(?::?\d\d)?)?$/;
+
 /** The lowest number and the count of numbers for year, month, day, hour, minute and second. */
 const DATE_TIME_PART_RANGES: readonly (readonly [least: number, count: number])[] = [
   [1950, 100],
@@ -58,13 +66,18 @@ export class ValueMasker {
   }
 
   maskText(text: string): string {
-    const [numberMatch, sign = '', integerDigits = '', fraction, exponent = ''] = NUMBER_PATTERN.exec(text) ?? [];
+    const [numberMatch, sign = '', integerDigits = '', fraction, exponent = ''] =
+      NUMBER_PATTERN.exec(text) ?? [];
     if (numberMatch !== undefined) {
       // The lowest integer of a type has no positive counterpart.
       const isTypeMinimum =
-        sign === '-' && integerDigits.length <= MAX_DIGITS && this.#limits.includes(BigInt(integerDigits) - 1n);
+        sign === '-' &&
+        integerDigits.length <= MAX_DIGITS &&
+        this.#limits.includes(BigInt(integerDigits) - 1n);
       if (fraction === undefined) {
-        const maskedDigits = this.#maskInteger(isTypeMinimum ? String(BigInt(integerDigits) - 1n) : integerDigits);
+        const maskedDigits = this.#maskInteger(
+          isTypeMinimum ? String(BigInt(integerDigits) - 1n) : integerDigits,
+        );
         // -0 would be the same integer as the mask of another number.
         return `${sign}${sign === '-' && maskedDigits === '0' ? this.#maskInteger(maskedDigits) : maskedDigits}${exponent}`;
       }
@@ -72,18 +85,31 @@ export class ValueMasker {
       return `${sign}${integerDigits === '0' ? integerDigits : this.#maskInteger(integerDigits)}.${this.#replaceCharacters(fraction, () => DIGITS)}${exponent}`;
     }
     // Nobody receives mail at example.com.
-    if (EMAIL_PATTERN.test(text))
+    if (EMAIL_PATTERN.test(text)) {
       return `${[...this.#computeKeyedHash(0, text, EMAIL_LOCAL_PART_LENGTH)].map((byte) => LOWERCASE_LETTERS[byte % LOWERCASE_LETTERS.length]).join('')}@example.com`;
-    if (UUID_PATTERN.test(text)) return this.#replaceCharacters(text.toLowerCase(), selectUuidAlphabet);
+    }
+    if (UUID_PATTERN.test(text)) {
+      return this.#replaceCharacters(text.toLowerCase(), selectUuidAlphabet);
+    }
     if (DATE_TIME_PATTERN.test(text)) return this.#maskDateTime(text);
-    return this.#replaceCharacters(text, /[\p{L}\p{N}]/u.test(text) ? selectTextAlphabet : () => LOWERCASE_LETTERS);
+    return this.#replaceCharacters(
+      text,
+      /[\p{L}\p{N}]/u.test(text) ? selectTextAlphabet : () => LOWERCASE_LETTERS,
+    );
   }
 
-  /** An Integer or a Long gets the mask of its digits. Other numbers in two's complement keep their sign and their size. */
+  /**
+   * An Integer or a Long gets the mask of its digits. Other numbers in two's complement keep their
+   * sign and their size.
+   */
   maskBytes(bytes: Uint8Array): Buffer {
     const maskedBytes = Buffer.from(bytes);
-    if (maskedBytes.length === 4) maskedBytes.writeInt32BE(Number(this.maskText(String(maskedBytes.readInt32BE()))));
-    if (maskedBytes.length === 8) maskedBytes.writeBigInt64BE(BigInt(this.maskText(String(maskedBytes.readBigInt64BE()))));
+    if (maskedBytes.length === 4) {
+      maskedBytes.writeInt32BE(Number(this.maskText(String(maskedBytes.readInt32BE()))));
+    }
+    if (maskedBytes.length === 8) {
+      maskedBytes.writeBigInt64BE(BigInt(this.maskText(String(maskedBytes.readBigInt64BE()))));
+    }
     if ([0, 4, 8].includes(maskedBytes.length)) return maskedBytes;
     const sign = maskedBytes[0] === 0xff ? 0xff : 0;
     const firstSignificantIndex = maskedBytes.findIndex((byte) => byte !== sign);
@@ -113,7 +139,9 @@ export class ValueMasker {
     const [, time = '', fraction = '', zone = ''] = DATE_TIME_PATTERN.exec(text) ?? [];
     const numbers = time.match(/\d+/g) ?? [];
     const parts = DATE_TIME_PART_RANGES.slice(0, numbers.length);
-    const symbols = parts.map(([min, count], i) => (((Number(numbers[i]) - min) % count) + count) % count);
+    const symbols = parts.map(
+      ([min, count], i) => (((Number(numbers[i]) - min) % count) + count) % count,
+    );
     const permutedSymbols = this.#permuteSymbols(
       symbols,
       parts.map(([, count]) => count),
@@ -130,7 +158,9 @@ export class ValueMasker {
   #replaceCharacters(text: string, selectAlphabet: AlphabetSelector): string {
     const characters = text.split('');
     const alphabets = characters.map(selectAlphabet);
-    const replaceableIndexes = characters.flatMap((_character, i) => (alphabets[i] === '' ? [] : [i]));
+    const replaceableIndexes = characters.flatMap((_character, i) =>
+      alphabets[i] === '' ? [] : [i],
+    );
     const symbols = replaceableIndexes.map((i) => {
       const [character = '', alphabet = ''] = [characters[i], alphabets[i]];
       const index = alphabet.indexOf(character);
@@ -145,8 +175,8 @@ export class ValueMasker {
   }
 
   /**
-   * A Feistel network: each half is shifted by a hash of the other half, so that no two inputs have the same output. Each symbol
-   * stays below its size.
+   * A Feistel network: each half is shifted by a hash of the other half, so that no two inputs have
+   * the same output. Each symbol stays below its size.
    */
   #permuteSymbols(symbols: readonly number[], sizes: readonly number[]): number[] {
     if (symbols.length === 1) return [this.#permuteSingleSymbol(symbols[0] ?? 0, sizes[0] ?? 1)];
@@ -154,31 +184,49 @@ export class ValueMasker {
     const middle = permutedSymbols.length >> 1;
     for (let round = 0; round < FEISTEL_ROUNDS; round++) {
       const [halfStart, halfEnd] = round % 2 === 0 ? [middle, permutedSymbols.length] : [0, middle];
-      const otherHalf = round % 2 === 0 ? permutedSymbols.slice(0, middle) : permutedSymbols.slice(middle);
-      const roundHash = this.#computeKeyedHash(round + 1, Uint8Array.from(otherHalf), halfEnd - halfStart);
-      for (let i = halfStart; i < halfEnd; i++)
-        permutedSymbols[i] = ((permutedSymbols[i] ?? 0) + (roundHash[i - halfStart] ?? 0)) % (sizes[i] ?? 1);
+      const otherHalf =
+        round % 2 === 0 ? permutedSymbols.slice(0, middle) : permutedSymbols.slice(middle);
+      const roundHash = this.#computeKeyedHash(
+        round + 1,
+        Uint8Array.from(otherHalf),
+        halfEnd - halfStart,
+      );
+      for (let i = halfStart; i < halfEnd; i++) {
+        permutedSymbols[i] =
+          ((permutedSymbols[i] ?? 0) + (roundHash[i - halfStart] ?? 0)) % (sizes[i] ?? 1);
+      }
     }
     return permutedSymbols;
   }
 
-  /** One symbol has no halves, so the network would shift all values alike. It gets the next one in a secret order instead. */
+  /**
+   * One symbol has no halves, so the network would shift all values alike. It gets the next one in
+   * a secret order instead.
+   */
   #permuteSingleSymbol(symbol: number, size: number): number {
     const ranks = this.#computeKeyedHash(FEISTEL_ROUNDS + 1, String(size), 4 * size);
-    const order = [...Array(size).keys()].sort((a, b) => ranks.readUInt32BE(4 * a) - ranks.readUInt32BE(4 * b));
+    const order = [...Array(size).keys()].sort(
+      (a, b) => ranks.readUInt32BE(4 * a) - ranks.readUInt32BE(4 * b),
+    );
     return order[(order.indexOf(symbol) + 1) % size] ?? 0;
   }
 
   #computeKeyedHash(domainTag: number, data: string | Uint8Array, outputLength: number): Buffer {
     if (outputLength === 0) return Buffer.alloc(0);
-    return createHash('shake256', { outputLength }).update(this.#key).update(Uint8Array.of(domainTag)).update(data).digest();
+    return createHash('shake256', { outputLength })
+      .update(this.#key)
+      .update(Uint8Array.of(domainTag))
+      .update(data)
+      .digest();
   }
 }
 
 /** Returns undefined for numbers that begin with a superfluous zero. */
 function findLimitIndex(digits: string, limits: readonly bigint[]): number | undefined {
   if (digits.length > 1 && digits.startsWith('0')) return undefined;
-  return digits.length > MAX_DIGITS ? limits.length : limits.findIndex((limit) => BigInt(digits) <= limit);
+  return digits.length > MAX_DIGITS
+    ? limits.length
+    : limits.findIndex((limit) => BigInt(digits) <= limit);
 }
 
 function selectUuidAlphabet(character: string, index: number): string {

@@ -1,6 +1,10 @@
 /** The shapes of Protobuf messages in Protobuf's JSON format. */
 import { DESCRIPTOR_FILES } from '../../registry/formats/protobuf/descriptor-files.ts';
-import { type ProtoField, parseMapType, findOptionText } from '../../registry/formats/protobuf/file.ts';
+import {
+  type ProtoField,
+  parseMapType,
+  findOptionText,
+} from '../../registry/formats/protobuf/file.ts';
 import { WELL_KNOWN_FILES } from '../../registry/formats/protobuf/known-files.ts';
 import { parseProtoFile } from '../../registry/formats/protobuf/parser.ts';
 import { TypeScope } from '../../registry/formats/protobuf/scope.ts';
@@ -12,7 +16,11 @@ const BYTES_SHAPE: ValueShape = { encoding: 'base64' };
 const FLOAT_SHAPE: ValueShape = { mask: (text) => text };
 /** JSON has integers of 64 bits as strings. */
 const INTEGER_SHAPE: ValueShape = { mask: (text, masks) => masks.maskText(text), unsetText: '0' };
-const STRUCT_SHAPE: ValueShape = { describeMember: () => ['key', STRUCT_SHAPE], getItemShape: () => STRUCT_SHAPE };
+
+const STRUCT_SHAPE: ValueShape = {
+  describeMember: () => ['key', STRUCT_SHAPE],
+  getItemShape: () => STRUCT_SHAPE,
+};
 
 /** Types whose JSON is not an object of their fields. */
 const SPECIAL_SHAPE_BY_TYPE = new Map<string, ValueShape>([
@@ -31,7 +39,10 @@ const SPECIAL_SHAPE_BY_TYPE = new Map<string, ValueShape>([
   ['google.protobuf.Duration', { mask: (text, masks) => `${masks.maskText(text.slice(0, -1))}s` }],
 ]);
 
-export function createProtobufShapeResolver({ schema, references }: WholeSchema): (message: string) => ValueShape {
+export function createProtobufShapeResolver({
+  schema,
+  references,
+}: WholeSchema): (message: string) => ValueShape {
   const protoSources = [
     ...Object.values({ ...DESCRIPTOR_FILES, ...WELL_KNOWN_FILES }),
     ...references.map((reference) => reference.schema),
@@ -45,7 +56,9 @@ export function createProtobufShapeResolver({ schema, references }: WholeSchema)
       const url = object.get('@type');
       const type = typeof url === 'string' ? url.slice(url.lastIndexOf('/') + 1) : '';
       const shape = resolveTypeShape(type, '');
-      if (name === 'value' && (SPECIAL_SHAPE_BY_TYPE.has(type) || shape === anyMessageShape)) return ['field', shape];
+      if (name === 'value' && (SPECIAL_SHAPE_BY_TYPE.has(type) || shape === anyMessageShape)) {
+        return ['field', shape];
+      }
       return shape.describeMember?.(name, object) ?? ['field', ANY_SHAPE];
     },
   };
@@ -72,7 +85,9 @@ export function createProtobufShapeResolver({ schema, references }: WholeSchema)
   function resolveFieldShape({ type, label }: ProtoField, scopeName: string): ValueShape {
     const map = parseMapType(type);
     const shape = resolveTypeShape(map?.value ?? type, scopeName);
-    if (map !== undefined) return { describeMember: () => [map.key === 'bool' ? 'field' : 'key', shape] };
+    if (map !== undefined) {
+      return { describeMember: () => [map.key === 'bool' ? 'field' : 'key', shape] };
+    }
     return label === 'repeated' ? { getItemShape: () => shape } : shape;
   }
 

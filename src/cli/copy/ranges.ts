@@ -31,15 +31,30 @@ export async function resolveCopyRanges(
 ): Promise<readonly CopyRange[]> {
   const ranges: CopyRange[] = [];
   for (const [topic, partitions] of await resolveTopicPartitions(source, selectors)) {
-    const endOffsets = await resolvePositionOffsets(source, topic, partitions, 'latest', READ_COMMITTED);
-    if (typeof start === 'object' && 'lastCount' in start)
-      ranges.push(await findNewestRecordsRange(source, topic, endOffsets, start.lastCount, readRange));
-    else
+    const endOffsets = await resolvePositionOffsets(
+      source,
+      topic,
+      partitions,
+      'latest',
+      READ_COMMITTED,
+    );
+    if (typeof start === 'object' && 'lastCount' in start) {
+      ranges.push(
+        await findNewestRecordsRange(source, topic, endOffsets, start.lastCount, readRange),
+      );
+    } else {
       ranges.push({
         topic,
-        startOffsets: await resolvePositionOffsets(source, topic, partitions, start, READ_COMMITTED),
+        startOffsets: await resolvePositionOffsets(
+          source,
+          topic,
+          partitions,
+          start,
+          READ_COMMITTED,
+        ),
         endOffsets,
       });
+    }
   }
   return ranges;
 }
@@ -51,29 +66,53 @@ async function resolveTopicPartitions(
 ): Promise<Map<Topic, readonly number[]>> {
   const isPattern = ({ topic }: TopicPartitions): boolean => topic.includes('*');
   const allTopics = selectors.some(isPattern) ? await fetchTopics(source) : [];
-  const selectionByTopic = new Map<string, { readonly topic: Topic; readonly partitions: Set<number> }>();
+  const selectionByTopic = new Map<
+    string,
+    { readonly topic: Topic; readonly partitions: Set<number> }
+  >();
   for (const selector of selectors) {
     const topics = isPattern(selector)
       ? allTopics.filter((topic) => isSelected(topic, selector.topic))
       : [await fetchTopic(source, selector.topic)];
-    if (topics.length === 0) throw new Failure(`No topic of the source matches ${selector.topic}`, EXIT_CODE.missing);
+    if (topics.length === 0) {
+      throw new Failure(`No topic of the source matches ${selector.topic}`, EXIT_CODE.missing);
+    }
     for (const topic of topics) {
       const { partitions } = selectionByTopic.get(topic.name) ?? { partitions: new Set<number>() };
-      for (const partition of selectPartitions(topic, selector.partitions)) partitions.add(partition);
+      for (const partition of selectPartitions(topic, selector.partitions)) {
+        partitions.add(partition);
+      }
       selectionByTopic.set(topic.name, { topic, partitions });
     }
   }
-  return new Map([...selectionByTopic.values()].map(({ topic, partitions }) => [topic, [...partitions].sort((a, b) => a - b)]));
+  return new Map(
+    [...selectionByTopic.values()].map(({ topic, partitions }) => [
+      topic,
+      [...partitions].sort((a, b) => a - b),
+    ]),
+  );
 }
 
-/** As in a shell, where `*` does not select hidden files: names that begin with `_` belong to Kafka and its tools. */
+/**
+ * As in a shell, where `*` does not select hidden files: names that begin with `_` belong to Kafka
+ * and its tools.
+ */
 const isSelected = ({ name, isInternal }: Topic, pattern: string): boolean =>
-  !isInternal && (!name.startsWith('_') || pattern.startsWith('_')) && matchesWildcard(pattern, name);
+  !isInternal &&
+  (!name.startsWith('_') || pattern.startsWith('_')) &&
+  matchesWildcard(pattern, name);
 
-function selectPartitions({ name, partitions }: Topic, requestedPartitions: readonly number[] | undefined): readonly number[] {
+function selectPartitions(
+  { name, partitions }: Topic,
+  requestedPartitions: readonly number[] | undefined,
+): readonly number[] {
   const allPartitions = partitions.map(({ partitionIndex }) => partitionIndex);
-  const missingPartition = requestedPartitions?.find((partition) => !allPartitions.includes(partition));
-  if (missingPartition !== undefined) throw new Failure(`Topic ${name} has no partition ${missingPartition}`, EXIT_CODE.missing);
+  const missingPartition = requestedPartitions?.find(
+    (partition) => !allPartitions.includes(partition),
+  );
+  if (missingPartition !== undefined) {
+    throw new Failure(`Topic ${name} has no partition ${missingPartition}`, EXIT_CODE.missing);
+  }
   return requestedPartitions ?? allPartitions;
 }
 
@@ -84,8 +123,8 @@ interface TimestampedOffset {
 }
 
 /**
- * Finds the `count` records with the latest timestamps. Reads the partitions backwards in growing steps, until the brokers know
- * no earlier offset with a later timestamp than one of these records.
+ * Finds the `count` records with the latest timestamps. Reads the partitions backwards in growing
+ * steps, until the brokers know no earlier offset with a later timestamp than one of these records.
  */
 async function findNewestRecordsRange(
   source: KafkaClient,
@@ -96,29 +135,45 @@ async function findNewestRecordsRange(
 ): Promise<CopyRange> {
   const newestRecords: TimestampedOffset[] = [];
   const keepNewest = (): void =>
-    void newestRecords.sort((a, b) => b.timestamp - a.timestamp || b.offset - a.offset).splice(count);
+    void newestRecords
+      .sort((a, b) => b.timestamp - a.timestamp || b.offset - a.offset)
+      .splice(count);
   let unreadEndOffsets = endOffsets;
   for (let step = Math.ceil(count / endOffsets.size); step > 0; step *= 2) {
     const oldestKeptRecord = newestRecords[count - 1];
-    const searchPosition = oldestKeptRecord === undefined ? 'earliest' : { timeMs: oldestKeptRecord.timestamp + 1 };
-    const firstNewerOffsets = await resolvePositionOffsets(source, topic, [...endOffsets.keys()], searchPosition, READ_COMMITTED);
+    const searchPosition =
+      oldestKeptRecord === undefined ? 'earliest' : { timeMs: oldestKeptRecord.timestamp + 1 };
+    const firstNewerOffsets = await resolvePositionOffsets(
+      source,
+      topic,
+      [...endOffsets.keys()],
+      searchPosition,
+      READ_COMMITTED,
+    );
     const startOffsets = new Map(
       [...unreadEndOffsets].map(([partition, end]) => [
         partition,
         Math.max(Math.min(firstNewerOffsets.get(partition) ?? end, end), end - step),
       ]),
     );
-    if ([...startOffsets].every(([partition, offset]) => offset === unreadEndOffsets.get(partition))) break;
+    if (
+      [...startOffsets].every(([partition, offset]) => offset === unreadEndOffsets.get(partition))
+    ) {
+      break;
+    }
     for await (const records of readRange({ topic, startOffsets, endOffsets: unreadEndOffsets })) {
-      for (const { partition, record } of records)
+      for (const { partition, record } of records) {
         newestRecords.push({ partition, offset: record.offset, timestamp: record.timestamp });
+      }
       if (newestRecords.length > 2 * count) keepNewest();
     }
     keepNewest();
     unreadEndOffsets = startOffsets;
   }
   const startOffsets = new Map(endOffsets);
-  const selectedOffsets = new Map([...endOffsets.keys()].map((partition) => [partition, new Set<number>()]));
+  const selectedOffsets = new Map(
+    [...endOffsets.keys()].map((partition) => [partition, new Set<number>()]),
+  );
   for (const { partition, offset } of newestRecords) {
     startOffsets.set(partition, Math.min(offset, startOffsets.get(partition) ?? offset));
     selectedOffsets.get(partition)?.add(offset);

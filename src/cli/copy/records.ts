@@ -1,12 +1,26 @@
-/** Converts records of the source to records for the target: masks fields, and replaces the ids of schemas. */
-import { type RecordPart, schemaHeaderName, findRecordSchemaId, type SchemaIdAndData } from '../../registry/records/schema-id.ts';
+/**
+ * Converts records of the source to records for the target: masks fields, and replaces the ids of
+ * schemas.
+ */
+import {
+  type RecordPart,
+  schemaHeaderName,
+  findRecordSchemaId,
+  type SchemaIdAndData,
+} from '../../registry/records/schema-id.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import type { ByRecordPart, LoadedFormat } from '../client/data-formats.ts';
 import type { TopicRecord } from '../client/record-format.ts';
 import type { InputRecord } from '../client/record-json.ts';
 import type { ResolvedSchema, RecordSchemas } from '../client/record-schemas.ts';
-import { type MaskedField, RecordMasker, type ValueShape, type MaskingTrace, Unmaskable } from './fields.ts';
+import {
+  type MaskedField,
+  RecordMasker,
+  type ValueShape,
+  type MaskingTrace,
+  Unmaskable,
+} from './fields.ts';
 import type { ValueMasker } from './masks.ts';
 import type { TargetSchemas } from './schemas.ts';
 import { getSchemaShape } from './shapes.ts';
@@ -30,7 +44,10 @@ export interface CopyOptions {
 
 export class RecordCopier {
   readonly #options: CopyOptions;
-  /** The number of keys and values whose schema was not copied, and that name it by the same id as in the source. */
+  /**
+   * The number of keys and values whose schema was not copied, and that name it by the same id as
+   * in the source.
+   */
   unmappedSchemaIdCount = 0;
 
   constructor(options: CopyOptions) {
@@ -38,15 +55,29 @@ export class RecordCopier {
   }
 
   /** Throws Unmaskable. */
-  async copyRecord(topicRecord: TopicRecord): Promise<{ readonly copy: InputRecord; readonly traces: MaskingTrace }> {
+  async copyRecord(
+    topicRecord: TopicRecord,
+  ): Promise<{ readonly copy: InputRecord; readonly traces: MaskingTrace }> {
     const { partition, record } = topicRecord;
     const masker = new RecordMasker(this.#options.fields, this.#options.masks);
-    const headers: Headers = record.headers.map(({ key, value }) => [Buffer.from(key), masker.maskHeader(key, value)]);
+    const headers: Headers = record.headers.map(({ key, value }) => [
+      Buffer.from(key),
+      masker.maskHeader(key, value),
+    ]);
     const key = await this.#copyPart('key', topicRecord, headers, masker);
     const value = await this.#copyPart('value', topicRecord, headers, masker);
     const { traces } = masker;
     // Joins and compaction need all records of a key in the partition where producers put it.
-    return { copy: { key, value, headers, timestamp: record.timestamp, ...(traces.isKeyMasked ? {} : { partition }) }, traces };
+    return {
+      copy: {
+        key,
+        value,
+        headers,
+        timestamp: record.timestamp,
+        ...(traces.isKeyMasked ? {} : { partition }),
+      },
+      traces,
+    };
   }
 
   async #copyPart(
@@ -59,24 +90,38 @@ export class RecordCopier {
     const bytes = record[part];
     if (bytes === null) return null;
     const format = formats?.[part];
-    if (format !== undefined) return fields.length > 0 ? maskWithFormat(format, part, bytes, masker) : bytes;
+    if (format !== undefined) {
+      return fields.length > 0 ? maskWithFormat(format, part, bytes, masker) : bytes;
+    }
     const schemaReference = findRecordSchemaId(record, part);
     if (schemaReference === undefined) return masker.maskSchemalessPart(part, bytes);
     const resolvedSchema = await schemas.findSchema(schemaReference.id, `${topic}-${part}`);
-    if (resolvedSchema === undefined)
+    if (resolvedSchema === undefined) {
       return this.#copyWithOriginalSchemaId(
         part,
         bytes,
         masker,
         `names schema ${schemaReference.id}, but ${schemas.unknownSchemaReason}`,
       );
+    }
     const json = tryDecode(resolvedSchema, schemaReference.data);
     // Other binary data can look like the id of a schema.
-    if (json === undefined)
-      return this.#copyWithOriginalSchemaId(part, bytes, masker, `does not match schema ${schemaReference.id}`);
+    if (json === undefined) {
+      return this.#copyWithOriginalSchemaId(
+        part,
+        bytes,
+        masker,
+        `does not match schema ${schemaReference.id}`,
+      );
+    }
     const data =
-      fields.length > 0 ? await this.#maskWithSchema(part, json, schemaReference, resolvedSchema, masker) : schemaReference.data;
-    const id = await (await getTargetSchemas())?.resolveTargetId(schemaReference.id, `${topic}-${part}`);
+      fields.length > 0
+        ? await this.#maskWithSchema(part, json, schemaReference, resolvedSchema, masker)
+        : schemaReference.data;
+    const id = await (await getTargetSchemas())?.resolveTargetId(
+      schemaReference.id,
+      `${topic}-${part}`,
+    );
     if (id === undefined) this.unmappedSchemaIdCount++;
     const copy = replaceSchemaIdAndData(record, part, schemaReference, id, data);
     const index = record.headers.findLastIndex(({ key }) => key === schemaHeaderName(part));
@@ -84,8 +129,15 @@ export class RecordCopier {
     return copy.bytes;
   }
 
-  #copyWithOriginalSchemaId(part: RecordPart, bytes: Buffer, masker: RecordMasker, reason: string): Buffer {
-    if (masker.hasMasksForPart(part)) throw new Unmaskable(`the ${part} ${reason}; if it has no schema, use --${part}-format`);
+  #copyWithOriginalSchemaId(
+    part: RecordPart,
+    bytes: Buffer,
+    masker: RecordMasker,
+    reason: string,
+  ): Buffer {
+    if (masker.hasMasksForPart(part)) {
+      throw new Unmaskable(`the ${part} ${reason}; if it has no schema, use --${part}-format`);
+    }
     this.unmappedSchemaIdCount++;
     return masker.maskSchemalessPart(part, bytes);
   }
@@ -103,27 +155,45 @@ export class RecordCopier {
     try {
       return codec.encode(maskedJson, message);
     } catch (error) {
-      throw new Unmaskable(`the mask of the ${part} does not match schema ${id}: ${getErrorMessage(error)}`, { cause: error });
+      throw new Unmaskable(
+        `the mask of the ${part} does not match schema ${id}: ${getErrorMessage(error)}`,
+        { cause: error },
+      );
     }
   }
 }
 
-function maskWithFormat({ codec, flag, shape }: MaskableFormat, part: RecordPart, bytes: Buffer, masker: RecordMasker): Buffer {
+function maskWithFormat(
+  { codec, flag, shape }: MaskableFormat,
+  part: RecordPart,
+  bytes: Buffer,
+  masker: RecordMasker,
+): Buffer {
   const json = tryDecode({ codec }, bytes);
-  if (json === undefined && masker.hasMasksForPart(part)) throw new Unmaskable(`the ${part} does not fit ${flag}`);
+  if (json === undefined && masker.hasMasksForPart(part)) {
+    throw new Unmaskable(`the ${part} does not fit ${flag}`);
+  }
   if (json === undefined) return masker.maskSchemalessPart(part, bytes);
-  if (masker.lacksFields(part, () => json)) throw new Unmaskable(`the ${part} has no fields with ${flag}`);
+  if (masker.lacksFields(part, () => json)) {
+    throw new Unmaskable(`the ${part} has no fields with ${flag}`);
+  }
   const maskedJson = masker.maskJsonPart(part, json, shape);
   // Other bytes for the same key would belong in another partition.
   if (!masker.hasMasksForPart(part) || maskedJson === json) return bytes;
   try {
     return Buffer.from(codec.encode(maskedJson));
   } catch (error) {
-    throw new Unmaskable(`the mask of the ${part} does not fit ${flag}: ${getErrorMessage(error)}`, { cause: error });
+    throw new Unmaskable(
+      `the mask of the ${part} does not fit ${flag}: ${getErrorMessage(error)}`,
+      { cause: error },
+    );
   }
 }
 
-/** Replaces the id and the data of a key or value. The id is before the data, or in a header that belongs before the data. */
+/**
+ * Replaces the id and the data of a key or value. The id is before the data, or in a header that
+ * belongs before the data.
+ */
 export function replaceSchemaIdAndData(
   record: Pick<KafkaRecord, RecordPart | 'headers'>,
   part: RecordPart,
@@ -131,7 +201,8 @@ export function replaceSchemaIdAndData(
   id: number | string | undefined,
   data: Uint8Array,
 ): { readonly header: Buffer; readonly bytes: Buffer } {
-  const header = record.headers.findLast(({ key }) => key === schemaHeaderName(part))?.value ?? Buffer.alloc(0);
+  const header =
+    record.headers.findLast(({ key }) => key === schemaHeaderName(part))?.value ?? Buffer.alloc(0);
   const framedBytes = Buffer.concat([header, record[part] ?? Buffer.alloc(0)]);
   const prefix = framedBytes.subarray(0, framedBytes.length - schemaReference.data.length);
   if (typeof id === 'number') prefix.writeInt32BE(id, 1);
@@ -140,8 +211,14 @@ export function replaceSchemaIdAndData(
   return { header: copy.subarray(0, header.length), bytes: copy.subarray(header.length) };
 }
 
-/** Returns undefined if the data does not match the schema. The error could contain values that have to be masked. */
-export function tryDecode({ codec }: Pick<ResolvedSchema, 'codec'>, data: Uint8Array): string | undefined {
+/**
+ * Returns undefined if the data does not match the schema. The error could contain values that have
+ * to be masked.
+ */
+export function tryDecode(
+  { codec }: Pick<ResolvedSchema, 'codec'>,
+  data: Uint8Array,
+): string | undefined {
   try {
     return codec.decode(data);
   } catch {

@@ -1,9 +1,15 @@
-/** Counts what the masks have replaced in the records of a topic, and finds what they have left readable. */
+/**
+ * Counts what the masks have replaced in the records of a topic, and finds what they have left
+ * readable.
+ */
 import { unescape } from 'node:querystring';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { isSameFieldName, type MaskedField, type MaskingTrace } from './fields.ts';
 
-/** Values of fewer bytes occur within other text by chance. They count only as whole words, and numbers only as equal values. */
+/**
+ * Values of fewer bytes occur within other text by chance. They count only as whole words, and
+ * numbers only as equal values.
+ */
 const MIN_SUBSTRING_MATCH_BYTES = 4;
 /** With fewer letters and digits, a value in another spelling is often a coincidence. */
 const MIN_NORMALIZED_MATCH_LENGTH = 7;
@@ -28,15 +34,20 @@ export class MaskReport {
   add(traces: MaskingTrace): void {
     this.#recordCount++;
     this.#hasMaskedKeys ||= traces.isKeyMasked;
-    for (const field of traces.matchedFields) this.#recordCountByField.set(field, (this.#recordCountByField.get(field) ?? 0) + 1);
+    for (const field of traces.matchedFields) {
+      this.#recordCountByField.set(field, (this.#recordCountByField.get(field) ?? 0) + 1);
+    }
     for (const finding of new Set([
       ...findLeakedValues(traces),
       ...this.#findSameNamedReadablePaths(traces),
       ...describeUnmaskedNames(traces),
     ])) {
       const count = this.#recordCountByFinding.get(finding);
-      if (count === undefined && this.#recordCountByFinding.size >= MAX_FINDINGS) this.#hasMoreFindings = true;
-      else this.#recordCountByFinding.set(finding, (count ?? 0) + 1);
+      if (count === undefined && this.#recordCountByFinding.size >= MAX_FINDINGS) {
+        this.#hasMoreFindings = true;
+      } else {
+        this.#recordCountByFinding.set(finding, (count ?? 0) + 1);
+      }
     }
   }
 
@@ -71,12 +82,16 @@ export class MaskReport {
     );
     return [
       ...unmatchedFields.map(
-        ([{ text }]) => `No record of topic ${this.#topic} has ${text}, so this mask has changed nothing there`,
+        ([{ text }]) =>
+          `No record of topic ${this.#topic} has ${text}, so this mask has changed nothing there`,
       ),
       ...[...this.#recordCountByFinding].map(
-        ([finding, count]) => `In ${formatCountWithNoun(count, 'record')} of topic ${this.#topic}, ${finding}`,
+        ([finding, count]) =>
+          `In ${formatCountWithNoun(count, 'record')} of topic ${this.#topic}, ${finding}`,
       ),
-      ...(this.#hasMoreFindings ? [`Topic ${this.#topic} has more such places; use --mask-all-except`] : []),
+      ...(this.#hasMoreFindings
+        ? [`Topic ${this.#topic} has more such places; use --mask-all-except`]
+        : []),
     ];
   }
 
@@ -84,43 +99,59 @@ export class MaskReport {
     for (const { text, names, staysReadable } of this.#recordCountByField.keys()) {
       const name = names.at(-1);
       if (staysReadable || name === undefined) continue;
-      for (const path of readableTexts.keys())
-        if (isSameFieldName(path.slice(path.lastIndexOf('.') + 1), name))
+      for (const path of readableTexts.keys()) {
+        if (isSameFieldName(path.slice(path.lastIndexOf('.') + 1), name)) {
           yield `${path} is readable, and has the same name as ${text}; add --mask ${path}`;
+        }
+      }
     }
   }
 }
 
-function* findLeakedValues({ maskedTexts, readableTexts, readableNames }: MaskingTrace): Generator<string> {
+function* findLeakedValues({
+  maskedTexts,
+  readableTexts,
+  readableNames,
+}: MaskingTrace): Generator<string> {
   if (maskedTexts.size === 0) return;
   const readableLocations = [...readableTexts, ...readableNames].map(([path, texts]) => ({
     path,
     contains: createValueMatcher(texts),
   }));
-  for (const [source, values] of maskedTexts)
-    for (const { path, contains } of readableLocations)
-      if ([...values].some(contains)) yield `a masked value of ${source} is still readable in ${path}`;
+  for (const [source, values] of maskedTexts) {
+    for (const { path, contains } of readableLocations) {
+      if ([...values].some(contains)) {
+        yield `a masked value of ${source} is still readable in ${path}`;
+      }
+    }
+  }
 }
 
 function createValueMatcher(texts: ReadonlySet<string>): (value: string) => boolean {
   const joinedText = [...texts].join('\n');
-  const normalizedText = normalizeSpelling(joinedText.includes('%') ? unescape(joinedText) : joinedText);
+  const normalizedText = normalizeSpelling(
+    joinedText.includes('%') ? unescape(joinedText) : joinedText,
+  );
   let words: ReadonlySet<string> | undefined;
   return (value) => {
-    if (Buffer.byteLength(value) < MIN_SUBSTRING_MATCH_BYTES)
+    if (Buffer.byteLength(value) < MIN_SUBSTRING_MATCH_BYTES) {
       return texts.has(value) || (words ??= new Set(joinedText.match(/\p{L}{2,}/gu))).has(value);
+    }
     const normalizedValue = normalizeSpelling(value);
     return (
       joinedText.includes(value) ||
-      (normalizedValue.length >= MIN_NORMALIZED_MATCH_LENGTH && normalizedText.includes(normalizedValue))
+      (normalizedValue.length >= MIN_NORMALIZED_MATCH_LENGTH &&
+        normalizedText.includes(normalizedValue))
     );
   };
 }
 
 /** Removes what differs between two spellings of an address or a phone number. */
-const normalizeSpelling = (text: string): string => text.toLowerCase().replaceAll(/[^\p{L}\p{N}\n]+/gu, '');
+const normalizeSpelling = (text: string): string =>
+  text.toLowerCase().replaceAll(/[^\p{L}\p{N}\n]+/gu, '');
 
 const describeUnmaskedNames = ({ pathsWithReadableNames }: MaskingTrace): readonly string[] =>
   [...pathsWithReadableNames].map(
-    (path) => `the names within ${path} are not masked, because they look like fields and no schema describes them`,
+    (path) =>
+      `the names within ${path} are not masked, because they look like fields and no schema describes them`,
   );

@@ -15,8 +15,8 @@ const toVersionKey = (subject: string, version: number): string => `${version} $
 /** Finds the ids and GUIDs of schemas in the target. */
 export interface TargetSchemas {
   /**
-   * Returns the id or the GUID of the same schema in the target. `subject` is the preferred one if several subjects have the
-   * schema. Returns undefined if the target cannot have it.
+   * Returns the id or the GUID of the same schema in the target. `subject` is the preferred one if
+   * several subjects have the schema. Returns undefined if the target cannot have it.
    */
   resolveTargetId(id: number | string, subject: string): Promise<number | string | undefined>;
 }
@@ -24,7 +24,10 @@ export interface TargetSchemas {
 export class SchemaCopier implements TargetSchemas {
   readonly #sourceRegistry: SchemaRegistry;
   readonly #targetRegistry: SchemaRegistry;
-  /** The ids and GUIDs in the target by those in the source, and by the subject, which selects the context. */
+  /**
+   * The ids and GUIDs in the target by those in the source, and by the subject, which selects the
+   * context.
+   */
   readonly #targetIdBySourceKey = new Map<string, Promise<number | string | undefined>>();
   /** By subject and version in the source. */
   readonly #copyByVersionKey = new Map<string, Promise<RegisteredVersion>>();
@@ -32,7 +35,10 @@ export class SchemaCopier implements TargetSchemas {
   readonly #liveVersionsBySubject = new Map<string, Promise<readonly number[]>>();
   /** Subjects that the target did not have before. */
   readonly #createdSubjects: string[] = [];
-  /** Versions in the target that stay: it had them before, they are live in the source, or a schema refers to them. */
+  /**
+   * Versions in the target that stay: it had them before, they are live in the source, or a schema
+   * refers to them.
+   */
   readonly #retainedVersionKeys = new Set<string>();
   /** The copies of versions that are soft-deleted in the source. */
   readonly #softDeletedVersions = new Map<string, SubjectVersion>();
@@ -49,12 +55,23 @@ export class SchemaCopier implements TargetSchemas {
     return targetId;
   }
 
-  /** Gives the new subjects their compatibility levels, and soft-deletes what is soft-deleted in the source. */
+  /**
+   * Gives the new subjects their compatibility levels, and soft-deletes what is soft-deleted in the
+   * source.
+   */
   async finish(): Promise<void> {
-    for (const [versionKey, version] of this.#softDeletedVersions)
-      if (!this.#retainedVersionKeys.has(versionKey)) await this.#targetRegistry.delete(version, false, signal);
-    for (const subject of this.#createdSubjects)
-      await this.#targetRegistry.setLevel(subject, (await this.#sourceRegistry.getLevel(subject, signal)).level, signal);
+    for (const [versionKey, version] of this.#softDeletedVersions) {
+      if (!this.#retainedVersionKeys.has(versionKey)) {
+        await this.#targetRegistry.delete(version, false, signal);
+      }
+    }
+    for (const subject of this.#createdSubjects) {
+      await this.#targetRegistry.setLevel(
+        subject,
+        (await this.#sourceRegistry.getLevel(subject, signal)).level,
+        signal,
+      );
+    }
   }
 
   async #copy(id: number | string, preferredSubject: string): Promise<number | string | undefined> {
@@ -64,14 +81,20 @@ export class SchemaCopier implements TargetSchemas {
         : this.#sourceRegistry.listVersionsByGuid(id, signal);
     const subjectVersions = (await ignoreNotFound(fetchSubjectVersions)) ?? [];
     const chosenVersion =
-      subjectVersions.find(({ subject }) => parseSubject(subject).name === preferredSubject) ?? subjectVersions[0];
+      subjectVersions.find(({ subject }) => parseSubject(subject).name === preferredSubject) ??
+      subjectVersions[0];
     if (chosenVersion === undefined) return undefined;
     const latestVersion = (await this.#getLiveVersions(chosenVersion.subject)).at(-1);
-    if (latestVersion !== undefined) await this.#ensureRegistered(chosenVersion.subject, latestVersion);
+    if (latestVersion !== undefined) {
+      await this.#ensureRegistered(chosenVersion.subject, latestVersion);
+    }
     const copy = await this.#ensureRegistered(chosenVersion.subject, chosenVersion.version);
     return typeof id === 'number'
       ? copy.id
-      : this.#targetRegistry.getGuid({ subject: chosenVersion.subject, version: copy.version }, signal);
+      : this.#targetRegistry.getGuid(
+          { subject: chosenVersion.subject, version: copy.version },
+          signal,
+        );
   }
 
   #ensureRegistered(subject: string, version: number): Promise<RegisteredVersion> {
@@ -83,7 +106,9 @@ export class SchemaCopier implements TargetSchemas {
 
   /** Registers the earlier versions and the references first. */
   async #register(subject: string, version: number): Promise<RegisteredVersion> {
-    const previousVersion = (await this.#getLiveVersions(subject)).findLast((candidate) => candidate < version);
+    const previousVersion = (await this.#getLiveVersions(subject)).findLast(
+      (candidate) => candidate < version,
+    );
     if (previousVersion !== undefined) await this.#ensureRegistered(subject, previousVersion);
     const content = await this.#sourceRegistry.getContent({ subject, version }, signal);
     const references = [];
@@ -93,10 +118,19 @@ export class SchemaCopier implements TargetSchemas {
       this.#retainedVersionKeys.add(toVersionKey(referencedSubject, referencedCopy.version));
       references.push({ ...reference, version: referencedCopy.version });
     }
-    const copy = await this.#targetRegistry.registerCopy(subject, { ...content, references }, signal);
-    if ((await this.#getLiveVersions(subject)).includes(version))
+    const copy = await this.#targetRegistry.registerCopy(
+      subject,
+      { ...content, references },
+      signal,
+    );
+    if ((await this.#getLiveVersions(subject)).includes(version)) {
       this.#retainedVersionKeys.add(toVersionKey(subject, copy.version));
-    else this.#softDeletedVersions.set(toVersionKey(subject, copy.version), { subject, version: copy.version });
+    } else {
+      this.#softDeletedVersions.set(toVersionKey(subject, copy.version), {
+        subject,
+        version: copy.version,
+      });
+    }
     return copy;
   }
 
@@ -106,11 +140,18 @@ export class SchemaCopier implements TargetSchemas {
     return liveVersions;
   }
 
-  /** The level of a new subject is NONE at first, because its versions may have been registered at different levels. */
+  /**
+   * The level of a new subject is NONE at first, because its versions may have been registered at
+   * different levels.
+   */
   async #prepareSubject(subject: string): Promise<readonly number[]> {
     const versions = await this.#sourceRegistry.listVersions(subject, signal);
-    const targetVersions = await ignoreNotFound(() => this.#targetRegistry.listVersions(subject, signal));
-    for (const { version } of targetVersions ?? []) this.#retainedVersionKeys.add(toVersionKey(subject, version));
+    const targetVersions = await ignoreNotFound(() =>
+      this.#targetRegistry.listVersions(subject, signal),
+    );
+    for (const { version } of targetVersions ?? []) {
+      this.#retainedVersionKeys.add(toVersionKey(subject, version));
+    }
     if (targetVersions === undefined) {
       await this.#targetRegistry.setLevel(subject, 'NONE', signal);
       this.#createdSubjects.push(subject);

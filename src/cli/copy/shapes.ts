@@ -1,4 +1,7 @@
-/** What a schema says about a value that is masked: which names in it are data, and which masks its type allows. */
+/**
+ * What a schema says about a value that is masked: which names in it are data, and which masks its
+ * type allows.
+ */
 import { type AvroType, toBranchKey } from '../../registry/formats/avro/types.ts';
 import {
   isArray,
@@ -34,12 +37,19 @@ const MSGPACK_SHAPE: ValueShape = {
     return taggedShape === undefined ? ['unknown', MSGPACK_SHAPE] : ['branch', taggedShape];
   },
 };
+
 const SHAPE_BY_MSGPACK_TAG = new Map<string, ValueShape>([
   ['$binary', BASE64_SHAPE],
   ['$timestamp', ANY_SHAPE],
   ['$extension', { tupleShapes: [FIXED_SHAPE, BASE64_SHAPE] }],
   ['$float', FLOAT_SHAPE],
-  ['$map', { getItemShape: () => MSGPACK_SHAPE, opaqueDescription: 'a map whose keys are not distinct texts' }],
+  [
+    '$map',
+    {
+      getItemShape: () => MSGPACK_SHAPE,
+      opaqueDescription: 'a map whose keys are not distinct texts',
+    },
+  ],
 ]);
 
 /** The times of a window stay, like the timestamp of the record. */
@@ -47,7 +57,9 @@ export async function getFormatShape(format: DataFormat): Promise<ValueShape> {
   const [wrapper, ...wrappers] = format.wrappers;
   if (wrapper !== undefined) {
     const innerShape = await getFormatShape({ ...format, wrappers });
-    return wrapper === 'gzip' ? innerShape : { describeMember: (name) => ['field', name === 'key' ? innerShape : FIXED_SHAPE] };
+    return wrapper === 'gzip'
+      ? innerShape
+      : { describeMember: (name) => ['field', name === 'key' ? innerShape : FIXED_SHAPE] };
   }
   const { name, schema, references = [], message = '' } = format;
   if (name === 'msgpack') return MSGPACK_SHAPE;
@@ -58,13 +70,22 @@ export async function getFormatShape(format: DataFormat): Promise<ValueShape> {
   const names = (await loadProtoOutline(schema)).messages.filter(
     (messageName) => message === '' || `.${messageName}`.endsWith(`.${message}`),
   );
-  return getSchemaShape({ schemaType: 'PROTOBUF', schema, references }, names.toSorted((a, b) => a.length - b.length)[0]);
+  return getSchemaShape(
+    { schemaType: 'PROTOBUF', schema, references },
+    names.toSorted((a, b) => a.length - b.length)[0],
+  );
 }
 
-async function createShapeResolver(schemaWithReferences: WholeSchema): Promise<(message: string) => ValueShape> {
+async function createShapeResolver(
+  schemaWithReferences: WholeSchema,
+): Promise<(message: string) => ValueShape> {
   const { schemaType, schema } = schemaWithReferences;
-  if (schemaType === 'PROTOBUF') return (await import('./protobuf-shapes.ts')).createProtobufShapeResolver(schemaWithReferences);
-  const references = new Map(schemaWithReferences.references.map((reference) => [reference.name, reference.schema]));
+  if (schemaType === 'PROTOBUF') {
+    return (await import('./protobuf-shapes.ts')).createProtobufShapeResolver(schemaWithReferences);
+  }
+  const references = new Map(
+    schemaWithReferences.references.map((reference) => [reference.name, reference.schema]),
+  );
   if (schemaType === 'JSON') {
     const root = parseJson(schema);
     const documents = new Map([...references].map(([name, text]) => [name, parseJson(text)]));
@@ -80,10 +101,18 @@ function buildAvroShape(type: AvroType | undefined): ValueShape {
   switch (type?.kind) {
     case 'union':
       return {
-        describeMember: (name) => ['branch', buildAvroShape(type.branches.find((branch) => toBranchKey(branch) === name))],
+        describeMember: (name) => [
+          'branch',
+          buildAvroShape(type.branches.find((branch) => toBranchKey(branch) === name)),
+        ],
       };
     case 'record':
-      return { describeMember: (name) => ['field', buildAvroShape(type.fields.find((field) => field.name === name)?.type)] };
+      return {
+        describeMember: (name) => [
+          'field',
+          buildAvroShape(type.fields.find((field) => field.name === name)?.type),
+        ],
+      };
     case 'map':
       return { describeMember: () => ['key', buildAvroShape(type.values)] };
     case 'array':
@@ -103,17 +132,28 @@ function buildAvroShape(type: AvroType | undefined): ValueShape {
 
 /** Other bytes of the same length could have more digits than the precision allows. */
 function buildDecimalShape(props: JsonObject): ValueShape | undefined {
-  const readNumberProp = (name: string): number => Number(printJson(props.get(name) ?? new JsonNumber('0')));
+  const readNumberProp = (name: string): number =>
+    Number(printJson(props.get(name) ?? new JsonNumber('0')));
   const precision = readNumberProp('precision');
   const scale = readNumberProp('scale');
-  if (props.get('logicalType') !== 'decimal' || !(precision > 0 && scale >= 0 && scale <= precision)) return undefined;
+  if (
+    props.get('logicalType') !== 'decimal' ||
+    !(precision > 0 && scale >= 0 && scale <= precision)
+  ) {
+    return undefined;
+  }
   return {
     mask(text, masks) {
-      const value = BigInt.asIntN(text.length * 8, BigInt(`0x0${Buffer.from(text, 'latin1').toString('hex')}`));
+      const value = BigInt.asIntN(
+        text.length * 8,
+        BigInt(`0x0${Buffer.from(text, 'latin1').toString('hex')}`),
+      );
       const unscaled = String((value < 0n ? -value : value) % 10n ** BigInt(precision));
       const digits = masks.maskText(unscaled).padStart(scale + 1, '0');
       const fraction = scale === 0 ? '' : `.${digits.slice(-scale)}`;
-      return new JsonNumber(`${value < 0n ? '-' : ''}${digits.slice(0, digits.length - scale)}${fraction}`);
+      return new JsonNumber(
+        `${value < 0n ? '-' : ''}${digits.slice(0, digits.length - scale)}${fraction}`,
+      );
     },
   };
 }
@@ -125,18 +165,25 @@ interface Subschema {
 }
 
 /** `subschemas`: all schemas that can apply to the value. */
-function buildJsonSchemaShape(subschemas: readonly Subschema[], documents: ReadonlyMap<string, Json>): ValueShape {
+function buildJsonSchemaShape(
+  subschemas: readonly Subschema[],
+  documents: ReadonlyMap<string, Json>,
+): ValueShape {
   const rootBySubschema = new Map<JsonObject, Json>();
   const collectSubschema = ({ json, root }: Subschema): void => {
     if (!isObject(json) || rootBySubschema.has(json)) return;
     rootBySubschema.set(json, root);
-    for (const subschema of ['allOf', 'anyOf', 'oneOf'].flatMap((name) => json.get(name) ?? []))
+    for (const subschema of ['allOf', 'anyOf', 'oneOf'].flatMap((name) => json.get(name) ?? [])) {
       collectSubschema({ json: subschema, root });
+    }
     const reference = json.get('$ref');
     if (typeof reference !== 'string') return;
     const [name = '', pointer = ''] = reference.split('#');
     const document = name === '' ? root : (documents.get(name) ?? null);
-    collectSubschema({ json: pointer.split('/').slice(1).reduce<Json | undefined>(getJsonMember, document), root: document });
+    collectSubschema({
+      json: pointer.split('/').slice(1).reduce<Json | undefined>(getJsonMember, document),
+      root: document,
+    });
   };
   for (const subschema of subschemas) collectSubschema(subschema);
   const findSubschemas = (...path: string[]): Subschema[] =>
@@ -146,11 +193,19 @@ function buildJsonSchemaShape(subschemas: readonly Subschema[], documents: Reado
   return {
     describeMember(name) {
       const propertySchemas = findSubschemas('properties', name);
-      if (propertySchemas.length > 0) return ['field', buildJsonSchemaShape(propertySchemas, documents)];
+      if (propertySchemas.length > 0) {
+        return ['field', buildJsonSchemaShape(propertySchemas, documents)];
+      }
       const additionalPropertySchemas = findSubschemas('additionalProperties');
       const isDescribed =
-        additionalPropertySchemas.length + findSubschemas('properties').length + findSubschemas('patternProperties').length > 0;
-      return [isDescribed ? 'key' : 'unknown', buildJsonSchemaShape(additionalPropertySchemas, documents)];
+        additionalPropertySchemas.length +
+          findSubschemas('properties').length +
+          findSubschemas('patternProperties').length >
+        0;
+      return [
+        isDescribed ? 'key' : 'unknown',
+        buildJsonSchemaShape(additionalPropertySchemas, documents),
+      ];
     },
     getItemShape: () => buildJsonSchemaShape(findSubschemas('items'), documents),
     mask(text, masks) {
@@ -163,4 +218,5 @@ function buildJsonSchemaShape(subschemas: readonly Subschema[], documents: Reado
   };
 }
 
-const getJsonMember = (json: Json | undefined, name: string): Json | undefined => (isObject(json) ? json.get(name) : undefined);
+const getJsonMember = (json: Json | undefined, name: string): Json | undefined =>
+  isObject(json) ? json.get(name) : undefined;

@@ -1,4 +1,7 @@
-/** Prepares the topics of the target: their partitions, and the configs that matter to copied records. */
+/**
+ * Prepares the topics of the target: their partitions, and the configs that matter to copied
+ * records.
+ */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { alterConfigs, describeConfigs } from '../../admin/configs.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -27,20 +30,27 @@ export interface CopyClusters {
 
 /** Throws a Failure if both are the same cluster. */
 export async function requireDistinctClusters({ source, target }: CopyClusters): Promise<void> {
-  const [sourceIdentity, targetIdentity] = await Promise.all([fetchClusterIdentity(source), fetchClusterIdentity(target)]);
+  const [sourceIdentity, targetIdentity] = await Promise.all([
+    fetchClusterIdentity(source),
+    fetchClusterIdentity(target),
+  ]);
   if (
     sourceIdentity.clusterId !== null &&
     sourceIdentity.clusterId === targetIdentity.clusterId &&
     sourceIdentity.brokers === targetIdentity.brokers
-  )
+  ) {
     throw new Failure(
       `The source and the target are the same cluster, ${targetIdentity.brokers}; name the target with --bootstrap-server HOST:PORT`,
     );
+  }
 }
 
 /** Clusters that were started from the same snapshot have the same id. */
 async function fetchClusterIdentity(kafka: Kafka) {
-  const { clusterId, brokers } = await kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
+  const { clusterId, brokers } = await kafka.sendToAnyBroker('metadata', {
+    topics: [],
+    allowAutoTopicCreation: false,
+  });
   const addresses = brokers.map(formatHostAndPort).sort();
   return { clusterId, brokers: addresses.join(',') };
 }
@@ -54,33 +64,55 @@ export interface TopicPlan extends CopyRange {
 }
 
 /** Changes nothing. Throws a Failure if the records cannot be copied to the target's topic. */
-export async function planTopicCopy(range: CopyRange, target: Kafka, isAppending: boolean): Promise<TopicPlan> {
+export async function planTopicCopy(
+  range: CopyRange,
+  target: Kafka,
+  isAppending: boolean,
+): Promise<TopicPlan> {
   const { topic, startOffsets } = range;
   const { name } = topic;
-  const { topics } = await target.sendToAnyBroker('metadata', { topics: [{ name }], allowAutoTopicCreation: false });
+  const { topics } = await target.sendToAnyBroker('metadata', {
+    topics: [{ name }],
+    allowAutoTopicCreation: false,
+  });
   const targetTopic = topics[0];
-  if (targetTopic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return { ...range, partitionCount: 0, hasRecords: false };
+  if (targetTopic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
+    return { ...range, partitionCount: 0, hasRecords: false };
+  }
   const existingPartitions = targetTopic?.partitions ?? [];
   const partitionCount = existingPartitions.length;
   const hasRecords = await topicHasRecords(name, existingPartitions, target);
-  if (hasRecords && !isAppending)
-    throw new Failure(`Topic ${name} has records in the target already; add --append, or delete the topic in the target`);
+  if (hasRecords && !isAppending) {
+    throw new Failure(
+      `Topic ${name} has records in the target already; add --append, or delete the topic in the target`,
+    );
+  }
   // More partitions would change which partition the keys of existing records belong to.
-  if (hasRecords && Math.max(...startOffsets.keys()) >= partitionCount)
+  if (hasRecords && Math.max(...startOffsets.keys()) >= partitionCount) {
     throw new Failure(
       `Topic ${name} has records and ${formatCountWithNoun(partitionCount, 'partition')} in the target, but ${formatCountWithNoun(topic.partitions.length, 'partition')} in the source; add partitions, or delete the topic in the target`,
     );
+  }
   return { ...range, partitionCount, hasRecords };
 }
 
 /**
- * Returns a function to call after the last record. It sets the timestamp type, because with LogAppendTime the broker would
- * replace the timestamps of the copied records.
+ * Returns a function to call after the last record. It sets the timestamp type, because with
+ * LogAppendTime the broker would replace the timestamps of the copied records.
  */
-export async function prepareTargetTopic(plan: TopicPlan, { source, target }: CopyClusters): Promise<() => Promise<void>> {
+export async function prepareTargetTopic(
+  plan: TopicPlan,
+  { source, target }: CopyClusters,
+): Promise<() => Promise<void>> {
   const { topic, partitionCount, hasRecords } = plan;
   const { name, partitions } = topic;
-  const throwOnError = ({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): void => {
+  const throwOnError = ({
+    errorCode,
+    errorMessage,
+  }: {
+    errorCode: number;
+    errorMessage: string | null;
+  }): void => {
     throwOnErrorCode(`topic ${name} in the target`, 'was not changed', errorCode, errorMessage);
   };
   const isNew = partitionCount === 0;
@@ -90,53 +122,90 @@ export async function prepareTargetTopic(plan: TopicPlan, { source, target }: Co
     ? targetConfigs
     : { [RETENTION_CONFIG]: '-1', ...(await fetchConfigsToCopy(name, source)), ...targetConfigs };
   const applyConfigChanges = async (currentConfigs: Configs, configs: Configs): Promise<void> => {
-    const changedEntries = Object.entries(configs).filter(([config, value]) => value !== currentConfigs[config]);
-    if (changedEntries.length > 0)
-      throwOnError(await alterConfigs({ type: ConfigResourceType.TOPIC, name }, { added: changedEntries }, target));
+    const changedEntries = Object.entries(configs).filter(
+      ([config, value]) => value !== currentConfigs[config],
+    );
+    if (changedEntries.length > 0) {
+      throwOnError(
+        await alterConfigs(
+          { type: ConfigResourceType.TOPIC, name },
+          { added: changedEntries },
+          target,
+        ),
+      );
+    }
   };
   const configsDuringCopy = { ...finalConfigs, [TIMESTAMP_TYPE_CONFIG]: 'CreateTime' };
   if (isNew) {
     const topics = [{ name, partitions: partitions.length, configs: configsDuringCopy }];
     for (const result of await createTopics(topics, target)) throwOnError(result);
   } else {
-    if (!hasRecords && partitionCount < partitions.length)
-      for (const result of await createPartitions([name], partitions.length, target)) throwOnError(result);
-    await applyConfigChanges({ [TIMESTAMP_TYPE_CONFIG]: 'CreateTime', ...targetConfigs }, configsDuringCopy);
+    if (!hasRecords && partitionCount < partitions.length) {
+      for (const result of await createPartitions([name], partitions.length, target)) {
+        throwOnError(result);
+      }
+    }
+    await applyConfigChanges(
+      { [TIMESTAMP_TYPE_CONFIG]: 'CreateTime', ...targetConfigs },
+      configsDuringCopy,
+    );
   }
   return () => applyConfigChanges(configsDuringCopy, finalConfigs);
 }
 
-async function topicHasRecords(topic: string, partitions: Topic['partitions'], target: Kafka): Promise<boolean> {
+async function topicHasRecords(
+  topic: string,
+  partitions: Topic['partitions'],
+  target: Kafka,
+): Promise<boolean> {
   const topicPartitions = partitions.map(({ partitionIndex: partition }) => ({ topic, partition }));
   const [startOffsets, endOffsets] = await Promise.all([
     listOffsetsAtTimestamp(target, topicPartitions, EARLIEST_TIMESTAMP),
     listOffsetsAtTimestamp(target, topicPartitions, LATEST_TIMESTAMP),
   ]);
   return topicPartitions.some(
-    (topicPartition) => startOffsets.get(toPartitionKey(topicPartition)) !== endOffsets.get(toPartitionKey(topicPartition)),
+    (topicPartition) =>
+      startOffsets.get(toPartitionKey(topicPartition)) !==
+      endOffsets.get(toPartitionKey(topicPartition)),
   );
 }
 
 /** Users who may only read the topic may not be allowed to read its configs. */
 async function fetchConfigsToCopy(name: string, source: Kafka): Promise<Configs> {
-  const { errorCode, configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, source, COPIED_CONFIG_NAMES);
+  const { errorCode, configs } = await describeConfigs(
+    { type: ConfigResourceType.TOPIC, name },
+    source,
+    COPIED_CONFIG_NAMES,
+  );
   if (errorCode !== 0) {
-    const reason = failureFromErrorCode(`The configs of topic ${name} cannot be read`, errorCode).message;
+    const reason = failureFromErrorCode(
+      `The configs of topic ${name} cannot be read`,
+      errorCode,
+    ).message;
     warn(`${reason}; the copy has the defaults of the target`);
   }
-  return toConfigValues(configs.filter(({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG));
+  return toConfigValues(
+    configs.filter(({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG),
+  );
 }
 
-/** The configs that are set for the target's topic itself, and a default that would replace timestamps. */
+/**
+ * The configs that are set for the target's topic itself, and a default that would replace
+ * timestamps.
+ */
 async function fetchTargetTopicConfigs(name: string, target: Kafka): Promise<Configs> {
   const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, target, [
     ...COPIED_CONFIG_NAMES,
     RETENTION_CONFIG,
   ]);
   return toConfigValues(
-    configs.filter(({ configSource, value }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG || value === 'LogAppendTime'),
+    configs.filter(
+      ({ configSource, value }) =>
+        configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG || value === 'LogAppendTime',
+    ),
   );
 }
 
-const toConfigValues = (configs: readonly { readonly name: string; readonly value: string | null }[]): Configs =>
-  Object.fromEntries(configs.map(({ name, value }) => [name, value ?? '']));
+const toConfigValues = (
+  configs: readonly { readonly name: string; readonly value: string | null }[],
+): Configs => Object.fromEntries(configs.map(({ name, value }) => [name, value ?? '']));

@@ -1,14 +1,23 @@
 /**
- * `blumfeld dump FILE [--json]`: prints the contents of a file in a data directory. With --json, prints one JSON value per line.
+ * `blumfeld dump FILE [--json]`: prints the contents of a file in a data directory. With --json,
+ * prints one JSON value per line.
  */
 import { once } from 'node:events';
 import { basename, dirname, resolve } from 'node:path';
-import { escapeJsonControlCharacters, escapeMultilineText } from '../../basics/control-characters.ts';
+import {
+  escapeJsonControlCharacters,
+  escapeMultilineText,
+} from '../../basics/control-characters.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
 import { parseOffsetFromFileName } from '../../log/segment-names.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node-files.ts';
-import { dumpOffsetIndex, dumpSnapshot, dumpTimeIndex, dumpTransactionIndex } from './index-file.ts';
+import {
+  dumpOffsetIndex,
+  dumpSnapshot,
+  dumpTimeIndex,
+  dumpTransactionIndex,
+} from './index-file.ts';
 import type { DumpItem } from './item.ts';
 import { dumpLog } from './log-file.ts';
 import { dumpJson, dumpLeaderEpochs, dumpOffsetCheckpoint, dumpProperties } from './text.ts';
@@ -16,13 +25,26 @@ import { booleanFlag } from '../flags.ts';
 import { defineCommand, describeErrorWithoutPrefix } from '../command.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
-import { CLEANER_CHECKPOINT_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
+import {
+  CLEANER_CHECKPOINT_FILE,
+  HIGH_WATERMARK_FILE,
+  LOG_START_FILE,
+  RECOVERY_POINT_FILE,
+} from '../../log/checkpoints.ts';
 import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 
-/** Suffixes of files that are being written, replaced or deleted. The suffix does not change the format of the file. */
+/**
+ * Suffixes of files that are being written, replaced or deleted. The suffix does not change the
+ * format of the file.
+ */
 const TEMPORARY_SUFFIX_PATTERN = /\.(deleted|cleaned|swap|part|tmp)$/;
 
-type FileDumper = (files: Files, path: string, baseOffset: number, topic: string | undefined) => Iterable<DumpItem>;
+type FileDumper = (
+  files: Files,
+  path: string,
+  baseOffset: number,
+  topic: string | undefined,
+) => Iterable<DumpItem>;
 
 const DUMPER_BY_SUFFIX: { readonly [suffix: string]: FileDumper } = {
   '.log': (files, path, _, topic) => dumpLog(files, path, topic),
@@ -52,7 +74,8 @@ export function* dumpItems(files: Files, path: string): Generator<DumpItem> {
   const name = basename(path).replace(TEMPORARY_SUFFIX_PATTERN, '');
   const offset = parseOffsetFromFileName(name.replace('-', '.'));
   const suffix = name.slice(name.lastIndexOf('.'));
-  const dumpFile = DUMPER_BY_FILE_NAME[name] ?? (offset === undefined ? undefined : DUMPER_BY_SUFFIX[suffix]);
+  const dumpFile =
+    DUMPER_BY_FILE_NAME[name] ?? (offset === undefined ? undefined : DUMPER_BY_SUFFIX[suffix]);
   if (dumpFile === undefined) {
     const supportedFiles = [
       ...Object.keys(DUMPER_BY_SUFFIX).map((knownSuffix) => `OFFSET${knownSuffix}`),
@@ -67,10 +90,14 @@ export function* dumpItems(files: Files, path: string): Generator<DumpItem> {
 export const DUMP_COMMAND = defineCommand({
   usage: 'FILE [--json]',
   description: 'prints a log, index, snapshot or checkpoint file',
-  flags: { json: booleanFlag('prints one JSON value per line, with keys and values in hexadecimal') },
+  flags: {
+    json: booleanFlag('prints one JSON value per line, with keys and values in hexadecimal'),
+  },
   describeError: describeErrorWithoutPrefix,
   async run({ values: { json: asJson }, positionals: [path, ...extraArgs] }) {
-    if (path === undefined || extraArgs.length > 0) throw new Error('blumfeld dump FILE [--json] takes one file');
+    if (path === undefined || extraArgs.length > 0) {
+      throw new Error('blumfeld dump FILE [--json] takes one file');
+    }
     // A reader such as `head` may close the pipe early.
     let isClosed = false;
     process.stdout.on('error', () => {
@@ -79,7 +106,9 @@ export const DUMP_COMMAND = defineCommand({
     for (const { text, json } of dumpItems(new NodeFiles(), resolve(path))) {
       if (isClosed) return 0;
       const outputLine = `${asJson ? escapeJsonControlCharacters(JSON.stringify(json)) : escapeMultilineText(text)}\n`;
-      if (!process.stdout.write(outputLine)) await once(process.stdout, 'drain').catch(() => undefined);
+      if (!process.stdout.write(outputLine)) {
+        await once(process.stdout, 'drain').catch(() => undefined);
+      }
     }
     return 0;
   },

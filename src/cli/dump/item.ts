@@ -11,14 +11,18 @@ export function toPlainJson(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(toPlainJson);
   if (value === null || typeof value !== 'object') return value;
   return Object.fromEntries(
-    Object.entries(value).flatMap(([name, fieldValue]) => (fieldValue === undefined ? [] : [[name, toPlainJson(fieldValue)]])),
+    Object.entries(value).flatMap(([name, fieldValue]) =>
+      fieldValue === undefined ? [] : [[name, toPlainJson(fieldValue)]],
+    ),
   );
 }
 
 /** Formats fields as `name: value` pairs on one line, with nested values as JSON. */
 export function formatFields(fields: { readonly [name: string]: unknown }): string {
   const formatValue = (value: unknown): string =>
-    typeof value === 'object' && value !== null ? JSON.stringify(toPlainJson(value)) : String(value);
+    typeof value === 'object' && value !== null
+      ? JSON.stringify(toPlainJson(value))
+      : String(value);
   return Object.entries(fields)
     .flatMap(([name, value]) => (value === undefined ? [] : [`${name}: ${formatValue(value)}`]))
     .join(' ');

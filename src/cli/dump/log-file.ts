@@ -10,7 +10,11 @@ import { decodeRecord } from '../../wire/decoded-record.ts';
 import { CODEC_NAMES } from '../../wire/compression/codec.ts';
 
 /** `topic` selects the decoder. If it is undefined, records are dumped as user data. */
-export function* dumpLog(files: Files, path: string, topic: string | undefined): Generator<DumpItem> {
+export function* dumpLog(
+  files: Files,
+  path: string,
+  topic: string | undefined,
+): Generator<DumpItem> {
   const file = files.open(path, 'read');
   try {
     yield* dumpBatches(file, topic);
@@ -26,7 +30,10 @@ function* dumpBatches(file: OpenFile, topic: string | undefined): Generator<Dump
       continue;
     }
     const size = file.size() - position;
-    yield { text: `${size} bytes at position ${position} are not a complete batch`, json: { position, size, torn: true } };
+    yield {
+      text: `${size} bytes at position ${position} are not a complete batch`,
+      json: { position, size, torn: true },
+    };
   }
 }
 
@@ -54,13 +61,17 @@ function dumpBatch(batch: RecordBatch, position: number, topic: string | undefin
     isValid,
   };
   const records = isValid ? readRecords(batch) : [];
-  if (typeof records === 'string')
+  if (typeof records === 'string') {
     return { text: `${formatFields(fields)}\n| ${records}`, json: { ...fields, problem: records } };
+  }
   const decodedRecords = records.map((record) => decodeRecord(topic, batch.isControl, record));
   const lines = records.map((record, i) => formatRecord(record, decodedRecords[i]));
   return {
     text: [formatFields(fields), ...lines].join('\n'),
-    json: { ...fields, records: records.map((record, i) => recordToJson(record, decodedRecords[i])) },
+    json: {
+      ...fields,
+      records: records.map((record, i) => recordToJson(record, decodedRecords[i])),
+    },
   };
 }
 

@@ -1,4 +1,6 @@
-/** Prints one record: decoded if it is in an internal topic, else its bytes as text or hexadecimal. */
+/**
+ * Prints one record: decoded if it is in an internal topic, else its bytes as text or hexadecimal.
+ */
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import type { DecodedRecord } from '../../wire/decoded-record.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
@@ -33,12 +35,18 @@ export function recordToJson(
     : { offset, timestamp, decoded: toPlainJson(decodedRecord), ...headers };
 }
 
-export function formatRecord(record: KafkaRecord, decodedRecord: DecodedRecord | undefined): string {
+export function formatRecord(
+  record: KafkaRecord,
+  decodedRecord: DecodedRecord | undefined,
+): string {
   const prefix = `| offset: ${record.offset} timestamp: ${record.timestamp}`;
-  const headers = record.headers.map((header) => ` ${escapeControlCharacters(header.key)}=${formatBytes(header.value)}`).join('');
+  const headers = record.headers
+    .map((header) => ` ${escapeControlCharacters(header.key)}=${formatBytes(header.value)}`)
+    .join('');
   const headersSuffix = headers === '' ? '' : ` headers:${headers}`;
-  if (decodedRecord === undefined)
+  if (decodedRecord === undefined) {
     return `${prefix} key: ${formatBytes(record.key)} value: ${formatBytes(record.value)}${headersSuffix}`;
+  }
   const { kind, key, value } = decodedRecord;
   const parts = [kind, ...(key === undefined ? [] : [JSON.stringify(toPlainJson(key))])];
   return `${prefix} ${parts.join(' ')} ${value === undefined || value === null ? 'tombstone' : JSON.stringify(toPlainJson(value))}${headersSuffix}`;

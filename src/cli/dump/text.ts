@@ -5,7 +5,11 @@ import { type DumpItem, createDumpItem } from './item.ts';
 
 function readCheckpointEntries(files: Files, path: string): string[][] {
   const entries = readCheckpoint(files, path);
-  if (entries === undefined) throw new Error(`${path} is damaged: its version is not 0, or the number of lines does not match`);
+  if (entries === undefined) {
+    throw new Error(
+      `${path} is damaged: its version is not 0, or the number of lines does not match`,
+    );
+  }
   return entries;
 }
 
@@ -16,8 +20,9 @@ export function* dumpOffsetCheckpoint(files: Files, path: string): Generator<Dum
 }
 
 export function* dumpLeaderEpochs(files: Files, path: string): Generator<DumpItem> {
-  for (const [epoch, startOffset] of readCheckpointEntries(files, path))
+  for (const [epoch, startOffset] of readCheckpointEntries(files, path)) {
     yield createDumpItem({ epoch: Number(epoch), startOffset: Number(startOffset) });
+  }
 }
 
 /** Reads `name=value` and `name: value` lines; skips comments. */

@@ -1,6 +1,7 @@
 /**
  * Parses the initial users of a cluster from `kafka-storage format --add-scram` (KIP-900), such as
- * `SCRAM-SHA-256=[name=alice,password=secret]`. The parts `iterations`, `salt` and `saltedpassword` are supported as well.
+ * `SCRAM-SHA-256=[name=alice,password=secret]`. The parts `iterations`, `salt` and `saltedpassword`
+ * are supported as well.
  *
  * Error messages never repeat a value, because it may be a password.
  */
@@ -12,7 +13,14 @@ import type { Random } from '../../world/random.ts';
 
 type Mechanism = (typeof SCRAM_PARAMETERS_BY_MECHANISM)[keyof typeof SCRAM_PARAMETERS_BY_MECHANISM];
 
-const SCRAM_FIELD_NAMES: ReadonlySet<string> = new Set(['name', 'password', 'salt', 'saltedpassword', 'iterations']);
+const SCRAM_FIELD_NAMES: ReadonlySet<string> = new Set([
+  'name',
+  'password',
+  'salt',
+  'saltedpassword',
+  'iterations',
+]);
+
 const MIN_ITERATIONS = 4096;
 const MAX_ITERATIONS = 16384;
 const BASE64_PATTERN = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2,3}={0,2})?$/;
@@ -20,15 +28,22 @@ const BASE64_PATTERN = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2,3}={0,2})?$/;
 /** Throws an Error that names the problem. */
 export function parseScramUserRecord(argument: string, random: Random): MetadataRecordDraft {
   const [, name = '', fieldList] = /^([^=]*)=\[([\s\S]*)\]$/.exec(argument.trim()) ?? [];
-  if (fieldList === undefined) throw new Error('--add-scram takes SCRAM-SHA-256=[name=<user>,password=<password>]');
-  const mechanism = new Map<string, Mechanism>(Object.entries(SCRAM_PARAMETERS_BY_MECHANISM)).get(name);
+  if (fieldList === undefined) {
+    throw new Error('--add-scram takes SCRAM-SHA-256=[name=<user>,password=<password>]');
+  }
+  const mechanism = new Map<string, Mechanism>(Object.entries(SCRAM_PARAMETERS_BY_MECHANISM)).get(
+    name,
+  );
   if (mechanism === undefined) throw new Error(`The add-scram mechanism ${name} is not supported.`);
   const fields = parseScramFields(fieldList);
   const user = fields.get('name');
   if (user === undefined) throw new Error("You must supply 'name' to add-scram");
   const iterations = parseIterations(fields.get('iterations'), name);
   const salt = parseBase64Field('salt', fields.get('salt')) ?? random.bytes(SALT_BYTES);
-  const keys = deriveScramKeys(mechanism.hash, resolveSaltedPassword(fields, salt, iterations, mechanism));
+  const keys = deriveScramKeys(
+    mechanism.hash,
+    resolveSaltedPassword(fields, salt, iterations, mechanism),
+  );
   const value = { name: user, mechanism: mechanism.id, salt, ...keys, iterations };
   return { kind: 'UserScramCredentialRecord', value, version: 0 };
 }
@@ -36,8 +51,11 @@ export function parseScramUserRecord(argument: string, random: Random): Metadata
 function parseScramFields(fieldList: string): ReadonlyMap<string, string> {
   const fields = new Map<string, string>();
   for (const field of fieldList.split(',')) {
-    const [, key, quotedValue, unquotedValue] = /^([^=]*)=(?:"([\s\S]*)"|([\s\S]*))$/.exec(field) ?? [];
-    if (key === undefined) throw new Error('a part of --add-scram has no equals sign; a password cannot have a comma');
+    const [, key, quotedValue, unquotedValue] =
+      /^([^=]*)=(?:"([\s\S]*)"|([\s\S]*))$/.exec(field) ?? [];
+    if (key === undefined) {
+      throw new Error('a part of --add-scram has no equals sign; a password cannot have a comma');
+    }
     if (!SCRAM_FIELD_NAMES.has(key)) throw new Error(`Unknown SCRAM configurations: ${key}`);
     fields.set(key, quotedValue ?? unquotedValue ?? '');
   }
@@ -53,8 +71,12 @@ function resolveSaltedPassword(
   const password = fields.get('password');
   if (password !== undefined) return pbkdf2Sync(password, salt, iterations, bytes, hash);
   const givenSaltedPassword = parseBase64Field('saltedpassword', fields.get('saltedpassword'));
-  if (givenSaltedPassword === undefined) throw new Error("You must supply one of 'password' or 'saltedpassword' to add-scram");
-  if (!fields.has('salt')) throw new Error("You must supply 'salt' with 'saltedpassword' to add-scram");
+  if (givenSaltedPassword === undefined) {
+    throw new Error("You must supply one of 'password' or 'saltedpassword' to add-scram");
+  }
+  if (!fields.has('salt')) {
+    throw new Error("You must supply 'salt' with 'saltedpassword' to add-scram");
+  }
   return givenSaltedPassword;
 }
 
@@ -62,12 +84,17 @@ function parseIterations(text: string | undefined, mechanism: string): number {
   if (text === undefined) return MIN_ITERATIONS;
   if (!/^[+-]?\d+$/.test(text)) throw new Error(`Failed to parse iterations count: ${text}`);
   const iterations = Number(text);
-  const [operator, limit] = iterations < MIN_ITERATIONS ? ['>=', MIN_ITERATIONS] : ['<=', MAX_ITERATIONS];
+  const [operator, limit] =
+    iterations < MIN_ITERATIONS ? ['>=', MIN_ITERATIONS] : ['<=', MAX_ITERATIONS];
   if (iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS) return iterations;
-  throw new Error(`The 'iterations' value must be ${operator} ${limit} for add-scram using ${mechanism}`);
+  throw new Error(
+    `The 'iterations' value must be ${operator} ${limit} for add-scram using ${mechanism}`,
+  );
 }
 
 function parseBase64Field(name: string, text: string | undefined): Buffer | undefined {
-  if (text !== undefined && !BASE64_PATTERN.test(text)) throw new Error(`the ${name} of --add-scram is not in base64`);
+  if (text !== undefined && !BASE64_PATTERN.test(text)) {
+    throw new Error(`the ${name} of --add-scram is not in base64`);
+  }
   return text === undefined ? undefined : Buffer.from(text, 'base64');
 }

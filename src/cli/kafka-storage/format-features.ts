@@ -1,6 +1,6 @@
 /**
- * Computes the feature levels of a new cluster from the flags --release-version and --feature of `kafka-storage format`, and
- * describes the features of each release.
+ * Computes the feature levels of a new cluster from the flags --release-version and --feature of
+ * `kafka-storage format`, and describes the features of each release.
  *
  * Source: Apache Kafka's Formatter.calculateEffectiveFeatureLevels.
  */
@@ -21,41 +21,69 @@ interface FeatureFlags {
 type FeatureLevelList = (typeof FEATURES)[number]['levels'];
 
 const ALL_METADATA_VERSIONS = FEATURES.find(({ name }) => name === METADATA_VERSION)?.levels ?? [];
-const PRODUCTION_METADATA_VERSIONS = ALL_METADATA_VERSIONS.filter((levelInfo) => levelInfo['production'] === true);
-const NON_METADATA_FEATURES = FEATURES.filter(({ name }) => name !== METADATA_VERSION).toSorted((a, b) =>
-  a.name < b.name ? -1 : 1,
+
+const PRODUCTION_METADATA_VERSIONS = ALL_METADATA_VERSIONS.filter(
+  (levelInfo) => levelInfo['production'] === true,
+);
+
+const NON_METADATA_FEATURES = FEATURES.filter(({ name }) => name !== METADATA_VERSION).toSorted(
+  (a, b) => (a.name < b.name ? -1 : 1),
 );
 
 /**
- * Returns the level of each feature, with metadata.version first, and the name of the metadata.version. Omits kraft.version and
- * features with level 0. Throws an Error with Apache Kafka's message.
+ * Returns the level of each feature, with metadata.version first, and the name of the
+ * metadata.version. Omits kraft.version and features with level 0. Throws an Error with Apache
+ * Kafka's message.
  */
-export function computeInitialFeatureLevels({ release, features, hasListedVoters, imitatedLevels }: FeatureFlags) {
+export function computeInitialFeatureLevels({
+  release,
+  features,
+  hasListedVoters,
+  imitatedLevels,
+}: FeatureFlags) {
   const requestedLevels = new Map(features.map(parseFeatureLevel));
-  if (release !== undefined && requestedLevels.has(METADATA_VERSION))
-    throw new Error('Use --release-version instead of --feature metadata.version=X to avoid ambiguity.');
-  const baseLevels = release === undefined && !requestedLevels.has(METADATA_VERSION) ? imitatedLevels : undefined;
-  const metadataVersionInfo = findMetadataVersion(release, (baseLevels ?? requestedLevels).get(METADATA_VERSION));
+  if (release !== undefined && requestedLevels.has(METADATA_VERSION)) {
+    throw new Error(
+      'Use --release-version instead of --feature metadata.version=X to avoid ambiguity.',
+    );
+  }
+  const baseLevels =
+    release === undefined && !requestedLevels.has(METADATA_VERSION) ? imitatedLevels : undefined;
+  const metadataVersionInfo = findMetadataVersion(
+    release,
+    (baseLevels ?? requestedLevels).get(METADATA_VERSION),
+  );
   const levels = new Map([[METADATA_VERSION, metadataVersionInfo.level]]);
   for (const name of requestedLevels.keys()) {
-    if (name === METADATA_VERSION || NON_METADATA_FEATURES.some((feature) => feature.name === name)) continue;
+    if (
+      name === METADATA_VERSION ||
+      NON_METADATA_FEATURES.some((feature) => feature.name === name)
+    ) {
+      continue;
+    }
     throw new Error(
       `Unsupported feature: ${name}. Supported features are: ${NON_METADATA_FEATURES.map((feature) => feature.name).join(', ')}`,
     );
   }
   for (const { name, levels: knownLevels } of NON_METADATA_FEATURES) {
-    const level = requestedLevels.get(name) ?? (baseLevels ?? getDefaultFeatureLevels(metadataVersionInfo.level)).get(name) ?? 0;
+    const level =
+      requestedLevels.get(name) ??
+      (baseLevels ?? getDefaultFeatureLevels(metadataVersionInfo.level)).get(name) ??
+      0;
     const matchingLevel = knownLevels.find((levelInfo) => levelInfo.level === level);
-    if (matchingLevel === undefined) throw new Error(`No feature:${name} with feature level ${level}`);
+    if (matchingLevel === undefined) {
+      throw new Error(`No feature:${name} with feature level ${level}`);
+    }
     if (name === KRAFT_VERSION) {
       if (requestedLevels.has(name)) checkKraftVersion(level, hasListedVoters);
       continue;
     }
     const requiredMetadataLevel = getRequiredMetadataLevel(name, level);
-    if (requiredMetadataLevel > metadataVersionInfo.level)
+    if (requiredMetadataLevel > metadataVersionInfo.level) {
       throw new Error(
         `${name} could not be set to ${level} because it depends on ${METADATA_VERSION} level ${requiredMetadataLevel}`,
       );
+    }
     if (level > 0) levels.set(name, level);
   }
   return { levels, version: String(metadataVersionInfo['version']) };
@@ -67,23 +95,30 @@ const dependenciesOf = (level: FeatureLevelList[number]): Readonly<Record<string
 /** The default level of each feature in a release. Throws an Error for an unknown release. */
 export function getReleaseFeatureLevels(release: string | undefined): ReadonlyMap<string, number> {
   const { level } =
-    release === undefined ? findMetadataVersion(release) : findMetadataVersion(release, undefined, ALL_METADATA_VERSIONS);
+    release === undefined
+      ? findMetadataVersion(release)
+      : findMetadataVersion(release, undefined, ALL_METADATA_VERSIONS);
   return getDefaultFeatureLevels(level);
 }
 
 /** The name of a metadata.version, such as 4.4-IV2. */
 export const getMetadataVersionName = (level: number): string | undefined =>
-  ALL_METADATA_VERSIONS.find((levelInfo) => levelInfo.level === level)?.['version'] as string | undefined;
+  ALL_METADATA_VERSIONS.find((levelInfo) => levelInfo.level === level)?.['version'] as
+    | string
+    | undefined;
 
 /** The output of the command `version-mapping`. */
 export const formatVersionMapping = (release: string | undefined): string =>
   [...getReleaseFeatureLevels(release)]
     .map(
-      ([name, level]) => `${name}=${level}${name === METADATA_VERSION ? ` (${release ?? getMetadataVersionName(level)})` : ''}\n`,
+      ([name, level]) =>
+        `${name}=${level}${name === METADATA_VERSION ? ` (${release ?? getMetadataVersionName(level)})` : ''}\n`,
     )
     .join('');
 
-/** The output of the command `feature-dependencies`. `features` has entries like `share.version=1`. */
+/**
+ * The output of the command `feature-dependencies`. `features` has entries like `share.version=1`.
+ */
 export function formatFeatureDependencies(features: readonly string[]): string {
   if (features.length === 0) throw new Error('argument --feature is required');
   const formatFeatureLevel = ([name, level]: readonly [string, number]): string =>
@@ -94,10 +129,13 @@ export function formatFeatureDependencies(features: readonly string[]): string {
       const knownLevels = FEATURES.find((feature) => feature.name === name)?.levels;
       if (knownLevels === undefined) throw new Error(`Unknown feature: ${name}`);
       const matchingLevel = knownLevels.find((levelInfo) => levelInfo.level === level);
-      if (matchingLevel === undefined)
+      if (matchingLevel === undefined) {
         throw new Error(
-          name === METADATA_VERSION ? `Unknown ${name} ${level}` : `No feature:${name} with feature level ${level}`,
+          name === METADATA_VERSION
+            ? `Unknown ${name} ${level}`
+            : `No feature:${name} with feature level ${level}`,
         );
+      }
       const dependencyLines = Object.entries(dependenciesOf(matchingLevel)).map(
         (dependency) => `    ${formatFeatureLevel(dependency)}\n`,
       );
@@ -108,7 +146,9 @@ export function formatFeatureDependencies(features: readonly string[]): string {
 
 export function parseFeatureLevel(text: string): [string, number] {
   const [, name, level] = /^\s*([^=]*?)\s*=\s*(\d+)\s*$/.exec(text) ?? [];
-  if (name === undefined) throw new Error(`Can't parse feature=level string ${text}: write it as transaction.version=2`);
+  if (name === undefined) {
+    throw new Error(`Can't parse feature=level string ${text}: write it as transaction.version=2`);
+  }
   return [name, Number(level)];
 }
 
@@ -121,12 +161,16 @@ function findMetadataVersion(
   const key = release?.split('.').slice(0, 2).join('.');
   const matchingLevel = versions.findLast(
     (levelInfo) =>
-      (key === undefined || levelInfo['version'] === key || (levelInfo['release'] === key && levelInfo['production'] === true)) &&
+      (key === undefined ||
+        levelInfo['version'] === key ||
+        (levelInfo['release'] === key && levelInfo['production'] === true)) &&
       (level === undefined || levelInfo.level === level),
   );
   if (matchingLevel !== undefined) return matchingLevel;
   const supportedVersions = versions.map((levelInfo) => levelInfo['version']).join(', ');
-  throw new Error(`Unknown metadata.version '${release ?? level}'. Supported metadata.version are: ${supportedVersions}`);
+  throw new Error(
+    `Unknown metadata.version '${release ?? level}'. Supported metadata.version are: ${supportedVersions}`,
+  );
 }
 
 function checkKraftVersion(level: number, hasListedVoters: boolean): void {

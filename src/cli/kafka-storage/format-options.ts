@@ -1,4 +1,7 @@
-/** The options of `kafka-storage format` that determine a new cluster: feature levels, users and voters. */
+/**
+ * The options of `kafka-storage format` that determine a new cluster: feature levels, users and
+ * voters.
+ */
 import { isWildcard, parseListenerConfigs } from '../../server/listener-config.ts';
 import { parseHostAndPort, parseQuorumVoters, hasMultipleControllers } from '../../broker/roles.ts';
 import type { StorageFormatOptions, InitialVoter } from '../../broker/storage/formatting.ts';
@@ -32,7 +35,10 @@ export const parseStorageOptions = (args: readonly string[]): ToolOptions =>
     STORAGE_FLAGS.options,
   );
 
-/** `version` is the name of the metadata.version. `warn` gets the options that have no effect. Throws an Error for the user. */
+/**
+ * `version` is the name of the metadata.version. `warn` gets the options that have no effect.
+ * Throws an Error for the user.
+ */
 export function buildFormatPlan(
   options: ToolOptions,
   settings: BrokerConfigs,
@@ -46,11 +52,18 @@ export function buildFormatPlan(
     hasListedVoters: parseQuorumVoters(settings).length > 0,
   });
   const random = new NodeRandom();
-  const users = options.values('add-scram').map((argument) => parseScramUserRecord(argument, random));
-  if (users.length > 0 && (levels.get(METADATA_VERSION) ?? 0) < MIN_SCRAM_METADATA_VERSION)
+  const users = options
+    .values('add-scram')
+    .map((argument) => parseScramUserRecord(argument, random));
+  if (users.length > 0 && (levels.get(METADATA_VERSION) ?? 0) < MIN_SCRAM_METADATA_VERSION) {
     throw new Error('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
+  }
   const voters = resolveInitialVoters(options, settings, warn);
-  const isDefault = users.length === 0 && voters === undefined && !options.has('release-version') && !options.has('feature');
+  const isDefault =
+    users.length === 0 &&
+    voters === undefined &&
+    !options.has('release-version') &&
+    !options.has('feature');
   const [listenerName = 'CONTROLLER'] = settings.list('controller.listener.names');
   const records = isDefault ? [] : [...buildFeatureRecords(levels), ...users];
   return { version, records, voters, listenerName: listenerName.toUpperCase() };
@@ -66,13 +79,19 @@ function resolveInitialVoters(
   if (!settings.list('process.roles').includes('controller')) return undefined;
   const text = options.value('initial-controllers');
   if (parseQuorumVoters(settings).length > 0) {
-    if (text !== undefined)
-      warn('the initial controllers have no effect, since controller.quorum.voters is set; remove it for a dynamic quorum');
+    if (text !== undefined) {
+      warn(
+        'the initial controllers have no effect, since controller.quorum.voters is set; remove it for a dynamic quorum',
+      );
+    }
     return undefined;
   }
   if (text !== undefined) return parseInitialVoters(text);
-  // With fewer bootstrap servers, a node without voters in its log makes itself the only voter anyway.
-  if (options.has('standalone') && hasMultipleControllers(settings)) return [createLocalVoter(settings)];
+  // With fewer bootstrap servers, a node without voters in its log makes itself the only voter
+  // anyway.
+  if (options.has('standalone') && hasMultipleControllers(settings)) {
+    return [createLocalVoter(settings)];
+  }
   const canJoin = settings.list('controller.quorum.bootstrap.servers').length > 0;
   return options.has('no-initial-controllers') && canJoin ? [] : undefined;
 }
@@ -80,11 +99,17 @@ function resolveInitialVoters(
 function createLocalVoter(settings: BrokerConfigs): InitialVoter {
   const { controller, advertisedByListener } = parseListenerConfigs(settings);
   const [listener] = controller;
-  if (listener === undefined)
-    throw new Error('--standalone needs a controller listener; add one to listeners, such as CONTROLLER://:9093');
+  if (listener === undefined) {
+    throw new Error(
+      '--standalone needs a controller listener; add one to listeners, such as CONTROLLER://:9093',
+    );
+  }
   const advertisedListener = advertisedByListener.get(listener.name);
   const host = advertisedListener?.host || listener.host;
-  const address = { host: isWildcard(host) ? 'localhost' : host, port: advertisedListener?.port || listener.port };
+  const address = {
+    host: isWildcard(host) ? 'localhost' : host,
+    port: advertisedListener?.port || listener.port,
+  };
   return { id: settings.int('node.id'), ...address, directoryId: randomUuid(new NodeRandom()) };
 }
 
@@ -92,18 +117,27 @@ function createLocalVoter(settings: BrokerConfigs): InitialVoter {
 function parseInitialVoters(text: string): readonly InitialVoter[] {
   const entries = splitCommaList(text).filter((entry) => entry !== '');
   const voters = entries.map(parseInitialVoter).sort((a, b) => a.id - b.id);
-  if (voters.length === 0) throw new Error('The list of initial controllers is empty; write ID@HOST:PORT:DIRECTORY_ID,...');
+  if (voters.length === 0) {
+    throw new Error(
+      'The list of initial controllers is empty; write ID@HOST:PORT:DIRECTORY_ID,...',
+    );
+  }
   const duplicateVoter = voters.find(({ id }, index) => id === voters[index + 1]?.id);
   if (duplicateVoter === undefined) return voters;
-  throw new Error(`The initial controllers name node ${duplicateVoter.id} twice; give each controller its own id`);
+  throw new Error(
+    `The initial controllers name node ${duplicateVoter.id} twice; give each controller its own id`,
+  );
 }
 
 function parseInitialVoter(entry: string): InitialVoter {
   const [, id, server = '', directory = ''] = /^(\d+)@(.+):([\w-]{22})(?:==)?$/.exec(entry) ?? [];
   const address = parseHostAndPort(server);
   // The last character has four unused bits, which Apache Kafka ignores as well.
-  const directoryId = id === undefined ? ZERO_UUID : decodeUuid(Buffer.from(directory, 'base64url'));
-  if (address !== undefined && directoryId !== ZERO_UUID) return { id: Number(id), ...address, directoryId };
+  const directoryId =
+    id === undefined ? ZERO_UUID : decodeUuid(Buffer.from(directory, 'base64url'));
+  if (address !== undefined && directoryId !== ZERO_UUID) {
+    return { id: Number(id), ...address, directoryId };
+  }
   throw new Error(
     `'${entry}' is not an initial controller; write ID@HOST:PORT:DIRECTORY_ID, with an id from kafka-storage random-uuid`,
   );

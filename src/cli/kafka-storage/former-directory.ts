@@ -1,4 +1,7 @@
-/** Finds the id of a directory that has lost its `meta.properties`. With a new id, it would lose its replicas and its vote. */
+/**
+ * Finds the id of a directory that has lost its `meta.properties`. With a new id, it would lose its
+ * replicas and its vote.
+ */
 import { readMetadataCopy } from '../../host/metadata/quorum-export.ts';
 import { readMetaProperties } from '../../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
@@ -7,7 +10,10 @@ import { LOG_SUFFIX } from '../../log/segment-names.ts';
 import { directoryOf } from '../../wire/directory-id.ts';
 import type { Files } from '../../world/files.ts';
 
-/** `nodeDirectories`: the node's directories, first the one with the metadata log. Undefined if this log does not tell the id. */
+/**
+ * `nodeDirectories`: the node's directories, first the one with the metadata log. Undefined if this
+ * log does not tell the id.
+ */
 export function findFormerDirectoryId(
   files: Files,
   path: string,
@@ -21,18 +27,29 @@ export function findFormerDirectoryId(
   const image = state.committedImage;
   const registeredDirectoryIds = image.brokers.get(nodeId)?.logDirs ?? [];
   const replicaDirectoryIds = folders.flatMap((folder) => {
-    const partition = folder.state === 'live' ? image.partition(folder.topic, folder.partition) : undefined;
+    const partition =
+      folder.state === 'live' ? image.partition(folder.topic, folder.partition) : undefined;
     return partition === undefined ? [] : [directoryOf(partition, nodeId)];
   });
   const candidateIds = registeredDirectoryIds.filter((id) => replicaDirectoryIds.includes(id));
-  // Among several voters, this disk may have replaced the voter's. The node's warning then says when it may take that id.
+  // Among several voters, this disk may have replaced the voter's. The node's warning then says
+  // when it may take that id.
   const [voter, ...otherVoters] = state.voters ?? [];
-  if (path === nodeDirectories[0] && voter?.voterId === nodeId && otherVoters.length === 0) return voter.voterDirectoryId;
-  const takenIds = nodeDirectories.map((directory) => readMetaProperties(files, directory)?.directoryId);
+  if (path === nodeDirectories[0] && voter?.voterId === nodeId && otherVoters.length === 0) {
+    return voter.voterDirectoryId;
+  }
+  const takenIds = nodeDirectories.map(
+    (directory) => readMetaProperties(files, directory)?.directoryId,
+  );
   const freeIds = candidateIds.filter((id) => !takenIds.includes(id));
   return freeIds.length === 1 ? freeIds[0] : undefined;
 }
 
 const hasRecords = (files: Files, metadataLogDir: string): boolean =>
   files.stat(metadataLogDir) !== undefined &&
-  files.list(metadataLogDir).some(({ name }) => name.endsWith(LOG_SUFFIX) && files.stat(`${metadataLogDir}/${name}`)?.size !== 0);
+  files
+    .list(metadataLogDir)
+    .some(
+      ({ name }) =>
+        name.endsWith(LOG_SUFFIX) && files.stat(`${metadataLogDir}/${name}`)?.size !== 0,
+    );

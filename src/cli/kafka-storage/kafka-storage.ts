@@ -1,14 +1,18 @@
 /**
- * `kafka-storage`: formats data directories, with the name and flags of Apache Kafka's StorageTool. Brokers format new
- * directories themselves. This command is for scripts that format a directory before the broker starts, with their own cluster
- * id.
+ * `kafka-storage`: formats data directories, with the name and flags of Apache Kafka's StorageTool.
+ * Brokers format new directories themselves. This command is for scripts that format a directory
+ * before the broker starts, with their own cluster id.
  */
 import { dirname } from 'node:path';
 import { pluralize } from '../../basics/plural.ts';
 import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import { Settings } from '../../broker/settings/settings.ts';
 import { formatIfNew } from '../../broker/storage/formatting.ts';
-import { formatMetaProperties, META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
+import {
+  formatMetaProperties,
+  META_PROPERTIES_FILE,
+  readMetaProperties,
+} from '../../log/meta-properties.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { randomUuid } from '../../wire/uuid.ts';
@@ -30,14 +34,21 @@ export async function runKafkaStorage([command, ...args]: readonly string[]): Pr
     if (command === 'random-uuid') return printAndSucceed(randomUuid(new NodeRandom()));
     if (command === '--version') return printAndSucceed(`${RELEASE}.0`);
     const options = parseStorageOptions(args);
-    if (command === 'version-mapping') return printAndSucceed(formatVersionMapping(options.value('release-version')).trimEnd());
-    if (command === 'feature-dependencies')
+    if (command === 'version-mapping') {
+      return printAndSucceed(formatVersionMapping(options.value('release-version')).trimEnd());
+    }
+    if (command === 'feature-dependencies') {
       return printAndSucceed(formatFeatureDependencies(options.values('feature')).trimEnd());
+    }
     if ((command !== 'format' && command !== 'info') || options.has('help')) throw new Error(USAGE);
     const config = options.value('config');
-    if (config === undefined) throw new Error(`kafka-storage: error: argument --config/-c is required\n${USAGE}`);
+    if (config === undefined) {
+      throw new Error(`kafka-storage: error: argument --config/-c is required\n${USAGE}`);
+    }
     const settings = new Settings([readSettingsFile(new NodeFiles(), config)]);
-    return command === 'info' ? printStorageInfo(settings) : await formatDirectories(settings, options);
+    return command === 'info'
+      ? printStorageInfo(settings)
+      : await formatDirectories(settings, options);
   } catch (error) {
     process.stderr.write(`${getErrorMessage(error)}\n`);
     return 1;
@@ -52,7 +63,12 @@ function printAndSucceed(text: string): number {
 function listLogDirectories(settings: Settings): string[] {
   const dirs = settings.list('log.dirs');
   const metadataDir = settings.optional('metadata.log.dir');
-  return [...new Set([...(metadataDir === null ? [] : [metadataDir]), ...(dirs.length > 0 ? dirs : settings.list('log.dir'))])];
+  return [
+    ...new Set([
+      ...(metadataDir === null ? [] : [metadataDir]),
+      ...(dirs.length > 0 ? dirs : settings.list('log.dir')),
+    ]),
+  ];
 }
 
 function printStorageInfo(settings: Settings): number {
@@ -72,32 +88,51 @@ function printStorageInfo(settings: Settings): number {
 
 async function formatDirectories(settings: Settings, options: ToolOptions): Promise<number> {
   const clusterId = options.value('cluster-id');
-  if (clusterId === undefined) throw new Error(`kafka-storage: error: argument --cluster-id/-t is required\n${USAGE}`);
-  if (clusterId.trim() === '') throw new Error('The cluster ID is empty; create one with kafka-storage random-uuid');
-  const formatPlan = buildFormatPlan(options, settings, (message) => void process.stderr.write(`${message}\n`));
+  if (clusterId === undefined) {
+    throw new Error(`kafka-storage: error: argument --cluster-id/-t is required\n${USAGE}`);
+  }
+  if (clusterId.trim() === '') {
+    throw new Error('The cluster ID is empty; create one with kafka-storage random-uuid');
+  }
+  const formatPlan = buildFormatPlan(
+    options,
+    settings,
+    (message) => void process.stderr.write(`${message}\n`),
+  );
   const world = { files: new NodeFiles(), clock: new NodeClock() };
   const { files, clock } = world;
   const nodeId = settings.int('node.id');
   const directories = listLogDirectories(settings);
-  const formattedDirectories = directories.filter((path) => readMetaProperties(files, path) !== undefined);
-  if (formattedDirectories.length > 0 && !options.has('ignore-formatted'))
+  const formattedDirectories = directories.filter(
+    (path) => readMetaProperties(files, path) !== undefined,
+  );
+  if (formattedDirectories.length > 0 && !options.has('ignore-formatted')) {
     throw new Error(
       `Log directory ${formattedDirectories[0]} is already formatted. Use --ignore-formatted to ignore this directory and format the others.`,
     );
-  if (formattedDirectories.length === directories.length)
+  }
+  if (formattedDirectories.length === directories.length) {
     return printAndSucceed('All of the log directories are already formatted.');
+  }
   for (const path of directories.filter((directory) => !formattedDirectories.includes(directory))) {
     files.makeDirectory(path);
     const hasMetadata = path === directories[0];
     if (hasMetadata) await formatIfNew(world, path, formatPlan);
     const voter = hasMetadata ? formatPlan.voters?.find(({ id }) => id === nodeId) : undefined;
     const directoryId =
-      findFormerDirectoryId(files, path, directories, nodeId) ?? voter?.directoryId ?? randomUuid(new NodeRandom());
+      findFormerDirectoryId(files, path, directories, nodeId) ??
+      voter?.directoryId ??
+      randomUuid(new NodeRandom());
     const identity = { clusterId, nodeId, directoryId };
-    await files.replaceFile(`${path}/${META_PROPERTIES_FILE}`, formatMetaProperties(identity, clock.now()));
+    await files.replaceFile(
+      `${path}/${META_PROPERTIES_FILE}`,
+      formatMetaProperties(identity, clock.now()),
+    );
     await files.syncDirectory(dirname(path));
     const kind = voter === undefined ? 'metadata' : 'dynamic metadata voter';
-    printAndSucceed(`Formatting ${hasMetadata ? kind : 'data'} directory ${path} with metadata.version ${formatPlan.version}.`);
+    printAndSucceed(
+      `Formatting ${hasMetadata ? kind : 'data'} directory ${path} with metadata.version ${formatPlan.version}.`,
+    );
   }
   return 0;
 }

@@ -13,8 +13,8 @@ export const MISSING_CELL = '-';
 type Cell = string | number | null | undefined;
 
 /**
- * Each row starts with a line break. `widths` contains minimum widths; a column grows with its longest cell. A width of 0 means
- * no padding.
+ * Each row starts with a line break. `widths` contains minimum widths; a column grows with its
+ * longest cell. A width of 0 means no padding.
  */
 export function formatGroupTable(
   widths: readonly number[],
@@ -23,18 +23,26 @@ export function formatGroupTable(
 ): string {
   const textRows = rows.map((row) => row.map((cell) => String(cell ?? MISSING_CELL)));
   const columnWidths = widths.map((width, i) =>
-    width === 0 || !canColumnGrow(i) ? width : Math.max(width, ...textRows.map((row) => row[i]?.length ?? 0)),
+    width === 0 || !canColumnGrow(i)
+      ? width
+      : Math.max(width, ...textRows.map((row) => row[i]?.length ?? 0)),
   );
   return `${textRows.map((row) => `\n${row.map((cell, i) => padColumn(cell, columnWidths[i] ?? 0)).join(' ')}`).join('')}\n`;
 }
 
-/** Prints the state of a group. `strategy`: the assignment strategy, which only consumer groups have. */
+/**
+ * Prints the state of a group. `strategy`: the assignment strategy, which only consumer groups
+ * have.
+ */
 export async function printGroupState(
   { client, options, output }: ToolInvocation,
   { groupId, state, members, groupEpoch, assignmentEpoch }: GroupDescription,
   strategy?: string,
 ): Promise<void> {
-  const { nodeId, host, port } = await client.sendToAnyBroker('findCoordinator', { key: groupId, keyType: 0 });
+  const { nodeId, host, port } = await client.sendToAnyBroker('findCoordinator', {
+    key: groupId,
+    keyType: 0,
+  });
   const isConsumer = strategy !== undefined;
   const columns: readonly (readonly [name: string, width: number, cell: Cell])[] = [
     ['GROUP', 15, groupId],
@@ -44,7 +52,11 @@ export async function printGroupState(
     ...(options.has('verbose')
       ? ([
           ['GROUP-EPOCH', isConsumer ? 15 : 12, groupEpoch],
-          [isConsumer ? 'TARGET-ASSIGNMENT-EPOCH' : 'ASSIGNMENT-EPOCH', isConsumer ? 25 : 17, assignmentEpoch],
+          [
+            isConsumer ? 'TARGET-ASSIGNMENT-EPOCH' : 'ASSIGNMENT-EPOCH',
+            isConsumer ? 25 : 17,
+            assignmentEpoch,
+          ],
         ] as const)
       : []),
     ['#MEMBERS', 0, members.length],
@@ -63,16 +75,25 @@ export async function deleteGroupsAndReport(
   remove: (groupId: string) => Promise<void>,
 ): Promise<void> {
   const [deletedGroups, failureLines]: [string[], string[]] = [[], []];
-  for (const groupId of groups)
+  for (const groupId of groups) {
     await remove(groupId).then(
       () => deletedGroups.push(`'${groupId}'`),
-      (error: unknown) => failureLines.push(`* Group '${groupId}' could not be deleted due to: ${formatJavaReason(error)}`),
+      (error: unknown) =>
+        failureLines.push(
+          `* Group '${groupId}' could not be deleted due to: ${formatJavaReason(error)}`,
+        ),
     );
+  }
   const names = deletedGroups.join(', ');
-  if (failureLines.length === 0) await output.write(`Deletion of requested ${groupType} groups (${names}) was successful.\n`);
-  else {
-    await output.write(`\nError: Deletion of some ${groupType} groups failed:\n${failureLines.join('\n')}\n`);
-    if (deletedGroups.length > 0) await output.write(`\nThese ${groupType} groups were deleted successfully: ${names}\n`);
+  if (failureLines.length === 0) {
+    await output.write(`Deletion of requested ${groupType} groups (${names}) was successful.\n`);
+  } else {
+    await output.write(
+      `\nError: Deletion of some ${groupType} groups failed:\n${failureLines.join('\n')}\n`,
+    );
+    if (deletedGroups.length > 0) {
+      await output.write(`\nThese ${groupType} groups were deleted successfully: ${names}\n`);
+    }
   }
 }
 
@@ -84,12 +105,20 @@ export const GROUP_ERROR_CODES: readonly number[] = [
   ErrorCode.NON_EMPTY_GROUP,
 ];
 
-export const formatResetTable = (groupIds: readonly string[], offsets: readonly (readonly [string, NewOffset])[]): string =>
+export const formatResetTable = (
+  groupIds: readonly string[],
+  offsets: readonly (readonly [string, NewOffset])[],
+): string =>
   formatGroupTable(
     [15, 15, 10, 0],
     [
       ...(groupIds.length === 0 ? [] : [['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET']]),
-      ...offsets.map(([group, { topic, partition, newOffset }]) => [group, topic, partition, newOffset]),
+      ...offsets.map(([group, { topic, partition, newOffset }]) => [
+        group,
+        topic,
+        partition,
+        newOffset,
+      ]),
     ],
   );
 
@@ -103,18 +132,26 @@ export const formatAssignment = (assignment: readonly Assigned[]): string =>
 export const countAssignedPartitions = (assignment: readonly Assigned[]): number =>
   assignment.reduce((sum, { partitions }) => sum + partitions.length, 0);
 
-/** Parses `orders`, which selects all partitions of the topic, or `orders:0,1`. Throws UsageError. */
+/**
+ * Parses `orders`, which selects all partitions of the topic, or `orders:0,1`. Throws UsageError.
+ */
 export function parseTopicOption(text: string): TopicPartitions {
   const topicPartitions = parseTopicPartitions(text);
-  if (topicPartitions === undefined) throw new UsageError(`Invalid topic arg '${text}', expected topic name and partitions`);
+  if (topicPartitions === undefined) {
+    throw new UsageError(`Invalid topic arg '${text}', expected topic name and partitions`);
+  }
   return topicPartitions;
 }
 
 /**
- * Parses a time. If the time is invalid, prints Java's message to standard output, and a hint instead of Java's stack trace to
- * standard error.
+ * Parses a time. If the time is invalid, prints Java's message to standard output, and a hint
+ * instead of Java's stack trace to standard error.
  */
-export function parseTimeWithHint(parse: (text: string) => number, text: string, example: string): number {
+export function parseTimeWithHint(
+  parse: (text: string) => number,
+  text: string,
+  example: string,
+): number {
   try {
     return parse(text);
   } catch (error) {
@@ -125,7 +162,9 @@ export function parseTimeWithHint(parse: (text: string) => number, text: string,
 
 export const parseToDatetimeOption = (options: ToolOptions): number | undefined => {
   const date = options.value('to-datetime');
-  return date === undefined ? undefined : parseTimeWithHint(parseDateTimeMs, date, '2026-01-31T12:00:00.000, in UTC');
+  return date === undefined
+    ? undefined
+    : parseTimeWithHint(parseDateTimeMs, date, '2026-01-31T12:00:00.000, in UTC');
 };
 
 /** Returns whether a group passes the filter `--state` or `--type`. */
@@ -153,40 +192,54 @@ const ACTIONS_BY_OPTION: Readonly<Record<string, readonly string[]>> = {
 /** Validates the combination of options. Throws UsageError. */
 export function checkGroupOptions(options: ToolOptions): void {
   const requireOneOf = (action: string, ...requiredOptions: readonly string[]): void => {
-    if (options.has(action) && !requiredOptions.some((name) => options.has(name)))
+    if (options.has(action) && !requiredOptions.some((name) => options.has(name))) {
       throw new UsageError(
         `Option [${action}] takes one of these options: ${requiredOptions.map((name) => `[${name}]`).join(', ')}`,
       );
+    }
   };
   const scopeOptions = ['all-groups', 'group'];
   for (const action of ['describe', 'delete']) requireOneOf(action, ...scopeOptions);
   const viewOptions = ['members', 'offsets', 'state'].filter((name) => options.has(name));
-  if (options.has('describe') && viewOptions.length > 1)
-    throw new UsageError('Option [describe] takes at most one of these options: [members], [offsets], [state]');
-  if (options.has('describe') && options.value('state') !== undefined)
+  if (options.has('describe') && viewOptions.length > 1) {
+    throw new UsageError(
+      'Option [describe] takes at most one of these options: [members], [offsets], [state]',
+    );
+  }
+  if (options.has('describe') && options.value('state') !== undefined) {
     throw new UsageError('Option [describe] does not take a value for [state]');
-  if (options.has('delete-offsets') && !(options.has('group') && options.has('topic')))
+  }
+  if (options.has('delete-offsets') && !(options.has('group') && options.has('topic'))) {
     throw new UsageError('Option [delete-offsets] takes the following options: [group], [topic]');
+  }
   const isReadOnly = options.has('list') || options.has('describe');
-  if (!isReadOnly && options.has('execute') && options.has('dry-run'))
+  if (!isReadOnly && options.has('execute') && options.has('dry-run')) {
     throw new UsageError('Option [reset-offsets] only accepts one of [execute] and [dry-run]');
+  }
   const unavailableOptions = Object.entries(ACTIONS_BY_OPTION).filter(
-    ([name, allowedActions]) => options.has(name) && !allowedActions.some((action) => options.has(action)),
+    ([name, allowedActions]) =>
+      options.has(name) && !allowedActions.some((action) => options.has(action)),
   );
-  if (unavailableOptions.length > 0)
+  if (unavailableOptions.length > 0) {
     throw new UsageError(
       `Option(s) [${unavailableOptions.map(([name]) => name).join(', ')}] are unavailable given other options on the command line`,
     );
+  }
   options.values('topic').forEach(parseTopicOption);
   options.forbidTogether('group', 'all-groups', 'list');
   options.forbidTogether('topic', 'list', 'describe');
 }
 
-export function requireSingleAction(options: ToolOptions, actions: readonly string[], messageSuffix = ''): string {
+export function requireSingleAction(
+  options: ToolOptions,
+  actions: readonly string[],
+  messageSuffix = '',
+): string {
   const [action, ...otherActions] = actions.filter((name) => options.has(name));
-  if (action === undefined || otherActions.length > 0)
+  if (action === undefined || otherActions.length > 0) {
     throw new UsageError(
       `Command must include exactly one action: ${actions.map((name) => `--${name}`).join(', ')}${messageSuffix}`,
     );
+  }
   return action;
 }

@@ -1,4 +1,7 @@
-/** Apache Kafka's tools read all input as UTF-8. These tools write the same records, and warn if the file has another form. */
+/**
+ * Apache Kafka's tools read all input as UTF-8. These tools write the same records, and warn if the
+ * file has another form.
+ */
 import { detectEncodingIssues } from '../client/saved-form.ts';
 import { printToStderr } from './tool.ts';
 
@@ -9,5 +12,7 @@ export const withEncodingWarning = (
   separators: string,
 ): AsyncGenerator<Buffer> =>
   detectEncodingIssues(input, Buffer.from(separators), ({ problem }) =>
-    printToStderr(`Warning: ${inputName} ${problem}; save it as UTF-8 without a byte-order mark, and with LF as line ends\n`),
+    printToStderr(
+      `Warning: ${inputName} ${problem}; save it as UTF-8 without a byte-order mark, and with LF as line ends\n`,
+    ),
   );

@@ -1,6 +1,12 @@
 /** `kafka-acls`: Apache Kafka's AclCommand. */
 import { createInterface } from 'node:readline/promises';
-import { type AclFilter, listMatchingAcls, createAcls, deleteMatchingAcls, getSupportedOperations } from '../../admin/acls.ts';
+import {
+  type AclFilter,
+  listMatchingAcls,
+  createAcls,
+  deleteMatchingAcls,
+  getSupportedOperations,
+} from '../../admin/acls.ts';
 import {
   type Acl,
   AclOperation,
@@ -62,28 +68,51 @@ export const KAFKA_ACLS: KafkaTool = {
 };
 
 function checkOptions(options: ToolOptions): void {
-  if (!options.has('bootstrap-server'))
+  if (!options.has('bootstrap-server')) {
     throw new UsageError('One of --bootstrap-server or --bootstrap-controller must be specified');
-  if (ACTIONS.filter((action) => options.has(action)).length !== 1)
+  }
+  if (ACTIONS.filter((action) => options.has(action)).length !== 1) {
     throw new UsageError('Command must include exactly one action: --list, --add, --remove. ');
-  options.forbidTogether('list', 'producer', 'consumer', 'allow-host', 'allow-principal', 'deny-host', 'deny-principal');
-  for (const role of Object.keys(OPERATIONS_BY_ROLE)) options.forbidTogether(role, 'operation', 'deny-principal', 'deny-host');
-  if (options.has('principal') && !options.has('list'))
+  }
+  options.forbidTogether(
+    'list',
+    'producer',
+    'consumer',
+    'allow-host',
+    'allow-principal',
+    'deny-host',
+    'deny-principal',
+  );
+  for (const role of Object.keys(OPERATIONS_BY_ROLE)) {
+    options.forbidTogether(role, 'operation', 'deny-principal', 'deny-host');
+  }
+  if (options.has('principal') && !options.has('list')) {
     throw new UsageError('The --principal option is only available if --list is set');
-  if (options.has('producer') && !options.has('topic')) throw new UsageError('With --producer you must specify a --topic');
-  if (options.has('idempotent') && !options.has('producer'))
+  }
+  if (options.has('producer') && !options.has('topic')) {
+    throw new UsageError('With --producer you must specify a --topic');
+  }
+  if (options.has('idempotent') && !options.has('producer')) {
     throw new UsageError('The --idempotent option is only available if --producer is set');
-  const hasProducerOnlyResource = !options.has('producer') && (options.has('cluster') || options.has('transactional-id'));
-  if (options.has('consumer') && (!options.has('topic') || !options.has('group') || hasProducerOnlyResource))
+  }
+  const hasProducerOnlyResource =
+    !options.has('producer') && (options.has('cluster') || options.has('transactional-id'));
+  if (
+    options.has('consumer') &&
+    (!options.has('topic') || !options.has('group') || hasProducerOnlyResource)
+  ) {
     throw new UsageError(
       'With --consumer you must specify a --topic and a --group and no --cluster or --transactional-id option should be specified.',
     );
+  }
 }
 
 function parsePatternType(options: ToolOptions): number {
   const text = options.value('resource-pattern-type') ?? 'LITERAL';
   const match = Object.entries(PATTERN_TYPES).find(([name]) => name === text.toUpperCase());
-  if (match === undefined) throw new UsageError(`Cannot parse argument '${text}' of option resource-pattern-type`);
+  if (match === undefined) {
+    throw new UsageError(`Cannot parse argument '${text}' of option resource-pattern-type`);
+  }
   return match[1];
 }
 
@@ -92,22 +121,33 @@ function parseResources(options: ToolOptions): readonly Resource[] {
   const namedResources = Object.entries(RESOURCE_TYPE_BY_FLAG).flatMap(([flag, resourceType]) =>
     options.values(flag).map((name) => ({ resourceType, resourceName: name.trim(), patternType })),
   );
-  const hasCluster = patternType === PatternType.LITERAL && (options.has('cluster') || options.has('idempotent'));
+  const hasCluster =
+    patternType === PatternType.LITERAL && (options.has('cluster') || options.has('idempotent'));
   return hasCluster
-    ? [...namedResources, { resourceType: ResourceType.CLUSTER, resourceName: CLUSTER_RESOURCE_NAME, patternType }]
+    ? [
+        ...namedResources,
+        { resourceType: ResourceType.CLUSTER, resourceName: CLUSTER_RESOURCE_NAME, patternType },
+      ]
     : namedResources;
 }
 
 function parseOperation(text: string): number {
   const normalizedName = text.trim().replaceAll('_', '').toUpperCase();
-  const match = Object.entries(OPERATIONS).find(([name]) => name.replaceAll('_', '') === normalizedName);
-  if (match === undefined) throw new UsageError(`Unknown operation ${text}; use ${Object.keys(OPERATIONS).join(', ')}`);
+  const match = Object.entries(OPERATIONS).find(
+    ([name]) => name.replaceAll('_', '') === normalizedName,
+  );
+  if (match === undefined) {
+    throw new UsageError(`Unknown operation ${text}; use ${Object.keys(OPERATIONS).join(', ')}`);
+  }
   return match[1];
 }
 
 function parsePrincipal(text: string): string {
-  if (!/^[^:]+:./.test(text.trim()))
-    throw new UsageError(`expected a string in format principalType:principalName but got ${text.trim()}`);
+  if (!/^[^:]+:./.test(text.trim())) {
+    throw new UsageError(
+      `expected a string in format principalType:principalName but got ${text.trim()}`,
+    );
+  }
   return text.trim();
 }
 
@@ -116,33 +156,48 @@ function buildAclEntries(options: ToolOptions, operations: readonly number[]): r
     options.values(`${kind}-principal`).flatMap((principal) => {
       const hosts = options.has(`${kind}-host`) ? options.values(`${kind}-host`) : [WILDCARD];
       return operations.flatMap((operation) =>
-        hosts.map((host) => ({ principal: parsePrincipal(principal), host: host.trim(), operation, permissionType })),
+        hosts.map((host) => ({
+          principal: parsePrincipal(principal),
+          host: host.trim(),
+          operation,
+          permissionType,
+        })),
       );
     });
-  return [...buildEntries('allow', PermissionType.ALLOW), ...buildEntries('deny', PermissionType.DENY)];
+  return [
+    ...buildEntries('allow', PermissionType.ALLOW),
+    ...buildEntries('deny', PermissionType.DENY),
+  ];
 }
 
 /** Converts the options to ACL entries by resource. */
-function parseRequestedAcls(options: ToolOptions): readonly (readonly [Resource, readonly AclEntry[]])[] {
+function parseRequestedAcls(
+  options: ToolOptions,
+): readonly (readonly [Resource, readonly AclEntry[]])[] {
   const resources = parseResources(options);
-  if (resources.length === 0)
+  if (resources.length === 0) {
     throw new UsageError(
       'You must provide at least one resource: --topic <topic> or --cluster or --group <group> or --delegation-token <Delegation Token ID>',
     );
+  }
   const roles = Object.keys(OPERATIONS_BY_ROLE).filter((role) => options.has(role));
-  const explicitOperations = (options.has('operation') ? options.values('operation') : ['All']).map(parseOperation);
+  const explicitOperations = (options.has('operation') ? options.values('operation') : ['All']).map(
+    parseOperation,
+  );
   return resources.flatMap((resource) => {
-    const needsIdempotentWrite = options.has('idempotent') && resource.resourceType === ResourceType.CLUSTER;
+    const needsIdempotentWrite =
+      options.has('idempotent') && resource.resourceType === ResourceType.CLUSTER;
     const roleOperations = needsIdempotentWrite
       ? [AclOperation.IDEMPOTENT_WRITE]
       : roles.flatMap((role) => OPERATIONS_BY_ROLE[role]?.[resource.resourceType] ?? []);
     const operations = [...new Set(roles.length === 0 ? explicitOperations : roleOperations)];
     if (operations.length === 0) return [];
     const supportedOperations = [...getSupportedOperations(resource.resourceType), ALL_OPERATIONS];
-    if (operations.some((operation) => !supportedOperations.includes(operation)))
+    if (operations.some((operation) => !supportedOperations.includes(operation))) {
       throw new UsageError(
         `ResourceType ${findEnumName(ResourceType, resource.resourceType)} only supports operations [${supportedOperations.map((operation) => findEnumName(OPERATIONS, operation)).join(', ')}]`,
       );
+    }
     return [[resource, buildAclEntries(options, operations)] as const];
   });
 }
@@ -153,7 +208,8 @@ const formatResource = ({ resourceType, resourceName, patternType }: Resource): 
 const formatEntry = ({ principal, host, operation, permissionType }: AclEntry): string =>
   `(principal=${principal}, host=${host}, operation=${findEnumName(OPERATIONS, operation)}, permissionType=${findEnumName(PermissionType, permissionType)})`;
 
-const formatEntries = (entries: readonly AclEntry[]): string => entries.map((entry) => `\t${formatEntry(entry)}`).join('\n');
+const formatEntries = (entries: readonly AclEntry[]): string =>
+  entries.map((entry) => `\t${formatEntry(entry)}`).join('\n');
 
 async function runList({ client, options, output }: ToolInvocation): Promise<void> {
   const resources = parseResources(options);
@@ -166,7 +222,9 @@ async function runList({ client, options, output }: ToolInvocation): Promise<voi
   const print = async (acls: readonly Acl[]): Promise<void> => {
     for (const resource of new Set(acls.map(formatResource))) {
       const entries = acls.filter((acl) => formatResource(acl) === resource);
-      await output.write(`Current ACLs for resource \`${resource}\`:\n${formatEntries(entries)}\n\n`);
+      await output.write(
+        `Current ACLs for resource \`${resource}\`:\n${formatEntries(entries)}\n\n`,
+      );
     }
   };
   const principals = options.values('principal').map(parsePrincipal);
@@ -179,20 +237,33 @@ async function runList({ client, options, output }: ToolInvocation): Promise<voi
 
 async function runAdd({ client, options, output }: ToolInvocation): Promise<void> {
   const patternType = parsePatternType(options);
-  if (patternType !== PatternType.LITERAL && patternType !== PatternType.PREFIXED)
+  if (patternType !== PatternType.LITERAL && patternType !== PatternType.PREFIXED) {
     throw new UsageError(
       `A '--resource-pattern-type' value of '${findEnumName(PATTERN_TYPES, patternType)}' is not valid when adding acls.`,
     );
+  }
   const requestedAcls = parseRequestedAcls(options);
-  if (requestedAcls.some(([, entries]) => entries.length === 0))
-    throw new UsageError('You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.');
+  if (requestedAcls.some(([, entries]) => entries.length === 0)) {
+    throw new UsageError(
+      'You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.',
+    );
+  }
   for (const [resource, entries] of requestedAcls) {
     const existingEntries = new Set((await listMatchingAcls(resource, client)).map(formatEntry));
-    for (const entry of entries.filter((candidate) => existingEntries.has(formatEntry(candidate))))
-      await output.write(`Acl (pattern=${formatResource(resource)}, entry=${formatEntry(entry)}) already exists.\n`);
-    const missingEntries = entries.filter((candidate) => !existingEntries.has(formatEntry(candidate)));
+    for (const entry of entries.filter((candidate) =>
+      existingEntries.has(formatEntry(candidate)),
+    )) {
+      await output.write(
+        `Acl (pattern=${formatResource(resource)}, entry=${formatEntry(entry)}) already exists.\n`,
+      );
+    }
+    const missingEntries = entries.filter(
+      (candidate) => !existingEntries.has(formatEntry(candidate)),
+    );
     if (missingEntries.length === 0) continue;
-    await output.write(`Adding ACLs for resource \`${formatResource(resource)}\`: \n ${formatEntries(missingEntries)}\n\n`);
+    await output.write(
+      `Adding ACLs for resource \`${formatResource(resource)}\`: \n ${formatEntries(missingEntries)}\n\n`,
+    );
     await createAcls(
       missingEntries.map((entry) => ({ ...resource, ...entry })),
       client,
@@ -215,7 +286,10 @@ async function runRemove(call: ToolInvocation): Promise<void> {
   }
 }
 
-async function promptForConfirmation(question: string, { options, output }: ToolInvocation): Promise<boolean> {
+async function promptForConfirmation(
+  question: string,
+  { options, output }: ToolInvocation,
+): Promise<boolean> {
   if (options.has('force')) return true;
   await output.write(`${question}\n`);
   const input = createInterface({ input: process.stdin });

@@ -1,4 +1,7 @@
-/** `kafka-broker-api-versions`: lists the API versions of each broker. Health checks use it to test the connection. */
+/**
+ * `kafka-broker-api-versions`: lists the API versions of each broker. Health checks use it to test
+ * the connection.
+ */
 import { type ApiName, APIS } from '../../wire/generated/apis.ts';
 import type { KafkaTool } from './tool.ts';
 
@@ -15,7 +18,9 @@ export const KAFKA_BROKER_API_VERSIONS: KafkaTool = {
     const { brokers } = await client.getClusterMetadata();
     for (const { nodeId, host, port, rack } of brokers) {
       const versionRanges = await client.getApiVersions({ host, port });
-      const apiKeys = [...new Set([...versionRanges.keys(), ...CLIENT_API_KEYS])].toSorted((a, b) => a - b);
+      const apiKeys = [...new Set([...versionRanges.keys(), ...CLIENT_API_KEYS])].toSorted(
+        (a, b) => a - b,
+      );
       const lines = apiKeys.map((key) => {
         const api = API_BY_KEY.get(key);
         const range = versionRanges.get(key);
@@ -28,7 +33,9 @@ export const KAFKA_BROKER_API_VERSIONS: KafkaTool = {
         if (max < api.minVersion) return `${name}: ${versions} [unusable: node too old]`;
         return `${name}: ${versions} [usable: ${Math.min(api.maxVersion, max)}]`;
       });
-      await output.write(`${host}:${port} (id: ${nodeId} rack: ${rack} isFenced: false) -> (\n\t${lines.join(',\n\t')}\n)\n`);
+      await output.write(
+        `${host}:${port} (id: ${nodeId} rack: ${rack} isFenced: false) -> (\n\t${lines.join(',\n\t')}\n)\n`,
+      );
     }
     return 0;
   },

@@ -7,13 +7,15 @@ export const KAFKA_CLUSTER: KafkaTool = {
   printsJavaExceptions: true,
   configOptions: ['config', 'command-config'],
   async run({ client, options, output }) {
-    if (options.has('config'))
+    if (options.has('config')) {
       await output.write(
         'Option --config has been deprecated and will be removed in a future version. Use --command-config instead.\n',
       );
+    }
     const [command] = options.positionals;
-    if (command === 'cluster-id') await output.write(`Cluster ID: ${(await describeCluster(client)).clusterId}\n`);
-    else if (command === 'unregister') {
+    if (command === 'cluster-id') {
+      await output.write(`Cluster ID: ${(await describeCluster(client)).clusterId}\n`);
+    } else if (command === 'unregister') {
       const id = options.int('id');
       if (id === undefined) throw new UsageError('argument --id/-i is required');
       await unregisterBroker(id, client);
@@ -30,7 +32,9 @@ export const KAFKA_CLUSTER: KafkaTool = {
       );
       const headerRow = ['ID', 'HOST', 'PORT', 'RACK', 'STATE', 'ENDPOINT_TYPE'];
       await output.write(
-        [headerRow, ...rows].map((row) => `${row.map((cell, i) => padColumn(cell, widths[i] ?? 0)).join(' ')}\n`).join(''),
+        [headerRow, ...rows]
+          .map((row) => `${row.map((cell, i) => padColumn(cell, widths[i] ?? 0)).join(' ')}\n`)
+          .join(''),
       );
     }
     return 0;

@@ -18,7 +18,10 @@ import { type ToolOptions, UsageError } from './tool-options.ts';
 
 interface EntityType {
   readonly resourceType: number;
-  /** The source of configs that were set for the entity itself. If undefined, every config counts as set for the entity. */
+  /**
+   * The source of configs that were set for the entity itself. If undefined, every config counts as
+   * set for the entity.
+   */
   readonly source: number | undefined;
 }
 
@@ -26,15 +29,30 @@ const CONFIG_ENTITY_TYPES: Readonly<Record<string, EntityType>> = {
   topics: { resourceType: ConfigResourceType.TOPIC, source: ConfigSource.DYNAMIC_TOPIC_CONFIG },
   brokers: { resourceType: ConfigResourceType.BROKER, source: ConfigSource.DYNAMIC_BROKER_CONFIG },
   'broker-loggers': { resourceType: ConfigResourceType.BROKER_LOGGER, source: undefined },
-  'client-metrics': { resourceType: ConfigResourceType.CLIENT_METRICS, source: ConfigSource.CLIENT_METRICS_CONFIG },
+  'client-metrics': {
+    resourceType: ConfigResourceType.CLIENT_METRICS,
+    source: ConfigSource.CLIENT_METRICS_CONFIG,
+  },
   groups: { resourceType: ConfigResourceType.GROUP, source: ConfigSource.GROUP_CONFIG },
 };
 
-const ALL_ENTITY_TYPES = ['broker-loggers', 'topics', 'clients', 'users', 'brokers', 'ips', 'client-metrics', 'groups'];
+const ALL_ENTITY_TYPES = [
+  'broker-loggers',
+  'topics',
+  'clients',
+  'users',
+  'brokers',
+  'ips',
+  'client-metrics',
+  'groups',
+];
+
 /** Types with defaults for all entities. */
 const TYPES_WITH_DEFAULTS = ['clients', 'users', 'brokers', 'ips'];
 
-const SOURCE_NAMES = new Map<number, string>(Object.entries(ConfigSource).map(([name, id]) => [id, toJavaSourceName(name)]));
+const SOURCE_NAMES = new Map<number, string>(
+  Object.entries(ConfigSource).map(([name, id]) => [id, toJavaSourceName(name)]),
+);
 
 function toJavaSourceName(name: string): string {
   return name === 'CLIENT_METRICS_CONFIG' || name === 'GROUP_CONFIG' ? `DYNAMIC_${name}` : name;
@@ -43,11 +61,13 @@ function toJavaSourceName(name: string): string {
 export const KAFKA_CONFIGS: KafkaTool = {
   async run(call) {
     const { options, output } = call;
-    if (options.has('alter') === options.has('describe'))
+    if (options.has('alter') === options.has('describe')) {
       throw new UsageError('Command must include exactly one action: --describe, --alter');
+    }
     options.forbidTogether('describe', 'add-config', 'delete-config');
-    if (!options.has('bootstrap-server'))
+    if (!options.has('bootstrap-server')) {
       throw new Error('Either --bootstrap-server or --bootstrap-controller must be specified.');
+    }
     const entities = parseEntities(options);
     const [entity] = entities;
     const isQuota = QUOTA_ENTITY_TYPES.includes(entity.type);
@@ -72,7 +92,9 @@ export const KAFKA_CONFIGS: KafkaTool = {
     const redactedArgs = args.map((arg) =>
       configs !== '' && arg.endsWith(configs) ? `${arg.slice(0, -configs.length)}[hidden]` : arg,
     );
-    const context = isRefusal ? `Error while executing config command with args '${redactedArgs.join(' ')}'\n` : '';
+    const context = isRefusal
+      ? `Error while executing config command with args '${redactedArgs.join(' ')}'\n`
+      : '';
     printToStderr(`${context}${message}\n`);
     return Promise.resolve(1);
   },
@@ -81,32 +103,46 @@ export const KAFKA_CONFIGS: KafkaTool = {
 /** Returns the entities that the options name. Only a user and a client can be combined. */
 function parseEntities(options: ToolOptions): readonly [ConfigEntity, ...ConfigEntity[]] {
   const namedEntities = ALL_ENTITY_TYPES.flatMap((type) =>
-    options.values(type === 'client-metrics' ? type : type.slice(0, -1)).map((name) => ({ type, name })),
+    options
+      .values(type === 'client-metrics' ? type : type.slice(0, -1))
+      .map((name) => ({ type, name })),
   );
-  const defaultEntities = TYPES_WITH_DEFAULTS.filter((type) => options.has<string>(`${type.slice(0, -1)}-defaults`)).map(
-    (type) => ({
-      type,
-      name: '',
-    }),
-  );
+  const defaultEntities = TYPES_WITH_DEFAULTS.filter((type) =>
+    options.has<string>(`${type.slice(0, -1)}-defaults`),
+  ).map((type) => ({
+    type,
+    name: '',
+  }));
   const shorthandEntities = [...namedEntities, ...defaultEntities];
   const names = options.getValuesInOrder('entity-name', 'entity-default');
-  const explicitTypeEntities = options.values('entity-type').map((type, index) => ({ type, name: names[index] }));
+  const explicitTypeEntities = options
+    .values('entity-type')
+    .map((type, index) => ({ type, name: names[index] }));
   const [firstEntity, ...otherEntities] = [...explicitTypeEntities, ...shorthandEntities];
   if (firstEntity === undefined) throw new Error('At least one entity type must be specified');
   const entities = [firstEntity, ...otherEntities] as const;
   const types = entities.map(({ type }) => type);
   const duplicateTypes = types.filter((type, index) => types.indexOf(type) !== index);
-  if (duplicateTypes.length > 0) throw new Error(`Duplicate entity type(s) specified: ${duplicateTypes.join(',')}`);
+  if (duplicateTypes.length > 0) {
+    throw new Error(`Duplicate entity type(s) specified: ${duplicateTypes.join(',')}`);
+  }
   const unknownType = types.find((type) => !ALL_ENTITY_TYPES.includes(type));
-  if (unknownType !== undefined)
+  if (unknownType !== undefined) {
     throw new Error(
       `Invalid entity type ${unknownType}, the entity type must be one of ${ALL_ENTITY_TYPES.join(', ')} with a --bootstrap-server or --bootstrap-controller argument`,
     );
-  if (otherEntities.length > 0 && types.toSorted().join() !== 'clients,users')
+  }
+  if (otherEntities.length > 0 && types.toSorted().join() !== 'clients,users') {
     throw new Error("Only 'users' and 'clients' entity types may be specified together");
-  if (shorthandEntities.length > 0 && ['entity-type', 'entity-name', 'entity-default'].some((name) => options.has(name)))
-    throw new Error('--entity-{type,name,default} should not be used in conjunction with specific entity flags');
+  }
+  if (
+    shorthandEntities.length > 0 &&
+    ['entity-type', 'entity-name', 'entity-default'].some((name) => options.has(name))
+  ) {
+    throw new Error(
+      '--entity-{type,name,default} should not be used in conjunction with specific entity flags',
+    );
+  }
   for (const entity of entities) checkEntity(entity, options);
   return entities;
 }
@@ -115,34 +151,63 @@ function checkEntity({ type, name }: ConfigEntity, options: ToolOptions): void {
   const hasDefaults = TYPES_WITH_DEFAULTS.includes(type);
   // Refuses several names, like Apache Kafka for these types.
   if (type.startsWith('broker') || type === 'ips') options.value('entity-name');
-  if (type.startsWith('broker') && name !== undefined && name !== '' && !/^\d+$/.test(name))
-    throw new Error(`The entity name for ${type} must be a valid integer broker id, but it is: ${name}`);
+  if (type.startsWith('broker') && name !== undefined && name !== '' && !/^\d+$/.test(name)) {
+    throw new Error(
+      `The entity name for ${type} must be a valid integer broker id, but it is: ${name}`,
+    );
+  }
   if (options.has('describe')) {
-    if (name === '' && !hasDefaults) throw new Error(`--entity-default must not be specified with --describe of ${type}`);
-    if (type === 'broker-loggers' && name === undefined)
+    if (name === '' && !hasDefaults) {
+      throw new Error(`--entity-default must not be specified with --describe of ${type}`);
+    }
+    if (type === 'broker-loggers' && name === undefined) {
       throw new Error(`An entity name must be specified with --describe of ${type}`);
-  } else if (name === undefined && hasDefaults)
-    throw new Error('An entity-name or default entity must be specified with --alter of users, clients, brokers or ips');
-  else if (!name && !hasDefaults) throw new Error(`An entity name must be specified with --alter of ${type}`);
+    }
+  } else if (name === undefined && hasDefaults) {
+    throw new Error(
+      'An entity-name or default entity must be specified with --alter of users, clients, brokers or ips',
+    );
+  } else if (!name && !hasDefaults) {
+    throw new Error(`An entity name must be specified with --alter of ${type}`);
+  }
 }
 
 function parseConfigChanges(options: ToolOptions): EntityConfigChanges {
-  if (options.has('add-config') && options.has('add-config-file'))
+  if (options.has('add-config') && options.has('add-config-file')) {
     throw new Error('Only one of --add-config or --add-config-file must be specified');
-  const added = [...new Map([...readAddConfigFile(options), ...parseInlineConfigs(options.value('add-config'))])];
-  const deleted = options.values('delete-config').flatMap((text) => text.split(',').map((configName) => configName.trim()));
-  if (added.length === 0 && deleted.length === 0)
-    throw new Error('At least one of --add-config, --add-config-file, or --delete-config must be specified with --alter');
+  }
+  const added = [
+    ...new Map([...readAddConfigFile(options), ...parseInlineConfigs(options.value('add-config'))]),
+  ];
+  const deleted = options
+    .values('delete-config')
+    .flatMap((text) => text.split(',').map((configName) => configName.trim()));
+  if (added.length === 0 && deleted.length === 0) {
+    throw new Error(
+      'At least one of --add-config, --add-config-file, or --delete-config must be specified with --alter',
+    );
+  }
   return { added, deleted };
 }
 
-async function fetchEntityConfigs(client: KafkaClient, type: string, name: string, includesAllSources: boolean) {
+async function fetchEntityConfigs(
+  client: KafkaClient,
+  type: string,
+  name: string,
+  includesAllSources: boolean,
+) {
   const { resourceType, source } = CONFIG_ENTITY_TYPES[type] as EntityType;
   const result = await describeConfigs({ type: resourceType, name }, client);
-  if (result.errorCode !== 0) throw failureFromErrorCode(name, result.errorCode, result.errorMessage);
-  const dynamicSource = type === 'brokers' && name === '' ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG : source;
+  if (result.errorCode !== 0) {
+    throw failureFromErrorCode(name, result.errorCode, result.errorMessage);
+  }
+  const dynamicSource =
+    type === 'brokers' && name === '' ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG : source;
   return result.configs
-    .filter(({ configSource }) => includesAllSources || dynamicSource === undefined || configSource === dynamicSource)
+    .filter(
+      ({ configSource }) =>
+        includesAllSources || dynamicSource === undefined || configSource === dynamicSource,
+    )
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
@@ -160,8 +225,8 @@ async function listEntityNames(client: KafkaClient, type: string): Promise<strin
 }
 
 /**
- * Returns whether the entity exists. An entity with configs counts as existing, because a group can have configs before it has
- * members.
+ * Returns whether the entity exists. An entity with configs counts as existing, because a group can
+ * have configs before it has members.
  */
 async function entityExists(client: KafkaClient, type: string, name: string): Promise<boolean> {
   return (
@@ -170,30 +235,52 @@ async function entityExists(client: KafkaClient, type: string, name: string): Pr
   );
 }
 
-async function runDescribe({ client, options, output }: ToolInvocation, { type, name }: ConfigEntity): Promise<void> {
+async function runDescribe(
+  { client, options, output }: ToolInvocation,
+  { type, name }: ConfigEntity,
+): Promise<void> {
   const includesAllSources = options.has('all');
   for (const entity of name === undefined ? await listEntityNames(client, type) : [name]) {
-    if (name !== undefined && !type.startsWith('broker') && !(await entityExists(client, type, name))) {
-      await output.write(`The ${type.slice(0, -1)} '${name}' doesn't exist and doesn't have dynamic config.\n`);
+    if (
+      name !== undefined &&
+      !type.startsWith('broker') &&
+      !(await entityExists(client, type, name))
+    ) {
+      await output.write(
+        `The ${type.slice(0, -1)} '${name}' doesn't exist and doesn't have dynamic config.\n`,
+      );
       continue;
     }
     const title =
       entity === ''
         ? `Default configs for ${type} in the cluster`
         : `${includesAllSources ? 'All' : 'Dynamic'} configs for ${type.slice(0, -1)} ${entity}`;
-    const lines = (await fetchEntityConfigs(client, type, entity, includesAllSources)).map((config) => {
-      const synonyms = config.synonyms
-        .map((synonym) => `${SOURCE_NAMES.get(synonym.source) ?? 'UNKNOWN'}:${synonym.name}=${synonym.value}`)
-        .join(', ');
-      return `  ${config.name}=${config.value} sensitive=${config.isSensitive} synonyms={${synonyms}}\n`;
-    });
+    const lines = (await fetchEntityConfigs(client, type, entity, includesAllSources)).map(
+      (config) => {
+        const synonyms = config.synonyms
+          .map(
+            (synonym) =>
+              `${SOURCE_NAMES.get(synonym.source) ?? 'UNKNOWN'}:${synonym.name}=${synonym.value}`,
+          )
+          .join(', ');
+        return `  ${config.name}=${config.value} sensitive=${config.isSensitive} synonyms={${synonyms}}\n`;
+      },
+    );
     await output.write(`${title} are:\n${lines.join('')}`);
   }
 }
 
-async function runAlter({ client }: ToolInvocation, { type, name = '' }: ConfigEntity, changes: ConfigChanges): Promise<void> {
+async function runAlter(
+  { client }: ToolInvocation,
+  { type, name = '' }: ConfigEntity,
+  changes: ConfigChanges,
+): Promise<void> {
   const { resourceType } = CONFIG_ENTITY_TYPES[type] as EntityType;
-  const { errorCode, errorMessage } = await alterConfigs({ type: resourceType, name }, changes, client);
+  const { errorCode, errorMessage } = await alterConfigs(
+    { type: resourceType, name },
+    changes,
+    client,
+  );
   if (errorCode !== 0) throw failureFromErrorCode(`${type} ${name}`, errorCode, errorMessage);
 }
 
@@ -207,9 +294,15 @@ function parseInlineConfigs(text = ''): [string, string][] {
   const parts = text === '' ? [] : text.split(/,(?=[^\]]*(?:\[|$))/);
   return parts.map((part) => {
     const equalsIndex = part.indexOf('=');
-    if (equalsIndex < 0) throw new Error('Invalid entity config: all configs to be added must be in the format "key=val".');
+    if (equalsIndex < 0) {
+      throw new Error(
+        'Invalid entity config: all configs to be added must be in the format "key=val".',
+      );
+    }
     const name = part.slice(0, equalsIndex).trim();
-    if (!/^[\w.$-]*$/.test(name)) throw new Error(`Invalid character found for config key: ${name}`);
+    if (!/^[\w.$-]*$/.test(name)) {
+      throw new Error(`Invalid character found for config key: ${name}`);
+    }
     return [
       name,
       part

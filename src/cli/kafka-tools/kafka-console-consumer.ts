@@ -1,6 +1,6 @@
 /**
- * `kafka-console-consumer`: Apache Kafka's ConsoleConsumer. Without `--group`, it reads the partitions directly. The Java tool
- * joins a new group with a random name instead.
+ * `kafka-console-consumer`: Apache Kafka's ConsoleConsumer. Without `--group`, it reads the
+ * partitions directly. The Java tool joins a new group with a random name instead.
  */
 import { GroupMember } from '../../client/member/group-member.ts';
 import { type Topic, fetchTopics } from '../../client/metadata.ts';
@@ -15,7 +15,11 @@ import { signalToExitStatus } from '../../world/node-program.ts';
 import { startDelay } from '../../world/pause.ts';
 import { failureFromErrorCode } from '../client/failure.ts';
 import { warnAboutIgnoredConfigs } from '../client/ignored-configs.ts';
-import { type ConsumerConfigs, parseConsumerConfigs, IGNORED_CONSUMER_CONFIGS } from '../client/java-configs.ts';
+import {
+  type ConsumerConfigs,
+  parseConsumerConfigs,
+  IGNORED_CONSUMER_CONFIGS,
+} from '../client/java-configs.ts';
 import { escapeBytesForTerminal } from '../client/output.ts';
 import type { TopicRecord } from '../client/record-format.ts';
 import { createRecordFormatter } from './record-formatter.ts';
@@ -35,27 +39,41 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
   async run(call) {
     const { options, client, output } = call;
     const includePattern = options.value('include') ?? options.value('whitelist');
-    if ((includePattern === undefined) === !options.has('topic'))
+    if ((includePattern === undefined) === !options.has('topic')) {
       throw new UsageError('Exactly one of --include/--topic is required. ');
-    if (!options.has('bootstrap-server')) throw new UsageError('Missing required argument "[bootstrap-server]"');
-    if (options.has('offset') && !options.has('partition'))
+    }
+    if (!options.has('bootstrap-server')) {
+      throw new UsageError('Missing required argument "[bootstrap-server]"');
+    }
+    if (options.has('offset') && !options.has('partition')) {
       throw new UsageError('The partition is required when offset is specified.');
+    }
     const offsetResetPolicy = client.config.properties.get('auto.offset.reset');
-    if (options.has('from-beginning') && offsetResetPolicy !== undefined && offsetResetPolicy !== 'earliest')
+    if (
+      options.has('from-beginning') &&
+      offsetResetPolicy !== undefined &&
+      offsetResetPolicy !== 'earliest'
+    ) {
       throw new Error(
         `Can't simultaneously specify --from-beginning and 'auto.offset.reset=${offsetResetPolicy}', please remove one option`,
       );
-    const fromBeginning = options.has('from-beginning') ? [['auto.offset.reset', 'earliest'] as const] : [];
+    }
+    const fromBeginning = options.has('from-beginning')
+      ? [['auto.offset.reset', 'earliest'] as const]
+      : [];
     const configs = parseConsumerConfigs(new Map([...client.config.properties, ...fromBeginning]));
     const group = options.value('group') ?? client.config.properties.get('group.id');
-    if (group !== undefined && options.has('partition'))
+    if (group !== undefined && options.has('partition')) {
       throw new UsageError('Options group and partition cannot be specified together.');
+    }
     warnAboutIgnoredConfigs(client.config.properties, IGNORED_CONSUMER_CONFIGS, warn);
     const printer = new Printer(call, createFormatter(options));
     try {
-      if (group === undefined && includePattern === undefined) await readPartitions(call, printer, configs);
-      else if (group !== undefined) await readAsMember(call, printer, group, configs, includePattern);
-      else
+      if (group === undefined && includePattern === undefined) {
+        await readPartitions(call, printer, configs);
+      } else if (group !== undefined) {
+        await readAsMember(call, printer, group, configs, includePattern);
+      } else {
         await readAsMember(
           call,
           printer,
@@ -63,6 +81,7 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
           { ...configs, commitIntervalMs: Infinity },
           includePattern,
         );
+      }
     } finally {
       printer.close();
       printToStderr(`Processed a total of ${printer.count} messages\n`);
@@ -75,7 +94,9 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
 function createFormatter(options: ToolOptions): (record: TopicRecord) => Buffer {
   const formatter = options.value('formatter') ?? 'DefaultMessageFormatter';
   if (formatter.endsWith('NoOpMessageFormatter')) return () => Buffer.alloc(0);
-  if (!/(?:Default|Logging)MessageFormatter$/.test(formatter)) throw new Error(`The formatter ${formatter} is not supported`);
+  if (!/(?:Default|Logging)MessageFormatter$/.test(formatter)) {
+    throw new Error(`The formatter ${formatter} is not supported`);
+  }
   const config = options.value('formatter-config');
   const deserializerEntries = (['key', 'value'] as const).flatMap((part) => {
     const name = options.value(`${part}-deserializer`);
@@ -83,7 +104,11 @@ function createFormatter(options: ToolOptions): (record: TopicRecord) => Buffer 
   });
   const fileProperties = readPropertiesFile(config);
   return createRecordFormatter(
-    new Map([...fileProperties, ...deserializerEntries, ...options.getKeyValuePairs('property', 'formatter-property')]),
+    new Map([
+      ...fileProperties,
+      ...deserializerEntries,
+      ...options.getKeyValuePairs('property', 'formatter-property'),
+    ]),
   );
 }
 
@@ -109,17 +134,23 @@ class Printer {
     this.#maxMessages = maxMessages < 0 ? Infinity : maxMessages;
     const timeout = call.options.long('timeout-ms') ?? -1;
     this.timeoutMs = timeout < 0 ? Infinity : timeout;
-    for (const signal of STOP_SIGNALS)
+    for (const signal of STOP_SIGNALS) {
       process.once(signal, () => {
         this.exitCode = signalToExitStatus(signal);
         this.#requestStop();
       });
+    }
     call.output.onWriteFailure(() => this.#requestStop());
   }
 
   get shouldStop(): boolean {
     const isComplete = this.count >= this.#maxMessages && !this.#isWriting;
-    return this.exitCode !== 0 || isComplete || this.#call.output.hasWriteFailed || this.#idleMs > this.timeoutMs;
+    return (
+      this.exitCode !== 0 ||
+      isComplete ||
+      this.#call.output.hasWriteFailed ||
+      this.#idleMs > this.timeoutMs
+    );
   }
 
   /** A blocked output is no silence of the topic. */
@@ -131,8 +162,11 @@ class Printer {
   onStop(stop: () => void): void {
     this.#requestStop = stop;
     const checkShouldStop = (): void => {
-      if (this.shouldStop) stop();
-      else if (this.timeoutMs !== Infinity) this.#timer = this.#clock.after(this.timeoutMs - this.#idleMs + 1, checkShouldStop);
+      if (this.shouldStop) {
+        stop();
+      } else if (this.timeoutMs !== Infinity) {
+        this.#timer = this.#clock.after(this.timeoutMs - this.#idleMs + 1, checkShouldStop);
+      }
     };
     checkShouldStop();
   }
@@ -142,7 +176,10 @@ class Printer {
     this.#timer?.cancel();
   }
 
-  /** Calls `onPrinted` with the number of printed or skipped records, also if a later record cannot be formatted. */
+  /**
+   * Calls `onPrinted` with the number of printed or skipped records, also if a later record cannot
+   * be formatted.
+   */
   async print(records: readonly TopicRecord[], onPrinted?: (count: number) => void): Promise<void> {
     if (records.length === 0) return;
     const { options, output } = this.#call;
@@ -156,7 +193,9 @@ class Printer {
       } catch (error) {
         formatError = error;
         if (!options.has('skip-message-on-error')) break;
-        printToStderr(`ERROR Error processing message, skipping this message: ${getErrorMessage(error)}\n`);
+        printToStderr(
+          `ERROR Error processing message, skipping this message: ${getErrorMessage(error)}\n`,
+        );
         formatError = undefined;
       }
     }
@@ -170,15 +209,24 @@ class Printer {
   }
 }
 
-async function readPartitions({ client, options }: ToolInvocation, printer: Printer, configs: ConsumerConfigs): Promise<void> {
+async function readPartitions(
+  { client, options }: ToolInvocation,
+  printer: Printer,
+  configs: ConsumerConfigs,
+): Promise<void> {
   if (printer.shouldStop) return;
   const topic = await awaitTopic(client, options.value('topic') ?? '', printer, configs);
   if (topic === undefined) return;
   const partition = options.int('partition');
-  const partitions = partition === undefined ? topic.partitions.map(({ partitionIndex }) => partitionIndex) : [partition];
+  const partitions =
+    partition === undefined
+      ? topic.partitions.map(({ partitionIndex }) => partitionIndex)
+      : [partition];
   const start = parseStartOffset(options, configs);
   const reader = new PartitionReader(client, { ...configs.reader, warn });
-  for (const partitionIndex of partitions) reader.assign({ topic: topic.name, partition: partitionIndex, start });
+  for (const partitionIndex of partitions) {
+    reader.assign({ topic: topic.name, partition: partitionIndex, start });
+  }
   if (partition === undefined) reader.watchForNewPartitions(topic.name, partitions.length);
   printer.onStop(() => reader.close());
   for await (const { records } of reader) {
@@ -188,8 +236,8 @@ async function readPartitions({ client, options }: ToolInvocation, printer: Prin
 }
 
 /**
- * Waits until the topic exists. The request creates the topic if auto.create.topics.enable allows it. Returns undefined if the
- * command ends first.
+ * Waits until the topic exists. The request creates the topic if auto.create.topics.enable allows
+ * it. Returns undefined if the command ends first.
  */
 async function awaitTopic(
   client: ToolInvocation['client'],
@@ -198,26 +246,38 @@ async function awaitTopic(
   { createsTopics }: ConsumerConfigs,
 ): Promise<Topic | undefined> {
   for (let isFirstAttempt = true; ; isFirstAttempt = false) {
-    const { topics } = await client.sendToAnyBroker('metadata', { topics: [{ name }], allowAutoTopicCreation: createsTopics });
+    const { topics } = await client.sendToAnyBroker('metadata', {
+      topics: [{ name }],
+      allowAutoTopicCreation: createsTopics,
+    });
     const error = topics[0]?.errorCode ?? 0;
     if (error === 0) return (await fetchTopics(client, [name]))[0];
-    if (error !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && error !== ErrorCode.LEADER_NOT_AVAILABLE)
+    if (
+      error !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION &&
+      error !== ErrorCode.LEADER_NOT_AVAILABLE
+    ) {
       throw failureFromErrorCode(`Topic ${name}`, error);
+    }
     if (isFirstAttempt) printToStderr(`Topic ${name} does not exist yet\n`);
     if (printer.shouldStop) return undefined;
     await startDelay(client.clock, TOPIC_POLL_INTERVAL_MS).promise;
   }
 }
 
-function parseStartOffset(options: ToolOptions, { reader: { autoOffsetReset } }: ConsumerConfigs): Assignment['start'] {
+function parseStartOffset(
+  options: ToolOptions,
+  { reader: { autoOffsetReset } }: ConsumerConfigs,
+): Assignment['start'] {
   const offset = options.value('offset')?.toLowerCase();
   if (offset !== undefined && /^\d+$/.test(offset)) return { offset: Number(offset) };
-  if (offset !== undefined && offset !== 'earliest' && offset !== 'latest')
+  if (offset !== undefined && offset !== 'earliest' && offset !== 'latest') {
     throw new UsageError(
       `The provided offset value '${offset}' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.`,
     );
-  if (offset === undefined && autoOffsetReset === 'none' && !options.has('partition'))
+  }
+  if (offset === undefined && autoOffsetReset === 'none' && !options.has('partition')) {
     throw new Error('Undefined offset with no reset policy: auto.offset.reset is none');
+  }
   return offset ?? (autoOffsetReset === 'none' ? 'latest' : undefined);
 }
 
@@ -229,12 +289,21 @@ async function readAsMember(
   includePattern?: string,
 ): Promise<void> {
   const topics =
-    includePattern === undefined ? options.values('topic') : new RegExp(`^(?:${includePattern.replaceAll(',', '|')})$`);
+    includePattern === undefined
+      ? options.values('topic')
+      : new RegExp(`^(?:${includePattern.replaceAll(',', '|')})$`);
   // The member waits for a cluster without a limit, so a wrong address has to fail here.
   if (topics instanceof RegExp) await fetchTopics(client, []);
   else if ((await awaitTopic(client, topics[0] ?? '', printer, configs)) === undefined) return;
   const reader = { ...configs.reader, warn };
-  const member = new GroupMember(client, { ...configs, groupId, topics, reader, timeoutMs: client.config.timeoutMs, warn });
+  const member = new GroupMember(client, {
+    ...configs,
+    groupId,
+    topics,
+    reader,
+    timeoutMs: client.config.timeoutMs,
+    warn,
+  });
   printer.onStop(() => member.stop());
   await member.read(async (records, onWritten) => {
     await printer.print(records, onWritten);

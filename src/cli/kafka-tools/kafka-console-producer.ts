@@ -29,22 +29,31 @@ export const KAFKA_CONSOLE_PRODUCER: KafkaTool = {
   configByOption: CONFIG_BY_OPTION,
   async run(call) {
     const { client, options } = call;
-    if (!options.has('bootstrap-server') && !options.has('broker-list'))
+    if (!options.has('bootstrap-server') && !options.has('broker-list')) {
       throw new UsageError('Missing required argument "[bootstrap-server]"');
+    }
     const readerClass = options.value('line-reader');
-    if (readerClass !== undefined && !readerClass.endsWith('LineMessageReader'))
+    if (readerClass !== undefined && !readerClass.endsWith('LineMessageReader')) {
       throw new Error(`The line reader ${readerClass} is not supported`);
+    }
     const config = options.value('reader-config');
-    const properties = new Map([...readPropertiesFile(config), ...options.getKeyValuePairs('property', 'reader-property')]);
+    const properties = new Map([
+      ...readPropertiesFile(config),
+      ...options.getKeyValuePairs('property', 'reader-property'),
+    ]);
     const parseLine = createLineParser(properties);
     const topic = options.value('topic') ?? '';
     // As in Apache Kafka, only the option selects a codec, and not the config.
-    const codec = options.has('compression-codec') ? (options.value('compression-codec') ?? 'gzip') : 'none';
+    const codec = options.has('compression-codec')
+      ? (options.value('compression-codec') ?? 'gzip')
+      : 'none';
     const sender = await RecordSender.open(client, {
       ...parseProducerConfigs(new Map([...client.config.properties, ['compression.type', codec]])),
       topic,
       partition: undefined,
-      ...(options.has('sync') ? { isSync: true } : { onRejected: (record, reason) => logRejectedRecord(topic, record, reason) }),
+      ...(options.has('sync')
+        ? { isSync: true }
+        : { onRejected: (record, reason) => logRejectedRecord(topic, record, reason) }),
     });
     try {
       await sender.sendAll(readInputLines(call), (line) => parseLine(line.toString()));
@@ -58,19 +67,28 @@ export const KAFKA_CONSOLE_PRODUCER: KafkaTool = {
 };
 
 /** With `--sync`, each line is a request of its own. */
-async function* readInputLines({ options, output }: ToolInvocation): AsyncGenerator<readonly Buffer[]> {
+async function* readInputLines({
+  options,
+  output,
+}: ToolInvocation): AsyncGenerator<readonly Buffer[]> {
   const hasPrompt = process.stdin.isTTY && output.isTerminal;
   if (hasPrompt) await output.write('>');
-  for await (const lines of splitLinesLikeJava(withEncodingWarning(process.stdin, 'Standard input', '\r\n'))) {
-    if (options.has('sync')) for (const line of lines) yield [line];
-    else yield lines;
+  for await (const lines of splitLinesLikeJava(
+    withEncodingWarning(process.stdin, 'Standard input', '\r\n'),
+  )) {
+    if (options.has('sync')) {
+      for (const line of lines) yield [line];
+    } else {
+      yield lines;
+    }
     if (hasPrompt) await output.write('>');
   }
 }
 
 /** Logs rejected records and continues, like Java without `--sync`. */
 function logRejectedRecord(topic: string, { key, value }: InputRecord, reason: string): void {
-  const formatSize = (bytes: Buffer | null): string => (bytes === null ? 'null' : `${bytes.length} bytes`);
+  const formatSize = (bytes: Buffer | null): string =>
+    bytes === null ? 'null' : `${bytes.length} bytes`;
   printToStderr(
     `ERROR Error when sending message to topic ${topic} with key: ${formatSize(key)}, value: ${formatSize(value)} with error: ${reason}\n`,
   );
@@ -78,8 +96,10 @@ function logRejectedRecord(topic: string, { key, value }: InputRecord, reason: s
 
 /** Parses a line as UTF-8, with the properties of Java's LineMessageReader. */
 function createLineParser(properties: ReadonlyMap<string, string>): (line: string) => InputRecord {
-  const isEnabled = (name: string): boolean => properties.get(name)?.trim().toLowerCase() === 'true';
-  const getProperty = (name: string, defaultValue: string): string => properties.get(name) ?? defaultValue;
+  const isEnabled = (name: string): boolean =>
+    properties.get(name)?.trim().toLowerCase() === 'true';
+  const getProperty = (name: string, defaultValue: string): string =>
+    properties.get(name) ?? defaultValue;
   const parsesKey = isEnabled('parse.key');
   const parsesHeaders = isEnabled('parse.headers');
   const ignoresErrors = isEnabled('ignore.error');
@@ -88,33 +108,54 @@ function createLineParser(properties: ReadonlyMap<string, string>): (line: strin
   const headersSeparator = getProperty('headers.separator', ',');
   const headerKeySeparator = getProperty('headers.key.separator', ':');
   const nullMarker = properties.get('null.marker');
-  const toNullableBytes = (text: string): Buffer | null => (text === nullMarker ? null : Buffer.from(text));
+  const toNullableBytes = (text: string): Buffer | null =>
+    text === nullMarker ? null : Buffer.from(text);
   let lineNumber = 0;
 
   /** Splits text at the first separator. */
-  const splitOnce = (line: string, separator: string, separatorName: string): readonly [string | undefined, string] => {
+  const splitOnce = (
+    line: string,
+    separator: string,
+    separatorName: string,
+  ): readonly [string | undefined, string] => {
     const separatorIndex = line.indexOf(separator);
-    if (separatorIndex >= 0) return [line.slice(0, separatorIndex), line.slice(separatorIndex + separator.length)];
+    if (separatorIndex >= 0) {
+      return [line.slice(0, separatorIndex), line.slice(separatorIndex + separator.length)];
+    }
     if (ignoresErrors) return [undefined, line];
     throw new Error(`No ${separatorName} found on line number ${lineNumber}: '${line}'`);
   };
   const parseHeader = (pair: string): [Buffer, Buffer | null] => {
     const separatorIndex = pair.indexOf(headerKeySeparator);
-    if (separatorIndex < 0 && !ignoresErrors)
-      throw new Error(`No header key separator found in pair '${pair}' on line number ${lineNumber}`);
+    if (separatorIndex < 0 && !ignoresErrors) {
+      throw new Error(
+        `No header key separator found in pair '${pair}' on line number ${lineNumber}`,
+      );
+    }
     if (separatorIndex < 0) return [Buffer.from(pair), null];
     const key = toNullableBytes(pair.slice(0, separatorIndex));
-    if (key === null) throw new Error(`Header keys should not be equal to the null marker '${nullMarker}' as they can't be null`);
+    if (key === null) {
+      throw new Error(
+        `Header keys should not be equal to the null marker '${nullMarker}' as they can't be null`,
+      );
+    }
     return [key, toNullableBytes(pair.slice(separatorIndex + headerKeySeparator.length))];
   };
   return (line) => {
     lineNumber++;
-    const [headers, rest] = parsesHeaders ? splitOnce(line, headersDelimiter, 'headers delimiter') : [undefined, line];
-    const [key, value] = parsesKey ? splitOnce(rest, keySeparator, 'key separator') : [undefined, rest];
+    const [headers, rest] = parsesHeaders
+      ? splitOnce(line, headersDelimiter, 'headers delimiter')
+      : [undefined, line];
+    const [key, value] = parsesKey
+      ? splitOnce(rest, keySeparator, 'key separator')
+      : [undefined, rest];
     return {
       key: key === undefined ? null : toNullableBytes(key),
       value: toNullableBytes(value),
-      headers: headers === undefined || headers === nullMarker ? [] : headers.split(headersSeparator).map(parseHeader),
+      headers:
+        headers === undefined || headers === nullMarker
+          ? []
+          : headers.split(headersSeparator).map(parseHeader),
       timestamp: undefined,
     };
   };

@@ -8,11 +8,24 @@ import {
   computeResetOffsets,
   type OffsetResetTarget,
 } from '../../admin/group-changes.ts';
-import type { Committed, GroupDescription, GroupMemberDescription } from '../../admin/group-kinds.ts';
-import { findGroup, listGroups, fetchGroupOffsets, fetchGroupProgress } from '../../admin/groups.ts';
+import type {
+  Committed,
+  GroupDescription,
+  GroupMemberDescription,
+} from '../../admin/group-kinds.ts';
+import {
+  findGroup,
+  listGroups,
+  fetchGroupOffsets,
+  fetchGroupProgress,
+} from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopic } from '../../client/metadata.ts';
-import { compareTopicPartitions, toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
+import {
+  compareTopicPartitions,
+  toPartitionKey,
+  type TopicPartition,
+} from '../../client/partition-offsets.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { findPatternError } from '../../wire/re2-pattern.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -40,6 +53,7 @@ import { padColumn, printToStderr, type KafkaTool, type ToolInvocation } from '.
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets', 'validate-regex'];
+
 const RESET_SCENARIOS = [
   'to-offset',
   'to-datetime',
@@ -50,6 +64,7 @@ const RESET_SCENARIOS = [
   'to-current',
   'from-file',
 ];
+
 const MISSING_EXECUTE_WARNING =
   'No action will be performed as the --execute option is missing. In version 5.0, this command will require either --dry-run or --execute to be specified. You should add the --dry-run option explicitly if you are scripting this command and want to keep the current default behavior without prompting.';
 
@@ -59,47 +74,68 @@ export const KAFKA_CONSUMER_GROUPS: KafkaTool = {
   async run(call) {
     const { options, output } = call;
     const pattern = options.value('validate-regex');
-    if (pattern === undefined && !options.has('bootstrap-server'))
+    if (pattern === undefined && !options.has('bootstrap-server')) {
       throw new UsageError('Missing required argument "[bootstrap-server]"');
+    }
     checkGroupOptions(options);
-    if (options.has('delete') && options.has('topic'))
-      throw new UsageError('The consumer does not support topic-specific offset deletion from a consumer group.');
+    if (options.has('delete') && options.has('topic')) {
+      throw new UsageError(
+        'The consumer does not support topic-specific offset deletion from a consumer group.',
+      );
+    }
     if (options.has('reset-offsets')) checkResetOptions(options);
     const action = requireSingleAction(options, ACTIONS);
     if (pattern !== undefined) {
       const problem = findPatternError(pattern);
       const verdict = problem === undefined ? 'valid' : `invalid: ${problem}`;
       await output.write(`The regular expression \`${pattern}\` is ${verdict}.\n`);
-    } else if (action === 'list') await runList(call);
-    else if (action === 'describe') await runDescribe(call);
-    else if (action === 'delete')
-      await deleteGroupsAndReport(await resolveGroupIds(call), 'consumer', call, (group) => deleteGroup(group, call.client));
-    else if (action === 'delete-offsets') await removeOffsets(call);
-    else await runResetOffsets(call);
+    } else if (action === 'list') {
+      await runList(call);
+    } else if (action === 'describe') {
+      await runDescribe(call);
+    } else if (action === 'delete') {
+      await deleteGroupsAndReport(await resolveGroupIds(call), 'consumer', call, (group) =>
+        deleteGroup(group, call.client),
+      );
+    } else if (action === 'delete-offsets') {
+      await removeOffsets(call);
+    } else {
+      await runResetOffsets(call);
+    }
     return 0;
   },
   errorFormat: { prefix: '\nError: Executing consumer group command failed due to', exitCode: 0 },
 };
 
 function checkResetOptions(options: ToolOptions): void {
-  if (!options.has('group') && !options.has('all-groups'))
-    throw new UsageError('Option [reset-offsets] takes one of these options: [all-groups], [group]');
-  if (!options.has('execute') && !options.has('dry-run')) printToStderr(`WARN: ${MISSING_EXECUTE_WARNING}\n`);
-  for (const scenario of RESET_SCENARIOS)
+  if (!options.has('group') && !options.has('all-groups')) {
+    throw new UsageError(
+      'Option [reset-offsets] takes one of these options: [all-groups], [group]',
+    );
+  }
+  if (!options.has('execute') && !options.has('dry-run')) {
+    printToStderr(`WARN: ${MISSING_EXECUTE_WARNING}\n`);
+  }
+  for (const scenario of RESET_SCENARIOS) {
     options.forbidTogether(scenario, ...RESET_SCENARIOS.filter((other) => other !== scenario));
+  }
 }
 
 const resolveGroupIds = async ({ client, options }: ToolInvocation): Promise<readonly string[]> =>
-  options.has('all-groups') ? (await listConsumerGroups(client)).map(({ groupId }) => groupId) : options.values('group');
+  options.has('all-groups')
+    ? (await listConsumerGroups(client)).map(({ groupId }) => groupId)
+    : options.values('group');
 
 const listConsumerGroups = async (kafka: Kafka) =>
   (await listGroups(kafka)).filter(
-    ({ type, protocolType }) => type === 'consumer' || protocolType === 'consumer' || protocolType === '',
+    ({ type, protocolType }) =>
+      type === 'consumer' || protocolType === 'consumer' || protocolType === '',
   );
 
 async function runList({ client, options, output }: ToolInvocation): Promise<void> {
   const groups = (await listConsumerGroups(client)).filter(
-    ({ type, state }) => matchesListFilter(options, 'type', type) && matchesListFilter(options, 'state', state),
+    ({ type, state }) =>
+      matchesListFilter(options, 'type', type) && matchesListFilter(options, 'state', state),
   );
   if (!options.has('type') && !options.has('state')) {
     await output.write(groups.map(({ groupId }) => `${groupId}\n`).join(''));
@@ -115,8 +151,13 @@ async function runList({ client, options, output }: ToolInvocation): Promise<voi
   );
 }
 
-/** Returns only classic and consumer groups, because share and streams groups have their own tools. */
-async function findConsumerGroup(name: string, kafka: Kafka): Promise<GroupDescription | undefined> {
+/**
+ * Returns only classic and consumer groups, because share and streams groups have their own tools.
+ */
+async function findConsumerGroup(
+  name: string,
+  kafka: Kafka,
+): Promise<GroupDescription | undefined> {
   const group = await findGroup(name, kafka);
   return group?.type === 'classic' || group?.type === 'consumer' ? group : undefined;
 }
@@ -124,19 +165,28 @@ async function findConsumerGroup(name: string, kafka: Kafka): Promise<GroupDescr
 async function runDescribe(call: ToolInvocation): Promise<void> {
   for (const name of await resolveGroupIds(call)) {
     const group = await findConsumerGroup(name, call.client);
-    if (group === undefined) throw new Error(formatJavaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${name} not found.`));
-    if (group.state === 'Empty') printToStderr(`\nConsumer group '${name}' has no active members.\n`);
-    else if (group.state !== 'Stable') printToStderr(`\nWarning: Consumer group '${name}' is rebalancing.\n`);
+    if (group === undefined) {
+      throw new Error(formatJavaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${name} not found.`));
+    }
+    if (group.state === 'Empty') {
+      printToStderr(`\nConsumer group '${name}' has no active members.\n`);
+    } else if (group.state !== 'Stable') {
+      printToStderr(`\nWarning: Consumer group '${name}' is rebalancing.\n`);
+    }
     if (call.options.has('members')) await describeMembers(call, group);
     else if (call.options.has('state')) await printGroupState(call, group, group.protocol);
     else await describeOffsets(call, group);
   }
 }
 
-async function describeOffsets({ client, options, output }: ToolInvocation, group: GroupDescription): Promise<void> {
+async function describeOffsets(
+  { client, options, output }: ToolInvocation,
+  group: GroupDescription,
+): Promise<void> {
   const isVerbose = options.has('verbose');
   const progress = (await fetchGroupProgress(group, client)).filter(
-    (partitionProgress) => partitionProgress.memberId !== null || partitionProgress.committedOffset >= 0,
+    (partitionProgress) =>
+      partitionProgress.memberId !== null || partitionProgress.committedOffset >= 0,
   );
   const buildRows = (ownerMemberId: string | null, ownerCells: readonly string[]) =>
     progress
@@ -145,13 +195,24 @@ async function describeOffsets({ client, options, output }: ToolInvocation, grou
         const isCommitted = committedOffset >= 0;
         const epoch = isVerbose ? [leaderEpoch] : [];
         const lag = isCommitted && endOffset !== null ? endOffset - committedOffset : null;
-        return [group.groupId, topic, partition, ...epoch, isCommitted ? committedOffset : null, endOffset, lag, ...ownerCells];
+        return [
+          group.groupId,
+          topic,
+          partition,
+          ...epoch,
+          isCommitted ? committedOffset : null,
+          endOffset,
+          lag,
+          ...ownerCells,
+        ];
       });
   const sortedMembers = group.members.toSorted(
     (a, b) => countAssignedPartitions(b.assignment) - countAssignedPartitions(a.assignment),
   );
   const rows = [
-    ...sortedMembers.flatMap(({ memberId, clientHost, clientId }) => buildRows(memberId, [memberId, clientHost, clientId])),
+    ...sortedMembers.flatMap(({ memberId, clientHost, clientId }) =>
+      buildRows(memberId, [memberId, clientHost, clientId]),
+    ),
     ...buildRows(null, [MISSING_CELL, MISSING_CELL, MISSING_CELL]),
   ];
   if (rows.length === 0) return;
@@ -169,17 +230,31 @@ async function describeOffsets({ client, options, output }: ToolInvocation, grou
   ];
   const widths = [15, 15, 10, ...(isVerbose ? [15] : []), 15, 15, 15, 15, 15, 0];
   const growableColumns = ['GROUP', 'TOPIC', 'CONSUMER-ID', 'HOST'];
-  await output.write(formatGroupTable(widths, [headerRow, ...rows], (index) => growableColumns.includes(headerRow[index] ?? '')));
+  await output.write(
+    formatGroupTable(widths, [headerRow, ...rows], (index) =>
+      growableColumns.includes(headerRow[index] ?? ''),
+    ),
+  );
 }
 
-async function describeMembers({ options, output }: ToolInvocation, group: GroupDescription): Promise<void> {
+async function describeMembers(
+  { options, output }: ToolInvocation,
+  group: GroupDescription,
+): Promise<void> {
   const { groupId, members, assignmentEpoch } = group;
   const hasStaticMembers = members.some(({ groupInstanceId }) => groupInstanceId !== null);
   const hasMixedProtocols =
-    members.some(({ isClassic }) => isClassic === true) && members.some(({ isClassic }) => isClassic === false);
+    members.some(({ isClassic }) => isClassic === true) &&
+    members.some(({ isClassic }) => isClassic === false);
   const isVerbose = options.has('verbose');
   const toInstanceIdCells = <T>(cell: T): readonly T[] => (hasStaticMembers ? [cell] : []);
-  const buildRow = ({ memberId, groupInstanceId, clientHost, clientId, assignment }: GroupMemberDescription) => [
+  const buildRow = ({
+    memberId,
+    groupInstanceId,
+    clientHost,
+    clientId,
+    assignment,
+  }: GroupMemberDescription) => [
     groupId,
     memberId,
     ...toInstanceIdCells(groupInstanceId ?? ''),
@@ -187,7 +262,12 @@ async function describeMembers({ options, output }: ToolInvocation, group: Group
     clientId,
     countAssignedPartitions(assignment),
   ];
-  const buildVerboseCells = ({ memberEpoch, assignment, targetAssignment = [], isClassic }: GroupMemberDescription) => [
+  const buildVerboseCells = ({
+    memberEpoch,
+    assignment,
+    targetAssignment = [],
+    isClassic,
+  }: GroupMemberDescription) => [
     ...[
       memberEpoch,
       formatAssignment(assignment) || MISSING_CELL,
@@ -196,7 +276,14 @@ async function describeMembers({ options, output }: ToolInvocation, group: Group
     ],
     ...(hasMixedProtocols ? [String(isClassic === false)] : []),
   ];
-  const headerRow = ['GROUP', 'CONSUMER-ID', ...toInstanceIdCells('GROUP-INSTANCE-ID'), 'HOST', 'CLIENT-ID', '#PARTITIONS'];
+  const headerRow = [
+    'GROUP',
+    'CONSUMER-ID',
+    ...toInstanceIdCells('GROUP-INSTANCE-ID'),
+    'HOST',
+    'CLIENT-ID',
+    '#PARTITIONS',
+  ];
   const verboseHeaders = [
     'CURRENT-EPOCH',
     'CURRENT-ASSIGNMENT',
@@ -206,7 +293,10 @@ async function describeMembers({ options, output }: ToolInvocation, group: Group
   ];
   const rows = [
     [...headerRow, ...(isVerbose ? verboseHeaders : [''])],
-    ...members.map((member) => [...buildRow(member), ...(isVerbose ? buildVerboseCells(member) : [''])]),
+    ...members.map((member) => [
+      ...buildRow(member),
+      ...(isVerbose ? buildVerboseCells(member) : ['']),
+    ]),
   ];
   const widths = [
     15,
@@ -233,40 +323,64 @@ async function removeOffsets({ client, options, output }: ToolInvocation): Promi
     }
     try {
       requestedPartitions.push(
-        ...(await fetchTopic(client, text)).partitions.map(({ partitionIndex }) => ({ topic: text, partition: partitionIndex })),
+        ...(await fetchTopic(client, text)).partitions.map(({ partitionIndex }) => ({
+          topic: text,
+          partition: partitionIndex,
+        })),
       );
     } catch (error) {
       if (!(error instanceof Refusal) || error.kind !== 'missing') throw error;
       unknownTopics.push({ topic: text, partition: -1 });
-      errorCodeByPartition.set(toPartitionKey({ topic: text, partition: -1 }), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      errorCodeByPartition.set(
+        toPartitionKey({ topic: text, partition: -1 }),
+        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      );
     }
   }
   const response = await deletePartitionOffsets(group, requestedPartitions, client);
-  for (const topicPartition of requestedPartitions)
+  for (const topicPartition of requestedPartitions) {
     errorCodeByPartition.set(
       toPartitionKey(topicPartition),
-      response.errorCode || (response.partitions.get(toPartitionKey(topicPartition)) ?? ErrorCode.NONE),
+      response.errorCode ||
+        (response.partitions.get(toPartitionKey(topicPartition)) ?? ErrorCode.NONE),
     );
+  }
   const firstErrorCode =
-    response.errorCode || ([...response.partitions.values()].find((code) => code !== ErrorCode.NONE) ?? ErrorCode.NONE);
-  if (firstErrorCode === ErrorCode.NONE) await output.write(`Request succeeded for deleting offsets from group ${group}.\n`);
-  else if (GROUP_ERROR_CODES.includes(firstErrorCode)) await output.write(`\nError: ${getJavaErrorMessage(firstErrorCode)}\n`);
-  else await output.write('\nError: Encountered some partition-level error, see the follow-up details.\n');
-  const rows = [...requestedPartitions, ...unknownTopics].sort(compareTopicPartitions).map(({ topic, partition }) => {
-    const code = errorCodeByPartition.get(toPartitionKey({ topic, partition })) ?? ErrorCode.NONE;
-    return [
-      topic,
-      partition < 0 ? MISSING_CELL : partition,
-      code === ErrorCode.NONE ? 'Successful' : `Error: ${formatJavaError(code)}`,
-    ];
-  });
-  await output.write(formatGroupTable([15, 10, 15], [['TOPIC', 'PARTITION', 'STATUS'], ...rows], (index) => index === 0));
+    response.errorCode ||
+    ([...response.partitions.values()].find((code) => code !== ErrorCode.NONE) ?? ErrorCode.NONE);
+  if (firstErrorCode === ErrorCode.NONE) {
+    await output.write(`Request succeeded for deleting offsets from group ${group}.\n`);
+  } else if (GROUP_ERROR_CODES.includes(firstErrorCode)) {
+    await output.write(`\nError: ${getJavaErrorMessage(firstErrorCode)}\n`);
+  } else {
+    await output.write(
+      '\nError: Encountered some partition-level error, see the follow-up details.\n',
+    );
+  }
+  const rows = [...requestedPartitions, ...unknownTopics]
+    .sort(compareTopicPartitions)
+    .map(({ topic, partition }) => {
+      const code = errorCodeByPartition.get(toPartitionKey({ topic, partition })) ?? ErrorCode.NONE;
+      return [
+        topic,
+        partition < 0 ? MISSING_CELL : partition,
+        code === ErrorCode.NONE ? 'Successful' : `Error: ${formatJavaError(code)}`,
+      ];
+    });
+  await output.write(
+    formatGroupTable(
+      [15, 10, 15],
+      [['TOPIC', 'PARTITION', 'STATUS'], ...rows],
+      (index) => index === 0,
+    ),
+  );
 }
 
 async function runResetOffsets(call: ToolInvocation): Promise<void> {
   const { client, options, output } = call;
-  if (!options.has('all-topics') && !options.has('topic') && !options.has('from-file'))
+  if (!options.has('all-topics') && !options.has('topic') && !options.has('from-file')) {
     throw new UsageError('One of the reset scopes should be defined: --all-topics, --topic.');
+  }
   const rows: (readonly [string, NewOffset])[] = [];
   const groups = await resolveGroupIds(call);
   for (const group of groups) {
@@ -284,30 +398,47 @@ async function runResetOffsets(call: ToolInvocation): Promise<void> {
   if (options.has('export')) {
     const isSingleGroup = options.values('group').length === 1;
     const lines = rows.map(([group, { topic, partition, newOffset }]) =>
-      formatCsvLine([...(isSingleGroup ? [] : [group]), topic, String(partition), String(newOffset)]),
+      formatCsvLine([
+        ...(isSingleGroup ? [] : [group]),
+        topic,
+        String(partition),
+        String(newOffset),
+      ]),
     );
     await output.write(`${lines.join('')}\n`);
-  } else await output.write(formatResetTable(groups, rows));
+  } else {
+    await output.write(formatResetTable(groups, rows));
+  }
 }
 
-async function offsetsToReset({ client, options, output }: ToolInvocation, groupId: string): Promise<readonly NewOffset[]> {
+async function offsetsToReset(
+  { client, options, output }: ToolInvocation,
+  groupId: string,
+): Promise<readonly NewOffset[]> {
   const file = options.value('from-file');
   if (file !== undefined) {
     const plannedOffsets = readResetPlan(file, options.values('group')).get(groupId);
-    if (plannedOffsets === undefined) await output.write(`\nError: No reset plan for group ${groupId} found\n`);
+    if (plannedOffsets === undefined) {
+      await output.write(`\nError: No reset plan for group ${groupId} found\n`);
+    }
     return computeResetOffsets(plannedOffsets ?? [], { shiftBy: 0 }, client);
   }
   const position = parseResetPosition(options);
   const currentOffsets = await fetchGroupOffsets({ groupId }, client);
   const requestedPartitions = options.has('all-topics')
     ? currentOffsets
-    : await selectCommittedOffsets(options.values('topic').map(parseTopicOption), currentOffsets, client);
+    : await selectCommittedOffsets(
+        options.values('topic').map(parseTopicOption),
+        currentOffsets,
+        client,
+      );
   const lacksCommittedOffset = ({ committedOffset }: Committed): boolean => committedOffset < 0;
   const uncommittedPartition = requestedPartitions.find(lacksCommittedOffset);
-  if (options.has('shift-by') && uncommittedPartition !== undefined)
+  if (options.has('shift-by') && uncommittedPartition !== undefined) {
     throw new UsageError(
       `Cannot shift offset for partition ${toPartitionKey(uncommittedPartition)} since there is no current committed offset`,
     );
+  }
   if (!options.has('to-current')) return computeResetOffsets(requestedPartitions, position, client);
   const unchangedOffsets = await computeResetOffsets(
     requestedPartitions.filter((partitionOffset) => !lacksCommittedOffset(partitionOffset)),
@@ -316,7 +447,11 @@ async function offsetsToReset({ client, options, output }: ToolInvocation, group
   );
   return [
     ...unchangedOffsets,
-    ...(await computeResetOffsets(requestedPartitions.filter(lacksCommittedOffset), 'latest', client)),
+    ...(await computeResetOffsets(
+      requestedPartitions.filter(lacksCommittedOffset),
+      'latest',
+      client,
+    )),
   ];
 }
 
@@ -328,8 +463,17 @@ function parseResetPosition(options: ToolOptions): OffsetResetTarget {
   const dateMs = parseToDatetimeOption(options);
   if (dateMs !== undefined) return { timeMs: dateMs };
   const duration = options.value('by-duration');
-  if (duration !== undefined)
-    return { timeMs: Math.floor(new NodeClock().now() - parseTimeWithHint(parseIsoDurationMs, duration, 'PT1H30M or P7D')) };
-  if (options.has('shift-by') || options.has('to-current')) return { shiftBy: options.long('shift-by') ?? 0 };
-  throw new UsageError(`Option [reset-offsets] requires one of: ${RESET_SCENARIOS.map((name) => `--${name}`).join(', ')}`);
+  if (duration !== undefined) {
+    return {
+      timeMs: Math.floor(
+        new NodeClock().now() - parseTimeWithHint(parseIsoDurationMs, duration, 'PT1H30M or P7D'),
+      ),
+    };
+  }
+  if (options.has('shift-by') || options.has('to-current')) {
+    return { shiftBy: options.long('shift-by') ?? 0 };
+  }
+  throw new UsageError(
+    `Option [reset-offsets] requires one of: ${RESET_SCENARIOS.map((name) => `--${name}`).join(', ')}`,
+  );
 }

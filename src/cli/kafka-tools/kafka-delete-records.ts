@@ -11,7 +11,7 @@ export const KAFKA_DELETE_RECORDS: KafkaTool = {
     const partitions = readOffsetsFile(options.value('offset-json-file') ?? '', 'Offset json file');
     await output.write('Executing records delete operation\n');
     const lines: string[] = [];
-    for (const [topic, partitionOffsets] of groupByTopic(partitions))
+    for (const [topic, partitionOffsets] of groupByTopic(partitions)) {
       for (const { partition, offset } of partitionOffsets) {
         const partitionLabel = toPartitionKey({ topic, partition });
         try {
@@ -25,6 +25,7 @@ export const KAFKA_DELETE_RECORDS: KafkaTool = {
           lines.push(`partition: ${partitionLabel}\terror: ${formatJavaReason(error)}\n`);
         }
       }
+    }
     await output.write(`Records delete operation completed:\n${lines.join('')}`);
     return 0;
   },

@@ -22,10 +22,15 @@ export const KAFKA_FEATURES: KafkaTool = {
   async run(call) {
     const { options, output } = call;
     const [command = ''] = options.positionals;
-    if (command === 'describe') await describeFeatures(call);
-    else if (command === 'version-mapping') await output.write(formatVersionMapping(options.value('release-version')));
-    else if (command === 'feature-dependencies') await output.write(formatFeatureDependencies(options.values('feature')));
-    else await updateFeatures(command, call);
+    if (command === 'describe') {
+      await describeFeatures(call);
+    } else if (command === 'version-mapping') {
+      await output.write(formatVersionMapping(options.value('release-version')));
+    } else if (command === 'feature-dependencies') {
+      await output.write(formatFeatureDependencies(options.values('feature')));
+    } else {
+      await updateFeatures(command, call);
+    }
     return 0;
   },
 };
@@ -35,11 +40,15 @@ async function describeFeatures({ client, options, output }: ToolInvocation): Pr
   const { supportedFeatures, finalizedFeatures, finalizedFeaturesEpoch } = await (node === undefined
     ? client.sendToAnyBroker('apiVersions', CLIENT_SOFTWARE)
     : client.sendToBroker(node, 'apiVersions', CLIENT_SOFTWARE));
-  for (const { name, minVersion, maxVersion } of supportedFeatures.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+  for (const { name, minVersion, maxVersion } of supportedFeatures.toSorted((a, b) =>
+    a.name < b.name ? -1 : 1,
+  )) {
     const level = finalizedFeatures.find((feature) => feature.name === name)?.maxVersionLevel ?? 0;
     const [min, max, finalizedCell] = [minVersion, maxVersion, level].map((versionLevel) =>
       padColumn(
-        name === METADATA_VERSION ? (getMetadataVersionName(versionLevel) ?? `UNKNOWN ${versionLevel}`) : versionLevel,
+        name === METADATA_VERSION
+          ? (getMetadataVersionName(versionLevel) ?? `UNKNOWN ${versionLevel}`)
+          : versionLevel,
         16,
       ),
     );
@@ -50,12 +59,22 @@ async function describeFeatures({ client, options, output }: ToolInvocation): Pr
   }
 }
 
-async function updateFeatures(command: string, { client, options, output }: ToolInvocation): Promise<void> {
-  if (options.has('metadata')) await output.write(' `metadata` flag is deprecated and may be removed in a future release.\n');
+async function updateFeatures(
+  command: string,
+  { client, options, output }: ToolInvocation,
+): Promise<void> {
+  if (options.has('metadata')) {
+    await output.write(' `metadata` flag is deprecated and may be removed in a future release.\n');
+  }
   const levels = parseRequestedLevels(command, options);
   if (levels.size === 0) throw new Error(`You must specify at least one feature to ${command}`);
-  const upgradeType = command === 'upgrade' ? UPGRADE : options.has('unsafe') ? UNSAFE_DOWNGRADE : SAFE_DOWNGRADE;
-  const featureUpdates = [...levels].map(([feature, maxVersionLevel]) => ({ feature, maxVersionLevel, upgradeType }));
+  const upgradeType =
+    command === 'upgrade' ? UPGRADE : options.has('unsafe') ? UNSAFE_DOWNGRADE : SAFE_DOWNGRADE;
+  const featureUpdates = [...levels].map(([feature, maxVersionLevel]) => ({
+    feature,
+    maxVersionLevel,
+    upgradeType,
+  }));
   const isDryRun = options.has('dry-run');
   const response = await client.sendToController('updateFeatures', {
     timeoutMs: TIMEOUT_MS,
@@ -64,14 +83,19 @@ async function updateFeatures(command: string, { client, options, output }: Tool
   });
   let failures = 0;
   for (const [name, level] of [...levels].toSorted(([a], [b]) => (a < b ? -1 : 1))) {
-    const featureResult = response.errorCode === 0 ? response.results.find(({ feature }) => feature === name) : response;
+    const featureResult =
+      response.errorCode === 0
+        ? response.results.find(({ feature }) => feature === name)
+        : response;
     const levelSuffix = command === 'disable' ? '' : ` to ${level}`;
-    if (featureResult === undefined || featureResult.errorCode === 0)
+    if (featureResult === undefined || featureResult.errorCode === 0) {
       await output.write(`${name} ${isDryRun ? 'can be' : 'was'} ${command}d${levelSuffix}.\n`);
-    else {
+    } else {
       failures++;
       const reason = getJavaErrorMessage(featureResult.errorCode, featureResult.errorMessage);
-      await output.write(`${isDryRun ? 'Can' : 'Could'} not ${command} ${name}${levelSuffix}. ${reason}\n`);
+      await output.write(
+        `${isDryRun ? 'Can' : 'Could'} not ${command} ${name}${levelSuffix}. ${reason}\n`,
+      );
     }
   }
   if (failures > 0) throw new Error(`${failures} out of ${levels.size} operation(s) failed.`);
@@ -82,12 +106,19 @@ function parseRequestedLevels(command: string, options: ToolOptions): ReadonlyMa
   const metadata = options.value('metadata');
   const features = options.values('feature');
   if (release !== undefined) {
-    if (metadata !== undefined || features.length > 0)
+    if (metadata !== undefined || features.length > 0) {
       throw new Error('Can not specify `release-version` with other feature flags.');
-    return new Map([...getReleaseFeatureLevels(release)].filter(([, level]) => command !== 'upgrade' || level > 0));
+    }
+    return new Map(
+      [...getReleaseFeatureLevels(release)].filter(
+        ([, level]) => command !== 'upgrade' || level > 0,
+      ),
+    );
   }
   const levels = new Map<string, number>();
-  if (metadata !== undefined) levels.set(METADATA_VERSION, getReleaseFeatureLevels(metadata).get(METADATA_VERSION) ?? 0);
+  if (metadata !== undefined) {
+    levels.set(METADATA_VERSION, getReleaseFeatureLevels(metadata).get(METADATA_VERSION) ?? 0);
+  }
   for (const [name, level] of features.map((feature): [string, number] =>
     command === 'disable' ? [feature, 0] : parseFeatureLevel(feature),
   )) {

@@ -1,6 +1,10 @@
 /** `kafka-get-offsets`: Apache Kafka's GetOffsetShell. */
 import { fetchTopics } from '../../client/metadata.ts';
-import { listOffsetsAtTimestamp, toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
+import {
+  listOffsetsAtTimestamp,
+  toPartitionKey,
+  type TopicPartition,
+} from '../../client/partition-offsets.ts';
 import { printToStderr, type KafkaTool, type ToolInvocation } from './tool.ts';
 import type { ToolOptions } from './tool-options.ts';
 
@@ -18,23 +22,32 @@ type PartitionFilter = (partition: TopicPartition) => boolean;
 
 export const KAFKA_GET_OFFSETS: KafkaTool = {
   async run({ client, options, output }) {
-    if (options.has('topic-partitions') && (options.has('topic') || options.has('partitions')))
+    if (options.has('topic-partitions') && (options.has('topic') || options.has('partitions'))) {
       throw new Error('--topic-partitions cannot be used with --topic or --partitions');
+    }
     const time = parseTimeOption(options.value('time') ?? 'latest');
     const matchesFilter = createPartitionFilter(options);
     const selectedPartitions = (await fetchTopics(client))
       .filter(({ isInternal }) => !(isInternal && options.has('exclude-internal-topics')))
-      .flatMap(({ name, partitions }) => partitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })))
+      .flatMap(({ name, partitions }) =>
+        partitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })),
+      )
       .filter(matchesFilter);
-    if (selectedPartitions.length === 0) throw new Error('Could not match any topic-partitions with the specified filters');
+    if (selectedPartitions.length === 0) {
+      throw new Error('Could not match any topic-partitions with the specified filters');
+    }
     const offsets = await listOffsetsAtTimestamp(client, selectedPartitions, time);
-    for (const topicPartition of selectedPartitions.toSorted((a, b) => (toPartitionKey(a) < toPartitionKey(b) ? -1 : 1))) {
+    for (const topicPartition of selectedPartitions.toSorted((a, b) =>
+      toPartitionKey(a) < toPartitionKey(b) ? -1 : 1,
+    )) {
       const offset = offsets.get(toPartitionKey(topicPartition));
-      if (offset === undefined)
+      if (offset === undefined) {
         printToStderr(
           `Skip getting offsets for topic-partition ${toPartitionKey(topicPartition)} due to error: its leader does not answer\n`,
         );
-      else if (offset >= 0) await output.write(`${topicPartition.topic}:${topicPartition.partition}:${offset}\n`);
+      } else if (offset >= 0) {
+        await output.write(`${topicPartition.topic}:${topicPartition.partition}:${offset}\n`);
+      }
     }
     return 0;
   },
@@ -46,12 +59,13 @@ export const KAFKA_GET_OFFSETS: KafkaTool = {
 
 function parseTimeOption(text: string): number {
   const time = TIMESTAMP_BY_NAME[text] ?? (/^[+-]?\d+$/.test(text) ? Number(text) : undefined);
-  if (time === undefined)
+  if (time === undefined) {
     throw new Error(
       `Malformed time argument ${text}. Please use ${Object.entries(TIMESTAMP_BY_NAME)
         .map(([name, value]) => `${value} or ${name}`)
         .join(' / ')}, or a specified long format timestamp`,
     );
+  }
   return time;
 }
 
@@ -77,11 +91,19 @@ function createPartitionFilter(options: ToolOptions): PartitionFilter {
   const partitionIds =
     text === ''
       ? undefined
-      : text.split(',').map((partitionText) => (/^\d+$/.test(partitionText) ? Number(partitionText) : Number.NaN));
-  if (partitionIds?.some(Number.isNaN) === true)
-    throw new Error(`--partitions expects a comma separated list of numeric partition ids, but received: ${text}`);
+      : text
+          .split(',')
+          .map((partitionText) =>
+            /^\d+$/.test(partitionText) ? Number(partitionText) : Number.NaN,
+          );
+  if (partitionIds?.some(Number.isNaN) === true) {
+    throw new Error(
+      `--partitions expects a comma separated list of numeric partition ids, but received: ${text}`,
+    );
+  }
   const topicPattern = compileTopicPattern(options.value('topic') ?? '.*');
-  return ({ topic, partition }) => topicPattern.test(topic) && (partitionIds?.includes(partition) ?? true);
+  return ({ topic, partition }) =>
+    topicPattern.test(topic) && (partitionIds?.includes(partition) ?? true);
 }
 
 /** Parses `TOPIC:PARTITION` and `TOPIC:FROM-TO`. Each part is optional. */
@@ -94,5 +116,6 @@ function parseFilterRule(rule: string): PartitionFilter {
     singlePartition === ''
       ? partition >= Number(rangeStart) && (rangeEnd === '' || partition < Number(rangeEnd))
       : partition === Number(singlePartition);
-  return (topicPartition) => topicPattern.test(topicPartition.topic) && matchesPartition(topicPartition.partition);
+  return (topicPartition) =>
+    topicPattern.test(topicPartition.topic) && matchesPartition(topicPartition.partition);
 }

@@ -7,15 +7,25 @@ const GROUP_TYPE_FLAGS = ['consumer', 'share', 'streams'];
 
 export const KAFKA_GROUPS: KafkaTool = {
   async run({ client, options, output }) {
-    if (!options.has('list')) throw new UsageError('Command must include exactly one action: --list');
+    if (!options.has('list')) {
+      throw new UsageError('Command must include exactly one action: --list');
+    }
     options.forbidTogether('consumer', 'group-type', 'protocol', 'share', 'streams');
     options.forbidTogether('share', 'consumer', 'group-type', 'protocol', 'streams');
     const rows = (await listGroups(client))
       .filter((group) => matchesFilters(group, options))
-      .map(({ groupId, type, protocolType }) => [groupId, type.slice(0, 1).toUpperCase() + type.slice(1), protocolType]);
+      .map(({ groupId, type, protocolType }) => [
+        groupId,
+        type.slice(0, 1).toUpperCase() + type.slice(1),
+        protocolType,
+      ]);
     const width = Math.max(20, ...rows.flat().map(({ length }) => length));
-    await output.write(`${['GROUP', 'TYPE', 'PROTOCOL'].map((name) => padColumn(name, width)).join(' ')}\n`);
-    await output.write(rows.map((row) => `${row.map((cell) => `${padColumn(cell, width)} `).join('')}\n`).join(''));
+    await output.write(
+      `${['GROUP', 'TYPE', 'PROTOCOL'].map((name) => padColumn(name, width)).join(' ')}\n`,
+    );
+    await output.write(
+      rows.map((row) => `${row.map((cell) => `${padColumn(cell, width)} `).join('')}\n`).join(''),
+    );
     return 0;
   },
   errorFormat: { prefix: 'Error while executing groups command :', exitCode: 1 },
@@ -24,9 +34,15 @@ export const KAFKA_GROUPS: KafkaTool = {
 function matchesFilters({ type, protocolType }: ListedGroup, options: ToolOptions): boolean {
   const requestedType = options.value('group-type')?.toLowerCase();
   const protocol = options.value('protocol');
-  if (requestedType !== undefined || protocol !== undefined)
-    return (requestedType === undefined || type === requestedType) && (protocol === undefined || protocolType === protocol);
+  if (requestedType !== undefined || protocol !== undefined) {
+    return (
+      (requestedType === undefined || type === requestedType) &&
+      (protocol === undefined || protocolType === protocol)
+    );
+  }
   const filter = GROUP_TYPE_FLAGS.find((name) => options.has(name));
-  if (filter === 'consumer') return protocolType === 'consumer' || protocolType === '' || type === 'consumer';
+  if (filter === 'consumer') {
+    return protocolType === 'consumer' || protocolType === '' || type === 'consumer';
+  }
   return filter === undefined || type === filter;
 }

@@ -13,16 +13,26 @@ export const KAFKA_LEADER_ELECTION: KafkaTool = {
   printsJavaExceptions: true,
   configOptions: ['admin.config', 'command-config'],
   async run({ client, options, output }) {
-    const missingOptions = ['bootstrap-server', 'election-type'].filter((name) => !options.has(name));
-    if (missingOptions.length > 0) throw new Error(`Missing required option(s): ${missingOptions.join(', ')}`);
-    const type = (options.value('election-type') ?? '').toUpperCase() as keyof typeof ELECTION_TYPES;
-    if (!Object.hasOwn(ELECTION_TYPES, type))
-      throw new Error(`Cannot parse argument '${options.value('election-type')}' of option election-type`);
+    const missingOptions = ['bootstrap-server', 'election-type'].filter(
+      (name) => !options.has(name),
+    );
+    if (missingOptions.length > 0) {
+      throw new Error(`Missing required option(s): ${missingOptions.join(', ')}`);
+    }
+    const type = (
+      options.value('election-type') ?? ''
+    ).toUpperCase() as keyof typeof ELECTION_TYPES;
+    if (!Object.hasOwn(ELECTION_TYPES, type)) {
+      throw new Error(
+        `Cannot parse argument '${options.value('election-type')}' of option election-type`,
+      );
+    }
     const partitions = parseSelectedPartitions(options);
-    if (options.has('admin.config'))
+    if (options.has('admin.config')) {
       await output.write(
         'Option --admin.config has been deprecated and will be removed in a future version. Use --command-config instead.\n',
       );
+    }
     const results = await electLeaders(ELECTION_TYPES[type], partitions, client);
     const filterByErrorCode = (...codes: readonly number[]): readonly LeaderElectionResult[] =>
       results.filter(({ errorCode }) => codes.includes(errorCode));
@@ -31,30 +41,44 @@ export const KAFKA_LEADER_ELECTION: KafkaTool = {
     const failedElections = results.filter(
       (result) => !successfulElections.includes(result) && !unneededElections.includes(result),
     );
-    if (successfulElections.length > 0)
+    if (successfulElections.length > 0) {
       await output.write(
         `Successfully completed leader election (${type}) for partitions ${successfulElections.map(toPartitionKey).join(', ')}\n`,
       );
-    if (unneededElections.length > 0)
-      await output.write(`Valid replica already elected for partitions ${unneededElections.map(toPartitionKey).join(', ')}\n`);
-    for (const result of failedElections)
+    }
+    if (unneededElections.length > 0) {
+      await output.write(
+        `Valid replica already elected for partitions ${unneededElections.map(toPartitionKey).join(', ')}\n`,
+      );
+    }
+    for (const result of failedElections) {
       await output.write(
         `Error completing leader election (${type}) for partition: ${toPartitionKey(result)}: ${formatJavaError(result.errorCode, result.errorMessage)}\n`,
       );
-    if (failedElections.length > 0) throw new Error(`${failedElections.length} replica(s) could not be elected`);
+    }
+    if (failedElections.length > 0) {
+      throw new Error(`${failedElections.length} replica(s) could not be elected`);
+    }
     return 0;
   },
 };
 
 /** Returns undefined if the options select all partitions. */
 function parseSelectedPartitions(options: ToolOptions): readonly TopicPartition[] | undefined {
-  if (SCOPE_OPTIONS.filter((name) => options.has(name)).length !== 1)
-    throw new Error(`One and only one of the following options is required: ${SCOPE_OPTIONS.join(', ')}`);
+  if (SCOPE_OPTIONS.filter((name) => options.has(name)).length !== 1) {
+    throw new Error(
+      `One and only one of the following options is required: ${SCOPE_OPTIONS.join(', ')}`,
+    );
+  }
   const topic = options.value('topic');
   const partition = options.int('partition');
   const path = options.value('path-to-json-file');
-  if (topic !== undefined && partition === undefined) throw new Error('Missing required option(s): partition');
-  if (topic === undefined && partition !== undefined) throw new Error('Option partition is only allowed if topic is used');
+  if (topic !== undefined && partition === undefined) {
+    throw new Error('Missing required option(s): partition');
+  }
+  if (topic === undefined && partition !== undefined) {
+    throw new Error('Option partition is only allowed if topic is used');
+  }
   if (topic !== undefined && partition !== undefined) return [{ topic, partition }];
   return path === undefined ? undefined : readPartitionsFile(path, 'Replica election data');
 }

@@ -4,17 +4,19 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatJavaError } from './java-errors.ts';
 import type { KafkaTool } from './tool.ts';
 
-const parseCommaList = (text = ''): readonly string[] => text.split(',').filter((item) => item !== '');
+const parseCommaList = (text = ''): readonly string[] =>
+  text.split(',').filter((item) => item !== '');
 
 export const KAFKA_LOG_DIRS: KafkaTool = {
   async run({ client, options, output }) {
     const allBrokerIds = await client.listBrokerIds();
     const requestedBrokerIds = parseCommaList(options.value('broker-list')).map(Number);
     const missingBrokerIds = requestedBrokerIds.filter((id) => !allBrokerIds.includes(id));
-    if (missingBrokerIds.length > 0)
+    if (missingBrokerIds.length > 0) {
       throw new Error(
         `ERROR: The given brokers do not exist from --broker-list: ${missingBrokerIds.join(',')}. Current existent brokers: ${allBrokerIds.join(',')}`,
       );
+    }
     const topics = parseCommaList(options.value('topic-list'));
     const queriedBrokerIds = requestedBrokerIds.length === 0 ? allBrokerIds : requestedBrokerIds;
     await output.write('Querying brokers for log directories information\n');
@@ -35,13 +37,16 @@ export const KAFKA_LOG_DIRS: KafkaTool = {
                 isFuture: isFutureKey,
               })),
             ),
-          error: errorCode === ErrorCode.NONE ? null : formatJavaError(errorCode).replace(/:.*/, ''),
+          error:
+            errorCode === ErrorCode.NONE ? null : formatJavaError(errorCode).replace(/:.*/, ''),
           logDir,
         }));
         return { broker, logDirs };
       }),
     );
-    await output.write(`Received log directory information from brokers ${queriedBrokerIds.join(',')}\n`);
+    await output.write(
+      `Received log directory information from brokers ${queriedBrokerIds.join(',')}\n`,
+    );
     await output.write(`${JSON.stringify({ brokers, version: 1 })}\n`);
     return 0;
   },

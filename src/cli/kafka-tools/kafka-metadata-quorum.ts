@@ -1,5 +1,10 @@
 /** `kafka-metadata-quorum`: Apache Kafka's MetadataQuorumCommand. */
-import { describeCluster, describeQuorum, removeVoter, unregisterController } from '../../admin/cluster.ts';
+import {
+  describeCluster,
+  describeQuorum,
+  removeVoter,
+  unregisterController,
+} from '../../admin/cluster.ts';
 import type { ApiResponse } from '../../client/kafka.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
@@ -17,16 +22,25 @@ export const KAFKA_METADATA_QUORUM: KafkaTool = {
     if (options.positionals[0] === 'remove-controller') return removeController(call);
     const hasStatus = options.has('status');
     const hasReplication = options.has('replication');
-    if (hasStatus && hasReplication)
-      throw new Error('Only one of --status or --replication should be specified with describe sub-command');
-    if (!hasStatus && !hasReplication)
-      throw new Error('One of --status or --replication must be specified with describe sub-command');
-    if (hasStatus && options.has('human-readable'))
+    if (hasStatus && hasReplication) {
+      throw new Error(
+        'Only one of --status or --replication should be specified with describe sub-command',
+      );
+    }
+    if (!hasStatus && !hasReplication) {
+      throw new Error(
+        'One of --status or --replication must be specified with describe sub-command',
+      );
+    }
+    if (hasStatus && options.has('human-readable')) {
       throw new Error('The option --human-readable is only supported along with --replication');
+    }
     const quorum = await describeQuorum(call.client);
     const leader = quorum.currentVoters.find(({ replicaId }) => replicaId === quorum.leaderId);
     if (leader === undefined) throw new Error('No value present');
-    await (hasStatus ? describeStatus(call, quorum, leader) : describeReplication(call, quorum, leader));
+    await (hasStatus
+      ? describeStatus(call, quorum, leader)
+      : describeReplication(call, quorum, leader));
     return 0;
   },
 };
@@ -35,10 +49,15 @@ async function removeController({ client, options, output }: ToolInvocation): Pr
   const id = options.int('controller-id');
   const directoryId = options.value('controller-directory-id');
   if (id === undefined) throw new UsageError('argument --controller-id/-i is required');
-  if (directoryId === undefined) throw new UsageError('argument --controller-directory-id/-d is required');
+  if (directoryId === undefined) {
+    throw new UsageError('argument --controller-directory-id/-d is required');
+  }
   if (id < 0) throw new Error(`Invalid negative --controller-id: ${id}`);
-  if (!/^[\w-]{22}$/.test(directoryId))
-    throw new Error(`Failed to parse --controller-directory-id: ${directoryId} is not 22 characters of base64url`);
+  if (!/^[\w-]{22}$/.test(directoryId)) {
+    throw new Error(
+      `Failed to parse --controller-directory-id: ${directoryId} is not 22 characters of base64url`,
+    );
+  }
   const isDryRun = options.has('dry-run');
   if (!isDryRun) await removeVoter(id, directoryId, client);
   await output.writeLine(
@@ -46,14 +65,23 @@ async function removeController({ client, options, output }: ToolInvocation): Pr
   );
   if (!options.has('unregister')) return 0;
   if (!isDryRun) await unregisterController(id, client);
-  await output.writeLine(`${isDryRun ? 'DRY RUN of unregistering' : 'Unregistered'} KRaft controller ${id}`);
+  await output.writeLine(
+    `${isDryRun ? 'DRY RUN of unregistering' : 'Unregistered'} KRaft controller ${id}`,
+  );
   return 0;
 }
 
-async function describeStatus({ client, output }: ToolInvocation, quorum: Quorum, leader: Replica): Promise<void> {
+async function describeStatus(
+  { client, output }: ToolInvocation,
+  quorum: Quorum,
+  leader: Replica,
+): Promise<void> {
   const { clusterId } = await describeCluster(client);
-  const slowestVoter = quorum.currentVoters.reduce((a, b) => (b.logEndOffset < a.logEndOffset ? b : a));
-  const hasCaughtUpTimestamps = leader.lastCaughtUpTimestamp >= 0n && slowestVoter.lastCaughtUpTimestamp >= 0n;
+  const slowestVoter = quorum.currentVoters.reduce((a, b) =>
+    b.logEndOffset < a.logEndOffset ? b : a,
+  );
+  const hasCaughtUpTimestamps =
+    leader.lastCaughtUpTimestamp >= 0n && slowestVoter.lastCaughtUpTimestamp >= 0n;
   const lagMs =
     slowestVoter === leader
       ? 0n
@@ -72,12 +100,16 @@ async function describeStatus({ client, output }: ToolInvocation, quorum: Quorum
     CurrentVoters: formatReplicas(quorum.currentVoters),
     CurrentObservers: formatReplicas(quorum.observers),
   });
-  await output.write(lines.map(([name, value]) => `${padColumn(`${name}:`, 24)}${value}\n`).join(''));
+  await output.write(
+    lines.map(([name, value]) => `${padColumn(`${name}:`, 24)}${value}\n`).join(''),
+  );
 }
 
 function formatReplica({ replicaId, replicaDirectoryId }: Replica, nodes: Nodes): string {
   const listeners = nodes.find(({ nodeId }) => nodeId === replicaId)?.listeners ?? [];
-  const endpoints = listeners.map(({ name, host, port }) => `"${name}://${formatHostAndPort({ host, port })}"`);
+  const endpoints = listeners.map(
+    ({ name, host, port }) => `"${name}://${formatHostAndPort({ host, port })}"`,
+  );
   const parts = [
     `"id": ${replicaId}`,
     ...(replicaDirectoryId === ZERO_UUID ? [] : [`"directoryId": "${replicaDirectoryId}"`]),
@@ -86,23 +118,45 @@ function formatReplica({ replicaId, replicaDirectoryId }: Replica, nodes: Nodes)
   return `{${parts.join(', ')}}`;
 }
 
-async function describeReplication({ client, options, output }: ToolInvocation, quorum: Quorum, leader: Replica): Promise<void> {
+async function describeReplication(
+  { client, options, output }: ToolInvocation,
+  quorum: Quorum,
+  leader: Replica,
+): Promise<void> {
   const formatTimestamp = (timestamp: bigint): string => {
     if (timestamp < 0n) return '-1';
-    return options.has('human-readable') ? `${client.clock.now() - Number(timestamp)} ms ago` : String(timestamp);
+    return options.has('human-readable')
+      ? `${client.clock.now() - Number(timestamp)} ms ago`
+      : String(timestamp);
   };
   const buildRows = (replicas: readonly Replica[], status: string): string[][] =>
-    replicas.map(({ replicaId, replicaDirectoryId, logEndOffset, lastFetchTimestamp, lastCaughtUpTimestamp }) => [
-      String(replicaId),
-      replicaDirectoryId,
-      String(logEndOffset),
-      String(leader.logEndOffset - logEndOffset),
-      formatTimestamp(lastFetchTimestamp),
-      formatTimestamp(lastCaughtUpTimestamp),
-      status,
-    ]);
+    replicas.map(
+      ({
+        replicaId,
+        replicaDirectoryId,
+        logEndOffset,
+        lastFetchTimestamp,
+        lastCaughtUpTimestamp,
+      }) => [
+        String(replicaId),
+        replicaDirectoryId,
+        String(logEndOffset),
+        String(leader.logEndOffset - logEndOffset),
+        formatTimestamp(lastFetchTimestamp),
+        formatTimestamp(lastCaughtUpTimestamp),
+        status,
+      ],
+    );
   const rows = [
-    ['NodeId', 'DirectoryId', 'LogEndOffset', 'Lag', 'LastFetchTimestamp', 'LastCaughtUpTimestamp', 'Status'],
+    [
+      'NodeId',
+      'DirectoryId',
+      'LogEndOffset',
+      'Lag',
+      'LastFetchTimestamp',
+      'LastCaughtUpTimestamp',
+      'Status',
+    ],
     ...buildRows([leader], 'Leader'),
     ...buildRows(
       quorum.currentVoters.filter((replica) => replica !== leader),
@@ -110,6 +164,12 @@ async function describeReplication({ client, options, output }: ToolInvocation, 
     ),
     ...buildRows(quorum.observers, 'Observer'),
   ];
-  const widths = (rows[0] ?? []).map((_name, i) => Math.max(...rows.map((row) => row[i]?.length ?? 0)));
-  await output.write(rows.map((row) => `${row.map((cell, i) => `${padColumn(cell, widths[i] ?? 0)}\t`).join('')}\n`).join(''));
+  const widths = (rows[0] ?? []).map((_name, i) =>
+    Math.max(...rows.map((row) => row[i]?.length ?? 0)),
+  );
+  await output.write(
+    rows
+      .map((row) => `${row.map((cell, i) => `${padColumn(cell, widths[i] ?? 0)}\t`).join('')}\n`)
+      .join(''),
+  );
 }

@@ -12,7 +12,12 @@ import type { KafkaTool, ToolInvocation } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
 const PAYLOAD_OPTIONS = ['record-size', 'payload-file', 'payload-monotonic'];
-const REPLACEMENT_BY_DEPRECATED_OPTION = { 'producer-props': 'command-property', 'producer.config': 'command-config' };
+
+const REPLACEMENT_BY_DEPRECATED_OPTION = {
+  'producer-props': 'command-property',
+  'producer.config': 'command-config',
+};
+
 /** The defaults of Java's producer: requests of 16 KiB, five in flight. */
 const DEFAULT_BATCH_BYTES = 16_384;
 const DEFAULT_MAX_IN_FLIGHT_REQUESTS = 5;
@@ -35,11 +40,15 @@ export const KAFKA_PRODUCER_PERF_TEST: KafkaTool = {
     const { client, options, output } = call;
     const configs = parseProducerConfigs(client.config.properties);
     const plan = await buildTestPlan(call, configs);
-    for (const [deprecatedOption, replacementOption] of Object.entries(REPLACEMENT_BY_DEPRECATED_OPTION))
-      if (options.has(deprecatedOption))
+    for (const [deprecatedOption, replacementOption] of Object.entries(
+      REPLACEMENT_BY_DEPRECATED_OPTION,
+    )) {
+      if (options.has(deprecatedOption)) {
         await output.write(
           `Option --${deprecatedOption} has been deprecated and will be removed in a future version. Use --${replacementOption} instead.\n`,
         );
+      }
+    }
     const topic = options.value('topic') ?? '';
     const sender = await RecordSender.open(client, {
       ...configs,
@@ -57,28 +66,51 @@ export const KAFKA_PRODUCER_PERF_TEST: KafkaTool = {
   },
 };
 
-function readNumberOption(options: ToolOptions, name: string, min: number, defaultValue = Number.NaN): number {
+function readNumberOption(
+  options: ToolOptions,
+  name: string,
+  min: number,
+  defaultValue = Number.NaN,
+): number {
   const count = options.long(name) ?? defaultValue;
-  if (count < min) throw new UsageError(`--${name} should be greater than ${min === 1 ? 'zero' : min - 1}.`);
+  if (count < min) {
+    throw new UsageError(`--${name} should be greater than ${min === 1 ? 'zero' : min - 1}.`);
+  }
   return count;
 }
 
-async function buildTestPlan(call: ToolInvocation, configs: ProducerConfigs): Promise<PerfTestPlan> {
+async function buildTestPlan(
+  call: ToolInvocation,
+  configs: ProducerConfigs,
+): Promise<PerfTestPlan> {
   const { options } = call;
-  if (!['bootstrap-server', ...Object.entries(REPLACEMENT_BY_DEPRECATED_OPTION).flat()].some((name) => options.has(name)))
+  if (
+    !['bootstrap-server', ...Object.entries(REPLACEMENT_BY_DEPRECATED_OPTION).flat()].some((name) =>
+      options.has(name),
+    )
+  ) {
     throw new UsageError(
       'At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or --command-config must be specified.',
     );
-  if (PAYLOAD_OPTIONS.filter((name) => options.has(name)).length !== 1)
-    throw new UsageError('Note that you must provide exactly one of --record-size, --payload-file or --payload-monotonic.');
+  }
+  if (PAYLOAD_OPTIONS.filter((name) => options.has(name)).length !== 1) {
+    throw new UsageError(
+      'Note that you must provide exactly one of --record-size, --payload-file or --payload-monotonic.',
+    );
+  }
   const count = readNumberOption(options, 'num-records', 1);
   const warmupCount = Math.max(0, options.long('warmup-records') ?? 0);
-  if (warmupCount >= count)
+  if (warmupCount >= count) {
     throw new UsageError(
       'The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.',
     );
+  }
   const throughput = Number(options.value('throughput'));
-  if (Number.isNaN(throughput)) throw new UsageError(`argument --throughput: could not convert '${options.value('throughput')}'`);
+  if (Number.isNaN(throughput)) {
+    throw new UsageError(
+      `argument --throughput: could not convert '${options.value('throughput')}'`,
+    );
+  }
   return {
     count,
     warmupCount,
@@ -88,17 +120,28 @@ async function buildTestPlan(call: ToolInvocation, configs: ProducerConfigs): Pr
   };
 }
 
-async function createPayloadGenerator({ client, options, output }: ToolInvocation): Promise<(index: number) => Buffer> {
+async function createPayloadGenerator({
+  client,
+  options,
+  output,
+}: ToolInvocation): Promise<(index: number) => Buffer> {
   if (options.has('payload-monotonic')) return (index) => Buffer.from(String(index));
   const file = options.value('payload-file');
   if (file === undefined) {
     const size = readNumberOption(options, 'record-size', 1);
-    return () => client.random.bytes(size).map((byte) => CHAR_CODE_A + (byte % ALPHABET_SIZE)) as Buffer;
+    return () =>
+      client.random.bytes(size).map((byte) => CHAR_CODE_A + (byte % ALPHABET_SIZE)) as Buffer;
   }
   await output.write(`Reading payloads from: ${resolve(file)}\n`);
   const delimiter = options.value('payload-delimiter') ?? '\\n';
   let text = '';
-  for await (const bytes of withEncodingWarning([new NodeFiles().readFile(file)], file, delimiter)) text += bytes.toString();
+  for await (const bytes of withEncodingWarning(
+    [new NodeFiles().readFile(file)],
+    file,
+    delimiter,
+  )) {
+    text += bytes.toString();
+  }
   const parts = text.split(delimiter === '\\n' ? '\n' : delimiter);
   if (parts.at(-1) === '') parts.pop();
   if (parts.length === 0) throw new Error('File does not exist or empty file provided.');
@@ -107,10 +150,17 @@ async function createPayloadGenerator({ client, options, output }: ToolInvocatio
   return () => values[client.random.bytes(4).readUInt32BE() % values.length] as Buffer;
 }
 
-async function runPerfTest({ client, options, output }: ToolInvocation, sender: RecordSender, plan: PerfTestPlan): Promise<void> {
+async function runPerfTest(
+  { client, options, output }: ToolInvocation,
+  sender: RecordSender,
+  plan: PerfTestPlan,
+): Promise<void> {
   const { count, warmupCount, throughput, batchBytes, createPayload } = plan;
-  if (warmupCount > 0)
-    await output.write(`Warmup first ${warmupCount} records. Steady state results will print after the complete test summary.\n`);
+  if (warmupCount > 0) {
+    await output.write(
+      `Warmup first ${warmupCount} records. Steady state results will print after the complete test summary.\n`,
+    );
+  }
   const now = (): number => client.clock.monotonic();
   const intervalMs = readNumberOption(options, 'reporting-interval', 1, 5000);
   const startMs = now();
@@ -127,8 +177,13 @@ async function runPerfTest({ client, options, output }: ToolInvocation, sender: 
     if (index >= warmupCount && warmupCount > 0) steadyStateStats ??= createLatencyStats(now);
     const phaseEndIndex = index < warmupCount ? warmupCount : count;
     const records: InputRecord[] = [];
-    const allowedRecordCount = throughput > 0 ? ((now() - startMs) * throughput) / 1000 + 1 : Infinity;
-    for (let bytes = 0; index < Math.min(phaseEndIndex, allowedRecordCount) && bytes < batchBytes; index++) {
+    const allowedRecordCount =
+      throughput > 0 ? ((now() - startMs) * throughput) / 1000 + 1 : Infinity;
+    for (
+      let bytes = 0;
+      index < Math.min(phaseEndIndex, allowedRecordCount) && bytes < batchBytes;
+      index++
+    ) {
       const value = createPayload(index);
       records.push({ key: null, value, headers: [], timestamp: undefined });
       bytes += value.length;
@@ -148,5 +203,7 @@ async function runPerfTest({ client, options, output }: ToolInvocation, sender: 
     await reportWindowIfDue();
   }
   await sender.flush();
-  await output.write(totalStats.formatTotalReport('') + (steadyStateStats?.formatTotalReport(' steady state') ?? ''));
+  await output.write(
+    totalStats.formatTotalReport('') + (steadyStateStats?.formatTotalReport(' steady state') ?? ''),
+  );
 }

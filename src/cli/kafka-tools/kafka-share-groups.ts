@@ -29,15 +29,18 @@ import { padColumn, printToStderr, type KafkaTool, type ToolInvocation } from '.
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'];
+
 export const KAFKA_SHARE_GROUPS: KafkaTool = {
   printsJavaExceptions: true,
   configByOption: { timeout: 'default.api.timeout.ms' },
   async run(call) {
     const { options } = call;
     checkGroupOptions(options);
-    for (const scope of ['topic', 'all-topics'])
-      if (options.has('delete') && options.has(scope))
+    for (const scope of ['topic', 'all-topics']) {
+      if (options.has('delete') && options.has(scope)) {
         throw new UsageError(`Option [delete] does not take the option: [${scope}]`);
+      }
+    }
     if (options.has('reset-offsets')) checkResetOptions(options);
     const action = requireSingleAction(options, ACTIONS, '.');
     if (action === 'list') await runList(call);
@@ -52,24 +55,34 @@ export const KAFKA_SHARE_GROUPS: KafkaTool = {
 
 function checkResetOptions(options: ToolOptions): void {
   const requireOneOf = (names: readonly string[], text: string): void => {
-    if (!names.some((name) => options.has(name))) throw new UsageError(`Option [reset-offsets] takes ${text}`);
+    if (!names.some((name) => options.has(name))) {
+      throw new UsageError(`Option [reset-offsets] takes ${text}`);
+    }
   };
   requireOneOf(['execute', 'dry-run'], 'the option: [execute] or [dry-run]');
   requireOneOf(['group'], 'the option: [group]');
   requireOneOf(['topic', 'all-topics'], 'one of these options: [all-topics], [topic]');
   const scenarios = ['to-earliest', 'to-latest', 'to-datetime'];
-  for (const scenario of scenarios) options.forbidTogether(scenario, ...scenarios.filter((other) => other !== scenario));
+  for (const scenario of scenarios) {
+    options.forbidTogether(scenario, ...scenarios.filter((other) => other !== scenario));
+  }
   requireOneOf(scenarios, 'one of these options: [to-datetime], [to-earliest], [to-latest]');
 }
 
-const listShareGroups = async ({ client }: ToolInvocation) => (await listGroups(client)).filter(({ type }) => type === 'share');
+const listShareGroups = async ({ client }: ToolInvocation) =>
+  (await listGroups(client)).filter(({ type }) => type === 'share');
 
 async function runList(call: ToolInvocation): Promise<void> {
   const { options, output } = call;
-  const groups = (await listShareGroups(call)).filter(({ state }) => matchesListFilter(options, 'state', state));
+  const groups = (await listShareGroups(call)).filter(({ state }) =>
+    matchesListFilter(options, 'state', state),
+  );
   const width = Math.max(15, ...groups.map(({ groupId }) => groupId.length));
   const rows = options.has('state')
-    ? [`${padColumn('GROUP', width)} STATE`, ...groups.map(({ groupId, state }) => `${padColumn(groupId, width)} ${state}`)]
+    ? [
+        `${padColumn('GROUP', width)} STATE`,
+        ...groups.map(({ groupId, state }) => `${padColumn(groupId, width)} ${state}`),
+      ]
     : groups.map(({ groupId }) => groupId);
   await output.write(rows.map((row) => `${row}\n`).join(''));
 }
@@ -81,25 +94,36 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
     : options.values('group');
   for (const groupId of groupIds.toSorted()) {
     const group = await findGroup(groupId, client);
-    if (group?.type !== 'share') throw new Error(formatJavaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`));
+    if (group?.type !== 'share') {
+      throw new Error(formatJavaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`));
+    }
     const isOffsetsView = !options.has('members') && !options.has('state');
-    if (group.state === 'Empty' && !isOffsetsView) printToStderr(`\nShare group '${groupId}' has no active members.\n`);
+    if (group.state === 'Empty' && !isOffsetsView) {
+      printToStderr(`\nShare group '${groupId}' has no active members.\n`);
+    }
     if (options.has('members')) await describeMembers(call, group);
     else if (options.has('state')) await printGroupState(call, group);
     else await describeOffsets(call, groupId);
   }
 }
 
-async function describeOffsets({ client, options, output }: ToolInvocation, groupId: string): Promise<void> {
+async function describeOffsets(
+  { client, options, output }: ToolInvocation,
+  groupId: string,
+): Promise<void> {
   const { groups } = await client.sendToCoordinator(groupId, 'describeShareGroupOffsets', {
     groups: [{ groupId, topics: null }],
   });
   const isVerbose = options.has('verbose');
   const rows = groups
     .flatMap(({ topics }) =>
-      topics.flatMap(({ topicName, partitions }) => partitions.map((partition) => ({ topic: topicName, ...partition }))),
+      topics.flatMap(({ topicName, partitions }) =>
+        partitions.map((partition) => ({ topic: topicName, ...partition })),
+      ),
     )
-    .toSorted((a, b) => (a.topic === b.topic ? a.partitionIndex - b.partitionIndex : a.topic < b.topic ? -1 : 1))
+    .toSorted((a, b) =>
+      a.topic === b.topic ? a.partitionIndex - b.partitionIndex : a.topic < b.topic ? -1 : 1,
+    )
     .map(({ topic, partitionIndex, startOffset, leaderEpoch, lag }) => {
       const hasStartOffset = startOffset >= 0n;
       const offset = hasStartOffset ? String(startOffset) : null;
@@ -112,21 +136,42 @@ async function describeOffsets({ client, options, output }: ToolInvocation, grou
         hasStartOffset && lag >= 0n ? String(lag) : null,
       ];
     });
-  const headerRow = ['GROUP', 'TOPIC', 'PARTITION', ...(isVerbose ? ['LEADER-EPOCH'] : []), 'START-OFFSET', 'LAG'];
+  const headerRow = [
+    'GROUP',
+    'TOPIC',
+    'PARTITION',
+    ...(isVerbose ? ['LEADER-EPOCH'] : []),
+    'START-OFFSET',
+    'LAG',
+  ];
   await output.write(
     rows.length === 0
       ? `\nShare group '${groupId}' has no offset information.\n`
-      : formatGroupTable([15, 15, 10, ...(isVerbose ? [13] : []), 13, 0], [headerRow, ...rows], (index) => index < 2),
+      : formatGroupTable(
+          [15, 15, 10, ...(isVerbose ? [13] : []), 13, 0],
+          [headerRow, ...rows],
+          (index) => index < 2,
+        ),
   );
 }
 
-async function describeMembers({ options, output }: ToolInvocation, { groupId, members }: GroupDescription): Promise<void> {
+async function describeMembers(
+  { options, output }: ToolInvocation,
+  { groupId, members }: GroupDescription,
+): Promise<void> {
   if (members.length === 0) return;
   const isVerbose = options.has('verbose');
   const rows = members
     .toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1))
     .map(({ memberId, clientHost, clientId, assignment, memberEpoch }) => [
-      ...[groupId, memberId, clientHost, clientId, countAssignedPartitions(assignment), ...(isVerbose ? [memberEpoch] : [])],
+      ...[
+        groupId,
+        memberId,
+        clientHost,
+        clientId,
+        countAssignedPartitions(assignment),
+        ...(isVerbose ? [memberEpoch] : []),
+      ],
       formatAssignment(assignment),
     ]);
   const headerRow = [
@@ -139,19 +184,32 @@ async function describeMembers({ options, output }: ToolInvocation, { groupId, m
     'ASSIGNMENT',
   ];
   await output.write(
-    formatGroupTable([15, 15, 15, 15, 12, ...(isVerbose ? [13] : []), 0], [headerRow, ...rows], (index) => index < 4),
+    formatGroupTable(
+      [15, 15, 15, 15, 12, ...(isVerbose ? [13] : []), 0],
+      [headerRow, ...rows],
+      (index) => index < 4,
+    ),
   );
 }
 
 async function runDelete(call: ToolInvocation): Promise<void> {
   const { client, options } = call;
   const existingGroups = await listShareGroups(call);
-  const requestedGroupIds = options.has('all-groups') ? existingGroups.map(({ groupId }) => groupId) : options.values('group');
+  const requestedGroupIds = options.has('all-groups')
+    ? existingGroups.map(({ groupId }) => groupId)
+    : options.values('group');
   await deleteGroupsAndReport(new Set(requestedGroupIds), 'share', call, async (groupId) => {
     const state = existingGroups.find((group) => group.groupId === groupId)?.state;
-    if (state === undefined)
-      throw new Error(formatJavaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group '${groupId}' is not a share group.`));
-    if (state !== 'Empty') throw new Error(formatJavaError(ErrorCode.NON_EMPTY_GROUP, `Share group '${groupId}' is not EMPTY.`));
+    if (state === undefined) {
+      throw new Error(
+        formatJavaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group '${groupId}' is not a share group.`),
+      );
+    }
+    if (state !== 'Empty') {
+      throw new Error(
+        formatJavaError(ErrorCode.NON_EMPTY_GROUP, `Share group '${groupId}' is not EMPTY.`),
+      );
+    }
     await deleteGroup(groupId, client);
   });
 }
@@ -165,10 +223,15 @@ async function runResetOffsets({ client, options, output }: ToolInvocation): Pro
   }
   const currentOffsets = await fetchGroupOffsets({ groupId, type: 'share' }, client);
   const requestedPartitions = options.has('topic')
-    ? await selectCommittedOffsets(options.values('topic').map(parseTopicOption), currentOffsets, client)
+    ? await selectCommittedOffsets(
+        options.values('topic').map(parseTopicOption),
+        currentOffsets,
+        client,
+      )
     : currentOffsets;
   const timeMs = parseToDatetimeOption(options);
-  const position: OffsetResetTarget = timeMs === undefined ? (options.has('to-earliest') ? 'earliest' : 'latest') : { timeMs };
+  const position: OffsetResetTarget =
+    timeMs === undefined ? (options.has('to-earliest') ? 'earliest' : 'latest') : { timeMs };
   const offsets = await computeResetOffsets(requestedPartitions, position, client);
   if (options.has('execute')) await alterGroupOffsets({ groupId, type: 'share' }, offsets, client);
   await output.write(
@@ -182,15 +245,25 @@ async function runResetOffsets({ client, options, output }: ToolInvocation): Pro
 
 async function removeOffsets({ client, options, output }: ToolInvocation): Promise<void> {
   const topics = [...new Set(options.values('topic'))].toSorted();
-  const { errorCode, errorMessage, responses } = await deleteShareOffsets(options.value('group') ?? '', topics, client);
-  if (GROUP_ERROR_CODES.includes(errorCode)) await output.write(`\nError: ${getJavaErrorMessage(errorCode, errorMessage)}\n`);
+  const { errorCode, errorMessage, responses } = await deleteShareOffsets(
+    options.value('group') ?? '',
+    topics,
+    client,
+  );
+  if (GROUP_ERROR_CODES.includes(errorCode)) {
+    await output.write(`\nError: ${getJavaErrorMessage(errorCode, errorMessage)}\n`);
+  }
   const rows = topics.map((topic) => {
     const topicResult =
-      errorCode === ErrorCode.NONE ? responses.find(({ topicName }) => topicName === topic) : { errorCode, errorMessage };
+      errorCode === ErrorCode.NONE
+        ? responses.find(({ topicName }) => topicName === topic)
+        : { errorCode, errorMessage };
     const isSuccessful = topicResult === undefined || topicResult.errorCode === ErrorCode.NONE;
     return [
       topic,
-      isSuccessful ? 'Successful' : `Error: ${getJavaErrorMessage(topicResult.errorCode, topicResult.errorMessage)}`,
+      isSuccessful
+        ? 'Successful'
+        : `Error: ${getJavaErrorMessage(topicResult.errorCode, topicResult.errorMessage)}`,
     ];
   });
   await output.write(formatGroupTable([15, 0], [['TOPIC', 'STATUS'], ...rows]));

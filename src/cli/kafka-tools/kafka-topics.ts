@@ -11,6 +11,7 @@ import type { KafkaTool, ToolInvocation } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
 const ACTIONS = ['list', 'describe', 'create', 'alter', 'delete'];
+
 /** The actions that accept these options. Every action accepts the other options. */
 const ACTIONS_BY_OPTION: Readonly<Record<string, readonly string[]>> = {
   config: ['create'],
@@ -26,32 +27,56 @@ const ACTIONS_BY_OPTION: Readonly<Record<string, readonly string[]>> = {
   'unavailable-partitions': ['describe'],
   'under-min-isr-partitions': ['describe'],
 };
+
 const DEFAULT_PARTITIONS_PER_RESPONSE = 2000;
 
 export const KAFKA_TOPICS: KafkaTool = {
   async run(call) {
     const { options, output } = call;
     const actions = ACTIONS.filter((action) => options.has(action));
-    if (actions.length !== 1)
-      throw new UsageError('Command must include exactly one action: --list, --describe, --create, --alter or --delete');
+    if (actions.length !== 1) {
+      throw new UsageError(
+        'Command must include exactly one action: --list, --describe, --create, --alter or --delete',
+      );
+    }
     if (!options.has('bootstrap-server')) throw new Error('--bootstrap-server must be specified');
-    if (!options.has('list') && !options.has('describe') && !options.has('topic'))
+    if (!options.has('list') && !options.has('describe') && !options.has('topic')) {
       throw new UsageError('Missing required argument "[topic]"');
-    if (options.has('alter') && !options.has('partitions')) throw new UsageError('Missing required argument "[partitions]"');
-    for (const [option, allowedActions] of Object.entries(ACTIONS_BY_OPTION))
-      options.forbidTogether(option, ...ACTIONS.filter((action) => !allowedActions.includes(action)));
-    if (options.has('create')) options.forbidTogether('replica-assignment', 'partitions', 'replication-factor');
-    if (options.has('list')) await output.write(`${(await findMatchingTopics(call)).map(({ name }) => name).join('\n')}\n`);
-    else if (options.has('create')) await runCreate(call);
-    else if (options.has('describe')) await runDescribe(call);
-    else if (options.has('alter')) await runAlter(call);
-    else await runDelete(call);
+    }
+    if (options.has('alter') && !options.has('partitions')) {
+      throw new UsageError('Missing required argument "[partitions]"');
+    }
+    for (const [option, allowedActions] of Object.entries(ACTIONS_BY_OPTION)) {
+      options.forbidTogether(
+        option,
+        ...ACTIONS.filter((action) => !allowedActions.includes(action)),
+      );
+    }
+    if (options.has('create')) {
+      options.forbidTogether('replica-assignment', 'partitions', 'replication-factor');
+    }
+    if (options.has('list')) {
+      await output.write(
+        `${(await findMatchingTopics(call)).map(({ name }) => name).join('\n')}\n`,
+      );
+    } else if (options.has('create')) {
+      await runCreate(call);
+    } else if (options.has('describe')) {
+      await runDescribe(call);
+    } else if (options.has('alter')) {
+      await runAlter(call);
+    } else {
+      await runDelete(call);
+    }
     return 0;
   },
   errorFormat: { prefix: 'Error while executing topic command :', exitCode: 1 },
 };
 
-/** Returns the topics whose whole name matches `--topic`, a comma-separated list of regular expressions. */
+/**
+ * Returns the topics whose whole name matches `--topic`, a comma-separated list of regular
+ * expressions.
+ */
 async function findMatchingTopics({ client, options }: ToolInvocation): Promise<Topic[]> {
   const pattern = options
     .value('topic')
@@ -72,36 +97,49 @@ async function findMatchingTopics({ client, options }: ToolInvocation): Promise<
 async function requireMatchingTopics(call: ToolInvocation): Promise<Topic[]> {
   const topics = await findMatchingTopics(call);
   const name = call.options.value('topic');
-  if (topics.length === 0 && name !== undefined && !call.options.has('if-exists'))
+  if (topics.length === 0 && name !== undefined && !call.options.has('if-exists')) {
     throw new Error(`Topic '${name}' does not exist as expected`);
+  }
   return topics;
 }
 
 /** Parses replica assignments: `1:2,2:1` lists the brokers of each partition. */
 function parseReplicaAssignments(options: ToolOptions) {
   const text = options.value('replica-assignment') ?? '';
-  if (!/^(?:\d+(?:[:,]\d+)*)?$/.test(text)) throw new Error(`Invalid replica assignment '${text}'; write 1:2,2:1`);
+  if (!/^(?:\d+(?:[:,]\d+)*)?$/.test(text)) {
+    throw new Error(`Invalid replica assignment '${text}'; write 1:2,2:1`);
+  }
   const partitions = text === '' ? [] : text.split(',');
-  return partitions.map((brokers, partitionIndex) => ({ partitionIndex, brokerIds: brokers.split(':').map(Number) }));
+  return partitions.map((brokers, partitionIndex) => ({
+    partitionIndex,
+    brokerIds: brokers.split(':').map(Number),
+  }));
 }
 
 async function runCreate({ client, options, output }: ToolInvocation): Promise<void> {
   const name = options.value('topic') ?? '';
-  if (/[._]/.test(name))
+  if (/[._]/.test(name)) {
     await output.write(
       "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. To avoid issues it is best to use either, but not both.\n",
     );
+  }
   const configs = options.values('config').map((text): [string, string] => {
     const [, key, value] = /^\s*([^=]*?)\s*=\s*(.*?)\s*$/.exec(text) ?? [];
-    if (key === undefined || value === undefined || value === '')
-      throw new Error('requirement failed: Invalid topic config: all configs to be added must be in the format "key=val".');
+    if (key === undefined || value === undefined || value === '') {
+      throw new Error(
+        'requirement failed: Invalid topic config: all configs to be added must be in the format "key=val".',
+      );
+    }
     return [key, value];
   });
   const replicationFactor = options.int('replication-factor');
   const partitions = options.int('partitions');
-  if (replicationFactor !== undefined && (replicationFactor < 1 || replicationFactor > 32767))
+  if (replicationFactor !== undefined && (replicationFactor < 1 || replicationFactor > 32767)) {
     throw new Error('The replication factor must be between 1 and 32767 inclusive');
-  if (partitions !== undefined && partitions < 1) throw new Error('The partitions must be greater than 0');
+  }
+  if (partitions !== undefined && partitions < 1) {
+    throw new Error('The partitions must be greater than 0');
+  }
   const topic = {
     name,
     partitions,
@@ -111,8 +149,9 @@ async function runCreate({ client, options, output }: ToolInvocation): Promise<v
   };
   const [result] = await createTopics([topic], client);
   if (result?.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && options.has('if-not-exists')) return;
-  if (result !== undefined && result.errorCode !== 0)
+  if (result !== undefined && result.errorCode !== 0) {
     throw new Error(result.errorMessage ?? failureFromErrorCode(name, result.errorCode).message);
+  }
   await output.write(`Created topic ${name}.\n`);
 }
 
@@ -124,19 +163,28 @@ async function runAlter(call: ToolInvocation): Promise<void> {
     count,
     call.client,
     parseReplicaAssignments(call.options),
-  ))
-    if (errorCode !== 0) throw new Error(errorMessage ?? failureFromErrorCode(name, errorCode).message);
+  )) {
+    if (errorCode !== 0) {
+      throw new Error(errorMessage ?? failureFromErrorCode(name, errorCode).message);
+    }
+  }
 }
 
 async function runDelete(call: ToolInvocation): Promise<void> {
   const names = (await requireMatchingTopics(call)).map(({ name }) => name);
   if (names.length === 0) return;
-  for (const { name, errorCode, errorMessage } of await deleteTopics(names, call.client))
-    if (errorCode !== 0) throw new Error(errorMessage ?? failureFromErrorCode(name ?? '', errorCode).message);
+  for (const { name, errorCode, errorMessage } of await deleteTopics(names, call.client)) {
+    if (errorCode !== 0) {
+      throw new Error(errorMessage ?? failureFromErrorCode(name ?? '', errorCode).message);
+    }
+  }
 }
 
-type DescribedPartition = ApiResponse<'describeTopicPartitions'>['topics'][number]['partitions'][number];
-type Partition = Topic['partitions'][number] & Partial<Pick<DescribedPartition, 'eligibleLeaderReplicas' | 'lastKnownElr'>>;
+type DescribedPartition =
+  ApiResponse<'describeTopicPartitions'>['topics'][number]['partitions'][number];
+
+type Partition = Topic['partitions'][number] &
+  Partial<Pick<DescribedPartition, 'eligibleLeaderReplicas' | 'lastKnownElr'>>;
 
 async function runDescribe(call: ToolInvocation): Promise<void> {
   const { client, options, output } = call;
@@ -146,12 +194,17 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
   const partitions = await fetchPartitionsByTopic(client, topics, limit);
   const { brokers } = await client.getClusterMetadata();
   const hasOption = (name: string): boolean => options.has(name);
-  const isUnfiltered = !['under-replicated', 'unavailable', 'under-min-isr', 'at-min-isr'].some((name) =>
-    hasOption(`${name}-partitions`),
+  const isUnfiltered = !['under-replicated', 'unavailable', 'under-min-isr', 'at-min-isr'].some(
+    (name) => hasOption(`${name}-partitions`),
   );
   for (const topic of topics) {
-    const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name: topic.name }, client);
-    const overriddenConfigs = configs.filter(({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG);
+    const { configs } = await describeConfigs(
+      { type: ConfigResourceType.TOPIC, name: topic.name },
+      client,
+    );
+    const overriddenConfigs = configs.filter(
+      ({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG,
+    );
     const topicPartitions = partitions.get(topic.name) ?? [];
     if (isUnfiltered && !(hasOption('topics-with-overrides') && overriddenConfigs.length === 0)) {
       const configsText = overriddenConfigs.map(({ name, value }) => `${name}=${value}`).join(',');
@@ -162,7 +215,11 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
     }
     if (hasOption('topics-with-overrides')) continue;
     const minIsr = Number(configs.find(({ name }) => name === 'min.insync.replicas')?.value ?? 1);
-    const matchesFilter = ({ leaderId, replicaNodes: replicas, isrNodes: isr }: Partition): boolean =>
+    const matchesFilter = ({
+      leaderId,
+      replicaNodes: replicas,
+      isrNodes: isr,
+    }: Partition): boolean =>
       isUnfiltered ||
       (hasOption('under-replicated-partitions') && isr.length < replicas.length) ||
       (hasOption('unavailable-partitions') && !brokers.some(({ nodeId }) => nodeId === leaderId)) ||
@@ -178,7 +235,8 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
 }
 
 function formatPartitionLine(topic: string, partition: Partition): string {
-  const { partitionIndex, leaderId, replicaNodes, isrNodes, eligibleLeaderReplicas, lastKnownElr } = partition;
+  const { partitionIndex, leaderId, replicaNodes, isrNodes, eligibleLeaderReplicas, lastKnownElr } =
+    partition;
   const fields = [
     `Topic: ${topic}`,
     `Partition: ${partitionIndex}`,
@@ -191,21 +249,32 @@ function formatPartitionLine(topic: string, partition: Partition): string {
   return `\t${fields.join('\t')}\n`;
 }
 
-/** Uses DescribeTopicPartitions if possible, because Metadata does not return eligible leader replicas. */
+/**
+ * Uses DescribeTopicPartitions if possible, because Metadata does not return eligible leader
+ * replicas.
+ */
 async function fetchPartitionsByTopic(
   client: KafkaClient,
   topics: readonly Topic[],
   limit: number,
 ): Promise<Map<string, Partition[]>> {
-  if (!(await client.supportsApi('describeTopicPartitions')))
+  if (!(await client.supportsApi('describeTopicPartitions'))) {
     return new Map(topics.map(({ name, partitions }) => [name, partitions]));
+  }
   const partitionsByTopic = new Map<string, Partition[]>();
   const names = topics.map(({ name }) => ({ name }));
   for (let cursor: ApiResponse<'describeTopicPartitions'>['nextCursor'] = null; ; ) {
     const request = { topics: names, responsePartitionLimit: limit, cursor };
-    const response: ApiResponse<'describeTopicPartitions'> = await client.sendToAnyBroker('describeTopicPartitions', request);
-    for (const { name, partitions } of response.topics)
-      partitionsByTopic.set(name ?? '', [...(partitionsByTopic.get(name ?? '') ?? []), ...partitions]);
+    const response: ApiResponse<'describeTopicPartitions'> = await client.sendToAnyBroker(
+      'describeTopicPartitions',
+      request,
+    );
+    for (const { name, partitions } of response.topics) {
+      partitionsByTopic.set(name ?? '', [
+        ...(partitionsByTopic.get(name ?? '') ?? []),
+        ...partitions,
+      ]);
+    }
     cursor = response.nextCursor;
     if (cursor === null) return partitionsByTopic;
   }

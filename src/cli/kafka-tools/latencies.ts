@@ -19,8 +19,10 @@ export function createLatencyStats(now: () => number): LatencyStats {
     const seconds = Math.max(1, now() - startMs) / 1000;
     return { records: latenciesMs.length / seconds, megabytes: bytes / seconds / MEGABYTE };
   };
-  const computeAverageMs = (): number => (latenciesMs.length === 0 ? 0 : latencySumMs / latenciesMs.length);
-  const computeMaxMs = (): number => latenciesMs.reduce((maxMs, latencyMs) => Math.max(maxMs, latencyMs), 0);
+  const computeAverageMs = (): number =>
+    latenciesMs.length === 0 ? 0 : latencySumMs / latenciesMs.length;
+  const computeMaxMs = (): number =>
+    latenciesMs.reduce((maxMs, latencyMs) => Math.max(maxMs, latencyMs), 0);
   return {
     startMs,
     recordLatency(latencyMs, size) {
@@ -37,7 +39,8 @@ export function createLatencyStats(now: () => number): LatencyStats {
       const { records: recordsPerSecond, megabytes: megabytesPerSecond } = computeRates();
       const sortedLatenciesMs = latenciesMs.toSorted((a, b) => a - b);
       const percentileTexts = [50, 95, 99, 99.9].map(
-        (percentile) => `${sortedLatenciesMs[Math.floor((percentile / 100) * sortedLatenciesMs.length)] ?? 0} ms ${percentile}th`,
+        (percentile) =>
+          `${sortedLatenciesMs[Math.floor((percentile / 100) * sortedLatenciesMs.length)] ?? 0} ms ${percentile}th`,
       );
       return `${latenciesMs.length}${label} records sent, ${recordsPerSecond.toFixed(6)} records/sec (${megabytesPerSecond.toFixed(2)} MB/sec), ${computeAverageMs().toFixed(2)} ms avg latency, ${computeMaxMs().toFixed(2)} ms max latency, ${percentileTexts.join(', ')}.\n`;
     },

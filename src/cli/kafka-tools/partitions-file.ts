@@ -1,4 +1,7 @@
-/** Reads a list of partitions from a JSON file: `{"partitions": [{"topic": "orders", "partition": 1}]}`. */
+/**
+ * Reads a list of partitions from a JSON file:
+ * `{"partitions": [{"topic": "orders", "partition": 1}]}`.
+ */
 import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { NodeFiles } from '../../world/node-files.ts';
@@ -11,13 +14,23 @@ interface PartitionOffset extends TopicPartition {
 export const readPartitionsFile = (path: string, fileLabel: string): readonly TopicPartition[] =>
   readEntries(path, fileLabel, { topic: 'orders', partition: 1 });
 
-/** Like `readPartitionsFile`, for files with an offset for each partition: `{"topic": "orders", "partition": 1, "offset": 5}`. */
+/**
+ * Like `readPartitionsFile`, for files with an offset for each partition:
+ * `{"topic": "orders", "partition": 1, "offset": 5}`.
+ */
 export const readOffsetsFile = (path: string, fileLabel: string): readonly PartitionOffset[] =>
   readEntries(path, fileLabel, { topic: 'orders', partition: 1, offset: 5 });
 
 /** Each entry needs the fields of the example, with values of the same type. */
-function readEntries<T extends TopicPartition>(path: string, fileLabel: string, example: T): readonly T[] {
-  const { partitions } = parseJsonObject(decodeTextFile(new NodeFiles().readFile(path)), fileLabel) as {
+function readEntries<T extends TopicPartition>(
+  path: string,
+  fileLabel: string,
+  example: T,
+): readonly T[] {
+  const { partitions } = parseJsonObject(
+    decodeTextFile(new NodeFiles().readFile(path)),
+    fileLabel,
+  ) as {
     readonly partitions?: unknown;
   };
   if (!Array.isArray(partitions)) throw new Error(`${fileLabel} is missing "partitions" field`);
@@ -27,16 +40,20 @@ function readEntries<T extends TopicPartition>(path: string, fileLabel: string, 
       const field: unknown = entry[name as keyof T];
       return typeof value === 'string' ? typeof field === 'string' : Number.isSafeInteger(field);
     });
-    if (!isValid || entry.partition >= 2 ** 31)
+    if (!isValid || entry.partition >= 2 ** 31) {
       throw new Error(
         `${fileLabel} has ${JSON.stringify(rawEntry)}; write ${JSON.stringify(example).replaceAll(/([:,])/g, '$1 ')}`,
       );
+    }
     return entry;
   });
   const partitionKeys = entries.map(toPartitionKey);
   const duplicateKeys = partitionKeys.filter((key, index) => partitionKeys.indexOf(key) !== index);
-  if (duplicateKeys.length > 0)
-    throw new Error(`${fileLabel} contains duplicate partitions: ${[...new Set(duplicateKeys)].join(',')}`);
+  if (duplicateKeys.length > 0) {
+    throw new Error(
+      `${fileLabel} contains duplicate partitions: ${[...new Set(duplicateKeys)].join(',')}`,
+    );
+  }
   return entries;
 }
 

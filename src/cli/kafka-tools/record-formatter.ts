@@ -2,7 +2,9 @@
 import type { TopicRecord } from '../client/record-format.ts';
 
 /** Implements Java's deserializers by name: the size of a value, and its text. */
-const DESERIALIZERS: Readonly<Record<string, readonly [size: number, read: (bytes: Buffer) => unknown]>> = {
+const DESERIALIZERS: Readonly<
+  Record<string, readonly [size: number, read: (bytes: Buffer) => unknown]>
+> = {
   IntegerDeserializer: [4, (bytes) => bytes.readInt32BE()],
   LongDeserializer: [8, (bytes) => bytes.readBigInt64BE()],
   ShortDeserializer: [2, (bytes) => bytes.readInt16BE()],
@@ -10,22 +12,36 @@ const DESERIALIZERS: Readonly<Record<string, readonly [size: number, read: (byte
   FloatDeserializer: [4, (bytes) => bytes.readFloatBE()],
   BooleanDeserializer: [1, (bytes) => bytes[0] === 1],
 };
-const PASS_THROUGH_DESERIALIZERS = ['StringDeserializer', 'ByteArrayDeserializer', 'BytesDeserializer', 'ByteBufferDeserializer'];
+
+const PASS_THROUGH_DESERIALIZERS = [
+  'StringDeserializer',
+  'ByteArrayDeserializer',
+  'BytesDeserializer',
+  'ByteBufferDeserializer',
+];
 
 type BytesFormatter = (bytes: Buffer | null) => Buffer;
 
 /** Throws an Error for an unsupported deserializer. */
-export function createRecordFormatter(properties: ReadonlyMap<string, string>): (record: TopicRecord) => Buffer {
+export function createRecordFormatter(
+  properties: ReadonlyMap<string, string>,
+): (record: TopicRecord) => Buffer {
   const isEnabled = (name: string, defaultValue = false): boolean =>
     properties.has(name) ? properties.get(name)?.trim().toLowerCase() === 'true' : defaultValue;
-  const getPropertyBytes = (name: string, defaultValue: string): Buffer => Buffer.from(properties.get(name) ?? defaultValue);
+  const getPropertyBytes = (name: string, defaultValue: string): Buffer =>
+    Buffer.from(properties.get(name) ?? defaultValue);
   const nullLiteral = getPropertyBytes('null.literal', 'null');
   const createBytesFormatter = (part: string): BytesFormatter => {
     const name = properties.get(`${part}.deserializer`)?.split('.').at(-1);
-    if (name === undefined || PASS_THROUGH_DESERIALIZERS.includes(name)) return (bytes) => bytes ?? nullLiteral;
+    if (name === undefined || PASS_THROUGH_DESERIALIZERS.includes(name)) {
+      return (bytes) => bytes ?? nullLiteral;
+    }
     const deserializer = DESERIALIZERS[name];
-    if (deserializer === undefined)
-      throw new Error(`The deserializer ${name} is not supported; use ${Object.keys(DESERIALIZERS).join(', ')}`);
+    if (deserializer === undefined) {
+      throw new Error(
+        `The deserializer ${name} is not supported; use ${Object.keys(DESERIALIZERS).join(', ')}`,
+      );
+    }
     const [size, read] = deserializer;
     return (bytes) => {
       if (bytes === null) return nullLiteral;
@@ -44,21 +60,34 @@ export function createRecordFormatter(properties: ReadonlyMap<string, string>): 
       ? Buffer.from('NO_HEADERS')
       : joinBuffers(
           headers.map((recordHeader) =>
-            Buffer.concat([Buffer.from(`${recordHeader.key}:`), formatHeaderValue(recordHeader.value)]),
+            Buffer.concat([
+              Buffer.from(`${recordHeader.key}:`),
+              formatHeaderValue(recordHeader.value),
+            ]),
           ),
           headersSeparator,
         );
   const formatTimestamp = ({ record, isAppendTime }: TopicRecord): string =>
-    record.timestamp < 0 ? 'NO_TIMESTAMP' : `${isAppendTime === true ? 'LogAppendTime' : 'CreateTime'}:${record.timestamp}`;
+    record.timestamp < 0
+      ? 'NO_TIMESTAMP'
+      : `${isAppendTime === true ? 'LogAppendTime' : 'CreateTime'}:${record.timestamp}`;
   const columnFormatters: ((record: TopicRecord) => Buffer)[] = [];
-  if (isEnabled('print.timestamp')) columnFormatters.push((record) => Buffer.from(formatTimestamp(record)));
-  if (isEnabled('print.partition')) columnFormatters.push(({ partition }) => Buffer.from(`Partition:${partition}`));
-  if (isEnabled('print.offset')) columnFormatters.push(({ record }) => Buffer.from(`Offset:${record.offset}`));
+  if (isEnabled('print.timestamp')) {
+    columnFormatters.push((record) => Buffer.from(formatTimestamp(record)));
+  }
+  if (isEnabled('print.partition')) {
+    columnFormatters.push(({ partition }) => Buffer.from(`Partition:${partition}`));
+  }
+  if (isEnabled('print.offset')) {
+    columnFormatters.push(({ record }) => Buffer.from(`Offset:${record.offset}`));
+  }
   if (isEnabled('print.delivery')) columnFormatters.push(() => Buffer.from('Delivery:NOT_PRESENT'));
   if (isEnabled('print.epoch')) columnFormatters.push(() => Buffer.from('Epoch:NOT_PRESENT'));
   if (isEnabled('print.headers')) columnFormatters.push(formatHeaders);
   if (isEnabled('print.key')) columnFormatters.push(({ record }) => formatKey(record.key));
-  if (isEnabled('print.value', true)) columnFormatters.push(({ record }) => formatValue(record.value));
+  if (isEnabled('print.value', true)) {
+    columnFormatters.push(({ record }) => formatValue(record.value));
+  }
   return (record) =>
     Buffer.concat([
       joinBuffers(

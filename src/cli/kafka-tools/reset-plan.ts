@@ -1,10 +1,14 @@
-/** Reads and writes offsets as lines of `topic,partition,offset`, with the group first if there are several groups. */
+/**
+ * Reads and writes offsets as lines of `topic,partition,offset`, with the group first if there are
+ * several groups.
+ */
 import type { Committed } from '../../admin/group-kinds.ts';
 import { quoteCsvCell } from '../../basics/csv.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 
-export const formatCsvLine = (cells: readonly string[]): string => `${cells.map(quoteCsvCell).join(',')}\n`;
+export const formatCsvLine = (cells: readonly string[]): string =>
+  `${cells.map(quoteCsvCell).join(',')}\n`;
 
 /** Cells can be quoted. Quotes within a cell are doubled. */
 export const parseCsvLine = (line: string): readonly string[] =>
@@ -13,7 +17,10 @@ export const parseCsvLine = (line: string): readonly string[] =>
   );
 
 /** Returns the offsets by group. Throws an Error that names the invalid line. */
-export function readResetPlan(path: string, groups: readonly string[]): ReadonlyMap<string, readonly Committed[]> {
+export function readResetPlan(
+  path: string,
+  groups: readonly string[],
+): ReadonlyMap<string, readonly Committed[]> {
   const plan = new Map<string, Committed[]>();
   const lines = decodeTextFile(new NodeFiles().readFile(path)).split(/\r?\n/);
   for (const [index, line] of lines.entries()) {
@@ -21,13 +28,19 @@ export function readResetPlan(path: string, groups: readonly string[]): Readonly
     const cells = parseCsvLine(line);
     const [group = '', topic = '', partition = '', offset = ''] =
       cells.length === 3 && groups.length === 1 ? [groups[0], ...cells] : cells;
-    if (cells.length > 4 || topic === '' || !/^\d+$/.test(partition) || !/^\d+$/.test(offset))
+    if (cells.length > 4 || topic === '' || !/^\d+$/.test(partition) || !/^\d+$/.test(offset)) {
       throw new Error(
         `line ${index + 1} of ${path} is ${line}; write ${groups.length === 1 ? '' : 'group,'}topic,partition,offset`,
       );
+    }
     const groupOffsets = plan.get(group) ?? [];
     plan.set(group, groupOffsets);
-    groupOffsets.push({ topic, partition: Number(partition), committedOffset: Number(offset), metadata: '' });
+    groupOffsets.push({
+      topic,
+      partition: Number(partition),
+      committedOffset: Number(offset),
+      metadata: '',
+    });
   }
   return plan;
 }

@@ -1,12 +1,13 @@
 /**
- * The flags and the description of each tool. The parser, `--help` and shell completion use this table. Unsupported flags of
- * Apache Kafka's tools are listed with the alternative to use.
+ * The flags and the description of each tool. The parser, `--help` and shell completion use this
+ * table. Unsupported flags of Apache Kafka's tools are listed with the alternative to use.
  */
 /**
- * The values that an option takes. `flag`: none. `value`: one, and the option may not be repeated. `repeatable`: one each time.
- * `latest`: one, and the last one applies, as in those tools of Apache Kafka that use argparse4j. `optional`: none or one.
- * `values`: several. `instead` names the alternative to an unsupported option. An option with `short` is an alias of the option
- * that `short` names.
+ * The values that an option takes. `flag`: none. `value`: one, and the option may not be repeated.
+ * `repeatable`: one each time. `latest`: one, and the last one applies, as in those tools of Apache
+ * Kafka that use argparse4j. `optional`: none or one. `values`: several. `instead` names the
+ * alternative to an unsupported option. An option with `short` is an alias of the option that
+ * `short` names.
  */
 export type OptionKind =
   | 'flag'
@@ -17,6 +18,7 @@ export type OptionKind =
   | 'values'
   | { readonly instead: string }
   | { readonly short: string };
+
 export type OptionKinds = Readonly<Record<string, OptionKind>>;
 
 export interface ToolFlags {
@@ -37,19 +39,34 @@ export const listSupportedOptions = (options: OptionKinds): readonly string[] =>
 /** Options of every tool. */
 export const COMMON_TOOL_OPTIONS = { help: 'flag', version: 'flag' } as const;
 
-type SplitWords<Text> = Text extends `${infer First} ${infer Rest}` ? First | SplitWords<Rest> : Text;
+type SplitWords<Text> = Text extends `${infer First} ${infer Rest}`
+  ? First | SplitWords<Rest>
+  : Text;
 
 /** Options of the same kind. The names are separated by blanks. */
 const defineOptions = <Names extends string>(kind: OptionKind, names: Names) =>
-  Object.fromEntries(names.split(' ').map((name) => [name, kind])) as Record<SplitWords<Names>, OptionKind>;
+  Object.fromEntries(names.split(' ').map((name) => [name, kind])) as Record<
+    SplitWords<Names>,
+    OptionKind
+  >;
 
 const CLIENT_OPTIONS = defineOptions('value', 'bootstrap-server command-config');
+
 const UNSUPPORTED_CONTROLLER_OPTION = {
-  'bootstrap-controller': { instead: '--bootstrap-server; brokers forward requests to the controller' },
+  'bootstrap-controller': {
+    instead: '--bootstrap-server; brokers forward requests to the controller',
+  },
 };
-const UNSUPPORTED_TRANSACTION_OPTION = { instead: 'a test without transactions, or the tool of Apache Kafka' };
+
+const UNSUPPORTED_TRANSACTION_OPTION = {
+  instead: 'a test without transactions, or the tool of Apache Kafka',
+};
+
 const GROUP_OPTIONS = {
-  ...defineOptions('flag', 'list describe delete reset-offsets delete-offsets all-groups all-topics members offsets verbose'),
+  ...defineOptions(
+    'flag',
+    'list describe delete reset-offsets delete-offsets all-groups all-topics members offsets verbose',
+  ),
   ...defineOptions('flag', 'execute dry-run to-earliest to-latest'),
   ...defineOptions('value', 'timeout to-datetime'),
   ...defineOptions('repeatable', 'group topic'),
@@ -86,7 +103,10 @@ const TOOLS = {
         'value',
         'topic broker-list batch-size message-send-max-retries retry-backoff-ms timeout request-required-acks',
       ),
-      ...defineOptions('value', 'request-timeout-ms metadata-expiry-ms max-block-ms max-memory-bytes max-partition-memory-bytes'),
+      ...defineOptions(
+        'value',
+        'request-timeout-ms metadata-expiry-ms max-block-ms max-memory-bytes max-partition-memory-bytes',
+      ),
       ...defineOptions('value', 'line-reader socket-buffer-size reader-config producer.config'),
       ...defineOptions('repeatable', 'property reader-property producer-property command-property'),
       sync: 'flag',
@@ -95,15 +115,22 @@ const TOOLS = {
     requiredOptions: ['topic'],
   },
   'kafka-console-consumer': {
-    description: 'This tool helps to read data from Kafka topics and outputs it to standard output.',
+    description:
+      'This tool helps to read data from Kafka topics and outputs it to standard output.',
     options: {
       ...CLIENT_OPTIONS,
       ...defineOptions(
         'value',
         'topic include whitelist partition offset consumer.config formatter formatter-config max-messages',
       ),
-      ...defineOptions('value', 'timeout-ms key-deserializer value-deserializer isolation-level group'),
-      ...defineOptions('repeatable', 'consumer-property command-property property formatter-property'),
+      ...defineOptions(
+        'value',
+        'timeout-ms key-deserializer value-deserializer isolation-level group',
+      ),
+      ...defineOptions(
+        'repeatable',
+        'consumer-property command-property property formatter-property',
+      ),
       ...defineOptions('flag', 'from-beginning skip-message-on-error enable-systest-events'),
     },
   },
@@ -113,7 +140,8 @@ const TOOLS = {
     requiredOptions: ['bootstrap-server'],
   },
   'kafka-consumer-groups': {
-    description: 'This tool helps to list, describe, delete and manage the offsets of consumer groups.',
+    description:
+      'This tool helps to list, describe, delete and manage the offsets of consumer groups.',
     options: {
       ...CLIENT_OPTIONS,
       ...GROUP_OPTIONS,
@@ -147,7 +175,10 @@ const TOOLS = {
         'alter describe all force entity-default client-defaults user-defaults broker-defaults ip-defaults',
       ),
       ...defineOptions('repeatable', 'entity-type entity-name delete-config'),
-      ...defineOptions('value', 'add-config add-config-file topic client user broker broker-logger ip client-metrics group'),
+      ...defineOptions(
+        'value',
+        'add-config add-config-file topic client user broker broker-logger ip client-metrics group',
+      ),
     },
   },
   'kafka-acls': {
@@ -156,7 +187,10 @@ const TOOLS = {
       ...CLIENT_OPTIONS,
       ...UNSUPPORTED_CONTROLLER_OPTION,
       ...defineOptions('flag', 'add remove list force producer consumer idempotent cluster'),
-      ...defineOptions('repeatable', 'topic group transactional-id delegation-token user-principal operation'),
+      ...defineOptions(
+        'repeatable',
+        'topic group transactional-id delegation-token user-principal operation',
+      ),
       ...defineOptions('repeatable', 'allow-principal deny-principal allow-host deny-host'),
       'resource-pattern-type': 'value',
       principal: 'optional',
@@ -190,7 +224,11 @@ const TOOLS = {
   },
   'kafka-cluster': {
     description: 'The Kafka cluster tool.',
-    commands: { 'cluster-id': [], unregister: ['id'], 'list-endpoints': ['include-fenced-brokers'] },
+    commands: {
+      'cluster-id': [],
+      unregister: ['id'],
+      'list-endpoints': ['include-fenced-brokers'],
+    },
     options: {
       ...LAST_WINS_CLIENT_OPTIONS,
       ...UNSUPPORTED_CONTROLLER_OPTION,
@@ -232,24 +270,34 @@ const TOOLS = {
     },
   },
   'kafka-delete-records': {
-    description: 'This tool helps to delete records of the given partitions down to the specified offset.',
+    description:
+      'This tool helps to delete records of the given partitions down to the specified offset.',
     options: { ...CLIENT_OPTIONS, 'offset-json-file': 'value' },
     requiredOptions: ['bootstrap-server', 'offset-json-file'],
   },
   'kafka-log-dirs': {
     description: 'This tool helps to query log directory usage on the specified brokers.',
-    options: { ...CLIENT_OPTIONS, describe: 'flag', ...defineOptions('value', 'topic-list broker-list') },
+    options: {
+      ...CLIENT_OPTIONS,
+      describe: 'flag',
+      ...defineOptions('value', 'topic-list broker-list'),
+    },
     requiredOptions: ['bootstrap-server', 'describe'],
   },
   'kafka-producer-perf-test': {
     description: 'This tool is used to verify the producer performance.',
     options: {
       ...LAST_WINS_CLIENT_OPTIONS,
-      ...defineOptions('latest', 'topic num-records throughput warmup-records reporting-interval record-size payload-file'),
+      ...defineOptions(
+        'latest',
+        'topic num-records throughput warmup-records reporting-interval record-size payload-file',
+      ),
       ...defineOptions('latest', 'payload-delimiter producer.config'),
       ...defineOptions('values', 'producer-props command-property'),
       'payload-monotonic': 'flag',
-      'print-metrics': { instead: "the metrics of the broker: curl its control interface's /metrics" },
+      'print-metrics': {
+        instead: "the metrics of the broker: curl its control interface's /metrics",
+      },
       'transactional-id': UNSUPPORTED_TRANSACTION_OPTION,
       'transaction-duration-ms': UNSUPPORTED_TRANSACTION_OPTION,
     },
@@ -262,7 +310,13 @@ export const TOOL_FLAGS: Readonly<Record<string, ToolFlags>> = TOOLS;
 /** `kafka-storage` works on files, not on a cluster, and prints its own usage. */
 export const STORAGE_FLAGS = {
   description: 'The Kafka storage tool.',
-  commands: { format: [], info: [], 'version-mapping': [], 'feature-dependencies': [], 'random-uuid': [] },
+  commands: {
+    format: [],
+    info: [],
+    'version-mapping': [],
+    'feature-dependencies': [],
+    'random-uuid': [],
+  },
   options: {
     config: 'latest',
     'cluster-id': 'latest',
@@ -281,5 +335,8 @@ export const STORAGE_FLAGS = {
 type OptionsOf<Tool> = Tool extends { readonly options: infer Options } ? keyof Options : never;
 type AnyOption = OptionsOf<(typeof TOOLS)[keyof typeof TOOLS] | typeof STORAGE_FLAGS>;
 
-/** A literal name compiles only if some tool has this option. Names that are computed at run time are not checked. */
+/**
+ * A literal name compiles only if some tool has this option. Names that are computed at run time
+ * are not checked.
+ */
 export type DeclaredOptionName<Name extends string> = string extends Name ? Name : Name & AnyOption;

@@ -1,5 +1,6 @@
 /**
- * Parses command lines like Apache Kafka's tools: `--name value`, `--name=value`, `-name`, and abbreviations such as `--nam`.
+ * Parses command lines like Apache Kafka's tools: `--name value`, `--name=value`, `-name`, and
+ * abbreviations such as `--nam`.
  */
 
 import type { DeclaredOptionName, OptionKind, OptionKinds } from './tool-flags.ts';
@@ -30,7 +31,9 @@ export class ToolOptions {
       const values = this.#valuesByOption.get(name) ?? [];
       this.#valuesByOption.set(name, values);
       const takeNext = (): string | undefined =>
-        remainingArgs[0] !== undefined && !isOption(remainingArgs[0], kinds) ? remainingArgs.shift() : undefined;
+        remainingArgs[0] !== undefined && !isOption(remainingArgs[0], kinds)
+          ? remainingArgs.shift()
+          : undefined;
       const optionValue = kind === 'flag' ? undefined : (inlineValue ?? takeNext());
       this.#orderedOptions.push([name, optionValue ?? '']);
       if (kind === 'flag') continue;
@@ -38,8 +41,11 @@ export class ToolOptions {
       else if (kind !== 'optional') throw new UsageError(`Option ${name} requires an argument`);
       if (kind === 'value' && values.length > 1) throw createMultipleValuesError(name);
       if (kind === 'latest') values.splice(0, values.length - 1);
-      if (kind === 'values')
-        for (let extraValue = takeNext(); extraValue !== undefined; extraValue = takeNext()) values.push(extraValue);
+      if (kind === 'values') {
+        for (let extraValue = takeNext(); extraValue !== undefined; extraValue = takeNext()) {
+          values.push(extraValue);
+        }
+      }
     }
     this.positionals = positionals;
   }
@@ -52,9 +58,16 @@ export class ToolOptions {
     return this.#valuesByOption.get(name) ?? [];
   }
 
-  /** Returns the values of several options in the order of the command line. Flags have an empty value. */
-  getValuesInOrder<Name extends string>(...names: readonly DeclaredOptionName<Name>[]): readonly string[] {
-    return this.#orderedOptions.filter(([name]) => names.some((candidate) => candidate === name)).map(([, value]) => value);
+  /**
+   * Returns the values of several options in the order of the command line. Flags have an empty
+   * value.
+   */
+  getValuesInOrder<Name extends string>(
+    ...names: readonly DeclaredOptionName<Name>[]
+  ): readonly string[] {
+    return this.#orderedOptions
+      .filter(([name]) => names.some((candidate) => candidate === name))
+      .map(([, value]) => value);
   }
 
   /** Throws UsageError if the option `name` is combined with one of the `others`. */
@@ -62,9 +75,12 @@ export class ToolOptions {
     name: DeclaredOptionName<Name>,
     ...conflictingNames: readonly DeclaredOptionName<Name>[]
   ): void {
-    const conflictingName = this.has(name) ? conflictingNames.find((candidate) => this.has(candidate)) : undefined;
-    if (conflictingName !== undefined)
+    const conflictingName = this.has(name)
+      ? conflictingNames.find((candidate) => this.has(candidate))
+      : undefined;
+    if (conflictingName !== undefined) {
       throw new UsageError(`Option "[${name}]" can't be used with option "[${conflictingName}]"`);
+    }
   }
 
   /** The only value of the option. Throws UsageError if there are several. */
@@ -87,19 +103,24 @@ export class ToolOptions {
   #parseInteger(name: string, isValid: (value: number) => boolean): number | undefined {
     const text = this.value(name);
     if (text === undefined) return undefined;
-    if (!/^[+-]?\d+$/.test(text) || !isValid(Number(text)))
+    if (!/^[+-]?\d+$/.test(text) || !isValid(Number(text))) {
       throw new UsageError(`Cannot parse argument '${text}' of option ${name}`);
+    }
     return Number(text);
   }
 
   /** Parses options like `--property key=value`. If a key is repeated, the last value applies. */
-  getKeyValuePairs<Name extends string>(...names: readonly DeclaredOptionName<Name>[]): ReadonlyMap<string, string> {
+  getKeyValuePairs<Name extends string>(
+    ...names: readonly DeclaredOptionName<Name>[]
+  ): ReadonlyMap<string, string> {
     return new Map(
       names
         .flatMap((name) => this.values(name))
         .map((text) => {
           const equalsIndex = text.indexOf('=');
-          return equalsIndex < 0 ? [text, ''] : [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)];
+          return equalsIndex < 0
+            ? [text, '']
+            : [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)];
         }),
     );
   }
@@ -113,13 +134,18 @@ const isOption = (arg: string, kinds: OptionKinds): boolean =>
   /^--[a-z]/.test(arg) || (arg.startsWith('-') && Object.hasOwn(kinds, arg.slice(1)));
 
 /** Finds an option by its name or an unambiguous abbreviation. */
-function resolveOption(typedName: string, kinds: OptionKinds): readonly [name: string, kind: Exclude<OptionKind, object>] {
+function resolveOption(
+  typedName: string,
+  kinds: OptionKinds,
+): readonly [name: string, kind: Exclude<OptionKind, object>] {
   const names = Object.hasOwn(kinds, typedName)
     ? [typedName]
     : Object.keys(kinds).filter((candidate) => candidate.startsWith(typedName));
   const [name = '', ...otherMatches] = names;
   const kind = kinds[name];
-  if (kind === undefined || otherMatches.length > 0) throw new UsageError(`${typedName} is not a recognized option`);
+  if (kind === undefined || otherMatches.length > 0) {
+    throw new UsageError(`${typedName} is not a recognized option`);
+  }
   if (typeof kind === 'string') return [name, kind];
   if ('short' in kind) return resolveOption(kind.short, kinds);
   throw new UsageError(`--${name} is not supported here; use ${kind.instead}`);

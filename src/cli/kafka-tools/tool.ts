@@ -1,6 +1,7 @@
 /**
- * Runs the commands with the names and flags of Apache Kafka's tools. Scripts depend on the output and the exit codes of these
- * tools, so both are the same as in Apache Kafka, except that stack traces are omitted.
+ * Runs the commands with the names and flags of Apache Kafka's tools. Scripts depend on the output
+ * and the exit codes of these tools, so both are the same as in Apache Kafka, except that stack
+ * traces are omitted.
  */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
@@ -11,7 +12,13 @@ import { loadClientConfig, createKafkaClient, readMsProperty } from '../client/c
 import { Failure, toCommandFailure } from '../client/failure.ts';
 import { CommandOutput, ReaderGone } from '../client/output.ts';
 import { formatJavaError } from './java-errors.ts';
-import { listSupportedOptions, COMMON_TOOL_OPTIONS, type OptionKinds, TOOL_FLAGS, type ToolFlags } from './tool-flags.ts';
+import {
+  listSupportedOptions,
+  COMMON_TOOL_OPTIONS,
+  type OptionKinds,
+  TOOL_FLAGS,
+  type ToolFlags,
+} from './tool-flags.ts';
 import { ToolOptions, UsageError } from './tool-options.ts';
 
 export interface KafkaTool {
@@ -28,8 +35,8 @@ export interface KafkaTool {
   /** Errors are printed to standard output after this prefix. */
   readonly errorFormat?: { readonly prefix: string; readonly exitCode: number };
   /**
-   * Prints an error in the format of this tool, and returns the exit code. `isBrokerError`: a broker returned the error. Default:
-   * prints the message to standard error, and returns 1.
+   * Prints an error in the format of this tool, and returns the exit code. `isBrokerError`: a
+   * broker returned the error. Default: prints the message to standard error, and returns 1.
    */
   reportError?(message: string, call: ToolInvocation, isBrokerError: boolean): Promise<number>;
 }
@@ -45,7 +52,11 @@ export interface ToolInvocation {
 const TIMEOUT_MS = 60_000;
 
 /** Returns the exit code. */
-export async function runTool(name: string, tool: KafkaTool, args: readonly string[]): Promise<number> {
+export async function runTool(
+  name: string,
+  tool: KafkaTool,
+  args: readonly string[],
+): Promise<number> {
   const output = new CommandOutput(process.stdout);
   const flags = TOOL_FLAGS[name] as ToolFlags;
   const optionKinds = { ...flags.options, ...COMMON_TOOL_OPTIONS };
@@ -58,8 +69,11 @@ export async function runTool(name: string, tool: KafkaTool, args: readonly stri
     }
     if (args.length === 0 || options.has('help')) throw new UsageError(flags.description);
     if (flags.commands !== undefined) checkCommand(name, flags.commands, options);
-    for (const optionName of flags.requiredOptions ?? [])
-      if (!options.has(optionName)) throw new UsageError(`Missing required argument "[${optionName}]"`);
+    for (const optionName of flags.requiredOptions ?? []) {
+      if (!options.has(optionName)) {
+        throw new UsageError(`Missing required argument "[${optionName}]"`);
+      }
+    }
     const file = (tool.configOptions ?? ['command-config'])
       .map((optionName) => options.value(optionName))
       .findLast((path) => path !== undefined);
@@ -68,7 +82,10 @@ export async function runTool(name: string, tool: KafkaTool, args: readonly stri
       const value = options.value(option);
       return value === undefined ? [] : [[config, value] as const];
     });
-    const properties = new Map([...options.getKeyValuePairs(...(tool.propertyOptions ?? [])), ...configs]);
+    const properties = new Map([
+      ...options.getKeyValuePairs(...(tool.propertyOptions ?? [])),
+      ...configs,
+    ]);
     const config = loadClientConfig(
       { servers, file, properties, rejectsInvalidTimeouts: true },
       { ...process.env, KAFKA_BOOTSTRAP_SERVERS: undefined },
@@ -77,7 +94,10 @@ export async function runTool(name: string, tool: KafkaTool, args: readonly stri
     const maxBlockMs = name.includes('producer')
       ? readMsProperty(config.properties, 'max.block.ms', file ?? 'property')
       : undefined;
-    const timeouts = { unreachableTimeoutMs: maxBlockMs ?? TIMEOUT_MS, timeoutMs: maxBlockMs ?? config.timeoutMs };
+    const timeouts = {
+      unreachableTimeoutMs: maxBlockMs ?? TIMEOUT_MS,
+      timeoutMs: maxBlockMs ?? config.timeoutMs,
+    };
     client = createKafkaClient({ ...config, ...timeouts });
     const call = { options, client, output, args };
     try {
@@ -87,13 +107,19 @@ export async function runTool(name: string, tool: KafkaTool, args: readonly stri
     } catch (caughtError) {
       const error = toCommandFailure(caughtError);
       if (error instanceof UsageError || error instanceof ReaderGone) throw error;
-      const cause = tool.printsJavaExceptions === true ? getBrokerResponseError(caughtError) : undefined;
-      const message = cause === undefined ? getErrorMessage(error) : formatJavaError(cause.errorCode, cause.errorMessage);
+      const cause =
+        tool.printsJavaExceptions === true ? getBrokerResponseError(caughtError) : undefined;
+      const message =
+        cause === undefined
+          ? getErrorMessage(error)
+          : formatJavaError(cause.errorCode, cause.errorMessage);
       if (tool.errorFormat !== undefined) {
         await output.write(`${tool.errorFormat.prefix} ${message}\n`);
         return tool.errorFormat.exitCode;
       }
-      if (tool.reportError !== undefined) return await tool.reportError(message, call, error instanceof Failure);
+      if (tool.reportError !== undefined) {
+        return await tool.reportError(message, call, error instanceof Failure);
+      }
       printToStderr(`${message}\n`);
       return 1;
     }
@@ -108,15 +134,27 @@ export async function runTool(name: string, tool: KafkaTool, args: readonly stri
   }
 }
 
-function checkCommand(name: string, commands: NonNullable<ToolFlags['commands']>, options: ToolOptions): void {
+function checkCommand(
+  name: string,
+  commands: NonNullable<ToolFlags['commands']>,
+  options: ToolOptions,
+): void {
   const [command = '', ...unrecognizedArgs] = options.positionals;
   const commandOptions = commands[command];
-  if (commandOptions === undefined)
-    throw new UsageError(`${name} takes one of these commands: ${Object.keys(commands).join(', ')}`);
+  if (commandOptions === undefined) {
+    throw new UsageError(
+      `${name} takes one of these commands: ${Object.keys(commands).join(', ')}`,
+    );
+  }
   const allCommandOptions = new Set(Object.values(commands).flat());
-  for (const option of allCommandOptions)
-    if (options.has(option) && !commandOptions.includes(option)) unrecognizedArgs.push(`--${option}`);
-  if (unrecognizedArgs.length > 0) throw new UsageError(`unrecognized arguments: '${unrecognizedArgs.join(' ')}'`);
+  for (const option of allCommandOptions) {
+    if (options.has(option) && !commandOptions.includes(option)) {
+      unrecognizedArgs.push(`--${option}`);
+    }
+  }
+  if (unrecognizedArgs.length > 0) {
+    throw new UsageError(`unrecognized arguments: '${unrecognizedArgs.join(' ')}'`);
+  }
 }
 
 const VALUE_HINT_BY_KIND: Readonly<Record<string, string>> = { flag: '', values: ' <value>...' };
@@ -126,8 +164,13 @@ const formatUsage = (optionKinds: OptionKinds): string =>
     .map((name) => `  --${name}${VALUE_HINT_BY_KIND[optionKinds[name] as string] ?? ' <value>'}`)
     .join('\n')}`;
 
-/** Writes to standard error, and escapes control characters, because the text may contain untrusted names. */
-export const printToStderr = (text: string): void => void process.stderr.write(escapeMultilineText(text));
+/**
+ * Writes to standard error, and escapes control characters, because the text may contain untrusted
+ * names.
+ */
+export const printToStderr = (text: string): void =>
+  void process.stderr.write(escapeMultilineText(text));
 
 /** Pads a text like Java's `%-15s`. */
-export const padColumn = (text: string | number, width: number): string => String(text).padEnd(width);
+export const padColumn = (text: string | number, width: number): string =>
+  String(text).padEnd(width);

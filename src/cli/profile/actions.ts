@@ -20,8 +20,14 @@ import { ReaderGone, warn } from '../client/output.ts';
 
 const MAX_VALUE_DISPLAY_LENGTH = 200;
 
-/** Has its own client, because releases before 2.0 describe configs or ACLs only in versions that Apache Kafka 4 lacks. */
-export async function fetchProfileWithNewClient(config: ClientConfig, selection: ProfileSelection): Promise<Profile> {
+/**
+ * Has its own client, because releases before 2.0 describe configs or ACLs only in versions that
+ * Apache Kafka 4 lacks.
+ */
+export async function fetchProfileWithNewClient(
+  config: ClientConfig,
+  selection: ProfileSelection,
+): Promise<Profile> {
   const kafka = createKafkaClient({ ...config, apis: APIS_WITH_ALL_VERSIONS });
   try {
     return await readClusterProfile(
@@ -34,15 +40,24 @@ export async function fetchProfileWithNewClient(config: ClientConfig, selection:
   }
 }
 
-export const printJsonSchema = ({ output }: CommandSession): Promise<void> => output.write(formatProfileJsonSchema());
+export const printJsonSchema = ({ output }: CommandSession): Promise<void> =>
+  output.write(formatProfileJsonSchema());
 
-export async function printProfile({ client, output }: CommandSession, selection: ProfileSelection): Promise<void> {
+export async function printProfile(
+  { client, output }: CommandSession,
+  selection: ProfileSelection,
+): Promise<void> {
   const profile = await fetchProfileWithNewClient(client.config, selection);
   const text = formatProfile(profile);
-  if (text.length > MAX_PROFILE_BYTES)
-    throw new Failure(`The profile has more than ${MAX_PROFILE_MIB} MiB; select fewer topics with --topics`);
+  if (text.length > MAX_PROFILE_BYTES) {
+    throw new Failure(
+      `The profile has more than ${MAX_PROFILE_MIB} MiB; select fewer topics with --topics`,
+    );
+  }
   await output.write(text);
-  if (profile.topics.size === 0) warn(`no topic matches ${selection.topicPattern} with its whole name`);
+  if (profile.topics.size === 0) {
+    warn(`no topic matches ${selection.topicPattern} with its whole name`);
+  }
   for (const line of formatGapLines(findUnresolvedGaps(profile))) warn(`unknown: ${line}`);
 }
 
@@ -52,7 +67,9 @@ export async function checkProfile(
   file: string,
   registry: ProfileSelection['registry'],
 ): Promise<void> {
-  const expectedProfile = await withFailureExitCode(EXIT_CODE.misused, async () => readExpectedProfile(file));
+  const expectedProfile = await withFailureExitCode(EXIT_CODE.misused, async () =>
+    readExpectedProfile(file),
+  );
   const {
     changes,
     notCompared: skipReasonBySubject,
@@ -60,21 +77,40 @@ export async function checkProfile(
   } = await withFailureExitCode(EXIT_CODE.unreachable, async () =>
     diffProfiles(
       expectedProfile,
-      await fetchProfileWithNewClient(client.config, { topicPattern: expectedProfile.topicPattern, expectedProfile, registry }),
+      await fetchProfileWithNewClient(client.config, {
+        topicPattern: expectedProfile.topicPattern,
+        expectedProfile,
+        registry,
+      }),
     ),
   );
   try {
-    for (const change of changes) await (isJson ? output.writeJson(change) : output.writeLine(formatChange(change)));
-    if (isJson)
-      for (const [subject, reason] of skipReasonBySubject) await output.writeJson({ what: subject, notCompared: reason });
+    for (const change of changes) {
+      await (isJson ? output.writeJson(change) : output.writeLine(formatChange(change)));
+    }
+    if (isJson) {
+      for (const [subject, reason] of skipReasonBySubject) {
+        await output.writeJson({ what: subject, notCompared: reason });
+      }
+    }
   } catch (error) {
     if (!(error instanceof ReaderGone)) warn(getErrorMessage(error));
   }
   for (const line of formatGapLines(skipReasonBySubject)) warn(`not compared: ${line}`);
-  if (changes.length > 0)
-    throw new Failure(`The cluster differs from ${file} in ${formatCountWithNoun(changes.length, 'place')}`);
-  if (isInterrupted) throw new Failure(`The cluster did not answer for all parts of ${file}; try again`, EXIT_CODE.unreachable);
-  warn(`The cluster matches ${file}${skipReasonBySubject.size > 0 ? ', as far as it was compared' : ''}`);
+  if (changes.length > 0) {
+    throw new Failure(
+      `The cluster differs from ${file} in ${formatCountWithNoun(changes.length, 'place')}`,
+    );
+  }
+  if (isInterrupted) {
+    throw new Failure(
+      `The cluster did not answer for all parts of ${file}; try again`,
+      EXIT_CODE.unreachable,
+    );
+  }
+  warn(
+    `The cluster matches ${file}${skipReasonBySubject.size > 0 ? ', as far as it was compared' : ''}`,
+  );
 }
 
 const withFailureExitCode = <T>(exitCode: number, run: () => Promise<T>): Promise<T> =>
@@ -85,7 +121,9 @@ const withFailureExitCode = <T>(exitCode: number, run: () => Promise<T>): Promis
 function readExpectedProfile(file: string): Profile {
   const { profile, createErrorAtPath } = readProfile(file, new NodeFiles());
   const problem = findPatternError(profile.topicPattern ?? '');
-  if (problem !== undefined) throw createErrorAtPath(['topicPattern'], `this is not a regular expression: ${problem}`);
+  if (problem !== undefined) {
+    throw createErrorAtPath(['topicPattern'], `this is not a regular expression: ${problem}`);
+  }
   try {
     return { ...profile, release: profile.release && parseOlderRelease(profile.release).name };
   } catch (error) {
@@ -93,7 +131,11 @@ function readExpectedProfile(file: string): Profile {
   }
 }
 
-function formatChange({ what: subject, file: fileValue, cluster: clusterValue }: ProfileChange): string {
+function formatChange({
+  what: subject,
+  file: fileValue,
+  cluster: clusterValue,
+}: ProfileChange): string {
   const formatValue = (value: ProfileChange['file']): string =>
     truncateText(String(value ?? 'absent'), MAX_VALUE_DISPLAY_LENGTH) || 'empty';
   return `${subject}: ${formatValue(fileValue)} in the file, ${formatValue(clusterValue)} in the cluster`;

@@ -1,4 +1,7 @@
-/** `blumfeld profile`: prints the profile of any Kafka cluster, or compares a cluster with its profile. */
+/**
+ * `blumfeld profile`: prints the profile of any Kafka cluster, or compares a cluster with its
+ * profile.
+ */
 import { findPatternError } from '../../wire/re2-pattern.ts';
 import { defineClientCommand } from '../client/command.ts';
 import { createRegistryFromFlags, REGISTRY_FLAGS } from '../client/registry.ts';
@@ -7,7 +10,9 @@ import { valueFlag, booleanFlag } from '../flags.ts';
 function parseTopicPattern(text: string, flag: string): string {
   const problem = findPatternError(text);
   if (problem === undefined) return text;
-  throw new Error(`${flag} ${text} is not a regular expression (${problem}); write, for example, 'orders|billing.*'`);
+  throw new Error(
+    `${flag} ${text} is not a regular expression (${problem}); write, for example, 'orders|billing.*'`,
+  );
 }
 
 export const PROFILE_COMMAND = defineClientCommand({
@@ -23,17 +28,26 @@ export const PROFILE_COMMAND = defineClientCommand({
       ...REGISTRY_FLAGS['schema-registry'],
       defaultDescription: '`BLUMFELD_SCHEMA_REGISTRY`, else no schemas',
     },
-    check: valueFlag('FILE', 'prints how the cluster differs from this profile, and exits with 1 if it does'),
+    check: valueFlag(
+      'FILE',
+      'prints how the cluster differs from this profile, and exits with 1 if it does',
+    ),
     'json-schema': booleanFlag('prints the JSON Schema of profiles, for editors'),
     json: booleanFlag('prints the result of `--check` as one JSON value per line'),
   },
   createAction(values, [unexpectedArg]) {
     const { topics: topicPattern, check: profileFile } = values;
-    if (unexpectedArg !== undefined)
-      throw new Error(`blumfeld profile takes only flags; write > ${unexpectedArg} or --check ${unexpectedArg}`);
-    if (profileFile !== undefined && topicPattern !== undefined)
+    if (unexpectedArg !== undefined) {
+      throw new Error(
+        `blumfeld profile takes only flags; write > ${unexpectedArg} or --check ${unexpectedArg}`,
+      );
+    }
+    if (profileFile !== undefined && topicPattern !== undefined) {
       throw new Error('--check uses the topicPattern of its file; remove --topics');
-    if (profileFile !== undefined && values['json-schema']) throw new Error('Use either --check or --json-schema');
+    }
+    if (profileFile !== undefined && values['json-schema']) {
+      throw new Error('Use either --check or --json-schema');
+    }
     const registry = createRegistryFromFlags(values, process.env);
     return async (session) => {
       const { checkProfile, printJsonSchema, printProfile } = await import('./actions.ts');

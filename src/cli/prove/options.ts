@@ -2,7 +2,12 @@
 import type { Environment } from '../../basics/environment.ts';
 import { type AcceptedFailures, parseAcceptedFailures } from '../../prove/accepted.ts';
 import { PROOF_EVENTS, type ProofEvent } from '../../prove/events.ts';
-import { type InputRecord, type InputSchemas, COMPARISON_MODES, type ComparisonMode } from '../../prove/setup.ts';
+import {
+  type InputRecord,
+  type InputSchemas,
+  COMPARISON_MODES,
+  type ComparisonMode,
+} from '../../prove/setup.ts';
 import { withTimestamps } from '../../prove/timestamps.ts';
 import type { FieldPathsByTopic } from '../../prove/varying.ts';
 import type { TopicToCreate } from '../../broker/settings/environment.ts';
@@ -12,38 +17,68 @@ import { formatShellCommand } from '../../basics/shell-command.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import type { ParsedArguments } from '../arguments.ts';
-import { parsePort, repeatableFlag, valueFlag, booleanFlag, createIntegerParser } from '../flags.ts';
+import {
+  parsePort,
+  repeatableFlag,
+  valueFlag,
+  booleanFlag,
+  createIntegerParser,
+} from '../flags.ts';
 import { warn } from '../client/output.ts';
 import { createLineWarningReporter, parseJsonRecord } from '../client/record-json.ts';
 import { decodeUtf8Line, TextLineSplitter } from '../client/record-lines.ts';
 import { createSourceRegistry } from '../client/registry.ts';
-import { parseDecodedMember, findFormatDecodedParts, SchemaMapping, JSON_ONLY_PLACEHOLDER_BYTES } from './schemas.ts';
+import {
+  parseDecodedMember,
+  findFormatDecodedParts,
+  SchemaMapping,
+  JSON_ONLY_PLACEHOLDER_BYTES,
+} from './schemas.ts';
 import { parseRunOptions, PROGRAM_FLAGS, type RunOptions } from '../run/options.ts';
 
 export const PROVE_FLAGS = {
-  input: repeatableFlag('TOPIC=FILE', 'records for a service, as `blumfeld consume --json` prints them', {
-    defaultDescription: 'COMMAND runs tests, or is a producer',
-  }),
-  'from-schema-registry': valueFlag('URL', 'schema registry from which [the schemas of the input](prove.md#schemas) are copied', {
-    defaultDescription: 'those of `--schema`',
-  }),
+  input: repeatableFlag(
+    'TOPIC=FILE',
+    'records for a service, as `blumfeld consume --json` prints them',
+    {
+      defaultDescription: 'COMMAND runs tests, or is a producer',
+    },
+  ),
+  'from-schema-registry': valueFlag(
+    'URL',
+    'schema registry from which [the schemas of the input](prove.md#schemas) are copied',
+    {
+      defaultDescription: 'those of `--schema`',
+    },
+  ),
   'from-schema-registry-ca': valueFlag('FILE', 'PEM file with its CA'),
-  between: valueFlag('COMMAND', "runs before each run, for example to empty the application's database"),
+  between: valueFlag(
+    'COMMAND',
+    "runs before each run, for example to empty the application's database",
+  ),
   check: valueFlag(
     'COMMAND',
     'prints what the application has stored elsewhere, one row on each line; the rows are compared like records',
   ),
-  port: valueFlag('PORT', "the broker's port in every run, for an application whose address is in a file", {
-    parse: parsePort,
-    defaultDescription: 'a free port',
-  }),
+  port: valueFlag(
+    'PORT',
+    "the broker's port in every run, for an application whose address is in a file",
+    {
+      parse: parsePort,
+      defaultDescription: 'a free port',
+    },
+  ),
   'schema-registry': valueFlag('PORT', "the same for the broker's schema registry", {
     parse: parsePort,
     defaultDescription: 'a free port',
   }),
-  promise: valueFlag('exactly-once|at-least-once', 'whether a record that is there twice is a fault', {
-    defaultDescription: 'exactly-once if the application uses transactions',
-  }),
+  promise: valueFlag(
+    'exactly-once|at-least-once',
+    'whether a record that is there twice is a fault',
+    {
+      defaultDescription: 'exactly-once if the application uses transactions',
+    },
+  ),
   only: repeatableFlag('EVENT', 'runs only this event, or several that are separated by commas', {
     defaultDescription: 'all events',
   }),
@@ -53,26 +88,54 @@ export const PROVE_FLAGS = {
     parse: createIntegerParser(1, 1000),
     defaultDescription: '2 to 8 times',
   }),
-  seed: valueFlag('N', 'selects the moments of the strikes', { parse: createIntegerParser(0), default: '1' }),
-  at: valueFlag('SHARE', 'strikes only once in each run, at this share of the work: 0.1 is early, 0.9 late', {
-    defaultDescription: 'many strikes',
+  seed: valueFlag('N', 'selects the moments of the strikes', {
+    parse: createIntegerParser(0),
+    default: '1',
   }),
-  compare: repeatableFlag('TOPIC=all|last|none', 'compares all records of this topic, the last value of each key, or nothing', {
-    defaultDescription: '[chosen for each topic](prove.md#what-is-compared)',
-  }),
+  at: valueFlag(
+    'SHARE',
+    'strikes only once in each run, at this share of the work: 0.1 is early, 0.9 late',
+    {
+      defaultDescription: 'many strikes',
+    },
+  ),
+  compare: repeatableFlag(
+    'TOPIC=all|last|none',
+    'compares all records of this topic, the last value of each key, or nothing',
+    {
+      defaultDescription: '[chosen for each topic](prove.md#what-is-compared)',
+    },
+  ),
   ignore: repeatableFlag('TOPIC.FIELD', 'does not compare this field', {
     defaultDescription: 'fields that differ between two runs',
   }),
-  'ignore-order': repeatableFlag('TOPIC', 'does not compare the order of the records in this topic'),
-  json: booleanFlag('prints one JSON value for each event, with the [notes](prove.md#notes), instead of the report'),
+  'ignore-order': repeatableFlag(
+    'TOPIC',
+    'does not compare the order of the records in this topic',
+  ),
+  json: booleanFlag(
+    'prints one JSON value for each event, with the [notes](prove.md#notes), instead of the report',
+  ),
   junit: valueFlag('FILE', 'writes a JUnit report with one test for each event, and the notes'),
-  accept: valueFlag('FILE', 'known faults, from `--json`: only other events and other kinds of faults lead to exit code 1'),
-  keep: valueFlag('DIR', "keeps the application's output and files in DIR, in a directory for each run"),
+  accept: valueFlag(
+    'FILE',
+    'known faults, from `--json`: only other events and other kinds of faults lead to exit code 1',
+  ),
+  keep: valueFlag(
+    'DIR',
+    "keeps the application's output and files in DIR, in a directory for each run",
+  ),
   ...PROGRAM_FLAGS,
 };
 
 /** The flags that select events or the form of the report. */
-const SELECTION_AND_REPORT_FLAGS: readonly (keyof typeof PROVE_FLAGS)[] = ['only', 'without', 'json', 'junit', 'accept'];
+const SELECTION_AND_REPORT_FLAGS: readonly (keyof typeof PROVE_FLAGS)[] = [
+  'only',
+  'without',
+  'json',
+  'junit',
+  'accept',
+];
 
 const DELIVERY_GUARANTEES = ['exactly-once', 'at-least-once'];
 
@@ -108,35 +171,48 @@ export function parseProveOptions(
   files: Files,
 ): ProveOptions {
   const { promise: deliveryGuarantee } = values;
-  if (deliveryGuarantee !== undefined && !DELIVERY_GUARANTEES.includes(deliveryGuarantee))
+  if (deliveryGuarantee !== undefined && !DELIVERY_GUARANTEES.includes(deliveryGuarantee)) {
     throw new Error(`--promise ${deliveryGuarantee} is neither exactly-once nor at-least-once`);
+  }
   const strikeAtFraction = values.at === undefined ? undefined : Number(values.at);
-  if (strikeAtFraction !== undefined && !(strikeAtFraction > 0 && strikeAtFraction <= 1))
+  if (strikeAtFraction !== undefined && !(strikeAtFraction > 0 && strikeAtFraction <= 1)) {
     throw new Error(`--at ${values.at} is not a number above 0 and up to 1, such as 0.9`);
-  if (strikeAtFraction !== undefined && values.strikes !== undefined)
+  }
+  if (strikeAtFraction !== undefined && values.strikes !== undefined) {
     throw new Error('--at makes a single strike; leave out --at or --strikes');
+  }
   const events = selectEvents(values.only, values.without);
   const input = withTimestamps(
     values.input.flatMap((text) => readInputFile(text, files)),
     new NodeClock().now(),
   );
   // Each run is compared with an undisturbed one, so only the events may disturb the application.
-  const options = parseRunOptions('prove', values, command, { ...environment, BLUMFELD_WORST_CASE: undefined });
+  const options = parseRunOptions('prove', values, command, {
+    ...environment,
+    BLUMFELD_WORST_CASE: undefined,
+  });
   return {
     ...options,
     broker: {
       ...options.broker,
       port: values.port ?? 0,
       schemaRegistry: { ...options.broker.schemaRegistry, port: values['schema-registry'] ?? 0 },
-      topics: [...options.broker.topics, ...findUndeclaredInputTopics(input, options.broker.topics)],
+      topics: [
+        ...options.broker.topics,
+        ...findUndeclaredInputTopics(input, options.broker.topics),
+      ],
     },
     input,
-    schemas: new SchemaMapping(createSourceRegistry(values), environment['SCHEMA_REGISTRY_URL'] !== undefined),
+    schemas: new SchemaMapping(
+      createSourceRegistry(values),
+      environment['SCHEMA_REGISTRY_URL'] !== undefined,
+    ),
     events: input.length > 0 ? events : dropEventsNeedingInput(events, values.only.length > 0),
     hasExplicitEvents: values.only.length > 0,
     betweenCommand: values.between,
     checkCommand: values.check,
-    isExactlyOnce: deliveryGuarantee === undefined ? undefined : deliveryGuarantee === 'exactly-once',
+    isExactlyOnce:
+      deliveryGuarantee === undefined ? undefined : deliveryGuarantee === 'exactly-once',
     strikeAtFraction,
     strikeCount: values.strikes,
     seed: values.seed,
@@ -145,14 +221,26 @@ export function parseProveOptions(
     unorderedTopics: new Set(values['ignore-order'].flatMap((text) => text.split(','))),
     json: values.json,
     junitFile: values.junit,
-    acceptedFindings: values.accept === undefined ? new Map() : readAcceptFile(values.accept, files),
+    acceptedFindings:
+      values.accept === undefined ? new Map() : readAcceptFile(values.accept, files),
     formatRerunCommand: (event) =>
-      formatShellCommand('blumfeld', 'prove', '--only', event, ...toRerunArgs(givenFlags), '--', ...command),
+      formatShellCommand(
+        'blumfeld',
+        'prove',
+        '--only',
+        event,
+        ...toRerunArgs(givenFlags),
+        '--',
+        ...command,
+      ),
     keepDir: values.keep,
   };
 }
 
-function selectEvents(onlyValues: readonly string[], withoutValues: readonly string[]): readonly ProofEvent[] {
+function selectEvents(
+  onlyValues: readonly string[],
+  withoutValues: readonly string[],
+): readonly ProofEvent[] {
   const names = PROOF_EVENTS.map(({ name }) => name);
   const parseEventNames = (texts: readonly string[], flag: string): readonly string[] =>
     texts
@@ -166,29 +254,47 @@ function selectEvents(onlyValues: readonly string[], withoutValues: readonly str
       });
   const includedNames = parseEventNames(onlyValues.length > 0 ? onlyValues : names, '--only');
   const excludedNames = parseEventNames(withoutValues, '--without');
-  return PROOF_EVENTS.filter(({ name }) => includedNames.includes(name) && !excludedNames.includes(name));
+  return PROOF_EVENTS.filter(
+    ({ name }) => includedNames.includes(name) && !excludedNames.includes(name),
+  );
 }
 
 /** Leaves out the events that need the input of a service. */
-function dropEventsNeedingInput(events: readonly ProofEvent[], hasExplicitEvents: boolean): readonly ProofEvent[] {
+function dropEventsNeedingInput(
+  events: readonly ProofEvent[],
+  hasExplicitEvents: boolean,
+): readonly ProofEvent[] {
   const eventNeedingInput = events.find(({ needsInput }) => needsInput === true);
-  if (hasExplicitEvents && eventNeedingInput !== undefined)
+  if (hasExplicitEvents && eventNeedingInput !== undefined) {
     throw new Error(`--only ${eventNeedingInput.name} needs a service with --input TOPIC=FILE`);
+  }
   return events.filter(({ needsInput }) => needsInput !== true);
 }
 
 /** Reads `TOPIC=FILE`, with lines of `blumfeld consume --json`. */
 function readInputFile(text: string, files: Files): InputRecord[] {
   const [, topic, path] = /^([^=]+)=(.+)$/.exec(text) ?? [];
-  if (topic === undefined || path === undefined) throw new Error(`--input ${text} must have the form TOPIC=FILE`);
+  if (topic === undefined || path === undefined) {
+    throw new Error(`--input ${text} must have the form TOPIC=FILE`);
+  }
   if (files.stat(path) === undefined) throw new Error(`--input ${text}: there is no file ${path}`);
   const lineSplitter = new TextLineSplitter();
   const createWarnForLine = createLineWarningReporter(warn);
   const records = lineSplitter
     .readBuffer(files.readFile(path))
-    .map((line) => parseInputRecord(line, `${path}: line ${lineSplitter.getLineNumber(line)}`, topic, createWarnForLine));
-  if (records.length === 0)
-    throw new Error(`--input ${text}: ${path} is empty; write records to it with blumfeld consume TOPIC --json`);
+    .map((line) =>
+      parseInputRecord(
+        line,
+        `${path}: line ${lineSplitter.getLineNumber(line)}`,
+        topic,
+        createWarnForLine,
+      ),
+    );
+  if (records.length === 0) {
+    throw new Error(
+      `--input ${text}: ${path} is empty; write records to it with blumfeld consume TOPIC --json`,
+    );
+  }
   return records;
 }
 
@@ -200,7 +306,10 @@ function parseInputRecord(
 ): InputRecord {
   try {
     const line = decodeUtf8Line(bytes);
-    const encoder = { encodeJson: () => JSON_ONLY_PLACEHOLDER_BYTES, encodeText: (json: string) => Buffer.from(json) };
+    const encoder = {
+      encodeJson: () => JSON_ONLY_PLACEHOLDER_BYTES,
+      encodeText: (json: string) => Buffer.from(json),
+    };
     const { key, value, headers, timestamp, sourceJsonByPart } = parseJsonRecord(
       line,
       { key: encoder, value: encoder },
@@ -223,21 +332,34 @@ function parseInputRecord(
 }
 
 /** The input topics that `--topic` does not name, with as many partitions as the records need. */
-function findUndeclaredInputTopics(input: readonly InputRecord[], declaredTopics: readonly TopicToCreate[]): TopicToCreate[] {
+function findUndeclaredInputTopics(
+  input: readonly InputRecord[],
+  declaredTopics: readonly TopicToCreate[],
+): TopicToCreate[] {
   const partitionCountByTopic = new Map<string, number>();
-  for (const { topic, partition = -2 } of input)
-    partitionCountByTopic.set(topic, Math.max(partitionCountByTopic.get(topic) ?? -1, partition + 1));
+  for (const { topic, partition = -2 } of input) {
+    partitionCountByTopic.set(
+      topic,
+      Math.max(partitionCountByTopic.get(topic) ?? -1, partition + 1),
+    );
+  }
   return [...partitionCountByTopic]
     .filter(([topic]) => !declaredTopics.some(({ name }) => name === topic))
     .map(([name, partitions]) => ({ name, partitions, replicationFactor: -1, configs: {} }));
 }
 
-/** Reads `TOPIC.FIELD`. A topic's name may contain dots, so the field begins at `key` or `value`, or after the last dot. */
+/**
+ * Reads `TOPIC.FIELD`. A topic's name may contain dots, so the field begins at `key` or `value`, or
+ * after the last dot.
+ */
 function parseIgnoredFields(texts: readonly string[]): FieldPathsByTopic {
   const fieldsByTopic = new Map<string, Set<string>>();
   for (const text of texts) {
-    const [, topic, field] = /^(.+?)\.((?:key|value)(?:\..+)?)$/.exec(text) ?? /^(.+)\.([^.]+)$/.exec(text) ?? [];
-    if (topic === undefined || field === undefined) throw new Error(`--ignore ${text} must have the form TOPIC.FIELD`);
+    const [, topic, field] =
+      /^(.+?)\.((?:key|value)(?:\..+)?)$/.exec(text) ?? /^(.+)\.([^.]+)$/.exec(text) ?? [];
+    if (topic === undefined || field === undefined) {
+      throw new Error(`--ignore ${text} must have the form TOPIC.FIELD`);
+    }
     const path = /^(?:key|value)(?:\.|$)/.test(field) ? field : `value.${field}`;
     fieldsByTopic.set(topic, (fieldsByTopic.get(topic) ?? new Set()).add(path));
   }
@@ -246,13 +368,18 @@ function parseIgnoredFields(texts: readonly string[]): FieldPathsByTopic {
 
 function parseCompareFlag(text: string): readonly [string, ComparisonMode] {
   const compareMode = COMPARISON_MODES.find((mode) => text.endsWith(`=${mode}`));
-  if (compareMode === undefined) throw new Error(`--compare ${text} must have the form TOPIC=all, TOPIC=last or TOPIC=none`);
+  if (compareMode === undefined) {
+    throw new Error(`--compare ${text} must have the form TOPIC=all, TOPIC=last or TOPIC=none`);
+  }
   return [text.slice(0, -compareMode.length - 1), compareMode];
 }
 
 function readAcceptFile(path: string, files: Files): AcceptedFailures {
-  if (files.stat(path) === undefined)
-    throw new Error(`--accept ${path}: there is no such file; write blumfeld prove --json ... > ${path}`);
+  if (files.stat(path) === undefined) {
+    throw new Error(
+      `--accept ${path}: there is no such file; write blumfeld prove --json ... > ${path}`,
+    );
+  }
   try {
     return parseAcceptedFailures(decodeTextFile(files.readFile(path)));
   } catch (error) {

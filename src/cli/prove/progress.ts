@@ -38,7 +38,9 @@ export class ProgressReporter {
   #scheduleReport(): void {
     this.#timer?.cancel();
     this.#timer = this.#clock.after(REPORT_INTERVAL_MS, () =>
-      this.show(`    ...  ${this.#step}, ${formatWholeSeconds(this.#clock.monotonic() - this.#startedMs)}: ${this.state}`),
+      this.show(
+        `    ...  ${this.#step}, ${formatWholeSeconds(this.#clock.monotonic() - this.#startedMs)}: ${this.state}`,
+      ),
     );
   }
 }

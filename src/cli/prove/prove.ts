@@ -1,9 +1,12 @@
 /**
- * `blumfeld prove`: runs an application again and again, each time with one event that production brings sooner or later, and
- * reports what was lost, doubled, wrong or out of order.
+ * `blumfeld prove`: runs an application again and again, each time with one event that production
+ * brings sooner or later, and reports what was lost, doubled, wrong or out of order.
  */
 import { dirname } from 'node:path';
-import { escapeJsonControlCharacters, escapeMultilineText } from '../../basics/control-characters.ts';
+import {
+  escapeJsonControlCharacters,
+  escapeMultilineText,
+} from '../../basics/control-characters.ts';
 import { Broker } from '../../library/broker.ts';
 import { isAcceptedFailure } from '../../prove/accepted.ts';
 import { formatJunitReport } from '../../prove/junit.ts';
@@ -36,15 +39,23 @@ export const PROVE_COMMAND = defineCommand({
     'runs an application again and again, each time with one event of production, and reports what was lost, doubled or wrong',
   flags: PROVE_FLAGS,
   splitArgs: splitAtCommand,
-  describeError: (error) => ({ line: `blumfeld: ${getErrorMessage(error)}`, exitCode: PROVE_EXIT_CODES.unusable }),
+  describeError: (error) => ({
+    line: `blumfeld: ${getErrorMessage(error)}`,
+    exitCode: PROVE_EXIT_CODES.unusable,
+  }),
   async run(args) {
     if (args.values.list) {
-      process.stdout.write(PROOF_EVENTS.map(({ name, description }) => `${name.padEnd(17)}${description}\n`).join(''));
+      process.stdout.write(
+        PROOF_EVENTS.map(({ name, description }) => `${name.padEnd(17)}${description}\n`).join(''),
+      );
       return PROVE_EXIT_CODES.survived;
     }
     const files = new NodeFiles();
     const parsedOptions = parseProveOptions(args, process.env, files);
-    const options = { ...parsedOptions, broker: await applyProfileForProof(parsedOptions.broker, args.values.topic) };
+    const options = {
+      ...parsedOptions,
+      broker: await applyProfileForProof(parsedOptions.broker, args.values.topic),
+    };
     const abortController = new AbortController();
     // Node.js would end with exit code 1, which says that the application has failed.
     onShutdownSignals(
@@ -53,11 +64,18 @@ export const PROVE_COMMAND = defineCommand({
     );
     process.on('uncaughtException', (error) => {
       process.exitCode = PROVE_EXIT_CODES.unusable;
-      abortController.abort(new Error(`not judged, because prove itself has failed: ${getErrorMessage(error)}`));
+      abortController.abort(
+        new Error(`not judged, because prove itself has failed: ${getErrorMessage(error)}`),
+      );
     });
     const clock = new NodeClock();
     const progress = new ProgressReporter(clock, (text) => process.stderr.write(text));
-    const machine = { clock, files, abortController, reportProgress: (state: string) => void (progress.state = state) };
+    const machine = {
+      clock,
+      files,
+      abortController,
+      reportProgress: (state: string) => void (progress.state = state),
+    };
     try {
       return await proveAll(
         options,
@@ -71,7 +89,12 @@ export const PROVE_COMMAND = defineCommand({
   },
 });
 
-async function proveAll(options: ProveOptions, setup: ProofSetup, files: Files, progress: ProgressReporter): Promise<number> {
+async function proveAll(
+  options: ProveOptions,
+  setup: ProofSetup,
+  files: Files,
+  progress: ProgressReporter,
+): Promise<number> {
   const { json, junitFile, acceptedFindings, command, formatRerunCommand } = options;
   if (junitFile !== undefined) files.makeDirectory(dirname(junitFile));
   const startedMs = setup.clock.monotonic();
@@ -79,18 +102,35 @@ async function proveAll(options: ProveOptions, setup: ProofSetup, files: Files, 
   if (!json) progress.show('Two runs without an event');
   const baseline = await recordBaseline(setup, options.isExactlyOnce);
   const outcomes: EventOutcome[] = [];
-  for (const event of baseline.stats.kind === 'tests' ? selectEventsForTests(options) : options.events) {
+  for (const event of baseline.stats.kind === 'tests'
+    ? selectEventsForTests(options)
+    : options.events) {
     progress.begin(event.name);
     const outcome = await proveEvent(setup, event, baseline);
     outcomes.push(outcome);
-    if (json) process.stdout.write(`${escapeJsonControlCharacters(formatOutcomeJson(outcome, baseline.notes))}\n`);
-    else progress.show(formatProgressLine(outcome));
+    if (json) {
+      process.stdout.write(
+        `${escapeJsonControlCharacters(formatOutcomeJson(outcome, baseline.notes))}\n`,
+      );
+    } else {
+      progress.show(formatProgressLine(outcome));
+    }
   }
   const totalMs = setup.clock.monotonic() - startedMs;
-  const isAcceptedOutcome = (outcome: EventOutcome): boolean => isAcceptedFailure(outcome, acceptedFindings);
-  const proof = { baseline, outcomes, totalMs, seed: setup.seed, isKnownFailure: isAcceptedOutcome, formatRerunCommand };
+  const isAcceptedOutcome = (outcome: EventOutcome): boolean =>
+    isAcceptedFailure(outcome, acceptedFindings);
+  const proof = {
+    baseline,
+    outcomes,
+    totalMs,
+    seed: setup.seed,
+    isKnownFailure: isAcceptedOutcome,
+    formatRerunCommand,
+  };
   if (!json) process.stdout.write(escapeMultilineText(formatProofReport(proof)));
-  if (junitFile !== undefined) files.writeFile(junitFile, formatJunitReport(command.join(' '), proof));
+  if (junitFile !== undefined) {
+    files.writeFile(junitFile, formatJunitReport(command.join(' '), proof));
+  }
   setup.signal.throwIfAborted();
   return getProofExitCode(proof);
 }
@@ -98,9 +138,10 @@ async function proveAll(options: ProveOptions, setup: ProofSetup, files: Files, 
 /** Leaves out the events that end the process, because tests cannot continue where they were. */
 function selectEventsForTests({ events, hasExplicitEvents }: ProveOptions): readonly ProofEvent[] {
   const processStoppingEvent = events.find(({ stopSignal }) => stopSignal !== undefined);
-  if (hasExplicitEvents && processStoppingEvent !== undefined)
+  if (hasExplicitEvents && processStoppingEvent !== undefined) {
     throw new Error(
       `--only ${processStoppingEvent.name} needs a producer, or a service with --input TOPIC=FILE; this command runs tests`,
     );
+  }
   return events.filter(({ stopSignal }) => stopSignal === undefined);
 }

@@ -1,4 +1,7 @@
-/** Gives input records the ids that their schemas have in the registry of a run. A file has the ids of another registry. */
+/**
+ * Gives input records the ids that their schemas have in the registry of a run. A file has the ids
+ * of another registry.
+ */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Broker } from '../../library/broker.ts';
@@ -7,30 +10,53 @@ import type { SchemaRegistry, SubjectVersion } from '../../registry/client/schem
 import { type Json, parseJson, printJson } from '../../registry/formats/json-text.ts';
 import type { RecordCodec } from '../../registry/records/codec.ts';
 import { loadSchemaCodec } from '../../registry/records/codecs.ts';
-import { type RecordPart, schemaHeaderName, findRecordSchemaId, type SchemaIdAndData } from '../../registry/records/schema-id.ts';
+import {
+  type RecordPart,
+  schemaHeaderName,
+  findRecordSchemaId,
+  type SchemaIdAndData,
+} from '../../registry/records/schema-id.ts';
 import { RECORD_PARTS } from '../client/data-formats.ts';
 import { ignoreNotFound } from '../client/registry.ts';
 import { tryDecode, replaceSchemaIdAndData } from '../copy/records.ts';
 import { SchemaCopier } from '../copy/schemas.ts';
 
 const { signal } = new AbortController();
-/** What a record has that contains only the JSON of a key or value: the zero byte, and an id that is replaced. */
+/**
+ * What a record has that contains only the JSON of a key or value: the zero byte, and an id that is
+ * replaced.
+ */
 export const JSON_ONLY_PLACEHOLDER_BYTES = Buffer.from([0, 0x7f, 0xff, 0xff, 0xff]);
 
-/** Returns the JSON that `blumfeld consume --json` prints beside the bytes. This parser keeps all digits of integers. */
+/**
+ * Returns the JSON that `blumfeld consume --json` prints beside the bytes. This parser keeps all
+ * digits of integers.
+ */
 export function parseDecodedMember(line: string): InputRecord['decoded'] {
-  const decodedJson = line.includes('"decoded"') ? (parseJson(line) as ReadonlyMap<string, Json>).get('decoded') : undefined;
+  const decodedJson = line.includes('"decoded"')
+    ? (parseJson(line) as ReadonlyMap<string, Json>).get('decoded')
+    : undefined;
   if (!(decodedJson instanceof Map)) return undefined;
-  return Object.fromEntries([...(decodedJson as ReadonlyMap<string, Json>)].map(([part, json]) => [part, printJson(json)]));
+  return Object.fromEntries(
+    [...(decodedJson as ReadonlyMap<string, Json>)].map(([part, json]) => [part, printJson(json)]),
+  );
 }
 
-/** The parts that `--key-format` or `--value-format` has decoded. Their JSON cannot replace their bytes here. */
+/**
+ * The parts that `--key-format` or `--value-format` has decoded. Their JSON cannot replace their
+ * bytes here.
+ */
 export function findFormatDecodedParts(line: string): readonly RecordPart[] {
-  const members = JSON.parse(line) as Partial<Record<RecordPart, unknown>> & { formats?: Partial<Record<RecordPart, unknown>> };
+  const members = JSON.parse(line) as Partial<Record<RecordPart, unknown>> & {
+    formats?: Partial<Record<RecordPart, unknown>>;
+  };
   const parts = RECORD_PARTS.filter((part) => members.formats?.[part] !== undefined);
   const partWithoutBytes = parts.find((part) => members[part] === undefined);
-  if (partWithoutBytes !== undefined)
-    throw new Error(`has a ${partWithoutBytes} with a format, but without its bytes; keep the member "${partWithoutBytes}"`);
+  if (partWithoutBytes !== undefined) {
+    throw new Error(
+      `has a ${partWithoutBytes} with a format, but without its bytes; keep the member "${partWithoutBytes}"`,
+    );
+  }
   return parts;
 }
 
@@ -58,7 +84,10 @@ export class SchemaMapping implements InputSchemas {
   readonly #hasOtherRegistry: boolean;
   readonly #schemaCopierByBroker = new WeakMap<Broker, SchemaCopier>();
 
-  /** `source`: the registry to which the ids belong. `hasOtherRegistry`: the application does not use that of the run. */
+  /**
+   * `source`: the registry to which the ids belong. `hasOtherRegistry`: the application does not
+   * use that of the run.
+   */
   constructor(source: SchemaRegistry | undefined, hasOtherRegistry: boolean) {
     this.#sourceRegistry = source;
     this.#hasOtherRegistry = hasOtherRegistry;
@@ -69,20 +98,29 @@ export class SchemaMapping implements InputSchemas {
     if (this.#sourceRegistry === undefined || registry === undefined) return;
     const schemaCopier = new SchemaCopier(this.#sourceRegistry, registry);
     this.#schemaCopierByBroker.set(broker, schemaCopier);
-    for (const record of records)
+    for (const record of records) {
       for (const part of RECORD_PARTS) {
         const schemaReference = findInputSchemaReference(record, part);
-        if (schemaReference !== undefined) await schemaCopier.resolveTargetId(schemaReference.id, `${record.topic}-${part}`);
+        if (schemaReference !== undefined) {
+          await schemaCopier.resolveTargetId(schemaReference.id, `${record.topic}-${part}`);
+        }
       }
+    }
   }
 
-  async remapSchemaIds(records: readonly InputRecord[], broker: Broker): Promise<readonly InputRecord[]> {
+  async remapSchemaIds(
+    records: readonly InputRecord[],
+    broker: Broker,
+  ): Promise<readonly InputRecord[]> {
     if (
       !records.some((record) =>
-        RECORD_PARTS.some((part) => findInputSchemaReference(record, part) ?? isWrittenAsJson(record, part)),
+        RECORD_PARTS.some(
+          (part) => findInputSchemaReference(record, part) ?? isWrittenAsJson(record, part),
+        ),
       )
-    )
+    ) {
       return records;
+    }
     const registry = await broker.ownRegistry();
     if (registry === undefined) return records;
     // The application may register schemas at any time, so that their versions are not kept.
@@ -92,15 +130,27 @@ export class SchemaMapping implements InputSchemas {
       versionsBySubject: new Map(),
     };
     const mappedRecords: InputRecord[] = [];
-    for (const record of records)
-      mappedRecords.push(await this.#mapPart(await this.#mapPart(record, 'key', target), 'value', target));
+    for (const record of records) {
+      mappedRecords.push(
+        await this.#mapPart(await this.#mapPart(record, 'key', target), 'value', target),
+      );
+    }
     return mappedRecords;
   }
 
-  async #mapPart(record: InputRecord, part: RecordPart, target: TargetRegistry): Promise<InputRecord> {
+  async #mapPart(
+    record: InputRecord,
+    part: RecordPart,
+    target: TargetRegistry,
+  ): Promise<InputRecord> {
     const subject = `${record.topic}-${part}`;
-    if (isWrittenAsJson(record, part) && !this.#hasOtherRegistry && (await getCachedVersions(target, subject)).length > 0)
+    if (
+      isWrittenAsJson(record, part) &&
+      !this.#hasOtherRegistry &&
+      (await getCachedVersions(target, subject)).length > 0
+    ) {
       return this.#mapPart({ ...record, [part]: JSON_ONLY_PLACEHOLDER_BYTES }, part, target);
+    }
     const schemaReference = findInputSchemaReference(record, part);
     if (schemaReference === undefined) return record;
     const isJsonOnly = record[part]?.equals(JSON_ONLY_PLACEHOLDER_BYTES) === true;
@@ -109,11 +159,17 @@ export class SchemaMapping implements InputSchemas {
       ? undefined
       : await this.#findMapping(schemaReference, subject, { json, isJsonOnly }, target);
     if (mappedPayload === undefined) {
-      if (isJsonOnly)
-        throw new Error(`--input ${record.topic} has a decoded ${part} without bytes. ${this.#formatAdvice(subject)}`);
+      if (isJsonOnly) {
+        throw new Error(
+          `--input ${record.topic} has a decoded ${part} without bytes. ${this.#formatAdvice(subject)}`,
+        );
+      }
       // Binary numbers in keys look like ids.
-      if (part === 'value' || json !== undefined)
-        this.notes.add(`${record.topic}: ${part}s keep the id of schema ${schemaReference.id}. ${this.#formatAdvice(subject)}`);
+      if (part === 'value' || json !== undefined) {
+        this.notes.add(
+          `${record.topic}: ${part}s keep the id of schema ${schemaReference.id}. ${this.#formatAdvice(subject)}`,
+        );
+      }
       return record;
     }
     const { headers = [] } = record;
@@ -125,16 +181,20 @@ export class SchemaMapping implements InputSchemas {
       mappedPayload.data,
     );
     const updatedHeaders = headers.map((recordHeader) =>
-      recordHeader.key === schemaHeaderName(part) ? { ...recordHeader, value: header } : recordHeader,
+      recordHeader.key === schemaHeaderName(part)
+        ? { ...recordHeader, value: header }
+        : recordHeader,
     );
     return { ...record, [part]: bytes, headers: updatedHeaders };
   }
 
   #formatAdvice(subject: string): string {
-    if (this.#hasOtherRegistry)
+    if (this.#hasOtherRegistry) {
       return 'SCHEMA_REGISTRY_URL is set, so that the application uses that registry; unset it to use that of the run';
-    if (this.#sourceRegistry !== undefined)
+    }
+    if (this.#sourceRegistry !== undefined) {
       return `${this.#sourceRegistry.address} does not have this schema; pass --schema ${subject}=FILE`;
+    }
     return `No schema of the run fits, and the file contains none: pass --schema ${subject}=FILE or --from-schema-registry URL`;
   }
 
@@ -145,51 +205,90 @@ export class SchemaMapping implements InputSchemas {
     target: TargetRegistry,
   ): Promise<MappedPayload | undefined> {
     const { registry, schemaCopier } = target;
-    const copiedId = isJsonOnly ? undefined : await schemaCopier?.resolveTargetId(schemaReference.id, subject);
+    const copiedId = isJsonOnly
+      ? undefined
+      : await schemaCopier?.resolveTargetId(schemaReference.id, subject);
     if (copiedId !== undefined) return { id: copiedId, data: schemaReference.data };
     const resolveId = async (version: SchemaVersion) =>
       typeof schemaReference.id === 'number' ? version.id : registry.getGuid(version, signal);
     const subjectVersions = await getCachedVersions(target, subject);
-    // Subjects may be named after their records. Only the JSON shows whether a schema of such a subject fits.
-    const subjects = subjectVersions.length > 0 || json === undefined ? [] : await registry.listSubjects(false, signal);
-    const otherSubjectVersions = await Promise.all(subjects.map((subjectInfo) => getCachedVersions(target, subjectInfo.subject)));
-    const matchingVersions = [...subjectVersions, ...otherSubjectVersions.flat()].filter((version) => {
-      const decodedJson = isJsonOnly ? undefined : tryDecode(version, schemaReference.data);
-      return decodedJson !== undefined && (json === undefined || printJson(parseJson(decodedJson)) === json);
-    });
-    const bestMatch = matchingVersions.find(({ id }) => id === schemaReference.id) ?? matchingVersions[0];
-    if (bestMatch !== undefined) return { id: await resolveId(bestMatch), data: schemaReference.data };
+    // Subjects may be named after their records. Only the JSON shows whether a schema of such a
+    // subject fits.
+    const subjects =
+      subjectVersions.length > 0 || json === undefined
+        ? []
+        : await registry.listSubjects(false, signal);
+    const otherSubjectVersions = await Promise.all(
+      subjects.map((subjectInfo) => getCachedVersions(target, subjectInfo.subject)),
+    );
+    const matchingVersions = [...subjectVersions, ...otherSubjectVersions.flat()].filter(
+      (version) => {
+        const decodedJson = isJsonOnly ? undefined : tryDecode(version, schemaReference.data);
+        return (
+          decodedJson !== undefined &&
+          (json === undefined || printJson(parseJson(decodedJson)) === json)
+        );
+      },
+    );
+    const bestMatch =
+      matchingVersions.find(({ id }) => id === schemaReference.id) ?? matchingVersions[0];
+    if (bestMatch !== undefined) {
+      return { id: await resolveId(bestMatch), data: schemaReference.data };
+    }
     const [latestVersion] = subjectVersions;
     if (latestVersion === undefined || json === undefined) return undefined;
     try {
       return { id: await resolveId(latestVersion), data: latestVersion.codec.encode(json) };
     } catch (error) {
       const advice = 'Pass the schema with which it was written, or --from-schema-registry URL';
-      throw new Error(`a record of --input does not match the schema of ${subject}: ${getErrorMessage(error)}. ${advice}`, {
-        cause: error,
-      });
+      throw new Error(
+        `a record of --input does not match the schema of ${subject}: ${getErrorMessage(error)}. ${advice}`,
+        {
+          cause: error,
+        },
+      );
     }
   }
 }
 
-const findInputSchemaReference = (record: InputRecord, part: RecordPart): SchemaIdAndData | undefined =>
-  record.plainParts?.includes(part) ? undefined : findRecordSchemaId({ ...record, headers: record.headers ?? [] }, part);
+const findInputSchemaReference = (
+  record: InputRecord,
+  part: RecordPart,
+): SchemaIdAndData | undefined =>
+  record.plainParts?.includes(part)
+    ? undefined
+    : findRecordSchemaId({ ...record, headers: record.headers ?? [] }, part);
 
 /** The line has JSON in place of the bytes, such as `"value":{"order":1}`. */
 function isWrittenAsJson(record: InputRecord, part: RecordPart): boolean {
   const json = record.decoded?.[part];
-  return json !== undefined && record.plainParts?.includes(part) !== true && record[part]?.toString() === json;
+  return (
+    json !== undefined &&
+    record.plainParts?.includes(part) !== true &&
+    record[part]?.toString() === json
+  );
 }
 
-const getCachedVersions = ({ registry, versionsBySubject }: TargetRegistry, subject: string): Promise<readonly SchemaVersion[]> =>
+const getCachedVersions = (
+  { registry, versionsBySubject }: TargetRegistry,
+  subject: string,
+): Promise<readonly SchemaVersion[]> =>
   getOrAdd(versionsBySubject, subject, () => fetchVersions(registry, subject));
 
-async function fetchVersions(registry: SchemaRegistry, subject: string): Promise<readonly SchemaVersion[]> {
+async function fetchVersions(
+  registry: SchemaRegistry,
+  subject: string,
+): Promise<readonly SchemaVersion[]> {
   const versionInfos = (await ignoreNotFound(() => registry.listVersions(subject, signal))) ?? [];
   return Promise.all(
     versionInfos.toReversed().map(async ({ version }) => {
       const { id } = await registry.getVersion(subject, version, signal);
-      return { subject, version, id, codec: await loadSchemaCodec(await registry.getSchemaById(id, signal, subject)) };
+      return {
+        subject,
+        version,
+        id,
+        codec: await loadSchemaCodec(await registry.getSchemaById(id, signal, subject)),
+      };
     }),
   );
 }

@@ -2,7 +2,12 @@
 import { basename, join, resolve } from 'node:path';
 import type { Broker, BrokerSources } from '../../library/broker.ts';
 import { findFreePorts } from '../../library/cluster/cluster-ports.ts';
-import { BROKER_SETTINGS, type InstanceNumber, INSTANCE_NUMBERS, type ProofSetup } from '../../prove/setup.ts';
+import {
+  BROKER_SETTINGS,
+  type InstanceNumber,
+  INSTANCE_NUMBERS,
+  type ProofSetup,
+} from '../../prove/setup.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
@@ -14,15 +19,25 @@ import { buildCommandEnvironment } from '../run/environment.ts';
 
 const OUTPUT_FILE_BY_INSTANCE = { 1: 'output.log', 2: 'output-2.log' };
 const SETTLE_TIME_MS = 1500;
-/** Longer than the commit interval of Kafka Streams, and than the session of a member that has gone. */
+/**
+ * Longer than the commit interval of Kafka Streams, and than the session of a member that has gone.
+ */
 const STUCK_TIMEOUT_MS = 60_000;
-/** A word of a command line that runs tests: `npm test`, `pytest`, `mvn verify`, `orders.spec.js`. */
+
+/**
+ * A word of a command line that runs tests: `npm test`, `pytest`, `mvn verify`, `orders.spec.js`.
+ */
 const TEST_COMMAND_PATTERN =
   /(?:^|[^a-z])(?:tests?|specs?|e2e|verify|pytest|unittest|jest|vitest|mocha|rspec|phpunit|ctest|tox)(?:$|[^a-z])/i;
-const DEFAULT_SETTINGS_SOURCE = { origin: 'default', values: new Map(Object.entries(BROKER_SETTINGS)) };
+
+const DEFAULT_SETTINGS_SOURCE = {
+  origin: 'default',
+  values: new Map(Object.entries(BROKER_SETTINGS)),
+};
 
 /** Hidden, because `--check` may list the folder of the run. */
-const getInstanceDirectory = (folder: string, instance: InstanceNumber): string => resolve(folder, `.instance-${instance}`);
+const getInstanceDirectory = (folder: string, instance: InstanceNumber): string =>
+  resolve(folder, `.instance-${instance}`);
 
 interface MachineContext {
   readonly clock: Clock;
@@ -90,11 +105,20 @@ export function createProofSetup(
     },
     async prepare(runName) {
       const folder =
-        keepDir === undefined ? reserveTemporaryPath(`blumfeld-prove-${process.pid}-${runName}`) : join(keepDir, runName);
+        keepDir === undefined
+          ? reserveTemporaryPath(`blumfeld-prove-${process.pid}-${runName}`)
+          : join(keepDir, runName);
       await files.removeLater(folder);
-      for (const instance of INSTANCE_NUMBERS) files.makeDirectory(getInstanceDirectory(folder, instance));
-      portsByFolder.set(folder, await findFreePorts(new NodeNetwork(), '127.0.0.1', INSTANCE_NUMBERS.length));
-      if (betweenCommand !== undefined) await runBetweenCommand(betweenCommand, buildRunEnvironment(folder), folder, machine);
+      for (const instance of INSTANCE_NUMBERS) {
+        files.makeDirectory(getInstanceDirectory(folder, instance));
+      }
+      portsByFolder.set(
+        folder,
+        await findFreePorts(new NodeNetwork(), '127.0.0.1', INSTANCE_NUMBERS.length),
+      );
+      if (betweenCommand !== undefined) {
+        await runBetweenCommand(betweenCommand, buildRunEnvironment(folder), folder, machine);
+      }
       return folder;
     },
     launch: (broker, folder, instance = 1) =>
@@ -103,15 +127,25 @@ export function createProofSetup(
         buildCommandEnvironment(broker, options, buildRunEnvironment(folder, instance)),
         join(folder, OUTPUT_FILE_BY_INSTANCE[instance]),
         (code) => {
-          abortController.abort(new Error(`${command[0]} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}`));
+          abortController.abort(
+            new Error(
+              `${command[0]} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}`,
+            ),
+          );
         },
       ),
     check:
       checkCommand === undefined
         ? undefined
         : (broker, folder) =>
-            runCheckCommand(checkCommand, buildCommandEnvironment(broker, options, buildRunEnvironment(folder)), folder, machine),
-    readOutputTail: (folder, instance = 1) => readLastLines(files, join(folder, OUTPUT_FILE_BY_INSTANCE[instance])),
+            runCheckCommand(
+              checkCommand,
+              buildCommandEnvironment(broker, options, buildRunEnvironment(folder)),
+              folder,
+              machine,
+            ),
+    readOutputTail: (folder, instance = 1) =>
+      readLastLines(files, join(folder, OUTPUT_FILE_BY_INSTANCE[instance])),
     getOutputSizeBytes: (folder) => files.stat(join(folder, OUTPUT_FILE_BY_INSTANCE[1]))?.size ?? 0,
     async removeRunFolder(folder) {
       if (keepDir === undefined) await removeTemporaryDirectory(files, folder);

@@ -33,11 +33,17 @@ export async function runBetweenCommand(
   const path = join(folder, 'between.log');
   const program = runInBackground(command, environment, path, () => undefined);
   const status = await waitForExitCode(program, machine);
-  if (status !== 0)
-    throw new Error(`--between ${command} ended with exit code ${status}\n${readLastLines(machine.files, path)}`.trimEnd());
+  if (status !== 0) {
+    throw new Error(
+      `--between ${command} ended with exit code ${status}\n${readLastLines(machine.files, path)}`.trimEnd(),
+    );
+  }
 }
 
-/** Returns the lines of standard output. Returns an Error if the command fails, and throws one if it exceeds a limit. */
+/**
+ * Returns the lines of standard output. Returns an Error if the command fails, and throws one if it
+ * exceeds a limit.
+ */
 export async function runCheckCommand(
   command: string,
   environment: Environment,
@@ -50,21 +56,31 @@ export async function runCheckCommand(
   const deadlineMs = clock.monotonic() + CHECK_TIMEOUT_SECONDS * MS_PER_SECOND;
   const program = runInBackground(command, environment, paths, () => undefined);
   const status = await waitForExitCode(program, machine, () => {
-    if (Object.values(paths).some((path) => (files.stat(path)?.size ?? 0) > MAX_OUTPUT_BYTES))
-      throw new Error(`--check ${command} prints more than ${MAX_OUTPUT_MEBIBYTES} MiB; select only the rows of this run`);
-    if (clock.monotonic() > deadlineMs)
-      throw new Error(`--check ${command} has not ended after ${CHECK_TIMEOUT_SECONDS} s; it has to print the rows and end`);
+    if (Object.values(paths).some((path) => (files.stat(path)?.size ?? 0) > MAX_OUTPUT_BYTES)) {
+      throw new Error(
+        `--check ${command} prints more than ${MAX_OUTPUT_MEBIBYTES} MiB; select only the rows of this run`,
+      );
+    }
+    if (clock.monotonic() > deadlineMs) {
+      throw new Error(
+        `--check ${command} has not ended after ${CHECK_TIMEOUT_SECONDS} s; it has to print the rows and end`,
+      );
+    }
   });
-  if (status !== 0)
+  if (status !== 0) {
     return new Error(
       `--check ${command} ended with exit code ${status}\n${readLastLines(files, paths.errors, ERROR_TAIL_LINES)}`.trimEnd(),
     );
+  }
   return decodeTextFile(files.readFile(paths.output))
     .split(/\r?\n/)
     .filter((line) => line.trim() !== '');
 }
 
-/** Waits until the program has ended. Kills it if the proof is interrupted, or if `checkLimits` throws. */
+/**
+ * Waits until the program has ended. Kills it if the proof is interrupted, or if `checkLimits`
+ * throws.
+ */
 async function waitForExitCode(
   program: RunningProgram,
   { clock, signal }: MachineContext,
@@ -85,5 +101,9 @@ async function waitForExitCode(
 
 export function readLastLines(files: Files, path: string, count = DEFAULT_TAIL_LINES): string {
   if (files.stat(path) === undefined) return '';
-  return stripVTControlCharacters(files.readFile(path).toString()).trimEnd().split('\n').slice(-count).join('\n');
+  return stripVTControlCharacters(files.readFile(path).toString())
+    .trimEnd()
+    .split('\n')
+    .slice(-count)
+    .join('\n');
 }

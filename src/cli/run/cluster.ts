@@ -1,4 +1,7 @@
-/** The cluster of `blumfeld run --brokers`: the processes of `blumfeld cluster`, with temporary data. */
+/**
+ * The cluster of `blumfeld run --brokers`: the processes of `blumfeld cluster`, with temporary
+ * data.
+ */
 import { parseArguments } from '../arguments.ts';
 import { CLUSTER_FLAGS, parseClusterOptions } from '../cluster/options.ts';
 import { ClusterProcesses } from '../cluster/processes.ts';
@@ -9,16 +12,31 @@ import type { RUN_FLAGS } from './options.ts';
 const FIXED_CLUSTER_ARGS = ['--temporary', '--host', '127.0.0.1', '--schema-registry', '0'];
 
 /** Resolves when the cluster is ready for clients. */
-export async function startCluster(runFlagValues: FlagValues<typeof RUN_FLAGS>): Promise<RunningKafka> {
-  const fixedArguments = parseArguments('run', { usage: '', description: '', flags: CLUSTER_FLAGS }, FIXED_CLUSTER_ARGS);
+export async function startCluster(
+  runFlagValues: FlagValues<typeof RUN_FLAGS>,
+): Promise<RunningKafka> {
+  const fixedArguments = parseArguments(
+    'run',
+    { usage: '', description: '', flags: CLUSTER_FLAGS },
+    FIXED_CLUSTER_ARGS,
+  );
   const {
     brokers = fixedArguments.values.brokers,
     controllers = fixedArguments.values.controllers,
     port = 0,
     control,
   } = runFlagValues;
-  const values = { ...fixedArguments.values, ...runFlagValues, brokers, controllers, port, 'no-control': control === undefined };
-  const processes = await ClusterProcesses.start(await parseClusterOptions({ ...fixedArguments, values }));
+  const values = {
+    ...fixedArguments.values,
+    ...runFlagValues,
+    brokers,
+    controllers,
+    port,
+    'no-control': control === undefined,
+  };
+  const processes = await ClusterProcesses.start(
+    await parseClusterOptions({ ...fixedArguments, values }),
+  );
   try {
     await processes.ready;
   } catch (error) {

@@ -1,4 +1,7 @@
-/** The environment variables with which `blumfeld run` and `blumfeld prove` tell a command how to reach its broker. */
+/**
+ * The environment variables with which `blumfeld run` and `blumfeld prove` tell a command how to
+ * reach its broker.
+ */
 import type { Environment } from '../../basics/environment.ts';
 import type { Broker } from '../../library/broker.ts';
 import type { RunOptions } from './options.ts';
@@ -6,7 +9,13 @@ import type { RunOptions } from './options.ts';
 /** A running broker or cluster. */
 export type RunningKafka = Pick<
   Broker,
-  'bootstrapServers' | 'ca' | 'caFile' | 'controlUrl' | 'controlToken' | 'schemaRegistryUrl' | 'stop'
+  | 'bootstrapServers'
+  | 'ca'
+  | 'caFile'
+  | 'controlUrl'
+  | 'controlToken'
+  | 'schemaRegistryUrl'
+  | 'stop'
 >;
 
 /** Adds the variables to those of this process. */
@@ -26,10 +35,13 @@ export function buildCommandEnvironment(
 }
 
 /**
- * Environment variables for a secured broker: its CA certificate, which Node.js reads from a variable of its own, and the first
- * user.
+ * Environment variables for a secured broker: its CA certificate, which Node.js reads from a
+ * variable of its own, and the first user.
  */
-function buildLoginVariables({ ca, caFile }: RunningKafka, users: Readonly<Record<string, string>> = {}): Record<string, string> {
+function buildLoginVariables(
+  { ca, caFile }: RunningKafka,
+  users: Readonly<Record<string, string>> = {},
+): Record<string, string> {
   const [user] = Object.entries(users);
   if (ca === undefined && user === undefined) return {};
   return {
@@ -37,12 +49,21 @@ function buildLoginVariables({ ca, caFile }: RunningKafka, users: Readonly<Recor
     ...(caFile === undefined ? {} : { KAFKA_SSL_CA_LOCATION: caFile, NODE_EXTRA_CA_CERTS: caFile }),
     ...(user === undefined
       ? {}
-      : { KAFKA_SASL_MECHANISM: 'SCRAM-SHA-512', KAFKA_SASL_USERNAME: user[0], KAFKA_SASL_PASSWORD: user[1] }),
+      : {
+          KAFKA_SASL_MECHANISM: 'SCRAM-SHA-512',
+          KAFKA_SASL_USERNAME: user[0],
+          KAFKA_SASL_PASSWORD: user[1],
+        }),
   };
 }
 
-const buildControlVariables = ({ controlUrl, controlToken }: RunningKafka): Record<string, string | undefined> =>
-  controlUrl === undefined ? {} : { BLUMFELD_CONTROL: controlUrl, BLUMFELD_CONTROL_TOKEN: controlToken };
+const buildControlVariables = ({
+  controlUrl,
+  controlToken,
+}: RunningKafka): Record<string, string | undefined> =>
+  controlUrl === undefined
+    ? {}
+    : { BLUMFELD_CONTROL: controlUrl, BLUMFELD_CONTROL_TOKEN: controlToken };
 
 const buildRegistryVariables = ({ schemaRegistryUrl }: RunningKafka): Record<string, string> =>
   schemaRegistryUrl === undefined ? {} : { SCHEMA_REGISTRY_URL: schemaRegistryUrl };

@@ -1,17 +1,35 @@
-/** Parses arguments that end with a command, with or without `--` before it: those of `blumfeld run` and `blumfeld prove`. */
+/**
+ * Parses arguments that end with a command, with or without `--` before it: those of `blumfeld run`
+ * and `blumfeld prove`.
+ */
 import type { Environment } from '../../basics/environment.ts';
 import type { BrokerSources } from '../../library/broker.ts';
 import { MAX_BROKERS, MAX_CONTROLLERS } from '../../library/cluster/cluster-settings.ts';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';
-import { type Flags, parsePort, repeatableFlag, valueFlag, type FlagValues, createIntegerParser } from '../flags.ts';
+import {
+  type Flags,
+  parsePort,
+  repeatableFlag,
+  valueFlag,
+  type FlagValues,
+  createIntegerParser,
+} from '../flags.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { CONTROL_FLAGS, parseControlConfig, parseSchemaFlags } from '../start/control-options.ts';
 import { parseSecurityOptions } from '../start/security-options.ts';
-import { BROKER_FLAGS, parseNodeOptions, parseFlagSettingsSource, WORST_CASE_FLAGS } from '../start/options.ts';
+import {
+  BROKER_FLAGS,
+  parseNodeOptions,
+  parseFlagSettingsSource,
+  WORST_CASE_FLAGS,
+} from '../start/options.ts';
 
 /** Flags of `blumfeld run` and `blumfeld prove`. */
 export const PROGRAM_FLAGS = {
-  env: repeatableFlag('NAME', "another variable for the broker's address, or several that are separated by commas"),
+  env: repeatableFlag(
+    'NAME',
+    "another variable for the broker's address, or several that are separated by commas",
+  ),
   schema: CONTROL_FLAGS.schema,
   ...BROKER_FLAGS,
 };
@@ -27,10 +45,14 @@ export const RUN_FLAGS = {
     parse: createIntegerParser(1, MAX_CONTROLLERS),
     defaultDescription: '1',
   }),
-  port: valueFlag('N', "the first broker's port, for tests with a fixed address. A cluster's other nodes use the next ones", {
-    parse: parsePort,
-    defaultDescription: 'free ports',
-  }),
+  port: valueFlag(
+    'N',
+    "the first broker's port, for tests with a fixed address. A cluster's other nodes use the next ones",
+    {
+      parse: parsePort,
+      defaultDescription: 'free ports',
+    },
+  ),
   control: valueFlag(
     'PORT',
     'opens [the control interface](console.md#the-control-interface); 0 selects a free port. `BLUMFELD_CONTROL` and ' +
@@ -55,12 +77,21 @@ export function parseRunOptions(
   command: readonly string[],
   environment: Environment,
 ): RunOptions {
-  if (command.length === 0) throw new Error(`There is no command to run; write blumfeld ${name} -- npm test`);
-  const addressVariables = [BOOTSTRAP_SERVERS_VARIABLE, ...values.env.flatMap((names) => names.split(','))];
+  if (command.length === 0) {
+    throw new Error(`There is no command to run; write blumfeld ${name} -- npm test`);
+  }
+  const addressVariables = [
+    BOOTSTRAP_SERVERS_VARIABLE,
+    ...values.env.flatMap((names) => names.split(',')),
+  ];
   const invalidName = addressVariables.find((variableName) => !/^[^=\s\0]+$/.test(variableName));
-  if (invalidName !== undefined)
-    throw new Error(`--env ${invalidName} is not the name of a variable; its value will be the address of the broker`);
-  const control = values.control === undefined ? undefined : parseControlConfig(values, environment);
+  if (invalidName !== undefined) {
+    throw new Error(
+      `--env ${invalidName} is not the name of a variable; its value will be the address of the broker`,
+    );
+  }
+  const control =
+    values.control === undefined ? undefined : parseControlConfig(values, environment);
   return {
     broker: {
       ...parseSecurityOptions(values, environment, new NodeFiles()),
@@ -79,13 +110,20 @@ export function parseRunOptions(
   };
 }
 
-/** Splits the arguments at `--`, or before the first argument that is neither an option nor an option's value. */
+/**
+ * Splits the arguments at `--`, or before the first argument that is neither an option nor an
+ * option's value.
+ */
 export function splitAtCommand(args: readonly string[], flags: Flags) {
   let index = 0;
   while (index < args.length) {
     const arg = args[index] ?? '';
-    if (arg === '--') return { argsToParse: args.slice(0, index), positionals: args.slice(index + 1) };
-    if (!arg.startsWith('-')) return { argsToParse: args.slice(0, index), positionals: args.slice(index) };
+    if (arg === '--') {
+      return { argsToParse: args.slice(0, index), positionals: args.slice(index + 1) };
+    }
+    if (!arg.startsWith('-')) {
+      return { argsToParse: args.slice(0, index), positionals: args.slice(index) };
+    }
     index += flags[arg.slice(2)]?.valuePlaceholder === undefined ? 1 : 2;
   }
   return { argsToParse: args, positionals: [] };

@@ -1,6 +1,7 @@
 /**
- * `blumfeld run`: runs a broker while another command runs. The command uses this terminal and gets the broker's address in
- * environment variables. `blumfeld run` exits with the exit status of the command.
+ * `blumfeld run`: runs a broker while another command runs. The command uses this terminal and gets
+ * the broker's address in environment variables. `blumfeld run` exits with the exit status of the
+ * command.
  */
 import { Broker } from '../../library/broker.ts';
 import { type RunningProgram, runProgram, signalToExitStatus } from '../../world/node-program.ts';
@@ -10,7 +11,10 @@ import { parseRunOptions, RUN_FLAGS, type RunOptions, splitAtCommand } from './o
 
 /** This process forwards these signals to the command. */
 const FORWARDED_SIGNALS = ['SIGTERM', 'SIGHUP'] as const;
-/** A terminal sends these signals to both processes. So this process forwards them only if it has no terminal. */
+/**
+ * A terminal sends these signals to both processes. So this process forwards them only if it has no
+ * terminal.
+ */
 const KEYBOARD_SIGNALS = ['SIGINT', 'SIGQUIT'] as const;
 
 export const RUN_COMMAND = defineCommand({
@@ -23,8 +27,9 @@ export const RUN_COMMAND = defineCommand({
   splitArgs: splitAtCommand,
   run({ values, positionals }, name) {
     const options = parseRunOptions(name, values, positionals, process.env);
-    if (values.brokers === undefined && values.controllers === undefined)
+    if (values.brokers === undefined && values.controllers === undefined) {
       return runWithBroker(options, () => startBroker(options));
+    }
     return runWithBroker(options, async () => (await import('./cluster.ts')).startCluster(values));
   },
 });
@@ -32,11 +37,15 @@ export const RUN_COMMAND = defineCommand({
 const startBroker = ({ broker }: RunOptions): Promise<RunningKafka> =>
   Broker.startFrom({
     ...broker,
-    onFatal: (reason) => void process.stderr.write(`blumfeld: the broker failed: ${reason.message}\n`),
+    onFatal: (reason) =>
+      void process.stderr.write(`blumfeld: the broker failed: ${reason.message}\n`),
   });
 
 /** Returns the exit code of the command. */
-async function runWithBroker(options: RunOptions, start: () => Promise<RunningKafka>): Promise<number> {
+async function runWithBroker(
+  options: RunOptions,
+  start: () => Promise<RunningKafka>,
+): Promise<number> {
   let broker: RunningKafka | undefined;
   let program: RunningProgram | undefined;
   let signalDuringStartup: NodeJS.Signals | undefined;
@@ -47,17 +56,30 @@ async function runWithBroker(options: RunOptions, start: () => Promise<RunningKa
   try {
     const isOnTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
     for (const signal of FORWARDED_SIGNALS) process.on(signal, forwardSignal);
-    for (const signal of KEYBOARD_SIGNALS)
-      process.on(signal, (name) => void (isOnTerminal && program !== undefined ? 0 : forwardSignal(name)));
-    if (process.env['BLUMFELD_KAFKA']?.trim())
-      process.stderr.write('blumfeld: run starts Blumfeld; BLUMFELD_KAFKA applies only to the libraries for tests\n');
+    for (const signal of KEYBOARD_SIGNALS) {
+      process.on(
+        signal,
+        (name) => void (isOnTerminal && program !== undefined ? 0 : forwardSignal(name)),
+      );
+    }
+    if (process.env['BLUMFELD_KAFKA']?.trim()) {
+      process.stderr.write(
+        'blumfeld: run starts Blumfeld; BLUMFELD_KAFKA applies only to the libraries for tests\n',
+      );
+    }
     broker = await start();
     // If a signal arrives during startup, the command does not run.
     if (signalDuringStartup !== undefined) return signalToExitStatus(signalDuringStartup);
     const [name] = options.command;
-    program = runProgram(options.command, buildCommandEnvironment(broker, options, process.env), (code) => {
-      process.stderr.write(`blumfeld: ${name} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}\n`);
-    });
+    program = runProgram(
+      options.command,
+      buildCommandEnvironment(broker, options, process.env),
+      (code) => {
+        process.stderr.write(
+          `blumfeld: ${name} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}\n`,
+        );
+      },
+    );
     return await program.status;
   } finally {
     await broker?.stop();

@@ -1,6 +1,7 @@
 /**
- * Basic authentication of `blumfeld schema-registry`, configured as for Confluent's registry: `SCHEMA_REGISTRY_OPTS` names a JAAS
- * file. A section of this file names another file, with a line `user: password,role` for each user.
+ * Basic authentication of `blumfeld schema-registry`, configured as for Confluent's registry:
+ * `SCHEMA_REGISTRY_OPTS` names a JAAS file. A section of this file names another file, with a line
+ * `user: password,role` for each user.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { decodeTextFile } from '../../basics/file-text.ts';
@@ -24,17 +25,26 @@ interface User {
 }
 
 /** Returns undefined if clients do not have to log in. Throws SettingsError. */
-export function createBasicAuthAccess(settings: RegistrySettings, files: Files): RegistryAuthenticator | undefined {
+export function createBasicAuthAccess(
+  settings: RegistrySettings,
+  files: Files,
+): RegistryAuthenticator | undefined {
   const method = settings.get('authentication.method')?.toUpperCase() ?? 'NONE';
   if (method === 'NONE') return undefined;
-  if (method !== 'BASIC') throw new SettingsError(`SCHEMA_REGISTRY_AUTHENTICATION_METHOD ${method} is not supported; use BASIC`);
+  if (method !== 'BASIC') {
+    throw new SettingsError(
+      `SCHEMA_REGISTRY_AUTHENTICATION_METHOD ${method} is not supported; use BASIC`,
+    );
+  }
   const roles = (settings.get('authentication.roles') ?? '*').split(',').map((role) => role.trim());
   const users = loadUsers(settings, files);
-  const isAllowed = (user: User): boolean => roles.some((role) => role === '*' || role === '**' || user.roles.includes(role));
+  const isAllowed = (user: User): boolean =>
+    roles.some((role) => role === '*' || role === '**' || user.roles.includes(role));
   return {
     authenticate: ({ headers }) => {
       const encodedCredentials = /^Basic\s+(\S+)$/i.exec(headers['authorization'] ?? '')?.[1] ?? '';
-      const [, name = '', password = ''] = /^([^:]*):([\s\S]*)$/.exec(Buffer.from(encodedCredentials, 'base64').toString()) ?? [];
+      const [, name = '', password = ''] =
+        /^([^:]*):([\s\S]*)$/.exec(Buffer.from(encodedCredentials, 'base64').toString()) ?? [];
       const user = users.get(name);
       const isPasswordCorrect = matchesPassword(password, user?.password ?? '');
       return user !== undefined && isPasswordCorrect && isAllowed(user)
@@ -46,17 +56,21 @@ export function createBasicAuthAccess(settings: RegistrySettings, files: Files):
 
 function loadUsers(settings: RegistrySettings, files: Files): ReadonlyMap<string, User> {
   const [, file] = JAAS_OPTION_PATTERN.exec(settings.get('opts') ?? '') ?? [];
-  if (file === undefined)
-    throw new SettingsError(`${JAVA_OPTS_VARIABLE} names no users; add -Djava.security.auth.login.config=FILE, a JAAS file`);
+  if (file === undefined) {
+    throw new SettingsError(
+      `${JAVA_OPTS_VARIABLE} names no users; add -Djava.security.auth.login.config=FILE, a JAAS file`,
+    );
+  }
   const realm = settings.get('authentication.realm') ?? '';
   const module = parseJaasSections(readTextFile(file, JAVA_OPTS_VARIABLE, files), file)
     .get(realm)
     ?.find(({ className }) => LOGIN_MODULE_PATTERN.test(className));
   const usersFile = module?.options.get('file');
-  if (usersFile === undefined)
+  if (usersFile === undefined) {
     throw new SettingsError(
       `${file} has no PropertyFileLoginModule with an option file in a section ${realm}, which SCHEMA_REGISTRY_AUTHENTICATION_REALM names`,
     );
+  }
   const lines = readTextFile(usersFile, file, files).split(/\r?\n/);
   return new Map(lines.flatMap((line) => parseUserLine(line, usersFile)));
 }
@@ -65,9 +79,22 @@ function parseUserLine(line: string, file: string): readonly (readonly [string, 
   const [, name, value = ''] = USER_LINE_PATTERN.exec(line) ?? [];
   if (name === undefined) return [];
   const [password = '', ...roles] = value.split(',').map((part) => part.trim());
-  if (ENCRYPTED_PASSWORD_PATTERN.test(password))
-    throw new SettingsError(`${file}: the password of ${name} is encrypted; write it as plain text, MD5: or OBF:`);
-  return [[name, { password: password.startsWith('OBF:') ? deobfuscateJettyPassword(password.slice(4)) : password, roles }]];
+  if (ENCRYPTED_PASSWORD_PATTERN.test(password)) {
+    throw new SettingsError(
+      `${file}: the password of ${name} is encrypted; write it as plain text, MD5: or OBF:`,
+    );
+  }
+  return [
+    [
+      name,
+      {
+        password: password.startsWith('OBF:')
+          ? deobfuscateJettyPassword(password.slice(4))
+          : password,
+        roles,
+      },
+    ],
+  ];
 }
 
 function readTextFile(path: string, origin: string, files: Files): string {
@@ -79,8 +106,8 @@ function readTextFile(path: string, origin: string, files: Files): string {
 }
 
 /**
- * Decodes a password that Jetty obfuscated. Four digits in base 36 combine a byte and the byte at the same distance from the
- * other end.
+ * Decodes a password that Jetty obfuscated. Four digits in base 36 combine a byte and the byte at
+ * the same distance from the other end.
  */
 function deobfuscateJettyPassword(text: string): string {
   const bytes = (text.match(/U?[\da-z]{4}/g) ?? []).map((part) => {
@@ -90,14 +117,20 @@ function deobfuscateJettyPassword(text: string): string {
   return Buffer.from(bytes).toString();
 }
 
-const computeDigest = (text: string, algorithm = 'sha256'): Buffer => createHash(algorithm).update(text).digest();
+const computeDigest = (text: string, algorithm = 'sha256'): Buffer =>
+  createHash(algorithm).update(text).digest();
 
-/** All digests have the same length, so that the comparison does not reveal the length of the password. */
+/**
+ * All digests have the same length, so that the comparison does not reveal the length of the
+ * password.
+ */
 function matchesPassword(suppliedPassword: string, storedPassword: string): boolean {
   const isHashed = storedPassword.startsWith('MD5:');
   const expectedValue = isHashed ? storedPassword.slice(4).toLowerCase() : storedPassword;
   return timingSafeEqual(
-    computeDigest(isHashed ? computeDigest(suppliedPassword, 'md5').toString('hex') : suppliedPassword),
+    computeDigest(
+      isHashed ? computeDigest(suppliedPassword, 'md5').toString('hex') : suppliedPassword,
+    ),
     computeDigest(expectedValue),
   );
 }

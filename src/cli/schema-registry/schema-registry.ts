@@ -1,6 +1,7 @@
 /**
- * `blumfeld schema-registry`: a schema registry for any Kafka cluster. It also takes the environment variables of Confluent's
- * image `cp-schema-registry`, so that a Compose file only has to name another image.
+ * `blumfeld schema-registry`: a schema registry for any Kafka cluster. It also takes the
+ * environment variables of Confluent's image `cp-schema-registry`, so that a Compose file only has
+ * to name another image.
  */
 import { createHandshakeFailureLogger } from '../../server/failed-handshakes.ts';
 import { openRegistryServer } from '../../library/registry/registry-server.ts';
@@ -24,8 +25,14 @@ import {
 import { onShutdownSignals } from '../signals.ts';
 
 const FLAGS = {
-  port: valueFlag('N', 'port of the registry; 0 selects a free port', { parse: parsePort, defaultDescription: '8081' }),
-  host: valueFlag('HOST', 'address to listen on', { parse: parseHost, defaultDescription: 'all addresses of this machine' }),
+  port: valueFlag('N', 'port of the registry; 0 selects a free port', {
+    parse: parsePort,
+    defaultDescription: '8081',
+  }),
+  host: valueFlag('HOST', 'address to listen on', {
+    parse: parseHost,
+    defaultDescription: 'all addresses of this machine',
+  }),
   topic: valueFlag('NAME', 'topic that stores the schemas', { defaultDescription: '`_schemas`' }),
   'ready-file': valueFlag('FILE', 'file that exists while the registry is ready, with its address'),
   ...IGNORED_JSON_FLAG,
@@ -44,7 +51,9 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
   flags: FLAGS,
   readEnvProperties: (environment) => extractKafkaSettings(readRegistrySettings(environment)),
   createAction(values, positionals) {
-    if (positionals.length > 0) throw new Error(`What is ${positionals.join(' ')}? See blumfeld schema-registry --help`);
+    if (positionals.length > 0) {
+      throw new Error(`What is ${positionals.join(' ')}? See blumfeld schema-registry --help`);
+    }
     const settings = readRegistrySettings(process.env);
     const listenAddress = resolveListenAddress(values, settings);
     const { usesTls } = parseRegistryListener(settings);
@@ -54,22 +63,43 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
     const files = new NodeFiles();
     return async ({ client }) => {
       const stopRequested = new Promise<void>((resolve) => onShutdownSignals(resolve));
-      // The other commands for any Kafka cluster are in the same program, and start faster without this code.
+      // The other commands for any Kafka cluster are in the same program, and start faster without
+      // this code.
       const { openRegistry } = await import('../../registry/open-registry.ts');
       const logger = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
-      const log = (message: string, logFields: { readonly error: unknown }): void => logger.error(message, logFields);
+      const log = (message: string, logFields: { readonly error: unknown }): void =>
+        logger.error(message, logFields);
       for (const warning of findUnknownSettingWarnings(settings)) logger.warn(warning);
       const tlsSettings = usesTls ? await loadRegistryTlsSettings(settings, files) : undefined;
       const access = createBasicAuthAccess(settings, files);
       // Health checks open connections without a handshake.
-      const onHandshakeFailure = createHandshakeFailureLogger({ ...logger, debug: () => undefined }, 'schema-registry');
-      const tls = tlsSettings && (() => Promise.resolve({ terms: tlsSettings, failed: onHandshakeFailure }));
-      const registry = openRegistry({ kafka: client, topic, access, log, defaultLevel, threads: workerThreads() });
-      const server = await openRegistryServer({ ...listenAddress, tls }, () => Promise.resolve(registry.handle));
+      const onHandshakeFailure = createHandshakeFailureLogger(
+        { ...logger, debug: () => undefined },
+        'schema-registry',
+      );
+      const tls =
+        tlsSettings && (() => Promise.resolve({ terms: tlsSettings, failed: onHandshakeFailure }));
+      const registry = openRegistry({
+        kafka: client,
+        topic,
+        access,
+        log,
+        defaultLevel,
+        threads: workerThreads(),
+      });
+      const server = await openRegistryServer({ ...listenAddress, tls }, () =>
+        Promise.resolve(registry.handle),
+      );
       try {
-        if (readyFile !== undefined) await files.replaceFile(readyFile, `${server.url.replace(/^https?:\/\//, '')}\n`);
+        if (readyFile !== undefined) {
+          await files.replaceFile(readyFile, `${server.url.replace(/^https?:\/\//, '')}\n`);
+        }
         process.stdout.write(`blumfeld schema registry is ready on ${server.url}\n`);
-        client.getClusterMetadata().catch((error: unknown) => logger.warn(`${getErrorMessage(error)}; requests will try again`));
+        client
+          .getClusterMetadata()
+          .catch((error: unknown) =>
+            logger.warn(`${getErrorMessage(error)}; requests will try again`),
+          );
         await stopRequested;
       } finally {
         if (readyFile !== undefined) files.remove(readyFile);

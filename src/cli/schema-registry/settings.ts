@@ -1,4 +1,7 @@
-/** Settings of `blumfeld schema-registry`, with the names of Confluent's registry and of its image `cp-schema-registry`. */
+/**
+ * Settings of `blumfeld schema-registry`, with the names of Confluent's registry and of its image
+ * `cp-schema-registry`.
+ */
 import type { Environment } from '../../basics/environment.ts';
 import { createListenerConfigReader } from '../../config/listener-configs.ts';
 import { type CompatibilityLevel, COMPATIBILITY_LEVELS } from '../../registry/entities.ts';
@@ -11,13 +14,19 @@ const KAFKA_SETTING_PREFIX = 'kafkastore.';
 const COMPATIBILITY_SETTING_NAMES = ['schema.compatibility.level', 'avro.compatibility.level'];
 const SEPARATOR_BY_UNDERSCORES: Readonly<Record<string, string>> = { _: '.', __: '_', ___: '-' };
 
-/** Settings that this registry uses, or can ignore without a warning. `port` and `service` are variables that Kubernetes sets. */
+/**
+ * Settings that this registry uses, or can ignore without a warning. `port` and `service` are
+ * variables that Kubernetes sets.
+ */
 const KNOWN_SETTING_PATTERN =
   /^(?:listeners|kafkastore\..*|ssl\..*|authentication\..*|host\.name|debug|url|opts|heap\.opts|jvm\..*|jmx\..*|log4j\..*|(?:leader|master)\.eligibility|schema\.registry\..*|inter\.instance\..*|port.*|service\..*)$/;
 
 export type RegistrySettings = ReadonlyMap<string, string>;
 
-/** The image derives the names of settings from variables: `SCHEMA_REGISTRY_HOST_NAME` is `host.name`. */
+/**
+ * The image derives the names of settings from variables: `SCHEMA_REGISTRY_HOST_NAME` is
+ * `host.name`.
+ */
 export function readRegistrySettings(environment: Environment): RegistrySettings {
   const toSettingName = (variable: string): string =>
     variable
@@ -33,20 +42,29 @@ export function readRegistrySettings(environment: Environment): RegistrySettings
 
 const toVariableName = (name: string): string =>
   ENV_PREFIX +
-  name.replaceAll(/[._-]/g, (separator) => ({ '.': '_', _: '__', '-': '___' })[separator] ?? separator).toUpperCase();
+  name
+    .replaceAll(
+      /[._-]/g,
+      (separator) => ({ '.': '_', _: '__', '-': '___' })[separator] ?? separator,
+    )
+    .toUpperCase();
 
 /** Configs of the connection to Kafka. */
 export const extractKafkaSettings = (settings: RegistrySettings): ReadonlyMap<string, string> =>
   new Map(
     [...settings].flatMap(([name, value]) =>
-      name.startsWith(KAFKA_SETTING_PREFIX) ? [[name.slice(KAFKA_SETTING_PREFIX.length), value]] : [],
+      name.startsWith(KAFKA_SETTING_PREFIX)
+        ? [[name.slice(KAFKA_SETTING_PREFIX.length), value]]
+        : [],
     ),
   );
 
 /** One sentence for each variable that has no effect. */
 export const findUnknownSettingWarnings = (settings: RegistrySettings): readonly string[] =>
   [...settings.keys()]
-    .filter((name) => !KNOWN_SETTING_PATTERN.test(name) && !COMPATIBILITY_SETTING_NAMES.includes(name))
+    .filter(
+      (name) => !KNOWN_SETTING_PATTERN.test(name) && !COMPATIBILITY_SETTING_NAMES.includes(name),
+    )
     .map((name) => `${toVariableName(name)} has no effect: this registry has no setting ${name}`);
 
 export interface RegistryListener {
@@ -59,31 +77,55 @@ export interface RegistryListener {
 /** Throws an Error unless there is exactly one listener. */
 export function parseRegistryListener(settings: RegistrySettings): RegistryListener {
   const listeners = settings.get('listeners');
-  if (listeners === undefined) return { port: `${DEFAULT_REGISTRY_PORT}`, host: '', usesTls: false };
-  const [, scheme, host = '', port = ''] = /^\s*(https?):\/\/(\[[^\]]+\]|[^:/,]*):(\d+)\/?\s*$/i.exec(listeners) ?? [];
-  if (scheme === undefined)
+  if (listeners === undefined) {
+    return { port: `${DEFAULT_REGISTRY_PORT}`, host: '', usesTls: false };
+  }
+  const [, scheme, host = '', port = ''] =
+    /^\s*(https?):\/\/(\[[^\]]+\]|[^:/,]*):(\d+)\/?\s*$/i.exec(listeners) ?? [];
+  if (scheme === undefined) {
     throw new Error(
       `${toVariableName('listeners')} ${listeners} is not supported; write one address, such as http://0.0.0.0:8081`,
     );
-  return { port, host: host.replace(/^\[(.*)\]$/, '$1'), usesTls: scheme.toLowerCase() === 'https' };
+  }
+  return {
+    port,
+    host: host.replace(/^\[(.*)\]$/, '$1'),
+    usesTls: scheme.toLowerCase() === 'https',
+  };
 }
 
 /** The compatibility level of subjects without a config. */
-export function parseCompatibilityLevel(settings: RegistrySettings): CompatibilityLevel | undefined {
+export function parseCompatibilityLevel(
+  settings: RegistrySettings,
+): CompatibilityLevel | undefined {
   const name = COMPATIBILITY_SETTING_NAMES.find((candidate) => settings.has(candidate));
   if (name === undefined) return undefined;
   const levelText = settings.get(name);
   const level = COMPATIBILITY_LEVELS.find((candidate) => candidate === levelText?.toUpperCase());
-  if (level === undefined)
-    throw new Error(`${toVariableName(name)} ${levelText} is not valid; use ${COMPATIBILITY_LEVELS.join(', ').toLowerCase()}`);
+  if (level === undefined) {
+    throw new Error(
+      `${toVariableName(name)} ${levelText} is not valid; use ${COMPATIBILITY_LEVELS.join(', ').toLowerCase()}`,
+    );
+  }
   return level;
 }
 
 /** Reads the certificate of the registry. Throws SettingsError. */
-export async function loadRegistryTlsSettings(settings: RegistrySettings, files: Files): Promise<TlsServerTerms> {
+export async function loadRegistryTlsSettings(
+  settings: RegistrySettings,
+  files: Files,
+): Promise<TlsServerTerms> {
   const { loadServerTlsOptions } = await import('../../security/tls-configs.ts');
   const isRequired = settings.get('ssl.client.auth')?.toLowerCase() === 'true';
-  const clientAuth = settings.get('ssl.client.authentication')?.toLowerCase() ?? (isRequired ? 'required' : 'none');
-  const configs = new Map([...settings].filter(([name]) => name.startsWith('ssl.'))).set('ssl.client.auth', clientAuth);
-  return loadServerTlsOptions(createListenerConfigReader({ explicit: () => configs }, 'https'), files, 'https');
+  const clientAuth =
+    settings.get('ssl.client.authentication')?.toLowerCase() ?? (isRequired ? 'required' : 'none');
+  const configs = new Map([...settings].filter(([name]) => name.startsWith('ssl.'))).set(
+    'ssl.client.auth',
+    clientAuth,
+  );
+  return loadServerTlsOptions(
+    createListenerConfigReader({ explicit: () => configs }, 'https'),
+    files,
+    'https',
+  );
 }

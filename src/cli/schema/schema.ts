@@ -17,8 +17,12 @@ import { booleanFlag, type FlagValues } from '../flags.ts';
 import { printSchemaDiff } from './differences.ts';
 
 const FLAGS = {
-  deleted: booleanFlag('includes what is deleted, but not permanently', { onlyForSubcommand: 'list' }),
-  permanent: booleanFlag('makes it impossible to restore the schema, or to read its records', { onlyForSubcommand: 'delete' }),
+  deleted: booleanFlag('includes what is deleted, but not permanently', {
+    onlyForSubcommand: 'list',
+  }),
+  permanent: booleanFlag('makes it impossible to restore the schema, or to read its records', {
+    onlyForSubcommand: 'delete',
+  }),
   ...SCHEMA_FILE_FLAGS,
   ...REGISTRY_FLAGS,
 };
@@ -39,7 +43,12 @@ const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
   register: { usage: 'SUBJECT FILE', minArgs: 2, maxArgs: 2, run: registerSchema },
   check: { usage: 'SUBJECT FILE', minArgs: 2, maxArgs: 2, run: checkSchema },
   delete: { usage: 'SUBJECT [VERSION]', minArgs: 1, maxArgs: 2, run: deleteSchema },
-  diff: { usage: 'SUBJECT [VERSION|FILE] [VERSION|FILE]', minArgs: 1, maxArgs: 3, run: printSchemaDiff },
+  diff: {
+    usage: 'SUBJECT [VERSION|FILE] [VERSION|FILE]',
+    minArgs: 1,
+    maxArgs: 3,
+    run: printSchemaDiff,
+  },
 };
 
 /** Number of requests at the same time. */
@@ -48,16 +57,23 @@ const MAX_CONCURRENT_REQUESTS = 8;
 export const SCHEMA_COMMAND = defineClientCommand({
   choices: [Object.keys(SUBCOMMANDS)],
   usage: '[SUBJECT] [VERSION|FILE]',
-  description: 'manages the schemas of any schema registry; `list SUBJECT` prints its versions, and `show ID` a schema',
+  description:
+    'manages the schemas of any schema registry; `list SUBJECT` prints its versions, and `show ID` a schema',
   flags: FLAGS,
   rejectsFlag: () => true,
   createAction(values, [name = '', ...names]) {
-    if (!['register', 'check', 'diff'].includes(name) && (values.type !== undefined || values.reference.length > 0))
+    if (
+      !['register', 'check', 'diff'].includes(name) &&
+      (values.type !== undefined || values.reference.length > 0)
+    ) {
       throw new Error(
         `--${values.type === undefined ? 'reference' : 'type'} describes a file, and blumfeld schema ${name} takes none`,
       );
+    }
     const { usage, minArgs, maxArgs, run } = SUBCOMMANDS[name] as Subcommand;
-    if (names.length < minArgs || names.length > maxArgs) throw new Error(`Write blumfeld schema ${name} ${usage}`);
+    if (names.length < minArgs || names.length > maxArgs) {
+      throw new Error(`Write blumfeld schema ${name} ${usage}`);
+    }
     const explicitRegistry = createRegistryFromFlags(values, process.env);
     return async (session) => {
       const registry = explicitRegistry ?? (await openClusterRegistry(session.client));
@@ -66,7 +82,11 @@ export const SCHEMA_COMMAND = defineClientCommand({
   },
 });
 
-async function listSubjects(session: RegistrySession, [subject]: readonly string[], values: SchemaFlagValues): Promise<void> {
+async function listSubjects(
+  session: RegistrySession,
+  [subject]: readonly string[],
+  values: SchemaFlagValues,
+): Promise<void> {
   const { registry, signal, output, isJson } = session;
   if (subject !== undefined) return listVersions(session, subject, values.deleted);
   const subjects = await registry.listSubjects(values.deleted, signal);
@@ -79,12 +99,14 @@ async function listSubjects(session: RegistrySession, [subject]: readonly string
       type: latestSchema?.schemaType ?? null,
     };
   });
-  if (isJson) for (const row of rows) await output.writeJson(row);
-  else
+  if (isJson) {
+    for (const row of rows) await output.writeJson(row);
+  } else {
     await output.writeTable(
       ['SUBJECT', 'VERSION', 'ID', 'TYPE'],
       rows.map((row) => [row.subject, row.version ?? 'deleted', row.id, row.type]),
     );
+  }
 }
 
 async function listVersions(
@@ -92,13 +114,16 @@ async function listVersions(
   subject: string,
   includesDeleted: boolean,
 ): Promise<void> {
-  const versions = (await registry.listVersions(subject, signal)).filter(({ isDeleted }) => includesDeleted || !isDeleted);
+  const versions = (await registry.listVersions(subject, signal)).filter(
+    ({ isDeleted }) => includesDeleted || !isDeleted,
+  );
   const rows = await mapInBatches(versions, async ({ version, isDeleted }) => ({
     ...toSchemaRow(await registry.getVersion(subject, version, signal)),
     isDeleted,
   }));
-  if (isJson) for (const { schema: _, ...row } of rows) await output.writeJson(row);
-  else
+  if (isJson) {
+    for (const { schema: _, ...row } of rows) await output.writeJson(row);
+  } else {
     await output.writeTable(
       ['VERSION', 'ID', 'TYPE', 'REGISTERED', 'REFERENCES'],
       rows.map((row) => [
@@ -106,15 +131,26 @@ async function listVersions(
         row.id,
         row.type,
         row.registered,
-        row.references.map((reference) => `${reference.name}=${reference.subject}:${reference.version}`).join(' ') || null,
+        row.references
+          .map((reference) => `${reference.name}=${reference.subject}:${reference.version}`)
+          .join(' ') || null,
       ]),
     );
+  }
 }
 
-async function mapInBatches<T, R>(items: readonly T[], request: (item: T) => Promise<R>): Promise<readonly R[]> {
+async function mapInBatches<T, R>(
+  items: readonly T[],
+  request: (item: T) => Promise<R>,
+): Promise<readonly R[]> {
   const results: R[] = [];
-  for (let batchStart = 0; batchStart < items.length; batchStart += MAX_CONCURRENT_REQUESTS)
-    results.push(...(await Promise.all(items.slice(batchStart, batchStart + MAX_CONCURRENT_REQUESTS).map(request))));
+  for (let batchStart = 0; batchStart < items.length; batchStart += MAX_CONCURRENT_REQUESTS) {
+    results.push(
+      ...(await Promise.all(
+        items.slice(batchStart, batchStart + MAX_CONCURRENT_REQUESTS).map(request),
+      )),
+    );
+  }
   return results;
 }
 
@@ -132,14 +168,23 @@ async function showSchema(
   const schema = isId
     ? await registry.getSchemaById(Number(subject), signal)
     : await registry.getVersion(subject, parseVersion(version), signal);
-  if (!isJson) await output.write(`${prettyPrintSchema(schema.schemaType, schema.schema)}\n`);
-  else if ('subject' in schema) await output.writeJson(toSchemaRow(schema));
-  else await output.writeJson({ ...schema, usedBy: await registry.listVersionsById(schema.id, signal) });
+  if (!isJson) {
+    await output.write(`${prettyPrintSchema(schema.schemaType, schema.schema)}\n`);
+  } else if ('subject' in schema) {
+    await output.writeJson(toSchemaRow(schema));
+  } else {
+    await output.writeJson({
+      ...schema,
+      usedBy: await registry.listVersionsById(schema.id, signal),
+    });
+  }
 }
 
 function parseVersion(text = 'latest'): number | 'latest' {
   if (text === 'latest') return text;
-  if (!/^[1-9]\d*$/.test(text)) throw new Failure(`${text} is not a version; use 1 or more, or latest`, EXIT_CODE.misused);
+  if (!/^[1-9]\d*$/.test(text)) {
+    throw new Failure(`${text} is not a version; use 1 or more, or latest`, EXIT_CODE.misused);
+  }
   return Number(text);
 }
 
@@ -156,7 +201,9 @@ async function registerSchema(
     else await output.writeLine(`Version ${version} of ${subject} has id ${id}`);
   } catch (error) {
     // The reasons of a check are easier to read.
-    if (error instanceof RegistryRefusal && error.kind === 'conflict') await requireCompatible(session, subject, file, schema);
+    if (error instanceof RegistryRefusal && error.kind === 'conflict') {
+      await requireCompatible(session, subject, file, schema);
+    }
     throw error;
   }
 }
@@ -167,14 +214,26 @@ async function checkSchema(
   values: SchemaFlagValues,
 ): Promise<void> {
   const { registry, signal, output, isJson } = session;
-  const level = await requireCompatible(session, subject, file, await readSchemaFile(file, values, session));
+  const level = await requireCompatible(
+    session,
+    subject,
+    file,
+    await readSchemaFile(file, values, session),
+  );
   const exists = (await ignoreNotFound(() => registry.listVersions(subject, signal))) !== undefined;
-  if (isJson) await output.writeJson({ subject, isCompatible: true, level, version: null, problems: [] });
-  else if (exists) await output.writeLine(`${file} is compatible with ${subject} (${level})`);
-  else await output.writeLine(`There is no subject ${subject} yet, so ${file} is compatible`);
+  if (isJson) {
+    await output.writeJson({ subject, isCompatible: true, level, version: null, problems: [] });
+  } else if (exists) {
+    await output.writeLine(`${file} is compatible with ${subject} (${level})`);
+  } else {
+    await output.writeLine(`There is no subject ${subject} yet, so ${file} is compatible`);
+  }
 }
 
-/** Returns the compatibility level. Prints the reasons if the schema is incompatible, and then throws a Failure. */
+/**
+ * Returns the compatibility level. Prints the reasons if the schema is incompatible, and then
+ * throws a Failure.
+ */
 async function requireCompatible(
   session: RegistrySession,
   subject: string,
@@ -190,8 +249,11 @@ async function requireCompatible(
   const { version, problems } = parseSchemaProblems(messages, schema.schema);
   const texts = problems.map(({ text }) => text);
   const details = { version: version === undefined ? null : Number(version), problems: texts };
-  if (isJson) await output.writeJson({ subject, isCompatible: false, level, ...details });
-  else for (const text of texts) await output.writeLine(text);
+  if (isJson) {
+    await output.writeJson({ subject, isCompatible: false, level, ...details });
+  } else {
+    for (const text of texts) await output.writeLine(text);
+  }
   const comparisonTarget = version === undefined ? subject : `version ${version} of ${subject}`;
   throw new Failure(`${file} is incompatible with ${comparisonTarget} (${level})`);
 }
@@ -204,9 +266,20 @@ async function deleteSchema(
   const isPermanent = values.permanent;
   const requestedVersion = text === undefined ? undefined : parseVersion(text);
   const version =
-    requestedVersion === 'latest' ? (await registry.getVersion(subject, requestedVersion, signal)).version : requestedVersion;
+    requestedVersion === 'latest'
+      ? (await registry.getVersion(subject, requestedVersion, signal)).version
+      : requestedVersion;
   await registry.delete({ subject, version }, isPermanent, signal);
-  const deletedLabel = version === undefined ? `subject ${subject}` : `version ${version} of ${subject}`;
-  if (isJson) await output.writeJson({ subject, version: version ?? null, deleted: true, permanent: isPermanent });
-  else await output.writeLine(`Deleted ${deletedLabel}${isPermanent ? ' permanently' : ''}`);
+  const deletedLabel =
+    version === undefined ? `subject ${subject}` : `version ${version} of ${subject}`;
+  if (isJson) {
+    await output.writeJson({
+      subject,
+      version: version ?? null,
+      deleted: true,
+      permanent: isPermanent,
+    });
+  } else {
+    await output.writeLine(`Deleted ${deletedLabel}${isPermanent ? ' permanently' : ''}`);
+  }
 }

@@ -1,5 +1,13 @@
-/** Prints the settings for clients of a secured broker, in the formats of several libraries. Never shows a password. */
-import { SecurityProtocol, type SecurityProtocolName, usesSasl, usesTls } from '../../wire/security-protocol.ts';
+/**
+ * Prints the settings for clients of a secured broker, in the formats of several libraries. Never
+ * shows a password.
+ */
+import {
+  SecurityProtocol,
+  type SecurityProtocolName,
+  usesSasl,
+  usesTls,
+} from '../../wire/security-protocol.ts';
 
 export interface SecuredBroker {
   readonly bootstrapServers: string;
@@ -16,7 +24,10 @@ const PASSWORD_PLACEHOLDER = '...';
 
 export function formatClientSettings(broker: SecuredBroker): string {
   const { securityProtocol, caFile, users } = broker;
-  const [name] = Object.entries(SecurityProtocol).find(([, id]) => id === securityProtocol) as [SecurityProtocolName, number];
+  const [name] = Object.entries(SecurityProtocol).find(([, id]) => id === securityProtocol) as [
+    SecurityProtocolName,
+    number,
+  ];
   const trustHints = usesTls(securityProtocol) && caFile !== undefined ? [`trust ${caFile}`] : [];
   const loginHints =
     usesSasl(securityProtocol) && users.length > 0
@@ -27,7 +38,9 @@ export function formatClientSettings(broker: SecuredBroker): string {
   const javaLines = [
     '# Java and the tools of Apache Kafka',
     ...commonLines,
-    ...(trustHints.length > 0 ? ['ssl.truststore.type=PEM', `ssl.truststore.location=${escapeForProperties(caFile ?? '')}`] : []),
+    ...(trustHints.length > 0
+      ? ['ssl.truststore.type=PEM', `ssl.truststore.location=${escapeForProperties(caFile ?? '')}`]
+      : []),
     ...(user === undefined
       ? []
       : [
@@ -41,13 +54,19 @@ export function formatClientSettings(broker: SecuredBroker): string {
     ...(trustHints.length > 0 ? [`ssl.ca.location=${caFile}`] : []),
     ...(user === undefined
       ? []
-      : [`sasl.mechanism=${MECHANISM}`, `sasl.username=${user}`, `sasl.password=${PASSWORD_PLACEHOLDER}`]),
+      : [
+          `sasl.mechanism=${MECHANISM}`,
+          `sasl.username=${user}`,
+          `sasl.password=${PASSWORD_PLACEHOLDER}`,
+        ]),
   ];
   const kafkajsLines = [
     '// kafkajs',
     'new Kafka({',
     `  brokers: [${broker.bootstrapServers.split(',').map(quoteForJavaScript).join(', ')}],`,
-    ...(trustHints.length > 0 ? [`  ssl: { ca: fs.readFileSync(${quoteForJavaScript(caFile ?? '')}, 'utf8') },`] : []),
+    ...(trustHints.length > 0
+      ? [`  ssl: { ca: fs.readFileSync(${quoteForJavaScript(caFile ?? '')}, 'utf8') },`]
+      : []),
     ...(user === undefined
       ? []
       : [
@@ -55,7 +74,12 @@ export function formatClientSettings(broker: SecuredBroker): string {
         ]),
     '})',
   ];
-  const sections = [[`Clients ${[...trustHints, ...loginHints].join(' and ')}:`], javaLines, librdkafkaLines, kafkajsLines];
+  const sections = [
+    [`Clients ${[...trustHints, ...loginHints].join(' and ')}:`],
+    javaLines,
+    librdkafkaLines,
+    kafkajsLines,
+  ];
   return sections.map((lines) => `${lines.join('\n')}\n`).join('\n');
 }
 

@@ -1,10 +1,13 @@
-/** Supports `blumfeld start --in-container`: makes software for Apache Kafka's images work with this image. */
+/**
+ * Supports `blumfeld start --in-container`: makes software for Apache Kafka's images work with this
+ * image.
+ */
 import { SettingsError } from '../../config/settings-error.ts';
 import type { PublishedAddress } from '../../world/node-addresses.ts';
 
 /**
- * Lines of Apache Kafka's log that test suites and scripts wait for. KRaft brokers, the KRaft server and brokers with ZooKeeper
- * log different lines.
+ * Lines of Apache Kafka's log that test suites and scripts wait for. KRaft brokers, the KRaft
+ * server and brokers with ZooKeeper log different lines.
  */
 export function formatKafkaReadyLines(nodeId: number, now: Date): string {
   const time = now.toISOString().replace('T', ' ').replace('.', ',').replace('Z', '');
@@ -19,11 +22,13 @@ export function formatKafkaReadyLines(nodeId: number, now: Date): string {
 
 /** Parses `--published HOST[:PORT]`. */
 export function parsePublishedAddress(text: string): PublishedAddress {
-  const [, ipv6Host, plainHost, port] = /^(?:\[([\da-fA-F:.]+)\]|([\w.-]+))(?::(\d+))?$/.exec(text) ?? [];
+  const [, ipv6Host, plainHost, port] =
+    /^(?:\[([\da-fA-F:.]+)\]|([\w.-]+))(?::(\d+))?$/.exec(text) ?? [];
   const host = ipv6Host ?? plainHost;
-  if (host === undefined || Number(port ?? 1) > 65535 || Number(port ?? 1) < 1)
+  if (host === undefined || Number(port ?? 1) > 65535 || Number(port ?? 1) < 1) {
     throw new SettingsError(
       `--published ${text} is not an address; write HOST or HOST:PORT as clients outside the container use it`,
     );
+  }
   return port === undefined ? { host } : { host, port: Number(port) };
 }

@@ -1,36 +1,57 @@
 /** Parses the flags of the control interface, which several commands share. */
 import type { Environment } from '../../basics/environment.ts';
 import type { ControlConfig, RegistryConfig } from '../../library/laboratory/control-config.ts';
-import { isRegistryAddress, REGISTRY_ADDRESS_DESCRIPTION } from '../../library/laboratory/registry-config.ts';
+import {
+  isRegistryAddress,
+  REGISTRY_ADDRESS_DESCRIPTION,
+} from '../../library/laboratory/registry-config.ts';
 import type { OwnRegistryConfig } from '../../library/registry/own-registry-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { PublishedAddress } from '../../world/node-addresses.ts';
 import { parsePort, repeatableFlag, valueFlag, booleanFlag, type FlagValues } from '../flags.ts';
 
-export const REGISTRY_CA_FLAG = valueFlag('FILE', 'PEM file with the CA of a registry that uses https', {
-  defaultDescription: '`BLUMFELD_SCHEMA_REGISTRY_CA`, else the CAs that Node.js trusts',
-});
+export const REGISTRY_CA_FLAG = valueFlag(
+  'FILE',
+  'PEM file with the CA of a registry that uses https',
+  {
+    defaultDescription: '`BLUMFELD_SCHEMA_REGISTRY_CA`, else the CAs that Node.js trusts',
+  },
+);
 
 export const CONTROL_FLAGS = {
-  control: valueFlag('PORT', 'port of [the control interface](console.md#the-control-interface); 0 selects a free port', {
-    parse: parsePort,
-    defaultDescription: '9080, or the next free port',
-  }),
+  control: valueFlag(
+    'PORT',
+    'port of [the control interface](console.md#the-control-interface); 0 selects a free port',
+    {
+      parse: parsePort,
+      defaultDescription: '9080, or the next free port',
+    },
+  ),
   'no-control': booleanFlag('disables the control interface'),
   'control-host': repeatableFlag('NAME', 'another host name for the control interface', {
     defaultDescription: '`localhost` and the hosts in `advertised.listeners`',
   }),
-  'schema-registry': valueFlag('PORT', "port of the broker's own registry (0: a free one), or the URL of one for the console", {
-    defaultDescription: '`BLUMFELD_SCHEMA_REGISTRY`, else 8081 with `--schema` or in a container',
-  }),
+  'schema-registry': valueFlag(
+    'PORT',
+    "port of the broker's own registry (0: a free one), or the URL of one for the console",
+    {
+      defaultDescription: '`BLUMFELD_SCHEMA_REGISTRY`, else 8081 with `--schema` or in a container',
+    },
+  ),
   'schema-registry-ca': REGISTRY_CA_FLAG,
-  schema: repeatableFlag('SUBJECT=FILE', 'registers [this .avsc, .proto or .json file](schema-registry.md#schemas-from-files)'),
+  schema: repeatableFlag(
+    'SUBJECT=FILE',
+    'registers [this .avsc, .proto or .json file](schema-registry.md#schemas-from-files)',
+  ),
 };
 
 type ControlFlagValues = FlagValues<typeof CONTROL_FLAGS>;
 
 interface ContainerOptions {
-  /** Whether the control interface and the registry listen on all addresses, so that their ports can be published. */
+  /**
+   * Whether the control interface and the registry listen on all addresses, so that their ports can
+   * be published.
+   */
   readonly isExposed?: boolean;
   readonly isInContainer?: boolean;
   readonly publishedAddress?: PublishedAddress | undefined;
@@ -51,10 +72,11 @@ export function parseControlConfig(
 ): ControlConfig | undefined {
   if (flags['no-control'] === true) return undefined;
   const token = environment[CONTROL_TOKEN_VARIABLE] || undefined;
-  if (token !== undefined && !/^[\w.~+/=-]{16,}$/.test(token))
+  if (token !== undefined && !/^[\w.~+/=-]{16,}$/.test(token)) {
     throw new SettingsError(
       `${CONTROL_TOKEN_VARIABLE} takes at least 16 letters, digits and -._~+/=; leave it out for a new one with each start`,
     );
+  }
   return {
     port: flags.control,
     host: isExposed ? '' : undefined,
@@ -78,18 +100,31 @@ export const parseRegistryConfig = (
 });
 
 /** Returns the name and the value of the flag or the variable. */
-const readRegistrySetting = (flag: string | undefined, environment: Environment): readonly [name: string, value: string] =>
-  flag === undefined ? [REGISTRY_VARIABLE, environment[REGISTRY_VARIABLE] ?? ''] : ['--schema-registry', flag];
+const readRegistrySetting = (
+  flag: string | undefined,
+  environment: Environment,
+): readonly [name: string, value: string] =>
+  flag === undefined
+    ? [REGISTRY_VARIABLE, environment[REGISTRY_VARIABLE] ?? '']
+    : ['--schema-registry', flag];
 
 /** A URL stands for another registry. Errors do not show it, because it may contain a password. */
-function parseExternalRegistryUrl(flag: string | undefined, environment: Environment): string | undefined {
+function parseExternalRegistryUrl(
+  flag: string | undefined,
+  environment: Environment,
+): string | undefined {
   const [name, address] = readRegistrySetting(flag, environment);
   if (address === '' || /^\d+$/.test(address)) return undefined;
   if (isRegistryAddress(address)) return address;
-  throw new SettingsError(`${name} takes ${REGISTRY_ADDRESS_DESCRIPTION}, or a port for the broker's own schema registry`);
+  throw new SettingsError(
+    `${name} takes ${REGISTRY_ADDRESS_DESCRIPTION}, or a port for the broker's own schema registry`,
+  );
 }
 
-/** A number is the port of the broker's own registry. In a container or with `--schema`, there is one by default. */
+/**
+ * A number is the port of the broker's own registry. In a container or with `--schema`, there is
+ * one by default.
+ */
 export function parseBuiltInRegistryConfig(
   { 'schema-registry': flag, schema: files }: Pick<ControlFlagValues, 'schema-registry' | 'schema'>,
   environment: Environment,
@@ -99,26 +134,44 @@ export function parseBuiltInRegistryConfig(
   const schemas = parseSchemaFlags(files);
   const baseConfig = isExposed ? { host: '', schemas } : { schemas };
   if (/^\d+$/.test(port)) return { schemaRegistry: { ...baseConfig, port: parsePort(port, name) } };
-  if (schemas !== undefined) return { schemaRegistry: { ...baseConfig, port: DEFAULT_REGISTRY_PORT } };
-  return isInContainer && port === '' ? { schemaRegistry: { ...baseConfig, port: DEFAULT_REGISTRY_PORT, isOptional: true } } : {};
+  if (schemas !== undefined) {
+    return { schemaRegistry: { ...baseConfig, port: DEFAULT_REGISTRY_PORT } };
+  }
+  return isInContainer && port === ''
+    ? { schemaRegistry: { ...baseConfig, port: DEFAULT_REGISTRY_PORT, isOptional: true } }
+    : {};
 }
 
-/** Parses the values of `--schema`. Returns the paths of the files by subject, and undefined if there are none. */
-export function parseSchemaFlags(texts: readonly string[]): Readonly<Record<string, string>> | undefined {
+/**
+ * Parses the values of `--schema`. Returns the paths of the files by subject, and undefined if
+ * there are none.
+ */
+export function parseSchemaFlags(
+  texts: readonly string[],
+): Readonly<Record<string, string>> | undefined {
   if (texts.length === 0) return undefined;
   return Object.fromEntries(
     texts.map((text) => {
       const [, subject, file] = /^([^=]+)=(.+)$/.exec(text) ?? [];
-      if (subject === undefined || file === undefined)
-        throw new SettingsError(`--schema ${text} is not valid; write SUBJECT=FILE, as in --schema orders-value=./order.avsc`);
+      if (subject === undefined || file === undefined) {
+        throw new SettingsError(
+          `--schema ${text} is not valid; write SUBJECT=FILE, as in --schema orders-value=./order.avsc`,
+        );
+      }
       return [subject, file];
     }),
   );
 }
 
-/** Returns the URL for the ready line. It contains the token, unless the user has set one and thus knows it. */
+/**
+ * Returns the URL for the ready line. It contains the token, unless the user has set one and thus
+ * knows it.
+ */
 export function formatControlUrl(
-  { controlUrl, controlToken }: { readonly controlUrl: string | undefined; readonly controlToken: string | undefined },
+  {
+    controlUrl,
+    controlToken,
+  }: { readonly controlUrl: string | undefined; readonly controlToken: string | undefined },
   controlConfig: ControlConfig | undefined,
 ): string | undefined {
   if (controlUrl === undefined) return undefined;

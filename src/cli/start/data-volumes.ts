@@ -1,6 +1,6 @@
 /**
- * The data directory of a container. Images of Apache Kafka keep data in different places, so a volume may be mounted at any of
- * them.
+ * The data directory of a container. Images of Apache Kafka keep data in different places, so a
+ * volume may be mounted at any of them.
  */
 import { resolve } from 'node:path';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
@@ -10,7 +10,10 @@ import { parseDirectoryName } from '../../log/partition-directory-name.ts';
 import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
 import type { Files } from '../../world/files.ts';
 
-/** The data directories in images of Confluent, Bitnami, Apache Kafka 4 and 3, wurstmeister and Debezium. */
+/**
+ * The data directories in images of Confluent, Bitnami, Apache Kafka 4 and 3, wurstmeister and
+ * Debezium.
+ */
 const DATA_DIRECTORIES = [
   '/var/lib/kafka/data',
   '/bitnami/kafka/data',
@@ -27,12 +30,14 @@ interface Mount {
 }
 
 /**
- * Returns the data directory on a mounted volume, or `defaultDirectory` if no volume is mounted. Throws SettingsError if several volumes
- * have data.
+ * Returns the data directory on a mounted volume, or `defaultDirectory` if no volume is mounted.
+ * Throws SettingsError if several volumes have data.
  */
 export function findDataDirectory(files: Files, defaultDirectory: string): string {
   const mounts = readMounts(files);
-  const directoriesOnVolumes = [...new Set([defaultDirectory, ...DATA_DIRECTORIES])].filter((path) => isOnVolume(path, mounts));
+  const directoriesOnVolumes = [...new Set([defaultDirectory, ...DATA_DIRECTORIES])].filter(
+    (path) => isOnVolume(path, mounts),
+  );
   const directoriesWithData = directoriesOnVolumes.filter((path) => hasKafkaData(files, path));
   if (directoriesWithData.length > 1) {
     throw new SettingsError(
@@ -42,15 +47,25 @@ export function findDataDirectory(files: Files, defaultDirectory: string): strin
   return directoriesWithData[0] ?? directoriesOnVolumes[0] ?? defaultDirectory;
 }
 
-/** Warns about data directories that are not on a volume. The returned source contains the warnings and no settings. */
-export function buildVolumeWarnings(files: Files, sources: readonly SettingsSource[]): SettingsSource {
+/**
+ * Warns about data directories that are not on a volume. The returned source contains the warnings
+ * and no settings.
+ */
+export function buildVolumeWarnings(
+  files: Files,
+  sources: readonly SettingsSource[],
+): SettingsSource {
   const mounts = readMounts(files);
   const unmountedDirectories =
-    mounts.length === 0 ? [] : listDataDirectories(sources).filter((path) => !isOnVolume(path, mounts));
+    mounts.length === 0
+      ? []
+      : listDataDirectories(sources).filter((path) => !isOnVolume(path, mounts));
   const warnings =
     unmountedDirectories.length === 0
       ? []
-      : [`no volume is mounted at ${unmountedDirectories.join(', ')}: the data there is lost when the container is removed`];
+      : [
+          `no volume is mounted at ${unmountedDirectories.join(', ')}: the data there is lost when the container is removed`,
+        ];
   return { origin: 'container', values: new Map(), warnings };
 }
 
@@ -62,7 +77,10 @@ function listDataDirectories(sources: readonly SettingsSource[]): readonly strin
     return source?.isOnePath === true ? [text] : splitCommaList(text);
   };
   const logDirs = readListSetting('log.dirs');
-  const directories = [...(logDirs.length > 0 ? logDirs : readListSetting('log.dir')), ...readListSetting('metadata.log.dir')];
+  const directories = [
+    ...(logDirs.length > 0 ? logDirs : readListSetting('log.dir')),
+    ...readListSetting('metadata.log.dir'),
+  ];
   return [...new Set(directories.map((path) => resolve(path)))];
 }
 
@@ -80,23 +98,26 @@ function readMounts(files: Files): Mount[] {
 }
 
 /**
- * Returns whether the directory is on a volume. A file system in memory counts only if it is mounted at this directory, and not
- * if it is mounted at /tmp, for example.
+ * Returns whether the directory is on a volume. A file system in memory counts only if it is
+ * mounted at this directory, and not if it is mounted at /tmp, for example.
  */
 function isOnVolume(directory: string, mounts: readonly Mount[]): boolean {
   return mounts.some(
-    ({ path, isInMemory }) => path === directory || (path !== '/' && !isInMemory && directory.startsWith(`${path}/`)),
+    ({ path, isInMemory }) =>
+      path === directory || (path !== '/' && !isInMemory && directory.startsWith(`${path}/`)),
   );
 }
 
 /**
- * Also returns true if the directory cannot be read, because it may contain data that the broker would ignore in another
- * directory.
+ * Also returns true if the directory cannot be read, because it may contain data that the broker
+ * would ignore in another directory.
  */
 function hasKafkaData(files: Files, directory: string): boolean {
   try {
     if (files.stat(directory) === undefined) return false;
-    return files.list(directory).some(({ name }) => name === META_PROPERTIES_FILE || parseDirectoryName(name) !== undefined);
+    return files
+      .list(directory)
+      .some(({ name }) => name === META_PROPERTIES_FILE || parseDirectoryName(name) !== undefined);
   } catch {
     return true;
   }

@@ -1,4 +1,7 @@
-/** The variables with which the images of Apache Kafka and Bitnami pass options to `kafka-storage format`. */
+/**
+ * The variables with which the images of Apache Kafka and Bitnami pass options to
+ * `kafka-storage format`.
+ */
 import type { Environment } from '../../basics/environment.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { BrokerSources } from '../../library/options.ts';
@@ -9,15 +12,28 @@ export function readFormatOptionsFromEnv(environment: Environment): BrokerSource
   const apacheFormatArgs = splitShellWords(environment['STORAGE_FORMAT_ARGS'] ?? '');
   const bitnamiInitialControllers = environment['KAFKA_INITIAL_CONTROLLERS']?.trim() ?? '';
   if (apacheFormatArgs.length === 0 && bitnamiInitialControllers === '') return undefined;
-  const variable = apacheFormatArgs.length > 0 ? 'STORAGE_FORMAT_ARGS' : 'KAFKA_INITIAL_CONTROLLERS';
-  const args = apacheFormatArgs.length > 0 ? apacheFormatArgs : ['--initial-controllers', bitnamiInitialControllers];
+  const variable =
+    apacheFormatArgs.length > 0 ? 'STORAGE_FORMAT_ARGS' : 'KAFKA_INITIAL_CONTROLLERS';
+  const args =
+    apacheFormatArgs.length > 0
+      ? apacheFormatArgs
+      : ['--initial-controllers', bitnamiInitialControllers];
   return async (settings, warn, imitatedLevels) => {
-    const { buildFormatPlan, parseStorageOptions } = await import('../kafka-storage/format-options.ts');
+    const { buildFormatPlan, parseStorageOptions } = await import(
+      '../kafka-storage/format-options.ts'
+    );
     try {
       const options = parseStorageOptions(args);
       // The words are not shown, since they may be a part of a password.
-      if (options.positionals.length > 0) throw new Error('a value belongs to no option; put values with spaces in quotes');
-      return buildFormatPlan(options, settings, (message) => warn(`${variable}: ${message}`), imitatedLevels);
+      if (options.positionals.length > 0) {
+        throw new Error('a value belongs to no option; put values with spaces in quotes');
+      }
+      return buildFormatPlan(
+        options,
+        settings,
+        (message) => warn(`${variable}: ${message}`),
+        imitatedLevels,
+      );
     } catch (error) {
       throw new SettingsError(`${variable}: ${getErrorMessage(error)}`);
     }

@@ -1,13 +1,21 @@
 /**
- * Collects the options of `blumfeld start` from environment variables, a properties file and flags. Flags override the other
- * sources.
+ * Collects the options of `blumfeld start` from environment variables, a properties file and flags.
+ * Flags override the other sources.
  */
 import { resolve } from 'node:path';
 import type { Environment } from '../../basics/environment.ts';
 import type { BrokerSources } from '../../library/broker.ts';
-import { MAX_WORST_CASE_SCALE, resolveWorstCaseOption, parseWorstCaseScale } from '../../library/laboratory/worst-case-option.ts';
+import {
+  MAX_WORST_CASE_SCALE,
+  resolveWorstCaseOption,
+  parseWorstCaseScale,
+} from '../../library/laboratory/worst-case-option.ts';
 import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
-import { readEnvironmentSettings, parseTopicSpec, parseTopicsFromEnvironment } from '../../broker/settings/environment.ts';
+import {
+  readEnvironmentSettings,
+  parseTopicSpec,
+  parseTopicsFromEnvironment,
+} from '../../broker/settings/environment.ts';
 import { resolveConfigProviders } from '../../broker/settings/config-providers.ts';
 import { withContainerImageSecurity } from '../../broker/security/image-security.ts';
 import { LOG_LEVELS } from '../../server/logger.ts';
@@ -20,9 +28,21 @@ import { bracketIpv6Host } from '../../basics/host-and-port.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { ParsedArguments } from '../arguments.ts';
-import { parseHost, createChoiceParser, parsePort, repeatableFlag, valueFlag, booleanFlag, type FlagValues } from '../flags.ts';
+import {
+  parseHost,
+  createChoiceParser,
+  parsePort,
+  repeatableFlag,
+  valueFlag,
+  booleanFlag,
+  type FlagValues,
+} from '../flags.ts';
 import { parsePublishedAddress } from './container.ts';
-import { CONTROL_FLAGS, parseControlConfig, parseBuiltInRegistryConfig } from './control-options.ts';
+import {
+  CONTROL_FLAGS,
+  parseControlConfig,
+  parseBuiltInRegistryConfig,
+} from './control-options.ts';
 import { findDataDirectory, buildVolumeWarnings } from './data-volumes.ts';
 import { readNodeControl } from '../cluster/node-control.ts';
 import { readFormatOptionsFromEnv } from './format-variables.ts';
@@ -41,15 +61,20 @@ export const BROKER_FLAGS = {
       defaultDescription: '`BLUMFELD_LIKE`, else Apache Kafka 4.4',
     },
   ),
-  'like-production': booleanFlag("uses Apache Kafka's defaults instead of [those for development](settings.md)"),
+  'like-production': booleanFlag(
+    "uses Apache Kafka's defaults instead of [those for development](settings.md)",
+  ),
   ...SECURITY_FLAGS,
 };
 
 /** `blumfeld prove` lacks these flags. */
 export const WORST_CASE_FLAGS = {
-  'worst-case': booleanFlag('takes each step as late as Apache Kafka may, so that races show every time', {
-    defaultDescription: '`BLUMFELD_WORST_CASE`',
-  }),
+  'worst-case': booleanFlag(
+    'takes each step as late as Apache Kafka may, so that races show every time',
+    {
+      defaultDescription: '`BLUMFELD_WORST_CASE`',
+    },
+  ),
   'worst-case-scale': valueFlag(
     'FACTOR',
     `like \`--worst-case\`, and multiplies its delays by up to ${MAX_WORST_CASE_SCALE}; 0 turns it off`,
@@ -60,13 +85,18 @@ export const WORST_CASE_FLAGS = {
 /** Flags of `blumfeld start` and `blumfeld cluster`. */
 export const NODE_FLAGS = {
   temporary: booleanFlag('keeps the data in a new temporary directory, and deletes it at the end'),
-  'stop-at-eof': booleanFlag('also stops when standard input ends, and so with the program that started it'),
+  'stop-at-eof': booleanFlag(
+    'also stops when standard input ends, and so with the program that started it',
+  ),
   requests: booleanFlag(
     '[records requests](testing.md#requests) from startup on, instead of from the first call that returns them',
   ),
   ...BROKER_FLAGS,
   ...WORST_CASE_FLAGS,
-  property: repeatableFlag('KEY=VALUE', 'like a line of a properties file: an unknown setting causes only a warning'),
+  property: repeatableFlag(
+    'KEY=VALUE',
+    'like a line of a properties file: an unknown setting causes only a warning',
+  ),
   'log-level': valueFlag('LEVEL', '`error`, `warn`, `info` or `debug`', {
     parse: createChoiceParser(LOG_LEVELS),
     default: 'warn',
@@ -74,9 +104,13 @@ export const NODE_FLAGS = {
   ...CONTROL_FLAGS,
 };
 
-/** The options of `Broker.start` that a flag of the same name sets. `blumfeld cluster` passes them on to its nodes. */
+/**
+ * The options of `Broker.start` that a flag of the same name sets. `blumfeld cluster` passes them
+ * on to its nodes.
+ */
 export function parseNodeOptions(
-  values: FlagValues<typeof BROKER_FLAGS> & Partial<FlagValues<typeof WORST_CASE_FLAGS>> & { readonly requests?: boolean },
+  values: FlagValues<typeof BROKER_FLAGS> &
+    Partial<FlagValues<typeof WORST_CASE_FLAGS>> & { readonly requests?: boolean },
   environment: Environment,
 ) {
   // The variable is for the container image, whose users seldom set flags.
@@ -84,7 +118,10 @@ export function parseNodeOptions(
   return {
     likeProduction: values['like-production'],
     ...(imitatedSystem === '' ? {} : { like: imitatedSystem }),
-    ...resolveWorstCaseOption(values['worst-case-scale'] ?? (values['worst-case'] || undefined), environment),
+    ...resolveWorstCaseOption(
+      values['worst-case-scale'] ?? (values['worst-case'] || undefined),
+      environment,
+    ),
     requests: values.requests === true,
   };
 }
@@ -101,14 +138,24 @@ export const START_FLAGS = {
     defaultDescription: `\`log.dirs\` or \`log.dir\`, else \`${DEFAULT_DATA_DIR}\``,
   }),
   ...NODE_FLAGS,
-  'ready-file': valueFlag('FILE', 'file that exists while the broker serves clients, with its addresses'),
+  'ready-file': valueFlag(
+    'FILE',
+    'file that exists while the broker serves clients, with its addresses',
+  ),
   'in-container': booleanFlag(
     'behaves like [the image](image.md): variables override the file, and outside clients get `localhost`',
   ),
-  published: valueFlag('HOST[:PORT]', 'address to advertise to clients that connect through a published port of the container', {
-    defaultDescription: '`localhost`, and the port to which the client connected',
-  }),
-  'write-settings': valueFlag('FILE', 'writes all settings to this properties file instead of starting a broker'),
+  published: valueFlag(
+    'HOST[:PORT]',
+    'address to advertise to clients that connect through a published port of the container',
+    {
+      defaultDescription: '`localhost`, and the port to which the client connected',
+    },
+  ),
+  'write-settings': valueFlag(
+    'FILE',
+    'writes all settings to this properties file instead of starting a broker',
+  ),
 };
 
 export type StartOptions = BrokerSources & {
@@ -116,8 +163,8 @@ export type StartOptions = BrokerSources & {
   /** The path of a file that exists while the broker serves clients. */
   readonly readyFile: string | undefined;
   /**
-   * The properties file of a manually restarted node of `blumfeld cluster`. The cluster finds the node's control interface
-   * through a file next to it.
+   * The properties file of a manually restarted node of `blumfeld cluster`. The cluster finds the
+   * node's control interface through a file next to it.
    */
   readonly clusterFile: string | undefined;
   readonly isInContainer: boolean;
@@ -131,29 +178,49 @@ export function parseStartOptions(
   { values, positionals }: ParsedArguments<typeof START_FLAGS>,
   environment: Environment,
 ): StartOptions {
-  const { 'log-level': logLevel, 'like-production': likeProduction, port, 'in-container': isInContainer } = values;
+  const {
+    'log-level': logLevel,
+    'like-production': likeProduction,
+    port,
+    'in-container': isInContainer,
+  } = values;
   const files = new NodeFiles();
   const rawSources = collectSettingsSources(environment, positionals, values, isInContainer);
   const resolvedSources = resolveConfigProviders(rawSources, environment, files);
-  const sources = [...withContainerImageSecurity(withDerivedListeners(resolvedSources, port), environment, files)];
+  const sources = [
+    ...withContainerImageSecurity(withDerivedListeners(resolvedSources, port), environment, files),
+  ];
   if (values.host !== undefined) sources.push(createHostOverride(values.host, sources));
   const isTemporary = shouldUseTemporaryDir(values);
-  const dataDir = isTemporary ? undefined : (values['data-dir'] ?? resolveDefaultDataDir(sources, likeProduction, isInContainer));
+  const dataDir = isTemporary
+    ? undefined
+    : (values['data-dir'] ?? resolveDefaultDataDir(sources, likeProduction, isInContainer));
   if (dataDir !== undefined) sources.push(createDataDirSource(dataDir, '--data-dir', files));
   if (isInContainer) sources.push(buildVolumeWarnings(files, sources));
-  const clusterId = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID'].map((name) => environment[name]).find(Boolean);
+  const clusterId = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID']
+    .map((name) => environment[name])
+    .find(Boolean);
   const publishedAddress =
-    isInContainer || values.published !== undefined ? parsePublishedAddress(values.published ?? 'localhost') : undefined;
+    isInContainer || values.published !== undefined
+      ? parsePublishedAddress(values.published ?? 'localhost')
+      : undefined;
   const isExposed = isInContainer && !isLoopback(values.host ?? '');
   const control = parseControlConfig(values, environment, { isExposed, publishedAddress });
   const [file] = positionals;
   const nodeControl = file === undefined ? undefined : readNodeControl(files, file);
-  const { schemaRegistry } = parseBuiltInRegistryConfig(values, environment, { isInContainer, isExposed });
+  const { schemaRegistry } = parseBuiltInRegistryConfig(values, environment, {
+    isInContainer,
+    isExposed,
+  });
   // A manually restarted node of `blumfeld cluster` uses the token of the cluster.
-  const clusterNodeControl = control === undefined || control.token !== undefined ? undefined : nodeControl;
+  const clusterNodeControl =
+    control === undefined || control.token !== undefined ? undefined : nodeControl;
   return {
     sources: isTemporary ? sources.map(withoutDataDir) : sources,
-    topics: [...parseTopicsFromEnvironment(environment), ...values.topic.map((text) => parseTopicSpec(text, '--topic'))],
+    topics: [
+      ...parseTopicsFromEnvironment(environment),
+      ...values.topic.map((text) => parseTopicSpec(text, '--topic')),
+    ],
     clock: new NodeClock(),
     logLevel,
     ...parseNodeOptions(values, environment),
@@ -163,12 +230,19 @@ export function parseStartOptions(
     settingsFile: values['write-settings'],
     formatting: readFormatOptionsFromEnv(environment),
     ...parseSecurityOptions(values, environment, files),
-    ...(schemaRegistry && { schemaRegistry: { ...schemaRegistry, ...(nodeControl && { token: nodeControl.token }) } }),
+    ...(schemaRegistry && {
+      schemaRegistry: { ...schemaRegistry, ...(nodeControl && { token: nodeControl.token }) },
+    }),
     ...(publishedAddress === undefined ? {} : { published: publishedAddress }),
     ...(port === undefined ? {} : { port }),
     ...(control === undefined
       ? {}
-      : { control: clusterNodeControl === undefined ? control : { ...control, token: clusterNodeControl.token } }),
+      : {
+          control:
+            clusterNodeControl === undefined
+              ? control
+              : { ...control, token: clusterNodeControl.token },
+        }),
     clusterFile: clusterNodeControl === undefined ? undefined : file,
     ...(clusterId === undefined ? {} : { clusterId }),
   };
@@ -180,13 +254,22 @@ function collectSettingsSources(
   flags: SettingFlags,
   isInContainer: boolean,
 ): SettingsSource[] {
-  // Parses the overrides first, because a stray argument may be part of a secret, which error messages must not show.
+  // Parses the overrides first, because a stray argument may be part of a secret, which error
+  // messages must not show.
   const flagSources = parseSettingFlags(flags);
   const files = new NodeFiles();
-  const setting = positionals.find((text) => /^[a-z.]+=/.test(text) && files.stat(text) === undefined)?.split('=')[0];
-  if (setting !== undefined) throw new SettingsError(`${setting} is not a properties file; write --override ${setting}=VALUE`);
+  const setting = positionals
+    .find((text) => /^[a-z.]+=/.test(text) && files.stat(text) === undefined)
+    ?.split('=')[0];
+  if (setting !== undefined) {
+    throw new SettingsError(
+      `${setting} is not a properties file; write --override ${setting}=VALUE`,
+    );
+  }
   const [file, ...extraArgs] = positionals;
-  if (extraArgs.length > 0) throw new SettingsError(`One properties file is enough; what is ${extraArgs.join(' ')}?`);
+  if (extraArgs.length > 0) {
+    throw new SettingsError(`One properties file is enough; what is ${extraArgs.join(' ')}?`);
+  }
   const fileSources = file === undefined ? [] : [readSettingsFile(files, file)];
   const environmentSource = readEnvironmentSettings(environment);
   // In images of Apache Kafka the variables override the mounted file.
@@ -197,11 +280,20 @@ function collectSettingsSources(
 
 type SettingFlags = Pick<FlagValues<typeof NODE_FLAGS>, 'property' | 'override'>;
 
-export function parseSettingFlags({ property, override }: SettingFlags): [properties: SettingsSource, overrides: SettingsSource] {
-  return [{ ...parseFlagSettingsSource('--property', property), isFound: true }, parseFlagSettingsSource('--override', override)];
+export function parseSettingFlags({
+  property,
+  override,
+}: SettingFlags): [properties: SettingsSource, overrides: SettingsSource] {
+  return [
+    { ...parseFlagSettingsSource('--property', property), isFound: true },
+    parseFlagSettingsSource('--override', override),
+  ];
 }
 
-export const parseFlagSettingsSource = (flag: string, texts: readonly string[]): SettingsSource => ({
+export const parseFlagSettingsSource = (
+  flag: string,
+  texts: readonly string[],
+): SettingsSource => ({
   origin: flag,
   values: new Map(texts.map((text) => parseSetting(text, flag))),
 });
@@ -211,13 +303,21 @@ function parseSetting(text: string, flag: string): [string, string] {
   const equalsIndex = text.indexOf('=');
   if (equalsIndex > 0) return [text.slice(0, equalsIndex).trim(), text.slice(equalsIndex + 1)];
   const name = /^[a-z]+(?:\.[a-z]+)+/.exec(text)?.[0];
-  throw new SettingsError(`${flag} ${name === undefined ? '' : `${name} `}is not a setting; write KEY=VALUE`);
+  throw new SettingsError(
+    `${flag} ${name === undefined ? '' : `${name} `}is not a setting; write KEY=VALUE`,
+  );
 }
 
 /** Whether the data goes to a temporary directory. */
-export function shouldUseTemporaryDir(values: { readonly temporary: boolean; readonly 'data-dir': string | undefined }): boolean {
-  if (values.temporary && values['data-dir'] !== undefined)
-    throw new SettingsError(`--temporary deletes the data at the end; leave it out to keep the data in ${values['data-dir']}`);
+export function shouldUseTemporaryDir(values: {
+  readonly temporary: boolean;
+  readonly 'data-dir': string | undefined;
+}): boolean {
+  if (values.temporary && values['data-dir'] !== undefined) {
+    throw new SettingsError(
+      `--temporary deletes the data at the end; leave it out to keep the data in ${values['data-dir']}`,
+    );
+  }
   return values.temporary;
 }
 
@@ -229,22 +329,32 @@ const withoutDataDir = (source: SettingsSource): SettingsSource => ({
 
 /** Moves all listeners to one address. */
 function createHostOverride(host: string, sources: readonly SettingsSource[]): SettingsSource {
-  const listeners = sources.findLast(({ values }) => values.has('listeners'))?.values.get('listeners') ?? 'PLAINTEXT://:9092';
+  const listeners =
+    sources.findLast(({ values }) => values.has('listeners'))?.values.get('listeners') ??
+    'PLAINTEXT://:9092';
   const address = bracketIpv6Host(parseHost(host));
-  const values = new Map([['listeners', listeners.replaceAll(/:\/\/(?:\[[^\]]*\]|[^:,[]*):/g, () => `://${address}:`)]]);
+  const values = new Map([
+    ['listeners', listeners.replaceAll(/:\/\/(?:\[[^\]]*\]|[^:,[]*):/g, () => `://${address}:`)],
+  ]);
   return { origin: '--host', values };
 }
 
 /**
- * Returns the default data directory, or undefined if the settings contain one. With --like-production, the default is Apache
- * Kafka's.
+ * Returns the default data directory, or undefined if the settings contain one. With --like-production,
+ * the default is Apache Kafka's.
  */
 function resolveDefaultDataDir(
   sources: readonly SettingsSource[],
   likeProduction: boolean,
   isInContainer: boolean,
 ): string | undefined {
-  if (sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'))) return undefined;
-  const defaultDirectory = likeProduction ? (new Settings([]).list('log.dir')[0] ?? DEFAULT_DATA_DIR) : DEFAULT_DATA_DIR;
-  return isInContainer ? findDataDirectory(new NodeFiles(), resolve(defaultDirectory)) : defaultDirectory;
+  if (sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'))) {
+    return undefined;
+  }
+  const defaultDirectory = likeProduction
+    ? (new Settings([]).list('log.dir')[0] ?? DEFAULT_DATA_DIR)
+    : DEFAULT_DATA_DIR;
+  return isInContainer
+    ? findDataDirectory(new NodeFiles(), resolve(defaultDirectory))
+    : defaultDirectory;
 }

@@ -1,4 +1,7 @@
-/** The ready message: one line for programs, which parse its beginning, or several short lines for people. */
+/**
+ * The ready message: one line for programs, which parse its beginning, or several short lines for
+ * people.
+ */
 
 export interface ReadyMessageInfo {
   readonly bootstrapServers: string;
@@ -20,7 +23,10 @@ export interface ReadyMessageInfo {
   readonly schemaRegistryUrl?: string | undefined;
 }
 
-/** The line with the addresses starts the same way in both forms, because some programs run the command in a terminal. */
+/**
+ * The line with the addresses starts the same way in both forms, because some programs run the
+ * command in a terminal.
+ */
 export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean): string {
   const {
     bootstrapServers,
@@ -46,7 +52,8 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
     const releaseText = imitatedRelease === undefined ? '' : `; behaves like ${imitatedRelease}`;
     const openAccessText = isOpenToNetwork ? '; listens on all addresses, no authentication' : '';
     const consoleText = controlUrl === undefined ? '' : `; control at ${controlUrl}`;
-    const registryText = schemaRegistryUrl === undefined ? '' : `; schema registry on ${schemaRegistryUrl}`;
+    const registryText =
+      schemaRegistryUrl === undefined ? '' : `; schema registry on ${schemaRegistryUrl}`;
     return `blumfeld is ready on ${bootstrapServers}, data in ${dataDirsText}, ${startupMs} ms since the process began${developmentText}${releaseText}${worstCaseText}${openAccessText}${registryText}${consoleText}\n`;
   }
   const lines = [
@@ -55,15 +62,24 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
     `Data: ${dataDirsText}`,
     ...(schemaRegistryUrl === undefined ? [] : [`Schema registry: ${schemaRegistryUrl}`]),
     ...(imitatedRelease === undefined ? [] : [`Behaves like ${imitatedRelease}`]),
-    ...(shouldListDefaults ? [`Development defaults: ${defaults} (--like-production: Apache Kafka's)`] : []),
-    ...(isOpenToNetwork ? ['Open to the network without authentication (--host localhost: only for this machine)'] : []),
+    ...(shouldListDefaults
+      ? [`Development defaults: ${defaults} (--like-production: Apache Kafka's)`]
+      : []),
+    ...(isOpenToNetwork
+      ? ['Open to the network without authentication (--host localhost: only for this machine)']
+      : []),
   ];
   return `${lines.join('\n')}\n${worstCaseText}`;
 }
 
 /** A line for people, or a part of the line for programs. Empty without `--worst-case`. */
-export function formatWorstCaseNotice(worstCase: ReadyMessageInfo['worstCase'], isTerminal: boolean): string {
+export function formatWorstCaseNotice(
+  worstCase: ReadyMessageInfo['worstCase'],
+  isTerminal: boolean,
+): string {
   if (!worstCase) return '';
   const scale = Number(worstCase) === 1 ? '' : `, delays times ${worstCase}`;
-  return isTerminal ? `Worst case: each step is as late as Apache Kafka may take it${scale}\n` : `; worst case${scale}`;
+  return isTerminal
+    ? `Worst case: each step is as late as Apache Kafka may take it${scale}\n`
+    : `; worst case${scale}`;
 }

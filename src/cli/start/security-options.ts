@@ -7,7 +7,10 @@ import { type Files, StorageFailure } from '../../world/files.ts';
 import { repeatableFlag, valueFlag, type FlagValues } from '../flags.ts';
 
 export const SECURITY_FLAGS = {
-  tls: valueFlag('auto', '[enables TLS](security.md) with a CA and certificates that the first start creates'),
+  tls: valueFlag(
+    'auto',
+    '[enables TLS](security.md) with a CA and certificates that the first start creates',
+  ),
   user: repeatableFlag(
     'NAME[:PASSWORD]',
     'user for SASL. Without PASSWORD, reads `BLUMFELD_PASSWORD_NAME`; `:@FILE` reads a file',
@@ -20,30 +23,42 @@ export function parseSecurityOptions(
   environment: Environment,
   files: Files,
 ): Pick<BrokerSources, 'tls' | 'users'> {
-  if (tls !== undefined && tls !== 'auto')
+  if (tls !== undefined && tls !== 'auto') {
     throw new SettingsError(
       `--tls takes only auto, which creates certificates, not ${tls}; set your own with ssl.keystore.location in the properties file`,
     );
+  }
   const users = new Map<string, string>();
   for (const text of user) {
     const [name, password] = parseUserFlag(text, environment, files);
     if (users.has(name)) throw new SettingsError(`--user ${name} is given twice; remove one`);
     users.set(name, password);
   }
-  return { ...(tls === undefined ? {} : { tls }), ...(users.size === 0 ? {} : { users: Object.fromEntries(users) }) };
+  return {
+    ...(tls === undefined ? {} : { tls }),
+    ...(users.size === 0 ? {} : { users: Object.fromEntries(users) }),
+  };
 }
 
 /** Parses `NAME:PASSWORD`, `NAME:@FILE`, or `NAME` with the password in an environment variable. */
-function parseUserFlag(text: string, environment: Environment, files: Files): readonly [string, string] {
+function parseUserFlag(
+  text: string,
+  environment: Environment,
+  files: Files,
+): readonly [string, string] {
   const [, name = '', passwordArg] = /^([^:]*)(?::([\s\S]*))?$/.exec(text) ?? [];
-  if (name === '') throw new SettingsError('--user has no name; write --user NAME or NAME:PASSWORD');
+  if (name === '') {
+    throw new SettingsError('--user has no name; write --user NAME or NAME:PASSWORD');
+  }
   const variable = `BLUMFELD_PASSWORD_${name.toUpperCase().replaceAll(/[^A-Z\d]/g, '_')}`;
   const password =
     passwordArg?.startsWith('@') === true
       ? readPasswordFile(passwordArg.slice(1), name, variable, files)
       : (passwordArg ?? environment[variable]);
   if (password !== undefined && password !== '') return [name, password];
-  throw new SettingsError(`--user ${name} has no password; set ${variable}, or write --user ${name}:@FILE or ${name}:PASSWORD`);
+  throw new SettingsError(
+    `--user ${name} has no password; set ${variable}, or write --user ${name}:@FILE or ${name}:PASSWORD`,
+  );
 }
 
 /** Reads a password without the newline that editors and `echo` add. */

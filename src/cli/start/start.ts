@@ -1,6 +1,6 @@
 /**
- * `blumfeld start`: collects the settings, runs one broker, prints one line when it is ready, and stops cleanly on SIGTERM,
- * SIGINT and SIGHUP.
+ * `blumfeld start`: collects the settings, runs one broker, prints one line when it is ready, and
+ * stops cleanly on SIGTERM, SIGINT and SIGHUP.
  */
 import { Broker } from '../../library/broker.ts';
 import { isWildcard, parseListenerConfigs } from '../../server/listener-config.ts';
@@ -20,8 +20,8 @@ import { START_FLAGS, type StartOptions, parseStartOptions } from './options.ts'
 import { withProfile } from '../../library/like-option.ts';
 
 /**
- * If a signal arrives or the disk fails during startup, the process waits this long for the startup to complete, and then exits.
- * The next startup recovers the logs, as after a crash.
+ * If a signal arrives or the disk fails during startup, the process waits this long for the startup
+ * to complete, and then exits. The next startup recovers the logs, as after a crash.
  */
 const START_GRACE_MS = 1000;
 
@@ -34,7 +34,8 @@ export const START_COMMAND = defineCommand({
   flags: START_FLAGS,
   async run(args) {
     const parsedOptions = parseStartOptions(args, process.env);
-    const brokerCountText = parsedOptions.clusterFile === undefined ? process.env[BROKER_COUNT_ENV_VARIABLE] : '0';
+    const brokerCountText =
+      parsedOptions.clusterFile === undefined ? process.env[BROKER_COUNT_ENV_VARIABLE] : '0';
     const options = await (brokerCountText === undefined
       ? withProfile(parsedOptions, { port: DEFAULT_REGISTRY_PORT, isOptional: true })
       : withProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
@@ -47,14 +48,19 @@ export const START_COMMAND = defineCommand({
     const { promise: stopRequested, resolve: requestStop } = createDeferred<number>();
     let isStarted = false;
     let graceTimer: Timer | undefined;
-    // Registered before the ready line is printed, because other programs may send signals as soon as they read that line.
+    // Registered before the ready line is printed, because other programs may send signals as soon
+    // as they read that line.
     const stop = (): void => {
       if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(0));
       requestStop(0);
     };
     onShutdownSignals(stop);
     if (options.stopAtEof) onEndOfInput(stop);
-    const sources = await replaceUnresolvableHosts(options.sources, (host) => new NodeNetwork().addressOf(host), options.like);
+    const sources = await replaceUnresolvableHosts(
+      options.sources,
+      (host) => new NodeNetwork().addressOf(host),
+      options.like,
+    );
     const onFatal = (): void => {
       // After a disk failure, the startup may wait forever for a write.
       if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(1));
@@ -73,7 +79,10 @@ export const START_COMMAND = defineCommand({
   },
 });
 
-function createDeferred<T>(): { readonly promise: Promise<T>; readonly resolve: (value: T) => void } {
+function createDeferred<T>(): {
+  readonly promise: Promise<T>;
+  readonly resolve: (value: T) => void;
+} {
   let resolve: (value: T) => void = () => undefined;
   const promise = new Promise<T>((resolvePromise) => {
     resolve = resolvePromise;
@@ -84,10 +93,18 @@ function createDeferred<T>(): { readonly promise: Promise<T>; readonly resolve: 
 async function reportReady(broker: Broker, options: StartOptions): Promise<void> {
   const { readyFile, isInContainer, clock, tls, users, clusterFile } = options;
   const { controlUrl: url, controlToken: token } = broker;
-  if (clusterFile !== undefined && token !== undefined) await writeNodeControl(new NodeFiles(), clusterFile, { token, url });
-  if (readyFile !== undefined) await new NodeFiles().replaceFile(readyFile, `${broker.bootstrapServers}\n`);
+  if (clusterFile !== undefined && token !== undefined) {
+    await writeNodeControl(new NodeFiles(), clusterFile, { token, url });
+  }
+  if (readyFile !== undefined) {
+    await new NodeFiles().replaceFile(readyFile, `${broker.bootstrapServers}\n`);
+  }
   process.stdout.write(formatReadyMessage(collectReadyInfo(broker, options), process.stdout.isTTY));
-  if (isInContainer) process.stdout.write(formatKafkaReadyLines(broker.settings.int('node.id'), new Date(clock.now())));
+  if (isInContainer) {
+    process.stdout.write(
+      formatKafkaReadyLines(broker.settings.int('node.id'), new Date(clock.now())),
+    );
+  }
   if (tls === undefined && users === undefined) return;
   const { formatClientSettings } = await import('./client-settings.ts');
   const [listener] = parseListenerConfigs(broker.settings).client;
@@ -109,7 +126,9 @@ function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageIn
     delaysInitialRebalance: broker.settings.int('group.initial.rebalance.delay.ms') > 0,
     imitatedRelease: options.like,
     worstCase: options.worstCase,
-    isOpenToNetwork: clientListeners.some(({ host, securityProtocol }) => isWildcard(host) && !usesSasl(securityProtocol)),
+    isOpenToNetwork: clientListeners.some(
+      ({ host, securityProtocol }) => isWildcard(host) && !usesSasl(securityProtocol),
+    ),
     controlUrl: formatControlUrl(broker, options.control),
     schemaRegistryUrl: broker.schemaRegistryUrl,
   };

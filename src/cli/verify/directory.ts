@@ -1,6 +1,6 @@
 /**
- * Verifies a data directory: its meta.properties, the metadata log, every partition, and whether the checkpoint files match the
- * logs.
+ * Verifies a data directory: its meta.properties, the metadata log, every partition, and whether
+ * the checkpoint files match the logs.
  */
 import { readCheckpoint, readOffsetCheckpoint } from '../../log/checkpoint-file.ts';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
@@ -11,7 +11,12 @@ import type { Files } from '../../world/files.ts';
 import type { VerifyFindings } from './findings.ts';
 import { verifyMetadata } from './metadata.ts';
 import { type VerifiedPartition, verifyPartition, verifyPartitionMetadata } from './partition.ts';
-import { CLEANER_CHECKPOINT_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
+import {
+  CLEANER_CHECKPOINT_FILE,
+  HIGH_WATERMARK_FILE,
+  LOG_START_FILE,
+  RECOVERY_POINT_FILE,
+} from '../../log/checkpoints.ts';
 import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
@@ -25,6 +30,7 @@ const OFFSET_LABEL_BY_CHECKPOINT_FILE: Readonly<Record<string, string>> = {
   [LOG_START_FILE]: 'log start',
   [CLEANER_CHECKPOINT_FILE]: 'first dirty offset',
 };
+
 const KNOWN_FILE_NAMES = new Set([
   ...Object.keys(OFFSET_LABEL_BY_CHECKPOINT_FILE),
   META_PROPERTIES_FILE,
@@ -37,18 +43,34 @@ export function verifyDirectory(files: Files, path: string, findings: VerifyFind
   const isCleanShutdown = verifyCleanShutdown(files, path, findings);
   verifyMetaProperties(files, path, findings);
   const entries = files.list(path).toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const hasMetadata = entries.some(({ name, directory }) => directory && name === METADATA_DIRECTORY);
-  const image = hasMetadata ? verifyMetadata(files, `${path}/${METADATA_DIRECTORY}`, isCleanShutdown, findings) : undefined;
-  if (!hasMetadata) findings.addNote(path, `no ${METADATA_DIRECTORY}: cannot check whether the topics still exist`);
+  const hasMetadata = entries.some(
+    ({ name, directory }) => directory && name === METADATA_DIRECTORY,
+  );
+  const image = hasMetadata
+    ? verifyMetadata(files, `${path}/${METADATA_DIRECTORY}`, isCleanShutdown, findings)
+    : undefined;
+  if (!hasMetadata) {
+    findings.addNote(path, `no ${METADATA_DIRECTORY}: cannot check whether the topics still exist`);
+  }
   const partitions = new Map<string, VerifiedPartition>();
   const recoveryPoints = readOffsetCheckpoint(files, `${path}/${RECOVERY_POINT_FILE}`);
   for (const { name, directory } of entries) {
     if (name === METADATA_DIRECTORY) continue;
-    if (!directory) verifyFileName(`${path}/${name}`, name, findings);
-    else verifyFolder(files, `${path}/${name}`, name, { isCleanShutdown, image, partitions, recoveryPoints }, findings);
+    if (!directory) {
+      verifyFileName(`${path}/${name}`, name, findings);
+    } else {
+      verifyFolder(
+        files,
+        `${path}/${name}`,
+        name,
+        { isCleanShutdown, image, partitions, recoveryPoints },
+        findings,
+      );
+    }
   }
-  for (const [name, offsetLabel] of Object.entries(OFFSET_LABEL_BY_CHECKPOINT_FILE))
+  for (const [name, offsetLabel] of Object.entries(OFFSET_LABEL_BY_CHECKPOINT_FILE)) {
     verifyCheckpoint(files, `${path}/${name}`, offsetLabel, partitions, isCleanShutdown, findings);
+  }
 }
 
 function verifyCleanShutdown(files: Files, path: string, findings: VerifyFindings): boolean {
@@ -60,15 +82,18 @@ function verifyCleanShutdown(files: Files, path: string, findings: VerifyFinding
     );
     return false;
   }
-  if (!/"brokerEpoch"\s*:\s*-?\d+/.test(files.readFile(file).toString('utf8')))
+  if (!/"brokerEpoch"\s*:\s*-?\d+/.test(files.readFile(file).toString('utf8'))) {
     findings.addError(file, 'it contains no broker epoch');
+  }
   return true;
 }
 
 function verifyMetaProperties(files: Files, path: string, findings: VerifyFindings): void {
   const file = `${path}/${META_PROPERTIES_FILE}`;
   try {
-    if (readMetaProperties(files, path) === undefined) findings.addError(file, 'missing: it has the node id and the cluster id');
+    if (readMetaProperties(files, path) === undefined) {
+      findings.addError(file, 'missing: it has the node id and the cluster id');
+    }
   } catch (error) {
     findings.addError(file, getErrorMessage(error));
   }
@@ -97,15 +122,27 @@ function verifyFolder(
 ): void {
   if (name === 'remote-log-index-cache') return;
   const parsedName = parseDirectoryName(name);
-  if (parsedName === undefined)
-    return findings.addError(path, 'a directory that is not a partition: neither this broker nor Apache Kafka starts with it');
-  if (parsedName.state === 'delete') return findings.addNote(path, 'a deleted partition: the next start removes it');
-  if (parsedName.state === 'stray')
+  if (parsedName === undefined) {
+    return findings.addError(
+      path,
+      'a directory that is not a partition: neither this broker nor Apache Kafka starts with it',
+    );
+  }
+  if (parsedName.state === 'delete') {
+    return findings.addNote(path, 'a deleted partition: the next start removes it');
+  }
+  if (parsedName.state === 'stray') {
     return findings.addNote(path, 'a stray partition: its topic did not exist at an earlier start');
+  }
   const { topic, partition } = parsedName;
   const recoveryPoint = recoveryPoints.get(formatDirectoryName(topic, partition));
-  const verifiedPartition = verifyPartition(files, { path, isCleanShutdown, isMetadata: false, recoveryPoint }, findings);
-  // While a replica moves between log directories, the checkpoints of this directory refer to the future log of the partition.
+  const verifiedPartition = verifyPartition(
+    files,
+    { path, isCleanShutdown, isMetadata: false, recoveryPoint },
+    findings,
+  );
+  // While a replica moves between log directories, the checkpoints of this directory refer to the
+  // future log of the partition.
   const key = `${topic} ${partition}`;
   if (parsedName.state === 'live' || !partitions.has(key)) partitions.set(key, verifiedPartition);
   const topicId = verifyPartitionMetadata(files, path, findings);
@@ -132,21 +169,24 @@ function verifyCheckpoint(
   // Apache Kafka creates this file empty, and writes to it after the first compaction.
   if (stat.size === 0 && path.endsWith(`/${CLEANER_CHECKPOINT_FILE}`)) return;
   const lines = readCheckpoint(files, path);
-  if (lines === undefined) return findings.addError(path, 'its version is not 0, or the number of lines does not match');
+  if (lines === undefined) {
+    return findings.addError(path, 'its version is not 0, or the number of lines does not match');
+  }
   for (const [index, [topic = '', partitionText = '', offsetText]] of lines.entries()) {
     const line = `line ${index + 3}`;
     const offset = Number(offsetText);
     const log = partitions.get(`${topic} ${partitionText}`);
-    if (offsetText === undefined || !Number.isSafeInteger(offset) || offset < 0)
+    if (offsetText === undefined || !Number.isSafeInteger(offset) || offset < 0) {
       findings.addError(path, `${line} is not a topic, partition and offset`);
-    else if (log === undefined) {
+    } else if (log === undefined) {
       const message = `${line} is for ${formatPartitionName(topic, partitionText)}, which does not exist`;
       if (isCleanShutdown) findings.addError(path, message);
       else findings.addNote(path, message);
-    } else if (offset > log.endOffset)
+    } else if (offset > log.endOffset) {
       findings.addError(
         path,
         `${line}: the ${offsetLabel} of ${formatPartitionName(topic, partitionText)} is ${offset}, beyond the end of its log, ${log.endOffset}`,
       );
+    }
   }
 }

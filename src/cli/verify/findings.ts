@@ -29,7 +29,9 @@ export class VerifyFindings {
   }
 
   #add(path: string, message: string, position: number | undefined, isHarmless: boolean): void {
-    const relativePath = path.startsWith(`${this.#root}/`) ? path.slice(this.#root.length + 1) : path;
+    const relativePath = path.startsWith(`${this.#root}/`)
+      ? path.slice(this.#root.length + 1)
+      : path;
     this.entries.push({ path: relativePath, position, what: message, isHarmless });
   }
 

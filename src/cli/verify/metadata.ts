@@ -1,8 +1,13 @@
 /**
- * Verifies the metadata log and its snapshots. Returns the metadata image, which the caller uses to check the topics of the other
- * directories.
+ * Verifies the metadata log and its snapshots. Returns the metadata image, which the caller uses to
+ * check the topics of the other directories.
  */
-import { readSnapshot, type SnapshotId, formatSnapshotName, listSnapshots } from '../../host/metadata/metadata-snapshot.ts';
+import {
+  readSnapshot,
+  type SnapshotId,
+  formatSnapshotName,
+  listSnapshots,
+} from '../../host/metadata/metadata-snapshot.ts';
 import { MetadataState } from '../../host/metadata/metadata-state.ts';
 import { readQuorumState } from '../../host/quorum/quorum-state.ts';
 import { METADATA_TOPIC_ID } from '../../log/metadata-topic.ts';
@@ -30,7 +35,10 @@ export function verifyMetadata(
       state.load(batch, snapshotEndOffset ?? 0);
     } catch (error) {
       hasLoadFailed = true;
-      findings.addError(directory, `the log cannot be read at offset ${batch.baseOffset}: ${getErrorMessage(error)}`);
+      findings.addError(
+        directory,
+        `the log cannot be read at offset ${batch.baseOffset}: ${getErrorMessage(error)}`,
+      );
     }
   };
   const { firstOffset, endOffset } = verifyPartition(
@@ -38,13 +46,28 @@ export function verifyMetadata(
     { path: directory, isCleanShutdown, isMetadata: true, onBatch: loadBatch },
     findings,
   );
-  if (snapshotEndOffset !== undefined && firstOffset > snapshotEndOffset)
-    findings.addError(directory, `the log starts at ${firstOffset}, and no snapshot covers the offsets before`);
-  if (snapshotEndOffset !== undefined && endOffset < snapshotEndOffset)
-    findings.addError(directory, `the log ends at ${endOffset}, before its snapshot at ${snapshotEndOffset}`);
+  if (snapshotEndOffset !== undefined && firstOffset > snapshotEndOffset) {
+    findings.addError(
+      directory,
+      `the log starts at ${firstOffset}, and no snapshot covers the offsets before`,
+    );
+  }
+  if (snapshotEndOffset !== undefined && endOffset < snapshotEndOffset) {
+    findings.addError(
+      directory,
+      `the log ends at ${endOffset}, before its snapshot at ${snapshotEndOffset}`,
+    );
+  }
   const partitionMetadata = `${directory}/${PARTITION_METADATA_FILE}`;
-  if (files.stat(partitionMetadata) !== undefined && readPartitionMetadata(files, directory) !== METADATA_TOPIC_ID)
-    findings.addError(partitionMetadata, `the topic id is not ${METADATA_TOPIC_ID}, the fixed id of the metadata topic`);
+  if (
+    files.stat(partitionMetadata) !== undefined &&
+    readPartitionMetadata(files, directory) !== METADATA_TOPIC_ID
+  ) {
+    findings.addError(
+      partitionMetadata,
+      `the topic id is not ${METADATA_TOPIC_ID}, the fixed id of the metadata topic`,
+    );
+  }
   try {
     readQuorumState(files, directory);
   } catch (error) {
@@ -54,23 +77,42 @@ export function verifyMetadata(
 }
 
 /**
- * Loads the newest snapshot and returns its end offset. Returns 0 if there are no snapshots, and undefined if the newest one
- * cannot be read.
+ * Loads the newest snapshot and returns its end offset. Returns 0 if there are no snapshots, and
+ * undefined if the newest one cannot be read.
  */
-function loadSnapshots(files: Files, directory: string, state: MetadataState, findings: VerifyFindings): number | undefined {
+function loadSnapshots(
+  files: Files,
+  directory: string,
+  state: MetadataState,
+  findings: VerifyFindings,
+): number | undefined {
   const snapshotIds = listSnapshots(files, directory);
   const newestId = snapshotIds.at(-1);
   for (const id of snapshotIds) {
-    const isLoaded = loadSnapshot(files, directory, id, id === newestId ? state : new MetadataState(), findings);
+    const isLoaded = loadSnapshot(
+      files,
+      directory,
+      id,
+      id === newestId ? state : new MetadataState(),
+      findings,
+    );
     if (id === newestId && !isLoaded) return undefined;
   }
   return newestId?.endOffset ?? 0;
 }
 
-function loadSnapshot(files: Files, directory: string, id: SnapshotId, state: MetadataState, findings: VerifyFindings): boolean {
+function loadSnapshot(
+  files: Files,
+  directory: string,
+  id: SnapshotId,
+  state: MetadataState,
+  findings: VerifyFindings,
+): boolean {
   const isBootstrap = id.endOffset === 0;
   try {
-    for (const batch of readSnapshot(files, directory, id)) if (!isBootstrap || batch.isControl) state.load(batch, 0);
+    for (const batch of readSnapshot(files, directory, id)) {
+      if (!isBootstrap || batch.isControl) state.load(batch, 0);
+    }
     return true;
   } catch (error) {
     findings.addError(`${directory}/${formatSnapshotName(id)}`, getErrorMessage(error));

@@ -1,6 +1,6 @@
 /**
- * Verifies a partition directory: its segments in order, and whether leader epochs, producer snapshots and transaction indexes
- * match a replay of the log.
+ * Verifies a partition directory: its segments in order, and whether leader epochs, producer
+ * snapshots and transaction indexes match a replay of the log.
  */
 import { readCheckpoint } from '../../log/checkpoint-file.ts';
 import { LEADER_EPOCH_FILE } from '../../log/leader-epochs.ts';
@@ -8,14 +8,20 @@ import { PARTITION_METADATA_FILE, readPartitionMetadata } from '../../log/partit
 import type { ProducerEntry } from '../../log/producer-entry.ts';
 import { parseProducerSnapshot } from '../../log/producer-snapshot.ts';
 import { ProducerState } from '../../log/producer-state.ts';
-import { parseOffsetFromFileName, formatOffsetPrefix, SNAPSHOT_SUFFIX } from '../../log/segment-names.ts';
+import {
+  parseOffsetFromFileName,
+  formatOffsetPrefix,
+  SNAPSHOT_SUFFIX,
+} from '../../log/segment-names.ts';
 import type { AbortedTransaction } from '../../log/transaction-index.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
 import type { VerifyFindings } from './findings.ts';
 import { type SegmentFile, verifySegment, verifyTransactionIndex } from './segment.ts';
 
-const KNOWN_FILE_PATTERN = /^\d{20}\.(log|index|timeindex|txnindex|snapshot)$|^(leader-epoch-checkpoint|partition\.metadata)$/;
+const KNOWN_FILE_PATTERN =
+  /^\d{20}\.(log|index|timeindex|txnindex|snapshot)$|^(leader-epoch-checkpoint|partition\.metadata)$/;
+
 /** Additional files that only the metadata log has. */
 const METADATA_FILE_PATTERN = /^\d{20}-\d{10}\.checkpoint$|^quorum-state$/;
 const TEMPORARY_FILE_PATTERN = /\.(deleted|cleaned|swap|tmp|part)$/;
@@ -36,7 +42,11 @@ export interface VerifiedPartition {
   readonly endOffset: number;
 }
 
-export function verifyPartition(files: Files, options: PartitionOptions, findings: VerifyFindings): VerifiedPartition {
+export function verifyPartition(
+  files: Files,
+  options: PartitionOptions,
+  findings: VerifyFindings,
+): VerifiedPartition {
   const { path } = options;
   const names = listKnownFiles(files, options, findings);
   const segments = listSegments(options, names);
@@ -53,29 +63,49 @@ export function verifyPartition(files: Files, options: PartitionOptions, finding
   replay.end(endOffset);
   for (const name of names) {
     const offset = parseOffsetFromFileName(name);
-    const isOrphan = /\.(index|timeindex|txnindex)$/.test(name) && !segments.some(({ baseOffset }) => baseOffset === offset);
+    const isOrphan =
+      /\.(index|timeindex|txnindex)$/.test(name) &&
+      !segments.some(({ baseOffset }) => baseOffset === offset);
     if (isOrphan) findings.addError(`${path}/${name}`, 'an index without a log file');
   }
-  if (segments.length === 0) findings.addError(path, 'no log file: the next start creates an empty log');
+  if (segments.length === 0) {
+    findings.addError(path, 'no log file: the next start creates an empty log');
+  }
   return { firstOffset: segments[0]?.baseOffset ?? 0, endOffset };
 }
 
-function listKnownFiles(files: Files, { path, isMetadata }: PartitionOptions, findings: VerifyFindings): string[] {
+function listKnownFiles(
+  files: Files,
+  { path, isMetadata }: PartitionOptions,
+  findings: VerifyFindings,
+): string[] {
   const names: string[] = [];
   for (const { name, directory } of files.list(path)) {
-    const isKnown = !directory && (KNOWN_FILE_PATTERN.test(name) || (isMetadata && METADATA_FILE_PATTERN.test(name)));
-    if (isKnown) names.push(name);
-    else if (!directory && TEMPORARY_FILE_PATTERN.test(name))
-      findings.addNote(`${path}/${name}`, 'a temporary file of an interrupted change: the next start cleans it up');
-    else findings.addError(`${path}/${name}`, `an unknown ${directory ? 'directory' : 'file'}`);
+    const isKnown =
+      !directory &&
+      (KNOWN_FILE_PATTERN.test(name) || (isMetadata && METADATA_FILE_PATTERN.test(name)));
+    if (isKnown) {
+      names.push(name);
+    } else if (!directory && TEMPORARY_FILE_PATTERN.test(name)) {
+      findings.addNote(
+        `${path}/${name}`,
+        'a temporary file of an interrupted change: the next start cleans it up',
+      );
+    } else {
+      findings.addError(`${path}/${name}`, `an unknown ${directory ? 'directory' : 'file'}`);
+    }
   }
   findings.fileCount += names.length;
   return names;
 }
 
-function listSegments({ path, isCleanShutdown, recoveryPoint = 0 }: PartitionOptions, names: readonly string[]): SegmentFile[] {
+function listSegments(
+  { path, isCleanShutdown, recoveryPoint = 0 }: PartitionOptions,
+  names: readonly string[],
+): SegmentFile[] {
   const logFileNames = names.filter((name) => name.endsWith('.log')).toSorted();
-  const getEndOffset = (i: number): number => parseOffsetFromFileName(logFileNames[i + 1] ?? '') ?? Number.MAX_SAFE_INTEGER;
+  const getEndOffset = (i: number): number =>
+    parseOffsetFromFileName(logFileNames[i + 1] ?? '') ?? Number.MAX_SAFE_INTEGER;
   return logFileNames.map((name, i) => ({
     pathPrefix: `${path}/${name.slice(0, -'.log'.length)}`,
     baseOffset: parseOffsetFromFileName(name) ?? 0,
@@ -85,7 +115,10 @@ function listSegments({ path, isCleanShutdown, recoveryPoint = 0 }: PartitionOpt
   }));
 }
 
-/** Replays the batches to compare epochs, producers and transactions with the files that record them. */
+/**
+ * Replays the batches to compare epochs, producers and transactions with the files that record
+ * them.
+ */
 class LogReplay {
   readonly #path: string;
   readonly #findings: VerifyFindings;
@@ -93,27 +126,47 @@ class LogReplay {
   readonly #snapshots = new Map<number, readonly ProducerEntry[]>();
   readonly #epochs: readonly { readonly epoch: number; readonly startOffset: number }[];
   #abortedTransactions: AbortedTransaction[] = [];
-  /** True if the replay has no gap since offset 0. Only then is the state of producers and transactions complete. */
+  /**
+   * True if the replay has no gap since offset 0. Only then is the state of producers and
+   * transactions complete.
+   */
   #isComplete: boolean;
   #nextOffset: number;
   #hasEpochMismatch = false;
 
-  constructor(files: Files, path: string, segments: readonly SegmentFile[], findings: VerifyFindings) {
+  constructor(
+    files: Files,
+    path: string,
+    segments: readonly SegmentFile[],
+    findings: VerifyFindings,
+  ) {
     this.#path = path;
     this.#findings = findings;
     this.#nextOffset = segments[0]?.baseOffset ?? 0;
     this.#isComplete = this.#nextOffset === 0;
-    this.#state = new ProducerState({ files, directory: path, partitionName: path, expirationMs: Number.MAX_SAFE_INTEGER });
+    this.#state = new ProducerState({
+      files,
+      directory: path,
+      partitionName: path,
+      expirationMs: Number.MAX_SAFE_INTEGER,
+    });
     this.#epochs = readLeaderEpochs(files, path, findings);
-    for (const { name } of files.list(path)) if (name.endsWith('.snapshot')) this.#readSnapshot(files, name);
+    for (const { name } of files.list(path)) {
+      if (name.endsWith('.snapshot')) this.#readSnapshot(files, name);
+    }
   }
 
   #readSnapshot(files: Files, name: string): void {
     const path = `${this.#path}/${name}`;
     const entries = parseProducerSnapshot(files.readFile(path));
-    if (entries === undefined)
-      this.#findings.addError(path, 'its version is unknown or its checksum does not match: producers are read from the log');
-    else this.#snapshots.set(parseOffsetFromFileName(name) ?? 0, entries);
+    if (entries === undefined) {
+      this.#findings.addError(
+        path,
+        'its version is unknown or its checksum does not match: producers are read from the log',
+      );
+    } else {
+      this.#snapshots.set(parseOffsetFromFileName(name) ?? 0, entries);
+    }
   }
 
   applyBatch(batch: RecordBatch, path: string, position: number): void {
@@ -123,11 +176,16 @@ class LogReplay {
     if (batch.magic < 2) return;
     this.#compareEpoch(batch, path, position);
     this.#state.replay(batch, (transaction, lastStableOffset) => {
-      if (transaction.isAborted) this.#abortedTransactions.push({ ...transaction, lastStableOffset });
+      if (transaction.isAborted) {
+        this.#abortedTransactions.push({ ...transaction, lastStableOffset });
+      }
     });
   }
 
-  /** Returns the transactions that were aborted since the last call, or undefined if the replay is incomplete. */
+  /**
+   * Returns the transactions that were aborted since the last call, or undefined if the replay is
+   * incomplete.
+   */
   drainAbortedTransactions(): readonly AbortedTransaction[] | undefined {
     const abortedTransactions = this.#abortedTransactions;
     this.#abortedTransactions = [];
@@ -137,15 +195,20 @@ class LogReplay {
   end(endOffset: number): void {
     this.#compareSnapshot(endOffset);
     for (const offset of this.#snapshots.keys()) {
-      if (offset > endOffset)
-        this.#findings.addError(this.#getSnapshotPath(offset), `a snapshot beyond the end of the log, ${endOffset}`);
+      if (offset > endOffset) {
+        this.#findings.addError(
+          this.#getSnapshotPath(offset),
+          `a snapshot beyond the end of the log, ${endOffset}`,
+        );
+      }
     }
     for (const { epoch, startOffset } of this.#epochs) {
-      if (startOffset > endOffset)
+      if (startOffset > endOffset) {
         this.#findings.addError(
           `${this.#path}/${LEADER_EPOCH_FILE}`,
           `epoch ${epoch} begins at ${startOffset}, beyond the end of the log, ${endOffset}`,
         );
+      }
     }
   }
 
@@ -159,8 +222,16 @@ class LogReplay {
     if (entries === undefined || !this.#isComplete) return;
     for (const entry of entries) {
       const replayedEntry = this.#state.get(entry.producerId);
-      if (replayedEntry !== undefined && formatProducerEntry(replayedEntry) === formatProducerEntry(entry)) continue;
-      const replayedText = replayedEntry === undefined ? 'does not contain it' : `has ${formatProducerEntry(replayedEntry)}`;
+      if (
+        replayedEntry !== undefined &&
+        formatProducerEntry(replayedEntry) === formatProducerEntry(entry)
+      ) {
+        continue;
+      }
+      const replayedText =
+        replayedEntry === undefined
+          ? 'does not contain it'
+          : `has ${formatProducerEntry(replayedEntry)}`;
       this.#findings.addError(
         this.#getSnapshotPath(offset),
         `producer ${entry.producerId} with ${formatProducerEntry(entry)}, but the log ${replayedText}`,
@@ -172,7 +243,13 @@ class LogReplay {
   #compareEpoch(batch: RecordBatch, path: string, position: number): void {
     const [earliestEpoch] = this.#epochs;
     // The checkpoint has no entries for records that are deleted or due for deletion.
-    if (earliestEpoch === undefined || batch.baseOffset < earliestEpoch.startOffset || this.#hasEpochMismatch) return;
+    if (
+      earliestEpoch === undefined ||
+      batch.baseOffset < earliestEpoch.startOffset ||
+      this.#hasEpochMismatch
+    ) {
+      return;
+    }
     const entry = this.#epochs.findLast(({ startOffset }) => startOffset <= batch.baseOffset);
     if (entry?.epoch === batch.partitionLeaderEpoch || batch.partitionLeaderEpoch < 0) return;
     this.#hasEpochMismatch = true;
@@ -196,33 +273,56 @@ function readLeaderEpochs(
   const path = `${directory}/${LEADER_EPOCH_FILE}`;
   const getFileSize = (file: string): number => files.stat(file)?.size ?? 0;
   // Apache Kafka creates the file empty, and writes to it with the first record.
-  const hasRecords = files.list(directory).some(({ name }) => name.endsWith('.log') && getFileSize(`${directory}/${name}`) > 0);
+  const hasRecords = files
+    .list(directory)
+    .some(({ name }) => name.endsWith('.log') && getFileSize(`${directory}/${name}`) > 0);
   if (files.stat(path) === undefined || (getFileSize(path) === 0 && !hasRecords)) return [];
   const lines = readCheckpoint(files, path);
   if (lines === undefined) {
     findings.addError(path, 'its version is not 0, or the number of lines does not match');
     return [];
   }
-  const entries = lines.map(([epoch, startOffset]) => ({ epoch: Number(epoch), startOffset: Number(startOffset) }));
+  const entries = lines.map(([epoch, startOffset]) => ({
+    epoch: Number(epoch),
+    startOffset: Number(startOffset),
+  }));
   for (const [i, { epoch, startOffset }] of entries.entries()) {
     const previous = entries[i - 1];
-    const isAscending = previous === undefined || (epoch > previous.epoch && startOffset > previous.startOffset);
-    if (Number.isSafeInteger(epoch) && Number.isSafeInteger(startOffset) && epoch >= 0 && startOffset >= 0 && isAscending)
+    const isAscending =
+      previous === undefined || (epoch > previous.epoch && startOffset > previous.startOffset);
+    if (
+      Number.isSafeInteger(epoch) &&
+      Number.isSafeInteger(startOffset) &&
+      epoch >= 0 &&
+      startOffset >= 0 &&
+      isAscending
+    ) {
       continue;
+    }
     findings.addError(path, `line ${i + 3} is out of order or invalid: ${lines[i]?.join(' ')}`);
     return [];
   }
   return entries;
 }
 
-/** Returns the topic id in partition.metadata. If the file contains no id, reports a finding and returns undefined. */
-export function verifyPartitionMetadata(files: Files, directory: string, findings: VerifyFindings): string | undefined {
+/**
+ * Returns the topic id in partition.metadata. If the file contains no id, reports a finding and
+ * returns undefined.
+ */
+export function verifyPartitionMetadata(
+  files: Files,
+  directory: string,
+  findings: VerifyFindings,
+): string | undefined {
   const path = `${directory}/${PARTITION_METADATA_FILE}`;
   const topicId = readPartitionMetadata(files, directory);
-  if (topicId === undefined)
+  if (topicId === undefined) {
     findings.addError(
       path,
-      files.stat(path) === undefined ? 'missing: Apache Kafka would treat this directory as stray' : 'no topic id in it',
+      files.stat(path) === undefined
+        ? 'missing: Apache Kafka would treat this directory as stray'
+        : 'no topic id in it',
     );
+  }
   return topicId;
 }

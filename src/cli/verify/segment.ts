@@ -2,7 +2,11 @@
 import { readIndexEntries } from '../../log/index-entries.ts';
 import { OFFSET_ENTRY_SIZE, OffsetIndex } from '../../log/offset-index.ts';
 import { TIME_ENTRY_SIZE, TimeIndex } from '../../log/time-index.ts';
-import { type AbortedTransaction, parseTransactionIndex, TRANSACTION_ENTRY_SIZE } from '../../log/transaction-index.ts';
+import {
+  type AbortedTransaction,
+  parseTransactionIndex,
+  TRANSACTION_ENTRY_SIZE,
+} from '../../log/transaction-index.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { decodeBatchRecords } from '../../wire/record.ts';
@@ -28,7 +32,10 @@ interface BatchSummary {
   readonly maxTimestamp: number;
 }
 
-/** Verifies the batches and indexes. Calls `each` with every valid batch, in order. Returns the offset after the last batch. */
+/**
+ * Verifies the batches and indexes. Calls `each` with every valid batch, in order. Returns the
+ * offset after the last batch.
+ */
 export function verifySegment(
   files: Files,
   segment: SegmentFile,
@@ -44,14 +51,19 @@ export function verifySegment(
     for (const { batch, position } of readFileBatches(file)) {
       if (batch === undefined) {
         const message = `${file.size() - position} bytes that are not a complete batch`;
-        if (segment.mayBeTorn) findings.addNote(path, `${message}: the next start truncates them`, position);
-        else findings.addError(path, message, position);
+        if (segment.mayBeTorn) {
+          findings.addNote(path, `${message}: the next start truncates them`, position);
+        } else {
+          findings.addError(path, message, position);
+        }
         break;
       }
       const problem = findBatchProblem(batch, segment, nextOffset);
       if (problem === undefined) onBatch(batch, path, position);
       else findings.addError(path, problem, position);
-      if (batch.lastOffset >= nextOffset && batch.lastOffset < segment.endOffset) nextOffset = batch.lastOffset + 1;
+      if (batch.lastOffset >= nextOffset && batch.lastOffset < segment.endOffset) {
+        nextOffset = batch.lastOffset + 1;
+      }
       maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp);
       batchByPosition.set(position, { lastOffset: batch.lastOffset, maxTimestamp });
     }
@@ -63,19 +75,28 @@ export function verifySegment(
   return nextOffset;
 }
 
-function findBatchProblem(batch: RecordBatch, { baseOffset, endOffset }: SegmentFile, nextOffset: number): string | undefined {
+function findBatchProblem(
+  batch: RecordBatch,
+  { baseOffset, endOffset }: SegmentFile,
+  nextOffset: number,
+): string | undefined {
   if (!batch.isValid) return `a batch whose checksum does not match (offset ${batch.baseOffset})`;
-  if (batch.lastOffset < nextOffset || (batch.magic >= 2 && batch.baseOffset < nextOffset))
+  if (batch.lastOffset < nextOffset || (batch.magic >= 2 && batch.baseOffset < nextOffset)) {
     return `offset ${batch.baseOffset} where ${nextOffset} or a later offset is expected`;
-  if (batch.lastOffset >= endOffset)
+  }
+  if (batch.lastOffset >= endOffset) {
     return `offset ${batch.lastOffset} in a segment of offsets ${baseOffset} to ${endOffset - 1}`;
+  }
   try {
     const records = decodeBatchRecords(batch);
     const lastRecord = records[records.length - 1];
-    if (lastRecord !== undefined && lastRecord.offset > batch.lastOffset)
+    if (lastRecord !== undefined && lastRecord.offset > batch.lastOffset) {
       return `a record at offset ${lastRecord.offset} in a batch that ends at offset ${batch.lastOffset}`;
+    }
   } catch (error) {
-    if (error instanceof DecodeError) return `records that cannot be read (offset ${batch.baseOffset}): ${error.message}`;
+    if (error instanceof DecodeError) {
+      return `records that cannot be read (offset ${batch.baseOffset}): ${error.message}`;
+    }
     throw error;
   }
   return undefined;
@@ -95,20 +116,25 @@ function verifyOffsetIndex(
   for (let i = 0; i < index.count; i++) {
     const { offset, position } = index.getEntry(i);
     const batch = batches.get(position);
-    if (batch === undefined)
-      findings.addError(path, `an entry for position ${position}, where no batch starts`, i * OFFSET_ENTRY_SIZE);
-    else if (batch.lastOffset !== offset)
+    if (batch === undefined) {
+      findings.addError(
+        path,
+        `an entry for position ${position}, where no batch starts`,
+        i * OFFSET_ENTRY_SIZE,
+      );
+    } else if (batch.lastOffset !== offset) {
       findings.addError(
         path,
         `an entry for offset ${offset}, but the batch at position ${position} ends at offset ${batch.lastOffset}`,
         i * OFFSET_ENTRY_SIZE,
       );
-    else if (offset <= previousOffset)
+    } else if (offset <= previousOffset) {
       findings.addError(
         path,
         `an entry for offset ${offset} after the entry for offset ${previousOffset}`,
         i * OFFSET_ENTRY_SIZE,
       );
+    }
     previousOffset = offset;
   }
 }
@@ -130,26 +156,38 @@ function verifyTimeIndex(
   for (let i = 0; i < index.count; i++) {
     const entry = index.getEntry(i);
     const position = i * TIME_ENTRY_SIZE;
-    if (entry.timestamp <= previousEntry.timestamp || entry.offset < previousEntry.offset)
+    if (entry.timestamp <= previousEntry.timestamp || entry.offset < previousEntry.offset) {
       findings.addError(
         path,
         `an entry (${entry.timestamp}, ${entry.offset}) after (${previousEntry.timestamp}, ${previousEntry.offset})`,
         position,
       );
-    else if (entry.offset >= nextOffset)
-      findings.addError(path, `an entry for offset ${entry.offset}, which is after the end of the segment`, position);
-    else {
-      while (batchIndex < batchSummaries.length - 1 && (batchSummaries[batchIndex]?.lastOffset ?? 0) < entry.offset) batchIndex++;
+    } else if (entry.offset >= nextOffset) {
+      findings.addError(
+        path,
+        `an entry for offset ${entry.offset}, which is after the end of the segment`,
+        position,
+      );
+    } else {
+      while (
+        batchIndex < batchSummaries.length - 1 &&
+        (batchSummaries[batchIndex]?.lastOffset ?? 0) < entry.offset
+      ) {
+        batchIndex++;
+      }
       const batch = batchSummaries[batchIndex];
       const isWrong =
         batch !== undefined &&
-        (batch.lastOffset === entry.offset ? batch.maxTimestamp !== entry.timestamp : batch.maxTimestamp > entry.timestamp);
-      if (isWrong)
+        (batch.lastOffset === entry.offset
+          ? batch.maxTimestamp !== entry.timestamp
+          : batch.maxTimestamp > entry.timestamp);
+      if (isWrong) {
         findings.addError(
           path,
           `an entry with ${entry.timestamp} as the greatest timestamp up to offset ${entry.offset}, but it is ${batch.maxTimestamp}`,
           position,
         );
+      }
     }
     previousEntry = entry;
   }
@@ -165,7 +203,10 @@ function indexEntries(files: Files, path: string, entrySize: number, findings: V
   return entries;
 }
 
-/** `expectedTransactions` contains the aborted transactions that the replay has found. It is undefined if the replay is incomplete. */
+/**
+ * `expectedTransactions` contains the aborted transactions that the replay has found. It is
+ * undefined if the replay is incomplete.
+ */
 export function verifyTransactionIndex(
   files: Files,
   segment: SegmentFile,
@@ -175,11 +216,16 @@ export function verifyTransactionIndex(
   const path = `${segment.pathPrefix}.txnindex`;
   const bytes = files.stat(path) === undefined ? Buffer.alloc(0) : files.readFile(path);
   const report = (message: string, position?: number): void => {
-    if (segment.willBeRecovered) findings.addNote(path, `${message}: the next start rebuilds this index`, position);
-    else findings.addError(path, message, position);
+    if (segment.willBeRecovered) {
+      findings.addNote(path, `${message}: the next start rebuilds this index`, position);
+    } else {
+      findings.addError(path, message, position);
+    }
   };
   const entries = parseTransactionIndex(bytes, segment.baseOffset);
-  if (entries === undefined) return report('an entry has an unknown version, or ends before the segment starts');
+  if (entries === undefined) {
+    return report('an entry has an unknown version, or ends before the segment starts');
+  }
   const trailingBytes = bytes.length % TRANSACTION_ENTRY_SIZE;
   if (trailingBytes > 0) report('a truncated entry', bytes.length - trailingBytes);
   if (expectedTransactions === undefined) return;

@@ -1,6 +1,12 @@
-/** `blumfeld verify DIR [--json]`: reports damage in an offline data directory, by file and byte, and changes nothing. */
+/**
+ * `blumfeld verify DIR [--json]`: reports damage in an offline data directory, by file and byte,
+ * and changes nothing.
+ */
 import { resolve } from 'node:path';
-import { escapeJsonControlCharacters, escapeControlCharacters } from '../../basics/control-characters.ts';
+import {
+  escapeJsonControlCharacters,
+  escapeControlCharacters,
+} from '../../basics/control-characters.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { type Finding, VerifyFindings } from './findings.ts';
@@ -10,9 +16,14 @@ import { verifyDirectory } from './directory.ts';
 import { isDirectoryLocked } from '../../log/directory-lock.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
 
-/** Returns all findings for the directory. Rejects with an Error if it is not a directory, or in use. */
+/**
+ * Returns all findings for the directory. Rejects with an Error if it is not a directory, or in
+ * use.
+ */
 export async function verifyOfflineDirectory(files: Files, path: string): Promise<VerifyFindings> {
-  if (files.stat(path)?.directory !== true) throw new Error(`${path} is not a directory; name a data directory`);
+  if (files.stat(path)?.directory !== true) {
+    throw new Error(`${path} is not a directory; name a data directory`);
+  }
   await assertDirectoryNotInUse(files, path);
   const findings = new VerifyFindings(path);
   verifyDirectory(files, path, findings);
@@ -20,8 +31,9 @@ export async function verifyOfflineDirectory(files: Files, path: string): Promis
 }
 
 export async function assertDirectoryNotInUse(files: Files, path: string): Promise<void> {
-  if (await isDirectoryLocked(files, path))
+  if (await isDirectoryLocked(files, path)) {
     throw new Error(`${path} is in use by a broker (${LOCK_FILE} is locked); stop it first`);
+  }
 }
 
 const formatFinding = ({ path, position, what: message, isHarmless }: Finding): string =>
@@ -33,12 +45,18 @@ export const VERIFY_COMMAND = defineCommand({
   flags: { json: booleanFlag('prints one JSON value for each problem, for programs') },
   describeError: describeErrorWithoutPrefix,
   async run({ values: { json }, positionals: [path, ...extraArgs] }) {
-    if (path === undefined || extraArgs.length > 0) throw new Error('blumfeld verify DIR [--json] takes one data directory');
+    if (path === undefined || extraArgs.length > 0) {
+      throw new Error('blumfeld verify DIR [--json] takes one data directory');
+    }
     const findings = await verifyOfflineDirectory(new NodeFiles(), resolve(path));
     const lines = findings.entries.map((finding) =>
-      json ? escapeJsonControlCharacters(JSON.stringify(finding)) : escapeControlCharacters(formatFinding(finding)),
+      json
+        ? escapeJsonControlCharacters(JSON.stringify(finding))
+        : escapeControlCharacters(formatFinding(finding)),
     );
-    if (!json) lines.push(`${findings.fileCount} files looked at, ${findings.errorCount} things wrong`);
+    if (!json) {
+      lines.push(`${findings.fileCount} files looked at, ${findings.errorCount} things wrong`);
+    }
     process.stdout.write(lines.map((line) => `${line}\n`).join(''));
     return findings.errorCount === 0 ? 0 : 1;
   },

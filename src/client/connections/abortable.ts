@@ -12,8 +12,15 @@ function getAbortHandlers(signal: AbortSignal): Set<() => void> {
   return handlers;
 }
 
-/** Rejects with the reason of the signal if it aborts before `promise` settles, and then calls `aborted`. */
-export function withAbortSignal<T>(promise: Promise<T>, signal: AbortSignal | undefined, onAbort?: () => void): Promise<T> {
+/**
+ * Rejects with the reason of the signal if it aborts before `promise` settles, and then calls
+ * `aborted`.
+ */
+export function withAbortSignal<T>(
+  promise: Promise<T>,
+  signal: AbortSignal | undefined,
+  onAbort?: () => void,
+): Promise<T> {
   if (signal === undefined) return promise;
   return new Promise((resolve, reject) => {
     const handlers = getAbortHandlers(signal);

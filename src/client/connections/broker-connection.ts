@@ -1,6 +1,7 @@
 /**
- * One connection to a broker or a controller. Requests are sent immediately, and responses arrive in the same order. When the
- * connection ends, all pending requests fail with a ConnectionFailure. This class does not retry them.
+ * One connection to a broker or a controller. Requests are sent immediately, and responses arrive
+ * in the same order. When the connection ends, all pending requests fail with a ConnectionFailure.
+ * This class does not retry them.
  */
 import { FrameReader } from '../../wire/frame.ts';
 import type { Api, ApiName } from '../../wire/generated/apis.ts';
@@ -13,7 +14,11 @@ import { Writer } from '../../wire/writer.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Connection } from '../../world/network.ts';
 import type { ApiResponse, ApiRequest } from '../kafka.ts';
-import { CLOSED_BY_PEER_REASON, ConnectionFailure, AUTH_REJECTED_ERROR_CODE } from './connection-failure.ts';
+import {
+  CLOSED_BY_PEER_REASON,
+  ConnectionFailure,
+  AUTH_REJECTED_ERROR_CODE,
+} from './connection-failure.ts';
 
 export interface Address {
   readonly host: string;
@@ -31,9 +36,15 @@ interface BrokerConnectionOptions {
 
 /** Large enough for the largest batch and the other fields of its response. */
 const MAX_RESPONSE_BYTES = 0x7fff_ffff;
-/** ApiVersions is a client's first request. A larger size is the beginning of a message in another protocol. */
+/**
+ * ApiVersions is a client's first request. A larger size is the beginning of a message in another
+ * protocol.
+ */
 const MAX_API_VERSIONS_BYTES = 1024 * 1024;
-/** Memory for responses up to this size is allocated in one piece. For larger responses, it grows with the received bytes. */
+/**
+ * Memory for responses up to this size is allocated in one piece. For larger responses, it grows
+ * with the received bytes.
+ */
 const MAX_PREALLOCATED_BYTES = 16 * 1024 * 1024;
 
 const API_VERSIONS_KEY = 18;
@@ -58,7 +69,11 @@ interface PendingRequest {
 export class BrokerConnection {
   readonly #connection: Connection;
   readonly #options: BrokerConnectionOptions;
-  readonly #reader = new FrameReader(MAX_RESPONSE_BYTES, (bytes) => this.#checkResponseSize(bytes), MAX_PREALLOCATED_BYTES);
+  readonly #reader = new FrameReader(
+    MAX_RESPONSE_BYTES,
+    (bytes) => this.#checkResponseSize(bytes),
+    MAX_PREALLOCATED_BYTES,
+  );
   readonly #pendingRequests: PendingRequest[] = [];
   /** Requests without a response that the operating system has not accepted yet. */
   readonly #unwrittenRequests = new Set<PendingRequest>();
@@ -107,16 +122,27 @@ export class BrokerConnection {
     const correlationId = this.#nextCorrelationId();
     const isApiVersions = api.key === API_VERSIONS_KEY;
     const chunks = this.#encodeRequest(api, version, request, correlationId);
-    const frame = await this.#send(chunks, correlationId, timeoutMs, isApiVersions ? MAX_API_VERSIONS_BYTES : undefined);
+    const frame = await this.#send(
+      chunks,
+      correlationId,
+      timeoutMs,
+      isApiVersions ? MAX_API_VERSIONS_BYTES : undefined,
+    );
     const reader = new Reader(frame);
     readResponseHeader(reader, version >= api.flexibleFrom && !isApiVersions ? 1 : 0);
     // Brokers respond in version 0 if they do not support the version of an ApiVersions request.
-    const isVersionUnsupported = isApiVersions && frame.readInt16BE(SIZE_PREFIX_BYTES) === ErrorCode.UNSUPPORTED_VERSION;
+    const isVersionUnsupported =
+      isApiVersions && frame.readInt16BE(SIZE_PREFIX_BYTES) === ErrorCode.UNSUPPORTED_VERSION;
     return api.readResponse(reader, isVersionUnsupported ? 0 : version);
   }
 
   /** Sends a request that has no response. Resolves when the operating system has accepted it. */
-  sendWithoutResponse<N extends ApiName>(api: Api<N>, version: number, request: ApiRequest<N>, timeoutMs: number): Promise<void> {
+  sendWithoutResponse<N extends ApiName>(
+    api: Api<N>,
+    version: number,
+    request: ApiRequest<N>,
+    timeoutMs: number,
+  ): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#failure !== undefined) throw this.#failure;
       const chunks = this.#encodeRequest(api, version, request, this.#nextCorrelationId());
@@ -137,14 +163,16 @@ export class BrokerConnection {
   }
 
   /**
-   * See `Channel.pass`. Sends the request with a correlation id of this connection. The returned response has the original
-   * correlation id.
+   * See `Channel.pass`. Sends the request with a correlation id of this connection. The returned
+   * response has the original correlation id.
    */
   async forwardRawRequest(requestData: Buffer, timeoutMs: number): Promise<Buffer> {
     const correlationId = this.#nextCorrelationId();
     const outgoingRequest = Buffer.from(requestData);
     outgoingRequest.writeInt32BE(correlationId, CORRELATION_ID_POSITION);
-    const response = Buffer.from(await this.#send(withSizePrefix(outgoingRequest), correlationId, timeoutMs));
+    const response = Buffer.from(
+      await this.#send(withSizePrefix(outgoingRequest), correlationId, timeoutMs),
+    );
     requestData.copy(response, 0, CORRELATION_ID_POSITION, CORRELATION_ID_POSITION + 4);
     return response;
   }
@@ -156,16 +184,23 @@ export class BrokerConnection {
 
   /** Resolves when no request waits for a response. For one caller at a time. */
   waitUntilIdle(): Promise<void> {
-    return this.inFlightCount === 0 ? Promise.resolve() : new Promise((resolve) => (this.#onIdle = resolve));
+    return this.inFlightCount === 0
+      ? Promise.resolve()
+      : new Promise((resolve) => (this.#onIdle = resolve));
   }
 
-  /** Extends the timeouts of the pending requests, because a broker reads nothing while it throttles a client. */
+  /**
+   * Extends the timeouts of the pending requests, because a broker reads nothing while it throttles
+   * a client.
+   */
   extendTimeouts(extensionMs: number): void {
     for (const pendingRequest of this.#pendingRequests) {
       pendingRequest.timer.cancel();
       Object.assign(
         pendingRequest,
-        this.#startTimeout(pendingRequest.deadlineMs + extensionMs - this.#options.clock.monotonic()),
+        this.#startTimeout(
+          pendingRequest.deadlineMs + extensionMs - this.#options.clock.monotonic(),
+        ),
       );
     }
   }
@@ -180,10 +215,20 @@ export class BrokerConnection {
     return this.#lastCorrelationId;
   }
 
-  #encodeRequest<N extends ApiName>(api: Api<N>, version: number, request: ApiRequest<N>, correlationId: number): Buffer[] {
+  #encodeRequest<N extends ApiName>(
+    api: Api<N>,
+    version: number,
+    request: ApiRequest<N>,
+    correlationId: number,
+  ): Buffer[] {
     const writer = new Writer();
     writer.int32(0);
-    const header = { requestApiKey: api.key, requestApiVersion: version, correlationId, clientId: this.#options.clientId };
+    const header = {
+      requestApiKey: api.key,
+      requestApiVersion: version,
+      correlationId,
+      clientId: this.#options.clientId,
+    };
     writeRequestHeader(writer, header, version >= api.flexibleFrom ? 2 : 1);
     api.writeRequest(writer, request, version);
     const chunks = writer.chunks() as Buffer[];
@@ -191,26 +236,47 @@ export class BrokerConnection {
     return chunks;
   }
 
-  /** A timeout closes the connection: brokers respond in order, so the responses to later requests would be late, too. */
+  /**
+   * A timeout closes the connection: brokers respond in order, so the responses to later requests
+   * would be late, too.
+   */
   #startTimeout(timeoutMs: number): Pick<PendingRequest, 'timer' | 'deadlineMs'> {
     const { clock } = this.#options;
-    const timer = clock.after(timeoutMs, () => this.close('Request timed out', ErrorCode.REQUEST_TIMED_OUT));
+    const timer = clock.after(timeoutMs, () =>
+      this.close('Request timed out', ErrorCode.REQUEST_TIMED_OUT),
+    );
     return { timer, deadlineMs: clock.monotonic() + timeoutMs };
   }
 
-  #send(chunks: Buffer[], correlationId: number | undefined, timeoutMs: number, maxBytes = MAX_RESPONSE_BYTES): Promise<Buffer> {
+  #send(
+    chunks: Buffer[],
+    correlationId: number | undefined,
+    timeoutMs: number,
+    maxBytes = MAX_RESPONSE_BYTES,
+  ): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       if (this.#failure !== undefined) throw this.#failure;
-      this.#pendingRequests.push({ correlationId, maxBytes, resolve, reject, ...this.#startTimeout(timeoutMs) });
+      this.#pendingRequests.push({
+        correlationId,
+        maxBytes,
+        resolve,
+        reject,
+        ...this.#startTimeout(timeoutMs),
+      });
       this.#connection.write(chunks);
     });
   }
 
   #checkResponseSize(bytes: number): boolean {
     if (bytes <= (this.#pendingRequests[0]?.maxBytes ?? 0)) return true;
-    if (bytes >>> 16 === TLS_ALERT_MAGIC)
-      this.close('it requires TLS; set security.protocol to SSL or SASL_SSL', AUTH_REJECTED_ERROR_CODE);
-    else this.#closeForWrongProtocol(bytes === HTTP_MAGIC ? 'it is an HTTP server' : undefined);
+    if (bytes >>> 16 === TLS_ALERT_MAGIC) {
+      this.close(
+        'it requires TLS; set security.protocol to SSL or SASL_SSL',
+        AUTH_REJECTED_ERROR_CODE,
+      );
+    } else {
+      this.#closeForWrongProtocol(bytes === HTTP_MAGIC ? 'it is an HTTP server' : undefined);
+    }
     return false;
   }
 
@@ -222,8 +288,9 @@ export class BrokerConnection {
     if (this.isClosed) return;
     this.#reader.push(chunk);
     try {
-      for (let frame = this.#reader.next(); frame !== undefined; frame = this.#reader.next())
+      for (let frame = this.#reader.next(); frame !== undefined; frame = this.#reader.next()) {
         if (!this.#handleFrame(frame)) return;
+      }
     } catch (error) {
       if (!(error instanceof ImpossibleSize)) throw error;
       this.#closeForWrongProtocol();
@@ -235,7 +302,10 @@ export class BrokerConnection {
   #handleFrame(frame: Buffer): boolean {
     const [oldestRequest] = this.#pendingRequests;
     const correlationId = frame.length < 4 ? undefined : frame.readInt32BE(0);
-    if (oldestRequest === undefined || (oldestRequest.correlationId ?? correlationId) !== correlationId) {
+    if (
+      oldestRequest === undefined ||
+      (oldestRequest.correlationId ?? correlationId) !== correlationId
+    ) {
       this.close('it sent a response without a matching request');
       return false;
     }
@@ -249,7 +319,10 @@ export class BrokerConnection {
   #failPendingRequests(reason: string, errorCode?: number): void {
     if (this.#failure !== undefined) return;
     this.#failure = new ConnectionFailure(this.name, reason, errorCode);
-    for (const { timer, reject } of [...this.#pendingRequests.splice(0), ...this.#unwrittenRequests]) {
+    for (const { timer, reject } of [
+      ...this.#pendingRequests.splice(0),
+      ...this.#unwrittenRequests,
+    ]) {
       timer.cancel();
       reject(this.#failure);
     }

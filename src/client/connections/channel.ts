@@ -1,6 +1,6 @@
 /**
- * Sends requests to one address, in the order of the calls. A channel connects and authenticates on the first request, renews its
- * session, and reconnects with a backoff. It never repeats a request.
+ * Sends requests to one address, in the order of the calls. A channel connects and authenticates on
+ * the first request, renews its session, and reconnects with a backoff. It never repeats a request.
  */
 import type { Api, ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -12,7 +12,11 @@ import { startDelay } from '../../world/pause.ts';
 import type { ApiResponse, ApiRequest } from '../kafka.ts';
 import { withAbortSignal } from './abortable.ts';
 import { type Address, BrokerConnection } from './broker-connection.ts';
-import { ConnectionFailure, CONNECTION_REFUSED_REASON, AUTH_REJECTED_ERROR_CODE } from './connection-failure.ts';
+import {
+  ConnectionFailure,
+  CONNECTION_REFUSED_REASON,
+  AUTH_REJECTED_ERROR_CODE,
+} from './connection-failure.ts';
 import { resolveHostAddresses } from './host-names.ts';
 import { type SaslLogin, logIn } from './login.ts';
 import type { OutageReporter } from './outages.ts';
@@ -41,9 +45,14 @@ export interface ChannelOptions {
 /** What differs between clients and the nodes of a cluster. */
 export interface ChannelRole<Names extends ApiName> {
   /** The codecs are passed in, so that a node loads only those that it uses. */
-  readonly apis: { readonly [N in Names | 'apiVersions' | 'saslHandshake' | 'saslAuthenticate']: Api<N> };
+  readonly apis: {
+    readonly [N in Names | 'apiVersions' | 'saslHandshake' | 'saslAuthenticate']: Api<N>;
+  };
   readonly software: ApiRequest<'apiVersions'>;
-  /** A client asks for the versions on every connection, obeys throttling, and replaces idle connections. */
+  /**
+   * A client asks for the versions on every connection, obeys throttling, and replaces idle
+   * connections.
+   */
   readonly isClient: boolean;
 }
 
@@ -53,15 +62,27 @@ export interface SendOptions {
   /** Limits the default version. */
   readonly highestVersion?: number;
   readonly timeoutMs?: number;
-  /** An aborted request is not sent. If it is the only one in flight and has its own timeout, its connection is closed. */
+  /**
+   * An aborted request is not sent. If it is the only one in flight and has its own timeout, its
+   * connection is closed.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A session is renewed after this fraction of its lifetime. Apache Kafka's clients renew it at this point at the earliest. */
+/**
+ * A session is renewed after this fraction of its lifetime. Apache Kafka's clients renew it at this
+ * point at the earliest.
+ */
 const SESSION_RENEWAL_FRACTION = 0.85;
-/** The default of connections.max.idle.ms. Brokers close idle connections a minute later, and firewalls drop them silently. */
+/**
+ * The default of connections.max.idle.ms. Brokers close idle connections a minute later, and
+ * firewalls drop them silently.
+ */
 const MAX_IDLE_MS = 540_000;
-/** Brokers with this version of ApiVersions respond before they throttle, and expect the client to wait (KIP-219). */
+/**
+ * Brokers with this version of ApiVersions respond before they throttle, and expect the client to
+ * wait (KIP-219).
+ */
 const MIN_VERSION_FOR_CLIENT_THROTTLING = 2;
 
 /** The code for requests of a closed channel. It is not retriable. */
@@ -114,7 +135,10 @@ export class Channel<Names extends ApiName> {
     return this.#session?.connection.isClosed === false && this.#session.versions !== undefined;
   }
 
-  /** Connects if necessary, and returns the versions that the other side supports. Rejects with a ConnectionFailure. */
+  /**
+   * Connects if necessary, and returns the versions that the other side supports. Rejects with a
+   * ConnectionFailure.
+   */
   getApiVersions(): Promise<ApiVersionRanges> {
     const cachedVersions = this.isOpen ? this.#session?.versions : undefined;
     return cachedVersions === undefined
@@ -122,32 +146,58 @@ export class Channel<Names extends ApiName> {
       : Promise.resolve(cachedVersions);
   }
 
-  /** Sends a request and returns the response, which is empty for Produce with acks=0. Rejects with a ConnectionFailure. */
-  request<N extends Names>(name: N, request: ApiRequest<N>, options: SendOptions = {}): Promise<ApiResponse<N>> {
+  /**
+   * Sends a request and returns the response, which is empty for Produce with acks=0. Rejects with
+   * a ConnectionFailure.
+   */
+  request<N extends Names>(
+    name: N,
+    request: ApiRequest<N>,
+    options: SendOptions = {},
+  ): Promise<ApiResponse<N>> {
     const { [name]: api } = this.#role.apis;
     const { signal, timeoutMs = this.#options.requestTimeoutMs } = options;
     let activeConnection: BrokerConnection | undefined;
-    const responsePromise = this.#sendInOrder(options.version === undefined, async (session): Promise<ApiResponse<N>> => {
-      signal?.throwIfAborted();
-      const version = options.version ?? findCommonVersion(api, session.versions ?? new Map(), options.highestVersion);
-      if (version === undefined)
-        throw new ConnectionFailure(this.name, `it does not support ${api.name} requests`, ErrorCode.UNSUPPORTED_VERSION);
-      if (name === 'produce' && (request as ApiRequest<'produce'>).acks === 0) {
-        await session.connection.sendWithoutResponse(api, version, request, timeoutMs);
-        return { responses: [], throttleTimeMs: 0, nodeEndpoints: [] } satisfies ApiResponse<'produce'> as ApiResponse<N>;
-      }
-      activeConnection = session.connection;
-      const response = await activeConnection.request(api, version, request, timeoutMs);
-      activeConnection = undefined;
-      if (this.#role.isClient) this.#throttle(session, response);
-      return response;
-    });
+    const responsePromise = this.#sendInOrder(
+      options.version === undefined,
+      async (session): Promise<ApiResponse<N>> => {
+        signal?.throwIfAborted();
+        const version =
+          options.version ??
+          findCommonVersion(api, session.versions ?? new Map(), options.highestVersion);
+        if (version === undefined) {
+          throw new ConnectionFailure(
+            this.name,
+            `it does not support ${api.name} requests`,
+            ErrorCode.UNSUPPORTED_VERSION,
+          );
+        }
+        if (name === 'produce' && (request as ApiRequest<'produce'>).acks === 0) {
+          await session.connection.sendWithoutResponse(api, version, request, timeoutMs);
+          return {
+            responses: [],
+            throttleTimeMs: 0,
+            nodeEndpoints: [],
+          } satisfies ApiResponse<'produce'> as ApiResponse<N>;
+        }
+        activeConnection = session.connection;
+        const response = await activeConnection.request(api, version, request, timeoutMs);
+        activeConnection = undefined;
+        if (this.#role.isClient) this.#throttle(session, response);
+        return response;
+      },
+    );
     return withAbortSignal(responsePromise, signal, () => {
-      if (options.timeoutMs !== undefined && activeConnection?.inFlightCount === 1) activeConnection.close();
+      if (options.timeoutMs !== undefined && activeConnection?.inFlightCount === 1) {
+        activeConnection.close();
+      }
     });
   }
 
-  /** Sends an encoded request, without its size field, and returns the encoded response. Changes neither. */
+  /**
+   * Sends an encoded request, without its size field, and returns the encoded response. Changes
+   * neither.
+   */
   forwardRawRequest(requestData: Buffer): Promise<Buffer> {
     return this.#sendInOrder(false, ({ connection }) =>
       connection.forwardRawRequest(requestData, this.#options.requestTimeoutMs),
@@ -167,10 +217,23 @@ export class Channel<Names extends ApiName> {
 
   #sendInOrder<T>(needsVersions: boolean, send: (session: Session) => Promise<T>): Promise<T> {
     const session = this.#session;
-    if (this.#queue.length === 0 && session !== undefined && this.#isReady(session, needsVersions)) return send(session);
+    if (
+      this.#queue.length === 0 &&
+      session !== undefined &&
+      this.#isReady(session, needsVersions)
+    ) {
+      return send(session);
+    }
     return new Promise((resolve, reject) => {
-      if (this.#queue.push({ needsVersions, send: (readySession) => resolve(send(readySession)), reject }) === 1)
+      if (
+        this.#queue.push({
+          needsVersions,
+          send: (readySession) => resolve(send(readySession)),
+          reject,
+        }) === 1
+      ) {
         void this.#sendQueued();
+      }
     });
   }
 
@@ -178,15 +241,24 @@ export class Channel<Names extends ApiName> {
     const { connection, versions, renewsAtMs, throttledUntilMs, usedAtMs } = session;
     const { clock, maxIdleMs = MAX_IDLE_MS } = this.#options;
     const nowMs = clock.monotonic();
-    if (this.#role.isClient && connection.inFlightCount === 0 && nowMs - usedAtMs > maxIdleMs) connection.close();
+    if (this.#role.isClient && connection.inFlightCount === 0 && nowMs - usedAtMs > maxIdleMs) {
+      connection.close();
+    }
     session.usedAtMs = nowMs;
-    return !connection.isClosed && nowMs < renewsAtMs && nowMs >= throttledUntilMs && !(needsVersions && versions === undefined);
+    return (
+      !connection.isClosed &&
+      nowMs < renewsAtMs &&
+      nowMs >= throttledUntilMs &&
+      !(needsVersions && versions === undefined)
+    );
   }
 
   async #sendQueued(): Promise<void> {
     try {
       const session = await this.#prepareSession();
-      if (this.#queue.some(({ needsVersions }) => needsVersions)) session.versions ??= await this.#fetchApiVersions(session);
+      if (this.#queue.some(({ needsVersions }) => needsVersions)) {
+        session.versions ??= await this.#fetchApiVersions(session);
+      }
       for (const { send } of this.#queue.splice(0)) send(session);
     } catch (error) {
       for (const { reject } of this.#queue.splice(0)) reject(error);
@@ -197,11 +269,13 @@ export class Channel<Names extends ApiName> {
     const session = this.#session;
     if (session === undefined || session.connection.isClosed) return this.#connect();
     const { clock } = this.#options;
-    while (!session.connection.isClosed && clock.monotonic() < session.throttledUntilMs)
+    while (!session.connection.isClosed && clock.monotonic() < session.throttledUntilMs) {
       await this.#pause(session.throttledUntilMs - clock.monotonic());
+    }
     if (clock.monotonic() >= session.renewsAtMs) {
       await session.connection.waitUntilIdle();
-      // Apache Kafka refuses to renew a session twice in a second. A new connection shows whether the login is wrong.
+      // Apache Kafka refuses to renew a session twice in a second. A new connection shows whether
+      // the login is wrong.
       await this.#logIn(session).catch(() => session.connection.close());
     }
     return session.connection.isClosed ? this.#connect() : session;
@@ -213,7 +287,10 @@ export class Channel<Names extends ApiName> {
     if (waitMs > 0 && !this.#isStopped) await this.#pause(waitMs);
     try {
       const pendingHandshake = this.#openSession();
-      const { session, versions } = await (outageReporter?.trackAttempt(this.name, pendingHandshake) ?? pendingHandshake);
+      const { session, versions } = await (outageReporter?.trackAttempt(
+        this.name,
+        pendingHandshake,
+      ) ?? pendingHandshake);
       await this.#logIn(session, versions);
       if (versions !== undefined) session.versions = versions;
       return session;
@@ -224,10 +301,18 @@ export class Channel<Names extends ApiName> {
     }
   }
 
-  async #openSession(): Promise<{ readonly session: Session; readonly versions: ApiVersionRanges | undefined }> {
+  async #openSession(): Promise<{
+    readonly session: Session;
+    readonly versions: ApiVersionRanges | undefined;
+  }> {
     const { clock } = this.#options;
     const connection = await this.#openConnection();
-    const session: Session = { connection, renewsAtMs: Infinity, throttledUntilMs: -Infinity, usedAtMs: clock.monotonic() };
+    const session: Session = {
+      connection,
+      renewsAtMs: Infinity,
+      throttledUntilMs: -Infinity,
+      usedAtMs: clock.monotonic(),
+    };
     this.#session = session;
     if (this.#isStopped) connection.close(CHANNEL_CLOSED_REASON, CHANNEL_CLOSED_ERROR_CODE);
     const versions = this.#role.isClient ? await this.#fetchApiVersions(session) : undefined;
@@ -237,7 +322,9 @@ export class Channel<Names extends ApiName> {
   async #openConnection(): Promise<BrokerConnection> {
     const { network, clock, address, clientId, tls } = this.#options;
     const { name } = this;
-    if (this.#isStopped) throw new ConnectionFailure(name, CHANNEL_CLOSED_REASON, CHANNEL_CLOSED_ERROR_CODE);
+    if (this.#isStopped) {
+      throw new ConnectionFailure(name, CHANNEL_CLOSED_REASON, CHANNEL_CLOSED_ERROR_CODE);
+    }
     let tlsFailure: string | undefined;
     const onTlsFailure: TlsCaller['failed'] = (peerAddress, reason, isRejection) => {
       if (isRejection) tlsFailure = reason;
@@ -259,9 +346,16 @@ export class Channel<Names extends ApiName> {
         resolveHostAddresses(network, clock, address.host).then(connect),
         attemptController,
       );
-      return new BrokerConnection(connection, { clock, clientId, name, getTlsFailure: () => tlsFailure });
+      return new BrokerConnection(connection, {
+        clock,
+        clientId,
+        name,
+        getTlsFailure: () => tlsFailure,
+      });
     } catch (error) {
-      if (this.#isStopped) throw new ConnectionFailure(name, CHANNEL_CLOSED_REASON, CHANNEL_CLOSED_ERROR_CODE);
+      if (this.#isStopped) {
+        throw new ConnectionFailure(name, CHANNEL_CLOSED_REASON, CHANNEL_CLOSED_ERROR_CODE);
+      }
       // The network has no such function, so no later attempt can succeed.
       if ((error as { readonly code?: string }).code === 'ENOSYS') throw error;
       throw new ConnectionFailure(
@@ -272,10 +366,17 @@ export class Channel<Names extends ApiName> {
     }
   }
 
-  /** Limits the time for a connection attempt. The operating system would keep trying for minutes, with growing delays. */
-  async #withConnectTimeout(pendingConnection: Promise<Connection>, attemptController: AbortController): Promise<Connection> {
+  /**
+   * Limits the time for a connection attempt. The operating system would keep trying for minutes,
+   * with growing delays.
+   */
+  async #withConnectTimeout(
+    pendingConnection: Promise<Connection>,
+    attemptController: AbortController,
+  ): Promise<Connection> {
     const { clock, connectTimeoutMs } = this.#options;
-    const abortAttempt = (): void => attemptController.abort(new Error(`no connection within ${connectTimeoutMs} ms`));
+    const abortAttempt = (): void =>
+      attemptController.abort(new Error(`no connection within ${connectTimeoutMs} ms`));
     const timer = clock.after(connectTimeoutMs, abortAttempt);
     this.#interrupt = abortAttempt;
     try {
@@ -290,21 +391,37 @@ export class Channel<Names extends ApiName> {
   }
 
   #fetchApiVersions({ connection }: Session): Promise<ApiVersionRanges> {
-    return requestApiVersions(connection, this.#role.apis.apiVersions, this.#role.software, this.#options.requestTimeoutMs);
+    return requestApiVersions(
+      connection,
+      this.#role.apis.apiVersions,
+      this.#role.software,
+      this.#options.requestTimeoutMs,
+    );
   }
 
   async #logIn(session: Session, versions = session.versions): Promise<void> {
     const { login, address, requestTimeoutMs: timeoutMs, clock } = this.#options;
     if (login === undefined) return;
     const { connection } = session;
-    const lifetimeMs = await logIn(login, { connection, host: address.host, apis: this.#role.apis, versions, timeoutMs });
+    const lifetimeMs = await logIn(login, {
+      connection,
+      host: address.host,
+      apis: this.#role.apis,
+      versions,
+      timeoutMs,
+    });
     session.renewsAtMs = clock.monotonic() + SESSION_RENEWAL_FRACTION * lifetimeMs;
   }
 
   #throttle(session: Session, response: object): void {
     const { throttleTimeMs = 0 } = response as { readonly throttleTimeMs?: number };
     if (throttleTimeMs <= 0) return;
-    if ((session.versions?.get(this.#role.apis.apiVersions.key)?.maxVersion ?? 0) < MIN_VERSION_FOR_CLIENT_THROTTLING) return;
+    if (
+      (session.versions?.get(this.#role.apis.apiVersions.key)?.maxVersion ?? 0) <
+      MIN_VERSION_FOR_CLIENT_THROTTLING
+    ) {
+      return;
+    }
     session.throttledUntilMs = this.#options.clock.monotonic() + throttleTimeMs;
     session.connection.extendTimeouts(throttleTimeMs);
   }
@@ -318,6 +435,10 @@ export class Channel<Names extends ApiName> {
 
 function describeConnectError(error: unknown): string {
   // Node.js tries each address of a host name, and reports all errors.
-  if (error instanceof AggregateError) return [...new Set(error.errors.map(describeConnectError))].join('; ');
-  return (error as { readonly code?: string }).code === 'ECONNREFUSED' ? CONNECTION_REFUSED_REASON : getErrorMessage(error);
+  if (error instanceof AggregateError) {
+    return [...new Set(error.errors.map(describeConnectError))].join('; ');
+  }
+  return (error as { readonly code?: string }).code === 'ECONNREFUSED'
+    ? CONNECTION_REFUSED_REASON
+    : getErrorMessage(error);
 }

@@ -8,8 +8,8 @@ export const CLOSED_BY_PEER_REASON = 'it closed the connection';
 export const CONNECTION_REFUSED_REASON = 'nothing listens there';
 
 /**
- * A node is unreachable, has closed the connection, has not responded in time, or has rejected the authentication. It may have
- * processed the request.
+ * A node is unreachable, has closed the connection, has not responded in time, or has rejected the
+ * authentication. It may have processed the request.
  */
 export class ConnectionFailure extends Refusal {
   /** Continues a sentence that has named the address. */
@@ -17,7 +17,8 @@ export class ConnectionFailure extends Refusal {
   readonly errorCode: number;
 
   constructor(address: string, reason: string, errorCode: number = ErrorCode.NETWORK_EXCEPTION) {
-    const problem = errorCode === AUTH_REJECTED_ERROR_CODE ? 'rejected the authentication' : 'cannot be reached';
+    const problem =
+      errorCode === AUTH_REJECTED_ERROR_CODE ? 'rejected the authentication' : 'cannot be reached';
     super('unavailable', `${address} ${problem}: ${reason}`, { what: address, errorCode });
     this.reason = reason;
     this.errorCode = errorCode;

@@ -1,8 +1,9 @@
 /**
- * Looks up the host names of nodes, so that a missing or slow name delays no connection to another node. Node.js runs only two
- * look-ups at once, and cannot cancel one.
+ * Looks up the host names of nodes, so that a missing or slow name delays no connection to another
+ * node. Node.js runs only two look-ups at once, and cannot cancel one.
  *
- * Invariants: a name has at most one look-up in progress. Of the names that have failed slowly, only one is looked up at a time.
+ * Invariants: a name has at most one look-up in progress. Of the names that have failed slowly,
+ * only one is looked up at a time.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -40,15 +41,22 @@ class HostLookupCache {
   }
 
   async resolveAddresses(host: string): Promise<Addresses> {
-    const entry = getOrAdd(this.#entriesByHost, host, () => ({ expiresAtMs: -Infinity, hasFailedSlowly: false }));
-    if (this.#clock.monotonic() >= entry.expiresAtMs) entry.currentLookup = this.#renew(host, entry);
+    const entry = getOrAdd(this.#entriesByHost, host, () => ({
+      expiresAtMs: -Infinity,
+      hasFailedSlowly: false,
+    }));
+    if (this.#clock.monotonic() >= entry.expiresAtMs) {
+      entry.currentLookup = this.#renew(host, entry);
+    }
     return entry.currentLookup;
   }
 
   async #renew(host: string, entry: HostCacheEntry): Promise<Addresses> {
     const { lastSettledLookup, hasFailedSlowly } = entry;
     entry.expiresAtMs = Infinity;
-    const result = hasFailedSlowly ? this.#lastSlowLookup.then(() => this.#lookUp(host, entry)) : this.#lookUp(host, entry);
+    const result = hasFailedSlowly
+      ? this.#lastSlowLookup.then(() => this.#lookUp(host, entry))
+      : this.#lookUp(host, entry);
     const { promise: pauseEnded, end: endPause } = startDelay(
       this.#clock,
       lastSettledLookup === undefined ? Infinity : STALE_FALLBACK_AFTER_MS,
@@ -81,7 +89,13 @@ class HostLookupCache {
 const cachesByResolver = new WeakMap<Resolver, WeakMap<Clock, HostLookupCache>>();
 
 /** Rejects with the error of the look-up. */
-export function resolveHostAddresses(network: Resolver, clock: Clock, host: string): Promise<Addresses> {
+export function resolveHostAddresses(
+  network: Resolver,
+  clock: Clock,
+  host: string,
+): Promise<Addresses> {
   const cacheByClock = getOrAdd(cachesByResolver, network, () => new WeakMap());
-  return getOrAdd(cacheByClock, clock, () => new HostLookupCache(network, clock)).resolveAddresses(host);
+  return getOrAdd(cacheByClock, clock, () => new HostLookupCache(network, clock)).resolveAddresses(
+    host,
+  );
 }

@@ -1,4 +1,7 @@
-/** Authenticates a connection by SASL, before any other request and again before its session expires (KIP-368). */
+/**
+ * Authenticates a connection by SASL, before any other request and again before its session expires
+ * (KIP-368).
+ */
 import type { Api } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -7,16 +10,22 @@ import { ConnectionFailure, AUTH_REJECTED_ERROR_CODE } from './connection-failur
 import { findCommonVersion, type ApiVersionRanges } from './versions.ts';
 
 /**
- * Receives each challenge and returns the response, or undefined after the last challenge. The first challenge is empty. Throws
- * if the other side does not prove its identity.
+ * Receives each challenge and returns the response, or undefined after the last challenge. The
+ * first challenge is empty. Throws if the other side does not prove its identity.
  */
 type SaslResponder = (challenge: Buffer) => Buffer | undefined;
 
 export interface SaslLogin {
   readonly mechanism: string;
-  /** True for Amazon MSK's IAM login, with either mechanism. On MSK, Kafka's ACLs have no effect on such a user. */
+  /**
+   * True for Amazon MSK's IAM login, with either mechanism. On MSK, Kafka's ACLs have no effect on
+   * such a user.
+   */
   readonly isIam?: boolean;
-  /** Called for each authentication, so that it can use a new token. `host`: the name of the other side. */
+  /**
+   * Called for each authentication, so that it can use a new token. `host`: the name of the other
+   * side.
+   */
   createResponder(host: string): SaslResponder | Promise<SaslResponder>;
   /** Hides the secrets in an error message, since the other side may quote what it has received. */
   readonly redactSecrets?: (message: string) => string;
@@ -33,7 +42,10 @@ interface SaslExchangeContext {
   readonly timeoutMs: number;
 }
 
-/** Resolves with the lifetime of the session; infinity if it does not expire. Rejects with a ConnectionFailure. */
+/**
+ * Resolves with the lifetime of the session; infinity if it does not expire. Rejects with a
+ * ConnectionFailure.
+ */
 export async function logIn(login: SaslLogin, context: SaslExchangeContext): Promise<number> {
   try {
     return await authenticate(login, context);
@@ -58,23 +70,42 @@ async function authenticate(
   const api = apis.saslAuthenticate;
   const version = versions === undefined ? api.maxVersion : findCommonVersion(api, versions);
   const respondToChallenge = await login.createResponder(host);
-  const handshake = await connection.request(apis.saslHandshake, version === undefined ? 0 : 1, { mechanism }, timeoutMs);
-  if (handshake.errorCode === ErrorCode.ILLEGAL_SASL_STATE)
+  const handshake = await connection.request(
+    apis.saslHandshake,
+    version === undefined ? 0 : 1,
+    { mechanism },
+    timeoutMs,
+  );
+  if (handshake.errorCode === ErrorCode.ILLEGAL_SASL_STATE) {
     throw new Error('it does not use SASL at this port; check the port and the security protocol');
+  }
   if (handshake.errorCode !== ErrorCode.NONE) {
     const error = ERROR_NAMES.get(handshake.errorCode) ?? handshake.errorCode;
-    throw new Error(`it refuses ${mechanism} (${error}): it accepts ${handshake.mechanisms.join(', ') || 'no mechanism'}`);
+    throw new Error(
+      `it refuses ${mechanism} (${error}): it accepts ${handshake.mechanisms.join(', ') || 'no mechanism'}`,
+    );
   }
   let lifetimeMs = 0;
   let challenge: Buffer = Buffer.alloc(0);
-  for (let authBytes = respondToChallenge(challenge); authBytes !== undefined; authBytes = respondToChallenge(challenge)) {
+  for (
+    let authBytes = respondToChallenge(challenge);
+    authBytes !== undefined;
+    authBytes = respondToChallenge(challenge)
+  ) {
     if (version === undefined) {
-      challenge = await connection.exchangeSaslToken(authBytes, timeoutMs).catch(rethrowAsRejection);
+      challenge = await connection
+        .exchangeSaslToken(authBytes, timeoutMs)
+        .catch(rethrowAsRejection);
       continue;
     }
     const response = await connection.request(api, version, { authBytes }, timeoutMs);
-    if (response.errorCode !== ErrorCode.NONE)
-      throw new Error(response.errorMessage ?? ERROR_NAMES.get(response.errorCode) ?? `error ${response.errorCode}`);
+    if (response.errorCode !== ErrorCode.NONE) {
+      throw new Error(
+        response.errorMessage ??
+          ERROR_NAMES.get(response.errorCode) ??
+          `error ${response.errorCode}`,
+      );
+    }
     lifetimeMs = Number(response.sessionLifetimeMs);
     challenge = response.authBytes;
   }
@@ -83,6 +114,11 @@ async function authenticate(
 
 /** Releases without SaslAuthenticate reject a client by closing the connection. */
 function rethrowAsRejection(error: unknown): never {
-  const isClosed = error instanceof ConnectionFailure && error.errorCode === ErrorCode.NETWORK_EXCEPTION;
-  throw isClosed ? new Error('it closed the connection during the authentication; check the user name and the password') : error;
+  const isClosed =
+    error instanceof ConnectionFailure && error.errorCode === ErrorCode.NETWORK_EXCEPTION;
+  throw isClosed
+    ? new Error(
+        'it closed the connection during the authentication; check the user name and the password',
+      )
+    : error;
 }

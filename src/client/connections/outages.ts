@@ -1,4 +1,7 @@
-/** Reports an address that stays unreachable, once for each outage. A client that retries would be silent for minutes. */
+/**
+ * Reports an address that stays unreachable, once for each outage. A client that retries would be
+ * silent for minutes.
+ */
 import type { Clock } from '../../world/clock.ts';
 import { RETRIABLE_ERRORS } from '../../wire/generated/retriable-errors.ts';
 import { ConnectionFailure } from './connection-failure.ts';
@@ -24,8 +27,9 @@ export class OutageReporter {
 
   /** Returns the outcome of an attempt to connect. */
   async trackAttempt<T>(address: string, attempt: Promise<T>): Promise<T> {
-    if (!this.#reportDueAtMsByAddress.has(address))
+    if (!this.#reportDueAtMsByAddress.has(address)) {
       this.#reportDueAtMsByAddress.set(address, this.#clock.monotonic() + REPORT_AFTER_FAILING_MS);
+    }
     const timer = this.#clock.after(REPORT_AFTER_NO_RESPONSE_MS, () =>
       this.#reportIfDue(address, `no answer within ${REPORT_AFTER_NO_RESPONSE_MS / 1000} s`),
     );
@@ -35,7 +39,9 @@ export class OutageReporter {
       this.#failureReasonByAddress.delete(address);
       return result;
     } catch (error) {
-      if (error instanceof ConnectionFailure && RETRIABLE_ERRORS.has(error.errorCode)) this.#reportIfDue(address, error.reason);
+      if (error instanceof ConnectionFailure && RETRIABLE_ERRORS.has(error.errorCode)) {
+        this.#reportIfDue(address, error.reason);
+      }
       throw error;
     } finally {
       timer.cancel();

@@ -6,7 +6,10 @@ import type { BrokerConnection } from './broker-connection.ts';
 import { ConnectionFailure } from './connection-failure.ts';
 
 /** The supported versions by API key. */
-export type ApiVersionRanges = ReadonlyMap<number, { readonly minVersion: number; readonly maxVersion: number }>;
+export type ApiVersionRanges = ReadonlyMap<
+  number,
+  { readonly minVersion: number; readonly maxVersion: number }
+>;
 
 /** The first version with the name of the client's software. */
 const FIRST_VERSION_WITH_SOFTWARE_NAME = 3;
@@ -17,8 +20,15 @@ export async function requestApiVersions(
   software: ApiRequest<'apiVersions'>,
   timeoutMs: number,
 ): Promise<ApiVersionRanges> {
-  let response = await connection.request(api, FIRST_VERSION_WITH_SOFTWARE_NAME, software, timeoutMs);
-  if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION) response = await connection.request(api, 0, {}, timeoutMs);
+  let response = await connection.request(
+    api,
+    FIRST_VERSION_WITH_SOFTWARE_NAME,
+    software,
+    timeoutMs,
+  );
+  if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
+    response = await connection.request(api, 0, {}, timeoutMs);
+  }
   const { errorCode, apiKeys } = response;
   if (errorCode === ErrorCode.NONE) return new Map(apiKeys.map((range) => [range.apiKey, range]));
   const reason = `it does not report its API versions (${ERROR_NAMES.get(errorCode) ?? errorCode})`;

@@ -1,6 +1,7 @@
 /**
- * A member's side of the classic protocol: JoinGroup, SyncGroup and Heartbeat. Like Java's consumer with its default assignors,
- * the member gives up all partitions before each rebalance. That is also valid in a group whose other members are cooperative.
+ * A member's side of the classic protocol: JoinGroup, SyncGroup and Heartbeat. Like Java's consumer
+ * with its default assignors, the member gives up all partitions before each rebalance. That is
+ * also valid in a group whose other members are cooperative.
  */
 import { CONSUMER_PROTOCOL_TYPE } from '../../wire/consumer-protocol.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -47,7 +48,10 @@ const REJOIN_ERROR_CODES: ReadonlySet<number> = new Set([
 /** The responses of this protocol have no error messages. */
 const REASON_BY_ERROR_CODE: ReadonlyMap<number, string> = new Map([
   [ErrorCode.FENCED_INSTANCE_ID, 'another member has joined with the same group.instance.id'],
-  [ErrorCode.INCONSISTENT_GROUP_PROTOCOL, 'its members are no consumers, or have no assignor in common with this member'],
+  [
+    ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
+    'its members are no consumers, or have no assignor in common with this member',
+  ],
   [
     ErrorCode.INVALID_SESSION_TIMEOUT,
     'session.timeout.ms is not between group.min.session.timeout.ms and group.max.session.timeout.ms',
@@ -86,9 +90,17 @@ export class ClassicMembership implements Membership {
 
   async run(): Promise<void> {
     const { kafka, instanceId, signal } = this.#group;
-    const retryForever = <T>(attempt: () => Promise<T>): Promise<T> => new RetryBackoff(kafka, Infinity).run(attempt, signal);
-    if (instanceId !== null && !(await retryForever(() => kafka.supportsApi('joinGroup', STATIC_JOIN_VERSION))))
-      throw new Refusal('conflict', 'group.instance.id needs Apache Kafka 2.3 or later; remove this config');
+    const retryForever = <T>(attempt: () => Promise<T>): Promise<T> =>
+      new RetryBackoff(kafka, Infinity).run(attempt, signal);
+    if (
+      instanceId !== null &&
+      !(await retryForever(() => kafka.supportsApi('joinGroup', STATIC_JOIN_VERSION)))
+    ) {
+      throw new Refusal(
+        'conflict',
+        'group.instance.id needs Apache Kafka 2.3 or later; remove this config',
+      );
+    }
     for (let rejoinRetries = new RetryBackoff(kafka, Infinity); !signal.aborted; ) {
       const partitions = await retryForever(() => this.#join());
       if (partitions === undefined) {
@@ -96,7 +108,10 @@ export class ClassicMembership implements Membership {
         continue;
       }
       rejoinRetries = new RetryBackoff(kafka, Infinity);
-      this.#ownedPartitions.add(partitions, this.epoch === this.#previousAssignment.generationId + 1);
+      this.#ownedPartitions.add(
+        partitions,
+        this.epoch === this.#previousAssignment.generationId + 1,
+      );
       this.#previousAssignment = { owned: partitions, generationId: this.epoch };
       await this.#heartbeatUntilRebalance();
     }
@@ -109,14 +124,20 @@ export class ClassicMembership implements Membership {
     if (hasChanged) this.#rejoinTrigger?.wake();
   }
 
-  /** A static member stays in the group until its session ends, so that its restart causes no rebalance. */
+  /**
+   * A static member stays in the group until its session ends, so that its restart causes no
+   * rebalance.
+   */
   async leave(signal: AbortSignal): Promise<void> {
     const { kafka, groupId, instanceId } = this.#group;
     const { memberId } = this;
     if (memberId === '' || instanceId !== null) return;
     const isBatched = await kafka.supportsApi('leaveGroup', BATCHED_LEAVE_VERSION);
     const request = isBatched ? { groupId, members: [{ memberId }] } : { groupId, memberId };
-    await kafka.sendToCoordinator(groupId, 'leaveGroup', request, { connectionKey: HEARTBEAT_CONNECTION_KEY, signal });
+    await kafka.sendToCoordinator(groupId, 'leaveGroup', request, {
+      connectionKey: HEARTBEAT_CONNECTION_KEY,
+      signal,
+    });
   }
 
   get #partitionCountsFingerprint(): string {
@@ -125,7 +146,11 @@ export class ClassicMembership implements Membership {
 
   /** The coordinator holds JoinGroup and SyncGroup until the other members are ready. */
   get #rebalanceRequestOptions(): RequestOptions {
-    return { connectionKey: this.#joinConnectionKey, brokerWaitMs: this.#group.rebalanceTimeoutMs, signal: this.#group.signal };
+    return {
+      connectionKey: this.#joinConnectionKey,
+      brokerWaitMs: this.#group.rebalanceTimeoutMs,
+      signal: this.#group.signal,
+    };
   }
 
   /** Returns the member's partitions, or undefined if it has to join again. */
@@ -142,21 +167,38 @@ export class ClassicMembership implements Membership {
     this.epoch = generationId;
     const assignments = await this.#computeAssignments(joinResponse);
     const protocolType = CONSUMER_PROTOCOL_TYPE;
-    const request = { groupId, generationId, memberId, groupInstanceId, protocolType, protocolName, assignments };
-    const syncResponse = await kafka.sendToCoordinator(groupId, 'syncGroup', request, this.#rebalanceRequestOptions);
+    const request = {
+      groupId,
+      generationId,
+      memberId,
+      groupInstanceId,
+      protocolType,
+      protocolName,
+      assignments,
+    };
+    const syncResponse = await kafka.sendToCoordinator(
+      groupId,
+      'syncGroup',
+      request,
+      this.#rebalanceRequestOptions,
+    );
     if (!this.#handleErrorCode(syncResponse.errorCode)) return undefined;
     // The leaders of some clients assume that all members subscribe to the same topics.
     const topics = new Set(this.#joinedTopics);
-    return decodeAssignedPartitions(syncResponse.assignment).filter(({ topic }) => topics.has(topic));
+    return decodeAssignedPartitions(syncResponse.assignment).filter(({ topic }) =>
+      topics.has(topic),
+    );
   }
 
   #requestJoin(): Promise<ApiResponse<'joinGroup'>> {
     const { kafka, groupId, instanceId, rebalanceTimeoutMs } = this.#group;
-    const { assignors = ASSIGNOR_NAMES, heartbeatIntervalMs = HEARTBEAT_INTERVAL_MS } = this.#options;
+    const { assignors = ASSIGNOR_NAMES, heartbeatIntervalMs = HEARTBEAT_INTERVAL_MS } =
+      this.#options;
     this.#joinedTopics = this.#subscription.topics;
     const request = {
       groupId,
-      sessionTimeoutMs: this.#options.sessionTimeoutMs ?? Math.max(SESSION_TIMEOUT_MS, 3 * heartbeatIntervalMs),
+      sessionTimeoutMs:
+        this.#options.sessionTimeoutMs ?? Math.max(SESSION_TIMEOUT_MS, 3 * heartbeatIntervalMs),
       rebalanceTimeoutMs,
       memberId: this.memberId,
       groupInstanceId: instanceId,
@@ -180,7 +222,11 @@ export class ClassicMembership implements Membership {
     await this.#subscription.watchGroup(subscribers.flatMap(({ topics }) => [...topics]));
     this.#assignedCountsFingerprint = this.#partitionCountsFingerprint;
     if (skipAssignment || subscribers.length === 0) return [];
-    const partitionsByMember = runAssignor(assignor, subscribers, this.#subscription.groupPartitionCounts);
+    const partitionsByMember = runAssignor(
+      assignor,
+      subscribers,
+      this.#subscription.groupPartitionCounts,
+    );
     return [...partitionsByMember].map(([{ memberId }, partitions]) => ({
       memberId,
       assignment: encodeMemberAssignment(partitions),
@@ -197,7 +243,9 @@ export class ClassicMembership implements Membership {
     spawn(this.#sendHeartbeats(rejoinTrigger, generationController.signal));
     try {
       await rejoinTrigger.sleep(Infinity, signal);
-      if (!signal.aborted) await this.#ownedPartitions.revoke(this.#ownedPartitions.topicPartitions);
+      if (!signal.aborted) {
+        await this.#ownedPartitions.revoke(this.#ownedPartitions.topicPartitions);
+      }
     } finally {
       generationController.abort();
     }

@@ -1,5 +1,13 @@
-/** Encodes and decodes what members of the classic protocol tell their leader, and what the leader tells them. */
-import { encodeAssignment, decodeAssignment, encodeSubscription, decodeSubscription } from '../../wire/consumer-protocol.ts';
+/**
+ * Encodes and decodes what members of the classic protocol tell their leader, and what the leader
+ * tells them.
+ */
+import {
+  encodeAssignment,
+  decodeAssignment,
+  encodeSubscription,
+  decodeSubscription,
+} from '../../wire/consumer-protocol.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import {
   readConsumerProtocolAssignmentTopicPartition,
@@ -12,7 +20,10 @@ import type { ApiResponse } from '../kafka.ts';
 import { groupByTopic, type TopicPartition } from '../partition-offsets.ts';
 import type { AssignorName, Subscriber } from './assignors.ts';
 
-type GroupedPartitions = readonly { readonly topic: string; readonly partitions: readonly number[] }[];
+type GroupedPartitions = readonly {
+  readonly topic: string;
+  readonly partitions: readonly number[];
+}[];
 
 /** The partitions that a member had last. */
 export type PreviousAssignment = Pick<Subscriber, 'owned' | 'generationId'>;
@@ -33,7 +44,11 @@ export const encodeJoinMetadata = (
   assignor: AssignorName,
   topics: readonly string[],
   previousAssignment: PreviousAssignment,
-): Buffer => encodeSubscription({ topics, userData: assignor === 'sticky' ? encodeStickyUserData(previousAssignment) : null });
+): Buffer =>
+  encodeSubscription({
+    topics,
+    userData: assignor === 'sticky' ? encodeStickyUserData(previousAssignment) : null,
+  });
 
 function encodeStickyUserData({ owned, generationId }: PreviousAssignment): Buffer {
   const topics = groupPartitions(owned);
@@ -49,8 +64,13 @@ function decodeStickyUserData(userData: Buffer | null): PreviousAssignment {
   if (userData === null) return NO_PREVIOUS_ASSIGNMENT;
   try {
     const reader = new Reader(userData);
-    const topics = Array.from({ length: reader.arrayLength() }, () => readConsumerProtocolAssignmentTopicPartition(reader, 0));
-    return { owned: flattenPartitions(topics), generationId: reader.remaining > 0 ? reader.int32() : -1 };
+    const topics = Array.from({ length: reader.arrayLength() }, () =>
+      readConsumerProtocolAssignmentTopicPartition(reader, 0),
+    );
+    return {
+      owned: flattenPartitions(topics),
+      generationId: reader.remaining > 0 ? reader.int32() : -1,
+    };
   } catch (error) {
     if (error instanceof DecodeError) return NO_PREVIOUS_ASSIGNMENT;
     throw error;
@@ -62,7 +82,9 @@ export function decodeSubscriber(
   { memberId, groupInstanceId, metadata }: ApiResponse<'joinGroup'>['members'][number],
 ): Subscriber {
   const subscription = decodeSubscription(metadata);
-  if (subscription === null) throw new Refusal('invalid', `the subscription of member ${memberId} cannot be decoded`);
+  if (subscription === null) {
+    throw new Refusal('invalid', `the subscription of member ${memberId} cannot be decoded`);
+  }
   const { topics, userData, ownedPartitions } = subscription;
   const { owned, generationId } =
     assignor === 'sticky'
@@ -79,6 +101,8 @@ export const encodeMemberAssignment = (partitions: readonly TopicPartition[]): B
 export function decodeAssignedPartitions(assignment: Buffer): TopicPartition[] {
   if (assignment.length === 0) return [];
   const decodedAssignment = decodeAssignment(assignment);
-  if (decodedAssignment === null) throw new Refusal('invalid', "the assignment from the group's leader cannot be decoded");
+  if (decodedAssignment === null) {
+    throw new Refusal('invalid', "the assignment from the group's leader cannot be decoded");
+  }
   return flattenPartitions(decodedAssignment.assignedPartitions);
 }

@@ -1,4 +1,7 @@
-/** A member's side of the protocol `consumer`, in which the coordinator assigns the partitions: ConsumerGroupHeartbeat. */
+/**
+ * A member's side of the protocol `consumer`, in which the coordinator assigns the partitions:
+ * ConsumerGroupHeartbeat.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -10,7 +13,11 @@ import { WakeableSleeper } from './alarm.ts';
 import { type GroupContext, HEARTBEAT_CONNECTION_KEY, type Membership } from './group.ts';
 import type { OwnedPartitions } from './owned-partitions.ts';
 import type { Subscription } from './subscription.ts';
-import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_MEMBER_EPOCH, LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../../wire/special-values.ts';
+import {
+  JOIN_GROUP_MEMBER_EPOCH,
+  LEAVE_GROUP_MEMBER_EPOCH,
+  LEAVE_GROUP_STATIC_MEMBER_EPOCH,
+} from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
 export interface ConsumerProtocolOptions {
@@ -62,11 +69,23 @@ export class ConsumerMembership implements Membership {
 
   async run(): Promise<void> {
     const { kafka, signal, spawn } = this.#group;
-    if (!(await new RetryBackoff(kafka, Infinity).run(() => kafka.supportsApi('consumerGroupHeartbeat'), signal)))
-      throw new Refusal('conflict', 'This cluster does not support group.protocol=consumer; use group.protocol=classic');
+    if (
+      !(await new RetryBackoff(kafka, Infinity).run(
+        () => kafka.supportsApi('consumerGroupHeartbeat'),
+        signal,
+      ))
+    ) {
+      throw new Refusal(
+        'conflict',
+        'This cluster does not support group.protocol=consumer; use group.protocol=classic',
+      );
+    }
     spawn(this.#reconcile());
     while (!signal.aborted) {
-      const intervalMs = await new RetryBackoff(kafka, Infinity).run(() => this.#sendHeartbeat(), signal);
+      const intervalMs = await new RetryBackoff(kafka, Infinity).run(
+        () => this.#sendHeartbeat(),
+        signal,
+      );
       await this.#heartbeatSleeper.sleep(intervalMs, signal);
     }
   }
@@ -78,7 +97,8 @@ export class ConsumerMembership implements Membership {
   async leave(signal: AbortSignal): Promise<void> {
     if (!this.#hasSentHeartbeat) return;
     const { kafka, groupId, instanceId } = this.#group;
-    const memberEpoch = instanceId === null ? LEAVE_GROUP_MEMBER_EPOCH : LEAVE_GROUP_STATIC_MEMBER_EPOCH;
+    const memberEpoch =
+      instanceId === null ? LEAVE_GROUP_MEMBER_EPOCH : LEAVE_GROUP_STATIC_MEMBER_EPOCH;
     const request = { groupId, memberId: this.memberId, memberEpoch, instanceId };
     await kafka.sendToCoordinator(groupId, 'consumerGroupHeartbeat', request, {
       connectionKey: HEARTBEAT_CONNECTION_KEY,
@@ -86,10 +106,14 @@ export class ConsumerMembership implements Membership {
     });
   }
 
-  /** Returns the time until the next heartbeat. Each request has all fields, so that a lost response loses nothing. */
+  /**
+   * Returns the time until the next heartbeat. Each request has all fields, so that a lost response
+   * loses nothing.
+   */
   async #sendHeartbeat(): Promise<number> {
     const { kafka, groupId, instanceId, rebalanceTimeoutMs, signal } = this.#group;
-    // The target counts as owned, because the member may begin to read it while the request is in flight.
+    // The target counts as owned, because the member may begin to read it while the request is in
+    // flight.
     const ownedByTopicId = groupBy(
       new Map([...this.#targetAssignment, ...this.#currentAssignment]).values(),
       ({ topicId }) => topicId,
@@ -119,12 +143,19 @@ export class ConsumerMembership implements Membership {
       this.#ownedPartitions.handlePartitionsLost();
       return 0;
     }
-    throwOnErrorCode(`group ${groupId}`, 'does not accept this member', response.errorCode, response.errorMessage);
+    throwOnErrorCode(
+      `group ${groupId}`,
+      'does not accept this member',
+      response.errorCode,
+      response.errorMessage,
+    );
     this.memberId = response.memberId ?? this.memberId;
     this.epoch = response.memberEpoch;
     if (response.assignment !== null) {
       const targetEntries = response.assignment.topicPartitions.flatMap(({ topicId, partitions }) =>
-        partitions.map((partition) => [formatPartitionName(topicId, partition), { topicId, partition }] as const),
+        partitions.map(
+          (partition) => [formatPartitionName(topicId, partition), { topicId, partition }] as const,
+        ),
       );
       this.#targetAssignment = new Map(targetEntries);
       this.#reconcileSleeper.wake();
@@ -132,14 +163,20 @@ export class ConsumerMembership implements Membership {
     return response.heartbeatIntervalMs;
   }
 
-  /** Gives up and takes partitions until the member owns its target. Heartbeats continue meanwhile. */
+  /**
+   * Gives up and takes partitions until the member owns its target. Heartbeats continue meanwhile.
+   */
   async #reconcile(): Promise<void> {
     const { kafka, signal } = this.#group;
     for (let retries = new RetryBackoff(kafka, Infinity); !signal.aborted; ) {
       const currentAssignment = this.#currentAssignment;
-      const revokedEntries = [...currentAssignment].filter(([key]) => !this.#targetAssignment.has(key));
+      const revokedEntries = [...currentAssignment].filter(
+        ([key]) => !this.#targetAssignment.has(key),
+      );
       if (revokedEntries.length > 0) {
-        await this.#ownedPartitions.revoke(revokedEntries.map(([, topicPartition]) => topicPartition));
+        await this.#ownedPartitions.revoke(
+          revokedEntries.map(([, topicPartition]) => topicPartition),
+        );
         for (const [key] of revokedEntries) currentAssignment.delete(key);
         this.#heartbeatSleeper.wake();
       } else if (this.#acquireTargetPartitions()) {
@@ -156,7 +193,9 @@ export class ConsumerMembership implements Membership {
   #acquireTargetPartitions(): boolean {
     const addedPartitions: (TopicIdPartition & TopicPartition)[] = [];
     for (const [key, { topicId, partition }] of this.#targetAssignment) {
-      const topic = this.#currentAssignment.has(key) ? undefined : this.#subscription.getTopicName(topicId);
+      const topic = this.#currentAssignment.has(key)
+        ? undefined
+        : this.#subscription.getTopicName(topicId);
       if (topic === undefined) continue;
       this.#currentAssignment.set(key, { topicId, topic, partition });
       addedPartitions.push({ topicId, topic, partition });

@@ -1,6 +1,6 @@
 /**
- * Reads topics as a member of a group, in either protocol. Commits offsets only for records that the caller has written out.
- * Heartbeats and commits continue while the caller writes.
+ * Reads topics as a member of a group, in either protocol. Commits offsets only for records that
+ * the caller has written out. Heartbeats and commits continue while the caller writes.
  */
 import { Refusal } from '../../wire/refusal.ts';
 import type { Kafka } from '../kafka.ts';
@@ -14,7 +14,10 @@ import type { GroupContext, Membership } from './group.ts';
 import { OwnedPartitions, type RecordSink } from './owned-partitions.ts';
 import { Subscription, type SubscriptionOptions } from './subscription.ts';
 
-export interface GroupMemberOptions extends SubscriptionOptions, ClassicProtocolOptions, ConsumerProtocolOptions {
+export interface GroupMemberOptions
+  extends SubscriptionOptions,
+    ClassicProtocolOptions,
+    ConsumerProtocolOptions {
   readonly groupId: string;
   readonly reader: ReaderOptions;
   /** Default: classic. */
@@ -37,7 +40,10 @@ export interface GroupMemberOptions extends SubscriptionOptions, ClassicProtocol
 const REBALANCE_TIMEOUT_MS = 300_000;
 const DEFAULT_MAX_POLL_RECORDS = 500;
 const CLOSE_TIMEOUT_MS = 30_000;
-/** Shorter than in Java, because people watch the lag. An offset that has not changed is not committed again. */
+/**
+ * Shorter than in Java, because people watch the lag. An offset that has not changed is not
+ * committed again.
+ */
 const COMMIT_INTERVAL_MS = 1000;
 /** An interval of 0 would keep an idle member busy. */
 const MIN_COMMIT_INTERVAL_MS = 50;
@@ -69,7 +75,10 @@ export class GroupMember {
       warn: options.warn ?? (() => undefined),
     };
     this.#group = group;
-    this.#reader = new PartitionReader(kafka, { ...options.reader, keepsTopicIds: options.protocol === 'consumer' });
+    this.#reader = new PartitionReader(kafka, {
+      ...options.reader,
+      keepsTopicIds: options.protocol === 'consumer',
+    });
     this.#subscription = new Subscription(group, options);
     this.#ownedPartitions = new OwnedPartitions(group, {
       reader: this.#reader,
@@ -78,8 +87,14 @@ export class GroupMember {
       getMembership: () => this.#membership,
       onAssignment: options.onAssignment,
     });
-    const MembershipClass = options.protocol === 'consumer' ? ConsumerMembership : ClassicMembership;
-    this.#membership = new MembershipClass(group, options, this.#subscription, this.#ownedPartitions);
+    const MembershipClass =
+      options.protocol === 'consumer' ? ConsumerMembership : ClassicMembership;
+    this.#membership = new MembershipClass(
+      group,
+      options,
+      this.#subscription,
+      this.#ownedPartitions,
+    );
   }
 
   /** Ends `read` after the records that are being written. */
@@ -88,8 +103,9 @@ export class GroupMember {
   }
 
   /**
-   * Passes records to `write` until `stop` is called. Then commits, and leaves the group. Waits for unavailable brokers without a
-   * limit. Throws what `write` throws, or a Refusal if the cluster refuses the member or the last commit.
+   * Passes records to `write` until `stop` is called. Then commits, and leaves the group. Waits for
+   * unavailable brokers without a limit. Throws what `write` throws, or a Refusal if the cluster
+   * refuses the member or the last commit.
    */
   async read(write: RecordSink): Promise<void> {
     const { kafka, groupId, spawn, warn } = this.#group;
@@ -97,16 +113,27 @@ export class GroupMember {
     if (signal.aborted) return;
     spawn(this.#runMembership());
     spawn(this.#commitPeriodically());
-    const readTask = this.#ownedPartitions.read(write, signal).catch((error: unknown) => this.#fail(error));
+    const readTask = this.#ownedPartitions
+      .read(write, signal)
+      .catch((error: unknown) => this.#fail(error));
     void readTask.then(() => this.stop());
     await new WakeableSleeper(kafka.clock).sleep(Infinity, signal);
-    if (!(await this.#settlesWithin(FINAL_WRITE_TIMEOUT_MS, readTask)))
+    if (!(await this.#settlesWithin(FINAL_WRITE_TIMEOUT_MS, readTask))) {
       warn(`The output is blocked, so group ${groupId} will read the last records again`);
+    }
     this.#reader.close();
     const { timeoutMs = CLOSE_TIMEOUT_MS } = this.#options;
-    const commitTask = this.#ownedPartitions.commit(timeoutMs).catch((error: unknown) => this.#fail(error));
-    if (!(await this.#settlesWithin(timeoutMs, commitTask)))
-      this.#fail(new Refusal('unavailable', `The coordinator of group ${groupId} did not answer the last commit`));
+    const commitTask = this.#ownedPartitions
+      .commit(timeoutMs)
+      .catch((error: unknown) => this.#fail(error));
+    if (!(await this.#settlesWithin(timeoutMs, commitTask))) {
+      this.#fail(
+        new Refusal(
+          'unavailable',
+          `The coordinator of group ${groupId} did not answer the last commit`,
+        ),
+      );
+    }
     this.#shutdownController.abort();
     const leaveController = new AbortController();
     await this.#settlesWithin(LEAVE_TIMEOUT_MS, this.#membership.leave(leaveController.signal));
@@ -129,7 +156,10 @@ export class GroupMember {
 
   async #commitPeriodically(): Promise<void> {
     const { signal } = this.#stopController;
-    const intervalMs = Math.max(this.#options.commitIntervalMs ?? COMMIT_INTERVAL_MS, MIN_COMMIT_INTERVAL_MS);
+    const intervalMs = Math.max(
+      this.#options.commitIntervalMs ?? COMMIT_INTERVAL_MS,
+      MIN_COMMIT_INTERVAL_MS,
+    );
     const sleeper = new WakeableSleeper(this.#group.kafka.clock);
     for (;;) {
       await sleeper.sleep(intervalMs, signal);

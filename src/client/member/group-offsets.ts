@@ -1,4 +1,7 @@
-/** Reads and commits the offsets of a member's partitions. Each function makes one attempt, and throws a Refusal. */
+/**
+ * Reads and commits the offsets of a member's partitions. Each function makes one attempt, and
+ * throws a Refusal.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { mayBeSameTopic } from '../leaders.ts';
 import { groupByTopic, toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
@@ -7,13 +10,29 @@ import { throwOnErrorCode } from '../refused.ts';
 import type { GroupContext, Membership } from './group.ts';
 
 const REQUIRE_STABLE_VERSION = 7;
-const TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
 
-function throwOnPartitionError({ groupId }: GroupContext, topic: string, failureText: string, errorCode: number): void {
-  throwOnErrorCode(TOPIC_ERRORS.has(errorCode) ? `topic ${topic}` : `group ${groupId}`, failureText, errorCode);
+const TOPIC_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+]);
+
+function throwOnPartitionError(
+  { groupId }: GroupContext,
+  topic: string,
+  failureText: string,
+  errorCode: number,
+): void {
+  throwOnErrorCode(
+    TOPIC_ERRORS.has(errorCode) ? `topic ${topic}` : `group ${groupId}`,
+    failureText,
+    errorCode,
+  );
 }
 
-/** The keys come from `toPartitionKey`. Fails with a retriable error while an open transaction has offsets for the partitions. */
+/**
+ * The keys come from `toPartitionKey`. Fails with a retriable error while an open transaction has
+ * offsets for the partitions.
+ */
 export async function fetchMemberOffsets(
   group: GroupContext,
   partitions: readonly TopicPartition[],
@@ -24,7 +43,12 @@ export async function fetchMemberOffsets(
     partitionIndexes: topicPartitions.map(({ partition }) => partition),
   }));
   const requireStable = await kafka.supportsApi('offsetFetch', REQUIRE_STABLE_VERSION);
-  const response = await kafka.sendToCoordinator(groupId, 'offsetFetch', { groupId, topics, requireStable }, { signal });
+  const response = await kafka.sendToCoordinator(
+    groupId,
+    'offsetFetch',
+    { groupId, topics, requireStable },
+    { signal },
+  );
   const failureText = 'does not report the committed offsets';
   throwOnErrorCode(`group ${groupId}`, failureText, response.errorCode);
   const offsetsByPartition = new Map<string, OffsetAndEpoch>();
@@ -36,8 +60,12 @@ export async function fetchMemberOffsets(
       errorCode,
     } of partitionResponses) {
       throwOnPartitionError(group, topic, failureText, errorCode);
-      if (committedOffset >= 0)
-        offsetsByPartition.set(toPartitionKey({ topic, partition }), { offset: Number(committedOffset), leaderEpoch });
+      if (committedOffset >= 0) {
+        offsetsByPartition.set(toPartitionKey({ topic, partition }), {
+          offset: Number(committedOffset),
+          leaderEpoch,
+        });
+      }
     }
   }
   return offsetsByPartition;
@@ -49,8 +77,9 @@ export interface CommitPosition extends OffsetAndEpoch {
 }
 
 /**
- * Coordinators take offsets by the name of their topic, so the offset of a deleted topic would skip records of its successor.
- * This function commits only the other offsets, and then throws as a coordinator does for a deleted topic.
+ * Coordinators take offsets by the name of their topic, so the offset of a deleted topic would skip
+ * records of its successor. This function commits only the other offsets, and then throws as a
+ * coordinator does for a deleted topic.
  */
 export async function commitOffsets(
   group: GroupContext,
@@ -58,7 +87,10 @@ export async function commitOffsets(
   offsets: readonly (TopicPartition & CommitPosition)[],
 ): Promise<void> {
   const { kafka, groupId, instanceId, signal } = group;
-  const metadataRequest = { topics: groupByTopic(offsets).map(([name]) => ({ name })), allowAutoTopicCreation: false };
+  const metadataRequest = {
+    topics: groupByTopic(offsets).map(([name]) => ({ name })),
+    allowAutoTopicCreation: false,
+  };
   const metadata = await kafka.sendToCoordinator(groupId, 'metadata', metadataRequest, { signal });
   const metadataByTopic = new Map(metadata.topics.map((topic) => [topic.name, topic]));
   const isDeleted = ({ topic, topicId }: TopicPartition & CommitPosition): boolean => {
@@ -79,11 +111,29 @@ export async function commitOffsets(
       })),
     }),
   );
-  const request = { groupId, generationIdOrMemberEpoch: epoch, memberId, groupInstanceId: instanceId, topics };
-  const response = topics.length === 0 ? undefined : await kafka.sendToCoordinator(groupId, 'offsetCommit', request, { signal });
+  const request = {
+    groupId,
+    generationIdOrMemberEpoch: epoch,
+    memberId,
+    groupInstanceId: instanceId,
+    topics,
+  };
+  const response =
+    topics.length === 0
+      ? undefined
+      : await kafka.sendToCoordinator(groupId, 'offsetCommit', request, { signal });
   const failureText = 'did not accept the offsets';
-  for (const { name, partitions } of response?.topics ?? [])
-    for (const { errorCode } of partitions) throwOnPartitionError(group, name, failureText, errorCode);
-  for (const { topic } of offsets.filter(isDeleted))
-    throwOnErrorCode(`topic ${topic}`, failureText, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'it was deleted');
+  for (const { name, partitions } of response?.topics ?? []) {
+    for (const { errorCode } of partitions) {
+      throwOnPartitionError(group, name, failureText, errorCode);
+    }
+  }
+  for (const { topic } of offsets.filter(isDeleted)) {
+    throwOnErrorCode(
+      `topic ${topic}`,
+      failureText,
+      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      'it was deleted',
+    );
+  }
 }

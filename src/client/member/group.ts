@@ -26,5 +26,8 @@ export interface Membership {
   leave(signal: AbortSignal): Promise<void>;
 }
 
-/** Heartbeats do not wait behind commits, which the coordinator answers only after their replication. */
+/**
+ * Heartbeats do not wait behind commits, which the coordinator answers only after their
+ * replication.
+ */
 export const HEARTBEAT_CONNECTION_KEY = 'heartbeat';

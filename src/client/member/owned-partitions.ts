@@ -1,4 +1,7 @@
-/** The partitions that a member owns: passes their records on, and commits how far they were written out. */
+/**
+ * The partitions that a member owns: passes their records on, and commits how far they were written
+ * out.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { errorCodeOf } from '../../wire/refusal.ts';
 import { toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
@@ -10,10 +13,14 @@ import { commitOffsets, fetchMemberOffsets, type CommitPosition } from './group-
 import type { GroupContext, Membership } from './group.ts';
 
 /**
- * Writes records of one partition out. All of them count as written when the promise resolves, unless it calls `onWritten` with a
- * smaller number. That number also counts if it rejects. The member stops if records are left.
+ * Writes records of one partition out. All of them count as written when the promise resolves,
+ * unless it calls `onWritten` with a smaller number. That number also counts if it rejects. The
+ * member stops if records are left.
  */
-export type RecordSink = (records: readonly ConsumerRecord[], onWritten: (count: number) => void) => Promise<void>;
+export type RecordSink = (
+  records: readonly ConsumerRecord[],
+  onWritten: (count: number) => void,
+) => Promise<void>;
 
 export interface OwnedPartitionsOptions {
   readonly reader: PartitionReader;
@@ -31,9 +38,15 @@ interface OwnedPartition extends PartitionIdentity {
   isBeingRead: boolean;
   /** All records before this offset were written out. */
   writtenPosition?: CommitPosition | undefined;
-  /** The same object as `writtenPosition` after its commit. An equal offset may belong to a former topic. */
+  /**
+   * The same object as `writtenPosition` after its commit. An equal offset may belong to a former
+   * topic.
+   */
   committedPosition?: CommitPosition | undefined;
-  /** A commit without a response may still arrive, and overwrite a later one. Java's consumer always repeats its commits. */
+  /**
+   * A commit without a response may still arrive, and overwrite a later one. Java's consumer always
+   * repeats its commits.
+   */
   hasLostCommit?: boolean;
   pendingWrite?: Promise<boolean>;
 }
@@ -51,12 +64,16 @@ const STALE_MEMBERSHIP_ERROR_CODES: ReadonlySet<number> = new Set([
 const isRetriableCommitError = (error: unknown): boolean =>
   isTransient(error) || errorCodeOf(error) === ErrorCode.STALE_MEMBER_EPOCH;
 
-const isUncommitted = ({ writtenPosition, committedPosition }: OwnedPartition): boolean => writtenPosition !== committedPosition;
+const isUncommitted = ({ writtenPosition, committedPosition }: OwnedPartition): boolean =>
+  writtenPosition !== committedPosition;
 
 const needsCommit = (ownedPartition: OwnedPartition): boolean =>
   ownedPartition.hasLostCommit === true || isUncommitted(ownedPartition);
 
-/** Writes the records from `index` up to `endIndex`. Resolves with false if `write` has left some of them. */
+/**
+ * Writes the records from `index` up to `endIndex`. Resolves with false if `write` has left some of
+ * them.
+ */
 async function writeRecordSlice(
   write: RecordSink,
   ownedPartition: OwnedPartition,
@@ -72,7 +89,10 @@ async function writeRecordSlice(
     const position =
       firstUnwrittenRecord === undefined
         ? nextPosition
-        : { offset: firstUnwrittenRecord.record.offset, leaderEpoch: firstUnwrittenRecord.leaderEpoch };
+        : {
+            offset: firstUnwrittenRecord.record.offset,
+            leaderEpoch: firstUnwrittenRecord.leaderEpoch,
+          };
     ownedPartition.writtenPosition = { ...position, topicId };
   };
   await write(slice, onWritten);
@@ -98,8 +118,9 @@ export class OwnedPartitions {
   }
 
   /**
-   * Begins to read these partitions at their committed offsets. With `shouldResumePositions`, no other member has had a partition since the
-   * last `revoke`. Those that return then continue where they were, even if nothing was committed.
+   * Begins to read these partitions at their committed offsets. With `shouldResumePositions`, no
+   * other member has had a partition since the last `revoke`. Those that return then continue where
+   * they were, even if nothing was committed.
    */
   add(partitions: readonly PartitionIdentity[], shouldResumePositions = false): void {
     const addedPartitions = partitions.map(({ topic, topicId, partition }): OwnedPartition => {
@@ -108,7 +129,9 @@ export class OwnedPartitions {
         : undefined;
       return { topic, topicId, partition, isBeingRead: true, writtenPosition };
     });
-    for (const ownedPartition of addedPartitions) this.#ownedByKey.set(toPartitionKey(ownedPartition), ownedPartition);
+    for (const ownedPartition of addedPartitions) {
+      this.#ownedByKey.set(toPartitionKey(ownedPartition), ownedPartition);
+    }
     this.#group.spawn(this.#startReading(addedPartitions));
     this.#lastRevokedByKey = new Map();
     this.#options.onAssignment?.(this.topicPartitions);
@@ -116,7 +139,9 @@ export class OwnedPartitions {
 
   /** Waits for the records that are being written, commits, and gives the partitions up. */
   async revoke(partitions: readonly TopicPartition[]): Promise<void> {
-    const revokedPartitions = partitions.flatMap((topicPartition) => this.#ownedByKey.get(toPartitionKey(topicPartition)) ?? []);
+    const revokedPartitions = partitions.flatMap(
+      (topicPartition) => this.#ownedByKey.get(toPartitionKey(topicPartition)) ?? [],
+    );
     if (revokedPartitions.length === 0) return;
     for (const ownedPartition of revokedPartitions) this.#stopReading(ownedPartition);
     await Promise.allSettled(revokedPartitions.flatMap(({ pendingWrite }) => pendingWrite ?? []));
@@ -125,7 +150,10 @@ export class OwnedPartitions {
       (ownedPartition) => this.#ownedByKey.get(toPartitionKey(ownedPartition)) === ownedPartition,
     );
     this.#lastRevokedByKey = new Map(
-      stillOwnedPartitions.map((ownedPartition) => [toPartitionKey(ownedPartition), ownedPartition]),
+      stillOwnedPartitions.map((ownedPartition) => [
+        toPartitionKey(ownedPartition),
+        ownedPartition,
+      ]),
     );
     this.#drop(stillOwnedPartitions);
   }
@@ -146,9 +174,21 @@ export class OwnedPartitions {
       const ownedPartition = this.#ownedByKey.get(toPartitionKey(pollResult));
       if (ownedPartition === undefined) continue;
       const { records, nextPosition, topicId } = pollResult;
-      if (records.length === 0 && ownedPartition.isBeingRead) ownedPartition.writtenPosition = { ...nextPosition, topicId };
-      for (let index = 0; index < records.length && ownedPartition.isBeingRead && !signal.aborted; index += maxPollRecords) {
-        ownedPartition.pendingWrite = writeRecordSlice(write, ownedPartition, pollResult, index, index + maxPollRecords);
+      if (records.length === 0 && ownedPartition.isBeingRead) {
+        ownedPartition.writtenPosition = { ...nextPosition, topicId };
+      }
+      for (
+        let index = 0;
+        index < records.length && ownedPartition.isBeingRead && !signal.aborted;
+        index += maxPollRecords
+      ) {
+        ownedPartition.pendingWrite = writeRecordSlice(
+          write,
+          ownedPartition,
+          pollResult,
+          index,
+          index + maxPollRecords,
+        );
         if (!(await ownedPartition.pendingWrite)) return;
       }
     }
@@ -166,7 +206,9 @@ export class OwnedPartitions {
         return await attempt;
       } catch (error) {
         const isDeleted = errorCodeOf(error) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-        if (isDeleted || !isRetriableCommitError(error) || retries.isExpired || signal.aborted) throw error;
+        if (isDeleted || !isRetriableCommitError(error) || retries.isExpired || signal.aborted) {
+          throw error;
+        }
       }
       await retries.pause(signal);
     }
@@ -177,12 +219,16 @@ export class OwnedPartitions {
     try {
       await this.commit(timeoutMs);
     } catch (error) {
-      if (!isRetriableCommitError(error) && !STALE_MEMBERSHIP_ERROR_CODES.has(errorCodeOf(error))) throw error;
+      if (!isRetriableCommitError(error) && !STALE_MEMBERSHIP_ERROR_CODES.has(errorCodeOf(error))) {
+        throw error;
+      }
     }
   }
 
   async #commitOnce(): Promise<void> {
-    const partitionsToCommit = this.#options.shouldCommit ? [...this.#ownedByKey.values()].filter(needsCommit) : [];
+    const partitionsToCommit = this.#options.shouldCommit
+      ? [...this.#ownedByKey.values()].filter(needsCommit)
+      : [];
     if (partitionsToCommit.length === 0) return;
     const positions = partitionsToCommit.map(({ writtenPosition }) => writtenPosition);
     const offsets = partitionsToCommit.map(({ topic, partition, writtenPosition }) => ({
@@ -193,23 +239,33 @@ export class OwnedPartitions {
     try {
       await commitOffsets(this.#group, this.#options.getMembership(), offsets);
     } catch (error) {
-      if (isTransient(error)) for (const ownedPartition of partitionsToCommit) ownedPartition.hasLostCommit = true;
+      if (isTransient(error)) {
+        for (const ownedPartition of partitionsToCommit) ownedPartition.hasLostCommit = true;
+      }
       throw error;
     }
-    for (const [index, ownedPartition] of partitionsToCommit.entries()) ownedPartition.committedPosition = positions[index];
+    for (const [index, ownedPartition] of partitionsToCommit.entries()) {
+      ownedPartition.committedPosition = positions[index];
+    }
   }
 
   async #startReading(addedPartitions: readonly OwnedPartition[]): Promise<void> {
     const { kafka, signal } = this.#group;
-    const listActivePartitions = (): OwnedPartition[] => addedPartitions.filter(({ isBeingRead }) => isBeingRead);
+    const listActivePartitions = (): OwnedPartition[] =>
+      addedPartitions.filter(({ isBeingRead }) => isBeingRead);
     const committedOffsetsByKey = await new RetryBackoff(kafka, Infinity).run(
-      async () => (listActivePartitions().length === 0 ? undefined : fetchMemberOffsets(this.#group, listActivePartitions())),
+      async () =>
+        listActivePartitions().length === 0
+          ? undefined
+          : fetchMemberOffsets(this.#group, listActivePartitions()),
       signal,
     );
     for (const ownedPartition of listActivePartitions()) {
       const { topic, topicId, partition, writtenPosition } = ownedPartition;
       const committedOffset = committedOffsetsByKey?.get(toPartitionKey(ownedPartition));
-      if (writtenPosition?.offset === committedOffset?.offset) ownedPartition.committedPosition = writtenPosition;
+      if (writtenPosition?.offset === committedOffset?.offset) {
+        ownedPartition.committedPosition = writtenPosition;
+      }
       this.#options.reader.assign({
         topic,
         topicId: writtenPosition?.topicId ?? topicId,
@@ -228,9 +284,14 @@ export class OwnedPartitions {
     if (partitions.length === 0) return;
     const { groupId, signal, warn } = this.#group;
     const uncommittedKeys = partitions.filter(isUncommitted).map(toPartitionKey);
-    if (this.#options.shouldCommit && uncommittedKeys.length > 0 && !signal.aborted)
-      warn(`Group ${groupId} has taken back ${uncommittedKeys.join(', ')} before a commit; the last records may be read again`);
-    for (const ownedPartition of partitions) this.#ownedByKey.delete(toPartitionKey(ownedPartition));
+    if (this.#options.shouldCommit && uncommittedKeys.length > 0 && !signal.aborted) {
+      warn(
+        `Group ${groupId} has taken back ${uncommittedKeys.join(', ')} before a commit; the last records may be read again`,
+      );
+    }
+    for (const ownedPartition of partitions) {
+      this.#ownedByKey.delete(toPartitionKey(ownedPartition));
+    }
     this.#options.onAssignment?.(this.topicPartitions);
   }
 }

@@ -1,6 +1,10 @@
 /** The topics that a member subscribes to. Watches the metadata for new topics and partitions. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { MIN_METADATA_AGE_MS, METADATA_MAX_AGE_MS, PARTITION_DISCOVERY_INTERVAL_MS } from '../metadata.ts';
+import {
+  MIN_METADATA_AGE_MS,
+  METADATA_MAX_AGE_MS,
+  PARTITION_DISCOVERY_INTERVAL_MS,
+} from '../metadata.ts';
 import { throwOnErrorCode } from '../refused.ts';
 import { isRetriable, RetryBackoff } from '../retries.ts';
 import { WakeableSleeper } from './alarm.ts';
@@ -15,14 +19,21 @@ export interface SubscriptionOptions {
   readonly metadataMaxAgeMs?: number | undefined;
 }
 
-/** The interval while a topic is missing. Java's consumer reaches it with `retry.backoff.max.ms`. */
+/**
+ * The interval while a topic is missing. Java's consumer reaches it with `retry.backoff.max.ms`.
+ */
 const MISSING_TOPIC_REFRESH_MS = 1000;
 
 export class Subscription {
   readonly #group: GroupContext;
   readonly #options: SubscriptionOptions;
   readonly #refreshSleeper: WakeableSleeper;
-  #knownTopics: readonly { name: string; topicId: string; isInternal: boolean; partitionCount: number }[] = [];
+  #knownTopics: readonly {
+    name: string;
+    topicId: string;
+    isInternal: boolean;
+    partitionCount: number;
+  }[] = [];
   /** The topics of all members, while this member is their leader. */
   #groupTopics: readonly string[] = [];
   #refreshQueue: Promise<void> = Promise.resolve();
@@ -76,10 +87,19 @@ export class Subscription {
   async watch(onMetadata: () => void): Promise<void> {
     const { signal } = this.#group;
     // A pattern needs the metadata of all topics, which can be large.
-    const defaultMaxAgeMs = this.#options.topics instanceof RegExp ? METADATA_MAX_AGE_MS : PARTITION_DISCOVERY_INTERVAL_MS;
-    const maxAgeMs = Math.max(this.#options.metadataMaxAgeMs ?? defaultMaxAgeMs, MIN_METADATA_AGE_MS);
+    const defaultMaxAgeMs =
+      this.#options.topics instanceof RegExp
+        ? METADATA_MAX_AGE_MS
+        : PARTITION_DISCOVERY_INTERVAL_MS;
+    const maxAgeMs = Math.max(
+      this.#options.metadataMaxAgeMs ?? defaultMaxAgeMs,
+      MIN_METADATA_AGE_MS,
+    );
     for (;;) {
-      await this.#refreshSleeper.sleep(this.#lacksTopic ? Math.min(MISSING_TOPIC_REFRESH_MS, maxAgeMs) : maxAgeMs, signal);
+      await this.#refreshSleeper.sleep(
+        this.#lacksTopic ? Math.min(MISSING_TOPIC_REFRESH_MS, maxAgeMs) : maxAgeMs,
+        signal,
+      );
       if (signal.aborted) return;
       await this.refresh();
       onMetadata();
@@ -96,13 +116,15 @@ export class Subscription {
   }
 
   async #fetchMetadata(): Promise<void> {
-    const requestedTopics = this.#options.topics instanceof RegExp ? null : this.#watchedTopics.map((name) => ({ name }));
+    const requestedTopics =
+      this.#options.topics instanceof RegExp ? null : this.#watchedTopics.map((name) => ({ name }));
     const { topics } = await this.#group.kafka.sendToAnyBroker('metadata', {
       topics: requestedTopics,
       allowAutoTopicCreation: false,
     });
-    for (const { name, errorCode } of topics)
+    for (const { name, errorCode } of topics) {
       if (!isRetriable(errorCode)) throwOnErrorCode(`topic ${name}`, 'cannot be read', errorCode);
+    }
     this.#knownTopics = topics
       .filter(({ errorCode }) => errorCode === ErrorCode.NONE)
       .map(({ name, topicId, isInternal, partitions }) => ({

@@ -1,6 +1,6 @@
 /**
- * What a reader knows about one partition, and how responses change it. Sends nothing. Source: Java's SubscriptionState and
- * FetchCollector.
+ * What a reader knows about one partition, and how responses change it. Sends nothing. Source:
+ * Java's SubscriptionState and FetchCollector.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
@@ -35,7 +35,10 @@ export interface ReaderOptions extends FetchOptions {
   readonly timeoutMs?: number | undefined;
   /** Fails if a topic is deleted. By default, the reader waits until the topic exists again. */
   readonly requiresTopics?: boolean | undefined;
-  /** Does not go on with a new topic of the same name, because a coordinator assigns partitions by topic id. */
+  /**
+   * Does not go on with a new topic of the same name, because a coordinator assigns partitions by
+   * topic id.
+   */
   readonly keepsTopicIds?: boolean | undefined;
   /** `metadata.max.age.ms`. */
   readonly metadataMaxAgeMs?: number | undefined;
@@ -46,7 +49,10 @@ export interface ReaderOptions extends FetchOptions {
 export interface Assignment extends TopicPartition {
   /** The topic to which the offsets belong. Default: the first one that the reader finds. */
   readonly topicId?: string | undefined;
-  /** Default: `autoOffsetReset`. With a leader epoch, the reader detects that the log was truncated before the offset. */
+  /**
+   * Default: `autoOffsetReset`. With a leader epoch, the reader detects that the log was truncated
+   * before the offset.
+   */
   readonly start?:
     | { readonly offset: number; readonly leaderEpoch?: number | undefined }
     | { readonly timeMs: number }
@@ -91,17 +97,26 @@ export class AssignedPartition implements TopicPartition {
   #isResetDue = false;
   #isLeaderOutdated = false;
 
-  constructor(kafka: Kafka, { topic, topicId, partition, start, endOffset }: Assignment, options: ReaderOptions) {
+  constructor(
+    kafka: Kafka,
+    { topic, topicId, partition, start, endOffset }: Assignment,
+    options: ReaderOptions,
+  ) {
     this.#kafka = kafka;
     this.#options = options;
     this.topic = topic;
     this.topicId = topicId ?? ZERO_UUID;
     this.partition = partition;
     this.endOffset = endOffset ?? Infinity;
-    if (start === undefined) this.#isResetDue = true;
-    else if (typeof start === 'string') this.resetTimestamp = start === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP;
-    else if ('timeMs' in start) this.resetTimestamp = Math.max(0, start.timeMs);
-    else this.position = { offset: start.offset, leaderEpoch: start.leaderEpoch ?? -1 };
+    if (start === undefined) {
+      this.#isResetDue = true;
+    } else if (typeof start === 'string') {
+      this.resetTimestamp = start === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP;
+    } else if ('timeMs' in start) {
+      this.resetTimestamp = Math.max(0, start.timeMs);
+    } else {
+      this.position = { offset: start.offset, leaderEpoch: start.leaderEpoch ?? -1 };
+    }
   }
 
   get isAtEnd(): boolean {
@@ -124,7 +139,10 @@ export class AssignedPartition implements TopicPartition {
     this.#validEpoch = this.currentLeaderEpoch;
   }
 
-  /** Asks for new metadata before the next request. A request in flight still belongs to the present leader. */
+  /**
+   * Asks for new metadata before the next request. A request in flight still belongs to the present
+   * leader.
+   */
   invalidateLeader(): void {
     if (this.hasRequestInFlight) this.#isLeaderOutdated = true;
     else this.leader = undefined;
@@ -140,41 +158,65 @@ export class AssignedPartition implements TopicPartition {
   /** Handles OFFSET_OUT_OF_RANGE. Throws a Refusal if `auto.offset.reset` is `none`. */
   handleOffsetOutOfRange(offset: number): void {
     this.#resetOffset(`offset ${offset} is out of range`);
-    if (this.#validEpoch !== undefined)
-      this.#options.warn?.(`${toPartitionKey(this)} continues at another offset, because its log no longer has offset ${offset}`);
+    if (this.#validEpoch !== undefined) {
+      this.#options.warn?.(
+        `${toPartitionKey(this)} continues at another offset, because its log no longer has offset ${offset}`,
+      );
+    }
     // The topic may have been replaced. Finding that out later would cause a second reset.
-    this.fail(createReadError(this, ErrorCode.OFFSET_NOT_AVAILABLE, `offset ${offset} is out of range`));
+    this.fail(
+      createReadError(this, ErrorCode.OFFSET_NOT_AVAILABLE, `offset ${offset} is out of range`),
+    );
   }
 
-  /** Whether this metadata could cost the position or its epoch, so that all brokers have to confirm it. */
+  /**
+   * Whether this metadata could cost the position or its epoch, so that all brokers have to confirm
+   * it.
+   */
   needsConfirmation(reportedLeader: PartitionLeader | number): boolean {
-    if (typeof reportedLeader === 'number')
-      return reportedLeader === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.#lastEpoch !== undefined;
+    if (typeof reportedLeader === 'number') {
+      return (
+        reportedLeader === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.#lastEpoch !== undefined
+      );
+    }
     const isUnexpected =
-      !isSameTopic(reportedLeader.topicId, this.topicId) && contradictsKnownLeader(reportedLeader, this.#lastLeaderSeenByClient);
+      !isSameTopic(reportedLeader.topicId, this.topicId) &&
+      contradictsKnownLeader(reportedLeader, this.#lastLeaderSeenByClient);
     return (
       !this.#isStale(reportedLeader) &&
       (isUnexpected || this.#isNewTopic(reportedLeader) || this.#isBeforePosition(reportedLeader))
     );
   }
 
-  /** Takes the leader from new metadata, or the error code that explains why there is none. Throws a Refusal without a leader. */
+  /**
+   * Takes the leader from new metadata, or the error code that explains why there is none. Throws a
+   * Refusal without a leader.
+   */
   updateLeader(reportedLeader: PartitionLeader | number): void {
     if (typeof reportedLeader === 'number') {
       this.#wasMissing ||= this.needsConfirmation(reportedLeader);
       throw createReadError(this, reportedLeader);
     }
-    if (this.#isStale(reportedLeader))
-      throw createReadError(this, ErrorCode.UNKNOWN_LEADER_EPOCH, 'the metadata names a former leader');
+    if (this.#isStale(reportedLeader)) {
+      throw createReadError(
+        this,
+        ErrorCode.UNKNOWN_LEADER_EPOCH,
+        'the metadata names a former leader',
+      );
+    }
     if (this.#isResetDue) this.#resetOffset('it has no committed offset');
     this.#isResetDue = false;
     if (this.#isNewTopic(reportedLeader)) {
-      if (this.#options.keepsTopicIds === true) throw createReadError(this, ErrorCode.UNKNOWN_TOPIC_ID, TOPIC_RECREATED_REASON);
+      if (this.#options.keepsTopicIds === true) {
+        throw createReadError(this, ErrorCode.UNKNOWN_TOPIC_ID, TOPIC_RECREATED_REASON);
+      }
       if (this.endOffset !== Infinity) throw this.#createPositionLostError(TOPIC_RECREATED_REASON);
       this.#resetOffset(TOPIC_RECREATED_REASON);
       // All its records were written after the reader had started.
       this.resetTimestamp = EARLIEST_TIMESTAMP;
-      this.#options.warn?.(`${toPartitionKey(this)} is read anew, because ${TOPIC_RECREATED_REASON}`);
+      this.#options.warn?.(
+        `${toPartitionKey(this)} is read anew, because ${TOPIC_RECREATED_REASON}`,
+      );
       this.topicId = ZERO_UUID;
     } else if (this.#isBeforePosition(reportedLeader)) {
       // The commit comes from another cluster, or this cluster was restored.
@@ -197,10 +239,15 @@ export class AssignedPartition implements TopicPartition {
   }
 
   #isStale(reportedLeader: PartitionLeader): boolean {
-    return isStaleLeader(reportedLeader, this.#knownLeader) || isStaleLeader(reportedLeader, this.#lastLeaderSeenByClient);
+    return (
+      isStaleLeader(reportedLeader, this.#knownLeader) ||
+      isStaleLeader(reportedLeader, this.#lastLeaderSeenByClient)
+    );
   }
 
-  /** Without ids, the signs are a time without the topic, and a leader epoch that has begun again. */
+  /**
+   * Without ids, the signs are a time without the topic, and a leader epoch that has begun again.
+   */
   #isNewTopic(reportedLeader: PartitionLeader): boolean {
     if (isSameTopic(reportedLeader.topicId, this.topicId)) return false;
     return this.#wasMissing || contradictsKnownLeader(reportedLeader, this.#knownLeader);
@@ -213,13 +260,21 @@ export class AssignedPartition implements TopicPartition {
   /** Applies `auto.offset.reset`. Throws a Refusal if it is `none`. */
   #resetOffset(reason: string): void {
     const { autoOffsetReset: policy } = this.#options;
-    if (policy === 'none') throw this.#createPositionLostError(`${reason}, and auto.offset.reset is none`);
+    if (policy === 'none') {
+      throw this.#createPositionLostError(`${reason}, and auto.offset.reset is none`);
+    }
     this.position = undefined;
-    if (typeof policy === 'object') this.resetTimestamp = Math.max(0, this.#kafka.clock.now() - policy.agoMs);
-    else this.resetTimestamp = policy === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP;
+    if (typeof policy === 'object') {
+      this.resetTimestamp = Math.max(0, this.#kafka.clock.now() - policy.agoMs);
+    } else {
+      this.resetTimestamp = policy === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP;
+    }
   }
 
-  /** `epochEndOffset`: where the epoch of the position ends in the leader's log. Returns true if the position has moved back. */
+  /**
+   * `epochEndOffset`: where the epoch of the position ends in the leader's log. Returns true if the
+   * position has moved back.
+   */
   validate(position: OffsetAndEpoch, epochEndOffset: OffsetResult): boolean {
     if (epochEndOffset.offset < 0 || epochEndOffset.leaderEpoch < 0) {
       this.#resetOffset(`the log was truncated before offset ${position.offset}`);
@@ -230,7 +285,9 @@ export class AssignedPartition implements TopicPartition {
       return false;
     }
     const reason = `the log was truncated from offset ${position.offset} to ${epochEndOffset.offset}`;
-    if (this.#options.autoOffsetReset === 'none') throw this.#createPositionLostError(`${reason}, and auto.offset.reset is none`);
+    if (this.#options.autoOffsetReset === 'none') {
+      throw this.#createPositionLostError(`${reason}, and auto.offset.reset is none`);
+    }
     this.#options.warn?.(`${toPartitionKey(this)} has lost records: ${reason}`);
     this.moveTo({ offset: epochEndOffset.offset, leaderEpoch: epochEndOffset.leaderEpoch });
     return true;
@@ -241,7 +298,8 @@ export class AssignedPartition implements TopicPartition {
     const errorCode = error instanceof Refusal ? error.error?.errorCode : undefined;
     // Java's consumer differs from its other clients in these two errors.
     const canRetry =
-      errorCode === ErrorCode.UNKNOWN_SERVER_ERROR || (errorCode !== ErrorCode.CORRUPT_MESSAGE && isTransient(error));
+      errorCode === ErrorCode.UNKNOWN_SERVER_ERROR ||
+      (errorCode !== ErrorCode.CORRUPT_MESSAGE && isTransient(error));
     if (!canRetry) throw error;
     const nowMs = this.#kafka.clock.monotonic();
     const outage = (this.outage ??= {
@@ -253,14 +311,20 @@ export class AssignedPartition implements TopicPartition {
     });
     if (outage.errorCode !== errorCode) outage.errorSinceMs = nowMs;
     outage.errorCode = errorCode;
-    const isMissing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.leader === undefined;
+    const isMissing =
+      errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.leader === undefined;
     const isDeleted = isMissing && nowMs - outage.errorSinceMs >= MISSING_TOPIC_GRACE_MS;
-    if (outage.retries.isExpired || (isDeleted && this.#options.requiresTopics === true)) throw error;
+    if (outage.retries.isExpired || (isDeleted && this.#options.requiresTopics === true)) {
+      throw error;
+    }
     outage.retryAtMs = nowMs + outage.retries.nextPauseMs();
     this.leader = undefined;
   }
 
-  /** The position no longer exists. The message for OFFSET_OUT_OF_RANGE in general would suggest another offset. */
+  /**
+   * The position no longer exists. The message for OFFSET_OUT_OF_RANGE in general would suggest
+   * another offset.
+   */
   #createPositionLostError(reason: string): Refusal {
     const subject = formatPartitionSubject(this);
     const error = { what: subject, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, errorMessage: reason };

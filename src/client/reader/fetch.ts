@@ -1,4 +1,7 @@
-/** Sends one Fetch request, and interprets the batches of its response. Source: Java's CompletedFetch. */
+/**
+ * Sends one Fetch request, and interprets the batches of its response. Source: Java's
+ * CompletedFetch.
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -51,21 +54,45 @@ export interface FetchedPartition extends TopicPartition {
 export const formatPartitionSubject = ({ topic, partition }: TopicPartition): string =>
   `partition ${partition} of topic ${topic}`;
 
-export function createReadError(partition: TopicPartition, errorCode: number, errorMessage?: string): Refusal {
+export function createReadError(
+  partition: TopicPartition,
+  errorCode: number,
+  errorMessage?: string,
+): Refusal {
   const subject = formatPartitionSubject(partition);
-  return createProtocolRefusal(`${subject} cannot be read`, { what: subject, errorCode, errorMessage });
+  return createProtocolRefusal(`${subject} cannot be read`, {
+    what: subject,
+    errorCode,
+    errorMessage,
+  });
 }
 
-export const createCorruptBatchError = (partition: TopicPartition, offset: number, reason: string): Refusal =>
-  createReadError(partition, ErrorCode.CORRUPT_MESSAGE, `the batch at offset ${offset} is corrupt: ${reason}`);
+export const createCorruptBatchError = (
+  partition: TopicPartition,
+  offset: number,
+  reason: string,
+): Refusal =>
+  createReadError(
+    partition,
+    ErrorCode.CORRUPT_MESSAGE,
+    `the batch at offset ${offset} is corrupt: ${reason}`,
+  );
 
 /** Throws a Refusal if the checksum is wrong. */
 export function checkCrc(partition: TopicPartition, batch: RecordBatch): void {
-  if (!batch.isValid)
-    throw createCorruptBatchError(partition, batch.baseOffset, `stored CRC ${batch.crc}, computed CRC ${batch.computeCrc()}`);
+  if (!batch.isValid) {
+    throw createCorruptBatchError(
+      partition,
+      batch.baseOffset,
+      `stored CRC ${batch.crc}, computed CRC ${batch.computeCrc()}`,
+    );
+  }
 }
 
-/** The keys come from `toPartitionKey`. A broker that throttles the client omits all partitions. Does not check CRCs. */
+/**
+ * The keys come from `toPartitionKey`. A broker that throttles the client omits all partitions.
+ * Does not check CRCs.
+ */
 export async function fetchFromLeader(
   kafka: Kafka,
   leader: number,
@@ -73,9 +100,16 @@ export async function fetchFromLeader(
   options: FetchOptions,
   signal?: AbortSignal,
 ): Promise<ReadonlyMap<string, FetchedPartition>> {
-  const { maxWaitMs = 0, minBytes = 1, maxBytes = MAX_BYTES, partitionMaxBytes = PARTITION_MAX_BYTES } = options;
+  const {
+    maxWaitMs = 0,
+    minBytes = 1,
+    maxBytes = MAX_BYTES,
+    partitionMaxBytes = PARTITION_MAX_BYTES,
+  } = options;
   const { isolationLevel = READ_UNCOMMITTED, rateLimiter } = options;
-  const topics = [...groupBy(positions, ({ topic, topicId }) => `${topic} ${topicId}`).values()].map((topicPositions) => ({
+  const topics = [
+    ...groupBy(positions, ({ topic, topicId }) => `${topic} ${topicId}`).values(),
+  ].map((topicPositions) => ({
     topic: topicPositions[0]?.topic ?? '',
     topicId: topicPositions[0]?.topicId ?? ZERO_UUID,
     partitions: topicPositions.map(({ partition, fetchOffset, currentLeaderEpoch = -1 }) => ({
@@ -92,7 +126,9 @@ export async function fetchFromLeader(
     brokerWaitMs: maxWaitMs,
     ...(maxWaitMs > 0 && { connectionKey: 'fetch' }),
     ...(signal && { signal }),
-    ...(topics.every(({ topicId }) => topicId !== ZERO_UUID) && { highestVersion: TOPIC_IDS_VERSION }),
+    ...(topics.every(({ topicId }) => topicId !== ZERO_UUID) && {
+      highestVersion: TOPIC_IDS_VERSION,
+    }),
   });
   throwOnErrorCode(`topic ${topics[0]?.topic}`, 'cannot be read', errorCode);
   const resultsByPartition = new Map<string, FetchedPartition>();
@@ -100,14 +136,20 @@ export async function fetchFromLeader(
   for (const { topic, topicId, partitions } of responses) {
     for (const data of partitions) {
       rateLimiter?.add(data.records?.length ?? 0);
-      const fetchedPartition = parsePartitionData(topic || (topicNameById.get(topicId) ?? ''), data);
+      const fetchedPartition = parsePartitionData(
+        topic || (topicNameById.get(topicId) ?? ''),
+        data,
+      );
       resultsByPartition.set(toPartitionKey(fetchedPartition), fetchedPartition);
     }
   }
   return resultsByPartition;
 }
 
-/** Reads once from one partition. Throws a Refusal for a wrong CRC, and for any error except OFFSET_OUT_OF_RANGE. */
+/**
+ * Reads once from one partition. Throws a Refusal for a wrong CRC, and for any error except
+ * OFFSET_OUT_OF_RANGE.
+ */
 export async function fetchOnce(
   kafka: Kafka,
   leader: number,
@@ -116,12 +158,18 @@ export async function fetchOnce(
   signal?: AbortSignal,
 ): Promise<FetchedPartition> {
   for (;;) {
-    const fetchedPartition = (await fetchFromLeader(kafka, leader, [position], options, signal)).get(toPartitionKey(position));
+    const fetchedPartition = (
+      await fetchFromLeader(kafka, leader, [position], options, signal)
+    ).get(toPartitionKey(position));
     // After a throttled response, the connection delays the next request.
     if (fetchedPartition === undefined) continue;
     const { errorCode, batches } = fetchedPartition;
-    if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) throw createReadError(position, errorCode);
-    if (options.checksCrcs ?? true) for (const batch of batches) checkCrc(position, batch);
+    if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) {
+      throw createReadError(position, errorCode);
+    }
+    if (options.checksCrcs ?? true) {
+      for (const batch of batches) checkCrc(position, batch);
+    }
     return fetchedPartition;
   }
 }
@@ -133,7 +181,11 @@ function parsePartitionData(topic: string, data: FetchResponsePartitionData): Fe
     if (records !== null) batches = parseBatches(trimIncompleteBatch(records));
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw createReadError({ topic, partition }, ErrorCode.CORRUPT_MESSAGE, `a batch is corrupt: ${error.message}`);
+    throw createReadError(
+      { topic, partition },
+      ErrorCode.CORRUPT_MESSAGE,
+      `a batch is corrupt: ${error.message}`,
+    );
   }
   return {
     topic,
@@ -152,11 +204,14 @@ function findAbortedBatches(
 ): ReadonlySet<RecordBatch> {
   const abortedBatches = new Set<RecordBatch>();
   if (transactions.length === 0) return abortedBatches;
-  const upcomingTransactions = transactions.toSorted((a, b) => Number(b.firstOffset - a.firstOffset));
+  const upcomingTransactions = transactions.toSorted((a, b) =>
+    Number(b.firstOffset - a.firstOffset),
+  );
   const producerIds = new Set<number>();
   for (const batch of batches) {
-    while (Number(upcomingTransactions.at(-1)?.firstOffset ?? Infinity) <= batch.lastOffset)
+    while (Number(upcomingTransactions.at(-1)?.firstOffset ?? Infinity) <= batch.lastOffset) {
       producerIds.add(Number(upcomingTransactions.pop()?.producerId));
+    }
     // Any marker ends the producer's transaction, even if compaction has left only its empty batch.
     if (batch.isControl) producerIds.delete(batch.producerId);
     else if (batch.isTransactional && producerIds.has(batch.producerId)) abortedBatches.add(batch);

@@ -16,14 +16,19 @@ export interface ConsumerRecord extends TopicPartition {
   readonly leaderEpoch: number;
 }
 
-/** The offset at which to continue, and the leader epoch of the record before it, or -1. Consumers commit both. */
+/**
+ * The offset at which to continue, and the leader epoch of the record before it, or -1. Consumers
+ * commit both.
+ */
 export interface OffsetAndEpoch {
   readonly offset: number;
   readonly leaderEpoch: number;
 }
 
 export interface RecordChunk extends TopicPartition {
-  /** Empty if only the position has moved: after a reset, or past markers, aborted records and gaps. */
+  /**
+   * Empty if only the position has moved: after a reset, or past markers, aborted records and gaps.
+   */
   readonly records: readonly ConsumerRecord[];
   readonly nextPosition: OffsetAndEpoch;
 }
@@ -34,8 +39,8 @@ export interface PollResult extends RecordChunk {
 }
 
 /**
- * Yields the records from the offset `startOffset` up to `endPosition`, without markers and aborted records. Yields the records before a corrupt
- * batch, and then throws a Refusal.
+ * Yields the records from the offset `startOffset` up to `endPosition`, without markers and aborted
+ * records. Yields the records before a corrupt batch, and then throws a Refusal.
  */
 export function* decodeRecordChunks(
   fetchedPartition: FetchedPartition,
@@ -65,7 +70,9 @@ export function* decodeRecordChunks(
       }
     } catch (error) {
       yield* flushChunk(records);
-      throw error instanceof DecodeError ? createCorruptBatchError(fetchedPartition, batch.baseOffset, error.message) : error;
+      throw error instanceof DecodeError
+        ? createCorruptBatchError(fetchedPartition, batch.baseOffset, error.message)
+        : error;
     }
     if (batch.lastOffset + 1 >= endPosition.offset) break;
   }

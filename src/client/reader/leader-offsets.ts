@@ -3,28 +3,48 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../kafka.ts';
-import { contradictsKnownLeader, type PartitionLeader, extractPartitionLeaders, getLastSeenLeaders } from '../leaders.ts';
+import {
+  contradictsKnownLeader,
+  type PartitionLeader,
+  extractPartitionLeaders,
+  getLastSeenLeaders,
+} from '../leaders.ts';
 import { groupByTopic, toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
 import { RetryBackoff } from '../retries.ts';
 import { createReadError } from './fetch.ts';
 import { CONSUMER_REPLICA_ID } from '../../wire/special-values.ts';
 
-/** Returns a function that gives the leader of each of these partitions, or the error code that explains why it has none. */
+/**
+ * Returns a function that gives the leader of each of these partitions, or the error code that
+ * explains why it has none.
+ */
 export async function fetchLeaderLookup(
   kafka: Kafka,
   partitions: readonly TopicPartition[],
   sendRequest = kafka.sendToAnyBroker,
 ): Promise<(partition: TopicPartition) => PartitionLeader | number> {
   const names = groupByTopic(partitions).map(([name]) => ({ name }));
-  const { brokers, topics } = await sendRequest('metadata', { topics: names, allowAutoTopicCreation: false });
+  const { brokers, topics } = await sendRequest('metadata', {
+    topics: names,
+    allowAutoTopicCreation: false,
+  });
   // A broker that has just started knows neither brokers nor topics.
   if (brokers.length === 0) return () => ErrorCode.LEADER_NOT_AVAILABLE;
-  const leadersByTopic = new Map<string | null, { readonly errorCode: number; readonly leaders: readonly PartitionLeader[] }>();
-  for (const topic of topics)
-    leadersByTopic.set(topic.name, { errorCode: topic.errorCode, leaders: await extractPartitionLeaders(kafka, topic) });
+  const leadersByTopic = new Map<
+    string | null,
+    { readonly errorCode: number; readonly leaders: readonly PartitionLeader[] }
+  >();
+  for (const topic of topics) {
+    leadersByTopic.set(topic.name, {
+      errorCode: topic.errorCode,
+      leaders: await extractPartitionLeaders(kafka, topic),
+    });
+  }
   return ({ topic, partition }) => {
     const leader = leadersByTopic.get(topic)?.leaders[partition];
-    if (leader === undefined) return leadersByTopic.get(topic)?.errorCode || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    if (leader === undefined) {
+      return leadersByTopic.get(topic)?.errorCode || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    }
     return leader.nodeId < 0 ? ErrorCode.LEADER_NOT_AVAILABLE : leader;
   };
 }
@@ -44,11 +64,18 @@ type OffsetLookup = (partition: TopicPartition) => OffsetResult;
 
 function createOffsetLookup(entries: readonly (readonly [string, OffsetResult])[]): OffsetLookup {
   const resultByPartition = new Map(entries);
-  const missingResult = { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, offset: -1, leaderEpoch: -1 };
+  const missingResult = {
+    errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    offset: -1,
+    leaderEpoch: -1,
+  };
   return (partition) => resultByPartition.get(toPartitionKey(partition)) ?? missingResult;
 }
 
-/** Finds the first offset with a timestamp or a later one. A time after the last record gives the end of the partition. */
+/**
+ * Finds the first offset with a timestamp or a later one. A time after the last record gives the
+ * end of the partition.
+ */
 export async function listOffsets(
   kafka: Kafka,
   leader: number,
@@ -62,7 +89,10 @@ export async function listOffsets(
       isolationLevel,
       topics: groupByTopic(partitions).map(([name, topicPartitions]) => ({
         name,
-        partitions: topicPartitions.map((topicPartition) => ({ ...topicPartition, partitionIndex: topicPartition.partition })),
+        partitions: topicPartitions.map((topicPartition) => ({
+          ...topicPartition,
+          partitionIndex: topicPartition.partition,
+        })),
       })),
     });
     return createOffsetLookup(
@@ -83,11 +113,16 @@ export async function listOffsets(
   const lookUpOffset = await requestOffsets(requestedPartitions);
   return (partition) => {
     const result = lookUpOffset(partition);
-    return result.errorCode === ErrorCode.NONE && result.offset < 0 ? lookUpEndOffset(partition) : result;
+    return result.errorCode === ErrorCode.NONE && result.offset < 0
+      ? lookUpEndOffset(partition)
+      : result;
   };
 }
 
-/** Finds the offset at which each `leaderEpoch` ends in the leader's log. Both results are -1 if the log has no such epoch. */
+/**
+ * Finds the offset at which each `leaderEpoch` ends in the leader's log. Both results are -1 if the
+ * log has no such epoch.
+ */
 export async function fetchEpochEndOffsets(
   kafka: Kafka,
   leader: number,
@@ -107,7 +142,10 @@ export async function fetchEpochEndOffsets(
   );
 }
 
-/** Like `listOffsets`, by partition of one topic. Follows the leaders until the timeout, and then throws a Refusal. */
+/**
+ * Like `listOffsets`, by partition of one topic. Follows the leaders until the timeout, and then
+ * throws a Refusal.
+ */
 export async function fetchOffsetsForTime(
   kafka: Kafka,
   { topic, partitions }: { readonly topic: string; readonly partitions: readonly number[] },
@@ -121,19 +159,27 @@ export async function fetchOffsetsForTime(
     const requestedPartitions = topicPartitions.map((topicPartition) => {
       const leader = leaderOf(topicPartition);
       if (typeof leader === 'number') throw createReadError(topicPartition, leader);
-      if (!contradictsKnownLeader(leader, lastSeenLeaders.get(toPartitionKey(topicPartition))))
+      if (!contradictsKnownLeader(leader, lastSeenLeaders.get(toPartitionKey(topicPartition)))) {
         lastSeenLeaders.set(toPartitionKey(topicPartition), leader);
-      return { ...topicPartition, nodeId: leader.nodeId, currentLeaderEpoch: leader.epoch, timestamp };
+      }
+      return {
+        ...topicPartition,
+        nodeId: leader.nodeId,
+        currentLeaderEpoch: leader.epoch,
+        timestamp,
+      };
     });
     const offsets = new Map(partitions.map((partition) => [partition, -1]));
-    const leaderRequests = [...groupBy(requestedPartitions, ({ nodeId }) => nodeId)].map(async ([nodeId, leaderPartitions]) => {
-      const lookUpOffset = await listOffsets(kafka, nodeId, leaderPartitions, isolationLevel);
-      for (const topicPartition of leaderPartitions) {
-        const { errorCode, offset } = lookUpOffset(topicPartition);
-        if (errorCode !== ErrorCode.NONE) throw createReadError(topicPartition, errorCode);
-        offsets.set(topicPartition.partition, offset);
-      }
-    });
+    const leaderRequests = [...groupBy(requestedPartitions, ({ nodeId }) => nodeId)].map(
+      async ([nodeId, leaderPartitions]) => {
+        const lookUpOffset = await listOffsets(kafka, nodeId, leaderPartitions, isolationLevel);
+        for (const topicPartition of leaderPartitions) {
+          const { errorCode, offset } = lookUpOffset(topicPartition);
+          if (errorCode !== ErrorCode.NONE) throw createReadError(topicPartition, errorCode);
+          offsets.set(topicPartition.partition, offset);
+        }
+      },
+    );
     await Promise.all(leaderRequests);
     return offsets;
   });

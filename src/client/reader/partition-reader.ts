@@ -1,8 +1,10 @@
 /**
- * Reads partitions from their leaders, like Java's consumer after `assign`. Changes nothing in the cluster.
+ * Reads partitions from their leaders, like Java's consumer after `assign`. Changes nothing in the
+ * cluster.
  *
- * Invariants: each leader has at most one request in flight, and each partition is in at most one request. A leader gets its next
- * fetch only when the caller has begun the last partition of its previous response, which bounds the memory.
+ * Invariants: each leader has at most one request in flight, and each partition is in at most one
+ * request. A leader gets its next fetch only when the caller has begun the last partition of its
+ * previous response, which bounds the memory.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
@@ -10,11 +12,21 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
 import type { SendRequest, Kafka } from '../kafka.ts';
 import { confirmWithAllBrokers } from '../leaders.ts';
-import { MIN_METADATA_AGE_MS, METADATA_MAX_AGE_MS, PARTITION_DISCOVERY_INTERVAL_MS, fetchTopic } from '../metadata.ts';
+import {
+  MIN_METADATA_AGE_MS,
+  METADATA_MAX_AGE_MS,
+  PARTITION_DISCOVERY_INTERVAL_MS,
+  fetchTopic,
+} from '../metadata.ts';
 import { toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
 import { AssignedPartition, type Assignment, type ReaderOptions } from './assigned-partition.ts';
 import { type FetchedPartition, fetchFromLeader, createReadError } from './fetch.ts';
-import { type OffsetAndEpoch, type RecordChunk, decodeRecordChunks, type PollResult } from './fetched-records.ts';
+import {
+  type OffsetAndEpoch,
+  type RecordChunk,
+  decodeRecordChunks,
+  type PollResult,
+} from './fetched-records.ts';
 import { fetchEpochEndOffsets, fetchLeaderLookup, listOffsets } from './leader-offsets.ts';
 import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
@@ -24,7 +36,9 @@ const MAX_WAIT_MS = 500;
 const WARN_AFTER_MS = 2000;
 /** Stands for a node id, for requests that go to any broker. */
 const ANY_BROKER = -1;
-const UNCONFIRMED_METADATA_REASON = 'a broker tells of a former leader or another topic, and not all brokers confirm that';
+
+const UNCONFIRMED_METADATA_REASON =
+  'a broker tells of a former leader or another topic, and not all brokers confirm that';
 
 /** A response for one partition that the caller has not received yet. */
 interface CompletedFetch {
@@ -37,8 +51,9 @@ interface CompletedFetch {
 
 type PositionedPartition = AssignedPartition & { readonly position: OffsetAndEpoch };
 
-const hasPosition = (assignedPartition: AssignedPartition): assignedPartition is PositionedPartition =>
-  assignedPartition.position !== undefined;
+const hasPosition = (
+  assignedPartition: AssignedPartition,
+): assignedPartition is PositionedPartition => assignedPartition.position !== undefined;
 
 export class PartitionReader {
   readonly #kafka: Kafka;
@@ -70,17 +85,25 @@ export class PartitionReader {
   /** Adds a partition, or moves its position. */
   assign(assignment: Assignment): void {
     this.unassign(assignment);
-    this.#assignedPartitions.set(toPartitionKey(assignment), new AssignedPartition(this.#kafka, assignment, this.#options));
+    this.#assignedPartitions.set(
+      toPartitionKey(assignment),
+      new AssignedPartition(this.#kafka, assignment, this.#options),
+    );
   }
 
-  /** Watches a topic that has `knownCount` partitions, and reads each added partition from its beginning. For one topic. */
+  /**
+   * Watches a topic that has `knownCount` partitions, and reads each added partition from its
+   * beginning. For one topic.
+   */
   watchForNewPartitions(topic: string, knownCount: number): void {
     const checkPartitionCount = async (): Promise<void> => {
       // The requests for the other partitions report what is wrong.
-      const currentCount = (await fetchTopic(this.#kafka, topic).catch(() => undefined))?.partitions.length ?? 0;
+      const currentCount =
+        (await fetchTopic(this.#kafka, topic).catch(() => undefined))?.partitions.length ?? 0;
       if (this.#closeController.signal.aborted) return;
-      for (let partition = knownCount; partition < currentCount; partition++)
+      for (let partition = knownCount; partition < currentCount; partition++) {
         this.assign({ topic, partition, start: 'earliest' });
+      }
       this.watchForNewPartitions(topic, Math.max(knownCount, currentCount));
     };
     this.#partitionDiscoveryTimer = this.#kafka.clock.after(
@@ -106,8 +129,9 @@ export class PartitionReader {
   }
 
   /**
-   * Waits for the next records of one partition. Returns undefined after the signal, after `close`, and when all partitions have
-   * reached their end offsets. Without partitions, it waits for `assign`. Throws a Refusal. Only one call may wait at a time.
+   * Waits for the next records of one partition. Returns undefined after the signal, after `close`,
+   * and when all partitions have reached their end offsets. Without partitions, it waits for
+   * `assign`. Throws a Refusal. Only one call may wait at a time.
    */
   async poll(signal?: AbortSignal): Promise<PollResult | undefined> {
     const wake = (): void => this.#wake();
@@ -118,7 +142,12 @@ export class PartitionReader {
         const pollResult = this.#takeNextChunk();
         if (pollResult !== undefined) return pollResult;
         if (this.#failure !== undefined) throw this.#failure.error;
-        if (this.#assignedPartitions.size > 0 && [...this.#assignedPartitions.values()].every(({ isAtEnd }) => isAtEnd)) break;
+        if (
+          this.#assignedPartitions.size > 0 &&
+          [...this.#assignedPartitions.values()].every(({ isAtEnd }) => isAtEnd)
+        ) {
+          break;
+        }
         await new Promise<void>((resolve) => (this.#wake = resolve));
       }
       return undefined;
@@ -130,7 +159,13 @@ export class PartitionReader {
   /** Polls until the end, and closes the reader when the loop ends. */
   async *[Symbol.asyncIterator](): AsyncGenerator<PollResult, void> {
     try {
-      for (let pollResult = await this.poll(); pollResult !== undefined; pollResult = await this.poll()) yield pollResult;
+      for (
+        let pollResult = await this.poll();
+        pollResult !== undefined;
+        pollResult = await this.poll()
+      ) {
+        yield pollResult;
+      }
     } finally {
       this.close();
     }
@@ -148,7 +183,9 @@ export class PartitionReader {
       try {
         const currentFetch = this.#currentFetch;
         const chunk = currentFetch?.chunks.next();
-        if (currentFetch !== undefined && chunk?.done === false) return { ...chunk.value, topicId: currentFetch.topicId };
+        if (currentFetch !== undefined && chunk?.done === false) {
+          return { ...chunk.value, topicId: currentFetch.topicId };
+        }
       } catch (error) {
         // Later responses would skip the corrupt batch.
         this.#failure = { error };
@@ -177,38 +214,63 @@ export class PartitionReader {
     );
     // An isolated leader never reports that it was replaced.
     if (nowMs >= this.#metadataExpiresAtMs) this.#invalidateLeaders();
-    const getRetryAtMs = ({ leader, outage }: AssignedPartition): number => (leader === undefined ? (outage?.retryAtMs ?? 0) : 0);
+    const getRetryAtMs = ({ leader, outage }: AssignedPartition): number =>
+      leader === undefined ? (outage?.retryAtMs ?? 0) : 0;
     const nextRetryAtMs = idlePartitions.reduce(
       (earliestMs, assignedPartition) =>
-        getRetryAtMs(assignedPartition) > nowMs ? Math.min(earliestMs, getRetryAtMs(assignedPartition)) : earliestMs,
+        getRetryAtMs(assignedPartition) > nowMs
+          ? Math.min(earliestMs, getRetryAtMs(assignedPartition))
+          : earliestMs,
       Infinity,
     );
-    if (nextRetryAtMs !== Infinity) this.#retryTimer = clock.after(Math.ceil(nextRetryAtMs - nowMs), () => this.#sendRequests());
-    for (const [nodeId, partitions] of groupBy(idlePartitions, ({ leader }) => leader?.nodeId ?? ANY_BROKER)) {
+    if (nextRetryAtMs !== Infinity) {
+      this.#retryTimer = clock.after(Math.ceil(nextRetryAtMs - nowMs), () => this.#sendRequests());
+    }
+    for (const [nodeId, partitions] of groupBy(
+      idlePartitions,
+      ({ leader }) => leader?.nodeId ?? ANY_BROKER,
+    )) {
       if (this.#busyNodeIds.has(nodeId)) continue;
-      const partitionsWithoutPosition = partitions.filter((assignedPartition) => !hasPosition(assignedPartition));
+      const partitionsWithoutPosition = partitions.filter(
+        (assignedPartition) => !hasPosition(assignedPartition),
+      );
       const positionedPartitions = partitions.filter(hasPosition);
-      const partitionsToValidate = positionedPartitions.filter(({ needsValidation }) => needsValidation);
+      const partitionsToValidate = positionedPartitions.filter(
+        ({ needsValidation }) => needsValidation,
+      );
       if (nodeId === ANY_BROKER) {
         // One response serves all partitions without a leader, as soon as the first of them is due.
-        if (partitions.some((assignedPartition) => getRetryAtMs(assignedPartition) <= nowMs))
+        if (partitions.some((assignedPartition) => getRetryAtMs(assignedPartition) <= nowMs)) {
           void this.#send(nodeId, partitions, () => this.#findLeaders(partitions));
-      } else if (partitionsWithoutPosition.length > 0)
-        void this.#send(nodeId, partitionsWithoutPosition, () => this.#findPositions(nodeId, partitionsWithoutPosition));
-      else if (partitionsToValidate.length > 0)
-        void this.#send(nodeId, partitionsToValidate, () => this.#validate(nodeId, partitionsToValidate));
-      else if (!this.#hasCompletedFetchFrom(nodeId))
-        void this.#send(nodeId, positionedPartitions, () => this.#fetch(nodeId, positionedPartitions));
+        }
+      } else if (partitionsWithoutPosition.length > 0) {
+        void this.#send(nodeId, partitionsWithoutPosition, () =>
+          this.#findPositions(nodeId, partitionsWithoutPosition),
+        );
+      } else if (partitionsToValidate.length > 0) {
+        void this.#send(nodeId, partitionsToValidate, () =>
+          this.#validate(nodeId, partitionsToValidate),
+        );
+      } else if (!this.#hasCompletedFetchFrom(nodeId)) {
+        void this.#send(nodeId, positionedPartitions, () =>
+          this.#fetch(nodeId, positionedPartitions),
+        );
+      }
     }
   }
 
   #invalidateLeaders(): void {
     this.#metadataExpiresAtMs = Infinity;
     this.#kafka.markMetadataSuspect?.();
-    for (const assignedPartition of this.#assignedPartitions.values()) assignedPartition.invalidateLeader();
+    for (const assignedPartition of this.#assignedPartitions.values()) {
+      assignedPartition.invalidateLeader();
+    }
   }
 
-  /** `request` resolves with a function that applies its response to one partition, or throws that partition's error. */
+  /**
+   * `request` resolves with a function that applies its response to one partition, or throws that
+   * partition's error.
+   */
   async #send<P extends AssignedPartition>(
     nodeId: number,
     partitions: readonly P[],
@@ -222,7 +284,9 @@ export class PartitionReader {
     this.#busyNodeIds.delete(nodeId);
     if (this.#closeController.signal.aborted || this.#failure !== undefined) return;
     for (const assignedPartition of partitions) {
-      if (this.#assignedPartitions.get(toPartitionKey(assignedPartition)) !== assignedPartition) continue;
+      if (this.#assignedPartitions.get(toPartitionKey(assignedPartition)) !== assignedPartition) {
+        continue;
+      }
       try {
         applyResponse(assignedPartition);
       } catch (error) {
@@ -230,7 +294,9 @@ export class PartitionReader {
       }
       assignedPartition.finishRequest();
     }
-    this.#hasWarned &&= [...this.#assignedPartitions.values()].some(({ outage, isAtEnd }) => outage !== undefined && !isAtEnd);
+    this.#hasWarned &&= [...this.#assignedPartitions.values()].some(
+      ({ outage, isAtEnd }) => outage !== undefined && !isAtEnd,
+    );
     this.#sendRequests();
     this.#wake();
   }
@@ -242,8 +308,13 @@ export class PartitionReader {
       this.#failure ??= { error };
       return;
     }
-    if (this.#hasWarned || this.#kafka.clock.monotonic() - (assignedPartition.outage?.sinceMs ?? Infinity) < WARN_AFTER_MS)
+    if (
+      this.#hasWarned ||
+      this.#kafka.clock.monotonic() - (assignedPartition.outage?.sinceMs ?? Infinity) <
+        WARN_AFTER_MS
+    ) {
       return;
+    }
     this.#hasWarned = true;
     this.#options.warn?.(`${getErrorMessage(error)} (still trying)`);
   }
@@ -252,15 +323,23 @@ export class PartitionReader {
     const kafka = this.#kafka;
     const leaderOf = await fetchLeaderLookup(kafka, partitions);
     const unconfirmedPartitions = new Set(
-      partitions.filter((assignedPartition) => assignedPartition.needsConfirmation(leaderOf(assignedPartition))),
+      partitions.filter((assignedPartition) =>
+        assignedPartition.needsConfirmation(leaderOf(assignedPartition)),
+      ),
     );
     const checkBroker = async (sendRequest: SendRequest): Promise<boolean> => {
-      const getReportedLeader = await fetchLeaderLookup(kafka, [...unconfirmedPartitions], sendRequest);
+      const getReportedLeader = await fetchLeaderLookup(
+        kafka,
+        [...unconfirmedPartitions],
+        sendRequest,
+      );
       return [...unconfirmedPartitions].every((assignedPartition) =>
         assignedPartition.needsConfirmation(getReportedLeader(assignedPartition)),
       );
     };
-    if (unconfirmedPartitions.size > 0 && (await confirmWithAllBrokers(kafka, checkBroker))) unconfirmedPartitions.clear();
+    if (unconfirmedPartitions.size > 0 && (await confirmWithAllBrokers(kafka, checkBroker))) {
+      unconfirmedPartitions.clear();
+    }
     this.#metadataExpiresAtMs = Math.min(
       this.#metadataExpiresAtMs,
       kafka.clock.monotonic() + this.#getMetadataMaxAgeMs(METADATA_MAX_AGE_MS),
@@ -268,8 +347,13 @@ export class PartitionReader {
     let isMetadataMarkedSuspect = false;
     return (assignedPartition: AssignedPartition): void => {
       try {
-        if (unconfirmedPartitions.has(assignedPartition))
-          throw createReadError(assignedPartition, ErrorCode.LEADER_NOT_AVAILABLE, UNCONFIRMED_METADATA_REASON);
+        if (unconfirmedPartitions.has(assignedPartition)) {
+          throw createReadError(
+            assignedPartition,
+            ErrorCode.LEADER_NOT_AVAILABLE,
+            UNCONFIRMED_METADATA_REASON,
+          );
+        }
         assignedPartition.updateLeader(leaderOf(assignedPartition));
       } catch (error) {
         if (!isMetadataMarkedSuspect) kafka.markMetadataSuspect?.();
@@ -307,9 +391,12 @@ export class PartitionReader {
     const lookUpOffset = await fetchEpochEndOffsets(this.#kafka, nodeId, requestedPartitions);
     return (assignedPartition: PositionedPartition): void => {
       const epochEndOffset = lookUpOffset(assignedPartition);
-      if (epochEndOffset.errorCode !== ErrorCode.NONE) throw createReadError(assignedPartition, epochEndOffset.errorCode);
-      if (assignedPartition.validate(assignedPartition.position, epochEndOffset))
+      if (epochEndOffset.errorCode !== ErrorCode.NONE) {
+        throw createReadError(assignedPartition, epochEndOffset.errorCode);
+      }
+      if (assignedPartition.validate(assignedPartition.position, epochEndOffset)) {
         this.#reportPositionChange(assignedPartition, assignedPartition.position);
+      }
     };
   }
 
@@ -329,15 +416,25 @@ export class PartitionReader {
       topicId: assignedPartition.leader?.topicId,
       fetchOffset: assignedPartition.position.offset,
     }));
-    const response = await fetchFromLeader(this.#kafka, nodeId, positions, this.#options, this.#closeController.signal);
+    const response = await fetchFromLeader(
+      this.#kafka,
+      nodeId,
+      positions,
+      this.#options,
+      this.#closeController.signal,
+    );
     const isEmpty = [...response.values()].every(({ batches }) => batches.length === 0);
     return (assignedPartition: PositionedPartition): void => {
       const fetchedPartition = response.get(toPartitionKey(assignedPartition));
       if (fetchedPartition === undefined) return;
-      if (fetchedPartition.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE)
+      if (fetchedPartition.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
         return assignedPartition.handleOffsetOutOfRange(assignedPartition.position.offset);
-      if (fetchedPartition.errorCode !== ErrorCode.NONE) throw createReadError(assignedPartition, fetchedPartition.errorCode);
-      // A new leader may not know yet that the records are committed. After a truncation, they may never come.
+      }
+      if (fetchedPartition.errorCode !== ErrorCode.NONE) {
+        throw createReadError(assignedPartition, fetchedPartition.errorCode);
+      }
+      // A new leader may not know yet that the records are committed. After a truncation, they may
+      // never come.
       if (isEmpty && assignedPartition.endOffset !== Infinity) {
         const reason = `its leader has no records from offset ${assignedPartition.position.offset} to ${assignedPartition.endOffset}`;
         throw createReadError(assignedPartition, ErrorCode.OFFSET_NOT_AVAILABLE, reason);
@@ -347,7 +444,11 @@ export class PartitionReader {
     };
   }
 
-  #receive(nodeId: number, assignedPartition: PositionedPartition, fetchedPartition: FetchedPartition): void {
+  #receive(
+    nodeId: number,
+    assignedPartition: PositionedPartition,
+    fetchedPartition: FetchedPartition,
+  ): void {
     const lastBatch = fetchedPartition.batches.at(-1);
     const fetchOffset = assignedPartition.position.offset;
     if (lastBatch === undefined || lastBatch.lastOffset < fetchOffset) return;
@@ -357,9 +458,20 @@ export class PartitionReader {
       leaderEpoch: lastBatch.partitionLeaderEpoch,
     };
     assignedPartition.moveTo(nextPosition);
-    const chunks = decodeRecordChunks(fetchedPartition, fetchOffset, nextPosition, this.#options.checksCrcs ?? true);
-    this.#completedFetches.push({ assignedPartition, nodeId, topicId: assignedPartition.topicId, chunks });
-    // Brokers fill a response in the order of the request, so the other partitions come first next time.
+    const chunks = decodeRecordChunks(
+      fetchedPartition,
+      fetchOffset,
+      nextPosition,
+      this.#options.checksCrcs ?? true,
+    );
+    this.#completedFetches.push({
+      assignedPartition,
+      nodeId,
+      topicId: assignedPartition.topicId,
+      chunks,
+    });
+    // Brokers fill a response in the order of the request, so the other partitions come first next
+    // time.
     this.#assignedPartitions.delete(toPartitionKey(assignedPartition));
     this.#assignedPartitions.set(toPartitionKey(assignedPartition), assignedPartition);
   }

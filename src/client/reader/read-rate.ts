@@ -1,8 +1,14 @@
-/** Limits how many bytes a second are read from a cluster, so that searches leave its network and disks to others. */
+/**
+ * Limits how many bytes a second are read from a cluster, so that searches leave its network and
+ * disks to others.
+ */
 import type { ReadRateLimiter } from '../kafka.ts';
 import type { Clock } from '../../world/clock.ts';
 
-/** The first page of a topic with many partitions is not delayed: after a pause, this many seconds' worth is read at once. */
+/**
+ * The first page of a topic with many partitions is not delayed: after a pause, this many seconds'
+ * worth is read at once.
+ */
 const BURST_MS = 2000;
 
 export class ByteRateLimiter implements ReadRateLimiter {
@@ -18,8 +24,9 @@ export class ByteRateLimiter implements ReadRateLimiter {
 
   /** Waits until the limit allows another request. */
   async waitForTurn(): Promise<void> {
-    for (let waitMs = this.#computeWaitMs(); waitMs > 0; waitMs = this.#computeWaitMs())
+    for (let waitMs = this.#computeWaitMs(); waitMs > 0; waitMs = this.#computeWaitMs()) {
       await new Promise<void>((resolve) => void this.#clock.after(waitMs, resolve));
+    }
   }
 
   #computeWaitMs(): number {
@@ -27,6 +34,8 @@ export class ByteRateLimiter implements ReadRateLimiter {
   }
 
   add(bytes: number): void {
-    this.#nextAllowedAtMs = Math.max(this.#nextAllowedAtMs, this.#clock.monotonic() - BURST_MS) + bytes / this.#bytesPerMs;
+    this.#nextAllowedAtMs =
+      Math.max(this.#nextAllowedAtMs, this.#clock.monotonic() - BURST_MS) +
+      bytes / this.#bytesPerMs;
   }
 }

@@ -10,7 +10,10 @@ export interface StoredOutcome {
   readonly partition: number;
   /** -1 if the broker does not tell it. */
   readonly offset: number;
-  /** The record was sent again so that the broker cannot recognize it, although an earlier attempt may have stored it. */
+  /**
+   * The record was sent again so that the broker cannot recognize it, although an earlier attempt
+   * may have stored it.
+   */
   readonly mayBeDuplicated: boolean;
 }
 
@@ -21,7 +24,11 @@ export interface FailedOutcome {
 
 export type DeliveryOutcome = StoredOutcome | FailedOutcome;
 
-const TOO_LARGE_ERROR_CODES: readonly number[] = [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE];
+const TOO_LARGE_ERROR_CODES: readonly number[] = [
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+];
+
 const RECORD_LEVEL_ERROR_CODES: readonly number[] = [
   ...TOO_LARGE_ERROR_CODES,
   ErrorCode.INVALID_RECORD,
@@ -45,14 +52,20 @@ const PRE_APPEND_ERROR_CODES: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_PRODUCER_ID,
 ]);
 
-export const getRefusalErrorCode = (refusal: Refusal): number => refusal.error?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+export const getRefusalErrorCode = (refusal: Refusal): number =>
+  refusal.error?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
 
-export const isTooLarge = (refusal: Refusal): boolean => TOO_LARGE_ERROR_CODES.includes(getRefusalErrorCode(refusal));
+export const isTooLarge = (refusal: Refusal): boolean =>
+  TOO_LARGE_ERROR_CODES.includes(getRefusalErrorCode(refusal));
 
 /** True for errors that concern single records, so that the broker may accept the other records. */
-export const isRecordLevelError = (refusal: Refusal): boolean => RECORD_LEVEL_ERROR_CODES.includes(getRefusalErrorCode(refusal));
+export const isRecordLevelError = (refusal: Refusal): boolean =>
+  RECORD_LEVEL_ERROR_CODES.includes(getRefusalErrorCode(refusal));
 
-/** A broker that loses the leadership while it waits for its followers has appended the batch, and the new leader may have it. */
+/**
+ * A broker that loses the leadership while it waits for its followers has appended the batch, and
+ * the new leader may have it.
+ */
 export function mayHaveStored(refusal: Refusal, acks = ACKS_ALL): boolean {
   if (refusal instanceof NotSent) return false;
   return getRefusalErrorCode(refusal) === ErrorCode.NOT_LEADER_OR_FOLLOWER

@@ -1,9 +1,10 @@
 /**
  * The batches of one partition that have no outcome yet: their order, sequence numbers and retries.
  *
- * Invariants: a batch that the broker may have stored keeps its sequence number, so that the broker recognizes it. Only the error
- * of the first batch decides anything, because later batches may have failed because of it. Several batches are in flight only
- * after the broker has stored one in this epoch: a broker accepts any sequence number from a producer that it does not know.
+ * Invariants: a batch that the broker may have stored keeps its sequence number, so that the broker
+ * recognizes it. Only the error of the first batch decides anything, because later batches may have
+ * failed because of it. Several batches are in flight only after the broker has stored one in this
+ * epoch: a broker accepts any sequence number from a producer that it does not know.
  *
  * Source: RecordAccumulator, Sender and TransactionManager of Apache Kafka's producer.
  */
@@ -84,7 +85,10 @@ export class PartitionQueue {
   /** Brokers keep the epoch for each partition, so each queue raises its own. */
   #producer: ProducerId | undefined;
   #nextSequence = 0;
-  /** A batch with a sequence number has failed, so the broker may reject all later numbers of this epoch. */
+  /**
+   * A batch with a sequence number has failed, so the broker may reject all later numbers of this
+   * epoch.
+   */
   #hasSequenceGap = false;
   /** The last answer was a success, and came in order. */
   #wasLastAckInOrder = false;
@@ -128,7 +132,11 @@ export class PartitionQueue {
     if (lastBatch !== undefined && !lastBatch.wasSent) {
       const bytes =
         lastBatch.bytes +
-        sizeOfRecord(record, lastBatch.records.length, record.timestamp - (lastBatch.records[0]?.timestamp ?? 0));
+        sizeOfRecord(
+          record,
+          lastBatch.records.length,
+          record.timestamp - (lastBatch.records[0]?.timestamp ?? 0),
+        );
       if (bytes <= this.#batchBytes) {
         lastBatch.records.push(record);
         lastBatch.bytes = bytes;
@@ -140,13 +148,21 @@ export class PartitionQueue {
     this.#batches.push(batch);
   }
 
-  /** When the next batch can be sent to this leader. Infinite if there is none, or if it has to wait for an answer. */
+  /**
+   * When the next batch can be sent to this leader. Infinite if there is none, or if it has to wait
+   * for an answer.
+   */
   getReadyAtMs(leader: number, lingerMs: number): number {
     const batch = this.#batches[this.#inFlightCount];
     if (batch === undefined || this.needsProducerId) return Infinity;
-    if (this.#inFlightCount > 0 && (leader !== this.#inFlightLeaderId || batch.wasSent || !this.#canSendAnotherBatch()))
+    if (
+      this.#inFlightCount > 0 &&
+      (leader !== this.#inFlightLeaderId || batch.wasSent || !this.#canSendAnotherBatch())
+    ) {
       return Infinity;
-    const isFull = batch.wasSent || batch !== this.#batches.at(-1) || batch.bytes >= this.#batchBytes;
+    }
+    const isFull =
+      batch.wasSent || batch !== this.#batches.at(-1) || batch.bytes >= this.#batchBytes;
     return Math.max(this.#retryAtMs, batch.createdMs + (isFull ? 0 : lingerMs));
   }
 
@@ -158,14 +174,16 @@ export class PartitionQueue {
   /** Returns the next batch, which has to be ready, and its bytes. */
   takeNextBatch(leader: number): { readonly batch: ProducerBatch; readonly encodedBatch: Buffer } {
     const batch = this.#batches[this.#inFlightCount] as ProducerBatch;
-    if (this.#producer !== undefined && this.#mustResetSequences())
+    if (this.#producer !== undefined && this.#mustResetSequences()) {
       this.resetSequences({ ...this.#producer, producerEpoch: this.#producer.producerEpoch + 1 });
+    }
     if (this.#producer !== undefined && batch.producerState === undefined) {
       batch.producerState = { ...this.#producer, baseSequence: this.#nextSequence };
       this.#nextSequence = (this.#nextSequence + batch.records.length) % SEQUENCE_MODULUS;
     }
     const { codec = 0, compressionLevel } = this.#owner.options;
-    const compression = compressionLevel === undefined ? { codec } : { codec, level: compressionLevel };
+    const compression =
+      compressionLevel === undefined ? { codec } : { codec, level: compressionLevel };
     batch.encodedBatch ??= buildBatch({
       baseOffset: 0,
       partitionLeaderEpoch: -1,
@@ -193,32 +211,47 @@ export class PartitionQueue {
     }
   }
 
-  /** Takes the broker's answer, or the reason why there is none. Returns true if the partition may have another leader. */
+  /**
+   * Takes the broker's answer, or the reason why there is none. Returns true if the partition may
+   * have another leader.
+   */
   handleResponse(batch: ProducerBatch, response: PartitionProduceResult | Refusal): boolean {
     this.#inFlightCount--;
     batch.isInFlight = false;
     const index = this.#batches.indexOf(batch);
     if (index < 0) return true;
-    if (response instanceof Refusal) this.#handleBatchError(batch, response, true);
-    else if (response.errorCode === ErrorCode.NONE) this.#completeBatch(index, Number(response.baseOffset));
-    else if (response.errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) this.#completeBatch(index, -1);
-    else
+    if (response instanceof Refusal) {
+      this.#handleBatchError(batch, response, true);
+    } else if (response.errorCode === ErrorCode.NONE) {
+      this.#completeBatch(index, Number(response.baseOffset));
+    } else if (response.errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
+      this.#completeBatch(index, -1);
+    } else {
       this.#handleBatchError(
         batch,
         this.#createRefusal(response.errorCode, response.errorMessage),
         Number(response.logStartOffset) >= 0,
       );
+    }
     if (this.#stopReason !== undefined) this.failWaiting(this.#stopReason);
     return !this.#wasLastAckInOrder && isTransient(this.#lastRefusal);
   }
 
-  /** Fails the batches that are past their deadline. `metadataError` is the reason why the writer has no metadata. */
+  /**
+   * Fails the batches that are past their deadline. `metadataError` is the reason why the writer
+   * has no metadata.
+   */
   expire(nowMs: number, metadataError: Refusal | undefined): void {
     while (this.expiryMs <= nowMs) {
       const batch = this.#batches[0] as ProducerBatch;
-      const fallbackErrorCode = batch.isInFlight ? ErrorCode.REQUEST_TIMED_OUT : ErrorCode.LEADER_NOT_AVAILABLE;
-      const { kind, message, error } = this.#lastRefusal ?? metadataError ?? this.#createRefusal(fallbackErrorCode);
-      this.#failFirst(new Refusal(kind, `${message} (not delivered within ${this.#deliveryTimeoutMs} ms)`, error));
+      const fallbackErrorCode = batch.isInFlight
+        ? ErrorCode.REQUEST_TIMED_OUT
+        : ErrorCode.LEADER_NOT_AVAILABLE;
+      const { kind, message, error } =
+        this.#lastRefusal ?? metadataError ?? this.#createRefusal(fallbackErrorCode);
+      this.#failFirst(
+        new Refusal(kind, `${message} (not delivered within ${this.#deliveryTimeoutMs} ms)`, error),
+      );
     }
   }
 
@@ -226,7 +259,9 @@ export class PartitionQueue {
   failWaiting(refusal: Refusal): void {
     const allBatches = this.#batches.splice(0);
     this.#batches.push(...allBatches.filter(({ isInFlight }) => isInFlight));
-    for (const batch of allBatches) if (!batch.isInFlight) this.#fail(batch, refusal);
+    for (const batch of allBatches) {
+      if (!batch.isInFlight) this.#fail(batch, refusal);
+    }
   }
 
   /** Fails all batches. The answers to those in flight are ignored. */
@@ -235,39 +270,63 @@ export class PartitionQueue {
   }
 
   #mustResetSequences(): boolean {
-    return this.#hasSequenceGap && this.#inFlightCount === 0 && !this.#batches.some(({ mayBeStored }) => mayBeStored);
+    return (
+      this.#hasSequenceGap &&
+      this.#inFlightCount === 0 &&
+      !this.#batches.some(({ mayBeStored }) => mayBeStored)
+    );
   }
 
   #canSendAnotherBatch(): boolean {
     const { maxInFlightRequests = 1 } = this.#owner.options;
-    if (!this.#wasLastAckInOrder || this.#hasSequenceGap || this.#batches[0]?.mayBeStored === true) return false;
-    return this.#inFlightCount < (this.#producer === undefined ? maxInFlightRequests : MAX_IDEMPOTENT_IN_FLIGHT_BATCHES);
+    if (
+      !this.#wasLastAckInOrder ||
+      this.#hasSequenceGap ||
+      this.#batches[0]?.mayBeStored === true
+    ) {
+      return false;
+    }
+    return (
+      this.#inFlightCount <
+      (this.#producer === undefined ? maxInFlightRequests : MAX_IDEMPOTENT_IN_FLIGHT_BATCHES)
+    );
   }
 
   #createRefusal(errorCode: number, brokerMessage?: string | null): Refusal {
     const errorMessage = brokerMessage || (ERROR_TEXTS.get(errorCode) ?? 'Unknown error.');
     const name = ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`;
     const message = `${name} in partition ${this.partition}: ${errorMessage.replace(/\.$/, '')}`;
-    return new Refusal('conflict', message, { what: `topic ${this.#owner.topic}`, errorCode, errorMessage });
+    return new Refusal('conflict', message, {
+      what: `topic ${this.#owner.topic}`,
+      errorCode,
+      errorMessage,
+    });
   }
 
   #completeBatch(index: number, baseOffset: number): void {
-    const [{ records, producerState, mayBeStored, mayBeStoredWithOldSequence }] = this.#batches.splice(index, 1) as [
-      ProducerBatch,
-    ];
+    const [{ records, producerState, mayBeStored, mayBeStoredWithOldSequence }] =
+      this.#batches.splice(index, 1) as [ProducerBatch];
     // After a failure, later batches of the same flight may be waiting for their retry.
     this.#wasLastAckInOrder =
       index === 0 &&
-      this.#batches.slice(0, this.#inFlightCount).filter((queuedBatch) => queuedBatch.isInFlight).length === this.#inFlightCount;
+      this.#batches.slice(0, this.#inFlightCount).filter((queuedBatch) => queuedBatch.isInFlight)
+        .length === this.#inFlightCount;
     if (index === 0) {
       this.#backoff = undefined;
       this.#lastRefusal = undefined;
     }
     const { partition } = this;
-    const mayBeDuplicated = mayBeStoredWithOldSequence || (mayBeStored && producerState === undefined);
+    const mayBeDuplicated =
+      mayBeStoredWithOldSequence || (mayBeStored && producerState === undefined);
     let offset = baseOffset;
-    for (const { onOutcome } of records)
-      onOutcome({ status: 'stored', partition, offset: baseOffset < 0 ? -1 : offset++, mayBeDuplicated });
+    for (const { onOutcome } of records) {
+      onOutcome({
+        status: 'stored',
+        partition,
+        offset: baseOffset < 0 ? -1 : offset++,
+        mayBeDuplicated,
+      });
+    }
     this.#owner.onBatchFinished(records);
   }
 
@@ -278,7 +337,10 @@ export class PartitionQueue {
     batch.mayBeStored ||= mayHaveStored(refusal, acks);
     if (batch !== this.#batches[0]) return;
     const hasSequence = batch.producerState !== undefined;
-    if (batch.records.length > 1 && (isTooLarge(refusal) || (skipsInvalidRecords === true && isRecordLevelError(refusal)))) {
+    if (
+      batch.records.length > 1 &&
+      (isTooLarge(refusal) || (skipsInvalidRecords === true && isRecordLevelError(refusal)))
+    ) {
       this.#batches.splice(0, 1, ...splitBatch(batch));
     } else if (
       hasSequence &&
@@ -289,9 +351,12 @@ export class PartitionQueue {
       this.resetSequences(undefined);
     } else if (hasSequence && code === ErrorCode.UNKNOWN_PRODUCER_ID && !knowsLogStart) {
       this.#retry(batch, refusal);
-    } else if (hasSequence && (code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || code === ErrorCode.UNKNOWN_PRODUCER_ID)) {
-      // The error does not prove that no attempt was stored. A restarted leader remembers only the last batch of a producer,
-      // and a former leader lacks the latest ones.
+    } else if (
+      hasSequence &&
+      (code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || code === ErrorCode.UNKNOWN_PRODUCER_ID)
+    ) {
+      // The error does not prove that no attempt was stored. A restarted leader remembers only the
+      // last batch of a producer, and a former leader lacks the latest ones.
       for (const queuedBatch of this.#batches) {
         queuedBatch.mayBeStoredWithOldSequence ||= queuedBatch.mayBeStored;
         queuedBatch.mayBeStored = false;
@@ -319,7 +384,10 @@ export class PartitionQueue {
     if (this.#stopReason !== undefined) this.failWaiting(this.#stopReason);
   }
 
-  #fail({ records, producerState, isInFlight, mayBeStored, mayBeStoredWithOldSequence }: ProducerBatch, refusal: Refusal): void {
+  #fail(
+    { records, producerState, isInFlight, mayBeStored, mayBeStoredWithOldSequence }: ProducerBatch,
+    refusal: Refusal,
+  ): void {
     this.#wasLastAckInOrder = false;
     this.#hasSequenceGap ||= producerState !== undefined;
     if (shouldStopWriter(refusal, this.#owner.options)) {
@@ -335,7 +403,10 @@ export class PartitionQueue {
   }
 }
 
-export const shouldStopWriter = (refusal: Refusal, { stopsAtFailure, skipsInvalidRecords }: WriterOptions): boolean =>
+export const shouldStopWriter = (
+  refusal: Refusal,
+  { stopsAtFailure, skipsInvalidRecords }: WriterOptions,
+): boolean =>
   stopsAtFailure === true && !(skipsInvalidRecords === true && isRecordLevelError(refusal));
 
 /** The halves keep the sequence numbers of their records, so the later batches keep theirs. */
@@ -346,7 +417,10 @@ function splitBatch(batch: ProducerBatch): ProducerBatch[] {
     ...batch,
     records: records.slice(start, end),
     bytes: Math.ceil(batch.bytes / 2),
-    producerState: producerState && { ...producerState, baseSequence: (producerState.baseSequence + start) % SEQUENCE_MODULUS },
+    producerState: producerState && {
+      ...producerState,
+      baseSequence: (producerState.baseSequence + start) % SEQUENCE_MODULUS,
+    },
     encodedBatch: undefined,
   });
   return [sliceBatch(0, middleIndex), sliceBatch(middleIndex, records.length)];

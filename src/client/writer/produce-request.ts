@@ -15,7 +15,10 @@ export interface NewRecord {
   readonly timestamp?: number | undefined;
 }
 
-/** With these fields, the broker recognizes repeated batches, and rejects those of an outdated producer. */
+/**
+ * With these fields, the broker recognizes repeated batches, and rejects those of an outdated
+ * producer.
+ */
 export interface ProducerState {
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -25,7 +28,9 @@ export interface ProducerState {
 
 export interface ProduceTarget extends Pick<RequestOptions, 'awaitsLeader'> {
   readonly topic: string;
-  /** If negative, any broker gets the request, and its error tells why the partition has no leader. */
+  /**
+   * If negative, any broker gets the request, and its error tells why the partition has no leader.
+   */
   readonly leader: number;
   readonly acks?: number | undefined;
   /** How long the leader waits for its followers. */
@@ -45,42 +50,83 @@ export interface PartitionProduceResult {
 const REQUEST_TIMEOUT_MS = 30_000;
 
 const UNACKNOWLEDGED_RESULT: PartitionProduceResult = { errorCode: ErrorCode.NONE, baseOffset: -1 };
-const MISSING_PARTITION_RESULT: PartitionProduceResult = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, baseOffset: -1 };
+
+const MISSING_PARTITION_RESULT: PartitionProduceResult = {
+  errorCode: ErrorCode.UNKNOWN_SERVER_ERROR,
+  baseOffset: -1,
+};
 
 /** Sends one batch for each partition. The result returns the answer for a partition. */
 export async function sendBatches(
   kafka: Kafka,
-  { topic, leader, acks = ACKS_ALL, requestTimeoutMs = REQUEST_TIMEOUT_MS, transactionalId = null, awaitsLeader }: ProduceTarget,
+  {
+    topic,
+    leader,
+    acks = ACKS_ALL,
+    requestTimeoutMs = REQUEST_TIMEOUT_MS,
+    transactionalId = null,
+    awaitsLeader,
+  }: ProduceTarget,
   partitionData: readonly { readonly index: number; readonly records: Buffer }[],
 ): Promise<(partition: number) => PartitionProduceResult> {
-  const request = { transactionalId, acks, timeoutMs: requestTimeoutMs, topicData: [{ name: topic, partitionData }] };
-  // A response that arrives after the close resets the connection, and the broker loses the requests that it has not read yet.
+  const request = {
+    transactionalId,
+    acks,
+    timeoutMs: requestTimeoutMs,
+    topicData: [{ name: topic, partitionData }],
+  };
+  // A response that arrives after the close resets the connection, and the broker loses the
+  // requests that it has not read yet.
   const connectionKey = acks === 0 ? 'unacknowledged' : '';
   const response = await (leader < 0
     ? kafka.sendToAnyBroker('produce', request)
     : kafka.sendToBroker(leader, 'produce', request, { awaitsLeader, connectionKey }));
   if (acks === 0) return () => UNACKNOWLEDGED_RESULT;
-  const resultByPartition = new Map(response.responses[0]?.partitionResponses.map((result) => [result.index, result]));
+  const resultByPartition = new Map(
+    response.responses[0]?.partitionResponses.map((result) => [result.index, result]),
+  );
   return (partition) => resultByPartition.get(partition) ?? MISSING_PARTITION_RESULT;
 }
 
-/** Produces all records in one batch, so that either all or none are written. Returns the offset of the first one. */
+/**
+ * Produces all records in one batch, so that either all or none are written. Returns the offset of
+ * the first one.
+ */
 export async function produceBatch(
-  { topic, partition, leader, awaitsLeader }: TopicPartition & Pick<ProduceTarget, 'leader' | 'awaitsLeader'>,
+  {
+    topic,
+    partition,
+    leader,
+    awaitsLeader,
+  }: TopicPartition & Pick<ProduceTarget, 'leader' | 'awaitsLeader'>,
   records: readonly NewRecord[],
   kafka: Kafka,
   state?: ProducerState,
 ): Promise<number> {
   const now = kafka.clock.now();
-  const timestampedRecords = records.map(({ timestamp = now, ...content }) => ({ ...content, timestamp }));
+  const timestampedRecords = records.map(({ timestamp = now, ...content }) => ({
+    ...content,
+    timestamp,
+  }));
   const transactionalId = state?.transactionalId;
   const transactional = transactionalId !== undefined;
-  const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: timestampedRecords, ...state, transactional });
-  const getPartitionResult = await sendBatches(kafka, { topic, leader, transactionalId, awaitsLeader }, [
-    { index: partition, records: batch },
-  ]);
+  const batch = buildBatch({
+    baseOffset: 0,
+    partitionLeaderEpoch: -1,
+    records: timestampedRecords,
+    ...state,
+    transactional,
+  });
+  const getPartitionResult = await sendBatches(
+    kafka,
+    { topic, leader, transactionalId, awaitsLeader },
+    [{ index: partition, records: batch }],
+  );
   const { errorCode, errorMessage, baseOffset } = getPartitionResult(partition);
-  if (records.length === 1) throwOnErrorCode('the record', 'was not written', errorCode, errorMessage);
-  else throwOnErrorCode('the records', 'were not written', errorCode, errorMessage);
+  if (records.length === 1) {
+    throwOnErrorCode('the record', 'was not written', errorCode, errorMessage);
+  } else {
+    throwOnErrorCode('the records', 'were not written', errorCode, errorMessage);
+  }
   return Number(baseOffset);
 }

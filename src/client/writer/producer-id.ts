@@ -11,7 +11,10 @@ export type ProducerId = Omit<ProducerState, 'baseSequence'>;
 /** Brokers ignore the timeout of a producer without transactions. Java sends this value. */
 const NO_TIMEOUT_MS = 0x7fff_ffff;
 
-/** Errors of InitProducerId and Produce after which the same records can be written without idempotence. */
+/**
+ * Errors of InitProducerId and Produce after which the same records can be written without
+ * idempotence.
+ */
 export const IDEMPOTENCE_UNAVAILABLE_ERRORS: readonly number[] = [
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
   ErrorCode.UNSUPPORTED_VERSION,
@@ -19,13 +22,21 @@ export const IDEMPOTENCE_UNAVAILABLE_ERRORS: readonly number[] = [
 ];
 
 /** Returns undefined if the writer works without idempotence. Throws a Refusal. */
-export async function requestProducerId(kafka: Kafka, options: WriterOptions): Promise<ProducerId | undefined> {
+export async function requestProducerId(
+  kafka: Kafka,
+  options: WriterOptions,
+): Promise<ProducerId | undefined> {
   const { acks = ACKS_ALL, retries, isIdempotent } = options;
   if (!(isIdempotent ?? (acks === ACKS_ALL && retries !== 0))) return undefined;
   const { errorCode, producerId, producerEpoch } = (await kafka.supportsApi('initProducerId'))
-    ? await kafka.sendToAnyBroker('initProducerId', { transactionalId: null, transactionTimeoutMs: NO_TIMEOUT_MS })
+    ? await kafka.sendToAnyBroker('initProducerId', {
+        transactionalId: null,
+        transactionTimeoutMs: NO_TIMEOUT_MS,
+      })
     : { errorCode: ErrorCode.UNSUPPORTED_VERSION, producerId: -1, producerEpoch: -1 };
-  if (isIdempotent === undefined && IDEMPOTENCE_UNAVAILABLE_ERRORS.includes(errorCode)) return undefined;
+  if (isIdempotent === undefined && IDEMPOTENCE_UNAVAILABLE_ERRORS.includes(errorCode)) {
+    return undefined;
+  }
   throwOnErrorCode('the idempotent producer', 'got no id', errorCode);
   return { producerId: Number(producerId), producerEpoch };
 }

@@ -1,6 +1,7 @@
 /**
- * Writes records to one topic of any cluster, like Java's producer: in batches, in order within each partition, idempotently
- * where the cluster can, and with retries until a deadline. Every record gets exactly one outcome.
+ * Writes records to one topic of any cluster, like Java's producer: in batches, in order within
+ * each partition, idempotently where the cluster can, and with retries until a deadline. Every
+ * record gets exactly one outcome.
  */
 import { prepareToCompress } from '../../wire/compression/codec.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -102,31 +103,54 @@ export class RecordWriter {
   }
 
   /** Lets the broker create a missing topic. Throws a Refusal. */
-  static async open(kafka: Kafka, topic: string, options: WriterOptions = {}): Promise<RecordWriter> {
+  static async open(
+    kafka: Kafka,
+    topic: string,
+    options: WriterOptions = {},
+  ): Promise<RecordWriter> {
     const retries = new RetryBackoff(kafka, options.maxBlockMs ?? DEFAULT_MAX_BLOCK_MS);
     const leaders = await waitForInitialLeaders(kafka, topic, options);
     const producer = await retries.run(() => requestProducerId(kafka, options));
     await prepareToCompress(options.codec ?? 0);
-    if (options.acks !== 0) return new RecordWriter(kafka, topic, options, { leaders, producer, maxBatchBytes: Infinity });
-    // No response would tell that a batch is too large. The broker would drop it, and the next requests with the connection.
+    if (options.acks !== 0) {
+      return new RecordWriter(kafka, topic, options, {
+        leaders,
+        producer,
+        maxBatchBytes: Infinity,
+      });
+    }
+    // No response would tell that a batch is too large. The broker would drop it, and the next
+    // requests with the connection.
     const { maxBatchBytes, isUncompressed } = await fetchTopicLimits(kafka, topic);
     const batchBytes = Math.min(options.batchBytes ?? JAVA_DEFAULT_BATCH_BYTES, maxBatchBytes);
     // The broker checks the size that it stores.
     const codec = isUncompressed ? 0 : options.codec;
-    return new RecordWriter(kafka, topic, { ...options, batchBytes, codec }, { leaders, producer, maxBatchBytes });
+    return new RecordWriter(
+      kafka,
+      topic,
+      { ...options, batchBytes, codec },
+      { leaders, producer, maxBatchBytes },
+    );
   }
 
   get partitionCount(): number {
     return this.#leaders.length;
   }
 
-  /** Calls `onOutcome` once, possibly before it returns. `onOutcome` must neither throw nor call the writer. */
-  write(record: NewRecord & { readonly partition?: number | undefined }, onOutcome: (outcome: DeliveryOutcome) => void): void {
+  /**
+   * Calls `onOutcome` once, possibly before it returns. `onOutcome` must neither throw nor call the
+   * writer.
+   */
+  write(
+    record: NewRecord & { readonly partition?: number | undefined },
+    onOutcome: (outcome: DeliveryOutcome) => void,
+  ): void {
     const { key, value, headers = NO_HEADERS, timestamp = this.#kafka.clock.now() } = record;
     const queuedRecord = { key, value, headers, timestamp, onOutcome };
     const bytes = sizeOfRecord(queuedRecord, 0, 0);
     const partition = record.partition ?? this.#partitioner.choosePartition(key, bytes);
-    const refusal = this.#stopReason ?? this.#findRecordProblem(partition, RECORDS_POSITION + bytes);
+    const refusal =
+      this.#stopReason ?? this.#findRecordProblem(partition, RECORDS_POSITION + bytes);
     if (refusal !== undefined) {
       if (shouldStopWriter(refusal, this.#options)) this.#stopReason = refusal;
       onOutcome({ status: 'not stored', refusal });
@@ -139,9 +163,14 @@ export class RecordWriter {
     this.#schedule();
   }
 
-  /** Resolves when the buffer is not full. Callers wait for it between their writes, to limit the memory. */
+  /**
+   * Resolves when the buffer is not full. Callers wait for it between their writes, to limit the
+   * memory.
+   */
   waitForBufferSpace(): Promise<void> {
-    return this.#waitUntilUsageBelow(Math.max(1, this.#options.bufferBytes ?? DEFAULT_BUFFER_BYTES));
+    return this.#waitUntilUsageBelow(
+      Math.max(1, this.#options.bufferBytes ?? DEFAULT_BUFFER_BYTES),
+    );
   }
 
   /** Sends without lingering, and resolves when all records have their outcomes. */
@@ -158,7 +187,9 @@ export class RecordWriter {
   }
 
   #findRecordProblem(partition: number, bytes: number): Refusal | undefined {
-    if (this.#leaders[partition] === undefined) return createMissingPartitionError(this.#topic, partition, this.partitionCount);
+    if (this.#leaders[partition] === undefined) {
+      return createMissingPartitionError(this.#topic, partition, this.partitionCount);
+    }
     const { maxRequestBytes = Infinity, bufferBytes = Infinity } = this.#options;
     const limit = Math.min(maxRequestBytes, bufferBytes);
     if (bytes <= limit) return undefined;
@@ -182,13 +213,21 @@ export class RecordWriter {
   async #waitUntilUsageBelow(thresholdBytes: number): Promise<void> {
     if (this.#usedBytes < thresholdBytes) return;
     this.#schedule();
-    await new Promise<void>((resolve) => void this.#bufferWaiters.push({ thresholdBytes, resolve }));
+    await new Promise<void>(
+      (resolve) => void this.#bufferWaiters.push({ thresholdBytes, resolve }),
+    );
   }
 
   #release(records: readonly QueuedRecord[]): void {
-    for (const record of records) this.#usedBytes -= RECORD_OBJECT_BYTES + sizeOfRecord(record, 0, 0);
-    for (const { thresholdBytes, resolve } of this.#bufferWaiters) if (this.#usedBytes < thresholdBytes) resolve();
-    this.#bufferWaiters = this.#bufferWaiters.filter(({ thresholdBytes }) => this.#usedBytes >= thresholdBytes);
+    for (const record of records) {
+      this.#usedBytes -= RECORD_OBJECT_BYTES + sizeOfRecord(record, 0, 0);
+    }
+    for (const { thresholdBytes, resolve } of this.#bufferWaiters) {
+      if (this.#usedBytes < thresholdBytes) resolve();
+    }
+    this.#bufferWaiters = this.#bufferWaiters.filter(
+      ({ thresholdBytes }) => this.#usedBytes >= thresholdBytes,
+    );
   }
 
   #schedule(): void {
@@ -208,11 +247,14 @@ export class RecordWriter {
       if (queue.isEmpty) this.#nonEmptyQueues.delete(queue);
       else if (this.#leaderOf(queue) < 0 || queue.needsProducerId) this.#leadersExpireAtMs = 0;
     }
-    const wantsRefresh = this.#nonEmptyQueues.size > 0 && !this.#isRefreshing && this.#leadersExpireAtMs <= nowMs;
+    const wantsRefresh =
+      this.#nonEmptyQueues.size > 0 && !this.#isRefreshing && this.#leadersExpireAtMs <= nowMs;
     if (wantsRefresh && this.#refreshAtMs <= nowMs) void this.#refresh();
     while (this.#sendReady(nowMs));
     let wakeMs = wantsRefresh && this.#refreshAtMs > nowMs ? this.#refreshAtMs : Infinity;
-    for (const queue of this.#nonEmptyQueues) wakeMs = Math.min(wakeMs, queue.expiryMs, this.#getReadyAtMs(queue));
+    for (const queue of this.#nonEmptyQueues) {
+      wakeMs = Math.min(wakeMs, queue.expiryMs, this.#getReadyAtMs(queue));
+    }
     this.#wakeAt(wakeMs);
   }
 
@@ -223,18 +265,25 @@ export class RecordWriter {
   #getReadyAtMs(queue: PartitionQueue): number {
     const { maxInFlightRequests = MAX_IDEMPOTENT_IN_FLIGHT_BATCHES, lingerMs = 0 } = this.#options;
     const leader = this.#leaderOf(queue);
-    if (leader < 0 || (this.#inFlightCountByBroker.get(leader) ?? 0) >= maxInFlightRequests) return Infinity;
+    if (leader < 0 || (this.#inFlightCountByBroker.get(leader) ?? 0) >= maxInFlightRequests) {
+      return Infinity;
+    }
     return queue.getReadyAtMs(leader, this.#bufferWaiters.length > 0 ? 0 : lingerMs);
   }
 
-  /** Sends one request to each leader that has batches that are ready. Returns false if there is none. */
+  /**
+   * Sends one request to each leader that has batches that are ready. Returns false if there is
+   * none.
+   */
   #sendReady(nowMs: number): boolean {
     const { maxRequestBytes = DEFAULT_MAX_REQUEST_BYTES } = this.#options;
     const requests = new Map<number, { readonly queues: PartitionQueue[]; bytes: number }>();
     for (const queue of this.#nonEmptyQueues) {
       if (this.#getReadyAtMs(queue) > nowMs) continue;
       const request = requests.get(this.#leaderOf(queue)) ?? { queues: [], bytes: 0 };
-      if (request.queues.length > 0 && request.bytes + queue.nextBatchBytes > maxRequestBytes) continue;
+      if (request.queues.length > 0 && request.bytes + queue.nextBatchBytes > maxRequestBytes) {
+        continue;
+      }
       request.queues.push(queue);
       request.bytes += queue.nextBatchBytes;
       requests.set(this.#leaderOf(queue), request);
@@ -253,14 +302,24 @@ export class RecordWriter {
         return false;
       });
     if (takenBatches.length === 0) return this.#schedule();
-    for (const queue of queues) if (this.#nonEmptyQueues.delete(queue)) this.#nonEmptyQueues.add(queue);
+    for (const queue of queues) {
+      if (this.#nonEmptyQueues.delete(queue)) this.#nonEmptyQueues.add(queue);
+    }
     this.#inFlightCountByBroker.set(leader, (this.#inFlightCountByBroker.get(leader) ?? 0) + 1);
-    const batches = takenBatches.map(({ queue, encodedBatch }) => ({ index: queue.partition, records: encodedBatch }));
+    const batches = takenBatches.map(({ queue, encodedBatch }) => ({
+      index: queue.partition,
+      records: encodedBatch,
+    }));
     const target = { topic: this.#topic, leader, acks, requestTimeoutMs };
-    const getPartitionResult = await sendBatches(this.#kafka, target, batches).catch((error: unknown) => () => toRefusal(error));
+    const getPartitionResult = await sendBatches(this.#kafka, target, batches).catch(
+      (error: unknown) => () => toRefusal(error),
+    );
     this.#inFlightCountByBroker.set(leader, (this.#inFlightCountByBroker.get(leader) ?? 0) - 1);
-    for (const { queue, batch } of takenBatches)
-      if (queue.handleResponse(batch, getPartitionResult(queue.partition))) this.#leadersExpireAtMs = 0;
+    for (const { queue, batch } of takenBatches) {
+      if (queue.handleResponse(batch, getPartitionResult(queue.partition))) {
+        this.#leadersExpireAtMs = 0;
+      }
+    }
     this.#schedule();
   }
 
@@ -271,15 +330,23 @@ export class RecordWriter {
     this.#isRefreshing = true;
     try {
       this.#setLeaders(await fetchCurrentLeaders(kafka, this.#topic, previousLeaders));
-      for (const queue of this.#nonEmptyQueues)
-        if (queue.needsProducerId) queue.resetSequences(await requestProducerId(kafka, this.#options));
+      for (const queue of this.#nonEmptyQueues) {
+        if (queue.needsProducerId) {
+          queue.resetSequences(await requestProducerId(kafka, this.#options));
+        }
+      }
       this.#metadataError = undefined;
     } catch (error) {
       this.#metadataError = toRefusal(error);
-      if (!isTransient(error)) for (const queue of this.#nonEmptyQueues) queue.failWaiting(this.#metadataError);
+      if (!isTransient(error)) {
+        for (const queue of this.#nonEmptyQueues) queue.failWaiting(this.#metadataError);
+      }
     }
-    if (this.#leaders === previousLeaders || this.#leaders.some(({ nodeId }) => nodeId < 0)) kafka.markMetadataSuspect?.();
-    else if (this.#metadataError === undefined) this.#refreshBackoff = undefined;
+    if (this.#leaders === previousLeaders || this.#leaders.some(({ nodeId }) => nodeId < 0)) {
+      kafka.markMetadataSuspect?.();
+    } else if (this.#metadataError === undefined) {
+      this.#refreshBackoff = undefined;
+    }
     this.#refreshBackoff ??= new RetryBackoff(kafka, Infinity);
     this.#refreshAtMs = kafka.clock.monotonic() + this.#refreshBackoff.nextPauseMs();
     this.#isRefreshing = false;
@@ -287,7 +354,10 @@ export class RecordWriter {
   }
 
   #setLeaders(leaders: PartitionLeaders): void {
-    const { acks, metadataMaxAgeMs = acks === 0 ? ACKS_ZERO_METADATA_MAX_AGE_MS : METADATA_MAX_AGE_MS } = this.#options;
+    const {
+      acks,
+      metadataMaxAgeMs = acks === 0 ? ACKS_ZERO_METADATA_MAX_AGE_MS : METADATA_MAX_AGE_MS,
+    } = this.#options;
     this.#leaders = leaders;
     this.#leadersExpireAtMs = this.#kafka.clock.monotonic() + metadataMaxAgeMs;
     this.#partitioner.setLeaders(leaders.map(({ nodeId }) => nodeId));

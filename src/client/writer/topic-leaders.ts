@@ -1,4 +1,7 @@
-/** Finds the leaders of a writer's topic. Lets the broker create a missing topic, or finds out why it does not. */
+/**
+ * Finds the leaders of a writer's topic. Lets the broker create a missing topic, or finds out why
+ * it does not.
+ */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -39,22 +42,30 @@ const fetchTopicMetadata = (
   sendRequest: SendRequest,
   name: string,
   allowAutoTopicCreation: boolean,
-): Promise<ApiResponse<'metadata'>> => sendRequest('metadata', { topics: [{ name }], allowAutoTopicCreation });
+): Promise<ApiResponse<'metadata'>> =>
+  sendRequest('metadata', { topics: [{ name }], allowAutoTopicCreation });
 
 const getTopicErrorCode = ({ topics: [topicMetadata] }: ApiResponse<'metadata'>): number =>
   topicMetadata?.errorCode ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 
-async function requireLeaders(kafka: Kafka, metadata: ApiResponse<'metadata'>, topic: string): Promise<PartitionLeaders> {
+async function requireLeaders(
+  kafka: Kafka,
+  metadata: ApiResponse<'metadata'>,
+  topic: string,
+): Promise<PartitionLeaders> {
   const [topicMetadata] = metadata.topics;
-  const leaders = topicMetadata === undefined ? [] : await extractPartitionLeaders(kafka, topicMetadata);
-  const errorCode = getTopicErrorCode(metadata) || (leaders.length === 0 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.NONE);
+  const leaders =
+    topicMetadata === undefined ? [] : await extractPartitionLeaders(kafka, topicMetadata);
+  const errorCode =
+    getTopicErrorCode(metadata) ||
+    (leaders.length === 0 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.NONE);
   throwOnErrorCode(`topic ${topic}`, 'cannot be written to', errorCode);
   return leaders;
 }
 
 /**
- * Asks once, and returns `knownLeaders` if the answer is stale. As with Java's producer, the broker may create a deleted topic again.
- * Throws a Refusal.
+ * Asks once, and returns `knownLeaders` if the answer is stale. As with Java's producer, the broker
+ * may create a deleted topic again. Throws a Refusal.
  */
 export async function fetchCurrentLeaders(
   kafka: Kafka,
@@ -65,11 +76,14 @@ export async function fetchCurrentLeaders(
     requireLeaders(kafka, await fetchTopicMetadata(sendRequest, topic, allowsAutoCreation), topic);
   const contradictsKnownLeaders = (leaders: PartitionLeaders): boolean =>
     knownLeaders.some(
-      (knownLeader, partition) => leaders[partition] === undefined || contradictsKnownLeader(leaders[partition], knownLeader),
+      (knownLeader, partition) =>
+        leaders[partition] === undefined || contradictsKnownLeader(leaders[partition], knownLeader),
     );
   const reportedLeaders = await fetchLeaders(kafka.sendToAnyBroker, true);
   if (!contradictsKnownLeaders(reportedLeaders)) return reportedLeaders;
-  if (isSameTopic(reportedLeaders[0]?.topicId ?? '', knownLeaders[0]?.topicId ?? '')) return knownLeaders;
+  if (isSameTopic(reportedLeaders[0]?.topicId ?? '', knownLeaders[0]?.topicId ?? '')) {
+    return knownLeaders;
+  }
   return (await confirmWithAllBrokers(kafka, async (sendRequest) =>
     contradictsKnownLeaders(await fetchLeaders(sendRequest, false)),
   ))
@@ -80,10 +94,20 @@ export async function fetchCurrentLeaders(
 const SIZE_LIMIT_CONFIGS = ['max.message.bytes', 'segment.bytes', 'internal.segment.bytes'];
 
 /** The size is Infinity if the cluster does not tell the configs to this user. */
-export async function fetchTopicLimits(kafka: Kafka, topic: string): Promise<{ maxBatchBytes: number; isUncompressed: boolean }> {
+export async function fetchTopicLimits(
+  kafka: Kafka,
+  topic: string,
+): Promise<{ maxBatchBytes: number; isUncompressed: boolean }> {
   const names = [...SIZE_LIMIT_CONFIGS, 'compression.type'];
-  const configs = await fetchConfigs(kafka.sendToAnyBroker, ConfigResourceType.TOPIC, topic, names).catch(() => undefined);
-  const maxBatchBytes = Math.min(...SIZE_LIMIT_CONFIGS.map((name) => Number(configs?.get(name) ?? Infinity)));
+  const configs = await fetchConfigs(
+    kafka.sendToAnyBroker,
+    ConfigResourceType.TOPIC,
+    topic,
+    names,
+  ).catch(() => undefined);
+  const maxBatchBytes = Math.min(
+    ...SIZE_LIMIT_CONFIGS.map((name) => Number(configs?.get(name) ?? Infinity)),
+  );
   return { maxBatchBytes, isUncompressed: configs?.get('compression.type') === 'uncompressed' };
 }
 
@@ -93,37 +117,68 @@ async function fetchConfigs(
   resourceName: string,
   configurationKeys: readonly string[],
 ) {
-  const { results } = await sendRequest('describeConfigs', { resources: [{ resourceType, resourceName, configurationKeys }] });
+  const { results } = await sendRequest('describeConfigs', {
+    resources: [{ resourceType, resourceName, configurationKeys }],
+  });
   return new Map(results[0]?.configs.map(({ name, value }) => [name, value ?? undefined]));
 }
 
-/** Waits until the topic exists. Throws a Refusal as soon as it is clear that the topic will not be created. */
-export async function waitForInitialLeaders(kafka: Kafka, topic: string, options: WriterOptions): Promise<PartitionLeaders> {
-  const retries = new RetryBackoff(kafka, options.maxBlockMs ?? DEFAULT_MAX_BLOCK_MS, NEW_TOPIC_BACKOFF_MS);
+/**
+ * Waits until the topic exists. Throws a Refusal as soon as it is clear that the topic will not be
+ * created.
+ */
+export async function waitForInitialLeaders(
+  kafka: Kafka,
+  topic: string,
+  options: WriterOptions,
+): Promise<PartitionLeaders> {
+  const retries = new RetryBackoff(
+    kafka,
+    options.maxBlockMs ?? DEFAULT_MAX_BLOCK_MS,
+    NEW_TOPIC_BACKOFF_MS,
+  );
   // A cluster that cannot be reached at all is reported at once.
   const initialMetadata = await fetchTopicMetadata(kafka.sendToAnyBroker, topic, false);
   const isMissing = getTopicErrorCode(initialMetadata) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  if (getTopicErrorCode(initialMetadata) === ErrorCode.INVALID_TOPIC_EXCEPTION)
+  if (getTopicErrorCode(initialMetadata) === ErrorCode.INVALID_TOPIC_EXCEPTION) {
     throw createTopicCreationError(topic, getTopicErrorCode(initialMetadata));
-  if (getTopicErrorCode(initialMetadata) === ErrorCode.NONE || !isRetriable(getTopicErrorCode(initialMetadata)))
+  }
+  if (
+    getTopicErrorCode(initialMetadata) === ErrorCode.NONE ||
+    !isRetriable(getTopicErrorCode(initialMetadata))
+  ) {
     return requireLeaders(kafka, initialMetadata, topic);
+  }
   if (isMissing) await options.onMissingTopic?.();
   const startMs = kafka.clock.monotonic();
   return retries.run(async () => {
     const waitedMs = kafka.clock.monotonic() - startMs;
     const metadata = await fetchTopicMetadata(kafka.sendToAnyBroker, topic, true);
     const errorCode = getTopicErrorCode(metadata);
-    if (isMissing && errorCode !== ErrorCode.NONE && !isRetriable(errorCode)) throw createTopicCreationError(topic, errorCode);
-    if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && waitedMs >= TYPICAL_CREATION_MS)
+    if (isMissing && errorCode !== ErrorCode.NONE && !isRetriable(errorCode)) {
+      throw createTopicCreationError(topic, errorCode);
+    }
+    if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && waitedMs >= TYPICAL_CREATION_MS) {
       await assertTopicWillBeCreated(kafka, topic, metadata, waitedMs);
+    }
     return requireLeaders(kafka, metadata, topic);
   });
 }
 
-function createTopicCreationError(topic: string, errorCode: number, errorMessage?: string | null): Refusal {
+function createTopicCreationError(
+  topic: string,
+  errorCode: number,
+  errorMessage?: string | null,
+): Refusal {
   const error = { what: `topic ${topic}`, errorCode, errorMessage };
-  const { kind, message } = createProtocolRefusal(`Topic ${topic} does not exist and cannot be created`, error);
-  return new Refusal(errorCode === ErrorCode.INVALID_REPLICATION_FACTOR ? 'missing' : kind, message);
+  const { kind, message } = createProtocolRefusal(
+    `Topic ${topic} does not exist and cannot be created`,
+    error,
+  );
+  return new Refusal(
+    errorCode === ErrorCode.INVALID_REPLICATION_FACTOR ? 'missing' : kind,
+    message,
+  );
 }
 
 /** Metadata has the same error for a topic that is being created and for one that never will be. */
@@ -137,34 +192,56 @@ async function assertTopicWillBeCreated(
     new Refusal('missing', `Topic ${topic} does not exist, and ${reason}; create it first`);
   // The trial comes first: without a controller, the list of brokers may begin with a dead one.
   const dryRunResult = await dryRunCreateTopic(kafka, topic).catch(ignorePermanentRefusal);
-  const isAutoCreateEnabled = await fetchAutoCreateSetting(kafka, brokers[0]?.nodeId).catch(ignorePermanentRefusal);
+  const isAutoCreateEnabled = await fetchAutoCreateSetting(kafka, brokers[0]?.nodeId).catch(
+    ignorePermanentRefusal,
+  );
   // Somebody has just created the topic, and this broker does not know it yet.
   if (dryRunResult?.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return;
-  if (isAutoCreateEnabled === false) throw createAbsentTopicError(`the brokers create no topics (${AUTO_CREATE_CONFIG}=false)`);
-  if (dryRunResult !== undefined && PERMANENT_CREATION_ERRORS.includes(dryRunResult.errorCode))
+  if (isAutoCreateEnabled === false) {
+    throw createAbsentTopicError(`the brokers create no topics (${AUTO_CREATE_CONFIG}=false)`);
+  }
+  if (dryRunResult !== undefined && PERMANENT_CREATION_ERRORS.includes(dryRunResult.errorCode)) {
     throw createTopicCreationError(topic, dryRunResult.errorCode, dryRunResult.errorMessage);
-  if (isAutoCreateEnabled === undefined && waitedMs >= MAX_CREATION_MS)
-    throw createAbsentTopicError(`the brokers have not created it, so ${AUTO_CREATE_CONFIG} is probably false`);
+  }
+  if (isAutoCreateEnabled === undefined && waitedMs >= MAX_CREATION_MS) {
+    throw createAbsentTopicError(
+      `the brokers have not created it, so ${AUTO_CREATE_CONFIG} is probably false`,
+    );
+  }
 }
 
 function ignorePermanentRefusal(error: unknown): undefined {
-  if (!(error instanceof Refusal) || error.kind === 'unavailable' || isTransient(error)) throw error;
+  if (!(error instanceof Refusal) || error.kind === 'unavailable' || isTransient(error)) {
+    throw error;
+  }
   return undefined;
 }
 
 /** Returns undefined if this user may not read the configs of brokers. */
-async function fetchAutoCreateSetting(kafka: Kafka, nodeId: number | undefined): Promise<boolean | undefined> {
+async function fetchAutoCreateSetting(
+  kafka: Kafka,
+  nodeId: number | undefined,
+): Promise<boolean | undefined> {
   if (nodeId === undefined || !(await kafka.supportsApi('describeConfigs'))) return undefined;
   const sendRequest: SendRequest = (name, request) => kafka.sendToBroker(nodeId, name, request);
-  const value = (await fetchConfigs(sendRequest, ConfigResourceType.BROKER, String(nodeId), [AUTO_CREATE_CONFIG])).get(
-    AUTO_CREATE_CONFIG,
-  );
+  const value = (
+    await fetchConfigs(sendRequest, ConfigResourceType.BROKER, String(nodeId), [AUTO_CREATE_CONFIG])
+  ).get(AUTO_CREATE_CONFIG);
   return value === undefined ? undefined : value === 'true';
 }
 
 /** Asks the controller whether it would create the topic with the defaults. Creates nothing. */
-async function dryRunCreateTopic(kafka: Kafka, name: string): Promise<ApiResponse<'createTopics'>['topics'][number] | undefined> {
+async function dryRunCreateTopic(
+  kafka: Kafka,
+  name: string,
+): Promise<ApiResponse<'createTopics'>['topics'][number] | undefined> {
   if (!(await kafka.supportsApi('createTopics', CREATE_TOPICS_DEFAULTS_VERSION))) return undefined;
   const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }];
-  return (await kafka.sendToController('createTopics', { topics, timeoutMs: MAX_CREATION_MS, validateOnly: true })).topics[0];
+  return (
+    await kafka.sendToController('createTopics', {
+      topics,
+      timeoutMs: MAX_CREATION_MS,
+      validateOnly: true,
+    })
+  ).topics[0];
 }

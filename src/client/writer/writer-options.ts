@@ -1,4 +1,7 @@
-/** The options of a writer. Their defaults are those of Java's producer, unless a comment names another one. */
+/**
+ * The options of a writer. Their defaults are those of Java's producer, unless a comment names
+ * another one.
+ */
 import type { CompressionCodec } from '../../wire/compression/codec.ts';
 
 export interface WriterOptions {
@@ -6,9 +9,15 @@ export interface WriterOptions {
   readonly acks?: number | undefined;
   readonly codec?: CompressionCodec | undefined;
   readonly compressionLevel?: number | undefined;
-  /** Default: true if `acks`, `retries` and the cluster allow it. If it is set to true, the cluster has to allow it. */
+  /**
+   * Default: true if `acks`, `retries` and the cluster allow it. If it is set to true, the cluster
+   * has to allow it.
+   */
   readonly isIdempotent?: boolean | undefined;
-  /** `batch.size`. Default: slightly below the default `max.message.bytes` of brokers, except with acks=0. */
+  /**
+   * `batch.size`. Default: slightly below the default `max.message.bytes` of brokers, except with
+   * acks=0.
+   */
   readonly batchBytes?: number | undefined;
   /** Default: a batch is sent at the end of the turn. */
   readonly lingerMs?: number | undefined;
@@ -23,8 +32,8 @@ export interface WriterOptions {
   readonly requestTimeoutMs?: number | undefined;
   readonly retries?: number | undefined;
   /**
-   * `max.in.flight.requests.per.connection`. Without idempotence, a retry can change the order of several batches in flight, so
-   * the default then is one batch for each partition.
+   * `max.in.flight.requests.per.connection`. Without idempotence, a retry can change the order of
+   * several batches in flight, so the default then is one batch for each partition.
    */
   readonly maxInFlightRequests?: number | undefined;
   readonly metadataMaxAgeMs?: number | undefined;
@@ -32,9 +41,15 @@ export interface WriterOptions {
   readonly ignoresKeys?: boolean | undefined;
   /** Each record without a key goes to the next partition. */
   readonly isRoundRobin?: boolean | undefined;
-  /** After a record has failed, the later records of its partition fail too, and so do all new records. */
+  /**
+   * After a record has failed, the later records of its partition fail too, and so do all new
+   * records.
+   */
   readonly stopsAtFailure?: boolean | undefined;
-  /** Splits a batch with an invalid record until only this record fails. Such a failure does not stop the writer. */
+  /**
+   * Splits a batch with an invalid record until only this record fails. Such a failure does not
+   * stop the writer.
+   */
   readonly skipsInvalidRecords?: boolean | undefined;
   /** Called if the topic does not exist, before the broker is asked to create it. */
   readonly onMissingTopic?: (() => Promise<void>) | undefined;

@@ -1,4 +1,7 @@
-/** The list that users, ACLs and quotas share, with a dialog to add an entry and the details of the selected entry. */
+/**
+ * The list that users, ACLs and quotas share, with a dialog to add an entry and the details of the
+ * selected entry.
+ */
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { buildPageUrl } from '../address.ts';
@@ -36,7 +39,9 @@ export function AccessList<T>(props: AccessListProps<T>): JSX.Element {
   const [isAdding, setAdding] = useState(false);
   const { path, query } = currentLocation.value;
   const { filter = '', open: selectedId } = query;
-  const matchingRows = rows?.filter((row) => getRowId(row).toLowerCase().includes(filter.toLowerCase()));
+  const matchingRows = rows?.filter((row) =>
+    getRowId(row).toLowerCase().includes(filter.toLowerCase()),
+  );
   const selectedRow = rows?.find((row) => getRowId(row) === selectedId);
   const isUnsupported = resource.error instanceof ControlError && resource.error.status === 409;
   return (
@@ -51,7 +56,11 @@ export function AccessList<T>(props: AccessListProps<T>): JSX.Element {
         )}
       </div>
       {resource.error !== undefined &&
-        (isUnsupported ? <EmptyState title={resource.error.message} /> : <ErrorAlert error={resource.error} />)}
+        (isUnsupported ? (
+          <EmptyState title={resource.error.message} />
+        ) : (
+          <ErrorAlert error={resource.error} />
+        ))}
       <div class="split">
         {matchingRows !== undefined && (
           <Grid
@@ -72,7 +81,8 @@ export function AccessList<T>(props: AccessListProps<T>): JSX.Element {
         )}
         {selectedRow !== undefined && props.renderDetail(selectedRow, resource.refresh)}
       </div>
-      {isAdding && props.renderAddForm({ onClose: () => setAdding(false), onChanged: resource.refresh })}
+      {isAdding &&
+        props.renderAddForm({ onClose: () => setAdding(false), onChanged: resource.refresh })}
     </>
   );
 }

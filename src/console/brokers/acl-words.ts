@@ -9,10 +9,29 @@ export const CLUSTER_RESOURCE_NAME = 'kafka-cluster';
 
 /** The operations that the broker accepts for each resource type. */
 export const OPERATIONS_BY_RESOURCE_TYPE: Readonly<Record<string, readonly string[]>> = {
-  TOPIC: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'ALL'],
+  TOPIC: [
+    'READ',
+    'WRITE',
+    'CREATE',
+    'DELETE',
+    'ALTER',
+    'DESCRIBE',
+    'DESCRIBE_CONFIGS',
+    'ALTER_CONFIGS',
+    'ALL',
+  ],
   GROUP: ['READ', 'DELETE', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'ALL'],
   TRANSACTIONAL_ID: ['WRITE', 'DESCRIBE', 'TWO_PHASE_COMMIT', 'ALL'],
-  CLUSTER: ['CREATE', 'ALTER', 'DESCRIBE', 'CLUSTER_ACTION', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'IDEMPOTENT_WRITE', 'ALL'],
+  CLUSTER: [
+    'CREATE',
+    'ALTER',
+    'DESCRIBE',
+    'CLUSTER_ACTION',
+    'DESCRIBE_CONFIGS',
+    'ALTER_CONFIGS',
+    'IDEMPOTENT_WRITE',
+    'ALL',
+  ],
   DELEGATION_TOKEN: ['DESCRIBE', 'ALL'],
   USER: ['CREATE_TOKENS', 'DESCRIBE_TOKENS', 'ALL'],
 };
@@ -29,18 +48,24 @@ const PHRASE_BY_OPERATION: Readonly<Record<string, string>> = {
   WRITE: 'write to',
 };
 
-export const formatAclTerm = (name: string): string => PHRASE_BY_OPERATION[name] ?? name.toLowerCase().replaceAll('_', ' ');
+export const formatAclTerm = (name: string): string =>
+  PHRASE_BY_OPERATION[name] ?? name.toLowerCase().replaceAll('_', ' ');
 
 export function formatAclResource({ resourceType, resourceName, patternType }: Acl): string {
   if (resourceType === 'CLUSTER') return 'the cluster';
   const kind = formatAclTerm(resourceType);
-  if (patternType === 'PREFIXED') return `any ${kind} whose name starts with ${sanitizeLine(resourceName)}`;
+  if (patternType === 'PREFIXED') {
+    return `any ${kind} whose name starts with ${sanitizeLine(resourceName)}`;
+  }
   return resourceName === '*' ? `any ${kind}` : `${kind} ${sanitizeLine(resourceName)}`;
 }
 
 export function formatAclRule(acl: Acl): string {
   const isDenied = acl.permissionType === 'DENY';
   const wildcardSubject = isDenied ? 'No user can' : 'Every user can';
-  const subject = acl.principal === 'User:*' ? wildcardSubject : `${sanitizeLine(acl.principal)} ${isDenied ? 'cannot' : 'can'}`;
+  const subject =
+    acl.principal === 'User:*'
+      ? wildcardSubject
+      : `${sanitizeLine(acl.principal)} ${isDenied ? 'cannot' : 'can'}`;
   return `${subject} ${formatAclTerm(acl.operation)} ${formatAclResource(acl)}${acl.host === '*' ? '' : ` from ${sanitizeLine(acl.host)}`}`;
 }

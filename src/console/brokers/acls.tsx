@@ -34,9 +34,15 @@ export function Acls(): JSX.Element {
       getRowId={(acl) => JSON.stringify(Object.values(acl))}
       filterLabel="Filter"
       addButtonLabel="Create an ACL"
-      emptyState={{ title: isEnabled ? 'No ACLs: only super users have access' : ACLS_DISABLED_MESSAGE }}
-      renderAddForm={(callbacks) => <CreateAcl acls={aclList?.acls ?? []} isEnabled={isEnabled} {...callbacks} />}
-      renderDetail={(acl, onChanged) => <AclDetail acl={acl} isEnabled={isEnabled} onChanged={onChanged} />}
+      emptyState={{
+        title: isEnabled ? 'No ACLs: only super users have access' : ACLS_DISABLED_MESSAGE,
+      }}
+      renderAddForm={(callbacks) => (
+        <CreateAcl acls={aclList?.acls ?? []} isEnabled={isEnabled} {...callbacks} />
+      )}
+      renderDetail={(acl, onChanged) => (
+        <AclDetail acl={acl} isEnabled={isEnabled} onChanged={onChanged} />
+      )}
     />
   );
 }
@@ -60,18 +66,33 @@ const COLUMNS: readonly Column<Acl>[] = [
       </span>
     ),
   },
-  { title: 'Resource', growFactor: 2, sortBy: formatAclResource, renderCell: (acl) => <bdi>{formatAclResource(acl)}</bdi> },
-  { title: 'Host', growFactor: 1, isLowPriority: true, renderCell: ({ host }) => (host === '*' ? 'any' : host) },
+  {
+    title: 'Resource',
+    growFactor: 2,
+    sortBy: formatAclResource,
+    renderCell: (acl) => <bdi>{formatAclResource(acl)}</bdi>,
+  },
+  {
+    title: 'Host',
+    growFactor: 1,
+    isLowPriority: true,
+    renderCell: ({ host }) => (host === '*' ? 'any' : host),
+  },
 ];
 
 const RESOURCE_TYPE_LABELS = Object.fromEntries(
   Object.keys(OPERATIONS_BY_RESOURCE_TYPE).map((type) => [type, formatAclTerm(type)]),
 );
+
 type Permission = 'ALLOW' | 'DENY';
 type Pattern = 'LITERAL' | 'PREFIXED';
 
 const PERMISSION_LABELS: Readonly<Record<Permission, string>> = { ALLOW: 'allow', DENY: 'deny' };
-const PATTERN_LABELS: Readonly<Record<Pattern, string>> = { LITERAL: 'exact name', PREFIXED: 'name prefix' };
+
+const PATTERN_LABELS: Readonly<Record<Pattern, string>> = {
+  LITERAL: 'exact name',
+  PREFIXED: 'name prefix',
+};
 
 interface CreateAclProps extends AccessFormCallbacks {
   readonly acls: readonly Acl[];
@@ -87,7 +108,9 @@ function CreateAcl({ acls, isEnabled, onClose, onChanged }: CreateAclProps): JSX
   const [patternType, setPatternType] = useState<Pattern>('LITERAL');
   const [host, setHost] = useState('');
   const operations = OPERATIONS_BY_RESOURCE_TYPE[resourceType] ?? [];
-  const operation = operations.includes(selectedOperation) ? selectedOperation : (operations[0] ?? '');
+  const operation = operations.includes(selectedOperation)
+    ? selectedOperation
+    : (operations[0] ?? '');
   const isCluster = resourceType === 'CLUSTER';
   const acl = {
     principal: user.includes(':') ? user : `User:${user}`,
@@ -100,7 +123,8 @@ function CreateAcl({ acls, isEnabled, onClose, onChanged }: CreateAclProps): JSX
   };
   const isComplete = user !== '' && acl.resourceName !== '';
   const isFirstAclOfResource = !acls.some(
-    (existingAcl) => existingAcl.resourceType === resourceType && existingAcl.resourceName === acl.resourceName,
+    (existingAcl) =>
+      existingAcl.resourceType === resourceType && existingAcl.resourceName === acl.resourceName,
   );
   const create = async (): Promise<void> => {
     await requestApi('acls', { method: 'POST', body: acl });
@@ -111,19 +135,49 @@ function CreateAcl({ acls, isEnabled, onClose, onChanged }: CreateAclProps): JSX
     <Dialog title="Create an ACL" class="wide" onClose={onClose}>
       <ChangeForm label="Create" onSubmit={create} onClose={onClose} isDisabled={!isComplete}>
         <div class="fields wraps">
-          <TextField label="User" value={user} onChange={setUser} required hint="A name, or * for every user" />
-          <SelectField label="Permission" value={permissionType} options={PERMISSION_LABELS} onChange={setPermissionType} />
+          <TextField
+            label="User"
+            value={user}
+            onChange={setUser}
+            required
+            hint="A name, or * for every user"
+          />
+          <SelectField
+            label="Permission"
+            value={permissionType}
+            options={PERMISSION_LABELS}
+            onChange={setPermissionType}
+          />
           <SelectField
             label="Operation"
             value={operation}
-            options={operations.map((operationName) => [operationName, formatAclTerm(operationName)])}
+            options={operations.map((operationName) => [
+              operationName,
+              formatAclTerm(operationName),
+            ])}
             onChange={setOperation}
           />
-          <SelectField label="Resource" value={resourceType} options={RESOURCE_TYPE_LABELS} onChange={setResourceType} />
+          <SelectField
+            label="Resource"
+            value={resourceType}
+            options={RESOURCE_TYPE_LABELS}
+            onChange={setResourceType}
+          />
           {!isCluster && (
             <>
-              <TextField label="Name" value={name} onChange={setName} required hint="A name, or * for all" />
-              <SelectField label="Pattern" value={patternType} options={PATTERN_LABELS} onChange={setPatternType} />
+              <TextField
+                label="Name"
+                value={name}
+                onChange={setName}
+                required
+                hint="A name, or * for all"
+              />
+              <SelectField
+                label="Pattern"
+                value={patternType}
+                options={PATTERN_LABELS}
+                onChange={setPatternType}
+              />
             </>
           )}
           <TextField label="Host" value={host} onChange={setHost} placeholder="any" />
@@ -137,7 +191,10 @@ function CreateAcl({ acls, isEnabled, onClose, onChanged }: CreateAclProps): JSX
           </p>
         )}
         {!isEnabled && (
-          <p class="warn">{ACLS_DISABLED_MESSAGE}. This one takes effect when the broker starts with an authorizer.</p>
+          <p class="warn">
+            {ACLS_DISABLED_MESSAGE}. This one takes effect when the broker starts with an
+            authorizer.
+          </p>
         )}
       </ChangeForm>
     </Dialog>
@@ -173,8 +230,8 @@ function AclDetail({ acl, isEnabled, onChanged }: AclDetailProps): JSX.Element {
         <Dialog title="Delete the ACL" onClose={close}>
           <ChangeForm label="Delete" isDangerous onSubmit={remove} onClose={close}>
             <p>
-              This deletes the rule “<strong>{formatAclRule(acl)}</strong>”, from the next request on. Another ACL can still have
-              the same effect.
+              This deletes the rule “<strong>{formatAclRule(acl)}</strong>”, from the next request
+              on. Another ACL can still have the same effect.
             </p>
           </ChangeForm>
         </Dialog>

@@ -11,7 +11,13 @@ import { Quotas } from './quotas.tsx';
 import { Users } from './users.tsx';
 
 const VIEWS = { '': ClusterView, users: Users, acls: Acls, quotas: Quotas };
-const TITLES: Readonly<Record<keyof typeof VIEWS, string>> = { '': 'Nodes', users: 'Users', acls: 'ACLs', quotas: 'Quotas' };
+
+const TITLES: Readonly<Record<keyof typeof VIEWS, string>> = {
+  '': 'Nodes',
+  users: 'Users',
+  acls: 'ACLs',
+  quotas: 'Quotas',
+};
 
 /** The shell asks for the identity regularly. Here, the last response is enough. */
 const IDENTITY_POLL_INTERVAL_MS = 3_600_000;
@@ -19,17 +25,27 @@ const IDENTITY_POLL_INTERVAL_MS = 3_600_000;
 export function BrokerPages(): JSX.Element {
   const { value: identity } = useIdentity(IDENTITY_POLL_INTERVAL_MS);
   const pathSegment = currentLocation.value.path[1] ?? '';
-  if (/^\d+$/.test(pathSegment))
+  if (/^\d+$/.test(pathSegment)) {
     return (
-      <Page title={`Broker ${pathSegment}`} parentLink={{ title: 'Cluster', url: buildPageUrl(['brokers']) }}>
+      <Page
+        title={`Broker ${pathSegment}`}
+        parentLink={{ title: 'Cluster', url: buildPageUrl(['brokers']) }}
+      >
         <SettingsView kind="brokers" name={pathSegment} />
       </Page>
     );
+  }
   const activeView = Object.hasOwn(VIEWS, pathSegment) ? (pathSegment as keyof typeof VIEWS) : '';
   const View = VIEWS[activeView];
-  const titles = Object.fromEntries(Object.entries(TITLES).filter(([view]) => identity?.unsupported.includes(view) !== true));
+  const titles = Object.fromEntries(
+    Object.entries(TITLES).filter(([view]) => identity?.unsupported.includes(view) !== true),
+  );
   return (
-    <Page title="Cluster" summary={<ClusterFacts />} tabs={buildTabs(['brokers'], activeView, titles)}>
+    <Page
+      title="Cluster"
+      summary={<ClusterFacts />}
+      tabs={buildTabs(['brokers'], activeView, titles)}
+    >
       <View />
     </Page>
   );

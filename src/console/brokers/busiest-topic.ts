@@ -5,7 +5,10 @@ import { isExternalCluster } from '../served-as.ts';
 import { usePolledResource } from '../watching.ts';
 
 const POLL_INTERVAL_MS = 1000;
-/** The choice soon stays, so that the page does not change while the user reads it. A list costs a large cluster seconds. */
+/**
+ * The choice soon stays, so that the page does not change while the user reads it. A list costs a
+ * large cluster seconds.
+ */
 const MAX_POLLS = isExternalCluster ? 2 : 5;
 
 interface BusiestTopicSearch {
@@ -14,11 +17,17 @@ interface BusiestTopicSearch {
   readonly previousTopicsByName: ReadonlyMap<string, TopicSummary>;
 }
 
-/** The names of internal topics, and of those of tools such as a schema registry, begin with an underscore. */
+/**
+ * The names of internal topics, and of those of tools such as a schema registry, begin with an
+ * underscore.
+ */
 export const isSystemTopic = (topic: string): boolean => topic.startsWith('_');
 
 export function useBusiestTopic(isNeeded: boolean): string | undefined {
-  const [search, setSearch] = useState<BusiestTopicSearch>({ remainingPolls: MAX_POLLS, previousTopicsByName: new Map() });
+  const [search, setSearch] = useState<BusiestTopicSearch>({
+    remainingPolls: MAX_POLLS,
+    previousTopicsByName: new Map(),
+  });
   const { freshValue } = usePolledResource<TopicList>(
     isNeeded && search.remainingPolls > 0 ? 'topics' : undefined,
     POLL_INTERVAL_MS,
@@ -29,8 +38,15 @@ export function useBusiestTopic(isNeeded: boolean): string | undefined {
   return search.name;
 }
 
-function applyTopicList({ remainingPolls, previousTopicsByName }: BusiestTopicSearch, { topics }: TopicList): BusiestTopicSearch {
-  const computeOffsetGrowth = ({ name, endOffsets, uncounted: partitionsWithoutEndOffset }: TopicSummary): number => {
+function applyTopicList(
+  { remainingPolls, previousTopicsByName }: BusiestTopicSearch,
+  { topics }: TopicList,
+): BusiestTopicSearch {
+  const computeOffsetGrowth = ({
+    name,
+    endOffsets,
+    uncounted: partitionsWithoutEndOffset,
+  }: TopicSummary): number => {
     const previousSummary = previousTopicsByName.get(name);
     // The sum also changes when a leader fails or returns.
     return previousSummary === undefined || previousSummary.uncounted !== partitionsWithoutEndOffset
@@ -42,7 +58,8 @@ function applyTopicList({ remainingPolls, previousTopicsByName }: BusiestTopicSe
     .sort((a, b) => computeOffsetGrowth(b) - computeOffsetGrowth(a) || b.endOffsets - a.endOffsets);
   return {
     name: busiestTopic?.name,
-    remainingPolls: busiestTopic !== undefined && computeOffsetGrowth(busiestTopic) > 0 ? 0 : remainingPolls - 1,
+    remainingPolls:
+      busiestTopic !== undefined && computeOffsetGrowth(busiestTopic) > 0 ? 0 : remainingPolls - 1,
     previousTopicsByName: new Map(topics.map((topic) => [topic.name, topic])),
   };
 }

@@ -15,7 +15,10 @@ import { WritePath } from './write-path.tsx';
 export function ClusterView(): JSX.Element {
   const { value: cluster, error, refresh } = polledClusterState.value ?? {};
   // All requests start together. One after the other, each would wait for a suspended node.
-  const controllersResource = usePolledResource<ControllerList>(isExternalCluster ? undefined : 'controllers', 1000);
+  const controllersResource = usePolledResource<ControllerList>(
+    isExternalCluster ? undefined : 'controllers',
+    1000,
+  );
   const onChanged = (): void => {
     controllersResource.refresh();
     refresh?.();
@@ -24,7 +27,11 @@ export function ClusterView(): JSX.Element {
     <div class="cluster-view">
       {cluster !== undefined && (
         <>
-          <Nodes cluster={cluster} controllers={controllersResource.value?.controllers ?? []} onChanged={onChanged} />
+          <Nodes
+            cluster={cluster}
+            controllers={controllersResource.value?.controllers ?? []}
+            onChanged={onChanged}
+          />
           {/* Above the table, a new problem would move the buttons of another node under the pointer. */}
           <Problems cluster={cluster} />
         </>
@@ -40,7 +47,12 @@ export function ClusterFacts(): JSX.Element | null {
   if (cluster === undefined || cluster.clusterId === '') return null;
   return (
     <>
-      <span>{formatCountWithNoun(cluster.nodes.filter(({ roles }) => roles.includes('broker')).length, 'broker')}</span>
+      <span>
+        {formatCountWithNoun(
+          cluster.nodes.filter(({ roles }) => roles.includes('broker')).length,
+          'broker',
+        )}
+      </span>
       <span>{formatCountWithNoun(cluster.partitions, 'partition')}</span>
       <span class="extra">
         id <span class="mono">{sanitizeText(cluster.clusterId)}</span>
@@ -49,7 +61,8 @@ export function ClusterFacts(): JSX.Element | null {
   );
 }
 
-const toSentence = (text: string): string => `${text.charAt(0).toUpperCase()}${sanitizeText(text.slice(1)).replace(/\.$/, '')}.`;
+const toSentence = (text: string): string =>
+  `${text.charAt(0).toUpperCase()}${sanitizeText(text.slice(1)).replace(/\.$/, '')}.`;
 
 function Problems({ cluster }: { readonly cluster: ClusterState }): JSX.Element {
   const { controllerId, controllerProblem = 'no active controller' } = cluster;
@@ -57,10 +70,13 @@ function Problems({ cluster }: { readonly cluster: ClusterState }): JSX.Element 
     <div class="cluster-problems" role="status">
       {controllerId === -1 && (
         <p class="error">
-          {toSentence(controllerProblem)} Until a controller is active, no leader is elected and no topic is created.
+          {toSentence(controllerProblem)} Until a controller is active, no leader is elected and no
+          topic is created.
         </p>
       )}
-      {controllerId === null && <p class="dim">The state of the controllers is unknown. {toSentence(controllerProblem)}</p>}
+      {controllerId === null && (
+        <p class="dim">The state of the controllers is unknown. {toSentence(controllerProblem)}</p>
+      )}
       <AffectedTopics cluster={cluster} kind="leaderless" />
       <AffectedTopics cluster={cluster} kind="underReplicated" />
     </div>
@@ -68,8 +84,15 @@ function Problems({ cluster }: { readonly cluster: ClusterState }): JSX.Element 
 }
 
 const PROBLEM_KINDS = {
-  leaderless: { level: 'bad', text: (partitions: number) => `${formatCountWithNoun(partitions, 'partition')} without a leader` },
-  underReplicated: { level: 'warn', text: (partitions: number) => formatCountWithNoun(partitions, 'under-replicated partition') },
+  leaderless: {
+    level: 'bad',
+    text: (partitions: number) =>
+      `${formatCountWithNoun(partitions, 'partition')} without a leader`,
+  },
+  underReplicated: {
+    level: 'warn',
+    text: (partitions: number) => formatCountWithNoun(partitions, 'under-replicated partition'),
+  },
 };
 
 function AffectedTopics({
@@ -81,7 +104,10 @@ function AffectedTopics({
 }): JSX.Element | null {
   if (cluster[kind] === 0) return null;
   const topics = cluster.affectedTopics.filter((topic) => topic[kind] > 0);
-  const otherPartitionCount = topics.reduce((remainingCount, topic) => remainingCount - topic[kind], cluster[kind]);
+  const otherPartitionCount = topics.reduce(
+    (remainingCount, topic) => remainingCount - topic[kind],
+    cluster[kind],
+  );
   return (
     <p>
       <span class={PROBLEM_KINDS[kind].level}>{PROBLEM_KINDS[kind].text(cluster[kind])}:</span>{' '}
@@ -94,7 +120,8 @@ function AffectedTopics({
           </a>
         </span>
       ))}
-      {otherPartitionCount > 0 && `${topics.length > 0 ? ', ' : ''}${formatNumber(otherPartitionCount)} of other topics`}
+      {otherPartitionCount > 0 &&
+        `${topics.length > 0 ? ', ' : ''}${formatNumber(otherPartitionCount)} of other topics`}
     </p>
   );
 }

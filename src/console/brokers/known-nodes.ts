@@ -1,26 +1,44 @@
-/** Combines what Kafka's protocol tells about the nodes with what Blumfeld knows about the controllers that it has started. */
+/**
+ * Combines what Kafka's protocol tells about the nodes with what Blumfeld knows about the
+ * controllers that it has started.
+ */
 import type { ControllerList } from '../../control/operations/brokers.ts';
 import type { ClusterState } from '../../control/operations/cluster.ts';
 
 export type ClusterNode = ClusterState['nodes'][number];
 
-/** Only an active controller names the voters. Without one, the nodes keep the roles that they had in `previousNodes`. */
+/**
+ * Only an active controller names the voters. Without one, the nodes keep the roles that they had
+ * in `previousNodes`.
+ */
 export function mergeKnownNodes(
   { nodes, voters }: ClusterState,
   previousNodes: readonly ClusterNode[],
   controllers: ControllerList['controllers'],
 ): readonly ClusterNode[] {
   const nodesById = new Map(nodes.map((node) => [node.nodeId, node]));
-  const hasControllers = voters.length > 0 || nodes.some(({ roles }) => roles.includes('controller'));
-  for (const previousController of hasControllers ? [] : previousNodes.filter(({ roles }) => roles.includes('controller')))
+  const hasControllers =
+    voters.length > 0 || nodes.some(({ roles }) => roles.includes('controller'));
+  for (const previousController of hasControllers
+    ? []
+    : previousNodes.filter(({ roles }) => roles.includes('controller'))) {
     nodesById.set(previousController.nodeId, {
       ...(nodesById.get(previousController.nodeId) ?? { ...previousController, state: 'unknown' }),
       roles: previousController.roles,
     });
+  }
   for (const { nodeId, address, isRunning } of controllers) {
     // A suspended process runs, but its leader knows that it is silent.
     const state = isRunning && nodesById.get(nodeId)?.state !== 'down' ? 'running' : 'down';
-    nodesById.set(nodeId, { nodeId, roles: ['controller'], state, address, rack: null, leaders: 0, replicas: 0 });
+    nodesById.set(nodeId, {
+      nodeId,
+      roles: ['controller'],
+      state,
+      address,
+      rack: null,
+      leaders: 0,
+      replicas: 0,
+    });
   }
   return [...nodesById.values()].sort((a, b) => a.nodeId - b.nodeId);
 }

@@ -1,4 +1,7 @@
-/** Draws the ends of a partition's replicas as rows of boxes. The same box stands for the same offsets in each replica. */
+/**
+ * Draws the ends of a partition's replicas as rows of boxes. The same box stands for the same
+ * offsets in each replica.
+ */
 
 export const BOXES_PER_REPLICA = 24;
 
@@ -8,7 +11,9 @@ export interface OffsetScale {
   readonly offsetsPerBox: number;
 }
 
-/** Shows the newest offsets, and enough older ones to include the replica that is furthest behind. */
+/**
+ * Shows the newest offsets, and enough older ones to include the replica that is furthest behind.
+ */
 export function computeOffsetScale(offsets: readonly number[]): OffsetScale {
   const minOffset = Math.min(...offsets);
   const maxOffset = Math.max(0, ...offsets);
@@ -18,5 +23,7 @@ export function computeOffsetScale(offsets: readonly number[]): OffsetScale {
 }
 
 /** Rounds down, so that a replica that lacks a single record never looks complete. */
-export const countBoxesBefore = (offset: number, { firstOffset, offsetsPerBox }: OffsetScale): number =>
-  Math.max(0, Math.floor((offset - firstOffset) / offsetsPerBox));
+export const countBoxesBefore = (
+  offset: number,
+  { firstOffset, offsetsPerBox }: OffsetScale,
+): number => Math.max(0, Math.floor((offset - firstOffset) / offsetsPerBox));

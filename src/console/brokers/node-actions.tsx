@@ -8,11 +8,30 @@ import { TokenField } from '../parts/token-field.tsx';
 import type { ClusterNode } from './known-nodes.ts';
 
 const ACTIONS = {
-  Stop: { path: 'stop', kill: false, busy: 'stopping', done: 'Stopped', title: 'Shut the node down cleanly' },
-  Kill: { path: 'stop', kill: true, busy: 'killing', done: 'Killed', title: 'End the node at once, as kill -9 does' },
+  Stop: {
+    path: 'stop',
+    kill: false,
+    busy: 'stopping',
+    done: 'Stopped',
+    title: 'Shut the node down cleanly',
+  },
+  Kill: {
+    path: 'stop',
+    kill: true,
+    busy: 'killing',
+    done: 'Killed',
+    title: 'End the node at once, as kill -9 does',
+  },
   // A suspended process is down, too, and would never finish a clean shutdown.
-  Start: { path: 'restart', kill: true, busy: 'starting', done: 'Started', title: 'Start the node with its data' },
+  Start: {
+    path: 'restart',
+    kill: true,
+    busy: 'starting',
+    done: 'Started',
+    title: 'Start the node with its data',
+  },
 };
+
 type Action = keyof typeof ACTIONS;
 
 interface NodeActionsProps {
@@ -20,7 +39,10 @@ interface NodeActionsProps {
   onDone(failure: Error | undefined): void;
 }
 
-export function NodeActions({ node: { nodeId, roles, state }, onDone }: NodeActionsProps): JSX.Element {
+export function NodeActions({
+  node: { nodeId, roles, state },
+  onDone,
+}: NodeActionsProps): JSX.Element {
   const [runningAction, setRunningAction] = useState<Action | undefined>();
   const [unauthorizedAction, setUnauthorizedAction] = useState<Action | undefined>();
   const name = `${roles[0]} ${nodeId}`;
@@ -55,10 +77,15 @@ export function NodeActions({ node: { nodeId, roles, state }, onDone }: NodeActi
         </button>
       ))}
       {unauthorizedAction !== undefined && (
-        <Dialog title={`${unauthorizedAction} ${name}`} onClose={() => setUnauthorizedAction(undefined)}>
+        <Dialog
+          title={`${unauthorizedAction} ${name}`}
+          onClose={() => setUnauthorizedAction(undefined)}
+        >
           <ChangeForm
             label={unauthorizedAction}
-            onSubmit={(form) => signIn(String(form.get('token'))).then(() => void runAction(unauthorizedAction))}
+            onSubmit={(form) =>
+              signIn(String(form.get('token'))).then(() => void runAction(unauthorizedAction))
+            }
             onClose={() => setUnauthorizedAction(undefined)}
           >
             <TokenField />

@@ -14,14 +14,20 @@ import { NodeActions } from './node-actions.tsx';
 
 const SIZE_POLL_INTERVAL_MS = 5000;
 
-const DISPLAY_BY_STATE: Readonly<Record<ClusterNode['state'], { readonly statusClass: string; readonly tooltip?: string }>> = {
+const DISPLAY_BY_STATE: Readonly<
+  Record<ClusterNode['state'], { readonly statusClass: string; readonly tooltip?: string }>
+> = {
   running: { statusClass: 'good' },
   fenced: {
     statusClass: 'bad',
-    tooltip: 'The broker is stopped, cut off from the controller, or still starting. Clients do not see it.',
+    tooltip:
+      'The broker is stopped, cut off from the controller, or still starting. Clients do not see it.',
   },
   down: { statusClass: 'bad', tooltip: 'The node does not respond.' },
-  unknown: { statusClass: 'dim', tooltip: 'The cluster does not tell whether this controller runs.' },
+  unknown: {
+    statusClass: 'dim',
+    tooltip: 'The cluster does not tell whether this controller runs.',
+  },
 };
 
 interface NodesProps {
@@ -33,8 +39,10 @@ interface NodesProps {
 export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Element {
   const { controllerId, voters } = cluster;
   // Without an active controller, this list fails.
-  const brokerSummaries = usePolledResource<BrokerList>((controllerId ?? 0) < 0 ? undefined : 'brokers', SIZE_POLL_INTERVAL_MS)
-    .value?.brokers;
+  const brokerSummaries = usePolledResource<BrokerList>(
+    (controllerId ?? 0) < 0 ? undefined : 'brokers',
+    SIZE_POLL_INTERVAL_MS,
+  ).value?.brokers;
   const [error, setError] = useState<Error | undefined>();
   const nodes = useRef<readonly ClusterNode[]>([]);
   nodes.current = mergeKnownNodes(cluster, nodes.current, controllers);
@@ -66,13 +74,18 @@ export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Elem
           {nodes.current.map((node) => {
             const { nodeId, roles, state, address, rack, leaders, replicas } = node;
             const isBroker = roles.includes('broker');
-            const sizeBytes = brokerSummaries?.find((broker) => broker.nodeId === nodeId)?.bytes ?? null;
+            const sizeBytes =
+              brokerSummaries?.find((broker) => broker.nodeId === nodeId)?.bytes ?? null;
             const voter = voters.find((candidate) => candidate.nodeId === nodeId);
             return (
               <tr key={nodeId}>
                 <th scope="row">
                   {isBroker ? (
-                    <a href={buildPageUrl(['brokers', String(nodeId)])} title={`Settings of broker ${nodeId}`} data-page>
+                    <a
+                      href={buildPageUrl(['brokers', String(nodeId)])}
+                      title={`Settings of broker ${nodeId}`}
+                      data-page
+                    >
                       {nodeId}
                     </a>
                   ) : (
@@ -81,11 +94,16 @@ export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Elem
                 </th>
                 <td>
                   {roles
-                    .map((role) => (role === 'controller' && nodeId === controllerId ? 'active controller' : role))
+                    .map((role) =>
+                      role === 'controller' && nodeId === controllerId ? 'active controller' : role,
+                    )
                     .join(', ')}
                 </td>
                 <td>
-                  <span class={`state ${DISPLAY_BY_STATE[state].statusClass}`} title={DISPLAY_BY_STATE[state].tooltip}>
+                  <span
+                    class={`state ${DISPLAY_BY_STATE[state].statusClass}`}
+                    title={DISPLAY_BY_STATE[state].tooltip}
+                  >
                     {state}
                   </span>
                 </td>
@@ -93,9 +111,13 @@ export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Elem
                 {hasRacks && <td class="extra">{rack === null ? DASH : sanitizeLine(rack)}</td>}
                 <td class="number extra">{isBroker && formatNumber(leaders)}</td>
                 <td class="number extra">{isBroker && formatNumber(replicas)}</td>
-                <td class="number extra">{isBroker && formatOrDash(state === 'running' ? sizeBytes : null, formatBytes)}</td>
+                <td class="number extra">
+                  {isBroker && formatOrDash(state === 'running' ? sizeBytes : null, formatBytes)}
+                </td>
                 {voters.length > 0 && (
-                  <td class={canStop ? 'extra' : undefined}>{voter && <Voter voter={voter} leaderId={controllerId} />}</td>
+                  <td class={canStop ? 'extra' : undefined}>
+                    {voter && <Voter voter={voter} leaderId={controllerId} />}
+                  </td>
                 )}
                 {canStop && (
                   <td class="node-actions">
@@ -120,12 +142,13 @@ interface VoterProps {
 }
 
 function Voter({ voter: { nodeId, endOffset, lag }, leaderId }: VoterProps): JSX.Element {
-  if (nodeId === leaderId)
+  if (nodeId === leaderId) {
     return (
       <>
         leader <span class="dim">· end offset {formatOrDash(endOffset, formatNumber)}</span>
       </>
     );
+  }
   return (
     <>
       follower <span class="dim">· lag {lag === null ? 'unknown' : formatNumber(lag)}</span>

@@ -16,16 +16,25 @@ export const QUOTA_LIMITS: Readonly<Record<string, QuotaLimit>> = {
   producer_byte_rate: { title: 'Produce rate', unit: 'bytes per second on each broker' },
   consumer_byte_rate: { title: 'Fetch rate', unit: 'bytes per second on each broker' },
   request_percentage: { title: 'Request time', unit: 'percent of one core on each broker' },
-  controller_mutation_rate: { title: 'Topic changes', unit: 'partitions created or deleted per second' },
-  connection_creation_rate: { title: 'New connections', unit: 'per second on each broker', isIpLimit: true },
+  controller_mutation_rate: {
+    title: 'Topic changes',
+    unit: 'partitions created or deleted per second',
+  },
+  connection_creation_rate: {
+    title: 'New connections',
+    unit: 'per second on each broker',
+    isIpLimit: true,
+  },
 };
 
 /**
- * Returns the limits that an entity supports. IP addresses support only the limit on new connections, and other entities support
- * all other limits.
+ * Returns the limits that an entity supports. IP addresses support only the limit on new
+ * connections, and other entities support all other limits.
  */
 export const getSupportedLimits = ({ ip }: QuotaEntity): (readonly [string, QuotaLimit])[] =>
-  Object.entries(QUOTA_LIMITS).filter(([, { isIpLimit = false }]) => isIpLimit === (ip !== undefined));
+  Object.entries(QUOTA_LIMITS).filter(
+    ([, { isIpLimit = false }]) => isIpLimit === (ip !== undefined),
+  );
 
 const ENTITY_FIELD_LABELS: readonly (readonly [keyof QuotaEntity, string])[] = [
   ['user', 'user'],
@@ -36,7 +45,9 @@ const ENTITY_FIELD_LABELS: readonly (readonly [keyof QuotaEntity, string])[] = [
 export const formatQuotaEntity = (entity: QuotaEntity): string =>
   ENTITY_FIELD_LABELS.flatMap(([field, label]) => {
     const name = entity[field];
-    return name === undefined ? [] : [name === null ? `every other ${label}` : `${label} ${sanitizeLine(name)}`];
+    return name === undefined
+      ? []
+      : [name === null ? `every other ${label}` : `${label} ${sanitizeLine(name)}`];
   }).join(', ');
 
 export function formatQuotaValue(name: string, value: number): string {
@@ -45,14 +56,22 @@ export function formatQuotaValue(name: string, value: number): string {
 }
 
 /** `editedTexts` contains the texts of the edited fields. An empty text removes the limit. */
-export function computeQuotaChanges(values: Quota['values'], editedTexts: Readonly<Record<string, string>>) {
-  const changedEntries = Object.entries(editedTexts).filter(([name, text]) => text !== String(values[name] ?? ''));
-  const set = Object.fromEntries(changedEntries.flatMap(([name, text]) => (text === '' ? [] : [[name, Number(text)]])));
+export function computeQuotaChanges(
+  values: Quota['values'],
+  editedTexts: Readonly<Record<string, string>>,
+) {
+  const changedEntries = Object.entries(editedTexts).filter(
+    ([name, text]) => text !== String(values[name] ?? ''),
+  );
+  const set = Object.fromEntries(
+    changedEntries.flatMap(([name, text]) => (text === '' ? [] : [[name, Number(text)]])),
+  );
   const remove = changedEntries.flatMap(([name, text]) => (text === '' ? [name] : []));
   const changeDescriptions = changedEntries.map(([name, text]) => {
     const previousValue = values[name];
     const title = QUOTA_LIMITS[name]?.title ?? name;
-    const oldText = previousValue === undefined ? 'unlimited' : formatQuotaValue(name, previousValue);
+    const oldText =
+      previousValue === undefined ? 'unlimited' : formatQuotaValue(name, previousValue);
     const newText = text === '' ? 'unlimited' : formatQuotaValue(name, Number(text));
     return `${title.toLowerCase()} ${newText} (was ${oldText})`;
   });

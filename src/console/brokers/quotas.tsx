@@ -38,7 +38,11 @@ export function Quotas(): JSX.Element {
       emptyState={{ title: 'No quotas' }}
       renderAddForm={(callbacks) => <SetQuota quotas={quotas ?? []} {...callbacks} />}
       renderDetail={({ entity, values }: Quota, onChanged) => (
-        <Detail key={getQuotaId({ entity })} label="Quota" title={<bdi>{formatQuotaEntity(entity)}</bdi>}>
+        <Detail
+          key={getQuotaId({ entity })}
+          label="Quota"
+          title={<bdi>{formatQuotaEntity(entity)}</bdi>}
+        >
           <div class="detail-body prose">
             <LimitsForm entity={entity} values={values} onChanged={onChanged} />
           </div>
@@ -60,7 +64,10 @@ const COLUMNS: readonly Column<Quota>[] = [
     growFactor: 2,
     renderCell: ({ values }) =>
       Object.entries(values)
-        .map(([name, value]) => `${QUOTA_LIMITS[name]?.title ?? name} ${formatQuotaValue(name, value)}`)
+        .map(
+          ([name, value]) =>
+            `${QUOTA_LIMITS[name]?.title ?? name} ${formatQuotaValue(name, value)}`,
+        )
         .join(', '),
   },
 ];
@@ -74,12 +81,21 @@ const ENTITY_KIND_LABELS: Readonly<Record<EntityKind, string>> = {
   ip: 'an address',
 };
 
-function SetQuota({ quotas, onClose, onChanged }: AccessFormCallbacks & { readonly quotas: readonly Quota[] }): JSX.Element {
+function SetQuota({
+  quotas,
+  onClose,
+  onChanged,
+}: AccessFormCallbacks & { readonly quotas: readonly Quota[] }): JSX.Element {
   const [kind, setKind] = useState<EntityKind>('user');
   const [names, setNames] = useState({ user: '', clientId: '', ip: '' });
   const entityFields = kind === 'both' ? (['user', 'clientId'] as const) : [kind];
-  /** An empty name means the default entity, whose quota applies to all entities without a more specific quota. */
-  const entity: QuotaEntity = Object.fromEntries(entityFields.map((field) => [field, names[field] === '' ? null : names[field]]));
+  /**
+   * An empty name means the default entity, whose quota applies to all entities without a more
+   * specific quota.
+   */
+  const entity: QuotaEntity = Object.fromEntries(
+    entityFields.map((field) => [field, names[field] === '' ? null : names[field]]),
+  );
   const existingQuota = quotas.find((quota) => getQuotaId(quota) === getQuotaId({ entity }));
   const labels = { user: 'User', clientId: 'Client id', ip: 'Address' };
   return (
@@ -122,7 +138,9 @@ function LimitsForm({ entity, values, onChanged, onClose }: LimitsFormProps): JS
     await requestApi('quotas', { method: 'PUT', body: { entity, set, remove } });
     notify(`Changed the quota of ${formatQuotaEntity(entity)}`);
     setEditedTexts({});
-    if (remove.length === Object.keys(values).length && Object.keys(set).length === 0) updateQueryParams({ open: undefined });
+    if (remove.length === Object.keys(values).length && Object.keys(set).length === 0) {
+      updateQueryParams({ open: undefined });
+    }
     onChanged();
   };
   return (
@@ -149,8 +167,8 @@ function LimitsForm({ entity, values, onChanged, onClose }: LimitsFormProps): JS
       </div>
       {changeDescriptions.length > 0 && (
         <p>
-          <bdi>{formatQuotaEntity(entity)}</bdi>: {changeDescriptions.join('; ')}. The broker throttles clients above a limit, and
-          rejects nothing.
+          <bdi>{formatQuotaEntity(entity)}</bdi>: {changeDescriptions.join('; ')}. The broker
+          throttles clients above a limit, and rejects nothing.
         </p>
       )}
     </ChangeForm>

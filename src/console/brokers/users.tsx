@@ -18,7 +18,10 @@ import { AccessList, type AccessFormCallbacks } from './access-list.tsx';
 type User = UserList['users'][number];
 type Mechanism = User['mechanisms'][number]['mechanism'];
 
-const MECHANISMS: Readonly<Record<Mechanism, string>> = { 'SCRAM-SHA-256': 'SCRAM-SHA-256', 'SCRAM-SHA-512': 'SCRAM-SHA-512' };
+const MECHANISMS: Readonly<Record<Mechanism, string>> = {
+  'SCRAM-SHA-256': 'SCRAM-SHA-256',
+  'SCRAM-SHA-512': 'SCRAM-SHA-512',
+};
 
 export function Users(): JSX.Element {
   const usersResource = usePolledResource<UserList>('users');
@@ -35,8 +38,12 @@ export function Users(): JSX.Element {
         title: 'No SCRAM users',
         text: 'Users in the settings of the broker, such as those of --user, are not listed.',
       }}
-      renderAddForm={(callbacks) => <AddUser users={usersResource.value?.users ?? []} {...callbacks} />}
-      renderDetail={(user, onChanged) => <UserDetail key={user.name} user={user} onChanged={onChanged} />}
+      renderAddForm={(callbacks) => (
+        <AddUser users={usersResource.value?.users ?? []} {...callbacks} />
+      )}
+      renderDetail={(user, onChanged) => (
+        <UserDetail key={user.name} user={user} onChanged={onChanged} />
+      )}
     />
   );
 }
@@ -55,7 +62,11 @@ const COLUMNS: readonly Column<User>[] = [
   },
 ];
 
-function AddUser({ users, onClose, onChanged }: AccessFormCallbacks & { readonly users: readonly User[] }): JSX.Element {
+function AddUser({
+  users,
+  onClose,
+  onChanged,
+}: AccessFormCallbacks & { readonly users: readonly User[] }): JSX.Element {
   const [name, setName] = useState('');
   return (
     <Dialog title="Add a user" onClose={onClose}>
@@ -82,10 +93,20 @@ interface PasswordFormProps {
   readonly children?: JSX.Element;
 }
 
-function PasswordForm({ name, existingUser, label, onClose, onChanged, children }: PasswordFormProps): JSX.Element {
+function PasswordForm({
+  name,
+  existingUser,
+  label,
+  onClose,
+  onChanged,
+  children,
+}: PasswordFormProps): JSX.Element {
   const [password, setPassword] = useState('');
-  const [mechanism, setMechanism] = useState<Mechanism>(existingUser?.mechanisms[0]?.mechanism ?? 'SCRAM-SHA-256');
-  const replacesPassword = existingUser?.mechanisms.some((credential) => credential.mechanism === mechanism) === true;
+  const [mechanism, setMechanism] = useState<Mechanism>(
+    existingUser?.mechanisms[0]?.mechanism ?? 'SCRAM-SHA-256',
+  );
+  const replacesPassword =
+    existingUser?.mechanisms.some((credential) => credential.mechanism === mechanism) === true;
   const savePassword = async (): Promise<void> => {
     await requestApi('users', { method: 'PUT', body: { name, password, mechanism } });
     setPassword('');
@@ -93,11 +114,27 @@ function PasswordForm({ name, existingUser, label, onClose, onChanged, children 
     onChanged();
   };
   return (
-    <ChangeForm label={label} onSubmit={savePassword} isDisabled={name === '' || password === ''} {...(onClose && { onClose })}>
+    <ChangeForm
+      label={label}
+      onSubmit={savePassword}
+      isDisabled={name === '' || password === ''}
+      {...(onClose && { onClose })}
+    >
       {children}
       <div class="fields wraps">
-        <TextField label="Password" type="password" value={password} onChange={setPassword} required />
-        <SelectField label="Mechanism" value={mechanism} options={MECHANISMS} onChange={setMechanism} />
+        <TextField
+          label="Password"
+          type="password"
+          value={password}
+          onChange={setPassword}
+          required
+        />
+        <SelectField
+          label="Mechanism"
+          value={mechanism}
+          options={MECHANISMS}
+          onChange={setMechanism}
+        />
       </div>
       {name !== '' && (
         <p>
@@ -109,7 +146,13 @@ function PasswordForm({ name, existingUser, label, onClose, onChanged, children 
   );
 }
 
-function UserDetail({ user, onChanged }: { readonly user: User; readonly onChanged: () => void }): JSX.Element {
+function UserDetail({
+  user,
+  onChanged,
+}: {
+  readonly user: User;
+  readonly onChanged: () => void;
+}): JSX.Element {
   const { name, mechanisms } = user;
   const [mechanismToDelete, setMechanismToDelete] = useState<Mechanism | undefined>();
   const remainingMechanisms = mechanisms.filter(({ mechanism }) => mechanism !== mechanismToDelete);
@@ -129,7 +172,10 @@ function UserDetail({ user, onChanged }: { readonly user: User; readonly onChang
               <span class="name">{mechanism}</span>
               <small>{formatCountWithNoun(iterations, 'iteration')}</small>
               {!isReadOnly && (
-                <button aria-label={`Delete the ${mechanism} password`} onClick={() => setMechanismToDelete(mechanism)}>
+                <button
+                  aria-label={`Delete the ${mechanism} password`}
+                  onClick={() => setMechanismToDelete(mechanism)}
+                >
                   Delete
                 </button>
               )}
@@ -139,15 +185,29 @@ function UserDetail({ user, onChanged }: { readonly user: User; readonly onChang
         {!isReadOnly && (
           <>
             <h3>New password</h3>
-            <PasswordForm name={name} existingUser={user} label="Set the password" onChanged={onChanged} />
+            <PasswordForm
+              name={name}
+              existingUser={user}
+              label="Set the password"
+              onChanged={onChanged}
+            />
           </>
         )}
       </div>
       {mechanismToDelete !== undefined && (
-        <Dialog title={`Delete a password of ${sanitizeLine(name)}`} onClose={() => setMechanismToDelete(undefined)}>
-          <ChangeForm label="Delete" isDangerous onSubmit={remove} onClose={() => setMechanismToDelete(undefined)}>
+        <Dialog
+          title={`Delete a password of ${sanitizeLine(name)}`}
+          onClose={() => setMechanismToDelete(undefined)}
+        >
+          <ChangeForm
+            label="Delete"
+            isDangerous
+            onSubmit={remove}
+            onClose={() => setMechanismToDelete(undefined)}
+          >
             <p>
-              <bdi>{sanitizeLine(name)}</bdi> will no longer be able to log in with {mechanismToDelete}
+              <bdi>{sanitizeLine(name)}</bdi> will no longer be able to log in with{' '}
+              {mechanismToDelete}
               {remainingMechanisms.length === 0
                 ? ' and has no other password.'
                 : `, only with ${remainingMechanisms[0]?.mechanism}.`}{' '}

@@ -10,7 +10,12 @@ import { Select } from '../parts/fields.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
 import { usePolledResource } from '../watching.ts';
 import { isSystemTopic, useBusiestTopic } from './busiest-topic.ts';
-import { BOXES_PER_REPLICA, countBoxesBefore, type OffsetScale, computeOffsetScale } from './log-boxes.ts';
+import {
+  BOXES_PER_REPLICA,
+  countBoxesBefore,
+  type OffsetScale,
+  computeOffsetScale,
+} from './log-boxes.ts';
 
 type Partition = TopicReplicas['partitions'][number];
 
@@ -18,9 +23,16 @@ const TOPIC_NAMES_POLL_INTERVAL_MS = 10_000;
 const REPLICAS_POLL_INTERVAL_MS = 1000;
 const INITIAL_PARTITION_LIMIT = 50;
 
-export function WritePath({ cluster }: { readonly cluster: ClusterState | undefined }): JSX.Element | null {
-  const topics = usePolledResource<TopicNames>('topic-names', TOPIC_NAMES_POLL_INTERVAL_MS).value?.topics;
-  const names = topics?.map(({ name }) => name).toSorted((a, b) => Number(isSystemTopic(a)) - Number(isSystemTopic(b)));
+export function WritePath({
+  cluster,
+}: {
+  readonly cluster: ClusterState | undefined;
+}): JSX.Element | null {
+  const topics = usePolledResource<TopicNames>('topic-names', TOPIC_NAMES_POLL_INTERVAL_MS).value
+    ?.topics;
+  const names = topics
+    ?.map(({ name }) => name)
+    .toSorted((a, b) => Number(isSystemTopic(a)) - Number(isSystemTopic(b)));
   const selectedTopic = currentLocation.value.query['topic'];
   const busiestTopic = useBusiestTopic(selectedTopic === undefined);
   const topic = selectedTopic ?? names?.find((name) => name === busiestTopic) ?? names?.[0];
@@ -32,7 +44,9 @@ export function WritePath({ cluster }: { readonly cluster: ClusterState | undefi
   if (names === undefined || cluster === undefined) return null;
   // After an error, old offsets would look like current ones.
   const partitions =
-    error === undefined && cluster.nodes.some(({ state }) => state === 'running') ? (value?.partitions ?? []) : [];
+    error === undefined && cluster.nodes.some(({ state }) => state === 'running')
+      ? (value?.partitions ?? [])
+      : [];
   return (
     <section class="write-path" aria-label="Write path">
       <header>
@@ -46,8 +60,8 @@ export function WritePath({ cluster }: { readonly cluster: ClusterState | undefi
           />
         )}
         <p class="dim">
-          Producers write to the leader, and followers fetch from it. Consumers read up to the high watermark, which all in-sync
-          replicas have reached.
+          Producers write to the leader, and followers fetch from it. Consumers read up to the high
+          watermark, which all in-sync replicas have reached.
         </p>
       </header>
       {topic === undefined && <p class="dim">There is no topic yet.</p>}
@@ -91,17 +105,26 @@ export function WritePath({ cluster }: { readonly cluster: ClusterState | undefi
 function Replicas({ partition }: { readonly partition: Partition }): JSX.Element {
   const { highWatermark, leader, leaderEpoch, replicas } = partition;
   const scale = computeOffsetScale(
-    [highWatermark, ...replicas.map(({ endOffset }) => endOffset)].filter((offset) => offset !== null),
+    [highWatermark, ...replicas.map(({ endOffset }) => endOffset)].filter(
+      (offset) => offset !== null,
+    ),
   );
   return (
     <li aria-label={`Partition ${partition.partition}`}>
       <div class="partition">
         <span>
           <strong>Partition {partition.partition}</strong>{' '}
-          {leader < 0 ? <span class="bad">no leader</span> : leaderEpoch >= 0 && <span class="dim">epoch {leaderEpoch}</span>}
+          {leader < 0 ? (
+            <span class="bad">no leader</span>
+          ) : (
+            leaderEpoch >= 0 && <span class="dim">epoch {leaderEpoch}</span>
+          )}
         </span>
         <span class="dim">
-          high watermark <span class="mono">{highWatermark === null ? 'unknown' : formatNumber(highWatermark)}</span>
+          high watermark{' '}
+          <span class="mono">
+            {highWatermark === null ? 'unknown' : formatNumber(highWatermark)}
+          </span>
         </span>
       </div>
       <div class="replicas">
@@ -121,11 +144,18 @@ interface ReplicaProps {
   readonly scale: OffsetScale;
 }
 
-function Replica({ replica, partition: { leader, highWatermark }, scale }: ReplicaProps): JSX.Element {
+function Replica({
+  replica,
+  partition: { leader, highWatermark },
+  scale,
+}: ReplicaProps): JSX.Element {
   const { nodeId, endOffset, isInSync } = replica;
   const isLeader = nodeId === leader;
   const storedBoxCount = endOffset === null ? 0 : countBoxesBefore(endOffset, scale);
-  const committedBoxCount = highWatermark === null || endOffset === null ? undefined : countBoxesBefore(highWatermark, scale);
+  const committedBoxCount =
+    highWatermark === null || endOffset === null
+      ? undefined
+      : countBoxesBefore(highWatermark, scale);
   const getBoxClass = (boxIndex: number): string | undefined => {
     if (boxIndex >= storedBoxCount) return undefined;
     if (committedBoxCount === undefined) return 'is-stored';
@@ -139,7 +169,13 @@ function Replica({ replica, partition: { leader, highWatermark }, scale }: Repli
     >
       <span>Broker {nodeId}</span>{' '}
       <span class="role">
-        {isLeader ? 'leader' : isInSync || endOffset === null ? 'follower' : <span class="warn">out of sync</span>}
+        {isLeader ? (
+          'leader'
+        ) : isInSync || endOffset === null ? (
+          'follower'
+        ) : (
+          <span class="warn">out of sync</span>
+        )}
       </span>{' '}
       {endOffset === null ? (
         <span class="end bad">no response</span>
@@ -148,12 +184,19 @@ function Replica({ replica, partition: { leader, highWatermark }, scale }: Repli
           {formatNumber(endOffset)}
         </span>
       )}
-      <span class="log" aria-hidden="true" title={`Each box is ${formatCountWithNoun(scale.offsetsPerBox, 'offset')}`}>
+      <span
+        class="log"
+        aria-hidden="true"
+        title={`Each box is ${formatCountWithNoun(scale.offsetsPerBox, 'offset')}`}
+      >
         {Array.from({ length: BOXES_PER_REPLICA }, (_, boxIndex) => (
           <i key={boxIndex} class={getBoxClass(boxIndex)} />
         ))}
         {committedBoxCount !== undefined && (
-          <i class="is-watermark" style={{ left: `${(100 * committedBoxCount) / BOXES_PER_REPLICA}%` }} />
+          <i
+            class="is-watermark"
+            style={{ left: `${(100 * committedBoxCount) / BOXES_PER_REPLICA}%` }}
+          />
         )}
       </span>
     </div>

@@ -1,4 +1,7 @@
-/** The lag of a group, and the rates at which its partitions are written and read, sampled while the page is open. */
+/**
+ * The lag of a group, and the rates at which its partitions are written and read, sampled while the
+ * page is open.
+ */
 import type { GroupDescription } from '../../control/operations/groups.ts';
 
 const HISTORY_RETENTION_MS = 10 * 60_000;
@@ -18,7 +21,10 @@ export interface GroupSample {
   readonly readRate: number | null;
 }
 
-/** `resetAtMs`: the time of the last known reset. Offsets that a reset has moved forward look like records that were read. */
+/**
+ * `resetAtMs`: the time of the last known reset. Offsets that a reset has moved forward look like
+ * records that were read.
+ */
 export function appendSample(
   history: readonly GroupSample[],
   timestampMs: number,
@@ -26,9 +32,13 @@ export function appendSample(
   resetAtMs = -1,
 ): readonly GroupSample[] {
   const partitions = new Map(
-    offsets.map((partitionOffsets) => [`${partitionOffsets.topic}-${partitionOffsets.partition}`, partitionOffsets]),
+    offsets.map((partitionOffsets) => [
+      `${partitionOffsets.topic}-${partitionOffsets.partition}`,
+      partitionOffsets,
+    ]),
   );
-  const baselineSample = history.findLast((sample) => sample.timestampMs <= timestampMs - RATE_WINDOW_MS) ?? history[0];
+  const baselineSample =
+    history.findLast((sample) => sample.timestampMs <= timestampMs - RATE_WINDOW_MS) ?? history[0];
   const computeRate = (offsetOf: (partition: PartitionOffsets) => number | null): number | null => {
     if (baselineSample === undefined || baselineSample.timestampMs >= timestampMs) return null;
     const offsetDeltas = [...partitions].flatMap(([name, currentOffsets]) => {
@@ -40,11 +50,14 @@ export function appendSample(
     });
     return offsetDeltas.length === 0
       ? null
-      : (1000 * offsetDeltas.reduce((sum, delta) => sum + delta)) / (timestampMs - baselineSample.timestampMs);
+      : (1000 * offsetDeltas.reduce((sum, delta) => sum + delta)) /
+          (timestampMs - baselineSample.timestampMs);
   };
   const writeRate = computeRate(({ endOffset }) => endOffset);
   const spansReset = baselineSample !== undefined && baselineSample.timestampMs <= resetAtMs;
-  const readRate = spansReset ? null : computeRate(({ committedOffset }) => (committedOffset < 0 ? null : committedOffset));
+  const readRate = spansReset
+    ? null
+    : computeRate(({ committedOffset }) => (committedOffset < 0 ? null : committedOffset));
   return [
     ...history.filter((sample) => sample.timestampMs >= timestampMs - HISTORY_RETENTION_MS),
     { timestampMs, partitions, writeRate, readRate },
@@ -52,7 +65,14 @@ export function appendSample(
 }
 
 /** A partition that is missing in a sample has null at that time. */
-export function buildLagSeries(history: readonly GroupSample[]): ReadonlyMap<string, readonly (number | null)[]> {
+export function buildLagSeries(
+  history: readonly GroupSample[],
+): ReadonlyMap<string, readonly (number | null)[]> {
   const names = new Set(history.flatMap(({ partitions }) => [...partitions.keys()]));
-  return new Map([...names].map((name) => [name, history.map(({ partitions }) => partitions.get(name)?.lag ?? null)]));
+  return new Map(
+    [...names].map((name) => [
+      name,
+      history.map(({ partitions }) => partitions.get(name)?.lag ?? null),
+    ]),
+  );
 }

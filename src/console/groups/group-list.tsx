@@ -16,15 +16,23 @@ interface GroupListProps {
   readonly emptyState: JSX.Element;
 }
 
-/** Says which groups a list lacks. No broker lists the groups in a partition of the offsets topic that has no running leader. */
+/**
+ * Says which groups a list lacks. No broker lists the groups in a partition of the offsets topic
+ * that has no running leader.
+ */
 export function describeOmittedGroups(list: Groups | undefined): readonly string[] {
   const { leaderless: leaderlessCount = 0 } =
-    polledClusterState.value?.value?.affectedTopics.find(({ name }) => name === OFFSETS_TOPIC) ?? {};
+    polledClusterState.value?.value?.affectedTopics.find(({ name }) => name === OFFSETS_TOPIC) ??
+    {};
   const leaderlessNote = `any groups in ${formatCountWithNoun(leaderlessCount, 'partition')} of ${OFFSETS_TOPIC} without a running leader`;
   return list?.omitted ?? (leaderlessCount === 0 ? [] : [leaderlessNote]);
 }
 
-export function OmittedGroups({ omissionNotes }: { readonly omissionNotes: readonly string[] }): JSX.Element | null {
+export function OmittedGroups({
+  omissionNotes,
+}: {
+  readonly omissionNotes: readonly string[];
+}): JSX.Element | null {
   if (omissionNotes.length === 0) return null;
   return (
     <p class="notice warn" role="status">
@@ -57,8 +65,18 @@ const COLUMNS: readonly Column<GroupSummary>[] = [
       </bdi>
     ),
   },
-  { title: 'State', growFactor: 1, sortBy: ({ state }) => state, renderCell: ({ state }) => <GroupState state={state} /> },
-  { title: 'Type', isLowPriority: true, sortBy: ({ type }) => type, renderCell: ({ type }) => type.toLowerCase() },
+  {
+    title: 'State',
+    growFactor: 1,
+    sortBy: ({ state }) => state,
+    renderCell: ({ state }) => <GroupState state={state} />,
+  },
+  {
+    title: 'Type',
+    isLowPriority: true,
+    sortBy: ({ type }) => type,
+    renderCell: ({ type }) => type.toLowerCase(),
+  },
   {
     title: 'Members',
     isNumber: true,
@@ -73,5 +91,10 @@ const COLUMNS: readonly Column<GroupSummary>[] = [
     sortBy: ({ lag }) => lag,
     renderCell: ({ lag }) => formatOrDash(lag, formatNumber),
   },
-  { title: 'Topics', growFactor: 2, isLowPriority: true, renderCell: ({ topics }) => topics.join(', ') },
+  {
+    title: 'Topics',
+    growFactor: 2,
+    isLowPriority: true,
+    renderCell: ({ topics }) => topics.join(', '),
+  },
 ];

@@ -23,7 +23,12 @@ interface GroupPageProps {
 }
 
 export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
-  const { value: group, freshValue, error, refresh } = usePolledResource<GroupDescription>(encodeApiPath`group?group=${groupId}`);
+  const {
+    value: group,
+    freshValue,
+    error,
+    refresh,
+  } = usePolledResource<GroupDescription>(encodeApiPath`group?group=${groupId}`);
   const [isResetting, setResetting] = useState(false);
   const [resetAtMs, setResetAtMs] = useState<number>();
   const history = useHistory(freshValue, resetAtMs);
@@ -31,7 +36,8 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
     setResetAtMs(Date.now());
     refresh();
   };
-  const membersTabTitle = group === undefined ? 'Members' : formatCountWithNoun(group.members.length, 'member');
+  const membersTabTitle =
+    group === undefined ? 'Members' : formatCountWithNoun(group.members.length, 'member');
   return (
     <Page
       title={sanitizeLine(groupId)}
@@ -46,19 +52,25 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
           </>
         )
       }
-      actions={group !== undefined && <button onClick={() => setResetting(true)}>Reset offsets</button>}
+      actions={
+        group !== undefined && <button onClick={() => setResetting(true)}>Reset offsets</button>
+      }
       tabs={buildTabs(['groups', groupId], view, { '': 'Lag', members: membersTabTitle })}
     >
       {error !== undefined && <ErrorAlert error={error} />}
       {group !== undefined && view === '' && (
         <div class="lag">
           <LikelyCauses key={resetAtMs} groupId={groupId} />
-          {group.offsets.length > 0 && <GroupProgressCharts history={history} lag={formatTotalLag(group)} />}
+          {group.offsets.length > 0 && (
+            <GroupProgressCharts history={history} lag={formatTotalLag(group)} />
+          )}
           <GroupOffsetsTable group={group} />
         </div>
       )}
       {group !== undefined && view === 'members' && <Members group={group} />}
-      {isResetting && group !== undefined && <ResetOffsets group={group} onClose={() => setResetting(false)} onReset={onReset} />}
+      {isResetting && group !== undefined && (
+        <ResetOffsets group={group} onClose={() => setResetting(false)} onReset={onReset} />
+      )}
     </Page>
   );
 }
@@ -69,10 +81,15 @@ function formatTotalLag({ offsets }: GroupDescription): string {
   return `${knownLags.length < offsets.length ? 'at least ' : ''}${formatNumber(knownLags.reduce((sum, lag) => sum + lag))}`;
 }
 
-function useHistory(group: GroupDescription | undefined, resetAtMs: number | undefined): readonly GroupSample[] {
+function useHistory(
+  group: GroupDescription | undefined,
+  resetAtMs: number | undefined,
+): readonly GroupSample[] {
   const history = useRef<readonly GroupSample[]>([]);
   return useMemo(() => {
-    if (group !== undefined) history.current = appendSample(history.current, Date.now(), group.offsets, resetAtMs);
+    if (group !== undefined) {
+      history.current = appendSample(history.current, Date.now(), group.offsets, resetAtMs);
+    }
     return history.current;
   }, [group]);
 }

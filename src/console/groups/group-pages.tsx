@@ -6,5 +6,9 @@ import { GroupsPage } from './groups-page.tsx';
 
 export function GroupPages(): JSX.Element {
   const [, group, view] = currentLocation.value.path;
-  return group === undefined ? <GroupsPage /> : <GroupPage key={group} groupId={group} view={view ?? ''} />;
+  return group === undefined ? (
+    <GroupsPage />
+  ) : (
+    <GroupPage key={group} groupId={group} view={view ?? ''} />
+  );
 }

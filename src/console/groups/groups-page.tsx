@@ -15,14 +15,19 @@ export function GroupsPage(): JSX.Element {
   const lowerCaseFilter = filter.toLowerCase();
   const groups = (groupList?.groups ?? []).filter(
     ({ groupId, topics }) =>
-      groupId.toLowerCase().includes(lowerCaseFilter) || topics.some((topic) => topic.toLowerCase().includes(lowerCaseFilter)),
+      groupId.toLowerCase().includes(lowerCaseFilter) ||
+      topics.some((topic) => topic.toLowerCase().includes(lowerCaseFilter)),
   );
   const omissionNotes = describeOmittedGroups(groupList);
-  const hasNoGroups = groupList !== undefined && groupList.groups.length === 0 && omissionNotes.length === 0;
+  const hasNoGroups =
+    groupList !== undefined && groupList.groups.length === 0 && omissionNotes.length === 0;
   return (
     <Page
       title="Groups"
-      summary={groupList !== undefined && !hasNoGroups && <span>{formatCountWithNoun(groups.length, 'group')}</span>}
+      summary={
+        groupList !== undefined &&
+        !hasNoGroups && <span>{formatCountWithNoun(groups.length, 'group')}</span>
+      }
     >
       {error !== undefined && <ErrorAlert error={error} />}
       <OmittedGroups omissionNotes={omissionNotes} />
@@ -39,7 +44,11 @@ export function GroupsPage(): JSX.Element {
             <GroupList
               label="Groups"
               groups={groups}
-              emptyState={<EmptyState title={filter === '' ? 'No groups to show' : `No group matches “${filter}”`} />}
+              emptyState={
+                <EmptyState
+                  title={filter === '' ? 'No groups to show' : `No group matches “${filter}”`}
+                />
+              }
             />
           )}
         </>

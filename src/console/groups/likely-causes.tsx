@@ -1,4 +1,7 @@
-/** The broker's explanation of why a group receives no records, or receives them late. The most likely cause comes first. */
+/**
+ * The broker's explanation of why a group receives no records, or receives them late. The most
+ * likely cause comes first.
+ */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Action, Explanation } from '../../inspect/explain/cause.ts';
@@ -18,7 +21,11 @@ const POLL_INTERVAL_MS = isExternalCluster ? 30_000 : 10_000;
 /** The broker watches the group up to twice before it responds. */
 const OBSERVATION_MS = 12_000;
 
-const LABEL_BY_BASIS = { told: 'Told by the broker', seen: 'Seen', guess: 'A guess, based on this' };
+const LABEL_BY_BASIS = {
+  told: 'Told by the broker',
+  seen: 'Seen',
+  guess: 'A guess, based on this',
+};
 
 const toSentence = (text: string): string => sanitizeText(/[.!?]$/.test(text) ? text : `${text}.`);
 
@@ -27,10 +34,16 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
     freshValue: explanation,
     error,
     refresh,
-  } = usePolledResource<Explanation>(encodeApiPath`explain?group=${groupId}`, POLL_INTERVAL_MS, OBSERVATION_MS);
+  } = usePolledResource<Explanation>(
+    encodeApiPath`explain?group=${groupId}`,
+    POLL_INTERVAL_MS,
+    OBSERVATION_MS,
+  );
   const [selectedAction, setSelectedAction] = useState<Action | undefined>();
   const [topCause, ...otherCauses] = explanation?.causes ?? [];
-  const text = sanitizeText(stripLagAndRates(explanation?.text ?? '')) || 'No broker has an explanation at the moment.';
+  const text =
+    sanitizeText(stripLagAndRates(explanation?.text ?? '')) ||
+    'No broker has an explanation at the moment.';
   return (
     <section class="causes" aria-label="Likely causes">
       {explanation === undefined ? (
@@ -54,15 +67,29 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
           onChoose={setSelectedAction}
         >
           {otherCauses.map((cause) => (
-            <CauseLine key={cause.cause} cause={cause} otherCauseCount={0} onChoose={setSelectedAction} />
+            <CauseLine
+              key={cause.cause}
+              cause={cause}
+              otherCauseCount={0}
+              onChoose={setSelectedAction}
+            />
           ))}
           {explanation.doubt !== undefined && <p class="dim">{sanitizeText(explanation.doubt)}</p>}
-          {explanation.checked !== undefined && <p class="dim">Checked: {toSentence(explanation.checked.join('; '))}</p>}
-          {explanation.unseen !== undefined && <p class="dim">Not visible: {toSentence(explanation.unseen.join('; '))}</p>}
+          {explanation.checked !== undefined && (
+            <p class="dim">Checked: {toSentence(explanation.checked.join('; '))}</p>
+          )}
+          {explanation.unseen !== undefined && (
+            <p class="dim">Not visible: {toSentence(explanation.unseen.join('; '))}</p>
+          )}
         </CauseLine>
       )}
       {selectedAction !== undefined && (
-        <RemedyDialog action={selectedAction} groupId={groupId} onClose={() => setSelectedAction(undefined)} onDone={refresh} />
+        <RemedyDialog
+          action={selectedAction}
+          groupId={groupId}
+          onClose={() => setSelectedAction(undefined)}
+          onDone={refresh}
+        />
       )}
     </section>
   );
@@ -111,7 +138,9 @@ function CauseLine({
           <p key={possibility}>A guess: {toSentence(possibility)}</p>
         ))}
         <p class="remedy">{toSentence(remedy)}</p>
-        {action !== undefined && !isReadOnly && <button onClick={() => onChoose(action)}>{sanitizeLine(action.label)}</button>}
+        {action !== undefined && !isReadOnly && (
+          <button onClick={() => onChoose(action)}>{sanitizeLine(action.label)}</button>
+        )}
         {children}
       </div>
     </details>

@@ -57,14 +57,22 @@ const COLUMNS: readonly Column<GroupMember>[] = [
     isLowPriority: true,
     sortBy: ({ groupInstanceId }) => groupInstanceId,
     renderCell: ({ groupInstanceId }) =>
-      groupInstanceId === null ? <span class="dim">–</span> : <bdi>{sanitizeLine(groupInstanceId)}</bdi>,
+      groupInstanceId === null ? (
+        <span class="dim">–</span>
+      ) : (
+        <bdi>{sanitizeLine(groupInstanceId)}</bdi>
+      ),
   },
   {
     title: 'Partitions',
     isNumber: true,
     sortBy: countAssignedPartitions,
     renderCell: (member) =>
-      countAssignedPartitions(member) === 0 ? <span class="tag warn">none</span> : formatNumber(countAssignedPartitions(member)),
+      countAssignedPartitions(member) === 0 ? (
+        <span class="tag warn">none</span>
+      ) : (
+        formatNumber(countAssignedPartitions(member))
+      ),
   },
   {
     title: 'Assigned',
@@ -75,6 +83,16 @@ const COLUMNS: readonly Column<GroupMember>[] = [
 
 /** Standby and warm-up tasks, which only streams groups have. */
 const STREAMS_COLUMNS: readonly Column<GroupMember>[] = [
-  { title: 'Standby', growFactor: 2, isLowPriority: true, renderCell: ({ standby = [] }) => renderAssignment(standby) },
-  { title: 'Warm-up', growFactor: 2, isLowPriority: true, renderCell: ({ warmup = [] }) => renderAssignment(warmup) },
+  {
+    title: 'Standby',
+    growFactor: 2,
+    isLowPriority: true,
+    renderCell: ({ standby = [] }) => renderAssignment(standby),
+  },
+  {
+    title: 'Warm-up',
+    growFactor: 2,
+    isLowPriority: true,
+    renderCell: ({ warmup = [] }) => renderAssignment(warmup),
+  },
 ];

@@ -13,7 +13,10 @@ type GroupOffset = GroupDescription['offsets'][number];
 
 export function GroupOffsetsTable({ group }: { readonly group: GroupDescription }): JSX.Element {
   const clientLabelByMemberId = new Map(
-    group.members.map(({ memberId, clientId, clientHost }) => [memberId, `${clientId} ${formatClientHost(clientHost)}`]),
+    group.members.map(({ memberId, clientId, clientHost }) => [
+      memberId,
+      `${clientId} ${formatClientHost(clientHost)}`,
+    ]),
   );
   const memberColumn: Column<GroupOffset> = {
     title: 'Member',
@@ -34,14 +37,20 @@ export function GroupOffsetsTable({ group }: { readonly group: GroupDescription 
       rows={group.offsets}
       getRowKey={({ topic, partition }) => `${topic}-${partition}`}
       getRowUrl={({ topic, partition, committedOffset }) =>
-        buildPageUrl(['topics', topic], { partition, from: committedOffset < 0 ? undefined : committedOffset })
+        buildPageUrl(['topics', topic], {
+          partition,
+          from: committedOffset < 0 ? undefined : committedOffset,
+        })
       }
       emptyState={<EmptyState title="No assigned partitions and no committed offsets" />}
     />
   );
 }
 
-/** Share groups have a start offset instead of a committed offset. All records before the start offset are finished. */
+/**
+ * Share groups have a start offset instead of a committed offset. All records before the start
+ * offset are finished.
+ */
 const toShareGroupColumn = (column: Column<GroupOffset>): Column<GroupOffset> =>
   column.title === 'Committed' ? { ...column, title: 'Start offset' } : column;
 
@@ -68,7 +77,8 @@ const COLUMNS: readonly Column<GroupOffset>[] = [
     growFactor: 1,
     isNumber: true,
     sortBy: ({ committedOffset }) => (committedOffset < 0 ? null : committedOffset),
-    renderCell: ({ committedOffset }) => (committedOffset < 0 ? <span class="dim">none</span> : formatNumber(committedOffset)),
+    renderCell: ({ committedOffset }) =>
+      committedOffset < 0 ? <span class="dim">none</span> : formatNumber(committedOffset),
   },
   {
     title: 'End offset',

@@ -27,7 +27,11 @@ export function GroupProgressCharts({
             <strong>{lag}</strong> in total
           </span>
         </header>
-        <Chart label="Lag of each partition since the page was opened" timesMs={timesMs} lines={buildLagSeries(history)} />
+        <Chart
+          label="Lag of each partition since the page was opened"
+          timesMs={timesMs}
+          lines={buildLagSeries(history)}
+        />
       </section>
       <section class="rates" aria-label="Rates">
         <header title="Averages over 10 seconds. A record counts as read when the group commits its offset.">
@@ -39,7 +43,11 @@ export function GroupProgressCharts({
             <strong>{formatOrDash(readRate, formatRate)}</strong> read
           </span>
         </header>
-        <Chart label="Records written and read per second since the page was opened" timesMs={timesMs} lines={rates} />
+        <Chart
+          label="Records written and read per second since the page was opened"
+          timesMs={timesMs}
+          lines={rates}
+        />
       </section>
     </div>
   );

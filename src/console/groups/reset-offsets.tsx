@@ -2,7 +2,10 @@
 import type { JSX } from 'preact';
 import { useEffect, useReducer, useState } from 'preact/hooks';
 import { pluralize } from '../../basics/plural.ts';
-import type { GroupDescription, ResetOffsets as ResetAnswer } from '../../control/operations/groups.ts';
+import type {
+  GroupDescription,
+  ResetOffsets as ResetAnswer,
+} from '../../control/operations/groups.ts';
 import { requestApi, ControlError, signIn } from '../control-client.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
@@ -30,10 +33,17 @@ const RESET_TARGET_LABELS: Readonly<Record<ResetTargetKind, string>> = {
 
 const ALL_PARTITIONS_SCOPE = '';
 
-const listScopeOptions = ({ offsets }: GroupDescription): readonly (readonly [string, string])[] => [
+const listScopeOptions = ({
+  offsets,
+}: GroupDescription): readonly (readonly [string, string])[] => [
   [ALL_PARTITIONS_SCOPE, 'all partitions'],
-  ...[...new Set(offsets.map(({ topic }) => topic))].map((topic) => [JSON.stringify([topic]), topic] as const),
-  ...offsets.map(({ topic, partition }) => [JSON.stringify([topic, partition]), `${topic} ${partition}`] as const),
+  ...[...new Set(offsets.map(({ topic }) => topic))].map(
+    (topic) => [JSON.stringify([topic]), topic] as const,
+  ),
+  ...offsets.map(
+    ({ topic, partition }) =>
+      [JSON.stringify([topic, partition]), `${topic} ${partition}`] as const,
+  ),
 ];
 
 export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JSX.Element {
@@ -45,7 +55,8 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
   const [error, setError] = useState<Error | undefined>();
   const [signInCount, recordSignIn] = useReducer((previousCount: number) => previousCount + 1, 0);
 
-  const [topic, partition] = scope === ALL_PARTITIONS_SCOPE ? [] : (JSON.parse(scope) as readonly [string, number?]);
+  const [topic, partition] =
+    scope === ALL_PARTITIONS_SCOPE ? [] : (JSON.parse(scope) as readonly [string, number?]);
   const isComplete = kind === 'time' ? time !== '' : kind === 'offset' ? offset !== '' : true;
   const resetTarget = {
     earliest: 'earliest',
@@ -68,12 +79,14 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
   useEffect(() => {
     let isStale = false;
     setError(undefined);
-    if (!isComplete) setPreview(undefined);
-    else
+    if (!isComplete) {
+      setPreview(undefined);
+    } else {
       requestReset(true).then(
         (response) => isStale || setPreview(response),
         (caughtError: unknown) => isStale || setError(caughtError as Error),
       );
+    }
     return () => {
       isStale = true;
     };
@@ -81,10 +94,12 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
 
   const applyReset = async (): Promise<void> => {
     const { offsets } = await requestReset(false);
-    notify(`Reset ${formatCountWithNoun(offsets.length, 'partition')} of ${sanitizeLine(group.groupId)}`);
+    notify(
+      `Reset ${formatCountWithNoun(offsets.length, 'partition')} of ${sanitizeLine(group.groupId)}`,
+    );
     onReset();
   };
-  if (error instanceof ControlError && error.status === 401)
+  if (error instanceof ControlError && error.status === 401) {
     return (
       <Dialog title={`Reset offsets of ${sanitizeLine(group.groupId)}`} onClose={onClose}>
         <ChangeForm
@@ -98,14 +113,25 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
         </ChangeForm>
       </Dialog>
     );
-  const changedOffsets = preview?.offsets.filter(({ committedOffset, newOffset }) => committedOffset !== newOffset) ?? [];
-  const skippedRecords = changedOffsets.reduce((sum, offsetChange) => sum + countSkippedRecords(offsetChange, group), 0);
+  }
+  const changedOffsets =
+    preview?.offsets.filter(({ committedOffset, newOffset }) => committedOffset !== newOffset) ??
+    [];
+  const skippedRecords = changedOffsets.reduce(
+    (sum, offsetChange) => sum + countSkippedRecords(offsetChange, group),
+    0,
+  );
   return (
-    <Dialog title={`Reset offsets of ${sanitizeLine(group.groupId)}`} class="wide" onClose={onClose}>
+    <Dialog
+      title={`Reset offsets of ${sanitizeLine(group.groupId)}`}
+      class="wide"
+      onClose={onClose}
+    >
       {group.members.length > 0 && (
         <p class="warn">
-          The group has {formatCountWithNoun(group.members.length, 'active member')}, whose next commit would overwrite the reset.
-          Stop {pluralize(group.members.length, 'it', 'them')} first.
+          The group has {formatCountWithNoun(group.members.length, 'active member')}, whose next
+          commit would overwrite the reset. Stop {pluralize(group.members.length, 'it', 'them')}{' '}
+          first.
         </p>
       )}
       <DestructiveChangeForm
@@ -118,13 +144,35 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
         isDisabled={changedOffsets.length === 0 || error !== undefined}
       >
         <div class="fields">
-          <SelectField label="Reset to" value={kind} options={RESET_TARGET_LABELS} onChange={setKind} />
-          {kind === 'time' && <TextField label="Time" type="datetime-local" step="1" value={time} onChange={setTime} />}
-          {kind === 'offset' && <TextField label="Offset" type="number" min="0" value={offset} onChange={setOffset} />}
-          <SelectField label="Partitions" value={scope} options={listScopeOptions(group)} onChange={setScope} />
+          <SelectField
+            label="Reset to"
+            value={kind}
+            options={RESET_TARGET_LABELS}
+            onChange={setKind}
+          />
+          {kind === 'time' && (
+            <TextField
+              label="Time"
+              type="datetime-local"
+              step="1"
+              value={time}
+              onChange={setTime}
+            />
+          )}
+          {kind === 'offset' && (
+            <TextField label="Offset" type="number" min="0" value={offset} onChange={setOffset} />
+          )}
+          <SelectField
+            label="Partitions"
+            value={scope}
+            options={listScopeOptions(group)}
+            onChange={setScope}
+          />
         </div>
         {error !== undefined && <ErrorAlert error={error} />}
-        {preview !== undefined && error === undefined && <OffsetChangeTable preview={preview} group={group} />}
+        {preview !== undefined && error === undefined && (
+          <OffsetChangeTable preview={preview} group={group} />
+        )}
       </DestructiveChangeForm>
     </Dialog>
   );
@@ -138,11 +186,19 @@ function countSkippedRecords(
   { offsets }: GroupDescription,
 ): number {
   if (committedOffset >= 0) return Math.max(0, newOffset - committedOffset);
-  const startOffset = offsets.find((entry) => entry.topic === topic && entry.partition === partition)?.startOffset ?? 0;
+  const startOffset =
+    offsets.find((entry) => entry.topic === topic && entry.partition === partition)?.startOffset ??
+    0;
   return Math.max(0, newOffset - startOffset);
 }
 
-function OffsetChangeTable({ preview, group }: { readonly preview: ResetAnswer; readonly group: GroupDescription }): JSX.Element {
+function OffsetChangeTable({
+  preview,
+  group,
+}: {
+  readonly preview: ResetAnswer;
+  readonly group: GroupDescription;
+}): JSX.Element {
   return (
     <div class="moves" tabIndex={0} role="region" aria-label="Preview">
       <table>
@@ -156,13 +212,18 @@ function OffsetChangeTable({ preview, group }: { readonly preview: ResetAnswer; 
         </thead>
         <tbody>
           {preview.offsets.map(({ topic, partition, committedOffset, newOffset }) => (
-            <tr key={`${topic} ${partition}`} class={committedOffset === newOffset ? 'dim' : undefined}>
+            <tr
+              key={`${topic} ${partition}`}
+              class={committedOffset === newOffset ? 'dim' : undefined}
+            >
               <td>
                 {topic} {partition}
               </td>
               <td class="number">{committedOffset < 0 ? 'none' : formatNumber(committedOffset)}</td>
               <td class="number">{formatNumber(newOffset)}</td>
-              <td class="number">{formatOffsetChange({ topic, partition, committedOffset, newOffset }, group)}</td>
+              <td class="number">
+                {formatOffsetChange({ topic, partition, committedOffset, newOffset }, group)}
+              </td>
             </tr>
           ))}
         </tbody>
@@ -174,7 +235,11 @@ function OffsetChangeTable({ preview, group }: { readonly preview: ResetAnswer; 
 function formatOffsetChange(offsetChange: OffsetChange, group: GroupDescription): string {
   const { committedOffset, newOffset } = offsetChange;
   const skippedRecords = countSkippedRecords(offsetChange, group);
-  if (committedOffset < 0) return skippedRecords === 0 ? '' : `up to ${formatCountWithNoun(skippedRecords, 'record')} skipped`;
+  if (committedOffset < 0) {
+    return skippedRecords === 0
+      ? ''
+      : `up to ${formatCountWithNoun(skippedRecords, 'record')} skipped`;
+  }
   if (committedOffset === newOffset) return 'unchanged';
   return newOffset < committedOffset
     ? `${formatCountWithNoun(committedOffset - newOffset, 'record')} again`

@@ -1,4 +1,7 @@
-/** Removes the lag and the rates from a sentence about the progress of a group. The page of the group has newer ones. */
+/**
+ * Removes the lag and the rates from a sentence about the progress of a group. The page of the
+ * group has newer ones.
+ */
 
 export const stripLagAndRates = (sentence: string): string =>
   sentence

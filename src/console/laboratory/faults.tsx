@@ -20,6 +20,7 @@ const EFFECT_LABELS: Readonly<Record<Fault['effect'], string>> = {
   disconnect: 'closes the connection',
   silence: 'gets no response',
 };
+
 const SUGGESTED_APIS = [
   'Produce',
   'Fetch',
@@ -35,8 +36,16 @@ const SUGGESTED_APIS = [
 type FaultTiming = 'before' | 'after';
 type FaultRepetition = '1' | '3' | 'always';
 
-const TIMING_LABELS: Readonly<Record<FaultTiming, string>> = { before: 'before processing', after: 'after processing' };
-const REPETITION_LABELS: Readonly<Record<FaultRepetition, string>> = { '1': 'once', '3': 'three times', always: 'every time' };
+const TIMING_LABELS: Readonly<Record<FaultTiming, string>> = {
+  before: 'before processing',
+  after: 'after processing',
+};
+
+const REPETITION_LABELS: Readonly<Record<FaultRepetition, string>> = {
+  '1': 'once',
+  '3': 'three times',
+  always: 'every time',
+};
 
 interface FaultFormValues {
   readonly api: string;
@@ -84,37 +93,74 @@ export function Faults(): JSX.Element {
     refresh();
   };
   // Each broker of a cluster has its own ids.
-  const toBrokerRequestOptions = ({ broker }: Fault): RequestOptions => (isCluster ? { query: { broker } } : {});
+  const toBrokerRequestOptions = ({ broker }: Fault): RequestOptions =>
+    isCluster ? { query: { broker } } : {};
   const removeFault = async (fault: Fault): Promise<void> => {
-    await requestApi(encodeApiPath`faults/${String(fault.id)}`, { method: 'DELETE', ...toBrokerRequestOptions(fault) });
+    await requestApi(encodeApiPath`faults/${String(fault.id)}`, {
+      method: 'DELETE',
+      ...toBrokerRequestOptions(fault),
+    });
     refresh();
   };
   const resolveHeldRequests = async (fault: Fault, action: 'release' | 'drop'): Promise<void> => {
-    await requestApi(encodeApiPath`faults/${String(fault.id)}/${action}`, { method: 'POST', ...toBrokerRequestOptions(fault) });
+    await requestApi(encodeApiPath`faults/${String(fault.id)}/${action}`, {
+      method: 'POST',
+      ...toBrokerRequestOptions(fault),
+    });
     refresh();
   };
   return (
     <section class="bench is-wide">
       <h2>Faults</h2>
-      <p class="dim">Make a request fail, before or after the broker processes it, and see how your client reacts.</p>
+      <p class="dim">
+        Make a request fail, before or after the broker processes it, and see how your client
+        reacts.
+      </p>
       <ul class="rows">
         {(faultList?.faults ?? []).map((fault) => (
           <li key={`${fault.broker} ${fault.id}`} class={fault.isOver ? 'dim' : undefined}>
             <span class="name">{formatFault(fault)}</span>
             <small>
-              {fault.hits.length === 0 ? 'no requests hit yet' : `${formatCountWithNoun(fault.hits.length, 'request')} hit`}
+              {fault.hits.length === 0
+                ? 'no requests hit yet'
+                : `${formatCountWithNoun(fault.hits.length, 'request')} hit`}
             </small>
-            {fault.held > 0 && <ChangeForm label="Release" onSubmit={() => resolveHeldRequests(fault, 'release')} isSecondary />}
-            {fault.held > 0 && <ChangeForm label="Drop" onSubmit={() => resolveHeldRequests(fault, 'drop')} isSecondary />}
+            {fault.held > 0 && (
+              <ChangeForm
+                label="Release"
+                onSubmit={() => resolveHeldRequests(fault, 'release')}
+                isSecondary
+              />
+            )}
+            {fault.held > 0 && (
+              <ChangeForm
+                label="Drop"
+                onSubmit={() => resolveHeldRequests(fault, 'drop')}
+                isSecondary
+              />
+            )}
             <ChangeForm label="Remove" onSubmit={() => removeFault(fault)} isSecondary />
           </li>
         ))}
       </ul>
       <ChangeForm label="Add the fault" onSubmit={addFault}>
         <div class="fields wraps">
-          <TextField label="Request" value={api} onChange={createFieldSetter('api')} suggestions={SUGGESTED_APIS} required />
-          <SelectField label="Effect" value={effect} options={EFFECT_LABELS} onChange={createFieldSetter('effect')} />
-          {effect === 'error' && <TextField label="Error" value={error} onChange={createFieldSetter('error')} required />}
+          <TextField
+            label="Request"
+            value={api}
+            onChange={createFieldSetter('api')}
+            suggestions={SUGGESTED_APIS}
+            required
+          />
+          <SelectField
+            label="Effect"
+            value={effect}
+            options={EFFECT_LABELS}
+            onChange={createFieldSetter('effect')}
+          />
+          {effect === 'error' && (
+            <TextField label="Error" value={error} onChange={createFieldSetter('error')} required />
+          )}
           {effect === 'delay' && (
             <TextField
               label="Milliseconds"
@@ -125,14 +171,24 @@ export function Faults(): JSX.Element {
               required
             />
           )}
-          <SelectField label="When" value={timing} options={TIMING_LABELS} onChange={createFieldSetter('timing')} />
+          <SelectField
+            label="When"
+            value={timing}
+            options={TIMING_LABELS}
+            onChange={createFieldSetter('timing')}
+          />
           <SelectField
             label="How often"
             value={repetition}
             options={REPETITION_LABELS}
             onChange={createFieldSetter('repetition')}
           />
-          <TextField label="Topic" value={topic} onChange={createFieldSetter('topic')} placeholder="any" />
+          <TextField
+            label="Topic"
+            value={topic}
+            onChange={createFieldSetter('topic')}
+            placeholder="any"
+          />
         </div>
       </ChangeForm>
     </section>

@@ -1,4 +1,6 @@
-/** Resets or clears the broker, or restores a snapshot, after showing everything that this deletes. */
+/**
+ * Resets or clears the broker, or restores a snapshot, after showing everything that this deletes.
+ */
 import type { JSX } from 'preact';
 import type { GroupList, GroupSummary } from '../../control/operations/groups.ts';
 import type { TopicList, TopicSummary } from '../../control/operations/topics.ts';
@@ -39,11 +41,20 @@ function describeOperation(replacement: StateReplacement, address: string) {
   }
   const { name, createdMs, sizeBytes } = replacement;
   const outcomeText = `Afterwards, the broker has the topics and groups of the snapshot from ${formatDateTime(createdMs).slice(0, 19)} (${formatBytes(sizeBytes)}).`;
-  return { path: encodeApiPath`snapshots/${name}/restore`, label: 'Restore', done: 'Restored', name, result: outcomeText };
+  return {
+    path: encodeApiPath`snapshots/${name}/restore`,
+    label: 'Restore',
+    done: 'Restored',
+    name,
+    result: outcomeText,
+  };
 }
 
 export function ReplaceStateDialog({ replacement, onClose }: ReplaceStateDialogProps): JSX.Element {
-  const resources = { topics: usePolledResource<TopicList>('topics'), groups: usePolledResource<GroupList>('groups') };
+  const resources = {
+    topics: usePolledResource<TopicList>('topics'),
+    groups: usePolledResource<GroupList>('groups'),
+  };
   const address = getFirstBootstrapAddress(useIdentity().value);
   const topics = resources.topics.value && filterUserTopics(resources.topics.value);
   const groups = resources.groups.value?.groups;
@@ -57,7 +68,9 @@ export function ReplaceStateDialog({ replacement, onClose }: ReplaceStateDialogP
       requestApi<GroupList>('groups'),
     ]);
     const newlyCreatedNames = [
-      ...toTopicNames(filterUserTopics({ topics: currentTopics })).filter((name) => !toTopicNames(topics ?? []).includes(name)),
+      ...toTopicNames(filterUserTopics({ topics: currentTopics })).filter(
+        (name) => !toTopicNames(topics ?? []).includes(name),
+      ),
       ...toGroupIds(currentGroups).filter((id) => !toGroupIds(groups ?? []).includes(id)),
     ];
     if (newlyCreatedNames.length > 0) {
@@ -86,9 +99,14 @@ export function ReplaceStateDialog({ replacement, onClose }: ReplaceStateDialogP
   );
 }
 
-const filterUserTopics = ({ topics }: TopicList): readonly TopicSummary[] => topics.filter(({ isInternal }) => !isInternal);
-const toTopicNames = (topics: readonly TopicSummary[]): readonly string[] => topics.map(({ name }) => name);
-const toGroupIds = (groups: readonly GroupSummary[]): readonly string[] => groups.map(({ groupId }) => groupId);
+const filterUserTopics = ({ topics }: TopicList): readonly TopicSummary[] =>
+  topics.filter(({ isInternal }) => !isInternal);
+
+const toTopicNames = (topics: readonly TopicSummary[]): readonly string[] =>
+  topics.map(({ name }) => name);
+
+const toGroupIds = (groups: readonly GroupSummary[]): readonly string[] =>
+  groups.map(({ groupId }) => groupId);
 
 interface DataLossSummaryProps {
   readonly topics: readonly TopicSummary[];
@@ -96,16 +114,19 @@ interface DataLossSummaryProps {
 }
 
 function DataLossSummary({ topics, groups }: DataLossSummaryProps): JSX.Element {
-  if (topics.length + groups.length === 0) return <p>There are no topics and no groups, so nothing will be lost.</p>;
+  if (topics.length + groups.length === 0) {
+    return <p>There are no topics and no groups, so nothing will be lost.</p>;
+  }
   return (
     <>
       <p>
         This deletes{' '}
         <strong>
-          {formatMaxRecords(estimateMaxRecords(topics))} in {formatCountWithNoun(topics.length, 'topic')}
+          {formatMaxRecords(estimateMaxRecords(topics))} in{' '}
+          {formatCountWithNoun(topics.length, 'topic')}
         </strong>{' '}
-        and the offsets of <strong>{formatCountWithNoun(groups.length, 'group')}</strong>, including data from earlier runs of the
-        broker.
+        and the offsets of <strong>{formatCountWithNoun(groups.length, 'group')}</strong>, including
+        data from earlier runs of the broker.
       </p>
       <div class="moves" tabIndex={0} role="region" aria-label="What will be lost">
         <table>
@@ -113,7 +134,11 @@ function DataLossSummary({ topics, groups }: DataLossSummaryProps): JSX.Element 
             {topics.map((topic) => (
               <tr key={`topic ${topic.name}`}>
                 <td>{topic.name}</td>
-                <td class="number">{topic.uncounted === undefined ? formatCountWithNoun(topic.records, 'record') : 'unknown'}</td>
+                <td class="number">
+                  {topic.uncounted === undefined
+                    ? formatCountWithNoun(topic.records, 'record')
+                    : 'unknown'}
+                </td>
               </tr>
             ))}
             {groups.map(({ groupId, topics: consumedTopics }) => (
@@ -121,7 +146,9 @@ function DataLossSummary({ topics, groups }: DataLossSummaryProps): JSX.Element 
                 <td>
                   <bdi>{sanitizeLine(groupId)}</bdi>
                 </td>
-                <td class="number">offsets of {formatCountWithNoun(consumedTopics.length, 'topic')}</td>
+                <td class="number">
+                  offsets of {formatCountWithNoun(consumedTopics.length, 'topic')}
+                </td>
               </tr>
             ))}
           </tbody>

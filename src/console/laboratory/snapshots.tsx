@@ -9,7 +9,9 @@ import { usePolledResource } from '../watching.ts';
 import { ReplaceStateDialog, type StateReplacement, type Snapshot } from './replace-all.tsx';
 
 export function Snapshots(): JSX.Element {
-  const { value: snapshotList, refresh } = usePolledResource<{ readonly snapshots: readonly Snapshot[] }>('snapshots');
+  const { value: snapshotList, refresh } = usePolledResource<{
+    readonly snapshots: readonly Snapshot[];
+  }>('snapshots');
   const [name, setName] = useState('');
   const [pendingReplacement, setPendingReplacement] = useState<StateReplacement | undefined>();
   const takeSnapshot = async (): Promise<void> => {
@@ -22,7 +24,9 @@ export function Snapshots(): JSX.Element {
     <>
       <section class="bench">
         <h2>Snapshots</h2>
-        <p class="dim">Save all topics and groups, and restore them as often as you like. Clients stay connected.</p>
+        <p class="dim">
+          Save all topics and groups, and restore them as often as you like. Clients stay connected.
+        </p>
         <ul class="rows">
           {(snapshotList?.snapshots ?? []).map((snapshot) => (
             <li key={snapshot.name}>
@@ -52,7 +56,10 @@ export function Snapshots(): JSX.Element {
         </ChangeForm>
       </section>
       {pendingReplacement !== undefined && (
-        <ReplaceStateDialog replacement={pendingReplacement} onClose={() => setPendingReplacement(undefined)} />
+        <ReplaceStateDialog
+          replacement={pendingReplacement}
+          onClose={() => setPendingReplacement(undefined)}
+        />
       )}
     </>
   );

@@ -14,7 +14,9 @@ const DURATION_PRESETS = ['1m', '1h', '1d', '7d'];
 export function ClockPanel(): JSX.Element {
   const { value: brokerTime, refresh } = usePolledResource<{ readonly now: number }>('time');
   const [duration, setDuration] = useState('1h');
-  const { records, note } = useExpiringRecords(duration === '' ? undefined : encodeApiPath`expiring?after=${duration}`);
+  const { records, note } = useExpiringRecords(
+    duration === '' ? undefined : encodeApiPath`expiring?after=${duration}`,
+  );
   const address = getFirstBootstrapAddress(useIdentity().value);
   const advance = async (): Promise<void> => {
     const { advancedMs } = await requestApi<{ readonly advancedMs: number }>('time/advance', {
@@ -32,8 +34,13 @@ export function ClockPanel(): JSX.Element {
   return (
     <section class="bench">
       <h2>Time</h2>
-      <p class="dim">Advance the clock to trigger retention, compaction and timeouts at once. Clients keep their own clocks.</p>
-      {brokerTime !== undefined && <p class="mono">{formatDateTime(brokerTime.now).slice(0, 19)}</p>}
+      <p class="dim">
+        Advance the clock to trigger retention, compaction and timeouts at once. Clients keep their
+        own clocks.
+      </p>
+      {brokerTime !== undefined && (
+        <p class="mono">{formatDateTime(brokerTime.now).slice(0, 19)}</p>
+      )}
       <DestructiveChangeForm
         label="Advance"
         lostRecordCount={records}
@@ -51,7 +58,12 @@ export function ClockPanel(): JSX.Element {
           />
           <span class="segments" role="group" aria-label="Common durations">
             {DURATION_PRESETS.map((preset) => (
-              <button key={preset} type="button" aria-pressed={preset === duration} onClick={() => setDuration(preset)}>
+              <button
+                key={preset}
+                type="button"
+                aria-pressed={preset === duration}
+                onClick={() => setDuration(preset)}
+              >
                 {preset}
               </button>
             ))}

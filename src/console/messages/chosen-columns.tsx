@@ -1,4 +1,7 @@
-/** The columns that the user has chosen for a topic. The address contains them, and this browser remembers them. */
+/**
+ * The columns that the user has chosen for a topic. The address contains them, and this browser
+ * remembers them.
+ */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { updateQueryParams, currentLocation } from '../here.ts';
@@ -19,9 +22,12 @@ export function useChosenColumns(topic: string): readonly FieldColumn[] {
 }
 
 const getSelectedColumnPaths = (): readonly string[] =>
-  parseFieldColumns(currentLocation.value.query['columns'] ?? '').map(({ text: columnPath }) => columnPath);
+  parseFieldColumns(currentLocation.value.query['columns'] ?? '').map(
+    ({ text: columnPath }) => columnPath,
+  );
 
-export const isColumnSelected = (columnPath: string): boolean => getSelectedColumnPaths().includes(columnPath);
+export const isColumnSelected = (columnPath: string): boolean =>
+  getSelectedColumnPaths().includes(columnPath);
 
 export function toggleColumn(topic: string, columnPath: string): void {
   const columnList = (

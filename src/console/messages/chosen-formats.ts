@@ -1,11 +1,15 @@
 /**
- * The formats that the user has chosen for a topic. The address contains them, and this browser remembers them. An address only
- * names a schema's file: its content stays in the browser.
+ * The formats that the user has chosen for a topic. The address contains them, and this browser
+ * remembers them. An address only names a schema's file: its content stays in the browser.
  */
 import { signal } from '@preact/signals';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { type DataFormat, stringifyDataFormat, parseDataFormat } from '../../registry/records/plain/data-format.ts';
+import {
+  type DataFormat,
+  stringifyDataFormat,
+  parseDataFormat,
+} from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { updateQueryParams, currentLocation } from '../here.ts';
 import { basePath } from '../served-as.ts';
@@ -21,8 +25,10 @@ export interface ChosenFormat {
 }
 
 const buildStorageKey = (topic: string): string => `blumfeld.formats${basePath}.${topic}`;
+
 /** For each part, the last choice. For each file name, the last format with this file. */
-const loadStoredFormats = (topic: string): ReadonlyMap<string, DataFormat> => loadStoredMap(buildStorageKey(topic));
+const loadStoredFormats = (topic: string): ReadonlyMap<string, DataFormat> =>
+  loadStoredMap(buildStorageKey(topic));
 
 /** Changes with each choice, because a file may have new content under the same name. */
 const selectionVersion = signal(0);
@@ -47,14 +53,23 @@ function resolveChosenFormat(topic: string, text: string | undefined): ChosenFor
     const format = parseDataFormat(text);
     if (format.file === undefined) return { format };
     const { schema, references } = loadStoredFormats(topic).get(format.file) ?? {};
-    return schema === undefined ? { formatMissingSchema: format } : { format: { ...format, schema, references } };
+    return schema === undefined
+      ? { formatMissingSchema: format }
+      : { format: { ...format, schema, references } };
   } catch (error) {
     return { problem: getErrorMessage(error) };
   }
 }
 
-/** Without a format, the console detects it from the bytes. Throws if the browser has no room for a schema. */
-export function chooseFormat(topic: string, part: RecordPart, format: DataFormat | undefined): void {
+/**
+ * Without a format, the console detects it from the bytes. Throws if the browser has no room for a
+ * schema.
+ */
+export function chooseFormat(
+  topic: string,
+  part: RecordPart,
+  format: DataFormat | undefined,
+): void {
   const storedFormats = new Map(loadStoredFormats(topic));
   if (format === undefined) storedFormats.delete(part);
   else storedFormats.set(part, { ...format, schema: undefined, references: undefined });
@@ -62,8 +77,11 @@ export function chooseFormat(topic: string, part: RecordPart, format: DataFormat
   try {
     localStorage.setItem(buildStorageKey(topic), JSON.stringify([...storedFormats]));
   } catch (error) {
-    if (format?.file !== undefined)
-      throw new Error(`This browser has no room for ${format.file}. Clear the data of this site`, { cause: error });
+    if (format?.file !== undefined) {
+      throw new Error(`This browser has no room for ${format.file}. Clear the data of this site`, {
+        cause: error,
+      });
+    }
   }
   selectionVersion.value++;
   updateQueryParams({ [`${part}Format`]: format && stringifyDataFormat(format) });

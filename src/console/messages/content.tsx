@@ -33,25 +33,41 @@ const WIDE_HEX_DUMP_MIN_WIDTH_PX = 570;
 const MAX_DISPLAYED_CHARS = 200_000;
 const UTF8_DECODER = new TextDecoder();
 
-export function RecordContent({ title, encoded, header, fileName, fieldSelection }: RecordContentProps): JSX.Element {
+export function RecordContent({
+  title,
+  encoded,
+  header,
+  fileName,
+  fieldSelection,
+}: RecordContentProps): JSX.Element {
   const section = useRef<HTMLElement>(null);
   const isWide = useIsWide(section, WIDE_HEX_DUMP_MIN_WIDTH_PX);
   const { base64, schemaHeader, format } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
   const { bytes, schema } = content;
   const numericHeaderText = header === undefined ? undefined : decodeNumericHeader(header, bytes);
-  const decoded = useDecodedContent(numericHeaderText === undefined ? encoded : { base64: null }, content);
+  const decoded = useDecodedContent(
+    numericHeaderText === undefined ? encoded : { base64: null },
+    content,
+  );
   const readableText = numericHeaderText ?? decoded.text ?? (content.text || undefined);
   const isTree = useMemo(() => readableText !== undefined && isJson(readableText), [readableText]);
   const [selectedView, setSelectedView] = useState<View | undefined>();
   // Many binary numbers begin like the id of a schema.
   const mayHaveSchema = header === undefined || header.endsWith('_schema_id');
-  const hasSchema = format === undefined && (decoded.json !== undefined || (mayHaveSchema && content.format === 'schema'));
+  const hasSchema =
+    format === undefined &&
+    (decoded.json !== undefined || (mayHaveSchema && content.format === 'schema'));
   const views: readonly View[] = isTree ? ['tree', 'text', 'hex'] : ['text', 'hex'];
-  const view = views.find((viewName) => viewName === selectedView) ?? (readableText === undefined ? 'hex' : views[0]);
+  const view =
+    views.find((viewName) => viewName === selectedView) ??
+    (readableText === undefined ? 'hex' : views[0]);
   const isEmpty = bytes.length === 0 && !readableText;
   const text = useMemo(
-    () => (view === 'hex' ? formatHexDump(bytes, isWide ? 16 : 8) : (readableText ?? UTF8_DECODER.decode(bytes))),
+    () =>
+      view === 'hex'
+        ? formatHexDump(bytes, isWide ? 16 : 8)
+        : (readableText ?? UTF8_DECODER.decode(bytes)),
     [view, bytes, readableText, isWide],
   );
   const isTime = header !== undefined && isTimeHeader(header) && /^\d{1,15}$/.test(text);
@@ -59,17 +75,34 @@ export function RecordContent({ title, encoded, header, fileName, fieldSelection
     <section ref={section} class={`content${header === undefined ? '' : ' is-small'}`}>
       <header>
         <h3>
-          <bdi>{header ? <FieldButton pathSegments={[header]} fieldSelection={fieldSelection} /> : title}</bdi>
+          <bdi>
+            {header ? (
+              <FieldButton pathSegments={[header]} fieldSelection={fieldSelection} />
+            ) : (
+              title
+            )}
+          </bdi>
         </h3>
-        {isEmpty ? <span class="dim">{content.format}</span> : <span class="dim">{size(bytes.length)}</span>}
+        {isEmpty ? (
+          <span class="dim">{content.format}</span>
+        ) : (
+          <span class="dim">{size(bytes.length)}</span>
+        )}
         {hasSchema && <SchemaTag id={schema?.id} />}
-        {format !== undefined && decoded.json !== undefined && <bdi class="dim">{sanitizeLine(stringifyDataFormat(format))}</bdi>}
+        {format !== undefined && decoded.json !== undefined && (
+          <bdi class="dim">{sanitizeLine(stringifyDataFormat(format))}</bdi>
+        )}
         {!isEmpty && (
           <>
             <span class="room" />
             <span class="views" role="group" aria-label={`${title} as`}>
               {views.map((viewName) => (
-                <button key={viewName} class="quiet" aria-pressed={viewName === view} onClick={() => setSelectedView(viewName)}>
+                <button
+                  key={viewName}
+                  class="quiet"
+                  aria-pressed={viewName === view}
+                  onClick={() => setSelectedView(viewName)}
+                >
                   {viewName}
                 </button>
               ))}
@@ -93,17 +126,24 @@ export function RecordContent({ title, encoded, header, fileName, fieldSelection
       {decoded.problem !== undefined && (hasSchema || format !== undefined) && (
         <p class="dim">
           {sanitizeText(
-            format === undefined ? decoded.problem : `Does not fit ${stringifyDataFormat(format)}: ${decoded.problem}`,
+            format === undefined
+              ? decoded.problem
+              : `Does not fit ${stringifyDataFormat(format)}: ${decoded.problem}`,
           )}
         </p>
       )}
       {!isEmpty && view === 'tree' && (
-        <JsonTree value={parseExactJson(text)} fieldSelection={header === undefined ? fieldSelection : undefined} />
+        <JsonTree
+          value={parseExactJson(text)}
+          fieldSelection={header === undefined ? fieldSelection : undefined}
+        />
       )}
       {!isEmpty && view !== 'tree' && (
         <pre tabIndex={0} dir="auto" class={view === 'hex' ? 'hex' : undefined}>
           {sanitizeText(text.slice(0, MAX_DISPLAYED_CHARS))}
-          {isTime && <span class="dim">{` (${formatDateTime(Number(text))} ${getTimeZone()})`}</span>}
+          {isTime && (
+            <span class="dim">{` (${formatDateTime(Number(text))} ${getTimeZone()})`}</span>
+          )}
           {text.length > MAX_DISPLAYED_CHARS && '\n… Save the file to see the rest'}
         </pre>
       )}

@@ -32,16 +32,22 @@ const DEAD_LETTER_CONVENTIONS: readonly DeadLetterConvention[] = [
   createConvention('__connect.errors.', /^__connect\.errors\./),
   createConvention('dead-letter-', /^dead-letter-/),
   // Spring Kafka, and Spring Cloud Stream.
-  createConvention('kafka_dlt-original-', /^(?:kafka_(?:dlt|original|exception|backoff)-|retry_topic-)/),
+  createConvention(
+    'kafka_dlt-original-',
+    /^(?:kafka_(?:dlt|original|exception|backoff)-|retry_topic-)/,
+  ),
   createConvention('x-original-', /^x-(?:original|exception)-/),
 ];
 
 const UTF8_DECODER = new TextDecoder();
 
 /** Returns undefined for a record that is not a dead letter. */
-export function findDeadLetterOrigin({ headers }: Pick<Message, 'headers'>): DeadLetterOrigin | undefined {
+export function findDeadLetterOrigin({
+  headers,
+}: Pick<Message, 'headers'>): DeadLetterOrigin | undefined {
   for (const convention of DEAD_LETTER_CONVENTIONS) {
-    // If the record has also failed in retry topics, the first header names the topic to which it was produced.
+    // If the record has also failed in retry topics, the first header names the topic to which it
+    // was produced.
     const readTextHeader = (name: string): string => {
       const header = headers.find(({ key }) => key === name);
       return (header && decodeHeaderValue(header)) ?? '';
@@ -50,7 +56,11 @@ export function findDeadLetterOrigin({ headers }: Pick<Message, 'headers'>): Dea
     if (topic === '') continue;
     const readNumberHeader = (name: string): number | undefined =>
       /^\d{1,15}$/.test(readTextHeader(name)) ? Number(readTextHeader(name)) : undefined;
-    return { topic, partition: readNumberHeader(convention.partition), offset: readNumberHeader(convention.offset) };
+    return {
+      topic,
+      partition: readNumberHeader(convention.partition),
+      offset: readNumberHeader(convention.offset),
+    };
   }
   return undefined;
 }
@@ -64,4 +74,7 @@ export function decodeHeaderValue({ key, value }: Message['headers'][number]): s
 
 /** The headers without those that describe the failure. */
 export const stripDeadLetterHeaders = ({ headers }: Pick<Message, 'headers'>): Message['headers'] =>
-  headers.filter(({ key }) => !DEAD_LETTER_CONVENTIONS.some(({ addedHeaderPattern }) => addedHeaderPattern.test(key)));
+  headers.filter(
+    ({ key }) =>
+      !DEAD_LETTER_CONVENTIONS.some(({ addedHeaderPattern }) => addedHeaderPattern.test(key)),
+  );

@@ -1,7 +1,11 @@
 /** Hands a file to the browser's downloads. */
 
 /** `type` must not be one that browsers render as a page. */
-export function downloadFile(name: string, type: string, ...content: (string | Uint8Array<ArrayBuffer> | Blob)[]): void {
+export function downloadFile(
+  name: string,
+  type: string,
+  ...content: (string | Uint8Array<ArrayBuffer> | Blob)[]
+): void {
   const objectUrl = URL.createObjectURL(new Blob(content, { type }));
   const link = document.createElement('a');
   link.href = objectUrl;

@@ -1,4 +1,7 @@
-/** Finds the data in the envelope of Kafka Connect's JSON converter: `{"schema":{...},"payload":...}`. */
+/**
+ * Finds the data in the envelope of Kafka Connect's JSON converter:
+ * `{"schema":{...},"payload":...}`.
+ */
 import { isConnectEnvelope } from '../../inspect/filter/field-paths.ts';
 
 const STRING_OR_PUNCTUATION_PATTERN = /"(?:[^"\\]|\\.)*"?|[{}[\],]/g;
@@ -6,7 +9,10 @@ const JSON_MEMBER_PATTERN = /^\s*"(\w+)"\s*:(.*)/s;
 
 export const beginsWithSchema = (text: string): boolean => /^\s*\{\s*"schema"\s*:\s*\{/.test(text);
 
-/** Returns undefined for other texts. The text may be truncated, and the payload is then truncated, too. */
+/**
+ * Returns undefined for other texts. The text may be truncated, and the payload is then truncated,
+ * too.
+ */
 export function extractConnectPayload(text: string, isComplete: boolean): string | undefined {
   if (!/^\s*\{\s*"(?:schema|payload)"/.test(text)) return undefined;
   const objectBody = text.trim().slice(1, isComplete ? -1 : undefined);
@@ -18,7 +24,8 @@ export function extractConnectPayload(text: string, isComplete: boolean): string
     if (token === ',' && depth === 0) commaIndexes.push(index);
   }
   const matches = commaIndexes.map(
-    (commaIndex, index) => JSON_MEMBER_PATTERN.exec(objectBody.slice(commaIndex + 1, commaIndexes[index + 1])) ?? [],
+    (commaIndex, index) =>
+      JSON_MEMBER_PATTERN.exec(objectBody.slice(commaIndex + 1, commaIndexes[index + 1])) ?? [],
   );
   const members = Object.fromEntries(matches.map(([, name = '', value]) => [name, value]));
   return isConnectEnvelope(members) ? members['payload']?.trim() : undefined;

@@ -1,4 +1,7 @@
-/** Columns that show headers, or single fields of keys and values. An address lists their paths, separated by commas. */
+/**
+ * Columns that show headers, or single fields of keys and values. An address lists their paths,
+ * separated by commas.
+ */
 import {
   type FieldPath,
   resolveFieldPath,
@@ -23,28 +26,47 @@ export interface FieldColumn {
 const COLUMN_ENTRY_PATTERN = /(?:"(?:[^"\\]|\\.)*"|[^,])+/gs;
 
 export const parseFieldColumns = (list: string): readonly FieldColumn[] =>
-  [...new Set(list.match(COLUMN_ENTRY_PATTERN))].map((text) => ({ text, path: parseColumnPath(text) }));
+  [...new Set(list.match(COLUMN_ENTRY_PATTERN))].map((text) => ({
+    text,
+    path: parseColumnPath(text),
+  }));
 
 function parseColumnPath(text: string): FieldColumn['path'] {
   try {
     const [{ root, names } = { root: undefined, names: [] }] = extractFieldPaths(text);
-    const isSupportedRoot = root === 'key' || root === 'value' || (root === 'headers' && names.length === 1);
-    return isSupportedRoot && formatFieldPath({ root, names }) === text ? { root, names } : undefined;
+    const isSupportedRoot =
+      root === 'key' || root === 'value' || (root === 'headers' && names.length === 1);
+    return isSupportedRoot && formatFieldPath({ root, names }) === text
+      ? { root, names }
+      : undefined;
   } catch {
     return undefined;
   }
 }
 
-/** `pathSegments` lead to a field of one record, with numbers as the indexes of arrays. The column shows this field of all items. */
-export function buildColumnPath(root: ColumnRoot, pathSegments: readonly (string | number)[]): string {
-  const needsIndexes = pathSegments.some((segment) => typeof segment === 'string' && ARRAY_PROPERTY_PATTERN.test(segment));
+/**
+ * `pathSegments` lead to a field of one record, with numbers as the indexes of arrays. The column
+ * shows this field of all items.
+ */
+export function buildColumnPath(
+  root: ColumnRoot,
+  pathSegments: readonly (string | number)[],
+): string {
+  const needsIndexes = pathSegments.some(
+    (segment) => typeof segment === 'string' && ARRAY_PROPERTY_PATTERN.test(segment),
+  );
   return formatFieldPath({
     root,
-    names: pathSegments.filter((segment) => needsIndexes || typeof segment === 'string').map(String),
+    names: pathSegments
+      .filter((segment) => needsIndexes || typeof segment === 'string')
+      .map(String),
   });
 }
 
-/** The shortest end of the path that no other column and none of `reservedTitles` has. So titles that are cut still differ. */
+/**
+ * The shortest end of the path that no other column and none of `reservedTitles` has. So titles
+ * that are cut still differ.
+ */
 export function buildColumnTitle(
   column: FieldColumn,
   allColumns: readonly FieldColumn[],
@@ -69,13 +91,25 @@ export const findHeaderByPath = <Header extends { readonly key: string }>(
   { names }: FieldPath,
 ): Header | undefined => headers.findLast(({ key }) => key === names[0]);
 
-/** Undefined if the text is not JSON, or lacks the field. Texts have no quotation marks. An item without the field has a dash. */
-export function formatFieldValue(json: string, path: FieldPath, jsonNames?: JsonNamePairs): string | undefined {
+/**
+ * Undefined if the text is not JSON, or lacks the field. Texts have no quotation marks. An item
+ * without the field has a dash.
+ */
+export function formatFieldValue(
+  json: string,
+  path: FieldPath,
+  jsonNames?: JsonNamePairs,
+): string | undefined {
   try {
-    const fieldValue = resolveFieldPath({ [path.root]: parseExactJson(json), jsonNames: { [path.root]: jsonNames } }, path);
+    const fieldValue = resolveFieldPath(
+      { [path.root]: parseExactJson(json), jsonNames: { [path.root]: jsonNames } },
+      path,
+    );
     const values = fieldValue instanceof MultiValue ? fieldValue.values : [fieldValue];
     if (values.every((value) => value === undefined)) return undefined;
-    return values.map((value = '–') => (typeof value === 'string' ? value : stringifyExactJson(value))).join(', ');
+    return values
+      .map((value = '–') => (typeof value === 'string' ? value : stringifyExactJson(value)))
+      .join(', ');
   } catch {
     return undefined;
   }

@@ -51,7 +51,10 @@ export function MessageFilters(props: MessageFiltersProps): JSX.Element {
         {topic.partitions.length > 1 && <PartitionChoice partitions={topic.partitions} />}
         {children}
         <span class="room" />
-        <button aria-pressed={isLive} onClick={() => updateQueryParams({ live: isLive ? undefined : 'yes', from: undefined })}>
+        <button
+          aria-pressed={isLive}
+          onClick={() => updateQueryParams({ live: isLive ? undefined : 'yes', from: undefined })}
+        >
           <span class={`dot${isLive && !isPaused ? ' beats' : ''}`} aria-hidden="true" /> Live
         </button>
         {isLive && (
@@ -79,8 +82,17 @@ export function MessageFilters(props: MessageFiltersProps): JSX.Element {
   );
 }
 
-const countActiveFilters = ({ from, partition, key, exactKey, value, header, where: filterExpression }: MessageQuery): number =>
-  [from !== 'newest', partition, key, exactKey, value, header, filterExpression].filter(Boolean).length;
+const countActiveFilters = ({
+  from,
+  partition,
+  key,
+  exactKey,
+  value,
+  header,
+  where: filterExpression,
+}: MessageQuery): number =>
+  [from !== 'newest', partition, key, exactKey, value, header, filterExpression].filter(Boolean)
+    .length;
 
 const KEY_FILTERS = { key: 'Key contains', exactKey: 'Key is' } as const;
 
@@ -94,7 +106,12 @@ function KeyFilter(): JSX.Element {
   };
   return (
     <span class="joined">
-      <Select aria-label="Compare keys" value={name} options={KEY_FILTERS} onChange={handleChange} />
+      <Select
+        aria-label="Compare keys"
+        value={name}
+        options={KEY_FILTERS}
+        onChange={handleChange}
+      />
       <Filter key={name} name={name} label={KEY_FILTERS[name]} hint="" isShortcutTarget />
     </span>
   );
@@ -109,7 +126,10 @@ interface FilterProps {
   readonly isShortcutTarget?: boolean;
 }
 
-/** A filter that applies when the user presses Enter or leaves the field, because each change searches the topic again. */
+/**
+ * A filter that applies when the user presses Enter or leaves the field, because each change
+ * searches the topic again.
+ */
 function Filter({ name, label, hint = label, isShortcutTarget }: FilterProps): JSX.Element {
   const field = useRef<HTMLInputElement>(null);
   const value = currentLocation.value.query[name] ?? '';
@@ -144,17 +164,29 @@ function classifyStartPosition(from: string): StartPositionKind {
   return /^\d+$/.test(from) ? 'offset' : 'time';
 }
 
-function StartPositionSelect({ from, isLive }: { readonly from: string; readonly isLive: boolean }): JSX.Element {
+function StartPositionSelect({
+  from,
+  isLive,
+}: {
+  readonly from: string;
+  readonly isLive: boolean;
+}): JSX.Element {
   const [kind, setKind] = useState(classifyStartPosition(from));
   const selectedKind = isLive ? 'newest' : kind;
   const handleChange = (newKind: StartPositionKind): void => {
     setKind(newKind);
-    if (newKind === 'newest' || newKind === 'earliest')
+    if (newKind === 'newest' || newKind === 'earliest') {
       updateQueryParams({ from: newKind === 'newest' ? undefined : newKind, live: undefined });
+    }
   };
   return (
     <>
-      <Select aria-label="Order" value={selectedKind} options={START_POSITION_LABELS} onChange={handleChange} />
+      <Select
+        aria-label="Order"
+        value={selectedKind}
+        options={START_POSITION_LABELS}
+        onChange={handleChange}
+      />
       {selectedKind === 'offset' && (
         <input
           type="number"
@@ -163,7 +195,9 @@ function StartPositionSelect({ from, isLive }: { readonly from: string; readonly
           aria-label="Offset"
           placeholder="Offset"
           defaultValue={classifyStartPosition(from) === 'offset' ? from : ''}
-          onChange={(event) => updateQueryParams({ from: event.currentTarget.value, live: undefined })}
+          onChange={(event) =>
+            updateQueryParams({ from: event.currentTarget.value, live: undefined })
+          }
         />
       )}
       {selectedKind === 'time' && (
@@ -172,7 +206,12 @@ function StartPositionSelect({ from, isLive }: { readonly from: string; readonly
           step="1"
           aria-label="Time"
           defaultValue={classifyStartPosition(from) === 'time' ? toDateTimeInput(from) : ''}
-          onChange={(event) => updateQueryParams({ from: fromDateTimeInput(event.currentTarget.value), live: undefined })}
+          onChange={(event) =>
+            updateQueryParams({
+              from: fromDateTimeInput(event.currentTarget.value),
+              live: undefined,
+            })
+          }
         />
       )}
     </>

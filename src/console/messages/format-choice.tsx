@@ -2,7 +2,11 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { type DataFormat, stringifyDataFormat, parseDataFormat } from '../../registry/records/plain/data-format.ts';
+import {
+  type DataFormat,
+  stringifyDataFormat,
+  parseDataFormat,
+} from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { Select } from '../parts/fields.tsx';
 import { createLazyComponent } from '../parts/on-demand.tsx';
@@ -15,13 +19,20 @@ import { RECORD_PARTS } from './message.ts';
 import type { MessageReader } from './message-reader.ts';
 import type { MessageQuery } from './source.ts';
 
-const FormatDialog = createLazyComponent(async () => (await import('./format-dialog.tsx')).FormatDialog);
+const FormatDialog = createLazyComponent(
+  async () => (await import('./format-dialog.tsx')).FormatDialog,
+);
 
 /** The part whose dialog is open. */
 const partBeingEdited = signal<RecordPart | undefined>(undefined);
 
 const LABELS = { key: 'Key', value: 'Value' };
-const COMMON_WRAPPED_FORMATS = { key: ['time-window:text', 'session-window:text'], value: ['gzip:text'] };
+
+const COMMON_WRAPPED_FORMATS = {
+  key: ['time-window:text', 'session-window:text'],
+  value: ['gzip:text'],
+};
+
 const OTHER_FORMAT_OPTION = 'other';
 
 interface FormatProps {
@@ -30,15 +41,27 @@ interface FormatProps {
   readonly chosenFormat: ChosenFormat;
 }
 
-export function FormatChoice({ topic, part, chosenFormat: { format, formatMissingSchema } }: FormatProps): JSX.Element {
+export function FormatChoice({
+  topic,
+  part,
+  chosenFormat: { format, formatMissingSchema },
+}: FormatProps): JSX.Element {
   const currentFormatText = format === undefined ? '' : stringifyDataFormat(format);
-  const formatTexts = new Set(['', ...Object.keys(FORMAT_TITLES), ...COMMON_WRAPPED_FORMATS[part], currentFormatText]);
+  const formatTexts = new Set([
+    '',
+    ...Object.keys(FORMAT_TITLES),
+    ...COMMON_WRAPPED_FORMATS[part],
+    currentFormatText,
+  ]);
   const isOpen = partBeingEdited.value === part;
   const close = (): void => void (partBeingEdited.value = undefined);
   useEffect(() => close, []);
   const handleChange = (text: string): void => {
-    if (text === OTHER_FORMAT_OPTION) partBeingEdited.value = part;
-    else if (text !== currentFormatText) chooseFormat(topic, part, text === '' ? undefined : parseDataFormat(text));
+    if (text === OTHER_FORMAT_OPTION) {
+      partBeingEdited.value = part;
+    } else if (text !== currentFormatText) {
+      chooseFormat(topic, part, text === '' ? undefined : parseDataFormat(text));
+    }
   };
   return (
     <>
@@ -47,13 +70,24 @@ export function FormatChoice({ topic, part, chosenFormat: { format, formatMissin
         value={isOpen ? OTHER_FORMAT_OPTION : currentFormatText}
         options={[
           ...[...formatTexts].map(
-            (text) => [text, `${LABELS[part]}: ${text ? buildFormatTitle(parseDataFormat(text)) : 'automatic'}`] as const,
+            (text) =>
+              [
+                text,
+                `${LABELS[part]}: ${text ? buildFormatTitle(parseDataFormat(text)) : 'automatic'}`,
+              ] as const,
           ),
           [OTHER_FORMAT_OPTION, '.proto, .avsc or other …'],
         ]}
         onChange={handleChange}
       />
-      {isOpen && <FormatDialog topic={topic} part={part} initialFormat={format ?? formatMissingSchema} onClose={close} />}
+      {isOpen && (
+        <FormatDialog
+          topic={topic}
+          part={part}
+          initialFormat={format ?? formatMissingSchema}
+          onClose={close}
+        />
+      )}
     </>
   );
 }
@@ -64,7 +98,11 @@ interface FormatNoticesProps {
   readonly reader: MessageReader;
 }
 
-export function FormatNotices({ messageQuery, chosenFormats, reader }: FormatNoticesProps): JSX.Element {
+export function FormatNotices({
+  messageQuery,
+  chosenFormats,
+  reader,
+}: FormatNoticesProps): JSX.Element {
   const guesses = useGuesses(messageQuery, reader);
   const { topic, key, exactKey, value, where: filterExpression } = messageQuery;
   const filters = { key: key ?? exactKey, value };
@@ -72,38 +110,59 @@ export function FormatNotices({ messageQuery, chosenFormats, reader }: FormatNot
     const { format, formatMissingSchema, problem } = chosenFormats[part];
     if (format !== undefined) return null;
     const guess = guesses?.[part];
-    const isPartFiltered = (filters[part] ?? (filterExpression?.includes(part) || undefined)) !== undefined;
+    const isPartFiltered =
+      (filters[part] ?? (filterExpression?.includes(part) || undefined)) !== undefined;
     const renderDialogButton = (label: string): JSX.Element => (
       <button onClick={() => (partBeingEdited.value = part)}>{label}</button>
     );
     const fallbackNote = `The ${part}s are shown and searched without this format.`;
-    if (problem !== undefined)
+    if (problem !== undefined) {
       return renderNotice(
         part,
         true,
         `The link's format is wrong: ${problem}. ${fallbackNote}`,
         renderDialogButton('Choose a format'),
       );
-    if (formatMissingSchema !== undefined)
+    }
+    if (formatMissingSchema !== undefined) {
       return renderNotice(
         part,
         true,
         `The link names ${formatMissingSchema.file}, which this browser does not have. ${fallbackNote}`,
         renderDialogButton('Choose the file'),
       );
+    }
     if (guess === undefined) return null;
-    const textComparisonNote = isPartFiltered ? ' Without a format, filters compare their bytes as text.' : '';
-    if (guess.format === undefined)
+    const textComparisonNote = isPartFiltered
+      ? ' Without a format, filters compare their bytes as text.'
+      : '';
+    if (guess.format === undefined) {
       return isPartFiltered
-        ? renderNotice(part, true, `Some ${part}s are binary.${textComparisonNote}`, renderDialogButton('Choose a format'))
+        ? renderNotice(
+            part,
+            true,
+            `Some ${part}s are binary.${textComparisonNote}`,
+            renderDialogButton('Choose a format'),
+          )
         : null;
+    }
     const text = `A guess: the ${part}s have the format ${buildFormatTitle(guess.format)} (the newest is ${guess.example}).${textComparisonNote}`;
-    return renderNotice(part, isPartFiltered, text, <UseFormatButton topic={topic} part={part} format={guess.format} />);
+    return renderNotice(
+      part,
+      isPartFiltered,
+      text,
+      <UseFormatButton topic={topic} part={part} format={guess.format} />,
+    );
   });
   return <>{notices}</>;
 }
 
-const renderNotice = (part: RecordPart, isWarning: boolean, text: string, action: JSX.Element): JSX.Element => (
+const renderNotice = (
+  part: RecordPart,
+  isWarning: boolean,
+  text: string,
+  action: JSX.Element,
+): JSX.Element => (
   <div key={part} class={isWarning ? 'notice warn' : 'notice'} role="status">
     <span>{sanitizeLine(text)}</span>
     {action}
@@ -135,10 +194,15 @@ function useGuesses(
   const [shouldGuess, setShouldGuess] = useState(false);
   useEffect(() => {
     const partsWithoutFormat = RECORD_PARTS.filter((part) => formats?.[part] === undefined);
-    const isBinary = (base64: string | null): boolean => ['binary', 'schema'].includes(detectFormat(base64).format);
+    const isBinary = (base64: string | null): boolean =>
+      ['binary', 'schema'].includes(detectFormat(base64).format);
     const isFiltered = (key ?? exactKey ?? value ?? filterExpression) !== undefined;
-    if (!shouldGuess && partsWithoutFormat.some((part) => isFiltered || rows.some((row) => isBinary(row[part]))))
+    if (
+      !shouldGuess &&
+      partsWithoutFormat.some((part) => isFiltered || rows.some((row) => isBinary(row[part])))
+    ) {
       setShouldGuess(true);
+    }
   }, [reader, rows.length]);
   useEffect(() => {
     if (!shouldGuess) return;

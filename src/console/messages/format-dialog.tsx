@@ -1,4 +1,6 @@
-/** Chooses a format with a schema's file, or one within another, and tries it on the newest records. */
+/**
+ * Chooses a format with a schema's file, or one within another, and tries it on the newest records.
+ */
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -33,7 +35,12 @@ interface FormatDialogProps {
 }
 
 const FORMAT_LABELS = { protobuf: 'Protobuf', avro: 'Avro', ...FORMAT_TITLES };
-const FILE_EXTENSION_BY_FORMAT: Readonly<Record<string, string | undefined>> = { protobuf: '.proto', avro: '.avsc' };
+
+const FILE_EXTENSION_BY_FORMAT: Readonly<Record<string, string | undefined>> = {
+  protobuf: '.proto',
+  avro: '.avsc',
+};
+
 const MAX_VERDICT_CHARS = 300;
 
 interface FormatTestResult {
@@ -44,21 +51,32 @@ interface FormatTestResult {
   readonly isError: boolean;
 }
 
-export function FormatDialog({ topic, part, initialFormat, onClose }: FormatDialogProps): JSX.Element {
+export function FormatDialog({
+  topic,
+  part,
+  initialFormat,
+  onClose,
+}: FormatDialogProps): JSX.Element {
   const [name, setName] = useState(initialFormat?.name ?? 'protobuf');
   const [wrappers, setWrappers] = useState(initialFormat?.wrappers ?? []);
   const [files, setFiles] = useState(() => listSchemaFiles(initialFormat));
   const [message, setMessage] = useState(initialFormat?.message);
-  const [testResult, setTestResult] = useState<FormatTestResult & { readonly testedFormat?: object }>();
+  const [testResult, setTestResult] = useState<
+    FormatTestResult & { readonly testedFormat?: object }
+  >();
   const samples = useSamples(topic, part);
   const extension = FILE_EXTENSION_BY_FORMAT[name];
   const [mainFile, ...importedFiles] = files;
   // A pasted schema keeps the name in the link, so that the link works in this browser from now on.
   const file =
-    [mainFile?.name, initialFormat?.file].find((fileName) => extension && fileName?.toLowerCase().endsWith(extension)) ??
-    `${part}${extension}`;
+    [mainFile?.name, initialFormat?.file].find(
+      (fileName) => extension && fileName?.toLowerCase().endsWith(extension),
+    ) ?? `${part}${extension}`;
   const candidateFormat = useMemo<DataFormat>(
-    () => (extension === undefined ? { wrappers, name } : { wrappers, name, file, message, schema: mainFile?.schema ?? '' }),
+    () =>
+      extension === undefined
+        ? { wrappers, name }
+        : { wrappers, name, file, message, schema: mainFile?.schema ?? '' },
     [name, wrappers, files, message],
   );
   useEffect(() => {
@@ -75,7 +93,11 @@ export function FormatDialog({ topic, part, initialFormat, onClose }: FormatDial
     try {
       const addedFiles = await readFiles(selectedFiles);
       setFiles(
-        await mergeSchemaFiles(files, addedFiles, addedFiles.find((schemaFile) => schemaFile.name === initialFormat?.file)?.name),
+        await mergeSchemaFiles(
+          files,
+          addedFiles,
+          addedFiles.find((schemaFile) => schemaFile.name === initialFormat?.file)?.name,
+        ),
       );
       setName(isProtobuf(addedFiles[0]) ? 'protobuf' : 'avro');
     } catch (error) {
@@ -84,7 +106,8 @@ export function FormatDialog({ topic, part, initialFormat, onClose }: FormatDial
   };
   const format = testResult?.testedFormat === candidateFormat ? testResult.format : undefined;
   const messages = testResult?.messages ?? [];
-  const shownMessage = messages.find((messageName) => messageName === message) ?? testResult?.format?.message ?? '';
+  const shownMessage =
+    messages.find((messageName) => messageName === message) ?? testResult?.format?.message ?? '';
   return (
     <Dialog title={`Format of the ${part}s of ${topic}`} class="wide" onClose={onClose}>
       <ChangeForm
@@ -95,7 +118,12 @@ export function FormatDialog({ topic, part, initialFormat, onClose }: FormatDial
         onClose={onClose}
       >
         <div class="fields">
-          <SelectField<DataFormat['name']> label="Format" value={name} options={FORMAT_LABELS} onChange={setName} />
+          <SelectField<DataFormat['name']>
+            label="Format"
+            value={name}
+            options={FORMAT_LABELS}
+            onChange={setName}
+          />
           <SelectField<WrapperName | ''>
             label="Inside"
             value={wrappers[0] ?? ''}
@@ -108,7 +136,9 @@ export function FormatDialog({ topic, part, initialFormat, onClose }: FormatDial
             label="Message"
             hint={sanitizeLine(shownMessage)}
             value={shownMessage}
-            options={messages.map((messageName) => [messageName, formatMessageName(messageName)] as const)}
+            options={messages.map(
+              (messageName) => [messageName, formatMessageName(messageName)] as const,
+            )}
             onChange={setMessage}
           />
         )}
@@ -126,7 +156,8 @@ export function FormatDialog({ topic, part, initialFormat, onClose }: FormatDial
                   accept=".proto,.avsc"
                   onChange={({ currentTarget }) => {
                     if (currentTarget.files?.length) void addFiles([...currentTarget.files]);
-                    // The list below names the files, and the same file can be chosen again after a change.
+                    // The list below names the files, and the same file can be chosen again after a
+                    // change.
                     currentTarget.value = '';
                   }}
                 />
@@ -152,9 +183,15 @@ export function FormatDialog({ topic, part, initialFormat, onClose }: FormatDial
                 label="Main file"
                 hint={sanitizeLine(file)}
                 value="0"
-                options={files.map((schemaFile, index) => [String(index), sanitizeLine(schemaFile.name)] as const)}
+                options={files.map(
+                  (schemaFile, index) => [String(index), sanitizeLine(schemaFile.name)] as const,
+                )}
                 onChange={(index) =>
-                  setFiles(files.toSorted((a, b) => Number(b === files[+index]) - Number(a === files[+index])))
+                  setFiles(
+                    files.toSorted(
+                      (a, b) => Number(b === files[+index]) - Number(a === files[+index]),
+                    ),
+                  )
                 }
               />
             )}
@@ -163,7 +200,9 @@ export function FormatDialog({ topic, part, initialFormat, onClose }: FormatDial
               rows={10}
               placeholder={`Or paste the content of the ${extension} file here`}
               value={mainFile?.schema ?? ''}
-              onChange={(schema) => setFiles([{ name: mainFile?.name ?? '', schema }, ...importedFiles])}
+              onChange={(schema) =>
+                setFiles([{ name: mainFile?.name ?? '', schema }, ...importedFiles])
+              }
             />
           </>
         )}
@@ -176,7 +215,8 @@ export function FormatDialog({ topic, part, initialFormat, onClose }: FormatDial
 }
 
 /** The name comes before the package, because a narrow field cuts off the end. */
-const formatMessageName = (fullName: string): string => sanitizeLine(fullName.replace(/^(.*)\.(.*)$/, '$2 ($1)'));
+const formatMessageName = (fullName: string): string =>
+  sanitizeLine(fullName.replace(/^(.*)\.(.*)$/, '$2 ($1)'));
 
 const NO_SAMPLES: readonly EncodedContent[] = [];
 
@@ -203,18 +243,31 @@ async function testFormat(
   let messages: readonly string[] = [];
   try {
     messages = await listProtobufMessages(candidateFormat);
-    const matchingMessage = messages.find((messageName) => `.${messageName}`.endsWith(`.${candidateFormat.message}`));
+    const matchingMessage = messages.find((messageName) =>
+      `.${messageName}`.endsWith(`.${candidateFormat.message}`),
+    );
     const message = matchingMessage ?? (messages.length > 1 ? messages[0] : undefined);
-    const format = { ...candidateFormat, message, references: await resolveSchemaReferences(candidateFormat, importedFiles) };
+    const format = {
+      ...candidateFormat,
+      message,
+      references: await resolveSchemaReferences(candidateFormat, importedFiles),
+    };
     await createRecordDraft(format);
     if (samples.length === 0) return { format, messages, verdict: '', isError: false };
-    const decodedSamples = await Promise.all(samples.map((sample) => decodeContent({ ...sample, format })));
+    const decodedSamples = await Promise.all(
+      samples.map((sample) => decodeContent({ ...sample, format })),
+    );
     const failedSamples = decodedSamples.filter(({ problem }) => problem !== undefined);
     const verdict =
       failedSamples.length === 0
         ? `The format fits the newest ${formatCountWithNoun(samples.length, part)}, such as ${decodedSamples[0]?.text}`
         : `The format does not fit ${formatNumber(failedSamples.length)} of the newest ${formatCountWithNoun(samples.length, part)}: ${failedSamples[0]?.problem}`;
-    return { format, messages, verdict: verdict.slice(0, MAX_VERDICT_CHARS), isError: failedSamples.length > 0 };
+    return {
+      format,
+      messages,
+      verdict: verdict.slice(0, MAX_VERDICT_CHARS),
+      isError: failedSamples.length > 0,
+    };
   } catch (error) {
     return { messages, verdict: getErrorMessage(error), isError: true };
   }

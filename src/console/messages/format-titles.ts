@@ -1,5 +1,9 @@
 /** The names of formats in menus and sentences. */
-import type { DataFormat, SCHEMALESS_FORMAT_NAMES, WrapperName } from '../../registry/records/plain/data-format.ts';
+import type {
+  DataFormat,
+  SCHEMALESS_FORMAT_NAMES,
+  WrapperName,
+} from '../../registry/records/plain/data-format.ts';
 import { sanitizeLine } from '../plain.ts';
 
 export const FORMAT_TITLES: Readonly<Record<(typeof SCHEMALESS_FORMAT_NAMES)[number], string>> = {
@@ -27,7 +31,12 @@ const MAX_TITLE_CHARS = 24;
 
 export function buildFormatTitle({ wrappers, name, file = '', message }: DataFormat): string {
   const innerTitle =
-    name === 'avro' || name === 'protobuf' ? sanitizeLine(message?.split('.').at(-1) ?? file) : FORMAT_TITLES[name];
-  const truncatedTitle = innerTitle.length > MAX_TITLE_CHARS ? `${innerTitle.slice(0, MAX_TITLE_CHARS)}…` : innerTitle;
-  return [truncatedTitle, ...wrappers.toReversed().map((wrapper) => WRAPPER_TITLES[wrapper])].join(' in ');
+    name === 'avro' || name === 'protobuf'
+      ? sanitizeLine(message?.split('.').at(-1) ?? file)
+      : FORMAT_TITLES[name];
+  const truncatedTitle =
+    innerTitle.length > MAX_TITLE_CHARS ? `${innerTitle.slice(0, MAX_TITLE_CHARS)}…` : innerTitle;
+  return [truncatedTitle, ...wrappers.toReversed().map((wrapper) => WRAPPER_TITLES[wrapper])].join(
+    ' in ',
+  );
 }

@@ -1,7 +1,14 @@
-/** Detects the format of bytes from their content: JSON, text, data with a schema, or other binary data. */
+/**
+ * Detects the format of bytes from their content: JSON, text, data with a schema, or other binary
+ * data.
+ */
 import { base64ToBytes } from '../../basics/browser-base64.ts';
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
-import { parseSchemaIdHeader, parseSchemaIdPrefix, type SchemaIdAndData as Found } from '../../registry/records/schema-id.ts';
+import {
+  parseSchemaIdHeader,
+  parseSchemaIdPrefix,
+  type SchemaIdAndData as Found,
+} from '../../registry/records/schema-id.ts';
 
 export type Format = 'null' | 'empty' | 'json' | 'text' | 'schema' | 'binary';
 
@@ -10,38 +17,63 @@ export interface DetectedContent {
   /** The decoded text if the format is JSON or text; otherwise empty. */
   readonly text: string;
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** Binary data can begin with the same bytes as data with a large id, so only the registry knows whether it has a schema. */
+  /**
+   * Binary data can begin with the same bytes as data with a large id, so only the registry knows
+   * whether it has a schema.
+   */
   readonly schema?: SchemaOfBytes;
 }
 
 type SchemaOfBytes = Found<Uint8Array<ArrayBuffer>>;
 
 const EMPTY_BYTES = new Uint8Array(0);
-/** All control characters except tabs and line breaks. Data that contains one of these characters is not text. */
+/**
+ * All control characters except tabs and line breaks. Data that contains one of these characters is
+ * not text.
+ */
 const CONTROL_CHARACTER_PATTERN = /(?![\t\n\r])\p{Cc}/u;
 
-/** `schemaHeader`: the content of the header that names the schema of these bytes, if the message has one. */
-export function detectFormat(base64: string | null | undefined, schemaHeader?: string | null): DetectedContent {
-  if (base64 === null || base64 === undefined) return { format: 'null', text: '', bytes: EMPTY_BYTES };
+/**
+ * `schemaHeader`: the content of the header that names the schema of these bytes, if the message
+ * has one.
+ */
+export function detectFormat(
+  base64: string | null | undefined,
+  schemaHeader?: string | null,
+): DetectedContent {
+  if (base64 === null || base64 === undefined) {
+    return { format: 'null', text: '', bytes: EMPTY_BYTES };
+  }
   const bytes = base64ToBytes(base64);
   if (bytes.length === 0) return { format: 'empty', text: '', bytes };
-  const schema = schemaHeader ? parseSchemaIdHeader(base64ToBytes(schemaHeader), bytes) : parseSchemaIdPrefix(bytes);
-  if (schema !== undefined)
+  const schema = schemaHeader
+    ? parseSchemaIdHeader(base64ToBytes(schemaHeader), bytes)
+    : parseSchemaIdPrefix(bytes);
+  if (schema !== undefined) {
     return {
-      format: typeof schema.id === 'number' && schema.id >= MIN_IMPLAUSIBLE_SCHEMA_ID ? 'binary' : 'schema',
+      format:
+        typeof schema.id === 'number' && schema.id >= MIN_IMPLAUSIBLE_SCHEMA_ID
+          ? 'binary'
+          : 'schema',
       text: '',
       bytes,
       schema,
     };
+  }
   const text = decodeUtf8(bytes);
-  if (text === undefined || CONTROL_CHARACTER_PATTERN.test(text)) return { format: 'binary', text: '', bytes };
+  if (text === undefined || CONTROL_CHARACTER_PATTERN.test(text)) {
+    return { format: 'binary', text: '', bytes };
+  }
   return { format: isJson(text) ? 'json' : 'text', text, bytes };
 }
 
 /** Decodes UTF-8 text, even if it was truncated within a character. */
 function decodeUtf8(bytes: Uint8Array): string | undefined {
   try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: true }) || undefined;
+    return (
+      new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: true }) ||
+      undefined
+    );
   } catch {
     return undefined;
   }
@@ -58,8 +90,12 @@ export function formatHexDump(bytes: Uint8Array, bytesInRow = 16, maxBytes = 64 
   for (let position = 0; position < Math.min(bytes.length, maxBytes); position += bytesInRow) {
     const row = [...bytes.subarray(position, position + bytesInRow)];
     const hex = row.map((byte) => byte.toString(16).padStart(2, '0')).join(' ');
-    const printableChars = row.map((byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '.')).join('');
-    lines.push(`${position.toString(16).padStart(8, '0')}  ${hex.padEnd(bytesInRow * 3)} ${printableChars}`);
+    const printableChars = row
+      .map((byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '.'))
+      .join('');
+    lines.push(
+      `${position.toString(16).padStart(8, '0')}  ${hex.padEnd(bytesInRow * 3)} ${printableChars}`,
+    );
   }
   return lines.join('\n');
 }

@@ -28,22 +28,40 @@ export async function fetchSamples(
 ): Promise<Readonly<Record<RecordPart, readonly EncodedContent[]>>> {
   const { messages } = await fetchMessagePage(
     { topic, from: 'newest' },
-    { limit: SAMPLE_SIZE, nextCursor: undefined, signal, includeFullValues: true, onUnresponsiveBrokers: () => undefined },
+    {
+      limit: SAMPLE_SIZE,
+      nextCursor: undefined,
+      signal,
+      includeFullValues: true,
+      onUnresponsiveBrokers: () => undefined,
+    },
   );
   const extractSamples = (part: RecordPart): EncodedContent[] =>
-    messages.map((message) => toEncodedContent(message, part, { topic })).filter(({ base64 }) => base64 !== null);
+    messages
+      .map((message) => toEncodedContent(message, part, { topic }))
+      .filter(({ base64 }) => base64 !== null);
   return { key: extractSamples('key'), value: extractSamples('value') };
 }
 
-export async function guessTopicFormats(topic: string, signal: AbortSignal): Promise<FormatGuesses> {
+export async function guessTopicFormats(
+  topic: string,
+  signal: AbortSignal,
+): Promise<FormatGuesses> {
   const { key, value } = await fetchSamples(topic, signal);
   return { key: await guessPartFormat(key, 'key'), value: await guessPartFormat(value, 'value') };
 }
 
-async function guessPartFormat(samples: readonly EncodedContent[], part: RecordPart): Promise<FormatGuess | undefined> {
+async function guessPartFormat(
+  samples: readonly EncodedContent[],
+  part: RecordPart,
+): Promise<FormatGuess | undefined> {
   const contents = samples.map(({ base64, schemaHeader }) => detectFormat(base64, schemaHeader));
-  const binaryContents = contents.filter(({ format }) => format === 'binary' || format === 'schema');
-  const registrationFlags = await Promise.all(binaryContents.map((content) => mayBeRegistered(content, samples[0]?.subject)));
+  const binaryContents = contents.filter(
+    ({ format }) => format === 'binary' || format === 'schema',
+  );
+  const registrationFlags = await Promise.all(
+    binaryContents.map((content) => mayBeRegistered(content, samples[0]?.subject)),
+  );
   if (registrationFlags.every(Boolean)) return undefined;
   const bytes = contents.map((content) => content.bytes);
   const format = registrationFlags.includes(true) ? undefined : guessDataFormat(bytes, part);
@@ -53,11 +71,20 @@ async function guessPartFormat(samples: readonly EncodedContent[], part: RecordP
   );
   if (decodedSamples.some(({ problem }) => problem !== undefined)) return {};
   const text = decodedSamples[0]?.text ?? '';
-  return { format, example: text.length > MAX_EXAMPLE_CHARS ? `${text.slice(0, MAX_EXAMPLE_CHARS)}…` : text };
+  return {
+    format,
+    example: text.length > MAX_EXAMPLE_CHARS ? `${text.slice(0, MAX_EXAMPLE_CHARS)}…` : text,
+  };
 }
 
-/** A schema's id and three bytes of data also look like a Long. A registry that fails may have the schema. */
-async function mayBeRegistered({ schema }: DetectedContent, subject: string | undefined): Promise<boolean> {
+/**
+ * A schema's id and three bytes of data also look like a Long. A registry that fails may have the
+ * schema.
+ */
+async function mayBeRegistered(
+  { schema }: DetectedContent,
+  subject: string | undefined,
+): Promise<boolean> {
   if (schema === undefined || !(await hasRegistry())) return false;
   return fetchSchema(schema.id, subject).then(
     () => true,

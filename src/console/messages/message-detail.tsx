@@ -22,19 +22,36 @@ interface MessageDetailProps {
   readonly listedMessage: Message | undefined;
 }
 
-export function MessageDetail({ topic, formats, partitions, id, listedMessage }: MessageDetailProps): JSX.Element {
+export function MessageDetail({
+  topic,
+  formats,
+  partitions,
+  id,
+  listedMessage,
+}: MessageDetailProps): JSX.Element {
   const [message, setMessage] = useState(listedMessage);
   const [error, setError] = useState<Error | undefined>();
   const [isProducing, setProducing] = useState(false);
   const recordLocation = parseMessageId(id);
   const isComplete = message !== undefined && message.valueSize === undefined;
   useEffect(() => {
-    if (recordLocation === undefined || (listedMessage !== undefined && listedMessage.valueSize === undefined)) return;
+    if (
+      recordLocation === undefined ||
+      (listedMessage !== undefined && listedMessage.valueSize === undefined)
+    ) {
+      return;
+    }
     fetchFullMessage(topic, recordLocation.partition, recordLocation.offset).then(
       (fullMessage) => {
-        if (fullMessage === undefined)
-          setError(new Error(`Partition ${recordLocation.partition} no longer has a record at offset ${recordLocation.offset}`));
-        else setMessage(fullMessage);
+        if (fullMessage === undefined) {
+          setError(
+            new Error(
+              `Partition ${recordLocation.partition} no longer has a record at offset ${recordLocation.offset}`,
+            ),
+          );
+        } else {
+          setMessage(fullMessage);
+        }
       },
       (caughtError: unknown) => setError(caughtError as Error),
     );
@@ -48,8 +65,12 @@ export function MessageDetail({ topic, formats, partitions, id, listedMessage }:
       label="Record"
       title={
         <>
-          {recordLocation === undefined ? id : `Partition ${recordLocation.partition}, offset ${recordLocation.offset}`}
-          {message !== undefined && <small>{`${formatDateTime(message.timestamp)} ${getTimeZone()}`}</small>}
+          {recordLocation === undefined
+            ? id
+            : `Partition ${recordLocation.partition}, offset ${recordLocation.offset}`}
+          {message !== undefined && (
+            <small>{`${formatDateTime(message.timestamp)} ${getTimeZone()}`}</small>
+          )}
         </>
       }
       actions={
@@ -83,7 +104,11 @@ export function MessageDetail({ topic, formats, partitions, id, listedMessage }:
             fieldSelection={createFieldSelection('value')}
           />
           <section>
-            <h3>{message.headers.length === 0 ? 'No headers' : formatCountWithNoun(message.headers.length, 'header')}</h3>
+            <h3>
+              {message.headers.length === 0
+                ? 'No headers'
+                : formatCountWithNoun(message.headers.length, 'header')}
+            </h3>
             {message.headers.map((header, index) => (
               <RecordContent
                 key={index}
@@ -113,7 +138,11 @@ export function MessageDetail({ topic, formats, partitions, id, listedMessage }:
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 
-function BatchDetails({ message: { batch, transaction } }: { readonly message: Message }): JSX.Element {
+function BatchDetails({
+  message: { batch, transaction },
+}: {
+  readonly message: Message;
+}): JSX.Element {
   const { baseOffset, codec, leaderEpoch, producerId, producerEpoch, isTransactional } = batch;
   const details = {
     'Base offset of the batch': baseOffset,

@@ -1,14 +1,26 @@
-/** The messages of one view: the pages that are loaded while the user scrolls, and new messages while the view is live. */
+/**
+ * The messages of one view: the pages that are loaded while the user scrolls, and new messages
+ * while the view is live.
+ */
 import { type MissingField, intersectMissingFields } from '../../inspect/filter/field-paths.ts';
 import { unreachableSinceMs } from '../control-client.ts';
 import { RowBuffer } from '../rows.ts';
 import { toMessageId, type Message } from './message.ts';
-import { type MessageQuery, streamLiveMessages, getMaxValueBytes, fetchMessagePage, parseCursorOffsets } from './source.ts';
+import {
+  type MessageQuery,
+  streamLiveMessages,
+  getMaxValueBytes,
+  fetchMessagePage,
+  parseCursorOffsets,
+} from './source.ts';
 import type { UndecodableMessage } from './undecided.ts';
 
 /** A live view drops its oldest messages above this number, so that it can stay open for a day. */
 const MAX_LIVE_ROWS = 10_000;
-/** Number of messages that the user can scroll through. Filters, offsets and times reach the messages beyond this limit. */
+/**
+ * Number of messages that the user can scroll through. Filters, offsets and times reach the
+ * messages beyond this limit.
+ */
 const MAX_PAGED_ROWS = 100_000;
 const MAX_LOADED_VALUE_CHARS = 60_000_000;
 /** A small first page appears quickly. Each further page is twice as long, up to the maximum. */
@@ -35,7 +47,10 @@ export class MessageReader {
   missingFields: readonly MissingField[] | undefined;
   /** The brokers that have not responded in time, so that the list lacks their records. */
   unresponsiveBrokerIds: string | undefined;
-  /** Whether more records arrived while the live stream was broken than the view has read afterwards. */
+  /**
+   * Whether more records arrived while the live stream was broken than the view has read
+   * afterwards.
+   */
   hasGap = false;
   /** True once the first page is loaded. */
   hasLoadedFirstPage = false;
@@ -60,11 +75,16 @@ export class MessageReader {
   /** The length of the shortest truncated value, in base64. */
   #shortestTruncatedLength = Number.POSITIVE_INFINITY;
   /** The latest page that began at the newest message. */
-  #newestPage: { readonly messages: readonly Message[]; readonly next?: string | undefined } | undefined;
+  #newestPage:
+    | { readonly messages: readonly Message[]; readonly next?: string | undefined }
+    | undefined;
   #pendingCatchUp = Promise.resolve();
 
   constructor(query: MessageQuery, isLive: boolean, onChange: () => void) {
-    this.rows = new RowBuffer(isLive ? MAX_LIVE_ROWS : MAX_PAGED_ROWS, ({ timestamp }) => timestamp);
+    this.rows = new RowBuffer(
+      isLive ? MAX_LIVE_ROWS : MAX_PAGED_ROWS,
+      ({ timestamp }) => timestamp,
+    );
     this.#query = query;
     this.#isLive = isLive;
     this.#onChange = onChange;
@@ -79,14 +99,20 @@ export class MessageReader {
     return getMaxValueBytes(this.#query, this.#isLive);
   }
 
-  /** Whether a row was truncated at a lower limit than the current one. The limits differ by more than base64 adds. */
+  /**
+   * Whether a row was truncated at a lower limit than the current one. The limits differ by more
+   * than base64 adds.
+   */
   get hasOverTruncatedValues(): boolean {
     return this.#shortestTruncatedLength < this.maxValueBytes;
   }
 
   #trackTruncatedValues(messages: readonly Message[]): void {
-    for (const { value, valueSize } of messages)
-      if (valueSize !== undefined) this.#shortestTruncatedLength = Math.min(this.#shortestTruncatedLength, value?.length ?? 0);
+    for (const { value, valueSize } of messages) {
+      if (valueSize !== undefined) {
+        this.#shortestTruncatedLength = Math.min(this.#shortestTruncatedLength, value?.length ?? 0);
+      }
+    }
   }
 
   async loadMore(): Promise<void> {
@@ -98,7 +124,12 @@ export class MessageReader {
       do {
         await this.#readPage();
         this.#onChange();
-      } while (!this.#isLive && !this.isAtEnd && !this.isStopped && this.rows.length < targetRowCount);
+      } while (
+        !this.#isLive &&
+        !this.isAtEnd &&
+        !this.isStopped &&
+        this.rows.length < targetRowCount
+      );
     });
     this.isBusy = false;
     if (!this.#closeController.signal.aborted) this.#onChange();
@@ -125,7 +156,12 @@ export class MessageReader {
       signal,
       onUnresponsiveBrokers: this.#onUnresponsiveBrokers,
     });
-    const { messages, next: nextCursor, searched: searchedCount, undecodable: undecodableRecords } = page;
+    const {
+      messages,
+      next: nextCursor,
+      searched: searchedCount,
+      undecodable: undecodableRecords,
+    } = page;
     this.#pageSize = Math.min(MAX_PAGE_SIZE, this.#pageSize * 2);
     // The live stream may have delivered the newest messages already.
     const knownIds = this.hasLoadedFirstPage ? NO_IDS : this.#getNewestIds(this.rows.length);
@@ -138,14 +174,18 @@ export class MessageReader {
     this.missingFields = intersectMissingFields([this.missingFields, page.missingFields]);
     this.#nextCursor = nextCursor;
     this.#countUndecodable(undecodableRecords);
-    this.isFull = nextCursor !== undefined && (this.rows.isFull || this.#loadedValueChars >= MAX_LOADED_VALUE_CHARS);
+    this.isFull =
+      nextCursor !== undefined &&
+      (this.rows.isFull || this.#loadedValueChars >= MAX_LOADED_VALUE_CHARS);
     this.isAtEnd = nextCursor === undefined || this.isFull;
   }
 
   #countUndecodable(undecodableRecords: readonly UndecodableMessage[]): void {
     for (const record of undecodableRecords) {
       if (this.#countedUndecodableIds.has(toMessageId(record))) continue;
-      if (this.#countedUndecodableIds.size < MAX_LIVE_ROWS) this.#countedUndecodableIds.add(toMessageId(record));
+      if (this.#countedUndecodableIds.size < MAX_LIVE_ROWS) {
+        this.#countedUndecodableIds.add(toMessageId(record));
+      }
       this.undecodableCount++;
       this.firstUndecodable ??= record;
     }
@@ -157,11 +197,19 @@ export class MessageReader {
       streamLiveMessages(
         this.#query,
         signal,
-        ({ messages, undecodable: undecodableRecords, skipped: skippedCount, unsearched: unsearchedCount = 0, isFirst }) => {
+        ({
+          messages,
+          undecodable: undecodableRecords,
+          skipped: skippedCount,
+          unsearched: unsearchedCount = 0,
+          isFirst,
+        }) => {
           if (isFirst) {
             const previousRows = this.rows.getNewest(MAX_LIVE_ROWS);
             this.#pendingCatchUp = this.#pendingCatchUp.then(() => this.#catchUp(previousRows));
-          } else this.#addLiveMessages(messages, messages.length);
+          } else {
+            this.#addLiveMessages(messages, messages.length);
+          }
           this.skippedCount += skippedCount - unsearchedCount;
           this.unsearchedCount += unsearchedCount;
           this.#countUndecodable(undecodableRecords);
@@ -171,15 +219,22 @@ export class MessageReader {
     );
   }
 
-  /** `previousRows`: the rows from before the stream was opened. Those that it has delivered since then may lie beyond a gap. */
+  /**
+   * `previousRows`: the rows from before the stream was opened. Those that it has delivered since
+   * then may lie beyond a gap.
+   */
   async #catchUp(previousRows: readonly Message[]): Promise<void> {
     if (this.#newestPage === undefined) return this.loadMore();
     const nextOffsetByPartition = new Map(parseCursorOffsets(this.#newestPage.next));
-    const isNew = (partition: number, offset: number): boolean => offset >= (nextOffsetByPartition.get(partition) ?? 0);
-    for (const { partition, offset } of [...this.#newestPage.messages, ...previousRows])
+    const isNew = (partition: number, offset: number): boolean =>
+      offset >= (nextOffsetByPartition.get(partition) ?? 0);
+    for (const { partition, offset } of [...this.#newestPage.messages, ...previousRows]) {
       if (isNew(partition, offset)) nextOffsetByPartition.set(partition, offset + 1);
+    }
     const leavesGap = (nextCursor: string | undefined): boolean =>
-      [...parseCursorOffsets(nextCursor)].some(([partition, cursorOffset]) => isNew(partition, cursorOffset - 1));
+      [...parseCursorOffsets(nextCursor)].some(([partition, cursorOffset]) =>
+        isNew(partition, cursorOffset - 1),
+      );
     const readPage = (limit: number, nextCursor?: string) =>
       fetchMessagePage(this.#query, {
         limit,
@@ -189,17 +244,26 @@ export class MessageReader {
       });
     await this.#runCatchingErrors(async () => {
       const page = await readPage(FIRST_PAGE_SIZE);
-      const secondPage = leavesGap(page.next) ? await readPage(MAX_PAGE_SIZE, page.next) : undefined;
-      const missedMessages = secondPage?.messages.filter(({ partition, offset }) => isNew(partition, offset)) ?? [];
+      const secondPage = leavesGap(page.next)
+        ? await readPage(MAX_PAGE_SIZE, page.next)
+        : undefined;
+      const missedMessages =
+        secondPage?.messages.filter(({ partition, offset }) => isNew(partition, offset)) ?? [];
       this.#newestPage = page;
       this.hasGap ||= leavesGap(secondPage?.next);
-      this.#addLiveMessages([...page.messages, ...missedMessages].toReversed(), this.rows.length + this.rows.pendingCount);
+      this.#addLiveMessages(
+        [...page.messages, ...missedMessages].toReversed(),
+        this.rows.length + this.rows.pendingCount,
+      );
       this.#countUndecodable([...page.undecodable, ...(secondPage?.undecodable ?? [])]);
       this.#onChange();
     });
   }
 
-  /** Adds messages, except those that are already among the newest `dedupRowCount` rows because a page contained them. */
+  /**
+   * Adds messages, except those that are already among the newest `dedupRowCount` rows because a
+   * page contained them.
+   */
   #addLiveMessages(messages: readonly Message[], dedupRowCount: number): void {
     // The live stream does not tell which fields its messages have.
     if (messages.length > 0) this.missingFields = [];
@@ -227,7 +291,13 @@ export class MessageReader {
       await work();
     } catch (error) {
       // The shell reports an unreachable broker, and the next scroll retries.
-      if (this.#closeController.signal.aborted || this.isStopped || unreachableSinceMs.value !== undefined) return;
+      if (
+        this.#closeController.signal.aborted ||
+        this.isStopped ||
+        unreachableSinceMs.value !== undefined
+      ) {
+        return;
+      }
       this.error = error as Error;
       this.#onChange();
     }

@@ -16,8 +16,10 @@ export interface RecordToProduce extends Pick<Message, 'key' | 'value' | 'header
 }
 
 /** The header with the schema of the key or value, as `detectFormat` expects it. */
-export const findSchemaHeader = ({ headers }: Pick<Message, 'headers'>, part: RecordPart): string | null | undefined =>
-  headers.findLast(({ key }) => key === `__${part}_schema_id`)?.value;
+export const findSchemaHeader = (
+  { headers }: Pick<Message, 'headers'>,
+  part: RecordPart,
+): string | null | undefined => headers.findLast(({ key }) => key === `__${part}_schema_id`)?.value;
 
 export const RECORD_PARTS = ['key', 'value'] as const;
 
@@ -40,7 +42,11 @@ export interface TopicWithFormats {
   readonly formats?: RecordFormats | undefined;
 }
 
-export const toEncodedContent = (message: Message, part: RecordPart, { topic, formats }: TopicWithFormats): EncodedContent => ({
+export const toEncodedContent = (
+  message: Message,
+  part: RecordPart,
+  { topic, formats }: TopicWithFormats,
+): EncodedContent => ({
   base64: message[part],
   format: formats?.[part],
   schemaHeader: findSchemaHeader(message, part),
@@ -48,9 +54,12 @@ export const toEncodedContent = (message: Message, part: RecordPart, { topic, fo
   wholeSize: part === 'value' ? message.valueSize : undefined,
 });
 
-export const toMessageId = ({ partition, offset }: Pick<Message, 'partition' | 'offset'>): string => `${partition}-${offset}`;
+export const toMessageId = ({ partition, offset }: Pick<Message, 'partition' | 'offset'>): string =>
+  `${partition}-${offset}`;
 
-export function parseMessageId(id: string): { readonly partition: number; readonly offset: number } | undefined {
+export function parseMessageId(
+  id: string,
+): { readonly partition: number; readonly offset: number } | undefined {
   const match = /^(\d+)-(\d+)$/.exec(id);
   return match === null ? undefined : { partition: Number(match[1]), offset: Number(match[2]) };
 }

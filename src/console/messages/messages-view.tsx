@@ -28,17 +28,29 @@ import { FieldPreview, HeaderPreview, Preview } from './preview.tsx';
 import { LazyProduceDialog } from './produce-dialog.ts';
 import { MessageReader } from './message-reader.ts';
 import { UncommittedRecordsNotice } from './open-transactions.tsx';
-import { MissingFields, UndecodableNotice, UnsearchedNotice, SearchProgress } from './search-progress.tsx';
+import {
+  MissingFields,
+  UndecodableNotice,
+  UnsearchedNotice,
+  SearchProgress,
+} from './search-progress.tsx';
 import type { MessageQuery } from './source.ts';
 
 export function MessagesView({ topic }: { readonly topic: TopicDescription }): JSX.Element {
-  const chosenFormats = { key: useChosenFormat(topic.name, 'key'), value: useChosenFormat(topic.name, 'value') };
+  const chosenFormats = {
+    key: useChosenFormat(topic.name, 'key'),
+    value: useChosenFormat(topic.name, 'value'),
+  };
   const formats = useMemo<RecordFormats>(
-    () => (topic.isInternal ? {} : { key: chosenFormats.key.format, value: chosenFormats.value.format }),
+    () =>
+      topic.isInternal ? {} : { key: chosenFormats.key.format, value: chosenFormats.value.format },
     [chosenFormats.key.format, chosenFormats.value.format],
   );
   const fields = useChosenColumns(topic.name);
-  const columns = useMemo(() => buildColumns({ topic: topic.name, formats }, fields), [topic.name, formats, fields]);
+  const columns = useMemo(
+    () => buildColumns({ topic: topic.name, formats }, fields),
+    [topic.name, formats, fields],
+  );
   const {
     partition,
     from = 'newest',
@@ -71,7 +83,19 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       where: filterExpression,
       isUncommitted,
     }),
-    [topic.name, formats, partition, from, key, exactKey, value, header, filterExpression, isUncommitted, isLive],
+    [
+      topic.name,
+      formats,
+      partition,
+      from,
+      key,
+      exactKey,
+      value,
+      header,
+      filterExpression,
+      isUncommitted,
+      isLive,
+    ],
   );
   const reader = useMemo(
     () => new MessageReader(messageQuery, isLive, () => forceRender(undefined)),
@@ -87,18 +111,24 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     return () => reader.close();
   }, [reader]);
   // A stream has only the partitions whose leaders responded when it was opened.
-  const leadersKey = topic.partitions.map(({ leader, endOffset }) => (endOffset === null ? '' : leader)).join();
+  const leadersKey = topic.partitions
+    .map(({ leader, endOffset }) => (endOffset === null ? '' : leader))
+    .join();
   useEffect(() => {
     const abortController = new AbortController();
     if (isLive) void reader.watch(abortController.signal);
     return () => abortController.abort();
   }, [reader, leadersKey, reader.maxValueBytes]);
   const missedPartitions = useMemo(() => new Set<number>(), [reader]);
-  for (const partitionInfo of topic.partitions)
+  for (const partitionInfo of topic.partitions) {
     if (partitionInfo.endOffset === null) missedPartitions.add(partitionInfo.partition);
+  }
   const isLeaderBack =
     !isLive &&
-    topic.partitions.some((partitionInfo) => partitionInfo.endOffset !== null && missedPartitions.has(partitionInfo.partition));
+    topic.partitions.some(
+      (partitionInfo) =>
+        partitionInfo.endOffset !== null && missedPartitions.has(partitionInfo.partition),
+    );
 
   const pauseReason = isPaused ? 'pause' : autoPauseReason;
   useLayoutEffect(() => reader.setPaused(pauseReason !== undefined), [reader, pauseReason]);
@@ -109,7 +139,10 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     [selectedId],
   );
   const buildMessageUrl = (message: Message): string =>
-    buildPageUrl(currentLocation.value.path, { ...currentLocation.value.query, open: toMessageId(message) });
+    buildPageUrl(currentLocation.value.path, {
+      ...currentLocation.value.query,
+      open: toMessageId(message),
+    });
   return (
     <>
       <MessageFilters
@@ -123,25 +156,38 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       >
         {!topic.isInternal &&
           RECORD_PARTS.map((part) => (
-            <FormatChoice key={part} topic={topic.name} part={part} chosenFormat={chosenFormats[part]} />
+            <FormatChoice
+              key={part}
+              topic={topic.name}
+              part={part}
+              chosenFormat={chosenFormats[part]}
+            />
           ))}
       </MessageFilters>
-      {!topic.isInternal && <FormatNotices messageQuery={messageQuery} chosenFormats={chosenFormats} reader={reader} />}
+      {!topic.isInternal && (
+        <FormatNotices messageQuery={messageQuery} chosenFormats={chosenFormats} reader={reader} />
+      )}
       <UncommittedRecordsNotice topic={topic} isShown={isUncommitted} />
       <SearchProgress reader={reader} total={countRecords(topic, partition)} />
-      <UndecodableNotice undecodableCount={reader.undecodableCount} firstUndecodable={reader.firstUndecodable} />
+      <UndecodableNotice
+        undecodableCount={reader.undecodableCount}
+        firstUndecodable={reader.firstUndecodable}
+      />
       <MissingFields fields={reader.missingFields} />
       <UnsearchedNotice unsearchedCount={reader.unsearchedCount} />
-      {(isLeaderBack || (reader.unresponsiveBrokerIds !== undefined && topic.uncounted === undefined)) && (
+      {(isLeaderBack ||
+        (reader.unresponsiveBrokerIds !== undefined && topic.uncounted === undefined)) && (
         <p class="notice warn" role="status">
-          The list may lack records, because {isLeaderBack ? 'a leader' : `broker ${reader.unresponsiveBrokerIds}`} did not
-          respond in time.
+          The list may lack records, because{' '}
+          {isLeaderBack ? 'a leader' : `broker ${reader.unresponsiveBrokerIds}`} did not respond in
+          time.
           <button onClick={() => reload(undefined)}>Read again</button>
         </p>
       )}
       {reader.hasGap && (
         <p class="notice warn" role="status">
-          The list may lack records that arrived while the live view was interrupted. Turn off Live to read all records.
+          The list may lack records that arrived while the live view was interrupted. Turn off Live
+          to read all records.
         </p>
       )}
       {reader.error !== undefined && <ErrorAlert error={reader.error} />}
@@ -156,7 +202,14 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
           prependedCount={rows.prependedCount}
           onEndReached={() => void reader.loadMore()}
           onPauseChange={setAutoPauseReason}
-          emptyState={<EmptyMessageList reader={reader} topic={topic} isLive={isLive} isPartial={missedPartitions.size > 0} />}
+          emptyState={
+            <EmptyMessageList
+              reader={reader}
+              topic={topic}
+              isLive={isLive}
+              isPartial={missedPartitions.size > 0}
+            />
+          }
         />
         {selectedId !== undefined && (
           <MessageDetail
@@ -172,7 +225,8 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       <footer class="foot">
         <span>
           {formatCountWithNoun(rows.length, 'message')}
-          {reader.searchedCount > rows.length && ` of ${formatNumber(reader.searchedCount)} searched`}
+          {reader.searchedCount > rows.length &&
+            ` of ${formatNumber(reader.searchedCount)} searched`}
           {reader.skippedCount > 0 && `, ${formatNumber(reader.skippedCount)} more not shown`}
           {reader.unsearchedCount > 0 && `, ${formatNumber(reader.unsearchedCount)} not searched`}
           {reader.isFull && '. The list is full: narrow the filters, or save the messages'}
@@ -195,7 +249,10 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
 }
 
 /** Number of records in the selected partitions. */
-function countRecords({ partitions }: TopicDescription, partitionFilter: string | undefined): number {
+function countRecords(
+  { partitions }: TopicDescription,
+  partitionFilter: string | undefined,
+): number {
   const selectedPartitions = partitionFilter?.split(',').map(Number);
   return partitions
     .filter(({ partition }) => selectedPartitions?.includes(partition) ?? true)
@@ -210,7 +267,12 @@ interface EmptyMessageListProps {
   readonly isPartial: boolean;
 }
 
-function EmptyMessageList({ reader, topic, isLive, isPartial }: EmptyMessageListProps): JSX.Element | null {
+function EmptyMessageList({
+  reader,
+  topic,
+  isLive,
+  isPartial,
+}: EmptyMessageListProps): JSX.Element | null {
   if (!reader.hasLoadedFirstPage || reader.isBusy || reader.error !== undefined) return null;
   if (isLive) return <EmptyState title="Waiting for new messages" />;
   if (isPartial && reader.searchedCount === 0) return <EmptyState title="No records were read" />;
@@ -230,7 +292,9 @@ function EmptyMessageList({ reader, topic, isLive, isPartial }: EmptyMessageList
 
 function clearFilters(): void {
   const { keyFormat, valueFormat, columns } = currentLocation.value.query;
-  navigate(buildPageUrl(currentLocation.value.path, { keyFormat, valueFormat, columns }), { replace: true });
+  navigate(buildPageUrl(currentLocation.value.path, { keyFormat, valueFormat, columns }), {
+    replace: true,
+  });
 }
 
 const getDecodedPart = (decoded: unknown, part: 'key' | 'value'): unknown =>
@@ -238,12 +302,20 @@ const getDecodedPart = (decoded: unknown, part: 'key' | 'value'): unknown =>
 
 const BUILT_IN_COLUMN_TITLES = ['Time', 'Partition', 'Offset', 'Key', 'Value'];
 
-const buildColumns = (topic: TopicWithFormats, fields: readonly FieldColumn[]): readonly Column<Message>[] => [
+const buildColumns = (
+  topic: TopicWithFormats,
+  fields: readonly FieldColumn[],
+): readonly Column<Message>[] => [
   {
     title: 'Time',
     renderCell: ({ timestamp }) => <Timestamp ms={timestamp} />,
   },
-  { title: 'Partition', isNumber: true, isLowPriority: true, renderCell: ({ partition }) => partition },
+  {
+    title: 'Partition',
+    isNumber: true,
+    isLowPriority: true,
+    renderCell: ({ partition }) => partition,
+  },
   {
     title: 'Offset',
     isNumber: true,
@@ -254,14 +326,19 @@ const buildColumns = (topic: TopicWithFormats, fields: readonly FieldColumn[]): 
     title: 'Key',
     growFactor: 1,
     renderCell: (message) => (
-      <Preview encoded={toEncodedContent(message, 'key', topic)} decoded={getDecodedPart(message.decoded, 'key')} />
+      <Preview
+        encoded={toEncodedContent(message, 'key', topic)}
+        decoded={getDecodedPart(message.decoded, 'key')}
+      />
     ),
   },
   ...fields.flatMap((field): Column<Message>[] => {
     const { path } = field;
     if (path === undefined) return [];
     const renderCell = (message: Message): JSX.Element => {
-      if (path.root !== 'headers') return <FieldPreview encoded={toEncodedContent(message, path.root, topic)} path={path} />;
+      if (path.root !== 'headers') {
+        return <FieldPreview encoded={toEncodedContent(message, path.root, topic)} path={path} />;
+      }
       const header = findHeaderByPath(message.headers, path);
       return header === undefined ? <span class="dim">–</span> : <HeaderPreview header={header} />;
     };

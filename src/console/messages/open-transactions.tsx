@@ -1,6 +1,6 @@
 /**
- * Shows how many records of a topic open transactions hold back, and the producers of these transactions. A button adds these
- * records to the list.
+ * Shows how many records of a topic open transactions hold back, and the producers of these
+ * transactions. A button adds these records to the list.
  */
 import type { JSX } from 'preact';
 import { pluralize } from '../../basics/plural.ts';
@@ -18,12 +18,17 @@ interface UncommittedRecordsNoticeProps {
   readonly isShown: boolean;
 }
 
-export function UncommittedRecordsNotice({ topic, isShown }: UncommittedRecordsNoticeProps): JSX.Element | null {
+export function UncommittedRecordsNotice({
+  topic,
+  isShown,
+}: UncommittedRecordsNoticeProps): JSX.Element | null {
   const blockedRecordCount = topic.partitions.reduce(
-    (sum, { highWatermark, lastStableOffset }) => sum + (highWatermark ?? 0) - (lastStableOffset ?? highWatermark ?? 0),
+    (sum, { highWatermark, lastStableOffset }) =>
+      sum + (highWatermark ?? 0) - (lastStableOffset ?? highWatermark ?? 0),
     0,
   );
-  const path = blockedRecordCount > 0 ? encodeApiPath`topics/${topic.name}/transactions` : undefined;
+  const path =
+    blockedRecordCount > 0 ? encodeApiPath`topics/${topic.name}/transactions` : undefined;
   const { transactions = [] } = usePolledResource<OpenTransactions>(path).value ?? {};
   if (blockedRecordCount === 0 && !isShown) return null;
   return (
@@ -34,7 +39,9 @@ export function UncommittedRecordsNotice({ topic, isShown }: UncommittedRecordsN
           : `${formatCountWithNoun(blockedRecordCount, 'record')} ${pluralize(blockedRecordCount, 'waits', 'wait')} for ${sanitizeText(formatTransactionList(transactions))}`}
       </span>
       <button onClick={() => updateQueryParams({ uncommitted: isShown ? undefined : 'yes' })}>
-        {isShown ? 'Show only committed records' : pluralize(blockedRecordCount, 'Show it', 'Show them')}
+        {isShown
+          ? 'Show only committed records'
+          : pluralize(blockedRecordCount, 'Show it', 'Show them')}
       </button>
     </div>
   );
@@ -44,10 +51,16 @@ const MAX_LISTED_TRANSACTIONS = 3;
 
 function formatTransactionList(transactions: OpenTransactions['transactions']): string {
   if (transactions.length === 0) return 'an open transaction';
-  const names = transactions.slice(0, MAX_LISTED_TRANSACTIONS).map(({ transactionalId, producerId, openForMs }) => {
-    const name = transactionalId ?? (producerId === undefined ? 'an unknown producer' : `producer ${producerId}`);
-    return openForMs === undefined ? name : `${name} (open for ${formatDuration(Math.floor(openForMs / 1000) * 1000)})`;
-  });
+  const names = transactions
+    .slice(0, MAX_LISTED_TRANSACTIONS)
+    .map(({ transactionalId, producerId, openForMs }) => {
+      const name =
+        transactionalId ??
+        (producerId === undefined ? 'an unknown producer' : `producer ${producerId}`);
+      return openForMs === undefined
+        ? name
+        : `${name} (open for ${formatDuration(Math.floor(openForMs / 1000) * 1000)})`;
+    });
   const unlistedCount = transactions.length - names.length;
   return `the open ${pluralize(transactions.length, 'transaction')} of ${names.join(', ')}${unlistedCount > 0 ? ` and ${unlistedCount} more` : ''}`;
 }

@@ -4,13 +4,19 @@ import { pluralize } from '../../basics/plural.ts';
 import { updateQueryParams, currentLocation } from '../here.ts';
 import { CheckField } from '../parts/fields.tsx';
 
-export function PartitionChoice({ partitions }: { readonly partitions: readonly { readonly partition: number }[] }): JSX.Element {
+export function PartitionChoice({
+  partitions,
+}: {
+  readonly partitions: readonly { readonly partition: number }[];
+}): JSX.Element {
   const selectedPartitions = (currentLocation.value.query['partition'] ?? '')
     .split(',')
     .filter((partitionId) => partitionId !== '');
   const togglePartition = (partition: string, isChosen: boolean): void => {
     const otherPartitions = selectedPartitions.filter((partitionId) => partitionId !== partition);
-    const nextSelection = isChosen ? [...otherPartitions, partition].toSorted((a, b) => Number(a) - Number(b)) : otherPartitions;
+    const nextSelection = isChosen
+      ? [...otherPartitions, partition].toSorted((a, b) => Number(a) - Number(b))
+      : otherPartitions;
     updateQueryParams({ partition: nextSelection.join(',') });
   };
   const title =
@@ -21,7 +27,9 @@ export function PartitionChoice({ partitions }: { readonly partitions: readonly 
     <details
       class="menu"
       onFocusOut={({ currentTarget, relatedTarget }) => {
-        if (relatedTarget instanceof Node && !currentTarget.contains(relatedTarget)) currentTarget.open = false;
+        if (relatedTarget instanceof Node && !currentTarget.contains(relatedTarget)) {
+          currentTarget.open = false;
+        }
       }}
       onKeyDown={(event) => {
         if (event.key !== 'Escape' || !event.currentTarget.open) return;

@@ -25,16 +25,22 @@ interface PreviewProps {
 export function Preview({ encoded, decoded, isWide = false }: PreviewProps): JSX.Element {
   const { base64, schemaHeader, format } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
-  const payload = useMemo(() => extractConnectPayload(content.text, encoded.wholeSize === undefined), [content]);
+  const payload = useMemo(
+    () => extractConnectPayload(content.text, encoded.wholeSize === undefined),
+    [content],
+  );
   if (decoded !== undefined) return <Text text={JSON.stringify(decoded)} />;
-  if (payload !== undefined && format === undefined)
+  if (payload !== undefined && format === undefined) {
     return (
       <span title="The schema of the Kafka Connect envelope is left out">
         {isWide && <span class="tag before dim extra">payload</span>}
         <Text text={payload} />
       </span>
     );
-  if (base64 === null || (format ?? content.schema) === undefined) return <DetectedPreview content={content} />;
+  }
+  if (base64 === null || (format ?? content.schema) === undefined) {
+    return <DetectedPreview content={content} />;
+  }
   return <DecodedPreview encoded={encoded} content={content} />;
 }
 
@@ -51,29 +57,43 @@ export function FieldPreview({
   const { text: json = content.text, jsonNames, problem } = useDecodedContent(encoded, content);
   const text = useMemo(() => formatFieldValue(json, path, jsonNames), [json, path]);
   if (text !== undefined) return <Text text={text} />;
-  if (wholeSize !== undefined)
+  if (wholeSize !== undefined) {
     return (
       <span class="dim" title="Open the record to see this field">
         too long
       </span>
     );
+  }
   if (problem !== undefined) return <span class="dim">not decoded</span>;
   const isDecoding = base64 !== null && json === '' && (format ?? content.schema) !== undefined;
   return isDecoding ? null : <span class="dim">–</span>;
 }
 
-export function HeaderPreview({ header: { key, value } }: { readonly header: Message['headers'][number] }): JSX.Element {
+export function HeaderPreview({
+  header: { key, value },
+}: {
+  readonly header: Message['headers'][number];
+}): JSX.Element {
   const content = useMemo(() => detectFormat(value), [value]);
   const numericHeaderText = decodeNumericHeader(key, content.bytes);
-  const { text = numericHeaderText } = useDecodedContent({ base64: numericHeaderText === undefined ? value : null }, content);
+  const { text = numericHeaderText } = useDecodedContent(
+    { base64: numericHeaderText === undefined ? value : null },
+    content,
+  );
   return text === undefined ? <DetectedPreview content={content} /> : <Text text={text} />;
 }
 
 const truncateForPreview = (text: string): string => sanitizeLine(text.slice(0, MAX_PREVIEW_CHARS));
 
-const Text = ({ text }: { readonly text: string }): JSX.Element => <bdi class="mono">{truncateForPreview(text)}</bdi>;
+const Text = ({ text }: { readonly text: string }): JSX.Element => (
+  <bdi class="mono">{truncateForPreview(text)}</bdi>
+);
 
-function DetectedPreview({ content: { format, text, bytes } }: { readonly content: DetectedContent }): JSX.Element {
+function DetectedPreview({
+  content: { format, text, bytes },
+}: {
+  readonly content: DetectedContent;
+}): JSX.Element {
   if (format === 'null' || format === 'empty') return <span class="mono dim">{format}</span>;
   return text === '' ? <span class="mono dim">{formatHex(bytes)}</span> : <Text text={text} />;
 }
@@ -89,17 +109,22 @@ function DecodedPreview({
   const { format, wholeSize } = encoded;
   if (text) return <Text text={text} />;
   if (text === '') return <span class="mono dim">empty</span>;
-  if (format === undefined && content.format === 'binary') return <DetectedPreview content={content} />;
+  if (format === undefined && content.format === 'binary') {
+    return <DetectedPreview content={content} />;
+  }
   if (problem !== undefined) {
     const problemText = truncateForPreview(problem);
     return (
       <span title={problemText}>
-        <span class="tag before warn">{format === undefined ? `schema ${content.schema?.id}` : 'does not fit'}</span>
+        <span class="tag before warn">
+          {format === undefined ? `schema ${content.schema?.id}` : 'does not fit'}
+        </span>
         <bdi class="dim">{problemText}</bdi>
       </span>
     );
   }
-  const isReadable = content.text !== '' && format !== undefined && (isText(format) || format.name === 'json');
+  const isReadable =
+    content.text !== '' && format !== undefined && (isText(format) || format.name === 'json');
   if (wholeSize === undefined || isReadable) return <DetectedPreview content={content} />;
   return <span class="dim">{size(wholeSize)}: open the record to decode it</span>;
 }

@@ -2,4 +2,6 @@
 import { createLazyComponent } from '../parts/on-demand.tsx';
 import type { ProduceProps } from './produce.tsx';
 
-export const LazyProduceDialog = createLazyComponent<ProduceProps>(async () => (await import('./produce.tsx')).Produce);
+export const LazyProduceDialog = createLazyComponent<ProduceProps>(
+  async () => (await import('./produce.tsx')).Produce,
+);

@@ -17,7 +17,10 @@ import type { RecordToProduce, RecordFormats } from './message.ts';
 import { produceRecord } from './source.ts';
 
 export interface ProduceProps {
-  readonly topic: { readonly name: string; readonly partitions?: readonly { readonly partition: number }[] };
+  readonly topic: {
+    readonly name: string;
+    readonly partitions?: readonly { readonly partition: number }[];
+  };
   readonly formats: RecordFormats;
   /** The record to copy. By default, the copy goes to the same partition. */
   readonly recordToCopy?: RecordToProduce;
@@ -29,24 +32,46 @@ export interface ProduceProps {
 const UTF8_ENCODER = new TextEncoder();
 
 export function Produce(props: ProduceProps): JSX.Element {
-  const { topic, formats, recordToCopy, title = `Produce to ${topic.name}`, onClose, onProduced } = props;
+  const {
+    topic,
+    formats,
+    recordToCopy,
+    title = `Produce to ${topic.name}`,
+    onClose,
+    onProduced,
+  } = props;
   // Undefined while the JSON does not match its schema or format.
   const [key, setKey] = useState<string | null | undefined>(recordToCopy?.key ?? null);
-  const [value, setValue] = useState<string | null | undefined>(recordToCopy === undefined ? '' : recordToCopy.value);
+  const [value, setValue] = useState<string | null | undefined>(
+    recordToCopy === undefined ? '' : recordToCopy.value,
+  );
   const [headers, setHeaders] = useState(recordToCopy?.headers ?? []);
   const [partition, setPartition] = useState(String(recordToCopy?.partition ?? ''));
-  const originalPartitions = recordToCopy?.partition === undefined ? [] : [{ partition: recordToCopy.partition }];
+  const originalPartitions =
+    recordToCopy?.partition === undefined ? [] : [{ partition: recordToCopy.partition }];
   const { partitions = originalPartitions } = topic;
   const produce = async (): Promise<void> => {
     if (key === undefined || value === undefined) return;
     const selectedPartition = partition === '' ? undefined : Number(partition);
-    const recordMetadata = await produceRecord(topic.name, { key, value, headers, partition: selectedPartition });
-    notify(`Produced to ${topic.name}, partition ${recordMetadata.partition}, offset ${recordMetadata.offset}`);
+    const recordMetadata = await produceRecord(topic.name, {
+      key,
+      value,
+      headers,
+      partition: selectedPartition,
+    });
+    notify(
+      `Produced to ${topic.name}, partition ${recordMetadata.partition}, offset ${recordMetadata.offset}`,
+    );
     onProduced?.();
   };
   return (
     <Dialog title={title} class="wide" onClose={onClose}>
-      <ChangeForm label="Produce" onSubmit={produce} onClose={onClose} isDisabled={key === undefined || value === undefined}>
+      <ChangeForm
+        label="Produce"
+        onSubmit={produce}
+        onClose={onClose}
+        isDisabled={key === undefined || value === undefined}
+      >
         <PartField
           label="Key"
           subject={`${topic.name}-key`}
@@ -76,7 +101,9 @@ export function Produce(props: ProduceProps): JSX.Element {
               label="Header value"
               base64={header.value}
               rows={1}
-              onChange={(newValue) => setHeaders(headers.with(index, { ...header, value: newValue }))}
+              onChange={(newValue) =>
+                setHeaders(headers.with(index, { ...header, value: newValue }))
+              }
             />
           </div>
         ))}
@@ -98,7 +125,9 @@ export function Produce(props: ProduceProps): JSX.Element {
   );
 }
 
-const RecordEditor = createLazyComponent(async () => (await import('../schemas/record-editor.tsx')).RecordEditor);
+const RecordEditor = createLazyComponent(
+  async () => (await import('../schemas/record-editor.tsx')).RecordEditor,
+);
 
 const NO_SUBJECTS: readonly string[] = [];
 const MAX_SUBJECTS = 500;
@@ -114,24 +143,39 @@ interface PartFieldProps extends Omit<BytesFieldProps, 'base64' | 'onChange'> {
 }
 
 /** A key or value: text, or JSON that is written with a schema or in the chosen format. */
-function PartField({ subject, format, base64, originalBase64, onChange, ...field }: PartFieldProps): JSX.Element {
+function PartField({
+  subject,
+  format,
+  base64,
+  originalBase64,
+  onChange,
+  ...field
+}: PartFieldProps): JSX.Element {
   const subjects = useSubjects();
   const originalContent = useMemo(() => detectFormat(originalBase64), [originalBase64]);
   const hasOriginalSchema =
-    format === undefined && originalContent.format === 'schema' && typeof originalContent.schema?.id === 'number';
+    format === undefined &&
+    originalContent.format === 'schema' &&
+    typeof originalContent.schema?.id === 'number';
   const [selectedSchema, setSelectedSchema] = useState<string | undefined>();
   const hasFormat = format !== undefined && canEncode(format);
   const getDefaultSchema = (): string => {
-    if (format !== undefined) return hasFormat && originalBase64 !== null ? CHOSEN_FORMAT_OPTION : '';
+    if (format !== undefined) {
+      return hasFormat && originalBase64 !== null ? CHOSEN_FORMAT_OPTION : '';
+    }
     if (hasOriginalSchema) return ORIGINAL_SCHEMA_OPTION;
     return originalBase64 === undefined && subjects.includes(subject) ? subject : '';
   };
   const schema = selectedSchema ?? getDefaultSchema();
   const getSortPriority = (name: string): number => Number(name === subject);
-  const names = subjects.toSorted((a, b) => getSortPriority(b) - getSortPriority(a)).slice(0, MAX_SUBJECTS);
+  const names = subjects
+    .toSorted((a, b) => getSortPriority(b) - getSortPriority(a))
+    .slice(0, MAX_SUBJECTS);
   const selectSchema = (newSchema: string): void => {
     setSelectedSchema(newSchema);
-    if (newSchema === '') onChange(originalBase64 === undefined || hasOriginalSchema ? '' : originalBase64);
+    if (newSchema === '') {
+      onChange(originalBase64 === undefined || hasOriginalSchema ? '' : originalBase64);
+    }
   };
   const schemaSelect = (names.length > 0 || hasOriginalSchema || hasFormat) && (
     <Select
@@ -140,7 +184,9 @@ function PartField({ subject, format, base64, originalBase64, onChange, ...field
       options={[
         ['', hasFormat ? 'As plain text' : 'Without a schema'],
         ...(hasFormat ? [[CHOSEN_FORMAT_OPTION, `As ${buildFormatTitle(format)}`] as const] : []),
-        ...(hasOriginalSchema ? [[ORIGINAL_SCHEMA_OPTION, `Schema ${originalContent.schema?.id}`] as const] : []),
+        ...(hasOriginalSchema
+          ? [[ORIGINAL_SCHEMA_OPTION, `Schema ${originalContent.schema?.id}`] as const]
+          : []),
         ...names.map((name) => [name, sanitizeLine(name)] as const),
       ]}
       onChange={selectSchema}
@@ -150,21 +196,28 @@ function PartField({ subject, format, base64, originalBase64, onChange, ...field
     setSelectedSchema('');
     onChange(newValue);
   };
-  if (schema !== '')
+  if (schema !== '') {
     return (
       <RecordEditor
         {...field}
         key={schema}
         source={schema === CHOSEN_FORMAT_OPTION && format !== undefined ? format : schema}
-        base64={schema === ORIGINAL_SCHEMA_OPTION || schema === CHOSEN_FORMAT_OPTION ? (originalBase64 ?? null) : null}
+        base64={
+          schema === ORIGINAL_SCHEMA_OPTION || schema === CHOSEN_FORMAT_OPTION
+            ? (originalBase64 ?? null)
+            : null
+        }
         onChange={onChange}
         onNull={() => setRawValue(null)}
       >
         {schemaSelect}
       </RecordEditor>
     );
+  }
   const hint =
-    format === undefined || hasFormat ? undefined : 'Writes plain text. To write Protobuf, choose its .proto file as the format';
+    format === undefined || hasFormat
+      ? undefined
+      : 'Writes plain text. To write Protobuf, choose its .proto file as the format';
   return (
     <>
       <BytesField {...field} hint={hint} base64={base64 ?? null} onChange={setRawValue} />

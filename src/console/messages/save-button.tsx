@@ -52,25 +52,37 @@ export function SaveButton({ messageQuery, columns }: SaveButtonProps): JSX.Elem
         }
       />
       {incompleteResult !== undefined && (
-        <IncompleteSaveDialog result={incompleteResult} onClose={() => setIncompleteResult(undefined)} />
+        <IncompleteSaveDialog
+          result={incompleteResult}
+          onClose={() => setIncompleteResult(undefined)}
+        />
       )}
     </>
   );
 }
 
 /** A long search ends while the user looks elsewhere, so this report stays until it is closed. */
-function IncompleteSaveDialog({ result, onClose }: { readonly result: SaveMessagesResult; onClose(): void }): JSX.Element {
+function IncompleteSaveDialog({
+  result,
+  onClose,
+}: {
+  readonly result: SaveMessagesResult;
+  onClose(): void;
+}): JSX.Element {
   const { messages, omittedCount, undecodedCount } = result;
   return (
     <Dialog title={`Saved ${formatCountWithNoun(messages, 'message')}`} onClose={onClose}>
       <div class="form">
         {omittedCount > 0 && (
-          <p>The file leaves out {formatCountWithNoun(omittedCount, 'record')} that the filters could not decode.</p>
+          <p>
+            The file leaves out {formatCountWithNoun(omittedCount, 'record')} that the filters could
+            not decode.
+          </p>
         )}
         {undecodedCount > 0 && (
           <p>
-            For {formatCountWithNoun(undecodedCount, 'record')}, the file has only the bytes of a key or value that cannot be
-            decoded.
+            For {formatCountWithNoun(undecodedCount, 'record')}, the file has only the bytes of a
+            key or value that cannot be decoded.
           </p>
         )}
         <div class="buttons">

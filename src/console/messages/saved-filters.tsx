@@ -13,10 +13,12 @@ type Filters = Readonly<Record<string, string>>;
 
 const buildStorageKey = (topic: string): string => `blumfeld.filters.${topic}`;
 
-const loadSavedFilters = (topic: string): ReadonlyMap<string, Filters> => loadStoredMap(buildStorageKey(topic));
+const loadSavedFilters = (topic: string): ReadonlyMap<string, Filters> =>
+  loadStoredMap(buildStorageKey(topic));
 
 const areFiltersEqual = (a: Filters, b: Filters): boolean =>
-  Object.keys(a).length === Object.keys(b).length && Object.entries(a).every(([name, value]) => b[name] === value);
+  Object.keys(a).length === Object.keys(b).length &&
+  Object.entries(a).every(([name, value]) => b[name] === value);
 
 /** Hidden while there is nothing to save or to apply. */
 export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element | null {
@@ -24,9 +26,12 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
   const [isNaming, setNaming] = useState(false);
   const [name, setName] = useState('');
   const { path, query } = currentLocation.value;
-  // These parts of the address are not filters. They stay as they are when saved filters are applied.
+  // These parts of the address are not filters. They stay as they are when saved filters are
+  // applied.
   const { from, live, keyFormat, valueFormat, columns, open: _, ...filters } = query;
-  const activeName = [...filtersByName.keys()].find((savedName) => areFiltersEqual(filtersByName.get(savedName) ?? {}, filters));
+  const activeName = [...filtersByName.keys()].find((savedName) =>
+    areFiltersEqual(filtersByName.get(savedName) ?? {}, filters),
+  );
   const isFiltered = Object.keys(filters).length > 0;
   if (filtersByName.size === 0 && !isFiltered) return null;
 
@@ -37,15 +42,21 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
   const items: MenuItem[] = [...filtersByName].map(([text, savedFilters]) => ({
     text,
     isChecked: text === activeName,
-    run: () => navigate(buildPageUrl(path, { from, live, keyFormat, valueFormat, columns, ...savedFilters })),
+    run: () =>
+      navigate(
+        buildPageUrl(path, { from, live, keyFormat, valueFormat, columns, ...savedFilters }),
+      ),
   }));
-  if (activeName !== undefined)
+  if (activeName !== undefined) {
     items.push({
       text: `Delete “${activeName}”`,
       isDangerous: true,
-      run: () => storeFilters(new Map([...filtersByName].filter(([savedName]) => savedName !== activeName))),
+      run: () =>
+        storeFilters(new Map([...filtersByName].filter(([savedName]) => savedName !== activeName))),
     });
-  else if (isFiltered) items.push({ text: 'Save these filters …', run: () => setNaming(true) });
+  } else if (isFiltered) {
+    items.push({ text: 'Save these filters …', run: () => setNaming(true) });
+  }
   return (
     <>
       <Menu title={activeName ?? 'Saved filters'} label="Saved filters" items={items} />
@@ -63,7 +74,9 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
               value={name}
               onChange={setName}
               hint={
-                filtersByName.has(name) ? 'Replaces the saved filters with this name' : `Saved only in this browser, for ${topic}`
+                filtersByName.has(name)
+                  ? 'Replaces the saved filters with this name'
+                  : `Saved only in this browser, for ${topic}`
               }
             />
           </ChangeForm>

@@ -1,4 +1,7 @@
-/** Saves the messages of a search as a table, or as the JSON lines that `blumfeld consume --json` prints. */
+/**
+ * Saves the messages of a search as a table, or as the JSON lines that `blumfeld consume --json`
+ * prints.
+ */
 import { base64ToBytes } from '../../basics/browser-base64.ts';
 import { tryParseJson } from '../../basics/json.ts';
 import type { JsonNamePairs } from '../../registry/records/codec.ts';
@@ -9,7 +12,13 @@ import { decodeContent } from '../schemas/decoded.ts';
 import { downloadFile } from './download.ts';
 import { type FieldColumn, formatFieldValue, findHeaderByPath } from './field-columns.ts';
 import { detectFormat, formatHex } from './format.ts';
-import { type EncodedContent, toEncodedContent, type TopicWithFormats, type Message, RECORD_PARTS } from './message.ts';
+import {
+  type EncodedContent,
+  toEncodedContent,
+  type TopicWithFormats,
+  type Message,
+  RECORD_PARTS,
+} from './message.ts';
 import { type MessageQuery, fetchMessagePage } from './source.ts';
 import { formatCsvRows } from './spreadsheet.ts';
 
@@ -36,8 +45,9 @@ interface ExportLine {
 }
 
 /**
- * Saves all messages that match the filters, with whole values. Keeps the finished parts of the file in blobs, which the browser
- * can move to the disk. `onProgress` gets the number of messages so far.
+ * Saves all messages that match the filters, with whole values. Keeps the finished parts of the
+ * file in blobs, which the browser can move to the disk. `onProgress` gets the number of messages
+ * so far.
  */
 export async function saveMessages(
   requestedQuery: MessageQuery & Columns,
@@ -47,15 +57,33 @@ export async function saveMessages(
 ): Promise<SaveMessagesResult> {
   const isCsv = type === 'csv';
   // Records are produced in the order of the lines, so the oldest one comes first.
-  const messageQuery = !isCsv && requestedQuery.from === 'newest' ? { ...requestedQuery, from: 'earliest' } : requestedQuery;
+  const messageQuery =
+    !isCsv && requestedQuery.from === 'newest'
+      ? { ...requestedQuery, from: 'earliest' }
+      : requestedQuery;
   const formatLine = isCsv ? formatCsvRow : formatJsonLine;
-  const fields = messageQuery.columns.flatMap(({ text, path }) => (path === undefined ? [] : [text]));
-  const blobs = isCsv ? [new Blob([formatCsvRows([['time', 'partition', 'offset', 'key', 'value', 'headers', ...fields]])])] : [];
+  const fields = messageQuery.columns.flatMap(({ text, path }) =>
+    path === undefined ? [] : [text],
+  );
+  const blobs = isCsv
+    ? [
+        new Blob([
+          formatCsvRows([['time', 'partition', 'offset', 'key', 'value', 'headers', ...fields]]),
+        ]),
+      ]
+    : [];
   const result = { messages: 0, omittedCount: 0, undecodedCount: 0 };
   let nextCursor: string | undefined;
   do {
-    const page = await fetchMessagePage(messageQuery, { limit: PAGE_SIZE, nextCursor, signal, includeFullValues: true });
-    const lines = await Promise.all(page.messages.map((message) => formatLine(message, messageQuery)));
+    const page = await fetchMessagePage(messageQuery, {
+      limit: PAGE_SIZE,
+      nextCursor,
+      signal,
+      includeFullValues: true,
+    });
+    const lines = await Promise.all(
+      page.messages.map((message) => formatLine(message, messageQuery)),
+    );
     blobs.push(new Blob([lines.map(({ text }) => text).join('')]));
     result.messages += lines.length;
     result.omittedCount += page.undecodable.length;
@@ -68,14 +96,21 @@ export async function saveMessages(
   return result;
 }
 
-async function formatCsvRow(message: Message, topic: TopicWithFormats & Columns): Promise<ExportLine> {
+async function formatCsvRow(
+  message: Message,
+  topic: TopicWithFormats & Columns,
+): Promise<ExportLine> {
   const { timestamp, partition, offset, headers } = message;
   const time = new Date(timestamp);
-  const decodedParts = await Promise.all(RECORD_PARTS.map((part) => decodePart(toEncodedContent(message, part, topic), true)));
+  const decodedParts = await Promise.all(
+    RECORD_PARTS.map((part) => decodePart(toEncodedContent(message, part, topic), true)),
+  );
   const decodedHeaders = await Promise.all(
     headers.map(async ({ key, value }) => ({
       key,
-      text: decodeNumericHeader(key, base64ToBytes(value ?? '')) ?? (await decodePart({ base64: value }, true)).text(),
+      text:
+        decodeNumericHeader(key, base64ToBytes(value ?? '')) ??
+        (await decodePart({ base64: value }, true)).text(),
     })),
   );
   const cells = [
@@ -91,22 +126,34 @@ async function formatCsvRow(message: Message, topic: TopicWithFormats & Columns)
       return part ? [formatFieldValue(part.text(), path, part.jsonNames) ?? ''] : [];
     }),
   ];
-  return { text: formatCsvRows([cells]), isUndecoded: decodedParts.some(({ isUndecoded }) => isUndecoded) };
+  return {
+    text: formatCsvRows([cells]),
+    isUndecoded: decodedParts.some(({ isUndecoded }) => isUndecoded),
+  };
 }
 
-async function formatJsonLine(message: Message, topicWithFormats: TopicWithFormats): Promise<ExportLine> {
+async function formatJsonLine(
+  message: Message,
+  topicWithFormats: TopicWithFormats,
+): Promise<ExportLine> {
   const { partition, offset, timestamp, key, value, headers } = message;
   const decodedParts = await Promise.all(
-    RECORD_PARTS.map((part) => decodePart(toEncodedContent(message, part, topicWithFormats), false)),
+    RECORD_PARTS.map((part) =>
+      decodePart(toEncodedContent(message, part, topicWithFormats), false),
+    ),
   );
   // With its format's name, `prove` does not take the beginning of a Long for the id of a schema.
   const formats = RECORD_PARTS.flatMap((part, index) => {
     const format = topicWithFormats.formats?.[part];
-    return format === undefined || decodedParts[index]?.json === undefined ? [] : [[part, stringifyDataFormat(format)] as const];
+    return format === undefined || decodedParts[index]?.json === undefined
+      ? []
+      : [[part, stringifyDataFormat(format)] as const];
   });
   const errors = RECORD_PARTS.flatMap((part, index) => {
     const problem = decodedParts[index]?.problem;
-    return topicWithFormats.formats?.[part] === undefined || problem === undefined ? [] : [[part, problem] as const];
+    return topicWithFormats.formats?.[part] === undefined || problem === undefined
+      ? []
+      : [[part, problem] as const];
   });
   const line = JSON.stringify({
     topic: topicWithFormats.topic,
@@ -115,17 +162,23 @@ async function formatJsonLine(message: Message, topicWithFormats: TopicWithForma
     timestamp,
     key: toJsonBytes(key),
     value: toJsonBytes(value),
-    headers: headers.length === 0 ? undefined : headers.map((header) => [header.key, toJsonBytes(header.value)]),
+    headers:
+      headers.length === 0
+        ? undefined
+        : headers.map((header) => [header.key, toJsonBytes(header.value)]),
     formats: formats.length === 0 ? undefined : Object.fromEntries(formats),
     errors: errors.length === 0 ? undefined : Object.fromEntries(errors),
   });
-  // The decoded JSON stays text, because its integers may have more digits than JavaScript's numbers. Data with a JSON Schema
-  // is whatever its producer wrote, with line breaks or errors.
+  // The decoded JSON stays text, because its integers may have more digits than JavaScript's
+  // numbers. Data with a JSON Schema is whatever its producer wrote, with line breaks or errors.
   const members = decodedParts.flatMap(({ json }, index) =>
-    json === undefined || tryParseJson(json) === undefined ? [] : [`"${RECORD_PARTS[index]}":${json.replaceAll(/[\r\n]/g, '')}`],
+    json === undefined || tryParseJson(json) === undefined
+      ? []
+      : [`"${RECORD_PARTS[index]}":${json.replaceAll(/[\r\n]/g, '')}`],
   );
   return {
-    text: members.length === 0 ? `${line}\n` : `${line.slice(0, -1)},"decoded":{${members.join()}}}\n`,
+    text:
+      members.length === 0 ? `${line}\n` : `${line.slice(0, -1)},"decoded":{${members.join()}}}\n`,
     isUndecoded: decodedParts.some(({ isUndecoded }) => isUndecoded),
   };
 }
@@ -144,13 +197,15 @@ interface DecodedPart {
 async function decodePart(encoded: EncodedContent, isReadable: boolean): Promise<DecodedPart> {
   const content = detectFormat(encoded.base64, encoded.schemaHeader);
   const { json, jsonNames, text, problem } = await decodeContent(encoded, { content, isReadable });
-  const isUndecoded = problem !== undefined && (encoded.format !== undefined || content.format === 'schema');
+  const isUndecoded =
+    problem !== undefined && (encoded.format !== undefined || content.format === 'schema');
   const { bytes } = content;
   return {
     json,
     jsonNames,
     problem,
     isUndecoded,
-    text: () => text ?? (isUndecoded || content.text === '' ? formatHex(bytes, bytes.length) : content.text),
+    text: () =>
+      text ?? (isUndecoded || content.text === '' ? formatHex(bytes, bytes.length) : content.text),
   };
 }

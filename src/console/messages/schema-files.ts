@@ -1,4 +1,7 @@
-/** Reads the `.proto` and `.avsc` files that the user has chosen, and finds out how they refer to each other. */
+/**
+ * Reads the `.proto` and `.avsc` files that the user has chosen, and finds out how they refer to
+ * each other.
+ */
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { WholeSchema } from '../../registry/records/codec.ts';
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
@@ -17,20 +20,32 @@ const getBaseName = (path: string): string => path.slice(path.lastIndexOf('/') +
 export function listSchemaFiles(format: DataFormat | undefined): readonly SchemaFile[] {
   const { file, schema, references = [] } = format ?? {};
   if (file === undefined || schema === undefined) return [];
-  return [{ name: file, schema }, ...references.map((reference) => ({ ...reference, name: getBaseName(reference.name) }))];
+  return [
+    { name: file, schema },
+    ...references.map((reference) => ({ ...reference, name: getBaseName(reference.name) })),
+  ];
 }
 
 export async function readFiles(files: readonly File[]): Promise<readonly SchemaFile[]> {
   const unsupportedFile = files.find(({ name }) => !/\.(?:proto|avsc)$/i.test(name));
-  if (unsupportedFile !== undefined)
-    throw new Error(`${unsupportedFile.name} is neither a .proto file nor an .avsc file; paste its content instead`);
+  if (unsupportedFile !== undefined) {
+    throw new Error(
+      `${unsupportedFile.name} is neither a .proto file nor an .avsc file; paste its content instead`,
+    );
+  }
   const size = files.reduce((sum, file) => sum + file.size, 0);
-  if (size > MAX_TOTAL_FILE_BYTES)
-    throw new Error(`The files have ${formatBytes(size)}; choose at most ${formatBytes(MAX_TOTAL_FILE_BYTES)}`);
-  return Promise.all(files.map(async (file) => ({ name: file.name, schema: await readFileText(file) })));
+  if (size > MAX_TOTAL_FILE_BYTES) {
+    throw new Error(
+      `The files have ${formatBytes(size)}; choose at most ${formatBytes(MAX_TOTAL_FILE_BYTES)}`,
+    );
+  }
+  return Promise.all(
+    files.map(async (file) => ({ name: file.name, schema: await readFileText(file) })),
+  );
 }
 
-export const isProtobuf = (file: SchemaFile | undefined): boolean => /\.proto$/i.test(file?.name ?? '');
+export const isProtobuf = (file: SchemaFile | undefined): boolean =>
+  /\.proto$/i.test(file?.name ?? '');
 
 interface SchemaFileOutline {
   readonly file: SchemaFile;
@@ -39,23 +54,32 @@ interface SchemaFileOutline {
   readonly imports: readonly string[];
 }
 
-const outlineFiles = (files: readonly SchemaFile[], isAvro: boolean): Promise<SchemaFileOutline[]> =>
+const outlineFiles = (
+  files: readonly SchemaFile[],
+  isAvro: boolean,
+): Promise<SchemaFileOutline[]> =>
   Promise.all(
     files.map(async (file) => {
-      const { messages = [], imports = [] } = (await parseSchemaOutline(file.schema, isAvro).catch(() => undefined)) ?? {};
-      return isAvro ? { file, names: messages, imports } : { file, names: [file.name], imports: imports.map(getBaseName) };
+      const { messages = [], imports = [] } =
+        (await parseSchemaOutline(file.schema, isAvro).catch(() => undefined)) ?? {};
+      return isAvro
+        ? { file, names: messages, imports }
+        : { file, names: [file.name], imports: imports.map(getBaseName) };
     }),
   );
 
 /** Within its namespace, an Avro type needs only its short name. */
 const dependsOn = ({ imports }: SchemaFileOutline, { file, names }: SchemaFileOutline): boolean =>
   imports.some((importName) =>
-    names.some((name) => name === importName || (!isProtobuf(file) && name.endsWith(`.${importName}`))),
+    names.some(
+      (name) => name === importName || (!isProtobuf(file) && name.endsWith(`.${importName}`)),
+    ),
   );
 
 /**
- * A new file replaces one with the same name or Avro type, and those of the other format. A pasted schema has no name, and stays.
- * The main file comes first: the one with the name `mainFileName`, or else the newest one that no other file needs.
+ * A new file replaces one with the same name or Avro type, and those of the other format. A pasted
+ * schema has no name, and stays. The main file comes first: the one with the name `mainFileName`,
+ * or else the newest one that no other file needs.
  */
 export async function mergeSchemaFiles(
   existingFiles: readonly SchemaFile[],
@@ -73,10 +97,14 @@ export async function mergeSchemaFiles(
   const addedNames = new Set(addedOutlines.flatMap(({ names }) => names));
   const allOutlines = [
     ...addedOutlines,
-    ...(await outlineFiles(retainedFiles, isAvro)).filter(({ names }) => !names.some((name) => addedNames.has(name))),
+    ...(await outlineFiles(retainedFiles, isAvro)).filter(
+      ({ names }) => !names.some((name) => addedNames.has(name)),
+    ),
   ];
   const getSortRank = (candidate: SchemaFileOutline): number =>
-    candidate.file.name === mainFileName ? 0 : 1 + Number(allOutlines.some((otherFile) => dependsOn(otherFile, candidate)));
+    candidate.file.name === mainFileName
+      ? 0
+      : 1 + Number(allOutlines.some((otherFile) => dependsOn(otherFile, candidate)));
   return allOutlines.toSorted((a, b) => getSortRank(a) - getSortRank(b)).map(({ file }) => file);
 }
 
@@ -85,10 +113,15 @@ async function readFileText(file: File): Promise<string> {
   const content = new Uint8Array(await file.arrayBuffer());
   const [firstByte, secondByte] = content;
   if (firstByte === 0xfe || firstByte === 0) return new TextDecoder('utf-16be').decode(content);
-  return new TextDecoder(firstByte === 0xff || secondByte === 0 ? 'utf-16le' : 'utf-8').decode(content);
+  return new TextDecoder(firstByte === 0xff || secondByte === 0 ? 'utf-16le' : 'utf-8').decode(
+    content,
+  );
 }
 
-export const listProtobufMessages = async ({ name, schema = '' }: DataFormat): Promise<readonly string[]> =>
+export const listProtobufMessages = async ({
+  name,
+  schema = '',
+}: DataFormat): Promise<readonly string[]> =>
   name === 'protobuf' ? (await parseSchemaOutline(schema)).messages : [];
 
 /** Returns each file after those that it imports, under the name by which it is imported. */
@@ -117,8 +150,13 @@ export async function resolveSchemaReferences(
 
 /** Files that need each other keep their order, and the parser then names the undefined type. */
 function sortByDependencies(files: readonly SchemaFileOutline[]): readonly SchemaFile[] {
-  const independentFile = files.find((candidate) => !files.some((otherFile) => dependsOn(candidate, otherFile))) ?? files[0];
+  const independentFile =
+    files.find((candidate) => !files.some((otherFile) => dependsOn(candidate, otherFile))) ??
+    files[0];
   return independentFile === undefined
     ? []
-    : [independentFile.file, ...sortByDependencies(files.filter((candidate) => candidate !== independentFile))];
+    : [
+        independentFile.file,
+        ...sortByDependencies(files.filter((candidate) => candidate !== independentFile)),
+      ];
 }

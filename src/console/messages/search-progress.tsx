@@ -1,4 +1,7 @@
-/** Shows the progress of a search, stops or continues it, and reports the records that it could not compare. */
+/**
+ * Shows the progress of a search, stops or continues it, and reports the records that it could not
+ * compare.
+ */
 import type { JSX } from 'preact';
 import type { MissingField } from '../../inspect/filter/field-paths.ts';
 import { buildPageUrl } from '../address.ts';
@@ -26,7 +29,8 @@ export function SearchProgress({ reader, total }: SearchProgressProps): JSX.Elem
     <div class="notice">
       <progress max={progressMax} value={searchedCount} aria-label="Searched records" />
       <span>
-        {isStopped ? 'Stopped after' : 'Searched'} {formatNumber(searchedCount)} of {formatNumber(progressMax)} records
+        {isStopped ? 'Stopped after' : 'Searched'} {formatNumber(searchedCount)} of{' '}
+        {formatNumber(progressMax)} records
       </span>
       {isStopped ? (
         <button onClick={() => reader.continue()}>Continue</button>
@@ -37,23 +41,34 @@ export function SearchProgress({ reader, total }: SearchProgressProps): JSX.Elem
   );
 }
 
-/** Not the reader itself: a component that reads a signal renders again only if its props have changed. */
+/**
+ * Not the reader itself: a component that reads a signal renders again only if its props have
+ * changed.
+ */
 interface UndecodableNoticeProps {
   readonly undecodableCount: number;
   readonly firstUndecodable: UndecodableMessage | undefined;
 }
 
-export function UndecodableNotice({ undecodableCount, firstUndecodable }: UndecodableNoticeProps): JSX.Element | null {
+export function UndecodableNotice({
+  undecodableCount,
+  firstUndecodable,
+}: UndecodableNoticeProps): JSX.Element | null {
   if (firstUndecodable === undefined) return null;
   return (
     <div class="notice warn" role="status">
       <span>
-        The search leaves out {formatCountWithNoun(undecodableCount, 'record')} that cannot be decoded.{' '}
+        The search leaves out {formatCountWithNoun(undecodableCount, 'record')} that cannot be
+        decoded.{' '}
         <a
-          href={buildPageUrl(currentLocation.value.path, { ...currentLocation.value.query, open: toMessageId(firstUndecodable) })}
+          href={buildPageUrl(currentLocation.value.path, {
+            ...currentLocation.value.query,
+            open: toMessageId(firstUndecodable),
+          })}
           data-page
         >
-          The {firstUndecodable.part} in partition {firstUndecodable.partition} at offset {firstUndecodable.offset}
+          The {firstUndecodable.part} in partition {firstUndecodable.partition} at offset{' '}
+          {firstUndecodable.offset}
         </a>
         : <bdi>{sanitizeLine(firstUndecodable.problem).slice(0, MAX_PROBLEM_CHARS)}</bdi>
       </span>
@@ -61,7 +76,11 @@ export function UndecodableNotice({ undecodableCount, firstUndecodable }: Undeco
   );
 }
 
-export function MissingFields({ fields = [] }: { readonly fields: readonly MissingField[] | undefined }): JSX.Element {
+export function MissingFields({
+  fields = [],
+}: {
+  readonly fields: readonly MissingField[] | undefined;
+}): JSX.Element {
   const { where: filterExpression = '' } = currentLocation.value.query;
   return (
     <>
@@ -78,9 +97,17 @@ export function MissingFields({ fields = [] }: { readonly fields: readonly Missi
                 </>
               )}
             </span>
-            {closestField !== undefined && textAfter !== undefined && extraSegments.length === 0 && (
-              <button onClick={() => updateQueryParams({ where: `${textBefore}${closestField}${textAfter}` })}>Use it</button>
-            )}
+            {closestField !== undefined &&
+              textAfter !== undefined &&
+              extraSegments.length === 0 && (
+                <button
+                  onClick={() =>
+                    updateQueryParams({ where: `${textBefore}${closestField}${textAfter}` })
+                  }
+                >
+                  Use it
+                </button>
+              )}
           </div>
         );
       })}
@@ -88,12 +115,16 @@ export function MissingFields({ fields = [] }: { readonly fields: readonly Missi
   );
 }
 
-export function UnsearchedNotice({ unsearchedCount }: { readonly unsearchedCount: number }): JSX.Element | null {
+export function UnsearchedNotice({
+  unsearchedCount,
+}: {
+  readonly unsearchedCount: number;
+}): JSX.Element | null {
   if (unsearchedCount === 0) return null;
   return (
     <div class="notice warn" role="status">
-      The live search has not examined {formatCountWithNoun(unsearchedCount, 'record')} that arrived too fast, so matches may be
-      missing. Turn off Live to search all records.
+      The live search has not examined {formatCountWithNoun(unsearchedCount, 'record')} that arrived
+      too fast, so matches may be missing. Turn off Live to search all records.
     </div>
   );
 }

@@ -1,4 +1,7 @@
-/** Sends all dead letters of a topic back to the topics and partitions they came from, except those sent back earlier. */
+/**
+ * Sends all dead letters of a topic back to the topics and partitions they came from, except those
+ * sent back earlier.
+ */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { pluralize } from '../../basics/plural.ts';
@@ -19,7 +22,10 @@ const MAX_DEAD_LETTERS = 10_000;
 const MAX_BYTES = 100_000_000;
 const PAGE_SIZE = 500;
 
-/** Resolves when the latest dialog has sent its last record, which may be after the dialog was closed. */
+/**
+ * Resolves when the latest dialog has sent its last record, which may be after the dialog was
+ * closed.
+ */
 let pendingSend = Promise.resolve();
 
 interface ResendDeadLettersDialogProps {
@@ -27,7 +33,10 @@ interface ResendDeadLettersDialogProps {
   onClose(): void;
 }
 
-export function ResendDeadLettersDialog({ topic: { name, topicId }, onClose }: ResendDeadLettersDialogProps): JSX.Element {
+export function ResendDeadLettersDialog({
+  topic: { name, topicId },
+  onClose,
+}: ResendDeadLettersDialogProps): JSX.Element {
   const [searchResult, setSearchResult] = useState<DeadLetterSearchResult | undefined>();
   const [includeAlreadySent, setIncludeAlreadySent] = useState(false);
   const [sentCount, setSentCount] = useState(0);
@@ -40,7 +49,9 @@ export function ResendDeadLettersDialog({ topic: { name, topicId }, onClose }: R
     const signal = AbortSignal.any([unmountController.current.signal, searchController.signal]);
     setSearchResult(undefined);
     pendingSend
-      .then(() => findDeadLetters(name, includeAlreadySent ? new Map() : loadResendOffsets(topicId), signal))
+      .then(() =>
+        findDeadLetters(name, includeAlreadySent ? new Map() : loadResendOffsets(topicId), signal),
+      )
       .then(
         (result) => signal.aborted || setSearchResult(result),
         (caughtError: unknown) => signal.aborted || setError(caughtError as Error),
@@ -58,7 +69,9 @@ export function ResendDeadLettersDialog({ topic: { name, topicId }, onClose }: R
       if (unmountController.current.signal.aborted) return;
       const origin = findDeadLetterOrigin(deadLetter);
       try {
-        if (origin !== undefined) await produceRecord(origin.topic, await restoreOriginalRecord(deadLetter, origin));
+        if (origin !== undefined) {
+          await produceRecord(origin.topic, await restoreOriginalRecord(deadLetter, origin));
+        }
       } catch (caughtError) {
         if (!(caughtError instanceof LostRecord)) throw caughtError;
         lostCount.current++;
@@ -70,7 +83,9 @@ export function ResendDeadLettersDialog({ topic: { name, topicId }, onClose }: R
       lostCount.current === 0
         ? ''
         : `. ${formatCountWithNoun(lostCount.current, 'record')} no longer ${pluralize(lostCount.current, 'exists', 'exist')}`;
-    notify(`Sent ${formatCountWithNoun(total - lostCount.current, 'record')} back${lostRecordsNote}`);
+    notify(
+      `Sent ${formatCountWithNoun(total - lostCount.current, 'record')} back${lostRecordsNote}`,
+    );
   };
   const handleSubmit = (): Promise<void> => {
     const sendPromise = sendDeadLetters();
@@ -86,11 +101,22 @@ export function ResendDeadLettersDialog({ topic: { name, topicId }, onClose }: R
         onSubmit={handleSubmit}
         onClose={onClose}
       >
-        {searchResult === undefined && error === undefined && <p role="status">Searching for dead letters …</p>}
+        {searchResult === undefined && error === undefined && (
+          <p role="status">Searching for dead letters …</p>
+        )}
         {searchResult !== undefined && <p>{describeSearchResult(searchResult)}</p>}
-        {hasMore && <p>These are the first {formatNumber(total)} dead letters. Open this dialog again to send the next ones.</p>}
+        {hasMore && (
+          <p>
+            These are the first {formatNumber(total)} dead letters. Open this dialog again to send
+            the next ones.
+          </p>
+        )}
         {(alreadySentCount > 0 || includeAlreadySent) && (
-          <CheckField isChecked={includeAlreadySent} isDisabled={sentCount > 0} onChange={setIncludeAlreadySent}>
+          <CheckField
+            isChecked={includeAlreadySent}
+            isDisabled={sentCount > 0}
+            onChange={setIncludeAlreadySent}
+          >
             Also send the records that were sent back earlier
           </CheckField>
         )}
@@ -145,8 +171,9 @@ function describeSearchResult({ deadLetters, alreadySentCount }: DeadLetterSearc
     alreadySentCount === 0
       ? ''
       : ` ${formatCountWithNoun(alreadySentCount, 'record')} ${pluralize(alreadySentCount, 'was', 'were')} sent back earlier.`;
-  if (deadLetters.length > 0)
+  if (deadLetters.length > 0) {
     return `${describeOrigins(deadLetters)}. Each record goes to the partition it came from. The dead letters also stay in this topic.${alreadySentNote}`;
+  }
   if (alreadySentCount > 0) return `This topic has no new dead letters.${alreadySentNote}`;
   return 'This topic has no dead letters: no record has headers that name its original topic.';
 }
@@ -157,5 +184,7 @@ function describeOrigins(deadLetters: readonly Message[]): string {
     const topic = findDeadLetterOrigin(deadLetter)?.topic ?? '';
     countByTopic.set(topic, (countByTopic.get(topic) ?? 0) + 1);
   }
-  return [...countByTopic].map(([topic, records]) => `${formatCountWithNoun(records, 'record')} came from ${topic}`).join(', ');
+  return [...countByTopic]
+    .map(([topic, records]) => `${formatCountWithNoun(records, 'record')} came from ${topic}`)
+    .join(', ');
 }

@@ -2,7 +2,11 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { stripDeadLetterHeaders, findDeadLetterOrigin, type DeadLetterOrigin } from './dead-letter.ts';
+import {
+  stripDeadLetterHeaders,
+  findDeadLetterOrigin,
+  type DeadLetterOrigin,
+} from './dead-letter.ts';
 import type { RecordToProduce, RecordFormats, Message } from './message.ts';
 import { fetchFullMessage } from './source.ts';
 import { LazyProduceDialog } from './produce-dialog.ts';
@@ -45,7 +49,10 @@ export function ResendDeadLetterButton({
 /** The dead letter has no copy of its record, and the original is deleted. */
 export class LostRecord extends Error {}
 
-/** Share groups write dead letters without key and value by default. Their record is still in the original topic. */
+/**
+ * Share groups write dead letters without key and value by default. Their record is still in the
+ * original topic.
+ */
 export async function restoreOriginalRecord(
   deadLetter: Message,
   { topic, partition, offset }: DeadLetterOrigin,
@@ -57,5 +64,7 @@ export async function restoreOriginalRecord(
   }
   const original = await fetchFullMessage(topic, partition, offset);
   if (original !== undefined) return original;
-  throw new LostRecord(`The dead letter has no copy of the record, and ${topic} no longer has a record at offset ${offset}`);
+  throw new LostRecord(
+    `The dead letter has no copy of the record, and ${topic} no longer has a record at offset ${offset}`,
+  );
 }

@@ -7,13 +7,22 @@ import { streamFromAllBrokers } from '../live-streams.ts';
 import { hasRegistry } from '../schemas/registry.ts';
 import { beginsWithSchema } from './envelope.ts';
 import { detectFormat } from './format.ts';
-import { type RecordToProduce, type TopicWithFormats, type Message, RECORD_PARTS, findSchemaHeader } from './message.ts';
+import {
+  type RecordToProduce,
+  type TopicWithFormats,
+  type Message,
+  RECORD_PARTS,
+  findSchemaHeader,
+} from './message.ts';
 import type { MessageFilterResult } from './undecided.ts';
 
 /** The selected topic and filters. */
 export interface MessageQuery extends Filters, TopicWithFormats {
   readonly partition?: string | undefined;
-  /** `newest`, `earliest`, an offset, or a time in ISO 8601. A time without a zone is in the browser's time zone. */
+  /**
+   * `newest`, `earliest`, an offset, or a time in ISO 8601. A time without a zone is in the
+   * browser's time zone.
+   */
   readonly from: string;
   /** Whether the list also contains records of open and aborted transactions. */
   readonly isUncommitted?: boolean;
@@ -21,7 +30,8 @@ export interface MessageQuery extends Filters, TopicWithFormats {
   readonly hasColumns?: boolean;
 }
 
-type MessagePage = Omit<MessageList, 'messages' | 'missingFields'> & Pick<MessageFilterResult, 'messages' | 'missingFields'>;
+type MessagePage = Omit<MessageList, 'messages' | 'missingFields'> &
+  Pick<MessageFilterResult, 'messages' | 'missingFields'>;
 
 interface MessageBatch {
   readonly messages: readonly Message[];
@@ -35,7 +45,10 @@ interface MessageBatch {
 const PREVIEW_VALUE_BYTES = 384;
 /** Limit for topics with schemas, because truncated values cannot be decoded. */
 const MAX_SCHEMA_VALUE_BYTES = 8192;
-/** Limit for the pages of a chosen format, whose values may be compressed documents, and for those with columns or envelopes. */
+/**
+ * Limit for the pages of a chosen format, whose values may be compressed documents, and for those
+ * with columns or envelopes.
+ */
 const MAX_FORMATTED_VALUE_BYTES = 262_144;
 const topicsWithSchemas = new Set<string>();
 const topicsWithEnvelopes = new Set<string>();
@@ -44,10 +57,19 @@ const needsLongValues = ({ topic, formats, hasColumns }: MessageQuery): boolean 
   formats?.value !== undefined || hasColumns === true || topicsWithEnvelopes.has(topic);
 
 const buildQueryParams = async (messageQuery: MessageQuery) => {
-  const { partition, key, exactKey, value, header, where: filterExpression, isUncommitted } = messageQuery;
+  const {
+    partition,
+    key,
+    exactKey,
+    value,
+    header,
+    where: filterExpression,
+    isUncommitted,
+  } = messageQuery;
   const partsWithFormat = RECORD_PARTS.filter((part) => messageQuery.formats?.[part] !== undefined);
   const needsDecoding =
-    (key ?? exactKey ?? value ?? filterExpression) !== undefined && (partsWithFormat.length > 0 || (await hasRegistry()));
+    (key ?? exactKey ?? value ?? filterExpression) !== undefined &&
+    (partsWithFormat.length > 0 || (await hasRegistry()));
   return {
     partition,
     key,
@@ -62,13 +84,20 @@ const buildQueryParams = async (messageQuery: MessageQuery) => {
   };
 };
 
-/** The limit can grow with each response, which may show that the topic has schemas or envelopes. */
+/**
+ * The limit can grow with each response, which may show that the topic has schemas or envelopes.
+ */
 export function getMaxValueBytes(messageQuery: MessageQuery, isLive: boolean): number {
-  if (needsLongValues(messageQuery)) return isLive ? MAX_SCHEMA_VALUE_BYTES : MAX_FORMATTED_VALUE_BYTES;
+  if (needsLongValues(messageQuery)) {
+    return isLive ? MAX_SCHEMA_VALUE_BYTES : MAX_FORMATTED_VALUE_BYTES;
+  }
   return topicsWithSchemas.has(messageQuery.topic) ? MAX_SCHEMA_VALUE_BYTES : PREVIEW_VALUE_BYTES;
 }
 
-async function applyClientSideFilters(messages: readonly Message[], messageQuery: MessageQuery): Promise<MessageFilterResult> {
+async function applyClientSideFilters(
+  messages: readonly Message[],
+  messageQuery: MessageQuery,
+): Promise<MessageFilterResult> {
   if (!messages.some(({ isUndecided }) => isUndecided)) return { messages, undecodable: [] };
   return (await import('./undecided.ts')).filterUndecidedMessages(messages, messageQuery);
 }
@@ -79,12 +108,17 @@ interface PageOptions {
   readonly signal: AbortSignal;
   /** Returns whole values. Otherwise, long values are truncated. */
   readonly includeFullValues?: boolean;
-  /** Accepts a page without the records of brokers that do not respond. Default: such a page is an error. */
+  /**
+   * Accepts a page without the records of brokers that do not respond. Default: such a page is an
+   * error.
+   */
   readonly onUnresponsiveBrokers?: (ids: string) => void;
 }
 
 function throwBrokersUnresponsive(ids: string): never {
-  throw new Error(`Broker ${ids} does not respond, so records may be missing. Try again when it is back`);
+  throw new Error(
+    `Broker ${ids} does not respond, so records may be missing. Try again when it is back`,
+  );
 }
 
 /** Size of a page with whole values. */
@@ -104,7 +138,10 @@ export async function fetchMessagePage(
       ...query,
       maxValueBytes: includeFullValues ? undefined : getMaxValueBytes(messageQuery, false),
       // Values that only the console can compare with the filters are never truncated.
-      maxBytes: includeFullValues || requestsLongValues || query.undecided !== undefined ? PAGE_BYTES : undefined,
+      maxBytes:
+        includeFullValues || requestsLongValues || query.undecided !== undefined
+          ? PAGE_BYTES
+          : undefined,
       ...startPosition,
       limit,
       next: nextCursor,
@@ -112,9 +149,15 @@ export async function fetchMessagePage(
     signal,
     onUnresponsiveBrokers: options.onUnresponsiveBrokers ?? throwBrokersUnresponsive,
   });
-  if (!requestsLongValues && detectUnreadableTruncation(topic, page.messages)) return fetchMessagePage(messageQuery, options);
+  if (!requestsLongValues && detectUnreadableTruncation(topic, page.messages)) {
+    return fetchMessagePage(messageQuery, options);
+  }
   const filterResult = await applyClientSideFilters(page.messages, messageQuery);
-  return { ...page, ...filterResult, missingFields: intersectMissingFields([page.missingFields, filterResult.missingFields]) };
+  return {
+    ...page,
+    ...filterResult,
+    missingFields: intersectMissingFields([page.missingFields, filterResult.missingFields]),
+  };
 }
 
 /** Notes a topic whose truncated values show nothing of their data. Returns true if that is new. */
@@ -129,11 +172,22 @@ function detectUnreadableTruncation(topic: string, messages: readonly Message[])
   return topicsWithSchemas.size + topicsWithEnvelopes.size > previousTopicCount;
 }
 
-/** For each partition with older records, the offset at which a page of the newest messages has stopped. */
+/**
+ * For each partition with older records, the offset at which a page of the newest messages has
+ * stopped.
+ */
 export const parseCursorOffsets = (nextCursor: string | undefined): ReadonlyMap<number, number> =>
-  new Map(nextCursor?.split('_').map((cursorEntry) => cursorEntry.split('.').map(Number) as [number, number]));
+  new Map(
+    nextCursor
+      ?.split('_')
+      .map((cursorEntry) => cursorEntry.split('.').map(Number) as [number, number]),
+  );
 
-export async function fetchFullMessage(topic: string, partition: number, offset: number): Promise<Message | undefined> {
+export async function fetchFullMessage(
+  topic: string,
+  partition: number,
+  offset: number,
+): Promise<Message | undefined> {
   let unresponsiveBrokerIds: string | undefined;
   const { messages } = await requestApi<MessagePage>(encodeApiPath`topics/${topic}/messages`, {
     onUnresponsiveBrokers: (ids) => void (unresponsiveBrokerIds = ids),
@@ -141,23 +195,37 @@ export async function fetchFullMessage(topic: string, partition: number, offset:
   });
   return (
     messages.find((message) => message.offset === offset) ??
-    (unresponsiveBrokerIds === undefined ? undefined : throwBrokersUnresponsive(unresponsiveBrokerIds))
+    (unresponsiveBrokerIds === undefined
+      ? undefined
+      : throwBrokersUnresponsive(unresponsiveBrokerIds))
   );
 }
 
-const toBytesField = (base64: string | null): { readonly base64: string } | null => (base64 === null ? null : { base64 });
+const toBytesField = (base64: string | null): { readonly base64: string } | null =>
+  base64 === null ? null : { base64 };
 
 export function produceRecord(
   topic: string,
   { key, value, headers, partition }: RecordToProduce,
 ): Promise<{ readonly partition: number; readonly offset: number }> {
-  const encodedHeaders = headers.map((header) => ({ key: header.key, value: toBytesField(header.value) }));
-  const body = { key: toBytesField(key), value: toBytesField(value), headers: encodedHeaders, partition };
+  const encodedHeaders = headers.map((header) => ({
+    key: header.key,
+    value: toBytesField(header.value),
+  }));
+  const body = {
+    key: toBytesField(key),
+    value: toBytesField(value),
+    headers: encodedHeaders,
+    partition,
+  };
   return requestApi(encodeApiPath`topics/${topic}/messages`, { method: 'POST', body });
 }
 
 interface LiveMessageBatch extends MessageBatch, MessageFilterResult {
-  /** Each stream begins with an empty bunch, including a stream that is reopened after a broker restart. */
+  /**
+   * Each stream begins with an empty bunch, including a stream that is reopened after a broker
+   * restart.
+   */
   readonly isFirst: boolean;
 }
 
@@ -166,7 +234,10 @@ export async function streamLiveMessages(
   signal: AbortSignal,
   onBatch: (batch: LiveMessageBatch) => void,
 ): Promise<void> {
-  const query = { ...(await buildQueryParams(messageQuery)), maxValueBytes: getMaxValueBytes(messageQuery, true) };
+  const query = {
+    ...(await buildQueryParams(messageQuery)),
+    maxValueBytes: getMaxValueBytes(messageQuery, true),
+  };
   const failureController = new AbortController();
   const combinedSignal = AbortSignal.any([signal, failureController.signal]);
   let processingChain = Promise.resolve();

@@ -1,4 +1,7 @@
-/** Writes CSV. Spreadsheets run a cell that begins like a formula, so an apostrophe marks such a cell as text. */
+/**
+ * Writes CSV. Spreadsheets run a cell that begins like a formula, so an apostrophe marks such a
+ * cell as text.
+ */
 import { quoteCsvCell } from '../../basics/csv.ts';
 import { sanitizeText } from '../plain.ts';
 
@@ -12,6 +15,8 @@ export const formatCsvRows = (rows: readonly (readonly string[])[]): string =>
 function formatSafeCell(text: string): string {
   const sanitizedText = sanitizeText(text);
   return quoteCsvCell(
-    FORMULA_PATTERN.test(sanitizedText) && !NUMBER_PATTERN.test(sanitizedText) ? `'${sanitizedText}` : sanitizedText,
+    FORMULA_PATTERN.test(sanitizedText) && !NUMBER_PATTERN.test(sanitizedText)
+      ? `'${sanitizedText}`
+      : sanitizedText,
   );
 }

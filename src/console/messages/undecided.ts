@@ -1,4 +1,7 @@
-/** Compares messages with the filters where the broker cannot: keys and values with a schema, or in a chosen format. */
+/**
+ * Compares messages with the filters where the broker cannot: keys and values with a schema, or in
+ * a chosen format.
+ */
 import { displayTextToJson, jsonToDisplayText } from '../../registry/records/plain/data-format.ts';
 import type { MissingFieldTracker, MissingField } from '../../inspect/filter/field-paths.ts';
 import {
@@ -16,7 +19,10 @@ import { decodeHeaderValue } from './dead-letter.ts';
 import { detectFormat } from './format.ts';
 import { toEncodedContent, type TopicWithFormats, type Message } from './message.ts';
 
-/** A message that is neither a match nor a mismatch, because the filters need a part that cannot be decoded. */
+/**
+ * A message that is neither a match nor a mismatch, because the filters need a part that cannot be
+ * decoded.
+ */
 export interface UndecodableMessage extends Pick<Message, 'partition' | 'offset'> {
   readonly part: RecordPart;
   readonly problem: string;
@@ -32,14 +38,22 @@ type Search = Filters & TopicWithFormats;
 
 const UTF8_DECODER = new TextDecoder();
 
-export async function filterUndecidedMessages(messages: readonly Message[], search: Search): Promise<MessageFilterResult> {
+export async function filterUndecidedMessages(
+  messages: readonly Message[],
+  search: Search,
+): Promise<MessageFilterResult> {
   const matches = createMessagePredicate({ ...search, exactKey: undefined });
   const matchesExactKey = await createExactKeyMatcher(search);
   const fieldTracker = createMissingFieldTracker(search);
   const outcomes = await Promise.all(
     messages.map((message) =>
       message.isUndecided === true
-        ? evaluateMessage(message, search, (record) => matchesExactKey(record) && matches(record), fieldTracker)
+        ? evaluateMessage(
+            message,
+            search,
+            (record) => matchesExactKey(record) && matches(record),
+            fieldTracker,
+          )
         : Promise.resolve(true),
     ),
   );
@@ -57,7 +71,10 @@ async function evaluateMessage(
   fieldTracker: MissingFieldTracker | undefined,
 ): Promise<boolean | UndecodableMessage> {
   const { partition, offset, timestamp, headers } = message;
-  const [key, value] = await Promise.all([decodePart(message, 'key', search), decodePart(message, 'value', search)]);
+  const [key, value] = await Promise.all([
+    decodePart(message, 'key', search),
+    decodePart(message, 'value', search),
+  ]);
   let undecodable: UndecodableMessage | undefined;
   // A part that cannot be decoded matters only if the filters come to read it.
   const readPartText = (part: RecordPart, { text, problem }: DecodedContent): string | null => {
@@ -80,34 +97,53 @@ async function evaluateMessage(
     },
   };
   const isMatching = matches(filterInput);
-  if (key.problem === undefined && value.problem === undefined) fieldTracker?.observe(toMessageFields(filterInput));
+  if (key.problem === undefined && value.problem === undefined) {
+    fieldTracker?.observe(toMessageFields(filterInput));
+  }
   return undecodable ?? isMatching;
 }
 
-async function decodePart(message: Message, part: RecordPart, search: Search): Promise<DecodedContent> {
+async function decodePart(
+  message: Message,
+  part: RecordPart,
+  search: Search,
+): Promise<DecodedContent> {
   if (message[part] === null || !filtersReadPart(search, part)) return {};
   const encoded = toEncodedContent(message, part, search);
   const content = detectFormat(encoded.base64, encoded.schemaHeader);
   const decoded = await decodeContent(encoded, { content });
   const needsDecoding = encoded.format !== undefined || content.format === 'schema';
-  return needsDecoding || decoded.text !== undefined ? decoded : { text: content.text || UTF8_DECODER.decode(content.bytes) };
+  return needsDecoding || decoded.text !== undefined
+    ? decoded
+    : { text: content.text || UTF8_DECODER.decode(content.bytes) };
 }
 
-/** Also accepts other spellings of the key in its format, such as `2.0` for 2, and a windowed key without its window. */
-async function createExactKeyMatcher({ exactKey, formats }: Search): Promise<(message: FilterableMessage) => boolean> {
+/**
+ * Also accepts other spellings of the key in its format, such as `2.0` for 2, and a windowed key
+ * without its window.
+ */
+async function createExactKeyMatcher({
+  exactKey,
+  formats,
+}: Search): Promise<(message: FilterableMessage) => boolean> {
   if (exactKey === undefined) return () => true;
   const format = formats?.key;
   if (format === undefined) return ({ key }) => key === exactKey;
   const acceptedKeys = new Set([exactKey]);
   try {
     acceptedKeys.add(
-      jsonToDisplayText(format, (await decode(format, await encode(format, displayTextToJson(format, exactKey)), true)).json),
+      jsonToDisplayText(
+        format,
+        (await decode(format, await encode(format, displayTextToJson(format, exactKey)), true))
+          .json,
+      ),
     );
   } catch {
     // No key of this format has another spelling of this text.
   }
   const isWindowed = format.wrappers.some((wrapper) => wrapper !== 'gzip');
-  return ({ key }) => key !== null && (acceptedKeys.has(key) || (isWindowed && acceptedKeys.has(stripWindow(key))));
+  return ({ key }) =>
+    key !== null && (acceptedKeys.has(key) || (isWindowed && acceptedKeys.has(stripWindow(key))));
 }
 
 function stripWindow(windowedKey: string): string {

@@ -1,4 +1,7 @@
-/** A form that sends a change, reports success or the error, and requests the token when the change requires one. */
+/**
+ * A form that sends a change, reports success or the error, and requests the token when the change
+ * requires one.
+ */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ControlError, signIn } from '../control-client.ts';
@@ -67,12 +70,13 @@ export function ChangeForm({
       setBusy(false);
     }
   };
-  if (isReadOnly && isLocal !== true)
+  if (isReadOnly && isLocal !== true) {
     return (
       <div class="form" inert>
         {children}
       </div>
     );
+  }
   return (
     <form class="form" onSubmit={(event) => void submit(event)}>
       {children}

@@ -15,14 +15,30 @@ const LEGEND_HEIGHT = 28;
 const MIN_TIME_RANGE_SECONDS = 60;
 /** Fits both themes, because a change of the theme does not draw the chart again. */
 const GRID_COLOUR = '#8883';
-/** Colours that are distinct in both themes. If a chart has more lines than colours, the colours repeat. */
-const COLOURS = ['#4c7cf3', '#d9822b', '#2e9e6b', '#c2489b', '#8a6fe8', '#b8921c', '#2a9db0', '#d4504f'];
+
+/**
+ * Colours that are distinct in both themes. If a chart has more lines than colours, the colours
+ * repeat.
+ */
+const COLOURS = [
+  '#4c7cf3',
+  '#d9822b',
+  '#2e9e6b',
+  '#c2489b',
+  '#8a6fe8',
+  '#b8921c',
+  '#2a9db0',
+  '#d4504f',
+];
 
 export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
   const containerRef = useRef<HTMLDivElement>(null);
   const chart = useRef<uPlot | undefined>(undefined);
   const names = [...lines.keys()];
-  const data: uPlot.AlignedData = [timesMs.map((ms) => ms / 1000), ...[...lines.values()].map((values) => [...values])];
+  const data: uPlot.AlignedData = [
+    timesMs.map((ms) => ms / 1000),
+    ...[...lines.values()].map((values) => [...values]),
+  ];
   const latestData = useRef(data);
   latestData.current = data;
 
@@ -47,7 +63,10 @@ export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
   useEffect(() => chart.current?.setData(data), [timesMs]);
   return (
     <>
-      <link rel="stylesheet" href={document.querySelector<HTMLMetaElement>('meta[name=chart]')?.content} />
+      <link
+        rel="stylesheet"
+        href={document.querySelector<HTMLMetaElement>('meta[name=chart]')?.content}
+      />
       <div ref={containerRef} class="chart" role="img" aria-label={label} />
     </>
   );
@@ -86,7 +105,12 @@ function buildPlotOptions(names: readonly string[], element: HTMLElement): uPlot
         space: 80,
         values: (_, splits) => splits.map((seconds) => formatTimeOfDay(seconds * 1000).slice(0, 8)),
       },
-      { ...axis, size: 56, values: (_, splits) => splits.map((value) => (Number.isInteger(value) ? formatNumber(value) : '')) },
+      {
+        ...axis,
+        size: 56,
+        values: (_, splits) =>
+          splits.map((value) => (Number.isInteger(value) ? formatNumber(value) : '')),
+      },
     ],
     series: [
       { value: '{HH}:{mm}:{ss}' },

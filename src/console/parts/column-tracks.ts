@@ -1,7 +1,10 @@
 /** Divides the width of a list among its columns, by the widths of their contents. */
 
 export interface ColumnSize {
-  /** The column's share of the spare room. Without it, the column is exactly as wide as its contents. */
+  /**
+   * The column's share of the spare room. Without it, the column is exactly as wide as its
+   * contents.
+   */
   readonly growFactor?: number;
   /** Numbers are never cut. */
   readonly isNumber?: boolean;
@@ -17,21 +20,39 @@ export interface MeasuredColumn extends ColumnSize {
 const MIN_COLUMN_WIDTH_PX = 48;
 
 const weightOf = ({ isLowPriority }: ColumnSize): number => (isLowPriority === true ? 1 : 3);
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, value) => total + value, 0);
 
-/** Returns CSS's grid-template-columns. If the contents need more than `availableWidth`, only the widest columns are cut. */
-export function computeGridTemplateColumns(columns: readonly MeasuredColumn[], availableWidth: number): string {
+const sum = (numbers: readonly number[]): number =>
+  numbers.reduce((total, value) => total + value, 0);
+
+/**
+ * Returns CSS's grid-template-columns. If the contents need more than `availableWidth`, only the
+ * widest columns are cut.
+ */
+export function computeGridTemplateColumns(
+  columns: readonly MeasuredColumn[],
+  availableWidth: number,
+): string {
   const spareWidth = availableWidth - sum(columns.map(({ contentWidth }) => contentWidth));
-  if (spareWidth >= 0)
-    return columns.map(({ contentWidth, growFactor = 0 }) => `minmax(${contentWidth}px, ${growFactor}fr)`).join(' ');
-  const textColumns = columns.filter(({ growFactor, isNumber }) => growFactor !== undefined && isNumber !== true);
+  if (spareWidth >= 0) {
+    return columns
+      .map(({ contentWidth, growFactor = 0 }) => `minmax(${contentWidth}px, ${growFactor}fr)`)
+      .join(' ');
+  }
+  const textColumns = columns.filter(
+    ({ growFactor, isNumber }) => growFactor !== undefined && isNumber !== true,
+  );
   let remainingWidth = spareWidth + sum(textColumns.map(({ contentWidth }) => contentWidth));
   let remainingWeight = sum(textColumns.map(weightOf));
   const widthByColumn = new Map<MeasuredColumn, number>();
-  for (const column of textColumns.toSorted((a, b) => a.contentWidth / weightOf(a) - b.contentWidth / weightOf(b))) {
+  for (const column of textColumns.toSorted(
+    (a, b) => a.contentWidth / weightOf(a) - b.contentWidth / weightOf(b),
+  )) {
     const width = Math.min(
       column.contentWidth,
-      Math.max(MIN_COLUMN_WIDTH_PX, Math.floor((remainingWidth * weightOf(column)) / remainingWeight)),
+      Math.max(
+        MIN_COLUMN_WIDTH_PX,
+        Math.floor((remainingWidth * weightOf(column)) / remainingWeight),
+      ),
     );
     widthByColumn.set(column, width);
     remainingWidth -= width;

@@ -1,4 +1,7 @@
-/** Fits the columns of a list to the rows that it has shown. A column never shrinks while the user scrolls. */
+/**
+ * Fits the columns of a list to the rows that it has shown. A column never shrinks while the user
+ * scrolls.
+ */
 import type { RefObject } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import { type ColumnSize, computeGridTemplateColumns } from './column-tracks.ts';
@@ -7,7 +10,11 @@ import { type ColumnSize, computeGridTemplateColumns } from './column-tracks.ts'
 const MEASURE_THROTTLE_MS = 250;
 
 /** Starts again with narrow columns when `contentKey` changes. */
-export function useColumnWidths(list: RefObject<HTMLElement | null>, columns: readonly ColumnSize[], contentKey: string): void {
+export function useColumnWidths(
+  list: RefObject<HTMLElement | null>,
+  columns: readonly ColumnSize[],
+  contentKey: string,
+): void {
   useLayoutEffect(() => {
     const grid = list.current;
     const head = grid?.firstElementChild;
@@ -19,18 +26,25 @@ export function useColumnWidths(list: RefObject<HTMLElement | null>, columns: re
     const applyWidths = (): void => {
       const { paddingLeft, columnGap } = getComputedStyle(head);
       const availableWidth =
-        head.clientWidth - 2 * Number.parseFloat(paddingLeft) - (columns.length - 1) * Number.parseFloat(columnGap);
-      grid.style.setProperty('--columns', computeGridTemplateColumns(measuredColumns, availableWidth));
+        head.clientWidth -
+        2 * Number.parseFloat(paddingLeft) -
+        (columns.length - 1) * Number.parseFloat(columnGap);
+      grid.style.setProperty(
+        '--columns',
+        computeGridTemplateColumns(measuredColumns, availableWidth),
+      );
     };
     const measure = (): void => {
       const rows = grid.querySelectorAll('.grid-head, .grid-row');
       grid.classList.add('is-measured');
-      for (const { children } of rows)
-        for (const [columnIndex, column] of measuredColumns.entries())
+      for (const { children } of rows) {
+        for (const [columnIndex, column] of measuredColumns.entries()) {
           column.contentWidth = Math.max(
             column.contentWidth,
             Math.ceil(children[columnIndex]?.getBoundingClientRect().width ?? 0),
           );
+        }
+      }
       grid.classList.remove('is-measured');
       applyWidths();
       hasChanged = false;

@@ -1,13 +1,19 @@
 /**
- * Copies a text to the clipboard. Browsers deny the clipboard API to remote pages without TLS, so there the button uses the older
- * `execCommand`.
+ * Copies a text to the clipboard. Browsers deny the clipboard API to remote pages without TLS, so
+ * there the button uses the older `execCommand`.
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
 const CONFIRMATION_MS = 1500;
 
-export function CopyButton({ text, label = 'Copy' }: { readonly text: string; readonly label?: string }): JSX.Element {
+export function CopyButton({
+  text,
+  label = 'Copy',
+}: {
+  readonly text: string;
+  readonly label?: string;
+}): JSX.Element {
   const [isCopied, setCopied] = useState(false);
   const copy = async (): Promise<void> => {
     if (!(await copyToClipboard(text))) return;

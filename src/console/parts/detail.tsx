@@ -9,7 +9,10 @@ import { ErrorAlert } from './states.tsx';
 const WIDTH_STORAGE_KEY = 'blumfeld.detail-width';
 const ARROW_KEY_STEP_PX = 40;
 
-/** The width that the user selected in pixels, for the details of all lists. The stylesheet sets the limits. */
+/**
+ * The width that the user selected in pixels, for the details of all lists. The stylesheet sets the
+ * limits.
+ */
 const width = signal(Number(localStorage.getItem(WIDTH_STORAGE_KEY)) || undefined);
 
 interface DetailProps {
@@ -26,12 +29,22 @@ interface DetailProps {
 export function Detail({ label, title, actions, error, children }: DetailProps): JSX.Element {
   const pane = useRef<HTMLElement>(null);
   return (
-    <aside ref={pane} class="detail" aria-label={label} style={{ '--width': width.value && `${width.value}px` }}>
+    <aside
+      ref={pane}
+      class="detail"
+      aria-label={label}
+      style={{ '--width': width.value && `${width.value}px` }}
+    >
       <ResizeHandle pane={pane} />
       <header>
         <h2>{title}</h2>
         {!isReadOnly && actions}
-        <button class="quiet" aria-label="Close" title="Close (Esc)" onClick={() => updateQueryParams({ open: undefined })}>
+        <button
+          class="quiet"
+          aria-label="Close"
+          title="Close (Esc)"
+          onClick={() => updateQueryParams({ open: undefined })}
+        >
           ✕
         </button>
       </header>
@@ -58,8 +71,9 @@ function ResizeHandle({ pane }: { readonly pane: RefObject<HTMLElement | null> }
       tabIndex={0}
       onPointerDown={(event) => event.currentTarget.setPointerCapture(event.pointerId)}
       onPointerMove={(event) => {
-        if (event.currentTarget.hasPointerCapture(event.pointerId))
+        if (event.currentTarget.hasPointerCapture(event.pointerId)) {
           widen(event.currentTarget.getBoundingClientRect().left - event.clientX);
+        }
       }}
       onKeyDown={(event) => {
         if (event.key === 'ArrowLeft') widen(ARROW_KEY_STEP_PX);

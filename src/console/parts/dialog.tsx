@@ -9,7 +9,12 @@ interface DialogProps {
   readonly children: ComponentChildren;
 }
 
-export function Dialog({ title, class: className = '', onClose, children }: DialogProps): JSX.Element {
+export function Dialog({
+  title,
+  class: className = '',
+  onClose,
+  children,
+}: DialogProps): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
   const id = useId();
   // A layout effect opens the dialog before the next key event, which the dialog must receive.

@@ -1,4 +1,7 @@
-/** Parses and prints JSON. Numbers keep their original digits, because JavaScript rounds 64-bit integers and long decimals. */
+/**
+ * Parses and prints JSON. Numbers keep their original digits, because JavaScript rounds 64-bit
+ * integers and long decimals.
+ */
 
 export class ExactNumber {
   readonly digits: string;
@@ -8,10 +11,16 @@ export class ExactNumber {
   }
 }
 
-type JsonReviver = (name: string, value: unknown, context?: { readonly source?: string }) => unknown;
+type JsonReviver = (
+  name: string,
+  value: unknown,
+  context?: { readonly source?: string },
+) => unknown;
 
 const keepDigits: JsonReviver = (_, value, context) =>
-  typeof value === 'number' && context?.source !== undefined ? new ExactNumber(context.source) : value;
+  typeof value === 'number' && context?.source !== undefined
+    ? new ExactNumber(context.source)
+    : value;
 
 export const parseExactJson = (text: string): unknown => JSON.parse(text, keepDigits);
 

@@ -6,7 +6,10 @@ import { isReadOnly } from '../served-as.ts';
 import { usePolledResource } from '../watching.ts';
 
 export interface ExpiringRecordsEstimate {
-  /** Undefined until the broker has responded. Infinite if it cannot count the records, so that the user has to type the name. */
+  /**
+   * Undefined until the broker has responded. Infinite if it cannot count the records, so that the
+   * user has to type the name.
+   */
   readonly records: number | undefined;
   readonly note: JSX.Element | null;
 }
@@ -31,7 +34,12 @@ export function useExpiringRecords(path: string | undefined): ExpiringRecordsEst
   const note = (
     <p>
       Up to <strong>{formatCountWithNoun(records, 'record')}</strong> may be deleted:{' '}
-      {value.topics.map((topicEntry) => `${formatCountWithNoun(topicEntry.records, 'record')} of ${topicEntry.topic}`).join(', ')}
+      {value.topics
+        .map(
+          (topicEntry) =>
+            `${formatCountWithNoun(topicEntry.records, 'record')} of ${topicEntry.topic}`,
+        )
+        .join(', ')}
       .
     </p>
   );

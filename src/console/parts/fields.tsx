@@ -41,7 +41,14 @@ interface TextFieldProps extends LabelProps {
   onChange(value: string): void;
 }
 
-export function TextField({ label, hint, value, suggestions, onChange, ...attributes }: TextFieldProps): JSX.Element {
+export function TextField({
+  label,
+  hint,
+  value,
+  suggestions,
+  onChange,
+  ...attributes
+}: TextFieldProps): JSX.Element {
   return (
     <Field label={label} hint={hint}>
       {(controlAttributes) => (
@@ -80,7 +87,14 @@ interface LongTextFieldProps extends LabelProps {
   readonly children?: ComponentChildren;
 }
 
-export function LongTextField({ label, hint, isDisabled, onChange, children, ...attributes }: LongTextFieldProps): JSX.Element {
+export function LongTextField({
+  label,
+  hint,
+  isDisabled,
+  onChange,
+  children,
+  ...attributes
+}: LongTextFieldProps): JSX.Element {
   return (
     <Field label={label} hint={hint}>
       {(controlAttributes) => (
@@ -100,7 +114,9 @@ export function LongTextField({ label, hint, isDisabled, onChange, children, ...
 }
 
 /** The values to select from, each with its text. */
-export type SelectOptions<T extends string> = Readonly<Record<T, string>> | readonly (readonly [T, string])[];
+export type SelectOptions<T extends string> =
+  | Readonly<Record<T, string>>
+  | readonly (readonly [T, string])[];
 
 interface SelectProps<T extends string> {
   readonly value: T;
@@ -108,7 +124,11 @@ interface SelectProps<T extends string> {
   onChange(value: T): void;
 }
 
-export function SelectField<T extends string>({ label, hint, ...props }: LabelProps & SelectProps<T>): JSX.Element {
+export function SelectField<T extends string>({
+  label,
+  hint,
+  ...props
+}: LabelProps & SelectProps<T>): JSX.Element {
   return (
     <Field label={label} hint={hint}>
       {(controlAttributes) => <Select {...props} {...controlAttributes} />}
@@ -123,9 +143,15 @@ interface CheckFieldProps {
   readonly children: ComponentChildren;
 }
 
-// Fields listen to the first event of a change. After it, the page may render received data, which would restore the old value.
+// Fields listen to the first event of a change. After it, the page may render received data, which
+// would restore the old value.
 
-export function CheckField({ isChecked, isDisabled = false, onChange, children }: CheckFieldProps): JSX.Element {
+export function CheckField({
+  isChecked,
+  isDisabled = false,
+  onChange,
+  children,
+}: CheckFieldProps): JSX.Element {
   return (
     <label class="check">
       <input
@@ -147,9 +173,15 @@ export function Select<T extends string>({
   onChange,
   ...controlAttributes
 }: SelectProps<T> & SelectAttributes): JSX.Element {
-  const optionEntries = (Array.isArray(options) ? options : Object.entries(options)) as readonly (readonly [T, string])[];
+  const optionEntries = (
+    Array.isArray(options) ? options : Object.entries(options)
+  ) as readonly (readonly [T, string])[];
   return (
-    <select {...controlAttributes} value={value} onInput={(event) => onChange(event.currentTarget.value as T)}>
+    <select
+      {...controlAttributes}
+      value={value}
+      onInput={(event) => onChange(event.currentTarget.value as T)}
+    >
       {optionEntries.map(([optionValue, text]) => (
         <option key={optionValue} value={optionValue}>
           {text}

@@ -17,7 +17,13 @@ export function FilterField({ label }: { readonly label: string }): JSX.Element 
   );
 }
 
-export function CheckboxFilter({ name, label }: { readonly name: string; readonly label: string }): JSX.Element {
+export function CheckboxFilter({
+  name,
+  label,
+}: {
+  readonly name: string;
+  readonly label: string;
+}): JSX.Element {
   return (
     <CheckField
       isChecked={currentLocation.value.query[name] !== undefined}

@@ -1,13 +1,20 @@
 /**
- * A virtual list with columns: the document contains only the visible rows. A click, Enter or the link in the first column opens
- * the address of a row. Screen readers receive the length of the whole list and the active row.
+ * A virtual list with columns: the document contains only the visible rows. A click, Enter or the
+ * link in the first column opens the address of a row. Screen readers receive the length of the
+ * whole list and the active row.
  */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { updateQueryParams, navigate, currentLocation } from '../here.ts';
 import type { ColumnSize } from './column-tracks.ts';
 import { useColumnWidths } from './column-widths.ts';
-import { getSortDirection, preserveRowOrder, getNextSortParam, type SortableColumn, sortRows } from './sorting.ts';
+import {
+  getSortDirection,
+  preserveRowOrder,
+  getNextSortParam,
+  type SortableColumn,
+  sortRows,
+} from './sorting.ts';
 import { isNarrow } from './width.ts';
 
 export interface Column<T> extends SortableColumn<T>, ColumnSize {
@@ -35,8 +42,9 @@ interface GridProps<T> {
   /** Total number of rows that were added at the top. */
   readonly prependedCount?: number;
   /**
-   * Called when no rows may be added at the top, because the user points at the list or has scrolled down. Otherwise a click
-   * could open a row that the user did not mean. Called with undefined when rows may be added again.
+   * Called when no rows may be added at the top, because the user points at the list or has
+   * scrolled down. Otherwise a click could open a row that the user did not mean. Called with
+   * undefined when rows may be added again.
    */
   onPauseChange?(pauseReason: ListPauseReason | undefined): void;
   /** Called when the user scrolls near the end of the list. */
@@ -56,7 +64,8 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
   const [isHovered, setHovered] = useState(false);
   const rows = useSortedRows(props, isHovered);
   const [activeIndex, setRenderedActiveIndex] = useState(-1);
-  // The latest active row, because a key event can arrive before the page has rendered the effect of the previous key.
+  // The latest active row, because a key event can arrive before the page has rendered the effect
+  // of the previous key.
   const latestActiveIndex = useRef(-1);
   const activeKey = useRef<string | undefined>(undefined);
   const setActive = (index: number): void => {
@@ -67,13 +76,16 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
   };
   const id = useId();
   const rowHeight = isNarrow.value ? ROW_HEIGHT.narrow : ROW_HEIGHT.wide;
-  const columns = isNarrow.value ? props.columns.filter(({ isLowPriority }) => isLowPriority !== true) : props.columns;
+  const columns = isNarrow.value
+    ? props.columns.filter(({ isLowPriority }) => isLowPriority !== true)
+    : props.columns;
   useColumnWidths(scroller, columns, `${columns.map(({ title }) => title).join()} ${getViewKey()}`);
 
   useEffect(() => {
     const element = scroller.current;
     if (element === null) return;
-    const measure = (): void => setViewport({ top: element.scrollTop, height: element.clientHeight });
+    const measure = (): void =>
+      setViewport({ top: element.scrollTop, height: element.clientHeight });
     const observer = new ResizeObserver(measure);
     observer.observe(element);
     element.addEventListener('scroll', measure, { passive: true });
@@ -87,18 +99,26 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
   // A layout effect holds the list before more rows can arrive.
   useLayoutEffect(() => onPauseChange?.(pauseReason), [pauseReason]);
 
-  // A changed list can have the active row at another index. If the row is gone, its neighbour becomes active.
+  // A changed list can have the active row at another index. If the row is gone, its neighbour
+  // becomes active.
   useLayoutEffect(() => {
     if (latestActiveIndex.current < 0) return;
     const allRows = rows.slice(0, rows.length);
     const row = allRows[latestActiveIndex.current];
     if (row !== undefined && getRowKey(row) === activeKey.current) return;
-    const currentIndex = allRows.findIndex((candidate) => getRowKey(candidate) === activeKey.current);
-    setActive(currentIndex < 0 ? Math.min(latestActiveIndex.current, allRows.length - 1) : currentIndex);
+    const currentIndex = allRows.findIndex(
+      (candidate) => getRowKey(candidate) === activeKey.current,
+    );
+    setActive(
+      currentIndex < 0 ? Math.min(latestActiveIndex.current, allRows.length - 1) : currentIndex,
+    );
   }, [rows, prependedCount]);
 
   const startIndex = Math.max(0, Math.floor(viewport.top / rowHeight) - OVERSCAN);
-  const endIndex = Math.min(rows.length, Math.ceil((viewport.top + viewport.height) / rowHeight) + OVERSCAN);
+  const endIndex = Math.min(
+    rows.length,
+    Math.ceil((viewport.top + viewport.height) / rowHeight) + OVERSCAN,
+  );
   const rowPoolSize = Math.ceil(viewport.height / rowHeight) + 2 * OVERSCAN + 1;
   useEffect(() => {
     if (rows.length > 0 && endIndex >= rows.length - END_THRESHOLD_ROWS) onEndReached?.();
@@ -110,25 +130,43 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
     const element = scroller.current;
     if (element === null) return;
     const headerHeight = rowHeight;
-    if (targetIndex * rowHeight < element.scrollTop) element.scrollTop = targetIndex * rowHeight;
-    else if ((targetIndex + 1) * rowHeight + headerHeight > element.scrollTop + element.clientHeight)
+    if (targetIndex * rowHeight < element.scrollTop) {
+      element.scrollTop = targetIndex * rowHeight;
+    } else if (
+      (targetIndex + 1) * rowHeight + headerHeight >
+      element.scrollTop + element.clientHeight
+    ) {
       element.scrollTop = (targetIndex + 1) * rowHeight + headerHeight - element.clientHeight;
+    }
   };
 
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.metaKey || event.ctrlKey || event.altKey) return;
     const rowsPerPage = Math.max(1, Math.floor(viewport.height / rowHeight) - 2);
     // Details that were opened with a link have no active row yet.
-    if (latestActiveIndex.current < 0 && selectedKey !== undefined)
-      latestActiveIndex.current = rows.slice(0, rows.length).findIndex((row) => getRowKey(row) === selectedKey);
-    const targetIndex = getTargetIndexForKey(event.key, latestActiveIndex.current, rows.length, rowsPerPage);
+    if (latestActiveIndex.current < 0 && selectedKey !== undefined) {
+      latestActiveIndex.current = rows
+        .slice(0, rows.length)
+        .findIndex((row) => getRowKey(row) === selectedKey);
+    }
+    const targetIndex = getTargetIndexForKey(
+      event.key,
+      latestActiveIndex.current,
+      rows.length,
+      rowsPerPage,
+    );
     if (targetIndex !== undefined) {
       activate(targetIndex);
-      if (selectedKey !== undefined)
-        openRow(props, rows.slice(latestActiveIndex.current, latestActiveIndex.current + 1)[0], { replace: true });
-    } else if (event.key === 'Enter' && event.target === event.currentTarget)
+      if (selectedKey !== undefined) {
+        openRow(props, rows.slice(latestActiveIndex.current, latestActiveIndex.current + 1)[0], {
+          replace: true,
+        });
+      }
+    } else if (event.key === 'Enter' && event.target === event.currentTarget) {
       openRow(props, rows.slice(latestActiveIndex.current, latestActiveIndex.current + 1)[0]);
-    else return;
+    } else {
+      return;
+    }
     event.preventDefault();
   };
 
@@ -163,7 +201,8 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
           const index = startIndex + indexInWindow;
           const key = getRowKey(row);
           return (
-            // Each row reuses the element of a row that has scrolled out of view, which is faster than creating a new element.
+            // Each row reuses the element of a row that has scrolled out of view, which is faster
+            // than creating a new element.
             <div
               key={index % rowPoolSize}
               id={`${id}-${index}`}
@@ -171,12 +210,16 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
               aria-rowindex={index + 2}
               aria-selected={index === activeIndex}
               aria-current={key === selectedKey || undefined}
-              aria-labelledby={index === activeIndex ? buildAriaLabelledBy(columns.length, id) : undefined}
+              aria-labelledby={
+                index === activeIndex ? buildAriaLabelledBy(columns.length, id) : undefined
+              }
               class={`grid-row${index === activeIndex ? ' active' : ''}${props.getRowUrl === undefined ? '' : ' opens'}`}
               style={{ transform: `translateY(${index * rowHeight}px)` }}
               onClick={(event) => {
                 setActive(index);
-                if (!event.defaultPrevented && (getSelection()?.isCollapsed ?? true)) openRow(props, row);
+                if (!event.defaultPrevented && (getSelection()?.isCollapsed ?? true)) {
+                  openRow(props, row);
+                }
               }}
             >
               {columns.map((column, columnIndex) => (
@@ -204,12 +247,22 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
 }
 
 /** Changes with the filters and the order, but not with the open row. */
-const getViewKey = (): string => JSON.stringify({ ...currentLocation.value.query, open: undefined });
+const getViewKey = (): string =>
+  JSON.stringify({ ...currentLocation.value.query, open: undefined });
 
-/** Returns the rows in the selected order. Rows of a refreshed list keep their places while the user points at the list. */
-function useSortedRows<T>({ rows, columns, getRowKey }: GridProps<T>, isHovered: boolean): SliceableList<T> {
+/**
+ * Returns the rows in the selected order. Rows of a refreshed list keep their places while the user
+ * points at the list.
+ */
+function useSortedRows<T>(
+  { rows, columns, getRowKey }: GridProps<T>,
+  isHovered: boolean,
+): SliceableList<T> {
   const viewKey = getViewKey();
-  const lastRenderedOrder = useRef<{ readonly viewKey: string; readonly indexByKey: ReadonlyMap<string, number> }>({
+  const lastRenderedOrder = useRef<{
+    readonly viewKey: string;
+    readonly indexByKey: ReadonlyMap<string, number>;
+  }>({
     viewKey,
     indexByKey: new Map(),
   });
@@ -220,7 +273,10 @@ function useSortedRows<T>({ rows, columns, getRowKey }: GridProps<T>, isHovered:
       isHovered && lastRenderedOrder.current.viewKey === viewKey
         ? preserveRowOrder(sortedRows, lastRenderedOrder.current.indexByKey, getRowKey)
         : sortedRows;
-    lastRenderedOrder.current = { viewKey, indexByKey: new Map(list.map((row, index) => [getRowKey(row), index])) };
+    lastRenderedOrder.current = {
+      viewKey,
+      indexByKey: new Map(list.map((row, index) => [getRowKey(row), index])),
+    };
     return list;
   }, [rows, viewKey, isHovered]);
 }
@@ -228,7 +284,13 @@ function useSortedRows<T>({ rows, columns, getRowKey }: GridProps<T>, isHovered:
 const ARROWS = { asc: '↑', desc: '↓' };
 const ARIA_SORT_BY_DIRECTION = { asc: 'ascending', desc: 'descending' } as const;
 
-function ColumnHeader<T>({ column, id }: { readonly column: Column<T>; readonly id: string }): JSX.Element {
+function ColumnHeader<T>({
+  column,
+  id,
+}: {
+  readonly column: Column<T>;
+  readonly id: string;
+}): JSX.Element {
   const { title, hint, isNumber = false, sortBy } = column;
   const { sort } = currentLocation.value.query;
   const direction = getSortDirection(column, sort);
@@ -243,7 +305,9 @@ function ColumnHeader<T>({ column, id }: { readonly column: Column<T>; readonly 
       {sortBy === undefined ? (
         title
       ) : (
-        <button onClick={() => updateQueryParams({ sort: getNextSortParam(column, isNumber, sort) })}>
+        <button
+          onClick={() => updateQueryParams({ sort: getNextSortParam(column, isNumber, sort) })}
+        >
           {title}
           {direction !== undefined && <span aria-hidden="true"> {ARROWS[direction]}</span>}
         </button>
@@ -253,19 +317,30 @@ function ColumnHeader<T>({ column, id }: { readonly column: Column<T>; readonly 
 }
 
 /**
- * Screen readers announce the active row without its headers, so each cell but the first one is labelled with its column title.
+ * Screen readers announce the active row without its headers, so each cell but the first one is
+ * labelled with its column title.
  */
 const buildAriaLabelledBy = (columnCount: number, id: string): string =>
   Array.from(
     { length: columnCount },
-    (_, columnIndex) => `${columnIndex === 0 ? '' : `${id}-title-${columnIndex} `}${id}-active-${columnIndex}`,
+    (_, columnIndex) =>
+      `${columnIndex === 0 ? '' : `${id}-title-${columnIndex} `}${id}-active-${columnIndex}`,
   ).join(' ');
 
-function openRow<T>({ getRowUrl }: GridProps<T>, row: T | undefined, options?: { readonly replace: boolean }): void {
+function openRow<T>(
+  { getRowUrl }: GridProps<T>,
+  row: T | undefined,
+  options?: { readonly replace: boolean },
+): void {
   if (row !== undefined && getRowUrl !== undefined) navigate(getRowUrl(row), options);
 }
 
-function getTargetIndexForKey(key: string, activeIndex: number, length: number, rowsPerPage: number): number | undefined {
+function getTargetIndexForKey(
+  key: string,
+  activeIndex: number,
+  length: number,
+  rowsPerPage: number,
+): number | undefined {
   switch (key) {
     case 'j':
     case 'ArrowDown':

@@ -26,7 +26,12 @@ export function JsonTree({
 }): JSX.Element {
   return (
     <div class="tree mono">
-      <Node pathSegments={[]} value={value} openDepth={INITIAL_OPEN_DEPTH} fieldSelection={fieldSelection} />
+      <Node
+        pathSegments={[]}
+        value={value}
+        openDepth={INITIAL_OPEN_DEPTH}
+        fieldSelection={fieldSelection}
+      />
     </div>
   );
 }
@@ -44,7 +49,7 @@ function Node({ pathSegments, value, openDepth, fieldSelection }: NodeProps): JS
   const [childLimit, setChildLimit] = useState(INITIAL_CHILD_LIMIT);
   const name = pathSegments.length === 0 ? undefined : sanitizeText(String(pathSegments.at(-1)));
   const label = name === undefined ? null : <span class="member">{name}: </span>;
-  if (typeof value !== 'object' || value === null || value instanceof ExactNumber)
+  if (typeof value !== 'object' || value === null || value instanceof ExactNumber) {
     return (
       <div class="leaf">
         {fieldSelection === undefined || name === undefined ? (
@@ -58,6 +63,7 @@ function Node({ pathSegments, value, openDepth, fieldSelection }: NodeProps): JS
         <Leaf value={value} />
       </div>
     );
+  }
   // The envelope does not count as a level.
   const isEnvelope = pathSegments.length === 0 && isConnectEnvelope(value);
   const getChildOpenDepth = (childKey: string): number => {
@@ -67,7 +73,7 @@ function Node({ pathSegments, value, openDepth, fieldSelection }: NodeProps): JS
   const isList = Array.isArray(value);
   const children: readonly (readonly [string, unknown])[] = Object.entries(value);
   const [openBracket, closeBracket] = isList ? ['[', ']'] : ['{', '}'];
-  if (children.length === 0)
+  if (children.length === 0) {
     return (
       <div class="leaf">
         {label}
@@ -75,6 +81,7 @@ function Node({ pathSegments, value, openDepth, fieldSelection }: NodeProps): JS
         {closeBracket}
       </div>
     );
+  }
   return (
     <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>
@@ -128,6 +135,8 @@ export function FieldButton({
 }
 
 function Leaf({ value }: { readonly value: unknown }): JSX.Element {
-  if (typeof value === 'string') return <span class="string">{sanitizeText(JSON.stringify(value))}</span>;
+  if (typeof value === 'string') {
+    return <span class="string">{sanitizeText(JSON.stringify(value))}</span>;
+  }
   return <span class="literal">{value instanceof ExactNumber ? value.digits : String(value)}</span>;
 }

@@ -32,12 +32,24 @@ export function DestructiveChangeForm({
   ...formProps
 }: DestructiveChangeFormProps): JSX.Element {
   const [typedName, setTypedName] = useState('');
-  const needsName = lostRecordCount !== undefined && lostRecordCount >= CONFIRMATION_THRESHOLD_RECORDS;
-  const isUnconfirmed = lostRecordCount === undefined || (needsName && typedName !== confirmationName);
+  const needsName =
+    lostRecordCount !== undefined && lostRecordCount >= CONFIRMATION_THRESHOLD_RECORDS;
+  const isUnconfirmed =
+    lostRecordCount === undefined || (needsName && typedName !== confirmationName);
   return (
-    <ChangeForm {...formProps} isDangerous={isDangerous} isDisabled={isDisabled === true || isUnconfirmed}>
+    <ChangeForm
+      {...formProps}
+      isDangerous={isDangerous}
+      isDisabled={isDisabled === true || isUnconfirmed}
+    >
       {children}
-      {needsName && <TextField label={`Type ${confirmationName} to confirm`} value={typedName} onChange={setTypedName} />}
+      {needsName && (
+        <TextField
+          label={`Type ${confirmationName} to confirm`}
+          value={typedName}
+          onChange={setTypedName}
+        />
+      )}
     </ChangeForm>
   );
 }

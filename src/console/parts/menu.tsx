@@ -1,4 +1,7 @@
-/** A button that opens a menu. The arrow keys only move in it: nothing happens until the user presses Enter or clicks. */
+/**
+ * A button that opens a menu. The arrow keys only move in it: nothing happens until the user
+ * presses Enter or clicks.
+ */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
@@ -43,7 +46,9 @@ export function Menu({ title, label, items }: MenuProps): JSX.Element {
       class="menu is-of-actions"
       onKeyDown={onKeyDown}
       onFocusOut={({ currentTarget, relatedTarget }) => {
-        if (!(relatedTarget instanceof Node && currentTarget.contains(relatedTarget))) setActiveIndex(undefined);
+        if (!(relatedTarget instanceof Node && currentTarget.contains(relatedTarget))) {
+          setActiveIndex(undefined);
+        }
       }}
       // Safari gives a clicked button no focus, so the menu would close before the click.
       onMouseDown={(event) => event.preventDefault()}
@@ -87,11 +92,17 @@ function getTargetIndexForKey(
   items: readonly MenuItem[],
 ) {
   const lastIndex = items.length - 1;
-  if (key === 'ArrowDown') return activeIndex === undefined || activeIndex === lastIndex ? 0 : activeIndex + 1;
-  if (key === 'ArrowUp') return activeIndex === undefined || activeIndex === 0 ? lastIndex : activeIndex - 1;
+  if (key === 'ArrowDown') {
+    return activeIndex === undefined || activeIndex === lastIndex ? 0 : activeIndex + 1;
+  }
+  if (key === 'ArrowUp') {
+    return activeIndex === undefined || activeIndex === 0 ? lastIndex : activeIndex - 1;
+  }
   if (activeIndex === undefined || ctrlKey || metaKey) return undefined;
   if (key === 'Home' || key === 'End') return key === 'Home' ? 0 : lastIndex;
   if (!/^\S$/u.test(key)) return undefined;
-  const matchingIndexes = items.flatMap(({ text }, index) => (text.toLowerCase().startsWith(key.toLowerCase()) ? [index] : []));
+  const matchingIndexes = items.flatMap(({ text }, index) =>
+    text.toLowerCase().startsWith(key.toLowerCase()) ? [index] : [],
+  );
   return matchingIndexes.find((index) => index > activeIndex) ?? matchingIndexes[0] ?? activeIndex;
 }

@@ -1,4 +1,7 @@
-/** A point in time in a list: the date and the time of day. On narrow pages, the date is above the time. */
+/**
+ * A point in time in a list: the date and the time of day. On narrow pages, the date is above the
+ * time.
+ */
 import type { JSX } from 'preact';
 import { formatTimeOfDay, formatDate } from '../formatting.ts';
 

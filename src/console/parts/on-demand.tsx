@@ -9,10 +9,14 @@ let stylesPromise: Promise<unknown> | undefined;
 const loadStyles = (): Promise<unknown> =>
   new Promise((onload, onerror) => {
     const href = document.querySelector<HTMLMetaElement>('meta[name=styles]')?.content;
-    document.head.append(Object.assign(document.createElement('link'), { rel: 'stylesheet', href, onload, onerror }));
+    document.head.append(
+      Object.assign(document.createElement('link'), { rel: 'stylesheet', href, onload, onerror }),
+    );
   });
 
-export function createLazyComponent<P extends object>(load: () => Promise<FunctionComponent<P>>): FunctionComponent<P> {
+export function createLazyComponent<P extends object>(
+  load: () => Promise<FunctionComponent<P>>,
+): FunctionComponent<P> {
   const component = signal<FunctionComponent<P> | undefined>(undefined);
   const hasFailed = signal(false);
   return (props) => {

@@ -9,7 +9,9 @@ interface Tab {
   readonly isActive: boolean;
 }
 
-/** Returns the tabs of the page at `path`. Each key of `titles` is the last word of a tab's path. */
+/**
+ * Returns the tabs of the page at `path`. Each key of `titles` is the last word of a tab's path.
+ */
 export const buildTabs = (
   path: readonly string[],
   activeSegment: string,
@@ -33,7 +35,14 @@ interface PageProps {
   readonly children: ComponentChildren;
 }
 
-export function Page({ title, parentLink, summary, actions, tabs, children }: PageProps): JSX.Element {
+export function Page({
+  title,
+  parentLink,
+  summary,
+  actions,
+  tabs,
+  children,
+}: PageProps): JSX.Element {
   return (
     <>
       <header class="page-head">
@@ -58,7 +67,12 @@ export function Page({ title, parentLink, summary, actions, tabs, children }: Pa
       {tabs !== undefined && (
         <nav class="tabs" aria-label="Views">
           {tabs.map((tab) => (
-            <a key={tab.title} href={tab.url} data-page aria-current={tab.isActive ? 'page' : undefined}>
+            <a
+              key={tab.title}
+              href={tab.url}
+              data-page
+              aria-current={tab.isActive ? 'page' : undefined}
+            >
               {tab.title}
             </a>
           ))}

@@ -1,6 +1,6 @@
 /**
- * The options of a field that selects one partition of a topic, or all partitions. `allPartitionsLabel` is the text of the option for all
- * partitions.
+ * The options of a field that selects one partition of a topic, or all partitions.
+ * `allPartitionsLabel` is the text of the option for all partitions.
  */
 export const buildPartitionOptions = (
   allPartitionsLabel: string,

@@ -2,7 +2,10 @@
 
 export interface SortableColumn<T> {
   readonly title: string;
-  /** The value by which the column sorts; null if it is unknown. A column without this function cannot be sorted. */
+  /**
+   * The value by which the column sorts; null if it is unknown. A column without this function
+   * cannot be sorted.
+   */
   sortBy?(row: T): string | number | null;
 }
 
@@ -11,10 +14,17 @@ export type SortDirection = 'asc' | 'desc';
 const toSortKey = ({ title }: SortableColumn<never>): string => title.toLowerCase();
 
 const compare = (a: string | number, b: string | number): number =>
-  typeof a === 'number' && typeof b === 'number' ? a - b : String(a).localeCompare(String(b), undefined, { numeric: true });
+  typeof a === 'number' && typeof b === 'number'
+    ? a - b
+    : String(a).localeCompare(String(b), undefined, { numeric: true });
 
-export function getSortDirection(column: SortableColumn<never>, sortParam: string | undefined): SortDirection | undefined {
-  return (['asc', 'desc'] as const).find((direction) => sortParam === `${toSortKey(column)} ${direction}`);
+export function getSortDirection(
+  column: SortableColumn<never>,
+  sortParam: string | undefined,
+): SortDirection | undefined {
+  return (['asc', 'desc'] as const).find(
+    (direction) => sortParam === `${toSortKey(column)} ${direction}`,
+  );
 }
 
 /** Rows with an unknown value come last in both directions. */
@@ -24,19 +34,25 @@ export function sortRows<T>(
   sortParam: string | undefined,
 ): readonly T[] {
   const column = columns.find(
-    (candidate) => candidate.sortBy !== undefined && getSortDirection(candidate, sortParam) !== undefined,
+    (candidate) =>
+      candidate.sortBy !== undefined && getSortDirection(candidate, sortParam) !== undefined,
   );
   if (column?.sortBy === undefined) return rows;
   const sign = getSortDirection(column, sortParam) === 'desc' ? -1 : 1;
   return rows
     .map((row) => ({ row, value: column.sortBy?.(row) ?? null }))
     .sort((a, b) =>
-      a.value === null || b.value === null ? +(a.value === null) - +(b.value === null) : sign * compare(a.value, b.value),
+      a.value === null || b.value === null
+        ? +(a.value === null) - +(b.value === null)
+        : sign * compare(a.value, b.value),
     )
     .map(({ row }) => row);
 }
 
-/** The order after a click on a column's title. Numbers begin with the largest. A third click restores the list's own order. */
+/**
+ * The order after a click on a column's title. Numbers begin with the largest. A third click
+ * restores the list's own order.
+ */
 export function getNextSortParam<T>(
   column: SortableColumn<T>,
   isNumber: boolean,

@@ -4,11 +4,18 @@ import type { JSX } from 'preact';
 const WIDTH = 64;
 const HEIGHT = 16;
 
-export function Sparkline({ values, label }: { readonly values: readonly number[]; readonly label: string }): JSX.Element {
+export function Sparkline({
+  values,
+  label,
+}: {
+  readonly values: readonly number[];
+  readonly label: string;
+}): JSX.Element {
   const maxValue = Math.max(...values, 1);
   const step = WIDTH / Math.max(1, values.length - 1);
   const points = values.map(
-    (value, index) => `${(index * step).toFixed(1)},${(HEIGHT - 1.5 - (value / maxValue) * (HEIGHT - 3)).toFixed(1)}`,
+    (value, index) =>
+      `${(index * step).toFixed(1)},${(HEIGHT - 1.5 - (value / maxValue) * (HEIGHT - 3)).toFixed(1)}`,
   );
   return (
     <svg class="spark" width={WIDTH} height={HEIGHT} role="img" aria-label={label}>

@@ -1,7 +1,13 @@
 /** Placeholders for empty lists and errors. */
 import type { ComponentChildren, JSX } from 'preact';
 
-export function EmptyState({ title, children }: { readonly title: string; readonly children?: ComponentChildren }): JSX.Element {
+export function EmptyState({
+  title,
+  children,
+}: {
+  readonly title: string;
+  readonly children?: ComponentChildren;
+}): JSX.Element {
   return (
     <div class="empty">
       <h2>{title}</h2>

@@ -4,8 +4,13 @@ import { Field } from './fields.tsx';
 
 export function TokenField(): JSX.Element {
   return (
-    <Field label="Token" hint="The text after ?token= in the console address that the broker printed at startup">
-      {(controlAttributes) => <input {...controlAttributes} name="token" type="password" autocomplete="off" required />}
+    <Field
+      label="Token"
+      hint="The text after ?token= in the console address that the broker printed at startup"
+    >
+      {(controlAttributes) => (
+        <input {...controlAttributes} name="token" type="password" autocomplete="off" required />
+      )}
     </Field>
   );
 }

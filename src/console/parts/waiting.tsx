@@ -1,4 +1,7 @@
-/** Shows how many new rows wait while a live list keeps its rows in place, and when they will appear. */
+/**
+ * Shows how many new rows wait while a live list keeps its rows in place, and when they will
+ * appear.
+ */
 import type { JSX } from 'preact';
 import { pluralize } from '../../basics/plural.ts';
 import { formatCountWithNoun } from '../formatting.ts';
@@ -17,12 +20,16 @@ const RESUME_CONDITION_BY_REASON: Readonly<Record<ListPauseReason, string>> = {
   scroll: 'you scroll to the top',
 };
 
-export function PendingRowsNotice({ rows: { pendingCount }, rowNoun, pauseReason }: PendingRowsNoticeProps): JSX.Element | null {
+export function PendingRowsNotice({
+  rows: { pendingCount },
+  rowNoun,
+  pauseReason,
+}: PendingRowsNoticeProps): JSX.Element | null {
   if (pendingCount === 0 || pauseReason === undefined) return null;
   return (
     <span class="waiting">
-      {formatCountWithNoun(pendingCount, `new ${rowNoun}`)} {pluralize(pendingCount, 'waits', 'wait')} until{' '}
-      {RESUME_CONDITION_BY_REASON[pauseReason]}
+      {formatCountWithNoun(pendingCount, `new ${rowNoun}`)}{' '}
+      {pluralize(pendingCount, 'waits', 'wait')} until {RESUME_CONDITION_BY_REASON[pauseReason]}
     </span>
   );
 }

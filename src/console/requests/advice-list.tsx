@@ -8,9 +8,13 @@ import { useRequestPath } from './request-path.ts';
 
 const NO_POLLING_INTERVAL_MS = 2 ** 31 - 1;
 
-export function AdviceList({ requests }: { readonly requests: readonly RequestSummary[] }): JSX.Element | null {
-  // Examines one Produce request, because a running client rarely changes its settings. It is the oldest one, so that new
-  // requests do not change the choice.
+export function AdviceList({
+  requests,
+}: {
+  readonly requests: readonly RequestSummary[];
+}): JSX.Element | null {
+  // Examines one Produce request, because a running client rarely changes its settings. It is the
+  // oldest one, so that new requests do not change the choice.
   const produceRequest = requests.findLast(({ api }) => api === 'Produce');
   const { value: produceDetails } = usePolledResource<RequestDetails>(
     useRequestPath(produceRequest === undefined ? undefined : toRequestKey(produceRequest)),

@@ -1,6 +1,6 @@
 /**
- * Finds client settings that work on this broker but cause data loss or load in production. The client's requests reveal these
- * settings.
+ * Finds client settings that work on this broker but cause data loss or load in production. The
+ * client's requests reveal these settings.
  */
 import type { RequestDetails, RequestSummary } from '../../control/operations/requests.ts';
 
@@ -20,17 +20,31 @@ export function buildClientAdvice(
 ): string[] {
   const { acks } = (lastProduce?.request ?? {}) as { readonly acks?: number };
   return [
-    ...(acks === 0 ? ['The producer uses acks=0 and does not notice lost records. Set acks=all.'] : []),
+    ...(acks === 0
+      ? ['The producer uses acks=0 and does not notice lost records. Set acks=all.']
+      : []),
     ...(acks === 1
       ? [
           'The producer uses acks=1: if the leader fails, records that it had not yet replicated are lost. Set acks=all, and enable.idempotence=true against duplicates.',
         ]
       : []),
-    ...(hasInefficientBurst(requests, 'Produce', ({ requestBytes }) => requestBytes < SMALL_PAYLOAD_BYTES)
-      ? ['The producer sends each small record in a separate request. Set linger.ms to 5 or more to batch them.']
+    ...(hasInefficientBurst(
+      requests,
+      'Produce',
+      ({ requestBytes }) => requestBytes < SMALL_PAYLOAD_BYTES,
+    )
+      ? [
+          'The producer sends each small record in a separate request. Set linger.ms to 5 or more to batch them.',
+        ]
       : []),
-    ...(hasInefficientBurst(requests, 'Fetch', ({ responseBytes }) => responseBytes < SMALL_PAYLOAD_BYTES)
-      ? ['The consumer fetches a few bytes many times per second. Increase fetch.min.bytes and fetch.max.wait.ms.']
+    ...(hasInefficientBurst(
+      requests,
+      'Fetch',
+      ({ responseBytes }) => responseBytes < SMALL_PAYLOAD_BYTES,
+    )
+      ? [
+          'The consumer fetches a few bytes many times per second. Increase fetch.min.bytes and fetch.max.wait.ms.',
+        ]
       : []),
   ];
 }
@@ -40,8 +54,11 @@ function hasInefficientBurst(
   api: string,
   isInefficient: (request: RequestSample) => boolean,
 ): boolean {
-  const recentRequests = requests.filter((request) => request.api === api).slice(0, MAX_EXAMINED_REQUESTS);
-  // The broker samples the requests of a busy client: it records several consecutive requests, then none for a while.
+  const recentRequests = requests
+    .filter((request) => request.api === api)
+    .slice(0, MAX_EXAMINED_REQUESTS);
+  // The broker samples the requests of a busy client: it records several consecutive requests, then
+  // none for a while.
   return recentRequests.some((newestRequest, index) => {
     const burst = recentRequests.slice(index, index + MIN_BURST_LENGTH);
     const oldestRequest = burst[MIN_BURST_LENGTH - 1];

@@ -11,7 +11,10 @@ import { usePolledResource } from '../watching.ts';
 const NO_POLLING_INTERVAL_MS = 2 ** 31 - 1;
 
 export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
-  const { value: details, error } = usePolledResource<RequestDetails>(useRequestPath(id), NO_POLLING_INTERVAL_MS);
+  const { value: details, error } = usePolledResource<RequestDetails>(
+    useRequestPath(id),
+    NO_POLLING_INTERVAL_MS,
+  );
   const advice = getErrorAdvice(details?.error ?? '');
   return (
     <Detail

@@ -7,18 +7,23 @@ export interface Connection {
   readonly id: string;
   /** Newest first. */
   readonly rows: RowBuffer<RequestSummary>;
-  /** The number of all requests, including those that the broker counted but did not send to the page. */
+  /**
+   * The number of all requests, including those that the broker counted but did not send to the
+   * page.
+   */
   readonly requests: number;
   readonly errors: number;
   readonly apis: ReadonlySet<string>;
 }
 
-type MutableConnection = { -readonly [P in keyof Connection]: Connection[P] } & { readonly apis: Set<string> };
+type MutableConnection = { -readonly [P in keyof Connection]: Connection[P] } & {
+  readonly apis: Set<string>;
+};
 
 const MAX_REQUESTS_PER_CONNECTION = 2000;
 /**
- * Maximum number of connections, which limits memory when clients reconnect often. Above it, the connections that were inactive
- * for longest are dropped.
+ * Maximum number of connections, which limits memory when clients reconnect often. Above it, the
+ * connections that were inactive for longest are dropped.
  */
 const MAX_CONNECTIONS = 100;
 
@@ -53,7 +58,12 @@ export class RequestLog {
         { signal: this.#abortController.signal },
         ({ requests, counted: omittedRequestCounts }) => {
           for (const request of requests) this.#addRequest(request);
-          for (const { nodeId, connectionId, api, requests: requestCount } of omittedRequestCounts) {
+          for (const {
+            nodeId,
+            connectionId,
+            api,
+            requests: requestCount,
+          } of omittedRequestCounts) {
             const connection = this.#touchConnection(`${nodeId}-${connectionId}`);
             connection.requests += requestCount;
             connection.apis.add(api);
@@ -88,7 +98,10 @@ export class RequestLog {
     this.requests++;
   }
 
-  /** Moves the connection to the end of the map. Connection ids are unique within a broker only, so `id` contains the node id. */
+  /**
+   * Moves the connection to the end of the map. Connection ids are unique within a broker only, so
+   * `id` contains the node id.
+   */
   #touchConnection(id: string): MutableConnection {
     const connection = this.#connections.get(id) ?? {
       id,
@@ -99,7 +112,8 @@ export class RequestLog {
     };
     this.#connections.delete(id);
     this.#connections.set(id, connection);
-    const oldestId = this.#connections.size > MAX_CONNECTIONS ? this.#connections.keys().next().value : undefined;
+    const oldestId =
+      this.#connections.size > MAX_CONNECTIONS ? this.#connections.keys().next().value : undefined;
     if (oldestId !== undefined) this.#connections.delete(oldestId);
     return connection;
   }

@@ -1,4 +1,7 @@
-/** Lists client connections and their requests. The broker records requests only while this page is open. */
+/**
+ * Lists client connections and their requests. The broker records requests only while this page is
+ * open.
+ */
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useReducer, useState } from 'preact/hooks';
 import { buildPageUrl } from '../address.ts';
@@ -42,7 +45,12 @@ export function RequestPages(): JSX.Element {
   if (connectionId === undefined) {
     const { connections } = log;
     return (
-      <Page title="Requests" summary={connections.length > 0 && <RequestTotals connections={connections.length} log={log} />}>
+      <Page
+        title="Requests"
+        summary={
+          connections.length > 0 && <RequestTotals connections={connections.length} log={log} />
+        }
+      >
         {errorAlert}
         <Grid
           label="Connections"
@@ -72,13 +80,17 @@ export function RequestPages(): JSX.Element {
           columns={REQUEST_COLUMNS}
           rows={rows}
           getRowKey={toRequestKey}
-          getRowUrl={(request) => buildPageUrl(currentLocation.value.path, { open: toRequestKey(request) })}
+          getRowUrl={(request) =>
+            buildPageUrl(currentLocation.value.path, { open: toRequestKey(request) })
+          }
           selectedKey={selectedRequestKey}
           prependedCount={rows.prependedCount}
           onPauseChange={setPauseReason}
           emptyState={WAITING_PLACEHOLDER}
         />
-        {selectedRequestKey !== undefined && <RequestDetail key={selectedRequestKey} id={selectedRequestKey} />}
+        {selectedRequestKey !== undefined && (
+          <RequestDetail key={selectedRequestKey} id={selectedRequestKey} />
+        )}
       </div>
       <footer class="foot">
         <span>{formatCountWithNoun(rows.length, 'request')}</span>
@@ -88,7 +100,13 @@ export function RequestPages(): JSX.Element {
   );
 }
 
-function RequestTotals({ connections, log }: { readonly connections: number; readonly log: RequestLog }): JSX.Element {
+function RequestTotals({
+  connections,
+  log,
+}: {
+  readonly connections: number;
+  readonly log: RequestLog;
+}): JSX.Element {
   return (
     <>
       <span>{formatCountWithNoun(connections, 'connection')}</span>
@@ -128,9 +146,15 @@ const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
     title: 'Errors',
     isNumber: true,
     sortBy: ({ errors }) => errors,
-    renderCell: ({ errors }) => (errors === 0 ? <span class="dim">0</span> : <span class="bad">{formatNumber(errors)}</span>),
+    renderCell: ({ errors }) =>
+      errors === 0 ? <span class="dim">0</span> : <span class="bad">{formatNumber(errors)}</span>,
   },
-  { title: 'APIs', growFactor: 3, isLowPriority: true, renderCell: ({ apis }) => [...apis].sort().join(', ') },
+  {
+    title: 'APIs',
+    growFactor: 3,
+    isLowPriority: true,
+    renderCell: ({ apis }) => [...apis].sort().join(', '),
+  },
 ];
 
 const REQUEST_COLUMNS: readonly Column<RequestSummary>[] = [
@@ -144,13 +168,28 @@ const REQUEST_COLUMNS: readonly Column<RequestSummary>[] = [
       </>
     ),
   },
-  { title: 'Request', isNumber: true, isLowPriority: true, renderCell: ({ requestBytes }) => formatBytes(requestBytes) },
-  { title: 'Response', isNumber: true, isLowPriority: true, renderCell: ({ responseBytes }) => formatBytes(responseBytes) },
-  { title: 'Duration', isNumber: true, renderCell: ({ durationMs = null }) => formatOrDash(durationMs, formatDuration) },
+  {
+    title: 'Request',
+    isNumber: true,
+    isLowPriority: true,
+    renderCell: ({ requestBytes }) => formatBytes(requestBytes),
+  },
+  {
+    title: 'Response',
+    isNumber: true,
+    isLowPriority: true,
+    renderCell: ({ responseBytes }) => formatBytes(responseBytes),
+  },
+  {
+    title: 'Duration',
+    isNumber: true,
+    renderCell: ({ durationMs = null }) => formatOrDash(durationMs, formatDuration),
+  },
   {
     title: 'Error',
     growFactor: 2,
     isLowPriority: true,
-    renderCell: (request) => (hasFailed(request) ? <span class="bad">{request.error}</span> : <span class="dim">–</span>),
+    renderCell: (request) =>
+      hasFailed(request) ? <span class="bad">{request.error}</span> : <span class="dim">–</span>,
   },
 ];

@@ -1,4 +1,7 @@
-/** The latest requests of a connection: a lane for each API, with a bar for the duration of each request. */
+/**
+ * The latest requests of a connection: a lane for each API, with a bar for the duration of each
+ * request.
+ */
 import type { JSX } from 'preact';
 import { formatTimeOfDay, formatDuration } from '../formatting.ts';
 import type { RequestSummary } from '../../control/operations/requests.ts';
@@ -7,7 +10,11 @@ import { hasFailed } from './request-log.ts';
 const WINDOW_MS = 30_000;
 const LANE_HEIGHT = 18;
 
-export function Timeline({ requests }: { readonly requests: readonly RequestSummary[] }): JSX.Element | null {
+export function Timeline({
+  requests,
+}: {
+  readonly requests: readonly RequestSummary[];
+}): JSX.Element | null {
   const [latestRequest] = requests;
   if (latestRequest === undefined) return null;
   const endMs = latestRequest.timeMs + (latestRequest.durationMs ?? 0);

@@ -2,8 +2,14 @@
 import { findUndefinedNames } from '../../registry/formats/avro/parse.ts';
 import { isObject, parseJson } from '../../registry/formats/json-text.ts';
 
-/** `messages` are the full names of the types at the top level. `imports` are names as the schema writes them. */
-export function parseAvroOutline(schema: string): { messages: readonly string[]; imports: readonly string[] } {
+/**
+ * `messages` are the full names of the types at the top level. `imports` are names as the schema
+ * writes them.
+ */
+export function parseAvroOutline(schema: string): {
+  messages: readonly string[];
+  imports: readonly string[];
+} {
   const types = [parseJson(schema, { allowsComments: true })].flat().filter(isObject);
   const messages = types.flatMap((type) => {
     const name = type.get('name');

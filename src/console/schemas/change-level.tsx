@@ -17,17 +17,34 @@ interface CompatibilityLevelDialogProps {
   onChanged(): void;
 }
 
-export function CompatibilityLevelDialog({ subject, level, onClose, onChanged }: CompatibilityLevelDialogProps): JSX.Element {
+export function CompatibilityLevelDialog({
+  subject,
+  level,
+  onClose,
+  onChanged,
+}: CompatibilityLevelDialogProps): JSX.Element {
   const [selectedLevel, setSelectedLevel] = useState<string>(level ?? '');
-  const title = subject === undefined ? 'Default compatibility level' : `Compatibility level of ${sanitizeLine(subject)}`;
+  const title =
+    subject === undefined
+      ? 'Default compatibility level'
+      : `Compatibility level of ${sanitizeLine(subject)}`;
   const saveLevel = async (): Promise<void> => {
-    await requestApi('compatibility-level', { method: 'PUT', query: { subject }, body: { level: selectedLevel || null } });
+    await requestApi('compatibility-level', {
+      method: 'PUT',
+      query: { subject },
+      body: { level: selectedLevel || null },
+    });
     onChanged();
     notify(`${title}: ${selectedLevel || 'default'}`);
   };
   return (
     <Dialog title={title} onClose={onClose}>
-      <ChangeForm label="Change" onSubmit={saveLevel} onClose={onClose} isDisabled={selectedLevel === (level ?? '')}>
+      <ChangeForm
+        label="Change"
+        onSubmit={saveLevel}
+        onClose={onClose}
+        isDisabled={selectedLevel === (level ?? '')}
+      >
         <SelectField
           label="Level"
           value={selectedLevel}

@@ -1,4 +1,7 @@
-/** Decodes data by its chosen format or its schema id, or returns the reason why the data cannot be decoded. */
+/**
+ * Decodes data by its chosen format or its schema id, or returns the reason why the data cannot be
+ * decoded.
+ */
 import { useEffect, useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { JsonNamePairs } from '../../registry/records/codec.ts';
@@ -17,7 +20,10 @@ export interface DecodedContent {
   readonly problem?: string;
 }
 
-/** Number of decoded values in the cache. Rows that scroll out of view and back are not decoded again. */
+/**
+ * Number of decoded values in the cache. Rows that scroll out of view and back are not decoded
+ * again.
+ */
 const MAX_CACHE_ENTRIES = 2000;
 const MAX_CACHE_ENTRY_LENGTH = 16_384;
 const cache = new Map<string, DecodedContent>();
@@ -25,17 +31,31 @@ const cache = new Map<string, DecodedContent>();
 const EMPTY_CONTENT: DecodedContent = {};
 const UTF8_DECODER = new TextDecoder();
 
-/** Returns an empty object until the bytes are decoded. `content` is the detected format of the same bytes. */
-export function useDecodedContent(encoded: EncodedContent, content: DetectedContent): DecodedContent {
+/**
+ * Returns an empty object until the bytes are decoded. `content` is the detected format of the same
+ * bytes.
+ */
+export function useDecodedContent(
+  encoded: EncodedContent,
+  content: DetectedContent,
+): DecodedContent {
   const { base64, format, schemaHeader, subject, wholeSize } = encoded;
   const key = `${format && getCodecId(format)} ${subject} ${schemaHeader ?? ''} ${wholeSize} ${base64}`;
-  const [lastResult, setLastResult] = useState<{ readonly cacheKey: string; readonly content: DecodedContent }>();
+  const [lastResult, setLastResult] = useState<{
+    readonly cacheKey: string;
+    readonly content: DecodedContent;
+  }>();
   const cachedContent = lastResult?.cacheKey === key ? lastResult.content : cache.get(key);
   useEffect(() => {
     if (cachedContent !== undefined || (format ?? content.schema) === undefined) return;
     let isCancelled = false;
     void decodeContent(encoded, { content }).then((decoded) => {
-      if (decoded.json !== undefined && key.length + decoded.json.length <= MAX_CACHE_ENTRY_LENGTH) addToCache(key, decoded);
+      if (
+        decoded.json !== undefined &&
+        key.length + decoded.json.length <= MAX_CACHE_ENTRY_LENGTH
+      ) {
+        addToCache(key, decoded);
+      }
       if (!isCancelled) setLastResult({ cacheKey: key, content: decoded });
     });
     return () => {
@@ -52,7 +72,10 @@ interface DecodingOptions {
   readonly isReadable?: boolean;
 }
 
-export async function decodeContent(encoded: EncodedContent, options: DecodingOptions = {}): Promise<DecodedContent> {
+export async function decodeContent(
+  encoded: EncodedContent,
+  options: DecodingOptions = {},
+): Promise<DecodedContent> {
   const { base64, format, schemaHeader, subject, wholeSize } = encoded;
   const { content = detectFormat(base64, schemaHeader), isReadable = true } = options;
   if (base64 === null) return EMPTY_CONTENT;
@@ -67,7 +90,10 @@ export async function decodeContent(encoded: EncodedContent, options: DecodingOp
     const { id, data } = content.schema;
     const schema = await fetchSchema(id, subject);
     if (wholeSize !== undefined && schema.schemaType !== 'JSON') return EMPTY_CONTENT;
-    const decoded = schema.schemaType === 'JSON' ? { json: UTF8_DECODER.decode(data) } : await decode(schema, data, isReadable);
+    const decoded =
+      schema.schemaType === 'JSON'
+        ? { json: UTF8_DECODER.decode(data) }
+        : await decode(schema, data, isReadable);
     return { ...decoded, text: decoded.json };
   } catch (error) {
     return { problem: getErrorMessage(error) };

@@ -1,11 +1,17 @@
 /**
- * A worker that converts records by their schema or format. One of the libraries compiles functions from schemas, which the
- * page's content security policy forbids. The worker's own policy permits this, but forbids all network requests. The page
- * terminates a worker that does not finish a record.
+ * A worker that converts records by their schema or format. One of the libraries compiles functions
+ * from schemas, which the page's content security policy forbids. The worker's own policy permits
+ * this, but forbids all network requests. The page terminates a worker that does not finish a
+ * record.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { DecodeOptions, JsonNamePairs, RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
+import type {
+  DecodeOptions,
+  JsonNamePairs,
+  RecordCodec,
+  WholeSchema,
+} from '../../registry/records/codec.ts';
 import { loadSchemaCodec } from '../../registry/records/codecs.ts';
 import { loadFormatCodec, loadProtoOutline } from '../../registry/records/plain/codecs.ts';
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
@@ -53,7 +59,10 @@ export interface DecoderResult {
   readonly problem?: string;
 }
 
-/** The worker reports after this time, so that the page can tell many records from one that never ends. */
+/**
+ * The worker reports after this time, so that the page can tell many records from one that never
+ * ends.
+ */
 const REPORT_INTERVAL_MS = 50;
 
 const codecs = new Map<number, Promise<RecordCodec>>();
@@ -80,7 +89,9 @@ async function runTask(task: DecoderTask): Promise<DecoderResult> {
   const { id } = task;
   try {
     if ('outline' in task) {
-      const parseOutline = task.isAvro ? (await import('./avro-outline.ts')).parseAvroOutline : loadProtoOutline;
+      const parseOutline = task.isAvro
+        ? (await import('./avro-outline.ts')).parseAvroOutline
+        : loadProtoOutline;
       return { id, content: await parseOutline(task.outline) };
     }
     const { codecId, encoding, work: operation } = task;
@@ -93,22 +104,32 @@ async function runTask(task: DecoderTask): Promise<DecoderResult> {
   }
 }
 
-function runOperation(operation: CodecOperation, codec: RecordCodec): NonNullable<DecoderResult['content']> {
-  if ('decode' in operation)
+function runOperation(
+  operation: CodecOperation,
+  codec: RecordCodec,
+): NonNullable<DecoderResult['content']> {
+  if ('decode' in operation) {
     return {
       json: codec.decode(operation.decode, operation),
       jsonNames: getOrAdd(jsonNamesByCodec, codec, () => codec.jsonNames?.()),
     };
+  }
   if ('encode' in operation) return codec.encode(operation.encode, operation.message);
   const { draft, message } = operation;
   const { names = [], readName: readMessageName } = codec.messages ?? {};
-  if (draft === undefined) return { json: codec.buildExample(message), messages: names, message: message ?? names[0] };
+  if (draft === undefined) {
+    return { json: codec.buildExample(message), messages: names, message: message ?? names[0] };
+  }
   const name = readMessageName?.(draft);
   return { json: decodeForEditing(draft, codec, name), messages: names, message: name };
 }
 
 /** The readable form of a record, unless it would be encoded as other data. */
-function decodeForEditing(data: Uint8Array, codec: RecordCodec, message: string | undefined): string {
+function decodeForEditing(
+  data: Uint8Array,
+  codec: RecordCodec,
+  message: string | undefined,
+): string {
   const readableJson = codec.decode(data, { isReadable: true });
   try {
     if (String(codec.encode(readableJson, message)) === String(data)) return readableJson;

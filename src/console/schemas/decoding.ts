@@ -11,7 +11,10 @@ import type {
   CodecOperation,
 } from './decoder.ts';
 
-/** The longest time without a response. Only the first record takes more than a moment, because the worker loads its library. */
+/**
+ * The longest time without a response. Only the first record takes more than a moment, because the
+ * worker loads its library.
+ */
 const TIMEOUT_MS = 5000;
 
 let worker: Worker | undefined;
@@ -23,24 +26,42 @@ const codecIdByEncoding = new WeakMap<Encoding, number>();
 const resolverByTaskId = new Map<number, (result: Omit<DecoderResult, 'id'>) => void>();
 
 /** Rejects if the bytes do not match the schema or format. */
-export const decode = (encoding: Encoding, bytes: Uint8Array<ArrayBuffer>, isReadable: boolean): Promise<DecodedRecord> =>
+export const decode = (
+  encoding: Encoding,
+  bytes: Uint8Array<ArrayBuffer>,
+  isReadable: boolean,
+): Promise<DecodedRecord> =>
   convert(encoding, { decode: bytes, isReadable }) as Promise<DecodedRecord>;
 
 /** Rejects with an error that names the wrong field. */
-export const encode = (encoding: Encoding, json: string, message?: string): Promise<Uint8Array<ArrayBuffer>> =>
+export const encode = (
+  encoding: Encoding,
+  json: string,
+  message?: string,
+): Promise<Uint8Array<ArrayBuffer>> =>
   convert(encoding, { encode: json, message }) as Promise<Uint8Array<ArrayBuffer>>;
 
 /** Returns the JSON with which a form begins: that of `data`, or an example. */
-export const createRecordDraft = (encoding: Encoding, data?: Uint8Array<ArrayBuffer>, message?: string): Promise<RecordDraft> =>
-  convert(encoding, { draft: data, message }) as Promise<RecordDraft>;
+export const createRecordDraft = (
+  encoding: Encoding,
+  data?: Uint8Array<ArrayBuffer>,
+  message?: string,
+): Promise<RecordDraft> => convert(encoding, { draft: data, message }) as Promise<RecordDraft>;
 
 export const parseSchemaOutline = (schema: string, isAvro = false): Promise<SchemaOutline> =>
   sendToWorker({ outline: schema, isAvro }) as Promise<SchemaOutline>;
 
-/** The worker keeps a codec for each number. The registry's ids would not do, because each context has the same ones. */
-export const getCodecId = (encoding: Encoding): number => getOrAdd(codecIdByEncoding, encoding, () => ++lastId);
+/**
+ * The worker keeps a codec for each number. The registry's ids would not do, because each context
+ * has the same ones.
+ */
+export const getCodecId = (encoding: Encoding): number =>
+  getOrAdd(codecIdByEncoding, encoding, () => ++lastId);
 
-const convert = (encoding: Encoding, operation: CodecOperation): Promise<DecoderResult['content']> =>
+const convert = (
+  encoding: Encoding,
+  operation: CodecOperation,
+): Promise<DecoderResult['content']> =>
   sendToWorker({ codecId: getCodecId(encoding), encoding, work: operation });
 
 async function sendToWorker(request: DecoderRequest): Promise<DecoderResult['content']> {
@@ -62,7 +83,10 @@ function flushTasks(): void {
 
 function resetResponseTimeout(): void {
   clearTimeout(timer);
-  timer = resolverByTaskId.size === 0 ? undefined : setTimeout(() => terminateWorker('The decoder timed out'), TIMEOUT_MS);
+  timer =
+    resolverByTaskId.size === 0
+      ? undefined
+      : setTimeout(() => terminateWorker('The decoder timed out'), TIMEOUT_MS);
 }
 
 function startWorker(): Worker {

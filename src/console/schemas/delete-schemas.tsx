@@ -33,19 +33,35 @@ export function DeleteSchemas({
 }: DeleteSchemasProps): JSX.Element {
   const { referencedBy } = displayedVersion;
   const version = isWholeSubject ? undefined : displayedVersion.version;
-  const affectedVersions = versions.filter((versionInfo) => version === undefined || versionInfo.version === version);
+  const affectedVersions = versions.filter(
+    (versionInfo) => version === undefined || versionInfo.version === version,
+  );
   const isDeleted = affectedVersions.every((versionInfo) => versionInfo.isDeleted);
   const [isPermanent, setPermanent] = useState(isDeleted);
   const { value: topics, error } = usePolledResource<TopicList>('topics');
-  const topic = topics?.topics.find(({ name }) => subject === `${name}-key` || subject === `${name}-value`);
-  const name = version === undefined ? sanitizeLine(subject) : `version ${version} of ${sanitizeLine(subject)}`;
+  const topic = topics?.topics.find(
+    ({ name }) => subject === `${name}-key` || subject === `${name}-value`,
+  );
+  const name =
+    version === undefined
+      ? sanitizeLine(subject)
+      : `version ${version} of ${sanitizeLine(subject)}`;
   const referrerCountBySubject = new Map<string, number>();
-  for (const referrer of referencedBy)
-    referrerCountBySubject.set(referrer.subject, (referrerCountBySubject.get(referrer.subject) ?? 0) + 1);
+  for (const referrer of referencedBy) {
+    referrerCountBySubject.set(
+      referrer.subject,
+      (referrerCountBySubject.get(referrer.subject) ?? 0) + 1,
+    );
+  }
   const remove = async (): Promise<void> => {
-    await requestApi(encodeApiPath`subjects/${subject}`, { method: 'DELETE', query: { version, permanent: isPermanent } });
+    await requestApi(encodeApiPath`subjects/${subject}`, {
+      method: 'DELETE',
+      query: { version, permanent: isPermanent },
+    });
     notify(`Deleted ${name}`);
-    if (version === undefined || (isPermanent && versions.length === 1)) return navigate(buildPageUrl(['schemas']));
+    if (version === undefined || (isPermanent && versions.length === 1)) {
+      return navigate(buildPageUrl(['schemas']));
+    }
     updateQueryParams({ version: undefined, since: undefined });
     onDeleted();
   };
@@ -73,16 +89,22 @@ export function DeleteSchemas({
             {isPermanent ? ', which may need these schemas.' : '.'}
           </p>
         )}
-        {referencedBy.length > 0 && affectedVersions.some((versionInfo) => versionInfo.version === displayedVersion.version) && (
-          <p>
-            <strong>{formatCountWithNoun(referencedBy.length, 'schema')}</strong> must be deleted first, because they refer to
-            version {displayedVersion.version}:{' '}
-            {[...referrerCountBySubject]
-              .map(([name, count]) => `${formatCountWithNoun(count, 'version')} of ${sanitizeLine(name)}`)
-              .join(', ')}
-            .
-          </p>
-        )}
+        {referencedBy.length > 0 &&
+          affectedVersions.some(
+            (versionInfo) => versionInfo.version === displayedVersion.version,
+          ) && (
+            <p>
+              <strong>{formatCountWithNoun(referencedBy.length, 'schema')}</strong> must be deleted
+              first, because they refer to version {displayedVersion.version}:{' '}
+              {[...referrerCountBySubject]
+                .map(
+                  ([name, count]) =>
+                    `${formatCountWithNoun(count, 'version')} of ${sanitizeLine(name)}`,
+                )
+                .join(', ')}
+              .
+            </p>
+          )}
         <CheckField isChecked={isPermanent} isDisabled={isDeleted} onChange={setPermanent}>
           Delete permanently
         </CheckField>

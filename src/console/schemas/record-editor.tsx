@@ -1,10 +1,17 @@
-/** A field for a key or value that is written with a schema or in a format. It is validated while the user types. */
+/**
+ * A field for a key or value that is written with a schema or in a format. It is validated while
+ * the user types.
+ */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { bytesToBase64 } from '../../basics/browser-base64.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { SubjectDescription, VersionDescription } from '../../control/operations/schemas.ts';
-import { type DataFormat, displayTextToJson, jsonToDisplayText } from '../../registry/records/plain/data-format.ts';
+import {
+  type DataFormat,
+  displayTextToJson,
+  jsonToDisplayText,
+} from '../../registry/records/plain/data-format.ts';
 import { prettyPrintSchema } from '../../registry/schema-text.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { detectFormat, isJson } from '../messages/format.ts';
@@ -17,7 +24,9 @@ import { fetchSchema } from './registry.ts';
 interface RecordEditorProps {
   readonly label: string;
   readonly rows: number;
-  /** A format, or the subject whose latest version is used unless the record already has a schema. */
+  /**
+   * A format, or the subject whose latest version is used unless the record already has a schema.
+   */
   readonly source: DataFormat | string;
   /** An existing record. */
   readonly base64: string | null;
@@ -34,20 +43,39 @@ interface LoadedDraft extends RecordDraft {
   readonly encoding: Encoding;
 }
 
-export function RecordEditor({ label, rows, source, base64, onChange, onNull, children }: RecordEditorProps): JSX.Element {
+export function RecordEditor({
+  label,
+  rows,
+  source,
+  base64,
+  onChange,
+  onNull,
+  children,
+}: RecordEditorProps): JSX.Element {
   const [loadedDraft, setLoadedDraft] = useState<LoadedDraft | undefined>();
   const [text, setText] = useState('');
   const [problem, setProblem] = useState<string | undefined>();
-  /** Undefined once the editor is closed, because a late result would replace what the user has chosen since. */
+  /**
+   * Undefined once the editor is closed, because a late result would replace what the user has
+   * chosen since.
+   */
   const latestText = useRef<string | undefined>('');
   const format = typeof source === 'string' ? undefined : source;
 
-  const updateAndEncode = ({ id, encoding }: LoadedDraft, inputText: string, message: string | undefined): void => {
+  const updateAndEncode = (
+    { id, encoding }: LoadedDraft,
+    inputText: string,
+    message: string | undefined,
+  ): void => {
     setText(inputText);
     latestText.current = inputText;
     onChange(undefined);
     const isLatest = (): boolean => latestText.current === inputText;
-    encode(encoding, format === undefined ? inputText : displayTextToJson(format, inputText), message).then(
+    encode(
+      encoding,
+      format === undefined ? inputText : displayTextToJson(format, inputText),
+      message,
+    ).then(
       (data) => {
         if (!isLatest()) return;
         setProblem(undefined);
@@ -66,7 +94,8 @@ export function RecordEditor({ label, rows, source, base64, onChange, onNull, ch
     const inputText = toEditableText(draft.json, format);
     setLoadedDraft(draft);
     if (data === undefined) return updateAndEncode(draft, inputText, draft.message);
-    // Until the user changes something, an existing record stays as it is, with fields that the schema does not know.
+    // Until the user changes something, an existing record stays as it is, with fields that the
+    // schema does not know.
     setText(inputText);
     onChange(base64 ?? undefined);
   };
@@ -96,7 +125,9 @@ export function RecordEditor({ label, rows, source, base64, onChange, onNull, ch
         rows={rows}
         isDisabled={loadedDraft === undefined}
         value={text}
-        onChange={(newText) => loadedDraft !== undefined && updateAndEncode(loadedDraft, newText, message)}
+        onChange={(newText) =>
+          loadedDraft !== undefined && updateAndEncode(loadedDraft, newText, message)
+        }
       >
         <button type="button" class="quiet null" onClick={onNull}>
           Set to null
@@ -123,9 +154,15 @@ export function RecordEditor({ label, rows, source, base64, onChange, onNull, ch
 async function resolveEncoding(
   source: DataFormat | string,
   base64: string | null,
-): Promise<Pick<LoadedDraft, 'id' | 'encoding'> & { readonly existingData: Uint8Array<ArrayBuffer> | undefined }> {
+): Promise<
+  Pick<LoadedDraft, 'id' | 'encoding'> & {
+    readonly existingData: Uint8Array<ArrayBuffer> | undefined;
+  }
+> {
   const { schema, bytes } = detectFormat(base64);
-  if (typeof source !== 'string') return { id: undefined, encoding: source, existingData: base64 === null ? undefined : bytes };
+  if (typeof source !== 'string') {
+    return { id: undefined, encoding: source, existingData: base64 === null ? undefined : bytes };
+  }
   const id = typeof schema?.id === 'number' ? schema.id : await fetchLatestSchemaId(source);
   return { id, encoding: await fetchSchema(id, source), existingData: schema?.data };
 }
@@ -140,7 +177,11 @@ function toEditableText(json: string, format: DataFormat | undefined): string {
 async function fetchLatestSchemaId(subject: string): Promise<number> {
   const { versions } = await requestApi<SubjectDescription>(encodeApiPath`subjects/${subject}`);
   const latestVersion = versions.findLast(({ isDeleted }) => !isDeleted)?.version ?? 1;
-  return (await requestApi<VersionDescription>(encodeApiPath`subjects/${subject}/versions/${String(latestVersion)}`)).id;
+  return (
+    await requestApi<VersionDescription>(
+      encodeApiPath`subjects/${subject}/versions/${String(latestVersion)}`,
+    )
+  ).id;
 }
 
 function prependSchemaId(id: number, data: Uint8Array): Uint8Array {

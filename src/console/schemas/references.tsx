@@ -17,7 +17,10 @@ interface Reference {
 export function References({ version }: { readonly version: VersionDescription }): JSX.Element {
   const { subject, references, referencedBy } = version;
   const rows: readonly Reference[] = [
-    ...references.map((reference) => ({ ...reference, subject: resolveRelativeSubject(subject, reference.subject) })),
+    ...references.map((reference) => ({
+      ...reference,
+      subject: resolveRelativeSubject(subject, reference.subject),
+    })),
     ...referencedBy,
   ];
   return (
@@ -26,8 +29,14 @@ export function References({ version }: { readonly version: VersionDescription }
       columns={COLUMNS}
       rows={rows}
       getRowKey={(reference) => `${reference.name ?? ''} ${reference.subject} ${reference.version}`}
-      getRowUrl={(reference) => buildPageUrl(['schemas', reference.subject], { version: reference.version })}
-      emptyState={<EmptyState title={`Version ${version.version} refers to no other schema, and no schema refers to it`} />}
+      getRowUrl={(reference) =>
+        buildPageUrl(['schemas', reference.subject], { version: reference.version })
+      }
+      emptyState={
+        <EmptyState
+          title={`Version ${version.version} refers to no other schema, and no schema refers to it`}
+        />
+      }
     />
   );
 }
@@ -43,7 +52,12 @@ const COLUMNS: readonly Column<Reference>[] = [
       </bdi>
     ),
   },
-  { title: 'Version', isNumber: true, sortBy: ({ version }) => version, renderCell: ({ version }) => version },
+  {
+    title: 'Version',
+    isNumber: true,
+    sortBy: ({ version }) => version,
+    renderCell: ({ version }) => version,
+  },
   {
     title: 'Direction',
     growFactor: 2,

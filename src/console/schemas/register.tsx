@@ -29,14 +29,22 @@ interface Reference {
 
 const EMPTY_REFERENCE: Reference = { name: '', subject: '', version: '1' };
 
-export function RegisterSchemaDialog({ baseVersion, onClose, onRegistered }: RegisterSchemaDialogProps): JSX.Element {
+export function RegisterSchemaDialog({
+  baseVersion,
+  onClose,
+  onRegistered,
+}: RegisterSchemaDialogProps): JSX.Element {
   const [subject, setSubject] = useState(baseVersion?.subject ?? '');
   const [schemaType, setType] = useState<SchemaType>(baseVersion?.schemaType ?? 'AVRO');
   const [schema, setSchema] = useState(() =>
     baseVersion === undefined ? '' : prettyPrintSchema(baseVersion.schemaType, baseVersion.schema),
   );
   const [references, setReferences] = useState<readonly Reference[]>(
-    () => baseVersion?.references.map((reference) => ({ ...reference, version: String(reference.version) })) ?? [],
+    () =>
+      baseVersion?.references.map((reference) => ({
+        ...reference,
+        version: String(reference.version),
+      })) ?? [],
   );
   const editor = useRef<HTMLTextAreaElement>(null);
   const body = useMemo(
@@ -51,10 +59,13 @@ export function RegisterSchemaDialog({ baseVersion, onClose, onRegistered }: Reg
   );
   const check = useCompatibilityCheck(subject, body);
   const register = async (): Promise<void> => {
-    const { version } = await requestApi<{ readonly version: number }>(encodeApiPath`subjects/${subject}/versions`, {
-      method: 'POST',
-      body,
-    });
+    const { version } = await requestApi<{ readonly version: number }>(
+      encodeApiPath`subjects/${subject}/versions`,
+      {
+        method: 'POST',
+        body,
+      },
+    );
     notify(`Registered version ${version} of ${sanitizeLine(subject)}`);
     onRegistered?.();
     navigate(buildPageUrl(['schemas', subject], { version }));
@@ -70,11 +81,20 @@ export function RegisterSchemaDialog({ baseVersion, onClose, onRegistered }: Reg
   };
   return (
     <Dialog
-      title={baseVersion === undefined ? 'Register a schema' : `Register a version of ${sanitizeLine(subject)}`}
+      title={
+        baseVersion === undefined
+          ? 'Register a schema'
+          : `Register a version of ${sanitizeLine(subject)}`
+      }
       class="wide"
       onClose={onClose}
     >
-      <ChangeForm label="Register" onSubmit={register} onClose={onClose} isDisabled={subject === '' || schema.trim() === ''}>
+      <ChangeForm
+        label="Register"
+        onSubmit={register}
+        onClose={onClose}
+        isDisabled={subject === '' || schema.trim() === ''}
+      >
         {baseVersion === undefined && (
           <div class="fields">
             <TextField
@@ -84,7 +104,12 @@ export function RegisterSchemaDialog({ baseVersion, onClose, onRegistered }: Reg
               required
               hint="For the values of the topic orders: orders-value"
             />
-            <SelectField label="Type" value={schemaType} options={SCHEMA_TYPE_LABELS} onChange={(type) => setType(type)} />
+            <SelectField
+              label="Type"
+              value={schemaType}
+              options={SCHEMA_TYPE_LABELS}
+              onChange={(type) => setType(type)}
+            />
           </div>
         )}
         <Field label="Schema">
@@ -106,8 +131,16 @@ export function RegisterSchemaDialog({ baseVersion, onClose, onRegistered }: Reg
             setReferences(references.with(index, { ...reference, ...changes }));
           return (
             <div class="fields" key={index}>
-              <TextField label="Name in the schema" value={reference.name} onChange={(name) => updateReference({ name })} />
-              <TextField label="Subject" value={reference.subject} onChange={(subject) => updateReference({ subject })} />
+              <TextField
+                label="Name in the schema"
+                value={reference.name}
+                onChange={(name) => updateReference({ name })}
+              />
+              <TextField
+                label="Subject"
+                value={reference.subject}
+                onChange={(subject) => updateReference({ subject })}
+              />
               <TextField
                 label="Version"
                 type="number"
@@ -128,13 +161,20 @@ export function RegisterSchemaDialog({ baseVersion, onClose, onRegistered }: Reg
   );
 }
 
-type CompatibilityCheck = { readonly isCompatible: boolean; readonly messages: readonly string[] } | { readonly error: Error };
+type CompatibilityCheck =
+  | { readonly isCompatible: boolean; readonly messages: readonly string[] }
+  | { readonly error: Error };
 
 const DEBOUNCE_MS = 300;
 
 /** Asks the registry when the user pauses. Returns undefined until it has responded. */
-function useCompatibilityCheck(subject: string, body: { readonly schema: string }): CompatibilityCheck | undefined {
-  const [check, setCheck] = useState<{ readonly checkedBody: object; readonly result: CompatibilityCheck } | undefined>();
+function useCompatibilityCheck(
+  subject: string,
+  body: { readonly schema: string },
+): CompatibilityCheck | undefined {
+  const [check, setCheck] = useState<
+    { readonly checkedBody: object; readonly result: CompatibilityCheck } | undefined
+  >();
   useEffect(() => {
     if (subject === '' || body.schema.trim() === '') return;
     const abortController = new AbortController();
@@ -146,7 +186,9 @@ function useCompatibilityCheck(subject: string, body: { readonly schema: string 
       }).then(
         (result) => setCheck({ checkedBody: body, result }),
         (error: unknown) => {
-          if (!abortController.signal.aborted) setCheck({ checkedBody: body, result: { error: error as Error } });
+          if (!abortController.signal.aborted) {
+            setCheck({ checkedBody: body, result: { error: error as Error } });
+          }
         },
       );
     }, DEBOUNCE_MS);
@@ -167,22 +209,26 @@ interface VerdictProps {
 /** The registry's messages. Those about a place in the schema select it. */
 function Verdict({ check, schema, onSelect }: VerdictProps): JSX.Element {
   if (check === undefined) return <p class="dim" role="status" />;
-  if ('error' in check)
+  if ('error' in check) {
     return (
       <p class="error" role="status">
         {sanitizeText(check.error.message)}
       </p>
     );
-  if (check.isCompatible)
+  }
+  if (check.isCompatible) {
     return (
       <p class="good" role="status">
         Valid and compatible
       </p>
     );
+  }
   const { version, problems } = parseSchemaProblems(check.messages, schema);
   return (
     <div class="error" role="status">
-      {version === undefined ? 'The registry refuses this schema' : `Incompatible with version ${version}`}
+      {version === undefined
+        ? 'The registry refuses this schema'
+        : `Incompatible with version ${version}`}
       <ul class="problems">
         {problems.map(({ text, range }) => (
           <li key={text}>

@@ -1,13 +1,16 @@
 /**
- * Loads schemas by id. The broker sends the requests to the schema registry, so the page needs neither access to the registry nor
- * its password.
+ * Loads schemas by id. The broker sends the requests to the schema registry, so the page needs
+ * neither access to the registry nor its password.
  */
 import type { WholeSchema } from '../../registry/records/codec.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 
-const NO_REGISTRY_MESSAGE = 'To decode this data, start the broker with --schema-registry and the URL of your schema registry.';
+const NO_REGISTRY_MESSAGE =
+  'To decode this data, start the broker with --schema-registry and the URL of your schema registry.';
+
 /**
- * A failed request is repeated after this time, because the registry may have recovered, or the schema may have been registered.
+ * A failed request is repeated after this time, because the registry may have recovered, or the
+ * schema may have been registered.
  */
 const RETRY_DELAY_MS = 10_000;
 

@@ -21,12 +21,20 @@ interface SchemaViewProps {
 export function SchemaView({ subject, displayedVersion }: SchemaViewProps): JSX.Element {
   const { since: baseVersionParam = '' } = currentLocation.value.query;
   const { value: baseVersion, error } = usePolledResource<VersionDescription>(
-    baseVersionParam === '' ? undefined : encodeApiPath`subjects/${subject.subject}/versions/${baseVersionParam}`,
+    baseVersionParam === ''
+      ? undefined
+      : encodeApiPath`subjects/${subject.subject}/versions/${baseVersionParam}`,
     60_000,
   );
-  const text = useMemo(() => prettyPrintSchema(displayedVersion.schemaType, displayedVersion.schema), [displayedVersion.schema]);
+  const text = useMemo(
+    () => prettyPrintSchema(displayedVersion.schemaType, displayedVersion.schema),
+    [displayedVersion.schema],
+  );
   const versions = subject.versions.toReversed();
-  const formatVersionLabel = ({ version, isDeleted }: SubjectDescription['versions'][number]): string =>
+  const formatVersionLabel = ({
+    version,
+    isDeleted,
+  }: SubjectDescription['versions'][number]): string =>
     `${version}${version === versions[0]?.version ? ' (latest)' : ''}${isDeleted ? ' (deleted)' : ''}`;
   return (
     <>
@@ -35,7 +43,8 @@ export function SchemaView({ subject, displayedVersion }: SchemaViewProps): JSX.
           aria-label="Version"
           value={String(displayedVersion.version)}
           options={versions.map(
-            (versionInfo) => [String(versionInfo.version), `Version ${formatVersionLabel(versionInfo)}`] as const,
+            (versionInfo) =>
+              [String(versionInfo.version), `Version ${formatVersionLabel(versionInfo)}`] as const,
           )}
           onChange={(version) => updateQueryParams({ version })}
         />
@@ -49,7 +58,10 @@ export function SchemaView({ subject, displayedVersion }: SchemaViewProps): JSX.
                 .filter(({ version }) => version !== displayedVersion.version)
                 .map(
                   (versionInfo) =>
-                    [String(versionInfo.version), `Changes since version ${formatVersionLabel(versionInfo)}`] as const,
+                    [
+                      String(versionInfo.version),
+                      `Changes since version ${formatVersionLabel(versionInfo)}`,
+                    ] as const,
                 ),
             ]}
             onChange={(version) => updateQueryParams({ since: version })}
@@ -60,7 +72,12 @@ export function SchemaView({ subject, displayedVersion }: SchemaViewProps): JSX.
       </div>
       {error !== undefined && <ErrorAlert error={error} />}
       {baseVersionParam === '' ? (
-        <pre class="schema" tabIndex={0} role="region" aria-label={`Schema of version ${displayedVersion.version}`}>
+        <pre
+          class="schema"
+          tabIndex={0}
+          role="region"
+          aria-label={`Schema of version ${displayedVersion.version}`}
+        >
           <HighlightedSchema text={text} schemaType={displayedVersion.schemaType} />
         </pre>
       ) : (
@@ -76,7 +93,13 @@ export function SchemaView({ subject, displayedVersion }: SchemaViewProps): JSX.
   );
 }
 
-function HighlightedSchema({ text, schemaType }: { readonly text: string; readonly schemaType: string }): JSX.Element {
+function HighlightedSchema({
+  text,
+  schemaType,
+}: {
+  readonly text: string;
+  readonly schemaType: string;
+}): JSX.Element {
   return useMemo(
     () => (
       <>
@@ -124,7 +147,11 @@ function SchemaDiff({ oldText, newText, schemaType }: SchemaDiffProps): JSX.Elem
       </p>
       <pre class="schema" tabIndex={0} role="region" aria-label="Differences">
         {sections.map((section, index) => (
-          <DiffSectionLines key={`${oldText.length} ${newText.length} ${index}`} section={section} schemaType={schemaType} />
+          <DiffSectionLines
+            key={`${oldText.length} ${newText.length} ${index}`}
+            section={section}
+            schemaType={schemaType}
+          />
         ))}
       </pre>
     </>
@@ -139,12 +166,13 @@ function DiffSectionLines({
   readonly schemaType: string;
 }): JSX.Element {
   const [isOpen, setOpen] = useState(!isFolded);
-  if (!isOpen)
+  if (!isOpen) {
     return (
       <button class="quiet" onClick={() => setOpen(true)}>
         … {formatCountWithNoun(lines.length, 'unchanged line')}
       </button>
     );
+  }
   return (
     <>
       {lines.map(({ text, change }, index) =>
@@ -165,13 +193,19 @@ function splitIntoSections(lines: readonly DiffLine[]): readonly DiffSection[] {
   const sections: { readonly lines: DiffLine[]; readonly isFolded: boolean }[] = [];
   let lastChangeIndex = Number.NEGATIVE_INFINITY;
   const nextChangeIndexes: number[] = [];
-  for (let index = lines.length - 1, nextChangeIndex = Number.POSITIVE_INFINITY; index >= 0; index--) {
+  for (
+    let index = lines.length - 1, nextChangeIndex = Number.POSITIVE_INFINITY;
+    index >= 0;
+    index--
+  ) {
     if (lines[index]?.change !== undefined) nextChangeIndex = index;
     nextChangeIndexes[index] = nextChangeIndex;
   }
   for (const [index, diffLine] of lines.entries()) {
     if (diffLine.change !== undefined) lastChangeIndex = index;
-    const isFolded = index - lastChangeIndex > CONTEXT_LINES && (nextChangeIndexes[index] ?? 0) - index > CONTEXT_LINES;
+    const isFolded =
+      index - lastChangeIndex > CONTEXT_LINES &&
+      (nextChangeIndexes[index] ?? 0) - index > CONTEXT_LINES;
     const lastSection = sections.at(-1);
     if (lastSection?.isFolded === isFolded) lastSection.lines.push(diffLine);
     else sections.push({ lines: [diffLine], isFolded });

@@ -16,15 +16,22 @@ export function SchemaWithId({ id }: { readonly id: string }): JSX.Element {
   const { value, error } = usePolledResource<Versions>(encodeApiPath`schemas/${id}/versions`);
   const onlyVersion = value?.versions.length === 1 ? value.versions[0] : undefined;
   useEffect(() => {
-    if (onlyVersion !== undefined)
-      navigate(buildPageUrl(['schemas', onlyVersion.subject], { version: onlyVersion.version }), { replace: true });
+    if (onlyVersion !== undefined) {
+      navigate(buildPageUrl(['schemas', onlyVersion.subject], { version: onlyVersion.version }), {
+        replace: true,
+      });
+    }
   }, [onlyVersion]);
   return (
     <Page title={`Schema ${id}`} parentLink={{ title: 'Schemas', url: buildPageUrl(['schemas']) }}>
       {error !== undefined && <ErrorAlert error={error} />}
       {value !== undefined && onlyVersion === undefined && (
         <EmptyState
-          title={value.versions.length === 0 ? 'The subject of this schema is deleted' : 'Several subjects have this schema'}
+          title={
+            value.versions.length === 0
+              ? 'The subject of this schema is deleted'
+              : 'Several subjects have this schema'
+          }
         >
           {value.versions.map(({ subject, version }) => (
             <p key={`${subject} ${version}`}>

@@ -36,7 +36,10 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
     value: description,
     error,
     refresh,
-  } = usePolledResource<SubjectDescription>(encodeApiPath`subjects/${subject}`, SUBJECT_POLL_INTERVAL_MS);
+  } = usePolledResource<SubjectDescription>(
+    encodeApiPath`subjects/${subject}`,
+    SUBJECT_POLL_INTERVAL_MS,
+  );
   const { version = findLatestVersion(description) } = currentLocation.value.query;
   const { value: displayedVersion, error: versionError } = usePolledResource<VersionDescription>(
     version === undefined ? undefined : encodeApiPath`subjects/${subject}/versions/${version}`,
@@ -48,13 +51,18 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
   const [openDialog, setOpenDialog] = useState<DialogKind | undefined>();
   const close = (): void => setOpenDialog(undefined);
   const referenceCount =
-    displayedVersion === undefined ? 0 : displayedVersion.references.length + displayedVersion.referencedBy.length;
+    displayedVersion === undefined
+      ? 0
+      : displayedVersion.references.length + displayedVersion.referencedBy.length;
   const titles = {
     '': 'Schema',
-    references: referenceCount === 0 ? 'References' : formatCountWithNoun(referenceCount, 'reference'),
+    references:
+      referenceCount === 0 ? 'References' : formatCountWithNoun(referenceCount, 'reference'),
     topics: 'Topics',
   };
-  const tabs = buildTabs(['schemas', subject], view, titles, { version: currentLocation.value.query['version'] });
+  const tabs = buildTabs(['schemas', subject], view, titles, {
+    version: currentLocation.value.query['version'],
+  });
   return (
     <Page
       title={sanitizeLine(subject)}
@@ -82,8 +90,16 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
               label="Change the subject"
               items={[
                 { text: 'Compatibility level …', run: () => setOpenDialog('level') },
-                { text: `Delete version ${version} …`, isDangerous: true, run: () => setOpenDialog('version') },
-                { text: 'Delete the subject …', isDangerous: true, run: () => setOpenDialog('subject') },
+                {
+                  text: `Delete version ${version} …`,
+                  isDangerous: true,
+                  run: () => setOpenDialog('version'),
+                },
+                {
+                  text: 'Delete the subject …',
+                  isDangerous: true,
+                  run: () => setOpenDialog('subject'),
+                },
               ]}
             />
             <button class="main" onClick={() => setOpenDialog('register')}>
@@ -94,14 +110,20 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
       }
       tabs={tabs}
     >
-      {(error ?? versionError) !== undefined && <ErrorAlert error={(error ?? versionError) as Error} />}
+      {(error ?? versionError) !== undefined && (
+        <ErrorAlert error={(error ?? versionError) as Error} />
+      )}
       {description !== undefined && displayedVersion !== undefined && (
         <>
           {view === '' && <SchemaView subject={description} displayedVersion={displayedVersion} />}
           {view === 'references' && <References version={displayedVersion} />}
           {view === 'topics' && <SubjectTopics version={displayedVersion} />}
           {openDialog === 'register' && (
-            <RegisterSchemaDialog onClose={close} onRegistered={refresh} baseVersion={displayedVersion} />
+            <RegisterSchemaDialog
+              onClose={close}
+              onRegistered={refresh}
+              baseVersion={displayedVersion}
+            />
           )}
           {(openDialog === 'version' || openDialog === 'subject') && (
             <DeleteSchemas
@@ -128,6 +150,7 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
 
 /** The latest version that is not deleted, or else the latest one. */
 function findLatestVersion(subject: SubjectDescription | undefined): string | undefined {
-  const latest = subject?.versions.findLast(({ isDeleted }) => !isDeleted) ?? subject?.versions.at(-1);
+  const latest =
+    subject?.versions.findLast(({ isDeleted }) => !isDeleted) ?? subject?.versions.at(-1);
   return latest && String(latest.version);
 }

@@ -1,4 +1,6 @@
-/** Lists the topics that use a subject: by its name, and by the schema ids in their newest records. */
+/**
+ * Lists the topics that use a subject: by its name, and by the schema ids in their newest records.
+ */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { VersionDescription } from '../../control/operations/schemas.ts';
@@ -24,12 +26,18 @@ interface SearchState {
 
 const INITIAL_SEARCH_STATE: SearchState = { uses: [], searchedCount: 0, topicCount: 0 };
 
-export function SubjectTopics({ version: { subject } }: { readonly version: VersionDescription }): JSX.Element {
+export function SubjectTopics({
+  version: { subject },
+}: {
+  readonly version: VersionDescription;
+}): JSX.Element {
   const [{ uses, searchedCount, topicCount, error }, setSearch] = useState(INITIAL_SEARCH_STATE);
   useEffect(() => {
     const abortController = new AbortController();
     searchTopics(subject, abortController.signal, setSearch).catch((caughtError: unknown) => {
-      if (!abortController.signal.aborted) setSearch((previousState) => ({ ...previousState, error: caughtError as Error }));
+      if (!abortController.signal.aborted) {
+        setSearch((previousState) => ({ ...previousState, error: caughtError as Error }));
+      }
     });
     return () => abortController.abort();
   }, [subject]);
@@ -64,11 +72,15 @@ async function searchTopics(
   const { topics } = await requestApi<TopicNames>('topic-names', { signal });
   const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name);
   const scoreSimilarity = (name: string): number => +subject.startsWith(name);
-  const pendingTopics = names.toSorted((a, b) => scoreSimilarity(b) - scoreSimilarity(a)).slice(0, MAX_TOPICS);
+  const pendingTopics = names
+    .toSorted((a, b) => scoreSimilarity(b) - scoreSimilarity(a))
+    .slice(0, MAX_TOPICS);
   updateState(() => ({ ...INITIAL_SEARCH_STATE, topicCount: names.length }));
   while (pendingTopics.length > 0) {
     const usesPerTopic = await Promise.all(
-      pendingTopics.splice(0, SEARCH_CONCURRENCY).map((topic) => findSubjectUsesInTopic(topic, subject, signal)),
+      pendingTopics
+        .splice(0, SEARCH_CONCURRENCY)
+        .map((topic) => findSubjectUsesInTopic(topic, subject, signal)),
     );
     updateState((previousState) => ({
       ...previousState,
@@ -97,7 +109,11 @@ const COLUMNS: readonly Column<TopicUse>[] = [
       versions.length === 0 ? (
         <span class="dim">none</span>
       ) : (
-        versions.map(([version, records]) => `version ${version}: ${formatCountWithNoun(records, 'record')}`).join(' · ')
+        versions
+          .map(
+            ([version, records]) => `version ${version}: ${formatCountWithNoun(records, 'record')}`,
+          )
+          .join(' · ')
       ),
   },
 ];

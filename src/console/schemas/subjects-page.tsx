@@ -26,21 +26,28 @@ export function SubjectsPage(): JSX.Element {
     value: subjectList,
     error,
     refresh,
-  } = usePolledResource<SubjectList>(`subjects?deleted=${showDeletedParam !== undefined}`, POLL_INTERVAL_MS);
+  } = usePolledResource<SubjectList>(
+    `subjects?deleted=${showDeletedParam !== undefined}`,
+    POLL_INTERVAL_MS,
+  );
   const [openDialog, setOpenDialog] = useState<'register' | 'level' | undefined>();
   const close = (): void => setOpenDialog(undefined);
-  const subjects = (subjectList?.subjects ?? []).filter(({ subject }) => subject.toLowerCase().includes(filter.toLowerCase()));
+  const subjects = (subjectList?.subjects ?? []).filter(({ subject }) =>
+    subject.toLowerCase().includes(filter.toLowerCase()),
+  );
   const hasNoSubjects = subjectList?.subjects.length === 0;
-  if (subjectList?.registry === null)
+  if (subjectList?.registry === null) {
     return (
       <Page title="Schemas">
         <EmptyState title="There is no schema registry">
           <p>
-            Start the broker with <code>--schema-registry 8081</code>, or with the URL of your own registry.
+            Start the broker with <code>--schema-registry 8081</code>, or with the URL of your own
+            registry.
           </p>
         </EmptyState>
       </Page>
     );
+  }
   return (
     <Page
       title="Schemas"
@@ -75,7 +82,10 @@ export function SubjectsPage(): JSX.Element {
       </div>
       {hasNoSubjects ? (
         <EmptyState title="No schemas yet">
-          <p>Serializers register their schemas when they write the first record with the registry at {subjectList.registry}.</p>
+          <p>
+            Serializers register their schemas when they write the first record with the registry at{' '}
+            {subjectList.registry}.
+          </p>
         </EmptyState>
       ) : (
         subjectList !== undefined && (
@@ -91,7 +101,11 @@ export function SubjectsPage(): JSX.Element {
       )}
       {openDialog === 'register' && <RegisterSchemaDialog onClose={close} />}
       {openDialog === 'level' && (
-        <CompatibilityLevelDialog level={subjectList?.level ?? null} onClose={close} onChanged={refresh} />
+        <CompatibilityLevelDialog
+          level={subjectList?.level ?? null}
+          onClose={close}
+          onChanged={refresh}
+        />
       )}
     </Page>
   );
@@ -122,7 +136,11 @@ const COLUMNS: readonly Column<Subject>[] = [
     isNumber: true,
     renderCell: ({ subject }) => <SubjectFieldCell subject={subject} field="version" />,
   },
-  { title: 'Compatibility', growFactor: 1.5, renderCell: ({ subject }) => <SubjectFieldCell subject={subject} field="level" /> },
+  {
+    title: 'Compatibility',
+    growFactor: 1.5,
+    renderCell: ({ subject }) => <SubjectFieldCell subject={subject} field="level" />,
+  },
 ];
 
 interface SubjectFieldCellProps {

@@ -1,4 +1,7 @@
-/** Loads the descriptions of subjects when a list shows them, because registries describe only one subject at a time. */
+/**
+ * Loads the descriptions of subjects when a list shows them, because registries describe only one
+ * subject at a time.
+ */
 import { type Signal, signal } from '@preact/signals';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SubjectDescription } from '../../control/operations/schemas.ts';
@@ -24,11 +27,17 @@ export function getOrLoadSubjectDescription(subject: string): SubjectDescription
   const entry = getCacheEntry(subject);
   if (Date.now() - entry.fetchedAtMs > CACHE_TTL_MS) {
     entry.fetchedAtMs = Date.now();
-    requestApi<SubjectDescription>(encodeApiPath`subjects/${subject}`).then(cacheSubjectDescription, () => {});
+    requestApi<SubjectDescription>(encodeApiPath`subjects/${subject}`).then(
+      cacheSubjectDescription,
+      () => {},
+    );
   }
   return entry.description.value;
 }
 
 function getCacheEntry(subject: string): CacheEntry {
-  return getOrAdd(cacheBySubject, subject, () => ({ description: signal(undefined), fetchedAtMs: 0 }));
+  return getOrAdd(cacheBySubject, subject, () => ({
+    description: signal(undefined),
+    fetchedAtMs: 0,
+  }));
 }

@@ -1,4 +1,7 @@
-/** Splits a schema into pieces with different colours. The text of all pieces together is the text of the schema. */
+/**
+ * Splits a schema into pieces with different colours. The text of all pieces together is the text
+ * of the schema.
+ */
 
 export interface SyntaxToken {
   readonly text: string;
@@ -8,14 +11,18 @@ export interface SyntaxToken {
 
 const STRING_PATTERN = /"(?:[^"\\\n]|\\.)*"/.source;
 const LITERAL_PATTERN = /-?\b\d[\w.]*|\b(?:true|false|null)\b/.source;
+
 const PROTOBUF_KEYWORDS =
   'syntax edition package import option message enum oneof service rpc reserved extend extensions repeated optional required';
-const PROTOBUF_TYPE_PATTERN = /\b(?:double|float|[us]?int(?:32|64)|s?fixed(?:32|64)|bool|string|bytes|map)\b(?!\s*=)/.source;
+
+const PROTOBUF_TYPE_PATTERN =
+  /\b(?:double|float|[us]?int(?:32|64)|s?fixed(?:32|64)|bool|string|bytes|map)\b(?!\s*=)/.source;
 
 const JSON_TOKEN_PATTERN = new RegExp(
   `(?<member>${STRING_PATTERN}(?=\\s*:))|(?<string>${STRING_PATTERN})|(?<literal>${LITERAL_PATTERN})`,
   'g',
 );
+
 /** A keyword may also be the name of a field. */
 const PROTOBUF_TOKEN_PATTERN = new RegExp(
   [

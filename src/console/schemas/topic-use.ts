@@ -22,23 +22,35 @@ interface Versions {
 const RECORD_PARTS = ['key', 'value'] as const;
 
 /** Returns an entry for keys and one for values, if they use the subject or if its name says so. */
-export async function findSubjectUsesInTopic(topic: string, subject: string, signal: AbortSignal): Promise<readonly TopicUse[]> {
-  const { messages } = await requestApi<Omit<MessageList, 'messages'> & { readonly messages: readonly Message[] }>(
-    encodeApiPath`topics/${topic}/messages`,
-    { query: { limit: SAMPLED_RECORD_COUNT, maxValueBytes: VALUE_BYTES, bytes: 'base64' }, signal },
-  );
+export async function findSubjectUsesInTopic(
+  topic: string,
+  subject: string,
+  signal: AbortSignal,
+): Promise<readonly TopicUse[]> {
+  const { messages } = await requestApi<
+    Omit<MessageList, 'messages'> & { readonly messages: readonly Message[] }
+  >(encodeApiPath`topics/${topic}/messages`, {
+    query: { limit: SAMPLED_RECORD_COUNT, maxValueBytes: VALUE_BYTES, bytes: 'base64' },
+    signal,
+  });
   const uses = RECORD_PARTS.map(async (part): Promise<TopicUse> => {
     const recordCountByVersion = new Map<number, number>();
     for (const message of messages) {
       const id = detectFormat(message[part], findSchemaHeader(message, part)).schema?.id;
       if (typeof id !== 'number') continue;
-      const version = (await fetchVersionsOfSchema(id)).find((candidate) => candidate.subject === subject)?.version;
-      if (version !== undefined) recordCountByVersion.set(version, (recordCountByVersion.get(version) ?? 0) + 1);
+      const version = (await fetchVersionsOfSchema(id)).find(
+        (candidate) => candidate.subject === subject,
+      )?.version;
+      if (version !== undefined) {
+        recordCountByVersion.set(version, (recordCountByVersion.get(version) ?? 0) + 1);
+      }
     }
     return { topic, part, versions: [...recordCountByVersion].sort(([a], [b]) => b - a) };
   });
   const matchesSubjectName = (part: TopicUse['part']): boolean => subject === `${topic}-${part}`;
-  return (await Promise.all(uses)).filter(({ part, versions }) => versions.length > 0 || matchesSubjectName(part));
+  return (await Promise.all(uses)).filter(
+    ({ part, versions }) => versions.length > 0 || matchesSubjectName(part),
+  );
 }
 
 const versionsBySchemaId = new Map<number, Promise<Versions['versions']>>();

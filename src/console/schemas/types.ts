@@ -1,5 +1,9 @@
 /** The types of schemas and the compatibility levels, as the registry and as people name them. */
-export const SCHEMA_TYPE_LABELS = { AVRO: 'Avro', JSON: 'JSON Schema', PROTOBUF: 'Protobuf' } as const;
+export const SCHEMA_TYPE_LABELS = {
+  AVRO: 'Avro',
+  JSON: 'JSON Schema',
+  PROTOBUF: 'Protobuf',
+} as const;
 
 export const COMPATIBILITY_LEVEL_LABELS = {
   BACKWARD: 'BACKWARD: the new schema reads data of the latest version',

@@ -1,21 +1,34 @@
 /** Spells out the durations and sizes of settings, such as `1 day` for `retention.ms=86400000`. */
 import { formatCountWithNoun } from '../formatting.ts';
 
-const MS_BY_UNIT: Readonly<Record<string, number>> = { ms: 1, seconds: 1000, minutes: 60_000, hours: 3_600_000 };
+const MS_BY_UNIT: Readonly<Record<string, number>> = {
+  ms: 1,
+  seconds: 1000,
+  minutes: 60_000,
+  hours: 3_600_000,
+};
+
 const DURATION_UNITS: readonly (readonly [string, number])[] = [
   ['day', 86_400_000],
   ['hour', 3_600_000],
   ['minute', 60_000],
   ['second', 1000],
 ];
+
 const SIZE_UNIT_SYSTEMS = [
   { units: ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'], step: 1024 },
   { units: ['bytes', 'KB', 'MB', 'GB', 'TB'], step: 1000 },
 ];
-/** Settings in which -1 means that there is no limit. In other settings, a negative value has another meaning. */
+
+/**
+ * Settings in which -1 means that there is no limit. In other settings, a negative value has
+ * another meaning.
+ */
 const UNLIMITED_SETTING_PATTERN = /^(log\.)?retention\.(ms|minutes|hours|bytes)$/;
 
-/** Returns undefined if the value is not a duration or size, or if the words would only repeat it. */
+/**
+ * Returns undefined if the value is not a duration or size, or if the words would only repeat it.
+ */
 export function humanizeSettingValue(name: string, value: string): string | undefined {
   if (!/^-?\d+$/.test(value)) return undefined;
   const number = Number(value);
@@ -25,8 +38,11 @@ export function humanizeSettingValue(name: string, value: string): string | unde
   const isSize = unit === 'bytes' || name.endsWith('buffer.size');
   if ((msPerUnit === undefined && !isSize) || number <= 0) return undefined;
   if (number >= Number.MAX_SAFE_INTEGER) return 'unlimited';
-  const humanizedText = msPerUnit === undefined ? humanizeSize(number) : humanizeDuration(number * msPerUnit);
-  return humanizedText === formatCountWithNoun(number, unit.replace(/s$/, '')) ? undefined : humanizedText;
+  const humanizedText =
+    msPerUnit === undefined ? humanizeSize(number) : humanizeDuration(number * msPerUnit);
+  return humanizedText === formatCountWithNoun(number, unit.replace(/s$/, ''))
+    ? undefined
+    : humanizedText;
 }
 
 const DESCRIPTION_BY_TYPE: Readonly<Record<string, string>> = {
@@ -53,7 +69,11 @@ function humanizeDuration(ms: number): string | undefined {
   const unitIndex = DURATION_UNITS.findIndex(([, unitMs]) => ms >= unitMs);
   const [name, unitMs] = DURATION_UNITS[unitIndex] ?? ['', 0];
   if (unitMs === 0) return undefined;
-  if (name === 'second') return Number.isInteger(ms / unitMs) ? formatCountWithNoun(ms / unitMs, name) : `${ms / unitMs} seconds`;
+  if (name === 'second') {
+    return Number.isInteger(ms / unitMs)
+      ? formatCountWithNoun(ms / unitMs, name)
+      : `${ms / unitMs} seconds`;
+  }
   const [smallerUnit, smallerUnitMs] = DURATION_UNITS[unitIndex + 1] ?? ['', 1];
   const smallerUnitCount = Math.floor((ms % unitMs) / smallerUnitMs);
   const text = [

@@ -24,13 +24,23 @@ interface SettingDetailProps {
 }
 
 /** Sources whose value the console can remove. */
-const REMOVABLE_SOURCES: ReadonlySet<string> = new Set(['DYNAMIC_TOPIC_CONFIG', 'DYNAMIC_GROUP_CONFIG', 'DYNAMIC_BROKER_CONFIG']);
+const REMOVABLE_SOURCES: ReadonlySet<string> = new Set([
+  'DYNAMIC_TOPIC_CONFIG',
+  'DYNAMIC_GROUP_CONFIG',
+  'DYNAMIC_BROKER_CONFIG',
+]);
 
 /** Settings of topics and brokers that decide which records are deleted. */
 const RETENTION_SETTING_PATTERN = /^(log\.)?(retention\.(ms|minutes|hours|bytes)|cleanup\.policy)$/;
 
-export function SettingDetail({ kind, resourceName, setting, onChanged }: SettingDetailProps): JSX.Element {
-  const { name, isReadOnly, isSensitive, type, defaultValue, validValues, synonyms, source } = setting;
+export function SettingDetail({
+  kind,
+  resourceName,
+  setting,
+  onChanged,
+}: SettingDetailProps): JSX.Element {
+  const { name, isReadOnly, isSensitive, type, defaultValue, validValues, synonyms, source } =
+    setting;
   const [value, setValue] = useState(setting.value ?? '');
   const isRemovable = REMOVABLE_SOURCES.has(source) && !isReadOnly;
   const expiringRecordsPath = RETENTION_SETTING_PATTERN.test(name)
@@ -42,10 +52,14 @@ export function SettingDetail({ kind, resourceName, setting, onChanged }: Settin
       : undefined,
   );
   const expiringOnRemoval = useExpiringRecords(isRemovable ? expiringRecordsPath : undefined);
-  const replacesAllConfigs = useIdentity().value?.unsupported.includes('incremental-configs') === true;
+  const replacesAllConfigs =
+    useIdentity().value?.unsupported.includes('incremental-configs') === true;
   const close = (): void => updateQueryParams({ open: undefined });
   const updateSettings = async (body: object, notification: string): Promise<void> => {
-    await requestApi(encodeApiPath`settings?kind=${kind}&name=${resourceName}`, { method: 'PUT', body });
+    await requestApi(encodeApiPath`settings?kind=${kind}&name=${resourceName}`, {
+      method: 'PUT',
+      body,
+    });
     notify(notification);
     onChanged();
   };
@@ -61,7 +75,12 @@ export function SettingDetail({ kind, resourceName, setting, onChanged }: Settin
             lostRecordCount={expiringOnChange.records}
             isDangerous={expiringOnChange.note !== null}
             confirmationName={resourceName}
-            onSubmit={() => updateSettings({ set: { [name]: value } }, `${name} is ${isSensitive ? 'changed' : value}`)}
+            onSubmit={() =>
+              updateSettings(
+                { set: { [name]: value } },
+                `${name} is ${isSensitive ? 'changed' : value}`,
+              )
+            }
             onClose={close}
             isDisabled={value === (setting.value ?? '')}
           >
@@ -71,13 +90,15 @@ export function SettingDetail({ kind, resourceName, setting, onChanged }: Settin
               class="mono"
               value={value}
               onChange={setValue}
-              hint={[humanizeSettingValue(name, value), describeAllowedValues(type, validValues)].filter(Boolean).join(' · ')}
+              hint={[humanizeSettingValue(name, value), describeAllowedValues(type, validValues)]
+                .filter(Boolean)
+                .join(' · ')}
             />
             {expiringOnChange.note}
             {replacesAllConfigs && !isConsoleReadOnly && (
               <p class="warn">
-                Kafka before 2.3 replaces all settings at once. Changing or removing a value can overwrite another client's change
-                at the same moment.
+                Kafka before 2.3 replaces all settings at once. Changing or removing a value can
+                overwrite another client's change at the same moment.
               </p>
             )}
           </DestructiveChangeForm>
@@ -88,10 +109,15 @@ export function SettingDetail({ kind, resourceName, setting, onChanged }: Settin
             <table>
               <tbody>
                 {synonyms.map((synonym, index) => (
-                  <tr key={`${synonym.name} ${synonym.source}`} class={index === 0 ? undefined : 'dim'}>
+                  <tr
+                    key={`${synonym.name} ${synonym.source}`}
+                    class={index === 0 ? undefined : 'dim'}
+                  >
                     <td>{describeSettingOrigin(synonym).text}</td>
                     <td class="mono">{synonym.name}</td>
-                    <td class="mono number">{synonym.value === null ? '–' : sanitizeText(synonym.value)}</td>
+                    <td class="mono number">
+                      {synonym.value === null ? '–' : sanitizeText(synonym.value)}
+                    </td>
                   </tr>
                 ))}
               </tbody>
@@ -101,7 +127,9 @@ export function SettingDetail({ kind, resourceName, setting, onChanged }: Settin
         {defaultValue !== null && (
           <p class="dim">
             Default:{' '}
-            {defaultValue === '' ? 'empty' : [defaultValue, humanizeSettingValue(name, defaultValue)].filter(Boolean).join(', ')}
+            {defaultValue === ''
+              ? 'empty'
+              : [defaultValue, humanizeSettingValue(name, defaultValue)].filter(Boolean).join(', ')}
           </p>
         )}
         {isRemovable && (
@@ -111,7 +139,9 @@ export function SettingDetail({ kind, resourceName, setting, onChanged }: Settin
             isDangerous={expiringOnRemoval.note !== null}
             isSecondary
             confirmationName={resourceName}
-            onSubmit={() => updateSettings({ remove: [name] }, `Removed the value of ${name}`).then(close)}
+            onSubmit={() =>
+              updateSettings({ remove: [name] }, `Removed the value of ${name}`).then(close)
+            }
           >
             {expiringOnRemoval.note}
           </DestructiveChangeForm>

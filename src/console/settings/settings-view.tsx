@@ -27,13 +27,21 @@ export function SettingsView({ kind, name }: SettingsViewProps): JSX.Element {
     value: settingsList,
     error,
     refresh,
-  } = usePolledResource<SettingsList>(encodeApiPath`settings?kind=${kind}&name=${name}`, POLL_INTERVAL_MS);
-  const { filter = '', changed: changedOnlyParam, open: selectedName } = currentLocation.value.query;
+  } = usePolledResource<SettingsList>(
+    encodeApiPath`settings?kind=${kind}&name=${name}`,
+    POLL_INTERVAL_MS,
+  );
+  const {
+    filter = '',
+    changed: changedOnlyParam,
+    open: selectedName,
+  } = currentLocation.value.query;
   const lowerCaseFilter = filter.toLowerCase();
   const settings = (settingsList?.settings ?? []).filter(
     (setting) =>
       (changedOnlyParam === undefined || describeSettingOrigin(setting).isChanged) &&
-      (setting.name.includes(lowerCaseFilter) || getSettingHelp(setting).toLowerCase().includes(lowerCaseFilter)),
+      (setting.name.includes(lowerCaseFilter) ||
+        getSettingHelp(setting).toLowerCase().includes(lowerCaseFilter)),
   );
   const selectedSetting = settingsList?.settings.find((setting) => setting.name === selectedName);
   return (
@@ -51,18 +59,31 @@ export function SettingsView({ kind, name }: SettingsViewProps): JSX.Element {
             rows={settings}
             getRowKey={(setting) => setting.name}
             getRowUrl={(setting) =>
-              buildPageUrl(currentLocation.value.path, { ...currentLocation.value.query, open: setting.name })
+              buildPageUrl(currentLocation.value.path, {
+                ...currentLocation.value.query,
+                open: setting.name,
+              })
             }
             selectedKey={selectedName}
             emptyState={
               <EmptyState
-                title={changedOnlyParam === undefined ? `No setting matches “${filter}”` : 'All settings have their defaults'}
+                title={
+                  changedOnlyParam === undefined
+                    ? `No setting matches “${filter}”`
+                    : 'All settings have their defaults'
+                }
               />
             }
           />
         )}
         {selectedSetting !== undefined && (
-          <SettingDetail key={selectedName} kind={kind} resourceName={name} setting={selectedSetting} onChanged={refresh} />
+          <SettingDetail
+            key={selectedName}
+            kind={kind}
+            resourceName={name}
+            setting={selectedSetting}
+            onChanged={refresh}
+          />
         )}
       </div>
     </>
@@ -87,7 +108,9 @@ const COLUMNS: readonly Column<Setting>[] = [
       ) : (
         <>
           {humanizeSettingValue(name, value)}{' '}
-          <bdi class={`mono${humanizeSettingValue(name, value) === undefined ? '' : ' dim'}`}>{sanitizeLine(value)}</bdi>
+          <bdi class={`mono${humanizeSettingValue(name, value) === undefined ? '' : ' dim'}`}>
+            {sanitizeLine(value)}
+          </bdi>
         </>
       ),
   },

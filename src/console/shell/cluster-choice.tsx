@@ -1,4 +1,7 @@
-/** Selects one of the clusters that the console shows, and marks the page with the colour of this cluster. */
+/**
+ * Selects one of the clusters that the console shows, and marks the page with the colour of this
+ * cluster.
+ */
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { ClusterNames } from '../../control/reading.ts';
@@ -29,7 +32,9 @@ export function ClusterChoice(): JSX.Element {
       value={clusterName}
       // Loads the page again, because nothing that it remembers belongs to the other cluster.
       onChange={({ currentTarget }) =>
-        location.assign(`${buildClusterBasePath(currentTarget.value)}/${currentLocation.value.path[0] ?? ''}`)
+        location.assign(
+          `${buildClusterBasePath(currentTarget.value)}/${currentLocation.value.path[0] ?? ''}`,
+        )
       }
     >
       {clusters.map(({ name }) => (

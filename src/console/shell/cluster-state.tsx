@@ -15,7 +15,8 @@ export const polledClusterState = signal<PolledResource<ClusterState> | undefine
 
 export function ClusterStatusBadge(): JSX.Element | null {
   // Each request asks for the metadata of all topics.
-  const intervalMs = (currentLocation.value.path.join() === 'brokers' ? 1000 : 2500) * (isExternalCluster ? 2 : 1);
+  const intervalMs =
+    (currentLocation.value.path.join() === 'brokers' ? 1000 : 2500) * (isExternalCluster ? 2 : 1);
   const clusterResource = usePolledResource<ClusterState>('cluster', intervalMs);
   const { value: cluster, error } = clusterResource;
   useLayoutEffect(() => {
@@ -27,7 +28,11 @@ export function ClusterStatusBadge(): JSX.Element | null {
   const problems = findClusterProblems(cluster);
   const worstLevel = problems.some((problem) => problem.level === 'bad') ? 'bad' : 'warn';
   const level = problems.length === 0 ? 'good' : worstLevel;
-  return renderBadge(level, problems.length === 0 ? ['ready'] : problems.map(({ text }) => text), cluster.controllerProblem);
+  return renderBadge(
+    level,
+    problems.length === 0 ? ['ready'] : problems.map(({ text }) => text),
+    cluster.controllerProblem,
+  );
 }
 
 const renderBadge = (level: string, texts: readonly string[], tooltip?: string): JSX.Element => (

@@ -17,10 +17,13 @@ export function findClusterProblems({
 }: ClusterState): readonly ClusterProblem[] {
   const describeMissingNodes = (role: 'broker' | 'controller'): string | false => {
     const nodesWithRole = nodes.filter(({ roles }) => roles.includes(role));
-    const runningNodes = nodesWithRole.filter(({ state }) => state === 'running' || state === 'unknown');
+    const runningNodes = nodesWithRole.filter(
+      ({ state }) => state === 'running' || state === 'unknown',
+    );
     // A node with both roles is reported once.
     const shouldReport =
-      role === 'broker' || nodesWithRole.some((node) => !runningNodes.includes(node) && node.roles.length === 1);
+      role === 'broker' ||
+      nodesWithRole.some((node) => !runningNodes.includes(node) && node.roles.length === 1);
     return (
       shouldReport &&
       runningNodes.length < nodesWithRole.length &&

@@ -21,21 +21,29 @@ export function installKeyboardShortcuts(): void {
       event.altKey ||
       event.defaultPrevented ||
       document.querySelector('dialog[open]') !== null
-    )
+    ) {
       return;
+    }
     if (event.key === 'Escape') return handleEscape();
     if (handlesOwnKeys(event.target)) return;
-    if (event.key === '?') activeShellDialog.value = 'keys';
-    else if (event.key === '/') focusElement('[data-filter]');
-    else if ((event.key === 'j' || event.key === 'k') && focusElement('[data-list]'))
-      document.activeElement?.dispatchEvent(new KeyboardEvent('keydown', { key: event.key, bubbles: true }));
-    else return;
+    if (event.key === '?') {
+      activeShellDialog.value = 'keys';
+    } else if (event.key === '/') {
+      focusElement('[data-filter]');
+    } else if ((event.key === 'j' || event.key === 'k') && focusElement('[data-list]')) {
+      document.activeElement?.dispatchEvent(
+        new KeyboardEvent('keydown', { key: event.key, bubbles: true }),
+      );
+    } else {
+      return;
+    }
     event.preventDefault();
   });
 }
 
 const handlesOwnKeys = (target: EventTarget | null): boolean =>
-  target instanceof HTMLElement && (target.matches('input, textarea, select, [data-list]') || target.isContentEditable);
+  target instanceof HTMLElement &&
+  (target.matches('input, textarea, select, [data-list]') || target.isContentEditable);
 
 function focusElement(selector: string): boolean {
   const element = document.querySelector<HTMLElement>(selector);
@@ -44,7 +52,8 @@ function focusElement(selector: string): boolean {
 }
 
 /**
- * Leaves the focused field. If no field has the focus, closes the details. If no details are open, returns to the parent list.
+ * Leaves the focused field. If no field has the focus, closes the details. If no details are open,
+ * returns to the parent list.
  */
 function handleEscape(): void {
   const focusedElement = document.activeElement;

@@ -1,6 +1,7 @@
 /**
- * Ranks search results. Names that begin with the text come first, then names in which another word begins with it, then names
- * that contain it anywhere, then names that contain its letters in the same order. An empty text matches everything.
+ * Ranks search results. Names that begin with the text come first, then names in which another word
+ * begins with it, then names that contain it anywhere, then names that contain its letters in the
+ * same order. An empty text matches everything.
  */
 
 export interface SearchItem {

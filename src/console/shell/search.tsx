@@ -15,8 +15,11 @@ export function Search({ onClose }: { readonly onClose: () => void }): JSX.Eleme
   const [activeIndex, setActiveIndex] = useState(0);
   const id = useId();
   useEffect(() => {
-    for (const pendingItems of loadAllSearchItems())
-      void pendingItems.then((loadedItems) => setItems((previousItems) => [...previousItems, ...loadedItems])).catch(() => {});
+    for (const pendingItems of loadAllSearchItems()) {
+      void pendingItems
+        .then((loadedItems) => setItems((previousItems) => [...previousItems, ...loadedItems]))
+        .catch(() => {});
+    }
   }, []);
 
   const results = rankMatches(items, text).slice(0, MAX_RESULTS);

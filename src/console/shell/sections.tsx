@@ -31,7 +31,11 @@ const SECTIONS: readonly Section[] = [
     pages: TopicPages,
     loadSearchItems: async () => {
       const { topics } = await requestApi<TopicNames>('topic-names');
-      return topics.map(({ name }) => ({ kind: 'topic', name, url: buildPageUrl(['topics', name]) }));
+      return topics.map(({ name }) => ({
+        kind: 'topic',
+        name,
+        url: buildPageUrl(['topics', name]),
+      }));
     },
   },
   {
@@ -50,7 +54,9 @@ const SECTIONS: readonly Section[] = [
   {
     title: 'Schemas',
     pathSegment: 'schemas',
-    pages: createLazyComponent(async () => (await import('../schemas/schema-pages.tsx')).SchemaPages),
+    pages: createLazyComponent(
+      async () => (await import('../schemas/schema-pages.tsx')).SchemaPages,
+    ),
     loadSearchItems: async () => {
       const { subjects } = await requestApi<SubjectList>('subjects');
       return subjects.map(({ subject }) => ({
@@ -64,18 +70,24 @@ const SECTIONS: readonly Section[] = [
     title: 'Requests',
     pathSegment: 'requests',
     requiresBlumfeld: true,
-    pages: createLazyComponent(async () => (await import('../requests/request-pages.tsx')).RequestPages),
+    pages: createLazyComponent(
+      async () => (await import('../requests/request-pages.tsx')).RequestPages,
+    ),
   },
   {
     title: 'Cluster',
     pathSegment: 'brokers',
-    pages: createLazyComponent(async () => (await import('../brokers/broker-pages.tsx')).BrokerPages),
+    pages: createLazyComponent(
+      async () => (await import('../brokers/broker-pages.tsx')).BrokerPages,
+    ),
   },
   {
     title: 'Laboratory',
     pathSegment: 'laboratory',
     requiresBlumfeld: true,
-    pages: createLazyComponent(async () => (await import('../laboratory/laboratory-page.tsx')).LaboratoryPage),
+    pages: createLazyComponent(
+      async () => (await import('../laboratory/laboratory-page.tsx')).LaboratoryPage,
+    ),
   },
 ];
 
@@ -100,5 +112,8 @@ export function loadAllSearchItems(): Promise<readonly SearchItem[]>[] {
     name: title,
     url: buildPageUrl([pathSegment]),
   }));
-  return [Promise.resolve([...pages, ...COMMANDS]), ...visibleSections.flatMap((section) => section.loadSearchItems?.() ?? [])];
+  return [
+    Promise.resolve([...pages, ...COMMANDS]),
+    ...visibleSections.flatMap((section) => section.loadSearchItems?.() ?? []),
+  ];
 }

@@ -25,7 +25,9 @@ const Shortcuts = createLazyComponent(async () => (await import('./shortcuts.tsx
 export function Shell(): JSX.Element {
   const { path } = currentLocation.value;
   const sectionSegment = path[0] ?? 'topics';
-  const section = getVisibleSections().find((navSection) => navSection.pathSegment === sectionSegment);
+  const section = getVisibleSections().find(
+    (navSection) => navSection.pathSegment === sectionSegment,
+  );
   const isUnreachable = unreachableSinceMs.value !== undefined;
   const { value: identity, error } = useIdentity();
   const needsToken = error instanceof ControlError && error.status === 401;
@@ -86,7 +88,8 @@ export function Shell(): JSX.Element {
 }
 
 function TopBar({ identity }: { readonly identity: ClusterIdentity | undefined }): JSX.Element {
-  const brokers = polledClusterState.value?.value?.nodes.filter(({ roles }) => roles.includes('broker')) ?? [];
+  const brokers =
+    polledClusterState.value?.value?.nodes.filter(({ roles }) => roles.includes('broker')) ?? [];
   const imitationLabels = [identity?.hasProfile && 'a profile', identity?.like].filter(Boolean);
   return (
     <header class="top">
@@ -100,18 +103,27 @@ function TopBar({ identity }: { readonly identity: ClusterIdentity | undefined }
       {clusterName !== '' && <ClusterChoice />}
       <ClusterStatusBadge />
       {isReadOnly && (
-        <span class="tag dim" title="This console changes nothing. Start it with --allow-changes to allow changes.">
+        <span
+          class="tag dim"
+          title="This console changes nothing. Start it with --allow-changes to allow changes."
+        >
           read-only
         </span>
       )}
       <span class="modes">
         {imitationLabels.length > 0 && (
-          <span class="tag dim" title="With --like, the broker imitates a release of Apache Kafka, or the profile of a cluster.">
+          <span
+            class="tag dim"
+            title="With --like, the broker imitates a release of Apache Kafka, or the profile of a cluster."
+          >
             like {imitationLabels.join(' of ')}
           </span>
         )}
         {identity?.worstCase === true && (
-          <span class="tag warn" title="With --worst-case, the broker takes each step as late as Apache Kafka may.">
+          <span
+            class="tag warn"
+            title="With --worst-case, the broker takes each step as late as Apache Kafka may."
+          >
             worst case
           </span>
         )}
@@ -119,7 +131,9 @@ function TopBar({ identity }: { readonly identity: ClusterIdentity | undefined }
       {identity !== undefined && (
         <span class="identity">
           {identity.bootstrapServers.split(',')[0]}
-          {brokers.length > 1 && brokers.every(({ state }) => state === 'running') && ` · ${brokers.length} brokers`}
+          {brokers.length > 1 &&
+            brokers.every(({ state }) => state === 'running') &&
+            ` · ${brokers.length} brokers`}
         </span>
       )}
       <span class="zone" title={`The console shows all times in the time zone ${getTimeZone()}`}>
@@ -133,7 +147,12 @@ function TopBar({ identity }: { readonly identity: ClusterIdentity | undefined }
       >
         Search <kbd>Ctrl K</kbd>
       </button>
-      <button class="quiet theme" onClick={switchTheme} aria-label="Switch between dark and light theme" title="Theme">
+      <button
+        class="quiet theme"
+        onClick={switchTheme}
+        aria-label="Switch between dark and light theme"
+        title="Theme"
+      >
         <svg width="16" height="16" viewBox="0 0 16 16" aria-hidden="true">
           <circle cx="8" cy="8" r="6.2" fill="none" stroke="currentColor" stroke-width="1.4" />
           <path d="M8 1.8a6.2 6.2 0 0 1 0 12.4z" fill="currentColor" />

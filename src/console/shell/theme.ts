@@ -1,4 +1,7 @@
-/** The dark or light theme. The page follows the system's theme until the user selects the other theme. */
+/**
+ * The dark or light theme. The page follows the system's theme until the user selects the other
+ * theme.
+ */
 import { signal } from '@preact/signals';
 
 const THEME_STORAGE_KEY = 'blumfeld.theme';
@@ -9,14 +12,19 @@ export type Theme = 'dark' | 'light';
 const storedTheme = localStorage.getItem(THEME_STORAGE_KEY);
 
 /** The selected theme; undefined to follow the system. */
-const selectedTheme = signal<Theme | undefined>(storedTheme === 'dark' || storedTheme === 'light' ? storedTheme : undefined);
+const selectedTheme = signal<Theme | undefined>(
+  storedTheme === 'dark' || storedTheme === 'light' ? storedTheme : undefined,
+);
 
 export function applyTheme(): void {
   if (selectedTheme.value === undefined) delete document.documentElement.dataset['theme'];
   else document.documentElement.dataset['theme'] = selectedTheme.value;
 }
 
-/** Selecting the system's theme removes the stored choice, so that the page follows the system again. */
+/**
+ * Selecting the system's theme removes the stored choice, so that the page follows the system
+ * again.
+ */
 export function switchTheme(): void {
   const systemTheme: Theme = PREFERS_DARK_QUERY.matches ? 'dark' : 'light';
   const nextTheme: Theme = (selectedTheme.value ?? systemTheme) === 'dark' ? 'light' : 'dark';

@@ -42,7 +42,13 @@ export function CreateTopic({ onClose, onCreated }: CreateTopicProps): JSX.Eleme
   return (
     <Dialog title="Create a topic" onClose={onClose}>
       <ChangeForm label="Create" onSubmit={create} onClose={onClose} isDisabled={name === ''}>
-        <TextField label="Name" value={name} onChange={setName} required hint="Letters, digits, dots, underscores and hyphens" />
+        <TextField
+          label="Name"
+          value={name}
+          onChange={setName}
+          required
+          hint="Letters, digits, dots, underscores and hyphens"
+        />
         <div class="fields">
           <TextField
             label="Partitions"
@@ -61,7 +67,12 @@ export function CreateTopic({ onClose, onCreated }: CreateTopicProps): JSX.Eleme
             onChange={setReplicas}
           />
         </div>
-        <SelectField label="Cleanup policy" value={policy} options={POLICIES} onChange={setPolicy} />
+        <SelectField
+          label="Cleanup policy"
+          value={policy}
+          options={POLICIES}
+          onChange={setPolicy}
+        />
       </ChangeForm>
     </Dialog>
   );

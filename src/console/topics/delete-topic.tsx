@@ -13,7 +13,13 @@ import { sanitizeLine } from '../plain.ts';
 import { usePolledResource } from '../watching.ts';
 import { estimateMaxRecords } from './record-count.tsx';
 
-export function DeleteTopic({ topic, onClose }: { readonly topic: TopicDescription; readonly onClose: () => void }): JSX.Element {
+export function DeleteTopic({
+  topic,
+  onClose,
+}: {
+  readonly topic: TopicDescription;
+  readonly onClose: () => void;
+}): JSX.Element {
   const { name, records, partitions, uncounted: uncountedPartitions = 0 } = topic;
   const { value: groupList, error } = usePolledResource<GroupList>('groups');
   const groups = (groupList?.groups ?? []).filter(({ topics }) => topics.includes(name));
@@ -37,24 +43,33 @@ export function DeleteTopic({ topic, onClose }: { readonly topic: TopicDescripti
           <p>
             Up to <strong>{formatCountWithNoun(records, 'record')}</strong>
             {topic.bytes !== null && ` (${formatBytes(topic.bytes)})`} in{' '}
-            {formatCountWithNoun(partitions.length - uncountedPartitions, 'partition')} will be lost permanently.
+            {formatCountWithNoun(partitions.length - uncountedPartitions, 'partition')} will be lost
+            permanently.
           </p>
         )}
         {uncountedPartitions > 0 && (
           <p>
             The records in{' '}
-            <strong>{formatCountWithNoun(uncountedPartitions, records > 0 ? 'other partition' : 'partition')}</strong> will be
-            lost. No leader reports their number.
+            <strong>
+              {formatCountWithNoun(
+                uncountedPartitions,
+                records > 0 ? 'other partition' : 'partition',
+              )}
+            </strong>{' '}
+            will be lost. No leader reports their number.
           </p>
         )}
         {groups.length > 0 && (
           <p>
-            <strong>{formatCountWithNoun(groups.length, 'group')}</strong> will lose the committed offsets of this topic:{' '}
-            {groups.map(({ groupId }) => sanitizeLine(groupId)).join(', ')}.
+            <strong>{formatCountWithNoun(groups.length, 'group')}</strong> will lose the committed
+            offsets of this topic: {groups.map(({ groupId }) => sanitizeLine(groupId)).join(', ')}.
           </p>
         )}
         {omittedGroupsReason !== undefined && (
-          <p>Other groups may lose their offsets. The console cannot see all groups: {omittedGroupsReason}.</p>
+          <p>
+            Other groups may lose their offsets. The console cannot see all groups:{' '}
+            {omittedGroupsReason}.
+          </p>
         )}
       </DestructiveChangeForm>
     </Dialog>

@@ -1,4 +1,7 @@
-/** Shows code that produces a first record, while the broker has no topics. Remembers the selected language. */
+/**
+ * Shows code that produces a first record, while the broker has no topics. Remembers the selected
+ * language.
+ */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useIdentity } from '../identity.ts';
@@ -9,14 +12,18 @@ const LANGUAGE_STORAGE_KEY = 'blumfeld.language';
 
 export function FirstRecord(): JSX.Element {
   const { value: identity } = useIdentity();
-  const [selectedLanguage, setSelectedLanguage] = useState(localStorage.getItem(LANGUAGE_STORAGE_KEY));
+  const [selectedLanguage, setSelectedLanguage] = useState(
+    localStorage.getItem(LANGUAGE_STORAGE_KEY),
+  );
   const language = LANGUAGES.find(({ name }) => name === selectedLanguage) ?? LANGUAGES[0];
   const servers = identity?.bootstrapServers ?? `${location.hostname}:9092`;
   const text = language?.buildSnippet(servers) ?? '';
   return (
     <section class="first">
       <h2>Produce a first record</h2>
-      <p>This broker has no topics yet. The first record creates one, which appears here at once.</p>
+      <p>
+        This broker has no topics yet. The first record creates one, which appears here at once.
+      </p>
       <div class="segments" role="group" aria-label="Language">
         {LANGUAGES.map(({ name }) => (
           <button

@@ -8,7 +8,10 @@ interface Language {
 }
 
 export const LANGUAGES: readonly Language[] = [
-  { name: 'Shell', buildSnippet: (servers) => `blumfeld produce greetings 'hello' --bootstrap-server ${servers}` },
+  {
+    name: 'Shell',
+    buildSnippet: (servers) => `blumfeld produce greetings 'hello' --bootstrap-server ${servers}`,
+  },
   {
     name: 'Node.js',
     dependency: 'npm install kafkajs',

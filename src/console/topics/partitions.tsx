@@ -20,7 +20,12 @@ const countRecords = ({ startOffset, endOffset }: PartitionState): number | null
   startOffset === null || endOffset === null ? null : endOffset - startOffset;
 
 const COLUMNS: readonly Column<PartitionState>[] = [
-  { title: 'Partition', isNumber: true, sortBy: ({ partition }) => partition, renderCell: ({ partition }) => partition },
+  {
+    title: 'Partition',
+    isNumber: true,
+    sortBy: ({ partition }) => partition,
+    renderCell: ({ partition }) => partition,
+  },
   {
     title: 'Records',
     growFactor: 1,
@@ -57,7 +62,12 @@ const COLUMNS: readonly Column<PartitionState>[] = [
     sortBy: ({ leader }) => leader,
     renderCell: ({ leader }) => (leader < 0 ? <span class="tag bad">none</span> : leader),
   },
-  { title: 'Replicas', growFactor: 0.5, isLowPriority: true, renderCell: ({ replicas }) => replicas.join(', ') },
+  {
+    title: 'Replicas',
+    growFactor: 0.5,
+    isLowPriority: true,
+    renderCell: ({ replicas }) => replicas.join(', '),
+  },
   {
     title: 'In-sync replicas',
     growFactor: 1.5,

@@ -19,8 +19,14 @@ export class Rates {
       return;
     }
     if (sampledAtMs <= previousHistory.sampledAtMs) return;
-    const rate = ((endOffset - previousHistory.endOffset) * 1000) / (sampledAtMs - previousHistory.sampledAtMs);
-    this.#histories.set(name, { sampledAtMs, endOffset, rates: [...previousHistory.rates, rate].slice(-MAX_RATE_SAMPLES) });
+    const rate =
+      ((endOffset - previousHistory.endOffset) * 1000) /
+      (sampledAtMs - previousHistory.sampledAtMs);
+    this.#histories.set(name, {
+      sampledAtMs,
+      endOffset,
+      rates: [...previousHistory.rates, rate].slice(-MAX_RATE_SAMPLES),
+    });
   }
 
   getRates(name: string): readonly number[] {

@@ -27,15 +27,30 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
   // Records that the dialog cannot count are not deleted.
   const ranges = affectedPartitions.flatMap(({ partition, startOffset, endOffset }) => {
     if (startOffset === null || endOffset === null) return [];
-    return [{ partition, startOffset, endOffset: beforeOffset === '' ? endOffset : Math.min(Number(beforeOffset), endOffset) }];
+    return [
+      {
+        partition,
+        startOffset,
+        endOffset: beforeOffset === '' ? endOffset : Math.min(Number(beforeOffset), endOffset),
+      },
+    ];
   });
   const unavailablePartitions = affectedPartitions.filter(
     ({ startOffset, endOffset }) => startOffset === null || endOffset === null,
   );
-  const lostRecordCount = ranges.reduce((sum, { startOffset, endOffset }) => sum + Math.max(0, endOffset - startOffset), 0);
+  const lostRecordCount = ranges.reduce(
+    (sum, { startOffset, endOffset }) => sum + Math.max(0, endOffset - startOffset),
+    0,
+  );
   const deleteRecords = async (): Promise<void> => {
-    const offsets = ranges.map(({ partition, endOffset }) => ({ partition, offset: beforeOffset === '' ? -1 : endOffset }));
-    await requestApi(encodeApiPath`topics/${name}/delete-records`, { method: 'POST', body: { offsets } });
+    const offsets = ranges.map(({ partition, endOffset }) => ({
+      partition,
+      offset: beforeOffset === '' ? -1 : endOffset,
+    }));
+    await requestApi(encodeApiPath`topics/${name}/delete-records`, {
+      method: 'POST',
+      body: { offsets },
+    });
     notify(`Deleted ${formatMaxRecords(lostRecordCount)} of ${name}`);
   };
   return (
@@ -66,14 +81,15 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
         </div>
         {ranges.length > 0 && (
           <p>
-            The topic remains, and permanently loses <strong>{formatMaxRecords(lostRecordCount)}</strong>.
+            The topic remains, and permanently loses{' '}
+            <strong>{formatMaxRecords(lostRecordCount)}</strong>.
           </p>
         )}
         {unavailablePartitions.length > 0 && (
           <p class="warn">
             No leader responds for {pluralize(unavailablePartitions.length, 'partition')}{' '}
-            {unavailablePartitions.map(({ partition }) => partition).join(', ')}. The records there cannot be counted, and will
-            not be deleted.
+            {unavailablePartitions.map(({ partition }) => partition).join(', ')}. The records there
+            cannot be counted, and will not be deleted.
           </p>
         )}
       </DestructiveChangeForm>
@@ -85,12 +101,20 @@ export function AddPartitions({ topic, onClose }: ChangeProps): JSX.Element {
   const { name, partitions } = topic;
   const [total, setTotal] = useState(String(partitions.length + 1));
   const addPartitions = async (): Promise<void> => {
-    await requestApi(encodeApiPath`topics/${name}/partitions`, { method: 'POST', body: { count: Number(total) } });
+    await requestApi(encodeApiPath`topics/${name}/partitions`, {
+      method: 'POST',
+      body: { count: Number(total) },
+    });
     notify(`${name} has ${formatCountWithNoun(Number(total), 'partition')}`);
   };
   return (
     <Dialog title={`Add partitions to ${name}`} onClose={onClose}>
-      <ChangeForm label="Add" onSubmit={addPartitions} onClose={onClose} isDisabled={Number(total) <= partitions.length}>
+      <ChangeForm
+        label="Add"
+        onSubmit={addPartitions}
+        onClose={onClose}
+        isDisabled={Number(total) <= partitions.length}
+      >
         <TextField
           label="New number of partitions"
           type="number"

@@ -7,14 +7,22 @@ import { EmptyState, ErrorAlert } from '../parts/states.tsx';
 import { usePolledResource } from '../watching.ts';
 
 export function TopicGroups({ topic }: { readonly topic: string }): JSX.Element {
-  const { value: groupList, error } = usePolledResource<Groups>(encodeApiPath`groups?topic=${topic}`);
+  const { value: groupList, error } = usePolledResource<Groups>(
+    encodeApiPath`groups?topic=${topic}`,
+  );
   if (error !== undefined) return <ErrorAlert error={error} />;
   const omissionNotes = describeOmittedGroups(groupList);
-  const emptyState = <EmptyState title={omissionNotes.length === 0 ? 'No group reads this topic' : 'No groups to show'} />;
+  const emptyState = (
+    <EmptyState
+      title={omissionNotes.length === 0 ? 'No group reads this topic' : 'No groups to show'}
+    />
+  );
   return (
     <>
       <OmittedGroups omissionNotes={omissionNotes} />
-      {groupList !== undefined && <GroupList label={`Groups of ${topic}`} groups={groupList.groups} emptyState={emptyState} />}
+      {groupList !== undefined && (
+        <GroupList label={`Groups of ${topic}`} groups={groupList.groups} emptyState={emptyState} />
+      )}
     </>
   );
 }

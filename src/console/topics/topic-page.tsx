@@ -28,7 +28,9 @@ type DialogKind = 'letters' | 'partitions' | 'records' | 'topic';
 const VIEWS = { '': 'Messages', partitions: 'Partitions', groups: 'Groups', settings: 'Settings' };
 
 export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
-  const { value: description, error } = usePolledResource<TopicDescription>(encodeApiPath`topics/${topic}`);
+  const { value: description, error } = usePolledResource<TopicDescription>(
+    encodeApiPath`topics/${topic}`,
+  );
   const [openDialog, setOpenDialog] = useState<DialogKind | undefined>();
   const close = (): void => setOpenDialog(undefined);
   return (
@@ -39,11 +41,15 @@ export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
         description !== undefined && (
           <>
             <RecordCount topics={[description]} />
-            {description.bytes !== null && description.uncounted === undefined && <span>{formatBytes(description.bytes)}</span>}
+            {description.bytes !== null && description.uncounted === undefined && (
+              <span>{formatBytes(description.bytes)}</span>
+            )}
             {description.cleanupPolicy.includes('compact') && <span>compacted</span>}
             {description.cleanupPolicy.includes('delete') && description.retentionMs !== null && (
               <span>
-                {description.retentionMs < 0 ? 'no time limit' : `retention ${formatDuration(description.retentionMs)}`}
+                {description.retentionMs < 0
+                  ? 'no time limit'
+                  : `retention ${formatDuration(description.retentionMs)}`}
               </span>
             )}
           </>
@@ -72,21 +78,33 @@ export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
       {description !== undefined && view === 'partitions' && <Partitions topic={description} />}
       {view === 'groups' && <TopicGroups topic={topic} />}
       {view === 'settings' && <SettingsView kind="topics" name={topic} />}
-      {description !== undefined && openDialog === 'letters' && <ResendDeadLettersDialog topic={description} onClose={close} />}
-      {description !== undefined && openDialog === 'records' && <DeleteRecords topic={description} onClose={close} />}
-      {description !== undefined && openDialog === 'partitions' && <AddPartitions topic={description} onClose={close} />}
-      {description !== undefined && openDialog === 'topic' && <DeleteTopic topic={description} onClose={close} />}
+      {description !== undefined && openDialog === 'letters' && (
+        <ResendDeadLettersDialog topic={description} onClose={close} />
+      )}
+      {description !== undefined && openDialog === 'records' && (
+        <DeleteRecords topic={description} onClose={close} />
+      )}
+      {description !== undefined && openDialog === 'partitions' && (
+        <AddPartitions topic={description} onClose={close} />
+      )}
+      {description !== undefined && openDialog === 'topic' && (
+        <DeleteTopic topic={description} onClose={close} />
+      )}
     </Page>
   );
 }
 
-function UnavailablePartitionsNotice({ topic }: { readonly topic: TopicDescription }): JSX.Element | null {
+function UnavailablePartitionsNotice({
+  topic,
+}: {
+  readonly topic: TopicDescription;
+}): JSX.Element | null {
   const unavailablePartitions = topic.partitions.filter(({ endOffset }) => endOffset === null);
   if (unavailablePartitions.length === 0) return null;
   return (
     <p class="notice warn" role="status">
-      No leader responds for {formatCountWithNoun(unavailablePartitions.length, 'partition')}, whose records are neither counted
-      nor shown.
+      No leader responds for {formatCountWithNoun(unavailablePartitions.length, 'partition')}, whose
+      records are neither counted nor shown.
     </p>
   );
 }

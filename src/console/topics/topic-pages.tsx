@@ -8,5 +8,9 @@ const TopicPage = createLazyComponent(async () => (await import('./topic-page.ts
 
 export function TopicPages(): JSX.Element {
   const [, topic, view] = currentLocation.value.path;
-  return topic === undefined ? <TopicsPage /> : <TopicPage key={topic} topic={topic} view={view ?? ''} />;
+  return topic === undefined ? (
+    <TopicsPage />
+  ) : (
+    <TopicPage key={topic} topic={topic} view={view ?? ''} />
+  );
 }

@@ -4,7 +4,13 @@ import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { TopicList, TopicNames, TopicSummary } from '../../control/operations/topics.ts';
 import { buildPageUrl } from '../address.ts';
 import { requestApi } from '../control-client.ts';
-import { formatBytes, formatNumber, formatCountWithNoun, formatRate, formatDuration } from '../formatting.ts';
+import {
+  formatBytes,
+  formatNumber,
+  formatCountWithNoun,
+  formatRate,
+  formatDuration,
+} from '../formatting.ts';
 import { currentLocation } from '../here.ts';
 import { CheckboxFilter, FilterField } from '../parts/filters.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
@@ -20,14 +26,19 @@ import { FirstRecord } from './first-record.tsx';
 import { Rates } from './rates.ts';
 import { RecordCount, RECORD_COUNT_TOOLTIP } from './record-count.tsx';
 
-const CreateTopic = createLazyComponent(async () => (await import('./create-topic.tsx')).CreateTopic);
+const CreateTopic = createLazyComponent(
+  async () => (await import('./create-topic.tsx')).CreateTopic,
+);
 
 const rates = new Rates();
 
 /** Only the name is known at first. */
 type Row = TopicNames['topics'][number] & Partial<TopicSummary>;
 
-/** Apache Kafka takes seconds to report the sizes and configs of thousands of topics, so the list begins with their names. */
+/**
+ * Apache Kafka takes seconds to report the sizes and configs of thousands of topics, so the list
+ * begins with their names.
+ */
 function useNames(isNeeded: boolean): TopicNames | undefined {
   const [names, setNames] = useState<TopicNames>();
   // A layout effect sends this request first. Errors appear with the request for the whole list.
@@ -42,7 +53,9 @@ export function TopicsPage(): JSX.Element {
   const [isCreating, setCreating] = useState(false);
   const { filter = '', internal: showInternalParam } = currentLocation.value.query;
   useMemo(() => {
-    for (const { name, endOffsets } of freshValue?.topics ?? []) rates.add(name, endOffsets, Date.now());
+    for (const { name, endOffsets } of freshValue?.topics ?? []) {
+      rates.add(name, endOffsets, Date.now());
+    }
   }, [freshValue]);
 
   const names = useNames(isExternalCluster && value === undefined);
@@ -52,7 +65,8 @@ export function TopicsPage(): JSX.Element {
   const visibleTopics = (showInternalParam === undefined ? userTopics : topics).filter(({ name }) =>
     name.toLowerCase().includes(filter.toLowerCase()),
   );
-  const isFirstVisit = list !== undefined && userTopics.length === 0 && showInternalParam === undefined;
+  const isFirstVisit =
+    list !== undefined && userTopics.length === 0 && showInternalParam === undefined;
   return (
     <Page
       title="Topics"
@@ -93,7 +107,9 @@ function TopicTotals({ topics }: { readonly topics: readonly Row[] }): JSX.Eleme
     <>
       <span>{formatCountWithNoun(topics.length, 'topic')}</span>
       <RecordCount topics={topics} />
-      {topics.every((topic) => topic.bytes !== null && topic.uncounted === undefined) && <span>{formatBytes(size)}</span>}
+      {topics.every((topic) => topic.bytes !== null && topic.uncounted === undefined) && (
+        <span>{formatBytes(size)}</span>
+      )}
     </>
   );
 }
@@ -110,11 +126,15 @@ const COLUMNS: readonly Column<Row>[] = [
         </span>
         {leaderless > 0 && (
           <span class="tag bad">
-            {isNarrow.value ? 'no leader' : `${formatCountWithNoun(leaderless, 'partition')} without a leader`}
+            {isNarrow.value
+              ? 'no leader'
+              : `${formatCountWithNoun(leaderless, 'partition')} without a leader`}
           </span>
         )}
         {leaderless === 0 && underReplicated > 0 && (
-          <span class="tag warn">{!isNarrow.value && `${formatNumber(underReplicated)} `}under-replicated</span>
+          <span class="tag warn">
+            {!isNarrow.value && `${formatNumber(underReplicated)} `}under-replicated
+          </span>
         )}
       </>
     ),
@@ -143,7 +163,8 @@ const COLUMNS: readonly Column<Row>[] = [
     growFactor: 0.8,
     isNumber: true,
     sortBy: (topic) => topic.bytes ?? null,
-    renderCell: (topic) => formatOrDash(topic.uncounted === undefined ? (topic.bytes ?? null) : null, formatBytes),
+    renderCell: (topic) =>
+      formatOrDash(topic.uncounted === undefined ? (topic.bytes ?? null) : null, formatBytes),
   },
   {
     title: 'Rate',
@@ -159,7 +180,13 @@ const COLUMNS: readonly Column<Row>[] = [
     sortBy: ({ replicationFactor = null }) => replicationFactor,
     renderCell: ({ replicationFactor = null }) => formatOrDash(replicationFactor, formatNumber),
   },
-  { title: 'Cleanup', growFactor: 1, isLowPriority: true, sortBy: formatCleanupPolicy, renderCell: formatCleanupPolicy },
+  {
+    title: 'Cleanup',
+    growFactor: 1,
+    isLowPriority: true,
+    sortBy: formatCleanupPolicy,
+    renderCell: formatCleanupPolicy,
+  },
 ];
 
 function Rate({ name }: { readonly name: string }): JSX.Element {
@@ -167,8 +194,14 @@ function Rate({ name }: { readonly name: string }): JSX.Element {
   const currentRate = values.at(-1);
   return (
     <span class="rate">
-      {values.some((value) => value > 0) && <Sparkline values={values} label="Records per second over the last minute" />}
-      {currentRate === undefined || currentRate === 0 ? <span class="dim">–</span> : formatRate(currentRate)}
+      {values.some((value) => value > 0) && (
+        <Sparkline values={values} label="Records per second over the last minute" />
+      )}
+      {currentRate === undefined || currentRate === 0 ? (
+        <span class="dim">–</span>
+      ) : (
+        formatRate(currentRate)
+      )}
     </span>
   );
 }

@@ -4,8 +4,11 @@ import { ACL_NAMES, listAcls, createAcl, deleteAcl } from '../../admin/acls.ts';
 import { defineKafkaOperation } from '../operation.ts';
 
 export type AclList = Static<typeof AclList>;
+
 export const AclList = Type.Object({
-  isEnabled: Type.Boolean({ description: 'Whether the broker has an authorizer. Without one, ACLs have no effect' }),
+  isEnabled: Type.Boolean({
+    description: 'Whether the broker has an authorizer. Without one, ACLs have no effect',
+  }),
   acls: Type.Array(
     Type.Object({
       resourceType: Type.String(),
@@ -22,7 +25,8 @@ export const AclList = Type.Object({
 const ACL_PROPERTIES = {
   resourceType: Type.Enum(ACL_NAMES.resourceType),
   resourceName: Type.String({
-    description: '`*` with the pattern type LITERAL means all resources of the type; the cluster is named `kafka-cluster`',
+    description:
+      '`*` with the pattern type LITERAL means all resources of the type; the cluster is named `kafka-cluster`',
   }),
   patternType: Type.Enum(ACL_NAMES.patternType),
   principal: Type.String({ description: 'For example `User:alice`' }),
@@ -30,7 +34,9 @@ const ACL_PROPERTIES = {
   operation: Type.Enum(ACL_NAMES.operation),
   permissionType: Type.Enum(ACL_NAMES.permissionType),
 };
+
 const EmptyResponse = Type.Object({});
+
 const EXAMPLE_ACL = {
   ...({ resourceType: 'TOPIC', resourceName: 'orders', patternType: 'LITERAL' } as const),
   ...({ principal: 'User:alice', host: '*', operation: 'READ', permissionType: 'ALLOW' } as const),

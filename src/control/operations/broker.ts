@@ -3,13 +3,20 @@ import { type Static, Type } from 'typebox';
 import { defineOperation } from '../operation.ts';
 
 export type BrokerIdentity = Static<typeof BrokerIdentity>;
+
 const BrokerIdentity = Type.Object({
   nodeId: Type.Integer({ description: 'The `node.id` of the broker' }),
   clusterId: Type.String(),
-  bootstrapServers: Type.String({ description: '`host:port` of each listener, separated by commas' }),
+  bootstrapServers: Type.String({
+    description: '`host:port` of each listener, separated by commas',
+  }),
   version: Type.String({ description: 'The release of Blumfeld' }),
-  like: Type.Optional(Type.String({ description: 'With `--like`: the release that the broker imitates' })),
-  hasProfile: Type.Optional(Type.Boolean({ description: 'True if `--like` names the file of a profile' })),
+  like: Type.Optional(
+    Type.String({ description: 'With `--like`: the release that the broker imitates' }),
+  ),
+  hasProfile: Type.Optional(
+    Type.Boolean({ description: 'True if `--like` names the file of a profile' }),
+  ),
   worstCase: Type.Optional(Type.Boolean({ description: 'True with `--worst-case`' })),
 });
 

@@ -7,6 +7,7 @@ import { defineKafkaOperation, defineClusterWideOperation } from '../operation.t
 const Count = Type.Integer({ minimum: 0 });
 
 export type BrokerList = Static<typeof BrokerList>;
+
 export const BrokerList = Type.Object({
   clusterId: Type.String(),
   controllerId: Type.Integer({ description: '-1 if there is none' }),
@@ -17,10 +18,17 @@ export const BrokerList = Type.Object({
       port: Type.Integer(),
       rack: Type.Union([Type.String(), Type.Null()]),
       isController: Type.Boolean(),
-      isFenced: Type.Boolean({ description: 'A fenced broker leads no partitions, and clients do not see it' }),
-      leaders: Type.Integer({ minimum: 0, description: 'Number of partitions that the broker leads' }),
+      isFenced: Type.Boolean({
+        description: 'A fenced broker leads no partitions, and clients do not see it',
+      }),
+      leaders: Type.Integer({
+        minimum: 0,
+        description: 'Number of partitions that the broker leads',
+      }),
       replicas: Count,
-      bytes: Type.Union([Count, Type.Null()], { description: 'Size of all its replicas; null if the broker does not report it' }),
+      bytes: Type.Union([Count, Type.Null()], {
+        description: 'Size of all its replicas; null if the broker does not report it',
+      }),
     }),
   ),
 });
@@ -29,15 +37,23 @@ const Controller = Type.Object({
   nodeId: Type.Integer(),
   address: Type.String({ description: '`host:port` of the controller listener' }),
   isRunning: Type.Boolean({ description: 'Also true while the controller waits for a majority' }),
-  isActive: Type.Boolean({ description: 'No controller is active during an election, or while no majority runs' }),
+  isActive: Type.Boolean({
+    description: 'No controller is active during an election, or while no majority runs',
+  }),
 });
 
 export type ControllerList = Static<typeof ControllerList>;
 export const ControllerList = Type.Object({ controllers: Type.Array(Controller) });
 
-const nodeIdSchema = Type.Integer({ description: 'The `node.id` of the broker, or in a cluster also of a controller' });
+const nodeIdSchema = Type.Integer({
+  description: 'The `node.id` of the broker, or in a cluster also of a controller',
+});
+
 const killSchema = Type.Optional(
-  Type.Boolean({ description: 'Stops the broker without a shutdown, as `kill -9` does. Only for brokers of a cluster' }),
+  Type.Boolean({
+    description:
+      'Stops the broker without a shutdown, as `kill -9` does. Only for brokers of a cluster',
+  }),
 );
 
 export const BROKERS_OPERATIONS = [
@@ -45,11 +61,15 @@ export const BROKERS_OPERATIONS = [
     method: 'PUT',
     path: 'coordinator',
     summary: 'Make another broker the coordinator of a group or a transactional id',
-    description: 'Give either `group` or `transactionalId`. Others that are stored in the same partition move, too.',
+    description:
+      'Give either `group` or `transactionalId`. Others that are stored in the same partition move, too.',
     isMutating: true,
     changesMetadata: true,
     runsOnce: true,
-    parameters: { group: Type.Optional(Type.String()), transactionalId: Type.Optional(Type.String()) },
+    parameters: {
+      group: Type.Optional(Type.String()),
+      transactionalId: Type.Optional(Type.String()),
+    },
     body: Type.Object({ broker: Type.Integer() }),
     example: { parameters: { group: 'billing' }, body: { broker: 1 } },
     responseSchema: Type.Object({}),
@@ -83,7 +103,10 @@ export const BROKERS_OPERATIONS = [
     parameters: { nodeId: nodeIdSchema },
     body: Type.Object({
       pauseMs: Type.Optional(
-        Type.Integer({ minimum: 0, description: 'How long the broker stays stopped, in real time. Default: 0' }),
+        Type.Integer({
+          minimum: 0,
+          description: 'How long the broker stays stopped, in real time. Default: 0',
+        }),
       ),
       kill: killSchema,
     }),
@@ -107,7 +130,8 @@ export const BROKERS_OPERATIONS = [
     method: 'GET',
     path: 'controllers/active',
     summary: 'Get the active controller of a cluster',
-    description: 'Waits for an election that is in progress. Fails at once if no majority of the controllers runs.',
+    description:
+      'Waits for an election that is in progress. Fails at once if no majority of the controllers runs.',
     isMutating: false,
     responseSchema: Controller,
     run: (cluster) => cluster.activeController(),
@@ -131,7 +155,10 @@ export const BROKERS_OPERATIONS = [
       );
       return {
         ...firstResponse,
-        brokers: firstResponse.brokers.map((broker) => ({ ...broker, bytes: bytesByNodeId.get(broker.nodeId) ?? null })),
+        brokers: firstResponse.brokers.map((broker) => ({
+          ...broker,
+          bytes: bytesByNodeId.get(broker.nodeId) ?? null,
+        })),
       };
     },
   }),

@@ -1,27 +1,41 @@
 /** Reports the state of the cluster's nodes, and how far the replicas of a topic are. */
 import { type Static, Type } from 'typebox';
-import { fetchClusterState, NODE_STATES, createPlaceholderNode } from '../../admin/cluster-state.ts';
+import {
+  fetchClusterState,
+  NODE_STATES,
+  createPlaceholderNode,
+} from '../../admin/cluster-state.ts';
 import { fetchReplicaOffsets } from '../../admin/topics.ts';
 import { defineKafkaOperation, type ResponseValue } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
-const createNullableCountSchema = (description: string) => Type.Union([Count, Type.Null()], { description });
+
+const createNullableCountSchema = (description: string) =>
+  Type.Union([Count, Type.Null()], { description });
 
 const UNHEALTHY_PARTITION_COUNTS = {
-  leaderless: Type.Integer({ minimum: 0, description: 'Number of partitions without a running leader' }),
+  leaderless: Type.Integer({
+    minimum: 0,
+    description: 'Number of partitions without a running leader',
+  }),
   underReplicated: Type.Integer({
     minimum: 0,
-    description: 'Number of other partitions with a replica that is not in sync, or whose broker is not running',
+    description:
+      'Number of other partitions with a replica that is not in sync, or whose broker is not running',
   }),
 };
 
 export type ClusterState = Static<typeof ClusterState>;
+
 const ClusterState = Type.Object({
   clusterId: Type.String(),
   controllerId: Type.Union([Type.Integer(), Type.Null()], {
-    description: 'The active controller. -1 if there is none, or if it does not respond. Null if the cluster does not tell',
+    description:
+      'The active controller. -1 if there is none, or if it does not respond. Null if the cluster does not tell',
   }),
-  controllerProblem: Type.Optional(Type.String({ description: 'Why no active controller is known' })),
+  controllerProblem: Type.Optional(
+    Type.String({ description: 'Why no active controller is known' }),
+  ),
   nodes: Type.Array(
     Type.Object({
       nodeId: Type.Integer(),
@@ -32,7 +46,10 @@ const ClusterState = Type.Object({
       }),
       address: Type.Union([Type.String(), Type.Null()], { description: '`host:port`' }),
       rack: Type.Union([Type.String(), Type.Null()]),
-      leaders: Type.Integer({ minimum: 0, description: 'Number of partitions that the broker leads' }),
+      leaders: Type.Integer({
+        minimum: 0,
+        description: 'Number of partitions that the broker leads',
+      }),
       replicas: Count,
     }),
   ),
@@ -47,11 +64,13 @@ const ClusterState = Type.Object({
   partitions: Count,
   ...UNHEALTHY_PARTITION_COUNTS,
   affectedTopics: Type.Array(Type.Object({ name: Type.String(), ...UNHEALTHY_PARTITION_COUNTS }), {
-    description: 'Up to 20 topics with such partitions, first those without a leader, and also `__consumer_offsets`',
+    description:
+      'Up to 20 topics with such partitions, first those without a leader, and also `__consumer_offsets`',
   }),
 });
 
 export type TopicReplicas = Static<typeof TopicReplicas>;
+
 const TopicReplicas = Type.Object({
   partitions: Type.Array(
     Type.Object({
@@ -89,7 +108,8 @@ export const CLUSTER_OPERATIONS = [
   defineKafkaOperation({
     method: 'GET',
     path: 'cluster',
-    summary: 'Get the state of all known nodes, and count the partitions that lack a leader or replicas',
+    summary:
+      'Get the state of all known nodes, and count the partitions that lack a leader or replicas',
     isMutating: false,
     waitsForPendingWork: false,
     waitSeconds: WAIT_SECONDS,
@@ -109,19 +129,31 @@ export const CLUSTER_OPERATIONS = [
     parameters: { topic: Type.String() },
     example: { parameters: { topic: 'orders' } },
     responseSchema: TopicReplicas,
-    run: async (kafka, { parameters }) => ({ partitions: await fetchReplicaOffsets(parameters.topic, kafka) }),
+    run: async (kafka, { parameters }) => ({
+      partitions: await fetchReplicaOffsets(parameters.topic, kafka),
+    }),
   }),
 ];
 
-/** Takes the view of the broker that reaches most of the cluster. A broker without a view is down, whatever others believe. */
-function mergeClusterViews(views: readonly ClusterState[], brokerIds: readonly number[]): ResponseValue<ClusterState> {
-  const hasController = ({ controllerId }: ClusterState): number => Number((controllerId ?? -1) >= 0);
-  const countRunningNodes = ({ nodes }: ClusterState): number => nodes.filter(({ state }) => state === 'running').length;
+/**
+ * Takes the view of the broker that reaches most of the cluster. A broker without a view is down,
+ * whatever others believe.
+ */
+function mergeClusterViews(
+  views: readonly ClusterState[],
+  brokerIds: readonly number[],
+): ResponseValue<ClusterState> {
+  const hasController = ({ controllerId }: ClusterState): number =>
+    Number((controllerId ?? -1) >= 0);
+  const countRunningNodes = ({ nodes }: ClusterState): number =>
+    nodes.filter(({ state }) => state === 'running').length;
   const [bestView = EMPTY_CLUSTER_STATE] = views.toSorted(
     (a, b) => hasController(b) - hasController(a) || countRunningNodes(b) - countRunningNodes(a),
   );
   const downIds = brokerIds.filter((_, index) => views[index]?.nodes.length === 0);
-  const unlistedNodes = brokerIds.filter((id) => !bestView.nodes.some(({ nodeId }) => nodeId === id)).map(createPlaceholderNode);
+  const unlistedNodes = brokerIds
+    .filter((id) => !bestView.nodes.some(({ nodeId }) => nodeId === id))
+    .map(createPlaceholderNode);
   const nodes = [...bestView.nodes, ...unlistedNodes].map((node) =>
     downIds.includes(node.nodeId) ? { ...node, state: 'down' as const } : node,
   );

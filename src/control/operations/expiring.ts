@@ -9,7 +9,11 @@ import { Failure } from '../failure.ts';
 import { defineOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
-const RESOURCE_TYPE_BY_KIND = { topics: ConfigResourceType.TOPIC, brokers: ConfigResourceType.BROKER } as const;
+
+const RESOURCE_TYPE_BY_KIND = {
+  topics: ConfigResourceType.TOPIC,
+  brokers: ConfigResourceType.BROKER,
+} as const;
 
 interface ConfigChangeParameters {
   readonly kind?: keyof typeof RESOURCE_TYPE_BY_KIND | undefined;
@@ -18,8 +22,15 @@ interface ConfigChangeParameters {
   readonly value?: string | undefined;
 }
 
-const toConfigChange = ({ kind = 'topics', name = '', setting, value }: ConfigChangeParameters): ConfigChange | undefined =>
-  setting === undefined ? undefined : { type: RESOURCE_TYPE_BY_KIND[kind], resource: name, config: setting, value };
+const toConfigChange = ({
+  kind = 'topics',
+  name = '',
+  setting,
+  value,
+}: ConfigChangeParameters): ConfigChange | undefined =>
+  setting === undefined
+    ? undefined
+    : { type: RESOURCE_TYPE_BY_KIND[kind], resource: name, config: setting, value };
 
 export const EXPIRING_OPERATIONS = [
   defineOperation({
@@ -32,32 +43,57 @@ export const EXPIRING_OPERATIONS = [
     isMutating: false,
     parameters: {
       after: Type.Optional(
-        Type.String({ description: 'Count as if this duration had passed, like 7d, 90s or 1h30m. Default: now' }),
+        Type.String({
+          description: 'Count as if this duration had passed, like 7d, 90s or 1h30m. Default: now',
+        }),
       ),
-      kind: Type.Optional(Type.Union([Type.Literal('topics'), Type.Literal('brokers')], { description: 'Default: `topics`' })),
+      kind: Type.Optional(
+        Type.Union([Type.Literal('topics'), Type.Literal('brokers')], {
+          description: 'Default: `topics`',
+        }),
+      ),
       name: Type.Optional(
-        Type.String({ description: 'The topic, or the `node.id` of the broker. An empty name means all brokers' }),
+        Type.String({
+          description: 'The topic, or the `node.id` of the broker. An empty name means all brokers',
+        }),
       ),
       setting: Type.Optional(Type.String({ description: 'For example `retention.ms`' })),
-      value: Type.Optional(Type.String({ description: 'The new value of the setting. Default: the setting is removed' })),
+      value: Type.Optional(
+        Type.String({
+          description: 'The new value of the setting. Default: the setting is removed',
+        }),
+      ),
     },
     example: { parameters: { name: 'orders', setting: 'cleanup.policy', value: 'compact' } },
-    responseSchema: Type.Object({ topics: Type.Array(Type.Object({ topic: Type.String(), records: Count })) }),
+    responseSchema: Type.Object({
+      topics: Type.Array(Type.Object({ topic: Type.String(), records: Count })),
+    }),
     run: async ({ services, time }, { parameters }) => {
-      const atMs = parameters.after === undefined ? services.clock.now() : await computeTimeAfter(time, parameters.after);
-      return { topics: await countExpiringRecords({ atMs, change: toConfigChange(parameters) }, services) };
+      const atMs =
+        parameters.after === undefined
+          ? services.clock.now()
+          : await computeTimeAfter(time, parameters.after);
+      return {
+        topics: await countExpiringRecords({ atMs, change: toConfigChange(parameters) }, services),
+      };
     },
     runOnKafka: async (kafka, { parameters }) => {
-      if (parameters.after !== undefined) throw new Failure('invalid', 'only brokers of Blumfeld have a clock for after');
+      if (parameters.after !== undefined) {
+        throw new Failure('invalid', 'only brokers of Blumfeld have a clock for after');
+      }
       return {
-        topics: await countExpiringRecordsInCluster({ atMs: kafka.clock.now(), change: toConfigChange(parameters) }, kafka),
+        topics: await countExpiringRecordsInCluster(
+          { atMs: kafka.clock.now(), change: toConfigChange(parameters) },
+          kafka,
+        ),
       };
     },
     // Each broker has counted the partitions that it leads.
     merge: (responses) => {
       const recordCountByTopic = new Map<string, number>();
-      for (const { topic, records } of responses.flatMap(({ topics }) => topics))
+      for (const { topic, records } of responses.flatMap(({ topics }) => topics)) {
         recordCountByTopic.set(topic, (recordCountByTopic.get(topic) ?? 0) + records);
+      }
       return { topics: [...recordCountByTopic].map(([topic, records]) => ({ topic, records })) };
     },
   }),

@@ -1,4 +1,6 @@
-/** Explains why a consumer gets no records, a group keeps rebalancing, or a transaction stays open. */
+/**
+ * Explains why a consumer gets no records, a group keeps rebalancing, or a transaction stays open.
+ */
 import { Type } from 'typebox';
 import { explainErrors, isCoordinatedByOtherBroker, mergeExplanations } from '../../lab/explain.ts';
 import { explainReset, mergeResetExplanations } from '../../lab/explain/reset.ts';
@@ -14,11 +16,16 @@ const Cause = Type.Object({
   evidence: Type.String({ description: 'What the broker has observed' }),
   remedy: Type.String({ description: 'What to do, with the name of the setting' }),
   basis: Type.Union([Type.Literal('told'), Type.Literal('seen'), Type.Literal('guess')], {
-    description: '`told`: a client received an error. `seen`: the cluster shows it. `guess`: it only fits the evidence',
+    description:
+      '`told`: a client received an error. `seen`: the cluster shows it. `guess`: it only fits the evidence',
   }),
-  error: Type.Optional(Type.String({ description: 'The name of the error code that the client received' })),
+  error: Type.Optional(
+    Type.String({ description: 'The name of the error code that the client received' }),
+  ),
   possibilities: Type.Optional(
-    Type.Array(Type.String(), { description: 'A guess at the reason, which the evidence does not show. It has one entry' }),
+    Type.Array(Type.String(), {
+      description: 'A guess at the reason, which the evidence does not show. It has one entry',
+    }),
   ),
   action: Type.Optional(
     Type.Object(
@@ -28,7 +35,11 @@ const Cause = Type.Object({
         method: Type.Union([Type.Literal('POST'), Type.Literal('PUT'), Type.Literal('DELETE')]),
         path: Type.String({ description: 'Below `/api/`, with the query' }),
         body: Type.Optional(Type.Unknown()),
-        lostRecords: Type.Optional(Type.Integer({ description: 'The maximum number of records that will be lost. Default: 0' })),
+        lostRecords: Type.Optional(
+          Type.Integer({
+            description: 'The maximum number of records that will be lost. Default: 0',
+          }),
+        ),
       },
       { description: 'The request to this interface that carries out the remedy' },
     ),
@@ -47,7 +58,11 @@ const Report = Type.Object({
       cause: Type.String(),
       evidence: Type.String({ description: 'What the client did next' }),
       remedy: Type.String(),
-      suspicion: Type.Union([Type.Literal('likely'), Type.Literal('possible'), Type.Literal('unlikely')]),
+      suspicion: Type.Union([
+        Type.Literal('likely'),
+        Type.Literal('possible'),
+        Type.Literal('unlikely'),
+      ]),
     }),
     { description: 'The delays of the worst case that clients have met, the latest first' },
   ),
@@ -63,7 +78,10 @@ const Report = Type.Object({
 
 function requireSingleParameter(parameters: object): void {
   if (Object.keys(parameters).length === 1) return;
-  throw new Failure('invalid', 'give one parameter: group=billing, transactionalId=payments or topic=orders');
+  throw new Failure(
+    'invalid',
+    'give one parameter: group=billing, transactionalId=payments or topic=orders',
+  );
 }
 
 export const EXPLAIN_OPERATIONS = [
@@ -81,15 +99,25 @@ export const EXPLAIN_OPERATIONS = [
     },
     example: { parameters: { topic: 'orders' } },
     responseSchema: Type.Object({
-      text: Type.String({ description: 'The whole explanation in one paragraph, the most likely cause first' }),
+      text: Type.String({
+        description: 'The whole explanation in one paragraph, the most likely cause first',
+      }),
       causes: Type.Array(Cause),
-      doubt: Type.Optional(Type.String({ description: 'A sentence that says that no certain cause was found' })),
-      checked: Type.Optional(Type.Array(Type.String(), { description: 'What was checked, if no cause is certain' })),
-      unseen: Type.Optional(Type.Array(Type.String(), { description: 'What could not be checked' })),
+      doubt: Type.Optional(
+        Type.String({ description: 'A sentence that says that no certain cause was found' }),
+      ),
+      checked: Type.Optional(
+        Type.Array(Type.String(), { description: 'What was checked, if no cause is certain' }),
+      ),
+      unseen: Type.Optional(
+        Type.Array(Type.String(), { description: 'What could not be checked' }),
+      ),
     }),
     run: (laboratory, { parameters }) => {
       requireSingleParameter(parameters);
-      if (isCoordinatedByOtherBroker(parameters, laboratory.services)) return explainErrors(parameters, laboratory.running);
+      if (isCoordinatedByOtherBroker(parameters, laboratory.services)) {
+        return explainErrors(parameters, laboratory.running);
+      }
       return laboratory.explain(parameters);
     },
     runOnKafka: (kafka, { parameters }) => {
@@ -105,25 +133,33 @@ export const EXPLAIN_OPERATIONS = [
     description: 'Starts the recording of requests.',
     isMutating: false,
     responseSchema: Type.Object({
-      text: Type.String({ description: 'The causes and the clients in one paragraph. Empty if no client was affected' }),
+      text: Type.String({
+        description: 'The causes and the clients in one paragraph. Empty if no client was affected',
+      }),
       causes: Type.Array(Cause, { description: 'The problems from which clients do not recover' }),
       recoveries: Type.Array(Type.Object({ nodeId: Type.Integer(), id: Type.Integer() }), {
         description: 'The recorded requests that failed because of the reset or the clear',
       }),
     }),
-    run: async (laboratory) => explainReset(laboratory.running, (await laboratory.requests()).list()),
+    run: async (laboratory) =>
+      explainReset(laboratory.running, (await laboratory.requests()).list()),
     merge: mergeResetExplanations,
   }),
   defineOperation({
     method: 'GET',
     path: 'report',
-    summary: 'Why a test may have failed: faults, races, the last errors of clients, and the most likely cause',
+    summary:
+      'Why a test may have failed: faults, races, the last errors of clients, and the most likely cause',
     description: 'Starts the recording of requests.',
     isMutating: false,
     waitSeconds: 10,
     waitsForPendingWork: ({ explainMs }: ReportOptions) => explainMs !== 0,
     parameters: {
-      sinceMs: Type.Optional(Type.Integer({ description: 'The start of the test, in milliseconds since the Unix epoch' })),
+      sinceMs: Type.Optional(
+        Type.Integer({
+          description: 'The start of the test, in milliseconds since the Unix epoch',
+        }),
+      ),
       explainMs: Type.Optional(
         Type.Integer({
           minimum: 0,

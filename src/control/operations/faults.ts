@@ -7,9 +7,12 @@ import { ERROR_NAMES } from '../../wire/generated/errors.ts';
 import { defineOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 1 });
+
 const Scope = Type.Object(
   {
-    topic: Type.Optional(Type.String({ description: 'The name of the topic, even if requests have topic ids' })),
+    topic: Type.Optional(
+      Type.String({ description: 'The name of the topic, even if requests have topic ids' }),
+    ),
     partition: Type.Optional(Type.Integer({ minimum: 0 })),
     groupId: Type.Optional(Type.String()),
     transactionalId: Type.Optional(Type.String()),
@@ -23,7 +26,10 @@ const Scope = Type.Object(
   },
 );
 
-const EFFECT_SCHEMAS = ['error', 'delay', ...ARGUMENTLESS_EFFECTS].map((kind) => Type.Literal(kind));
+const EFFECT_SCHEMAS = ['error', 'delay', ...ARGUMENTLESS_EFFECTS].map((kind) =>
+  Type.Literal(kind),
+);
+
 const FAULT_PLAN_PROPERTIES = {
   api: Type.String({ description: "Kafka's name of the API, for example `Produce`" }),
   effect: Type.Unsafe<Fault['effect']['kind']>(
@@ -34,25 +40,37 @@ const FAULT_PLAN_PROPERTIES = {
     }),
   ),
   error: Type.Optional(
-    Type.String({ description: 'The name of the error for the effect `error`, for example `NOT_LEADER_OR_FOLLOWER`' }),
+    Type.String({
+      description:
+        'The name of the error for the effect `error`, for example `NOT_LEADER_OR_FOLLOWER`',
+    }),
   ),
-  delayMs: Type.Optional(Type.Number({ minimum: 0, description: 'The delay for the effect `delay`' })),
+  delayMs: Type.Optional(
+    Type.Number({ minimum: 0, description: 'The delay for the effect `delay`' }),
+  ),
 };
+
 const FaultTiming = Type.Union([Type.Literal('before'), Type.Literal('after')], {
   description:
     'Whether the fault acts before or after the broker processes the request. Requests with a fault `before` have no effect, unless it is a delay or a hold',
 });
 
 type NewFault = Static<typeof NewFault>;
+
 const NewFault = Type.Object({
   ...FAULT_PLAN_PROPERTIES,
   scope: Type.Optional(Scope),
   when: Type.Optional(FaultTiming),
-  onCall: Type.Optional({ ...Count, description: 'Hits only the matching request with this number, counted from 1' }),
+  onCall: Type.Optional({
+    ...Count,
+    description: 'Hits only the matching request with this number, counted from 1',
+  }),
   times: Type.Optional({ ...Count, description: 'Hits this many matching requests. Default: 1' }),
   everyTime: Type.Optional(Type.Boolean()),
   probability: Type.Optional(Type.Number({ minimum: 0, maximum: 1 })),
-  seed: Type.Optional(Type.Integer({ description: 'For `probability`: the same seed hits the same requests' })),
+  seed: Type.Optional(
+    Type.Integer({ description: 'For `probability`: the same seed hits the same requests' }),
+  ),
 });
 
 const Partition = Type.Object({ topic: Type.String(), partition: Type.Optional(Type.Integer()) });
@@ -66,6 +84,7 @@ export const FaultHit = Type.Object({
 });
 
 export type FaultState = Static<typeof FaultState>;
+
 const FaultState = Type.Object({
   id: Type.Integer(),
   broker: Type.Integer(),
@@ -73,7 +92,9 @@ const FaultState = Type.Object({
   scope: Scope,
   when: FaultTiming,
   isOver: Type.Boolean({ description: 'Whether the fault can hit no further request' }),
-  held: Type.Integer({ description: 'Number of requests that the fault delays or holds at present' }),
+  held: Type.Integer({
+    description: 'Number of requests that the fault delays or holds at present',
+  }),
   hits: Type.Array(FaultHit, { description: 'Newest last' }),
 });
 
@@ -83,9 +104,18 @@ export const FaultList = Type.Object({ faults: Type.Array(FaultState) });
 const toFaultList = (faults: readonly Fault[], broker: number) => ({
   faults: faults.map((fault) => toFaultState(fault, broker)),
 });
-const mergeFaultLists = (responses: readonly FaultList[]) => ({ faults: responses.flatMap(({ faults }) => faults) });
-const RemoveFaultsResponse = Type.Object({ removed: Type.Integer({ description: 'Number of removed faults' }) });
-const filterById = (faults: readonly Fault[], id: number): readonly Fault[] => faults.filter((fault) => fault.id === id);
+
+const mergeFaultLists = (responses: readonly FaultList[]) => ({
+  faults: responses.flatMap(({ faults }) => faults),
+});
+
+const RemoveFaultsResponse = Type.Object({
+  removed: Type.Integer({ description: 'Number of removed faults' }),
+});
+
+const filterById = (faults: readonly Fault[], id: number): readonly Fault[] =>
+  faults.filter((fault) => fault.id === id);
+
 const mergeRemovedCounts = (responses: readonly Static<typeof RemoveFaultsResponse>[]) => ({
   removed: responses.reduce((sum, { removed: removedCount }) => sum + removedCount, 0),
 });
@@ -113,11 +143,22 @@ export const FAULT_OPERATIONS = [
     createSharedParameters: () => ({ count: String(++lastSharedCounterId) }),
     parameters: {
       count: Type.Optional(
-        Type.String({ pattern: '^[\\w-]+$', description: 'For the parts of a fault in a cluster, which sets it itself' }),
+        Type.String({
+          pattern: '^[\\w-]+$',
+          description: 'For the parts of a fault in a cluster, which sets it itself',
+        }),
       ),
     },
     body: NewFault,
-    example: { body: { api: 'Produce', scope: { topic: 'orders' }, when: 'after', effect: 'disconnect', times: 1 } },
+    example: {
+      body: {
+        api: 'Produce',
+        scope: { topic: 'orders' },
+        when: 'after',
+        effect: 'disconnect',
+        times: 1,
+      },
+    },
     responseSchema: FaultList,
     run: async (laboratory, { parameters: { count: sharedCounterId }, body }) => {
       const { faults, nodeId } = laboratory;
@@ -127,7 +168,15 @@ export const FAULT_OPERATIONS = [
         api,
         scope,
       );
-      return toFaultList([applyFrequency(applyEffect(when === 'after' ? faultPoint.after() : faultPoint, body), body)], nodeId);
+      return toFaultList(
+        [
+          applyFrequency(
+            applyEffect(when === 'after' ? faultPoint.after() : faultPoint, body),
+            body,
+          ),
+        ],
+        nodeId,
+      );
     },
     merge: mergeFaultLists,
   }),
@@ -159,14 +208,26 @@ export const FAULT_OPERATIONS = [
     },
     merge: mergeRemovedCounts,
   }),
-  defineHeldRequestsOperation('release', 'Let the requests that a fault delays or holds continue', (fault) => fault.release()),
-  defineHeldRequestsOperation('drop', 'Close the connections of the requests that a fault delays or holds', (fault) =>
-    fault.drop(),
+  defineHeldRequestsOperation(
+    'release',
+    'Let the requests that a fault delays or holds continue',
+    (fault) => fault.release(),
+  ),
+  defineHeldRequestsOperation(
+    'drop',
+    'Close the connections of the requests that a fault delays or holds',
+    (fault) => fault.drop(),
   ),
 ];
 
-function defineHeldRequestsOperation(name: 'release' | 'drop', summary: string, endHold: (fault: Fault) => void) {
-  const HeldRequestsResponse = Type.Object({ requests: Type.Integer({ description: 'Number of these requests' }) });
+function defineHeldRequestsOperation(
+  name: 'release' | 'drop',
+  summary: string,
+  endHold: (fault: Fault) => void,
+) {
+  const HeldRequestsResponse = Type.Object({
+    requests: Type.Integer({ description: 'Number of these requests' }),
+  });
   return defineOperation({
     method: 'POST',
     path: `faults/{id}/${name}`,
@@ -181,28 +242,42 @@ function defineHeldRequestsOperation(name: 'release' | 'drop', summary: string, 
       matchingFaults.forEach(endHold);
       return { requests };
     },
-    merge: (responses) => ({ requests: responses.reduce((sum, { requests }) => sum + requests, 0) }),
+    merge: (responses) => ({
+      requests: responses.reduce((sum, { requests }) => sum + requests, 0),
+    }),
   });
 }
 
 function applyEffect(faultPoint: FaultPoint, { effect, error, delayMs }: NewFault): FaultFrequency {
-  if ((error !== undefined) !== (effect === 'error'))
+  if ((error !== undefined) !== (effect === 'error')) {
     throw new Refusal('invalid', 'give "error" if the effect is "error", and only then');
-  if ((delayMs !== undefined) !== (effect === 'delay'))
+  }
+  if ((delayMs !== undefined) !== (effect === 'delay')) {
     throw new Refusal('invalid', 'give "delayMs" if the effect is "delay", and only then');
+  }
   if (effect === 'error') return faultPoint.error(error ?? '');
   return effect === 'delay' ? faultPoint.delay(delayMs ?? 0) : faultPoint[effect]();
 }
 
-function applyFrequency(frequency: FaultFrequency, { onCall, times, everyTime, probability, seed }: NewFault): Fault {
-  const frequencyOptions = [onCall, times, everyTime, probability].filter((option) => option !== undefined && option !== false);
-  if (frequencyOptions.length > 1) throw new Refusal('invalid', 'give one of "onCall", "times", "everyTime" and "probability"');
+function applyFrequency(
+  frequency: FaultFrequency,
+  { onCall, times, everyTime, probability, seed }: NewFault,
+): Fault {
+  const frequencyOptions = [onCall, times, everyTime, probability].filter(
+    (option) => option !== undefined && option !== false,
+  );
+  if (frequencyOptions.length > 1) {
+    throw new Refusal('invalid', 'give one of "onCall", "times", "everyTime" and "probability"');
+  }
   if (onCall !== undefined) return frequency.onCall(onCall);
   if (probability !== undefined) return frequency.withProbability(probability, seed);
   return everyTime === true ? frequency.everyTime() : frequency.times(times ?? 1);
 }
 
-function toFaultState({ id, api, scope, isAfter, effect, isOver, held: heldCount, hits }: Fault, broker: number): FaultState {
+function toFaultState(
+  { id, api, scope, isAfter, effect, isOver, held: heldCount, hits }: Fault,
+  broker: number,
+): FaultState {
   return {
     id,
     broker,
@@ -212,19 +287,30 @@ function toFaultState({ id, api, scope, isAfter, effect, isOver, held: heldCount
     effect: effect.kind,
     isOver,
     held: heldCount,
-    ...(effect.kind === 'error' ? { error: ERROR_NAMES.get(effect.code) ?? String(effect.code) } : {}),
+    ...(effect.kind === 'error'
+      ? { error: ERROR_NAMES.get(effect.code) ?? String(effect.code) }
+      : {}),
     ...(effect.kind === 'delay' ? { delayMs: effect.ms } : {}),
     hits: hits.map(toFaultHitJson),
   };
 }
 
-export function toFaultHitJson({ timeMs, clientId, apiVersion, correlationId, partitions }: Hit): Static<typeof FaultHit> {
+export function toFaultHitJson({
+  timeMs,
+  clientId,
+  apiVersion,
+  correlationId,
+  partitions,
+}: Hit): Static<typeof FaultHit> {
   return {
     timeMs,
     clientId,
     apiVersion,
     correlationId,
-    partitions: partitions.map(({ topic, partition }) => ({ topic, ...(partition === undefined ? {} : { partition }) })),
+    partitions: partitions.map(({ topic, partition }) => ({
+      topic,
+      ...(partition === undefined ? {} : { partition }),
+    })),
   };
 }
 

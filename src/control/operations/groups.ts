@@ -1,9 +1,15 @@
 /**
- * Lists and describes groups of all types, deletes them and resets their offsets. Group ids are query parameters, because an id
- * may contain text with a special meaning in a path, such as `..` or `a/b`.
+ * Lists and describes groups of all types, deletes them and resets their offsets. Group ids are
+ * query parameters, because an id may contain text with a special meaning in a path, such as `..`
+ * or `a/b`.
  */
 import { type Static, Type } from 'typebox';
-import { MAX_DATE_MS, deleteGroup, deleteOffsets, resetOffsets } from '../../admin/group-changes.ts';
+import {
+  MAX_DATE_MS,
+  deleteGroup,
+  deleteOffsets,
+  resetOffsets,
+} from '../../admin/group-changes.ts';
 import { describeGroupWithOffsets, listGroupSummaries } from '../../admin/groups.ts';
 import { defineOperation, defineKafkaOperation } from '../operation.ts';
 
@@ -11,6 +17,7 @@ const Count = Type.Integer({ minimum: 0 });
 const NullableCount = Type.Union([Count, Type.Null()]);
 
 export type GroupSummary = Static<typeof GroupSummary>;
+
 export const GroupSummary = Type.Object({
   groupId: Type.String(),
   type: Type.String({ description: '`classic`, `consumer`, `share` or `streams`' }),
@@ -19,15 +26,19 @@ export const GroupSummary = Type.Object({
   members: Count,
   topics: Type.Array(Type.String()),
   lag: Type.Union([Count, Type.Null()], {
-    description: 'The sum of all partitions; null if it is unknown or the group has read no partitions',
+    description:
+      'The sum of all partitions; null if it is unknown or the group has read no partitions',
   }),
 });
 
 export type GroupList = Static<typeof GroupList>;
+
 export const GroupList = Type.Object({
   groups: Type.Array(GroupSummary),
   omitted: Type.Optional(
-    Type.Array(Type.String(), { description: 'Only from `blumfeld console`: the groups that are not in the list, and why' }),
+    Type.Array(Type.String(), {
+      description: 'Only from `blumfeld console`: the groups that are not in the list, and why',
+    }),
   ),
 });
 
@@ -38,14 +49,21 @@ const GroupMember = Type.Object({
   groupInstanceId: Type.Union([Type.String(), Type.Null()]),
   clientId: Type.String(),
   clientHost: Type.String(),
-  subscribed: Type.Array(Type.String(), { description: 'The topics in the subscription of the member' }),
+  subscribed: Type.Array(Type.String(), {
+    description: 'The topics in the subscription of the member',
+  }),
   assignment: Assignment,
   memberEpoch: Type.Optional(Type.Integer()),
   targetAssignment: Type.Optional({
     ...Assignment,
-    description: 'For consumer groups: the partitions that the member gets once other members have revoked them',
+    description:
+      'For consumer groups: the partitions that the member gets once other members have revoked them',
   }),
-  isClassic: Type.Optional(Type.Boolean({ description: 'For consumer groups: whether the member uses the classic protocol' })),
+  isClassic: Type.Optional(
+    Type.Boolean({
+      description: 'For consumer groups: whether the member uses the classic protocol',
+    }),
+  ),
   standby: Type.Optional({
     ...Assignment,
     description: 'For streams groups: the partitions of standby tasks',
@@ -61,11 +79,15 @@ const GroupOffset = Type.Object({
   partition: Count,
   committedOffset: Type.Integer({ description: '-1 if there is none' }),
   startOffset: NullableCount,
-  endOffset: Type.Union([Count, Type.Null()], { description: 'The high watermark; null if no leader reports it' }),
+  endOffset: Type.Union([Count, Type.Null()], {
+    description: 'The high watermark; null if no leader reports it',
+  }),
   lag: NullableCount,
   metadata: Type.String(),
   leaderEpoch: Type.Optional(
-    Type.Integer({ description: 'Leader epoch of the last consumed record, if the client committed it' }),
+    Type.Integer({
+      description: 'Leader epoch of the last consumed record, if the client committed it',
+    }),
   ),
   memberId: Type.Union([Type.String(), Type.Null()], {
     description: 'The member that reads the partition; null if it is not assigned',
@@ -73,6 +95,7 @@ const GroupOffset = Type.Object({
 });
 
 export type GroupDescription = Static<typeof GroupDescription>;
+
 export const GroupDescription = Type.Object({
   groupId: Type.String(),
   type: Type.String(),
@@ -81,14 +104,24 @@ export const GroupDescription = Type.Object({
   protocol: Type.String({ description: 'The name of the assignor' }),
   coordinator: Type.Integer({ description: 'The `node.id` of the coordinator' }),
   groupEpoch: Type.Optional(Type.Integer()),
-  assignmentEpoch: Type.Optional(Type.Integer({ description: 'The group epoch of the target assignment' })),
+  assignmentEpoch: Type.Optional(
+    Type.Integer({ description: 'The group epoch of the target assignment' }),
+  ),
   members: Type.Array(GroupMember),
   offsets: Type.Array(GroupOffset),
 });
 
 export type ResetOffsets = Static<typeof ResetOffsets>;
+
 export const ResetOffsets = Type.Object({
-  offsets: Type.Array(Type.Object({ topic: Type.String(), partition: Count, committedOffset: Type.Integer(), newOffset: Count })),
+  offsets: Type.Array(
+    Type.Object({
+      topic: Type.String(),
+      partition: Count,
+      committedOffset: Type.Integer(),
+      newOffset: Count,
+    }),
+  ),
 });
 
 const OffsetResetTarget = Type.Union([
@@ -108,11 +141,17 @@ export const GROUP_OPERATIONS = [
     path: 'groups',
     summary: 'List all groups with their lag',
     isMutating: false,
-    parameters: { topic: Type.Optional(Type.String({ description: 'Only groups that read this topic, with their lag in it' })) },
+    parameters: {
+      topic: Type.Optional(
+        Type.String({ description: 'Only groups that read this topic, with their lag in it' }),
+      ),
+    },
     responseSchema: GroupList,
     run: (kafka, { parameters }) => listGroupSummaries(kafka, parameters.topic),
     merge: (responses) => ({
-      groups: responses.flatMap(({ groups }) => groups).sort((a, b) => (a.groupId < b.groupId ? -1 : 1)),
+      groups: responses
+        .flatMap(({ groups }) => groups)
+        .sort((a, b) => (a.groupId < b.groupId ? -1 : 1)),
     }),
   }),
   defineKafkaOperation({
@@ -153,10 +192,17 @@ export const GROUP_OPERATIONS = [
     body: Type.Object({
       to: OffsetResetTarget,
       topic: Type.Optional(
-        Type.String({ description: 'Default: all topics that the group has read. `shiftBy` moves only committed offsets' }),
+        Type.String({
+          description:
+            'Default: all topics that the group has read. `shiftBy` moves only committed offsets',
+        }),
       ),
-      partitions: Type.Optional(Type.Array(Count, { description: 'Default: all partitions of the topic' })),
-      validateOnly: Type.Optional(Type.Boolean({ description: 'Only return the new offsets, without committing them' })),
+      partitions: Type.Optional(
+        Type.Array(Count, { description: 'Default: all partitions of the topic' }),
+      ),
+      validateOnly: Type.Optional(
+        Type.Boolean({ description: 'Only return the new offsets, without committing them' }),
+      ),
     }),
     example: { parameters: { group: 'billing' }, body: { to: 'earliest' } },
     responseSchema: ResetOffsets,
@@ -188,11 +234,17 @@ export const GROUP_OPERATIONS = [
     runsOnce: true,
     parameters: {
       group: groupIdSchema,
-      member: Type.Optional(Type.String({ description: 'A member id, group instance id or client id. Default: all members' })),
+      member: Type.Optional(
+        Type.String({
+          description: 'A member id, group instance id or client id. Default: all members',
+        }),
+      ),
     },
     example: { parameters: { group: 'billing' } },
     responseSchema: Type.Object({ memberIds: Type.Array(Type.String()) }),
-    run: async (laboratory, { parameters }) => ({ memberIds: await laboratory.expel(parameters.group, parameters.member) }),
+    run: async (laboratory, { parameters }) => ({
+      memberIds: await laboratory.expel(parameters.group, parameters.member),
+    }),
   }),
   defineOperation({
     method: 'POST',
@@ -202,7 +254,11 @@ export const GROUP_OPERATIONS = [
     runsOnce: true,
     parameters: { group: groupIdSchema },
     example: { parameters: { group: 'billing' } },
-    responseSchema: Type.Object({ members: Type.Integer({ description: 'Number of members in the group' }) }),
-    run: async (laboratory, { parameters }) => ({ members: await laboratory.rebalance(parameters.group) }),
+    responseSchema: Type.Object({
+      members: Type.Integer({ description: 'Number of members in the group' }),
+    }),
+    run: async (laboratory, { parameters }) => ({
+      members: await laboratory.rebalance(parameters.group),
+    }),
   }),
 ];

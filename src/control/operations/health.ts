@@ -17,11 +17,16 @@ export const HEALTH_OPERATIONS = [
     run: (laboratory) => laboratory.health(),
     merge: (responses, brokerIds) => ({
       isReady: responses.every(({ isReady }) => isReady),
-      reasons: responses.flatMap(({ reasons }, index) => reasons.map((reason) => `broker ${brokerIds[index]}: ${reason}`)),
+      reasons: responses.flatMap(({ reasons }, index) =>
+        reasons.map((reason) => `broker ${brokerIds[index]}: ${reason}`),
+      ),
     }),
     respondWhileDown: (startupBlocker) => ({
       isReady: false,
-      reasons: [startupBlocker ?? 'the broker is not running, or still starting: it may be recovering its logs'],
+      reasons: [
+        startupBlocker ??
+          'the broker is not running, or still starting: it may be recovering its logs',
+      ],
     }),
     isUnavailable: ({ isReady }) => !isReady,
   }),

@@ -4,31 +4,46 @@ import { type Static, Type } from 'typebox';
 import { sleep } from '../../basics/sleep.ts';
 import { runAtLowPriority } from '../../lab/messages/beside-clients.ts';
 import { type TailBatchPart, tailRecords } from '../../lab/messages/following.ts';
-import { getRecordDecoder, getReadableTopicOrThrow, type InspectionSource } from '../../lab/sources/source.ts';
+import {
+  getRecordDecoder,
+  getReadableTopicOrThrow,
+  type InspectionSource,
+} from '../../lab/sources/source.ts';
 import { readRecordPage } from '../../inspect/messages/pages.ts';
 import type { RecordEntry } from '../../inspect/messages/records.ts';
 import { toRedactedJson } from '../../inspect/shown.ts';
 import type { DecodedRecord } from '../../registry/records/record-decoder.ts';
 import { decodeRecord } from '../../wire/decoded-record.ts';
 import { FILTER_WORK_MESSAGE_KIND } from '../../inspect/filter/filter-work.ts';
-import { type RecordFilterOptions, createRecordFilter, needsClientSideFiltering } from '../../inspect/filter/found-filter.ts';
+import {
+  type RecordFilterOptions,
+  createRecordFilter,
+  needsClientSideFiltering,
+} from '../../inspect/filter/found-filter.ts';
 import { filtersReadPart } from '../../inspect/filter/message-filter.ts';
 import { defineSourceOperation, defineSourceStreamOperation } from '../operation.ts';
 import { parseSilenceTimeout } from '../silence-timeout.ts';
 import { type TimeSlicer, ClockTimeSlicer } from '../../world/slices.ts';
 
 const Count = Type.Integer({ minimum: 0 });
+
 const Bytes = Type.Union([Type.String(), Type.Null(), Type.Object({ base64: Type.String() })], {
   description: 'A string; binary data in base64. With `bytes=base64`, everything is in base64',
 });
 
 export const DECODED_PARAMETER = Type.Optional(
   Type.Boolean({
-    description: 'Also returns keys and values as JSON, by their schemas in the topic `_schemas`, where registries store them',
+    description:
+      'Also returns keys and values as JSON, by their schemas in the topic `_schemas`, where registries store them',
   }),
 );
+
 export const DecodedRecordSchema = Type.Object(
-  { key: Type.Optional(Type.Unknown()), value: Type.Optional(Type.Unknown()), error: Type.Optional(Type.String()) },
+  {
+    key: Type.Optional(Type.Unknown()),
+    value: Type.Optional(Type.Unknown()),
+    error: Type.Optional(Type.String()),
+  },
   {
     description:
       'With `decoded=true`, if the key or value has a schema. Integers beyond 2^53 are strings. `error` is the reason if one of them cannot be decoded',
@@ -36,6 +51,7 @@ export const DecodedRecordSchema = Type.Object(
 );
 
 export type Message = Static<typeof Message>;
+
 export const Message = Type.Object({
   partition: Count,
   offset: Count,
@@ -43,7 +59,9 @@ export const Message = Type.Object({
   key: Bytes,
   value: Bytes,
   headers: Type.Array(Type.Object({ key: Type.String(), value: Bytes })),
-  valueSize: Type.Optional(Type.Integer({ description: 'Size of the whole value, if `value` is truncated' })),
+  valueSize: Type.Optional(
+    Type.Integer({ description: 'Size of the whole value, if `value` is truncated' }),
+  ),
   decoded: Type.Optional(
     Type.Unknown({
       description:
@@ -52,11 +70,14 @@ export const Message = Type.Object({
   ),
   transaction: Type.Optional(
     Type.Union([Type.Literal('open'), Type.Literal('aborted')], {
-      description: 'Only with `isolation=read_uncommitted`: why consumers with read_committed do not get the message',
+      description:
+        'Only with `isolation=read_uncommitted`: why consumers with read_committed do not get the message',
     }),
   ),
   isUndecided: Type.Optional(
-    Type.Boolean({ description: 'Only with `undecided=include`: the filters need the decoded key or value' }),
+    Type.Boolean({
+      description: 'Only with `undecided=include`: the filters need the decoded key or value',
+    }),
   ),
   batch: Type.Object({
     baseOffset: Count,
@@ -69,19 +90,27 @@ export const Message = Type.Object({
 });
 
 export type MessageList = Static<typeof MessageList>;
+
 export const MessageList = Type.Object({
   messages: Type.Array(Message),
   next: Type.Optional(
-    Type.String({ description: 'The value of the parameter `next` for the next page; absent on the last page' }),
+    Type.String({
+      description: 'The value of the parameter `next` for the next page; absent on the last page',
+    }),
   ),
   searched: Type.Integer({ description: 'Number of records that were examined' }),
   missingFields: Type.Optional(
     Type.Array(
       Type.Object({
         field: Type.String(),
-        nearest: Type.Optional(Type.String({ description: 'A field of the records with a similar name' })),
+        nearest: Type.Optional(
+          Type.String({ description: 'A field of the records with a similar name' }),
+        ),
       }),
-      { description: 'The fields in `where` that no examined record has. Absent if no record was compared with `where`' },
+      {
+        description:
+          'The fields in `where` that no examined record has. Absent if no record was compared with `where`',
+      },
     ),
   ),
 });
@@ -89,12 +118,21 @@ export const MessageList = Type.Object({
 const FILTER_PARAMETERS = {
   topic: Type.String(),
   partition: Type.Optional(
-    Type.String({ pattern: '^\\d+(,\\d+)*$', description: 'One or more partitions, separated by commas. Default: all' }),
+    Type.String({
+      pattern: '^\\d+(,\\d+)*$',
+      description: 'One or more partitions, separated by commas. Default: all',
+    }),
   ),
-  key: Type.Optional(Type.String({ description: 'Only messages whose key contains this text, ignoring case' })),
+  key: Type.Optional(
+    Type.String({ description: 'Only messages whose key contains this text, ignoring case' }),
+  ),
   exactKey: Type.Optional(Type.String({ description: 'Only messages with exactly this key' })),
-  value: Type.Optional(Type.String({ description: 'Only messages whose value contains this text, ignoring case' })),
-  header: Type.Optional(Type.String({ description: 'Only messages with this text in the key or value of a header' })),
+  value: Type.Optional(
+    Type.String({ description: 'Only messages whose value contains this text, ignoring case' }),
+  ),
+  header: Type.Optional(
+    Type.String({ description: 'Only messages with this text in the key or value of a header' }),
+  ),
   where: Type.Optional(
     Type.String({
       description:
@@ -103,7 +141,9 @@ const FILTER_PARAMETERS = {
         'A path through an array matches any item',
     }),
   ),
-  isolation: Type.Optional(Type.Union([Type.Literal('read_committed'), Type.Literal('read_uncommitted')])),
+  isolation: Type.Optional(
+    Type.Union([Type.Literal('read_committed'), Type.Literal('read_uncommitted')]),
+  ),
   maxValueBytes: Type.Optional(Type.Integer({ minimum: 1 })),
   bytes: Type.Optional(Type.Union([Type.Literal('text'), Type.Literal('base64')])),
   decoded: DECODED_PARAMETER,
@@ -135,8 +175,8 @@ const MAX_MESSAGES_PER_LINE = 100;
 /** Number of live messages that a filter examines at once. */
 const MAX_FILTERED_MESSAGES = 5000;
 /**
- * The share of the broker's time that may be spent on reading live messages. Sending the messages takes about the same time
- * again.
+ * The share of the broker's time that may be spent on reading live messages. Sending the messages
+ * takes about the same time again.
  */
 const MAX_READ_TIME_FRACTION = 0.02;
 const MAX_PAUSE_MS = 2000;
@@ -159,14 +199,24 @@ export const MESSAGE_OPERATIONS = [
       from: Type.Optional(Type.String({ pattern: '^(newest|earliest|\\d+)$' })),
       fromTimeMs: Type.Optional(Type.Integer()),
       next: Type.Optional(Type.String()),
-      limit: Type.Optional(Type.Integer({ minimum: 1, maximum: 10_000, description: `Default: ${DEFAULT_PAGE_LIMIT}` })),
+      limit: Type.Optional(
+        Type.Integer({
+          minimum: 1,
+          maximum: 10_000,
+          description: `Default: ${DEFAULT_PAGE_LIMIT}`,
+        }),
+      ),
       maxBytes: Type.Optional(
-        Type.Integer({ minimum: 1, description: 'Ends the page when its keys and values have this number of bytes' }),
+        Type.Integer({
+          minimum: 1,
+          description: 'Ends the page when its keys and values have this number of bytes',
+        }),
       ),
     },
     example: { parameters: { topic: 'orders' } },
     responseSchema: MessageList,
-    run: (source, { parameters }) => runAtLowPriority(source, (pacer) => listMessages(source, parameters, pacer)),
+    run: (source, { parameters }) =>
+      runAtLowPriority(source, (pacer) => listMessages(source, parameters, pacer)),
   }),
   defineSourceStreamOperation({
     method: 'GET',
@@ -181,14 +231,26 @@ export const MESSAGE_OPERATIONS = [
     isMutating: false,
     parameters: FILTER_PARAMETERS,
     example: { parameters: { topic: 'orders' } },
-    responseSchema: Type.Object({ messages: Type.Array(Message), skipped: Count, unsearched: Type.Optional(Count) }),
+    responseSchema: Type.Object({
+      messages: Type.Array(Message),
+      skipped: Count,
+      unsearched: Type.Optional(Count),
+    }),
     run: (source, { parameters, signal }) => streamLiveMessages(source, parameters, signal),
     runAcrossBrokers: async (_brokers, input, createSource) => {
-      const { parameters, signal, timeout = parseSilenceTimeout(undefined, SILENCE_TIMEOUT_SECONDS) } = input;
+      const {
+        parameters,
+        signal,
+        timeout = parseSilenceTimeout(undefined, SILENCE_TIMEOUT_SECONDS),
+      } = input;
       const source = await createSource({ ...input, timeout });
       // A stream that has begun cannot report a wrong filter or topic.
       createFilterForSource(source, parameters);
-      await getReadableTopicOrThrow(source, parameters.topic, parsePartitions(parameters.partition));
+      await getReadableTopicOrThrow(
+        source,
+        parameters.topic,
+        parsePartitions(parameters.partition),
+      );
       return streamLiveMessages(
         { ...source, pollIntervalMs: 1000 / LINES_PER_SECOND },
         parameters,
@@ -201,9 +263,16 @@ export const MESSAGE_OPERATIONS = [
 
 /** Only a broker has clients that a filter could delay. */
 const createFilterForSource = (source: InspectionSource, filterOptions: RecordFilterOptions) =>
-  createRecordFilter(filterOptions, source.getBrokers()[0]?.services.getWorkerThread(FILTER_WORK_MESSAGE_KIND));
+  createRecordFilter(
+    filterOptions,
+    source.getBrokers()[0]?.services.getWorkerThread(FILTER_WORK_MESSAGE_KIND),
+  );
 
-async function listMessages(source: InspectionSource, parameters: PageParameters & MessageFormatOptions, pacer: TimeSlicer) {
+async function listMessages(
+  source: InspectionSource,
+  parameters: PageParameters & MessageFormatOptions,
+  pacer: TimeSlicer,
+) {
   const { from, fromTimeMs } = parameters;
   const isForward = fromTimeMs !== undefined || (from !== undefined && from !== 'newest');
   const {
@@ -219,19 +288,33 @@ async function listMessages(source: InspectionSource, parameters: PageParameters
     if (pacer.shouldYield()) await pacer.yieldToEventLoop();
   }
   const isNewestLast = from === undefined && !isForward;
-  return { messages: isNewestLast ? messages.toReversed() : messages, next: nextCursor, searched: searchedCount, missingFields };
+  return {
+    messages: isNewestLast ? messages.toReversed() : messages,
+    next: nextCursor,
+    searched: searchedCount,
+    missingFields,
+  };
 }
 
 /** `brokerIds`: the brokers of a whole cluster, whose lines name them. */
 async function* streamLiveMessages(
   source: InspectionSource,
-  parameters: RecordFilterOptions & MessageFormatOptions & { readonly partition?: string | undefined },
+  parameters: RecordFilterOptions &
+    MessageFormatOptions & { readonly partition?: string | undefined },
   signal: AbortSignal,
   brokerIds?: readonly number[],
-): AsyncGenerator<{ messages: Message[]; skipped: number; unsearched?: number; broker: number | undefined }> {
+): AsyncGenerator<{
+  messages: Message[];
+  skipped: number;
+  unsearched?: number;
+  broker: number | undefined;
+}> {
   const { clock } = source;
   const partition = parsePartitions(parameters.partition);
-  const maxRecords = createFilterForSource(source, parameters) === undefined ? MAX_MESSAGES_PER_LINE : MAX_FILTERED_MESSAGES;
+  const maxRecords =
+    createFilterForSource(source, parameters) === undefined
+      ? MAX_MESSAGES_PER_LINE
+      : MAX_FILTERED_MESSAGES;
   const groupsByLeader = brokerIds !== undefined;
   const runsOnEachBroker = !groupsByLeader && source.getBrokers()[0]?.remoteBrokers !== undefined;
   const buildLine = async ({ records, skippedCount, leaderId }: TailBatchPart) => {
@@ -245,13 +328,20 @@ async function* streamLiveMessages(
     }
     const newestRecords = matchingRecords.slice(-MAX_MESSAGES_PER_LINE);
     const decodedRecords = await decodeIfRequested(newestRecords, parameters, source);
-    const messages = newestRecords.map((locatedRecord, index) => toMessageJson(locatedRecord, parameters, decodedRecords[index]));
+    const messages = newestRecords.map((locatedRecord, index) =>
+      toMessageJson(locatedRecord, parameters, decodedRecords[index]),
+    );
     const omittedCount = skippedCount + matchingRecords.length - messages.length;
     const undecidedRecords = matchingRecords
       .slice(0, -MAX_MESSAGES_PER_LINE)
       .filter(({ record }) => needsClientSideFiltering(record, parameters));
     const unsearchedCount = matches === undefined ? 0 : skippedCount + undecidedRecords.length;
-    return { messages, skipped: omittedCount, ...(unsearchedCount > 0 ? { unsearched: unsearchedCount } : {}), broker: leaderId };
+    return {
+      messages,
+      skipped: omittedCount,
+      ...(unsearchedCount > 0 ? { unsearched: unsearchedCount } : {}),
+      broker: leaderId,
+    };
   };
   const options = {
     partition,
@@ -260,7 +350,11 @@ async function* streamLiveMessages(
     shouldGroupByLeader: groupsByLeader,
     isTailedPerBroker: runsOnEachBroker,
   };
-  for await (const { parts: recordGroups, workMs } of tailRecords(source, parameters.topic, options)) {
+  for await (const { parts: recordGroups, workMs } of tailRecords(
+    source,
+    parameters.topic,
+    options,
+  )) {
     if (recordGroups.length === 0) {
       for (const broker of brokerIds ?? [undefined]) yield { messages: [], skipped: 0, broker };
       continue;
@@ -268,12 +362,18 @@ async function* streamLiveMessages(
     const startedMs = clock.monotonic();
     const lines = await Promise.all(recordGroups.map(buildLine));
     const spentMs = workMs + clock.monotonic() - startedMs;
-    yield* lines.filter(({ messages, skipped: skippedCount }) => messages.length > 0 || skippedCount > 0);
-    await sleep(clock, Math.min(MAX_PAUSE_MS, Math.max(1000 / LINES_PER_SECOND, spentMs / MAX_READ_TIME_FRACTION)));
+    yield* lines.filter(
+      ({ messages, skipped: skippedCount }) => messages.length > 0 || skippedCount > 0,
+    );
+    await sleep(
+      clock,
+      Math.min(MAX_PAUSE_MS, Math.max(1000 / LINES_PER_SECOND, spentMs / MAX_READ_TIME_FRACTION)),
+    );
   }
 }
 
-const parsePartitions = (partition: string | undefined): readonly number[] | undefined => partition?.split(',').map(Number);
+const parsePartitions = (partition: string | undefined): readonly number[] | undefined =>
+  partition?.split(',').map(Number);
 
 type PageParameters = RecordFilterOptions & {
   readonly partition?: string | undefined;
@@ -285,7 +385,12 @@ type PageParameters = RecordFilterOptions & {
   readonly isolation?: 'read_committed' | 'read_uncommitted' | undefined;
 };
 
-async function readRequestedPage(source: InspectionSource, parameters: PageParameters, isForward: boolean, pacer: TimeSlicer) {
+async function readRequestedPage(
+  source: InspectionSource,
+  parameters: PageParameters,
+  isForward: boolean,
+  pacer: TimeSlicer,
+) {
   const {
     topic,
     partition,
@@ -336,16 +441,21 @@ function toMessageJson(
 ): Message {
   const { topic, maxValueBytes = Number.POSITIVE_INFINITY, bytes: bytesEncoding } = parameters;
   const internalRecord = decodeRecord(topic, false, record);
-  const decodedRecord = internalRecord === undefined ? schemaDecodedRecord : toRedactedJson('fetch', internalRecord);
+  const decodedRecord =
+    internalRecord === undefined ? schemaDecodedRecord : toRedactedJson('fetch', internalRecord);
   const { offset, timestamp, key, value, headers } = record;
   const isUndecided = needsClientSideFiltering(record, parameters);
-  const isTruncated = value !== null && value.length > maxValueBytes && !(isUndecided && filtersReadPart(parameters, 'value'));
+  const isTruncated =
+    value !== null &&
+    value.length > maxValueBytes &&
+    !(isUndecided && filtersReadPart(parameters, 'value'));
   const encodeBytes = (buffer: Buffer | null): Message['key'] => {
     if (buffer === null) return null;
     if (bytesEncoding === 'base64') return buffer.toString('base64');
     return isUtf8(buffer) ? buffer.toString() : { base64: buffer.toString('base64') };
   };
-  const { baseOffset, codec, partitionLeaderEpoch, producerId, producerEpoch, isTransactional } = batch;
+  const { baseOffset, codec, partitionLeaderEpoch, producerId, producerEpoch, isTransactional } =
+    batch;
   return {
     partition,
     offset,

@@ -1,12 +1,20 @@
 /**
- * Internal operations that `blumfeld cluster` uses to coordinate its processes, mostly for resets and snapshots. They are not in
- * the OpenAPI document. All nodes access the same directory of the cluster, which has a data directory for each node.
+ * Internal operations that `blumfeld cluster` uses to coordinate its processes, mostly for resets
+ * and snapshots. They are not in the OpenAPI document. All nodes access the same directory of the
+ * cluster, which has a data directory for each node.
  */
 import { dirname } from 'node:path';
 import { type Static, type TSchema, Type } from 'typebox';
 import type { Laboratory } from '../../lab/laboratory.ts';
-import type { PreResetClientState, SnapshotNode, StartState } from '../../lab/snapshots/node-snapshots.ts';
-import { getPendingTopicReplacement, getReplicaStateAtReset } from '../../lab/snapshots/replacing.ts';
+import type {
+  PreResetClientState,
+  SnapshotNode,
+  StartState,
+} from '../../lab/snapshots/node-snapshots.ts';
+import {
+  getPendingTopicReplacement,
+  getReplicaStateAtReset,
+} from '../../lab/snapshots/replacing.ts';
 import { resolveSnapshotFolders } from '../../lab/snapshots/snapshot-folder.ts';
 import { Failure } from '../failure.ts';
 import { type Operation, defineOperation } from '../operation.ts';
@@ -16,7 +24,11 @@ function defineNodeStep<B extends TSchema, A extends TSchema>(
   path: string,
   summary: string,
   body: B,
-  run: (node: SnapshotNode, request: Static<B>, laboratory: Laboratory) => Promise<Static<A> | void>,
+  run: (
+    node: SnapshotNode,
+    request: Static<B>,
+    laboratory: Laboratory,
+  ) => Promise<Static<A> | void>,
   responseSchema: A = Type.Object({}) as unknown as A,
 ): Operation {
   return defineOperation({
@@ -26,12 +38,18 @@ function defineNodeStep<B extends TSchema, A extends TSchema>(
     isMutating: true,
     body,
     responseSchema,
-    run: async (laboratory, input) => ((await run(await laboratory.nodeSnapshots, input.body, laboratory)) ?? {}) as never,
+    run: async (laboratory, input) =>
+      ((await run(await laboratory.nodeSnapshots, input.body, laboratory)) ?? {}) as never,
   });
 }
 
-/** The steps get the name of a snapshot, and not its path, so that they write to no other folder. */
-const foldersFor = ({ services }: Laboratory, { snapshot }: { readonly snapshot: string }): readonly string[] =>
+/**
+ * The steps get the name of a snapshot, and not its path, so that they write to no other folder.
+ */
+const foldersFor = (
+  { services }: Laboratory,
+  { snapshot }: { readonly snapshot: string },
+): readonly string[] =>
   resolveSnapshotFolders([dirname(services.logDirectories[0]?.path ?? '')], snapshot);
 
 const EmptyObject = Type.Object({});
@@ -40,6 +58,7 @@ const SnapshotPart = Type.Union([Type.Literal('transactions'), Type.Literal('oth
 const LogLocationsSchema = Type.Record(Type.String(), Type.String());
 const PARTITION_PROPERTIES = { topic: Type.String(), partition: Type.Integer() };
 const UnusedNames = Type.Optional(Type.Array(Type.String()));
+
 const PreviousClientStateSchema = Type.Unsafe<PreResetClientState>(
   Type.Object({
     groups: Type.Array(Type.Unknown()),
@@ -49,13 +68,19 @@ const PreviousClientStateSchema = Type.Unsafe<PreResetClientState>(
     isReset: Type.Optional(Type.Boolean()),
   }),
 );
+
 /** A body may contain all schemas of the registry, or all ACLs. */
 const MAX_STATE_BYTES = 256 * 1024 * 1024;
+
 const PartitionEndOffsets = Type.Object({
-  ends: Type.Array(Type.Object({ ...PARTITION_PROPERTIES, topicId: Type.String(), offset: Type.Integer() })),
+  ends: Type.Array(
+    Type.Object({ ...PARTITION_PROPERTIES, topicId: Type.String(), offset: Type.Integer() }),
+  ),
 });
+
 const MetadataOffset = Type.Object({ metadataOffset: Type.Integer() });
 const Epoch = Type.Object({ epoch: Type.Integer() });
+
 const StartStateSchema = Type.Unsafe<StartState>(
   Type.Object({ metadataOffset: Type.Integer(), records: Type.Array(Type.String()) }),
 );
@@ -67,7 +92,9 @@ export const CATCH_UP_OPERATION = defineOperation({
   isMutating: true,
   responseSchema: EmptyObject,
   run: async ({ pendingWorkWaiter }) => {
-    if (!(await pendingWorkWaiter.catchUp())) throw new Failure('timeout', 'the broker has not received the latest metadata');
+    if (!(await pendingWorkWaiter.catchUp())) {
+      throw new Failure('timeout', 'the broker has not received the latest metadata');
+    }
     return {};
   },
 });
@@ -93,13 +120,16 @@ export const FINISH_WORK_OPERATION = defineOperation({
     topic: Type.Optional(Type.String()),
   }),
   responseSchema: Type.Object({ unfinished: Type.Array(Type.String()) }),
-  run: async ({ pendingWorkWaiter }, { body }) => ({ unfinished: await pendingWorkWaiter.settle(body) }),
+  run: async ({ pendingWorkWaiter }, { body }) => ({
+    unfinished: await pendingWorkWaiter.settle(body),
+  }),
 });
 
 export const KAFKA_REQUEST_OPERATION = defineOperation({
   method: 'POST',
   path: 'node/request',
-  summary: "Answer a request of Kafka's protocol, in base64. With a group id, only its coordinator answers",
+  summary:
+    "Answer a request of Kafka's protocol, in base64. With a group id, only its coordinator answers",
   isMutating: true,
   body: Type.Object({ request: Type.String(), groupId: Type.Optional(Type.String()) }),
   maxBodyBytes: MAX_STATE_BYTES,
@@ -112,9 +142,12 @@ export const KAFKA_REQUEST_OPERATION = defineOperation({
 });
 
 export type LatestReset = Static<typeof LatestReset>;
+
 const LatestReset = Type.Object({
   isUnderWay: Type.Boolean(),
-  replicas: Type.Array(Type.Object({ index: Type.Integer(), endOffset: Type.Integer(), leaderEpoch: Type.Integer() })),
+  replicas: Type.Array(
+    Type.Object({ index: Type.Integer(), endOffset: Type.Integer(), leaderEpoch: Type.Integer() }),
+  ),
 });
 
 export const LATEST_RESET_OPERATION = defineOperation({
@@ -126,7 +159,9 @@ export const LATEST_RESET_OPERATION = defineOperation({
   responseSchema: LatestReset,
   run: ({ services }, { body: { topic } }) => {
     const partitionIndexes = [...(services.image.topicsByName.get(topic)?.partitions.keys() ?? [])];
-    const replicas = partitionIndexes.flatMap((index) => getReplicaStateAtReset(services, topic, index) ?? []);
+    const replicas = partitionIndexes.flatMap(
+      (index) => getReplicaStateAtReset(services, topic, index) ?? [],
+    );
     return { isUnderWay: getPendingTopicReplacement(services) !== undefined, replicas };
   },
 });
@@ -137,8 +172,11 @@ export const NODE_OPERATIONS: readonly Operation[] = [
   CATCH_UP_OPERATION,
   METADATA_OFFSET_OPERATION,
   FINISH_WORK_OPERATION,
-  defineNodeStep('hold', 'Hold the requests of clients', Type.Object({ isReplaced: Type.Boolean() }), (node, { isReplaced }) =>
-    node.hold(isReplaced),
+  defineNodeStep(
+    'hold',
+    'Hold the requests of clients',
+    Type.Object({ isReplaced: Type.Boolean() }),
+    (node, { isReplaced }) => node.hold(isReplaced),
   ),
   defineNodeStep(
     'former',
@@ -161,17 +199,24 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     'Get the latest writes of open transactions',
     EmptyObject,
     async (node) => ({ writes: [...(await node.openWrites())] }),
-    Type.Object({ writes: Type.Array(Type.Object({ producerId: Type.Integer(), mark: Type.String() })) }),
+    Type.Object({
+      writes: Type.Array(Type.Object({ producerId: Type.Integer(), mark: Type.String() })),
+    }),
   ),
-  defineNodeStep('release', 'Release the requests of clients', EmptyObject, (node) => node.release()),
+  defineNodeStep('release', 'Release the requests of clients', EmptyObject, (node) =>
+    node.release(),
+  ),
   defineNodeStep(
     'copy',
     'Copy the partitions that the broker leads',
     Type.Object({ snapshot: Type.String(), part: SnapshotPart }),
     (node, request, laboratory) => node.copy(foldersFor(laboratory, request), request.part),
   ),
-  defineNodeStep('finish', 'Complete a snapshot from the copies', SnapshotRequest, (node, request, laboratory) =>
-    node.finish(foldersFor(laboratory, request)),
+  defineNodeStep(
+    'finish',
+    'Complete a snapshot from the copies',
+    SnapshotRequest,
+    (node, request, laboratory) => node.finish(foldersFor(laboratory, request)),
   ),
   defineNodeStep(
     'receive',
@@ -184,7 +229,8 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     'replace-topics',
     'Replace all topics with those of a snapshot',
     Type.Object({ snapshot: Type.String(), places: LogLocationsSchema }),
-    (node, request, laboratory) => node.replaceTopics(foldersFor(laboratory, request), request.places),
+    (node, request, laboratory) =>
+      node.replaceTopics(foldersFor(laboratory, request), request.places),
   ),
   defineNodeStep(
     'first-leader-epoch',
@@ -213,7 +259,9 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     'truncate',
     'Remove the newest records from a replica',
     Type.Object({ ...PARTITION_PROPERTIES, offset: Type.Integer(), validateOnly: Type.Boolean() }),
-    async (node, { validateOnly, ...topicPartition }) => ({ endOffset: await node.truncate(topicPartition, validateOnly) }),
+    async (node, { validateOnly, ...topicPartition }) => ({
+      endOffset: await node.truncate(topicPartition, validateOnly),
+    }),
     Type.Object({ endOffset: Type.Integer() }),
   ),
   defineNodeStep(
@@ -235,9 +283,17 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     PartitionEndOffsets,
     (node, { ends: endOffsets }) => node.clear(endOffsets),
   ),
-  defineNodeStep('undo', 'Remove faults and recorded requests, and reset the clock', EmptyObject, (node) => node.undo()),
-  defineNodeStep('settle', 'Wait until the node has applied the metadata', MetadataOffset, (node, { metadataOffset }) =>
-    node.settle(metadataOffset),
+  defineNodeStep(
+    'undo',
+    'Remove faults and recorded requests, and reset the clock',
+    EmptyObject,
+    (node) => node.undo(),
+  ),
+  defineNodeStep(
+    'settle',
+    'Wait until the node has applied the metadata',
+    MetadataOffset,
+    (node, { metadataOffset }) => node.settle(metadataOffset),
   ),
   defineNodeStep(
     'active-epoch',

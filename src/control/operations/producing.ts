@@ -6,6 +6,7 @@ import { Refusal } from '../../wire/refusal.ts';
 import { defineKafkaOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
+
 const Bytes = Type.Union([Type.String(), Type.Null(), Type.Object({ base64: Type.String() })], {
   description: 'A string, or binary data in base64',
 });
@@ -26,13 +27,21 @@ export const PRODUCING_OPERATIONS = [
       value: Type.Optional(Bytes),
       headers: Type.Optional(Type.Array(Type.Object({ key: Type.String(), value: Bytes }))),
       partition: Type.Optional(Count),
-      timestamp: Type.Optional(Type.Integer({ minimum: 0, description: 'In milliseconds since the Unix epoch. Default: now' })),
+      timestamp: Type.Optional(
+        Type.Integer({
+          minimum: 0,
+          description: 'In milliseconds since the Unix epoch. Default: now',
+        }),
+      ),
     }),
     example: { parameters: { topic: 'orders' }, body: { key: 'one', value: 'hello' } },
     responseSchema: Type.Object({ partition: Count, offset: Count }),
     run: (kafka, { parameters: { topic }, body }) => {
       const { partition, timestamp, headers = [] } = body;
-      const recordHeaders = headers.map(({ key, value }) => ({ key, value: decodeBytes(`the header ${key}`, value) }));
+      const recordHeaders = headers.map(({ key, value }) => ({
+        key,
+        value: decodeBytes(`the header ${key}`, value),
+      }));
       const key = decodeBytes('key', body.key);
       const value = decodeBytes('value', body.value);
       const record = { key, value, headers: recordHeaders, timestamp, partition };
@@ -43,7 +52,8 @@ export const PRODUCING_OPERATIONS = [
 
 function decodeBytes(fieldName: string, jsonBytes: JsonBytes = null): Buffer | null {
   if (jsonBytes === null) return null;
-  const bytes = typeof jsonBytes === 'string' ? Buffer.from(jsonBytes) : tryDecodeBase64(jsonBytes.base64);
+  const bytes =
+    typeof jsonBytes === 'string' ? Buffer.from(jsonBytes) : tryDecodeBase64(jsonBytes.base64);
   if (bytes === undefined) throw new Refusal('invalid', `${fieldName} is not valid base64`);
   return bytes;
 }

@@ -4,13 +4,19 @@ import { changeQuota, listQuotas } from '../../admin/quotas.ts';
 import { defineKafkaOperation } from '../operation.ts';
 
 const EntityName = Type.Optional(
-  Type.Union([Type.String(), Type.Null()], { description: 'Null means the default quota, for entities without their own quota' }),
+  Type.Union([Type.String(), Type.Null()], {
+    description: 'Null means the default quota, for entities without their own quota',
+  }),
 );
+
 const Entity = Type.Object({ user: EntityName, clientId: EntityName, ip: EntityName });
 
 export type QuotaList = Static<typeof QuotaList>;
+
 export const QuotaList = Type.Object({
-  quotas: Type.Array(Type.Object({ entity: Entity, values: Type.Record(Type.String(), Type.Number()) })),
+  quotas: Type.Array(
+    Type.Object({ entity: Entity, values: Type.Record(Type.String(), Type.Number()) }),
+  ),
 });
 
 export const QUOTA_OPERATIONS = [
@@ -32,7 +38,11 @@ export const QUOTA_OPERATIONS = [
     runsOnce: true,
     body: Type.Object({
       entity: Entity,
-      set: Type.Optional(Type.Record(Type.String(), Type.Number(), { description: 'For example `producer_byte_rate`' })),
+      set: Type.Optional(
+        Type.Record(Type.String(), Type.Number(), {
+          description: 'For example `producer_byte_rate`',
+        }),
+      ),
       remove: Type.Optional(Type.Array(Type.String())),
     }),
     example: { body: { entity: { user: 'alice' }, set: { producer_byte_rate: 1048576 } } },

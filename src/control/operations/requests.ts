@@ -30,27 +30,47 @@ const REQUEST_SUMMARY_PROPERTIES = {
   requestBytes: Type.Integer(),
   responseBytes: Type.Integer({ description: '0 if there is no response' }),
   durationMs: Type.Optional(Type.Number({ description: 'Absent until the request is answered' })),
-  error: Type.Optional(Type.String({ description: 'The first error in the response, else `NONE`' })),
-  delay: Type.Optional(Type.String({ description: 'In the worst case: the name of the delay that the request has met' })),
-  race: Type.Optional(Type.String({ description: 'In the worst case: what the delay did to the request, and the remedy' })),
+  error: Type.Optional(
+    Type.String({ description: 'The first error in the response, else `NONE`' }),
+  ),
+  delay: Type.Optional(
+    Type.String({
+      description: 'In the worst case: the name of the delay that the request has met',
+    }),
+  ),
+  race: Type.Optional(
+    Type.String({
+      description: 'In the worst case: what the delay did to the request, and the remedy',
+    }),
+  ),
 };
 
 export type RequestSummary = Static<typeof RequestSummary>;
 const RequestSummary = Type.Object(REQUEST_SUMMARY_PROPERTIES);
 
 export type RequestList = Static<typeof RequestList>;
-export const RequestList = Type.Object({ requests: Type.Array(RequestSummary, { description: 'Newest last' }) });
+
+export const RequestList = Type.Object({
+  requests: Type.Array(RequestSummary, { description: 'Newest last' }),
+});
 
 export type LiveRequestBatch = Static<typeof LiveRequestBatch>;
+
 export const LiveRequestBatch = Type.Object({
   requests: Type.Array(RequestSummary),
-  skipped: Type.Integer({ description: 'Number of requests that were left out because the client was too slow' }),
+  skipped: Type.Integer({
+    description: 'Number of requests that were left out because the client was too slow',
+  }),
 });
 
 export type RequestDetails = Static<typeof RequestDetails>;
+
 export const RequestDetails = Type.Object({
   ...REQUEST_SUMMARY_PROPERTIES,
-  request: Type.Unknown({ description: 'The decoded request, with binary data in base64; null if it was too large to keep' }),
+  request: Type.Unknown({
+    description:
+      'The decoded request, with binary data in base64; null if it was too large to keep',
+  }),
   response: Type.Unknown({ description: 'The decoded response; null if there is none' }),
 });
 
@@ -62,10 +82,16 @@ const FILTER_PARAMETERS = {
 };
 
 export type RequestSample = Static<typeof RequestSample>;
+
 const RequestSample = Type.Object({
   requests: Type.Array(RequestSummary),
   counted: Type.Array(
-    Type.Object({ nodeId: Type.Integer(), connectionId: Type.Integer(), api: Type.String(), requests: Type.Integer() }),
+    Type.Object({
+      nodeId: Type.Integer(),
+      connectionId: Type.Integer(),
+      api: Type.String(),
+      requests: Type.Integer(),
+    }),
     { description: 'Numbers of requests that were not recorded' },
   ),
 });
@@ -121,7 +147,9 @@ export const REQUEST_OPERATIONS = [
     isMutating: false,
     responseSchema: RequestSample,
     run: async function* (laboratory, { signal }) {
-      for await (const { requests, unsampledCounts: unrecordedCounts } of getOrCreateWatch(laboratory).follow(signal)) {
+      for await (const { requests, unsampledCounts: unrecordedCounts } of getOrCreateWatch(
+        laboratory,
+      ).follow(signal)) {
         yield { requests: requests.map(toRequestSummary), counted: unrecordedCounts };
         await laboratory.pause(1000 / SAMPLES_PER_SECOND);
       }
@@ -135,7 +163,8 @@ export const REQUEST_OPERATIONS = [
     parameters: { id: Type.Integer() },
     example: { parameters: { id: 1 } },
     responseSchema: RequestDetails,
-    run: (laboratory, { parameters: { id } }) => toRequestDetails(getOrCreateWatch(laboratory).find(id), id),
+    run: (laboratory, { parameters: { id } }) =>
+      toRequestDetails(getOrCreateWatch(laboratory).find(id), id),
   }),
   defineOperation({
     method: 'GET',
@@ -158,11 +187,20 @@ export const REQUEST_OPERATIONS = [
 const watchByLaboratory = new WeakMap<Laboratory, RequestSampler>();
 
 function getOrCreateWatch(laboratory: Laboratory): RequestSampler {
-  return getOrAdd(watchByLaboratory, laboratory, () => new RequestSampler(() => laboratory.running));
+  return getOrAdd(
+    watchByLaboratory,
+    laboratory,
+    () => new RequestSampler(() => laboratory.running),
+  );
 }
 
-function toRequestDetails(recordedRequest: RecordedRequest | undefined, id: number): ResponseValue<RequestDetails> {
-  if (recordedRequest === undefined) throw new Refusal('missing', `request ${id} was not recorded, or is no longer kept`);
+function toRequestDetails(
+  recordedRequest: RecordedRequest | undefined,
+  id: number,
+): ResponseValue<RequestDetails> {
+  if (recordedRequest === undefined) {
+    throw new Refusal('missing', `request ${id} was not recorded, or is no longer kept`);
+  }
   return {
     ...toRequestSummary(recordedRequest),
     request: recordedRequest.request ?? null,
@@ -171,9 +209,20 @@ function toRequestDetails(recordedRequest: RecordedRequest | undefined, id: numb
 }
 
 function toRequestSummary(recordedRequest: RecordedRequest): RequestSummary {
-  const { id, nodeId, timeMs, connectionId, clientId, clientAddress, clientSoftware, listener, api, apiVersion } =
+  const {
+    id,
+    nodeId,
+    timeMs,
+    connectionId,
+    clientId,
+    clientAddress,
+    clientSoftware,
+    listener,
+    api,
+    apiVersion,
+  } = recordedRequest;
+  const { correlationId, topics, requestBytes, responseBytes, durationMs, error, delay, race } =
     recordedRequest;
-  const { correlationId, topics, requestBytes, responseBytes, durationMs, error, delay, race } = recordedRequest;
   return {
     id,
     nodeId,

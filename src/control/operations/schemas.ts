@@ -1,16 +1,25 @@
-/** Shows and changes the subjects of the configured schema registry, and gets the schemas of records. */
+/**
+ * Shows and changes the subjects of the configured schema registry, and gets the schemas of
+ * records.
+ */
 import { type Static, Type } from 'typebox';
 import { COMPATIBILITY_LEVELS } from '../../registry/entities.ts';
 import { defineRegistryOperation } from '../operation.ts';
 
 const Id = Type.Integer({ minimum: 1, maximum: 2 ** 31 - 1 });
-const SchemaType = Type.Union([Type.Literal('AVRO'), Type.Literal('PROTOBUF'), Type.Literal('JSON')]);
+
+const SchemaType = Type.Union([
+  Type.Literal('AVRO'),
+  Type.Literal('PROTOBUF'),
+  Type.Literal('JSON'),
+]);
 
 const SchemaContent = Type.Object({
   schemaType: SchemaType,
   schema: Type.String(),
   references: Type.Array(Type.Object({ name: Type.String(), schema: Type.String() }), {
-    description: 'All direct and indirect references, each once, in the order of their dependencies',
+    description:
+      'All direct and indirect references, each once, in the order of their dependencies',
   }),
 });
 
@@ -22,9 +31,13 @@ const RegistryUrl = Type.Union([Type.String(), Type.Null()], {
 
 const SubjectVersion = Type.Object({ subject: Type.String(), version: Id });
 
-const References = Type.Array(Type.Object({ name: Type.String(), subject: Type.String(), version: Id }), {
-  description: 'The schemas to which this schema refers. `name` is the name in the schema, such as `money.proto`',
-});
+const References = Type.Array(
+  Type.Object({ name: Type.String(), subject: Type.String(), version: Id }),
+  {
+    description:
+      'The schemas to which this schema refers. `name` is the name in the schema, such as `money.proto`',
+  },
+);
 
 const NewSchema = Type.Object({
   schemaType: Type.Optional(Type.Union([...SchemaType.anyOf], { description: 'Default: AVRO' })),
@@ -35,6 +48,7 @@ const NewSchema = Type.Object({
 const CompatibilityLevel = Type.Enum([...COMPATIBILITY_LEVELS]);
 
 export type SubjectList = Static<typeof SubjectList>;
+
 const SubjectList = Type.Object({
   registry: RegistryUrl,
   level: Type.Union([CompatibilityLevel, Type.Null()], {
@@ -44,26 +58,41 @@ const SubjectList = Type.Object({
 });
 
 export type SubjectDescription = Static<typeof SubjectDescription>;
+
 const SubjectDescription = Type.Object({
   subject: Type.String(),
   schemaType: SchemaType,
-  versions: Type.Array(Type.Object({ version: Id, isDeleted: Type.Boolean() }), { description: 'In ascending order' }),
+  versions: Type.Array(Type.Object({ version: Id, isDeleted: Type.Boolean() }), {
+    description: 'In ascending order',
+  }),
   level: Type.Union([CompatibilityLevel, Type.Null()]),
-  isDefaultLevel: Type.Boolean({ description: 'Whether the subject has no compatibility level of its own' }),
+  isDefaultLevel: Type.Boolean({
+    description: 'Whether the subject has no compatibility level of its own',
+  }),
 });
 
 export type VersionDescription = Static<typeof VersionDescription>;
+
 const VersionDescription = Type.Object({
   ...SubjectVersion.properties,
   id: Id,
   schemaType: SchemaType,
   schema: Type.String(),
   references: References,
-  referencedBy: Type.Array(SubjectVersion, { description: 'The versions that refer to this version' }),
-  registeredMs: Type.Optional(Type.Integer({ description: 'In milliseconds since the Unix epoch, if the registry returns it' })),
+  referencedBy: Type.Array(SubjectVersion, {
+    description: 'The versions that refer to this version',
+  }),
+  registeredMs: Type.Optional(
+    Type.Integer({
+      description: 'In milliseconds since the Unix epoch, if the registry returns it',
+    }),
+  ),
 });
 
-const EXAMPLE_SCHEMA = { schema: '{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}' };
+const EXAMPLE_SCHEMA = {
+  schema: '{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}',
+};
+
 const EXAMPLE_SUBJECT = { subject: 'orders-value' };
 
 export const SCHEMA_OPERATIONS = [
@@ -80,15 +109,19 @@ export const SCHEMA_OPERATIONS = [
     method: 'GET',
     path: 'schemas/{id}',
     summary: 'Get a schema with its references',
-    description: 'Reads it from the configured schema registry. By default, this is the registry of the broker itself.',
+    description:
+      'Reads it from the configured schema registry. By default, this is the registry of the broker itself.',
     isMutating: false,
     parameters: {
       id: Id,
-      subject: Type.Optional(Type.String({ description: 'Looks for the id in the context that has this subject' })),
+      subject: Type.Optional(
+        Type.String({ description: 'Looks for the id in the context that has this subject' }),
+      ),
     },
     example: { parameters: { id: 1 } },
     responseSchema: Schema,
-    run: (registry, { parameters, signal }) => registry.getSchemaById(parameters.id, signal, parameters.subject),
+    run: (registry, { parameters, signal }) =>
+      registry.getSchemaById(parameters.id, signal, parameters.subject),
   }),
   defineRegistryOperation({
     method: 'GET',
@@ -98,13 +131,16 @@ export const SCHEMA_OPERATIONS = [
     parameters: { id: Id },
     example: { parameters: { id: 1 } },
     responseSchema: Type.Object({ versions: Type.Array(SubjectVersion) }),
-    run: async (registry, { parameters, signal }) => ({ versions: await registry.listVersionsById(parameters.id, signal) }),
+    run: async (registry, { parameters, signal }) => ({
+      versions: await registry.listVersionsById(parameters.id, signal),
+    }),
   }),
   defineRegistryOperation({
     method: 'GET',
     path: 'schemas/guids/{guid}',
     summary: 'Get a schema by its GUID, with its references',
-    description: 'Some serializers write the GUID of a schema into a header of the message, instead of an id before the data.',
+    description:
+      'Some serializers write the GUID of a schema into a header of the message, instead of an id before the data.',
     isMutating: false,
     parameters: { guid: Type.String({ pattern: '^[0-9a-fA-F-]{36}$' }) },
     example: { parameters: { guid: 'b040db4b-fdae-23ea-4a07-95f3973b98c8' } },
@@ -117,7 +153,9 @@ export const SCHEMA_OPERATIONS = [
     summary: 'List the subjects of the schema registry',
     isMutating: false,
     parameters: {
-      deleted: Type.Optional(Type.Boolean({ description: 'Also lists subjects that are deleted, but not permanently' })),
+      deleted: Type.Optional(
+        Type.Boolean({ description: 'Also lists subjects that are deleted, but not permanently' }),
+      ),
     },
     responseSchema: SubjectList,
     responseWithoutRegistry: { registry: null, level: null, subjects: [] },
@@ -142,7 +180,11 @@ export const SCHEMA_OPERATIONS = [
         registry.listVersions(subject, signal),
         registry.getLevel(subject, signal),
       ]);
-      const { schemaType } = await registry.getVersion(subject, versions.at(-1)?.version ?? 'latest', signal);
+      const { schemaType } = await registry.getVersion(
+        subject,
+        versions.at(-1)?.version ?? 'latest',
+        signal,
+      );
       return { subject, schemaType, versions, level, isDefaultLevel: isDefault };
     },
   }),
@@ -180,7 +222,11 @@ export const SCHEMA_OPERATIONS = [
       }),
     }),
     run: async (registry, { parameters, body, signal }) => {
-      const messages = await registry.findIncompatibilities(parameters.subject, withSchemaDefaults(body), signal);
+      const messages = await registry.findIncompatibilities(
+        parameters.subject,
+        withSchemaDefaults(body),
+        signal,
+      );
       return { isCompatible: messages.length === 0, messages };
     },
   }),
@@ -194,7 +240,8 @@ export const SCHEMA_OPERATIONS = [
     body: NewSchema,
     example: { parameters: EXAMPLE_SUBJECT, body: EXAMPLE_SCHEMA },
     responseSchema: Type.Object({ id: Id, version: Id }),
-    run: (registry, { parameters, body, signal }) => registry.register(parameters.subject, withSchemaDefaults(body), signal),
+    run: (registry, { parameters, body, signal }) =>
+      registry.register(parameters.subject, withSchemaDefaults(body), signal),
   }),
   defineRegistryOperation({
     method: 'DELETE',
@@ -210,7 +257,10 @@ export const SCHEMA_OPERATIONS = [
     },
     example: { parameters: EXAMPLE_SUBJECT },
     responseSchema: Type.Object({}),
-    run: async (registry, { parameters: { subject, version, permanent: isPermanent = false }, signal }) => {
+    run: async (
+      registry,
+      { parameters: { subject, version, permanent: isPermanent = false }, signal },
+    ) => {
       await registry.delete({ subject, version }, isPermanent, signal);
       return {};
     },
@@ -220,7 +270,11 @@ export const SCHEMA_OPERATIONS = [
     path: 'compatibility-level',
     summary: 'Set the compatibility level of a subject, or the default level',
     isMutating: true,
-    parameters: { subject: Type.Optional(Type.String({ description: 'Default: all subjects without a level of their own' })) },
+    parameters: {
+      subject: Type.Optional(
+        Type.String({ description: 'Default: all subjects without a level of their own' }),
+      ),
+    },
     body: Type.Object({
       level: Type.Union([CompatibilityLevel, Type.Null()], {
         description: 'null: the default level applies to the subject again',
@@ -235,7 +289,11 @@ export const SCHEMA_OPERATIONS = [
   }),
 ];
 
-const withSchemaDefaults = ({ schemaType = 'AVRO', schema, references = [] }: Static<typeof NewSchema>) => ({
+const withSchemaDefaults = ({
+  schemaType = 'AVRO',
+  schema,
+  references = [],
+}: Static<typeof NewSchema>) => ({
   schemaType,
   schema,
   references,

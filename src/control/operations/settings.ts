@@ -6,6 +6,7 @@ import { defineKafkaOperation } from '../operation.ts';
 const NullableString = Type.Union([Type.String(), Type.Null()]);
 
 export type SettingsList = Static<typeof SettingsList>;
+
 export const SettingsList = Type.Object({
   settings: Type.Array(
     Type.Object({
@@ -13,16 +14,21 @@ export const SettingsList = Type.Object({
       value: Type.Union([Type.String(), Type.Null()], {
         description: 'The effective value; null if there is none, and for secrets',
       }),
-      source: Type.String({ description: 'For example `DYNAMIC_TOPIC_CONFIG` or `DEFAULT_CONFIG`' }),
+      source: Type.String({
+        description: 'For example `DYNAMIC_TOPIC_CONFIG` or `DEFAULT_CONFIG`',
+      }),
       isReadOnly: Type.Boolean({ description: 'A change needs a restart of the broker' }),
       isSensitive: Type.Boolean(),
       type: Type.String({ description: 'For example `LONG`' }),
       defaultValue: NullableString,
       validValues: Type.Optional(Type.String()),
       documentation: Type.String(),
-      synonyms: Type.Array(Type.Object({ name: Type.String(), value: NullableString, source: Type.String() }), {
-        description: 'All configured values, highest precedence first',
-      }),
+      synonyms: Type.Array(
+        Type.Object({ name: Type.String(), value: NullableString, source: Type.String() }),
+        {
+          description: 'All configured values, highest precedence first',
+        },
+      ),
     }),
   ),
 });
@@ -30,7 +36,8 @@ export const SettingsList = Type.Object({
 const parameters = {
   kind: Type.Enum([...SETTINGS_KINDS]),
   name: Type.String({
-    description: 'The name of the topic or group, or the `node.id` of the broker. An empty name means all brokers',
+    description:
+      'The name of the topic or group, or the `node.id` of the broker. An empty name means all brokers',
   }),
 };
 
@@ -46,7 +53,9 @@ export const SETTINGS_OPERATIONS = [
     parameters,
     example: { parameters: EXAMPLE_RESOURCE },
     responseSchema: SettingsList,
-    run: async (kafka, { parameters: { kind, name } }) => ({ settings: await listSettings(kind, name, kafka) }),
+    run: async (kafka, { parameters: { kind, name } }) => ({
+      settings: await listSettings(kind, name, kafka),
+    }),
   }),
   defineKafkaOperation({
     method: 'PUT',
@@ -59,10 +68,15 @@ export const SETTINGS_OPERATIONS = [
     parameters,
     body: Type.Object({
       set: Type.Optional(Type.Record(Type.String(), Type.String({ writeOnly: true }))),
-      remove: Type.Optional(Type.Array(Type.String(), { description: 'Settings to return to their defaults' })),
+      remove: Type.Optional(
+        Type.Array(Type.String(), { description: 'Settings to return to their defaults' }),
+      ),
       validateOnly: Type.Optional(Type.Boolean({ description: 'Only validate the changes' })),
     }),
-    example: { parameters: EXAMPLE_RESOURCE, body: { set: { 'retention.ms': '3600000' }, remove: ['cleanup.policy'] } },
+    example: {
+      parameters: EXAMPLE_RESOURCE,
+      body: { set: { 'retention.ms': '3600000' }, remove: ['cleanup.policy'] },
+    },
     responseSchema: Type.Object({}),
     run: async (kafka, { parameters: { kind, name }, body }) => {
       await changeSettings(kind, name, body, kafka);

@@ -60,9 +60,13 @@ export const SNAPSHOT_OPERATIONS = [
     responseSchema: Type.Object({
       id: Type.Integer(),
       bootstrapServers: Type.String(),
-      controlUrl: Type.Optional(Type.String({ description: 'For example `http://localhost:9081`' })),
+      controlUrl: Type.Optional(
+        Type.String({ description: 'For example `http://localhost:9081`' }),
+      ),
       schemaRegistryUrl: Type.Optional(Type.String()),
-      caFile: Type.Optional(Type.String({ description: 'The CA of a copy with `--tls auto`, as a PEM file' })),
+      caFile: Type.Optional(
+        Type.String({ description: 'The CA of a copy with `--tls auto`, as a PEM file' }),
+      ),
     }),
     run: async (cluster) => (await cluster.forks).start(),
   }),
@@ -73,8 +77,12 @@ export const SNAPSHOT_OPERATIONS = [
     isMutating: true,
     parameters: { id: Type.Integer() },
     example: { parameters: { id: 1 } },
-    responseSchema: Type.Object({ stopped: Type.Boolean({ description: 'False for an unknown id' }) }),
-    run: async (cluster, { parameters: { id } }) => ({ stopped: await (await cluster.forks).stop(id) }),
+    responseSchema: Type.Object({
+      stopped: Type.Boolean({ description: 'False for an unknown id' }),
+    }),
+    run: async (cluster, { parameters: { id } }) => ({
+      stopped: await (await cluster.forks).stop(id),
+    }),
   }),
   defineClusterWideOperation({
     method: 'GET',
@@ -87,7 +95,8 @@ export const SNAPSHOT_OPERATIONS = [
           name: Type.String(),
           createdMs: Type.Number({ description: 'Milliseconds since 1970' }),
           sizeBytes: Type.Integer({
-            description: 'Size of all records. Files that are shared with the data directory count, but take no extra disk space',
+            description:
+              'Size of all records. Files that are shared with the data directory count, but take no extra disk space',
           }),
         }),
       ),

@@ -3,7 +3,9 @@ import { Type } from 'typebox';
 import { advanceVirtualClock } from '../../lab/time.ts';
 import { defineOperation } from '../operation.ts';
 
-const nowSchema = Type.Integer({ description: "Time of the broker's clock, in milliseconds since the Unix epoch" });
+const nowSchema = Type.Integer({
+  description: "Time of the broker's clock, in milliseconds since the Unix epoch",
+});
 
 export const TIME_OPERATIONS = [
   defineOperation({
@@ -25,7 +27,9 @@ export const TIME_OPERATIONS = [
     isMutating: true,
     runsOnce: 'in each process',
     body: Type.Object({
-      by: Type.Union([Type.String(), Type.Number()], { description: 'Milliseconds, or a duration like 7d, 90s or 1h30m' }),
+      by: Type.Union([Type.String(), Type.Number()], {
+        description: 'Milliseconds, or a duration like 7d, 90s or 1h30m',
+      }),
       keepMembers: Type.Optional(
         Type.Boolean({
           description:
@@ -40,7 +44,8 @@ export const TIME_OPERATIONS = [
       advancedMs: Type.Number(),
       note: Type.String({ description: 'The effect on clients, whose clocks have not advanced' }),
     }),
-    run: ({ time }, { body: { by: duration, ...options } }) => advanceVirtualClock(time, duration, options),
+    run: ({ time }, { body: { by: duration, ...options } }) =>
+      advanceVirtualClock(time, duration, options),
   }),
   defineOperation({
     method: 'POST',

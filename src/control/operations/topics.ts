@@ -2,12 +2,18 @@
 import { type Static, Type } from 'typebox';
 import { moveLeader } from '../../admin/cluster.ts';
 import { fetchTopics } from '../../client/metadata.ts';
-import { addPartitions, createTopic, deleteRecords, deleteTopic } from '../../admin/topic-changes.ts';
+import {
+  addPartitions,
+  createTopic,
+  deleteRecords,
+  deleteTopic,
+} from '../../admin/topic-changes.ts';
 import { describeTopicWithOffsets, listTopicSummaries } from '../../admin/topics.ts';
 import { defineKafkaOperation, defineClusterWideOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 const NullableCount = Type.Union([Count, Type.Null()]);
+
 const createRestrictedIntegerSchema = (description: string) =>
   Type.Union([Type.Integer(), Type.Null()], {
     description: `${description}. Null only from \`blumfeld console\`, if its user may not see it`,
@@ -16,20 +22,27 @@ const createRestrictedIntegerSchema = (description: string) =>
 const SUMMARY_PROPERTIES = {
   name: Type.String(),
   topicId: Type.String(),
-  isInternal: Type.Boolean({ description: 'Whether the topic is internal. Clients cannot write to internal topics' }),
+  isInternal: Type.Boolean({
+    description: 'Whether the topic is internal. Clients cannot write to internal topics',
+  }),
   replicationFactor: Count,
   records: Type.Integer({
     description:
       'Number of offsets between start and end of all partitions. Topics with transactions or compaction have fewer records',
   }),
-  endOffsets: Type.Integer({ description: 'The sum of the log end offsets. It grows with each record written' }),
+  endOffsets: Type.Integer({
+    description: 'The sum of the log end offsets. It grows with each record written',
+  }),
   bytes: createRestrictedIntegerSchema('Size on the disks of the leaders'),
   cleanupPolicy: Type.String(),
   retentionMs: createRestrictedIntegerSchema('-1 means no limit'),
   leaderless: Type.Integer({ description: 'Number of partitions without a leader' }),
   underReplicated: Type.Integer({ description: 'Number of under-replicated partitions' }),
   uncounted: Type.Optional(
-    Type.Integer({ description: 'Number of partitions that the sums omit, because no leader reports their offsets. Default: 0' }),
+    Type.Integer({
+      description:
+        'Number of partitions that the sums omit, because no leader reports their offsets. Default: 0',
+    }),
   ),
 };
 
@@ -40,9 +53,13 @@ export type TopicList = Static<typeof TopicList>;
 export const TopicList = Type.Object({ topics: Type.Array(TopicSummary) });
 
 export type TopicNames = Static<typeof TopicNames>;
-const TopicNames = Type.Object({ topics: Type.Array(Type.Pick(TopicSummary, ['name', 'isInternal'])) });
+
+const TopicNames = Type.Object({
+  topics: Type.Array(Type.Pick(TopicSummary, ['name', 'isInternal'])),
+});
 
 export type PartitionState = Static<typeof PartitionState>;
+
 export const PartitionState = Type.Object(
   {
     partition: Count,
@@ -60,7 +77,11 @@ export const PartitionState = Type.Object(
 );
 
 export type TopicDescription = Static<typeof TopicDescription>;
-export const TopicDescription = Type.Object({ ...SUMMARY_PROPERTIES, partitions: Type.Array(PartitionState) });
+
+export const TopicDescription = Type.Object({
+  ...SUMMARY_PROPERTIES,
+  partitions: Type.Array(PartitionState),
+});
 
 const topicNameSchema = Type.String();
 const EXAMPLE_TOPIC = { topic: 'orders' };
@@ -71,13 +92,18 @@ export const TOPIC_OPERATIONS = [
     method: 'POST',
     path: 'topics/{topic}/partitions/{partition}/truncate',
     summary: 'Lose the newest records of a partition, as an unclean leader election does',
-    description: 'The leader epoch rises. A batch is lost as a whole, so `endOffset` may be lower than `offset`.',
+    description:
+      'The leader epoch rises. A batch is lost as a whole, so `endOffset` may be lower than `offset`.',
     isMutating: true,
     waitsForPendingWork: true,
     parameters: { topic: topicNameSchema, partition: Count },
-    body: Type.Object({ offset: Type.Integer({ minimum: 0, description: 'The first offset that is lost' }) }),
+    body: Type.Object({
+      offset: Type.Integer({ minimum: 0, description: 'The first offset that is lost' }),
+    }),
     example: { parameters: { ...EXAMPLE_TOPIC, partition: 0 }, body: { offset: 1 } },
-    responseSchema: Type.Object({ endOffset: Type.Integer({ minimum: 0, description: 'The offset of the next record' }) }),
+    responseSchema: Type.Object({
+      endOffset: Type.Integer({ minimum: 0, description: 'The offset of the next record' }),
+    }),
     run: async (cluster, { parameters, body }) => ({
       endOffset: await (await cluster.snapshotStore).truncate({ ...parameters, ...body }),
     }),
@@ -89,7 +115,9 @@ export const TOPIC_OPERATIONS = [
     isMutating: false,
     responseSchema: TopicList,
     run: async (kafka) => ({ topics: await listTopicSummaries(kafka) }),
-    merge: (responses) => ({ topics: mergeTopicSummaries(responses.flatMap(({ topics }) => topics)) }),
+    merge: (responses) => ({
+      topics: mergeTopicSummaries(responses.flatMap(({ topics }) => topics)),
+    }),
   }),
   defineKafkaOperation({
     method: 'GET',
@@ -99,7 +127,9 @@ export const TOPIC_OPERATIONS = [
     isMutating: false,
     runsOnce: true,
     responseSchema: TopicNames,
-    run: async (kafka) => ({ topics: (await fetchTopics(kafka)).map(({ name, isInternal }) => ({ name, isInternal })) }),
+    run: async (kafka) => ({
+      topics: (await fetchTopics(kafka)).map(({ name, isInternal }) => ({ name, isInternal })),
+    }),
   }),
   defineKafkaOperation({
     method: 'GET',
@@ -110,7 +140,10 @@ export const TOPIC_OPERATIONS = [
     example: { parameters: EXAMPLE_TOPIC },
     responseSchema: TopicDescription,
     run: async (kafka, { parameters }) => {
-      const { topic: summary, partitions } = await describeTopicWithOffsets(parameters.topic, kafka);
+      const { topic: summary, partitions } = await describeTopicWithOffsets(
+        parameters.topic,
+        kafka,
+      );
       return { ...summary, partitions };
     },
     merge: (responses) => {
@@ -118,12 +151,16 @@ export const TOPIC_OPERATIONS = [
       if (firstResponse === undefined) throw new Error('no broker has answered');
       const partitions = firstResponse.partitions.map((firstState) =>
         otherResponses.reduce(
-          (currentState, otherResponse) => preferLeaderState(currentState, otherResponse.partitions[firstState.partition]),
+          (currentState, otherResponse) =>
+            preferLeaderState(currentState, otherResponse.partitions[firstState.partition]),
           firstState,
         ),
       );
       return {
-        ...otherResponses.reduce((totals, otherResponse) => addTotals(totals, otherResponse, partitions.length), firstResponse),
+        ...otherResponses.reduce(
+          (totals, otherResponse) => addTotals(totals, otherResponse, partitions.length),
+          firstResponse,
+        ),
         partitions,
       };
     },
@@ -132,7 +169,8 @@ export const TOPIC_OPERATIONS = [
     method: 'POST',
     path: 'topics',
     summary: 'Create a topic',
-    description: 'Missing values have the defaults of the broker. The response is sent when the topic can be used.',
+    description:
+      'Missing values have the defaults of the broker. The response is sent when the topic can be used.',
     isMutating: true,
     changesMetadata: true,
     runsOnce: true,
@@ -143,7 +181,12 @@ export const TOPIC_OPERATIONS = [
       configs: Type.Optional(Type.Record(Type.String(), Type.String())),
     }),
     example: { body: { name: 'refunds', partitions: 3, configs: { 'retention.ms': '3600000' } } },
-    responseSchema: Type.Object({ name: Type.String(), topicId: Type.String(), partitions: Count, replicationFactor: Count }),
+    responseSchema: Type.Object({
+      name: Type.String(),
+      topicId: Type.String(),
+      partitions: Count,
+      replicationFactor: Count,
+    }),
     run: (kafka, { body }) => createTopic(body, kafka),
   }),
   defineKafkaOperation({
@@ -165,13 +208,18 @@ export const TOPIC_OPERATIONS = [
     method: 'POST',
     path: 'topics/{topic}/partitions',
     summary: 'Add partitions to a topic',
-    description: 'Afterwards, new records of a key may go to another partition. Partitions cannot be removed.',
+    description:
+      'Afterwards, new records of a key may go to another partition. Partitions cannot be removed.',
     isMutating: true,
     changesMetadata: true,
     runsOnce: true,
     parameters: { topic: topicNameSchema },
     body: Type.Object({
-      count: Type.Integer({ minimum: 1, maximum: 2 ** 31 - 1, description: 'The new total number of partitions' }),
+      count: Type.Integer({
+        minimum: 1,
+        maximum: 2 ** 31 - 1,
+        description: 'The new total number of partitions',
+      }),
     }),
     example: { parameters: EXAMPLE_TOPIC, body: { count: 5 } },
     responseSchema: EmptyResponse,
@@ -207,12 +255,17 @@ export const TOPIC_OPERATIONS = [
       offsets: Type.Array(
         Type.Object({
           partition: Count,
-          offset: Type.Integer({ minimum: -1, description: 'The first offset to keep; -1 deletes all records' }),
+          offset: Type.Integer({
+            minimum: -1,
+            description: 'The first offset to keep; -1 deletes all records',
+          }),
         }),
       ),
     }),
     example: { parameters: EXAMPLE_TOPIC, body: { offsets: [{ partition: 0, offset: 2 }] } },
-    responseSchema: Type.Object({ partitions: Type.Array(Type.Object({ partition: Count, startOffset: Count })) }),
+    responseSchema: Type.Object({
+      partitions: Type.Array(Type.Object({ partition: Count, startOffset: Count })),
+    }),
     run: async (kafka, { parameters, body }) => ({
       partitions: await deleteRecords(parameters.topic, body.offsets, kafka),
     }),
@@ -222,9 +275,16 @@ export const TOPIC_OPERATIONS = [
 
 type TopicTotals = Omit<TopicSummary, 'partitions'>;
 
-/** Adds up the numbers of two brokers. Each broker has counted only the partitions that it leads. */
-function addTotals<T extends TopicTotals>(summary: T, otherSummary: TopicTotals, partitionCount: number): T {
-  const uncountedPartitions = (summary.uncounted ?? 0) + (otherSummary.uncounted ?? 0) - partitionCount;
+/**
+ * Adds up the numbers of two brokers. Each broker has counted only the partitions that it leads.
+ */
+function addTotals<T extends TopicTotals>(
+  summary: T,
+  otherSummary: TopicTotals,
+  partitionCount: number,
+): T {
+  const uncountedPartitions =
+    (summary.uncounted ?? 0) + (otherSummary.uncounted ?? 0) - partitionCount;
   return {
     ...summary,
     uncounted: uncountedPartitions > 0 ? uncountedPartitions : undefined,
@@ -240,12 +300,19 @@ function mergeTopicSummaries(summaries: readonly TopicSummary[]): TopicSummary[]
     const existingSummary = summaryByName.get(summary.name);
     summaryByName.set(
       summary.name,
-      existingSummary === undefined ? summary : addTotals(existingSummary, summary, summary.partitions),
+      existingSummary === undefined
+        ? summary
+        : addTotals(existingSummary, summary, summary.partitions),
     );
   }
   return [...summaryByName.values()];
 }
 
 /** Only the leader of a partition reports offsets and size. */
-const preferLeaderState = (currentState: PartitionState, otherState: PartitionState | undefined): PartitionState =>
-  currentState.endOffset === null && otherState !== undefined && otherState.endOffset !== null ? otherState : currentState;
+const preferLeaderState = (
+  currentState: PartitionState,
+  otherState: PartitionState | undefined,
+): PartitionState =>
+  currentState.endOffset === null && otherState !== undefined && otherState.endOffset !== null
+    ? otherState
+    : currentState;

@@ -13,6 +13,7 @@ import { defineKafkaOperation } from '../operation.ts';
 const Mechanism = Type.Enum([...SCRAM_MECHANISM_NAMES]);
 
 export type UserList = Static<typeof UserList>;
+
 export const UserList = Type.Object({
   users: Type.Array(
     Type.Object({
@@ -46,7 +47,13 @@ export const USER_OPERATIONS = [
       name: Type.String(),
       password: Type.String({ writeOnly: true }),
       mechanism: Type.Optional({ ...Mechanism, description: `Default: ${DEFAULT_MECHANISM}` }),
-      iterations: Type.Optional(Type.Integer({ minimum: 4096, maximum: 16384, description: `Default: ${DEFAULT_ITERATIONS}` })),
+      iterations: Type.Optional(
+        Type.Integer({
+          minimum: 4096,
+          maximum: 16384,
+          description: `Default: ${DEFAULT_ITERATIONS}`,
+        }),
+      ),
     }),
     example: { body: { name: 'alice', password: 'secret' } },
     responseSchema: EmptyResponse,

@@ -43,26 +43,42 @@ const WaitResponse = Type.Object({
           assigned: Partitions,
         }),
       ),
-      offsets: Type.Array(Type.Object({ topic: Type.String(), partition: Count, committedOffset: Type.Integer() })),
+      offsets: Type.Array(
+        Type.Object({ topic: Type.String(), partition: Count, committedOffset: Type.Integer() }),
+      ),
     }),
   ),
-  request: Type.Optional(Type.Object({ api: Type.String(), apiVersion: Type.Integer(), clientId: Type.String() })),
+  request: Type.Optional(
+    Type.Object({ api: Type.String(), apiVersion: Type.Integer(), clientId: Type.String() }),
+  ),
   fault: Type.Optional({ ...FaultHit, description: 'The request that the fault has hit' }),
 });
 
 const PARAMETERS = {
   topic: Type.Optional(Type.String()),
   messages: Type.Optional(
-    Type.Integer({ minimum: 0, description: 'Wait until the topic has at least this many messages. It need not exist yet' }),
+    Type.Integer({
+      minimum: 0,
+      description: 'Wait until the topic has at least this many messages. It need not exist yet',
+    }),
   ),
   partition: Type.Optional(Count),
-  isolation: Type.Optional(Type.Union([Type.Literal('read_committed'), Type.Literal('read_uncommitted')])),
+  isolation: Type.Optional(
+    Type.Union([Type.Literal('read_committed'), Type.Literal('read_uncommitted')]),
+  ),
   decoded: DECODED_PARAMETER,
   group: Type.Optional(Type.String({ description: 'Wait until this group is stable' })),
-  state: Type.Optional(Type.String({ description: 'State of the group to wait for, instead of `Stable`' })),
-  members: Type.Optional(Type.Integer({ minimum: 0, description: 'Number of members that the group must have' })),
+  state: Type.Optional(
+    Type.String({ description: 'State of the group to wait for, instead of `Stable`' }),
+  ),
+  members: Type.Optional(
+    Type.Integer({ minimum: 0, description: 'Number of members that the group must have' }),
+  ),
   lag: Type.Optional(
-    Type.Integer({ minimum: 0, description: 'Wait until the lag of the group is at most this number of records' }),
+    Type.Integer({
+      minimum: 0,
+      description: 'Wait until the lag of the group is at most this number of records',
+    }),
   ),
   autoOffsetReset: Type.Optional(
     Type.Union([Type.Literal('earliest'), Type.Literal('latest')], {
@@ -71,22 +87,40 @@ const PARAMETERS = {
     }),
   ),
   request: Type.Optional(
-    Type.String({ description: 'Wait until the next request of this API is answered, for example `Produce`' }),
+    Type.String({
+      description: 'Wait until the next request of this API is answered, for example `Produce`',
+    }),
   ),
   groupId: Type.Optional(
-    Type.String({ description: 'With `request`: only requests for this group. `topic` and `partition` also select requests' }),
+    Type.String({
+      description:
+        'With `request`: only requests for this group. `topic` and `partition` also select requests',
+    }),
   ),
-  transactionalId: Type.Optional(Type.String({ description: 'With `request`: only requests with this transactional id' })),
-  clientId: Type.Optional(Type.String({ description: 'With `request`: only requests of this client' })),
-  fault: Type.Optional(Type.Integer({ description: 'Wait until the fault with this id has hit a request' })),
-  hits: Type.Optional(Type.Integer({ minimum: 1, description: 'With `fault`: wait for this many hits. Default: 1' })),
-  timeoutMs: Type.Optional(Type.Integer({ minimum: 0, maximum: 600_000, description: `Default: ${DEFAULT_TIMEOUT_MS}` })),
+  transactionalId: Type.Optional(
+    Type.String({ description: 'With `request`: only requests with this transactional id' }),
+  ),
+  clientId: Type.Optional(
+    Type.String({ description: 'With `request`: only requests of this client' }),
+  ),
+  fault: Type.Optional(
+    Type.Integer({ description: 'Wait until the fault with this id has hit a request' }),
+  ),
+  hits: Type.Optional(
+    Type.Integer({ minimum: 1, description: 'With `fault`: wait for this many hits. Default: 1' }),
+  ),
+  timeoutMs: Type.Optional(
+    Type.Integer({ minimum: 0, maximum: 600_000, description: `Default: ${DEFAULT_TIMEOUT_MS}` }),
+  ),
 };
 
 type WaitParameters = OperationInput<typeof PARAMETERS, never>['parameters'];
 
 /** Undefined for another condition. */
-function toFaultCondition({ fault: id, hits }: WaitParameters, faults: readonly Fault[]): Condition | undefined {
+function toFaultCondition(
+  { fault: id, hits }: WaitParameters,
+  faults: readonly Fault[],
+): Condition | undefined {
   if (id === undefined) return undefined;
   const fault = faults.find((candidate) => candidate.id === id);
   if (fault === undefined) throw new Failure('missing', `there is no fault ${id}`);
@@ -95,10 +129,20 @@ function toFaultCondition({ fault: id, hits }: WaitParameters, faults: readonly 
 
 function parseCondition({ timeoutMs: _timeoutMs, ...parameters }: WaitParameters): Condition {
   const { topic, messages, group, request, ...otherParameters } = parameters;
-  if (topic !== undefined && messages !== undefined && group === undefined && request === undefined)
+  if (
+    topic !== undefined &&
+    messages !== undefined &&
+    group === undefined &&
+    request === undefined
+  ) {
     return { topic, messages, ...otherParameters };
-  if (group !== undefined && topic === undefined && request === undefined) return { group, ...otherParameters };
-  if (request !== undefined && messages === undefined && group === undefined) return { request, topic, ...otherParameters };
+  }
+  if (group !== undefined && topic === undefined && request === undefined) {
+    return { group, ...otherParameters };
+  }
+  if (request !== undefined && messages === undefined && group === undefined) {
+    return { request, topic, ...otherParameters };
+  }
   throw new Failure(
     'invalid',
     'give one condition: topic=orders&messages=3, group=billing&lag=0, fault=1, or request=Produce, optionally with topic=orders',
@@ -124,12 +168,19 @@ export const WAITING_OPERATIONS = [
     run: (source, { parameters, signal }) => waitOnSource(source, parameters, signal),
     runAcrossBrokers: async (brokers, input, createSource) => {
       const { parameters, signal } = input;
-      if (parameters.fault !== undefined || 'request' in parseCondition(parameters))
+      if (parameters.fault !== undefined || 'request' in parseCondition(parameters)) {
         return waitOnAnyBroker(brokers, parameters, signal);
+      }
       // A suspended broker must not hold up the wait for a group. It can only make the lag unknown.
       const groupTimeout =
-        parameters.group === undefined ? undefined : { waitMs: SILENCE_TIMEOUT_MS, unresponsiveBrokerIds: new Set<number>() };
-      return waitOnSource(await createSource({ ...input, timeout: input.timeout ?? groupTimeout }), parameters, signal);
+        parameters.group === undefined
+          ? undefined
+          : { waitMs: SILENCE_TIMEOUT_MS, unresponsiveBrokerIds: new Set<number>() };
+      return waitOnSource(
+        await createSource({ ...input, timeout: input.timeout ?? groupTimeout }),
+        parameters,
+        signal,
+      );
     },
   }),
 ];
@@ -139,16 +190,23 @@ async function waitOnSource(
   parameters: WaitParameters,
   signal: AbortSignal,
 ): Promise<Static<typeof WaitResponse>> {
-  const condition = toFaultCondition(parameters, source.faults?.list() ?? []) ?? parseCondition(parameters);
+  const condition =
+    toFaultCondition(parameters, source.faults?.list() ?? []) ?? parseCondition(parameters);
   const result = await waitFor(source, condition, { timeoutMs: parameters.timeoutMs, signal });
   if ('fault' in condition) return { fault: toFaultHitJson(result as Hit) };
-  if (!('messages' in condition))
-    return ('group' in condition ? { group: result } : { request: result }) as Static<typeof WaitResponse>;
+  if (!('messages' in condition)) {
+    return ('group' in condition ? { group: result } : { request: result }) as Static<
+      typeof WaitResponse
+    >;
+  }
   checkJsonLength(condition.topic, result as readonly unknown[]);
   return { messages: result } as Static<typeof WaitResponse>;
 }
 
-/** Each broker sees only its own requests. If all fail, rejects with the error of one that has seen some, if there is one. */
+/**
+ * Each broker sees only its own requests. If all fail, rejects with the error of one that has seen
+ * some, if there is one.
+ */
 async function waitOnAnyBroker(
   brokers: readonly BrokerRunner<WaitParameters>[],
   parameters: WaitParameters,
@@ -157,14 +215,19 @@ async function waitOnAnyBroker(
   const abortController = new AbortController();
   const combinedSignal = AbortSignal.any([signal, abortController.signal]);
   try {
-    return (await Promise.any(brokers.map((runOnBroker) => runOnBroker(parameters, combinedSignal)))) as Static<
-      typeof WaitResponse
-    >;
+    return (await Promise.any(
+      brokers.map((runOnBroker) => runOnBroker(parameters, combinedSignal)),
+    )) as Static<typeof WaitResponse>;
   } catch (error) {
     const failures = (error as AggregateError).errors.map(toFailure);
     const timeouts = failures.filter(({ code }) => code === 'timeout');
     const informativeTimeout = timeouts.find(({ fields }) => fields?.sawNothing !== true);
-    throw informativeTimeout ?? timeouts[0] ?? failures[0] ?? new Failure('unavailable', 'no broker is running yet');
+    throw (
+      informativeTimeout ??
+      timeouts[0] ??
+      failures[0] ??
+      new Failure('unavailable', 'no broker is running yet')
+    );
   } finally {
     abortController.abort();
   }

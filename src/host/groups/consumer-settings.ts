@@ -1,4 +1,7 @@
-/** The effective configs of consumer groups: the group's own value if it is set, otherwise the broker's. */
+/**
+ * The effective configs of consumer groups: the group's own value if it is set, otherwise the
+ * broker's.
+ */
 import type { ConfigReader } from '../../config/reader.ts';
 import type { ConsumerGroupConfig, ConsumerGroupSettings } from '../../machine/group/input.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
@@ -11,9 +14,14 @@ const MAX_INLINE_ASSIGNMENT_SIZE = 5000;
 
 class ConsumerSettings extends GroupTimingSettings<Configs> implements ConsumerGroupSettings {
   get maxInlineAssignmentSize(): number {
-    const groupOverride = this.groupConfigs.get('consumer.assignor.offload.enable')?.trim().toLowerCase();
+    const groupOverride = this.groupConfigs
+      .get('consumer.assignor.offload.enable')
+      ?.trim()
+      .toLowerCase();
     const shouldOffload =
-      groupOverride === undefined ? this.configs.boolean('group.consumer.assignor.offload.enable') : groupOverride === 'true';
+      groupOverride === undefined
+        ? this.configs.boolean('group.consumer.assignor.offload.enable')
+        : groupOverride === 'true';
     return shouldOffload ? MAX_INLINE_ASSIGNMENT_SIZE : Number.POSITIVE_INFINITY;
   }
 }
@@ -25,8 +33,15 @@ class SettingsWithoutThread extends ConsumerSettings {
   }
 }
 
-/** `configs` returns the current values. `hasThread`: whether a worker thread can compute large assignments. */
-export function readConsumerGroupConfig(configs: Configs, image: MetadataImage, hasThread: boolean): ConsumerGroupConfig {
+/**
+ * `configs` returns the current values. `hasThread`: whether a worker thread can compute large
+ * assignments.
+ */
+export function readConsumerGroupConfig(
+  configs: Configs,
+  image: MetadataImage,
+  hasThread: boolean,
+): ConsumerGroupConfig {
   const policy = configs.string('group.consumer.migration.policy').toLowerCase();
   const SettingsClass = hasThread ? ConsumerSettings : SettingsWithoutThread;
   return {
@@ -35,7 +50,10 @@ export function readConsumerGroupConfig(configs: Configs, image: MetadataImage, 
     canUpgrade: policy === 'upgrade' || policy === 'bidirectional',
     canDowngrade: policy === 'downgrade' || policy === 'bidirectional',
     regexRefreshIntervalMs: configs.int('group.consumer.regex.refresh.interval.ms'),
-    getGroupSettings: createGroupSettingsLookup(image, (groupConfigs) => new SettingsClass('consumer', configs, groupConfigs)),
+    getGroupSettings: createGroupSettingsLookup(
+      image,
+      (groupConfigs) => new SettingsClass('consumer', configs, groupConfigs),
+    ),
   };
 }
 

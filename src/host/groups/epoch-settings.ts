@@ -1,4 +1,7 @@
-/** Configs of consumer, share and streams groups: the group's own value if it is set, otherwise the broker's. */
+/**
+ * Configs of consumer, share and streams groups: the group's own value if it is set, otherwise the
+ * broker's.
+ */
 import type { ConfigReader } from '../../config/reader.ts';
 import type { EpochGroupSettings } from '../../machine/group/epoch-group.ts';
 import type { EpochGroupType } from '../../machine/group/record.ts';
@@ -26,10 +29,15 @@ const TIMING_CONFIG_NAMES = {
   share: buildTimingConfigNames('share'),
   streams: buildTimingConfigNames('streams'),
 };
-type TimingConfigNames = (typeof TIMING_CONFIG_NAMES)[EpochGroupType][keyof ReturnType<typeof buildTimingConfigNames>];
+
+type TimingConfigNames = (typeof TIMING_CONFIG_NAMES)[EpochGroupType][keyof ReturnType<
+  typeof buildTimingConfigNames
+>];
 
 /** Looks up each config only when it is read, because a heartbeat needs only two of them. */
-export class GroupTimingSettings<Configs extends Pick<ConfigReader, 'int'>> implements EpochGroupSettings {
+export class GroupTimingSettings<Configs extends Pick<ConfigReader, 'int'>>
+  implements EpochGroupSettings
+{
   protected readonly configs: Configs;
   protected readonly groupConfigs: GroupConfigOverrides;
   readonly #configNames: ReturnType<typeof buildTimingConfigNames>;
@@ -59,11 +67,24 @@ export class GroupTimingSettings<Configs extends Pick<ConfigReader, 'int'>> impl
     most: maxConfigName,
   }: TimingConfigNames): number {
     if (!this.groupConfigs.has(groupConfigName)) return this.configs.int(brokerConfigName);
-    return this.readClamped(groupConfigName, 0, this.configs.int(minConfigName), this.configs.int(maxConfigName));
+    return this.readClamped(
+      groupConfigName,
+      0,
+      this.configs.int(minConfigName),
+      this.configs.int(maxConfigName),
+    );
   }
 
-  /** Clamps a group's own value to the broker's current minimum and maximum, which may have changed since the value was set. */
-  protected readClamped(name: string, fallback: number, min = 0, max = Number.MAX_SAFE_INTEGER): number {
+  /**
+   * Clamps a group's own value to the broker's current minimum and maximum, which may have changed
+   * since the value was set.
+   */
+  protected readClamped(
+    name: string,
+    fallback: number,
+    min = 0,
+    max = Number.MAX_SAFE_INTEGER,
+  ): number {
     const text = this.groupConfigs.get(name);
     return text === undefined ? fallback : Math.min(Math.max(Number(text), min), max);
   }

@@ -1,4 +1,7 @@
-/** Matches subscribed regular expressions. Yields to other requests, and matches large expressions in a worker thread. */
+/**
+ * Matches subscribed regular expressions. Yields to other requests, and matches large expressions
+ * in a worker thread.
+ */
 import type { ResolvedRegex, ResolveRegexesEffect } from '../../machine/group/input.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { isLargePattern, compileRe2Pattern } from '../../wire/re2-pattern.ts';
@@ -22,13 +25,18 @@ export async function resolveRegexSubscriptions(
       expression,
       await (isLarge
         ? matchInWorker(thread, expression, topicNames)
-        : runInSlices(matchInline(expression, topicNames), new ClockTimeSlicer(clock, { areItemsLarge: true }))),
+        : runInSlices(
+            matchInline(expression, topicNames),
+            new ClockTimeSlicer(clock, { areItemsLarge: true }),
+          )),
     );
   }
   const allMatchedTopics = [...new Set([...topicsByExpression.values()].flat())];
   const authorizedTopics = client.filterDescribableTopics?.(allMatchedTopics);
   const filterAuthorized = (topics: readonly string[]) =>
-    new Set(authorizedTopics === undefined ? topics : topics.filter((name) => authorizedTopics.has(name)));
+    new Set(
+      authorizedTopics === undefined ? topics : topics.filter((name) => authorizedTopics.has(name)),
+    );
   return new Map(
     [...topicsByExpression].map(([expression, topics]) => [
       expression,
@@ -37,12 +45,19 @@ export async function resolveRegexSubscriptions(
   );
 }
 
-async function matchInWorker(thread: GroupThread, expression: string, topicNames: readonly string[]): Promise<readonly string[]> {
+async function matchInWorker(
+  thread: GroupThread,
+  expression: string,
+  topicNames: readonly string[],
+): Promise<readonly string[]> {
   const topics = await thread.run({ kind: 'match', expression, topics: topicNames.join('\n') });
   return topics === undefined || topics === '' ? [] : topics.split('\n');
 }
 
-function* matchInline(expression: string, topicNames: readonly string[]): Generator<undefined, readonly string[]> {
+function* matchInline(
+  expression: string,
+  topicNames: readonly string[],
+): Generator<undefined, readonly string[]> {
   const topics: string[] = [];
   const pattern = compileRe2Pattern(expression);
   if (pattern === undefined) return topics;

@@ -1,8 +1,10 @@
 /**
- * The group coordinator of this broker: maps groups to partitions of `__consumer_offsets`, runs a group machine for each
- * partition that this broker leads, and maps errors to the errors of each API.
+ * The group coordinator of this broker: maps groups to partitions of `__consumer_offsets`, runs a
+ * group machine for each partition that this broker leads, and maps errors to the errors of each
+ * API.
  *
- * Source: KIP-98 and earlier for the mapping of groups to partitions; KIP-394, KIP-345, KIP-447 and KIP-848 for the responses.
+ * Source: KIP-98 and earlier for the mapping of groups to partitions; KIP-394, KIP-345, KIP-447 and
+ * KIP-848 for the responses.
  */
 import { GroupMachine } from '../../machine/group/group-machine.ts';
 import { encodeAssignmentJob } from '../../machine/group/assignor/job.ts';
@@ -45,7 +47,11 @@ import type { VerificationResult } from '../transactions/transaction-verifier.ts
 import type { ConfigReader } from '../../config/reader.ts';
 import { type GroupSettings, readGroupSettings } from './group-settings.ts';
 import { Host, type TransactionalWrite } from '../host.ts';
-import { type CoordinatorResult, toCoordinatorError, toErrorResult } from '../coordinator-answer.ts';
+import {
+  type CoordinatorResult,
+  toCoordinatorError,
+  toErrorResult,
+} from '../coordinator-answer.ts';
 import { toTopicNameSet } from '../../machine/group/topic-names.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { sortLikeJavaComputeIfAbsent, hashTopicPartition } from '../../wire/java-hash.ts';
@@ -69,11 +75,20 @@ export interface GroupCoordinatorOptions {
   readonly remoteBrokers?: Pick<OffsetSources, 'listOffsets'> | undefined;
   /** The client of the share coordinators. Share groups need it. */
   shareState?(): Promise<SharePersister>;
-  /** Worker threads for long computations of consumer groups. If undefined, the event loop does all the work. */
+  /**
+   * Worker threads for long computations of consumer groups. If undefined, the event loop does all
+   * the work.
+   */
   readonly threads?: Threads | undefined;
-  /** Creates the topic if it does not exist. Resolves once the metadata image contains the topic or the creation has failed. */
+  /**
+   * Creates the topic if it does not exist. Resolves once the metadata image contains the topic or
+   * the creation has failed.
+   */
   createInternalTopic(topic: InternalTopic): Promise<unknown>;
-  /** Called when groups cannot be loaded. They stay unavailable until this broker leads their partition again. */
+  /**
+   * Called when groups cannot be loaded. They stay unavailable until this broker leads their
+   * partition again.
+   */
   onLoadFailure?(partition: Partition, failure: unknown): void;
   /** Called for each request of a disabled group protocol. */
   onRefusedProtocol?(protocol: RefusedProtocol): void;
@@ -82,7 +97,10 @@ export interface GroupCoordinatorOptions {
 /** A value of the clients' config `group.protocol`, or `share`. */
 export type RefusedProtocol = 'consumer' | 'share' | 'streams';
 
-/** Longer lists of subscribed topics are prepared before the heartbeat is processed, this many topics at a time. */
+/**
+ * Longer lists of subscribed topics are prepared before the heartbeat is processed, this many
+ * topics at a time.
+ */
 const TOPIC_CHUNK_SIZE = 2000;
 const MAX_RECORDED_EVICTIONS = 200;
 /** The error of an expression that the worker thread could not compile. */
@@ -128,7 +146,8 @@ export class GroupCoordinator {
       ...options,
       partitions: options.partitions ?? { nodeId: -1, find: () => undefined },
       listOffsets: options.remoteBrokers?.listOffsets?.bind(options.remoteBrokers),
-      shareState: () => options.shareState?.() ?? Promise.reject(new Error('no share coordinator is configured')),
+      shareState: () =>
+        options.shareState?.() ?? Promise.reject(new Error('no share coordinator is configured')),
       topics: this.#topics,
       ...this.#submitter,
     });
@@ -145,7 +164,12 @@ export class GroupCoordinator {
     const host: GroupHost = new Host({
       clock: this.#options.clock,
       partition,
-      createMachine: () => (machine = new GroupMachine(this.#settings.machine, this.#topics, this.#lazyProtocols.protocols)),
+      createMachine: () =>
+        (machine = new GroupMachine(
+          this.#settings.machine,
+          this.#topics,
+          this.#lazyProtocols.protocols,
+        )),
       beforeLoaded: () => this.#lazyProtocols.load(machine.missingProtocols),
       readRecord,
       writeRecord,
@@ -174,8 +198,17 @@ export class GroupCoordinator {
 
   async #resolveExpressions(host: GroupHost, effect: ResolveRegexesEffect): Promise<void> {
     const { image, clock } = this.#options;
-    const resolutionByExpression = await resolveRegexSubscriptions(effect, image, clock, this.#thread);
-    await host.submit({ kind: 'expressionsResolved', groupId: effect.groupId, resolvedRegexes: resolutionByExpression });
+    const resolutionByExpression = await resolveRegexSubscriptions(
+      effect,
+      image,
+      clock,
+      this.#thread,
+    );
+    await host.submit({
+      kind: 'expressionsResolved',
+      groupId: effect.groupId,
+      resolvedRegexes: resolutionByExpression,
+    });
   }
 
   async #assign(host: GroupHost, { groupId, group }: ComputeAssignmentEffect): Promise<void> {
@@ -207,27 +240,55 @@ export class GroupCoordinator {
     for (const host of this.topic.hosts()) void host.submit({ kind: 'topicsChanged', change });
   }
 
-  /** Deletes empty groups without offsets now: all, or only this one. Otherwise, they are deleted by the next regular check. */
+  /**
+   * Deletes empty groups without offsets now: all, or only this one. Otherwise, they are deleted by
+   * the next regular check.
+   */
   async expire(groupId?: string): Promise<void> {
-    const hosts = groupId === undefined ? this.topic.hosts() : [this.topic.getOrOpenHost(this.topic.partitionOf(groupId))];
-    await Promise.all([...hosts].flatMap((host) => (host === undefined ? [] : host.submit({ kind: 'expire', groupId }))));
+    const hosts =
+      groupId === undefined
+        ? this.topic.hosts()
+        : [this.topic.getOrOpenHost(this.topic.partitionOf(groupId))];
+    await Promise.all(
+      [...hosts].flatMap((host) =>
+        host === undefined ? [] : host.submit({ kind: 'expire', groupId }),
+      ),
+    );
   }
 
   /** Starts a rebalance although neither members nor topics have changed. */
   async rebalance(groupId: string): Promise<ErrorCode> {
-    return (await this.#submit('rebalance', this.topic.partitionOf(groupId), { kind: 'rebalance', groupId })).error;
+    return (
+      await this.#submit('rebalance', this.topic.partitionOf(groupId), {
+        kind: 'rebalance',
+        groupId,
+      })
+    ).error;
   }
 
   /** Commits the offsets that are above the committed ones, even while the group has members. */
   async advanceOffsets(groupId: string, offsets: readonly PartitionOffset[]): Promise<ErrorCode> {
-    return (await this.#submit('advanceOffsets', this.topic.partitionOf(groupId), { kind: 'advanceOffsets', groupId, offsets }))
-      .error;
+    return (
+      await this.#submit('advanceOffsets', this.topic.partitionOf(groupId), {
+        kind: 'advanceOffsets',
+        groupId,
+        offsets,
+      })
+    ).error;
   }
 
-  /** Keeps the members of all groups while the clock advances by this time, except those whose clients are gone. */
+  /**
+   * Keeps the members of all groups while the clock advances by this time, except those whose
+   * clients are gone.
+   */
   extendMemberSessions(extensionMs: number, disconnectedMembers: ReadonlySet<string>): void {
-    for (const host of this.topic.hosts())
-      void host.submit({ kind: 'keepMembers', durationMs: extensionMs, disconnectedMemberIds: disconnectedMembers });
+    for (const host of this.topic.hosts()) {
+      void host.submit({
+        kind: 'keepMembers',
+        durationMs: extensionMs,
+        disconnectedMemberIds: disconnectedMembers,
+      });
+    }
   }
 
   /** Deletes all groups and their offsets. Only for partitions without followers. */
@@ -255,21 +316,42 @@ export class GroupCoordinator {
     if (!result.ok) return toErrorResult(mapError(result.error));
     const { reply } = result;
     if (reply.kind === 'refused') return toErrorResult(reply.error as ErrorCode);
-    if (reply.kind !== kind) throw new Error(`the group machine answered ${input.kind} with ${reply.kind}`);
+    if (reply.kind !== kind) {
+      throw new Error(`the group machine answered ${input.kind} with ${reply.kind}`);
+    }
     return { error: ErrorCode.NONE, reply: reply as Extract<GroupReply, { kind: K }> };
   }
 
-  async joinGroup(request: Request<'joinGroup'>, client: GroupClient): Promise<Response<'joinGroup'>> {
+  async joinGroup(
+    request: Request<'joinGroup'>,
+    client: GroupClient,
+  ): Promise<Response<'joinGroup'>> {
     const buildErrorResponse = (errorCode: ErrorCode, memberId: string): Response<'joinGroup'> => {
-      return { errorCode, memberId, generationId: -1, protocolType: null, protocolName: null, leader: '', members: [] };
+      return {
+        errorCode,
+        memberId,
+        generationId: -1,
+        protocolType: null,
+        protocolName: null,
+        leader: '',
+        members: [],
+      };
     };
-    if (request.groupId === '') return buildErrorResponse(ErrorCode.INVALID_GROUP_ID, request.memberId);
+    if (request.groupId === '') {
+      return buildErrorResponse(ErrorCode.INVALID_GROUP_ID, request.memberId);
+    }
     const { groupMinSessionTimeoutMs, groupMaxSessionTimeoutMs } = this.#settings;
-    if (request.sessionTimeoutMs < groupMinSessionTimeoutMs || request.sessionTimeoutMs > groupMaxSessionTimeoutMs) {
+    if (
+      request.sessionTimeoutMs < groupMinSessionTimeoutMs ||
+      request.sessionTimeoutMs > groupMaxSessionTimeoutMs
+    ) {
       return buildErrorResponse(ErrorCode.INVALID_SESSION_TIMEOUT, request.memberId);
     }
     const { random } = this.#options;
-    const generatedIds = { newMemberIdSuffix: randomCanonicalUuid(random), newMemberUuid: randomUuid(random) };
+    const generatedIds = {
+      newMemberIdSuffix: randomCanonicalUuid(random),
+      newMemberUuid: randomUuid(random),
+    };
     const result = await this.#submit('join', this.topic.partitionOf(request.groupId), {
       kind: 'join',
       request,
@@ -280,23 +362,40 @@ export class GroupCoordinator {
   }
 
   async syncGroup(request: Request<'syncGroup'>): Promise<Response<'syncGroup'>> {
-    const buildErrorResponse = (errorCode: ErrorCode): Response<'syncGroup'> => ({ errorCode, assignment: Buffer.alloc(0) });
+    const buildErrorResponse = (errorCode: ErrorCode): Response<'syncGroup'> => ({
+      errorCode,
+      assignment: Buffer.alloc(0),
+    });
     if (request.groupId === '') return buildErrorResponse(ErrorCode.INVALID_GROUP_ID);
-    const result = await this.#submit('sync', this.topic.partitionOf(request.groupId), { kind: 'sync', request });
+    const result = await this.#submit('sync', this.topic.partitionOf(request.groupId), {
+      kind: 'sync',
+      request,
+    });
     return result.reply?.response ?? buildErrorResponse(result.error);
   }
 
-  /** Returns NONE while the group is loading, as Kafka does, so that members stay in their group. */
+  /**
+   * Returns NONE while the group is loading, as Kafka does, so that members stay in their group.
+   */
   async heartbeat(request: Request<'heartbeat'>): Promise<Response<'heartbeat'>> {
     if (request.groupId === '') return { errorCode: ErrorCode.INVALID_GROUP_ID };
-    const result = await this.#submit('heartbeat', this.topic.partitionOf(request.groupId), { kind: 'heartbeat', request });
+    const result = await this.#submit('heartbeat', this.topic.partitionOf(request.groupId), {
+      kind: 'heartbeat',
+      request,
+    });
     if (result.reply !== undefined) return result.reply.response;
-    return { errorCode: result.error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : result.error };
+    return {
+      errorCode:
+        result.error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : result.error,
+    };
   }
 
   async leaveGroup(request: Request<'leaveGroup'>): Promise<Response<'leaveGroup'>> {
     if (request.groupId === '') return { errorCode: ErrorCode.INVALID_GROUP_ID };
-    const result = await this.#submit('leave', this.topic.partitionOf(request.groupId), { kind: 'leave', request });
+    const result = await this.#submit('leave', this.topic.partitionOf(request.groupId), {
+      kind: 'leave',
+      request,
+    });
     if (result.reply !== undefined) return result.reply.response;
     if (result.error !== ErrorCode.UNKNOWN_MEMBER_ID) return { errorCode: result.error };
     const members = request.members.map(({ memberId, groupInstanceId }) => ({
@@ -318,12 +417,17 @@ export class GroupCoordinator {
     const isLarge = expression !== null && isLargePattern(expression);
     const error = isLarge ? await this.#thread.run({ kind: 'check', expression }) : undefined;
     const clientWithRegexCheck = isLarge
-      ? { ...client, regexValidation: { error: error === undefined ? REGEX_TOO_LARGE_MESSAGE : error } }
+      ? {
+          ...client,
+          regexValidation: { error: error === undefined ? REGEX_TOO_LARGE_MESSAGE : error },
+        }
       : client;
     const index = this.topic.partitionOf(request.groupId);
     const names = request.subscribedTopicNames;
     const subscribedTopicNames =
-      names !== null && names.length > TOPIC_CHUNK_SIZE ? await this.#prepareTopicNames(names, index) : names;
+      names !== null && names.length > TOPIC_CHUNK_SIZE
+        ? await this.#prepareTopicNames(names, index)
+        : names;
     const input: GroupInput = {
       kind: 'consumerHeartbeat',
       request: names === subscribedTopicNames ? request : { ...request, subscribedTopicNames },
@@ -335,7 +439,10 @@ export class GroupCoordinator {
     return { throttleTimeMs: 0, errorCode: result.error, memberEpoch: 0, heartbeatIntervalMs: 0 };
   }
 
-  /** Does most of the work for many topics in advance, in small parts, and yields to other requests between them. */
+  /**
+   * Does most of the work for many topics in advance, in small parts, and yields to other requests
+   * between them.
+   */
   async #prepareTopicNames(names: readonly string[], index: number): Promise<string[]> {
     const { clock } = this.#options;
     await yieldFairly(clock);
@@ -350,12 +457,18 @@ export class GroupCoordinator {
       });
     }
     await yieldFairly(clock);
-    await this.#submit('lookAhead', index, { kind: 'lookAhead', topicNames: [], allTopicNames: topicNameSet });
+    await this.#submit('lookAhead', index, {
+      kind: 'lookAhead',
+      topicNames: [],
+      allTopicNames: topicNameSet,
+    });
     await yieldFairly(clock);
     return sortedNames;
   }
 
-  describeConsumerGroups(groupIds: readonly string[]): Promise<Response<'consumerGroupDescribe'>['groups'][number][]> {
+  describeConsumerGroups(
+    groupIds: readonly string[],
+  ): Promise<Response<'consumerGroupDescribe'>['groups'][number][]> {
     return describeGroupsOfType(groupIds, EMPTY_GROUP_DESCRIPTION, (validGroupIds) => {
       return this.#submitter.submitPerPartition('describeConsumers', validGroupIds, (ids) => ({
         kind: 'describeConsumers',
@@ -364,14 +477,27 @@ export class GroupCoordinator {
     });
   }
 
-  /** The request contains both the name and the id of each topic. Old clients send an empty group id. */
-  async commitOffsets(request: Request<'offsetCommit'>, client: GroupClient): Promise<Response<'offsetCommit'>> {
-    const result = await this.#submit('commit', this.topic.partitionOf(request.groupId), { kind: 'commit', request, client });
+  /**
+   * The request contains both the name and the id of each topic. Old clients send an empty group
+   * id.
+   */
+  async commitOffsets(
+    request: Request<'offsetCommit'>,
+    client: GroupClient,
+  ): Promise<Response<'offsetCommit'>> {
+    const result = await this.#submit('commit', this.topic.partitionOf(request.groupId), {
+      kind: 'commit',
+      request,
+      client,
+    });
     if (result.reply !== undefined) return result.reply.response;
     return buildCommitErrorResponse(request, result.error);
   }
 
-  /** `verify` checks the partition of `__consumer_offsets`. The request contains the name and the id of each topic. */
+  /**
+   * `verify` checks the partition of `__consumer_offsets`. The request contains the name and the id
+   * of each topic.
+   */
   async commitInTransaction(
     request: Request<'txnOffsetCommit'>,
     apiVersion: number,
@@ -383,21 +509,40 @@ export class GroupCoordinator {
     if (request.groupId === '') return buildErrorResponse(ErrorCode.INVALID_GROUP_ID);
     const index = this.topic.partitionOf(request.groupId);
     const partition = this.topic.partition(index);
-    if (partition === undefined)
-      return buildErrorResponse(this.topic.exists ? ErrorCode.NOT_COORDINATOR : ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    if (partition === undefined) {
+      return buildErrorResponse(
+        this.topic.exists ? ErrorCode.NOT_COORDINATOR : ErrorCode.COORDINATOR_NOT_AVAILABLE,
+      );
+    }
     const { error, guard } = await verify(partition);
     if (error !== ErrorCode.NONE) return buildErrorResponse(toCoordinatorError(error));
-    const transaction = { producerId: Number(request.producerId), producerEpoch: request.producerEpoch, guard };
+    const transaction = {
+      producerId: Number(request.producerId),
+      producerEpoch: request.producerEpoch,
+      guard,
+    };
     const input: GroupInput = { kind: 'commitInTransaction', request, apiVersion };
-    const result = await this.#submit('commitInTransaction', index, input, toCoordinatorError, transaction);
+    const result = await this.#submit(
+      'commitInTransaction',
+      index,
+      input,
+      toCoordinatorError,
+      transaction,
+    );
     return result.reply?.response ?? buildErrorResponse(result.error);
   }
 
-  /** Writes a transaction marker to a partition of `__consumer_offsets`, which commits or discards the transaction's offsets. */
+  /**
+   * Writes a transaction marker to a partition of `__consumer_offsets`, which commits or discards
+   * the transaction's offsets.
+   */
   async completeTransaction(index: number, marker: EndTransactionMarker): Promise<ErrorCode> {
     if (this.topic.isStopped) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    const error = (await this.topic.getOrOpenHost(index)?.completeTransaction(marker)) ?? ErrorCode.NOT_COORDINATOR;
-    const isCoordinatorUnavailable = error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || error === ErrorCode.NOT_COORDINATOR;
+    const error =
+      (await this.topic.getOrOpenHost(index)?.completeTransaction(marker)) ??
+      ErrorCode.NOT_COORDINATOR;
+    const isCoordinatorUnavailable =
+      error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || error === ErrorCode.NOT_COORDINATOR;
     return isCoordinatorUnavailable ? ErrorCode.NOT_LEADER_OR_FOLLOWER : error;
   }
 
@@ -407,8 +552,15 @@ export class GroupCoordinator {
     requireStable: boolean,
   ): Promise<(Response<'offsetFetch'>['groups'] & {})[number]> {
     const input: GroupInput = { kind: 'fetch', group, requireStable };
-    const result = await this.#submit('fetch', this.topic.partitionOf(group.groupId), input, toOffsetFetchError);
-    return result.reply?.response ?? { groupId: group.groupId, topics: [], errorCode: result.error };
+    const result = await this.#submit(
+      'fetch',
+      this.topic.partitionOf(group.groupId),
+      input,
+      toOffsetFetchError,
+    );
+    return (
+      result.reply?.response ?? { groupId: group.groupId, topics: [], errorCode: result.error }
+    );
   }
 
   async deleteOffsets(request: Request<'offsetDelete'>): Promise<Response<'offsetDelete'>> {
@@ -424,45 +576,74 @@ export class GroupCoordinator {
     groupIds: readonly string[],
     client: GroupClient,
   ): Promise<Response<'describeGroups'>['groups'][number][]> {
-    const partitionResults = await this.#submitter.submitPerPartition('describe', groupIds, (ids) => ({
-      kind: 'describe',
-      groupIds: ids,
-      client,
-    }));
+    const partitionResults = await this.#submitter.submitPerPartition(
+      'describe',
+      groupIds,
+      (ids) => ({
+        kind: 'describe',
+        groupIds: ids,
+        client,
+      }),
+    );
     return partitionResults.flatMap(({ groupIds: ids, result }) => {
-      return result.reply?.groups ?? ids.map((groupId) => buildErrorDescription(groupId, result.error));
+      return (
+        result.reply?.groups ?? ids.map((groupId) => buildErrorDescription(groupId, result.error))
+      );
     });
   }
 
-  /** While any partition is loading, the response contains only the error COORDINATOR_LOAD_IN_PROGRESS. */
+  /**
+   * While any partition is loading, the response contains only the error
+   * COORDINATOR_LOAD_IN_PROGRESS.
+   */
   async listGroups(request: Request<'listGroups'>): Promise<Response<'listGroups'>> {
     if (this.topic.isStopped) return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, groups: [] };
     const input: GroupInput = { kind: 'list', request };
-    const results = await Promise.all(this.topic.indexes().map((index) => this.#submit('list', index, input)));
+    const results = await Promise.all(
+      this.topic.indexes().map((index) => this.#submit('list', index, input)),
+    );
     const groups: Response<'listGroups'>['groups'][number][] = [];
     for (const result of results) {
-      if (result.reply !== undefined) groups.push(...result.reply.groups);
-      else if (result.error !== ErrorCode.NOT_COORDINATOR) return { errorCode: result.error, groups: [] };
+      if (result.reply !== undefined) {
+        groups.push(...result.reply.groups);
+      } else if (result.error !== ErrorCode.NOT_COORDINATOR) {
+        return { errorCode: result.error, groups: [] };
+      }
     }
     return { errorCode: ErrorCode.NONE, groups };
   }
 
-  async deleteGroups(requestedGroupIds: readonly string[]): Promise<Response<'deleteGroups'>['results'][number][]> {
-    // Share groups also have state at the share coordinator. Their code is loaded only if there are share groups.
+  async deleteGroups(
+    requestedGroupIds: readonly string[],
+  ): Promise<Response<'deleteGroups'>['results'][number][]> {
+    // Share groups also have state at the share coordinator. Their code is loaded only if there are
+    // share groups.
     const errors =
-      this.#lazyProtocols.protocols.share === undefined ? NO_ERRORS : await (await this.share()).deleteStates(requestedGroupIds);
-    const groupIds = errors.size === 0 ? requestedGroupIds : requestedGroupIds.filter((groupId) => !errors.has(groupId));
-    const partitionResults = await this.#submitter.submitPerPartition('deleteGroups', groupIds, (ids) => ({
-      kind: 'deleteGroups',
-      groupIds: ids,
-    }));
+      this.#lazyProtocols.protocols.share === undefined
+        ? NO_ERRORS
+        : await (await this.share()).deleteStates(requestedGroupIds);
+    const groupIds =
+      errors.size === 0
+        ? requestedGroupIds
+        : requestedGroupIds.filter((groupId) => !errors.has(groupId));
+    const partitionResults = await this.#submitter.submitPerPartition(
+      'deleteGroups',
+      groupIds,
+      (ids) => ({
+        kind: 'deleteGroups',
+        groupIds: ids,
+      }),
+    );
     const results = partitionResults.flatMap(({ groupIds: ids, result }) => {
       return result.reply?.results ?? ids.map((groupId) => ({ groupId, errorCode: result.error }));
     });
     return [...[...errors].map(([groupId, errorCode]) => ({ groupId, errorCode })), ...results];
   }
 
-  /** Groups the ids by partition, in Apache Kafka's order. The response lists the groups in the same order. */
+  /**
+   * Groups the ids by partition, in Apache Kafka's order. The response lists the groups in the same
+   * order.
+   */
   #groupByPartition(groupIds: readonly string[]): readonly [number, string[]][] {
     const groupIdsByPartition = groupBy(groupIds, (groupId) => this.topic.partitionOf(groupId));
     return sortLikeJavaComputeIfAbsent([...groupIdsByPartition], ([index]) =>
@@ -471,19 +652,31 @@ export class GroupCoordinator {
   }
 }
 
-function buildCommitErrorResponse(request: Request<'offsetCommit'> | Request<'txnOffsetCommit'>, errorCode: ErrorCode) {
+function buildCommitErrorResponse(
+  request: Request<'offsetCommit'> | Request<'txnOffsetCommit'>,
+  errorCode: ErrorCode,
+) {
   const topics = request.topics.map(({ name, topicId, partitions }) => {
-    return { name, topicId, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })) };
+    return {
+      name,
+      topicId,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+    };
   });
   return { throttleTimeMs: 0, topics };
 }
 
-function buildErrorDescription(groupId: string, errorCode: ErrorCode): Response<'describeGroups'>['groups'][number] {
+function buildErrorDescription(
+  groupId: string,
+  errorCode: ErrorCode,
+): Response<'describeGroups'>['groups'][number] {
   return { errorCode, groupId, groupState: '', protocolType: '', protocolData: '', members: [] };
 }
 
 /** Consumers before 3.9 do not retry OffsetFetch on COORDINATOR_NOT_AVAILABLE. */
 function toOffsetFetchError(error: ErrorCode): ErrorCode {
   const mappedError = toCoordinatorError(error);
-  return mappedError === ErrorCode.COORDINATOR_NOT_AVAILABLE && error !== mappedError ? ErrorCode.NOT_COORDINATOR : mappedError;
+  return mappedError === ErrorCode.COORDINATOR_NOT_AVAILABLE && error !== mappedError
+    ? ErrorCode.NOT_COORDINATOR
+    : mappedError;
 }

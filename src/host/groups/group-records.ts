@@ -1,5 +1,9 @@
 /** Encodes and decodes the records of `__consumer_offsets`. */
-import { type GroupRecord, readGroupRecord, writeGroupRecord } from '../../wire/coordinator-record.ts';
+import {
+  type GroupRecord,
+  readGroupRecord,
+  writeGroupRecord,
+} from '../../wire/coordinator-record.ts';
 import { getGroupRecordValueVersion } from '../../machine/group/record.ts';
 
 /** Key versions 0 and 1 are offset commits, whose values contain only numbers and strings. */
@@ -11,6 +15,9 @@ export function readRecord(key: Buffer, value: Buffer | null): GroupRecord | und
   return readGroupRecord(key, value === null || isOffsetCommit ? value : Buffer.from(value));
 }
 
-export function writeRecord(record: GroupRecord): { readonly key: Buffer; readonly value: Buffer | null } {
+export function writeRecord(record: GroupRecord): {
+  readonly key: Buffer;
+  readonly value: Buffer | null;
+} {
   return writeGroupRecord(record, getGroupRecordValueVersion(record));
 }

@@ -15,31 +15,57 @@ export interface GroupServices extends OffsetSources {
   readonly configs: Pick<ConfigReader, 'int' | 'long' | 'string' | 'list' | 'boolean'>;
   readonly topics: TopicLookup;
   shareState(): Promise<SharePersister>;
-  submit<K extends GroupReply['kind']>(kind: K, groupId: string, input: GroupInput): Promise<CoordinatorResult<GroupReply, K>>;
-  /** Sends one input to each state machine that holds some of the groups. `buildInput` gets the ids of these groups. */
+  submit<K extends GroupReply['kind']>(
+    kind: K,
+    groupId: string,
+    input: GroupInput,
+  ): Promise<CoordinatorResult<GroupReply, K>>;
+  /**
+   * Sends one input to each state machine that holds some of the groups. `buildInput` gets the ids
+   * of these groups.
+   */
   submitPerPartition<K extends GroupReply['kind']>(
     kind: K,
     groupIds: readonly string[],
     buildInput: (groupIds: readonly string[]) => GroupInput,
-  ): Promise<{ readonly groupIds: readonly string[]; readonly result: CoordinatorResult<GroupReply, K> }[]>;
+  ): Promise<
+    { readonly groupIds: readonly string[]; readonly result: CoordinatorResult<GroupReply, K> }[]
+  >;
 }
 
 interface PartitionDescribeResult<Description> {
   readonly groupIds: readonly string[];
-  readonly result: { readonly error: ErrorCode; readonly reply?: { readonly groups: readonly Description[] } | undefined };
+  readonly result: {
+    readonly error: ErrorCode;
+    readonly reply?: { readonly groups: readonly Description[] } | undefined;
+  };
 }
 
-/** Describes groups of one type. `emptyDescription`: the other response fields of a group that cannot be described. */
+/**
+ * Describes groups of one type. `emptyDescription`: the other response fields of a group that
+ * cannot be described.
+ */
 export async function describeGroupsOfType<Description, Defaults extends object>(
   groupIds: readonly string[],
   emptyDescription: Defaults,
-  submitPerPartition: (groupIds: readonly string[]) => Promise<readonly PartitionDescribeResult<Description>[]>,
+  submitPerPartition: (
+    groupIds: readonly string[],
+  ) => Promise<readonly PartitionDescribeResult<Description>[]>,
 ) {
-  const buildErrorDescription = (groupId: string, errorCode: ErrorCode) => ({ ...emptyDescription, groupId, errorCode });
+  const buildErrorDescription = (groupId: string, errorCode: ErrorCode) => ({
+    ...emptyDescription,
+    groupId,
+    errorCode,
+  });
   const validGroupIds = groupIds.filter((groupId) => groupId !== '');
   const descriptions = (await submitPerPartition(validGroupIds)).flatMap(
-    ({ groupIds: ids, result }): readonly (Description | ReturnType<typeof buildErrorDescription>)[] => {
-      return result.reply?.groups ?? ids.map((groupId) => buildErrorDescription(groupId, result.error));
+    ({
+      groupIds: ids,
+      result,
+    }): readonly (Description | ReturnType<typeof buildErrorDescription>)[] => {
+      return (
+        result.reply?.groups ?? ids.map((groupId) => buildErrorDescription(groupId, result.error))
+      );
     },
   );
   return groupIds.length > validGroupIds.length

@@ -1,4 +1,6 @@
-/** The broker configs of the group coordinator. Source: Kafka's broker configs of the same names. */
+/**
+ * The broker configs of the group coordinator. Source: Kafka's broker configs of the same names.
+ */
 import type { ConfigReader } from '../../config/reader.ts';
 import type { ConsumerGroupConfig, GroupConfig } from '../../machine/group/input.ts';
 import { toCompressionCodec } from '../coordinated-topic.ts';

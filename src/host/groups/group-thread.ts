@@ -1,4 +1,7 @@
-/** Runs long computations of consumer groups in a worker thread, or on the event loop if there are no threads. */
+/**
+ * Runs long computations of consumer groups in a worker thread, or on the event loop if there are
+ * no threads.
+ */
 import type { Clock } from '../../world/clock.ts';
 import type { Threads } from '../../world/threads.ts';
 import { WorkThread } from '../../world/work-thread.ts';
@@ -12,7 +15,9 @@ export class GroupThread {
   }
 
   /** Resolves with undefined if the thread fails or is ended. */
-  async run<K extends GroupWork['kind']>(work: Extract<GroupWork, { kind: K }>): Promise<GroupWorkResults[K] | undefined> {
+  async run<K extends GroupWork['kind']>(
+    work: Extract<GroupWork, { kind: K }>,
+  ): Promise<GroupWorkResults[K] | undefined> {
     const result = this.#thread === undefined ? doGroupWork(work) : await this.#thread.run(work);
     return result as GroupWorkResults[K] | undefined;
   }

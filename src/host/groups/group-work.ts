@@ -1,5 +1,9 @@
 /** Computations of consumer groups that would block the event loop for too long. */
-import { type AssignmentJob, type ChangedAssignments, runAssignmentJob } from '../../machine/group/assignor/job.ts';
+import {
+  type AssignmentJob,
+  type ChangedAssignments,
+  runAssignmentJob,
+} from '../../machine/group/assignor/job.ts';
 import { findPatternError, compileRe2Pattern } from '../../wire/re2-pattern.ts';
 import type { Port } from '../../world/threads.ts';
 import { serveWork } from '../../world/work-thread.ts';
@@ -7,7 +11,10 @@ import { serveWork } from '../../world/work-thread.ts';
 export type GroupWork =
   | { readonly kind: 'assign'; readonly job: AssignmentJob }
   | { readonly kind: 'check'; readonly expression: string }
-  /** `topics` contains one name per line, because one long string is copied to the thread faster than many short ones. */
+  /**
+   * `topics` contains one name per line, because one long string is copied to the thread faster
+   * than many short ones.
+   */
   | { readonly kind: 'match'; readonly expression: string; readonly topics: string };
 
 export interface GroupWorkResults {

@@ -1,4 +1,7 @@
-/** Loads the code for share and streams groups on first use: with the first request or record of such a group. */
+/**
+ * Loads the code for share and streams groups on first use: with the first request or record of
+ * such a group.
+ */
 import type { GroupEffect, GroupInput } from '../../machine/group/input.ts';
 import type { GroupProtocol, GroupProtocols } from '../../machine/group/protocol.ts';
 import type { LazyLoadedGroupType } from '../../machine/group/record.ts';
@@ -36,7 +39,10 @@ export class LazyGroupProtocols {
     return this.#streamsPromise;
   }
 
-  #registerProtocol<T extends { readonly protocol: GroupProtocol }>(type: LazyLoadedGroupType, groups: T): T {
+  #registerProtocol<T extends { readonly protocol: GroupProtocol }>(
+    type: LazyLoadedGroupType,
+    groups: T,
+  ): T {
     this.protocols[type] = groups.protocol;
     return groups;
   }

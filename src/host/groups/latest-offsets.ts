@@ -1,9 +1,15 @@
-/** Finds the latest offsets of partitions as consumers see them. The partitions may be led by any broker of the cluster. */
+/**
+ * Finds the latest offsets of partitions as consumers see them. The partitions may be led by any
+ * broker of the cluster.
+ */
 import { appendToMultiMap } from '../../basics/map-entries.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { ListOffsetsRequestDraft, ListOffsetsResponse } from '../../wire/generated/list-offsets.ts';
+import type {
+  ListOffsetsRequestDraft,
+  ListOffsetsResponse,
+} from '../../wire/generated/list-offsets.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { CONSUMER_REPLICA_ID, READ_UNCOMMITTED } from '../../wire/special-values.ts';
@@ -11,9 +17,15 @@ import { CONSUMER_REPLICA_ID, READ_UNCOMMITTED } from '../../wire/special-values
 export interface OffsetSources {
   readonly image: MetadataImage;
   readonly partitions: Pick<Partitions, 'nodeId' | 'find'>;
-  /** Undefined if there are no other brokers. Resolves with undefined if the broker does not respond. */
+  /**
+   * Undefined if there are no other brokers. Resolves with undefined if the broker does not
+   * respond.
+   */
   readonly listOffsets?:
-    | ((brokerId: number, request: ListOffsetsRequestDraft) => Promise<ListOffsetsResponse | undefined>)
+    | ((
+        brokerId: number,
+        request: ListOffsetsRequestDraft,
+      ) => Promise<ListOffsetsResponse | undefined>)
     | undefined;
 }
 
@@ -38,10 +50,19 @@ export async function fetchLatestOffsets(
   for (const topicPartition of requestedPartitions) {
     const { topic, index } = topicPartition;
     const leader = sources.image.partition(topic, index)?.leader ?? -1;
-    if (leader === sources.partitions.nodeId)
-      offsetByPartition.set(`${topic}/${index}`, await readLocalLatestOffset(sources, topicPartition));
-    else if (leader < 0) offsetByPartition.set(`${topic}/${index}`, { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, offset: -1 });
-    else appendToMultiMap(remotePartitionsByLeader, leader, topicPartition);
+    if (leader === sources.partitions.nodeId) {
+      offsetByPartition.set(
+        `${topic}/${index}`,
+        await readLocalLatestOffset(sources, topicPartition),
+      );
+    } else if (leader < 0) {
+      offsetByPartition.set(`${topic}/${index}`, {
+        errorCode: ErrorCode.LEADER_NOT_AVAILABLE,
+        offset: -1,
+      });
+    } else {
+      appendToMultiMap(remotePartitionsByLeader, leader, topicPartition);
+    }
   }
   await Promise.all(
     [...remotePartitionsByLeader].map(([brokerId, leaderPartitions]) =>
@@ -51,9 +72,14 @@ export async function fetchLatestOffsets(
   return offsetByPartition;
 }
 
-async function readLocalLatestOffset({ partitions }: OffsetSources, { topic, index }: TopicPartitionRef): Promise<LatestOffset> {
+async function readLocalLatestOffset(
+  { partitions }: OffsetSources,
+  { topic, index }: TopicPartitionRef,
+): Promise<LatestOffset> {
   const partition = partitions.find(topic, index);
-  if (partition?.isLeader !== true) return { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, offset: -1 };
+  if (partition?.isLeader !== true) {
+    return { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, offset: -1 };
+  }
   const lookupResult = await partition.lookUpOffset(LATEST_TIMESTAMP, 'highWatermark');
   return 'error' in lookupResult
     ? { errorCode: lookupResult.error, offset: -1 }
@@ -66,17 +92,25 @@ async function fetchRemoteLatestOffsets(
   requestedPartitions: readonly TopicPartitionRef[],
   offsetByPartition: Map<string, LatestOffset>,
 ): Promise<void> {
-  const topics = [...groupBy(requestedPartitions, ({ topic }) => topic)].map(([name, topicPartitions]) => ({
-    name,
-    partitions: topicPartitions.map(({ index }) => ({ partitionIndex: index, timestamp: LATEST_TIMESTAMP })),
-  }));
+  const topics = [...groupBy(requestedPartitions, ({ topic }) => topic)].map(
+    ([name, topicPartitions]) => ({
+      name,
+      partitions: topicPartitions.map(({ index }) => ({
+        partitionIndex: index,
+        timestamp: LATEST_TIMESTAMP,
+      })),
+    }),
+  );
   const response = await sources.listOffsets?.(brokerId, {
     replicaId: CONSUMER_REPLICA_ID,
     isolationLevel: READ_UNCOMMITTED,
     topics,
   });
   for (const { topic, index } of requestedPartitions) {
-    offsetByPartition.set(`${topic}/${index}`, { errorCode: ErrorCode.REQUEST_TIMED_OUT, offset: -1 });
+    offsetByPartition.set(`${topic}/${index}`, {
+      errorCode: ErrorCode.REQUEST_TIMED_OUT,
+      offset: -1,
+    });
   }
   for (const { name, partitions } of response?.topics ?? []) {
     for (const { partitionIndex, errorCode, offset } of partitions) {

@@ -4,9 +4,15 @@ import type { InternalTopic } from '../../machine/group/streams-input.ts';
 import type { GroupClient } from '../../machine/group/group-client.ts';
 import type { GroupInput } from '../../machine/group/input.ts';
 import { EMPTY_STREAMS_GROUP_DESCRIPTION } from '../../machine/group/streams/describe.ts';
-import type { StreamsGroupConfig, StreamsGroupSettings } from '../../machine/group/streams/settings.ts';
+import type {
+  StreamsGroupConfig,
+  StreamsGroupSettings,
+} from '../../machine/group/streams/settings.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { type StreamsProtocol, createStreamsProtocol } from '../../machine/group/streams/protocol.ts';
+import {
+  type StreamsProtocol,
+  createStreamsProtocol,
+} from '../../machine/group/streams/protocol.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { GroupTimingSettings, createGroupSettingsLookup } from './epoch-settings.ts';
 import { type GroupServices, describeGroupsOfType } from './group-services.ts';
@@ -29,13 +35,23 @@ export class StreamsGroups {
   }
 
   /** The request handler has already validated the request. */
-  async heartbeat(request: ApiTypes['streamsGroupHeartbeat']['request'], client: GroupClient): Promise<StreamsHeartbeatResult> {
+  async heartbeat(
+    request: ApiTypes['streamsGroupHeartbeat']['request'],
+    client: GroupClient,
+  ): Promise<StreamsHeartbeatResult> {
     const input: GroupInput = { kind: 'streams', input: { kind: 'heartbeat', request, client } };
     const result = await this.#services.submit('streamsHeartbeat', request.groupId, input);
-    return result.reply ?? { response: { ...EMPTY_HEARTBEAT_RESPONSE, errorCode: result.error }, toCreate: [] };
+    return (
+      result.reply ?? {
+        response: { ...EMPTY_HEARTBEAT_RESPONSE, errorCode: result.error },
+        toCreate: [],
+      }
+    );
   }
 
-  describe(groupIds: readonly string[]): Promise<ApiTypes['streamsGroupDescribe']['responseDraft']['groups'][number][]> {
+  describe(
+    groupIds: readonly string[],
+  ): Promise<ApiTypes['streamsGroupDescribe']['responseDraft']['groups'][number][]> {
     return describeGroupsOfType(groupIds, EMPTY_STREAMS_GROUP_DESCRIPTION, (validGroupIds) => {
       return this.#services.submitPerPartition('describeStreams', validGroupIds, (ids) => {
         return { kind: 'streams', input: { kind: 'describe', groupIds: ids } };
@@ -54,21 +70,31 @@ const EMPTY_HEARTBEAT_RESPONSE = {
   status: [],
 };
 
-/** The internal topics that are being created or could not be created. Every heartbeat requests missing topics again. */
+/**
+ * The internal topics that are being created or could not be created. Every heartbeat requests
+ * missing topics again.
+ */
 class TopicCreationTracker {
   readonly #inFlightTopics = new Set<string>();
   readonly #failures = new Map<string, { readonly message: string; readonly untilMs: number }>();
 
-  /** Skips topics that are being created or have failed recently. The caller must call `complete` for each returned topic. */
+  /**
+   * Skips topics that are being created or have failed recently. The caller must call `complete`
+   * for each returned topic.
+   */
   begin(topics: readonly InternalTopic[], nowMs: number): readonly InternalTopic[] {
     const startedTopics = topics.filter(
-      ({ name }) => !this.#inFlightTopics.has(name) && this.#getRecentFailure(name, nowMs) === undefined,
+      ({ name }) =>
+        !this.#inFlightTopics.has(name) && this.#getRecentFailure(name, nowMs) === undefined,
     );
     for (const { name } of startedTopics) this.#inFlightTopics.add(name);
     return startedTopics;
   }
 
-  /** `message`: why the creation failed; undefined if it succeeded. Members receive the message until `untilMs`. */
+  /**
+   * `message`: why the creation failed; undefined if it succeeded. Members receive the message
+   * until `untilMs`.
+   */
   complete(topic: string, message?: string, untilMs = 0): void {
     this.#inFlightTopics.delete(topic);
     if (message !== undefined) this.#failures.set(topic, { message, untilMs });
@@ -95,21 +121,36 @@ type Configs = Pick<ConfigReader, 'int' | 'long' | 'list'>;
 
 class StreamsSettings extends GroupTimingSettings<Configs> implements StreamsGroupSettings {
   get initialRebalanceDelayMs(): number {
-    return this.readClamped('streams.initial.rebalance.delay.ms', this.configs.int('group.streams.initial.rebalance.delay.ms'));
+    return this.readClamped(
+      'streams.initial.rebalance.delay.ms',
+      this.configs.int('group.streams.initial.rebalance.delay.ms'),
+    );
   }
 
   get taskOffsetIntervalMs(): number {
     const min = this.configs.int('group.streams.min.task.offset.interval.ms');
-    return this.readClamped('streams.task.offset.interval.ms', this.configs.int('group.streams.task.offset.interval.ms'), min);
+    return this.readClamped(
+      'streams.task.offset.interval.ms',
+      this.configs.int('group.streams.task.offset.interval.ms'),
+      min,
+    );
   }
 
   get acceptableRecoveryLag(): number {
-    return this.readClamped('streams.acceptable.recovery.lag', this.configs.long('group.streams.acceptable.recovery.lag'));
+    return this.readClamped(
+      'streams.acceptable.recovery.lag',
+      this.configs.long('group.streams.acceptable.recovery.lag'),
+    );
   }
 
   get standbyReplicas(): number {
     const max = this.configs.int('group.streams.max.standby.replicas');
-    return this.readClamped('streams.num.standby.replicas', this.configs.int('group.streams.num.standby.replicas'), 0, max);
+    return this.readClamped(
+      'streams.num.standby.replicas',
+      this.configs.int('group.streams.num.standby.replicas'),
+      0,
+      max,
+    );
   }
 
   get rackAwareTags(): readonly string[] {
@@ -125,6 +166,9 @@ class StreamsSettings extends GroupTimingSettings<Configs> implements StreamsGro
 function readStreamsGroupConfig(configs: Configs, image: MetadataImage): StreamsGroupConfig {
   return {
     maxSize: configs.int('group.streams.max.size'),
-    getGroupSettings: createGroupSettingsLookup(image, (groupConfigs) => new StreamsSettings('streams', configs, groupConfigs)),
+    getGroupSettings: createGroupSettingsLookup(
+      image,
+      (groupConfigs) => new StreamsSettings('streams', configs, groupConfigs),
+    ),
   };
 }

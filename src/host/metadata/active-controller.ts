@@ -1,20 +1,28 @@
 /**
- * The controller during one epoch in which this node leads the quorum. Source: Apache Kafka's QuorumController and
- * ActivationRecordsGenerator.
+ * The controller during one epoch in which this node leads the quorum. Source: Apache Kafka's
+ * QuorumController and ActivationRecordsGenerator.
  *
  * Invariants:
- * - Every decision is based on an image that includes all earlier records. A large operation is decided, encoded and applied to
- *   `latestImage` in slices, and later operations wait for it.
- * - Even a decision without records may depend on uncommitted records, so its reply waits for all earlier operations.
+ * - Every decision is based on an image that includes all earlier records. A large operation is
+ *   decided, encoded and applied to `latestImage` in slices, and later operations wait for it.
+ * - Even a decision without records may depend on uncommitted records, so its reply waits for all
+ *   earlier operations.
  * - Nothing is appended after the end of the epoch.
  */
 import type { StepwiseTask } from '../../basics/stepwise.ts';
 import { asError } from '../../basics/thrown.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { BrokerSessions } from '../../machine/metadata/broker-sessions.ts';
-import { type PendingControllerResult, type ControllerResult, resolveControllerResult } from '../../machine/metadata/decision.ts';
+import {
+  type PendingControllerResult,
+  type ControllerResult,
+  resolveControllerResult,
+} from '../../machine/metadata/decision.ts';
 import { supportsMetadataTransactions } from '../../machine/metadata/record-versions.ts';
-import type { CreateTopicsContext, FileSystemNameRules } from '../../machine/metadata/topic-operations.ts';
+import type {
+  CreateTopicsContext,
+  FileSystemNameRules,
+} from '../../machine/metadata/topic-operations.ts';
 import { votersOf } from '../../machine/quorum/quorum.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { randomUuid } from '../../wire/uuid.ts';
@@ -22,11 +30,17 @@ import type { Clock, Timer } from '../../world/clock.ts';
 import type { Random } from '../../world/random.ts';
 import type { QuorumDriver } from '../quorum/quorum-driver.ts';
 import { DecisionQueue } from './decision-queue.ts';
-import { type EncodedBatch, encodeMetadataBatchStepwise, splitIntoBatches } from './metadata-batch.ts';
+import {
+  type EncodedBatch,
+  encodeMetadataBatchStepwise,
+  splitIntoBatches,
+} from './metadata-batch.ts';
 import type { MetadataPublisher, SettleCallback } from './metadata-publisher.ts';
 import type { MetadataState } from './metadata-state.ts';
 
-export type DecisionFunction<Reply> = (context: CreateTopicsContext) => PendingControllerResult<Reply>;
+export type DecisionFunction<Reply> = (
+  context: CreateTopicsContext,
+) => PendingControllerResult<Reply>;
 
 export interface ActiveControllerOptions {
   readonly clock: Clock;
@@ -44,6 +58,7 @@ const ABORT_TRANSACTION_RECORD: MetadataRecordDraft = {
   value: { reason: 'the leader has changed' },
   version: 0,
 };
+
 const NO_OP_RECORD: MetadataRecordDraft = { kind: 'NoOpRecord', value: {}, version: 0 };
 
 const ignoreResult: SettleCallback = () => undefined;
@@ -64,7 +79,9 @@ export class ActiveController {
     this.#sessions = new BrokerSessions(options.brokerConfigs.int('broker.session.timeout.ms'));
   }
 
-  /** `initialDecisions` are the first decisions of the epoch. The node stops if one of them throws. */
+  /**
+   * `initialDecisions` are the first decisions of the epoch. The node stops if one of them throws.
+   */
   begin(initialDecisions: readonly DecisionFunction<unknown>[]): void {
     const { quorum } = this.#options;
     this.#decisionQueue.add(this.#runActivation(initialDecisions), (error) => {
@@ -93,7 +110,12 @@ export class ActiveController {
 
   *#runActivation(initialDecisions: readonly DecisionFunction<unknown>[]): StepwiseTask {
     const { state, quorum } = this.#options;
-    if (state.inTransaction) yield* this.#appendDecision({ records: [ABORT_TRANSACTION_RECORD], reply: null }, ignoreResult);
+    if (state.inTransaction) {
+      yield* this.#appendDecision(
+        { records: [ABORT_TRANSACTION_RECORD], reply: null },
+        ignoreResult,
+      );
+    }
     for (const decide of initialDecisions) yield* this.#decideAndAppend(decide, () => ignoreResult);
     // Brokers that died under an earlier controller are fenced after a full session timeout.
     this.#sessions.start(state.latestImage, quorum.steadyClock.monotonic());
@@ -108,22 +130,33 @@ export class ActiveController {
     yield* this.#appendDecision(decision, createSettleCallback(decision.reply));
   }
 
-  *#appendDecision({ records: drafts, kraftVersion }: ControllerResult<unknown>, settle: SettleCallback): StepwiseTask {
+  *#appendDecision(
+    { records: drafts, kraftVersion }: ControllerResult<unknown>,
+    settle: SettleCallback,
+  ): StepwiseTask {
     const { quorum, publisher, state, clock } = this.#options;
     this.#checkActive();
     if (kraftVersion !== undefined) quorum.upgrade();
     if (drafts.length === 0) return publisher.settleAfterPending(settle);
     const batchHeader = { baseOffset: 0, leaderEpoch: this.epoch, nowMs: clock.now() };
     const batches: EncodedBatch[] = [];
-    for (const batchDrafts of splitIntoBatches(drafts, supportsMetadataTransactions(state.latestImage)))
+    for (const batchDrafts of splitIntoBatches(
+      drafts,
+      supportsMetadataTransactions(state.latestImage),
+    )) {
       batches.push(yield* encodeMetadataBatchStepwise(batchDrafts, batchHeader));
+    }
     this.#checkActive();
     const { endOffset } = quorum.log;
     try {
       for (const { bytes } of batches) quorum.append(bytes);
       const records = batches.flatMap((batch) => batch.records);
       const sizeInBytes = batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
-      const lastRecordInfo = { lastOffset: endOffset + records.length - 1, epoch: this.epoch, timestampMs: batchHeader.nowMs };
+      const lastRecordInfo = {
+        lastOffset: endOffset + records.length - 1,
+        epoch: this.epoch,
+        timestampMs: batchHeader.nowMs,
+      };
       yield* publisher.add({ records, controlRecords: [], sizeInBytes, ...lastRecordInfo }, settle);
     } catch (error) {
       // The log has records that `latestImage` lacks.

@@ -1,4 +1,7 @@
-/** The life cycle of a broker in its cluster: registration, heartbeats and controlled shutdown (KIP-631, KIP-841). */
+/**
+ * The life cycle of a broker in its cluster: registration, heartbeats and controlled shutdown
+ * (KIP-631, KIP-841).
+ */
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { FeatureRange, ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
@@ -32,23 +35,32 @@ export interface BrokerLifecycleOptions {
   getRestoreHint?(): string;
   readonly heartbeatIntervalMs: number;
   readonly registrationTimeoutMs: number;
-  /** How long the controllers may need to replace their leader. Default: 0, for a single controller. */
+  /**
+   * How long the controllers may need to replace their leader. Default: 0, for a single controller.
+   */
   readonly maxElectionMs?: number;
   log(message: string): void;
 }
 
 type Phase = 'starting' | 'caughtUp' | 'serving' | 'leaving' | 'gone';
 
-/** The longest delay between heartbeats while the broker starts or shuts down, since each step waits for a heartbeat. */
+/**
+ * The longest delay between heartbeats while the broker starts or shuts down, since each step waits
+ * for a heartbeat.
+ */
 const TRANSITION_HEARTBEAT_MS = 10;
 
 /** This many heartbeats may fail without a warning. */
 const TOLERATED_FAILED_HEARTBEATS = 2;
+
 const NO_CONTROLLER_MESSAGE =
   'no controller accepts heartbeats: existing leaders keep serving, but no topic is created and no leader elected, and producers with acks=all wait for lost replicas';
 
 /** Errors that a retry cannot resolve. */
-const FATAL_ERRORS: ReadonlySet<ErrorCode> = new Set([ErrorCode.INCONSISTENT_CLUSTER_ID, ErrorCode.INVALID_REGISTRATION]);
+const FATAL_ERRORS: ReadonlySet<ErrorCode> = new Set([
+  ErrorCode.INCONSISTENT_CLUSTER_ID,
+  ErrorCode.INVALID_REGISTRATION,
+]);
 
 export class BrokerLifecycle {
   readonly #options: BrokerLifecycleOptions;
@@ -76,7 +88,10 @@ export class BrokerLifecycle {
     return this.#epoch;
   }
 
-  /** Resolves once the controller considers this process caught up. Rejects with a message for the operator. */
+  /**
+   * Resolves once the controller considers this process caught up. Rejects with a message for the
+   * operator.
+   */
   async join(): Promise<void> {
     const { clock, registrationTimeoutMs, heartbeatIntervalMs } = this.#options;
     const deadline = clock.monotonic() + registrationTimeoutMs;
@@ -84,14 +99,23 @@ export class BrokerLifecycle {
     while (this.#epoch < 0 && this.#phase !== 'gone') {
       const error = await this.#register();
       if (error === ErrorCode.NONE) break;
-      if (error === ErrorCode.UNSUPPORTED_VERSION)
-        throw new Error((await this.#fetchUnsupportedFeaturesMessage()) ?? this.#describeRegistrationError(error));
-      if (error !== undefined && FATAL_ERRORS.has(error)) throw new Error(this.#describeRegistrationError(error));
-      if (error !== undefined && error !== lastError && error !== ErrorCode.NOT_CONTROLLER)
+      if (error === ErrorCode.UNSUPPORTED_VERSION) {
+        throw new Error(
+          (await this.#fetchUnsupportedFeaturesMessage()) ?? this.#describeRegistrationError(error),
+        );
+      }
+      if (error !== undefined && FATAL_ERRORS.has(error)) {
+        throw new Error(this.#describeRegistrationError(error));
+      }
+      if (error !== undefined && error !== lastError && error !== ErrorCode.NOT_CONTROLLER) {
         this.#options.log(`${this.#describeRegistrationError(error)}; trying again`);
+      }
       lastError = error;
       if (clock.monotonic() >= deadline) throw new Error(this.#formatTimeoutMessage(error));
-      await sleep(this.#options.clock, error === undefined ? TRANSITION_HEARTBEAT_MS : Math.min(100, heartbeatIntervalMs));
+      await sleep(
+        this.#options.clock,
+        error === undefined ? TRANSITION_HEARTBEAT_MS : Math.min(100, heartbeatIntervalMs),
+      );
     }
     this.#runHeartbeatLoop();
     await this.#waitUntil(() => this.#phase !== 'starting');
@@ -99,7 +123,9 @@ export class BrokerLifecycle {
 
   /** Resolves once the broker is unfenced. */
   async serve(): Promise<void> {
-    if (this.#phase !== 'caughtUp') throw new Error(`a broker that is ${this.#phase} cannot start serving clients`);
+    if (this.#phase !== 'caughtUp') {
+      throw new Error(`a broker that is ${this.#phase} cannot start serving clients`);
+    }
     this.#wantsToServe = true;
     this.#triggerHeartbeat();
     await this.#waitUntil(() => this.#phase !== 'caughtUp');
@@ -107,7 +133,10 @@ export class BrokerLifecycle {
 
   #wantsToServe = false;
 
-  /** Controlled shutdown: resolves when other brokers lead this broker's partitions, or after `timeoutMs`. */
+  /**
+   * Controlled shutdown: resolves when other brokers lead this broker's partitions, or after
+   * `timeoutMs`.
+   */
   async runControlledShutdown(timeoutMs: number): Promise<void> {
     if (this.#phase === 'gone') return;
     if (this.#epoch >= 0) {
@@ -144,18 +173,25 @@ export class BrokerLifecycle {
       logDirs: [...options.logDirIds()].sort(),
       previousBrokerEpoch: options.previousBrokerEpoch,
     };
-    const response = await options.channel.requestFromLeader((peer) => peer.request('brokerRegistration', request));
+    const response = await options.channel.requestFromLeader((peer) =>
+      peer.request('brokerRegistration', request),
+    );
     if (response === undefined) return undefined;
     if (response.errorCode === ErrorCode.NONE) this.#epoch = Number(response.brokerEpoch);
     return response.errorCode as ErrorCode;
   }
 
-  /** Finds out which feature levels are unsupported, because the controller does not return them. */
+  /**
+   * Finds out which feature levels are unsupported, because the controller does not return them.
+   */
   async #fetchUnsupportedFeaturesMessage(): Promise<string | undefined> {
     const client = { clientSoftwareName: 'blumfeld', clientSoftwareVersion: '1' };
     return this.#options.channel.requestFromLeader(async (peer) => {
       const { finalizedFeatures } = await peer.request('apiVersions', client, { version: 3 });
-      const featureLevels = finalizedFeatures.map(({ name, maxVersionLevel }) => ({ name, level: maxVersionLevel }));
+      const featureLevels = finalizedFeatures.map(({ name, maxVersionLevel }) => ({
+        name,
+        level: maxVersionLevel,
+      }));
       return describeUnsupportedFeatures(featureLevels, peer.name);
     });
   }
@@ -190,16 +226,21 @@ export class BrokerLifecycle {
     void this.#sendHeartbeat().finally(() => {
       this.#isHeartbeatInFlight = false;
       if (this.#phase === 'gone') return;
-      this.#timer = this.#options.clock.after(this.#computeNextDelayMs(), () => this.#runHeartbeatLoop());
+      this.#timer = this.#options.clock.after(this.#computeNextDelayMs(), () =>
+        this.#runHeartbeatLoop(),
+      );
     });
   }
 
   #computeNextDelayMs(): number {
     const isWaiting =
-      this.#phase === 'starting' || this.#phase === 'leaving' || (this.#phase === 'caughtUp' && this.#wantsToServe);
+      this.#phase === 'starting' ||
+      this.#phase === 'leaving' ||
+      (this.#phase === 'caughtUp' && this.#wantsToServe);
     if (isWaiting) return computeBackoffMs(1, this.#heartbeatCount++, TRANSITION_HEARTBEAT_MS);
 
-    // The session is running out, or the broker is fenced already. The channel has waited for its own backoff.
+    // The session is running out, or the broker is fenced already. The channel has waited for its
+    // own backoff.
     return this.#isLastHeartbeatUnanswered ? 1 : this.#options.heartbeatIntervalMs;
   }
 
@@ -230,7 +271,8 @@ export class BrokerLifecycle {
       return response && channel.backOff();
     }
     if (response.errorCode !== ErrorCode.NONE) {
-      // The broker keeps running, as in Apache Kafka. If it was unregistered, the operator has to restart it.
+      // The broker keeps running, as in Apache Kafka. If it was unregistered, the operator has to
+      // restart it.
       const error = ERROR_NAMES.get(response.errorCode) ?? response.errorCode;
       this.#recordHeartbeatFailure(
         `the controller rejects this broker's heartbeats (${error}): restart the broker if this continues`,
@@ -238,16 +280,26 @@ export class BrokerLifecycle {
       return;
     }
     this.#recordHeartbeatSuccess();
-    if (this.#phase === 'starting' && response.isCaughtUp) this.#transitionTo('caughtUp');
-    else if (this.#phase === 'caughtUp' && this.#wantsToServe && !response.isFenced) this.#transitionTo('serving');
-    else if (this.#phase === 'leaving' && response.shouldShutDown) this.#transitionTo('gone');
+    if (this.#phase === 'starting' && response.isCaughtUp) {
+      this.#transitionTo('caughtUp');
+    } else if (this.#phase === 'caughtUp' && this.#wantsToServe && !response.isFenced) {
+      this.#transitionTo('serving');
+    } else if (this.#phase === 'leaving' && response.shouldShutDown) {
+      this.#transitionTo('gone');
+    }
   }
 
   /** Logs the message once, after heartbeats have failed for `graceMs`. */
   #recordHeartbeatFailure(reason: string, graceMs = 0): void {
     const nowMs = this.#options.clock.monotonic();
     this.#failingSinceMs ??= nowMs;
-    if (reason === this.#loggedFailure || nowMs - this.#failingSinceMs < graceMs || this.#phase === 'gone') return;
+    if (
+      reason === this.#loggedFailure ||
+      nowMs - this.#failingSinceMs < graceMs ||
+      this.#phase === 'gone'
+    ) {
+      return;
+    }
     this.#loggedFailure = reason;
     this.#options.log(reason);
   }
@@ -255,7 +307,9 @@ export class BrokerLifecycle {
   #recordHeartbeatSuccess(): void {
     if (this.#loggedFailure !== undefined) {
       const seconds = (this.#options.clock.monotonic() - (this.#failingSinceMs ?? 0)) / 1000;
-      this.#options.log(`the controller accepts this broker's heartbeats again, after ${seconds.toFixed(1)} s`);
+      this.#options.log(
+        `the controller accepts this broker's heartbeats again, after ${seconds.toFixed(1)} s`,
+      );
     }
     this.#failingSinceMs = undefined;
     this.#loggedFailure = undefined;
@@ -270,19 +324,28 @@ export class BrokerLifecycle {
   }
 
   async #waitUntil(isReached: () => boolean): Promise<void> {
-    while (!isReached() && this.#phase !== 'gone') await new Promise<void>((resolve) => void this.#phaseWaiters.push(resolve));
+    while (!isReached() && this.#phase !== 'gone') {
+      await new Promise<void>((resolve) => void this.#phaseWaiters.push(resolve));
+    }
   }
 }
 
 const UNSUPPORTED_RANGE: FeatureRange = { min: 0, max: 0 };
 
-/** Returns a message for the operator, or undefined if all levels are supported. `controller`: host and port of a controller. */
+/**
+ * Returns a message for the operator, or undefined if all levels are supported. `controller`: host
+ * and port of a controller.
+ */
 function describeUnsupportedFeatures(
   featureLevels: readonly { readonly name: string; readonly level: number }[],
   controller: string,
 ): string | undefined {
   const mismatches = featureLevels
-    .map(({ name, level }) => ({ name, level, ...(SUPPORTED_FEATURES.get(name) ?? UNSUPPORTED_RANGE) }))
+    .map(({ name, level }) => ({
+      name,
+      level,
+      ...(SUPPORTED_FEATURES.get(name) ?? UNSUPPORTED_RANGE),
+    }))
     .filter(({ level, min, max }) => level < min || level > max);
   if (mismatches.length === 0) return undefined;
   const clusterLevelsText = mismatches.map(({ name, level }) => `${name}=${level}`).join(' and ');

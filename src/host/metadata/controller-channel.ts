@@ -1,5 +1,6 @@
 /**
- * Sends a node's requests to the leader of the controller quorum, or to each bootstrap controller in turn while it is unknown.
+ * Sends a node's requests to the leader of the controller quorum, or to each bootstrap controller
+ * in turn while it is unknown.
  */
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
@@ -23,22 +24,32 @@ export class ControllerChannel {
   #nextBootstrapIndex = 0;
   #isStopped = false;
 
-  constructor(options: QuorumConnectionOptions, sharedState: SharedChannelState = { leader: undefined, channels: new Set() }) {
+  constructor(
+    options: QuorumConnectionOptions,
+    sharedState: SharedChannelState = { leader: undefined, channels: new Set() },
+  ) {
     this.#options = options;
     this.#sharedState = sharedState;
     sharedState.channels.add(this);
   }
 
-  /** Returns a channel with separate connections, so that slow requests on one channel do not delay requests on the other. */
+  /**
+   * Returns a channel with separate connections, so that slow requests on one channel do not delay
+   * requests on the other.
+   */
   withSeparateConnections(): ControllerChannel {
     return new ControllerChannel(this.#options, this.#sharedState);
   }
 
-  /** Requests to other controllers fail at once, since a controller that is gone may never respond. */
+  /**
+   * Requests to other controllers fail at once, since a controller that is gone may never respond.
+   */
   setLeader(leader: Address | undefined): void {
     this.#sharedState.leader = leader;
     if (leader === undefined) return;
-    for (const channel of this.#sharedState.channels) channel.#closePeersExcept(formatHostAndPort(leader));
+    for (const channel of this.#sharedState.channels) {
+      channel.#closePeersExcept(formatHostAndPort(leader));
+    }
   }
 
   /** Resolves with undefined, usually after a delay, if there is no response. */
@@ -56,13 +67,21 @@ export class ControllerChannel {
       return await send(peer);
     } catch (error) {
       if (!(error instanceof ConnectionFailure)) throw error;
-      if (this.#isStopped || (this.#sharedState.leader !== undefined && this.#sharedState.leader !== leader)) return undefined;
+      if (
+        this.#isStopped ||
+        (this.#sharedState.leader !== undefined && this.#sharedState.leader !== leader)
+      ) {
+        return undefined;
+      }
       await sleep(this.#options.clock, this.#options.backoffMs);
       return undefined;
     }
   }
 
-  /** Call this after a response from a controller that is not the active one. Resolves after a delay. */
+  /**
+   * Call this after a response from a controller that is not the active one. Resolves after a
+   * delay.
+   */
   backOff(): Promise<void> {
     return sleep(this.#options.clock, this.#options.backoffMs);
   }
@@ -88,7 +107,9 @@ export class ControllerChannel {
   #pickNextBootstrapAddress(): Address {
     const { bootstrap } = this.#options;
     const address = bootstrap[this.#nextBootstrapIndex++ % bootstrap.length];
-    if (address === undefined) throw new Error('no controller is configured: set controller.quorum.bootstrap.servers');
+    if (address === undefined) {
+      throw new Error('no controller is configured: set controller.quorum.bootstrap.servers');
+    }
     return address;
   }
 }

@@ -1,7 +1,13 @@
-/** The interfaces of the controller, which decides on metadata changes, and of this node's copy of the metadata. */
+/**
+ * The interfaces of the controller, which decides on metadata changes, and of this node's copy of
+ * the metadata.
+ */
 import type { Log } from '../../log/log.ts';
 import type { DescribedConfigs } from '../../machine/metadata/config-description.ts';
-import type { ControllerOperation, ControllerOperations } from '../../machine/metadata/controller.ts';
+import type {
+  ControllerOperation,
+  ControllerOperations,
+} from '../../machine/metadata/controller.ts';
 import type { PartitionChangeQuota } from '../../machine/metadata/decision.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ConfigResource, MetadataChange } from '../../machine/metadata/metadata-change.ts';
@@ -19,7 +25,10 @@ export interface RequestOrigin {
   readonly isControllerListener?: boolean | undefined;
 }
 
-/** No controller processed the request. The client gets `error`, which is REQUEST_TIMED_OUT if none responded in time. */
+/**
+ * No controller processed the request. The client gets `error`, which is REQUEST_TIMED_OUT if none
+ * responded in time.
+ */
 export class ControllerUnavailable extends Error {
   override readonly name = 'ControllerUnavailable';
   readonly error: ErrorCode;
@@ -36,15 +45,18 @@ export interface ForwardedCaller {
   readonly address: Buffer;
 }
 
-/** A request of this node itself. It is sent without an Envelope, so only its response shows whether the controller is active. */
+/**
+ * A request of this node itself. It is sent without an Envelope, so only its response shows whether
+ * the controller is active.
+ */
 export interface InternalCaller {
   isNotController(response: Buffer): Promise<boolean>;
 }
 
 export interface Controller {
   /**
-   * Resolves once the decision is applied here; with `--worst-case`, possibly before. Rejects with ControllerUnavailable, or if
-   * the controller's disk fails.
+   * Resolves once the decision is applied here; with `--worst-case`, possibly before. Rejects with
+   * ControllerUnavailable, or if the controller's disk fails.
    */
   submit<K extends ControllerOperation>(
     operation: K,
@@ -52,20 +64,30 @@ export interface Controller {
     origin?: RequestOrigin,
   ): Promise<ControllerOperations[K]['reply']>;
   /**
-   * Set only if the controller is another node: forwards a whole request. Requests of this node itself use its own principal.
-   * Rejects with ControllerUnavailable: after request.timeout.ms, or during an outage once `shouldFailFast` returns true.
+   * Set only if the controller is another node: forwards a whole request. Requests of this node
+   * itself use its own principal. Rejects with ControllerUnavailable: after request.timeout.ms, or
+   * during an outage once `shouldFailFast` returns true.
    */
-  forward?(requestData: Buffer, caller: ForwardedCaller | InternalCaller, shouldFailFast: () => boolean): Promise<Buffer>;
+  forward?(
+    requestData: Buffer,
+    caller: ForwardedCaller | InternalCaller,
+    shouldFailFast: () => boolean,
+  ): Promise<Buffer>;
   /**
-   * Set only if the controller is another node, which may still carry out a request that this node has given up. Resolves when
-   * it has handled or dropped all of these. Rejects with ControllerUnavailable.
+   * Set only if the controller is another node, which may still carry out a request that this node
+   * has given up. Resolves when it has handled or dropped all of these. Rejects with
+   * ControllerUnavailable.
    */
   waitForAbandonedRequests?(): Promise<void>;
 }
 
 export type MetadataListener = (changes: readonly MetadataChange[]) => void | Promise<void>;
+
 /** `upcomingImage` is an image that contains the changes, and possibly later ones. */
-export type BeforeChangeHook = (changes: readonly MetadataChange[], upcomingImage: MetadataImage) => Promise<void>;
+export type BeforeChangeHook = (
+  changes: readonly MetadataChange[],
+  upcomingImage: MetadataImage,
+) => Promise<void>;
 
 export interface Metadata {
   /** The committed metadata. It stays the same object while the node runs. */
@@ -85,23 +107,33 @@ export interface Metadata {
   readonly leaderEpoch: number;
   /** Whether this node is the active controller. */
   readonly isActive: boolean;
-  /** Why there is no active controller, for the operator. Undefined if there is one, and during an ordinary election. */
+  /**
+   * Why there is no active controller, for the operator. Undefined if there is one, and during an
+   * ordinary election.
+   */
   readonly outageReason?: string | undefined;
   /** Undefined unless this node leads the quorum. */
   getQuorumProgress(): QuorumProgress | undefined;
   /**
-   * Set only if the controller is another node: resolves when the image has every change that was committed before the call. Call
-   * this before decisions that cannot be corrected later. Rejects with ControllerUnavailable.
+   * Set only if the controller is another node: resolves when the image has every change that was
+   * committed before the call. Call this before decisions that cannot be corrected later. Rejects
+   * with ControllerUnavailable.
    */
   upToDate?(): Promise<void>;
-  /** Set only if `upToDate` is not: resolves when the image has the committed changes that `--worst-case` delays. */
+  /**
+   * Set only if `upToDate` is not: resolves when the image has the committed changes that
+   * `--worst-case` delays.
+   */
   waitUntilPublished?(): Promise<unknown>;
   voters(): readonly VotersRecordVoterDraft[];
   /** `names` limits the result to these topic configs. Default: all. */
   describeConfigs(resource: ConfigResource, names?: ReadonlySet<string>): DescribedConfigs;
   /** `prepare` runs before the image changes, and delays the change until its promise resolves. */
   beforeChange(prepare: BeforeChangeHook): void;
-  /** Runs after the image has changed. Replies that depend on the change wait for the listener's promise. */
+  /**
+   * Runs after the image has changed. Replies that depend on the change wait for the listener's
+   * promise.
+   */
   onChange(listener: MetadataListener): void;
   stop(): Promise<void>;
 }

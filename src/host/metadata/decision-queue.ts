@@ -1,4 +1,7 @@
-/** Runs the operations of a controller one after the other, in slices. If none is running, a small one runs synchronously. */
+/**
+ * Runs the operations of a controller one after the other, in slices. If none is running, a small
+ * one runs synchronously.
+ */
 import type { StepwiseTask } from '../../basics/stepwise.ts';
 import { runInSlices, type SliceClock, ClockTimeSlicer } from '../../world/slices.ts';
 
@@ -17,11 +20,17 @@ export class DecisionQueue {
   }
 
   add(work: StepwiseTask, onFailure: (error: unknown) => void): void {
-    if (this.#operations.push({ work, onFailure }) === 1) void runInSlices(this.#runAll(), new ClockTimeSlicer(this.#clock));
+    if (this.#operations.push({ work, onFailure }) === 1) {
+      void runInSlices(this.#runAll(), new ClockTimeSlicer(this.#clock));
+    }
   }
 
   *#runAll(): StepwiseTask {
-    for (let operation = this.#operations[0]; operation !== undefined; operation = this.#operations[0]) {
+    for (
+      let operation = this.#operations[0];
+      operation !== undefined;
+      operation = this.#operations[0]
+    ) {
       try {
         yield* operation.work;
       } catch (error) {

@@ -1,5 +1,10 @@
 /** Encodes and decodes record batches of the metadata log. */
-import { type ControlRecord, type ControlRecordDraft, readControlRecord, writeControlRecord } from '../../wire/control-record.ts';
+import {
+  type ControlRecord,
+  type ControlRecordDraft,
+  readControlRecord,
+  writeControlRecord,
+} from '../../wire/control-record.ts';
 import {
   type MetadataRecord,
   type MetadataRecordDraft,
@@ -24,14 +29,24 @@ export interface BatchHeaderInfo {
   readonly nowMs: number;
 }
 
-/** Keeps batches well below the quorum's limit of 8 MiB. Source: Apache Kafka's QuorumController. */
+/**
+ * Keeps batches well below the quorum's limit of 8 MiB. Source: Apache Kafka's QuorumController.
+ */
 const MAX_RECORDS_PER_BATCH = 10_000;
 
-/** A metadata transaction makes several batches atomic (KIP-868), if the cluster's metadata.version supports it. */
-export function splitIntoBatches(drafts: readonly MetadataRecordDraft[], hasTransactions: boolean): MetadataRecordDraft[][] {
+/**
+ * A metadata transaction makes several batches atomic (KIP-868), if the cluster's metadata.version
+ * supports it.
+ */
+export function splitIntoBatches(
+  drafts: readonly MetadataRecordDraft[],
+  hasTransactions: boolean,
+): MetadataRecordDraft[][] {
   if (drafts.length <= MAX_RECORDS_PER_BATCH) return [[...drafts]];
   const batches: MetadataRecordDraft[][] = [];
-  for (let i = 0; i < drafts.length; i += MAX_RECORDS_PER_BATCH) batches.push(drafts.slice(i, i + MAX_RECORDS_PER_BATCH));
+  for (let i = 0; i < drafts.length; i += MAX_RECORDS_PER_BATCH) {
+    batches.push(drafts.slice(i, i + MAX_RECORDS_PER_BATCH));
+  }
   if (!hasTransactions) return batches;
   return [
     [{ kind: 'BeginTransactionRecord', value: {}, version: 0 }],
@@ -46,7 +61,10 @@ export interface EncodedBatch {
   readonly records: readonly MetadataRecord[];
 }
 
-export function encodeMetadataBatch(drafts: readonly MetadataRecordDraft[], header: BatchHeaderInfo): EncodedBatch {
+export function encodeMetadataBatch(
+  drafts: readonly MetadataRecordDraft[],
+  header: BatchHeaderInfo,
+): EncodedBatch {
   return runToCompletion(encodeMetadataBatchStepwise(drafts, header));
 }
 
@@ -55,7 +73,9 @@ export function* encodeMetadataBatchStepwise(
   header: BatchHeaderInfo,
 ): StepwiseTask<EncodedBatch> {
   const { baseOffset, leaderEpoch, nowMs } = header;
-  if (drafts.length === 0) throw new Error(`a batch at offset ${baseOffset} needs at least one record`);
+  if (drafts.length === 0) {
+    throw new Error(`a batch at offset ${baseOffset} needs at least one record`);
+  }
   const writer = new Writer();
   const records: MetadataRecord[] = [];
   for (const draft of drafts) {
@@ -75,7 +95,10 @@ export function* encodeMetadataBatchStepwise(
   return { bytes, records };
 }
 
-export function encodeControlBatch(drafts: readonly ControlRecordDraft[], header: BatchHeaderInfo): Buffer {
+export function encodeControlBatch(
+  drafts: readonly ControlRecordDraft[],
+  header: BatchHeaderInfo,
+): Buffer {
   return buildBatch({
     baseOffset: header.baseOffset,
     partitionLeaderEpoch: header.leaderEpoch,
@@ -89,10 +112,14 @@ export function decodeMetadataBatch(batch: RecordBatch): RecordWithOffset<Metada
   return runToCompletion(decodeMetadataBatchStepwise(batch));
 }
 
-export function* decodeMetadataBatchStepwise(batch: RecordBatch): StepwiseTask<RecordWithOffset<MetadataRecord>[]> {
+export function* decodeMetadataBatchStepwise(
+  batch: RecordBatch,
+): StepwiseTask<RecordWithOffset<MetadataRecord>[]> {
   const entries: RecordWithOffset<MetadataRecord>[] = [];
   for (const { offset, value } of iterateBatchRecords(batch)) {
-    if (value === null) throw new Error(`the metadata log has a record without a value at offset ${offset}`);
+    if (value === null) {
+      throw new Error(`the metadata log has a record without a value at offset ${offset}`);
+    }
     entries.push({ offset, record: readMetadataRecord(value) });
     yield;
   }

@@ -21,17 +21,29 @@ export function loadBootstrapRecords(
   initialFeatures = INITIAL_FEATURES,
 ): MetadataRecordDraft[] {
   const checkpointRecords = readBootstrapCheckpoint(files, logDirectory, metadataDirectory);
-  const records = checkpointRecords.length > 0 ? checkpointRecords : buildFeatureRecords(initialFeatures);
-  const hasMinIsrRecord = records.some((record) => record.kind === 'ConfigRecord' && record.value.name === 'min.insync.replicas');
+  const records =
+    checkpointRecords.length > 0 ? checkpointRecords : buildFeatureRecords(initialFeatures);
+  const hasMinIsrRecord = records.some(
+    (record) => record.kind === 'ConfigRecord' && record.value.name === 'min.insync.replicas',
+  );
   const hasElr = records.some(
-    (record) => record.kind === 'FeatureLevelRecord' && record.value.name === ELR_VERSION && record.value.featureLevel > 0,
+    (record) =>
+      record.kind === 'FeatureLevelRecord' &&
+      record.value.name === ELR_VERSION &&
+      record.value.featureLevel > 0,
   );
   if (hasElr && !hasMinIsrRecord) records.push(buildMinIsrRecord(minInsyncReplicas));
   return records;
 }
 
-function readBootstrapCheckpoint(files: Files, logDirectory: string, metadataDirectory: string): MetadataRecordDraft[] {
-  const bootstrapSnapshotId = listSnapshots(files, metadataDirectory).find(({ endOffset }) => endOffset === 0);
+function readBootstrapCheckpoint(
+  files: Files,
+  logDirectory: string,
+  metadataDirectory: string,
+): MetadataRecordDraft[] {
+  const bootstrapSnapshotId = listSnapshots(files, metadataDirectory).find(
+    ({ endOffset }) => endOffset === 0,
+  );
   const legacyPath = `${logDirectory}/${LEGACY_BOOTSTRAP_FILE}`;
   const batches =
     bootstrapSnapshotId !== undefined
@@ -54,6 +66,11 @@ export function buildFeatureRecords(levels: ReadonlyMap<string, number>): Metada
 
 /** Eligible leader replicas (ELR) require a cluster-wide min.insync.replicas (KIP-966). */
 function buildMinIsrRecord(count: number): MetadataRecordDraft {
-  const value = { resourceType: ConfigResourceType.BROKER, resourceName: '', name: 'min.insync.replicas', value: String(count) };
+  const value = {
+    resourceType: ConfigResourceType.BROKER,
+    resourceName: '',
+    name: 'min.insync.replicas',
+    value: String(count),
+  };
   return { kind: 'ConfigRecord', value, version: 0 };
 }

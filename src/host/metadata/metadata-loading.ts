@@ -1,4 +1,7 @@
-/** Opens a metadata log, finds out which place this node has in its quorum, and loads what is known to be committed. */
+/**
+ * Opens a metadata log, finds out which place this node has in its quorum, and loads what is known
+ * to be committed.
+ */
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../log/log-config.ts';
@@ -27,7 +30,9 @@ import { loadSnapshot, MetadataState } from './metadata-state.ts';
 import { type ControllerEndpoint, createVoter } from './quorum-records.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
-/** No deletion by time or size, and no compaction: only records before a snapshot may be deleted. */
+/**
+ * No deletion by time or size, and no compaction: only records before a snapshot may be deleted.
+ */
 const METADATA_LOG_CONFIG: LogConfig = {
   ...DEFAULT_LOG_CONFIG,
   maxMessageBytes: 8 * 1024 * 1024,
@@ -37,19 +42,34 @@ const METADATA_LOG_CONFIG: LogConfig = {
 
 export interface MetadataLoadOptions {
   readonly files: Files;
-  /** An opened directory whose logs are not open yet: the first of `log.dirs`, or `metadata.log.dir`. */
+  /**
+   * An opened directory whose logs are not open yet: the first of `log.dirs`, or
+   * `metadata.log.dir`.
+   */
   readonly directory: LogDirectory;
   readonly nodeId: number;
   readonly brokerConfigs: BrokerConfigs;
   /** False for a node that is only a broker, and so an observer. Default: true. */
   readonly isController?: boolean;
-  /** Where other nodes reach the controller's listener. Apache Kafka needs it in the Voters record to open the directory. */
+  /**
+   * Where other nodes reach the controller's listener. Apache Kafka needs it in the Voters record
+   * to open the directory.
+   */
   readonly controllerEndpoint: ControllerEndpoint;
-  /** True if no setting names the host of `controllerEndpoint`. The node then keeps its entry in the voter set. */
+  /**
+   * True if no setting names the host of `controllerEndpoint`. The node then keeps its entry in the
+   * voter set.
+   */
   readonly isEndpointGuessed?: boolean;
-  /** `controller.quorum.voters`, in the listed order. With them, a new log has kraft.version 0 and contains no voters. */
+  /**
+   * `controller.quorum.voters`, in the listed order. With them, a new log has kraft.version 0 and
+   * contains no voters.
+   */
   readonly listedVoters?: readonly ListedVoter[];
-  /** True if the settings name other controllers. A node that is no voter then observes them, and founds no quorum of its own. */
+  /**
+   * True if the settings name other controllers. A node that is no voter then observes them, and
+   * founds no quorum of its own.
+   */
   readonly joinsQuorum?: boolean;
   /** metadata.log.segment.bytes and .ms. Default: as in Apache Kafka. */
   readonly segments?: { readonly segmentBytes: number; readonly segmentMs: number };
@@ -57,11 +77,17 @@ export interface MetadataLoadOptions {
   report?(level: 'info' | 'warn', message: string): void;
 }
 
-type Membership = Pick<QuorumDriverOptions, 'self' | 'isController' | 'listenerName' | 'staticVoters' | 'storedElection'>;
+type Membership = Pick<
+  QuorumDriverOptions,
+  'self' | 'isController' | 'listenerName' | 'staticVoters' | 'storedElection'
+>;
 
 export interface LoadedMetadata {
   readonly log: ReplicatedLog;
-  /** The whole log for the only voter. Other nodes have their newest snapshot, until a leader tells them the high watermark. */
+  /**
+   * The whole log for the only voter. Other nodes have their newest snapshot, until a leader tells
+   * them the high watermark.
+   */
   readonly state: MetadataState;
   /** Bytes in the log between the newest snapshot and the end of `state`. */
   readonly bytesSinceSnapshot: number;
@@ -75,18 +101,26 @@ interface SnapshotSearchResult {
 }
 
 /**
- * Finds the newest complete snapshot. A truncated snapshot is ignored if the log, alone or with an older snapshot, contains the
- * same records. (Apache Kafka loads a truncated snapshot as if it were complete, and then treats the logs of missing topics as
- * strays.)
+ * Finds the newest complete snapshot. A truncated snapshot is ignored if the log, alone or with an
+ * older snapshot, contains the same records. (Apache Kafka loads a truncated snapshot as if it were
+ * complete, and then treats the logs of missing topics as strays.)
  */
-function findNewestSnapshot(files: Files, log: Log, ids: readonly SnapshotId[]): SnapshotSearchResult {
+function findNewestSnapshot(
+  files: Files,
+  log: Log,
+  ids: readonly SnapshotId[],
+): SnapshotSearchResult {
   const id = ids.at(-1);
   if (id === undefined) return { truncatedIds: [] };
   try {
-    return { newestSnapshot: { id, batches: readSnapshot(files, log.directory, id) }, truncatedIds: [] };
+    return {
+      newestSnapshot: { id, batches: readSnapshot(files, log.directory, id) },
+      truncatedIds: [],
+    };
   } catch (error) {
     const olderIds = ids.slice(0, -1);
-    const isInLog = log.logStartOffset <= (olderIds.at(-1)?.endOffset ?? 0) && log.logEndOffset >= id.endOffset;
+    const isInLog =
+      log.logStartOffset <= (olderIds.at(-1)?.endOffset ?? 0) && log.logEndOffset >= id.endOffset;
     if (!(error instanceof TruncatedSnapshot) || !isInLog || id.endOffset === 0) throw error;
     const olderResult = findNewestSnapshot(files, log, olderIds);
     return { ...olderResult, truncatedIds: [...olderResult.truncatedIds, id] };
@@ -98,7 +132,11 @@ export async function loadMetadata(options: MetadataLoadOptions): Promise<Loaded
   const { files, directory } = options;
   const log = await directory.openMetadataLog({ ...METADATA_LOG_CONFIG, ...options.segments });
   removeStaleSnapshotFiles(files, log.directory, log.logStartOffset);
-  const { newestSnapshot, truncatedIds } = findNewestSnapshot(files, log, listSnapshots(files, log.directory));
+  const { newestSnapshot, truncatedIds } = findNewestSnapshot(
+    files,
+    log,
+    listSnapshots(files, log.directory),
+  );
   const state = new MetadataState();
   if (newestSnapshot !== undefined) loadSnapshot(state, newestSnapshot.batches, newestSnapshot.id);
   await truncateAtGap(options, log, newestSnapshot?.id.endOffset ?? 0);
@@ -113,9 +151,11 @@ export async function loadMetadata(options: MetadataLoadOptions): Promise<Loaded
     newestSnapshot === undefined && log.logEndOffset === 0,
   );
   const bytesSinceSnapshot = isOnlyVoter ? await replayLog(log, state) : 0;
-  if (isOnlyVoter && state.committedImage.features.size > 0)
+  if (isOnlyVoter && state.committedImage.features.size > 0) {
     checkMetadataVersion(state.committedImage.featureLevel(METADATA_VERSION), directory.path);
-  // Truncated snapshots are removed only after everything is read. If they stayed, the log before them could be deleted.
+  }
+  // Truncated snapshots are removed only after everything is read. If they stayed, the log before
+  // them could be deleted.
   for (const id of truncatedIds) files.remove(`${log.directory}/${formatSnapshotName(id)}`);
   return { log: replicatedLog, state, bytesSinceSnapshot, membership };
 }
@@ -123,15 +163,25 @@ export async function loadMetadata(options: MetadataLoadOptions): Promise<Loaded
 const hasBootstrapServers = ({ brokerConfigs }: MetadataLoadOptions): boolean =>
   brokerConfigs.list('controller.quorum.bootstrap.servers').length > 0;
 
-const hasOtherNodesConfigured = ({ isController, joinsQuorum, listedVoters = [], nodeId }: MetadataLoadOptions): boolean =>
+const hasOtherNodesConfigured = ({
+  isController,
+  joinsQuorum,
+  listedVoters = [],
+  nodeId,
+}: MetadataLoadOptions): boolean =>
   isController === false || joinsQuorum === true || listedVoters.some(({ id }) => id !== nodeId);
 
 /**
- * A power failure can take the end of a segment and leave the next segment. No record after such a gap was acknowledged, and
- * none can be applied or replicated. The snapshot covers gaps before `fromOffset`. A gap with another cause hides acknowledged
- * records, which a node without others cannot fetch again.
+ * A power failure can take the end of a segment and leave the next segment. No record after such a
+ * gap was acknowledged, and none can be applied or replicated. The snapshot covers gaps before
+ * `fromOffset`. A gap with another cause hides acknowledged records, which a node without others
+ * cannot fetch again.
  */
-async function truncateAtGap(options: MetadataLoadOptions, log: Log, fromOffset: number): Promise<void> {
+async function truncateAtGap(
+  options: MetadataLoadOptions,
+  log: Log,
+  fromOffset: number,
+): Promise<void> {
   const segments = log.segmentList();
   for (const [index, segment] of segments.entries()) {
     const nextSegment = segments[index + 1];
@@ -140,29 +190,48 @@ async function truncateAtGap(options: MetadataLoadOptions, log: Log, fromOffset:
     if (endOffset >= nextSegment.baseOffset) continue;
     const gapDescription = `${log.directory} lacks the offsets from ${endOffset} to ${nextSegment.baseOffset - 1}`;
     const isDamaged = options.directory.cleanShutdown || nextSegment !== segments.at(-1);
-    if (isDamaged && !hasOtherNodesConfigured(options) && !hasBootstrapServers(options))
-      throw new Error(`${gapDescription}, and no power failure explains that: restore its segments from a copy`);
-    options.report?.('warn', `${gapDescription}, as after a power failure: the records after them are removed`);
+    if (isDamaged && !hasOtherNodesConfigured(options) && !hasBootstrapServers(options)) {
+      throw new Error(
+        `${gapDescription}, and no power failure explains that: restore its segments from a copy`,
+      );
+    }
+    options.report?.(
+      'warn',
+      `${gapDescription}, as after a power failure: the records after them are removed`,
+    );
     await log.truncateTo(endOffset);
     return options.files.syncDirectory(log.directory);
   }
 }
 
 /** Throws unless the log goes on where the snapshot ends, or can be fetched again. */
-async function alignLogWithSnapshot(options: MetadataLoadOptions, log: Log, { endOffset, epoch }: SnapshotId): Promise<void> {
+async function alignLogWithSnapshot(
+  options: MetadataLoadOptions,
+  log: Log,
+  { endOffset, epoch }: SnapshotId,
+): Promise<void> {
   if (log.logStartOffset > endOffset) {
     if (options.isController === false) return log.truncateFullyAndStartAt(endOffset);
-    const name = formatSnapshotName({ endOffset: log.logStartOffset, epoch: 0 }).replace(/-.*/, '-*.checkpoint');
+    const name = formatSnapshotName({ endOffset: log.logStartOffset, epoch: 0 }).replace(
+      /-.*/,
+      '-*.checkpoint',
+    );
     throw new Error(
       `${log.directory} starts at offset ${log.logStartOffset}, and no snapshot covers the offsets before: restore a ${name} or a newer one`,
     );
   }
   const endsBeforeSnapshot = log.logEndOffset < endOffset;
   const loggedEpoch = log.leaderEpochs.findEpochForOffset(endOffset - 1);
-  const hasEpochMismatch = endOffset > log.logStartOffset && loggedEpoch >= 0 && loggedEpoch !== epoch;
-  // A follower has stopped between the download of its leader's snapshot and the removal of its own records.
-  if ((endsBeforeSnapshot || hasEpochMismatch) && (hasOtherNodesConfigured(options) || hasBootstrapServers(options)))
+  const hasEpochMismatch =
+    endOffset > log.logStartOffset && loggedEpoch >= 0 && loggedEpoch !== epoch;
+  // A follower has stopped between the download of its leader's snapshot and the removal of its own
+  // records.
+  if (
+    (endsBeforeSnapshot || hasEpochMismatch) &&
+    (hasOtherNodesConfigured(options) || hasBootstrapServers(options))
+  ) {
     return log.truncateFullyAndStartAt(endOffset);
+  }
   if (!endsBeforeSnapshot) return;
   throw new Error(
     `${log.directory} ends at offset ${log.logEndOffset}, before its snapshot at ${endOffset}: open it in Apache Kafka once`,
@@ -185,8 +254,15 @@ async function replayLog(log: Log, state: MetadataState): Promise<number> {
 }
 
 /** The record is damaged, or from a newer version. */
-const createUnreadableLogError = ({ directory }: Log, { baseOffset }: RecordBatch, cause: unknown): Error =>
-  new Error(`${directory} cannot be read at offset ${baseOffset}: ${getErrorMessage(cause)}; restore it from a copy`, { cause });
+const createUnreadableLogError = (
+  { directory }: Log,
+  { baseOffset }: RecordBatch,
+  cause: unknown,
+): Error =>
+  new Error(
+    `${directory} cannot be read at offset ${baseOffset}: ${getErrorMessage(cause)}; restore it from a copy`,
+    { cause },
+  );
 
 function resolveMembership(
   options: MetadataLoadOptions,
@@ -194,20 +270,32 @@ function resolveMembership(
   { kraftVersion }: MetadataState,
   isNew: boolean,
 ): Membership & { readonly isOnlyVoter: boolean } {
-  const { files, nodeId, directory, controllerEndpoint, isController = true, listedVoters = [] } = options;
+  const {
+    files,
+    nodeId,
+    directory,
+    controllerEndpoint,
+    isController = true,
+    listedVoters = [],
+  } = options;
   const listenerName = controllerEndpoint.name;
   const storedElection = isController ? readQuorumState(files, log.log.directory) : undefined;
   const createLocalVoter = (directoryId: string, endpoints: readonly Endpoint[]): Voter =>
     createVoter(nodeId, directoryId, endpoints);
   // A dynamic quorum without voters has been formatted with --no-initial-controllers.
-  const needsOtherVoters = log.voters === undefined ? kraftVersion > 0 : log.voters.voters.length > 1;
-  const isMultiNode = hasOtherNodesConfigured(options) || (needsOtherVoters && hasBootstrapServers(options));
-  let staticVoters = listedVoters.map(({ id, host, port }) => createVoter(id, ZERO_UUID, [{ name: listenerName, host, port }]));
+  const needsOtherVoters =
+    log.voters === undefined ? kraftVersion > 0 : log.voters.voters.length > 1;
+  const isMultiNode =
+    hasOtherNodesConfigured(options) || (needsOtherVoters && hasBootstrapServers(options));
+  let staticVoters = listedVoters.map(({ id, host, port }) =>
+    createVoter(id, ZERO_UUID, [{ name: listenerName, host, port }]),
+  );
   if (!isMultiNode) {
     checkOnlyVoter(options, log, storedElection);
     staticVoters = [createLocalVoter(ZERO_UUID, [controllerEndpoint])];
-    if (log.voters === undefined && (kraftVersion > 0 || (isNew && listedVoters.length === 0)))
+    if (log.voters === undefined && (kraftVersion > 0 || (isNew && listedVoters.length === 0))) {
       log.setInitialVoters([createLocalVoter(directory.directoryId, [controllerEndpoint])]);
+    }
   }
   const [firstVoter, ...otherVoters] = log.voters?.voters ?? staticVoters;
   const isOnlyVoter =
@@ -227,7 +315,10 @@ function checkOnlyVoter(
   log: ReplicatedLog,
   storedElection: ElectionState | undefined,
 ): void {
-  const staticIds = log.leaderChangeVoterIds.length > 0 ? log.leaderChangeVoterIds : (storedElection?.voterIds ?? []);
+  const staticIds =
+    log.leaderChangeVoterIds.length > 0
+      ? log.leaderChangeVoterIds
+      : (storedElection?.voterIds ?? []);
   const ids = log.voters?.voters.map(({ id }) => id) ?? staticIds;
   const otherVoterIds = ids.filter((id) => id !== nodeId);
   if (otherVoterIds.length > 0 && ids.includes(nodeId)) {
@@ -237,8 +328,11 @@ function checkOnlyVoter(
     );
   }
   if (otherVoterIds.length > 0) {
-    const remedy = 'set node.id to that id, or start this node as a broker, with controller.quorum.bootstrap.servers';
-    throw new Error(`${directory.path} has node ${otherVoterIds.join(', ')} as its voter, not node ${nodeId}: ${remedy}`);
+    const remedy =
+      'set node.id to that id, or start this node as a broker, with controller.quorum.bootstrap.servers';
+    throw new Error(
+      `${directory.path} has node ${otherVoterIds.join(', ')} as its voter, not node ${nodeId}: ${remedy}`,
+    );
   }
   const localVoter = log.voters?.voters[0];
   if (localVoter !== undefined && localVoter.directoryId !== directory.directoryId) {

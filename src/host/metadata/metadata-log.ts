@@ -1,22 +1,28 @@
 /**
- * This node's copy of `__cluster_metadata-0`, whether it is a voter or an observer, and its controller while it leads the quorum
- * (KIP-500, KIP-595, KIP-853).
+ * This node's copy of `__cluster_metadata-0`, whether it is a voter or an observer, and its
+ * controller while it leads the quorum (KIP-500, KIP-595, KIP-853).
  *
  * Invariants:
  * - Records reach the images only through replay.
- * - The controller is active only while this node is the leader, and only after `ahead` has all records of earlier epochs.
+ * - The controller is active only while this node is the leader, and only after `ahead` has all
+ *   records of earlier epochs.
  * - The only voter is active when `open` resolves, in a higher epoch than before.
  * - A failed sync is final.
  *
- * `host/quorum/quorum-driver.ts` elects the leader and moves the high watermark. `host/quorum/quorum-network.ts` adds the other
- * nodes, so a single broker without a controller listener does not load it. `active-controller.ts` decides and appends, and
- * `metadata-publisher.ts` applies committed records to the image that handlers read. A controller that loses the leadership drops
- * its uncommitted decisions. Their requests get NOT_CONTROLLER, so that brokers send them to the next leader.
+ * `host/quorum/quorum-driver.ts` elects the leader and moves the high watermark.
+ * `host/quorum/quorum-network.ts` adds the other nodes, so a single broker without a controller
+ * listener does not load it. `active-controller.ts` decides and appends, and
+ * `metadata-publisher.ts` applies committed records to the image that handlers read. A controller
+ * that loses the leadership drops its uncommitted decisions. Their requests get NOT_CONTROLLER, so
+ * that brokers send them to the next leader.
  */
 import type { Log } from '../../log/log.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import type { BrokerRegistration } from '../../machine/metadata/broker-operations.ts';
-import { type DescribedConfigs, describeResourceConfigs } from '../../machine/metadata/config-description.ts';
+import {
+  type DescribedConfigs,
+  describeResourceConfigs,
+} from '../../machine/metadata/config-description.ts';
 import {
   type ControllerOperation,
   type ControllerOperations,
@@ -28,7 +34,10 @@ import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ConfigResource } from '../../machine/metadata/metadata-change.ts';
 import { supportsDirectoryAssignment } from '../../machine/metadata/record-versions.ts';
-import type { CreateTopicsContext, FileSystemNameRules } from '../../machine/metadata/topic-operations.ts';
+import type {
+  CreateTopicsContext,
+  FileSystemNameRules,
+} from '../../machine/metadata/topic-operations.ts';
 import { getCurrentLeader, getLeaderHighWatermark, votersOf } from '../../machine/quorum/quorum.ts';
 import type { WorstCaseDelays } from '../../partition/late-steps.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -49,7 +58,12 @@ import {
   type RequestOrigin,
 } from './controller.ts';
 import { loadBootstrapRecords } from './metadata-bootstrap.ts';
-import { checkMetadataVersion, type LoadedMetadata, type MetadataLoadOptions, loadMetadata } from './metadata-loading.ts';
+import {
+  checkMetadataVersion,
+  type LoadedMetadata,
+  type MetadataLoadOptions,
+  loadMetadata,
+} from './metadata-loading.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
 import { DEFAULT_SNAPSHOT_RULES, type SnapshotRules } from './metadata-snapshots.ts';
 import type { MetadataState } from './metadata-state.ts';
@@ -59,7 +73,10 @@ import { METADATA_VERSION } from '../../wire/special-values.ts';
 export interface MetadataLogOptions extends MetadataLoadOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** False for a dedicated controller. Otherwise the only voter registers its broker itself. Default: true. */
+  /**
+   * False for a dedicated controller. Otherwise the only voter registers its broker itself.
+   * Default: true.
+   */
   readonly isBroker?: boolean;
   logDirIds(): readonly string[];
   /** Broker epoch of the last clean shutdown; -1 if there was none. */
@@ -67,7 +84,10 @@ export interface MetadataLogOptions extends MetadataLoadOptions {
   readonly endpoints: readonly ListenerEndpoint[];
   readonly rack: string | null;
   readonly lateSteps?: WorstCaseDelays | undefined;
-  /** The only voter calls it with the metadata that the log already contains, before anything is written to it. */
+  /**
+   * The only voter calls it with the metadata that the log already contains, before anything is
+   * written to it.
+   */
   onLoaded?(image: MetadataImage): void;
   /** The feature levels of a new cluster, unless it was formatted. Default: the highest. */
   readonly initialFeatures?: ReadonlyMap<string, number> | undefined;
@@ -76,8 +96,8 @@ export interface MetadataLogOptions extends MetadataLoadOptions {
   /** Snapshot and retention rules. Default: as in Apache Kafka. */
   readonly snapshotRules?: SnapshotRules;
   /**
-   * Called once, when this node can no longer follow the log. If it is the only voter, `open` rejects instead, and its directory
-   * reports a StorageFailure.
+   * Called once, when this node can no longer follow the log. If it is the only voter, `open`
+   * rejects instead, and its directory reports a StorageFailure.
    */
   onFailure?(error: Error): void;
 }
@@ -88,7 +108,10 @@ export type ControllerTask = () => () => void;
 export class MetadataLog implements Controller, Metadata {
   readonly log: Log;
   readonly quorum: QuorumDriver;
-  /** Raised if clients may know an earlier topic of the same name, since they would ignore the new topic's metadata. */
+  /**
+   * Raised if clients may know an earlier topic of the same name, since they would ignore the new
+   * topic's metadata.
+   */
   firstLeaderEpoch = 0;
   readonly #options: MetadataLogOptions;
   readonly #state: MetadataState;
@@ -100,13 +123,23 @@ export class MetadataLog implements Controller, Metadata {
   #isOpen = false;
   #stopPromise: Promise<void> | undefined;
 
-  private constructor(options: MetadataLogOptions, { log, state, bytesSinceSnapshot, membership }: LoadedMetadata) {
+  private constructor(
+    options: MetadataLogOptions,
+    { log, state, bytesSinceSnapshot, membership }: LoadedMetadata,
+  ) {
     const { clock, random, brokerConfigs: configs, directory } = options;
     this.#options = options;
     this.log = log.log;
     this.#state = state;
     this.quorum = new QuorumDriver(
-      { ...membership, clock, random, configs, clusterId: directory.clusterId, report: (...args) => options.report?.(...args) },
+      {
+        ...membership,
+        clock,
+        random,
+        configs,
+        clusterId: directory.clusterId,
+        report: (...args) => options.report?.(...args),
+      },
       log,
       {
         onChange: () => this.#onChange(),
@@ -114,7 +147,9 @@ export class MetadataLog implements Controller, Metadata {
           if (this.isOnlyVoter || this.isActive) this.#publisher.addControlBatch(batch);
         },
         onFailure: (error) => {
-          if (!this.isOnlyVoter || (this.#isOpen && !(error instanceof StorageFailure))) options.onFailure?.(error);
+          if (!this.isOnlyVoter || (this.#isOpen && !(error instanceof StorageFailure))) {
+            options.onFailure?.(error);
+          }
         },
       },
     );
@@ -130,8 +165,9 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   /**
-   * The only voter has synced its first records when the promise resolves. Other nodes have the image of their newest snapshot,
-   * and do nothing until `joinQuorum` is called. Rejects with a message for the operator.
+   * The only voter has synced its first records when the promise resolves. Other nodes have the
+   * image of their newest snapshot, and do nothing until `joinQuorum` is called. Rejects with a
+   * message for the operator.
    */
   static async open(options: MetadataLogOptions): Promise<MetadataLog> {
     const metadata = new MetadataLog(options, await loadMetadata(options));
@@ -166,7 +202,10 @@ export class MetadataLog implements Controller, Metadata {
     return this.#options.nodeId;
   }
 
-  /** Epoch of the registration of the only voter's broker. A clean shutdown stores it in .kafka_cleanshutdown. */
+  /**
+   * Epoch of the registration of the only voter's broker. A clean shutdown stores it in
+   * .kafka_cleanshutdown.
+   */
   get brokerEpoch(): number {
     return this.#brokerEpoch;
   }
@@ -193,9 +232,9 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   /**
-   * Resolves once the records are committed and applied. Rejects with NOT_CONTROLLER if this node is not the active controller,
-   * or stops being it before the commit: the next leader may or may not commit the records. The only voter rejects with
-   * StorageFailure, or if it is stopped.
+   * Resolves once the records are committed and applied. Rejects with NOT_CONTROLLER if this node
+   * is not the active controller, or stops being it before the commit: the next leader may or may
+   * not commit the records. The only voter rejects with StorageFailure, or if it is stopped.
    */
   submit<K extends ControllerOperation>(
     operation: K,
@@ -204,18 +243,30 @@ export class MetadataLog implements Controller, Metadata {
   ): Promise<ControllerOperations[K]['reply']> {
     const { isControllerListener, mayChangePartitions = () => true } = origin ?? {};
     return this.decide((context) =>
-      startControllerOperation(operation, request, { ...context, isControllerListener, mayChangePartitions }),
+      startControllerOperation(operation, request, {
+        ...context,
+        isControllerListener,
+        mayChangePartitions,
+      }),
     );
   }
 
   /** Like `submit`, for decisions that no client requests. */
   decide<Reply>(decision: DecisionFunction<Reply>): Promise<Reply> {
-    if (this.#controller === undefined || this.isClosed) return Promise.reject(this.#createInactiveError());
+    if (this.#controller === undefined || this.isClosed) {
+      return Promise.reject(this.#createInactiveError());
+    }
     return this.#controller.perform(decision);
   }
 
   describeConfigs(resource: ConfigResource, names?: ReadonlySet<string>): DescribedConfigs {
-    return describeResourceConfigs(resource, this.image, this.#options.nodeId, this.#options.brokerConfigs, names);
+    return describeResourceConfigs(
+      resource,
+      this.image,
+      this.#options.nodeId,
+      this.#options.brokerConfigs,
+      names,
+    );
   }
 
   get appliedOffset(): number {
@@ -236,12 +287,18 @@ export class MetadataLog implements Controller, Metadata {
     if (this.isActive) this.#taskStopCallbacks.push(task());
   }
 
-  /** Delays changes of the image until the promise of `run` has settled. The node goes on fetching, voting and deciding. */
+  /**
+   * Delays changes of the image until the promise of `run` has settled. The node goes on fetching,
+   * voting and deciding.
+   */
   withMetadataFrozen<T>(run: () => Promise<T>): Promise<T> {
     return this.#publisher.withMetadataFrozen(run);
   }
 
-  /** Undefined unless the active controller's image is held. Resolves when the image has the decisions of that time. */
+  /**
+   * Undefined unless the active controller's image is held. Resolves when the image has the
+   * decisions of that time.
+   */
   waitUntilUnfrozen(): Promise<unknown> | undefined {
     const { conditions, state } = this.quorum;
     if (!this.isActive || !this.#publisher.isFrozen) return undefined;
@@ -251,32 +308,46 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   /**
-   * Resolves with true when the listeners have every record below `offset` or the log is closed, or with false after `timeoutMs`.
+   * Resolves with true when the listeners have every record below `offset` or the log is closed, or
+   * with false after `timeoutMs`.
    */
   waitUntilApplied(offset: number, timeoutMs?: number): Promise<boolean> {
     const { quorum } = this;
-    return quorum.conditions.waitUntil(() => quorum.isStopped || this.#publisher.appliedOffset >= offset, timeoutMs);
+    return quorum.conditions.waitUntil(
+      () => quorum.isStopped || this.#publisher.appliedOffset >= offset,
+      timeoutMs,
+    );
   }
 
   waitUntilPublished(): Promise<unknown> {
     return this.waitUntilApplied(this.quorum.state.highWatermark);
   }
 
-  /** Resolves when the image has reached the first high watermark that this node has learned, or the log is closed. */
+  /**
+   * Resolves when the image has reached the first high watermark that this node has learned, or the
+   * log is closed.
+   */
   async waitUntilCaughtUp(): Promise<void> {
     const { quorum } = this;
     // A new cluster has no features until the bootstrap records of its first leader are committed.
     const isReached = (): boolean =>
-      this.image.features.size > 0 && this.#publisher.appliedOffset >= (quorum.firstKnownHighWatermark ?? Infinity);
+      this.image.features.size > 0 &&
+      this.#publisher.appliedOffset >= (quorum.firstKnownHighWatermark ?? Infinity);
     await quorum.conditions.waitUntil(() => quorum.isStopped || isReached());
   }
 
-  /** Lets another voter take over, and answers the waiting fetches. Call it before the controller listener closes. */
+  /**
+   * Lets another voter take over, and answers the waiting fetches. Call it before the controller
+   * listener closes.
+   */
   async resign(): Promise<void> {
     await this.quorum.remote?.resign();
   }
 
-  /** Afterwards, stop the directory and pass `brokerEpoch` to it. May be called repeatedly. Rejects with StorageFailure. */
+  /**
+   * Afterwards, stop the directory and pass `brokerEpoch` to it. May be called repeatedly. Rejects
+   * with StorageFailure.
+   */
   stop(): Promise<void> {
     this.#stopPromise ??= this.#stop();
     return this.#stopPromise;
@@ -284,7 +355,9 @@ export class MetadataLog implements Controller, Metadata {
 
   async #stop(): Promise<void> {
     try {
-      if (this.isOnlyVoter && this.failure === undefined) await this.submit('fenceBroker', { brokerId: this.#options.nodeId });
+      if (this.isOnlyVoter && this.failure === undefined) {
+        await this.submit('fenceBroker', { brokerId: this.#options.nodeId });
+      }
     } finally {
       this.quorum.stop();
       await this.quorum.waitUntilIdle();
@@ -294,11 +367,15 @@ export class MetadataLog implements Controller, Metadata {
 
   #createInactiveError(): Error {
     if (this.isOnlyVoter) return this.failure ?? new Error('the metadata log is stopped');
-    return new ControllerUnavailable(`node ${this.nodeId} is not the active controller`, ErrorCode.NOT_CONTROLLER);
+    return new ControllerUnavailable(
+      `node ${this.nodeId} is not the active controller`,
+      ErrorCode.NOT_CONTROLLER,
+    );
   }
 
   /**
-   * `quorum-state` and the log are synced in parallel: the log contains the epoch, too, and startup uses the higher of the two.
+   * `quorum-state` and the log are synced in parallel: the log contains the epoch, too, and startup
+   * uses the higher of the two.
    */
   async #startAsSoleVoter(): Promise<void> {
     const { quorum } = this;
@@ -306,7 +383,9 @@ export class MetadataLog implements Controller, Metadata {
       this.#options.onLoaded?.(this.image);
       quorum.start();
       await this.decide(() => ({ records: [], reply: null }));
-      await quorum.conditions.waitUntil(() => quorum.isStopped || quorum.state.activeStateWrite === 'nothing');
+      await quorum.conditions.waitUntil(
+        () => quorum.isStopped || quorum.state.activeStateWrite === 'nothing',
+      );
       if (this.failure !== undefined) throw this.failure;
     } catch (error) {
       quorum.fail(error);
@@ -321,11 +400,17 @@ export class MetadataLog implements Controller, Metadata {
 
   #onChange(): void {
     const { quorum } = this;
-    if (this.#controller !== undefined && !(quorum.isLeader && this.#controller.epoch === this.leaderEpoch)) this.#deactivate();
+    if (
+      this.#controller !== undefined &&
+      !(quorum.isLeader && this.#controller.epoch === this.leaderEpoch)
+    ) {
+      this.#deactivate();
+    }
     if (quorum.isStopped) return this.#publisher.stop(this.#createInactiveError());
     this.#publisher.settleEarly();
     if (this.#controller !== undefined || !quorum.isLeader) return;
-    // All records of the only voter are committed with its first sync, so it need not wait for that sync.
+    // All records of the only voter are committed with its first sync, so it need not wait for that
+    // sync.
     const isEpochCommitted = quorum.isOnlyVoter || getLeaderHighWatermark(quorum.state) >= 0;
     if (isEpochCommitted && this.#publisher.isAtLogEnd) this.#activate();
   }
@@ -346,7 +431,9 @@ export class MetadataLog implements Controller, Metadata {
     this.#controller = controller;
     quorum.firstKnownHighWatermark ??= quorum.state.highWatermark;
     const initialDecisions: DecisionFunction<unknown>[] = [(context) => this.#bootstrap(context)];
-    if (quorum.isOnlyVoter && isBroker !== false) initialDecisions.push((context) => this.#register(context));
+    if (quorum.isOnlyVoter && isBroker !== false) {
+      initialDecisions.push((context) => this.#register(context));
+    }
     controller.begin(initialDecisions);
     if (this.isActive) this.#taskStopCallbacks = this.#tasks.map((task) => task());
     quorum.conditions.check();
@@ -367,7 +454,13 @@ export class MetadataLog implements Controller, Metadata {
       return { records: [], reply: null };
     }
     const minInsyncReplicas = brokerConfigs.int('min.insync.replicas');
-    const records = loadBootstrapRecords(files, directory.path, this.log.directory, minInsyncReplicas, initialFeatures);
+    const records = loadBootstrapRecords(
+      files,
+      directory.path,
+      this.log.directory,
+      minInsyncReplicas,
+      initialFeatures,
+    );
     const levels = records.flatMap(({ kind, value }) =>
       kind === 'FeatureLevelRecord' && value.name === METADATA_VERSION ? [value.featureLevel] : [],
     );
@@ -376,7 +469,11 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   #register(context: CreateTopicsContext): ControllerResult<unknown> {
-    const decision = runControllerOperation('registerBroker', this.#buildRegistration(randomUuid(this.#options.random)), context);
+    const decision = runControllerOperation(
+      'registerBroker',
+      this.#buildRegistration(randomUuid(this.#options.random)),
+      context,
+    );
     this.#brokerEpoch = decision.reply.brokerEpoch;
     return decision;
   }
@@ -384,16 +481,36 @@ export class MetadataLog implements Controller, Metadata {
   #buildRegistration(incarnationId: string): BrokerRegistration {
     const { nodeId, endpoints, rack, logDirIds, previousBrokerEpoch } = this.#options;
     const logDirs = [...logDirIds()].sort();
-    return { brokerId: nodeId, incarnationId, endpoints, features: SUPPORTED_FEATURES, rack, logDirs, previousBrokerEpoch };
+    return {
+      brokerId: nodeId,
+      incarnationId,
+      endpoints,
+      features: SUPPORTED_FEATURES,
+      rack,
+      logDirs,
+      previousBrokerEpoch,
+    };
   }
 
-  /** Registers this broker again, with its directories, after an upgrade to a metadata.version that supports directory ids. */
+  /**
+   * Registers this broker again, with its directories, after an upgrade to a metadata.version that
+   * supports directory ids.
+   */
   #amendRegistration(): void {
     const amendmentPromise = this.decide((context): ControllerResult<unknown> => {
       const localBroker = context.image.brokers.get(this.#options.nodeId);
-      if (localBroker === undefined || localBroker.logDirs.length > 0 || !supportsDirectoryAssignment(context.image))
+      if (
+        localBroker === undefined ||
+        localBroker.logDirs.length > 0 ||
+        !supportsDirectoryAssignment(context.image)
+      ) {
         return { records: [], reply: null };
-      return runControllerOperation('registerBroker', this.#buildRegistration(localBroker.incarnationId), context);
+      }
+      return runControllerOperation(
+        'registerBroker',
+        this.#buildRegistration(localBroker.incarnationId),
+        context,
+      );
     });
     // Ignored here, because a failure of the metadata log is reported to all pending operations.
     amendmentPromise.catch(() => undefined);

@@ -1,12 +1,15 @@
 /**
- * Brings the records of the metadata log into the two images, and tells the listeners. Every node does this in the same way. A
- * record enters `latestImage` when this node's controller appends it, or else when it is committed. It enters `committedImage` afterwards.
+ * Brings the records of the metadata log into the two images, and tells the listeners. Every node
+ * does this in the same way. A record enters `latestImage` when this node's controller appends it,
+ * or else when it is committed. It enters `committedImage` afterwards.
  *
  * Invariants:
  * - No record above the high watermark reaches `committedImage`, which stays the same object.
- * - `committedImage` changes only after partitions are prepared. Listeners are called in the same turn. They receive changes in log
- *   order, and the next ones only after they have processed the previous ones.
- * - A snapshot is taken only between two changes and outside of a transaction, so that it matches one offset of the log.
+ * - `committedImage` changes only after partitions are prepared. Listeners are called in the same
+ *   turn. They receive changes in log order, and the next ones only after they have processed the
+ *   previous ones.
+ * - A snapshot is taken only between two changes and outside of a transaction, so that it matches
+ *   one offset of the log.
  */
 import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
 import { type MetadataChange, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
@@ -18,7 +21,12 @@ import type { QuorumDriver } from '../quorum/quorum-driver.ts';
 import type { MetadataListener, BeforeChangeHook } from './controller.ts';
 import { readSnapshot } from './metadata-snapshot.ts';
 import { MetadataSnapshots, type SnapshotRules } from './metadata-snapshots.ts';
-import { mergeElectionChunks, type DecodedLogChunk, type MetadataState, decodeLogChunk } from './metadata-state.ts';
+import {
+  mergeElectionChunks,
+  type DecodedLogChunk,
+  type MetadataState,
+  decodeLogChunk,
+} from './metadata-state.ts';
 
 /** Tells an operation of this node's controller whether its records are committed. */
 export type SettleCallback = (failure?: Error) => void;
@@ -27,7 +35,10 @@ interface PendingEntry {
   /** Undefined if an operation appended nothing and only waits for the earlier ones. */
   readonly chunk: DecodedLogChunk | undefined;
   readonly endOffset: number;
-  /** The changes that the records make to `latestImage`. Undefined until all records have reached it. */
+  /**
+   * The changes that the records make to `latestImage`. Undefined until all records have reached
+   * it.
+   */
   upcomingChanges: readonly MetadataChange[] | undefined;
   readonly settle: SettleCallback | undefined;
 }
@@ -100,9 +111,16 @@ export class MetadataPublisher {
     this.#snapshots.start();
   }
 
-  /** Applies the next records of the log to `latestImage`. `settle` is called after the listeners. */
+  /**
+   * Applies the next records of the log to `latestImage`. `settle` is called after the listeners.
+   */
   *add(chunk: DecodedLogChunk, settle?: SettleCallback): StepwiseTask {
-    const entry: PendingEntry = { chunk, endOffset: chunk.lastOffset + 1, upcomingChanges: undefined, settle };
+    const entry: PendingEntry = {
+      chunk,
+      endOffset: chunk.lastOffset + 1,
+      upcomingChanges: undefined,
+      settle,
+    };
     this.#pendingEntries.push(entry);
     this.#nextOffset = entry.endOffset;
     const upcomingChanges = yield* this.#options.state.append(chunk);
@@ -110,22 +128,36 @@ export class MetadataPublisher {
     this.#options.quorum.conditions.check();
   }
 
-  /** Adds a control batch that this node has appended as leader, unless earlier records are missing in `latestImage`. */
+  /**
+   * Adds a control batch that this node has appended as leader, unless earlier records are missing
+   * in `latestImage`.
+   */
   addControlBatch(batch: RecordBatch): void {
-    if (batch.baseOffset === this.#nextOffset) runToCompletion(this.add(runToCompletion(decodeLogChunk(batch, 0))));
+    if (batch.baseOffset === this.#nextOffset) {
+      runToCompletion(this.add(runToCompletion(decodeLogChunk(batch, 0))));
+    }
   }
 
   /** Calls `settle` after all operations so far. */
   settleAfterPending(settle: SettleCallback): void {
     const areAllSettled =
-      this.#delayedPublication?.endOffset === this.#nextOffset && !this.#delayedPublication.delay.hasElapsed();
+      this.#delayedPublication?.endOffset === this.#nextOffset &&
+      !this.#delayedPublication.delay.hasElapsed();
     if (this.#isIdle || areAllSettled) return settle();
-    this.#pendingEntries.push({ chunk: undefined, endOffset: this.#nextOffset, upcomingChanges: [], settle });
+    this.#pendingEntries.push({
+      chunk: undefined,
+      endOffset: this.#nextOffset,
+      upcomingChanges: [],
+      settle,
+    });
     this.settleEarly();
     this.#options.quorum.conditions.check();
   }
 
-  /** With other voters, the controller serves the whole cluster. Its replies must not wait while this node's broker starts. */
+  /**
+   * With other voters, the controller serves the whole cluster. Its replies must not wait while
+   * this node's broker starts.
+   */
   settleEarly(): void {
     if (this.#options.quorum.isOnlyVoter) return;
     for (const entry of this.#pendingEntries) {
@@ -134,15 +166,21 @@ export class MetadataPublisher {
     }
   }
 
-  /** Call it when this node is no longer the leader. Records that the next leader commits are then read from the log. */
+  /**
+   * Call it when this node is no longer the leader. Records that the next leader commits are then
+   * read from the log.
+   */
   dropUncommitted(failure: Error): void {
     const { state } = this.#options;
     const index = this.#pendingEntries.findIndex((entry) => !this.#isCommitted(entry));
     if (index < 0) return;
     for (const { settle } of this.#pendingEntries.splice(index)) settle?.(failure);
     state.rewind();
-    for (const entry of this.#pendingEntries)
-      if (entry.chunk !== undefined) entry.upcomingChanges = runToCompletion(state.append(entry.chunk));
+    for (const entry of this.#pendingEntries) {
+      if (entry.chunk !== undefined) {
+        entry.upcomingChanges = runToCompletion(state.append(entry.chunk));
+      }
+    }
     this.#nextOffset = state.latestImage.offset + 1;
   }
 
@@ -175,7 +213,9 @@ export class MetadataPublisher {
   /** Resolves with false if the node has stopped. */
   async #waitUntil(isMet: () => boolean): Promise<boolean> {
     const { quorum } = this.#options;
-    while (!quorum.isStopped && !isMet()) await quorum.conditions.waitUntil(() => quorum.isStopped || isMet());
+    while (!quorum.isStopped && !isMet()) {
+      await quorum.conditions.waitUntil(() => quorum.isStopped || isMet());
+    }
     return !quorum.isStopped;
   }
 
@@ -185,7 +225,8 @@ export class MetadataPublisher {
     while (await this.#waitUntil(() => this.#nextOffset < quorum.state.highWatermark)) {
       const slicer = new ClockTimeSlicer(clock);
       for (const chunk of await runInSlices(mergeElectionChunks(await this.#read()), slicer)) {
-        // A new leader needs `latestImage` at once. Otherwise the preparations get an image without later changes.
+        // A new leader needs `latestImage` at once. Otherwise the preparations get an image without
+        // later changes.
         if (!(await this.#waitUntil(() => this.#isIdle || quorum.isLeader))) return;
         await runInSlices(this.add(chunk), slicer);
         if (slicer.shouldYield()) await slicer.yieldToEventLoop();
@@ -194,7 +235,9 @@ export class MetadataPublisher {
     }
   }
 
-  /** Returns the next batches, or the snapshot that has replaced them, for decoding in their order. */
+  /**
+   * Returns the next batches, or the snapshot that has replaced them, for decoding in their order.
+   */
   async #read(): Promise<readonly StepwiseTask<DecodedLogChunk>[]> {
     const { quorum, state } = this.#options;
     const { log } = quorum;
@@ -203,22 +246,30 @@ export class MetadataPublisher {
     const batches = parseBatches(Buffer.concat([borrowedBuffers].flat()));
     if (batches.length > 0) return batches.map((batch) => decodeLogChunk(batch, fromOffset));
     const { snapshot: id } = log;
-    if (id === undefined || id.endOffset <= fromOffset)
+    if (id === undefined || id.endOffset <= fromOffset) {
       throw new Error(`${log.log.directory} lacks the committed offset ${fromOffset}`);
+    }
     return [state.diffToSnapshot(readSnapshot(log.files, log.log.directory, id), id)];
   }
 
   async #runPublishLoop(): Promise<void> {
     const { quorum, state } = this.#options;
-    const isReady = (): boolean => this.#freezeCount === 0 && this.#isPublishable(this.#pendingEntries[0]);
+    const isReady = (): boolean =>
+      this.#freezeCount === 0 && this.#isPublishable(this.#pendingEntries[0]);
     while (await this.#waitUntil(() => isReady() || this.#isSnapshotDue)) {
       if (isReady()) await this.#publishGroup(this.#collectNextGroup());
       if (!this.#isSnapshotDue || quorum.isStopped) continue;
       this.#isSnapshotDue = false;
       if (state.isCommittedInTransaction) continue;
-      if (quorum.isOnlyVoter) await this.#takeSnapshot();
+      if (quorum.isOnlyVoter) {
+        await this.#takeSnapshot();
+      }
       // A sync that hangs must not stop the controller of a cluster.
-      else await new Promise<void>((resolve) => quorum.track(this.#takeSnapshot(resolve).finally(resolve)));
+      else {
+        await new Promise<void>((resolve) =>
+          quorum.track(this.#takeSnapshot(resolve).finally(resolve)),
+        );
+      }
     }
   }
 
@@ -251,22 +302,32 @@ export class MetadataPublisher {
     const { state, quorum } = this.#options;
     this.#isPublishing = true;
     const upcomingChanges = group.flatMap((entry) => entry.upcomingChanges ?? []);
-    if (upcomingChanges.length > 0 && this.beforeChangeHooks.length > 0) await this.#prepare(group, upcomingChanges);
+    if (upcomingChanges.length > 0 && this.beforeChangeHooks.length > 0) {
+      await this.#prepare(group, upcomingChanges);
+    }
     const delay = this.#options.lateSteps?.delayMetadataPublication(upcomingChanges);
     if (delay !== undefined) await this.#settleThenDelay(delay, group);
-    while (this.#freezeCount > 0 && !quorum.isStopped) await this.#waitUntil(() => this.#freezeCount === 0);
+    while (this.#freezeCount > 0 && !quorum.isStopped) {
+      await this.#waitUntil(() => this.#freezeCount === 0);
+    }
     if (quorum.isStopped) return;
     this.#pendingEntries.splice(0, group.length);
     try {
       const changes = new MetadataChanges();
-      for (const { chunk } of group) if (chunk !== undefined) this.#commit(chunk, changes);
-      if (changes.list.length > 0) for (const listener of this.listeners) await listener(changes.list);
+      for (const { chunk } of group) {
+        if (chunk !== undefined) this.#commit(chunk, changes);
+      }
+      if (changes.list.length > 0) {
+        for (const listener of this.listeners) await listener(changes.list);
+      }
     } catch (error) {
       quorum.fail(error);
     }
     this.#appliedOffset = state.committedImage.offset + 1;
     this.#isPublishing = false;
-    for (const { settle } of group) settle?.(quorum.isOnlyVoter && quorum.isStopped ? quorum.failure : undefined);
+    for (const { settle } of group) {
+      settle?.(quorum.isOnlyVoter && quorum.isStopped ? quorum.failure : undefined);
+    }
     this.#checkSnapshotDue();
   }
 
@@ -275,18 +336,28 @@ export class MetadataPublisher {
     const { quorum } = this.#options;
     const endOffset = group.at(-1)?.endOffset ?? 0;
     this.#delayedPublication = { delay, endOffset };
-    void this.#waitUntil(() => delay.hasElapsed() || quorum.state.highWatermark > endOffset).then(() => delay.end());
+    void this.#waitUntil(() => delay.hasElapsed() || quorum.state.highWatermark > endOffset).then(
+      () => delay.end(),
+    );
     for (const { settle } of group) settle?.();
     await delay.whenElapsed;
     this.#delayedPublication = undefined;
   }
 
-  async #prepare(group: readonly PendingEntry[], upcomingChanges: readonly MetadataChange[]): Promise<void> {
+  async #prepare(
+    group: readonly PendingEntry[],
+    upcomingChanges: readonly MetadataChange[],
+  ): Promise<void> {
     const { state, quorum, clock } = this.#options;
     let preview = { changes: upcomingChanges, image: state.latestImage };
-    // New logs must not get the partitions or configs of later records, which another leader may replace.
-    if (quorum.isLeader && !quorum.isOnlyVoter && upcomingChanges.some(addsPartitions))
-      preview = await runInSlices(state.preview(group.flatMap(({ chunk }) => chunk ?? [])), new ClockTimeSlicer(clock));
+    // New logs must not get the partitions or configs of later records, which another leader may
+    // replace.
+    if (quorum.isLeader && !quorum.isOnlyVoter && upcomingChanges.some(addsPartitions)) {
+      preview = await runInSlices(
+        state.preview(group.flatMap(({ chunk }) => chunk ?? [])),
+        new ClockTimeSlicer(clock),
+      );
+    }
     for (const prepare of this.beforeChangeHooks) await prepare(preview.changes, preview.image);
   }
 
@@ -296,12 +367,16 @@ export class MetadataPublisher {
   }
 }
 
-const addsPartitions = ({ kind }: MetadataChange): boolean => kind === 'topicCreated' || kind === 'partitionsAdded';
+const addsPartitions = ({ kind }: MetadataChange): boolean =>
+  kind === 'topicCreated' || kind === 'partitionsAdded';
 
 /**
- * Listeners have to see a topic before its deletion, and a new topic of the same name can be prepared only afterwards. The
- * parts from other leaders may be far apart in time, so each is a change of its own.
+ * Listeners have to see a topic before its deletion, and a new topic of the same name can be
+ * prepared only afterwards. The parts from other leaders may be far apart in time, so each is a
+ * change of its own.
  */
 function mustPublishAlone({ upcomingChanges = [], settle }: PendingEntry): boolean {
-  return settle === undefined ? upcomingChanges.length > 0 : upcomingChanges.some(({ kind }) => kind === 'topicDeleted');
+  return settle === undefined
+    ? upcomingChanges.length > 0
+    : upcomingChanges.some(({ kind }) => kind === 'topicDeleted');
 }

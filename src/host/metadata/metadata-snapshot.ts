@@ -1,10 +1,10 @@
 /**
- * Reads and writes snapshots of the metadata log (KIP-630). A snapshot is a file `<endOffset>-<epoch>.checkpoint`, with 20 and 10
- * digits, which starts with a header record and ends with a footer record. It replaces all records before endOffset; its own
- * offsets start at 0.
+ * Reads and writes snapshots of the metadata log (KIP-630). A snapshot is a file
+ * `<endOffset>-<epoch>.checkpoint`, with 20 and 10 digits, which starts with a header record and
+ * ends with a footer record. It replaces all records before endOffset; its own offsets start at 0.
  *
- * The snapshot with endOffset 0 is the bootstrap checkpoint: formatting the directory writes it, and the first leader copies it
- * into the log.
+ * The snapshot with endOffset 0 is the bootstrap checkpoint: formatting the directory writes it,
+ * and the first leader copies it into the log.
  */
 import { readBatchSize, MIN_BATCH_BYTES } from '../../log/batch-header.ts';
 import type { ControlRecordDraft } from '../../wire/control-record.ts';
@@ -23,7 +23,9 @@ export interface SnapshotId {
 
 const SNAPSHOT_NAME_PATTERN = /^(\d{20})-(\d{10})\.checkpoint$/;
 
-/** Suffixes of a snapshot that is being written, and of one that will be deleted. Neither is loaded. */
+/**
+ * Suffixes of a snapshot that is being written, and of one that will be deleted. Neither is loaded.
+ */
 export const PART_SUFFIX = '.part';
 export const DELETED_SUFFIX = '.deleted';
 /** The same number as in Apache Kafka. */
@@ -51,20 +53,39 @@ export class TruncatedSnapshot extends Error {
   override readonly name = 'TruncatedSnapshot';
 }
 
-/** Includes header and footer. Throws if the snapshot is damaged: TruncatedSnapshot if it is only truncated. */
-export function readSnapshot(files: Files, directory: string, id: SnapshotId, suffix = ''): RecordBatch[] {
+/**
+ * Includes header and footer. Throws if the snapshot is damaged: TruncatedSnapshot if it is only
+ * truncated.
+ */
+export function readSnapshot(
+  files: Files,
+  directory: string,
+  id: SnapshotId,
+  suffix = '',
+): RecordBatch[] {
   const path = `${directory}/${formatSnapshotName(id)}${suffix}`;
   const bytes = files.readFile(path);
   const batches = readValidBatches(bytes);
   const lastBatch = batches.at(-1);
   const endPosition = lastBatch === undefined ? 0 : lastBatch.position + lastBatch.sizeInBytes;
-  if (!isTruncatedAt(bytes, endPosition))
-    throw new Error(formatCorruptionMessage(path, `there is no valid batch at position ${endPosition}`));
+  if (!isTruncatedAt(bytes, endPosition)) {
+    throw new Error(
+      formatCorruptionMessage(path, `there is no valid batch at position ${endPosition}`),
+    );
+  }
   const firstBatch = batches[0];
-  const hasHeader = firstBatch?.isControl === true && decodeControlBatch(firstBatch)[0]?.record.kind === 'SnapshotHeader';
-  if (firstBatch !== undefined && !hasHeader) throw new Error(formatCorruptionMessage(path, 'its header is missing'));
-  const hasFooter = lastBatch?.isControl === true && decodeControlBatch(lastBatch).at(-1)?.record.kind === 'SnapshotFooter';
-  if (!hasFooter || endPosition < bytes.length) throw new TruncatedSnapshot(formatCorruptionMessage(path, 'its end is missing'));
+  const hasHeader =
+    firstBatch?.isControl === true &&
+    decodeControlBatch(firstBatch)[0]?.record.kind === 'SnapshotHeader';
+  if (firstBatch !== undefined && !hasHeader) {
+    throw new Error(formatCorruptionMessage(path, 'its header is missing'));
+  }
+  const hasFooter =
+    lastBatch?.isControl === true &&
+    decodeControlBatch(lastBatch).at(-1)?.record.kind === 'SnapshotFooter';
+  if (!hasFooter || endPosition < bytes.length) {
+    throw new TruncatedSnapshot(formatCorruptionMessage(path, 'its end is missing'));
+  }
   return batches;
 }
 
@@ -100,7 +121,10 @@ export interface SnapshotContents {
   readonly records: Iterable<MetadataRecordDraft>;
 }
 
-/** The file is durable when the promise resolves. `onWritten` is called before its sync. Rejects with StorageFailure. */
+/**
+ * The file is durable when the promise resolves. `onWritten` is called before its sync. Rejects
+ * with StorageFailure.
+ */
 export async function writeSnapshot(
   files: Files,
   directory: string,
@@ -128,7 +152,10 @@ export async function writeSnapshot(
   await files.syncDirectory(directory);
 }
 
-function* generateSnapshotBatches({ id, lastTimestampMs, kraftVersion, voters, records }: SnapshotContents, nowMs: number) {
+function* generateSnapshotBatches(
+  { id, lastTimestampMs, kraftVersion, voters, records }: SnapshotContents,
+  nowMs: number,
+) {
   let baseOffset = 0;
   const getBatchHeader = () => ({ baseOffset, leaderEpoch: id.epoch, nowMs });
   const header: ControlRecordDraft[] = [
@@ -154,7 +181,11 @@ function* generateSnapshotBatches({ id, lastTimestampMs, kraftVersion, voters, r
 }
 
 /** Timestamp of the last record that the snapshot covers; undefined if it has no valid header. */
-export function readSnapshotTimestamp(files: Files, directory: string, id: SnapshotId): number | undefined {
+export function readSnapshotTimestamp(
+  files: Files,
+  directory: string,
+  id: SnapshotId,
+): number | undefined {
   const file = files.open(`${directory}/${formatSnapshotName(id)}`, 'read');
   const bytes = Buffer.alloc(MAX_HEADER_BYTES);
   try {
@@ -164,14 +195,28 @@ export function readSnapshotTimestamp(files: Files, directory: string, id: Snaps
   }
   const size = readBatchSize(bytes, 0);
   const firstBatch = size < 0 || size > MAX_HEADER_BYTES ? undefined : new RecordBatch(bytes, 0);
-  const header = firstBatch?.isValid === true && firstBatch.isControl ? decodeControlBatch(firstBatch)[0]?.record : undefined;
-  return header?.kind === 'SnapshotHeader' ? Number(header.value.lastContainedLogTimestamp) : undefined;
+  const header =
+    firstBatch?.isValid === true && firstBatch.isControl
+      ? decodeControlBatch(firstBatch)[0]?.record
+      : undefined;
+  return header?.kind === 'SnapshotHeader'
+    ? Number(header.value.lastContainedLogTimestamp)
+    : undefined;
 }
 
-/** Removes files of interrupted snapshots and deletions, and snapshots that end before the log starts. */
-export function removeStaleSnapshotFiles(files: Files, directory: string, logStartOffset: number): void {
+/**
+ * Removes files of interrupted snapshots and deletions, and snapshots that end before the log
+ * starts.
+ */
+export function removeStaleSnapshotFiles(
+  files: Files,
+  directory: string,
+  logStartOffset: number,
+): void {
   for (const { name } of files.list(directory)) {
-    if (/\.checkpoint\.(part|deleted)$/.test(name)) removeFileUnlessInUse(files, `${directory}/${name}`);
+    if (/\.checkpoint\.(part|deleted)$/.test(name)) {
+      removeFileUnlessInUse(files, `${directory}/${name}`);
+    }
   }
   for (const id of listSnapshots(files, directory)) {
     if (id.endOffset < logStartOffset) files.remove(`${directory}/${formatSnapshotName(id)}`);

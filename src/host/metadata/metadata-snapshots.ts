@@ -1,12 +1,15 @@
 /**
  * Decides when to take snapshots of the metadata log, and how much history to keep (KIP-630).
  *
- * A snapshot is due after enough bytes, or after enough time if anything was appended. It always ends at the end of a batch.
+ * A snapshot is due after enough bytes, or after enough time if anything was appended. It always
+ * ends at the end of a batch.
  *
- * Old snapshots are deleted when they exceed the retention time, or when the snapshots and the log together exceed the retention
- * size. The log before the oldest remaining snapshot is deleted with them. The newest snapshot always stays.
+ * Old snapshots are deleted when they exceed the retention time, or when the snapshots and the log
+ * together exceed the retention size. The log before the oldest remaining snapshot is deleted with
+ * them. The newest snapshot always stays.
  *
- * Source: Apache Kafka's SnapshotGenerator, KafkaMetadataLog.maybeClean and RaftMetadataLogCleanerManager.
+ * Source: Apache Kafka's SnapshotGenerator, KafkaMetadataLog.maybeClean and
+ * RaftMetadataLogCleanerManager.
  */
 import { JobScheduler } from '../../log/jobs.ts';
 import type { Log } from '../../log/log.ts';
@@ -29,7 +32,9 @@ export interface SnapshotRules {
   readonly maxBytesBetweenSnapshots: number;
   /** metadata.log.max.snapshot.interval.ms; 0 disables snapshots by time. */
   readonly maxIntervalMs: number;
-  /** metadata.max.retention.bytes, for the log and its snapshots together; negative means unlimited. */
+  /**
+   * metadata.max.retention.bytes, for the log and its snapshots together; negative means unlimited.
+   */
   readonly retentionBytes: number;
   /** metadata.max.retention.ms; negative means unlimited. */
   readonly retentionMs: number;
@@ -89,16 +94,23 @@ export class MetadataSnapshots {
 
   get isDue(): boolean {
     const { maxBytesBetweenSnapshots, maxIntervalMs } = this.#options.rules;
-    // A new cluster has no metadata.version, in which records could be written, until its bootstrap records are committed.
-    if (this.#bytesSinceSnapshot === 0 || this.#isWritingSnapshot || this.#options.state.committedImage.features.size === 0)
+    // A new cluster has no metadata.version, in which records could be written, until its bootstrap
+    // records are committed.
+    if (
+      this.#bytesSinceSnapshot === 0 ||
+      this.#isWritingSnapshot ||
+      this.#options.state.committedImage.features.size === 0
+    ) {
       return false;
-    const isIntervalElapsed = maxIntervalMs > 0 && this.#options.clock.monotonic() - this.#lastSnapshotMs >= maxIntervalMs;
+    }
+    const isIntervalElapsed =
+      maxIntervalMs > 0 && this.#options.clock.monotonic() - this.#lastSnapshotMs >= maxIntervalMs;
     return isIntervalElapsed || this.#bytesSinceSnapshot >= maxBytesBetweenSnapshots;
   }
 
   /**
-   * Nothing may be committed until `onWritten` is called or the promise resolves. Undefined if no new snapshot is needed. Rejects
-   * with StorageFailure.
+   * Nothing may be committed until `onWritten` is called or the promise resolves. Undefined if no
+   * new snapshot is needed. Rejects with StorageFailure.
    */
   async takeSnapshot(onWritten?: () => void): Promise<SnapshotId | undefined> {
     const { files, clock, log, state } = this.#options;
@@ -133,19 +145,25 @@ export class MetadataSnapshots {
     const { files, clock, log, rules } = this.#options;
     const { directory } = log;
     const snapshotIds = listSnapshots(files, directory);
-    // The newest snapshot always stays. Followers are offered a new one only after its sync, and need the log until then.
+    // The newest snapshot always stays. Followers are offered a new one only after its sync, and
+    // need the log until then.
     if (snapshotIds.length < 2 || this.#isWritingSnapshot) return;
     const sizes = new Map<SnapshotId, number>();
-    for (const id of snapshotIds) sizes.set(id, files.stat(`${directory}/${formatSnapshotName(id)}`)?.size ?? 0);
+    for (const id of snapshotIds) {
+      sizes.set(id, files.stat(`${directory}/${formatSnapshotName(id)}`)?.size ?? 0);
+    }
     let snapshotBytes = 0;
     for (const size of sizes.values()) snapshotBytes += size;
     this.#deleteWhile([...sizes.keys()], (id) => {
-      if (rules.retentionBytes < 0 || log.sizeInBytes + snapshotBytes <= rules.retentionBytes) return false;
+      if (rules.retentionBytes < 0 || log.sizeInBytes + snapshotBytes <= rules.retentionBytes) {
+        return false;
+      }
       snapshotBytes -= sizes.get(id) ?? 0;
       return true;
     });
     this.#deleteWhile(listSnapshots(files, directory), (id) => {
-      const timestamp = rules.retentionMs < 0 ? undefined : readSnapshotTimestamp(files, directory, id);
+      const timestamp =
+        rules.retentionMs < 0 ? undefined : readSnapshotTimestamp(files, directory, id);
       return timestamp !== undefined && clock.now() - timestamp > rules.retentionMs;
     });
   }
@@ -155,7 +173,13 @@ export class MetadataSnapshots {
     for (const [index, id] of ids.entries()) {
       const nextId = ids[index + 1];
       // A snapshot that a follower has just fetched replaces the log a moment later.
-      if (nextId === undefined || nextId.endOffset > this.#options.log.highWatermark || !mayDelete(id)) return;
+      if (
+        nextId === undefined ||
+        nextId.endOffset > this.#options.log.highWatermark ||
+        !mayDelete(id)
+      ) {
+        return;
+      }
       this.#deleteBefore(nextId, ids.slice(0, index + 1));
     }
   }

@@ -1,8 +1,9 @@
 /**
  * State replayed from the metadata log: two images, and the committed control records.
  *
- * `committedImage` includes only committed records, and handlers read it. `latestImage` includes these and later ones: the controller
- * decides on it. Both images share the contents of the records.
+ * `committedImage` includes only committed records, and handlers read it. `latestImage` includes
+ * these and later ones: the controller decides on it. Both images share the contents of the
+ * records.
  */
 import { runToCompletion, forEachStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
 import { diffImages } from '../../machine/metadata/image-difference.ts';
@@ -11,12 +12,23 @@ import { type MetadataChange, MetadataChanges } from '../../machine/metadata/met
 import { MetadataReplay } from '../../machine/metadata/replay.ts';
 import type { ControlRecord } from '../../wire/control-record.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
-import { type MetadataRecord, readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-record.ts';
+import {
+  type MetadataRecord,
+  readMetadataRecord,
+  writeMetadataRecord,
+} from '../../wire/metadata-record.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { decodeControlBatch, decodeMetadataBatchStepwise, type RecordWithOffset } from './metadata-batch.ts';
+import {
+  decodeControlBatch,
+  decodeMetadataBatchStepwise,
+  type RecordWithOffset,
+} from './metadata-batch.ts';
 import type { SnapshotId } from './metadata-snapshot.ts';
 
-/** Decoded records that change an image together: those of batches or an operation, or those that lead to a snapshot. */
+/**
+ * Decoded records that change an image together: those of batches or an operation, or those that
+ * lead to a snapshot.
+ */
 export interface DecodedLogChunk {
   readonly records: readonly MetadataRecord[];
   readonly controlRecords: readonly ControlRecord[];
@@ -29,7 +41,10 @@ export interface DecodedLogChunk {
 }
 
 /** Decodes a batch from offset `fromOffset` on. */
-export function* decodeLogChunk(batch: RecordBatch, fromOffset: number): StepwiseTask<DecodedLogChunk> {
+export function* decodeLogChunk(
+  batch: RecordBatch,
+  fromOffset: number,
+): StepwiseTask<DecodedLogChunk> {
   const { lastOffset, partitionLeaderEpoch: epoch, maxTimestamp: timestampMs, sizeInBytes } = batch;
   const selectRecords = <R>(entries: readonly RecordWithOffset<R>[]): R[] =>
     entries.filter(({ offset }) => offset >= fromOffset).map(({ record }) => record);
@@ -39,8 +54,9 @@ export function* decodeLogChunk(batch: RecordBatch, fromOffset: number): Stepwis
 }
 
 /**
- * Decodes parts, and joins neighbours that only fence or unfence brokers, and change leaders or ISRs. A broker that catches up
- * would otherwise send its clients to each former leader in turn. Apache Kafka publishes one image for all batches of a read.
+ * Decodes parts, and joins neighbours that only fence or unfence brokers, and change leaders or
+ * ISRs. A broker that catches up would otherwise send its clients to each former leader in turn.
+ * Apache Kafka publishes one image for all batches of a read.
  */
 export function* mergeElectionChunks(
   decoders: readonly StepwiseTask<DecodedLogChunk>[],
@@ -69,7 +85,9 @@ const ELECTION_RECORD_KINDS: ReadonlySet<MetadataRecord['kind']> = new Set([
 ]);
 
 function belongsToElection({ kind, value }: MetadataRecord): boolean {
-  if (kind === 'PartitionChangeRecord') return value.replicas === null && value.directories === null;
+  if (kind === 'PartitionChangeRecord') {
+    return value.replicas === null && value.directories === null;
+  }
   return ELECTION_RECORD_KINDS.has(kind);
 }
 
@@ -115,7 +133,12 @@ export class MetadataState {
   }
 
   /** Changes `latestImage`. */
-  *append({ records, lastOffset, epoch, isSnapshot }: DecodedLogChunk): StepwiseTask<readonly MetadataChange[]> {
+  *append({
+    records,
+    lastOffset,
+    epoch,
+    isSnapshot,
+  }: DecodedLogChunk): StepwiseTask<readonly MetadataChange[]> {
     const { latestImage } = this;
     if (isSnapshot === true) this.#latestReplay = new MetadataReplay(latestImage);
     latestImage.offset = lastOffset;
@@ -142,7 +165,9 @@ export class MetadataState {
   }
 
   /** What these parts will make of `committedImage`, in an image of its own. */
-  *preview(chunks: readonly DecodedLogChunk[]): StepwiseTask<{ changes: readonly MetadataChange[]; image: MetadataImage }> {
+  *preview(
+    chunks: readonly DecodedLogChunk[],
+  ): StepwiseTask<{ changes: readonly MetadataChange[]; image: MetadataImage }> {
     let replay = this.#committedReplay.copy();
     const changes = new MetadataChanges();
     for (const { records, isSnapshot } of chunks) {
@@ -158,7 +183,10 @@ export class MetadataState {
   }
 
   /** The records that lead from `latestImage` to a snapshot. */
-  *diffToSnapshot(batches: readonly RecordBatch[], { endOffset, epoch }: SnapshotId): StepwiseTask<DecodedLogChunk> {
+  *diffToSnapshot(
+    batches: readonly RecordBatch[],
+    { endOffset, epoch }: SnapshotId,
+  ): StepwiseTask<DecodedLogChunk> {
     const snapshotReplay = new MetadataReplay(new MetadataImage());
     const controlRecords: ControlRecord[] = [];
     let timestampMs = 0;
@@ -170,14 +198,32 @@ export class MetadataState {
     }
     const records: MetadataRecord[] = [];
     const drafts = diffImages(this.latestImage, snapshotReplay.image);
-    yield* forEachStepwise(drafts, (draft) => records.push(readMetadataRecord(writeMetadataRecord(draft, 0))));
-    return { records, controlRecords, lastOffset: endOffset - 1, epoch, timestampMs, sizeInBytes: 0, isSnapshot: true };
+    yield* forEachStepwise(drafts, (draft) =>
+      records.push(readMetadataRecord(writeMetadataRecord(draft, 0))),
+    );
+    return {
+      records,
+      controlRecords,
+      lastOffset: endOffset - 1,
+      epoch,
+      timestampMs,
+      sizeInBytes: 0,
+      isSnapshot: true,
+    };
   }
 }
 
-/** Omits the records of a bootstrap checkpoint, because the first leader copies them into the log. */
-export function loadSnapshot(state: MetadataState, batches: readonly RecordBatch[], { endOffset, epoch }: SnapshotId): void {
-  for (const batch of batches) if (endOffset > 0 || batch.isControl) state.load(batch, 0);
+/**
+ * Omits the records of a bootstrap checkpoint, because the first leader copies them into the log.
+ */
+export function loadSnapshot(
+  state: MetadataState,
+  batches: readonly RecordBatch[],
+  { endOffset, epoch }: SnapshotId,
+): void {
+  for (const batch of batches) {
+    if (endOffset > 0 || batch.isControl) state.load(batch, 0);
+  }
   for (const image of [state.latestImage, state.committedImage]) {
     image.offset = endOffset - 1;
     image.epoch = epoch;

@@ -1,8 +1,19 @@
-/** Moves a stopped cluster's metadata to new voters, as one snapshot for the directories of all nodes (KIP-630, KIP-853). */
+/**
+ * Moves a stopped cluster's metadata to new voters, as one snapshot for the directories of all
+ * nodes (KIP-630, KIP-853).
+ */
 import { dirname } from 'node:path';
-import { formatMetaProperties, META_PROPERTIES_FILE, type MetaProperties } from '../../log/meta-properties.ts';
+import {
+  formatMetaProperties,
+  META_PROPERTIES_FILE,
+  type MetaProperties,
+} from '../../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
-import { LOG_SUFFIX, parseOffsetFromFileName, formatOffsetPrefix } from '../../log/segment-names.ts';
+import {
+  LOG_SUFFIX,
+  parseOffsetFromFileName,
+  formatOffsetPrefix,
+} from '../../log/segment-names.ts';
 import { generateImageRecords } from '../../machine/metadata/image-records.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -23,11 +34,16 @@ export interface MetadataCopy {
   readonly id: SnapshotId;
 }
 
-/** Reads the metadata log in `directory`, up to the first damaged batch. Throws if records are missing. */
+/**
+ * Reads the metadata log in `directory`, up to the first damaged batch. Throws if records are
+ * missing.
+ */
 export function readMetadataCopy(files: Files, directory: string): MetadataCopy {
   const state = new MetadataState();
   const newestSnapshotId = listSnapshots(files, directory).at(-1);
-  if (newestSnapshotId !== undefined) loadSnapshot(state, readSnapshot(files, directory, newestSnapshotId), newestSnapshotId);
+  if (newestSnapshotId !== undefined) {
+    loadSnapshot(state, readSnapshot(files, directory, newestSnapshotId), newestSnapshotId);
+  }
   let endOffset = newestSnapshotId?.endOffset ?? 0;
   const segments = files
     .list(directory)
@@ -35,13 +51,18 @@ export function readMetadataCopy(files: Files, directory: string): MetadataCopy 
   for (const { name } of segments.sort((a, b) => (a.name < b.name ? -1 : 1))) {
     for (const batch of readValidBatches(files.readFile(`${directory}/${name}`))) {
       if (batch.lastOffset < endOffset) continue;
-      if (batch.baseOffset > endOffset)
-        throw new Error(`${directory} has no records from offset ${endOffset} to ${batch.baseOffset}; use another copy`);
+      if (batch.baseOffset > endOffset) {
+        throw new Error(
+          `${directory} has no records from offset ${endOffset} to ${batch.baseOffset}; use another copy`,
+        );
+      }
       state.load(batch, endOffset);
       endOffset = batch.lastOffset + 1;
     }
   }
-  if (endOffset === 0) throw new Error(`${directory} has no metadata; give the directory of a node that has run`);
+  if (endOffset === 0) {
+    throw new Error(`${directory} has no metadata; give the directory of a node that has run`);
+  }
   return { state, id: { endOffset, epoch: state.committedImage.epoch } };
 }
 
@@ -62,8 +83,9 @@ export async function formatControllerDirectory(
 }
 
 /**
- * Replaces the metadata in a directory. An old voter that starts from this directory finds that it is no longer a voter, and does
- * not become leader. The old files are deleted last, so that a crash leaves either the old or the new metadata.
+ * Replaces the metadata in a directory. An old voter that starts from this directory finds that it
+ * is no longer a voter, and does not become leader. The old files are deleted last, so that a crash
+ * leaves either the old or the new metadata.
  */
 export async function replaceMetadata(
   files: Files,
@@ -81,7 +103,9 @@ export async function replaceMetadata(
     `${formatOffsetPrefix(copy.id.endOffset)}${LOG_SUFFIX}`,
     'partition.metadata',
   ]);
-  for (const { name } of oldFiles) if (!retainedNames.has(name)) files.remove(`${directory}/${name}`);
+  for (const { name } of oldFiles) {
+    if (!retainedNames.has(name)) files.remove(`${directory}/${name}`);
+  }
   await files.syncDirectory(directory);
 }
 
@@ -93,13 +117,23 @@ async function writeMetadata(
   nowMs: number,
 ): Promise<void> {
   const records = withoutControllers(generateImageRecords(state.committedImage));
-  const contents = { id, lastTimestampMs: state.committedTimestampMs, kraftVersion: 1, voters, records };
+  const contents = {
+    id,
+    lastTimestampMs: state.committedTimestampMs,
+    kraftVersion: 1,
+    voters,
+    records,
+  };
   await writeSnapshot(files, directory, contents, nowMs);
   // Creates an empty log that starts at the end of the snapshot.
   files.open(`${directory}/${formatOffsetPrefix(id.endOffset)}${LOG_SUFFIX}`, 'create').close();
 }
 
 /** Omits the registrations of controllers, because new controllers register themselves. */
-function* withoutControllers(records: Iterable<MetadataRecordDraft>): Iterable<MetadataRecordDraft> {
-  for (const record of records) if (record.kind !== 'RegisterControllerRecord') yield record;
+function* withoutControllers(
+  records: Iterable<MetadataRecordDraft>,
+): Iterable<MetadataRecordDraft> {
+  for (const record of records) {
+    if (record.kind !== 'RegisterControllerRecord') yield record;
+  }
 }

@@ -1,4 +1,7 @@
-/** Connects a node's metadata log to the other nodes of its quorum. A node that is the only voter does not load this file. */
+/**
+ * Connects a node's metadata log to the other nodes of its quorum. A node that is the only voter
+ * does not load this file.
+ */
 import { toFeatureRangeList, type ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
 import { supportsControllerRegistration } from '../../machine/metadata/record-versions.ts';
@@ -9,12 +12,21 @@ import { type QuorumConnectionOptions, QuorumNetwork } from '../quorum/quorum-ne
 import { ControllerChannel } from './controller-channel.ts';
 import type { MetadataLog } from './metadata-log.ts';
 
-/** The pause before a controller repeats its registration, unless the registration appears in its image. */
+/**
+ * The pause before a controller repeats its registration, unless the registration appears in its
+ * image.
+ */
 const REGISTRATION_RETRY_MS = 100;
 const REGISTRATION_TIMEOUT_MS = 5000;
 
-/** Starts to fetch and to vote, until the log is stopped. Returns a channel to the leader, which may be this node. */
-export function joinQuorum({ quorum }: MetadataLog, connections: QuorumConnectionOptions): ControllerChannel {
+/**
+ * Starts to fetch and to vote, until the log is stopped. Returns a channel to the leader, which may
+ * be this node.
+ */
+export function joinQuorum(
+  { quorum }: MetadataLog,
+  connections: QuorumConnectionOptions,
+): ControllerChannel {
   const channel = new ControllerChannel(connections);
   QuorumNetwork.getOrCreate(quorum).join(connections);
   void trackLeaderAddress(quorum, channel);
@@ -27,7 +39,11 @@ async function trackLeaderAddress(quorum: QuorumDriver, channel: ControllerChann
     channel.setLeader(knownAddress);
     await quorum.conditions.waitUntil(() => {
       const currentAddress = quorum.leaderAddress;
-      return quorum.isStopped || currentAddress?.host !== knownAddress?.host || currentAddress?.port !== knownAddress?.port;
+      return (
+        quorum.isStopped ||
+        currentAddress?.host !== knownAddress?.host ||
+        currentAddress?.port !== knownAddress?.port
+      );
     });
   }
   channel.stop();
@@ -62,11 +78,16 @@ async function keepRegistered(
   };
   const isStopped = (): boolean => quorum.isStopped || channel.isStopped;
   const isUnregistered = (): boolean =>
-    supportsControllerRegistration(image) && image.controllers.get(controllerId)?.incarnationId !== incarnationId;
+    supportsControllerRegistration(image) &&
+    image.controllers.get(controllerId)?.incarnationId !== incarnationId;
   for (;;) {
-    await quorum.conditions.waitUntil(() => isStopped() || (isUnregistered() && quorum.leaderAddress !== undefined));
+    await quorum.conditions.waitUntil(
+      () => isStopped() || (isUnregistered() && quorum.leaderAddress !== undefined),
+    );
     if (isStopped()) return;
-    const response = await channel.requestFromLeader((peer) => peer.request('controllerRegistration', request));
+    const response = await channel.requestFromLeader((peer) =>
+      peer.request('controllerRegistration', request),
+    );
     const isRetriable = response === undefined || response.errorCode === ErrorCode.NOT_CONTROLLER;
     await quorum.conditions.waitUntil(
       () => isStopped() || !isUnregistered(),

@@ -7,15 +7,29 @@ import type { VotersRecordVoter } from '../../wire/generated/records/voters-reco
 export type ControllerEndpoint = Endpoint;
 
 /** A voter with the levels of kraft.version that Blumfeld supports. */
-export function createVoter(id: number, directoryId: string, endpoints: readonly Endpoint[]): Voter {
+export function createVoter(
+  id: number,
+  directoryId: string,
+  endpoints: readonly Endpoint[],
+): Voter {
   return { id, directoryId, endpoints, minVersion: 0, maxVersion: 1 };
 }
 
-export function createSoleVoterRecord(nodeId: number, directoryId: string, endpoint: ControllerEndpoint): VotersRecordVoter {
+export function createSoleVoterRecord(
+  nodeId: number,
+  directoryId: string,
+  endpoint: ControllerEndpoint,
+): VotersRecordVoter {
   return voterToRecord(createVoter(nodeId, directoryId, [endpoint]));
 }
 
-export function voterToRecord({ id, directoryId, endpoints, minVersion, maxVersion }: Voter): VotersRecordVoter {
+export function voterToRecord({
+  id,
+  directoryId,
+  endpoints,
+  minVersion,
+  maxVersion,
+}: Voter): VotersRecordVoter {
   return {
     voterId: id,
     voterDirectoryId: directoryId,
@@ -24,7 +38,12 @@ export function voterToRecord({ id, directoryId, endpoints, minVersion, maxVersi
   };
 }
 
-export function voterFromRecord({ voterId, voterDirectoryId, endpoints, kRaftVersionFeature }: VotersRecordVoter): Voter {
+export function voterFromRecord({
+  voterId,
+  voterDirectoryId,
+  endpoints,
+  kRaftVersionFeature,
+}: VotersRecordVoter): Voter {
   const { minSupportedVersion: minVersion, maxSupportedVersion: maxVersion } = kRaftVersionFeature;
   return { id: voterId, directoryId: voterDirectoryId, endpoints, minVersion, maxVersion };
 }
@@ -35,10 +54,16 @@ export function buildLeaderChangeRecord(
   voterIds: readonly number[],
   grantingIds: readonly number[],
 ): ControlRecordDraft {
-  const toSortedVoters = (ids: readonly number[]) => ids.toSorted((a, b) => a - b).map((voterId) => ({ voterId }));
+  const toSortedVoters = (ids: readonly number[]) =>
+    ids.toSorted((a, b) => a - b).map((voterId) => ({ voterId }));
   return {
     kind: 'LeaderChange',
-    value: { version: 0, leaderId, voters: toSortedVoters(voterIds), grantingVoters: toSortedVoters(grantingIds) },
+    value: {
+      version: 0,
+      leaderId,
+      voters: toSortedVoters(voterIds),
+      grantingVoters: toSortedVoters(grantingIds),
+    },
   };
 }
 
@@ -48,5 +73,8 @@ export function buildVotersRecord(voters: readonly Voter[]): ControlRecordDraft 
 
 /** Makes the quorum dynamic: its voters are stored in the log. */
 export function buildDynamicQuorumRecords(voters: readonly Voter[]): readonly ControlRecordDraft[] {
-  return [{ kind: 'KRaftVersion', value: { version: 0, kRaftVersion: 1 } }, buildVotersRecord(voters)];
+  return [
+    { kind: 'KRaftVersion', value: { version: 0, kRaftVersion: 1 } },
+    buildVotersRecord(voters),
+  ];
 }

@@ -1,14 +1,20 @@
 /**
- * Sends a broker's requests to the controller of its cluster (KIP-500, KIP-590). The broker sends its own requests directly. It
- * forwards clients' requests in an Envelope, with the client's principal and address.
+ * Sends a broker's requests to the controller of its cluster (KIP-500, KIP-590). The broker sends
+ * its own requests directly. It forwards clients' requests in an Envelope, with the client's
+ * principal and address.
  *
- * The response to a forwarded request may arrive before this broker has applied the change, as in Apache Kafka.
+ * The response to a forwarded request may arrive before this broker has applied the change, as in
+ * Apache Kafka.
  *
- * Some decisions are final, such as the start offset of a share group. Before such a decision, `upToDate` waits until this
- * broker's metadata contains every change that the controller has committed.
+ * Some decisions are final, such as the start offset of a share group. Before such a decision,
+ * `upToDate` waits until this broker's metadata contains every change that the controller has
+ * committed.
  */
 import { appendToMultiMap, getOrAdd } from '../../basics/map-entries.ts';
-import type { ControllerOperation, ControllerOperations } from '../../machine/metadata/controller.ts';
+import type {
+  ControllerOperation,
+  ControllerOperations,
+} from '../../machine/metadata/controller.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import type { AlterPartitionResponse } from '../../wire/generated/alter-partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -35,18 +41,27 @@ import type { ControllerChannel } from './controller-channel.ts';
 import type { MetadataLog } from './metadata-log.ts';
 
 export interface RemoteControllerOptions {
-  /** This node's copy of the metadata log. If the node is also a voter, the controller may be this node. */
+  /**
+   * This node's copy of the metadata log. If the node is also a voter, the controller may be this
+   * node.
+   */
   readonly metadata: MetadataLog;
   readonly channel: ControllerChannel;
   readonly clock: Clock;
   brokerEpoch(): number;
   readonly timeoutMs: number;
   outageReason(): string | undefined;
-  /** Whether the creation of a topic waits until this broker knows the topic. Apache Kafka does not wait. Default: true. */
+  /**
+   * Whether the creation of a topic waits until this broker knows the topic. Apache Kafka does not
+   * wait. Default: true.
+   */
   awaitsTopics?(confirmedTopics: readonly string[]): boolean;
 }
 
-/** Even during an outage a request waits for this time, since the missing controllers may have just started. */
+/**
+ * Even during an outage a request waits for this time, since the missing controllers may have just
+ * started.
+ */
 const MIN_WAIT_MS = 2000;
 const OUTAGE_POLL_INTERVAL_MS = 100;
 
@@ -85,29 +100,46 @@ export class RemoteController implements Controller, Metadata {
     request: ControllerOperations[K]['request'],
   ): Promise<ControllerOperations[K]['reply']> {
     const send = this.#senderByOperation[operation];
-    if (send === undefined)
+    if (send === undefined) {
       return Promise.reject(
-        new ControllerUnavailable(`a broker does not send ${operation} to its controller`, ErrorCode.NOT_CONTROLLER),
+        new ControllerUnavailable(
+          `a broker does not send ${operation} to its controller`,
+          ErrorCode.NOT_CONTROLLER,
+        ),
       );
+    }
     return send(request);
   }
 
   /** Resolves with undefined, after a delay, if no active controller responds. */
-  async alterPartition(request: ApiTypes['alterPartition']['requestDraft']): Promise<AlterPartitionResponse | undefined> {
-    const response = await this.#isrChannel.requestFromLeader((peer) => peer.request('alterPartition', request));
+  async alterPartition(
+    request: ApiTypes['alterPartition']['requestDraft'],
+  ): Promise<AlterPartitionResponse | undefined> {
+    const response = await this.#isrChannel.requestFromLeader((peer) =>
+      peer.request('alterPartition', request),
+    );
     if (response?.errorCode !== ErrorCode.NOT_CONTROLLER) return response;
     await this.#isrChannel.backOff();
     return undefined;
   }
 
-  /** Returns the controller's response byte for byte, including the header. Rejects with ControllerUnavailable. */
-  async forward(requestData: Buffer, caller: ForwardedCaller | InternalCaller, shouldFailFast: () => boolean): Promise<Buffer> {
+  /**
+   * Returns the controller's response byte for byte, including the header. Rejects with
+   * ControllerUnavailable.
+   */
+  async forward(
+    requestData: Buffer,
+    caller: ForwardedCaller | InternalCaller,
+    shouldFailFast: () => boolean,
+  ): Promise<Buffer> {
     const clock = this.#options.clock.steady;
     const abortController = new AbortController();
     const checkOutage = (): void => {
-      if (this.outageReason !== undefined && shouldFailFast())
+      if (this.outageReason !== undefined && shouldFailFast()) {
         abortController.abort(new ControllerUnavailable(this.outageReason));
-      else timer = clock.after(OUTAGE_POLL_INTERVAL_MS, checkOutage);
+      } else {
+        timer = clock.after(OUTAGE_POLL_INTERVAL_MS, checkOutage);
+      }
     };
     let timer = clock.after(MIN_WAIT_MS, checkOutage);
     try {
@@ -117,21 +149,39 @@ export class RemoteController implements Controller, Metadata {
     }
   }
 
-  async #forward(requestData: Buffer, caller: ForwardedCaller | InternalCaller, signal: AbortSignal): Promise<Buffer> {
+  async #forward(
+    requestData: Buffer,
+    caller: ForwardedCaller | InternalCaller,
+    signal: AbortSignal,
+  ): Promise<Buffer> {
     if ('isNotController' in caller) {
       const getErrorCode = async (response: Buffer) =>
         (await caller.isNotController(response)) ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE;
       return this.#request((peer) => peer.forwardRawRequest(requestData), getErrorCode, signal);
     }
-    const draft = { requestData, requestPrincipal: caller.principal, clientHostAddress: caller.address };
-    const response = await this.#request((peer) => peer.request('envelope', draft, { signal }), getTopLevelErrorCode, signal);
+    const draft = {
+      requestData,
+      requestPrincipal: caller.principal,
+      clientHostAddress: caller.address,
+    };
+    const response = await this.#request(
+      (peer) => peer.request('envelope', draft, { signal }),
+      getTopLevelErrorCode,
+      signal,
+    );
     if (response.errorCode !== ErrorCode.NONE || response.responseData === null) {
-      throw new ControllerUnavailable(`the controller refuses a forwarded request`, response.errorCode as ErrorCode);
+      throw new ControllerUnavailable(
+        `the controller refuses a forwarded request`,
+        response.errorCode as ErrorCode,
+      );
     }
     return response.responseData;
   }
 
-  /** The controller answers the requests of a connection in their order, and starts none of a closed connection. */
+  /**
+   * The controller answers the requests of a connection in their order, and starts none of a closed
+   * connection.
+   */
   async waitForAbandonedRequests(): Promise<void> {
     if (!this.#hasAbandonedRequests) return;
     this.#hasAbandonedRequests = false;
@@ -146,7 +196,9 @@ export class RemoteController implements Controller, Metadata {
     return this.#pendingCatchUp;
   }
 
-  /** Fetches the high watermark from the quorum's leader, and waits until the image has reached it. */
+  /**
+   * Fetches the high watermark from the quorum's leader, and waits until the image has reached it.
+   */
   async #catchUp(): Promise<void> {
     const readHighWatermark = ({ responses }: ApiTypes['fetch']['response']): number => {
       const partitionData = responses[0]?.partitions[0];
@@ -154,11 +206,15 @@ export class RemoteController implements Controller, Metadata {
     };
     const response = await this.#request(
       (peer) => peer.request('fetch', buildHighWatermarkRequest(this.metadata.quorum)),
-      (fetchResponse) => (readHighWatermark(fetchResponse) < 0 ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE),
+      (fetchResponse) =>
+        readHighWatermark(fetchResponse) < 0 ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE,
     );
     const { timeoutMs } = this.#options;
-    if (!(await this.metadata.waitUntilApplied(readHighWatermark(response), timeoutMs)))
-      throw new ControllerUnavailable(`this broker has not received the latest metadata for ${timeoutMs} ms`);
+    if (!(await this.metadata.waitUntilApplied(readHighWatermark(response), timeoutMs))) {
+      throw new ControllerUnavailable(
+        `this broker has not received the latest metadata for ${timeoutMs} ms`,
+      );
+    }
   }
 
   get image(): MetadataImage {
@@ -252,11 +308,16 @@ export class RemoteController implements Controller, Metadata {
       for (;;) {
         signal?.throwIfAborted();
         const response = await withAbortSignal(channel.requestFromLeader(send), signal);
-        if (response !== undefined && (await getErrorCode(response)) !== ErrorCode.NOT_CONTROLLER) return response;
+        if (response !== undefined && (await getErrorCode(response)) !== ErrorCode.NOT_CONTROLLER) {
+          return response;
+        }
         // A stopped channel returns immediately, so further attempts would block the event loop.
         if (channel.isStopped) throw new ControllerUnavailable('this broker is stopping');
-        if (this.#getMonotonicMs() >= deadline)
-          throw new ControllerUnavailable(this.outageReason ?? `no controller has responded for ${timeoutMs} ms`);
+        if (this.#getMonotonicMs() >= deadline) {
+          throw new ControllerUnavailable(
+            this.outageReason ?? `no controller has responded for ${timeoutMs} ms`,
+          );
+        }
         if (response !== undefined) await channel.backOff();
       }
     } catch (error) {
@@ -268,13 +329,21 @@ export class RemoteController implements Controller, Metadata {
   async #createTopics(
     request: ControllerOperations['createTopics']['request'],
   ): Promise<ControllerOperations['createTopics']['reply']> {
-    const getErrorCode = ({ topics }: { readonly topics: readonly { readonly errorCode: number }[] }): number =>
-      topics[0]?.errorCode ?? 0;
-    const { topics } = await this.#request((peer) => peer.request('createTopics', request), getErrorCode);
+    const getErrorCode = ({
+      topics,
+    }: {
+      readonly topics: readonly { readonly errorCode: number }[];
+    }): number => topics[0]?.errorCode ?? 0;
+    const { topics } = await this.#request(
+      (peer) => peer.request('createTopics', request),
+      getErrorCode,
+    );
     const topicExists = ({ errorCode }: { readonly errorCode: number }): boolean =>
       errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
     const confirmedTopics = topics.filter(topicExists).map(({ name }) => name);
-    if (this.#options.awaitsTopics?.(confirmedTopics) !== false) await this.#waitForTopics(confirmedTopics);
+    if (this.#options.awaitsTopics?.(confirmedTopics) !== false) {
+      await this.#waitForTopics(confirmedTopics);
+    }
     return topics;
   }
 
@@ -284,7 +353,12 @@ export class RemoteController implements Controller, Metadata {
     const isMissing = (name: string): boolean => !this.image.topicsByName.has(name);
     while (names.some(isMissing) && !this.isClosed) {
       const remainingMs = deadline - this.#getMonotonicMs();
-      if (remainingMs <= 0 || !(await this.metadata.waitUntilApplied(this.appliedOffset + 1, remainingMs))) return;
+      if (
+        remainingMs <= 0 ||
+        !(await this.metadata.waitUntilApplied(this.appliedOffset + 1, remainingMs))
+      ) {
+        return;
+      }
     }
   }
 
@@ -293,12 +367,17 @@ export class RemoteController implements Controller, Metadata {
     const draft = { brokerId, brokerEpoch };
     const response = await this.#request((peer) => peer.request('allocateProducerIds', draft));
     if (response.errorCode !== ErrorCode.NONE) {
-      throw new ControllerUnavailable('the controller does not allocate producer ids', response.errorCode as ErrorCode);
+      throw new ControllerUnavailable(
+        'the controller does not allocate producer ids',
+        response.errorCode as ErrorCode,
+      );
     }
     return { firstProducerId: Number(response.producerIdStart), size: response.producerIdLen };
   }
 
-  async #assignReplicasToDirs(assignments: ControllerOperations['assignReplicasToDirs']['request']['assignments']) {
+  async #assignReplicasToDirs(
+    assignments: ControllerOperations['assignReplicasToDirs']['request']['assignments'],
+  ) {
     const { nodeId: brokerId, brokerEpoch } = this;
     const directories = new Map<string, Map<string, number[]>>();
     for (const { directoryId, topicId, partitionIndex } of assignments) {
@@ -320,7 +399,9 @@ export class RemoteController implements Controller, Metadata {
     return assignments.map(({ directoryId, topicId, partitionIndex }) => {
       const directory = response.directories.find(({ id }) => id === directoryId);
       const topic = directory?.topics.find((candidate) => candidate.topicId === topicId);
-      const partition = topic?.partitions.find((candidate) => candidate.partitionIndex === partitionIndex);
+      const partition = topic?.partitions.find(
+        (candidate) => candidate.partitionIndex === partitionIndex,
+      );
       return (partition?.errorCode ?? response.errorCode) as ErrorCode;
     });
   }

@@ -1,4 +1,7 @@
-/** Reports the directories of replicas (KIP-858). Assignments of one turn share a request, as in Kafka's AssignmentsManager. */
+/**
+ * Reports the directories of replicas (KIP-858). Assignments of one turn share a request, as in
+ * Kafka's AssignmentsManager.
+ */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { mustCatchUpFirst } from '../../machine/metadata/lost-replicas.ts';
@@ -10,39 +13,64 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
 
 type Callback = (error: ErrorCode | undefined) => void;
 
-type AssignmentController = Controller & Pick<Metadata, 'isClosed' | 'nodeId' | 'image' | 'onChange'>;
+type AssignmentController = Controller &
+  Pick<Metadata, 'isClosed' | 'nodeId' | 'image' | 'onChange'>;
 
 export class ReplicaAssignments {
   readonly #clock: Pick<Clock, 'endOfTurn'>;
   readonly #controller: AssignmentController;
   readonly #warn: (message: string) => void;
-  #queuedByPartition = new Map<string, { readonly assignment: ReplicaAssignment; readonly callbacks: Callback[] }>();
-  /** Assignments of replicas that have lost their directory. Apache Kafka's controller would record them too early. */
+  #queuedByPartition = new Map<
+    string,
+    { readonly assignment: ReplicaAssignment; readonly callbacks: Callback[] }
+  >();
+  /**
+   * Assignments of replicas that have lost their directory. Apache Kafka's controller would record
+   * them too early.
+   */
   readonly #deferredByPartition = new Map<string, ReplicaAssignment>();
   #sendPromise: Promise<void> = Promise.resolve();
   #isSending = false;
 
-  constructor(clock: Pick<Clock, 'endOfTurn'>, controller: AssignmentController, warn: (message: string) => void) {
+  constructor(
+    clock: Pick<Clock, 'endOfTurn'>,
+    controller: AssignmentController,
+    warn: (message: string) => void,
+  ) {
     this.#clock = clock;
     this.#controller = controller;
     this.#warn = warn;
-    // A replica is assigned again after each change of its partition, but not after the other replicas have lost their brokers.
+    // A replica is assigned again after each change of its partition, but not after the other
+    // replicas have lost their brokers.
     controller.onChange((changes) => {
-      if (this.#deferredByPartition.size === 0 || !changes.some(({ kind }) => kind === 'brokerChanged')) return;
-      for (const assignment of [...this.#deferredByPartition.values()]) void this.assign(assignment);
+      if (
+        this.#deferredByPartition.size === 0 ||
+        !changes.some(({ kind }) => kind === 'brokerChanged')
+      ) {
+        return;
+      }
+      for (const assignment of [...this.#deferredByPartition.values()]) {
+        void this.assign(assignment);
+      }
     });
   }
 
   /**
-   * Resolves with the controller's error code, or with undefined if the metadata log is closed. If no controller responds in
-   * time, resolves with that error, and goes on sending the assignment until another one replaces it.
+   * Resolves with the controller's error code, or with undefined if the metadata log is closed. If
+   * no controller responds in time, resolves with that error, and goes on sending the assignment
+   * until another one replaces it.
    */
   assign(assignment: ReplicaAssignment): Promise<ErrorCode | undefined> {
     const key = formatPartitionName(assignment.topicId, assignment.partitionIndex);
     const { image, nodeId } = this.#controller;
-    const partition = image.topicsById.get(assignment.topicId)?.partitions.get(assignment.partitionIndex);
+    const partition = image.topicsById
+      .get(assignment.topicId)
+      ?.partitions.get(assignment.partitionIndex);
     this.#deferredByPartition.delete(key);
-    if (partition !== undefined && mustCatchUpFirst(image, partition, nodeId, assignment.directoryId)) {
+    if (
+      partition !== undefined &&
+      mustCatchUpFirst(image, partition, nodeId, assignment.directoryId)
+    ) {
       this.#deferredByPartition.set(key, assignment);
       return Promise.resolve(ErrorCode.REPLICA_NOT_AVAILABLE);
     }
@@ -75,7 +103,10 @@ export class ReplicaAssignments {
     const assignments = sentEntries.map(([, { assignment }]) => assignment);
     let errors: readonly (ErrorCode | undefined)[] = [];
     try {
-      errors = await this.#controller.submit('assignReplicasToDirs', { brokerId: this.#controller.nodeId, assignments });
+      errors = await this.#controller.submit('assignReplicasToDirs', {
+        brokerId: this.#controller.nodeId,
+        assignments,
+      });
     } catch (error) {
       // A failed or stopped metadata log is reported elsewhere.
       if (this.#controller.isClosed) return;
@@ -84,10 +115,13 @@ export class ReplicaAssignments {
         `the directories of ${formatCountWithNoun(sentEntries.length, 'replica')} are not recorded yet, and are sent again: ${error.message}`,
       );
       errors = sentEntries.map(() => error.error);
-      for (const [key, { assignment }] of sentEntries)
+      for (const [key, { assignment }] of sentEntries) {
         getOrAdd(this.#queuedByPartition, key, () => ({ assignment, callbacks: [] }));
+      }
     } finally {
-      for (const [i, [, { callbacks }]] of sentEntries.entries()) for (const callback of callbacks) callback(errors[i]);
+      for (const [i, [, { callbacks }]] of sentEntries.entries()) {
+        for (const callback of callbacks) callback(errors[i]);
+      }
     }
   }
 }

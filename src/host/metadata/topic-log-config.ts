@@ -1,7 +1,16 @@
 /** Converts a topic's configs to the typed values that its logs use. */
 import { clampToSafeInteger } from '../../basics/safe-integer.ts';
-import type { CleanupPolicy, CompressionType, LogConfig, MessageTimestampType } from '../../log/log-config.ts';
-import { type ConfigLayers, buildConfigLayers, type ConfigsByResource } from '../../config/sources.ts';
+import type {
+  CleanupPolicy,
+  CompressionType,
+  LogConfig,
+  MessageTimestampType,
+} from '../../log/log-config.ts';
+import {
+  type ConfigLayers,
+  buildConfigLayers,
+  type ConfigsByResource,
+} from '../../config/sources.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { resolveTopicConfigValue } from '../../config/topic-configs.ts';
@@ -13,15 +22,23 @@ export function resolveTopicLogConfig(
   brokerConfigs: BrokerConfigs,
   topic: string,
 ): LogConfig {
-  return buildLogConfig(configs.configsOf(ConfigResourceType.TOPIC, topic), buildConfigLayers(configs, nodeId, brokerConfigs));
+  return buildLogConfig(
+    configs.configsOf(ConfigResourceType.TOPIC, topic),
+    buildConfigLayers(configs, nodeId, brokerConfigs),
+  );
 }
 
-function buildLogConfig(topicConfigs: ReadonlyMap<string, string>, layers: ConfigLayers): LogConfig {
-  const getString = (name: string): string => resolveTopicConfigValue(name, topicConfigs, layers) ?? '';
+function buildLogConfig(
+  topicConfigs: ReadonlyMap<string, string>,
+  layers: ConfigLayers,
+): LogConfig {
+  const getString = (name: string): string =>
+    resolveTopicConfigValue(name, topicConfigs, layers) ?? '';
   const getNumber = (name: string): number => clampToSafeInteger(Number(getString(name)));
   const internalSegmentBytes = getString('internal.segment.bytes');
   return {
-    segmentBytes: internalSegmentBytes === '' ? getNumber('segment.bytes') : Number(internalSegmentBytes),
+    segmentBytes:
+      internalSegmentBytes === '' ? getNumber('segment.bytes') : Number(internalSegmentBytes),
     segmentMs: getNumber('segment.ms'),
     segmentJitterMs: getNumber('segment.jitter.ms'),
     segmentIndexBytes: getNumber('segment.index.bytes'),

@@ -1,9 +1,11 @@
 /**
- * Compares this node's metadata log with a leader's, before the node takes anything from that leader. Controllers that have lost
- * their directories begin another history with the same offsets and epochs, so only the bytes tell the two apart.
+ * Compares this node's metadata log with a leader's, before the node takes anything from that
+ * leader. Controllers that have lost their directories begin another history with the same offsets
+ * and epochs, so only the bytes tell the two apart.
  *
- * The high watermark is not stored. But a controller appends only when its LeaderChange record is committed, so a batch of
- * metadata proves this commit. Every leader of that epoch or a later one has the same LeaderChange batch (Q4 in SPEC.md).
+ * The high watermark is not stored. But a controller appends only when its LeaderChange record is
+ * committed, so a batch of metadata proves this commit. Every leader of that epoch or a later one
+ * has the same LeaderChange batch (Q4 in SPEC.md).
  */
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
@@ -23,7 +25,11 @@ import type { QuorumRequestResult } from './quorum-requests.ts';
 export class OtherHistory extends Error {}
 
 /** Fetches the batch after `logEnd` from the leader of `epoch`. */
-type FetchBatch = (peerAddress: Address, epoch: number, logEnd: EpochEnd) => Promise<QuorumRequestResult>;
+type FetchBatch = (
+  peerAddress: Address,
+  epoch: number,
+  logEnd: EpochEnd,
+) => Promise<QuorumRequestResult>;
 
 /** `behind`: the leader lacks committed records, as a former leader does until it resigns. */
 type HistoryComparison = 'same' | 'other' | 'behind' | 'unanswered';
@@ -40,8 +46,13 @@ const LOG_START: EpochEnd = { epoch: 0, endOffset: 0 };
 export class HistoryCheck {
   readonly #driver: QuorumDriver;
   readonly #fetchBatch: FetchBatch;
-  /** The leader that has this history. After a failed fetch or a pause, another process may have its address and epoch. */
-  #trustedLeader: { readonly address: string; readonly epoch: number; readonly untilMs: number } | undefined;
+  /**
+   * The leader that has this history. After a failed fetch or a pause, another process may have its
+   * address and epoch.
+   */
+  #trustedLeader:
+    | { readonly address: string; readonly epoch: number; readonly untilMs: number }
+    | undefined;
   /** By address. One leader may have several. */
   readonly #laggingLeaderByAddress = new Map<
     string,
@@ -54,53 +65,77 @@ export class HistoryCheck {
   }
 
   /**
-   * A voter calls this before its first message, whose epoch would depose the leader of another history. The driver fails if
-   * there is such a leader.
+   * A voter calls this before its first message, whose epoch would depose the leader of another
+   * history. The driver fails if there is such a leader.
    */
   async verifyBeforeVoting(): Promise<void> {
     const driver = this.#driver;
     const { state, conditions } = driver;
-    const addresses = listOtherVoters(state).flatMap(({ endpoints }) => selectListenerAddress(state, endpoints) ?? []);
+    const addresses = listOtherVoters(state).flatMap(
+      ({ endpoints }) => selectListenerAddress(state, endpoints) ?? [],
+    );
     let leaderlessCount = 1;
     let pendingCount = addresses.length;
     const isDone = (): boolean =>
-      !driver.isNew || this.#trustedLeader !== undefined || pendingCount === 0 || 2 * leaderlessCount > addresses.length + 1;
+      !driver.isNew ||
+      this.#trustedLeader !== undefined ||
+      pendingCount === 0 ||
+      2 * leaderlessCount > addresses.length + 1;
     const probeVoter = async (address: Address): Promise<void> => {
       const result = await this.#fetchBatch(address, 0, LOG_START);
       const leader = result.kind === 'response' ? result.response.leader : undefined;
-      if (leader === undefined || leader.id < 0 || leader.id === state.options.self.id) leaderlessCount++;
-      else
-        while (!isDone() && (await this.#verifyLeader(address, leader.epoch)) === 'behind')
+      if (leader === undefined || leader.id < 0 || leader.id === state.options.self.id) {
+        leaderlessCount++;
+      } else {
+        while (!isDone() && (await this.#verifyLeader(address, leader.epoch)) === 'behind') {
           await conditions.waitUntil(isDone, estimateRoundTripMs(state));
+        }
+      }
       pendingCount--;
       conditions.check();
     };
-    for (const address of addresses) probeVoter(address).catch((error: unknown) => driver.fail(error));
+    for (const address of addresses) {
+      probeVoter(address).catch((error: unknown) => driver.fail(error));
+    }
     do await conditions.waitUntil(isDone, getVoterResponseTimeoutMs(state.options.timeouts));
     while (!isDone() && this.#laggingLeaderByAddress.size > 0);
   }
 
-  /** Whether the machine may see this outcome of a Fetch or FetchSnapshot. Rejects with OtherHistory. */
-  async shouldAcceptResult(peerAddress: Address, result: QuorumRequestResult, sentMs: number): Promise<boolean> {
+  /**
+   * Whether the machine may see this outcome of a Fetch or FetchSnapshot. Rejects with
+   * OtherHistory.
+   */
+  async shouldAcceptResult(
+    peerAddress: Address,
+    result: QuorumRequestResult,
+    sentMs: number,
+  ): Promise<boolean> {
     const response = result.kind === 'response' ? result.response : undefined;
     const address = formatHostAndPort(peerAddress);
-    const trustedLeader = this.#trustedLeader?.address === address ? this.#trustedLeader : undefined;
+    const trustedLeader =
+      this.#trustedLeader?.address === address ? this.#trustedLeader : undefined;
     if (response?.errorCode !== ErrorCode.NONE) {
       if (trustedLeader !== undefined) this.#trustedLeader = undefined;
       // This node would wait for ever for a leader of its own epoch.
-      if (response?.errorCode === ErrorCode.UNKNOWN_LEADER_EPOCH && response.leader.id >= 0)
+      if (response?.errorCode === ErrorCode.UNKNOWN_LEADER_EPOCH && response.leader.id >= 0) {
         await this.#verifyLeader(peerAddress, response.leader.epoch);
+      }
       return true;
     }
     const { epoch } = response.leader;
-    if (trustedLeader?.epoch !== epoch || sentMs > trustedLeader.untilMs)
+    if (trustedLeader?.epoch !== epoch || sentMs > trustedLeader.untilMs) {
       return (await this.#verifyLeader(peerAddress, epoch)) === 'same';
+    }
     this.#trust(address, epoch, sentMs);
     return true;
   }
 
   #trust(address: string, epoch: number, sinceMs: number): void {
-    this.#trustedLeader = { address, epoch, untilMs: sinceMs + this.#driver.state.options.timeouts.fetchTimeoutMs / 2 };
+    this.#trustedLeader = {
+      address,
+      epoch,
+      untilMs: sinceMs + this.#driver.state.options.timeouts.fetchTimeoutMs / 2,
+    };
     this.#laggingLeaderByAddress.clear();
   }
 
@@ -108,19 +143,27 @@ export class HistoryCheck {
     const address = formatHostAndPort(leader);
     const sinceMs = this.#driver.steadyClock.monotonic();
     const comparison = await this.#compare(leader, epoch);
-    if (comparison === 'other' || (comparison === 'behind' && this.#isPersistentlyBehind(address, epoch)))
+    if (
+      comparison === 'other' ||
+      (comparison === 'behind' && this.#isPersistentlyBehind(address, epoch))
+    ) {
       throw new OtherHistory(formatDivergenceMessage(this.#driver, address));
+    }
     if (comparison === 'same') this.#trust(address, epoch, sinceMs);
     if (comparison === 'unanswered') this.#laggingLeaderByAddress.delete(address);
     return comparison;
   }
 
-  /** A former leader resigns without a majority. If its process was paused, it answers once more before that. */
+  /**
+   * A former leader resigns without a majority. If its process was paused, it answers once more
+   * before that.
+   */
   #isPersistentlyBehind(address: string, epoch: number): boolean {
     const { state, steadyClock } = this.#driver;
     const nowMs = steadyClock.monotonic();
     const lagState = this.#laggingLeaderByAddress.get(address);
-    const { sinceMs, isOverdue } = lagState?.epoch === epoch ? lagState : { sinceMs: nowMs, isOverdue: false };
+    const { sinceMs, isOverdue } =
+      lagState?.epoch === epoch ? lagState : { sinceMs: nowMs, isOverdue: false };
     this.#laggingLeaderByAddress.set(address, {
       epoch,
       sinceMs,
@@ -135,9 +178,14 @@ export class HistoryCheck {
     const samples = isBehind ? await collectSamples(this.#driver, epoch) : newestSamples;
     // Even without a sample, the answer has to show that this address leads.
     const samplesToCheck =
-      isBehind && samples.length === 0 ? [{ precedingEnd: LOG_START, batch: undefined, isCommitted: false }] : samples;
+      isBehind && samples.length === 0
+        ? [{ precedingEnd: LOG_START, batch: undefined, isCommitted: false }]
+        : samples;
     for (const sample of samplesToCheck) {
-      const comparison = compareSample(sample, await this.#fetchBatch(leader, epoch, sample.precedingEnd));
+      const comparison = compareSample(
+        sample,
+        await this.#fetchBatch(leader, epoch, sample.precedingEnd),
+      );
       if (comparison === 'same') break;
       if (comparison !== undefined) return comparison;
     }
@@ -150,48 +198,76 @@ function compareSample(
   { precedingEnd, batch, isCommitted }: LogSample,
   result: QuorumRequestResult,
 ): HistoryComparison | undefined {
-  if (result.kind === 'failure' || result.response.errorCode !== ErrorCode.NONE) return 'unanswered';
+  if (result.kind === 'failure' || result.response.errorCode !== ErrorCode.NONE) {
+    return 'unanswered';
+  }
   const { divergingEpoch, snapshot, leader } = result.response;
-  if (divergingEpoch !== undefined) return isCommitted || leader.epoch === precedingEnd.epoch ? 'other' : 'behind';
+  if (divergingEpoch !== undefined) {
+    return isCommitted || leader.epoch === precedingEnd.epoch ? 'other' : 'behind';
+  }
   if (snapshot !== undefined || batch === undefined) return undefined;
   const [leaderBatch] = readValidBatches(result.bytes ?? Buffer.alloc(0));
-  if (leaderBatch === undefined) return isCommitted || leader.epoch === batch.partitionLeaderEpoch ? 'behind' : undefined;
+  if (leaderBatch === undefined) {
+    return isCommitted || leader.epoch === batch.partitionLeaderEpoch ? 'behind' : undefined;
+  }
   if (leaderBatch.bytes.equals(batch.bytes)) return 'same';
-  return isCommitted || leaderBatch.partitionLeaderEpoch === batch.partitionLeaderEpoch ? 'other' : undefined;
+  return isCommitted || leaderBatch.partitionLeaderEpoch === batch.partitionLeaderEpoch
+    ? 'other'
+    : undefined;
 }
 
 /**
- * The first two batches of the last epoch up to `maxEpoch` that has metadata: a leader with a snapshot does not serve offset 0.
- * Without such an epoch, the batches on both sides of the snapshot's end.
+ * The first two batches of the last epoch up to `maxEpoch` that has metadata: a leader with a
+ * snapshot does not serve offset 0. Without such an epoch, the batches on both sides of the
+ * snapshot's end.
  */
-async function collectSamples(driver: QuorumDriver, maxEpoch: number): Promise<readonly LogSample[]> {
+async function collectSamples(
+  driver: QuorumDriver,
+  maxEpoch: number,
+): Promise<readonly LogSample[]> {
   const { log } = driver;
   const { leaderEpochs } = log.log;
   const readBatchAt = async (offset: number): Promise<RecordBatch | undefined> =>
-    driver.isStopped ? undefined : parseBatches(Buffer.concat([await log.read(offset, 1, 'logEnd')].flat()))[0];
+    driver.isStopped
+      ? undefined
+      : parseBatches(Buffer.concat([await log.read(offset, 1, 'logEnd')].flat()))[0];
   for (const { epoch, startOffset } of leaderEpochs.entries().toReversed()) {
     const precedingEnd =
-      startOffset === 0 ? LOG_START : { epoch: leaderEpochs.findEpochForOffset(startOffset - 1), endOffset: startOffset };
+      startOffset === 0
+        ? LOG_START
+        : { epoch: leaderEpochs.findEpochForOffset(startOffset - 1), endOffset: startOffset };
     // The log may begin in the middle of its first epoch.
     if (epoch > maxEpoch || precedingEnd.epoch < 0) continue;
     const firstBatch = await readBatchAt(startOffset);
     const secondBatch = firstBatch && (await readBatchAt(firstBatch.lastOffset + 1));
     let lastBatch = secondBatch;
-    while (lastBatch?.isControl === true && lastBatch.partitionLeaderEpoch === epoch)
+    while (lastBatch?.isControl === true && lastBatch.partitionLeaderEpoch === epoch) {
       lastBatch = await readBatchAt(lastBatch.lastOffset + 1);
+    }
     if (secondBatch === undefined || lastBatch?.partitionLeaderEpoch !== epoch) continue;
     return [
       { precedingEnd, batch: firstBatch, isCommitted: true },
-      { precedingEnd: { epoch, endOffset: secondBatch.baseOffset }, batch: secondBatch, isCommitted: false },
+      {
+        precedingEnd: { epoch, endOffset: secondBatch.baseOffset },
+        batch: secondBatch,
+        isCommitted: false,
+      },
     ];
   }
   const { snapshot } = log;
   if (snapshot === undefined || snapshot.epoch > maxEpoch) return [];
-  const sampleAfterSnapshot = { precedingEnd: snapshot, batch: await readBatchAt(snapshot.endOffset), isCommitted: false };
+  const sampleAfterSnapshot = {
+    precedingEnd: snapshot,
+    batch: await readBatchAt(snapshot.endOffset),
+    isCommitted: false,
+  };
   const batch = await readBatchAt(snapshot.endOffset - 1);
   return batch === undefined
     ? [sampleAfterSnapshot]
-    : [sampleAfterSnapshot, { precedingEnd: { ...snapshot, endOffset: batch.baseOffset }, batch, isCommitted: false }];
+    : [
+        sampleAfterSnapshot,
+        { precedingEnd: { ...snapshot, endOffset: batch.baseOffset }, batch, isCommitted: false },
+      ];
 }
 
 function formatDivergenceMessage(driver: QuorumDriver, leader: string): string {
@@ -203,7 +279,10 @@ function formatDivergenceMessage(driver: QuorumDriver, leader: string): string {
   );
 }
 
-/** Continues the message of a broker whose controllers have another cluster id. Empty if it has no metadata to give them. */
+/**
+ * Continues the message of a broker whose controllers have another cluster id. Empty if it has no
+ * metadata to give them.
+ */
 export function formatClusterIdMismatchHint(driver: QuorumDriver, clusterId: string): string {
   if (driver.log.endOffset === 0 || isVoter(driver.state)) return '';
   return `. If the controllers have lost their data, first start them on empty directories with CLUSTER_ID=${clusterId}. ${formatRestoreInstructions(driver)}`;
@@ -215,7 +294,9 @@ export function formatRestoreInstructions({ state, log }: QuorumDriver): string 
   const loggedVoters = log.voters?.voters ?? [];
   if (isVoter(state)) {
     const formatStep =
-      loggedVoters.length === 0 ? '' : ', format new ones with the cluster id and --initial-controllers of the lost ones';
+      loggedVoters.length === 0
+        ? ''
+        : ', format new ones with the cluster id and --initial-controllers of the lost ones';
     return `${introduction}, move the data directories of the other controllers away${formatStep}, start this node, and then the others`;
   }
   // In log.dirs, the former id would make empty replicas look intact.

@@ -1,9 +1,14 @@
 /**
- * Answers the quorum's requests from other nodes: checks the cluster id and the partition, asks the machine, and adds the bytes
- * of the log or of a snapshot. Source: Apache Kafka's KafkaRaftClient.
+ * Answers the quorum's requests from other nodes: checks the cluster id and the partition, asks the
+ * machine, and adds the bytes of the log or of a snapshot. Source: Apache Kafka's KafkaRaftClient.
  */
 import { METADATA_TOPIC_ID } from '../../log/metadata-topic.ts';
-import type { Endpoint, Leader, QuorumRequest, QuorumResponse } from '../../machine/quorum/messages.ts';
+import type {
+  Endpoint,
+  Leader,
+  QuorumRequest,
+  QuorumResponse,
+} from '../../machine/quorum/messages.ts';
 import { getCurrentLeader } from '../../machine/quorum/quorum.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -43,26 +48,39 @@ export function createQuorumService(driver: QuorumDriver): QuorumService {
   };
 }
 
-const submitToQuorum = ({ driver }: QuorumHandlerContext, request: QuorumRequest): Promise<QuorumResponse> =>
-  QuorumNetwork.getOrCreate(driver).handleRequest(request);
+const submitToQuorum = (
+  { driver }: QuorumHandlerContext,
+  request: QuorumRequest,
+): Promise<QuorumResponse> => QuorumNetwork.getOrCreate(driver).handleRequest(request);
 
 const isOtherCluster = (clusterId: string | null, { driver }: QuorumHandlerContext): boolean =>
   clusterId !== null && clusterId !== driver.options.clusterId;
 
-const getOnlyItem = <T>(items: readonly T[] | undefined): T | undefined => (items?.length === 1 ? items[0] : undefined);
+const getOnlyItem = <T>(items: readonly T[] | undefined): T | undefined =>
+  items?.length === 1 ? items[0] : undefined;
 
 const toEndpoint = ({ name, host, port }: Endpoint): Endpoint => ({ name, host, port });
 
-/** The caller reaches this node at the address that it has used, also if this node does not know its own address. */
-function buildNodeEndpoints({ id, endpoints }: Leader, { driver, localAddress }: QuorumHandlerContext) {
+/**
+ * The caller reaches this node at the address that it has used, also if this node does not know its
+ * own address.
+ */
+function buildNodeEndpoints(
+  { id, endpoints }: Leader,
+  { driver, localAddress }: QuorumHandlerContext,
+) {
   const { self, listenerName } = driver.options;
-  const address = id === self.id ? localAddress : endpoints.find(({ name }) => name === listenerName);
+  const address =
+    id === self.id ? localAddress : endpoints.find(({ name }) => name === listenerName);
   return address === undefined ? [] : [{ nodeId: id, host: address.host, port: address.port }];
 }
 
 interface ElectionRequest<Partition> {
   readonly clusterId: string | null;
-  readonly topics: readonly { readonly topicName: string; readonly partitions: readonly Partition[] }[];
+  readonly topics: readonly {
+    readonly topicName: string;
+    readonly partitions: readonly Partition[];
+  }[];
 }
 
 async function handleElectionRequest<Partition extends { readonly partitionIndex: number }>(
@@ -70,12 +88,19 @@ async function handleElectionRequest<Partition extends { readonly partitionIndex
   context: QuorumHandlerContext,
   toQuorumRequest: (partition: Partition) => QuorumRequest,
 ) {
-  if (isOtherCluster(clusterId, context)) return { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID, topics: [] };
+  if (isOtherCluster(clusterId, context)) {
+    return { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID, topics: [] };
+  }
   const topic = getOnlyItem(topics);
   const partition = getOnlyItem(topic?.partitions);
-  if (topic?.topicName !== CLUSTER_METADATA_TOPIC || partition?.partitionIndex !== 0)
+  if (topic?.topicName !== CLUSTER_METADATA_TOPIC || partition?.partitionIndex !== 0) {
     return { errorCode: ErrorCode.INVALID_REQUEST, topics: [] };
-  const { errorCode, leader, isGranted = false } = await submitToQuorum(context, toQuorumRequest(partition));
+  }
+  const {
+    errorCode,
+    leader,
+    isGranted = false,
+  } = await submitToQuorum(context, toQuorumRequest(partition));
   if (errorCode === ErrorCode.BROKER_NOT_AVAILABLE) return { errorCode, topics: [] };
   const partitionResponse = {
     partitionIndex: 0,
@@ -87,7 +112,8 @@ async function handleElectionRequest<Partition extends { readonly partitionIndex
   return {
     errorCode: ErrorCode.NONE,
     topics: [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [partitionResponse] }],
-    nodeEndpoints: context.apiVersion >= MIN_VERSION_WITH_ENDPOINTS ? buildNodeEndpoints(leader, context) : [],
+    nodeEndpoints:
+      context.apiVersion >= MIN_VERSION_WITH_ENDPOINTS ? buildNodeEndpoints(leader, context) : [],
   };
 }
 
@@ -104,37 +130,60 @@ const handleVote: QuorumHandler<'vote'> = (request, context) =>
 const handleBeginQuorumEpoch: QuorumHandler<'beginQuorumEpoch'> = (request, context) =>
   handleElectionRequest(request, context, ({ leaderId, leaderEpoch, voterDirectoryId }) => ({
     kind: 'beginQuorumEpoch',
-    leader: { id: leaderId, epoch: leaderEpoch, endpoints: request.leaderEndpoints.map(toEndpoint) },
+    leader: {
+      id: leaderId,
+      epoch: leaderEpoch,
+      endpoints: request.leaderEndpoints.map(toEndpoint),
+    },
     voter: { id: request.voterId, directoryId: voterDirectoryId },
   }));
 
 const handleEndQuorumEpoch: QuorumHandler<'endQuorumEpoch'> = (request, context) =>
-  handleElectionRequest(request, context, ({ leaderId, leaderEpoch, preferredSuccessors, preferredCandidates }) => ({
-    kind: 'endQuorumEpoch',
-    leader: { id: leaderId, epoch: leaderEpoch, endpoints: request.leaderEndpoints.map(toEndpoint) },
-    // Version 0 has the first list, and later versions have the second.
-    successors: [
-      ...preferredSuccessors.map((id) => ({ id, directoryId: ZERO_UUID })),
-      ...preferredCandidates.map(({ candidateId, candidateDirectoryId }) => ({
-        id: candidateId,
-        directoryId: candidateDirectoryId,
-      })),
-    ],
-  }));
+  handleElectionRequest(
+    request,
+    context,
+    ({ leaderId, leaderEpoch, preferredSuccessors, preferredCandidates }) => ({
+      kind: 'endQuorumEpoch',
+      leader: {
+        id: leaderId,
+        epoch: leaderEpoch,
+        endpoints: request.leaderEndpoints.map(toEndpoint),
+      },
+      // Version 0 has the first list, and later versions have the second.
+      successors: [
+        ...preferredSuccessors.map((id) => ({ id, directoryId: ZERO_UUID })),
+        ...preferredCandidates.map(({ candidateId, candidateDirectoryId }) => ({
+          id: candidateId,
+          directoryId: candidateDirectoryId,
+        })),
+      ],
+    }),
+  );
 
 const handleFetch: QuorumHandler<'fetch'> = async (request, context) => {
   const { apiVersion, driver } = context;
-  const buildErrorResponse = (errorCode: ErrorCode) => ({ throttleTimeMs: 0, errorCode, sessionId: 0, responses: [] });
-  if (isOtherCluster(request.clusterId, context)) return buildErrorResponse(ErrorCode.INCONSISTENT_CLUSTER_ID);
+  const buildErrorResponse = (errorCode: ErrorCode) => ({
+    throttleTimeMs: 0,
+    errorCode,
+    sessionId: 0,
+    responses: [],
+  });
+  if (isOtherCluster(request.clusterId, context)) {
+    return buildErrorResponse(ErrorCode.INCONSISTENT_CLUSTER_ID);
+  }
   const topic = getOnlyItem(request.topics);
   const requestedPartition = getOnlyItem(topic?.partitions);
   const isMetadata =
     apiVersion >= MIN_FETCH_VERSION_WITH_TOPIC_IDS
       ? topic?.topicId === METADATA_TOPIC_ID
       : topic?.topic === CLUSTER_METADATA_TOPIC;
-  if (topic === undefined || !isMetadata || requestedPartition?.partition !== 0)
+  if (topic === undefined || !isMetadata || requestedPartition?.partition !== 0) {
     return buildErrorResponse(ErrorCode.INVALID_REQUEST);
-  const id = apiVersion >= MIN_FETCH_VERSION_WITH_REPLICA_STATE ? request.replicaState.replicaId : request.replicaId;
+  }
+  const id =
+    apiVersion >= MIN_FETCH_VERSION_WITH_REPLICA_STATE
+      ? request.replicaState.replicaId
+      : request.replicaId;
   const fetchOffset = Number(requestedPartition.fetchOffset);
   const response = await submitToQuorum(context, {
     kind: 'fetch',
@@ -154,7 +203,10 @@ const handleFetch: QuorumHandler<'fetch'> = async (request, context) => {
     logStartOffset: driver.log.startOffset,
     currentLeader: { leaderId: leader.id, leaderEpoch: leader.epoch },
     abortedTransactions: [],
-    records: response.hasRecords === true ? await readRecords(driver, leader.epoch, fetchOffset, maxBytes) : NO_BYTES,
+    records:
+      response.hasRecords === true
+        ? await readRecords(driver, leader.epoch, fetchOffset, maxBytes)
+        : NO_BYTES,
     ...(divergingEpoch && { divergingEpoch }),
     ...(snapshot && { snapshotId: snapshot }),
   };
@@ -163,7 +215,10 @@ const handleFetch: QuorumHandler<'fetch'> = async (request, context) => {
     errorCode: ErrorCode.NONE,
     sessionId: 0,
     responses: [{ topic: topic.topic, topicId: topic.topicId, partitions: [partitionData] }],
-    nodeEndpoints: apiVersion >= MIN_FETCH_VERSION_WITH_ENDPOINTS ? buildNodeEndpoints(leader, context).map(withoutRack) : [],
+    nodeEndpoints:
+      apiVersion >= MIN_FETCH_VERSION_WITH_ENDPOINTS
+        ? buildNodeEndpoints(leader, context).map(withoutRack)
+        : [],
   };
 };
 
@@ -177,11 +232,19 @@ async function readRecords(driver: QuorumDriver, epoch: number, offset: number, 
 
 const handleFetchSnapshot: QuorumHandler<'fetchSnapshot'> = async (request, context) => {
   const { driver, apiVersion } = context;
-  const buildErrorResponse = (errorCode: ErrorCode) => ({ throttleTimeMs: 0, errorCode, topics: [] });
-  if (isOtherCluster(request.clusterId, context)) return buildErrorResponse(ErrorCode.INCONSISTENT_CLUSTER_ID);
+  const buildErrorResponse = (errorCode: ErrorCode) => ({
+    throttleTimeMs: 0,
+    errorCode,
+    topics: [],
+  });
+  if (isOtherCluster(request.clusterId, context)) {
+    return buildErrorResponse(ErrorCode.INCONSISTENT_CLUSTER_ID);
+  }
   const topic = getOnlyItem(request.topics);
   const requestedPartition = getOnlyItem(topic?.partitions);
-  if (topic === undefined || requestedPartition === undefined) return buildErrorResponse(ErrorCode.INVALID_REQUEST);
+  if (topic === undefined || requestedPartition === undefined) {
+    return buildErrorResponse(ErrorCode.INVALID_REQUEST);
+  }
   const { snapshotId, partition: index } = requestedPartition;
   const buildResponse = (
     errorCode: ErrorCode,
@@ -199,11 +262,13 @@ const handleFetchSnapshot: QuorumHandler<'fetchSnapshot'> = async (request, cont
       throttleTimeMs: 0,
       errorCode: ErrorCode.NONE,
       topics: [{ name: topic.name, partitions: [partitionData] }],
-      nodeEndpoints: apiVersion >= MIN_VERSION_WITH_ENDPOINTS ? buildNodeEndpoints(leader, context) : [],
+      nodeEndpoints:
+        apiVersion >= MIN_VERSION_WITH_ENDPOINTS ? buildNodeEndpoints(leader, context) : [],
     };
   };
-  if (topic.name !== CLUSTER_METADATA_TOPIC || index !== 0)
+  if (topic.name !== CLUSTER_METADATA_TOPIC || index !== 0) {
     return buildResponse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, getCurrentLeader(driver.state));
+  }
   const snapshot = toEpochEnd(snapshotId);
   const position = Number(requestedPartition.position);
   const replica = { id: request.replicaId, directoryId: requestedPartition.replicaDirectoryId };
@@ -217,17 +282,41 @@ const handleFetchSnapshot: QuorumHandler<'fetchSnapshot'> = async (request, cont
   if (errorCode !== ErrorCode.NONE) return buildResponse(errorCode, leader);
   const chunk = readSnapshotChunk(driver.log, snapshot, position, request.maxBytes);
   if (chunk === undefined) return buildResponse(ErrorCode.SNAPSHOT_NOT_FOUND, leader);
-  if (position < 0 || position >= chunk.size) return buildResponse(ErrorCode.POSITION_OUT_OF_RANGE, leader);
-  return buildResponse(errorCode, leader, { size: chunk.size, position, unalignedRecords: chunk.bytes });
+  if (position < 0 || position >= chunk.size) {
+    return buildResponse(ErrorCode.POSITION_OUT_OF_RANGE, leader);
+  }
+  return buildResponse(errorCode, leader, {
+    size: chunk.size,
+    position,
+    unalignedRecords: chunk.bytes,
+  });
 };
 
 const handleUpdateRaftVoter: QuorumHandler<'updateRaftVoter'> = async (request, context) => {
-  const { minSupportedVersion: minVersion, maxSupportedVersion: maxVersion } = request.kRaftVersionFeature;
+  const { minSupportedVersion: minVersion, maxSupportedVersion: maxVersion } =
+    request.kRaftVersionFeature;
   const endpoints = request.listeners.map(toEndpoint);
-  const voter = { id: request.voterId, directoryId: request.voterDirectoryId, endpoints, minVersion, maxVersion };
+  const voter = {
+    id: request.voterId,
+    directoryId: request.voterDirectoryId,
+    endpoints,
+    minVersion,
+    maxVersion,
+  };
   const { errorCode, leader } = isOtherCluster(request.clusterId, context)
-    ? { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID, leader: getCurrentLeader(context.driver.state) }
-    : await submitToQuorum(context, { kind: 'updateRaftVoter', epoch: request.currentLeaderEpoch, voter });
+    ? {
+        errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID,
+        leader: getCurrentLeader(context.driver.state),
+      }
+    : await submitToQuorum(context, {
+        kind: 'updateRaftVoter',
+        epoch: request.currentLeaderEpoch,
+        voter,
+      });
   const { host = '', port = 0 } = buildNodeEndpoints(leader, context)[0] ?? {};
-  return { throttleTimeMs: 0, errorCode, currentLeader: { leaderId: leader.id, leaderEpoch: leader.epoch, host, port } };
+  return {
+    throttleTimeMs: 0,
+    errorCode,
+    currentLeader: { leaderId: leader.id, leaderEpoch: leader.epoch, host, port },
+  };
 };

@@ -1,25 +1,41 @@
 /**
- * Runs the quorum machine on the metadata log and on `quorum-state`. This is all that a single voter needs. `quorum-network.ts`
- * adds messages, timers and the writes of a follower.
+ * Runs the quorum machine on the metadata log and on `quorum-state`. This is all that a single
+ * voter needs. `quorum-network.ts` adds messages, timers and the writes of a follower.
  *
- * Invariants: the listener hears of a step after its effects have started. Appended records are synced at the end of the turn,
- * together. A failure is final.
+ * Invariants: the listener hears of a step after its effects have started. Appended records are
+ * synced at the end of the turn, together. A failure is final.
  */
 import { ConditionWaiters } from '../../basics/conditions.ts';
 import { asError } from '../../basics/thrown.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Instant } from '../../machine/machine.ts';
-import type { Address, ElectionState, LocalInput, QuorumEffect, ReplicaDescription } from '../../machine/quorum/contract.ts';
+import type {
+  Address,
+  ElectionState,
+  LocalInput,
+  QuorumEffect,
+  ReplicaDescription,
+} from '../../machine/quorum/contract.ts';
 import { describeQuorum, buildUpgradedVoterSet } from '../../machine/quorum/description.ts';
 import type { Voter } from '../../machine/quorum/messages.ts';
-import { getCurrentLeader, isOnlyVoter, newQuorum, type Quorum, stepAsOnlyVoter } from '../../machine/quorum/quorum.ts';
+import {
+  getCurrentLeader,
+  isOnlyVoter,
+  newQuorum,
+  type Quorum,
+  stepAsOnlyVoter,
+} from '../../machine/quorum/quorum.ts';
 import type { ControlRecordDraft } from '../../wire/control-record.ts';
 import { RecordBatch } from '../../wire/record-batch.ts';
 import type { Clock } from '../../world/clock.ts';
 import { StorageFailure } from '../../world/files.ts';
 import type { Random } from '../../world/random.ts';
 import { encodeControlBatch } from '../metadata/metadata-batch.ts';
-import { buildDynamicQuorumRecords, buildLeaderChangeRecord, buildVotersRecord } from '../metadata/quorum-records.ts';
+import {
+  buildDynamicQuorumRecords,
+  buildLeaderChangeRecord,
+  buildVotersRecord,
+} from '../metadata/quorum-records.ts';
 import type { QuorumProgress, ReplicaProgress } from './quorum-service.ts';
 import { writeQuorumState } from './quorum-state.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
@@ -63,7 +79,10 @@ export class QuorumDriver {
   /** Checked after every step. */
   readonly conditions: ConditionWaiters;
   remote: QuorumRemote | undefined;
-  /** The first high watermark that a leader has reported to this node, or that it has reached as leader. */
+  /**
+   * The first high watermark that a leader has reported to this node, or that it has reached as
+   * leader.
+   */
   firstKnownHighWatermark: number | undefined;
   readonly #listener: QuorumListener;
   readonly #bootstrapServers: Address[] = [];
@@ -86,7 +105,15 @@ export class QuorumDriver {
     this.log = log;
     this.#listener = listener;
     this.state = newQuorum(
-      { self, isController, listenerName, staticVoters, bootstrapServers, timeouts, randomIntBelow: randomBelow },
+      {
+        self,
+        isController,
+        listenerName,
+        staticVoters,
+        bootstrapServers,
+        timeouts,
+        randomIntBelow: randomBelow,
+      },
       log,
       options.storedElection,
     );
@@ -124,7 +151,11 @@ export class QuorumDriver {
   /** Undefined while the leader is unknown. */
   get leaderAddress(): Address | undefined {
     const { endpoints } = getCurrentLeader(this.state);
-    return this.state.leaderAddress ?? endpoints.find(({ name }) => name === this.options.listenerName) ?? endpoints[0];
+    return (
+      this.state.leaderAddress ??
+      endpoints.find(({ name }) => name === this.options.listenerName) ??
+      endpoints[0]
+    );
   }
 
   /** Undefined unless this node is the leader. */
@@ -172,12 +203,19 @@ export class QuorumDriver {
   }
 
   /** Runs one step. `runRemoteEffect` starts the effects that involve other nodes. */
-  runStep(step: () => readonly QuorumEffect[], runRemoteEffect?: (effect: QuorumEffect) => void): void {
+  runStep(
+    step: () => readonly QuorumEffect[],
+    runRemoteEffect?: (effect: QuorumEffect) => void,
+  ): void {
     if (this.#phase !== 'running') return;
     try {
-      for (const effect of step()) if (!this.#runLocalEffect(effect)) runRemoteEffect?.(effect);
+      for (const effect of step()) {
+        if (!this.#runLocalEffect(effect)) runRemoteEffect?.(effect);
+      }
       const { log } = this.log;
-      if (this.state.highWatermark > log.highWatermark) log.setHighWatermark(this.state.highWatermark);
+      if (this.state.highWatermark > log.highWatermark) {
+        log.setHighWatermark(this.state.highWatermark);
+      }
       this.#notifyChange();
     } catch (error) {
       this.fail(error);
@@ -186,7 +224,9 @@ export class QuorumDriver {
 
   /** Lets `settled` wait for the work. Its failure stops the driver. */
   track(work: Promise<void>): void {
-    const trackedTask = work.catch((error: unknown) => this.fail(error)).finally(() => this.#pendingTasks.delete(trackedTask));
+    const trackedTask = work
+      .catch((error: unknown) => this.fail(error))
+      .finally(() => this.#pendingTasks.delete(trackedTask));
     this.#pendingTasks.add(trackedTask);
   }
 
@@ -225,25 +265,41 @@ export class QuorumDriver {
   /** Returns false for an effect that involves other nodes. */
   #runLocalEffect(effect: QuorumEffect): boolean {
     if (effect.kind === 'fail') throw new Error(effect.message);
-    if (effect.kind === 'store') this.track(this.#storeElectionState(effect.state));
-    else if (effect.kind === 'appendVoters') this.#appendControlRecords([buildVotersRecord(effect.voters)]);
-    else if (effect.kind === 'lead') {
+    if (effect.kind === 'store') {
+      this.track(this.#storeElectionState(effect.state));
+    } else if (effect.kind === 'appendVoters') {
+      this.#appendControlRecords([buildVotersRecord(effect.voters)]);
+    } else if (effect.kind === 'lead') {
       const { voterIds, grantingVoterIds, voters } = effect;
       const change = buildLeaderChangeRecord(this.options.self.id, voterIds, grantingVoterIds);
-      this.#appendControlRecords([change, ...(voters === undefined ? [] : buildDynamicQuorumRecords(voters))]);
-    } else return false;
+      this.#appendControlRecords([
+        change,
+        ...(voters === undefined ? [] : buildDynamicQuorumRecords(voters)),
+      ]);
+    } else {
+      return false;
+    }
     return true;
   }
 
   async #storeElectionState(state: ElectionState): Promise<void> {
     // As in Apache Kafka, the file of a leader does not name its vote.
     const votedFor = state.leaderId === this.options.self.id ? undefined : state.votedFor;
-    await writeQuorumState(this.log.files, this.log.log.directory, { ...state, votedFor }, this.kraftVersion);
+    await writeQuorumState(
+      this.log.files,
+      this.log.log.directory,
+      { ...state, votedFor },
+      this.kraftVersion,
+    );
     this.#handleInput({ kind: 'stored' });
   }
 
   #appendControlRecords(records: readonly ControlRecordDraft[]): void {
-    const batchHeader = { baseOffset: 0, leaderEpoch: this.state.epoch, nowMs: this.options.clock.now() };
+    const batchHeader = {
+      baseOffset: 0,
+      leaderEpoch: this.state.epoch,
+      nowMs: this.options.clock.now(),
+    };
     const batch = encodeControlBatch(records, batchHeader);
     this.append(batch);
     this.#listener.onControlBatch(new RecordBatch(batch, 0));
@@ -260,7 +316,8 @@ export class QuorumDriver {
     const { log } = this;
     while (!this.isStopped && log.syncedOffset < log.endOffset) {
       const syncPromise = log.sync();
-      // The other voters sync the records at the same time. An observer of the only voter gets them with their commit instead.
+      // The other voters sync the records at the same time. An observer of the only voter gets them
+      // with their commit instead.
       if (!this.isOnlyVoter) this.#handleInput({ kind: 'logChanged' });
       await syncPromise;
       this.#handleInput({ kind: 'logChanged' });
@@ -269,7 +326,13 @@ export class QuorumDriver {
   }
 }
 
-function toReplicaProgress({ id, directoryId, logEndOffset, lastFetchMs, lastCaughtUpMs }: ReplicaDescription): ReplicaProgress {
+function toReplicaProgress({
+  id,
+  directoryId,
+  logEndOffset,
+  lastFetchMs,
+  lastCaughtUpMs,
+}: ReplicaDescription): ReplicaProgress {
   return {
     replicaId: id,
     replicaDirectoryId: directoryId,

@@ -1,12 +1,17 @@
 /**
- * The part of the quorum's driver that deals with other nodes: requests in both directions, timers, and a follower's writes. A
- * single broker without a controller listener does not load it.
+ * The part of the quorum's driver that deals with other nodes: requests in both directions, timers,
+ * and a follower's writes. A single broker without a controller listener does not load it.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { Peer, type PeerOptions } from '../../client/connections/peer.ts';
-import type { Address, QuorumEffect, QuorumInput, WriteEffect } from '../../machine/quorum/contract.ts';
+import type {
+  Address,
+  QuorumEffect,
+  QuorumInput,
+  WriteEffect,
+} from '../../machine/quorum/contract.ts';
 import type { QuorumRequest, QuorumResponse } from '../../machine/quorum/messages.ts';
 import { hasVotedWithEmptyLog } from '../../machine/quorum/empty-voter.ts';
 import { getCurrentLeader, isVoter } from '../../machine/quorum/quorum.ts';
@@ -20,27 +25,40 @@ import { buildSingleBatchFetch, type QuorumRequestResult, sendRequest } from './
 import { SnapshotDownload } from './snapshot-transfer.ts';
 
 export interface QuorumConnectionOptions extends Omit<PeerOptions, 'address'> {
-  /** The addresses in controller.quorum.bootstrap.servers, or else those of the voters in controller.quorum.voters. */
+  /**
+   * The addresses in controller.quorum.bootstrap.servers, or else those of the voters in
+   * controller.quorum.voters.
+   */
   readonly bootstrap: readonly Address[];
 }
 
 const NO_BYTES = Buffer.alloc(0);
-/** Replies wait for the sync of `quorum-state`. If that hangs, further requests are refused, so that memory stays bounded. */
+/**
+ * Replies wait for the sync of `quorum-state`. If that hangs, further requests are refused, so that
+ * memory stays bounded.
+ */
 const MAX_DEFERRED_REPLIES = 1000;
 
 const REMEDY_BY_ERROR_CODE: ReadonlyMap<number, string> = new Map([
   [ErrorCode.INCONSISTENT_CLUSTER_ID, 'give all nodes the same cluster id'],
-  [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "add this node's principal to super.users of the controllers"],
+  [
+    ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+    "add this node's principal to super.users of the controllers",
+  ],
 ]);
 
-/** The only voter never gives up its leadership, since its broker is registered once. It grants no vote. */
+/**
+ * The only voter never gives up its leadership, since its broker is registered once. It grants no
+ * vote.
+ */
 const SOLE_VOTER_ERROR_BY_REQUEST: Partial<Record<QuorumRequest['kind'], ErrorCode>> = {
   vote: ErrorCode.NONE,
   beginQuorumEpoch: ErrorCode.INCONSISTENT_VOTER_SET,
   endQuorumEpoch: ErrorCode.INCONSISTENT_VOTER_SET,
 };
 
-const isFetchRequest = ({ kind }: QuorumRequest): boolean => kind === 'fetch' || kind === 'fetchSnapshot';
+const isFetchRequest = ({ kind }: QuorumRequest): boolean =>
+  kind === 'fetch' || kind === 'fetchSnapshot';
 
 export class QuorumNetwork implements QuorumRemote {
   readonly #driver: QuorumDriver;
@@ -69,7 +87,8 @@ export class QuorumNetwork implements QuorumRemote {
   }
 
   static getOrCreate(driver: QuorumDriver): QuorumNetwork {
-    const network = driver.remote instanceof QuorumNetwork ? driver.remote : new QuorumNetwork(driver);
+    const network =
+      driver.remote instanceof QuorumNetwork ? driver.remote : new QuorumNetwork(driver);
     driver.remote = network;
     return network;
   }
@@ -87,20 +106,38 @@ export class QuorumNetwork implements QuorumRemote {
       backoffMs: 0,
     };
     // The machine has its own message for a founder whose quorum has gone on without it.
-    if (!isVoter(driver.state) || driver.log.endOffset === 0 || driver.state.legacyLeaderId === self.id) driver.start(bootstrap);
-    else driver.track(this.#historyCheck.verifyBeforeVoting().then(() => driver.start(bootstrap)));
+    if (
+      !isVoter(driver.state) ||
+      driver.log.endOffset === 0 ||
+      driver.state.legacyLeaderId === self.id
+    ) {
+      driver.start(bootstrap);
+    } else {
+      driver.track(this.#historyCheck.verifyBeforeVoting().then(() => driver.start(bootstrap)));
+    }
   }
 
   /** Answers the request of another node. */
   async handleRequest(request: QuorumRequest): Promise<QuorumResponse> {
     const driver = this.#driver;
     // Voters that start together ask each other for a leader, and must not wait for each other.
-    if (driver.isNew && request.kind === 'fetch' && request.replica.id < 0) return this.#buildUnavailableResponse();
-    if (driver.isNew) await driver.conditions.waitUntil(() => !driver.isNew || this.#isLeaving);
-    if (driver.isStopped || this.#isLeaving || driver.state.heldMessages.length >= MAX_DEFERRED_REPLIES)
+    if (driver.isNew && request.kind === 'fetch' && request.replica.id < 0) {
       return this.#buildUnavailableResponse();
-    const soleVoterError = driver.isOnlyVoter ? SOLE_VOTER_ERROR_BY_REQUEST[request.kind] : undefined;
-    if (soleVoterError !== undefined) return { errorCode: soleVoterError, leader: getCurrentLeader(driver.state) };
+    }
+    if (driver.isNew) await driver.conditions.waitUntil(() => !driver.isNew || this.#isLeaving);
+    if (
+      driver.isStopped ||
+      this.#isLeaving ||
+      driver.state.heldMessages.length >= MAX_DEFERRED_REPLIES
+    ) {
+      return this.#buildUnavailableResponse();
+    }
+    const soleVoterError = driver.isOnlyVoter
+      ? SOLE_VOTER_ERROR_BY_REQUEST[request.kind]
+      : undefined;
+    if (soleVoterError !== undefined) {
+      return { errorCode: soleVoterError, leader: getCurrentLeader(driver.state) };
+    }
     return new Promise((resolve) => {
       const requestId = ++this.#lastRequestId;
       this.#resolverByRequestId.set(requestId, resolve);
@@ -122,12 +159,15 @@ export class QuorumNetwork implements QuorumRemote {
     this.#reportLeader();
   }
 
-  /** Hands the leadership over, and answers the waiting fetches. The only voter stays the leader. */
+  /**
+   * Hands the leadership over, and answers the waiting fetches. The only voter stays the leader.
+   */
   async resign(): Promise<void> {
     const driver = this.#driver;
     if (!driver.isOnlyVoter) {
       this.handleInput({ kind: 'resign', isStopping: true });
-      const isHandoverDone = (): boolean => driver.isNew || driver.isStopped || driver.state.role !== 'resigned';
+      const isHandoverDone = (): boolean =>
+        driver.isNew || driver.isStopped || driver.state.role !== 'resigned';
       await driver.conditions.waitUntil(isHandoverDone, this.#connectionOptions?.requestTimeoutMs);
     }
     this.#refuseRequests();
@@ -147,7 +187,10 @@ export class QuorumNetwork implements QuorumRemote {
   }
 
   #buildUnavailableResponse(): QuorumResponse {
-    return { errorCode: ErrorCode.BROKER_NOT_AVAILABLE, leader: { id: -1, epoch: this.#driver.state.epoch, endpoints: [] } };
+    return {
+      errorCode: ErrorCode.BROKER_NOT_AVAILABLE,
+      leader: { id: -1, epoch: this.#driver.state.epoch, endpoints: [] },
+    };
   }
 
   #runEffect(effect: QuorumEffect, bytes: Buffer): void {
@@ -155,9 +198,17 @@ export class QuorumNetwork implements QuorumRemote {
       this.#resolverByRequestId.get(effect.requestId)?.(effect.response);
       this.#resolverByRequestId.delete(effect.requestId);
     } else if (effect.kind === 'send') {
-      this.#send(effect.requestId, effect.destination, effect.request).catch((error: unknown) => this.#driver.fail(error));
-    } else if (effect.kind === 'append' || effect.kind === 'truncate' || effect.kind === 'writeSnapshot') {
-      this.#driver.track(this.#write(effect, bytes).then(() => this.handleInput({ kind: 'written' })));
+      this.#send(effect.requestId, effect.destination, effect.request).catch((error: unknown) =>
+        this.#driver.fail(error),
+      );
+    } else if (
+      effect.kind === 'append' ||
+      effect.kind === 'truncate' ||
+      effect.kind === 'writeSnapshot'
+    ) {
+      this.#driver.track(
+        this.#write(effect, bytes).then(() => this.handleInput({ kind: 'written' })),
+      );
     }
   }
 
@@ -173,12 +224,18 @@ export class QuorumNetwork implements QuorumRemote {
     const driver = this.#driver;
     const sentMs = driver.steadyClock.monotonic();
     const result = await this.#request(destination, request);
-    if (isFetchRequest(request) && !(await this.#historyCheck.shouldAcceptResult(destination, result, sentMs)))
+    if (
+      isFetchRequest(request) &&
+      !(await this.#historyCheck.shouldAcceptResult(destination, result, sentMs))
+    ) {
       return this.handleInput({ kind: 'failure', requestId });
+    }
     if (result.kind === 'response') {
       const { response, bytes } = result;
       const { errorCode, highWatermark = -1 } = response;
-      if (errorCode === ErrorCode.NONE && highWatermark >= 0) driver.firstKnownHighWatermark ??= highWatermark;
+      if (errorCode === ErrorCode.NONE && highWatermark >= 0) {
+        driver.firstKnownHighWatermark ??= highWatermark;
+      }
       return this.handleInput({ kind: 'response', requestId, response }, bytes);
     }
     if (result.errorCode !== undefined) this.#reportRefusal(destination, result.errorCode);
@@ -210,10 +267,13 @@ export class QuorumNetwork implements QuorumRemote {
     this.#timer?.cancel();
     this.#wakeAtMs = state.wakeAtMs;
     if (state.wakeAtMs === Infinity) return;
-    this.#timer = steadyClock.after(Math.max(0, Math.ceil(state.wakeAtMs - steadyClock.monotonic())), () => {
-      this.#wakeAtMs = Infinity;
-      this.handleInput({ kind: 'wake' });
-    });
+    this.#timer = steadyClock.after(
+      Math.max(0, Math.ceil(state.wakeAtMs - steadyClock.monotonic())),
+      () => {
+        this.#wakeAtMs = Infinity;
+        this.handleInput({ kind: 'wake' });
+      },
+    );
   }
 
   #reportStall(): void {
@@ -244,8 +304,11 @@ export class QuorumNetwork implements QuorumRemote {
     const previousLeader = this.#reportedLeader;
     if (id === previousLeader.id && (id < 0 || epoch === previousLeader.epoch)) return;
     this.#reportedLeader = { id, epoch };
-    if (id >= 0) options.report?.('info', `node ${id} leads the metadata quorum in epoch ${epoch}`);
-    else if (previousLeader.id === options.self.id) options.report?.('info', 'this node no longer leads the metadata quorum');
+    if (id >= 0) {
+      options.report?.('info', `node ${id} leads the metadata quorum in epoch ${epoch}`);
+    } else if (previousLeader.id === options.self.id) {
+      options.report?.('info', 'this node no longer leads the metadata quorum');
+    }
   }
 
   #reportRefusal(destination: Address, errorCode: number): void {
@@ -255,10 +318,14 @@ export class QuorumNetwork implements QuorumRemote {
     this.#lastErrorByAddress.set(name, errorCode);
     const error = ERROR_NAMES.get(errorCode) ?? errorCode;
     const { options, state, log } = this.#driver;
-    const mayHoldOnlyIntactCopy = errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID && isVoter(state) && log.endOffset > 0;
+    const mayHoldOnlyIntactCopy =
+      errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID && isVoter(state) && log.endOffset > 0;
     const dataLossHint = mayHoldOnlyIntactCopy
       ? `. If all other controllers refuse, they may have lost their data and founded a new cluster. ${formatRestoreInstructions(this.#driver)}`
       : '';
-    options.report?.('warn', `the controller at ${name} refuses this node's requests with ${error}: ${remedy}${dataLossHint}`);
+    options.report?.(
+      'warn',
+      `the controller at ${name} refuses this node's requests with ${error}: ${remedy}${dataLossHint}`,
+    );
   }
 }

@@ -1,4 +1,7 @@
-/** Sends the requests of the quorum machine in Kafka's protocol, and converts their responses (KIP-595, KIP-853, KIP-996). */
+/**
+ * Sends the requests of the quorum machine in Kafka's protocol, and converts their responses
+ * (KIP-595, KIP-853, KIP-996).
+ */
 import type { Peer } from '../../client/connections/peer.ts';
 import { METADATA_TOPIC_ID } from '../../log/metadata-topic.ts';
 import type {
@@ -41,7 +44,10 @@ interface LeaderAndEpoch {
 interface ElectionResponse {
   readonly errorCode: number;
   readonly topics: readonly {
-    readonly partitions: readonly (LeaderAndEpoch & { readonly errorCode: number; readonly voteGranted?: boolean })[];
+    readonly partitions: readonly (LeaderAndEpoch & {
+      readonly errorCode: number;
+      readonly voteGranted?: boolean;
+    })[];
   }[];
   readonly nodeEndpoints: readonly NodeEndpoint[];
 }
@@ -49,7 +55,11 @@ interface ElectionResponse {
 const MIN_VERSION_WITH_PRE_VOTE = 2;
 
 /** Rejects with ConnectionFailure. */
-export function sendRequest(peer: Peer, request: QuorumRequest, sender: SenderOptions): Promise<QuorumRequestResult> {
+export function sendRequest(
+  peer: Peer,
+  request: QuorumRequest,
+  sender: SenderOptions,
+): Promise<QuorumRequestResult> {
   switch (request.kind) {
     case 'vote':
       return sendVote(peer, request, sender);
@@ -76,8 +86,13 @@ async function sendVote(
   sender: SenderOptions,
 ): Promise<QuorumRequestResult> {
   const supportedVersions = (await peer.getApiVersions()).get(SERVER_APIS.vote.key);
-  if (isPreVote && supportedVersions !== undefined && supportedVersions.maxVersion < MIN_VERSION_WITH_PRE_VOTE)
+  if (
+    isPreVote &&
+    supportedVersions !== undefined &&
+    supportedVersions.maxVersion < MIN_VERSION_WITH_PRE_VOTE
+  ) {
     return { kind: 'failure', lacksPreVote: true };
+  }
   const topics = wrapInMetadataTopic({
     replicaEpoch: epoch,
     replicaId: candidate.id,
@@ -87,7 +102,10 @@ async function sendVote(
     lastOffset: logEnd.endOffset,
     preVote: isPreVote,
   });
-  return toElectionResult(await peer.request('vote', { clusterId: sender.clusterId, voterId: voter.id, topics }), sender);
+  return toElectionResult(
+    await peer.request('vote', { clusterId: sender.clusterId, voterId: voter.id, topics }),
+    sender,
+  );
 }
 
 async function sendBeginQuorumEpoch(
@@ -95,8 +113,17 @@ async function sendBeginQuorumEpoch(
   { leader, voter }: BeginQuorumEpochRequest,
   sender: SenderOptions,
 ): Promise<QuorumRequestResult> {
-  const topics = wrapInMetadataTopic({ voterDirectoryId: voter.directoryId, leaderId: leader.id, leaderEpoch: leader.epoch });
-  const request = { clusterId: sender.clusterId, voterId: voter.id, topics, leaderEndpoints: leader.endpoints };
+  const topics = wrapInMetadataTopic({
+    voterDirectoryId: voter.directoryId,
+    leaderId: leader.id,
+    leaderEpoch: leader.epoch,
+  });
+  const request = {
+    clusterId: sender.clusterId,
+    voterId: voter.id,
+    topics,
+    leaderEndpoints: leader.endpoints,
+  };
   return toElectionResult(await peer.request('beginQuorumEpoch', request), sender);
 }
 
@@ -109,26 +136,52 @@ async function sendEndQuorumEpoch(
     leaderId: leader.id,
     leaderEpoch: leader.epoch,
     preferredSuccessors: successors.map(({ id }) => id),
-    preferredCandidates: successors.map(({ id, directoryId }) => ({ candidateId: id, candidateDirectoryId: directoryId })),
+    preferredCandidates: successors.map(({ id, directoryId }) => ({
+      candidateId: id,
+      candidateDirectoryId: directoryId,
+    })),
   });
   const request = { clusterId: sender.clusterId, topics, leaderEndpoints: leader.endpoints };
   return toElectionResult(await peer.request('endQuorumEpoch', request), sender);
 }
 
-function toElectionResult({ errorCode, topics, nodeEndpoints }: ElectionResponse, sender: SenderOptions): QuorumRequestResult {
+function toElectionResult(
+  { errorCode, topics, nodeEndpoints }: ElectionResponse,
+  sender: SenderOptions,
+): QuorumRequestResult {
   const partition = topics[0]?.partitions[0];
-  if (errorCode !== ErrorCode.NONE || partition === undefined) return { kind: 'failure', errorCode };
+  if (errorCode !== ErrorCode.NONE || partition === undefined) {
+    return { kind: 'failure', errorCode };
+  }
   const leader = toLeader(partition, nodeEndpoints, sender);
-  const response = { errorCode: partition.errorCode as ErrorCode, leader, isGranted: partition.voteGranted === true };
+  const response = {
+    errorCode: partition.errorCode as ErrorCode,
+    leader,
+    isGranted: partition.voteGranted === true,
+  };
   return { kind: 'response', response };
 }
 
-/** A fetch of one batch that returns at once. It names no replica, so that the leader does not count it as progress. */
+/**
+ * A fetch of one batch that returns at once. It names no replica, so that the leader does not count
+ * it as progress.
+ */
 export function buildSingleBatchFetch(epoch: number, logEnd: EpochEnd): FetchRequest {
-  return { kind: 'fetch', epoch, replica: { id: -1, directoryId: ZERO_UUID }, logEnd, highWatermark: -1, maxWaitMs: 0 };
+  return {
+    kind: 'fetch',
+    epoch,
+    replica: { id: -1, directoryId: ZERO_UUID },
+    logEnd,
+    highWatermark: -1,
+    maxWaitMs: 0,
+  };
 }
 
-export function buildHighWatermarkRequest({ state, log, options }: QuorumDriver): ApiTypes['fetch']['requestDraft'] {
+export function buildHighWatermarkRequest({
+  state,
+  log,
+  options,
+}: QuorumDriver): ApiTypes['fetch']['requestDraft'] {
   const logEnd = { epoch: log.lastEpoch, endOffset: log.endOffset };
   return buildFetchRequest(buildSingleBatchFetch(state.epoch, logEnd), options);
 }
@@ -152,20 +205,32 @@ function buildFetchRequest(
     maxWaitMs,
     minBytes: 0,
     maxBytes: replica.id < 0 ? 1 : configs.int('controller.quorum.fetch.max.bytes'),
-    topics: [{ topic: CLUSTER_METADATA_TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] }],
+    topics: [
+      { topic: CLUSTER_METADATA_TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] },
+    ],
     forgottenTopicsData: [],
   };
 }
 
-async function sendFetch(peer: Peer, request: FetchRequest, sender: SenderOptions): Promise<QuorumRequestResult> {
+async function sendFetch(
+  peer: Peer,
+  request: FetchRequest,
+  sender: SenderOptions,
+): Promise<QuorumRequestResult> {
   const draft = buildFetchRequest(request, sender);
   const timeoutMs = request.maxWaitMs + sender.configs.int('controller.quorum.request.timeout.ms');
   const { errorCode, responses, nodeEndpoints } = await peer.request('fetch', draft, { timeoutMs });
   const partitionData = responses[0]?.partitions[0];
-  if (errorCode !== ErrorCode.NONE || partitionData === undefined) return { kind: 'failure', errorCode };
+  if (errorCode !== ErrorCode.NONE || partitionData === undefined) {
+    return { kind: 'failure', errorCode };
+  }
   const { currentLeader, divergingEpoch, snapshotId } = partitionData;
-  // Only the leader answers without an error, so its address is known even if the response has no endpoints.
-  const responder = partitionData.errorCode === ErrorCode.NONE ? [{ nodeId: currentLeader.leaderId, ...peer.address }] : [];
+  // Only the leader answers without an error, so its address is known even if the response has no
+  // endpoints.
+  const responder =
+    partitionData.errorCode === ErrorCode.NONE
+      ? [{ nodeId: currentLeader.leaderId, ...peer.address }]
+      : [];
   // The log keeps the bytes, and the memory of the response is used again.
   const bytes = Buffer.from(partitionData.records ?? []);
   const response: QuorumResponse = {
@@ -174,12 +239,17 @@ async function sendFetch(peer: Peer, request: FetchRequest, sender: SenderOption
     highWatermark: Number(partitionData.highWatermark),
     hasRecords: bytes.length > 0,
     ...(divergingEpoch.epoch >= 0 && { divergingEpoch: toEpochEnd(divergingEpoch) }),
-    ...(snapshotId.epoch >= 0 && snapshotId.endOffset >= 0n && { snapshot: toEpochEnd(snapshotId) }),
+    ...(snapshotId.epoch >= 0 &&
+      snapshotId.endOffset >= 0n && { snapshot: toEpochEnd(snapshotId) }),
   };
   return { kind: 'response', response, bytes };
 }
 
-async function sendFetchSnapshot(peer: Peer, request: FetchSnapshotRequest, sender: SenderOptions): Promise<QuorumRequestResult> {
+async function sendFetchSnapshot(
+  peer: Peer,
+  request: FetchSnapshotRequest,
+  sender: SenderOptions,
+): Promise<QuorumRequestResult> {
   const { epoch, replica, snapshot, position } = request;
   const requestedPartition = {
     partition: 0,
@@ -195,7 +265,9 @@ async function sendFetchSnapshot(peer: Peer, request: FetchSnapshotRequest, send
     topics: [{ name: CLUSTER_METADATA_TOPIC, partitions: [requestedPartition] }],
   });
   const partitionData = topics[0]?.partitions[0];
-  if (errorCode !== ErrorCode.NONE || partitionData === undefined) return { kind: 'failure', errorCode };
+  if (errorCode !== ErrorCode.NONE || partitionData === undefined) {
+    return { kind: 'failure', errorCode };
+  }
   const bytes = Buffer.from(partitionData.unalignedRecords ?? []);
   const response: QuorumResponse = {
     errorCode: partitionData.errorCode as ErrorCode,
@@ -220,10 +292,15 @@ async function sendUpdateRaftVoter(
     voterId: voter.id,
     voterDirectoryId: voter.directoryId,
     listeners: voter.endpoints,
-    kRaftVersionFeature: { minSupportedVersion: voter.minVersion, maxSupportedVersion: voter.maxVersion },
+    kRaftVersionFeature: {
+      minSupportedVersion: voter.minVersion,
+      maxSupportedVersion: voter.maxVersion,
+    },
   });
   // The leader in the response of another cluster is not a leader of this one.
-  if (errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID || currentLeader.leaderEpoch < 0) return { kind: 'failure', errorCode };
+  if (errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID || currentLeader.leaderEpoch < 0) {
+    return { kind: 'failure', errorCode };
+  }
   const { leaderId: nodeId, host, port } = currentLeader;
   const leader = toLeader(currentLeader, host === '' ? [] : [{ nodeId, host, port }], sender);
   return { kind: 'response', response: { errorCode: errorCode as ErrorCode, leader } };
@@ -235,11 +312,18 @@ function toLeader(
   { listenerName }: SenderOptions,
 ): Leader {
   const node = leaderId < 0 ? undefined : nodes.find(({ nodeId }) => nodeId === leaderId);
-  const endpoints = node === undefined ? [] : [{ name: listenerName, host: node.host, port: node.port }];
+  const endpoints =
+    node === undefined ? [] : [{ name: listenerName, host: node.host, port: node.port }];
   return { id: leaderId, epoch: leaderEpoch, endpoints };
 }
 
-export const toEpochEnd = ({ epoch, endOffset }: { readonly epoch: number; readonly endOffset: bigint }): EpochEnd => ({
+export const toEpochEnd = ({
+  epoch,
+  endOffset,
+}: {
+  readonly epoch: number;
+  readonly endOffset: bigint;
+}): EpochEnd => ({
   epoch,
   endOffset: Number(endOffset),
 });

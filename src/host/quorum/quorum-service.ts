@@ -1,7 +1,16 @@
-/** What the metadata quorum offers to request handlers and to the composition of a node (KIP-595, KIP-853). */
+/**
+ * What the metadata quorum offers to request handlers and to the composition of a node (KIP-595,
+ * KIP-853).
+ */
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 
-export type QuorumApi = 'vote' | 'beginQuorumEpoch' | 'endQuorumEpoch' | 'fetch' | 'fetchSnapshot' | 'updateRaftVoter';
+export type QuorumApi =
+  | 'vote'
+  | 'beginQuorumEpoch'
+  | 'endQuorumEpoch'
+  | 'fetch'
+  | 'fetchSnapshot'
+  | 'updateRaftVoter';
 
 export interface QuorumRequestContext {
   readonly apiVersion: number;
@@ -9,7 +18,10 @@ export interface QuorumRequestContext {
   readonly localAddress: { readonly host: string; readonly port: number };
 }
 
-/** Answers whole requests, including their validation. A response is ready once the state that it depends on is synced. */
+/**
+ * Answers whole requests, including their validation. A response is ready once the state that it
+ * depends on is synced.
+ */
 export type QuorumService = {
   readonly [N in QuorumApi]: (
     request: ApiTypes[N]['request'],

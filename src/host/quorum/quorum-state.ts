@@ -1,4 +1,7 @@
-/** The `quorum-state` file, in JSON: version 1 for dynamic quorums (KIP-853), version 0 for static quorums. */
+/**
+ * The `quorum-state` file, in JSON: version 1 for dynamic quorums (KIP-853), version 0 for static
+ * quorums.
+ */
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import type { ElectionState } from '../../machine/quorum/contract.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
@@ -32,12 +35,18 @@ export function readQuorumState(files: Files, directory: string): ElectionState 
   return {
     epoch: leaderEpoch,
     leaderId,
-    votedFor: typeof votedId === 'number' && votedId >= 0 ? { id: votedId, directoryId } : undefined,
-    voterIds: Array.isArray(currentVoters) ? currentVoters.map((voter: { voterId: number }) => voter.voterId) : [],
+    votedFor:
+      typeof votedId === 'number' && votedId >= 0 ? { id: votedId, directoryId } : undefined,
+    voterIds: Array.isArray(currentVoters)
+      ? currentVoters.map((voter: { voterId: number }) => voter.voterId)
+      : [],
   };
 }
 
-/** The file is durable when the promise resolves. A static quorum (kraft.version 0) keeps version 0 of the format. */
+/**
+ * The file is durable when the promise resolves. A static quorum (kraft.version 0) keeps version 0
+ * of the format.
+ */
 export async function writeQuorumState(
   files: Files,
   directory: string,
@@ -48,7 +57,21 @@ export async function writeQuorumState(
   const currentVoters = voterIds.map((voterId) => ({ voterId }));
   const fields =
     kraftVersion === 0
-      ? { clusterId: '', leaderId, leaderEpoch, votedId, appliedOffset: 0, currentVoters, data_version: 0 }
-      : { leaderId, leaderEpoch, votedId, votedDirectoryId: votedFor?.directoryId ?? ZERO_UUID, data_version: 1 };
+      ? {
+          clusterId: '',
+          leaderId,
+          leaderEpoch,
+          votedId,
+          appliedOffset: 0,
+          currentVoters,
+          data_version: 0,
+        }
+      : {
+          leaderId,
+          leaderEpoch,
+          votedId,
+          votedDirectoryId: votedFor?.directoryId ?? ZERO_UUID,
+          data_version: 1,
+        };
   await files.replaceFile(`${directory}/${QUORUM_STATE_FILE}`, JSON.stringify(fields));
 }

@@ -1,8 +1,9 @@
 /**
- * The metadata log as the quorum sees it: its records, its newest snapshot, and the voters that they name.
+ * The metadata log as the quorum sees it: its records, its newest snapshot, and the voters that
+ * they name.
  *
- * Invariants: no read overlaps with a truncation. The voters are those of the last Voters record, committed or not. Source:
- * Apache Kafka's KafkaRaftLog and KRaftControlRecordStateMachine.
+ * Invariants: no read overlaps with a truncation. The voters are those of the last Voters record,
+ * committed or not. Source: Apache Kafka's KafkaRaftLog and KRaftControlRecordStateMachine.
  */
 import type { LogReadResult, ReadBound } from '../../log/log-contract.ts';
 import type { Log } from '../../log/log.ts';
@@ -36,7 +37,10 @@ export class ReplicatedLog implements QuorumLog {
     this.log = log;
   }
 
-  /** `snapshot` is the newest one, or the bootstrap checkpoint. `createCorruptionError` explains an error in a batch. */
+  /**
+   * `snapshot` is the newest one, or the bootstrap checkpoint. `createCorruptionError` explains an
+   * error in a batch.
+   */
   static async open(
     files: Files,
     log: Log,
@@ -84,7 +88,9 @@ export class ReplicatedLog implements QuorumLog {
     const { logStartOffset } = log;
     if (epochEnd.endOffset > logStartOffset) return epochEnd;
     // Only the snapshot knows the epoch of the record before the log.
-    const precedingSnapshot = listSnapshots(this.files, log.directory).find(({ endOffset }) => endOffset === logStartOffset);
+    const precedingSnapshot = listSnapshots(this.files, log.directory).find(
+      ({ endOffset }) => endOffset === logStartOffset,
+    );
     return { leaderEpoch: precedingSnapshot?.epoch ?? epoch, endOffset: logStartOffset };
   }
 
@@ -100,27 +106,38 @@ export class ReplicatedLog implements QuorumLog {
     const appendResult = log.append(batch, { leaderEpoch: epoch, origin: 'raft' });
     if (appendResult.ok) return this.#trackAllControlRecords(batch);
     if (log.failure !== undefined) throw log.failure;
-    if (batch.length <= segmentBytes)
-      throw new Error(`the metadata log refused its own batch: error ${appendResult.error}, ${appendResult.message}`);
+    if (batch.length <= segmentBytes) {
+      throw new Error(
+        `the metadata log refused its own batch: error ${appendResult.error}, ${appendResult.message}`,
+      );
+    }
     throw new Error(
       `internal.metadata.log.segment.bytes is ${segmentBytes}, and a batch of metadata takes ${batch.length} bytes: ` +
         `remove that setting, or set it to ${maxMessageBytes}`,
     );
   }
 
-  /** Stops before a batch that is incomplete or damaged, or that a later leader than that of `epoch` has written. */
+  /**
+   * Stops before a batch that is incomplete or damaged, or that a later leader than that of `epoch`
+   * has written.
+   */
   appendAsFollower(records: Buffer, epoch: number): void {
     const { log } = this;
     for (const batch of readValidBatches(records)) {
       if (batch.partitionLeaderEpoch > epoch) return;
-      if (batch.baseOffset !== log.logEndOffset)
+      if (batch.baseOffset !== log.logEndOffset) {
         throw new Error(
           `the quorum's leader has sent a batch at offset ${batch.baseOffset} for a log that ends at ${log.logEndOffset}`,
         );
+      }
       // One batch at a time, since the leader's segments may be larger than those of this log.
       const appendResult = log.append(batch.bytes, { leaderEpoch: epoch, origin: 'replication' });
-      if (!appendResult.ok)
-        throw log.failure ?? new Error(`the metadata log refuses its leader's records: error ${appendResult.error}`);
+      if (!appendResult.ok) {
+        throw (
+          log.failure ??
+          new Error(`the metadata log refuses its leader's records: error ${appendResult.error}`)
+        );
+      }
       this.#trackControlRecords(batch);
     }
   }
@@ -130,11 +147,17 @@ export class ReplicatedLog implements QuorumLog {
     const { endOffset } = this;
     const truncationCount = this.#truncationCount;
     await this.log.flush();
-    if (truncationCount === this.#truncationCount) this.syncedOffset = Math.max(this.syncedOffset, endOffset);
+    if (truncationCount === this.#truncationCount) {
+      this.syncedOffset = Math.max(this.syncedOffset, endOffset);
+    }
   }
 
   /** Returns whole batches in lent memory, and none if the offset is outside the log. */
-  async read(offset: number, maxBytes: number, readBound: ReadBound): Promise<LogReadResult['records']> {
+  async read(
+    offset: number,
+    maxBytes: number,
+    readBound: ReadBound,
+  ): Promise<LogReadResult['records']> {
     while (this.#pendingTruncation !== undefined) await this.#pendingTruncation;
     if (offset < this.startOffset || offset >= this.endOffset) return [];
     const readResult = this.log.read(offset, { maxBytes, minOneBatch: true, readBound });
@@ -165,8 +188,11 @@ export class ReplicatedLog implements QuorumLog {
   onSnapshotTaken(id: SnapshotId): void {
     if (id.endOffset <= (this.snapshot?.endOffset ?? 0)) return;
     this.snapshot = id;
-    const isNeeded = (_: unknown, index: number, entries: readonly { readonly offset: number }[]): boolean =>
-      (entries[index + 1]?.offset ?? Infinity) >= id.endOffset;
+    const isNeeded = (
+      _: unknown,
+      index: number,
+      entries: readonly { readonly offset: number }[],
+    ): boolean => (entries[index + 1]?.offset ?? Infinity) >= id.endOffset;
     this.#voterHistory = this.#voterHistory.filter(isNeeded);
     this.#leaderChanges = this.#leaderChanges.filter(isNeeded);
   }
@@ -184,7 +210,11 @@ export class ReplicatedLog implements QuorumLog {
     this.#truncationCount++;
     this.syncedOffset = Math.min(this.syncedOffset, log.logEndOffset);
     // Otherwise a power failure could bring back removed records behind those that replace them.
-    await Promise.all([log.segmentList().at(-1)?.sync(false), files.syncDirectory(log.directory), this.sync()]);
+    await Promise.all([
+      log.segmentList().at(-1)?.sync(false),
+      files.syncDirectory(log.directory),
+      this.sync(),
+    ]);
   }
 
   #resetToSnapshot({ id, batches }: Snapshot): void {
@@ -204,9 +234,12 @@ export class ReplicatedLog implements QuorumLog {
     for (const entry of decodeControlBatch(batch)) {
       const { kind, value } = entry.record;
       const offset = logOffset ?? entry.offset;
-      if (kind === 'KRaftVoters' && value.voters.length > 0)
+      if (kind === 'KRaftVoters' && value.voters.length > 0) {
         this.#voterHistory.push({ offset, voters: value.voters.map(voterFromRecord) });
-      if (kind === 'LeaderChange') this.#leaderChanges.push({ offset, voterIds: value.voters.map(({ voterId }) => voterId) });
+      }
+      if (kind === 'LeaderChange') {
+        this.#leaderChanges.push({ offset, voterIds: value.voters.map(({ voterId }) => voterId) });
+      }
     }
   }
 }

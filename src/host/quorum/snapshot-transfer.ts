@@ -1,6 +1,14 @@
-/** Moves a snapshot of the metadata log from the leader to a follower, in parts that may end anywhere (KIP-630). */
+/**
+ * Moves a snapshot of the metadata log from the leader to a follower, in parts that may end
+ * anywhere (KIP-630).
+ */
 import type { WriteEffect } from '../../machine/quorum/contract.ts';
-import { PART_SUFFIX, readSnapshot, type SnapshotId, formatSnapshotName } from '../metadata/metadata-snapshot.ts';
+import {
+  PART_SUFFIX,
+  readSnapshot,
+  type SnapshotId,
+  formatSnapshotName,
+} from '../metadata/metadata-snapshot.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 
 const MAX_CHUNK_BYTES = 8 * 1024 * 1024;
@@ -33,8 +41,14 @@ export class SnapshotDownload {
     this.#log = log;
   }
 
-  /** After the last part, the snapshot replaces the log. Rejects with StorageFailure, or if the snapshot is damaged. */
-  async write({ snapshot: id, position, isLast }: Extract<WriteEffect, { kind: 'writeSnapshot' }>, bytes: Buffer): Promise<void> {
+  /**
+   * After the last part, the snapshot replaces the log. Rejects with StorageFailure, or if the
+   * snapshot is damaged.
+   */
+  async write(
+    { snapshot: id, position, isLast }: Extract<WriteEffect, { kind: 'writeSnapshot' }>,
+    bytes: Buffer,
+  ): Promise<void> {
     const { files, log } = this.#log;
     const path = `${log.directory}/${formatSnapshotName(id)}`;
     if (position === 0 && this.#partialFilePath !== undefined) files.remove(this.#partialFilePath);

@@ -1,10 +1,11 @@
 /**
- * The dead-letter queues of share groups (KIP-1191). The queue of a group is a topic that receives the records that members
- * rejected and the records that reached the delivery limit. The headers of a dead letter identify the original record. The dead
- * letter also contains the original key and value if the group's configs enable that.
+ * The dead-letter queues of share groups (KIP-1191). The queue of a group is a topic that receives
+ * the records that members rejected and the records that reached the delivery limit. The headers of
+ * a dead letter identify the original record. The dead letter also contains the original key and
+ * value if the group's configs enable that.
  *
- * Records that cannot be written to the queue are lost, as in Apache Kafka, so that the group can continue. Source:
- * ShareGroupDLQStateManager.
+ * Records that cannot be written to the queue are lost, as in Apache Kafka, so that the group can
+ * continue. Source: ShareGroupDLQStateManager.
  */
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import type { ConfigReader } from '../../config/reader.ts';
@@ -30,9 +31,15 @@ export interface DeadLetterWriterOptions {
   readonly configs: Pick<ConfigReader, 'int' | 'string' | 'boolean'>;
   readonly image: MetadataImage;
   readonly partitions: Partitions;
-  readonly controller: Pick<Controller, 'submit'> & Pick<Metadata, 'upToDate' | 'waitUntilPublished'>;
-  /** Undefined if there are no other brokers. Resolves with undefined if the broker does not respond. */
-  readonly produce?: ((brokerId: number, request: ProduceRequestDraft) => Promise<ProduceResponse | undefined>) | undefined;
+  readonly controller: Pick<Controller, 'submit'> &
+    Pick<Metadata, 'upToDate' | 'waitUntilPublished'>;
+  /**
+   * Undefined if there are no other brokers. Resolves with undefined if the broker does not
+   * respond.
+   */
+  readonly produce?:
+    | ((brokerId: number, request: ProduceRequestDraft) => Promise<ProduceResponse | undefined>)
+    | undefined;
   /** Aborted when the broker stops. Records that are not written by then are lost. */
   readonly stopSignal?: AbortSignal;
   onDeadLetterFailure?(groupId: string, reason: string): void;
@@ -51,7 +58,10 @@ const INITIAL_BACKOFF_MS = 1000;
 const MAX_BACKOFF_MS = 30_000;
 const TIMEOUT_MS = 30_000;
 
-/** Retriable errors: the leader is changing, does not know the new topic yet, or waits for other replicas. */
+/**
+ * Retriable errors: the leader is changing, does not know the new topic yet, or waits for other
+ * replicas.
+ */
 const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.UNKNOWN_TOPIC_ID,
@@ -70,7 +80,11 @@ export class DeadLetterWriter {
   }
 
   /** Resolves when the records are written to the queue or have been dropped. */
-  readonly sendToDeadLetterQueue = async (groupId: string, partition: Partition, change: RecordStateChange): Promise<void> => {
+  readonly sendToDeadLetterQueue = async (
+    groupId: string,
+    partition: Partition,
+    change: RecordStateChange,
+  ): Promise<void> => {
     try {
       const topic = await this.#ensureQueueTopic(groupId);
       await this.#write({ groupId, partition, change }, topic);
@@ -88,7 +102,10 @@ export class DeadLetterWriter {
     return this.#options.image.configsOf(ConfigResourceType.GROUP, groupId).get(name)?.trim() ?? '';
   }
 
-  /** Returns the topic of the group's queue. Creates the topic if that is allowed. Throws if the topic is not a valid queue. */
+  /**
+   * Returns the topic of the group's queue. Creates the topic if that is allowed. Throws if the
+   * topic is not a valid queue.
+   */
   async #ensureQueueTopic(groupId: string): Promise<string> {
     const { configs, controller, image } = this.#options;
     const name = this.#getGroupConfig(groupId, 'errors.deadletterqueue.topic.name');
@@ -96,25 +113,51 @@ export class DeadLetterWriter {
     const exists = image.topicsByName.has(name);
     // The order of the checks is Apache Kafka's, because only the first failure is logged.
     if (name === '') throw new Error('errors.deadletterqueue.topic.name of the group is not set');
-    if (exists && image.configsOf(ConfigResourceType.TOPIC, name).get(DLQ_ENABLE_CONFIG)?.trim().toLowerCase() !== 'true') {
+    if (
+      exists &&
+      image
+        .configsOf(ConfigResourceType.TOPIC, name)
+        .get(DLQ_ENABLE_CONFIG)
+        ?.trim()
+        .toLowerCase() !== 'true'
+    ) {
       throw new Error(`topic ${name} needs ${DLQ_ENABLE_CONFIG}=true`);
     }
     if (!exists && !configs.boolean('errors.deadletterqueue.auto.create.topics.enable')) {
-      throw new Error(`there is no topic ${name}, and errors.deadletterqueue.auto.create.topics.enable is false`);
+      throw new Error(
+        `there is no topic ${name}, and errors.deadletterqueue.auto.create.topics.enable is false`,
+      );
     }
-    if (!name.startsWith(prefix)) throw new Error(`the name of topic ${name} has to begin with ${prefix}`);
+    if (!name.startsWith(prefix)) {
+      throw new Error(`the name of topic ${name} has to begin with ${prefix}`);
+    }
     if (exists) return name;
     const topicConfigs = [
       { name: DLQ_ENABLE_CONFIG, value: 'true' },
       { name: 'message.timestamp.type', value: 'CreateTime' },
     ];
-    const topic = { name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: topicConfigs };
-    const [result] = await controller.submit('createTopics', { topics: [topic], timeoutMs: TIMEOUT_MS, validateOnly: false });
+    const topic = {
+      name,
+      numPartitions: -1,
+      replicationFactor: -1,
+      assignments: [],
+      configs: topicConfigs,
+    };
+    const [result] = await controller.submit('createTopics', {
+      topics: [topic],
+      timeoutMs: TIMEOUT_MS,
+      validateOnly: false,
+    });
     const error = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-    if (error !== ErrorCode.NONE && error !== ErrorCode.TOPIC_ALREADY_EXISTS)
-      throw new Error(`topic ${name} cannot be created: ${result?.errorMessage ?? ERROR_NAMES.get(error)}`);
+    if (error !== ErrorCode.NONE && error !== ErrorCode.TOPIC_ALREADY_EXISTS) {
+      throw new Error(
+        `topic ${name} cannot be created: ${result?.errorMessage ?? ERROR_NAMES.get(error)}`,
+      );
+    }
     // With `--worst-case`, the reply precedes the image.
-    if (!image.topicsByName.has(name)) await (controller.upToDate?.() ?? controller.waitUntilPublished?.());
+    if (!image.topicsByName.has(name)) {
+      await (controller.upToDate?.() ?? controller.waitUntilPublished?.());
+    }
     return name;
   }
 
@@ -123,8 +166,11 @@ export class DeadLetterWriter {
     const { configs, image } = this.#options;
     const { groupId, partition, change } = range;
     const topicMaxBytes = image.configsOf(ConfigResourceType.TOPIC, topic).get('max.message.bytes');
-    const maxBytes = topicMaxBytes === undefined ? configs.int('message.max.bytes') : Number(topicMaxBytes);
-    const shouldCopyRecords = this.#getGroupConfig(groupId, 'errors.deadletterqueue.copy.record.enable').toLowerCase() === 'true';
+    const maxBytes =
+      topicMaxBytes === undefined ? configs.int('message.max.bytes') : Number(topicMaxBytes);
+    const shouldCopyRecords =
+      this.#getGroupConfig(groupId, 'errors.deadletterqueue.copy.record.enable').toLowerCase() ===
+      'true';
     for (let nextOffset = change.firstOffset; nextOffset <= change.lastOffset; ) {
       const originals = shouldCopyRecords
         ? await readOriginalRecords(partition, nextOffset, change.lastOffset, maxBytes)
@@ -132,17 +178,33 @@ export class DeadLetterWriter {
       const timestamp = this.#options.clock.now();
       const records: RecordDraft[] = [];
       let remainingBytes = maxBytes - RECORDS_POSITION;
-      for (const endOffset = originals?.endOffset ?? change.lastOffset + 1; nextOffset < endOffset; nextOffset++) {
+      for (
+        const endOffset = originals?.endOffset ?? change.lastOffset + 1;
+        nextOffset < endOffset;
+        nextOffset++
+      ) {
         const { key = null, value = null } = originals?.records.get(nextOffset) ?? {};
-        const headersOnlyRecord = { key: null, value: null, timestamp, headers: buildHeaders(range, nextOffset) };
+        const headersOnlyRecord = {
+          key: null,
+          value: null,
+          timestamp,
+          headers: buildHeaders(range, nextOffset),
+        };
         const fullRecord = { ...headersOnlyRecord, key, value };
-        const record = measureRecordBytes(fullRecord, 0) <= maxBytes - RECORDS_POSITION ? fullRecord : headersOnlyRecord;
+        const record =
+          measureRecordBytes(fullRecord, 0) <= maxBytes - RECORDS_POSITION
+            ? fullRecord
+            : headersOnlyRecord;
         const size = measureRecordBytes(record, records.length);
         if (size > remainingBytes && records.length > 0) break;
         records.push(record);
         remainingBytes -= size;
       }
-      await this.#send(topic, partition.index, buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records }));
+      await this.#send(
+        topic,
+        partition.index,
+        buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records }),
+      );
     }
   }
 
@@ -153,23 +215,45 @@ export class DeadLetterWriter {
       if (queue === undefined) throw new Error(`topic ${topic} was deleted`);
       const error = await this.#sendOnce(queue, sourceIndex % queue.partitions.size, batch);
       if (error === ErrorCode.NONE) return;
-      if (!RETRIABLE_ERRORS.has(error) || attempt === MAX_ATTEMPTS || stopSignal?.aborted === true)
+      if (
+        !RETRIABLE_ERRORS.has(error) ||
+        attempt === MAX_ATTEMPTS ||
+        stopSignal?.aborted === true
+      ) {
         throw new Error(`${topic} returns ${ERROR_NAMES.get(error) ?? error}`);
-      await startDelay(clock, computeBackoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS), stopSignal).promise;
+      }
+      await startDelay(
+        clock,
+        computeBackoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS),
+        stopSignal,
+      ).promise;
     }
   }
 
-  async #sendOnce({ id: topicId, name, partitions }: TopicImage, index: number, batch: Buffer): Promise<number> {
+  async #sendOnce(
+    { id: topicId, name, partitions }: TopicImage,
+    index: number,
+    batch: Buffer,
+  ): Promise<number> {
     const localPartition = this.#options.partitions.findById(topicId, index);
     if (localPartition?.isLeader === true) {
       // The log modifies the batch, and a retry needs the original.
-      const result = localPartition.append(Buffer.from(batch), { requiredAcks: -1, origin: 'client' });
-      return result.ok ? new Promise((resolve) => localPartition.onCommitted(result.lastOffset + 1, resolve)) : result.error;
+      const result = localPartition.append(Buffer.from(batch), {
+        requiredAcks: -1,
+        origin: 'client',
+      });
+      return result.ok
+        ? new Promise((resolve) => localPartition.onCommitted(result.lastOffset + 1, resolve))
+        : result.error;
     }
     const leader = partitions.get(index)?.leader ?? -1;
     if (leader < 0 || this.#options.produce === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const topicData = [{ name, topicId, partitionData: [{ index, records: batch }] }];
-    const response = await this.#options.produce(leader, { acks: -1, timeoutMs: TIMEOUT_MS, topicData });
+    const response = await this.#options.produce(leader, {
+      acks: -1,
+      timeoutMs: TIMEOUT_MS,
+      topicData,
+    });
     return response?.responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.NETWORK_EXCEPTION;
   }
 }
@@ -192,7 +276,10 @@ function buildHeaders(
     ['delivery.count', change.deliveryCount],
     ['message', change.cause ?? ''],
   ];
-  return headerValues.map(([name, text]) => ({ key: `__dlq.errors.${name}`, value: Buffer.from(String(text)) }));
+  return headerValues.map(([name, text]) => ({
+    key: `__dlq.errors.${name}`,
+    value: Buffer.from(String(text)),
+  }));
 }
 
 interface OriginalRecords {
@@ -201,7 +288,10 @@ interface OriginalRecords {
   readonly endOffset: number;
 }
 
-/** Reads up to about `maxBytes`. Returns no records if the log no longer contains them or cannot be read. */
+/**
+ * Reads up to about `maxBytes`. Returns no records if the log no longer contains them or cannot be
+ * read.
+ */
 async function readOriginalRecords(
   partition: Partition,
   offset: number,
@@ -210,16 +300,25 @@ async function readOriginalRecords(
 ): Promise<OriginalRecords> {
   const records = new Map<number, KafkaRecord>();
   try {
-    const readResult = await partition.log.read(offset, { maxBytes, minOneBatch: true, readBound: 'highWatermark' });
+    const readResult = await partition.log.read(offset, {
+      maxBytes,
+      minOneBatch: true,
+      readBound: 'highWatermark',
+    });
     const chunks = Buffer.isBuffer(readResult.records) ? [readResult.records] : readResult.records;
     for (const batch of chunks.flatMap(parseBatches)) {
       for (const record of await partition.log.decodeRecords(batch)) {
-        if (record.offset >= offset && record.offset <= lastOffset) records.set(record.offset, record);
+        if (record.offset >= offset && record.offset <= lastOffset) {
+          records.set(record.offset, record);
+        }
       }
     }
     return {
       records,
-      endOffset: readResult.nextOffset > offset ? Math.min(readResult.nextOffset, lastOffset + 1) : lastOffset + 1,
+      endOffset:
+        readResult.nextOffset > offset
+          ? Math.min(readResult.nextOffset, lastOffset + 1)
+          : lastOffset + 1,
     };
   } catch {
     // The dead letters are written without copies. Their headers still identify the records.

@@ -1,6 +1,7 @@
 /**
- * The share coordinator of this broker: maps share partitions to partitions of `__share_group_state`, and runs a share machine
- * for each of these partitions that this broker leads. `ShareStates` also reaches the share coordinators on other brokers.
+ * The share coordinator of this broker: maps share partitions to partitions of
+ * `__share_group_state`, and runs a share machine for each of these partitions that this broker
+ * leads. `ShareStates` also reaches the share coordinators on other brokers.
  *
  * Source: Apache Kafka's ShareCoordinatorService; KIP-932.
  */
@@ -34,7 +35,10 @@ export interface ShareCoordinatorOptions {
   readonly settings: ConfigReader;
   readonly image: MetadataImage;
   createInternalTopic(topic: InternalTopic): Promise<unknown>;
-  /** Called when state cannot be loaded. It stays unavailable until this broker leads its partition again. */
+  /**
+   * Called when state cannot be loaded. It stays unavailable until this broker leads its partition
+   * again.
+   */
   onLoadFailure?(partition: Partition, failure: unknown): void;
 }
 
@@ -46,6 +50,7 @@ const MESSAGE_BY_ERROR_CODE: ReadonlyMap<ErrorCode, string> = new Map([
   [ErrorCode.COORDINATOR_NOT_AVAILABLE, RESPONSE_TEXTS.COORDINATOR_NOT_AVAILABLE],
   [ErrorCode.NOT_COORDINATOR, RESPONSE_TEXTS.NOT_COORDINATOR],
 ]);
+
 const DEFAULT_ERROR_MESSAGE = RESPONSE_TEXTS.UNKNOWN_SERVER_ERROR;
 
 export class ShareCoordinator extends BaseSharePersister {
@@ -91,17 +96,26 @@ export class ShareCoordinator extends BaseSharePersister {
     this.topic.stop();
   }
 
-  /** As in Apache Kafka, there are no results if the request has no group id, or if a topic has no partitions. */
+  /**
+   * As in Apache Kafka, there are no results if the request has no group id, or if a topic has no
+   * partitions.
+   */
   protected async execute<P extends PartitionRequest, R extends PartitionResponse>(
     operation: ShareStateOperation<P, R>,
     { groupId, topics }: ShareStateRequest<P>,
   ): Promise<ShareStateResponse<R>> {
-    if (groupId === '' || topics.some(({ partitions }) => partitions.length === 0)) return { results: [] };
+    if (groupId === '' || topics.some(({ partitions }) => partitions.length === 0)) {
+      return { results: [] };
+    }
     const results = topics.map(async ({ topicId, partitions }) => ({
       topicId,
       partitions: await Promise.all(
         partitions.map((partitionRequest) =>
-          this.perform(operation, { groupId, topicId, partition: partitionRequest.partition }, partitionRequest),
+          this.perform(
+            operation,
+            { groupId, topicId, partition: partitionRequest.partition },
+            partitionRequest,
+          ),
         ),
       ),
     }));
@@ -115,7 +129,9 @@ export class ShareCoordinator extends BaseSharePersister {
   ): Promise<R> {
     const { partition } = key;
     const host = this.topic.getOrOpenHost(this.topic.partitionOf(formatShareCoordinatorKey(key)));
-    const unavailableError = this.topic.isStopped ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.NOT_COORDINATOR;
+    const unavailableError = this.topic.isStopped
+      ? ErrorCode.COORDINATOR_NOT_AVAILABLE
+      : ErrorCode.NOT_COORDINATOR;
     const hostResult = (await host?.submit(operation.toMachineInput(key, partitionRequest))) ?? {
       ok: false,
       error: unavailableError,
@@ -123,11 +139,21 @@ export class ShareCoordinator extends BaseSharePersister {
     if (!hostResult.ok) {
       const error = toCoordinatorError(hostResult.error);
       const errorMessage = `Unable to ${operation.rpcName.replace('state', 'share group state')}: ${MESSAGE_BY_ERROR_CODE.get(error) ?? DEFAULT_ERROR_MESSAGE}`;
-      return operation.toPartitionResponse({ partition, errorCode: error, errorMessage }, undefined);
+      return operation.toPartitionResponse(
+        { partition, errorCode: error, errorMessage },
+        undefined,
+      );
     }
     const { reply } = hostResult;
-    if (reply.kind === 'refused')
-      return operation.toPartitionResponse({ partition, errorCode: reply.error, errorMessage: reply.message }, undefined);
-    return operation.toPartitionResponse({ partition, errorCode: ErrorCode.NONE, errorMessage: null }, reply);
+    if (reply.kind === 'refused') {
+      return operation.toPartitionResponse(
+        { partition, errorCode: reply.error, errorMessage: reply.message },
+        undefined,
+      );
+    }
+    return operation.toPartitionResponse(
+      { partition, errorCode: ErrorCode.NONE, errorMessage: null },
+      reply,
+    );
   }
 }

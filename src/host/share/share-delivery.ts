@@ -29,10 +29,12 @@ export function openShareDelivery(options: ShareDeliveryOptions): SharePartition
 
 function createShareConfigs(options: ShareDeliveryOptions): ShareConfigs {
   const { clock, controller, image } = options;
-  const getGroupConfigs = (groupId: string): ReadonlyMap<string, string> => image.configsOf(ConfigResourceType.GROUP, groupId);
+  const getGroupConfigs = (groupId: string): ReadonlyMap<string, string> =>
+    image.configsOf(ConfigResourceType.GROUP, groupId);
   return {
     limitsOf: (groupId) => new GroupLimits(getGroupConfigs(groupId), options),
-    // The start offset of a group is determined only once, and the config may have just been set through another broker.
+    // The start offset of a group is determined only once, and the config may have just been set
+    // through another broker.
     loadOffsetReset: async (groupId) => {
       try {
         await controller.upToDate?.();
@@ -42,15 +44,18 @@ function createShareConfigs(options: ShareDeliveryOptions): ShareConfigs {
       }
       return parseOffsetReset(getGroupConfigs(groupId).get('share.auto.offset.reset'), clock.now());
     },
-    latestOffsetOf: (groupId, partition) => options.partitions.getEndOffsetAtReset?.(groupId, partition),
+    latestOffsetOf: (groupId, partition) =>
+      options.partitions.getEndOffsetAtReset?.(groupId, partition),
     isReadCommitted: (groupId) =>
-      getGroupConfigs(groupId).get('share.isolation.level')?.trim().toLowerCase() === 'read_committed',
+      getGroupConfigs(groupId).get('share.isolation.level')?.trim().toLowerCase() ===
+      'read_committed',
   };
 }
 
 /**
- * Looks up each config when it is read, because a fetch needs only one or two of them. A fetch creates several of these objects,
- * and an object literal with getters would take much longer to create.
+ * Looks up each config when it is read, because a fetch needs only one or two of them. A fetch
+ * creates several of these objects, and an object literal with getters would take much longer to
+ * create.
  */
 class GroupLimits implements ShareLimits {
   readonly #groupConfigs: ReadonlyMap<string, string>;
@@ -74,16 +79,27 @@ class GroupLimits implements ShareLimits {
   }
 
   get canRenewLocks(): boolean {
-    return this.#groupConfigs.get('share.renew.acknowledge.enable')?.trim().toLowerCase() !== 'false';
+    return (
+      this.#groupConfigs.get('share.renew.acknowledge.enable')?.trim().toLowerCase() !== 'false'
+    );
   }
 
   get hasDeadLetterQueue(): boolean {
-    const hasQueueTopic = (this.#groupConfigs.get('errors.deadletterqueue.topic.name') ?? '') !== '';
-    return hasQueueTopic && this.#options.image.featureLevel('share.version') >= MIN_DEAD_LETTER_SHARE_VERSION;
+    const hasQueueTopic =
+      (this.#groupConfigs.get('errors.deadletterqueue.topic.name') ?? '') !== '';
+    return (
+      hasQueueTopic &&
+      this.#options.image.featureLevel('share.version') >= MIN_DEAD_LETTER_SHARE_VERSION
+    );
   }
 
-  /** Clamps a group's own value to the broker's current minimum and maximum, which may have changed since the value was set. */
-  #readClamped(name: 'delivery.count.limit' | 'partition.max.record.locks' | 'record.lock.duration.ms'): number {
+  /**
+   * Clamps a group's own value to the broker's current minimum and maximum, which may have changed
+   * since the value was set.
+   */
+  #readClamped(
+    name: 'delivery.count.limit' | 'partition.max.record.locks' | 'record.lock.duration.ms',
+  ): number {
     const { configs } = this.#options;
     const text = this.#groupConfigs.get(`share.${name}`);
     if (text === undefined) return configs.int(`group.share.${name}`);

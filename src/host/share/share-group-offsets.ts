@@ -6,9 +6,13 @@ import type { GroupServices } from '../groups/group-services.ts';
 import { fetchLatestOffsets } from '../groups/latest-offsets.ts';
 
 export type OffsetsToDescribe = ApiTypes['describeShareGroupOffsets']['request']['groups'][number];
-export type DescribedOffsets = ApiTypes['describeShareGroupOffsets']['responseDraft']['groups'][number];
 
-type DescribeOffsetsRequest = { readonly [K in keyof OffsetsToDescribe]: OffsetsToDescribe[K] & {} };
+export type DescribedOffsets =
+  ApiTypes['describeShareGroupOffsets']['responseDraft']['groups'][number];
+
+type DescribeOffsetsRequest = {
+  readonly [K in keyof OffsetsToDescribe]: OffsetsToDescribe[K] & {};
+};
 
 /** The response contains this value for an unknown offset or count. */
 const UNKNOWN_VALUE = -1;
@@ -30,7 +34,9 @@ export async function describeShareOffsets(
     const topicId = topicsByName.get(topicName)?.id;
     if (topicId === undefined) return [];
     topicNameById.set(topicId, topicName);
-    return [{ topicId, partitions: partitions.map((partition) => ({ partition, leaderEpoch: 0 })) }];
+    return [
+      { topicId, partitions: partitions.map((partition) => ({ partition, leaderEpoch: 0 })) },
+    ];
   });
   const unknownTopics = topics
     .filter(({ topicName }) => !topicsByName.has(topicName))
@@ -39,24 +45,45 @@ export async function describeShareOffsets(
       topicId: ZERO_UUID,
       partitions: partitions.map(buildUnknownOffsetResult),
     }));
-  if (knownTopics.length === 0) return { groupId, topics: unknownTopics, errorCode: ErrorCode.NONE };
-  const { results } = await (await services.shareState()).readSummary({ groupId, topics: knownTopics });
-  const canComputeLag = ({ errorCode, startOffset, deliveryCompleteCount }: (typeof results)[number]['partitions'][number]) =>
-    errorCode === ErrorCode.NONE && Number(startOffset) !== UNKNOWN_VALUE && deliveryCompleteCount !== UNKNOWN_VALUE;
+  if (knownTopics.length === 0) {
+    return { groupId, topics: unknownTopics, errorCode: ErrorCode.NONE };
+  }
+  const { results } = await (await services.shareState()).readSummary({
+    groupId,
+    topics: knownTopics,
+  });
+  const canComputeLag = ({
+    errorCode,
+    startOffset,
+    deliveryCompleteCount,
+  }: (typeof results)[number]['partitions'][number]) =>
+    errorCode === ErrorCode.NONE &&
+    Number(startOffset) !== UNKNOWN_VALUE &&
+    deliveryCompleteCount !== UNKNOWN_VALUE;
   const latestOffsetByPartition = await fetchLatestOffsets(
     services,
     results.flatMap(({ topicId, partitions }) =>
-      partitions.filter(canComputeLag).map(({ partition }) => ({ topic: topicNameById.get(topicId) ?? '', index: partition })),
+      partitions
+        .filter(canComputeLag)
+        .map(({ partition }) => ({ topic: topicNameById.get(topicId) ?? '', index: partition })),
     ),
   );
   const describedTopics = results.map(({ topicId, partitions }) => ({
     topicId,
     topicName: topicNameById.get(topicId) ?? '',
     partitions: partitions.map((state) => {
-      const { partition: partitionIndex, errorCode, startOffset, leaderEpoch, deliveryCompleteCount } = state;
+      const {
+        partition: partitionIndex,
+        errorCode,
+        startOffset,
+        leaderEpoch,
+        deliveryCompleteCount,
+      } = state;
       if (errorCode !== ErrorCode.NONE) return buildUnknownOffsetResult(partitionIndex);
       if (!canComputeLag(state)) return { partitionIndex, startOffset, leaderEpoch, errorCode };
-      const latestOffset = latestOffsetByPartition.get(`${topicNameById.get(topicId) ?? ''}/${partitionIndex}`);
+      const latestOffset = latestOffsetByPartition.get(
+        `${topicNameById.get(topicId) ?? ''}/${partitionIndex}`,
+      );
       if (latestOffset === undefined || latestOffset.errorCode !== ErrorCode.NONE) {
         return {
           partitionIndex,

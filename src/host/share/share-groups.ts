@@ -1,6 +1,14 @@
-/** Share groups (KIP-932) at this broker's group coordinator, and their offsets at the share coordinator. */
+/**
+ * Share groups (KIP-932) at this broker's group coordinator, and their offsets at the share
+ * coordinator.
+ */
 import type { ConfigReader } from '../../config/reader.ts';
-import type { PartitionsByTopicId, ShareEffect, ShareGroupConfig, ShareInput } from '../../machine/group/share-input.ts';
+import type {
+  PartitionsByTopicId,
+  ShareEffect,
+  ShareGroupConfig,
+  ShareInput,
+} from '../../machine/group/share-input.ts';
 import { type ShareProtocol, createShareProtocol } from '../../machine/group/share/protocol.ts';
 import { EMPTY_GROUP_DESCRIPTION } from '../../machine/group/epochs/members.ts';
 import type { GroupClient } from '../../machine/group/group-client.ts';
@@ -11,10 +19,17 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { GroupTimingSettings, createGroupSettingsLookup } from '../groups/epoch-settings.ts';
 import { type GroupServices, describeGroupsOfType } from '../groups/group-services.ts';
-import { type DescribedOffsets, type OffsetsToDescribe, describeShareOffsets } from './share-group-offsets.ts';
+import {
+  type DescribedOffsets,
+  type OffsetsToDescribe,
+  describeShareOffsets,
+} from './share-group-offsets.ts';
 
 type InitializeStateRequest = ApiTypes['initializeShareGroupState']['requestDraft'];
-type ShareStateResults = ApiTypes['initializeShareGroupState' | 'deleteShareGroupState']['response']['results'];
+
+type ShareStateResults = ApiTypes[
+  | 'initializeShareGroupState'
+  | 'deleteShareGroupState']['response']['results'];
 
 export class ShareGroups {
   readonly protocol: ShareProtocol;
@@ -55,7 +70,9 @@ export class ShareGroups {
     return { throttleTimeMs: 0, errorCode: result.error, memberEpoch: 0, heartbeatIntervalMs: 0 };
   }
 
-  describe(groupIds: readonly string[]): Promise<ApiTypes['shareGroupDescribe']['responseDraft']['groups'][number][]> {
+  describe(
+    groupIds: readonly string[],
+  ): Promise<ApiTypes['shareGroupDescribe']['responseDraft']['groups'][number][]> {
     return describeGroupsOfType(groupIds, EMPTY_GROUP_DESCRIPTION, (validGroupIds) => {
       return this.#services.submitPerPartition('describeShares', validGroupIds, (ids) => {
         return { kind: 'share', input: { kind: 'describe', groupIds: ids } };
@@ -84,12 +101,15 @@ export class ShareGroups {
   ): Promise<ApiTypes['alterShareGroupOffsets']['responseDraft']> {
     const { groupId } = request;
     if (groupId === '') return buildEmptyOffsetsResponse(ErrorCode.INVALID_GROUP_ID);
-    const submit = (input: ShareInput) => this.#services.submit('shareInitialized', groupId, { kind: 'share', input });
+    const submit = (input: ShareInput) =>
+      this.#services.submit('shareInitialized', groupId, { kind: 'share', input });
     const input: GroupInput = { kind: 'share', input: { kind: 'alterOffsets', request } };
     const result = await this.#services.submit('alterShareOffsets', groupId, input);
     if (result.reply === undefined) return buildEmptyOffsetsResponse(result.error);
     const { outcome } = result.reply;
-    if (isGroupRequestError(outcome)) return buildEmptyOffsetsResponse(outcome.error, outcome.message);
+    if (isGroupRequestError(outcome)) {
+      return buildEmptyOffsetsResponse(outcome.error, outcome.message);
+    }
     const { response, initialize: initializeRequest } = outcome;
     if (initializeRequest.topics.length === 0) return response;
     const errors = collectPartitionErrors(await this.#initialize(initializeRequest, submit));
@@ -97,7 +117,9 @@ export class ShareGroups {
       ...response,
       responses: response.responses.map((topic) => ({
         ...topic,
-        partitions: topic.partitions.map((partition) => errors.get(`${topic.topicId}/${partition.partitionIndex}`) ?? partition),
+        partitions: topic.partitions.map(
+          (partition) => errors.get(`${topic.topicId}/${partition.partitionIndex}`) ?? partition,
+        ),
       })),
     };
   }
@@ -105,16 +127,25 @@ export class ShareGroups {
   async deleteOffsets({
     groupId,
     topics,
-  }: ApiTypes['deleteShareGroupOffsets']['request']): Promise<ApiTypes['deleteShareGroupOffsets']['responseDraft']> {
+  }: ApiTypes['deleteShareGroupOffsets']['request']): Promise<
+    ApiTypes['deleteShareGroupOffsets']['responseDraft']
+  > {
     if (groupId === '') return buildEmptyOffsetsResponse(ErrorCode.INVALID_GROUP_ID);
     const topicNames = topics.map(({ topicName }) => topicName);
-    const input: GroupInput = { kind: 'share', input: { kind: 'deleteOffsets', groupId, topicNames } };
+    const input: GroupInput = {
+      kind: 'share',
+      input: { kind: 'deleteOffsets', groupId, topicNames },
+    };
     const result = await this.#services.submit('deleteShareOffsets', groupId, input);
     if (result.reply === undefined) return buildEmptyOffsetsResponse(result.error);
     const { outcome } = result.reply;
-    if (isGroupRequestError(outcome)) return buildEmptyOffsetsResponse(outcome.error, outcome.message);
+    if (isGroupRequestError(outcome)) {
+      return buildEmptyOffsetsResponse(outcome.error, outcome.message);
+    }
     const { refused: rejectedTopics, deletion } = outcome;
-    if (deletion.topics.length === 0) return { ...buildEmptyOffsetsResponse(ErrorCode.NONE), responses: rejectedTopics };
+    if (deletion.topics.length === 0) {
+      return { ...buildEmptyOffsetsResponse(ErrorCode.NONE), responses: rejectedTopics };
+    }
     const { results } = await (await this.#services.shareState()).delete(deletion);
     const { image } = this.#services;
     const topicResults = results.map(({ topicId, partitions }) => {
@@ -137,20 +168,33 @@ export class ShareGroups {
       });
       if (storeResult.reply === undefined) return buildEmptyOffsetsResponse(storeResult.error);
     }
-    return { ...buildEmptyOffsetsResponse(ErrorCode.NONE), responses: [...deletedTopics, ...rejectedTopics, ...failedTopics] };
+    return {
+      ...buildEmptyOffsetsResponse(ErrorCode.NONE),
+      responses: [...deletedTopics, ...rejectedTopics, ...failedTopics],
+    };
   }
 
-  /** Must be called before the groups themselves are deleted. Returns the errors of groups that cannot be deleted. */
+  /**
+   * Must be called before the groups themselves are deleted. Returns the errors of groups that
+   * cannot be deleted.
+   */
   async deleteStates(groupIds: readonly string[]): Promise<ReadonlyMap<string, ErrorCode>> {
     const errors = new Map<string, ErrorCode>();
-    const partitionResults = await this.#services.submitPerPartition('deleteShareStates', groupIds, (ids) => {
-      return { kind: 'share', input: { kind: 'deleteStates', groupIds: ids } };
-    });
+    const partitionResults = await this.#services.submitPerPartition(
+      'deleteShareStates',
+      groupIds,
+      (ids) => {
+        return { kind: 'share', input: { kind: 'deleteStates', groupIds: ids } };
+      },
+    );
     for (const { groupIds: ids, result } of partitionResults) {
-      if (result.reply === undefined) for (const groupId of ids) errors.set(groupId, result.error);
-      else {
+      if (result.reply === undefined) {
+        for (const groupId of ids) errors.set(groupId, result.error);
+      } else {
         for (const [groupId, deletionOrError] of result.reply.groups) {
-          const error = isGroupRequestError(deletionOrError) ? deletionOrError.error : await this.#delete(deletionOrError);
+          const error = isGroupRequestError(deletionOrError)
+            ? deletionOrError.error
+            : await this.#delete(deletionOrError);
           if (error !== ErrorCode.NONE) errors.set(groupId, error);
         }
       }
@@ -168,12 +212,19 @@ function buildEmptyOffsetsResponse(errorCode: number, errorMessage: string | nul
 }
 
 function toPartitionsByTopic({ topics }: InitializeStateRequest): PartitionsByTopicId {
-  return new Map(topics.map(({ topicId, partitions }) => [topicId, new Set(partitions.map(({ partition }) => partition))]));
+  return new Map(
+    topics.map(({ topicId, partitions }) => [
+      topicId,
+      new Set(partitions.map(({ partition }) => partition)),
+    ]),
+  );
 }
 
 function findFirstError(results: ShareStateResults): ErrorCode {
   for (const { partitions } of results) {
-    for (const { errorCode } of partitions) if (errorCode !== ErrorCode.NONE) return errorCode as ErrorCode;
+    for (const { errorCode } of partitions) {
+      if (errorCode !== ErrorCode.NONE) return errorCode as ErrorCode;
+    }
   }
   return ErrorCode.NONE;
 }
@@ -184,17 +235,26 @@ function collectPartitionErrors(results: ShareStateResults) {
     return partitions
       .filter(({ errorCode }) => errorCode !== ErrorCode.NONE)
       .map(({ partition: partitionIndex, errorCode, errorMessage }) => {
-        return [`${topicId}/${partitionIndex}`, { partitionIndex, errorCode, errorMessage }] as const;
+        return [
+          `${topicId}/${partitionIndex}`,
+          { partitionIndex, errorCode, errorMessage },
+        ] as const;
       });
   });
   return new Map(failedEntries);
 }
 
 /** The group's own configs if they are set, otherwise the broker's. */
-function readShareGroupConfig(configs: Pick<ConfigReader, 'int'>, image: MetadataImage): ShareGroupConfig {
+function readShareGroupConfig(
+  configs: Pick<ConfigReader, 'int'>,
+  image: MetadataImage,
+): ShareGroupConfig {
   return {
     maxSize: configs.int('group.share.max.size'),
     initializeRetryIntervalMs: configs.int('group.share.initialize.retry.interval.ms'),
-    getGroupSettings: createGroupSettingsLookup(image, (groupConfigs) => new GroupTimingSettings('share', configs, groupConfigs)),
+    getGroupSettings: createGroupSettingsLookup(
+      image,
+      (groupConfigs) => new GroupTimingSettings('share', configs, groupConfigs),
+    ),
   };
 }

@@ -1,4 +1,7 @@
-/** The five requests for share-group state as data: each lists partitions and gets a result for each of them. */
+/**
+ * The five requests for share-group state as data: each lists partitions and gets a result for each
+ * of them.
+ */
 import type { ShareInput, ShareReply } from '../../machine/share/input.ts';
 import { toSafeOffset, type SharePartitionKey } from '../../machine/share/share-state.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
@@ -14,7 +17,10 @@ export type ShareStateApi =
 
 export interface ShareStatePeer {
   /** Resolves with undefined if the broker does not respond. */
-  request<N extends ShareStateApi>(name: N, request: ApiTypes[N]['requestDraft']): Promise<ApiTypes[N]['response'] | undefined>;
+  request<N extends ShareStateApi>(
+    name: N,
+    request: ApiTypes[N]['requestDraft'],
+  ): Promise<ApiTypes[N]['response'] | undefined>;
 }
 
 export interface ShareStateRequest<P> {
@@ -42,12 +48,22 @@ export interface ShareStateOperation<P extends PartitionRequest, R extends Parti
   toMachineInput(key: SharePartitionKey, partitionRequest: P): ShareInput;
   /** `reply` is undefined after an error. */
   toPartitionResponse(commonFields: PartitionResponse, reply: ShareReply | undefined): R;
-  send(peer: ShareStatePeer, request: ShareStateRequest<P>): Promise<ShareStateResponse<R> | undefined>;
+  send(
+    peer: ShareStatePeer,
+    request: ShareStateRequest<P>,
+  ): Promise<ShareStateResponse<R> | undefined>;
 }
 
-type RequestedPartition<N extends ShareStateApi> = ApiTypes[N]['requestDraft']['topics'][number]['partitions'][number];
-type PartitionResult<N extends ShareStateApi> = ApiTypes[N]['response']['results'][number]['partitions'][number];
-type OperationOf<N extends ShareStateApi> = ShareStateOperation<RequestedPartition<N>, PartitionResult<N>>;
+type RequestedPartition<N extends ShareStateApi> =
+  ApiTypes[N]['requestDraft']['topics'][number]['partitions'][number];
+
+type PartitionResult<N extends ShareStateApi> =
+  ApiTypes[N]['response']['results'][number]['partitions'][number];
+
+type OperationOf<N extends ShareStateApi> = ShareStateOperation<
+  RequestedPartition<N>,
+  PartitionResult<N>
+>;
 
 const INITIALIZE: OperationOf<'initializeShareGroupState'> = {
   rpcName: 'initialize state',
@@ -65,14 +81,18 @@ const READ: OperationOf<'readShareGroupState'> = {
   rpcName: 'read state',
   toMachineInput: (key, { leaderEpoch }) => ({ kind: 'read', key, leaderEpoch }),
   toPartitionResponse: (commonFields, reply) => {
-    if (reply?.kind !== 'read') return { ...commonFields, stateEpoch: 0, startOffset: 0n, stateBatches: [] };
+    if (reply?.kind !== 'read') {
+      return { ...commonFields, stateEpoch: 0, startOffset: 0n, stateBatches: [] };
+    }
     const { stateEpoch, startOffset, stateBatches } = reply.state;
-    const batches = stateBatches.map(({ firstOffset, lastOffset, deliveryState, deliveryCount }) => ({
-      firstOffset: BigInt(firstOffset),
-      lastOffset: BigInt(lastOffset),
-      deliveryState,
-      deliveryCount,
-    }));
+    const batches = stateBatches.map(
+      ({ firstOffset, lastOffset, deliveryState, deliveryCount }) => ({
+        firstOffset: BigInt(firstOffset),
+        lastOffset: BigInt(lastOffset),
+        deliveryState,
+        deliveryCount,
+      }),
+    );
     return { ...commonFields, stateEpoch, startOffset: BigInt(startOffset), stateBatches: batches };
   },
   send: (peer, request) => peer.request('readShareGroupState', request),
@@ -80,7 +100,10 @@ const READ: OperationOf<'readShareGroupState'> = {
 
 const WRITE: OperationOf<'writeShareGroupState'> = {
   rpcName: 'write state',
-  toMachineInput: (key, { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount = -1, stateBatches }) => ({
+  toMachineInput: (
+    key,
+    { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount = -1, stateBatches },
+  ) => ({
     kind: 'write',
     key,
     stateEpoch,
@@ -104,20 +127,35 @@ const READ_SUMMARY: OperationOf<'readShareGroupStateSummary'> = {
   rpcName: 'read state summary',
   toMachineInput: (key) => ({ kind: 'readSummary', key }),
   toPartitionResponse: (commonFields, reply) => {
-    if (reply?.kind !== 'readSummary')
-      return { ...commonFields, stateEpoch: 0, leaderEpoch: 0, startOffset: 0n, deliveryCompleteCount: -1 };
+    if (reply?.kind !== 'readSummary') {
+      return {
+        ...commonFields,
+        stateEpoch: 0,
+        leaderEpoch: 0,
+        startOffset: 0n,
+        deliveryCompleteCount: -1,
+      };
+    }
     const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = reply.state;
-    return { ...commonFields, stateEpoch, leaderEpoch, startOffset: BigInt(startOffset), deliveryCompleteCount };
+    return {
+      ...commonFields,
+      stateEpoch,
+      leaderEpoch,
+      startOffset: BigInt(startOffset),
+      deliveryCompleteCount,
+    };
   },
   send: (peer, request) => peer.request('readShareGroupStateSummary', request),
 };
 
 export abstract class BaseSharePersister implements SharePersister {
-  readonly initialize: SharePersister['initialize'] = (request) => this.execute(INITIALIZE, request);
+  readonly initialize: SharePersister['initialize'] = (request) =>
+    this.execute(INITIALIZE, request);
   readonly read: SharePersister['read'] = (request) => this.execute(READ, request);
   readonly write: SharePersister['write'] = (request) => this.execute(WRITE, request);
   readonly delete: SharePersister['delete'] = (request) => this.execute(DELETE, request);
-  readonly readSummary: SharePersister['readSummary'] = (request) => this.execute(READ_SUMMARY, request);
+  readonly readSummary: SharePersister['readSummary'] = (request) =>
+    this.execute(READ_SUMMARY, request);
 
   protected abstract execute<P extends PartitionRequest, R extends PartitionResponse>(
     operation: ShareStateOperation<P, R>,

@@ -1,9 +1,20 @@
-/** Encodes and decodes the records of `__share_group_state`. Unknown types are skipped, as in Apache Kafka. */
-import { toSafeOffset, type ShareRecord, type ShareState, type ShareUpdate } from '../../machine/share/share-state.ts';
+/**
+ * Encodes and decodes the records of `__share_group_state`. Unknown types are skipped, as in Apache
+ * Kafka.
+ */
+import {
+  toSafeOffset,
+  type ShareRecord,
+  type ShareState,
+  type ShareUpdate,
+} from '../../machine/share/share-state.ts';
 import type { StateBatch } from '../../machine/share/state-batches.ts';
 import { readShareRecord, writeShareRecord } from '../../wire/coordinator-record.ts';
 import type { ShareSnapshotValue } from '../../wire/generated/records/share-snapshot.ts';
-import type { ShareUpdateValue, ShareUpdateValueStateBatchDraft } from '../../wire/generated/records/share-update.ts';
+import type {
+  ShareUpdateValue,
+  ShareUpdateValueStateBatchDraft,
+} from '../../wire/generated/records/share-update.ts';
 
 /** Returns undefined for records that must be skipped. */
 export function readRecord(key: Buffer, value: Buffer | null): ShareRecord | undefined {
@@ -11,9 +22,15 @@ export function readRecord(key: Buffer, value: Buffer | null): ShareRecord | und
   if (record === undefined) return undefined;
   const { groupId, topicId, partition } = record.key;
   const partitionKey = { groupId, topicId, partition };
-  if (record.kind === 'ShareSnapshot')
-    return { kind: 'snapshot', key: partitionKey, state: record.value && toShareState(record.value) };
-  // Kafka never writes ShareUpdate records without a value, and cannot load a partition that contains one.
+  if (record.kind === 'ShareSnapshot') {
+    return {
+      kind: 'snapshot',
+      key: partitionKey,
+      state: record.value && toShareState(record.value),
+    };
+  }
+  // Kafka never writes ShareUpdate records without a value, and cannot load a partition that
+  // contains one.
   if (record.value === null) return undefined;
   return { kind: 'update', key: partitionKey, update: toShareUpdate(record.value) };
 }
@@ -40,7 +57,9 @@ const toShareUpdate = ({
 });
 
 /** Converts the state batches of requests and records. */
-export const toStateBatches = (wireBatches: readonly ShareUpdateValueStateBatchDraft[]): readonly StateBatch[] =>
+export const toStateBatches = (
+  wireBatches: readonly ShareUpdateValueStateBatchDraft[],
+): readonly StateBatch[] =>
   wireBatches.map(({ firstOffset, lastOffset, deliveryState, deliveryCount }) => ({
     firstOffset: toSafeOffset(firstOffset),
     lastOffset: toSafeOffset(lastOffset),
@@ -48,7 +67,10 @@ export const toStateBatches = (wireBatches: readonly ShareUpdateValueStateBatchD
     deliveryCount,
   }));
 
-export function writeRecord(record: ShareRecord): { readonly key: Buffer; readonly value: Buffer | null } {
+export function writeRecord(record: ShareRecord): {
+  readonly key: Buffer;
+  readonly value: Buffer | null;
+} {
   const { key } = record;
   return writeShareRecord(
     record.kind === 'snapshot'

@@ -1,4 +1,6 @@
-/** The broker configs of the share coordinator. Source: Kafka's broker configs of the same names. */
+/**
+ * The broker configs of the share coordinator. Source: Kafka's broker configs of the same names.
+ */
 import type { ConfigReader } from '../../config/reader.ts';
 import { toCompressionCodec } from '../coordinated-topic.ts';
 import { SHARE_STATE_TOPIC } from '../../wire/topic-name.ts';

@@ -1,4 +1,7 @@
-/** Sends requests to the share coordinators, and retries while they are unavailable. Source: PersisterStateManager. */
+/**
+ * Sends requests to the share coordinators, and retries while they are unavailable. Source:
+ * PersisterStateManager.
+ */
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import { appendToMultiMap } from '../../basics/map-entries.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
@@ -33,7 +36,10 @@ interface KeyedRequest<P> {
   readonly partitionRequest: P;
 }
 
-/** Backoff while a coordinator moves or loads. Apache Kafka starts with one second, but most are ready much earlier. */
+/**
+ * Backoff while a coordinator moves or loads. Apache Kafka starts with one second, but most are
+ * ready much earlier.
+ */
 const INITIAL_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 1000;
 const TIMEOUT_MS = 15_000;
@@ -84,8 +90,16 @@ export class ShareStateClient extends BaseSharePersister {
     let pendingItems = items;
     for (let retry = 0; ; retry++) {
       await this.#sendOnce(operation, pendingItems, responseByItem);
-      pendingItems = pendingItems.filter((item) => this.#isRetriable(item.key, responseByItem.get(item)?.errorCode));
-      if (pendingItems.length === 0 || localCoordinator.topic.isStopped || clock.monotonic() > deadlineMs) break;
+      pendingItems = pendingItems.filter((item) =>
+        this.#isRetriable(item.key, responseByItem.get(item)?.errorCode),
+      );
+      if (
+        pendingItems.length === 0 ||
+        localCoordinator.topic.isStopped ||
+        clock.monotonic() > deadlineMs
+      ) {
+        break;
+      }
       await startDelay(clock, computeBackoffMs(INITIAL_BACKOFF_MS, retry, MAX_BACKOFF_MS)).promise;
     }
     const exhaustedItems = new Set(pendingItems);
@@ -101,7 +115,9 @@ export class ShareStateClient extends BaseSharePersister {
 
   /** A coordinator may receive the metadata of a new topic later than this broker. */
   #isRetriable({ topicId }: SharePartitionKey, errorCode: number = ErrorCode.NONE): boolean {
-    if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return this.#options.image.topicsById.has(topicId);
+    if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
+      return this.#options.image.topicsById.has(topicId);
+    }
     return RETRIABLE_ERRORS.has(errorCode);
   }
 
@@ -114,11 +130,19 @@ export class ShareStateClient extends BaseSharePersister {
     const { localCoordinator, nodeId, getRemotePeer } = this.#options;
     const remoteItemsByLeader = new Map<number, KeyedRequest<P>[]>();
     const routingTasks = items.map(async (item) => {
-      const { error, nodeId: leader } = await localCoordinator.topic.coordinatorOf(formatShareCoordinatorKey(item.key));
-      if (error !== ErrorCode.NONE) responseByItem.set(item, buildErrorResponse(operation, item, error));
-      else if (leader === nodeId || getRemotePeer === undefined)
-        responseByItem.set(item, await localCoordinator.perform(operation, item.key, item.partitionRequest));
-      else appendToMultiMap(remoteItemsByLeader, leader, item);
+      const { error, nodeId: leader } = await localCoordinator.topic.coordinatorOf(
+        formatShareCoordinatorKey(item.key),
+      );
+      if (error !== ErrorCode.NONE) {
+        responseByItem.set(item, buildErrorResponse(operation, item, error));
+      } else if (leader === nodeId || getRemotePeer === undefined) {
+        responseByItem.set(
+          item,
+          await localCoordinator.perform(operation, item.key, item.partitionRequest),
+        );
+      } else {
+        appendToMultiMap(remoteItemsByLeader, leader, item);
+      }
     });
     await Promise.all(routingTasks);
     const remoteRequests = [...remoteItemsByLeader].map(async ([leader, leaderItems]) => {
@@ -126,13 +150,15 @@ export class ShareStateClient extends BaseSharePersister {
         ? undefined
         : operation.send(getRemotePeer(leader), buildRequest(leaderItems)));
       const results = new Map<string, R>();
-      for (const { topicId, partitions } of response?.results ?? [])
+      for (const { topicId, partitions } of response?.results ?? []) {
         for (const result of partitions) results.set(`${topicId}:${result.partition}`, result);
+      }
       for (const item of leaderItems) {
         const { topicId, partition } = item.key;
         responseByItem.set(
           item,
-          results.get(`${topicId}:${partition}`) ?? buildErrorResponse(operation, item, ErrorCode.NETWORK_EXCEPTION),
+          results.get(`${topicId}:${partition}`) ??
+            buildErrorResponse(operation, item, ErrorCode.NETWORK_EXCEPTION),
         );
       }
     });

@@ -17,7 +17,10 @@ export interface RemoteCoordinatorOptions {
 }
 
 /** Errors of partitions that did not cause the whole request to fail. */
-const NON_ROOT_CAUSE_ERRORS: ReadonlySet<ErrorCode> = new Set([ErrorCode.NONE, ErrorCode.OPERATION_NOT_ATTEMPTED]);
+const NON_ROOT_CAUSE_ERRORS: ReadonlySet<ErrorCode> = new Set([
+  ErrorCode.NONE,
+  ErrorCode.OPERATION_NOT_ATTEMPTED,
+]);
 
 export class RemoteCoordinator implements VerificationCoordinator {
   readonly #options: RemoteCoordinatorOptions;
@@ -34,12 +37,20 @@ export class RemoteCoordinator implements VerificationCoordinator {
     return this.#options.localCoordinator.onCompleted(transactionalId, listener);
   }
 
-  async addPartitions(producer: TransactionalProducer, partitions: TopicPartitions, clientVersion: number): Promise<ErrorCode> {
+  async addPartitions(
+    producer: TransactionalProducer,
+    partitions: TopicPartitions,
+    clientVersion: number,
+  ): Promise<ErrorCode> {
     const leader = this.#leaderOf(producer);
-    if (leader === this.#options.nodeId) return this.#options.localCoordinator.addPartitions(producer, partitions, clientVersion);
+    if (leader === this.#options.nodeId) {
+      return this.#options.localCoordinator.addPartitions(producer, partitions, clientVersion);
+    }
     const errors = await this.#request(leader, producer, partitions, false);
     if (typeof errors === 'number') return errors;
-    for (const { error } of errors) if (error !== ErrorCode.NONE) return error;
+    for (const { error } of errors) {
+      if (error !== ErrorCode.NONE) return error;
+    }
     return ErrorCode.NONE;
   }
 
@@ -48,7 +59,9 @@ export class RemoteCoordinator implements VerificationCoordinator {
     partitions: TopicPartitions,
   ): ReturnType<VerificationCoordinator['verifyPartitions']> {
     const leader = this.#leaderOf(producer);
-    if (leader === this.#options.nodeId) return this.#options.localCoordinator.verifyPartitions(producer, partitions);
+    if (leader === this.#options.nodeId) {
+      return this.#options.localCoordinator.verifyPartitions(producer, partitions);
+    }
     const errors = await this.#request(leader, producer, partitions, true);
     if (typeof errors === 'number') return toErrorResult(errors);
     const missingPartitions = new Map<string, Set<number>>();
@@ -62,7 +75,10 @@ export class RemoteCoordinator implements VerificationCoordinator {
 
   #leaderOf({ transactionalId }: TransactionalProducer): number {
     const { localCoordinator, image } = this.#options;
-    return image.partition(TRANSACTION_TOPIC, localCoordinator.topic.partitionOf(transactionalId))?.leader ?? -1;
+    return (
+      image.partition(TRANSACTION_TOPIC, localCoordinator.topic.partitionOf(transactionalId))
+        ?.leader ?? -1
+    );
   }
 
   async #request(
@@ -70,25 +86,35 @@ export class RemoteCoordinator implements VerificationCoordinator {
     { transactionalId, producerId, producerEpoch }: TransactionalProducer,
     partitions: TopicPartitions,
     verifyOnly: boolean,
-  ): Promise<ErrorCode | readonly { readonly topic: string; readonly index: number; readonly error: ErrorCode }[]> {
+  ): Promise<
+    | ErrorCode
+    | readonly { readonly topic: string; readonly index: number; readonly error: ErrorCode }[]
+  > {
     const peer = leader < 0 ? undefined : this.#options.brokers.getPeer(leader);
     if (peer === undefined) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     const topics = [...partitions].map(([name, indexes]) => ({ name, partitions: [...indexes] }));
-    const request = { transactions: [{ transactionalId, producerId, producerEpoch, verifyOnly, topics }] };
+    const request = {
+      transactions: [{ transactionalId, producerId, producerEpoch, verifyOnly, topics }],
+    };
     try {
       const response = await peer.request('addPartitionsToTxn', request);
       if (response.errorCode !== ErrorCode.NONE) return response.errorCode as ErrorCode;
-      const results = (response.resultsByTransaction[0]?.topicResults ?? []).flatMap(({ name, resultsByPartition }) =>
-        resultsByPartition.map(({ partitionIndex, partitionErrorCode }) => ({
-          topic: name,
-          index: partitionIndex,
-          error: partitionErrorCode as ErrorCode,
-        })),
+      const results = (response.resultsByTransaction[0]?.topicResults ?? []).flatMap(
+        ({ name, resultsByPartition }) =>
+          resultsByPartition.map(({ partitionIndex, partitionErrorCode }) => ({
+            topic: name,
+            index: partitionIndex,
+            error: partitionErrorCode as ErrorCode,
+          })),
       );
-      // If one partition is unknown, the coordinator returns OPERATION_NOT_ATTEMPTED for all others. Clients retry only if they
-      // receive the error of the unknown partition.
-      const hasSkippedPartitions = results.some(({ error }) => error === ErrorCode.OPERATION_NOT_ATTEMPTED);
-      const cause = hasSkippedPartitions ? results.find(({ error }) => !NON_ROOT_CAUSE_ERRORS.has(error)) : undefined;
+      // If one partition is unknown, the coordinator returns OPERATION_NOT_ATTEMPTED for all
+      // others. Clients retry only if they receive the error of the unknown partition.
+      const hasSkippedPartitions = results.some(
+        ({ error }) => error === ErrorCode.OPERATION_NOT_ATTEMPTED,
+      );
+      const cause = hasSkippedPartitions
+        ? results.find(({ error }) => !NON_ROOT_CAUSE_ERRORS.has(error))
+        : undefined;
       return cause?.error ?? results;
     } catch (error) {
       if (!(error instanceof ConnectionFailure)) throw error;

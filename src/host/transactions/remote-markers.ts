@@ -1,4 +1,7 @@
-/** Writes markers to partitions of other brokers. All markers of one turn for a broker share a WriteTxnMarkers request. */
+/**
+ * Writes markers to partitions of other brokers. All markers of one turn for a broker share a
+ * WriteTxnMarkers request.
+ */
 import type { EndTransactionMarker } from '../../partition/transaction-end.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
@@ -15,7 +18,10 @@ interface PendingMarker {
 
 /** A change of leaders takes less time. */
 const WARN_AFTER_MS = 10_000;
-/** Retries follow each other faster, even if each waits for its timeout. A later failure has a new cause. */
+/**
+ * Retries follow each other faster, even if each waits for its timeout. A later failure has a new
+ * cause.
+ */
 const FAILURE_STREAK_EXPIRY_MS = 120_000;
 
 /** An unbroken series of failed requests to one broker. */
@@ -32,14 +38,23 @@ export class RemoteMarkerWriter {
   readonly #failureStreakByBroker = new Map<number, FailureStreak>();
   readonly #pendingMarkersByBroker = new Map<number, PendingMarker[]>();
 
-  constructor(clock: Clock, brokers: Pick<BrokerConnectionPool, 'getPeer'>, warn: (message: string) => void) {
+  constructor(
+    clock: Clock,
+    brokers: Pick<BrokerConnectionPool, 'getPeer'>,
+    warn: (message: string) => void,
+  ) {
     this.#warn = warn;
     this.#clock = clock;
     this.#brokers = brokers;
   }
 
   /** Resolves with NONE once the marker is committed. */
-  write(brokerId: number, topic: string, index: number, transactionEnd: EndTransactionMarker): Promise<ErrorCode> {
+  write(
+    brokerId: number,
+    topic: string,
+    index: number,
+    transactionEnd: EndTransactionMarker,
+  ): Promise<ErrorCode> {
     return new Promise((resolve) => {
       const marker = { transactionEnd, topic, index, resolve };
       const pendingMarkers = this.#pendingMarkersByBroker.get(brokerId);
@@ -55,11 +70,16 @@ export class RemoteMarkerWriter {
   async #send(brokerId: number): Promise<void> {
     const markers = this.#pendingMarkersByBroker.get(brokerId) ?? [];
     this.#pendingMarkersByBroker.delete(brokerId);
-    // The response identifies a marker by its producer id, and a producer has only one marker at a time.
+    // The response identifies a marker by its producer id, and a producer has only one marker at a
+    // time.
     const markersByProducer = groupBy(markers, ({ transactionEnd }) => transactionEnd.producerId);
     const errors = await this.#request(brokerId, [...markersByProducer.values()]);
-    for (const { transactionEnd, topic, index, resolve } of markers)
-      resolve(errors.get(`${transactionEnd.producerId} ${topic} ${index}`) ?? ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    for (const { transactionEnd, topic, index, resolve } of markers) {
+      resolve(
+        errors.get(`${transactionEnd.producerId} ${topic} ${index}`) ??
+          ErrorCode.NOT_LEADER_OR_FOLLOWER,
+      );
+    }
   }
 
   async #request(
@@ -71,12 +91,22 @@ export class RemoteMarkerWriter {
       markers: markersByProducer.flatMap((markers) => {
         const [firstMarker] = markers;
         if (firstMarker === undefined) return [];
-        const { producerId, producerEpoch, coordinatorEpoch, committed, transactionVersion } = firstMarker.transactionEnd;
-        const topicEntries = [...groupBy(markers, ({ topic }) => topic)].map(([name, topicMarkers]) => {
-          return { name, partitionIndexes: topicMarkers.map(({ index }) => index) };
-        });
+        const { producerId, producerEpoch, coordinatorEpoch, committed, transactionVersion } =
+          firstMarker.transactionEnd;
+        const topicEntries = [...groupBy(markers, ({ topic }) => topic)].map(
+          ([name, topicMarkers]) => {
+            return { name, partitionIndexes: topicMarkers.map(({ index }) => index) };
+          },
+        );
         return [
-          { producerId, producerEpoch, transactionResult: committed, topics: topicEntries, coordinatorEpoch, transactionVersion },
+          {
+            producerId,
+            producerEpoch,
+            transactionResult: committed,
+            topics: topicEntries,
+            coordinatorEpoch,
+            transactionVersion,
+          },
         ];
       }),
     };
@@ -84,14 +114,19 @@ export class RemoteMarkerWriter {
       const response = await this.#brokers.getPeer(brokerId)?.request('writeTxnMarkers', request);
       for (const { producerId, topics } of response?.markers ?? []) {
         for (const { name, partitions } of topics) {
-          for (const { partitionIndex, errorCode } of partitions)
+          for (const { partitionIndex, errorCode } of partitions) {
             errors.set(`${producerId} ${name} ${partitionIndex}`, errorCode as ErrorCode);
+          }
         }
       }
       const firstError = [...errors.values()].find((error) => error !== ErrorCode.NONE);
-      if (response === undefined) this.#recordFailure(brokerId, 'it has no address for the listener between brokers');
-      else if (firstError === undefined) this.#failureStreakByBroker.delete(brokerId);
-      else this.#recordFailure(brokerId, `it returns ${ERROR_NAMES.get(firstError) ?? firstError}`);
+      if (response === undefined) {
+        this.#recordFailure(brokerId, 'it has no address for the listener between brokers');
+      } else if (firstError === undefined) {
+        this.#failureStreakByBroker.delete(brokerId);
+      } else {
+        this.#recordFailure(brokerId, `it returns ${ERROR_NAMES.get(firstError) ?? firstError}`);
+      }
     } catch (error) {
       // The coordinator retries until every partition has its marker.
       if (!(error instanceof ConnectionFailure)) throw error;
@@ -111,6 +146,8 @@ export class RemoteMarkerWriter {
     if (streak.isLogged || nowMs - streak.firstMs < WARN_AFTER_MS) return;
     streak.isLogged = true;
     const seconds = Math.round((nowMs - streak.firstMs) / 1000);
-    this.#warn(`transactions cannot end, because broker ${brokerId} has not stored their markers for ${seconds} s: ${reason}`);
+    this.#warn(
+      `transactions cannot end, because broker ${brokerId} has not stored their markers for ${seconds} s: ${reason}`,
+    );
   }
 }

@@ -1,9 +1,10 @@
 /**
- * The transaction coordinator of this broker: maps transactional ids to partitions of `__transaction_state`, and runs a
- * transaction machine for each partition that this broker leads. Carries out the machines' effects: writes markers, and replaces
- * exhausted producer ids.
+ * The transaction coordinator of this broker: maps transactional ids to partitions of
+ * `__transaction_state`, and runs a transaction machine for each partition that this broker leads.
+ * Carries out the machines' effects: writes markers, and replaces exhausted producer ids.
  *
- * Source: Apache Kafka's TransactionCoordinator and TransactionStateManager; KIP-98, KIP-360, KIP-664, KIP-890, KIP-939.
+ * Source: Apache Kafka's TransactionCoordinator and TransactionStateManager; KIP-98, KIP-360,
+ * KIP-664, KIP-890, KIP-939.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type {
@@ -15,7 +16,11 @@ import type {
   TransactionRecord,
   TransactionReply,
 } from '../../machine/transaction/input.ts';
-import { NO_PARTITIONS, type TopicPartitions, type Transaction } from '../../machine/transaction/transaction.ts';
+import {
+  NO_PARTITIONS,
+  type TopicPartitions,
+  type Transaction,
+} from '../../machine/transaction/transaction.ts';
 import { TransactionMachine } from '../../machine/transaction/transaction-machine.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Partition } from '../../partition/partition.ts';
@@ -28,7 +33,11 @@ import { withStepObserver, type TransactionStepName } from './transaction-steps.
 import { readRecord, writeRecord } from './transaction-records.ts';
 import type { ConfigReader } from '../../config/reader.ts';
 import { type TransactionSettings, readTransactionSettings } from './transaction-settings.ts';
-import { type CoordinatorResult, toCoordinatorError, toErrorResult } from '../coordinator-answer.ts';
+import {
+  type CoordinatorResult,
+  toCoordinatorError,
+  toErrorResult,
+} from '../coordinator-answer.ts';
 
 export interface TransactionCoordinatorOptions {
   readonly clock: Clock;
@@ -37,18 +46,34 @@ export interface TransactionCoordinatorOptions {
   readonly markers: TransactionMarkers;
   nextProducerId(): Promise<number>;
   createInternalTopic(topic: InternalTopic): Promise<unknown>;
-  /** Called when transactions cannot be loaded. They stay unavailable until this broker leads their partition again. */
+  /**
+   * Called when transactions cannot be loaded. They stay unavailable until this broker leads their
+   * partition again.
+   */
   onLoadFailure?(partition: Partition, failure: unknown): void;
-  /** Called when a partition fences the marker. The transaction then stays prepared until its coordinator is loaded again. */
+  /**
+   * Called when a partition fences the marker. The transaction then stays prepared until its
+   * coordinator is loaded again.
+   */
   onFenced?(transactionalId: string, topic: string, index: number, error: ErrorCode): void;
   /** For tests that stop a broker in the middle of a transaction. */
   onStep?: ((step: TransactionStepName) => void) | undefined;
 }
 
-type TransactionHost = Host<TransactionInput, TransactionRecord, TransactionReply, TransactionFollowUp, TransactionEffect>;
+type TransactionHost = Host<
+  TransactionInput,
+  TransactionRecord,
+  TransactionReply,
+  TransactionFollowUp,
+  TransactionEffect
+>;
+
 type WriteMarkersEffect = Extract<TransactionEffect, { kind: 'writeMarkers' }>;
 
-export type TransactionResult<K extends TransactionReply['kind']> = CoordinatorResult<TransactionReply, K>;
+export type TransactionResult<K extends TransactionReply['kind']> = CoordinatorResult<
+  TransactionReply,
+  K
+>;
 
 export interface ProducerIdentity {
   readonly producerId: number;
@@ -75,8 +100,8 @@ export class TransactionCoordinator {
   readonly #settings: TransactionSettings;
   readonly #completionListenersById = new Map<string, Set<() => void>>();
   /**
-   * Ids whose open transaction has lost records in a reset or a restore. The producer does not know this. It may still write, but
-   * its transaction can only end with an abort.
+   * Ids whose open transaction has lost records in a reset or a restore. The producer does not know
+   * this. It may still write, but its transaction can only end with an abort.
    */
   readonly #interruptedIds = new Set<string>();
   /** `__transaction_state`, keyed by transactional id. */
@@ -120,11 +145,14 @@ export class TransactionCoordinator {
       codec: UNCOMPRESSED,
       writeTimeoutMs: this.#settings.requestTimeoutMs,
       runEffect: (effect) => {
-        if (effect.kind === 'writeMarkers') this.#writeMarkers(host, partition, effect, cancelMarkersById);
-        else if (effect.kind === 'completed') {
+        if (effect.kind === 'writeMarkers') {
+          this.#writeMarkers(host, partition, effect, cancelMarkersById);
+        } else if (effect.kind === 'completed') {
           cancelMarkersById.delete(effect.transactionalId);
           this.#notifyCompleted(effect.transactionalId);
-        } else void this.#abortTimedOut(host, effect.transactionalId);
+        } else {
+          void this.#abortTimedOut(host, effect.transactionalId);
+        }
       },
       onMachineDiscarded: () => {
         for (const cancel of cancelMarkersById.values()) cancel();
@@ -141,25 +169,50 @@ export class TransactionCoordinator {
     effect: WriteMarkersEffect,
     cancelMarkersById: Map<string, () => void>,
   ): void {
-    const { transactionalId, producerId, producerEpoch, committed, partitions, transactionVersion } = effect;
+    const {
+      transactionalId,
+      producerId,
+      producerEpoch,
+      committed,
+      partitions,
+      transactionVersion,
+    } = effect;
     cancelMarkersById.get(transactionalId)?.();
-    const marker = { producerId, producerEpoch, committed, transactionVersion, coordinatorEpoch: partition.leaderEpoch };
+    const marker = {
+      producerId,
+      producerEpoch,
+      committed,
+      transactionVersion,
+      coordinatorEpoch: partition.leaderEpoch,
+    };
     const cancel = this.#options.markers.writeAll({
       marker,
       partitions,
-      startAfter: partition.worstCaseDelays?.delayTransactionMarkers(transactionalId, partitions)?.whenElapsed,
+      startAfter: partition.worstCaseDelays?.delayTransactionMarkers(transactionalId, partitions)
+        ?.whenElapsed,
       onMarkersWritten: (markedPartitions) => {
         this.#options.onStep?.('marked');
-        void host.submit({ kind: 'marked', transactionalId, producerId, producerEpoch, partitions: markedPartitions });
+        void host.submit({
+          kind: 'marked',
+          transactionalId,
+          producerId,
+          producerEpoch,
+          partitions: markedPartitions,
+        });
       },
-      onFenced: (topic, index, error) => this.#options.onFenced?.(transactionalId, topic, index, error),
+      onFenced: (topic, index, error) =>
+        this.#options.onFenced?.(transactionalId, topic, index, error),
     });
     cancelMarkersById.set(transactionalId, cancel);
   }
 
-  /** Calls `listener` when a transaction of this id completes. The returned function unsubscribes. */
+  /**
+   * Calls `listener` when a transaction of this id completes. The returned function unsubscribes.
+   */
   onCompleted(transactionalId: string, listener: () => void): () => void {
-    const listeners = getOrAdd(this.#completionListenersById, transactionalId, () => new Set()).add(listener);
+    const listeners = getOrAdd(this.#completionListenersById, transactionalId, () => new Set()).add(
+      listener,
+    );
     return () => {
       listeners.delete(listener);
       if (listeners.size === 0) this.#completionListenersById.delete(transactionalId);
@@ -167,7 +220,9 @@ export class TransactionCoordinator {
   }
 
   #notifyCompleted(transactionalId: string): void {
-    for (const listener of [...(this.#completionListenersById.get(transactionalId) ?? [])]) listener();
+    for (const listener of [...(this.#completionListenersById.get(transactionalId) ?? [])]) {
+      listener();
+    }
   }
 
   async #abortTimedOut(host: TransactionHost, transactionalId: string): Promise<void> {
@@ -175,7 +230,8 @@ export class TransactionCoordinator {
     try {
       freshProducerId = await this.#options.nextProducerId();
     } catch {
-      // The metadata log is closed, which is reported elsewhere. The state machine retries the abort.
+      // The metadata log is closed, which is reported elsewhere. The state machine retries the
+      // abort.
       return;
     }
     await host.submit({ kind: 'abortTimedOut', transactionalId, freshProducerId });
@@ -186,10 +242,18 @@ export class TransactionCoordinator {
   }
 
   /** Assigns a producer id and epoch to a transactional id, and fences its previous producer. */
-  async initProducerId({ transactionalId, timeoutMs, expectedProducer }: InitRequest): Promise<ProducerIdentityResult> {
-    if (transactionalId === '') return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_REQUEST));
+  async initProducerId({
+    transactionalId,
+    timeoutMs,
+    expectedProducer,
+  }: InitRequest): Promise<ProducerIdentityResult> {
+    if (transactionalId === '') {
+      return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_REQUEST));
+    }
     const isValid = timeoutMs > 0 && timeoutMs <= this.#settings.maxTimeoutMs;
-    if (!isValid) return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_TRANSACTION_TIMEOUT));
+    if (!isValid) {
+      return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_TRANSACTION_TIMEOUT));
+    }
     const result = await this.#submitWithProducerId('init', transactionalId, (freshProducerId) => {
       return { kind: 'init', transactionalId, timeoutMs, expectedProducer, freshProducerId };
     });
@@ -198,62 +262,116 @@ export class TransactionCoordinator {
   }
 
   /** `clientVersion`: 2 for clients whose epoch is bumped by every transaction, otherwise 0. */
-  async addPartitions(producer: TransactionalProducer, partitions: TopicPartitions, clientVersion: number): Promise<ErrorCode> {
+  async addPartitions(
+    producer: TransactionalProducer,
+    partitions: TopicPartitions,
+    clientVersion: number,
+  ): Promise<ErrorCode> {
     const { transactionalId, producerId, producerEpoch } = producer;
     if (transactionalId === '') return ErrorCode.INVALID_REQUEST;
-    const input = { kind: 'add', transactionalId, producerId, producerEpoch, partitions, clientVersion } as const;
+    const input = {
+      kind: 'add',
+      transactionalId,
+      producerId,
+      producerEpoch,
+      partitions,
+      clientVersion,
+    } as const;
     const result = await this.#submit('add', transactionalId, input);
     return result.error;
   }
 
   /** Returns the partitions that are missing from the producer's transaction. */
-  async verifyPartitions(producer: TransactionalProducer, partitions: TopicPartitions): Promise<TransactionResult<'verify'>> {
+  async verifyPartitions(
+    producer: TransactionalProducer,
+    partitions: TopicPartitions,
+  ): Promise<TransactionResult<'verify'>> {
     if (producer.transactionalId === '') return toErrorResult(ErrorCode.INVALID_REQUEST);
-    if (this.#interruptedIds.has(producer.transactionalId)) await this.addPartitions(producer, partitions, 0);
-    return this.#submit('verify', producer.transactionalId, { kind: 'verify', ...producer, partitions });
+    if (this.#interruptedIds.has(producer.transactionalId)) {
+      await this.addPartitions(producer, partitions, 0);
+    }
+    return this.#submit('verify', producer.transactionalId, {
+      kind: 'verify',
+      ...producer,
+      partitions,
+    });
   }
 
-  /** Returns the identity for the next transaction. With transaction.version 2, every transaction bumps the epoch. */
+  /**
+   * Returns the identity for the next transaction. With transaction.version 2, every transaction
+   * bumps the epoch.
+   */
   async endTransaction(
     producer: TransactionalProducer,
     isCommit: boolean,
     clientVersion: number,
   ): Promise<ProducerIdentityResult> {
     const { transactionalId, producerId, producerEpoch } = producer;
-    if (transactionalId === '') return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_REQUEST));
+    if (transactionalId === '') {
+      return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_REQUEST));
+    }
     const isInterrupted = this.#interruptedIds.has(transactionalId);
     if (isInterrupted) await this.addPartitions(producer, NO_PARTITIONS, clientVersion);
     const result = await this.#submitWithProducerId('end', transactionalId, (freshProducerId) => {
       const shouldCommit = isCommit && !isInterrupted;
-      return { kind: 'end', transactionalId, producerId, producerEpoch, committed: shouldCommit, clientVersion, freshProducerId };
+      return {
+        kind: 'end',
+        transactionalId,
+        producerId,
+        producerEpoch,
+        committed: shouldCommit,
+        clientVersion,
+        freshProducerId,
+      };
     });
     if (result.error !== ErrorCode.NONE || !isInterrupted) return toProducerIdentityResult(result);
     this.#interruptedIds.delete(transactionalId);
     if (!isCommit) return toProducerIdentityResult(result);
-    // After these errors, a client aborts and continues (KIP-890, KIP-360). Most other errors of EndTxn are fatal.
+    // After these errors, a client aborts and continues (KIP-890, KIP-360). Most other errors of
+    // EndTxn are fatal.
     return toProducerIdentityResult(
-      toErrorResult(clientVersion === 0 ? ErrorCode.UNKNOWN_PRODUCER_ID : ErrorCode.TRANSACTION_ABORTABLE),
+      toErrorResult(
+        clientVersion === 0 ? ErrorCode.UNKNOWN_PRODUCER_ID : ErrorCode.TRANSACTION_ABORTABLE,
+      ),
     );
   }
 
-  async describe(transactionalId: string): Promise<{ readonly error: ErrorCode; readonly description?: TransactionDescription }> {
+  async describe(
+    transactionalId: string,
+  ): Promise<{ readonly error: ErrorCode; readonly description?: TransactionDescription }> {
     if (this.topic.isStopped) return { error: ErrorCode.COORDINATOR_NOT_AVAILABLE };
     if (transactionalId === '') return { error: ErrorCode.INVALID_REQUEST };
-    const result = await this.#submit('describe', transactionalId, { kind: 'describe', transactionalId });
-    return result.reply === undefined ? { error: result.error } : { error: result.error, description: result.reply.description };
+    const result = await this.#submit('describe', transactionalId, {
+      kind: 'describe',
+      transactionalId,
+    });
+    return result.reply === undefined
+      ? { error: result.error }
+      : { error: result.error, description: result.reply.description };
   }
 
-  /** While any partition is loading, the result contains only the error COORDINATOR_LOAD_IN_PROGRESS. */
+  /**
+   * While any partition is loading, the result contains only the error
+   * COORDINATOR_LOAD_IN_PROGRESS.
+   */
   async list(filter: TransactionFilter): Promise<{
     readonly error: ErrorCode;
     readonly transactions: Extract<TransactionReply, { kind: 'list' }>['transactions'];
   }> {
-    if (this.topic.isStopped) return { error: ErrorCode.COORDINATOR_NOT_AVAILABLE, transactions: [] };
+    if (this.topic.isStopped) {
+      return { error: ErrorCode.COORDINATOR_NOT_AVAILABLE, transactions: [] };
+    }
     const hosts = [...this.topic.hosts()];
-    const results = await Promise.all(hosts.map((host) => this.#submitTo('list', host, { kind: 'list', filter })));
-    if (results.some(({ error }) => error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))
+    const results = await Promise.all(
+      hosts.map((host) => this.#submitTo('list', host, { kind: 'list', filter })),
+    );
+    if (results.some(({ error }) => error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)) {
       return { error: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, transactions: [] };
-    return { error: ErrorCode.NONE, transactions: results.flatMap(({ reply }) => reply?.transactions ?? []) };
+    }
+    return {
+      error: ErrorCode.NONE,
+      transactions: results.flatMap(({ reply }) => reply?.transactions ?? []),
+    };
   }
 
   /** Deletes all transactional ids. Only for partitions without followers. */
@@ -261,19 +379,33 @@ export class TransactionCoordinator {
     return this.topic.clear();
   }
 
-  /** Whether the producer is still in a transaction that has lost records in a reset or a restore. */
+  /**
+   * Whether the producer is still in a transaction that has lost records in a reset or a restore.
+   */
   isInterrupted(transactionalId: string): boolean {
     return this.#interruptedIds.has(transactionalId);
   }
 
-  /** Lets a producer continue after a reset or a restore. `transaction` is the state that its id had before. */
-  async resume(transactionalId: string, transaction: Transaction, isInterrupted: boolean): Promise<ErrorCode> {
+  /**
+   * Lets a producer continue after a reset or a restore. `transaction` is the state that its id had
+   * before.
+   */
+  async resume(
+    transactionalId: string,
+    transaction: Transaction,
+    isInterrupted: boolean,
+  ): Promise<ErrorCode> {
     if (isInterrupted) this.#interruptedIds.add(transactionalId);
     else this.#interruptedIds.delete(transactionalId);
-    return (await this.#submit('noted', transactionalId, { kind: 'resume', transactionalId, transaction })).error;
+    return (
+      await this.#submit('noted', transactionalId, { kind: 'resume', transactionalId, transaction })
+    ).error;
   }
 
-  /** Submits the input without a new producer id first, and allocates an id only if the machine needs one. */
+  /**
+   * Submits the input without a new producer id first, and allocates an id only if the machine
+   * needs one.
+   */
   async #submitWithProducerId<K extends TransactionReply['kind']>(
     kind: K,
     transactionalId: string,
@@ -297,7 +429,9 @@ export class TransactionCoordinator {
 
   #getHostOrError(transactionalId: string): TransactionHost | ErrorCode {
     if (this.topic.isStopped) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-    return this.topic.getOrOpenHost(this.topic.partitionOf(transactionalId)) ?? ErrorCode.NOT_COORDINATOR;
+    return (
+      this.topic.getOrOpenHost(this.topic.partitionOf(transactionalId)) ?? ErrorCode.NOT_COORDINATOR
+    );
   }
 
   async #submitTo<K extends TransactionReply['kind']>(
@@ -310,12 +444,17 @@ export class TransactionCoordinator {
     const { reply } = result;
     if (reply.kind === 'needsProducerId') return NEEDS_PRODUCER_ID;
     if (reply.kind === 'refused') return toErrorResult(reply.error);
-    if (reply.kind !== kind) throw new Error(`the transaction machine answered ${input.kind} with ${reply.kind}`);
+    if (reply.kind !== kind) {
+      throw new Error(`the transaction machine answered ${input.kind} with ${reply.kind}`);
+    }
     return { error: ErrorCode.NONE, reply: reply as Extract<TransactionReply, { kind: K }> };
   }
 }
 
-function toProducerIdentityResult({ error, reply }: TransactionResult<'init' | 'end'>): ProducerIdentityResult {
+function toProducerIdentityResult({
+  error,
+  reply,
+}: TransactionResult<'init' | 'end'>): ProducerIdentityResult {
   return { error, producerId: reply?.producerId ?? -1, producerEpoch: reply?.producerEpoch ?? -1 };
 }
 

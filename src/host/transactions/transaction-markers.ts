@@ -1,11 +1,13 @@
 /**
- * Writes transaction markers. For WriteTxnMarkers requests of other brokers and tools, writes the markers to partitions that this
- * broker leads. For this broker's coordinator, writes them to all partitions of a transaction, and retries until each partition
- * has its marker or is deleted.
+ * Writes transaction markers. For WriteTxnMarkers requests of other brokers and tools, writes the
+ * markers to partitions that this broker leads. For this broker's coordinator, writes them to all
+ * partitions of a transaction, and retries until each partition has its marker or is deleted.
  *
- * Markers for `__consumer_offsets` go through the group machine, which commits or discards the transaction's offsets.
+ * Markers for `__consumer_offsets` go through the group machine, which commits or discards the
+ * transaction's offsets.
  *
- * Source: Apache Kafka's TransactionMarkerChannelManager and TransactionMarkerRequestCompletionHandler.
+ * Source: Apache Kafka's TransactionMarkerChannelManager and
+ * TransactionMarkerRequestCompletionHandler.
  */
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import { type TopicPartitions, toTopicPartitions } from '../../machine/transaction/transaction.ts';
@@ -22,7 +24,12 @@ export interface TransactionMarkersOptions {
   readonly partitions: Partitions;
   /** Writes a marker to a partition that another broker leads. Undefined on a single broker. */
   readonly writeRemotely?:
-    | ((brokerId: number, topic: string, index: number, marker: EndTransactionMarker) => Promise<ErrorCode>)
+    | ((
+        brokerId: number,
+        topic: string,
+        index: number,
+        marker: EndTransactionMarker,
+      ) => Promise<ErrorCode>)
     | undefined;
   completeOffsets(index: number, marker: EndTransactionMarker): Promise<ErrorCode>;
 }
@@ -32,9 +39,14 @@ export interface MarkersToWrite {
   readonly partitions: TopicPartitions;
   /** If set, the first write waits for it. */
   readonly startAfter?: Promise<void> | undefined;
-  /** Called, possibly repeatedly, with partitions that have received their marker or are deleted. */
+  /**
+   * Called, possibly repeatedly, with partitions that have received their marker or are deleted.
+   */
   onMarkersWritten(partitions: TopicPartitions): void;
-  /** Called when a partition has seen a newer coordinator or producer epoch. The remaining markers are not retried. */
+  /**
+   * Called when a partition has seen a newer coordinator or producer epoch. The remaining markers
+   * are not retried.
+   */
   onFenced(topic: string, index: number, error: ErrorCode): void;
 }
 
@@ -53,11 +65,16 @@ export class TransactionMarkers {
     this.#options = options;
   }
 
-  /** Resolves when the marker is committed, or with UNKNOWN_TOPIC_OR_PARTITION if the partition is not online here. */
+  /**
+   * Resolves when the marker is committed, or with UNKNOWN_TOPIC_OR_PARTITION if the partition is
+   * not online here.
+   */
   async write(topic: string, index: number, marker: EndTransactionMarker): Promise<ErrorCode> {
     const { partitions, clock } = this.#options;
     const partition = partitions.find(topic, index);
-    if (partition === undefined || partition.failure !== ErrorCode.NONE) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    if (partition === undefined || partition.failure !== ErrorCode.NONE) {
+      return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    }
     if (topic === OFFSETS_TOPIC) return this.#options.completeOffsets(index, marker);
     const result = appendEndMarker(partition, marker, clock.now());
     if (!result.ok) return result.error;
@@ -67,12 +84,25 @@ export class TransactionMarkers {
   #writeToLeader(topic: string, index: number, marker: EndTransactionMarker): Promise<ErrorCode> {
     const { image, partitions, writeRemotely } = this.#options;
     const leader = image.partition(topic, index)?.leader ?? -1;
-    if (writeRemotely === undefined || leader === partitions.nodeId) return this.write(topic, index, marker);
-    return leader < 0 ? Promise.resolve(ErrorCode.LEADER_NOT_AVAILABLE) : writeRemotely(leader, topic, index, marker);
+    if (writeRemotely === undefined || leader === partitions.nodeId) {
+      return this.write(topic, index, marker);
+    }
+    return leader < 0
+      ? Promise.resolve(ErrorCode.LEADER_NOT_AVAILABLE)
+      : writeRemotely(leader, topic, index, marker);
   }
 
-  /** Writes all markers, with retries. The returned function cancels the writes; no callback runs afterwards. */
-  writeAll({ marker, partitions, startAfter, onMarkersWritten, onFenced }: MarkersToWrite): () => void {
+  /**
+   * Writes all markers, with retries. The returned function cancels the writes; no callback runs
+   * afterwards.
+   */
+  writeAll({
+    marker,
+    partitions,
+    startAfter,
+    onMarkersWritten,
+    onFenced,
+  }: MarkersToWrite): () => void {
     const { clock, image } = this.#options;
     /** Number of partitions whose marker is still being written. */
     let pendingCount = 0;
@@ -91,7 +121,9 @@ export class TransactionMarkers {
       for (const partition of targetPartitions) {
         const { topic, index } = partition;
         const isDeleted = image.partition(topic, index) === undefined;
-        const writePromise = isDeleted ? Promise.resolve(ErrorCode.NONE) : this.#writeToLeader(topic, index, marker);
+        const writePromise = isDeleted
+          ? Promise.resolve(ErrorCode.NONE)
+          : this.#writeToLeader(topic, index, marker);
         void writePromise.then((error) => handleWriteResult(partition, error));
       }
     };
@@ -101,13 +133,15 @@ export class TransactionMarkers {
       const isFenced = isFencingError(error);
       if (error === ErrorCode.NONE) writtenPartitions.push(partition);
       else if (!isFenced) failedPartitions.push(partition);
-      if ((pendingCount === 0 || isFenced) && writtenPartitions.length > 0)
+      if ((pendingCount === 0 || isFenced) && writtenPartitions.length > 0) {
         onMarkersWritten(toTopicPartitions(writtenPartitions.splice(0)));
+      }
       if (isFenced) {
         cancel();
         onFenced(partition.topic, partition.index, error);
       } else if (failedPartitions.length > 0 && timer === undefined) {
-        // Retries while other markers are still being written, because a partition may be blocked until its replicas are back.
+        // Retries while other markers are still being written, because a partition may be blocked
+        // until its replicas are back.
         timer = clock.after(computeBackoffMs(INITIAL_BACKOFF_MS, retries++, MAX_BACKOFF_MS), () => {
           timer = undefined;
           write(failedPartitions.splice(0));
@@ -115,7 +149,9 @@ export class TransactionMarkers {
       }
     };
     const allPartitions: TopicPartition[] = [];
-    for (const [topic, indexes] of partitions) for (const index of indexes) allPartitions.push({ topic, index });
+    for (const [topic, indexes] of partitions) {
+      for (const index of indexes) allPartitions.push({ topic, index });
+    }
     if (startAfter === undefined) write(allPartitions);
     else void startAfter.then(() => isCancelled || write(allPartitions));
     return cancel;
@@ -123,5 +159,7 @@ export class TransactionMarkers {
 }
 
 function isFencingError(error: ErrorCode): boolean {
-  return error === ErrorCode.INVALID_PRODUCER_EPOCH || error === ErrorCode.TRANSACTION_COORDINATOR_FENCED;
+  return (
+    error === ErrorCode.INVALID_PRODUCER_EPOCH || error === ErrorCode.TRANSACTION_COORDINATOR_FENCED
+  );
 }

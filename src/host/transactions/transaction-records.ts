@@ -1,8 +1,9 @@
 /**
  * Encodes and decodes the records of `__transaction_state`.
  *
- * If transaction.version is 1 or higher, values are written in version 1, which contains the fields of KIP-890; otherwise, in
- * version 0. Both versions are read. Unknown key types and later value versions are skipped, as in Kafka. Source: TransactionLog.
+ * If transaction.version is 1 or higher, values are written in version 1, which contains the fields
+ * of KIP-890; otherwise, in version 0. Both versions are read. Unknown key types and later value
+ * versions are skipped, as in Kafka. Source: TransactionLog.
  */
 import { NO_PRODUCER_ID } from '../../wire/record-batch.ts';
 import type { TransactionRecord } from '../../machine/transaction/input.ts';
@@ -13,7 +14,10 @@ import {
   type TransactionState,
 } from '../../machine/transaction/transaction.ts';
 import { readTransactionRecord, writeTransactionRecord } from '../../wire/coordinator-record.ts';
-import type { TransactionLogValue, TransactionLogValueDraft } from '../../wire/generated/records/transaction-log.ts';
+import type {
+  TransactionLogValue,
+  TransactionLogValueDraft,
+} from '../../wire/generated/records/transaction-log.ts';
 import { NO_PRODUCER_EPOCH } from '../../wire/record-batch.ts';
 
 const STATE_BY_STATUS_CODE: readonly TransactionState[] = [
@@ -24,22 +28,31 @@ const STATE_BY_STATUS_CODE: readonly TransactionState[] = [
   'CompleteCommit',
   'CompleteAbort',
 ];
+
 const MAX_VALUE_VERSION = 1;
 const MIN_VERSION_WITH_KIP_890_FIELDS = 1;
 
 /** Returns undefined for records that must be skipped. */
 export function readRecord(key: Buffer, value: Buffer | null): TransactionRecord | undefined {
-  if (value !== null && value.length >= 2 && value.readInt16BE(0) > MAX_VALUE_VERSION) return undefined;
+  if (value !== null && value.length >= 2 && value.readInt16BE(0) > MAX_VALUE_VERSION) {
+    return undefined;
+  }
   const record = readTransactionRecord(key, value);
   if (record === undefined) return undefined;
   const { transactionalId } = record.key;
-  return { transactionalId, transaction: record.value === null ? null : toTransaction(transactionalId, record.value) };
+  return {
+    transactionalId,
+    transaction: record.value === null ? null : toTransaction(transactionalId, record.value),
+  };
 }
 
 function toTransaction(transactionalId: string, value: TransactionLogValue): Transaction {
   const state = STATE_BY_STATUS_CODE[value.transactionStatus];
-  if (state === undefined)
-    throw new Error(`transactional id ${transactionalId} has the unknown state ${value.transactionStatus}`);
+  if (state === undefined) {
+    throw new Error(
+      `transactional id ${transactionalId} has the unknown state ${value.transactionStatus}`,
+    );
+  }
   return {
     state,
     producerId: Number(value.producerId),
@@ -48,14 +61,17 @@ function toTransaction(transactionalId: string, value: TransactionLogValue): Tra
     producerEpoch: value.producerEpoch,
     lastProducerEpoch: NO_PRODUCER_EPOCH,
     timeoutMs: value.transactionTimeoutMs,
-    partitions: state === 'Empty' ? NO_PARTITIONS : toTopicPartitions(value.transactionPartitions ?? []),
+    partitions:
+      state === 'Empty' ? NO_PARTITIONS : toTopicPartitions(value.transactionPartitions ?? []),
     startMs: Number(value.transactionStartTimestampMs),
     lastUpdateMs: Number(value.transactionLastUpdateTimestampMs),
     clientVersion: value.clientTransactionVersion,
   };
 }
 
-function toTopicPartitions(topics: NonNullable<TransactionLogValue['transactionPartitions']>): TopicPartitions {
+function toTopicPartitions(
+  topics: NonNullable<TransactionLogValue['transactionPartitions']>,
+): TopicPartitions {
   return new Map(topics.map(({ topic, partitionIds }) => [topic, new Set(partitionIds)]));
 }
 
@@ -65,7 +81,12 @@ export function writeRecord(
 ): { readonly key: Buffer; readonly value: Buffer | null } {
   const version = transactionVersion >= 1 ? 1 : 0;
   const value = transaction && toLogValue(transaction, version);
-  return writeTransactionRecord({ kind: 'TransactionLog', key: { transactionalId }, value, version });
+  return writeTransactionRecord({
+    kind: 'TransactionLog',
+    key: { transactionalId },
+    value,
+    version,
+  });
 }
 
 function toLogValue(transaction: Transaction, version: number): TransactionLogValueDraft {

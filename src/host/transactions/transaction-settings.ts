@@ -1,4 +1,7 @@
-/** The broker configs of the transaction coordinator. Source: Kafka's broker configs of the same names. */
+/**
+ * The broker configs of the transaction coordinator. Source: Kafka's broker configs of the same
+ * names.
+ */
 import type { ConfigReader } from '../../config/reader.ts';
 import { TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 
@@ -7,8 +10,12 @@ export type TransactionSettings = ReturnType<typeof readTransactionSettings>;
 export function readTransactionSettings(settings: ConfigReader) {
   return {
     transactionalIdExpirationMs: settings.int('transactional.id.expiration.ms'),
-    removeExpiredIntervalMs: settings.int('transaction.remove.expired.transaction.cleanup.interval.ms'),
-    abortTimedOutIntervalMs: settings.int('transaction.abort.timed.out.transaction.cleanup.interval.ms'),
+    removeExpiredIntervalMs: settings.int(
+      'transaction.remove.expired.transaction.cleanup.interval.ms',
+    ),
+    abortTimedOutIntervalMs: settings.int(
+      'transaction.abort.timed.out.transaction.cleanup.interval.ms',
+    ),
     maxTimeoutMs: settings.int('transaction.max.timeout.ms'),
     requestTimeoutMs: settings.int('request.timeout.ms'),
     topic: {

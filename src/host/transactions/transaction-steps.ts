@@ -1,12 +1,14 @@
 /**
- * Names the steps of the transaction coordinator, and reports each step when it happens. Tests stop a broker at every step and
- * check that the transaction is atomic. If there is no observer, the coordinator runs without this code.
+ * Names the steps of the transaction coordinator, and reports each step when it happens. Tests stop
+ * a broker at every step and check that the transaction is atomic. If there is no observer, the
+ * coordinator runs without this code.
  */
 import type { TransactionMachine } from '../../machine/transaction/transaction-machine.ts';
 
 /**
- * State names such as 'Ongoing': a record with this state is appended. 'prepared': the decision to commit or abort is committed.
- * 'marked': some partitions have their marker. 'completed': the completion is committed.
+ * State names such as 'Ongoing': a record with this state is appended. 'prepared': the decision to
+ * commit or abort is committed. 'marked': some partitions have their marker. 'completed': the
+ * completion is committed.
  */
 export const TRANSACTION_STEPS = [
   'Empty',
@@ -22,7 +24,10 @@ export const TRANSACTION_STEPS = [
 
 export type TransactionStepName = (typeof TRANSACTION_STEPS)[number];
 
-export function withStepObserver(machine: TransactionMachine, onStep: (step: TransactionStepName) => void): TransactionMachine {
+export function withStepObserver(
+  machine: TransactionMachine,
+  onStep: (step: TransactionStepName) => void,
+): TransactionMachine {
   const originalApply = machine.apply.bind(machine);
   const originalOnStored = machine.onStored.bind(machine);
   const originalOnLoaded = machine.onLoaded.bind(machine);

@@ -1,10 +1,12 @@
 /**
- * Verifies the first batch of a transaction in each partition with the transaction coordinator before the batch is appended
- * (KIP-890). Older clients add partitions to the transaction themselves, so the verifier checks that the partition is in the
- * transaction. For clients of transaction.version 2, the verifier adds the partition.
+ * Verifies the first batch of a transaction in each partition with the transaction coordinator
+ * before the batch is appended (KIP-890). Older clients add partitions to the transaction
+ * themselves, so the verifier checks that the partition is in the transaction. For clients of
+ * transaction.version 2, the verifier adds the partition.
  *
- * If the transaction is already open in all partitions, the result is synchronous. Otherwise the requests of one producer are
- * verified one at a time, to keep their batches in order. Source: AddPartitionsToTxnManager, ReplicaManager.handleProduceAppend.
+ * If the transaction is already open in all partitions, the result is synchronous. Otherwise the
+ * requests of one producer are verified one at a time, to keep their batches in order. Source:
+ * AddPartitionsToTxnManager, ReplicaManager.handleProduceAppend.
  */
 import type { TransactionFirstBatch, VerificationGuard } from '../../log/verification.ts';
 import { EPOCH_BUMP_VERSION, toTopicPartitions } from '../../machine/transaction/transaction.ts';
@@ -34,7 +36,10 @@ export interface VerificationResult {
   readonly guard: VerificationGuard | undefined;
 }
 
-/** The methods of the coordinator that the verification uses. The coordinator may be on another broker. */
+/**
+ * The methods of the coordinator that the verification uses. The coordinator may be on another
+ * broker.
+ */
 export interface VerificationCoordinator
   extends Pick<TransactionCoordinator, 'addPartitions' | 'verifyPartitions' | 'onCompleted'> {
   readonly topic: { readonly exists: boolean };
@@ -60,10 +65,16 @@ export class TransactionVerifier {
     const { settings } = options;
     this.#options = options;
     this.#retryBackoffMs = settings.int('add.partitions.to.txn.retry.backoff.ms');
-    this.#retryMaxMs = Math.min(settings.int('add.partitions.to.txn.retry.backoff.max.ms'), settings.int('request.timeout.ms'));
+    this.#retryMaxMs = Math.min(
+      settings.int('add.partitions.to.txn.retry.backoff.max.ms'),
+      settings.int('request.timeout.ms'),
+    );
   }
 
-  /** Returns one result for each item of `wanted`. The result is synchronous if the coordinator is not needed. */
+  /**
+   * Returns one result for each item of `wanted`. The result is synchronous if the coordinator is
+   * not needed.
+   */
   verify(
     producer: TransactionalProducer,
     clientSupport: VerificationSupport,
@@ -75,9 +86,15 @@ export class TransactionVerifier {
       const initialResults = startVerifications(producer, clientSupport, batches);
       if (initialResults.every(({ guard }) => guard === undefined)) return initialResults;
     }
-    const verification = this.#verifyAfter(previousVerification, producer, clientSupport, batches).finally(() => {
-      if (this.#pendingByProducerId.get(producer.producerId) === verification)
+    const verification = this.#verifyAfter(
+      previousVerification,
+      producer,
+      clientSupport,
+      batches,
+    ).finally(() => {
+      if (this.#pendingByProducerId.get(producer.producerId) === verification) {
         this.#pendingByProducerId.delete(producer.producerId);
+      }
     });
     this.#pendingByProducerId.set(producer.producerId, verification);
     return verification;
@@ -94,7 +111,9 @@ export class TransactionVerifier {
     const retryUntilMs = clock.monotonic() + this.#retryMaxMs;
     for (;;) {
       const results = await this.#verifyOnce(producer, clientSupport, batches);
-      const mayRetry = clientSupport === 'adds' && results.some(({ error }) => error === ErrorCode.CONCURRENT_TRANSACTIONS);
+      const mayRetry =
+        clientSupport === 'adds' &&
+        results.some(({ error }) => error === ErrorCode.CONCURRENT_TRANSACTIONS);
       if (!mayRetry || clock.monotonic() >= retryUntilMs) return results;
       await this.#waitForBackoffOrCompletion(producer.transactionalId);
     }
@@ -144,13 +163,19 @@ export class TransactionVerifier {
     if (!coordinator.topic.exists) return () => ErrorCode.COORDINATOR_NOT_AVAILABLE;
     const topicPartitions = toTopicPartitions(partitions);
     if (clientSupport === 'adds') {
-      const error = asPartitionError(await coordinator.addPartitions(producer, topicPartitions, EPOCH_BUMP_VERSION));
+      const error = asPartitionError(
+        await coordinator.addPartitions(producer, topicPartitions, EPOCH_BUMP_VERSION),
+      );
       return () => error;
     }
     const { error, reply } = await coordinator.verifyPartitions(producer, topicPartitions);
     if (reply === undefined) return () => asPartitionError(error);
-    const missingPartitionError = clientSupport === 'abortable' ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
-    return (topic, index) => (reply.missingPartitions.get(topic)?.has(index) === true ? missingPartitionError : ErrorCode.NONE);
+    const missingPartitionError =
+      clientSupport === 'abortable' ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
+    return (topic, index) =>
+      reply.missingPartitions.get(topic)?.has(index) === true
+        ? missingPartitionError
+        : ErrorCode.NONE;
   }
 }
 
@@ -161,7 +186,12 @@ function startVerifications(
 ): readonly VerificationResult[] {
   const { producerId, producerEpoch } = producer;
   return batches.map(({ partition, baseSequence }): VerificationResult => {
-    const batch: TransactionFirstBatch = { producerId, producerEpoch, baseSequence, supportsEpochBump: clientSupport === 'adds' };
+    const batch: TransactionFirstBatch = {
+      producerId,
+      producerEpoch,
+      baseSequence,
+      supportsEpochBump: clientSupport === 'adds',
+    };
     const startResult = partition.startVerification(batch);
     return 'error' in startResult
       ? { error: startResult.error, guard: undefined }

@@ -11,40 +11,68 @@ import { measureCommitAdvance, type GroupObservation } from './progress.ts';
 
 const RECENT_COMMIT_WINDOW_MS = 60_000;
 
-/** Whether a consumer with assign() commits without being a member. A single commit may also be a reset of the offsets. */
-export function isManuallyAssigned({ group, progress, history, nowMs }: GroupObservation, fromMs: number): boolean {
-  if (group.type === 'share' || history.memberships.some(({ endMs }) => endMs === undefined)) return false;
+/**
+ * Whether a consumer with assign() commits without being a member. A single commit may also be a
+ * reset of the offsets.
+ */
+export function isManuallyAssigned(
+  { group, progress, history, nowMs }: GroupObservation,
+  fromMs: number,
+): boolean {
+  if (group.type === 'share' || history.memberships.some(({ endMs }) => endMs === undefined)) {
+    return false;
+  }
   const sinceMs = Math.max(fromMs, ...listDepartures(history, 0).map(({ endMs }) => endMs));
   return progress.some((partitionProgress) => {
     const commitTimesMs = (history.commits.get(toPartitionKey(partitionProgress)) ?? [])
       .map(({ timeMs }) => timeMs)
       .filter((timeMs) => timeMs > sinceMs);
     const [firstMs = 0, , lastMs = 0] = commitTimesMs.slice(-3);
-    return measureCommitAdvance(partitionProgress) > 0 || nowMs - lastMs <= Math.max(RECENT_COMMIT_WINDOW_MS, lastMs - firstMs);
+    return (
+      measureCommitAdvance(partitionProgress) > 0 ||
+      nowMs - lastMs <= Math.max(RECENT_COMMIT_WINDOW_MS, lastMs - firstMs)
+    );
   });
 }
 
-export async function explainUnknownGroup(groupId: string, context: DiagnosisContext): Promise<Cause> {
-  const existingGroups = await context.runCheck('the other group ids', () => listGroups(context.kafka));
-  const similarGroupId = findClosestName(groupId, existingGroups?.map((listedGroup) => listedGroup.groupId) ?? []);
+export async function explainUnknownGroup(
+  groupId: string,
+  context: DiagnosisContext,
+): Promise<Cause> {
+  const existingGroups = await context.runCheck('the other group ids', () =>
+    listGroups(context.kafka),
+  );
+  const similarGroupId = findClosestName(
+    groupId,
+    existingGroups?.map((listedGroup) => listedGroup.groupId) ?? [],
+  );
   return {
     basis: 'seen',
     cause: SYMPTOMS.noMembers(groupId),
-    evidence: 'Its coordinator does not know the group: no client has joined it, and it has no committed offsets',
-    ...(similarGroupId !== undefined && { possibilities: [`The consumer has the group.id ${similarGroupId}`] }),
-    remedy: "Find out from the consumer's log whether it runs, connects and polls, and with which group.id",
+    evidence:
+      'Its coordinator does not know the group: no client has joined it, and it has no committed offsets',
+    ...(similarGroupId !== undefined && {
+      possibilities: [`The consumer has the group.id ${similarGroupId}`],
+    }),
+    remedy:
+      "Find out from the consumer's log whether it runs, connects and polls, and with which group.id",
   };
 }
 
-export function explainNoMembers({ group, progress, history, nowMs }: GroupObservation, context: DiagnosisContext): Cause {
+export function explainNoMembers(
+  { group, progress, history, nowMs }: GroupObservation,
+  context: DiagnosisContext,
+): Cause {
   const departures = listDepartures(history, getRecentWindowStartMs(context));
-  if (departures.length > 0 && progress.length === 0 && group.protocolType === 'consumer')
+  if (departures.length > 0 && progress.length === 0 && group.protocolType === 'consumer') {
     return {
       basis: 'seen',
       cause: `The consumers of ${group.groupId} have left without committing an offset, so each run starts where auto.offset.reset says`,
       evidence: formatDepartures(departures),
-      remedy: 'Set auto.offset.reset=earliest if they got no records. Poll until records arrive, and commit them before the end',
+      remedy:
+        'Set auto.offset.reset=earliest if they got no records. Poll until records arrive, and commit them before the end',
     };
+  }
   const committedPartitionsText = formatCountWithNoun(
     progress.filter(({ committedOffset }) => committedOffset >= 0).length,
     'partition',

@@ -18,7 +18,10 @@ export interface Action {
 
 /** One cause. Each part is a sentence without a full stop. */
 export interface Cause {
-  /** `told`: a client received an error. `seen`: the cluster shows it. `guess`: it only fits the evidence. */
+  /**
+   * `told`: a client received an error. `seen`: the cluster shows it. `guess`: it only fits the
+   * evidence.
+   */
   readonly basis: 'told' | 'seen' | 'guess';
   /** The name of the error code that the client received, or that it receives for this cause. */
   readonly error?: string | undefined;
@@ -32,7 +35,10 @@ export interface Cause {
 }
 
 export interface Explanation {
-  /** The whole explanation in one paragraph. For a group it begins with its progress, and says no more if it is healthy. */
+  /**
+   * The whole explanation in one paragraph. For a group it begins with its progress, and says no
+   * more if it is healthy.
+   */
   readonly text: string;
   readonly causes: readonly Cause[];
   /** A sentence that says that no certain cause was found. Absent if there is one. */
@@ -43,12 +49,15 @@ export interface Explanation {
   readonly unseen?: readonly string[] | undefined;
 }
 
-/** The causes that can also be effects of a reset. The last two are followed by their partitions. */
+/**
+ * The causes that can also be effects of a reset. The last two are followed by their partitions.
+ */
 export const SYMPTOMS = {
   missingTopic: (topic: string): string => `There is no topic ${topic}`,
   emptyTopic: (topic: string): string => `${topic} is empty`,
   noMembers: (groupId: string): string => `No consumer is in the group ${groupId}`,
-  rebalancing: (groupId: string): string => `The group ${groupId} is rebalancing, and its members wait for partitions`,
+  rebalancing: (groupId: string): string =>
+    `The group ${groupId} is rebalancing, and its members wait for partitions`,
   atEnd: 'The consumer began at the end of',
   lostOffset: 'The group has committed an offset of',
 };
@@ -60,22 +69,31 @@ const MAX_CAUSES = 3;
 const MAX_LISTED_NAMES = 5;
 
 /** Lists the first names, and the number of others. */
-export const formatNameList = (names: readonly string[]): string => formatTruncatedList(names, MAX_LISTED_NAMES);
+export const formatNameList = (names: readonly string[]): string =>
+  formatTruncatedList(names, MAX_LISTED_NAMES);
 
 export const formatSeconds = (ms: number): string => `${Math.max(0, Math.round(ms / 1000))} s`;
 
 export const formatTimes = (count: number): string => (count === 1 ? 'once' : `${count} times`);
 
 export const formatClientIds = (clients: readonly { readonly clientId: string }[]): string =>
-  formatNameList([...new Set(clients.map(({ clientId }) => clientId || 'a client without client.id'))]);
+  formatNameList([
+    ...new Set(clients.map(({ clientId }) => clientId || 'a client without client.id')),
+  ]);
 
-const LABEL_BY_BASIS = { told: 'Told by the broker', seen: 'Seen', guess: 'A guess, based on this' };
+const LABEL_BY_BASIS = {
+  told: 'Told by the broker',
+  seen: 'Seen',
+  guess: 'A guess, based on this',
+};
 
 type ExplanationCaveats = Pick<Explanation, 'doubt' | 'checked' | 'unseen'>;
 
 /** Keeps only the first guess, which may be a cause or the reason for one. */
 function keepFirstGuessOnly(causes: readonly Cause[]): readonly Cause[] {
-  const firstGuess = causes.find(({ basis, possibilities }) => basis === 'guess' || possibilities !== undefined);
+  const firstGuess = causes.find(
+    ({ basis, possibilities }) => basis === 'guess' || possibilities !== undefined,
+  );
   return causes.flatMap((candidate) => {
     const { possibilities: _dropped, ...causeWithoutGuesses } = candidate;
     if (candidate === firstGuess) return candidate;
@@ -83,13 +101,23 @@ function keepFirstGuessOnly(causes: readonly Cause[]): readonly Cause[] {
   });
 }
 
-/** The most likely cause comes first. A cause that only repeats the `summary` is the state of something healthy. */
-export function buildExplanation(causes: readonly Cause[], caveats: ExplanationCaveats = {}, summary = ''): Explanation {
+/**
+ * The most likely cause comes first. A cause that only repeats the `summary` is the state of
+ * something healthy.
+ */
+export function buildExplanation(
+  causes: readonly Cause[],
+  caveats: ExplanationCaveats = {},
+  summary = '',
+): Explanation {
   const distinctCauses = causes.filter(
-    (candidate, index) => candidate.cause !== summary && causes.findIndex(({ cause }) => cause === candidate.cause) === index,
+    (candidate, index) =>
+      candidate.cause !== summary &&
+      causes.findIndex(({ cause }) => cause === candidate.cause) === index,
   );
-  if (distinctCauses.length === 0 && summary !== '')
+  if (distinctCauses.length === 0 && summary !== '') {
     return { text: escapeControlCharacters(`${summary}.`), causes: causes.slice(0, 1), ...caveats };
+  }
   const topCauses = keepFirstGuessOnly(distinctCauses).slice(0, MAX_CAUSES);
   const sentences = topCauses.map(({ basis, cause, evidence, possibilities = [], remedy }) => {
     const guesses = possibilities.map((possibility) => `A guess: ${possibility}`);
@@ -97,7 +125,9 @@ export function buildExplanation(causes: readonly Cause[], caveats: ExplanationC
   });
   const lists = buildCheckLists(caveats).map(([title, items]) => `${title}: ${items.join('; ')}.`);
   return {
-    text: escapeControlCharacters([summary && `${summary}.`, ...sentences, caveats.doubt, ...lists].filter(Boolean).join(' ')),
+    text: escapeControlCharacters(
+      [summary && `${summary}.`, ...sentences, caveats.doubt, ...lists].filter(Boolean).join(' '),
+    ),
     causes: topCauses,
     ...caveats,
   };
@@ -148,4 +178,6 @@ const buildCheckLists = ({
   checked: completedChecks = [],
   unseen: skippedChecks = [],
 }: ExplanationCaveats): readonly (readonly [string, readonly string[]])[] =>
-  Object.entries({ Checked: completedChecks, 'Not visible': skippedChecks }).filter(([, items]) => items.length > 0);
+  Object.entries({ Checked: completedChecks, 'Not visible': skippedChecks }).filter(
+    ([, items]) => items.length > 0,
+  );

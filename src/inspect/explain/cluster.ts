@@ -1,4 +1,6 @@
-/** Finds problems in the configs and internal topics of a cluster, which affect all of its clients. */
+/**
+ * Finds problems in the configs and internal topics of a cluster, which affect all of its clients.
+ */
 import { describeConfigs } from '../../admin/configs.ts';
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findLostReplicas } from '../../admin/lost-replicas.ts';
@@ -16,19 +18,34 @@ import type { DiagnosisContext } from './inquiry.ts';
 /** Empty if the configs cannot be read. */
 export type ConfigValues = ReadonlyMap<string, string>;
 
-async function fetchConfigs(type: number, name: string, resourceLabel: string, context: DiagnosisContext): Promise<ConfigValues> {
+async function fetchConfigs(
+  type: number,
+  name: string,
+  resourceLabel: string,
+  context: DiagnosisContext,
+): Promise<ConfigValues> {
   const configEntries = await context.runCheck(`the configs of ${resourceLabel}`, async () => {
-    const { configs, errorCode, errorMessage } = await describeConfigs({ type, name }, context.kafka);
+    const { configs, errorCode, errorMessage } = await describeConfigs(
+      { type, name },
+      context.kafka,
+    );
     throwOnErrorCode('they', 'cannot be read', errorCode, errorMessage);
     return configs;
   });
-  return new Map(configEntries?.flatMap((entry) => (entry.value === null ? [] : [[entry.name, entry.value] as const])));
+  return new Map(
+    configEntries?.flatMap((entry) =>
+      entry.value === null ? [] : [[entry.name, entry.value] as const],
+    ),
+  );
 }
 
 export const fetchTopicConfigs = (name: string, context: DiagnosisContext): Promise<ConfigValues> =>
   fetchConfigs(ConfigResourceType.TOPIC, name, name, context);
 
-export const fetchGroupConfigs = (groupId: string, context: DiagnosisContext): Promise<ConfigValues> =>
+export const fetchGroupConfigs = (
+  groupId: string,
+  context: DiagnosisContext,
+): Promise<ConfigValues> =>
   fetchConfigs(ConfigResourceType.GROUP, groupId, `the group ${groupId}`, context);
 
 export async function fetchBrokerConfigs(context: DiagnosisContext): Promise<ConfigValues> {
@@ -47,16 +64,24 @@ export async function explainUnavailablePartitions(
   { kafka }: DiagnosisContext,
 ): Promise<readonly Cause[]> {
   const formatPartitions = (selectedPartitions: Topic['partitions']): string =>
-    formatNameList(selectedPartitions.map(({ partitionIndex }) => formatPartitionName(name, partitionIndex)));
+    formatNameList(
+      selectedPartitions.map(({ partitionIndex }) => formatPartitionName(name, partitionIndex)),
+    );
   const causes: Cause[] = [];
   const lostReplicas = await findLostReplicas({ name, partitions }, kafka);
   const partitionsAwaitingElection = new Set(lostReplicas?.partitionIndexes);
   if (lostReplicas !== undefined) {
     const cause = `${formatCountWithNoun(partitionsAwaitingElection.size, 'partition')} of ${name} cannot be read or written until a leader is elected`;
-    causes.push({ basis: 'seen', cause, evidence: lostReplicas.reason, remedy: lostReplicas.remedy });
+    causes.push({
+      basis: 'seen',
+      cause,
+      evidence: lostReplicas.reason,
+      remedy: lostReplicas.remedy,
+    });
   }
   const leaderlessPartitions = partitions.filter(
-    ({ leaderId, partitionIndex }) => leaderId < 0 && !partitionsAwaitingElection.has(partitionIndex),
+    ({ leaderId, partitionIndex }) =>
+      leaderId < 0 && !partitionsAwaitingElection.has(partitionIndex),
   );
   if (leaderlessPartitions.length > 0) {
     const replicaBrokerIds = leaderlessPartitions.flatMap(({ isrNodes, replicaNodes }) =>
@@ -71,20 +96,26 @@ export async function explainUnavailablePartitions(
   }
   const minInSyncReplicas = Number(configs.get('min.insync.replicas') ?? 1);
   const underMinIsrPartitions = partitions.filter(
-    ({ leaderId, isrNodes, replicaNodes }) => leaderId >= 0 && isrNodes.length < Math.min(minInSyncReplicas, replicaNodes.length),
+    ({ leaderId, isrNodes, replicaNodes }) =>
+      leaderId >= 0 && isrNodes.length < Math.min(minInSyncReplicas, replicaNodes.length),
   );
-  for (const { isrNodes } of underMinIsrPartitions.slice(0, 1))
+  for (const { isrNodes } of underMinIsrPartitions.slice(0, 1)) {
     causes.push({
       basis: 'seen',
       cause: `${formatPartitions(underMinIsrPartitions)} refuses producers with acks=all`,
       evidence: `It has ${formatCountWithNoun(isrNodes.length, 'replica')} in sync, and min.insync.replicas is ${minInSyncReplicas}`,
       remedy: 'Start the other brokers, or lower min.insync.replicas',
     });
+  }
   return causes;
 }
 
 const COORDINATORS = {
-  group: { topic: OFFSETS_TOPIC, factor: 'offsets.topic.replication.factor', effect: 'No consumer can join a group or commit' },
+  group: {
+    topic: OFFSETS_TOPIC,
+    factor: 'offsets.topic.replication.factor',
+    effect: 'No consumer can join a group or commit',
+  },
   transaction: {
     topic: TRANSACTION_TOPIC,
     factor: 'transaction.state.log.replication.factor',
@@ -113,7 +144,9 @@ export async function checkCoordinator(
   });
   const { errorCode, partitions = [] } = topics[0] ?? {};
   if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-    const replicationFactor = Number((await fetchBrokerConfigs(context)).get(replicationFactorConfig) ?? 0);
+    const replicationFactor = Number(
+      (await fetchBrokerConfigs(context)).get(replicationFactorConfig) ?? 0,
+    );
     if (replicationFactor <= brokers.length) return { exists: false, causes: [] };
     const extraSettingText = kind === 'transaction' ? ' and transaction.state.log.min.isr' : '';
     const cause: Cause = {
@@ -130,23 +163,37 @@ export async function checkCoordinator(
     return { exists: true, causes: [] };
   }
   const partition = computeCoordinatorPartition(key, partitions.length);
-  const coordinatorTopic = { name, partitions: partitions.filter(({ partitionIndex }) => partitionIndex === partition) };
-  const causes = (await explainUnavailablePartitions(coordinatorTopic, await fetchTopicConfigs(name, context), context)).map(
-    (partitionCause) => ({
-      ...partitionCause,
-      cause: `The coordinator of ${key} is not available: ${partitionCause.cause}`,
-    }),
-  );
+  const coordinatorTopic = {
+    name,
+    partitions: partitions.filter(({ partitionIndex }) => partitionIndex === partition),
+  };
+  const causes = (
+    await explainUnavailablePartitions(
+      coordinatorTopic,
+      await fetchTopicConfigs(name, context),
+      context,
+    )
+  ).map((partitionCause) => ({
+    ...partitionCause,
+    cause: `The coordinator of ${key} is not available: ${partitionCause.cause}`,
+  }));
   return { exists: true, partition, causes };
 }
 
 /** A Blumfeld broker sees itself which consumers it throttles. */
-export async function guessQuotaCauses({ members }: GroupDescription, context: DiagnosisContext): Promise<readonly Cause[]> {
+export async function guessQuotaCauses(
+  { members }: GroupDescription,
+  context: DiagnosisContext,
+): Promise<readonly Cause[]> {
   if (context.brokerDiagnostics !== undefined) return [];
   const quotas = (await context.runCheck('quotas', () => listQuotas(context.kafka))) ?? [];
   const limits = quotas.flatMap(({ entity: { user, clientId }, values }) => {
-    if (typeof clientId === 'string' && !members.some((member) => member.clientId === clientId)) return [];
-    const entityComponents = Object.entries({ user, 'client id': clientId }).filter(([, name]) => name !== undefined);
+    if (typeof clientId === 'string' && !members.some((member) => member.clientId === clientId)) {
+      return [];
+    }
+    const entityComponents = Object.entries({ user, 'client id': clientId }).filter(
+      ([, name]) => name !== undefined,
+    );
     const entityLabel = entityComponents
       .map(([type, name]) => (name === null ? `the default ${type}` : `${type} ${name}`))
       .join(' and ');
@@ -160,7 +207,8 @@ export async function guessQuotaCauses({ members }: GroupDescription, context: D
       basis: 'guess',
       cause: 'A quota may slow the consumers down',
       evidence: `The cluster has the quota ${formatNameList(limits)}`,
-      remedy: "Check the throttle time in the client's metrics, and raise the quota with kafka-configs --alter --add-config",
+      remedy:
+        "Check the throttle time in the client's metrics, and raise the quota with kafka-configs --alter --add-config",
     },
   ];
 }

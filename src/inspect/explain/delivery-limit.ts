@@ -1,6 +1,6 @@
 /**
- * Finds the records that a share group has lost at its delivery limit. The group's offsets pass them like accepted records, so
- * only the log of the share coordinator shows them.
+ * Finds the records that a share group has lost at its delivery limit. The group's offsets pass
+ * them like accepted records, so only the log of the share coordinator shows them.
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
@@ -13,11 +13,17 @@ import { formatShareCoordinatorKey, computeCoordinatorPartition } from '../../wi
 import { SHARE_STATE_TOPIC } from '../../wire/topic-name.ts';
 import { type Cause, formatNameList } from './cause.ts';
 import { fetchBrokerConfigs, fetchGroupConfigs } from './cluster.ts';
-import { HISTORY_TAIL_OFFSETS, getRecentWindowStartMs, readRecentCoordinatorRecords } from './history.ts';
+import {
+  HISTORY_TAIL_OFFSETS,
+  getRecentWindowStartMs,
+  readRecentCoordinatorRecords,
+} from './history.ts';
 import type { DiagnosisContext } from './inquiry.ts';
 import { MAX_SAMPLED_PARTITIONS } from './samples.ts';
 
-/** The `deliveryState` of records that no member has accepted, and that are never delivered again. */
+/**
+ * The `deliveryState` of records that no member has accepted, and that are never delivered again.
+ */
 const ARCHIVED_DELIVERY_STATE = 4;
 const DELIVERY_LIMIT_CONFIG = 'share.delivery.count.limit';
 
@@ -37,19 +43,25 @@ export async function explainDroppedRecords(
 ): Promise<readonly Cause[] | undefined> {
   const startedPartitions = progress.filter(({ committedOffset }) => committedOffset >= 0);
   if (type !== 'share' || startedPartitions.length === 0) return [];
-  const archivedRanges = await context.runCheck(`the latest deliveries in ${SHARE_STATE_TOPIC}`, () =>
-    readArchivedRanges(groupId, startedPartitions, context),
+  const archivedRanges = await context.runCheck(
+    `the latest deliveries in ${SHARE_STATE_TOPIC}`,
+    () => readArchivedRanges(groupId, startedPartitions, context),
   );
   if (archivedRanges === undefined) return undefined;
   if (archivedRanges.length === 0) return [];
   const configs = await fetchGroupConfigs(groupId, context);
-  const limit = configs.get(DELIVERY_LIMIT_CONFIG) ?? (await fetchBrokerConfigs(context)).get(`group.${DELIVERY_LIMIT_CONFIG}`);
+  const limit =
+    configs.get(DELIVERY_LIMIT_CONFIG) ??
+    (await fetchBrokerConfigs(context)).get(`group.${DELIVERY_LIMIT_CONFIG}`);
   if (limit === undefined) return undefined;
   const droppedRanges = archivedRanges
     .filter(({ deliveryCount }) => deliveryCount >= Number(limit))
     .sort((a, b) => a.timeMs - b.timeMs);
   const rangesByPartition = groupBy(droppedRanges, ({ partitionLabel }) => partitionLabel);
-  const count = [...rangesByPartition.values()].reduce((sum, ranges) => sum + countDistinctOffsets(ranges), 0);
+  const count = [...rangesByPartition.values()].reduce(
+    (sum, ranges) => sum + countDistinctOffsets(ranges),
+    0,
+  );
   const deadLetterTopic = configs.get('errors.deadletterqueue.topic.name');
   return droppedRanges.slice(-1).map(({ partitionLabel, lastOffset, timeMs }) => ({
     basis: 'seen',
@@ -63,7 +75,9 @@ export async function explainDroppedRecords(
 function countDistinctOffsets(ranges: readonly ArchivedRange[]): number {
   let count = 0;
   let nextOffset = 0;
-  for (const { firstOffset, lastOffset } of ranges.toSorted((a, b) => a.firstOffset - b.firstOffset)) {
+  for (const { firstOffset, lastOffset } of ranges.toSorted(
+    (a, b) => a.firstOffset - b.firstOffset,
+  )) {
     count += Math.max(0, lastOffset + 1 - Math.max(firstOffset, nextOffset));
     nextOffset = Math.max(nextOffset, lastOffset + 1);
   }
@@ -77,18 +91,27 @@ async function readArchivedRanges(
 ): Promise<readonly ArchivedRange[]> {
   const { kafka } = context;
   const { partitions } = await fetchTopic(kafka, SHARE_STATE_TOPIC);
-  const topicIdByName = new Map((await fetchTopics(kafka)).map(({ name, topicId }) => [name, topicId]));
+  const topicIdByName = new Map(
+    (await fetchTopics(kafka)).map(({ name, topicId }) => [name, topicId]),
+  );
   const toCoordinatorKey = ({ topic, partition }: Progress): string =>
     formatShareCoordinatorKey({ groupId, topicId: topicIdByName.get(topic) ?? '', partition });
   const partitionLabelByKey = new Map(
-    progress.map((partitionProgress) => [toCoordinatorKey(partitionProgress), toPartitionKey(partitionProgress)]),
+    progress.map((partitionProgress) => [
+      toCoordinatorKey(partitionProgress),
+      toPartitionKey(partitionProgress),
+    ]),
   );
   const statePartitionIndexes = new Set(
-    [...partitionLabelByKey.keys()].map((key) => computeCoordinatorPartition(key, partitions.length)),
+    [...partitionLabelByKey.keys()].map((key) =>
+      computeCoordinatorPartition(key, partitions.length),
+    ),
   );
-  const offsetsPerPartition = Math.floor(HISTORY_TAIL_OFFSETS / Math.min(statePartitionIndexes.size, MAX_SAMPLED_PARTITIONS));
+  const offsetsPerPartition = Math.floor(
+    HISTORY_TAIL_OFFSETS / Math.min(statePartitionIndexes.size, MAX_SAMPLED_PARTITIONS),
+  );
   let archivedRanges: ArchivedRange[] = [];
-  for (const index of statePartitionIndexes)
+  for (const index of statePartitionIndexes) {
     for await (const { key, value, timeMs: writtenMs } of readRecentCoordinatorRecords(
       groupId,
       SHARE_STATE_TOPIC,
@@ -97,18 +120,25 @@ async function readArchivedRanges(
       offsetsPerPartition,
     )) {
       const record = readShareRecord(key, value);
-      const partitionLabel = record && partitionLabelByKey.get(formatShareCoordinatorKey(record.key));
+      const partitionLabel =
+        record && partitionLabelByKey.get(formatShareCoordinatorKey(record.key));
       if (record === undefined || partitionLabel === undefined) continue;
       // A reset of the group's offsets delivers the later records again.
       const startOffset = Number(record.value?.startOffset ?? -1);
-      if (record.value === null || (record.kind === 'ShareSnapshot' && record.value.stateBatches.length === 0))
+      if (
+        record.value === null ||
+        (record.kind === 'ShareSnapshot' && record.value.stateBatches.length === 0)
+      ) {
         archivedRanges = archivedRanges.filter(
           (range) => range.partitionLabel !== partitionLabel || range.lastOffset < startOffset,
         );
+      }
       // The coordinator also writes snapshots of idle partitions.
-      const timeMs = record.kind === 'ShareSnapshot' ? Number(record.value?.createTimestamp) : writtenMs;
-      for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of record.value?.stateBatches ?? [])
-        if (deliveryState === ARCHIVED_DELIVERY_STATE && deliveryCount > 1)
+      const timeMs =
+        record.kind === 'ShareSnapshot' ? Number(record.value?.createTimestamp) : writtenMs;
+      for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of record.value
+        ?.stateBatches ?? []) {
+        if (deliveryState === ARCHIVED_DELIVERY_STATE && deliveryCount > 1) {
           archivedRanges.push({
             partitionLabel,
             firstOffset: Number(firstOffset),
@@ -116,12 +146,20 @@ async function readArchivedRanges(
             deliveryCount,
             timeMs,
           });
+        }
+      }
     }
+  }
   const fromMs = getRecentWindowStartMs(context);
   // A clear also resets an advanced clock, so the records of an earlier test may have later times.
-  const clearedPartitions = progress.filter(({ topic }) => context.resetHistory.getClearedOffsetSum(topic) > 0);
+  const clearedPartitions = progress.filter(
+    ({ topic }) => context.resetHistory.getClearedOffsetSum(topic) > 0,
+  );
   const startOffsetByPartition = new Map(
-    clearedPartitions.map((partitionProgress) => [toPartitionKey(partitionProgress), partitionProgress.startOffset ?? 0]),
+    clearedPartitions.map((partitionProgress) => [
+      toPartitionKey(partitionProgress),
+      partitionProgress.startOffset ?? 0,
+    ]),
   );
   return archivedRanges.filter(
     ({ timeMs, partitionLabel, lastOffset }) =>

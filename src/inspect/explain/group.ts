@@ -1,4 +1,7 @@
-/** Observes a group for a few seconds, says how it progresses, and looks for the reason if it does not. */
+/**
+ * Observes a group for a few seconds, says how it progresses, and looks for the reason if it does
+ * not.
+ */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup, fetchGroupProgress } from '../../admin/groups.ts';
 import { type BlockedPartition, findBlockedPartitions } from '../../admin/transactions.ts';
@@ -10,7 +13,12 @@ import { isManuallyAssigned, explainNoMembers, explainUnknownGroup } from './abs
 import { type Cause, formatSeconds } from './cause.ts';
 import { checkCoordinator, guessQuotaCauses } from './cluster.ts';
 import { explainDroppedRecords } from './delivery-limit.ts';
-import { type GroupHistory, readGroupHistory, NO_HISTORY, getRecentWindowStartMs } from './history.ts';
+import {
+  type GroupHistory,
+  readGroupHistory,
+  NO_HISTORY,
+  getRecentWindowStartMs,
+} from './history.ts';
 import type { Findings, DiagnosisContext, MemberActivity } from './inquiry.ts';
 import {
   explainStartedAtEnd,
@@ -54,39 +62,66 @@ import { explainMissingTopics, findSubscribedTopics } from './subscriptions.ts';
 import { findCausesInTopics } from './topic.ts';
 import { explainOpenTransactions } from './transaction.ts';
 
-/** Longer than the default auto.commit.interval.ms of 5 s, so that most consumers commit in this time. */
+/**
+ * Longer than the default auto.commit.interval.ms of 5 s, so that most consumers commit in this
+ * time.
+ */
 const COMMIT_OBSERVATION_MS = 5500;
-const NO_MEMBER_ACTIVITY: MemberActivity = { causes: [], positions: new Map(), unfetchedPartitions: new Set() };
+
+const NO_MEMBER_ACTIVITY: MemberActivity = {
+  causes: [],
+  positions: new Map(),
+  unfetchedPartitions: new Set(),
+};
 
 interface ObservationWithTransactions extends GroupObservation {
   /** The partitions that one transaction has held back during the whole observation. */
   readonly blockedPartitions: readonly BlockedPartition[];
 }
 
-const isStableOrEmpty = ({ state }: GroupDescription): boolean => state === 'Stable' || state === 'Empty';
+const isStableOrEmpty = ({ state }: GroupDescription): boolean =>
+  state === 'Stable' || state === 'Empty';
 
 export async function diagnoseGroup(groupId: string, context: DiagnosisContext): Promise<Findings> {
   const { exists, partition, causes } = await checkCoordinator('group', groupId, context);
   if (causes.length > 0) return { causes };
   const group = exists ? await findGroup(groupId, context.kafka) : undefined;
   context.completedChecks.add('the state, members and offsets of the group');
-  if (group === undefined)
-    return diagnoseMissingGroup(groupId, (await readGroupHistory(groupId, partition, context)) ?? NO_HISTORY, context);
+  if (group === undefined) {
+    return diagnoseMissingGroup(
+      groupId,
+      (await readGroupHistory(groupId, partition, context)) ?? NO_HISTORY,
+      context,
+    );
+  }
   let observation = await observeGroup(
     group,
     partition,
     context.brokerDiagnostics === undefined ? COMMIT_OBSERVATION_MS : 0,
     context,
   );
-  if (isInconclusive(observation)) observation = await observeGroup(observation.group, partition, COMMIT_OBSERVATION_MS, context);
-  if (observation.observedMs >= COMMIT_OBSERVATION_MS)
+  if (isInconclusive(observation)) {
+    observation = await observeGroup(observation.group, partition, COMMIT_OBSERVATION_MS, context);
+  }
+  if (observation.observedMs >= COMMIT_OBSERVATION_MS) {
     context.completedChecks.add(`how they changed in ${formatSeconds(observation.observedMs)}`);
-  const findings = await (observation.group.members.length > 0 ? diagnoseActiveGroup : diagnoseEmptyGroup)(observation, context);
-  return addDroppedRecordCauses(findings, await explainDroppedRecords(observation.group, observation.progress, context));
+  }
+  const findings = await (observation.group.members.length > 0
+    ? diagnoseActiveGroup
+    : diagnoseEmptyGroup)(observation, context);
+  return addDroppedRecordCauses(
+    findings,
+    await explainDroppedRecords(observation.group, observation.progress, context),
+  );
 }
 
-/** The offsets of a share group also pass dropped records, so they do not show that it is healthy. */
-function addDroppedRecordCauses(findings: Findings, droppedRecordCauses: readonly Cause[] | undefined): Findings {
+/**
+ * The offsets of a share group also pass dropped records, so they do not show that it is healthy.
+ */
+function addDroppedRecordCauses(
+  findings: Findings,
+  droppedRecordCauses: readonly Cause[] | undefined,
+): Findings {
   const { causes, state: healthyState } = findings;
   if (droppedRecordCauses === undefined && healthyState !== undefined) {
     const summary = `${healthyState.cause}; I cannot see whether records are dropped at the delivery limit`;
@@ -110,19 +145,26 @@ async function observeGroup(
   const initialProgressByPartition = new Map(
     (await fetchGroupProgress(initialGroup, kafka)).map((entry) => [toPartitionKey(entry), entry]),
   );
-  const initiallyBlockedPartitions = await findBlockedPartitions([...initialProgressByPartition.values()], kafka);
+  const initiallyBlockedPartitions = await findBlockedPartitions(
+    [...initialProgressByPartition.values()],
+    kafka,
+  );
   const startMs = kafka.clock.monotonic();
   if (brokerDiagnostics === undefined) await sleep(kafka.clock, minDurationMs);
   const memberActivity =
-    (initialGroup.members.length > 0 ? await brokerDiagnostics?.observeMembers(initialGroup, minDurationMs) : undefined) ??
-    NO_MEMBER_ACTIVITY;
+    (initialGroup.members.length > 0
+      ? await brokerDiagnostics?.observeMembers(initialGroup, minDurationMs)
+      : undefined) ?? NO_MEMBER_ACTIVITY;
   const observedMs = Math.max(minDurationMs, kafka.clock.monotonic() - startMs);
   const group = (await findGroup(initialGroup.groupId, kafka)) ?? initialGroup;
   const currentProgress = await correctLag(group, await fetchGroupProgress(group, kafka), kafka);
-  const blockedPartitions = (await findBlockedPartitions(initiallyBlockedPartitions, kafka)).filter((entry) =>
-    initiallyBlockedPartitions.some(
-      (otherEntry) => toPartitionKey(otherEntry) === toPartitionKey(entry) && otherEntry.stableOffset === entry.stableOffset,
-    ),
+  const blockedPartitions = (await findBlockedPartitions(initiallyBlockedPartitions, kafka)).filter(
+    (entry) =>
+      initiallyBlockedPartitions.some(
+        (otherEntry) =>
+          toPartitionKey(otherEntry) === toPartitionKey(entry) &&
+          otherEntry.stableOffset === entry.stableOffset,
+      ),
   );
   const history = (await readGroupHistory(group.groupId, partition, context)) ?? NO_HISTORY;
   const preJoinRecordsByPartition = await countPreJoinRecords(
@@ -150,24 +192,38 @@ async function observeGroup(
   };
 }
 
-/** A commit in the first observation may be the last one before a record at which the consumer fails. */
+/**
+ * A commit in the first observation may be the last one before a record at which the consumer
+ * fails.
+ */
 function isInconclusive({ group, memberActivity, progress }: ObservationWithTransactions): boolean {
   if (group.members.length === 0 || memberActivity.causes.length > 0) return false;
   return (
     !isStableOrEmpty(group) ||
-    progress.some((entry) => hasBacklog(entry) && (measureCommitAdvance(entry) > 0 || !isFetchRepeated(entry, memberActivity)))
+    progress.some(
+      (entry) =>
+        hasBacklog(entry) &&
+        (measureCommitAdvance(entry) > 0 || !isFetchRepeated(entry, memberActivity)),
+    )
   );
 }
 
 /** What can go wrong whether or not the group makes progress. */
-function findGeneralProblems(observation: ObservationWithTransactions, isStalled: boolean, context: DiagnosisContext) {
+function findGeneralProblems(
+  observation: ObservationWithTransactions,
+  isStalled: boolean,
+  context: DiagnosisContext,
+) {
   const { group, progress, history } = observation;
   const fromMs = getRecentWindowStartMs(context);
   const departures = listDepartures(history, fromMs);
   const evictions = context.brokerDiagnostics?.explainEvictions(group.groupId) ?? [];
-  const timeoutGuesses = evictions.length > 0 ? [] : guessMissedDeadlines(departures, history, isStalled ? 1 : 2);
+  const timeoutGuesses =
+    evictions.length > 0 ? [] : guessMissedDeadlines(departures, history, isStalled ? 1 : 2);
   const [churnCause] =
-    evictions.length > 0 ? [] : explainMemberChurn(departures, observation, isStalled || timeoutGuesses.length > 0);
+    evictions.length > 0
+      ? []
+      : explainMemberChurn(departures, observation, isStalled || timeoutGuesses.length > 0);
   const offsetCauses = [
     ...explainOutOfRangeOffsets(observation),
     ...explainOffsetRewinds(history, fromMs),
@@ -185,8 +241,9 @@ async function explainStalledRecords(
   if (stalledPartitions.length === 0) return [];
   const causes = await context.runCheck('the records at the committed offsets', async () => {
     const recordWindows = [];
-    for (const entry of stalledPartitions.slice(0, MAX_SAMPLED_PARTITIONS))
+    for (const entry of stalledPartitions.slice(0, MAX_SAMPLED_PARTITIONS)) {
       recordWindows.push(await readRecordWindow(entry, getNextUnreadOffset(entry), context.kafka));
+    }
     return [
       ...(await explainUndecodableRecords(groupId, recordWindows, context.kafka)),
       ...recordWindows.flatMap(guessPoisonRecord),
@@ -195,12 +252,18 @@ async function explainStalledRecords(
   return causes ?? [];
 }
 
-async function diagnoseActiveGroup(observation: ObservationWithTransactions, context: DiagnosisContext): Promise<Findings> {
+async function diagnoseActiveGroup(
+  observation: ObservationWithTransactions,
+  context: DiagnosisContext,
+): Promise<Findings> {
   const { group, progress, memberActivity } = observation;
   const isProgressing = progress.some((entry) => measureCommitAdvance(entry) > 0);
   const subscribedTopics = await findSubscribedTopics(group, [], context.kafka);
   const topics = [
-    ...new Set([...subscribedTopics, ...progress.flatMap((entry) => (entry.memberId === null ? [] : entry.topic))]),
+    ...new Set([
+      ...subscribedTopics,
+      ...progress.flatMap((entry) => (entry.memberId === null ? [] : entry.topic)),
+    ]),
   ];
   const missingTopicCauses = await explainMissingTopics(group.groupId, topics, context);
   const topicCauses = [
@@ -214,13 +277,24 @@ async function diagnoseActiveGroup(observation: ObservationWithTransactions, con
       churn: churnCause,
     } = findGeneralProblems(observation, progress.some(hasBacklog), context);
     const summary = 'The group makes no progress';
-    if (group.state === 'NotReady' && missingTopicCauses.length > 0) return { summary, causes: topicCauses };
+    if (group.state === 'NotReady' && missingTopicCauses.length > 0) {
+      return { summary, causes: topicCauses };
+    }
     const symptom = churnCause ?? explainRebalance(observation);
     const guesses = [
       ...timeoutGuesses,
-      ...(await explainStalledRecords(group, churnCause === undefined ? [] : progress.filter(hasBacklog), context)),
+      ...(await explainStalledRecords(
+        group,
+        churnCause === undefined ? [] : progress.filter(hasBacklog),
+        context,
+      )),
     ];
-    return { summary, causes: [...memberActivity.causes, ...topicCauses, ...causes], symptom, guesses };
+    return {
+      summary,
+      causes: [...memberActivity.causes, ...topicCauses, ...causes],
+      symptom,
+      guesses,
+    };
   }
   // Partitions have no member for a moment while the group rebalances.
   const stalledPartitions = isStableOrEmpty(group) ? findStalledPartitions(observation) : [];
@@ -230,14 +304,20 @@ async function diagnoseActiveGroup(observation: ObservationWithTransactions, con
   const isBlockedByTransaction = (entry: ObservedPartition): boolean =>
     blockedPartitions.some(
       (blockedPartition) =>
-        toPartitionKey(blockedPartition) === toPartitionKey(entry) && getNextUnreadOffset(entry) >= blockedPartition.stableOffset,
+        toPartitionKey(blockedPartition) === toPartitionKey(entry) &&
+        getNextUnreadOffset(entry) >= blockedPartition.stableOffset,
     );
-  const partitionsWithoutConsumer = stalledPartitions.filter((entry) => hasNoConsumer(entry, group));
+  const partitionsWithoutConsumer = stalledPartitions.filter((entry) =>
+    hasNoConsumer(entry, group),
+  );
   const unexplainedPartitions =
     memberActivity.causes.length > 0
       ? []
       : stalledPartitions.filter(
-          (entry) => !isOffsetOutOfRange(entry) && !isBlockedByTransaction(entry) && !partitionsWithoutConsumer.includes(entry),
+          (entry) =>
+            !isOffsetOutOfRange(entry) &&
+            !isBlockedByTransaction(entry) &&
+            !partitionsWithoutConsumer.includes(entry),
         );
   const {
     causes: generalCauses,
@@ -250,19 +330,31 @@ async function diagnoseActiveGroup(observation: ObservationWithTransactions, con
     ...generalCauses,
     ...(await explainOpenTransactions(blockedPartitions, context.kafka)),
     ...explainUnconsumedPartitions(partitionsWithoutConsumer, group),
-    ...(partitionsWithoutConsumer.length > 0 || !isStableOrEmpty(group) ? [] : explainIdleMembers(observation)),
+    ...(partitionsWithoutConsumer.length > 0 || !isStableOrEmpty(group)
+      ? []
+      : explainIdleMembers(observation)),
     ...explainStartedAtEnd(observation),
   ];
   const summary =
-    explainStartedAtEnd(observation).length > 0 ? 'The group has read nothing' : describeProgress(observation, stalledPartitions);
+    explainStartedAtEnd(observation).length > 0
+      ? 'The group has read nothing'
+      : describeProgress(observation, stalledPartitions);
   const [firstUnexplained] = unexplainedPartitions;
-  if (firstUnexplained === undefined)
-    return { summary, causes, symptom: churnCause, guesses: timeoutGuesses, state: describeHealthyGroup(summary, observation) };
+  if (firstUnexplained === undefined) {
+    return {
+      summary,
+      causes,
+      symptom: churnCause,
+      guesses: timeoutGuesses,
+      state: describeHealthyGroup(summary, observation),
+    };
+  }
   const guesses = [
     ...timeoutGuesses,
     ...(await explainStalledRecords(group, unexplainedPartitions, context)),
     ...(await guessMissingReadAcls(group.groupId, topics, false, context)),
-    ...(memberActivity.unfetchedPartitions.size > 0 || isFetchRepeated(firstUnexplained, memberActivity)
+    ...(memberActivity.unfetchedPartitions.size > 0 ||
+    isFetchRepeated(firstUnexplained, memberActivity)
       ? []
       : guessOffByOneCommit(observation)),
     ...(await guessQuotaCauses(group, context)),
@@ -283,11 +375,19 @@ async function explainMissingTopicsOfFormerMembers(
   context: DiagnosisContext,
 ): Promise<readonly Cause[]> {
   const formerMembers = listDepartures(history, getRecentWindowStartMs(context));
-  return explainMissingTopics(groupId, await findSubscribedTopics(undefined, formerMembers, context.kafka), context);
+  return explainMissingTopics(
+    groupId,
+    await findSubscribedTopics(undefined, formerMembers, context.kafka),
+    context,
+  );
 }
 
 /** The coordinator deletes a group without members and offsets within minutes. */
-async function diagnoseMissingGroup(groupId: string, history: GroupHistory, context: DiagnosisContext): Promise<Findings> {
+async function diagnoseMissingGroup(
+  groupId: string,
+  history: GroupHistory,
+  context: DiagnosisContext,
+): Promise<Findings> {
   return {
     causes: explainDeletedOffsets(history, getRecentWindowStartMs(context)),
     symptom: await explainUnknownGroup(groupId, context),
@@ -299,15 +399,24 @@ async function diagnoseMissingGroup(groupId: string, history: GroupHistory, cont
   };
 }
 
-async function diagnoseEmptyGroup(observation: ObservationWithTransactions, context: DiagnosisContext): Promise<Findings> {
+async function diagnoseEmptyGroup(
+  observation: ObservationWithTransactions,
+  context: DiagnosisContext,
+): Promise<Findings> {
   const { group, progress } = observation;
   const usesManualAssignment = isManuallyAssigned(observation, getRecentWindowStartMs(context));
-  const stalledPartitions = usesManualAssignment ? [] : progress.filter((entry) => hasLag(entry) && !isOffsetOutOfRange(entry));
+  const stalledPartitions = usesManualAssignment
+    ? []
+    : progress.filter((entry) => hasLag(entry) && !isOffsetOutOfRange(entry));
   const {
     causes,
     deadlines: timeoutGuesses,
     churn: churnCause,
-  } = findGeneralProblems(observation, stalledPartitions.length > 0 || progress.length === 0, context);
+  } = findGeneralProblems(
+    observation,
+    stalledPartitions.length > 0 || progress.length === 0,
+    context,
+  );
   const unreadRecordsText = formatCountWithNoun(sumKnownLag(progress), 'unread record');
   if (usesManualAssignment) {
     const summary = `The group commits offsets without members, as a consumer with assign() does, and has ${unreadRecordsText}`;
@@ -319,14 +428,28 @@ async function diagnoseEmptyGroup(observation: ObservationWithTransactions, cont
     group.type !== 'share'
   ) {
     const summary = `${describeProgress(observation, [])}, and has no members`;
-    return { summary, causes, symptom: churnCause, guesses: timeoutGuesses, state: describeHealthyGroup(summary, observation) };
+    return {
+      summary,
+      causes,
+      symptom: churnCause,
+      guesses: timeoutGuesses,
+      state: describeHealthyGroup(summary, observation),
+    };
   }
-  const committedPartitions = stalledPartitions.filter(({ committedOffset }) => committedOffset >= 0);
+  const committedPartitions = stalledPartitions.filter(
+    ({ committedOffset }) => committedOffset >= 0,
+  );
   const topics = [...new Set(progress.map(({ topic }) => topic))];
   const summary = `The group makes no progress${stalledPartitions.length > 0 ? `, and has ${unreadRecordsText}` : ''}`;
-  const missingTopicCauses = await explainMissingTopicsOfFormerMembers(group.groupId, observation.history, context);
+  const missingTopicCauses = await explainMissingTopicsOfFormerMembers(
+    group.groupId,
+    observation.history,
+    context,
+  );
   // How a member ended does not matter if it could never read.
-  if (missingTopicCauses.length > 0 && progress.length === 0) return { summary, causes: missingTopicCauses };
+  if (missingTopicCauses.length > 0 && progress.length === 0) {
+    return { summary, causes: missingTopicCauses };
+  }
   return {
     summary,
     causes: [...missingTopicCauses, ...causes],

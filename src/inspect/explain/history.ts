@@ -1,4 +1,7 @@
-/** Reads what happened to a group or a transactional id from the end of its coordinator's log, which every Kafka cluster has. */
+/**
+ * Reads what happened to a group or a transactional id from the end of its coordinator's log, which
+ * every Kafka cluster has.
+ */
 import { appendToMultiMap } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
@@ -45,7 +48,12 @@ export interface GroupHistory {
   readonly isComplete: boolean;
 }
 
-export const NO_HISTORY: GroupHistory = { memberships: [], commits: new Map(), deletions: new Map(), isComplete: false };
+export const NO_HISTORY: GroupHistory = {
+  memberships: [],
+  commits: new Map(),
+  deletions: new Map(),
+  isComplete: false,
+};
 
 export async function* readRecentCoordinatorRecords(
   id: string,
@@ -55,10 +63,19 @@ export async function* readRecentCoordinatorRecords(
   tailOffsetCount = HISTORY_TAIL_OFFSETS,
 ) {
   const [partition] = await openReadablePartitions(topic, [partitionIndex], kafka);
-  if (partition === undefined)
-    throw new Refusal('conflict', `the leader of ${formatPartitionName(topic, partitionIndex)} does not respond`);
+  if (partition === undefined) {
+    throw new Refusal(
+      'conflict',
+      `the leader of ${formatPartitionName(topic, partitionIndex)} does not respond`,
+    );
+  }
   const endOffset = partition.log.highWatermark;
-  for await (const { record, transaction } of readRecordRange(partition, endOffset - tailOffsetCount, endOffset, kafka)) {
+  for await (const { record, transaction } of readRecordRange(
+    partition,
+    endOffset - tailOffsetCount,
+    endOffset,
+    kafka,
+  )) {
     const { key, value, timestamp: timeMs } = record;
     if (transaction === undefined && key?.includes(id) === true) yield { key, value, timeMs };
   }
@@ -83,41 +100,77 @@ export async function readGroupHistory(
       if (existingMembership === undefined) {
         activeMembershipById.set(membership.memberId, membership);
         memberships.push(membership);
-      } else existingMembership.subscribed = membership.subscribed;
+      } else {
+        existingMembership.subscribed = membership.subscribed;
+      }
     };
     const endMembership = (memberId: string, endMs: number): void => {
       Object.assign(activeMembershipById.get(memberId) ?? {}, { endMs });
       activeMembershipById.delete(memberId);
     };
-    for await (const { key, value, timeMs } of readRecentCoordinatorRecords(groupId, OFFSETS_TOPIC, partition, context.kafka)) {
+    for await (const { key, value, timeMs } of readRecentCoordinatorRecords(
+      groupId,
+      OFFSETS_TOPIC,
+      partition,
+      context.kafka,
+    )) {
       const record = readGroupRecord(key, value);
       if (record?.kind === 'OffsetCommit' && record.key.group === groupId) {
         const partitionLabel = toPartitionKey(record.key);
         const offset = Number(record.value?.offset ?? -1);
         if (record.value === null) deletions.set(partitionLabel, timeMs);
-        if (offset < 0) commits.delete(partitionLabel);
-        else if (commits.get(partitionLabel)?.at(-1)?.offset !== offset)
+        if (offset < 0) {
+          commits.delete(partitionLabel);
+        } else if (commits.get(partitionLabel)?.at(-1)?.offset !== offset) {
           appendToMultiMap(commits, partitionLabel, { offset, timeMs });
+        }
       } else if (record?.kind === 'GroupMetadata' && record.key.group === groupId) {
         const { members = [], generation = Infinity, protocolType } = record.value ?? {};
         isComplete ||= generation <= 1;
         const memberIds = new Set(members.map(({ memberId }) => memberId));
-        for (const memberId of activeMembershipById.keys()) if (!memberIds.has(memberId)) endMembership(memberId, timeMs);
-        for (const { memberId, clientId, groupInstanceId, sessionTimeout, rebalanceTimeout, subscription } of members) {
-          const timeouts = { sessionTimeoutMs: sessionTimeout, rebalanceTimeoutMs: rebalanceTimeout };
-          const subscribedTopics = (protocolType === CONSUMER_PROTOCOL_TYPE && decodeSubscribedTopics(subscription)) || [];
-          beginMembership({ memberId, clientId, groupInstanceId, ...timeouts, subscribed: subscribedTopics, startMs: timeMs });
+        for (const memberId of activeMembershipById.keys()) {
+          if (!memberIds.has(memberId)) endMembership(memberId, timeMs);
+        }
+        for (const {
+          memberId,
+          clientId,
+          groupInstanceId,
+          sessionTimeout,
+          rebalanceTimeout,
+          subscription,
+        } of members) {
+          const timeouts = {
+            sessionTimeoutMs: sessionTimeout,
+            rebalanceTimeoutMs: rebalanceTimeout,
+          };
+          const subscribedTopics =
+            (protocolType === CONSUMER_PROTOCOL_TYPE && decodeSubscribedTopics(subscription)) || [];
+          beginMembership({
+            memberId,
+            clientId,
+            groupInstanceId,
+            ...timeouts,
+            subscribed: subscribedTopics,
+            startMs: timeMs,
+          });
         }
       } else if (record?.kind === 'StreamsGroupTopology' && record.key.groupId === groupId) {
-        sourceTopics = record.value?.subtopologies.flatMap((subtopology) => subtopology.sourceTopics) ?? [];
-        for (const membership of activeMembershipById.values()) membership.subscribed = sourceTopics;
+        sourceTopics =
+          record.value?.subtopologies.flatMap((subtopology) => subtopology.sourceTopics) ?? [];
+        for (const membership of activeMembershipById.values()) {
+          membership.subscribed = sourceTopics;
+        }
       } else if (record?.kind === 'ConsumerGroupMetadata' && record.key.groupId === groupId) {
         isComplete ||= (record.value?.epoch ?? Infinity) <= MAX_INITIAL_GROUP_EPOCH;
-      } else if (record?.kind === 'ConsumerGroupMemberMetadata' || record?.kind === 'StreamsGroupMemberMetadata') {
+      } else if (
+        record?.kind === 'ConsumerGroupMemberMetadata' ||
+        record?.kind === 'StreamsGroupMemberMetadata'
+      ) {
         if (record.key.groupId !== groupId) continue;
         const { memberId } = record.key;
-        if (record.value === null) endMembership(memberId, timeMs);
-        else {
+        if (record.value === null) {
+          endMembership(memberId, timeMs);
+        } else {
           const { clientId, instanceId: groupInstanceId, rebalanceTimeoutMs } = record.value;
           const consumer = record.kind === 'ConsumerGroupMemberMetadata' ? record.value : undefined;
           const subscribedTopics = consumer?.subscribedTopicNames ?? sourceTopics;
@@ -139,7 +192,12 @@ export async function readGroupHistory(
 }
 
 /** The values of `transactionStatus` in the log. */
-export const TransactionStatus = { EMPTY: 0, ONGOING: 1, PREPARE_COMMIT: 2, PREPARE_ABORT: 3 } as const;
+export const TransactionStatus = {
+  EMPTY: 0,
+  ONGOING: 1,
+  PREPARE_COMMIT: 2,
+  PREPARE_ABORT: 3,
+} as const;
 
 export interface TransactionChange {
   readonly status: number;
@@ -158,11 +216,25 @@ export async function readTransactionChanges(
   const changes: TransactionChange[] = [];
   if (partition === undefined) return changes;
   await context.runCheck(`the latest transactions in ${TRANSACTION_TOPIC}`, async () => {
-    for await (const { key, value, timeMs } of readRecentCoordinatorRecords(id, TRANSACTION_TOPIC, partition, context.kafka)) {
+    for await (const { key, value, timeMs } of readRecentCoordinatorRecords(
+      id,
+      TRANSACTION_TOPIC,
+      partition,
+      context.kafka,
+    )) {
       const record = readTransactionRecord(key, value);
       if (record?.key.transactionalId !== id || record.value === null) continue;
-      const { transactionStatus: status, transactionTimeoutMs: timeoutMs, transactionStartTimestampMs: startMs } = record.value;
-      changes.push({ status, timeMs, timeoutMs, openMs: startMs < 0n ? 0 : timeMs - Number(startMs) });
+      const {
+        transactionStatus: status,
+        transactionTimeoutMs: timeoutMs,
+        transactionStartTimestampMs: startMs,
+      } = record.value;
+      changes.push({
+        status,
+        timeMs,
+        timeoutMs,
+        openMs: startMs < 0n ? 0 : timeMs - Number(startMs),
+      });
     }
   });
   return changes;

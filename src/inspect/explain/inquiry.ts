@@ -19,7 +19,10 @@ export interface MemberActivity {
   readonly positions: ReadonlyMap<string, MemberFetchPosition>;
   /** Assigned partitions that no member fetches. */
   readonly unfetchedPartitions: ReadonlySet<string>;
-  /** The end of a partition for whose offset the members asked last, as they do for auto.offset.reset. */
+  /**
+   * The end of a partition for whose offset the members asked last, as they do for
+   * auto.offset.reset.
+   */
   readonly lastOffsetLookup?: 'earliest' | 'latest' | undefined;
   /** The ids of the members whose connection is open. */
   readonly connectedMemberIds?: ReadonlySet<string>;
@@ -85,7 +88,9 @@ export class DiagnosisContext {
     this.resetHistory = resetHistory;
   }
 
-  /** Returns undefined if the cluster is too old for the check, or does not allow it to this user. */
+  /**
+   * Returns undefined if the cluster is too old for the check, or does not allow it to this user.
+   */
   async runCheck<T>(description: string, read: () => Promise<T>): Promise<T | undefined> {
     try {
       const result = await read();

@@ -8,28 +8,40 @@ import { type Cause, formatNameList, SYMPTOMS, formatTimes } from './cause.ts';
 import type { GroupHistory } from './history.ts';
 import { formatRecordReference } from './odd-record.ts';
 import { buildOffsetResetAction, buildOffsetResetCommand } from './offset-actions.ts';
-import { getNextUnreadOffset, type GroupObservation, formatPartitionList, type ObservedPartition } from './progress.ts';
+import {
+  getNextUnreadOffset,
+  type GroupObservation,
+  formatPartitionList,
+  type ObservedPartition,
+} from './progress.ts';
 
-export const isOffsetOutOfRange = ({ committedOffset, startOffset, endOffset }: Progress): boolean =>
-  committedOffset >= 0 && (committedOffset < (startOffset ?? 0) || committedOffset > (endOffset ?? Infinity));
+export const isOffsetOutOfRange = ({
+  committedOffset,
+  startOffset,
+  endOffset,
+}: Progress): boolean =>
+  committedOffset >= 0 &&
+  (committedOffset < (startOffset ?? 0) || committedOffset > (endOffset ?? Infinity));
 
 /** Finds committed offsets outside the logs of their partitions. */
 export function explainOutOfRangeOffsets({ group, progress }: GroupObservation): readonly Cause[] {
   const outOfRangePartitions = progress.filter(isOffsetOutOfRange);
-  return outOfRangePartitions.slice(0, 1).map(({ committedOffset, startOffset, endOffset, topic }) => {
-    const reason =
-      committedOffset < (startOffset ?? 0)
-        ? 'Retention or DeleteRecords deleted records before the group read them'
-        : 'The topic was created again or truncated, or a client committed a wrong offset';
-    return {
-      basis: 'seen',
-      error: 'OFFSET_OUT_OF_RANGE',
-      cause: `${SYMPTOMS.lostOffset} ${formatPartitionList(outOfRangePartitions)} that does not exist`,
-      evidence: `It committed ${committedOffset}, and the partition has offsets ${startOffset} to ${endOffset}, so it is out of range. ${reason}`,
-      remedy: `auto.offset.reset decides where the group continues: latest skips all remaining records, and none fails. To start at the beginning: ${buildOffsetResetCommand(group, topic)}`,
-      action: buildOffsetResetAction(group, topic, progress),
-    };
-  });
+  return outOfRangePartitions
+    .slice(0, 1)
+    .map(({ committedOffset, startOffset, endOffset, topic }) => {
+      const reason =
+        committedOffset < (startOffset ?? 0)
+          ? 'Retention or DeleteRecords deleted records before the group read them'
+          : 'The topic was created again or truncated, or a client committed a wrong offset';
+      return {
+        basis: 'seen',
+        error: 'OFFSET_OUT_OF_RANGE',
+        cause: `${SYMPTOMS.lostOffset} ${formatPartitionList(outOfRangePartitions)} that does not exist`,
+        evidence: `It committed ${committedOffset}, and the partition has offsets ${startOffset} to ${endOffset}, so it is out of range. ${reason}`,
+        remedy: `auto.offset.reset decides where the group continues: latest skips all remaining records, and none fails. To start at the beginning: ${buildOffsetResetCommand(group, topic)}`,
+        action: buildOffsetResetAction(group, topic, progress),
+      };
+    });
 }
 
 /** `consumedPartitions`: the partitions that the group still reads, if it exists. */
@@ -39,13 +51,15 @@ export function explainDeletedOffsets(
   consumedPartitions?: readonly Progress[],
 ): readonly Cause[] {
   const recentDeletions = [...deletions].filter(
-    ([partitionLabel, timeMs]) => timeMs > fromMs && consumedPartitions?.map(toPartitionKey).includes(partitionLabel) !== false,
+    ([partitionLabel, timeMs]) =>
+      timeMs > fromMs && consumedPartitions?.map(toPartitionKey).includes(partitionLabel) !== false,
   );
   return recentDeletions.slice(-1).map(([, timeMs]) => ({
     basis: 'seen',
     cause: `The committed offsets of ${formatNameList(recentDeletions.map(([partitionLabel]) => partitionLabel))} expired or were deleted, so auto.offset.reset decides where the group continues`,
     evidence: `The coordinator removed them at ${new Date(timeMs).toISOString()}`,
-    remedy: 'If nobody deleted the group or its topic, raise offsets.retention.minutes of the broker, or keep a consumer running',
+    remedy:
+      'If nobody deleted the group or its topic, raise offsets.retention.minutes of the broker, or keep a consumer running',
   }));
 }
 
@@ -53,7 +67,9 @@ export function explainOffsetRewinds({ commits }: GroupHistory, fromMs: number):
   for (const [partitionLabel, partitionCommits] of commits) {
     const rewinds = partitionCommits.flatMap(({ offset, timeMs }, index) => {
       const previousOffset = partitionCommits[index - 1]?.offset ?? -1;
-      return timeMs > fromMs && offset < previousOffset ? [`from ${previousOffset} to ${offset}`] : [];
+      return timeMs > fromMs && offset < previousOffset
+        ? [`from ${previousOffset} to ${offset}`]
+        : [];
     });
     if (rewinds.length < 2) continue;
     return [
@@ -69,7 +85,10 @@ export function explainOffsetRewinds({ commits }: GroupHistory, fromMs: number):
   return [];
 }
 
-/** Returns `older` by `toPartitionKey`. Some clients commit the end of a partition without having read a record. */
+/**
+ * Returns `older` by `toPartitionKey`. Some clients commit the end of a partition without having
+ * read a record.
+ */
 export async function countPreJoinRecords(
   progress: readonly Progress[],
   { memberships, commits, isComplete }: GroupHistory,
@@ -78,24 +97,41 @@ export async function countPreJoinRecords(
   const recordCountByPartition = new Map<string, number>();
   const findMembership = (partition: Progress) =>
     memberships.findLast(({ memberId }) => memberId === (partition.memberId ?? memberId));
-  for (const [membership, memberPartitions] of groupBy(isComplete ? progress : [], findMembership)) {
+  for (const [membership, memberPartitions] of groupBy(
+    isComplete ? progress : [],
+    findMembership,
+  )) {
     if (membership === undefined) continue;
     const firstCommitOf = (partition: Progress) => commits.get(toPartitionKey(partition))?.[0];
     const newlyConsumedPartitions = memberPartitions.filter(
-      (partition) => partition.committedOffset < 0 || (firstCommitOf(partition)?.timeMs ?? 0) >= membership.startMs,
+      (partition) =>
+        partition.committedOffset < 0 ||
+        (firstCommitOf(partition)?.timeMs ?? 0) >= membership.startMs,
     );
-    const offsetsAtJoin = await listOffsetsAtTimestamp(kafka, newlyConsumedPartitions, membership.startMs);
+    const offsetsAtJoin = await listOffsetsAtTimestamp(
+      kafka,
+      newlyConsumedPartitions,
+      membership.startMs,
+    );
     for (const partition of newlyConsumedPartitions) {
       const offsetAtJoin = offsetsAtJoin.get(toPartitionKey(partition)) ?? -1;
       const preJoinEndOffset = offsetAtJoin < 0 ? (partition.endOffset ?? 0) : offsetAtJoin;
-      if ((firstCommitOf(partition)?.offset ?? preJoinEndOffset) >= preJoinEndOffset)
-        recordCountByPartition.set(toPartitionKey(partition), preJoinEndOffset - (partition.startOffset ?? 0));
+      if ((firstCommitOf(partition)?.offset ?? preJoinEndOffset) >= preJoinEndOffset) {
+        recordCountByPartition.set(
+          toPartitionKey(partition),
+          preJoinEndOffset - (partition.startOffset ?? 0),
+        );
+      }
     }
   }
   return recordCountByPartition;
 }
 
-const hasOnlyPreJoinRecords = ({ preJoinRecordCount, startOffset, endOffset }: ObservedPartition): boolean =>
+const hasOnlyPreJoinRecords = ({
+  preJoinRecordCount,
+  startOffset,
+  endOffset,
+}: ObservedPartition): boolean =>
   preJoinRecordCount > 0 && preJoinRecordCount === (endOffset ?? 0) - (startOffset ?? 0);
 
 /** Whether the member asked for the end of the partition, and has waited there since it joined. */
@@ -108,14 +144,18 @@ export const isWaitingAtEnd = (
   memberActivity.positions.get(toPartitionKey(partition))?.fetchOffset === partition.endOffset;
 
 export const STARTED_AT_END_ADVICE = {
-  cause: (partitionList: string): string => `${SYMPTOMS.atEnd} ${partitionList}, and no records have arrived since`,
-  remedy: 'Set auto.offset.reset=earliest, which applies only while the group has no committed offset',
+  cause: (partitionList: string): string =>
+    `${SYMPTOMS.atEnd} ${partitionList}, and no records have arrived since`,
+  remedy:
+    'Set auto.offset.reset=earliest, which applies only while the group has no committed offset',
 };
 
 /** A consumer that has got newer records works, and may want to begin at the end. */
 export function explainStartedAtEnd(observation: GroupObservation): readonly Cause[] {
   const { group, progress, memberActivity } = observation;
-  const nonEmptyPartitions = progress.filter(({ startOffset, endOffset }) => startOffset !== endOffset);
+  const nonEmptyPartitions = progress.filter(
+    ({ startOffset, endOffset }) => startOffset !== endOffset,
+  );
   if (!nonEmptyPartitions.every((partition) => isWaitingAtEnd(partition, observation))) return [];
   return nonEmptyPartitions.slice(0, 1).map((partition) => ({
     basis: 'seen',
@@ -126,7 +166,10 @@ export function explainStartedAtEnd(observation: GroupObservation): readonly Cau
   }));
 }
 
-/** Says how the group stands still in the first of the `stalledPartitions` partitions, as far as its fetches show. */
+/**
+ * Says how the group stands still in the first of the `stalledPartitions` partitions, as far as its
+ * fetches show.
+ */
 export function explainStall(
   partition: ObservedPartition,
   stalledPartitions: readonly ObservedPartition[],
@@ -136,31 +179,49 @@ export function explainStall(
   const partitionList = formatPartitionList(stalledPartitions);
   const nextOffset = getNextUnreadOffset(partition);
   const commitText =
-    partition.committedOffset < 0 ? 'It has no committed offset' : `Its committed offset remained ${partition.committedOffset}`;
-  const fetchText = position === undefined ? '' : `; ${position.clientId} has fetched up to offset ${position.fetchOffset}`;
+    partition.committedOffset < 0
+      ? 'It has no committed offset'
+      : `Its committed offset remained ${partition.committedOffset}`;
+  const fetchText =
+    position === undefined
+      ? ''
+      : `; ${position.clientId} has fetched up to offset ${position.fetchOffset}`;
   const checkLogRemedy = `Look in the consumer's log for an error with ${formatRecordReference(partition, nextOffset)} or one soon after it`;
   const baseCause = {
     basis: 'seen',
     evidence: `${commitText}, and ${toPartitionKey(partition)} ends at ${partition.endOffset}${fetchText}`,
     remedy: `${checkLogRemedy}. If there is none, check that the consumer polls and commits. If it is only slow, explain the group again later`,
   } as const;
-  if (position?.isRepeated === true)
+  if (position?.isRepeated === true) {
     return {
       ...baseCause,
       cause: `A consumer reads the same records of ${partitionList} again and again`,
       remedy: checkLogRemedy,
     };
-  if (memberActivity.unfetchedPartitions.has(toPartitionKey(partition)) && memberActivity.isFetchWaiting === true) {
-    const remedy = 'Lower fetch.min.bytes or fetch.max.wait.ms of the consumer';
-    return { ...baseCause, cause: `The consumer waits for more bytes of ${partitionList} than have arrived`, remedy };
   }
-  if (memberActivity.unfetchedPartitions.has(toPartitionKey(partition)))
+  if (
+    memberActivity.unfetchedPartitions.has(toPartitionKey(partition)) &&
+    memberActivity.isFetchWaiting === true
+  ) {
+    const remedy = 'Lower fetch.min.bytes or fetch.max.wait.ms of the consumer';
+    return {
+      ...baseCause,
+      cause: `The consumer waits for more bytes of ${partitionList} than have arrived`,
+      remedy,
+    };
+  }
+  if (memberActivity.unfetchedPartitions.has(toPartitionKey(partition))) {
     return {
       ...baseCause,
       cause: `The consumer does not fetch ${partitionList}: it has paused, is busy with one poll, or does not get past offset ${nextOffset}`,
     };
-  if (partition.committedOffset >= 0)
-    return { ...baseCause, cause: `The group does not get past offset ${nextOffset} of ${toPartitionKey(partition)}` };
+  }
+  if (partition.committedOffset >= 0) {
+    return {
+      ...baseCause,
+      cause: `The group does not get past offset ${nextOffset} of ${toPartitionKey(partition)}`,
+    };
+  }
   const startedAtEndGuess = `The consumer is still busy with its first poll, or began at the end, after these records. In that case: ${STARTED_AT_END_ADVICE.remedy}`;
   return {
     ...baseCause,
@@ -170,11 +231,14 @@ export function explainStall(
 }
 
 export function guessOffByOneCommit({ group, progress }: GroupObservation): readonly Cause[] {
-  const committedPartitions = progress.filter(({ committedOffset, memberId }) => committedOffset >= 0 && memberId !== null);
+  const committedPartitions = progress.filter(
+    ({ committedOffset, memberId }) => committedOffset >= 0 && memberId !== null,
+  );
   if (group.type === 'share' || committedPartitions.some(({ lag }) => lag !== 1)) return [];
   return committedPartitions.slice(0, 1).map((partition) => ({
     basis: 'guess',
-    cause: 'The consumer probably commits the offset of its last record, instead of that offset + 1',
+    cause:
+      'The consumer probably commits the offset of its last record, instead of that offset + 1',
     evidence: `The lag is exactly 1 in ${formatPartitionList(committedPartitions)}, and the last offset is a record, not a transaction marker`,
     remedy: `Commit the offset of the next record: offset + 1. If the consumer does that, check its log for an error with ${formatRecordReference(partition, getNextUnreadOffset(partition))}`,
   }));

@@ -1,9 +1,20 @@
-/** Finds problems in the members of a group: their subscriptions, their partitions, and how they come and go. */
+/**
+ * Finds problems in the members of a group: their subscriptions, their partitions, and how they
+ * come and go.
+ */
 import type { GroupDescription, GroupMemberDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
-import { type Action, type Cause, formatClientIds, formatSeconds, formatNameList, SYMPTOMS, formatTimes } from './cause.ts';
+import {
+  type Action,
+  type Cause,
+  formatClientIds,
+  formatSeconds,
+  formatNameList,
+  SYMPTOMS,
+  formatTimes,
+} from './cause.ts';
 import type { GroupHistory, MembershipPeriod } from './history.ts';
 import { type GroupObservation, formatPartitionList } from './progress.ts';
 
@@ -12,33 +23,50 @@ export const listSubscribedTopics = ({ members }: GroupDescription): readonly st
 ];
 
 /** Whether the partition has no member, or one that does not subscribe to its topic. */
-export function hasNoConsumer({ topic, memberId }: Progress, { members }: GroupDescription): boolean {
+export function hasNoConsumer(
+  { topic, memberId }: Progress,
+  { members }: GroupDescription,
+): boolean {
   const subscribedTopics = members.find((member) => member.memberId === memberId)?.subscribed;
-  return subscribedTopics === undefined || (subscribedTopics.length > 0 && !subscribedTopics.includes(topic));
+  return (
+    subscribedTopics === undefined ||
+    (subscribedTopics.length > 0 && !subscribedTopics.includes(topic))
+  );
 }
 
 /** Says why these partitions, which have unread records, have no reader. */
-export function explainUnconsumedPartitions(partitions: readonly Progress[], group: GroupDescription): readonly Cause[] {
-  const subscribedPartitions = partitions.filter(({ topic }) => listSubscribedTopics(group).includes(topic));
+export function explainUnconsumedPartitions(
+  partitions: readonly Progress[],
+  group: GroupDescription,
+): readonly Cause[] {
+  const subscribedPartitions = partitions.filter(({ topic }) =>
+    listSubscribedTopics(group).includes(topic),
+  );
   const membersBySubscription = groupBy(
     group.members,
     ({ subscribed: subscribedTopics }) => subscribedTopics.toSorted().join(', ') || 'other topics',
   );
   const evidence = formatNameList(
-    [...membersBySubscription].map(([topics, members]) => `${formatClientIds(members)} subscribes to ${topics}`),
+    [...membersBySubscription].map(
+      ([topics, members]) => `${formatClientIds(members)} subscribes to ${topics}`,
+    ),
   );
-  const buildCauses = (cause: string, remedy: string): readonly Cause[] => [{ basis: 'seen', cause, evidence, remedy }];
+  const buildCauses = (cause: string, remedy: string): readonly Cause[] => [
+    { basis: 'seen', cause, evidence, remedy },
+  ];
   if (partitions.length === 0) return [];
-  if (subscribedPartitions.length === 0)
+  if (subscribedPartitions.length === 0) {
     return buildCauses(
       `The group has a lag in ${formatPartitionList(partitions)}, to which no member subscribes`,
       'Subscribe to the topic again, or delete its offsets with kafka-consumer-groups --delete-offsets',
     );
-  if (membersBySubscription.size > 1)
+  }
+  if (membersBySubscription.size > 1) {
     return buildCauses(
       `The group id ${group.groupId} is used by consumers of different topics, and none reads ${formatPartitionList(subscribedPartitions)}`,
       'Give the consumers of each topic their own group.id, or subscribe all members to the same topics',
     );
+  }
   return buildCauses(
     `No member of the group has got ${formatPartitionList(subscribedPartitions)}`,
     'Consumers notice new topics and partitions only after metadata.max.age.ms, 5 minutes by default. Wait, lower it, or restart a consumer',
@@ -58,26 +86,37 @@ export function explainIdleMembers({ group, progress }: GroupObservation): reado
   if (topic === undefined) {
     const remedy = 'Check the topics or the pattern that the consumer subscribes to';
     const evidence = `No topic is in the subscription of ${formatClientIds(idleMembers)}`;
-    return listSubscribedTopics(group).length > 0 ? [] : [{ basis: 'seen', cause: idleMembersText, evidence, remedy }];
+    return listSubscribedTopics(group).length > 0
+      ? []
+      : [{ basis: 'seen', cause: idleMembersText, evidence, remedy }];
   }
   const evidence = `${members.length} members share ${formatCountWithNoun(assignedPartitions.length, 'partition')} of ${formatNameList([topic, ...otherTopics])}; none is left for ${formatClientIds(idleMembers)}`;
   if (members.length <= assignedPartitions.length) {
     const remedy =
       'The assignor range divides each topic by itself. Set partition.assignment.strategy to a round-robin or sticky one';
-    return protocol === 'range' ? [{ basis: 'seen', cause: `${idleMembersText} from the assignor range`, evidence, remedy }] : [];
+    return protocol === 'range'
+      ? [{ basis: 'seen', cause: `${idleMembersText} from the assignor range`, evidence, remedy }]
+      : [];
   }
   return [
     {
       basis: 'seen',
       cause: `${idleMembersText}, because there are more members than partitions`,
       evidence,
-      remedy: 'Add partitions to the topic, or run fewer consumers. Consumers that each need all records need their own group.id',
-      ...(otherTopics.length === 0 && { action: buildAddPartitionsAction(topic, assignedPartitions.length, members.length) }),
+      remedy:
+        'Add partitions to the topic, or run fewer consumers. Consumers that each need all records need their own group.id',
+      ...(otherTopics.length === 0 && {
+        action: buildAddPartitionsAction(topic, assignedPartitions.length, members.length),
+      }),
     },
   ];
 }
 
-const buildAddPartitionsAction = (topic: string, currentCount: number, newCount: number): Action => ({
+const buildAddPartitionsAction = (
+  topic: string,
+  currentCount: number,
+  newCount: number,
+): Action => ({
   label: `Add ${formatCountWithNoun(newCount - currentCount, 'partition')} to ${topic}`,
   effect:
     `${topic} then has ${newCount} partitions instead of ${currentCount}. Partitions cannot be removed later. ` +
@@ -87,13 +126,20 @@ const buildAddPartitionsAction = (topic: string, currentCount: number, newCount:
   body: { count: newCount },
 });
 
-export function explainRebalance({ group: { groupId, state, members }, history, memberActivity }: GroupObservation): Cause {
+export function explainRebalance({
+  group: { groupId, state, members },
+  history,
+  memberActivity,
+}: GroupObservation): Cause {
   const earlierMembers = history.memberships.filter(
-    ({ endMs, memberId }) => endMs === undefined && members.some((member) => member.memberId === memberId),
+    ({ endMs, memberId }) =>
+      endMs === undefined && members.some((member) => member.memberId === memberId),
   );
-  const disconnectedMember = earlierMembers.find(({ memberId }) => memberActivity.connectedMemberIds?.has(memberId) === false);
+  const disconnectedMember = earlierMembers.find(
+    ({ memberId }) => memberActivity.connectedMemberIds?.has(memberId) === false,
+  );
   const evidence = `Its state is ${state}, with ${formatCountWithNoun(members.length, 'member')}`;
-  if (state === 'NotReady')
+  if (state === 'NotReady') {
     return {
       basis: 'seen',
       cause: `The members of ${groupId} get no tasks, because the topics do not fit their topology`,
@@ -101,21 +147,27 @@ export function explainRebalance({ group: { groupId, state, members }, history, 
       remedy:
         "Look in the application's log for a missing source or internal topic, or for one with the wrong number of partitions",
     };
-  if (disconnectedMember !== undefined)
+  }
+  if (disconnectedMember !== undefined) {
     return {
       basis: 'seen',
-      cause: 'The rebalance waits for an earlier member, which has disappeared without leaving the group',
+      cause:
+        'The rebalance waits for an earlier member, which has disappeared without leaving the group',
       evidence: `${evidence}. No open connection has sent a heartbeat of ${disconnectedMember.memberId}, and the group waits until its session ends`,
       remedy: 'Close the consumer when its process ends, or lower session.timeout.ms',
     };
-  const busyText = 'is still processing records, and does not poll. Process fewer records per poll (max.poll.records)';
+  }
+  const busyText =
+    'is still processing records, and does not poll. Process fewer records per poll (max.poll.records)';
   const awaitedMemberGuess = `An earlier member (${formatClientIds(earlierMembers)}) ${memberActivity.connectedMemberIds === undefined ? 'was killed without leaving the group, or ' : ''}${busyText}`;
   return {
     basis: 'seen',
     cause: SYMPTOMS.rebalancing(groupId),
     evidence,
-    ...(earlierMembers.length > 0 && state === 'PreparingRebalance' && { possibilities: [awaitedMemberGuess] }),
-    remedy: 'The group waits for a dead member until its session.timeout.ms ends, and for a busy one until max.poll.interval.ms',
+    ...(earlierMembers.length > 0 &&
+      state === 'PreparingRebalance' && { possibilities: [awaitedMemberGuess] }),
+    remedy:
+      'The group waits for a dead member until its session.timeout.ms ends, and for a busy one until max.poll.interval.ms',
   };
 }
 
@@ -129,8 +181,14 @@ const MAX_REJOIN_DELAY_MS = 20_000;
 type EndedMembership = MembershipPeriod & { readonly endMs: number };
 
 /** The members that have left since `fromMs`. */
-export const listDepartures = ({ memberships }: GroupHistory, fromMs: number): readonly EndedMembership[] =>
-  memberships.filter((membership): membership is EndedMembership => membership.endMs !== undefined && membership.endMs > fromMs);
+export const listDepartures = (
+  { memberships }: GroupHistory,
+  fromMs: number,
+): readonly EndedMembership[] =>
+  memberships.filter(
+    (membership): membership is EndedMembership =>
+      membership.endMs !== undefined && membership.endMs > fromMs,
+  );
 
 export const formatDepartures = (departures: readonly EndedMembership[]): string =>
   `${formatClientIds(departures)} left ${formatTimes(departures.length)}, last after ${formatSeconds((departures.at(-1)?.endMs ?? 0) - (departures.at(-1)?.startMs ?? 0))} in the group`;
@@ -142,18 +200,24 @@ const DEADLINES = [
   {
     setting: 'max.poll.interval.ms',
     of: (membership: MembershipPeriod) => membership.rebalanceTimeoutMs,
-    cause: 'A consumer probably takes longer between two polls than max.poll.interval.ms, and leaves the group',
-    remedy: "Look for max.poll.interval.ms in the consumer's log. Raise it, or process fewer records per poll (max.poll.records)",
+    cause:
+      'A consumer probably takes longer between two polls than max.poll.interval.ms, and leaves the group',
+    remedy:
+      "Look for max.poll.interval.ms in the consumer's log. Raise it, or process fewer records per poll (max.poll.records)",
   },
   {
     setting: 'session.timeout.ms',
     of: (membership: MembershipPeriod) => membership.sessionTimeoutMs ?? Infinity,
-    cause: 'A member probably sends no heartbeat within its session timeout, and loses its partitions',
+    cause:
+      'A member probably sends no heartbeat within its session timeout, and loses its partitions',
     remedy: MISSED_HEARTBEAT_REMEDY,
   },
 ];
 
-/** Finds members that left just when a timeout had passed since they joined, or since the latest commit. */
+/**
+ * Finds members that left just when a timeout had passed since they joined, or since the latest
+ * commit.
+ */
 export function guessMissedDeadlines(
   departures: readonly EndedMembership[],
   { commits }: GroupHistory,
@@ -184,7 +248,9 @@ export function explainMemberChurn(
   isStalled: boolean,
 ): readonly Cause[] {
   const rejoins = departures.filter(({ endMs }) =>
-    history.memberships.some(({ startMs }) => startMs >= endMs && (isStalled || startMs < endMs + MAX_REJOIN_DELAY_MS)),
+    history.memberships.some(
+      ({ startMs }) => startMs >= endMs && (isStalled || startMs < endMs + MAX_REJOIN_DELAY_MS),
+    ),
   );
   if (rejoins.length < (isStalled ? 2 : Math.max(1, group.members.length) + 2)) return [];
   const instanceId = rejoins.at(-1)?.groupInstanceId ?? undefined;
@@ -195,7 +261,8 @@ export function explainMemberChurn(
       cause: 'Members leave the group and join it again, and each time it rebalances',
       evidence: formatDepartures(rejoins),
       ...(instanceId !== undefined && { possibilities: [fencingGuess] }),
-      remedy: "Find out from the consumers' logs why they crash, close or time out. Keep one consumer open for all polls",
+      remedy:
+        "Find out from the consumers' logs why they crash, close or time out. Keep one consumer open for all polls",
     },
   ];
 }

@@ -1,6 +1,6 @@
 /**
- * Guesses at which record a consumer fails: at the first unread one that differs from those before it.
- * This program can read the record, so a consumer can, too: the remedy is never to skip it.
+ * Guesses at which record a consumer fails: at the first unread one that differs from those before
+ * it. This program can read the record, so a consumer can, too: the remedy is never to skip it.
  */
 import { isUtf8 } from 'node:buffer';
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
@@ -18,7 +18,10 @@ const DEFAULT_MAX_POLL_RECORDS = 500;
 const LARGE_VALUE_BYTES = 1024 * 1024;
 const BINARY_NUMBER_SIZES = [4, 8];
 
-export const formatRecordReference = ({ topic, partition }: TopicPartition, offset: number): string =>
+export const formatRecordReference = (
+  { topic, partition }: TopicPartition,
+  offset: number,
+): string =>
   `the record at offset ${offset} (${formatShellCommand('blumfeld', 'consume', topic, '--partition', `${partition}`, '--from', `${offset}`, '--max', '1')})`;
 
 /** Completes the sentence "its value is". */
@@ -28,23 +31,39 @@ function describeValueFormat({ record }: RecordEntry): string {
   if (value.length === 0) return 'empty';
   if (value.length > LARGE_VALUE_BYTES) return 'larger than 1 MiB';
   const isText = isUtf8(value) && !value.some((byte) => byte < '\t'.charCodeAt(0));
-  if (isText) return tryParseJsonObjectOrArray(value.toString()) === undefined ? 'text, but not JSON' : 'JSON';
+  if (isText) {
+    return tryParseJsonObjectOrArray(value.toString()) === undefined
+      ? 'text, but not JSON'
+      : 'JSON';
+  }
   if (BINARY_NUMBER_SIZES.includes(value.length)) return `binary with ${value.length} bytes`;
-  return findRecordSchemaId(record, 'value') === undefined ? 'binary' : 'binary with the id of a schema';
+  return findRecordSchemaId(record, 'value') === undefined
+    ? 'binary'
+    : 'binary with the id of a schema';
 }
 
 export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] {
-  const consumedRecords = recordWindow.found.filter(({ record }) => record.offset < recordWindow.next);
-  const unreadRecords = recordWindow.found.slice(consumedRecords.length, consumedRecords.length + DEFAULT_MAX_POLL_RECORDS);
+  const consumedRecords = recordWindow.found.filter(
+    ({ record }) => record.offset < recordWindow.next,
+  );
+  const unreadRecords = recordWindow.found.slice(
+    consumedRecords.length,
+    consumedRecords.length + DEFAULT_MAX_POLL_RECORDS,
+  );
   // Without earlier records, the last one stands for the usual format.
   const [usualFormat, ...otherFormats] = new Set(
-    (consumedRecords.length > 0 ? consumedRecords : unreadRecords.slice(-1)).map(describeValueFormat),
+    (consumedRecords.length > 0 ? consumedRecords : unreadRecords.slice(-1)).map(
+      describeValueFormat,
+    ),
   );
   const unusualRecords =
-    otherFormats.length > 0 ? [] : unreadRecords.filter((entry) => describeValueFormat(entry) !== usualFormat);
+    otherFormats.length > 0
+      ? []
+      : unreadRecords.filter((entry) => describeValueFormat(entry) !== usualFormat);
   // Some clients fail at a whole response if one of its batches cannot be decompressed.
   const recordsWithNewCodec = unreadRecords.filter(
-    ({ batch }) => batch.codec > GZIP && consumedRecords.every((entry) => entry.batch.codec !== batch.codec),
+    ({ batch }) =>
+      batch.codec > GZIP && consumedRecords.every((entry) => entry.batch.codec !== batch.codec),
   );
   const formatGuesses = unusualRecords.slice(0, 1).map(
     (entry): Cause => ({
@@ -59,8 +78,11 @@ export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] 
       basis: 'guess',
       cause: `The consumer probably cannot decompress the batch at offset ${record.offset} of ${toPartitionKey(recordWindow)}, which is compressed with ${CODEC_NAMES[batch.codec]}`,
       evidence: 'The batch is intact, and the group has read none with this codec nearby',
-      remedy: "Check the consumer's log. Add the codec to its client (kafkajs and kafka-python need a package for it)",
+      remedy:
+        "Check the consumer's log. Add the codec to its client (kafkajs and kafka-python need a package for it)",
     }),
   );
-  return consumedRecords.length > 0 ? [...codecGuesses, ...formatGuesses] : [...formatGuesses, ...codecGuesses];
+  return consumedRecords.length > 0
+    ? [...codecGuesses, ...formatGuesses]
+    : [...formatGuesses, ...codecGuesses];
 }

@@ -12,7 +12,10 @@ const TOOL_BY_GROUP_TYPE: Readonly<Record<GroupType, string>> = {
   streams: 'kafka-streams-groups',
 };
 
-export const buildOffsetResetCommand = ({ groupId, type }: Pick<GroupDescription, 'groupId' | 'type'>, topic: string): string =>
+export const buildOffsetResetCommand = (
+  { groupId, type }: Pick<GroupDescription, 'groupId' | 'type'>,
+  topic: string,
+): string =>
   formatShellCommand(
     TOOL_BY_GROUP_TYPE[type],
     '--group',
@@ -30,7 +33,10 @@ export function buildOffsetResetAction(
   progress: readonly Progress[],
 ): Action {
   const topicProgress = progress.filter((partitionProgress) => partitionProgress.topic === topic);
-  const records = topicProgress.reduce((sum, { startOffset, endOffset }) => sum + (endOffset ?? 0) - (startOffset ?? 0), 0);
+  const records = topicProgress.reduce(
+    (sum, { startOffset, endOffset }) => sum + (endOffset ?? 0) - (startOffset ?? 0),
+    0,
+  );
   return {
     label: `Read ${topic} from the beginning`,
     effect: `Resets the offsets of ${group.groupId}, which then reads ${formatCountWithNoun(records, 'record')} of ${topic}. Stop its members first.`,

@@ -1,4 +1,7 @@
-/** Judges whether a group makes progress, and how fast. Only a group that does not is examined for the reason. */
+/**
+ * Judges whether a group makes progress, and how fast. Only a group that does not is examined for
+ * the reason.
+ */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
@@ -15,7 +18,10 @@ import { buildOffsetResetAction, buildOffsetResetCommand } from './offset-action
 export interface ObservedPartition extends CorrectedProgress {
   /** The same partition at the start. */
   readonly initialProgress: Progress;
-  /** The number of records that are older than the member, if it began here without an offset and may have skipped them. */
+  /**
+   * The number of records that are older than the member, if it began here without an offset and
+   * may have skipped them.
+   */
   readonly preJoinRecordCount: number;
 }
 
@@ -38,15 +44,21 @@ interface CommitRate {
 
 export const hasLag = ({ lag }: Progress): boolean => (lag ?? 0) > 0;
 
-export const getNextUnreadOffset = ({ firstUnread, committedOffset, startOffset }: CorrectedProgress): number =>
+export const getNextUnreadOffset = ({
+  firstUnread,
+  committedOffset,
+  startOffset,
+}: CorrectedProgress): number =>
   firstUnread ?? (committedOffset < 0 ? (startOffset ?? 0) : committedOffset);
 
-export const formatPartitionList = (partitions: readonly Progress[]): string => formatNameList(partitions.map(toPartitionKey));
+export const formatPartitionList = (partitions: readonly Progress[]): string =>
+  formatNameList(partitions.map(toPartitionKey));
 
 const sumBy = <T>(items: readonly T[], getValue: (item: T) => number): number =>
   items.reduce((sum, item) => sum + getValue(item), 0);
 
-export const sumKnownLag = (partitions: readonly Progress[]): number => sumBy(partitions, ({ lag }) => lag ?? 0);
+export const sumKnownLag = (partitions: readonly Progress[]): number =>
+  sumBy(partitions, ({ lag }) => lag ?? 0);
 
 /** Whether a record was unread during the whole observation. Newer ones are merely on their way. */
 export const hasBacklog = (partition: ObservedPartition): boolean =>
@@ -55,8 +67,14 @@ export const hasBacklog = (partition: ObservedPartition): boolean =>
 export const isFetchRepeated = (partition: Progress, memberActivity: MemberActivity): boolean =>
   memberActivity.positions.get(toPartitionKey(partition))?.isRepeated === true;
 
-export const measureCommitAdvance = ({ committedOffset, initialProgress }: ObservedPartition): number =>
-  Math.max(0, committedOffset - Math.max(initialProgress.committedOffset, initialProgress.startOffset ?? 0));
+export const measureCommitAdvance = ({
+  committedOffset,
+  initialProgress,
+}: ObservedPartition): number =>
+  Math.max(
+    0,
+    committedOffset - Math.max(initialProgress.committedOffset, initialProgress.startOffset ?? 0),
+  );
 
 /** Some clients commit each partition of a poll in a request of its own. */
 const SAME_COMMIT_WINDOW_MS = 1000;
@@ -71,53 +89,86 @@ export async function measureCommitRates(
   const commitRateByMember = new Map<string | null, CommitRate>();
   const getCommits = (partition: Progress) => history.commits.get(toPartitionKey(partition)) ?? [];
   for (const [memberId, memberPartitions] of groupBy(progress, (partition) => partition.memberId)) {
-    const joinedMs = history.memberships.findLast((membership) => membership.memberId === memberId)?.startMs;
+    const joinedMs = history.memberships.findLast(
+      (membership) => membership.memberId === memberId,
+    )?.startMs;
     if (joinedMs === undefined || !memberPartitions.some(hasLag)) continue;
     const commitTimesMs = memberPartitions.flatMap(getCommits).map(({ timeMs }) => timeMs);
     const lastMs = Math.max(joinedMs, ...commitTimesMs);
-    const previousMs = Math.max(joinedMs, ...commitTimesMs.filter((timeMs) => timeMs < lastMs - SAME_COMMIT_WINDOW_MS));
+    const previousMs = Math.max(
+      joinedMs,
+      ...commitTimesMs.filter((timeMs) => timeMs < lastMs - SAME_COMMIT_WINDOW_MS),
+    );
     const gapMs = lastMs - previousMs;
-    if (gapMs < SAME_COMMIT_WINDOW_MS || kafka.clock.now() - lastMs > OVERDUE_FACTOR * gapMs) continue;
+    if (gapMs < SAME_COMMIT_WINDOW_MS || kafka.clock.now() - lastMs > OVERDUE_FACTOR * gapMs) {
+      continue;
+    }
     const getPreviousOffset = (partition: Progress): number =>
       getCommits(partition).findLast(({ timeMs }) => timeMs <= previousMs)?.offset ??
       (history.isComplete ? (partition.startOffset ?? 0) : (getCommits(partition)[0]?.offset ?? 0));
     // The history is read after the offsets, so it may have a later commit.
     const getLatestAdvance = (partition: Progress): number =>
       (getCommits(partition).at(-1)?.offset ?? 0) - getPreviousOffset(partition);
-    const advancedPartitions = memberPartitions.filter((partition) => getLatestAdvance(partition) > 0);
+    const advancedPartitions = memberPartitions.filter(
+      (partition) => getLatestAdvance(partition) > 0,
+    );
     // A member that had no records for most of that time was idle, not slow.
-    const offsetsAtMidpoint = await listOffsetsAtTimestamp(kafka, advancedPartitions, Math.round(previousMs + gapMs / 2));
-    if (advancedPartitions.some((partition) => offsetsAtMidpoint.get(toPartitionKey(partition)) !== getPreviousOffset(partition)))
-      commitRateByMember.set(memberId, { gapMs, offsetCount: sumBy(advancedPartitions, getLatestAdvance) });
+    const offsetsAtMidpoint = await listOffsetsAtTimestamp(
+      kafka,
+      advancedPartitions,
+      Math.round(previousMs + gapMs / 2),
+    );
+    if (
+      advancedPartitions.some(
+        (partition) =>
+          offsetsAtMidpoint.get(toPartitionKey(partition)) !== getPreviousOffset(partition),
+      )
+    ) {
+      commitRateByMember.set(memberId, {
+        gapMs,
+        offsetCount: sumBy(advancedPartitions, getLatestAdvance),
+      });
+    }
   }
   return commitRateByMember;
 }
 
 /**
- * Returns the partitions whose records wait although it is their turn. A member may work through its partitions one after the
- * other, so a partition stands still only if its member does, or if the member takes newer records from another one.
+ * Returns the partitions whose records wait although it is their turn. A member may work through
+ * its partitions one after the other, so a partition stands still only if its member does, or if
+ * the member takes newer records from another one.
  */
 export function findStalledPartitions({
   progress,
   commitRateByMember,
   memberActivity,
 }: GroupObservation): readonly ObservedPartition[] {
-  return [...groupBy(progress, ({ memberId }) => memberId)].flatMap(([memberId, memberPartitions]) => {
-    const idlePartitionsWithBacklog = memberPartitions.filter(
-      (partition) => hasBacklog(partition) && measureCommitAdvance(partition) === 0,
-    );
-    if (
-      memberPartitions.some(
+  return [...groupBy(progress, ({ memberId }) => memberId)].flatMap(
+    ([memberId, memberPartitions]) => {
+      const idlePartitionsWithBacklog = memberPartitions.filter(
+        (partition) => hasBacklog(partition) && measureCommitAdvance(partition) === 0,
+      );
+      if (
+        memberPartitions.some(
+          (partition) =>
+            partition.committedOffset > (partition.initialProgress.endOffset ?? Infinity) &&
+            measureCommitAdvance(partition) > 0,
+        )
+      ) {
+        return idlePartitionsWithBacklog;
+      }
+      if (
+        memberId !== null &&
+        memberPartitions.some((partition) => measureCommitAdvance(partition) > 0)
+      ) {
+        return [];
+      }
+      return idlePartitionsWithBacklog.filter(
         (partition) =>
-          partition.committedOffset > (partition.initialProgress.endOffset ?? Infinity) && measureCommitAdvance(partition) > 0,
-      )
-    )
-      return idlePartitionsWithBacklog;
-    if (memberId !== null && memberPartitions.some((partition) => measureCommitAdvance(partition) > 0)) return [];
-    return idlePartitionsWithBacklog.filter(
-      (partition) => !commitRateByMember.has(memberId) || isFetchRepeated(partition, memberActivity),
-    );
-  });
+          !commitRateByMember.has(memberId) || isFetchRepeated(partition, memberActivity),
+      );
+    },
+  );
 }
 
 const MIN_OBSERVATION_MS = 500;
@@ -128,49 +179,80 @@ function formatRecordRate(perSecond: number): string {
 }
 
 /** The first sentence of each explanation of a group with members. */
-export function describeProgress(observation: GroupObservation, stalledPartitions: readonly ObservedPartition[]): string {
+export function describeProgress(
+  observation: GroupObservation,
+  stalledPartitions: readonly ObservedPartition[],
+): string {
   const { group, progress, observedMs, commitRateByMember } = observation;
-  const toPerSecond = (offsets: number, ms = observedMs): number => (offsets * 1000) / Math.max(ms, 1);
-  const readRate = sumBy([...groupBy(progress, ({ memberId }) => memberId)], ([memberId, memberPartitions]) => {
-    const commitRate = commitRateByMember.get(memberId);
-    return commitRate === undefined
-      ? toPerSecond(sumBy(memberPartitions, measureCommitAdvance))
-      : toPerSecond(commitRate.offsetCount, commitRate.gapMs);
-  });
+  const toPerSecond = (offsets: number, ms = observedMs): number =>
+    (offsets * 1000) / Math.max(ms, 1);
+  const readRate = sumBy(
+    [...groupBy(progress, ({ memberId }) => memberId)],
+    ([memberId, memberPartitions]) => {
+      const commitRate = commitRateByMember.get(memberId);
+      return commitRate === undefined
+        ? toPerSecond(sumBy(memberPartitions, measureCommitAdvance))
+        : toPerSecond(commitRate.offsetCount, commitRate.gapMs);
+    },
+  );
   const writeRate = toPerSecond(
-    sumBy(progress, ({ endOffset, initialProgress }) => (endOffset ?? 0) - (initialProgress.endOffset ?? endOffset ?? 0)),
+    sumBy(
+      progress,
+      ({ endOffset, initialProgress }) =>
+        (endOffset ?? 0) - (initialProgress.endOffset ?? endOffset ?? 0),
+    ),
   );
   const unreadRecordsText = formatCountWithNoun(sumKnownLag(progress), 'unread record');
   // A broker that throttles a member says so at once, without an observation.
-  if (observedMs < MIN_OBSERVATION_MS && progress.some(hasLag)) return `The group has ${unreadRecordsText}`;
-  if (stalledPartitions.length > 0 && readRate === 0)
+  if (observedMs < MIN_OBSERVATION_MS && progress.some(hasLag)) {
+    return `The group has ${unreadRecordsText}`;
+  }
+  if (stalledPartitions.length > 0 && readRate === 0) {
     return `The group made no progress in ${formatSeconds(observedMs)}, and has ${unreadRecordsText}`;
-  if (stalledPartitions.length > 0)
+  }
+  if (stalledPartitions.length > 0) {
     return `The group reads about ${formatRecordRate(readRate)}, but made no progress in ${formatPartitionList(stalledPartitions)}`;
-  if (progress.some(hasBacklog))
+  }
+  if (progress.some(hasBacklog)) {
     return `The group reads about ${formatRecordRate(readRate)}, and has ${unreadRecordsText}${writeRate > 0 ? `; producers add about ${formatRecordRate(writeRate)}` : ''}`;
-  if (writeRate > 0) return `The group keeps up with its producers, at about ${formatRecordRate(writeRate)}`;
-  const nonEmptyPartitions = progress.filter(({ startOffset, endOffset }) => startOffset !== endOffset);
+  }
+  if (writeRate > 0) {
+    return `The group keeps up with its producers, at about ${formatRecordRate(writeRate)}`;
+  }
+  const nonEmptyPartitions = progress.filter(
+    ({ startOffset, endOffset }) => startOffset !== endOffset,
+  );
   if (nonEmptyPartitions.length === 0) return 'The group has nothing to read';
   const readAllText = `The group has read all of ${formatPartitionList(nonEmptyPartitions)}`;
   if (group.type === 'share') return `${readAllText}, or began at the end`;
   const preJoinRecordCount = sumBy(nonEmptyPartitions, (partition) => partition.preJoinRecordCount);
-  if (preJoinRecordCount > 0)
+  if (preJoinRecordCount > 0) {
     return `${readAllText}, or began at the end and skipped ${formatCountWithNoun(preJoinRecordCount, 'earlier record')}`;
-  const hasMarkers = nonEmptyPartitions.some(({ committedOffset, endOffset }) => committedOffset < (endOffset ?? 0));
-  return hasMarkers ? `${readAllText}: its lag consists only of transaction markers or aborted records` : readAllText;
+  }
+  const hasMarkers = nonEmptyPartitions.some(
+    ({ committedOffset, endOffset }) => committedOffset < (endOffset ?? 0),
+  );
+  return hasMarkers
+    ? `${readAllText}: its lag consists only of transaction markers or aborted records`
+    : readAllText;
 }
 
-/** The only cause of a healthy group: its progress, and what a user who expects something else can do. */
+/**
+ * The only cause of a healthy group: its progress, and what a user who expects something else can
+ * do.
+ */
 export function describeHealthyGroup(cause: string, { group, progress }: GroupObservation): Cause {
-  const examplePartition = progress.find(hasBacklog) ?? progress.find(({ startOffset, endOffset }) => startOffset !== endOffset);
+  const examplePartition =
+    progress.find(hasBacklog) ??
+    progress.find(({ startOffset, endOffset }) => startOffset !== endOffset);
   if (examplePartition === undefined) {
     const evidence = `There are no records in ${formatPartitionList(progress) || 'its partitions'}`;
     return { basis: 'seen', cause, evidence, remedy: 'If you expect records, explain the topic' };
   }
   const evidence = `It is at offset ${getNextUnreadOffset(examplePartition)} of ${toPartitionKey(examplePartition)}, which ends at ${examplePartition.endOffset}`;
   if (progress.some(hasLag)) {
-    const remedy = 'If that is too slow, process records faster, or run more consumers, up to one for each partition';
+    const remedy =
+      'If that is too slow, process records faster, or run more consumers, up to one for each partition';
     return { basis: 'seen', cause, evidence, remedy };
   }
   const setting = group.type === 'share' ? 'share.auto.offset.reset' : 'auto.offset.reset';

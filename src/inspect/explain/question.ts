@@ -1,4 +1,7 @@
-/** Answers a question: with the errors that clients received, with what Kafka's protocol shows, and with at most one guess. */
+/**
+ * Answers a question: with the errors that clients received, with what Kafka's protocol shows, and
+ * with at most one guess.
+ */
 import { Refusal } from '../../wire/refusal.ts';
 import { type Cause, buildExplanation, type Explanation } from './cause.ts';
 import { diagnoseGroup } from './group.ts';
@@ -15,27 +18,39 @@ export interface Question {
 
 /** What a Blumfeld broker remembers. */
 interface ClientErrorHistory {
-  /** The errors that clients received, the most important first. Those of unknown clients are guesses. */
+  /**
+   * The errors that clients received, the most important first. Those of unknown clients are
+   * guesses.
+   */
   listClientErrors(): Promise<readonly Cause[]>;
   /** Corrects the causes that were found, before the most likely ones are selected. */
   reviseCauses(causes: readonly Cause[]): Promise<readonly Cause[]>;
 }
 
 export function validateExplainQuestion({ group, transactionalId, topic }: Question): void {
-  if ([group, transactionalId, topic].filter((subject) => typeof subject === 'string').length === 1) return;
+  if (
+    [group, transactionalId, topic].filter((subject) => typeof subject === 'string').length === 1
+  ) {
+    return;
+  }
   throw new Refusal(
     'invalid',
     "explain takes one of { group: 'billing' }, { transactionalId: 'payments' } and { topic: 'orders' }",
   );
 }
 
-const CLIENT_BLIND_SPOT = 'what happens inside the clients: their settings, their exceptions, and records that they never send';
+const CLIENT_BLIND_SPOT =
+  'what happens inside the clients: their settings, their exceptions, and records that they never send';
+
 const BROKER_BLIND_SPOTS = [
   "the errors that clients received, such as refused logins, joins, commits and records: see the clients' logs",
   'which clients are connected, and which offsets they fetch',
 ];
 
-/** A member receives these errors after it has dropped out, and joins again. They are no reason for anything. */
+/**
+ * A member receives these errors after it has dropped out, and joins again. They are no reason for
+ * anything.
+ */
 const EVICTED_MEMBER_ERRORS: ReadonlySet<string | undefined> = new Set([
   'UNKNOWN_MEMBER_ID',
   'ILLEGAL_GENERATION',
@@ -52,7 +67,8 @@ const FENCING_ERRORS: ReadonlySet<string | undefined> = new Set([
 /** If one of the causes says why clients get this error, it replaces the general advice. */
 function withReason(reportedError: Cause, causes: readonly Cause[]): Cause {
   const isSameError = ({ error }: Cause): boolean =>
-    error === reportedError.error || (FENCING_ERRORS.has(error) && FENCING_ERRORS.has(reportedError.error));
+    error === reportedError.error ||
+    (FENCING_ERRORS.has(error) && FENCING_ERRORS.has(reportedError.error));
   const reason = reportedError.error === undefined ? undefined : causes.find(isSameError);
   return reason === undefined
     ? reportedError
@@ -80,33 +96,53 @@ export async function runDiagnosis(
     .filter((cause) => !isGuess(cause) && !EVICTED_MEMBER_ERRORS.has(cause.error))
     .map((cause) => withReason(cause, [...causes, ...guesses]));
   const certainCauses = [...reportedErrors, ...observedCauses];
-  // An error or a record that cannot be decoded explains the symptom. Other faults may exist beside it.
+  // An error or a record that cannot be decoded explains the symptom. Other faults may exist beside
+  // it.
   const isUnexplained =
-    symptom === undefined ? certainCauses.length === 0 : reportedErrors.length === 0 && observedCauses.length === causes.length;
+    symptom === undefined
+      ? certainCauses.length === 0
+      : reportedErrors.length === 0 && observedCauses.length === causes.length;
   const [guess] = [...(isClientMissing ? errors : []), ...guesses].filter(isGuess);
-  const candidateCauses = [...certainCauses, ...(isUnexplained ? [guess ?? [], symptom ?? []].flat() : [])];
-  const skippedChecks = [...(errorHistory === undefined ? BROKER_BLIND_SPOTS : []), ...context.skippedChecks];
+  const candidateCauses = [
+    ...certainCauses,
+    ...(isUnexplained ? [guess ?? [], symptom ?? []].flat() : []),
+  ];
+  const skippedChecks = [
+    ...(errorHistory === undefined ? BROKER_BLIND_SPOTS : []),
+    ...context.skippedChecks,
+  ];
   const caveats = skippedChecks.length > 0 ? { unseen: skippedChecks } : {};
   const revisedCauses = (await errorHistory?.reviseCauses(candidateCauses)) ?? candidateCauses;
-  if (revisedCauses.length === 0 && healthyState !== undefined)
+  if (revisedCauses.length === 0 && healthyState !== undefined) {
     return buildExplanation([healthyState], caveats, healthyState.cause);
-  if (certainCauses.length > 0 || revisedCauses.some((cause) => !candidateCauses.includes(cause)))
+  }
+  if (certainCauses.length > 0 || revisedCauses.some((cause) => !candidateCauses.includes(cause))) {
     return buildExplanation(revisedCauses, caveats, summary);
+  }
   const completedChecks = [
     ...(errorHistory === undefined ? [] : ['the errors that this broker sent to clients']),
     ...context.completedChecks,
   ];
   const name = question.group ?? question.transactionalId ?? question.topic;
-  const reason = guess === undefined ? 'I cannot see the reason behind this.' : 'I cannot confirm this guess.';
-  const uncertaintyNote = symptom === undefined ? `I cannot see why a client of ${name} would fail.` : reason;
+  const reason =
+    guess === undefined ? 'I cannot see the reason behind this.' : 'I cannot confirm this guess.';
+  const uncertaintyNote =
+    symptom === undefined ? `I cannot see why a client of ${name} would fail.` : reason;
   return buildExplanation(
     revisedCauses,
-    { doubt: uncertaintyNote, checked: completedChecks, unseen: [...skippedChecks, CLIENT_BLIND_SPOT] },
+    {
+      doubt: uncertaintyNote,
+      checked: completedChecks,
+      unseen: [...skippedChecks, CLIENT_BLIND_SPOT],
+    },
     summary,
   );
 }
 
-function collectFindings({ group = '', transactionalId, topic }: Question, context: DiagnosisContext): Promise<Findings> {
+function collectFindings(
+  { group = '', transactionalId, topic }: Question,
+  context: DiagnosisContext,
+): Promise<Findings> {
   if (transactionalId !== undefined) return diagnoseTransaction(transactionalId, context);
   return topic === undefined ? diagnoseGroup(group, context) : diagnoseTopic(topic, context);
 }

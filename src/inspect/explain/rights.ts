@@ -1,10 +1,18 @@
 /**
- * Guesses denied rights from the ACLs. Kafka's protocol does not name the users of clients, but whoever may read a group also has
- * to read its topics. A Blumfeld broker remembers whom it has refused, and needs no guess.
+ * Guesses denied rights from the ACLs. Kafka's protocol does not name the users of clients, but
+ * whoever may read a group also has to read its topics. A Blumfeld broker remembers whom it has
+ * refused, and needs no guess.
  */
 import { listMatchingAcls } from '../../admin/acls.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
-import { type Acl, AclOperation, ALL_OPERATIONS, PatternType, PermissionType, ResourceType } from '../../wire/acl.ts';
+import {
+  type Acl,
+  AclOperation,
+  ALL_OPERATIONS,
+  PatternType,
+  PermissionType,
+  ResourceType,
+} from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { type Action, type Cause, formatNameList } from './cause.ts';
@@ -26,7 +34,8 @@ const VERB_BY_OPERATION: Readonly<Record<string, string>> = {
 };
 
 export const formatOperationVerb = (operation: string): string =>
-  VERB_BY_OPERATION[operation] ?? (operation.includes('_') ? `use ${operation} on` : operation.toLowerCase());
+  VERB_BY_OPERATION[operation] ??
+  (operation.includes('_') ? `use ${operation} on` : operation.toLowerCase());
 
 export const buildAllowAclAction = (
   principal: string,
@@ -49,29 +58,62 @@ export const buildAllowAclAction = (
   },
 });
 
-export function buildAllowAclCommand(principal: string, resourceKind: Resource, name: string, operation = 'READ'): string {
-  const words = operation.split('_').map((word) => `${word.slice(0, 1)}${word.slice(1).toLowerCase()}`);
-  const flags = ['--allow-principal', principal, '--operation', words.join(''), `--${resourceKind.replace(' ', '-')}`];
-  return formatShellCommand('kafka-acls', '--add', ...flags, ...(resourceKind === 'cluster' ? [] : [name]));
+export function buildAllowAclCommand(
+  principal: string,
+  resourceKind: Resource,
+  name: string,
+  operation = 'READ',
+): string {
+  const words = operation
+    .split('_')
+    .map((word) => `${word.slice(0, 1)}${word.slice(1).toLowerCase()}`);
+  const flags = [
+    '--allow-principal',
+    principal,
+    '--operation',
+    words.join(''),
+    `--${resourceKind.replace(' ', '-')}`,
+  ];
+  return formatShellCommand(
+    'kafka-acls',
+    '--add',
+    ...flags,
+    ...(resourceKind === 'cluster' ? [] : [name]),
+  );
 }
 
 const WILDCARD_PRINCIPAL = 'User:*';
 
-/** Returns undefined if the cluster has no authorizer, does not show its ACLs to this user, or needs no guess. */
-async function fetchAcls(resourceType: number, resourceName: string | undefined, context: DiagnosisContext) {
+/**
+ * Returns undefined if the cluster has no authorizer, does not show its ACLs to this user, or needs
+ * no guess.
+ */
+async function fetchAcls(
+  resourceType: number,
+  resourceName: string | undefined,
+  context: DiagnosisContext,
+) {
   if (context.brokerDiagnostics !== undefined) return undefined;
-  const filter = resourceName === undefined ? { resourceType } : { resourceType, resourceName, patternType: PatternType.MATCH };
+  const filter =
+    resourceName === undefined
+      ? { resourceType }
+      : { resourceType, resourceName, patternType: PatternType.MATCH };
   return context.runCheck('ACLs', async () => {
     try {
       return await listMatchingAcls(filter, context.kafka);
     } catch (error) {
-      if (error instanceof Refusal && error.error?.errorCode === ErrorCode.SECURITY_DISABLED) return undefined;
+      if (error instanceof Refusal && error.error?.errorCode === ErrorCode.SECURITY_DISABLED) {
+        return undefined;
+      }
       throw error;
     }
   });
 }
 
-function findAllowedPrincipals(acls: readonly Acl[], requiredOperation: number): ReadonlySet<string> {
+function findAllowedPrincipals(
+  acls: readonly Acl[],
+  requiredOperation: number,
+): ReadonlySet<string> {
   const listPrincipals = (permission: number): readonly string[] =>
     acls
       .filter(
@@ -83,11 +125,14 @@ function findAllowedPrincipals(acls: readonly Acl[], requiredOperation: number):
   return new Set(
     deniedPrincipals.includes(WILDCARD_PRINCIPAL)
       ? []
-      : listPrincipals(PermissionType.ALLOW).filter((principal) => !deniedPrincipals.includes(principal)),
+      : listPrincipals(PermissionType.ALLOW).filter(
+          (principal) => !deniedPrincipals.includes(principal),
+        ),
   );
 }
 
-const ACL_EXEMPTIONS_NOTE = 'Only super users are exempt, and resources without any ACL if allow.everyone.if.no.acl.found is set';
+const ACL_EXEMPTIONS_NOTE =
+  'Only super users are exempt, and resources without any ACL if allow.everyone.if.no.acl.found is set';
 
 /** `hasNoMembers`: whether the group has no members. */
 export async function guessMissingReadAcls(
@@ -108,7 +153,10 @@ export async function guessMissingReadAcls(
     const allGroupAcls = (await fetchAcls(ResourceType.GROUP, undefined, context)) ?? [];
     if (allGroupAcls.length + allTopicAcls.length === 0) return [];
     const [suggestedPrincipal = 'User:NAME'] = topicReaders.size === 1 ? topicReaders : [];
-    const topicReadersNote = topicReaders.size === 0 ? '' : `, although ${formatNameList([...topicReaders])} may read topics`;
+    const topicReadersNote =
+      topicReaders.size === 0
+        ? ''
+        : `, although ${formatNameList([...topicReaders])} may read topics`;
     return [
       {
         basis: 'guess',
@@ -121,7 +169,10 @@ export async function guessMissingReadAcls(
   const [firstPrincipal] = groupReaders;
   if (firstPrincipal === undefined || groupReaders.has(WILDCARD_PRINCIPAL)) return [];
   const cause = `${formatNameList([...groupReaders])} may read the group ${groupId}`;
-  if (topics.length === 0 && ![WILDCARD_PRINCIPAL, ...groupReaders].some((principal) => topicReaders.has(principal))) {
+  if (
+    topics.length === 0 &&
+    ![WILDCARD_PRINCIPAL, ...groupReaders].some((principal) => topicReaders.has(principal))
+  ) {
     const evidence = `No ACL allows them READ on a topic. ${ACL_EXEMPTIONS_NOTE}`;
     return [
       {
@@ -136,8 +187,12 @@ export async function guessMissingReadAcls(
   for (const topic of topics) {
     const acls = (await fetchAcls(ResourceType.TOPIC, topic, context)) ?? [];
     const allowedPrincipals = findAllowedPrincipals(acls, AclOperation.READ);
-    if (acls.length === 0 || [WILDCARD_PRINCIPAL, ...groupReaders].some((principal) => allowedPrincipals.has(principal)))
+    if (
+      acls.length === 0 ||
+      [WILDCARD_PRINCIPAL, ...groupReaders].some((principal) => allowedPrincipals.has(principal))
+    ) {
       continue;
+    }
     causes.push({
       basis: 'guess',
       cause: `${cause}, but not its topic ${topic}`,
@@ -149,7 +204,10 @@ export async function guessMissingReadAcls(
   return causes;
 }
 
-const WRITABLE_RESOURCE_TYPES = { topic: ResourceType.TOPIC, 'transactional-id': ResourceType.TRANSACTIONAL_ID };
+const WRITABLE_RESOURCE_TYPES = {
+  topic: ResourceType.TOPIC,
+  'transactional-id': ResourceType.TRANSACTIONAL_ID,
+};
 
 export async function guessMissingWriteAcls(
   resourceKind: keyof typeof WRITABLE_RESOURCE_TYPES,
@@ -158,7 +216,8 @@ export async function guessMissingWriteAcls(
 ): Promise<readonly Cause[]> {
   const acls = await fetchAcls(WRITABLE_RESOURCE_TYPES[resourceKind], name, context);
   if (acls === undefined || findAllowedPrincipals(acls, AclOperation.WRITE).size > 0) return [];
-  const relatedAcls = acls.length > 0 ? acls : ((await fetchAcls(ResourceType.TOPIC, undefined, context)) ?? []);
+  const relatedAcls =
+    acls.length > 0 ? acls : ((await fetchAcls(ResourceType.TOPIC, undefined, context)) ?? []);
   const users = [...new Set(relatedAcls.map(({ principal }) => principal))];
   const [firstPrincipal] = users;
   if (firstPrincipal === undefined) return [];
@@ -168,7 +227,12 @@ export async function guessMissingWriteAcls(
       basis: 'guess',
       cause: `The producer may lack the ACL WRITE on the ${resourceKind.replace('-', ' ')} ${name}`,
       evidence: `No ACL allows WRITE on it, also not to ${formatNameList(users)}, for whom there are other ACLs. ${ACL_EXEMPTIONS_NOTE}`,
-      remedy: buildAllowAclCommand(principal, resourceKind === 'topic' ? resourceKind : 'transactional id', name, 'WRITE'),
+      remedy: buildAllowAclCommand(
+        principal,
+        resourceKind === 'topic' ? resourceKind : 'transactional id',
+        name,
+        'WRITE',
+      ),
     },
   ];
 }

@@ -8,14 +8,24 @@ import { ClockTimeSlicer } from '../../world/slices.ts';
 
 /** Records are read in this number of partitions at most. */
 export const MAX_SAMPLED_PARTITIONS = 10;
-/** The compressed records of one response may expand to gigabytes, so only the first ones are kept. */
+/**
+ * The compressed records of one response may expand to gigabytes, so only the first ones are kept.
+ */
 const MAX_RECORDS = 10_000;
 const MAX_BYTES = 1024 * 1024;
 
 /** Omits partitions whose leader does not respond. */
-export async function openReadablePartitions(topic: string, indexes: readonly number[] | undefined, kafka: Kafka) {
-  return (await openRemotePartitions(kafka, topic, indexes, { signal: new AbortController().signal, rate: kafka.readRate }))
-    .partitions;
+export async function openReadablePartitions(
+  topic: string,
+  indexes: readonly number[] | undefined,
+  kafka: Kafka,
+) {
+  return (
+    await openRemotePartitions(kafka, topic, indexes, {
+      signal: new AbortController().signal,
+      rate: kafka.readRate,
+    })
+  ).partitions;
 }
 
 /** Includes the records of open and aborted transactions. */
@@ -62,22 +72,37 @@ export async function readRecordWindow(
   kafka: Kafka,
 ): Promise<RecordWindow> {
   const records: RecordEntry[] = [];
-  for (const readablePartition of await openReadablePartitions(topic, [partition], kafka))
+  for (const readablePartition of await openReadablePartitions(topic, [partition], kafka)) {
     records.push(
       ...(await readSample(readablePartition, nextOffset - LOOKBACK_OFFSETS, nextOffset, kafka)),
       ...(await readSample(readablePartition, nextOffset, Infinity, kafka)),
     );
-  return { topic, partition, next: nextOffset, found: records.filter(({ transaction }) => transaction !== 'aborted') };
+  }
+  return {
+    topic,
+    partition,
+    next: nextOffset,
+    found: records.filter(({ transaction }) => transaction !== 'aborted'),
+  };
 }
 
 /** Returns the last records of the first partitions that have any. */
-export async function readLatestRecords(partitions: readonly ReadablePartition[], kafka: Kafka): Promise<readonly RecordEntry[]> {
+export async function readLatestRecords(
+  partitions: readonly ReadablePartition[],
+  kafka: Kafka,
+): Promise<readonly RecordEntry[]> {
   const records: RecordEntry[] = [];
   for (const readablePartition of partitions
     .filter(({ log }) => log.highWatermark > log.logStartOffset)
-    .slice(0, MAX_SAMPLED_PARTITIONS))
+    .slice(0, MAX_SAMPLED_PARTITIONS)) {
     records.push(
-      ...(await readSample(readablePartition, readablePartition.log.highWatermark - LOOKBACK_OFFSETS, Infinity, kafka)),
+      ...(await readSample(
+        readablePartition,
+        readablePartition.log.highWatermark - LOOKBACK_OFFSETS,
+        Infinity,
+        kafka,
+      )),
     );
+  }
   return records;
 }

@@ -1,4 +1,7 @@
-/** Finds records that the consumers of a group cannot decode, because the schema registry does not know their schemas. */
+/**
+ * Finds records that the consumers of a group cannot decode, because the schema registry does not
+ * know their schemas.
+ */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopics } from '../../client/metadata.ts';
@@ -15,9 +18,16 @@ export async function explainUndecodableRecords(
   kafka: Kafka,
 ): Promise<readonly Cause[]> {
   const windowsWithSchemas = recordWindows.filter(({ found }) =>
-    found.some(({ record }) => findRecordSchemaId(record, 'key') ?? findRecordSchemaId(record, 'value')),
+    found.some(
+      ({ record }) => findRecordSchemaId(record, 'key') ?? findRecordSchemaId(record, 'value'),
+    ),
   );
-  if (windowsWithSchemas.length === 0 || !(await fetchTopics(kafka)).some(({ name }) => name === SCHEMAS_TOPIC)) return [];
+  if (
+    windowsWithSchemas.length === 0 ||
+    !(await fetchTopics(kafka)).some(({ name }) => name === SCHEMAS_TOPIC)
+  ) {
+    return [];
+  }
   const { RegistrySchemas } = await import('../../registry/records/registry-schemas.ts');
   const schemas = new RegistrySchemas(kafka);
   await schemas.catchUp();
@@ -45,7 +55,9 @@ export async function explainUndecodableRecords(
   return [];
 }
 
-/** Keys are often binary numbers, and some values are. Their bytes can look like the id of a schema. */
+/**
+ * Keys are often binary numbers, and some values are. Their bytes can look like the id of a schema.
+ */
 const LONG_BYTES = 8;
 
 interface UndecodableRecord {
@@ -54,7 +66,10 @@ interface UndecodableRecord {
   readonly evidence: string;
 }
 
-/** Returns the first record from `next` on that consumers cannot decode, if other records show that they use schemas. */
+/**
+ * Returns the first record from `next` on that consumers cannot decode, if other records show that
+ * they use schemas.
+ */
 function findUndecodableRecord(
   records: readonly KafkaRecord[],
   nextOffset: number,
@@ -66,12 +81,19 @@ function findUndecodableRecord(
     .map((record) => {
       const id = findRecordSchemaId(record, part)?.id;
       const isKnown = id !== undefined && isRegistered(id);
-      return { offset: record.offset, id, isKnown, mayBeNumber: part === 'key' || record[part]?.length === LONG_BYTES };
+      return {
+        offset: record.offset,
+        id,
+        isKnown,
+        mayBeNumber: part === 'key' || record[part]?.length === LONG_BYTES,
+      };
     });
   const registeredCount = candidates.filter(({ isKnown }) => isKnown).length;
   const undecodableRecord = candidates.find(
     ({ offset, id, isKnown, mayBeNumber }) =>
-      offset >= nextOffset && !isKnown && (registeredCount > 0 || (id !== undefined && !mayBeNumber)),
+      offset >= nextOffset &&
+      !isKnown &&
+      (registeredCount > 0 || (id !== undefined && !mayBeNumber)),
   );
   if (undecodableRecord === undefined) return undefined;
   const { offset, id } = undecodableRecord;

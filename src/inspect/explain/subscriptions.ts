@@ -1,4 +1,7 @@
-/** Finds the topics that a group wants to read, also after its members have gone, and those of them that do not exist. */
+/**
+ * Finds the topics that a group wants to read, also after its members have gone, and those of them
+ * that do not exist.
+ */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopics } from '../../client/metadata.ts';
@@ -8,7 +11,10 @@ import type { DiagnosisContext } from './inquiry.ts';
 import { listSubscribedTopics } from './membership.ts';
 import { explainMissingTopic } from './topic.ts';
 
-/** Of the `formerMembers` members only the last one counts, because a user may have corrected the subscription of the others. */
+/**
+ * Of the `formerMembers` members only the last one counts, because a user may have corrected the
+ * subscription of the others.
+ */
 export async function findSubscribedTopics(
   group: GroupDescription | undefined,
   formerMembers: readonly MembershipPeriod[],
@@ -24,7 +30,10 @@ export async function findSubscribedTopics(
   return groups[0]?.topology?.subtopologies?.flatMap(({ sourceTopics }) => sourceTopics) ?? [];
 }
 
-/** Kafka Streams creates these topics itself, once all source topics exist. With the classic protocol, only the name shows it. */
+/**
+ * Kafka Streams creates these topics itself, once all source topics exist. With the classic
+ * protocol, only the name shows it.
+ */
 export const isStreamsInternalTopic = (groupId: string, topic: string): boolean =>
   topic.startsWith(`${groupId}-`) &&
   /-(?:repartition|changelog|subscription-(?:registration|response)(?:-\d+)?-topic)$/i.test(topic);
@@ -36,7 +45,9 @@ export async function explainMissingTopics(
 ): Promise<readonly Cause[]> {
   if (subscribedTopics.length === 0) return [];
   const topics = await fetchTopics(context.kafka);
-  const missingNames = subscribedTopics.filter((name) => !topics.some((topic) => topic.name === name));
+  const missingNames = subscribedTopics.filter(
+    (name) => !topics.some((topic) => topic.name === name),
+  );
   const causes = missingNames.flatMap(
     (name) =>
       context.brokerDiagnostics?.explainDeletedTopic(name) ??

@@ -12,33 +12,43 @@ const MIN_PLAUSIBLE_TIMESTAMP_MS = 1e10;
 const MIN_RECORDS_FOR_SKEW = 100;
 const SKEW_THRESHOLD_RATIO = 0.9;
 
-export function explainAbortedRecords(topic: string, latestRecords: readonly RecordEntry[]): readonly Cause[] {
+export function explainAbortedRecords(
+  topic: string,
+  latestRecords: readonly RecordEntry[],
+): readonly Cause[] {
   const isAborted = (entry: RecordEntry | undefined): boolean => entry?.transaction === 'aborted';
   const abortedCount = latestRecords.filter(isAborted).length;
-  const lastRecordPerPartition = [...groupBy(latestRecords, ({ partition }) => partition).values()].map((records) =>
-    records.at(-1),
-  );
+  const lastRecordPerPartition = [
+    ...groupBy(latestRecords, ({ partition }) => partition).values(),
+  ].map((records) => records.at(-1));
   if (!lastRecordPerPartition.some(isAborted) || abortedCount < latestRecords.length / 2) return [];
   return [
     {
       basis: 'seen',
       cause: `The latest records of ${topic} belong to aborted transactions`,
       evidence: `${abortedCount} of the last ${formatCountWithNoun(latestRecords.length, 'record')} were aborted. Consumers with isolation.level=read_committed skip them, and others get them`,
-      remedy: 'Explain the transactional id of the producer: it aborts, exceeds transaction.timeout.ms, or ends without a commit',
+      remedy:
+        'Explain the transactional id of the producer: it aborts, exceeds transaction.timeout.ms, or ends without a commit',
     },
   ];
 }
 
-export function guessWrongTimestamps(name: string, latestRecords: readonly RecordEntry[], nowMs: number): readonly Cause[] {
+export function guessWrongTimestamps(
+  name: string,
+  latestRecords: readonly RecordEntry[],
+  nowMs: number,
+): readonly Cause[] {
   const recordTimestamps = latestRecords.map(({ record }) => record.timestamp);
   const wrongTimestamps = recordTimestamps.filter(
-    (timestamp) => timestamp > nowMs + HOUR_MS || (timestamp >= 0 && timestamp < MIN_PLAUSIBLE_TIMESTAMP_MS),
+    (timestamp) =>
+      timestamp > nowMs + HOUR_MS || (timestamp >= 0 && timestamp < MIN_PLAUSIBLE_TIMESTAMP_MS),
   );
   return wrongTimestamps.slice(0, 1).map((timestamp) => ({
     basis: 'guess',
     cause: `Retention may delete the records of ${name} too ${timestamp > nowMs ? 'late' : 'early'}, because their timestamps are wrong`,
     evidence: `A record has the timestamp ${timestamp}, and it is now ${nowMs}`,
-    remedy: 'Let the producer set the current time in milliseconds, or set message.timestamp.type=LogAppendTime',
+    remedy:
+      'Let the producer set the current time in milliseconds, or set message.timestamp.type=LogAppendTime',
   }));
 }
 
@@ -48,13 +58,26 @@ export function guessPartitionSkew(
   partitions: readonly ReadablePartition[],
   latestRecords: readonly RecordEntry[],
 ): readonly Cause[] {
-  const sizes = partitions.map(({ index, log }) => ({ index, size: log.highWatermark - log.logStartOffset }));
+  const sizes = partitions.map(({ index, log }) => ({
+    index,
+    size: log.highWatermark - log.logStartOffset,
+  }));
   const total = sizes.reduce((sum, { size }) => sum + size, 0);
   const hotPartition = sizes.find(({ size }) => size >= total * SKEW_THRESHOLD_RATIO);
   const keys = new Set(
-    latestRecords.flatMap(({ partition, record }) => (partition === hotPartition?.index && record.key?.toString('hex')) || []),
+    latestRecords.flatMap(
+      ({ partition, record }) =>
+        (partition === hotPartition?.index && record.key?.toString('hex')) || [],
+    ),
   );
-  if (sizes.length < 2 || total < MIN_RECORDS_FOR_SKEW || hotPartition === undefined || keys.size === 0) return [];
+  if (
+    sizes.length < 2 ||
+    total < MIN_RECORDS_FOR_SKEW ||
+    hotPartition === undefined ||
+    keys.size === 0
+  ) {
+    return [];
+  }
   return [
     {
       basis: 'guess',
@@ -65,11 +88,21 @@ export function guessPartitionSkew(
   ];
 }
 
-export function guessDuplicateBatches(name: string, latestRecords: readonly RecordEntry[]): readonly Cause[] {
-  const nonIdempotentRecords = latestRecords.filter(({ batch }) => batch.producerId < 0 && batch.timestampType === 'CreateTime');
-  const recordsByBatchCrc = groupBy(nonIdempotentRecords, ({ partition, batch }) => `${partition} ${batch.crc}`);
+export function guessDuplicateBatches(
+  name: string,
+  latestRecords: readonly RecordEntry[],
+): readonly Cause[] {
+  const nonIdempotentRecords = latestRecords.filter(
+    ({ batch }) => batch.producerId < 0 && batch.timestampType === 'CreateTime',
+  );
+  const recordsByBatchCrc = groupBy(
+    nonIdempotentRecords,
+    ({ partition, batch }) => `${partition} ${batch.crc}`,
+  );
   const duplicatedRecords =
-    [...recordsByBatchCrc.values()].find((records) => new Set(records.map(({ batch }) => batch.baseOffset)).size > 1) ?? [];
+    [...recordsByBatchCrc.values()].find(
+      (records) => new Set(records.map(({ batch }) => batch.baseOffset)).size > 1,
+    ) ?? [];
   return duplicatedRecords.slice(-1).map(({ batch, partition }) => ({
     basis: 'guess',
     cause: `A producer without idempotence has probably written a batch to ${name} twice, after a timeout`,

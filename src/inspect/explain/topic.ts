@@ -18,22 +18,39 @@ import {
 import type { Findings, DiagnosisContext } from './inquiry.ts';
 import { guessMissingWriteAcls } from './rights.ts';
 import { readLatestRecords, openReadablePartitions } from './samples.ts';
-import { explainAbortedRecords, guessDuplicateBatches, guessPartitionSkew, guessWrongTimestamps } from './topic-guesses.ts';
+import {
+  explainAbortedRecords,
+  guessDuplicateBatches,
+  guessPartitionSkew,
+  guessWrongTimestamps,
+} from './topic-guesses.ts';
 import { explainOpenTransactions } from './transaction.ts';
 
 type TopicListing = Pick<Topic, 'name' | 'isInternal'>;
 
 /** The topics of a group are examined up to this number. */
 const MAX_TOPICS = 10;
-/** The configs because of which a topic refuses or deletes records. */
-const LIMITING_CONFIGS = ['cleanup.policy', 'retention.ms', 'max.message.bytes', 'min.insync.replicas'];
 
-/** Returns the names of the other topics that users have created. The most similar name comes first. */
+/** The configs because of which a topic refuses or deletes records. */
+const LIMITING_CONFIGS = [
+  'cleanup.policy',
+  'retention.ms',
+  'max.message.bytes',
+  'min.insync.replicas',
+];
+
+/**
+ * Returns the names of the other topics that users have created. The most similar name comes first.
+ */
 function listOtherTopicNames(topic: string, topics: readonly TopicListing[]): readonly string[] {
-  const userTopics = topics.filter(({ isInternal, name }) => !isInternal && !name.startsWith('__') && name !== topic);
+  const userTopics = topics.filter(
+    ({ isInternal, name }) => !isInternal && !name.startsWith('__') && name !== topic,
+  );
   const topicNames = userTopics.map(({ name }) => name);
   const closestName = findClosestName(topic, topicNames);
-  return closestName === undefined ? topicNames : [closestName, ...topicNames.filter((name) => name !== closestName)];
+  return closestName === undefined
+    ? topicNames
+    : [closestName, ...topicNames.filter((name) => name !== closestName)];
 }
 
 export function explainMissingTopic(topic: string, topics: readonly TopicListing[]): Cause {
@@ -41,8 +58,12 @@ export function explainMissingTopic(topic: string, topics: readonly TopicListing
   return {
     basis: 'seen',
     cause: SYMPTOMS.missingTopic(topic),
-    evidence: otherNames.length === 0 ? 'The broker has no topics' : `There are ${formatNameList(otherNames)}`,
-    remedy: 'Create it, or correct its name in the client. With auto.create.topics.enable a producer creates it',
+    evidence:
+      otherNames.length === 0
+        ? 'The broker has no topics'
+        : `There are ${formatNameList(otherNames)}`,
+    remedy:
+      'Create it, or correct its name in the client. With auto.create.topics.enable a producer creates it',
     action: {
       label: `Create ${topic}`,
       effect: `Creates the topic ${topic} with the broker's defaults.`,
@@ -54,31 +75,54 @@ export function explainMissingTopic(topic: string, topics: readonly TopicListing
 }
 
 /** Adds the reason why producers do not create the topic. */
-async function explainUncreatedTopic(name: string, topics: readonly TopicListing[], context: DiagnosisContext): Promise<Cause> {
+async function explainUncreatedTopic(
+  name: string,
+  topics: readonly TopicListing[],
+  context: DiagnosisContext,
+): Promise<Cause> {
   const deletionCause = context.brokerDiagnostics?.explainDeletedTopic(name);
   if (deletionCause !== undefined) return deletionCause;
   const cause = explainMissingTopic(name, topics);
   const nameError = findTopicNameError(name);
   if (nameError !== null) {
     const evidence = `Its name is not valid: ${nameError.replace(/\.$/, '')}`;
-    return { basis: 'seen', cause: cause.cause, evidence, remedy: 'Correct the name in the client' };
+    return {
+      basis: 'seen',
+      cause: cause.cause,
+      evidence,
+      remedy: 'Correct the name in the client',
+    };
   }
-  const response = await context.kafka.sendToAnyBroker('metadata', { topics: [{ name }], allowAutoTopicCreation: false });
+  const response = await context.kafka.sendToAnyBroker('metadata', {
+    topics: [{ name }],
+    allowAutoTopicCreation: false,
+  });
   // The list of all topics omits those that this user may not see.
   const { errorCode } = response.topics[0] ?? {};
-  if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) throwOnErrorCode(`topic ${name}`, 'cannot be described', errorCode);
+  if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+    throwOnErrorCode(`topic ${name}`, 'cannot be described', errorCode);
+  }
   const configs = await fetchBrokerConfigs(context);
   const remedy = 'Create it, or correct its name in the client';
-  if (configs.get('auto.create.topics.enable') === 'false')
-    return { ...cause, evidence: `${cause.evidence}. Clients do not create it, because auto.create.topics.enable=false`, remedy };
-  const maxReplicas = Math.max(response.brokers.length, context.brokerDiagnostics?.imitatedBrokerCount ?? 0);
+  if (configs.get('auto.create.topics.enable') === 'false') {
+    return {
+      ...cause,
+      evidence: `${cause.evidence}. Clients do not create it, because auto.create.topics.enable=false`,
+      remedy,
+    };
+  }
+  const maxReplicas = Math.max(
+    response.brokers.length,
+    context.brokerDiagnostics?.imitatedBrokerCount ?? 0,
+  );
   if (Number(configs.get('default.replication.factor') ?? 0) <= maxReplicas) return cause;
   return {
     basis: 'seen',
     error: 'UNKNOWN_TOPIC_OR_PARTITION',
     cause: `${cause.cause}, and clients cannot create it, because ${formatSetting(configs, 'default.replication.factor')} is above the number of brokers`,
     evidence: `The cluster has ${formatCountWithNoun(response.brokers.length, 'broker')}`,
-    remedy: 'Create the topic with fewer replicas, lower default.replication.factor, or start more brokers',
+    remedy:
+      'Create the topic with fewer replicas, lower default.replication.factor, or start more brokers',
   };
 }
 
@@ -88,20 +132,32 @@ export async function diagnoseTopic(name: string, context: DiagnosisContext): Pr
   const topic = topics.find((candidate) => candidate.name === name);
   if (topic === undefined) return { causes: [await explainUncreatedTopic(name, topics, context)] };
   const configs = await fetchTopicConfigs(name, context);
-  const topicPartitions = topic.partitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex }));
+  const topicPartitions = topic.partitions.map(({ partitionIndex }) => ({
+    topic: name,
+    partition: partitionIndex,
+  }));
   const unavailabilityCauses = await explainUnavailablePartitions(topic, configs, context);
-  const transactionCauses = await explainOpenTransactions(await findBlockedPartitions(topicPartitions, kafka), kafka);
+  const transactionCauses = await explainOpenTransactions(
+    await findBlockedPartitions(topicPartitions, kafka),
+    kafka,
+  );
   const partitions = await openReadablePartitions(name, undefined, kafka);
-  const records = partitions.reduce((sum, { log }) => sum + log.highWatermark - log.logStartOffset, 0);
+  const records = partitions.reduce(
+    (sum, { log }) => sum + log.highWatermark - log.logStartOffset,
+    0,
+  );
   context.completedChecks.add(
     `the leaders, in-sync replicas and open transactions of ${formatCountWithNoun(topicPartitions.length, 'partition')}, with ${formatCountWithNoun(records, 'offset')}`,
   );
   context.skippedChecks.add('the consumers of the topic: explain their group');
-  const latestRecords = (await context.runCheck('the latest records', () => readLatestRecords(partitions, kafka))) ?? [];
-  if (configs.size > 0)
+  const latestRecords =
+    (await context.runCheck('the latest records', () => readLatestRecords(partitions, kafka))) ??
+    [];
+  if (configs.size > 0) {
     context.completedChecks.add(
       `its limits: ${LIMITING_CONFIGS.map((configName) => formatSetting(configs, configName)).join(', ')}`,
     );
+  }
   const symptom = explainEmptyTopic(name, partitions, topics, configs, context);
   return {
     causes: [
@@ -121,7 +177,9 @@ export async function diagnoseTopic(name: string, context: DiagnosisContext): Pr
   };
 }
 
-/** Examines the existing topics that a group reads. If it `isIdle`, their records may be the reason. */
+/**
+ * Examines the existing topics that a group reads. If it `isIdle`, their records may be the reason.
+ */
 export async function findCausesInTopics(
   names: readonly string[],
   isIdle: boolean,
@@ -130,14 +188,21 @@ export async function findCausesInTopics(
   const topics = await fetchTopics(context.kafka);
   const existingTopics = topics.filter(({ name }) => names.includes(name));
   const causes: Cause[] = [];
-  for (const topic of existingTopics) causes.push(...(await explainUnavailablePartitions(topic, new Map(), context)));
+  for (const topic of existingTopics) {
+    causes.push(...(await explainUnavailablePartitions(topic, new Map(), context)));
+  }
   for (const { name } of isIdle ? existingTopics.slice(0, MAX_TOPICS) : []) {
     const partitions = await openReadablePartitions(name, undefined, context.kafka);
     const latestRecords =
-      (await context.runCheck('the latest records', () => readLatestRecords(partitions, context.kafka))) ?? [];
+      (await context.runCheck('the latest records', () =>
+        readLatestRecords(partitions, context.kafka),
+      )) ?? [];
     causes.push(...explainAbortedRecords(name, latestRecords));
     // An empty topic is a fault only if its name seems to be misspelt.
-    const emptyTopicCause = names.length === 1 ? explainEmptyTopic(name, partitions, topics, new Map(), context) : undefined;
+    const emptyTopicCause =
+      names.length === 1
+        ? explainEmptyTopic(name, partitions, topics, new Map(), context)
+        : undefined;
     if (emptyTopicCause?.possibilities !== undefined) causes.push(emptyTopicCause);
   }
   return causes;
@@ -151,27 +216,40 @@ function explainEmptyTopic(
   configs: ConfigValues,
   { brokerDiagnostics, resetHistory }: DiagnosisContext,
 ): Cause | undefined {
-  if (partitions.length === 0 || partitions.some(({ log }) => log.logStartOffset < log.highWatermark)) return undefined;
+  if (
+    partitions.length === 0 ||
+    partitions.some(({ log }) => log.logStartOffset < log.highWatermark)
+  ) {
+    return undefined;
+  }
   const writtenOffsetCount = partitions.reduce((sum, { log }) => sum + log.highWatermark, 0);
-  if (writtenOffsetCount > resetHistory.getClearedOffsetSum(name))
+  if (writtenOffsetCount > resetHistory.getClearedOffsetSum(name)) {
     return {
       basis: 'seen',
       cause: `All records of ${name} are deleted`,
       evidence: `Each partition now starts at its end offset, after ${formatCountWithNoun(writtenOffsetCount, 'offset')} in total`,
       remedy: `Raise ${formatSetting(configs, 'retention.ms')} or ${formatSetting(configs, 'retention.bytes')} of the topic, and check that the producer's timestamps are current and in milliseconds`,
     };
-  // A name that only begins like this one, such as that of its dead-letter topic, is no misspelling.
+  }
+  // A name that only begins like this one, such as that of its dead-letter topic, is no
+  // misspelling.
   const otherNames = listOtherTopicNames(name, topics).filter(
     (otherName) => !otherName.startsWith(`${name}-`) && !otherName.startsWith(`${name}.`),
   );
-  const similarName = brokerDiagnostics?.existedBeforeReset(name) === true ? undefined : findClosestName(name, otherNames);
+  const similarName =
+    brokerDiagnostics?.existedBeforeReset(name) === true
+      ? undefined
+      : findClosestName(name, otherNames);
   const misspellingGuess = `A client has misspelt ${similarName} as ${name}, and has created this topic automatically`;
   return {
     basis: 'seen',
     cause: SYMPTOMS.emptyTopic(name),
     evidence:
-      writtenOffsetCount === 0 ? 'No record was ever written to it' : 'No record was written to it since the broker was cleared',
+      writtenOffsetCount === 0
+        ? 'No record was ever written to it'
+        : 'No record was written to it since the broker was cleared',
     ...(similarName !== undefined && { possibilities: [misspellingGuess] }),
-    remedy: 'Make the producer wait for the result of each send or call flush(), and log its errors',
+    remedy:
+      'Make the producer wait for the result of each send or call flush(), and log its errors',
   };
 }

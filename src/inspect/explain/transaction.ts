@@ -1,4 +1,7 @@
-/** Explains transactions: open ones that block read_committed consumers, and those that never begin or are aborted. */
+/**
+ * Explains transactions: open ones that block read_committed consumers, and those that never begin
+ * or are aborted.
+ */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
@@ -12,7 +15,12 @@ import {
 } from '../../admin/transactions.ts';
 import { type Action, type Cause, formatSeconds, formatNameList, formatTimes } from './cause.ts';
 import { fetchBrokerConfigs, checkCoordinator, formatSetting } from './cluster.ts';
-import { readTransactionChanges, getRecentWindowStartMs, type TransactionChange, TransactionStatus } from './history.ts';
+import {
+  readTransactionChanges,
+  getRecentWindowStartMs,
+  type TransactionChange,
+  TransactionStatus,
+} from './history.ts';
 import type { Findings, DiagnosisContext } from './inquiry.ts';
 import { guessMissingWriteAcls } from './rights.ts';
 
@@ -36,13 +44,20 @@ async function explainOpenTransaction(
   kafka: Kafka,
 ): Promise<Cause> {
   const startOffsetTexts = blockedPartitions.map((partition) =>
-    blockedPartitions.length === 1 ? `${partition.stableOffset}` : `${partition.stableOffset} of ${toPartitionKey(partition)}`,
+    blockedPartitions.length === 1
+      ? `${partition.stableOffset}`
+      : `${partition.stableOffset} of ${toPartitionKey(partition)}`,
   );
   const producerLabel =
-    transaction === undefined ? `Producer ${producerId ?? ''}`.trim() : `Transactional id ${transaction.transactionalId}`;
+    transaction === undefined
+      ? `Producer ${producerId ?? ''}`.trim()
+      : `Transactional id ${transaction.transactionalId}`;
   const openDurationText =
-    transaction && `, open for ${formatSeconds(kafka.clock.now() - Number(transaction.transactionStartTimeMs))}`;
-  const timeoutNote = transaction && `; the broker aborts it after transaction.timeout.ms=${transaction.transactionTimeoutMs}`;
+    transaction &&
+    `, open for ${formatSeconds(kafka.clock.now() - Number(transaction.transactionStartTimeMs))}`;
+  const timeoutNote =
+    transaction &&
+    `; the broker aborts it after transaction.timeout.ms=${transaction.transactionTimeoutMs}`;
   return {
     basis: 'seen',
     cause: `An open transaction holds back ${formatNameList(blockedPartitions.map(toPartitionKey))}`,
@@ -60,11 +75,19 @@ async function explainOpenTransaction(
 type TransactionDescription = NonNullable<OpenTransaction['transaction']>;
 
 /** Returns all partitions that the transaction has written to. */
-const listTransactionPartitions = ({ topics }: Pick<TransactionDescription, 'topics'>): readonly TopicPartition[] =>
+const listTransactionPartitions = ({
+  topics,
+}: Pick<TransactionDescription, 'topics'>): readonly TopicPartition[] =>
   topics.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 
-/** `blockedPartitions` has all partitions of the transaction. Other producers may have written some of the records there. */
-const buildAbortAction = (transactionalId: string, blockedPartitions: readonly BlockedPartition[]): Action => ({
+/**
+ * `blockedPartitions` has all partitions of the transaction. Other producers may have written some
+ * of the records there.
+ */
+const buildAbortAction = (
+  transactionalId: string,
+  blockedPartitions: readonly BlockedPartition[],
+): Action => ({
   label: 'Abort the transaction',
   effect:
     `Discards the records of this transaction, at most ${countBlockedOffsets(blockedPartitions)}. ` +
@@ -79,7 +102,10 @@ const OUTCOME_TEXT_BY_STATE: Readonly<Record<string, string>> = {
   CompleteAbort: 'its last one was aborted',
 };
 
-export async function diagnoseTransaction(transactionalId: string, context: DiagnosisContext): Promise<Findings> {
+export async function diagnoseTransaction(
+  transactionalId: string,
+  context: DiagnosisContext,
+): Promise<Findings> {
   const { kafka } = context;
   const coordinator = await checkCoordinator('transaction', transactionalId, context);
   if (coordinator.causes.length > 0) return { causes: coordinator.causes };
@@ -87,14 +113,28 @@ export async function diagnoseTransaction(transactionalId: string, context: Diag
   context.completedChecks.add('the state of the transactional id');
   if (transaction === undefined) {
     const guesses = await guessMissingWriteAcls('transactional-id', transactionalId, context);
-    return { causes: [], symptom: await explainUnknownTransactionalId(transactionalId, context), guesses, isClientMissing: true };
+    return {
+      causes: [],
+      symptom: await explainUnknownTransactionalId(transactionalId, context),
+      guesses,
+      isClientMissing: true,
+    };
   }
   const fromMs = getRecentWindowStartMs(context);
-  const changes = (await readTransactionChanges(transactionalId, coordinator.partition, context)).filter(
-    ({ timeMs }) => timeMs >= fromMs,
-  );
-  const findings = { causes: explainTimeouts(transactionalId, changes), guesses: guessProducerFencing(transactionalId, changes) };
-  const { transactionState: state, producerId, producerEpoch, transactionTimeoutMs, transactionStartTimeMs } = transaction;
+  const changes = (
+    await readTransactionChanges(transactionalId, coordinator.partition, context)
+  ).filter(({ timeMs }) => timeMs >= fromMs);
+  const findings = {
+    causes: explainTimeouts(transactionalId, changes),
+    guesses: guessProducerFencing(transactionalId, changes),
+  };
+  const {
+    transactionState: state,
+    producerId,
+    producerEpoch,
+    transactionTimeoutMs,
+    transactionStartTimeMs,
+  } = transaction;
   const stateText = `Its state is ${state}, with producer id ${producerId} and epoch ${producerEpoch}`;
   if (!isTransactionOpen(transaction)) {
     const lastOutcomeText = OUTCOME_TEXT_BY_STATE[state] ?? 'its latest producer has not begun one';
@@ -123,7 +163,10 @@ export async function diagnoseTransaction(transactionalId: string, context: Diag
   return { ...findings, symptom: openTransactionCause };
 }
 
-async function explainUnknownTransactionalId(transactionalId: string, context: DiagnosisContext): Promise<Cause> {
+async function explainUnknownTransactionalId(
+  transactionalId: string,
+  context: DiagnosisContext,
+): Promise<Cause> {
   const limit = formatSetting(await fetchBrokerConfigs(context), 'transaction.max.timeout.ms');
   return {
     basis: 'seen',
@@ -133,13 +176,18 @@ async function explainUnknownTransactionalId(transactionalId: string, context: D
   };
 }
 
-function explainTimeouts(transactionalId: string, changes: readonly TransactionChange[]): readonly Cause[] {
+function explainTimeouts(
+  transactionalId: string,
+  changes: readonly TransactionChange[],
+): readonly Cause[] {
   const timeoutAborts = changes.filter(
-    ({ status, openMs, timeoutMs }) => status === TransactionStatus.PREPARE_ABORT && openMs >= timeoutMs,
+    ({ status, openMs, timeoutMs }) =>
+      status === TransactionStatus.PREPARE_ABORT && openMs >= timeoutMs,
   );
   const lastTimeout = timeoutAborts.at(-1);
   const hasRecovered = changes.some(
-    ({ status, timeMs }) => status === TransactionStatus.PREPARE_COMMIT && timeMs > (lastTimeout?.timeMs ?? 0),
+    ({ status, timeMs }) =>
+      status === TransactionStatus.PREPARE_COMMIT && timeMs > (lastTimeout?.timeMs ?? 0),
   );
   if (lastTimeout === undefined || (hasRecovered && timeoutAborts.length === 1)) return [];
   return [
@@ -153,7 +201,10 @@ function explainTimeouts(transactionalId: string, changes: readonly TransactionC
   ];
 }
 
-function guessProducerFencing(transactionalId: string, changes: readonly TransactionChange[]): readonly Cause[] {
+function guessProducerFencing(
+  transactionalId: string,
+  changes: readonly TransactionChange[],
+): readonly Cause[] {
   const initializations = changes.filter(({ status }) => status === TransactionStatus.EMPTY);
   // The second start is usually a restart.
   if (initializations.length < 3) return [];
@@ -163,7 +214,8 @@ function guessProducerFencing(transactionalId: string, changes: readonly Transac
       error: 'PRODUCER_FENCED',
       cause: `Several producers may use the transactional id ${transactionalId}, and fence each other`,
       evidence: `It was initialized ${formatTimes(initializations.length)} in the last minutes. Each time fences the previous producer, which is harmless only after a restart`,
-      remedy: "Look for PRODUCER_FENCED in the producers' logs, and give each running producer its own transactional.id",
+      remedy:
+        "Look for PRODUCER_FENCED in the producers' logs, and give each running producer its own transactional.id",
     },
   ];
 }

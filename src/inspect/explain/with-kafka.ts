@@ -8,7 +8,11 @@ import { type Cause, buildExplanation, type Explanation } from './cause.ts';
 import { DiagnosisContext, type ResetHistory } from './inquiry.ts';
 import { runDiagnosis, validateExplainQuestion, type Question } from './question.ts';
 
-export async function explainWithKafka(question: Question, kafka: Kafka, resetHistory?: ResetHistory): Promise<Explanation> {
+export async function explainWithKafka(
+  question: Question,
+  kafka: Kafka,
+  resetHistory?: ResetHistory,
+): Promise<Explanation> {
   validateExplainQuestion(question);
   const unreachableCauses = await explainUnreachableBrokers(kafka);
   if (unreachableCauses.length > 0) return buildExplanation(unreachableCauses);
@@ -32,16 +36,22 @@ const AUTHORIZATION_ERROR_CODES: ReadonlySet<number | undefined> = new Set([
 
 /** Applications often ask with their own login, which then lacks the right itself. */
 function explainAuthorizationFailure(error: unknown): Cause | undefined {
-  if (!(error instanceof Refusal) || !AUTHORIZATION_ERROR_CODES.has(error.error?.errorCode)) return undefined;
+  if (!(error instanceof Refusal) || !AUTHORIZATION_ERROR_CODES.has(error.error?.errorCode)) {
+    return undefined;
+  }
   return {
     basis: 'seen',
     cause: `The user of this connection has no right to see the ${error.error?.what}`,
     evidence: 'The broker refuses to describe it, and a client with the same login cannot use it',
-    remedy: 'Add the ACLs with kafka-acls --add --consumer or --producer, or explain it with the login of an administrator',
+    remedy:
+      'Add the ACLs with kafka-acls --add --consumer or --producer, or explain it with the login of an administrator',
   };
 }
 
-/** Finds brokers whose advertised address does not respond. Clients get these addresses from their bootstrap server. */
+/**
+ * Finds brokers whose advertised address does not respond. Clients get these addresses from their
+ * bootstrap server.
+ */
 export async function explainUnreachableBrokers(kafka: Kafka): Promise<readonly Cause[]> {
   const request = { topics: [], allowAutoTopicCreation: false };
   const { brokers } = await kafka.sendToAnyBroker('metadata', request);

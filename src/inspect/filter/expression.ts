@@ -1,12 +1,14 @@
 /**
- * Expressions that select messages by their decoded fields, such as `value.total > 100 && headers.source == "web"`. They can only
- * read the message: there are no calls, loops or assignments.
+ * Expressions that select messages by their decoded fields, such as
+ * `value.total > 100 && headers.source == "web"`. They can only read the message: there are no
+ * calls, loops or assignments.
  *
  *     expression: comparisons with `&&`, `||`, `!` and parentheses
  *     comparison: a field or literal, alone or followed by `==`, `!=`, `<`, `<=`, `>`, `>=` or `contains` and another one
  *     field:      `key`, `value`, `headers`, `partition`, `offset` or `timestamp`, and members: `.total`, `[0]`, `["a b"]`
  *
- * A comparison of an array, or of a path through an array, is true if it is true for any item. `!=` is true if no item is equal.
+ * A comparison of an array, or of a path through an array, is true if it is true for any item. `!=`
+ * is true if no item is equal.
  */
 import {
   resolveFieldPath,
@@ -34,10 +36,12 @@ const LITERALS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ['false', false],
   ['null', null],
 ]);
+
 const MAX_EXPRESSION_LENGTH = 4000;
 const MAX_NESTING_DEPTH = 100;
 /** A comparison of two fields takes the product of their sizes. */
 const MAX_COMPARED_ITEMS = 1000;
+
 const TOKEN_PATTERN = new RegExp(
   String.raw`\s*(?:(?<name>${FIELD_NAME_PATTERN.source})|(?<number>-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|(?<text>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|(?<sign>===?|!==?|<=|>=|&&|\|\||[<>!().[\]]))`,
   'uy',
@@ -50,8 +54,9 @@ interface Expression {
 }
 
 export function compileExpression(source: string): Expression {
-  if (source.length > MAX_EXPRESSION_LENGTH)
+  if (source.length > MAX_EXPRESSION_LENGTH) {
     throw new InvalidExpression(`an expression has at most ${MAX_EXPRESSION_LENGTH} characters`);
+  }
   const parser = new Parser(tokenize(source));
   const evaluate = parser.parseOr();
   parser.expectEnd();
@@ -71,8 +76,13 @@ function tokenize(source: string): readonly Token[] {
         `${JSON.stringify(source.charAt(position))} at character ${position + 1} is not valid here${buildSyntaxHint(source, position)}`,
       );
     }
-    const [kind = 'end', text = ''] = Object.entries(match.groups).find(([, groupText]) => groupText !== undefined) ?? [];
-    tokens.push({ kind: kind as Token['kind'], text, position: TOKEN_PATTERN.lastIndex - text.length });
+    const [kind = 'end', text = ''] =
+      Object.entries(match.groups).find(([, groupText]) => groupText !== undefined) ?? [];
+    tokens.push({
+      kind: kind as Token['kind'],
+      text,
+      position: TOKEN_PATTERN.lastIndex - text.length,
+    });
   }
   return [...tokens, { kind: 'end', text: '', position: source.length }];
 }
@@ -98,7 +108,8 @@ class Parser {
   parseOr(): Evaluator {
     const [firstOperand, ...otherOperands] = this.#parseSeparated('||', () => this.#parseAnd());
     if (otherOperands.length === 0) return firstOperand;
-    return (fields) => isTruthy(firstOperand(fields)) || otherOperands.some((operand) => isTruthy(operand(fields)));
+    return (fields) =>
+      isTruthy(firstOperand(fields)) || otherOperands.some((operand) => isTruthy(operand(fields)));
   }
 
   expectEnd(): void {
@@ -108,7 +119,8 @@ class Parser {
   #parseAnd(): Evaluator {
     const [firstOperand, ...otherOperands] = this.#parseSeparated('&&', () => this.#parseNot());
     if (otherOperands.length === 0) return firstOperand;
-    return (fields) => isTruthy(firstOperand(fields)) && otherOperands.every((operand) => isTruthy(operand(fields)));
+    return (fields) =>
+      isTruthy(firstOperand(fields)) && otherOperands.every((operand) => isTruthy(operand(fields)));
   }
 
   #parseSeparated(symbol: string, parseOperand: () => Evaluator): [Evaluator, ...Evaluator[]] {
@@ -131,15 +143,20 @@ class Parser {
     if (compare === undefined) return left;
     this.#index++;
     const right = this.#parseOperand();
-    if (this.paths.length - pathsBefore < 2) return (fields) => compare(left(fields), right(fields));
+    if (this.paths.length - pathsBefore < 2) {
+      return (fields) => compare(left(fields), right(fields));
+    }
     return (fields) => compare(enforceItemLimit(left(fields)), enforceItemLimit(right(fields)));
   }
 
   #parseOperand(): Evaluator {
     const { kind, text, position } = this.#nextToken;
     if (this.#consumeIf('(')) {
-      if (++this.#nestingDepth > MAX_NESTING_DEPTH)
-        throw new InvalidExpression(`an expression has at most ${MAX_NESTING_DEPTH} nested parentheses`);
+      if (++this.#nestingDepth > MAX_NESTING_DEPTH) {
+        throw new InvalidExpression(
+          `an expression has at most ${MAX_NESTING_DEPTH} nested parentheses`,
+        );
+      }
       const innerEvaluator = this.parseOr();
       if (!this.#consumeIf(')')) this.#throwExpected(')');
       this.#nestingDepth--;
@@ -151,10 +168,11 @@ class Parser {
     if (kind === 'number') return createConstant(parseExactNumber(text));
     if (LITERALS.has(text)) return createConstant(LITERALS.get(text));
     const root = FIELD_ROOTS.find((rootName) => rootName === text);
-    if (root === undefined)
+    if (root === undefined) {
       throw new InvalidExpression(
         `there is no ${text} at character ${position + 1}; a field begins with ${FIELD_ROOTS.join(', ')}, as in value.${text}, and a text has quotation marks`,
       );
+    }
     return this.#parseFieldPath(root);
   }
 
@@ -166,7 +184,9 @@ class Parser {
       const isIndex = this.#consumeIf('[');
       if (!isIndex && !this.#consumeIf('.')) return (fields) => resolveFieldPath(fields, path);
       const { kind, text } = this.#nextToken;
-      if (kind !== 'name' && !(isIndex && (kind === 'text' || kind === 'number'))) this.#throwExpected('the name of a field');
+      if (kind !== 'name' && !(isIndex && (kind === 'text' || kind === 'number'))) {
+        this.#throwExpected('the name of a field');
+      }
       this.#index++;
       if (isIndex && !this.#consumeIf(']')) this.#throwExpected(']');
       names.push(kind === 'text' ? unquote(text) : text);
@@ -200,26 +220,41 @@ const createConstant =
     value;
 
 const unquote = (text: string): string =>
-  text.slice(1, -1).replaceAll(/\\(.)/gs, (_, letter: string) => ({ n: '\n', t: '\t', r: '\r' })[letter] ?? letter);
+  text
+    .slice(1, -1)
+    .replaceAll(
+      /\\(.)/gs,
+      (_, letter: string) => ({ n: '\n', t: '\t', r: '\r' })[letter] ?? letter,
+    );
 
-const isTruthy = (value: unknown): boolean => (value instanceof MultiValue ? value.values.some(Boolean) : Boolean(value));
+const isTruthy = (value: unknown): boolean =>
+  value instanceof MultiValue ? value.values.some(Boolean) : Boolean(value);
 
 type NumericValue = number | bigint;
 type Comparison = (left: unknown, right: unknown) => boolean;
 
-const toValueList = (value: unknown): readonly unknown[] => (value instanceof MultiValue ? value.values : [value]);
+const toValueList = (value: unknown): readonly unknown[] =>
+  value instanceof MultiValue ? value.values : [value];
 
 const matchAnyValue =
   (compare: Comparison): Comparison =>
   (left, right) =>
-    toValueList(left).some((value) => toValueList(right).some((otherValue) => compare(value, otherValue)));
+    toValueList(left).some((value) =>
+      toValueList(right).some((otherValue) => compare(value, otherValue)),
+    );
 
-/** `contains` looks into arrays by itself, and an array does not equal null even if an item does. */
+/**
+ * `contains` looks into arrays by itself, and an array does not equal null even if an item does.
+ */
 const matchAnyArrayItem = (compare: Comparison): Comparison =>
   matchAnyValue((left, right) => {
-    if (!(Array.isArray(left) || Array.isArray(right)) || isMissing(left) || isMissing(right)) return compare(left, right);
+    if (!(Array.isArray(left) || Array.isArray(right)) || isMissing(left) || isMissing(right)) {
+      return compare(left, right);
+    }
     const rightItems = flattenArrays([right]);
-    return flattenArrays([left]).some((item) => rightItems.some((otherItem) => compare(item, otherItem)));
+    return flattenArrays([left]).some((item) =>
+      rightItems.some((otherItem) => compare(item, otherItem)),
+    );
   });
 
 function enforceItemLimit(value: unknown): unknown {
@@ -245,13 +280,24 @@ const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
   ['contains', matchAnyValue(contains)],
 ]);
 
-/** Headers and keys are always text, so a text equals the number or boolean that it contains. A missing field equals null. */
+/**
+ * Headers and keys are always text, so a text equals the number or boolean that it contains. A
+ * missing field equals null.
+ */
 function areLooselyEqual(left: unknown, right: unknown): boolean {
-  if (typeof left === typeof right || isMissing(left) || isMissing(right)) return (left ?? null) === (right ?? null);
-  if (typeof left === 'boolean' || typeof right === 'boolean') return String(left) === String(right);
+  if (typeof left === typeof right || isMissing(left) || isMissing(right)) {
+    return (left ?? null) === (right ?? null);
+  }
+  if (typeof left === 'boolean' || typeof right === 'boolean') {
+    return String(left) === String(right);
+  }
   const leftNumber = toNumericValue(left);
   const rightNumber = toNumericValue(right);
-  return leftNumber !== undefined && rightNumber !== undefined && String(leftNumber) === String(rightNumber);
+  return (
+    leftNumber !== undefined &&
+    rightNumber !== undefined &&
+    String(leftNumber) === String(rightNumber)
+  );
 }
 
 const isMissing = (value: unknown): boolean => value === undefined || value === null;
@@ -273,16 +319,21 @@ function contains(haystack: unknown, needle: unknown): boolean {
   return toText(haystack).toLowerCase().includes(toText(needle).toLowerCase());
 }
 
-const toText = (value: unknown): string => (typeof value === 'object' ? toJson(value) : String(value));
+const toText = (value: unknown): string =>
+  typeof value === 'object' ? toJson(value) : String(value);
 
 const toJson = (value: unknown): string =>
-  JSON.stringify(value, (_, memberValue: unknown) => (typeof memberValue === 'bigint' ? String(memberValue) : memberValue));
+  JSON.stringify(value, (_, memberValue: unknown) =>
+    typeof memberValue === 'bigint' ? String(memberValue) : memberValue,
+  );
 
 const NUMBER_PATTERN = /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
 function toNumericValue(value: unknown): NumericValue | undefined {
   if (typeof value === 'number' || typeof value === 'bigint') return value;
-  return typeof value === 'string' && NUMBER_PATTERN.test(value) ? parseExactNumber(value) : undefined;
+  return typeof value === 'string' && NUMBER_PATTERN.test(value)
+    ? parseExactNumber(value)
+    : undefined;
 }
 
 /** Integers beyond 2^53 keep all their digits. */

@@ -1,11 +1,16 @@
-/** Reads the fields of messages by their paths, such as `value.items.sku`, and finds the paths that no message has. */
+/**
+ * Reads the fields of messages by their paths, such as `value.items.sku`, and finds the paths that
+ * no message has.
+ */
 import { findClosestName } from '../../basics/nearest-name.ts';
 import type { JsonNamePairs } from '../../registry/records/codec.ts';
 
 export const FIELD_ROOTS = ['key', 'value', 'headers', 'partition', 'offset', 'timestamp'] as const;
 
 /** With these names, `value.order_id` finds the member `orderId` of a Protobuf message. */
-export type JsonNamesByRecordPart = { readonly [Part in 'key' | 'value']?: JsonNamePairs | undefined };
+export type JsonNamesByRecordPart = {
+  readonly [Part in 'key' | 'value']?: JsonNamePairs | undefined;
+};
 
 export type MessageFields = { readonly [Root in (typeof FIELD_ROOTS)[number]]?: unknown } & {
   readonly jsonNames?: JsonNamesByRecordPart | undefined;
@@ -39,20 +44,30 @@ export function resolveFieldPath(fields: MessageFields, { root, names }: FieldPa
       const currentValues = fieldValue instanceof MultiValue ? fieldValue.values : [fieldValue];
       const parents = appliesToItems ? flattenArrays(currentValues) : currentValues;
       fieldValue =
-        parents.length === 0 ? undefined : new MultiValue(parents.map((parent) => getOwnMember(parent, name, jsonNames)));
-    } else fieldValue = getOwnMember(fieldValue, name, jsonNames);
+        parents.length === 0
+          ? undefined
+          : new MultiValue(parents.map((parent) => getOwnMember(parent, name, jsonNames)));
+    } else {
+      fieldValue = getOwnMember(fieldValue, name, jsonNames);
+    }
   }
   return fieldValue;
 }
 
-/** Replaces arrays by their items. Does not recurse, because a record may nest arrays deeper than the stack. */
+/**
+ * Replaces arrays by their items. Does not recurse, because a record may nest arrays deeper than
+ * the stack.
+ */
 export function flattenArrays(values: readonly unknown[]): readonly unknown[] {
   const items: unknown[] = [];
   const stack = values.toReversed();
   while (stack.length > 0) {
     const value = stack.pop();
-    if (Array.isArray(value)) for (const item of value.toReversed()) stack.push(item);
-    else items.push(value);
+    if (Array.isArray(value)) {
+      for (const item of value.toReversed()) stack.push(item);
+    } else {
+      items.push(value);
+    }
   }
   return items;
 }
@@ -62,11 +77,16 @@ function getOwnMember(value: unknown, name: string, jsonNames: JsonNamePairs = [
   if (value === null || value === undefined) return undefined;
   const parent = Object(value) as Readonly<Record<string, unknown>>;
   if (Object.hasOwn(parent, name)) return parent[name];
-  const pair = jsonNames.find(([declaredName, jsonName]) => declaredName === name && Object.hasOwn(parent, jsonName));
+  const pair = jsonNames.find(
+    ([declaredName, jsonName]) => declaredName === name && Object.hasOwn(parent, jsonName),
+  );
   return pair && parent[pair[1]];
 }
 
-/** Names may contain hyphens, because JSON and headers often do, and expressions have no subtraction. */
+/**
+ * Names may contain hyphens, because JSON and headers often do, and expressions have no
+ * subtraction.
+ */
 export const FIELD_NAME_PATTERN = /[\p{L}_$][\p{L}\p{N}_$-]*/u;
 const ANCHORED_NAME_PATTERN = new RegExp(`^${FIELD_NAME_PATTERN.source}$`, 'u');
 
@@ -83,9 +103,13 @@ export const formatFieldPath = ({ root, names }: FieldPath): string =>
     )
     .join('');
 
-/** With `schemas.enable`, the JSON converter of Kafka Connect puts the data into such an envelope. */
+/**
+ * With `schemas.enable`, the JSON converter of Kafka Connect puts the data into such an envelope.
+ */
 export const isConnectEnvelope = (value: unknown): boolean =>
-  typeof value === 'object' && value !== null && Object.keys(value).sort().join() === 'payload,schema';
+  typeof value === 'object' &&
+  value !== null &&
+  Object.keys(value).sort().join() === 'payload,schema';
 
 export interface MissingField {
   readonly field: string;
@@ -93,8 +117,13 @@ export interface MissingField {
   readonly nearest?: string | undefined;
 }
 
-/** Each list belongs to some messages, and is undefined if there were none. Returns the list for all of these messages. */
-export function intersectMissingFields(lists: readonly (readonly MissingField[] | undefined)[]): MissingField[] | undefined {
+/**
+ * Each list belongs to some messages, and is undefined if there were none. Returns the list for all
+ * of these messages.
+ */
+export function intersectMissingFields(
+  lists: readonly (readonly MissingField[] | undefined)[],
+): MissingField[] | undefined {
   const [firstList, ...otherLists] = lists.filter((list) => list !== undefined);
   return firstList?.flatMap(({ field, nearest }) => {
     const matchingEntries = otherLists.map((list) => list.find((entry) => entry.field === field));
@@ -110,7 +139,10 @@ const MAX_VISITS = 2000;
 const MAX_DEPTH = 12;
 const MAX_NAME_LENGTH = 200;
 
-/** Notes which of some fields none of the messages has. Costs nothing once all of them have been seen. */
+/**
+ * Notes which of some fields none of the messages has. Costs nothing once all of them have been
+ * seen.
+ */
 export class MissingFieldTracker {
   #unseenPaths: readonly FieldPath[];
   #messageCount = 0;
@@ -120,7 +152,9 @@ export class MissingFieldTracker {
 
   constructor(paths: readonly FieldPath[]) {
     this.#unseenPaths = [
-      ...new Map(paths.filter(({ names }) => names.length > 0).map((path) => [formatFieldPath(path), path])).values(),
+      ...new Map(
+        paths.filter(({ names }) => names.length > 0).map((path) => [formatFieldPath(path), path]),
+      ).values(),
     ];
   }
 
@@ -133,8 +167,11 @@ export class MissingFieldTracker {
         ? fieldValue.values.every((itemValue) => itemValue === undefined)
         : fieldValue === undefined;
     });
-    if (this.#messageCount <= SAMPLED_MESSAGE_COUNT)
-      for (const root of new Set(this.#unseenPaths.map((path) => path.root))) this.#collectKnownPaths(root, fields[root]);
+    if (this.#messageCount <= SAMPLED_MESSAGE_COUNT) {
+      for (const root of new Set(this.#unseenPaths.map((path) => path.root))) {
+        this.#collectKnownPaths(root, fields[root]);
+      }
+    }
   }
 
   merge(missingFields: readonly MissingField[] | undefined): void {
@@ -147,7 +184,10 @@ export class MissingFieldTracker {
       field: formatFieldPath(path),
       nearest: this.#findNearestPath(path),
     }));
-    return intersectMissingFields([this.#messageCount === 0 ? undefined : localMissingFields, this.#mergedMissingFields]);
+    return intersectMissingFields([
+      this.#messageCount === 0 ? undefined : localMissingFields,
+      this.#mergedMissingFields,
+    ]);
   }
 
   /** Visits the shallow fields first, so that a limit leaves out the deep ones. */
@@ -159,22 +199,33 @@ export class MissingFieldTracker {
       for (const [name, childValue] of Object.entries(value).slice(0, MAX_VISITS - queue.length)) {
         if ((isEnvelope && name === 'schema') || name.length > MAX_NAME_LENGTH) continue;
         const path = { root, names: Array.isArray(value) ? names : [...names, name] };
-        if (path.names !== names && this.#knownPathsByText.size < MAX_VISITS)
+        if (path.names !== names && this.#knownPathsByText.size < MAX_VISITS) {
           this.#knownPathsByText.set(formatFieldPath(path), path);
+        }
         queue.push({ names: path.names, value: childValue });
       }
     }
   }
 
-  /** The last name counts most, because people leave out envelopes: `value.total` for `value.payload.after.total`. */
+  /**
+   * The last name counts most, because people leave out envelopes: `value.total` for
+   * `value.payload.after.total`.
+   */
   #findNearestPath(missingPath: FieldPath): string | undefined {
     const lastSegmentOf = ({ names }: FieldPath): string => names.at(-1) ?? '';
-    const candidatePaths = [...this.#knownPathsByText].filter(([, { root }]) => root === missingPath.root);
+    const candidatePaths = [...this.#knownPathsByText].filter(
+      ([, { root }]) => root === missingPath.root,
+    );
     const nearestLastSegment = findClosestName(
       lastSegmentOf(missingPath),
       new Set(candidatePaths.map(([, path]) => lastSegmentOf(path))),
     );
-    const texts = candidatePaths.flatMap(([text, path]) => (lastSegmentOf(path) === nearestLastSegment ? [text] : []));
-    return findClosestName(formatFieldPath(missingPath), texts) ?? texts.toSorted((a, b) => a.length - b.length)[0];
+    const texts = candidatePaths.flatMap(([text, path]) =>
+      lastSegmentOf(path) === nearestLastSegment ? [text] : [],
+    );
+    return (
+      findClosestName(formatFieldPath(missingPath), texts) ??
+      texts.toSorted((a, b) => a.length - b.length)[0]
+    );
   }
 }

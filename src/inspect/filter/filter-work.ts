@@ -1,4 +1,7 @@
-/** Applies filters to a large record in a worker thread. The first record loads the code of the filters. */
+/**
+ * Applies filters to a large record in a worker thread. The first record loads the code of the
+ * filters.
+ */
 import { Refusal } from '../../wire/refusal.ts';
 import type { Port } from '../../world/threads.ts';
 import { serveWork } from '../../world/work-thread.ts';
@@ -8,11 +11,15 @@ import type { FilterOutcome, FilterWork } from './found-filter.ts';
 export const FILTER_WORK_MESSAGE_KIND = 'filterWork';
 
 export function serveFilterWork(port: Port): void {
-  serveWork(port, FILTER_WORK_MESSAGE_KIND, async (work: FilterWork, { inputs: inputBuffers }): Promise<FilterOutcome> => {
-    try {
-      return (await import('./found-filter.ts')).doFilterWork(work, inputBuffers);
-    } catch (failure) {
-      return failure instanceof Refusal ? { refusal: failure.message } : { failure };
-    }
-  });
+  serveWork(
+    port,
+    FILTER_WORK_MESSAGE_KIND,
+    async (work: FilterWork, { inputs: inputBuffers }): Promise<FilterOutcome> => {
+      try {
+        return (await import('./found-filter.ts')).doFilterWork(work, inputBuffers);
+      } catch (failure) {
+        return failure instanceof Refusal ? { refusal: failure.message } : { failure };
+      }
+    },
+  );
 }

@@ -38,7 +38,10 @@ interface FilterMatchResult {
 }
 
 /** An error loses its class on the way from the thread. */
-export type FilterOutcome = FilterMatchResult | { readonly refusal: string } | { readonly failure: unknown };
+export type FilterOutcome =
+  | FilterMatchResult
+  | { readonly refusal: string }
+  | { readonly failure: unknown };
 
 export type FilterThread = WorkThread<FilterWork, FilterOutcome>;
 
@@ -55,7 +58,10 @@ interface RecordFilter {
 }
 
 /** Returns undefined if there is no filter. */
-export function createRecordFilter(filterOptions: RecordFilterOptions, thread?: FilterThread): RecordFilter | undefined {
+export function createRecordFilter(
+  filterOptions: RecordFilterOptions,
+  thread?: FilterThread,
+): RecordFilter | undefined {
   if (!hasFilter(filterOptions)) return undefined;
   const { matches, census: fieldTracker } = createMatcher(filterOptions);
   if (thread === undefined) return { matches, fieldTracker };
@@ -65,7 +71,10 @@ export function createRecordFilter(filterOptions: RecordFilterOptions, thread?: 
     return result.matches;
   };
   return {
-    matches: (entry) => (measureContentBytes(entry.record) < LARGE_RECORD_BYTES ? matches(entry) : matchesInWorker(entry)),
+    matches: (entry) =>
+      measureContentBytes(entry.record) < LARGE_RECORD_BYTES
+        ? matches(entry)
+        : matchesInWorker(entry),
     fieldTracker,
   };
 }
@@ -76,16 +85,35 @@ async function runFilterInWorker(
   { partition, record }: PartitionRecord,
 ): Promise<FilterMatchResult> {
   const { offset, timestamp, key, value, headers } = record;
-  const work = { filterOptions, partition, offset, timestamp, headerKeys: headers.map((header) => header.key) };
-  const workerResponse = await thread.runWithBuffers(work, [key, value, ...headers.map((header) => header.value)]);
-  if (workerResponse === undefined)
-    throw new Refusal('unavailable', `the thread that filters large records has ended: ${thread.endReason}; try again`);
-  if ('refusal' in workerResponse.result) throw new Refusal('invalid', workerResponse.result.refusal);
+  const work = {
+    filterOptions,
+    partition,
+    offset,
+    timestamp,
+    headerKeys: headers.map((header) => header.key),
+  };
+  const workerResponse = await thread.runWithBuffers(work, [
+    key,
+    value,
+    ...headers.map((header) => header.value),
+  ]);
+  if (workerResponse === undefined) {
+    throw new Refusal(
+      'unavailable',
+      `the thread that filters large records has ended: ${thread.endReason}; try again`,
+    );
+  }
+  if ('refusal' in workerResponse.result) {
+    throw new Refusal('invalid', workerResponse.result.refusal);
+  }
   if ('failure' in workerResponse.result) throw workerResponse.result.failure as Error;
   return workerResponse.result;
 }
 
-export function doFilterWork(work: FilterWork, bytes: readonly (Buffer | null)[]): FilterMatchResult {
+export function doFilterWork(
+  work: FilterWork,
+  bytes: readonly (Buffer | null)[],
+): FilterMatchResult {
   const { filterOptions, partition, offset, timestamp, headerKeys } = work;
   const [key = null, value = null, ...values] = bytes;
   const headers = headerKeys.map((name, index) => ({ key: name, value: values[index] ?? null }));
@@ -105,11 +133,15 @@ function createMatcher(filterOptions: RecordFilterOptions) {
   const matchesHeaders = createMessagePredicate({ header });
   const mayMatch = ({ record }: PartitionRecord, text: DecodedText): boolean => {
     if (!isEncoded(record, 'key', filterOptions)) return matchesKeyAndHeaders(text);
-    return isEncoded(record, 'value', filterOptions) ? matchesHeaders(text) : matchesValueAndHeaders(text);
+    return isEncoded(record, 'value', filterOptions)
+      ? matchesHeaders(text)
+      : matchesValueAndHeaders(text);
   };
   const matches = (entry: PartitionRecord): boolean => {
     const text = new DecodedText(topic, entry);
-    if (!needsClientSideFiltering(entry.record, filterOptions)) return translateExpressionErrors(() => matchesAllFilters(text));
+    if (!needsClientSideFiltering(entry.record, filterOptions)) {
+      return translateExpressionErrors(() => matchesAllFilters(text));
+    }
     if (mayMatch(entry, text)) return true;
     // The client does not get this record, so it may have any field.
     fieldTracker?.merge([]);
@@ -127,17 +159,31 @@ function translateExpressionErrors<T>(run: () => T): T {
   }
 }
 
-/** Whether the filters need a key or value that only a client with its schema or format can decode. */
-export const needsClientSideFiltering = (record: RecordContent, filterOptions: RecordFilterOptions): boolean =>
+/**
+ * Whether the filters need a key or value that only a client with its schema or format can decode.
+ */
+export const needsClientSideFiltering = (
+  record: RecordContent,
+  filterOptions: RecordFilterOptions,
+): boolean =>
   filterOptions.undecided !== undefined &&
-  RECORD_PARTS.some((part) => filtersReadPart(filterOptions, part) && isEncoded(record, part, filterOptions));
+  RECORD_PARTS.some(
+    (part) => filtersReadPart(filterOptions, part) && isEncoded(record, part, filterOptions),
+  );
 
 const RECORD_PARTS = ['key', 'value'] as const;
 
 type RecordContent = Pick<KafkaRecord, 'key' | 'value' | 'headers'>;
 
-/** Serializers with a schema registry write a zero byte and the schema's id before the data, or name the schema in a header. */
-function isEncoded(record: RecordContent, part: 'key' | 'value', { encoded: clientDecodedParts }: RecordFilterOptions): boolean {
+/**
+ * Serializers with a schema registry write a zero byte and the schema's id before the data, or name
+ * the schema in a header.
+ */
+function isEncoded(
+  record: RecordContent,
+  part: 'key' | 'value',
+  { encoded: clientDecodedParts }: RecordFilterOptions,
+): boolean {
   const { [part]: bytes, headers } = record;
   if (bytes === null) return false;
   if (clientDecodedParts?.includes(part) === true) return true;
@@ -193,6 +239,8 @@ class DecodedText implements FilterableMessage {
     this.#isDecoded = true;
     const decoded = this.#decoded?.[part];
     if (decoded === undefined) return decodeUtf8(record[part]);
-    return JSON.stringify((toRedactedJson('fetch', { decoded }) as { readonly decoded: unknown }).decoded);
+    return JSON.stringify(
+      (toRedactedJson('fetch', { decoded }) as { readonly decoded: unknown }).decoded,
+    );
   }
 }

@@ -1,10 +1,15 @@
 /**
- * Decides which messages match the filters. The broker uses this file, and the console uses it for messages that only the console
- * can decode.
+ * Decides which messages match the filters. The broker uses this file, and the console uses it for
+ * messages that only the console can decode.
  */
 import { replaceLongIntegers } from '../../registry/formats/json-text.ts';
 import { compileExpression, parseExactNumber } from './expression.ts';
-import { MissingFieldTracker, type FieldPath, type MessageFields, type JsonNamesByRecordPart } from './field-paths.ts';
+import {
+  MissingFieldTracker,
+  type FieldPath,
+  type MessageFields,
+  type JsonNamesByRecordPart,
+} from './field-paths.ts';
 
 export interface Filters {
   /** Text in the key, ignoring case. */
@@ -28,16 +33,27 @@ export interface FilterableMessage {
   readonly jsonNames?: JsonNamesByRecordPart | undefined;
 }
 
-export const hasFilter = ({ key, exactKey, value, header, where: filterExpression }: Filters): boolean =>
-  (key ?? exactKey ?? value ?? header ?? filterExpression) !== undefined;
+export const hasFilter = ({
+  key,
+  exactKey,
+  value,
+  header,
+  where: filterExpression,
+}: Filters): boolean => (key ?? exactKey ?? value ?? header ?? filterExpression) !== undefined;
 
 /** False if no filter reads this part. An expression can read only a part that it names. */
-export function filtersReadPart({ key, exactKey, value, where: filterExpression }: Filters, part: 'key' | 'value'): boolean {
+export function filtersReadPart(
+  { key, exactKey, value, where: filterExpression }: Filters,
+  part: 'key' | 'value',
+): boolean {
   const searchText = part === 'key' ? (key ?? exactKey) : value;
   return searchText !== undefined || filterExpression?.includes(part) === true;
 }
 
-/** Throws an `InvalidExpression` if `where` is not valid. `fieldTracker` sees each message, whether it matches or not. */
+/**
+ * Throws an `InvalidExpression` if `where` is not valid. `fieldTracker` sees each message, whether
+ * it matches or not.
+ */
 export function createMessagePredicate(
   { key, exactKey, value, header, where: filterExpression }: Filters,
   fieldTracker?: MissingFieldTracker,
@@ -45,14 +61,20 @@ export function createMessagePredicate(
   const predicates: ((message: FilterableMessage) => boolean)[] = [];
   if (exactKey !== undefined) predicates.push((message) => message.key === exactKey);
   if (key !== undefined) predicates.push(createSubstringPredicate(key, (message) => message.key));
-  if (value !== undefined) predicates.push(createSubstringPredicate(value, (message) => message.value));
+  if (value !== undefined) {
+    predicates.push(createSubstringPredicate(value, (message) => message.value));
+  }
   if (header !== undefined) {
     const containsText = createSubstringMatcher(header);
     predicates.push(({ headers }) =>
-      headers.some((recordHeader) => containsText(recordHeader.key) || containsText(recordHeader.value)),
+      headers.some(
+        (recordHeader) => containsText(recordHeader.key) || containsText(recordHeader.value),
+      ),
     );
   }
-  if (filterExpression === undefined) return (message) => predicates.every((predicate) => predicate(message));
+  if (filterExpression === undefined) {
+    return (message) => predicates.every((predicate) => predicate(message));
+  }
   const { matches } = compileExpression(filterExpression);
   return (message) => {
     const fields = toMessageFields(message);
@@ -62,13 +84,19 @@ export function createMessagePredicate(
 }
 
 /** Throws an `InvalidExpression` if the source is not valid. */
-export const extractFieldPaths = (source: string): readonly FieldPath[] => compileExpression(source).paths;
+export const extractFieldPaths = (source: string): readonly FieldPath[] =>
+  compileExpression(source).paths;
 
 /** For the fields of the expression, if there is one. */
-export const createMissingFieldTracker = ({ where: filterExpression }: Filters): MissingFieldTracker | undefined =>
-  filterExpression === undefined ? undefined : new MissingFieldTracker(extractFieldPaths(filterExpression));
+export const createMissingFieldTracker = ({
+  where: filterExpression,
+}: Filters): MissingFieldTracker | undefined =>
+  filterExpression === undefined
+    ? undefined
+    : new MissingFieldTracker(extractFieldPaths(filterExpression));
 
-export const toMessageFields = (message: FilterableMessage): MessageFields => new DecodedFields(message);
+export const toMessageFields = (message: FilterableMessage): MessageFields =>
+  new DecodedFields(message);
 
 function createSubstringPredicate(
   searchText: string,
@@ -84,12 +112,16 @@ function createSubstringMatcher(searchText: string): (text: string | null) => bo
   return (text) => {
     if (text === null) return false;
     if (text.toLowerCase().includes(lowerCaseSearchText)) return true;
-    return text.includes('\\u') && unescapeUnicode(text).toLowerCase().includes(lowerCaseSearchText);
+    return (
+      text.includes('\\u') && unescapeUnicode(text).toLowerCase().includes(lowerCaseSearchText)
+    );
   };
 }
 
 const unescapeUnicode = (text: string): string =>
-  text.replaceAll(/\\u([\da-f]{4})/gi, (_, digits: string) => String.fromCharCode(parseInt(digits, 16)));
+  text.replaceAll(/\\u([\da-f]{4})/gi, (_, digits: string) =>
+    String.fromCharCode(parseInt(digits, 16)),
+  );
 
 /** Parses only the fields that an expression reads, and each of them once. */
 class DecodedFields implements MessageFields {
@@ -109,7 +141,10 @@ class DecodedFields implements MessageFields {
     return (this.#value ??= parseJsonOrText(this.#message.value));
   }
 
-  /** If a header occurs several times, the last one counts, as in `Headers.lastHeader` of the Java client. */
+  /**
+   * If a header occurs several times, the last one counts, as in `Headers.lastHeader` of the Java
+   * client.
+   */
   get headers(): unknown {
     return Object.fromEntries(this.#message.headers.map(({ key, value }) => [key, value]));
   }
@@ -142,7 +177,9 @@ function parseJsonOrText(text: string | null): unknown {
     if (!LONG_INTEGER_PATTERN.test(text)) return JSON.parse(text);
     const markedJson = replaceLongIntegers(text, (digits) => `"\\u0000${digits}"`);
     return JSON.parse(markedJson, (_, value: unknown) =>
-      typeof value === 'string' && value.startsWith(LONG_INTEGER_MARKER) ? parseExactNumber(value.slice(1)) : value,
+      typeof value === 'string' && value.startsWith(LONG_INTEGER_MARKER)
+        ? parseExactNumber(value.slice(1))
+        : value,
     );
   } catch {
     return text;

@@ -1,6 +1,6 @@
 /**
- * Limits the memory of answers that contain messages. The limits follow the size of the heap, so that only answers are refused
- * that would endanger the process.
+ * Limits the memory of answers that contain messages. The limits follow the size of the heap, so
+ * that only answers are refused that would endanger the process.
  */
 import { constants } from 'node:buffer';
 import { getHeapStatistics } from 'node:v8';
@@ -27,7 +27,9 @@ export function measureContentBytes({ key, value, headers }: KafkaRecord): numbe
   return bytes;
 }
 
-/** Estimates the memory of a record as a message, which has its contents both as text and as bytes. */
+/**
+ * Estimates the memory of a record as a message, which has its contents both as text and as bytes.
+ */
 export function estimateMessageMemory(record: KafkaRecord, isDecoded = false): number {
   return (
     MESSAGE_OVERHEAD_BYTES +
@@ -52,11 +54,12 @@ export class MessageListMemoryTracker {
   add(bytes: number): void {
     this.#bytes += bytes;
     bytesOfAllLists += bytes;
-    if (bytesOfAllLists > MAX_LIST_BYTES)
+    if (bytesOfAllLists > MAX_LIST_BYTES) {
       throw createTooLargeError(
         this.#topic,
         `${Math.floor(MAX_LIST_BYTES / MIB)} MiB of memory, the limit for messages that are read at once`,
       );
+    }
   }
 
   /** Counts only `bytes` from now on. */
@@ -71,8 +74,12 @@ export function checkJsonLength(topic: string, messages: readonly unknown[]): vo
   let length = 0;
   for (const message of messages) {
     length += JSON.stringify(message).length + 1;
-    if (length > MAX_JSON_LENGTH)
-      throw createTooLargeError(topic, `${Math.floor(MAX_JSON_LENGTH / MIB)} MiB as JSON, the limit for one response`);
+    if (length > MAX_JSON_LENGTH) {
+      throw createTooLargeError(
+        topic,
+        `${Math.floor(MAX_JSON_LENGTH / MIB)} MiB as JSON, the limit for one response`,
+      );
+    }
   }
 }
 

@@ -1,7 +1,8 @@
 /**
- * Reads messages page by page, from either end. Each page examines a limited number of records, so that a search through a long
- * topic shows its progress and can be stopped. Reading forward ends where the partitions ended at the first page, because
- * producers may write faster than pages are read.
+ * Reads messages page by page, from either end. Each page examines a limited number of records, so
+ * that a search through a long topic shows its progress and can be stopped. Reading forward ends
+ * where the partitions ended at the first page, because producers may write faster than pages are
+ * read.
  */
 import { Refusal } from '../../wire/refusal.ts';
 import type { TimeSlicer } from '../../world/slices.ts';
@@ -20,13 +21,19 @@ export interface PageOptions {
   readonly partitions: readonly ReadablePartition[];
   /** True: reads backward from the newest message. False: reads forward from `from`. */
   readonly isNewestFirst: boolean;
-  /** Reads backward in the reverse of the forward order, for a caller that returns the page with the newest message last. */
+  /**
+   * Reads backward in the reverse of the forward order, for a caller that returns the page with the
+   * newest message last.
+   */
   readonly mirrorsForward?: boolean;
   readonly getStartOffset?: ((partition: ReadablePartition) => Promise<number>) | undefined;
   /** The cursor that the previous page returned. */
   readonly cursor?: string | undefined;
   readonly limit: number;
-  /** Ends the page after this number of bytes in keys and values. MAX_PAGE_BYTES always applies, and includes headers. */
+  /**
+   * Ends the page after this number of bytes in keys and values. MAX_PAGE_BYTES always applies, and
+   * includes headers.
+   */
   readonly maxBytes?: number | undefined;
   readonly isolation: Isolation;
   /** Undefined: all messages match. */
@@ -41,7 +48,10 @@ export interface RecordPage {
   readonly searched: number;
 }
 
-/** A record that was read. Only matching records are kept, because the others would keep their batches in memory. */
+/**
+ * A record that was read. Only matching records are kept, because the others would keep their
+ * batches in memory.
+ */
 interface ScannedRecord {
   readonly offset: number;
   timeMs: number;
@@ -78,17 +88,34 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
     pacer,
   } = options;
   const cursorByPartition = options.cursor === undefined ? undefined : parseCursor(options.cursor);
-  const maxBatchSizePerPartition = Math.max(1, Math.ceil(MAX_SEARCHED_RECORDS / Math.max(1, options.partitions.length)));
+  const maxBatchSizePerPartition = Math.max(
+    1,
+    Math.ceil(MAX_SEARCHED_RECORDS / Math.max(1, options.partitions.length)),
+  );
   const unfilteredSize = mirrorsForward ? limit : Math.min(limit, INITIAL_BATCH_SIZE);
-  const firstSize = Math.min(matches === undefined ? unfilteredSize : INITIAL_BATCH_SIZE, maxBatchSizePerPartition);
+  const firstSize = Math.min(
+    matches === undefined ? unfilteredSize : INITIAL_BATCH_SIZE,
+    maxBatchSizePerPartition,
+  );
   const openReader = async (partition: ReadablePartition): Promise<PartitionReader> => {
     const cursor = cursorByPartition?.get(partition.index);
     const end = cursor?.end ?? getReadableEndOffset(partition, isolation);
-    const offset = cursor?.offset ?? (isNewestFirst ? end : ((await options.getStartOffset?.(partition)) ?? 0));
-    return { partition, offset, end, readAhead: [], index: 0, batchSize: firstSize, isExhausted: false };
+    const offset =
+      cursor?.offset ?? (isNewestFirst ? end : ((await options.getStartOffset?.(partition)) ?? 0));
+    return {
+      partition,
+      offset,
+      end,
+      readAhead: [],
+      index: 0,
+      batchSize: firstSize,
+      isExhausted: false,
+    };
   };
   // A cursor leaves out the partitions that have no more messages.
-  const remainingPartitions = options.partitions.filter(({ index }) => cursorByPartition?.has(index) ?? true);
+  const remainingPartitions = options.partitions.filter(
+    ({ index }) => cursorByPartition?.has(index) ?? true,
+  );
   const readers = await Promise.all(remainingPartitions.map(openReader));
   const maxReadAheadBytes = Math.ceil(MAX_PAGE_BYTES / Math.max(1, readers.length));
   const scanRecord = (entry: RecordEntry): ScannedRecord | Promise<ScannedRecord> => {
@@ -97,7 +124,12 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
       ? isMatch.then((isResolvedMatch) => toScannedRecord(entry, isResolvedMatch))
       : toScannedRecord(entry, isMatch);
   };
-  const readNextBatch = async ({ partition, offset, end, batchSize }: PartitionReader): Promise<readonly ScannedRecord[]> => {
+  const readNextBatch = async ({
+    partition,
+    offset,
+    end,
+    batchSize,
+  }: PartitionReader): Promise<readonly ScannedRecord[]> => {
     if (isNewestFirst) {
       const newestRecords = await readNewestRecords(
         partition,
@@ -118,8 +150,9 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
       if (
         records.push(scanResult instanceof Promise ? await scanResult : scanResult) >= batchSize ||
         readBytes >= maxReadAheadBytes
-      )
+      ) {
         break;
+      }
     }
     return records;
   };
@@ -127,10 +160,16 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
     reader.readAhead = await readNextBatch(reader);
     reader.index = 0;
     reader.isExhausted = reader.readAhead.length === 0;
-    const matchCount = reader.readAhead.reduce((sum, scannedRecord) => sum + (scannedRecord.match === undefined ? 0 : 1), 0);
+    const matchCount = reader.readAhead.reduce(
+      (sum, scannedRecord) => sum + (scannedRecord.match === undefined ? 0 : 1),
+      0,
+    );
     const size =
-      matchCount * 8 < reader.batchSize ? Math.min(reader.batchSize * 2, MAX_BATCH_SIZE, maxBatchSizePerPartition) : firstSize;
-    // If the records were too large to keep them all, reading backward would read most of them again.
+      matchCount * 8 < reader.batchSize
+        ? Math.min(reader.batchSize * 2, MAX_BATCH_SIZE, maxBatchSizePerPartition)
+        : firstSize;
+    // If the records were too large to keep them all, reading backward would read most of them
+    // again.
     reader.batchSize = Math.min(size, 2 * reader.readAhead.length);
   };
   const matchedRecords: RecordEntry[] = [];
@@ -154,18 +193,29 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
     if (scannedRecord.match !== undefined) {
       matchedRecords.push(scannedRecord.match);
       contentBytes += measureContentBytes(scannedRecord.match.record);
-      bytes += (scannedRecord.match.record.key?.length ?? 0) + (scannedRecord.match.record.value?.length ?? 0);
+      bytes +=
+        (scannedRecord.match.record.key?.length ?? 0) +
+        (scannedRecord.match.record.value?.length ?? 0);
     }
-    if (reader.index === reader.readAhead.length && matchedRecords.length < limit) await refill(reader);
+    if (reader.index === reader.readAhead.length && matchedRecords.length < limit) {
+      await refill(reader);
+    }
   }
   const unfinishedReaders = readers.filter(
     ({ isExhausted, offset, end, partition }) =>
       !isExhausted && (isNewestFirst ? offset > partition.log.logStartOffset : offset < end),
   );
   const nextCursor = unfinishedReaders
-    .map(({ partition, offset, end }) => `${partition.index}.${offset}${isNewestFirst ? '' : `.${end}`}`)
+    .map(
+      ({ partition, offset, end }) =>
+        `${partition.index}.${offset}${isNewestFirst ? '' : `.${end}`}`,
+    )
     .join('_');
-  return { records: matchedRecords, next: unfinishedReaders.length === 0 ? undefined : nextCursor, searched: searchedCount };
+  return {
+    records: matchedRecords,
+    next: unfinishedReaders.length === 0 ? undefined : nextCursor,
+    searched: searchedCount,
+  };
 }
 
 function toScannedRecord(entry: RecordEntry, isMatch: boolean): ScannedRecord {
@@ -174,13 +224,20 @@ function toScannedRecord(entry: RecordEntry, isMatch: boolean): ScannedRecord {
 }
 
 /** The reader whose next record comes first by timestamp. */
-function selectNextReader(readers: readonly PartitionReader[], isNewestFirst: boolean): PartitionReader | undefined {
+function selectNextReader(
+  readers: readonly PartitionReader[],
+  isNewestFirst: boolean,
+): PartitionReader | undefined {
   let bestReader: PartitionReader | undefined;
   let bestTimeMs = 0;
   for (const reader of readers) {
     const timeMs = reader.readAhead[reader.index]?.timeMs;
-    if (timeMs === undefined || (bestReader !== undefined && (isNewestFirst ? timeMs <= bestTimeMs : timeMs >= bestTimeMs)))
+    if (
+      timeMs === undefined ||
+      (bestReader !== undefined && (isNewestFirst ? timeMs <= bestTimeMs : timeMs >= bestTimeMs))
+    ) {
       continue;
+    }
     bestReader = reader;
     bestTimeMs = timeMs;
   }
@@ -194,8 +251,12 @@ interface PartitionCursor {
 
 /** Parses a cursor: the partition, the next offset and, when reading forward, the end offset. */
 function parseCursor(cursor: string): ReadonlyMap<number, PartitionCursor> {
-  if (!/^\d+(\.\d+){1,2}(_\d+(\.\d+){1,2})*$/.test(cursor))
-    throw new Refusal('invalid', `next takes the value of "next" in the previous page, not ${JSON.stringify(cursor)}`);
+  if (!/^\d+(\.\d+){1,2}(_\d+(\.\d+){1,2})*$/.test(cursor)) {
+    throw new Refusal(
+      'invalid',
+      `next takes the value of "next" in the previous page, not ${JSON.stringify(cursor)}`,
+    );
+  }
   return new Map(
     cursor.split('_').map((entry) => {
       const [partition = 0, offset = 0, end] = entry.split('.').map(Number);

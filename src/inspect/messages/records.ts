@@ -1,4 +1,7 @@
-/** Reads the records that consumers can read in a partition: decompressed, and without control records. */
+/**
+ * Reads the records that consumers can read in a partition: decompressed, and without control
+ * records.
+ */
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { iterateBatchRecords, type KafkaRecord } from '../../wire/record.ts';
 import type { TimeSlicer } from '../../world/slices.ts';
@@ -10,7 +13,10 @@ export interface RecordEntry {
   readonly partition: number;
   readonly record: KafkaRecord;
   readonly batch: RecordBatch;
-  /** Set if consumers with read_committed do not get the record, because its transaction is not committed. */
+  /**
+   * Set if consumers with read_committed do not get the record, because its transaction is not
+   * committed.
+   */
   readonly transaction?: 'open' | 'aborted' | undefined;
 }
 
@@ -36,7 +42,10 @@ export interface ReadablePartition {
   /** The offset at which this leader epoch ends in the leader's log; -1 if it is unknown. */
   fetchEpochEndOffset(leaderEpoch: number): Promise<number>;
   /** The returned function takes the batches that `log.batches` returns for these offsets. */
-  createTransactionLookup(fromOffset: number, toOffset: number): (batch: RecordBatch) => RecordEntry['transaction'];
+  createTransactionLookup(
+    fromOffset: number,
+    toOffset: number,
+  ): (batch: RecordBatch) => RecordEntry['transaction'];
 }
 
 /** Returns the offset after the last record that consumers can read. */
@@ -61,7 +70,9 @@ export async function* readRecords(
     if (batch.isControl || (transaction !== undefined && isolation === 'read_committed')) continue;
     const records = log.decodeRecords?.(batch) ?? iterateBatchRecords(batch);
     for (const record of records instanceof Promise ? await records : records) {
-      if (record.offset >= fromOffset && record.offset < toOffset) yield { partition: index, record, batch, transaction };
+      if (record.offset >= fromOffset && record.offset < toOffset) {
+        yield { partition: index, record, batch, transaction };
+      }
       if (pacer.shouldYield()) await pacer.yieldToEventLoop();
     }
   }
@@ -74,7 +85,10 @@ interface NewestRecordsOptions {
   readonly maxBytes?: number;
 }
 
-/** Returns the last `limit` records before `to`, in order, as `mapRecord` returns them. Reads only the end of the log. */
+/**
+ * Returns the last `limit` records before `to`, in order, as `mapRecord` returns them. Reads only
+ * the end of the log.
+ */
 export async function readNewestRecords<T>(
   partition: ReadablePartition,
   { to: toOffset, limit, maxBytes = Number.POSITIVE_INFINITY }: NewestRecordsOptions,
@@ -86,12 +100,22 @@ export async function readNewestRecords<T>(
   let end = Math.min(toOffset, getReadableEndOffset(partition, isolation));
   let results: T[] = [];
   let bytes = 0;
-  // Control records, aborted records and compaction leave gaps, so a range may have too few records.
-  for (let windowSize = limit; results.length < limit && bytes < maxBytes && end > logStartOffset; windowSize *= 4) {
+  // Control records, aborted records and compaction leave gaps, so a range may have too few
+  // records.
+  for (
+    let windowSize = limit;
+    results.length < limit && bytes < maxBytes && end > logStartOffset;
+    windowSize *= 4
+  ) {
     const start = Math.max(logStartOffset, end - windowSize);
     const windowEntries: ({ readonly mappedRecord: T; readonly bytes: number } | undefined)[] = [];
     let oldestIndex = 0;
-    for await (const recordEntry of readRecords(partition, { from: start, to: end }, isolation, pacer)) {
+    for await (const recordEntry of readRecords(
+      partition,
+      { from: start, to: end },
+      isolation,
+      pacer,
+    )) {
       const mappedRecord = mapRecord(recordEntry);
       const entry = {
         mappedRecord: mappedRecord instanceof Promise ? await mappedRecord : mappedRecord,
@@ -108,13 +132,19 @@ export async function readNewestRecords<T>(
         windowEntries[oldestIndex++] = undefined;
       }
     }
-    results = [...windowEntries.flatMap((entry) => (entry === undefined ? [] : [entry.mappedRecord])), ...results];
+    results = [
+      ...windowEntries.flatMap((entry) => (entry === undefined ? [] : [entry.mappedRecord])),
+      ...results,
+    ];
     end = start;
   }
   return results.slice(-limit);
 }
 
-/** Prepares the records of one partition for sorting by time: none gets an earlier time than its predecessor. */
+/**
+ * Prepares the records of one partition for sorting by time: none gets an earlier time than its
+ * predecessor.
+ */
 export function makeTimestampsMonotonic(records: readonly { timeMs: number }[]): void {
   let latestMs = Number.NEGATIVE_INFINITY;
   for (const record of records) record.timeMs = latestMs = Math.max(latestMs, record.timeMs);

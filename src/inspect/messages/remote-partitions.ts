@@ -1,11 +1,15 @@
 /**
- * Reads the partitions of any Kafka cluster with Fetch requests to their leaders. Joins no group, and changes nothing in the
- * cluster.
+ * Reads the partitions of any Kafka cluster with Fetch requests to their leaders. Joins no group,
+ * and changes nothing in the cluster.
  */
 import type { Kafka, ReadRateLimiter } from '../../client/kafka.ts';
 import { extractPartitionLeaders } from '../../client/leaders.ts';
 import { type Topic, fetchTopic } from '../../client/metadata.ts';
-import { type EndOffsetKind, listOffsetsFromLeaders, toPartitionKey } from '../../client/partition-offsets.ts';
+import {
+  type EndOffsetKind,
+  listOffsetsFromLeaders,
+  toPartitionKey,
+} from '../../client/partition-offsets.ts';
 import { type FetchedPartition, fetchOnce } from '../../client/reader/fetch.ts';
 import { fetchEpochEndOffsets } from '../../client/reader/leader-offsets.ts';
 import { throwOnErrorCode } from '../../client/refused.ts';
@@ -35,7 +39,10 @@ export interface RemoteReadOptions {
   readonly rate: ReadRateLimiter | undefined;
 }
 
-/** Returns the partitions in `indexes`, or all partitions. Omits those whose leader does not respond. */
+/**
+ * Returns the partitions in `indexes`, or all partitions. Omits those whose leader does not
+ * respond.
+ */
 export const openRemotePartitions = async (
   kafka: Kafka,
   topic: string,
@@ -52,20 +59,43 @@ export async function openRemotePartitionsOfTopic(
 ) {
   const requestedPartitions = topicMetadata.partitions
     .filter(({ partitionIndex }) => indexes?.includes(partitionIndex) ?? true)
-    .map(({ partitionIndex, leaderId }) => ({ topic: topicMetadata.name, partition: partitionIndex, leader: leaderId }));
-  const fetchOffsetsAt = (timestamp: number, endOffsetKind: EndOffsetKind): Promise<ReadonlyMap<string, number>> =>
-    listOffsetsFromLeaders(kafka, requestedPartitions, ({ leader }) => leader, timestamp, endOffsetKind);
+    .map(({ partitionIndex, leaderId }) => ({
+      topic: topicMetadata.name,
+      partition: partitionIndex,
+      leader: leaderId,
+    }));
+  const fetchOffsetsAt = (
+    timestamp: number,
+    endOffsetKind: EndOffsetKind,
+  ): Promise<ReadonlyMap<string, number>> =>
+    listOffsetsFromLeaders(
+      kafka,
+      requestedPartitions,
+      ({ leader }) => leader,
+      timestamp,
+      endOffsetKind,
+    );
   const [startOffsets, lastStableOffsets, highWatermarks] = await Promise.all([
     fetchOffsetsAt(EARLIEST_TIMESTAMP, 'read_uncommitted'),
     fetchOffsetsAt(LATEST_TIMESTAMP, 'read_committed'),
     fetchOffsetsAt(LATEST_TIMESTAMP, 'read_uncommitted'),
   ]);
-  const leaderEpochs = (await extractPartitionLeaders(kafka, topicMetadata)).map(({ epoch }) => epoch);
+  const leaderEpochs = (await extractPartitionLeaders(kafka, topicMetadata)).map(
+    ({ epoch }) => epoch,
+  );
   const partitions = requestedPartitions.flatMap((requestedPartition): ReadablePartition[] => {
-    const [logStartOffset, lastStableOffset, highWatermark] = [startOffsets, lastStableOffsets, highWatermarks].map(
-      (offsetByPartition) => offsetByPartition.get(toPartitionKey(requestedPartition)),
-    );
-    if (logStartOffset === undefined || lastStableOffset === undefined || highWatermark === undefined) return [];
+    const [logStartOffset, lastStableOffset, highWatermark] = [
+      startOffsets,
+      lastStableOffsets,
+      highWatermarks,
+    ].map((offsetByPartition) => offsetByPartition.get(toPartitionKey(requestedPartition)));
+    if (
+      logStartOffset === undefined ||
+      lastStableOffset === undefined ||
+      highWatermark === undefined
+    ) {
+      return [];
+    }
     const leaderEpoch = leaderEpochs[requestedPartition.partition] ?? -1;
     return [
       new RemotePartition(
@@ -100,7 +130,9 @@ class RemotePartition implements ReadablePartition {
   async fetchEpochEndOffset(leaderEpoch: number): Promise<number> {
     const { topic, partition, leader } = this.#state;
     const epochQuery = { topic, partition, leaderEpoch, currentLeaderEpoch: this.leaderEpoch };
-    const { errorCode, offset } = (await fetchEpochEndOffsets(this.#kafka, leader, [epochQuery]))(epochQuery);
+    const { errorCode, offset } = (await fetchEpochEndOffsets(this.#kafka, leader, [epochQuery]))(
+      epochQuery,
+    );
     throwOnErrorCode(`partition ${toPartitionKey(epochQuery)}`, 'cannot be read', errorCode);
     return offset;
   }
@@ -138,10 +170,14 @@ class RemotePartition implements ReadablePartition {
     let offset = fromOffset;
     let openTransactionStartByProducer: ReadonlyMap<number, number> | undefined;
     while (offset < this.#state.highWatermark) {
-      // Only responses to read_committed name the aborted transactions. They end at the last stable offset.
+      // Only responses to read_committed name the aborted transactions. They end at the last stable
+      // offset.
       const isStable = offset < this.#state.lastStableOffset;
       if (!isStable) openTransactionStartByProducer ??= await this.#fetchOpenTransactions();
-      const { errorCode, batches, abortedBatches } = await this.#fetch(offset, isStable ? READ_COMMITTED : READ_UNCOMMITTED);
+      const { errorCode, batches, abortedBatches } = await this.#fetch(
+        offset,
+        isStable ? READ_COMMITTED : READ_UNCOMMITTED,
+      );
       if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
         // The broker has deleted these records in the meantime.
         const start = await this.#fetchOffsetAt(EARLIEST_TIMESTAMP);
@@ -152,11 +188,16 @@ class RemotePartition implements ReadablePartition {
       this.#markTransactionStates(batches, abortedBatches, openTransactionStartByProducer);
       yield* batches;
       // Compaction may have removed the last records.
-      offset = (batches.at(-1)?.lastOffset ?? (isStable ? this.#state.lastStableOffset : this.#state.highWatermark) - 1) + 1;
+      offset =
+        (batches.at(-1)?.lastOffset ??
+          (isStable ? this.#state.lastStableOffset : this.#state.highWatermark) - 1) + 1;
     }
   }
 
-  /** Notes which batches belong to aborted or open transactions. `openTransactionStartByProducer`: their first offsets, by producer id. */
+  /**
+   * Notes which batches belong to aborted or open transactions. `openTransactionStartByProducer`:
+   * their first offsets, by producer id.
+   */
   #markTransactionStates(
     batches: readonly RecordBatch[],
     abortedBatches: FetchedPartition['abortedBatches'],
@@ -164,16 +205,26 @@ class RemotePartition implements ReadablePartition {
   ): void {
     for (const batch of batches) {
       if (batch.isControl || !batch.isTransactional) continue;
-      if (abortedBatches.has(batch)) this.#transactionStateByBatch.set(batch, 'aborted');
-      else if (batch.baseOffset >= (openTransactionStartByProducer?.get(batch.producerId) ?? Number.POSITIVE_INFINITY))
+      if (abortedBatches.has(batch)) {
+        this.#transactionStateByBatch.set(batch, 'aborted');
+      } else if (
+        batch.baseOffset >=
+        (openTransactionStartByProducer?.get(batch.producerId) ?? Number.POSITIVE_INFINITY)
+      ) {
         this.#transactionStateByBatch.set(batch, 'open');
+      }
     }
   }
 
   async #fetch(fetchOffset: number, isolationLevel: number): Promise<FetchedPartition> {
     const { topic, partition, leader } = this.#state;
     const { signal, rate } = this.#readOptions;
-    const options = { isolationLevel, maxBytes: FETCH_MAX_BYTES, partitionMaxBytes: FETCH_MAX_BYTES, rateLimiter: rate };
+    const options = {
+      isolationLevel,
+      maxBytes: FETCH_MAX_BYTES,
+      partitionMaxBytes: FETCH_MAX_BYTES,
+      rateLimiter: rate,
+    };
     return fetchOnce(this.#kafka, leader, { topic, partition, fetchOffset }, options, signal);
   }
 
@@ -184,9 +235,14 @@ class RemotePartition implements ReadablePartition {
     const topics = [{ name: topic, partitionIndexes: [partition] }];
     const response = await this.#kafka.sendToBroker(leader, 'describeProducers', { topics });
     const producers = response.topics[0]?.partitions[0]?.activeProducers ?? [];
-    const producersInTransaction = producers.filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0);
+    const producersInTransaction = producers.filter(
+      ({ currentTxnStartOffset }) => currentTxnStartOffset >= 0,
+    );
     return new Map(
-      producersInTransaction.map(({ producerId, currentTxnStartOffset }) => [Number(producerId), Number(currentTxnStartOffset)]),
+      producersInTransaction.map(({ producerId, currentTxnStartOffset }) => [
+        Number(producerId),
+        Number(currentTxnStartOffset),
+      ]),
     );
   }
 }

@@ -1,4 +1,7 @@
-/** Corrects the lag of a group by the offsets that consumers never deliver: transaction markers and aborted records. */
+/**
+ * Corrects the lag of a group by the offsets that consumers never deliver: transaction markers and
+ * aborted records.
+ */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -25,7 +28,10 @@ export async function correctLag(
   const correctedByOriginal = new Map<Progress, CorrectedProgress>();
   const readOptions = { signal: new AbortController().signal, rate: kafka.readRate };
   const laggingPartitions = progress.filter(({ lag }) => (lag ?? 0) > 0);
-  for (const [topic, topicProgress] of groupBy(laggingPartitions, (partitionProgress) => partitionProgress.topic)) {
+  for (const [topic, topicProgress] of groupBy(
+    laggingPartitions,
+    (partitionProgress) => partitionProgress.topic,
+  )) {
     try {
       const { partitions } = await openRemotePartitions(
         kafka,
@@ -35,15 +41,21 @@ export async function correctLag(
       );
       for (const partitionProgress of topicProgress) {
         const partition = partitions.find(({ index }) => index === partitionProgress.partition);
-        if (partition !== undefined)
-          correctedByOriginal.set(partitionProgress, await correctPartitionLag(partitionProgress, partition));
+        if (partition !== undefined) {
+          correctedByOriginal.set(
+            partitionProgress,
+            await correctPartitionLag(partitionProgress, partition),
+          );
+        }
       }
     } catch (error) {
       // If the records cannot be read, the lag stays too high rather than too low.
       if (!(error instanceof Refusal)) throw error;
     }
   }
-  return progress.map((partitionProgress) => correctedByOriginal.get(partitionProgress) ?? partitionProgress);
+  return progress.map(
+    (partitionProgress) => correctedByOriginal.get(partitionProgress) ?? partitionProgress,
+  );
 }
 
 /** Also leaves out deleted records, since Kafka does not move a group when they are deleted. */
@@ -59,13 +71,17 @@ export function correctLagExcludingDeleted(
         : Math.max(0, (partitionProgress.startOffset ?? 0) - partitionProgress.committedOffset);
     return {
       ...partitionProgress,
-      lag: partitionProgress.lag === null ? null : Math.max(0, partitionProgress.lag - deletedCount),
+      lag:
+        partitionProgress.lag === null ? null : Math.max(0, partitionProgress.lag - deletedCount),
     };
   });
   return correctLag(group, group.type === 'share' ? progress : progressWithoutDeleted, kafka);
 }
 
-async function correctPartitionLag(progress: Progress, partition: ReadablePartition): Promise<CorrectedProgress> {
+async function correctPartitionLag(
+  progress: Progress,
+  partition: ReadablePartition,
+): Promise<CorrectedProgress> {
   const fromOffset = Math.max(progress.committedOffset, progress.startOffset ?? 0);
   const toOffset = progress.endOffset ?? fromOffset;
   const getTransactionState = partition.createTransactionLookup(fromOffset, toOffset);
@@ -76,8 +92,9 @@ async function correctPartitionLag(progress: Progress, partition: ReadablePartit
     if (batch.baseOffset >= toOffset) break;
     const firstOffset = Math.max(fromOffset, batch.baseOffset);
     const count = Math.min(toOffset, batch.lastOffset + 1) - firstOffset;
-    if (batch.isControl || getTransactionState(batch) === 'aborted') lag -= count;
-    else {
+    if (batch.isControl || getTransactionState(batch) === 'aborted') {
+      lag -= count;
+    } else {
       firstUnread ??= firstOffset;
       records += count;
       if (records >= MAX_COUNTED_RECORDS) break;

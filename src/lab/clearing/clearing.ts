@@ -1,4 +1,7 @@
-/** The steps of one broker when its cluster is cleared: records are deleted up to the end, and groups move there. */
+/**
+ * The steps of one broker when its cluster is cleared: records are deleted up to the end, and
+ * groups move there.
+ */
 import { withTimeoutFallback } from '../../world/pause.ts';
 import { describeGroups, type GroupDescription } from '../../admin/group-kinds.ts';
 import { listGroups, fetchGroupProgress } from '../../admin/groups.ts';
@@ -23,36 +26,58 @@ const REPLICATION_TIMEOUT_MS = 30_000;
 
 /** The stores of Kafka Streams stay in the application, so their changelogs have to stay, too. */
 const isExemptFromClearing = ({ isInternal, topic, log }: Partition): boolean =>
-  isInternal || topic === SCHEMAS_TOPIC || (topic.endsWith('-changelog') && log.config.cleanupPolicy.includes('compact'));
+  isInternal ||
+  topic === SCHEMAS_TOPIC ||
+  (topic.endsWith('-changelog') && log.config.cleanupPolicy.includes('compact'));
 
-/** Returns the ends of the partitions that this broker leads and that will be cleared. `brokerIds`: the running brokers. */
-export async function collectEndOffsets(broker: BrokerAccess, brokerIds: readonly number[]): Promise<readonly PartitionEnd[]> {
+/**
+ * Returns the ends of the partitions that this broker leads and that will be cleared. `brokerIds`:
+ * the running brokers.
+ */
+export async function collectEndOffsets(
+  broker: BrokerAccess,
+  brokerIds: readonly number[],
+): Promise<readonly PartitionEnd[]> {
   const { clock, image, partitions } = broker.getRunningBroker().services;
-  for (const { name, partitions: topicPartitions } of image.topicsById.values())
-    for (const { index, leader } of topicPartitions.values())
-      if (!brokerIds.includes(leader) && (name === OFFSETS_TOPIC || !name.startsWith('__')))
+  for (const { name, partitions: topicPartitions } of image.topicsById.values()) {
+    for (const { index, leader } of topicPartitions.values()) {
+      if (!brokerIds.includes(leader) && (name === OFFSETS_TOPIC || !name.startsWith('__'))) {
         throw new Refusal(
           'conflict',
           `${formatPartitionName(name, index)} has no running leader, and cannot be cleared; restart its broker first`,
         );
+      }
+    }
+  }
   // Requests that a fault has held append their records in this turn.
   await waitForEndOfTurn(clock);
-  const leaderPartitions = Array.from(partitions.listAll()).filter((partition) => partition.isLeader);
-  for (const { name, failure } of leaderPartitions) throwOnErrorCode(`partition ${name}`, 'cannot be cleared', failure);
+  const leaderPartitions = Array.from(partitions.listAll()).filter(
+    (partition) => partition.isLeader,
+  );
+  for (const { name, failure } of leaderPartitions) {
+    throwOnErrorCode(`partition ${name}`, 'cannot be cleared', failure);
+  }
   const endOffsetPromises = leaderPartitions.map(async (partition) => {
     if (isExemptFromClearing(partition)) return [];
     const { topic, topicId, index, log } = partition;
     const offset = log.logEndOffset;
-    const topicExists = await waitForReplication(broker, partition, (done) => partition.onCommitted(offset, done));
+    const topicExists = await waitForReplication(broker, partition, (done) =>
+      partition.onCommitted(offset, done),
+    );
     return topicExists ? [{ topic, topicId, partition: index, offset }] : [];
   });
   return (await Promise.all(endOffsetPromises)).flat();
 }
 
 /** `ends`: those of all brokers. */
-export async function clearUpToOffsets(broker: BrokerAccess, endOffsets: readonly PartitionEnd[]): Promise<void> {
+export async function clearUpToOffsets(
+  broker: BrokerAccess,
+  endOffsets: readonly PartitionEnd[],
+): Promise<void> {
   const runningBroker = broker.getRunningBroker();
-  const endsByPartition = new Map(endOffsets.map((partitionEnd) => [toPartitionKey(partitionEnd), partitionEnd]));
+  const endsByPartition = new Map(
+    endOffsets.map((partitionEnd) => [toPartitionKey(partitionEnd), partitionEnd]),
+  );
   redirectLaggingConsumers(runningBroker, endsByPartition);
   runningBroker.clientErrors.clear();
   runningBroker.worstCase?.races.clear();
@@ -61,18 +86,38 @@ export async function clearUpToOffsets(broker: BrokerAccess, endOffsets: readonl
   if (!runningBroker.services.groups.topic.exists) return;
   const kafka = createInProcessClient(runningBroker);
   const groups = await describeGroups(await listGroups(kafka), kafka, kafka.sendToAnyBroker);
-  await Promise.all(groups.map((group) => advanceGroupOffsets(runningBroker, group, endsByPartition)));
+  await Promise.all(
+    groups.map((group) => advanceGroupOffsets(runningBroker, group, endsByPartition)),
+  );
 }
 
-/** Unlike DeleteRecords, this also applies to compacted topics, as if their cleanup policy had included delete for a moment. */
-async function deleteRecords(broker: BrokerAccess, { topic, topicId, partition: index, offset }: PartitionEnd): Promise<void> {
+/**
+ * Unlike DeleteRecords, this also applies to compacted topics, as if their cleanup policy had
+ * included delete for a moment.
+ */
+async function deleteRecords(
+  broker: BrokerAccess,
+  { topic, topicId, partition: index, offset }: PartitionEnd,
+): Promise<void> {
   const partition = broker.getRunningBroker().services.partitions.find(topic, index);
-  if (partition?.topicId !== topicId || !partition.isLeader || offset <= partition.log.logStartOffset) return;
+  if (
+    partition?.topicId !== topicId ||
+    !partition.isLeader ||
+    offset <= partition.log.logStartOffset
+  ) {
+    return;
+  }
   // A leader that was elected after `collectEndOffsets` may have a lower high watermark.
-  if (!(await waitForReplication(broker, partition, (done) => partition.onCommitted(offset, done)))) return;
+  if (
+    !(await waitForReplication(broker, partition, (done) => partition.onCommitted(offset, done)))
+  ) {
+    return;
+  }
   partition.log.advanceLogStartOffset(offset);
   if (partition.followers !== undefined) partition.wakeWaitingFetches();
-  await waitForReplication(broker, partition, (done) => partition.onLowWatermarkReached(offset, done));
+  await waitForReplication(broker, partition, (done) =>
+    partition.onLowWatermarkReached(offset, done),
+  );
 }
 
 /** Returns false if the topic was deleted meanwhile, which leaves nothing to clear. */
@@ -92,27 +137,45 @@ async function waitForReplication(
   return true;
 }
 
-/** Partitions without a committed offset get one, so that a consumer with auto.offset.reset=latest misses no later record. */
+/**
+ * Partitions without a committed offset get one, so that a consumer with auto.offset.reset=latest
+ * misses no later record.
+ */
 async function advanceGroupOffsets(
   runningBroker: RunningBroker,
   group: GroupDescription,
   endsByPartition: ReadonlyMap<string, PartitionEnd>,
 ): Promise<void> {
   const { groupId, type } = group;
-  const laggingPartitions = (await fetchGroupProgress(group, createInProcessClient(runningBroker))).flatMap((progress) => {
+  const laggingPartitions = (
+    await fetchGroupProgress(group, createInProcessClient(runningBroker))
+  ).flatMap((progress) => {
     const partitionEnd = endsByPartition.get(toPartitionKey(progress));
-    return partitionEnd !== undefined && progress.committedOffset < partitionEnd.offset ? [partitionEnd] : [];
+    return partitionEnd !== undefined && progress.committedOffset < partitionEnd.offset
+      ? [partitionEnd]
+      : [];
   });
   if (laggingPartitions.length === 0) return;
   const offsetUpdates =
     type === 'share'
-      ? laggingPartitions.map((partitionEnd) => advanceStartOffset(runningBroker, groupId, partitionEnd))
+      ? laggingPartitions.map((partitionEnd) =>
+          advanceStartOffset(runningBroker, groupId, partitionEnd),
+        )
       : [runningBroker.services.groups.advanceOffsets(groupId, laggingPartitions)];
-  for (const error of await Promise.all(offsetUpdates)) throwOnErrorCode(`offsets of group ${groupId}`, 'were not moved', error);
+  for (const error of await Promise.all(offsetUpdates)) {
+    throwOnErrorCode(`offsets of group ${groupId}`, 'were not moved', error);
+  }
 }
 
-/** Writes what the leader of the partition would write with the next acknowledgement, so that the lag is right at once. */
-async function advanceStartOffset({ services }: RunningBroker, groupId: string, partitionEnd: PartitionEnd): Promise<number> {
+/**
+ * Writes what the leader of the partition would write with the next acknowledgement, so that the
+ * lag is right at once.
+ */
+async function advanceStartOffset(
+  { services }: RunningBroker,
+  groupId: string,
+  partitionEnd: PartitionEnd,
+): Promise<number> {
   const { topicId, partition, offset: startOffset } = partitionEnd;
   const persister = await services.loadSharePersister();
   const { results } = await persister.readSummary({
@@ -120,9 +183,13 @@ async function advanceStartOffset({ services }: RunningBroker, groupId: string, 
     topics: [{ topicId, partitions: [{ partition, leaderEpoch: 0 }] }],
   });
   const state = results[0]?.partitions[0];
-  if (state?.errorCode !== ErrorCode.NONE) return state?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+  if (state?.errorCode !== ErrorCode.NONE) {
+    return state?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+  }
   const epochs = { stateEpoch: state.stateEpoch, leaderEpoch: Math.max(0, state.leaderEpoch) };
-  const partitions = [{ partition, ...epochs, startOffset, deliveryCompleteCount: 0, stateBatches: [] }];
+  const partitions = [
+    { partition, ...epochs, startOffset, deliveryCompleteCount: 0, stateBatches: [] },
+  ];
   const writeResponse = await persister.write({ groupId, topics: [{ topicId, partitions }] });
   return writeResponse.results[0]?.partitions[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
 }

@@ -1,9 +1,11 @@
 /**
- * Brings consumers that had not read all records to the offsets at which the partitions were cleared.
+ * Brings consumers that had not read all records to the offsets at which the partitions were
+ * cleared.
  *
- * Their next fetch gets OFFSET_OUT_OF_RANGE. With auto.offset.reset=latest, they then ask for the end, and would miss the records
- * that the next test has written in the meantime. So they get the end as it was when the partition was cleared. Their commits of
- * earlier offsets count as commits of this offset, as if the group had been moved again.
+ * Their next fetch gets OFFSET_OUT_OF_RANGE. With auto.offset.reset=latest, they then ask for the
+ * end, and would miss the records that the next test has written in the meantime. So they get the
+ * end as it was when the partition was cleared. Their commits of earlier offsets count as commits
+ * of this offset, as if the group had been moved again.
  */
 import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
@@ -18,9 +20,14 @@ import { annotateErrorSource } from '../requests/request-notes.ts';
 import { NO_EPOCH } from '../../wire/special-values.ts';
 
 /** By `toPartitionKey`. */
-type EndOffsetsByPartition = ReadonlyMap<string, { readonly topicId: string; readonly offset: number }>;
+type EndOffsetsByPartition = ReadonlyMap<
+  string,
+  { readonly topicId: string; readonly offset: number }
+>;
 
-/** A fetch below the cleared offset, after which its client has not yet fetched from a new offset. */
+/**
+ * A fetch below the cleared offset, after which its client has not yet fetched from a new offset.
+ */
 interface OutOfRangeFetch {
   readonly clientId: string;
   readonly connection: MutableConnection;
@@ -28,13 +35,23 @@ interface OutOfRangeFetch {
   firstListOffsetsAtMs?: number;
 }
 
-/** kafkajs asks again for each broker that has refused a fetch. A client that has not fetched after this time has stopped. */
+/**
+ * kafkajs asks again for each broker that has refused a fetch. A client that has not fetched after
+ * this time has stopped.
+ */
 const OFFSET_RESET_WINDOW_MS = 5000;
 
 const laggingConsumersByBroker = new WeakMap<RunningBroker['services'], LaggingConsumers>();
 
-export function redirectLaggingConsumers(runningBroker: RunningBroker, endOffsets: EndOffsetsByPartition): void {
-  const consumers = getOrAdd(laggingConsumersByBroker, runningBroker.services, () => new LaggingConsumers(runningBroker));
+export function redirectLaggingConsumers(
+  runningBroker: RunningBroker,
+  endOffsets: EndOffsetsByPartition,
+): void {
+  const consumers = getOrAdd(
+    laggingConsumersByBroker,
+    runningBroker.services,
+    () => new LaggingConsumers(runningBroker),
+  );
   consumers.onCleared(endOffsets);
 }
 
@@ -42,7 +59,8 @@ export function redirectLaggingConsumers(runningBroker: RunningBroker, endOffset
 export function sumClearedOffsets({ services }: RunningBroker, topic: string): number {
   const partitions = Array.from(services.image.topicsByName.get(topic)?.partitions.keys() ?? []);
   return partitions.reduce(
-    (sum, partition) => sum + (laggingConsumersByBroker.get(services)?.getClearedOffset(topic, partition) ?? 0),
+    (sum, partition) =>
+      sum + (laggingConsumersByBroker.get(services)?.getClearedOffset(topic, partition) ?? 0),
     0,
   );
 }
@@ -57,7 +75,9 @@ class LaggingConsumers {
   /** By `toPartitionKey`. */
   readonly #outOfRangeFetchesByPartition = new Map<string, readonly OutOfRangeFetch[]>();
   #endOffsets: EndOffsetsByPartition = new Map();
-  /** Clients that were connected. A client has several connections, and may open some of them later. */
+  /**
+   * Clients that were connected. A client has several connections, and may open some of them later.
+   */
   #clientIds: ReadonlySet<string> = new Set();
 
   constructor(runningBroker: RunningBroker) {
@@ -72,7 +92,9 @@ class LaggingConsumers {
   onCleared(endOffsets: EndOffsetsByPartition): void {
     this.#endOffsets = endOffsets;
     this.clearedAtMs = this.#runningBroker.services.clock.now();
-    this.#clientIds = new Set(Array.from(this.#runningBroker.connections(), ({ clientId }) => clientId));
+    this.#clientIds = new Set(
+      Array.from(this.#runningBroker.connections(), ({ clientId }) => clientId),
+    );
   }
 
   #rewriteRequest(head: ParsedRequestHeader, connection: MutableConnection): ParsedRequestHeader {
@@ -81,13 +103,21 @@ class LaggingConsumers {
     const { name } = head.servedApi;
     if (name === 'fetch') this.#trackFetch(head, client);
     if (name === 'listOffsets') return this.#rewriteListOffsets(head, client);
-    return name === 'offsetCommit' || name === 'txnOffsetCommit' ? this.#raiseCommittedOffsets(head) : head;
+    return name === 'offsetCommit' || name === 'txnOffsetCommit'
+      ? this.#raiseCommittedOffsets(head)
+      : head;
   }
 
-  /** Returns 0 for a partition that was not cleared, and for a new topic with the name of a cleared one. */
+  /**
+   * Returns 0 for a partition that was not cleared, and for a new topic with the name of a cleared
+   * one.
+   */
   getClearedOffset(topic: string, partition: number): number {
     const end = this.#endOffsets.get(toPartitionKey({ topic, partition }));
-    return end !== undefined && end.topicId === this.#runningBroker.services.image.topicsByName.get(topic)?.id ? end.offset : 0;
+    return end !== undefined &&
+      end.topicId === this.#runningBroker.services.image.topicsByName.get(topic)?.id
+      ? end.offset
+      : 0;
   }
 
   #resolveTopicName(name: string, topicId: string): string {
@@ -103,31 +133,50 @@ class LaggingConsumers {
       const outOfRangeFetches = (this.#outOfRangeFetchesByPartition.get(key) ?? []).filter(
         ({ connection }) => connection !== client.connection && !connection.closed,
       );
-      if (fetchOffset < this.getClearedOffset(topic, partition)) outOfRangeFetches.push({ ...client });
-      if (outOfRangeFetches.length > 0) this.#outOfRangeFetchesByPartition.set(key, outOfRangeFetches);
-      else this.#outOfRangeFetchesByPartition.delete(key);
+      if (fetchOffset < this.getClearedOffset(topic, partition)) {
+        outOfRangeFetches.push({ ...client });
+      }
+      if (outOfRangeFetches.length > 0) {
+        this.#outOfRangeFetchesByPartition.set(key, outOfRangeFetches);
+      } else {
+        this.#outOfRangeFetchesByPartition.delete(key);
+      }
     };
     // A request in a fetch session names only the partitions whose offsets have changed.
-    for (const sessionPartition of this.#runningBroker.services.fetchSessions.partitionsOf(sessionId))
-      trackPartition(sessionPartition.topic ?? '', sessionPartition.index, sessionPartition.fetchOffset);
-    for (const { topic, topicId, partitions } of topics)
-      for (const { partition, fetchOffset } of partitions)
+    for (const sessionPartition of this.#runningBroker.services.fetchSessions.partitionsOf(
+      sessionId,
+    )) {
+      trackPartition(
+        sessionPartition.topic ?? '',
+        sessionPartition.index,
+        sessionPartition.fetchOffset,
+      );
+    }
+    for (const { topic, topicId, partitions } of topics) {
+      for (const { partition, fetchOffset } of partitions) {
         trackPartition(this.#resolveTopicName(topic, topicId), partition, Number(fetchOffset));
+      }
+    }
     if (
       Array.from(this.#outOfRangeFetchesByPartition.values()).some((outOfRangeFetches) =>
         outOfRangeFetches.some(({ connection }) => connection === client.connection),
       )
-    )
+    ) {
       annotateErrorSource(client.connection, head, 'clear');
+    }
   }
 
-  /** Returns whether the client is out of range. Some clients fetch on one connection, and ask for offsets on another. */
+  /**
+   * Returns whether the client is out of range. Some clients fetch on one connection, and ask for
+   * offsets on another.
+   */
   #isRecovering(key: string, { clientId, connection }: OutOfRangeFetch): boolean {
     const { clock } = this.#runningBroker.services;
     const nowMs = clock.steady.monotonic();
     const outOfRangeFetches = (this.#outOfRangeFetchesByPartition.get(key) ?? []).filter(
       (outOfRangeFetch) =>
-        !outOfRangeFetch.connection.closed && nowMs - (outOfRangeFetch.firstListOffsetsAtMs ?? nowMs) < OFFSET_RESET_WINDOW_MS,
+        !outOfRangeFetch.connection.closed &&
+        nowMs - (outOfRangeFetch.firstListOffsetsAtMs ?? nowMs) < OFFSET_RESET_WINDOW_MS,
     );
     const clientFetch =
       outOfRangeFetches.find((outOfRangeFetch) => outOfRangeFetch.connection === connection) ??
@@ -160,10 +209,17 @@ class LaggingConsumers {
     const topics = request.topics.map((topic) => ({
       ...topic,
       partitions: topic.partitions.map((commit) => {
-        const clearedOffset = this.getClearedOffset(this.#resolveTopicName(topic.name, topic.topicId), commit.partitionIndex);
+        const clearedOffset = this.getClearedOffset(
+          this.#resolveTopicName(topic.name, topic.topicId),
+          commit.partitionIndex,
+        );
         if (commit.committedOffset < 0 || commit.committedOffset >= clearedOffset) return commit;
         isRaised = true;
-        return { ...commit, committedOffset: BigInt(clearedOffset), committedLeaderEpoch: NO_EPOCH };
+        return {
+          ...commit,
+          committedOffset: BigInt(clearedOffset),
+          committedLeaderEpoch: NO_EPOCH,
+        };
       }),
     }));
     return isRaised ? withRequest(head, { ...request, topics }) : head;

@@ -1,4 +1,7 @@
-/** Turns the errors that the broker remembers into causes, for the clients that a question concerns. Also finds quotas. */
+/**
+ * Turns the errors that the broker remembers into causes, for the clients that a question concerns.
+ * Also finds quotas.
+ */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { findGroup, fetchGroupOffsets } from '../../admin/groups.ts';
@@ -7,9 +10,17 @@ import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
 import { readGroupHistory, type MembershipPeriod } from '../../inspect/explain/history.ts';
 import { DiagnosisContext } from '../../inspect/explain/inquiry.ts';
 import { listDepartures } from '../../inspect/explain/membership.ts';
-import { isStreamsInternalTopic, findSubscribedTopics } from '../../inspect/explain/subscriptions.ts';
+import {
+  isStreamsInternalTopic,
+  findSubscribedTopics,
+} from '../../inspect/explain/subscriptions.ts';
 import type { Question } from '../../inspect/explain/question.ts';
-import { INTERNAL_TOPICS, OFFSETS_TOPIC, formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
+import {
+  INTERNAL_TOPICS,
+  OFFSETS_TOPIC,
+  formatPartitionName,
+  SCHEMAS_TOPIC,
+} from '../../wire/topic-name.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { type Action, type Cause, formatNameList } from '../../inspect/explain/cause.ts';
 import { getErrorAdvice } from '../../inspect/explain/errors.ts';
@@ -22,9 +33,18 @@ import { SERVER_APIS } from '../../wire/generated/server-apis.ts';
 import { formatPrincipal } from '../../wire/principal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { getLastClearTimeMs } from '../clearing/lagging-consumers.ts';
-import { type ClientDescription, type ClientError, describeClient, truncateForStorage } from '../client-errors.ts';
+import {
+  type ClientDescription,
+  type ClientError,
+  describeClient,
+  truncateForStorage,
+} from '../client-errors.ts';
 import { getLastReset } from '../snapshots/last-reset.ts';
-import { getRefusedConnectionAdvice, hasReconnected, findUnreachableAddressCauses } from './connections.ts';
+import {
+  getRefusedConnectionAdvice,
+  hasReconnected,
+  findUnreachableAddressCauses,
+} from './connections.ts';
 import {
   type ErrorDiagnosis,
   diagnoseClientError,
@@ -63,6 +83,7 @@ const OTHER_RETRIED_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.STALE_MEMBER_EPOCH,
   ErrorCode.BROKER_NOT_AVAILABLE,
 ]);
+
 const RECOVERABLE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.OFFSET_OUT_OF_RANGE,
   ErrorCode.UNKNOWN_MEMBER_ID,
@@ -76,7 +97,14 @@ const RECOVERABLE_ERRORS: ReadonlySet<number> = new Set([
 
 type ApiSet = ReadonlySet<ApiName | undefined>;
 
-const READ_APIS: ApiSet = new Set(['fetch', 'listOffsets', 'offsetForLeaderEpoch', 'shareFetch', 'shareAcknowledge']);
+const READ_APIS: ApiSet = new Set([
+  'fetch',
+  'listOffsets',
+  'offsetForLeaderEpoch',
+  'shareFetch',
+  'shareAcknowledge',
+]);
+
 const GROUP_MEMBER_APIS: ApiSet = new Set([
   ...GROUP_JOIN_APIS,
   'syncGroup',
@@ -85,6 +113,7 @@ const GROUP_MEMBER_APIS: ApiSet = new Set([
   'offsetFetch',
   'txnOffsetCommit',
 ]);
+
 const WRITE_APIS: ApiSet = new Set([
   'produce',
   'initProducerId',
@@ -93,7 +122,9 @@ const WRITE_APIS: ApiSet = new Set([
   'txnOffsetCommit',
   'endTxn',
 ]);
+
 const LOOKUP_APIS: ApiSet = new Set(['metadata', 'findCoordinator', 'listOffsets', 'offsetFetch']);
+
 const TOPIC_ADMIN_APIS: ApiSet = new Set([
   'createTopics',
   'createPartitions',
@@ -108,14 +139,22 @@ type Relevance = 'known' | 'possible' | undefined;
 
 const UNCERTAIN_CLIENT_MESSAGE = 'The broker cannot tell whether this is the client in question';
 
-const isBlumfeldClient = ({ software }: ClientDescription): boolean => software === CLIENT_SOFTWARE.clientSoftwareName;
+const isBlumfeldClient = ({ software }: ClientDescription): boolean =>
+  software === CLIENT_SOFTWARE.clientSoftwareName;
 
-/** Blumfeld's commands ask for things that need not exist, and print the errors that matter themselves. */
+/**
+ * Blumfeld's commands ask for things that need not exist, and print the errors that matter
+ * themselves.
+ */
 const isBlumfeldLookup = (error: ClientError): boolean =>
   isBlumfeldClient(error) &&
-  (LOOKUP_APIS.has(error.api) || (READ_APIS.has(error.api) && [SCHEMAS_TOPIC, ...INTERNAL_TOPICS].includes(error.topic ?? '')));
+  (LOOKUP_APIS.has(error.api) ||
+    (READ_APIS.has(error.api) && [SCHEMAS_TOPIC, ...INTERNAL_TOPICS].includes(error.topic ?? '')));
 
-/** Errors of the clients in question come before failures of clients that may be others, unless the clients have recovered. */
+/**
+ * Errors of the clients in question come before failures of clients that may be others, unless the
+ * clients have recovered.
+ */
 export async function findClientErrorCauses(
   question: Question,
   runningBroker: RunningBroker,
@@ -126,7 +165,10 @@ export async function findClientErrorCauses(
   const nowMs = clock.monotonic();
   const errors = runningBroker.clientErrors.recentErrors
     .filter(({ lastSeenMs }) => nowMs - lastSeenMs < MAX_ERROR_AGE_MS)
-    .map((error) => ({ ...error, topic: error.topic ?? image.topicsById.get(error.topicId ?? '')?.name }))
+    .map((error) => ({
+      ...error,
+      topic: error.topic ?? image.topicsById.get(error.topicId ?? '')?.name,
+    }))
     .filter((error) => !isBlumfeldLookup(error))
     .sort((a, b) => getSeverityRank(a) - getSeverityRank(b));
   const rateClientRelevance = createClientRelevanceRater(subject, errors, runningBroker);
@@ -141,13 +183,21 @@ export async function findClientErrorCauses(
     return cause === undefined ? [] : { tie: relevance, cause, error };
   });
   const selectCauses = (requiredRelevance: Relevance): readonly Cause[] =>
-    relevantErrors.filter(({ tie: relevance }) => relevance === requiredRelevance).map(({ cause }) => cause);
+    relevantErrors
+      .filter(({ tie: relevance }) => relevance === requiredRelevance)
+      .map(({ cause }) => cause);
   const currentCauses = selectCauses('known').filter(({ basis }) => basis === 'told');
   const isRelevantClient = (client: ClientDescription): boolean =>
     !isBlumfeldClient(client) && rateClientRelevance(client) !== undefined;
   // A client that got an error has a better reason to request only metadata.
   const unreachableAddressCauses =
-    currentCauses.length > 0 ? [] : findUnreachableAddressCauses(runningBroker, nowMs - FATAL_ERROR_WINDOW_MS, isRelevantClient);
+    currentCauses.length > 0
+      ? []
+      : findUnreachableAddressCauses(
+          runningBroker,
+          nowMs - FATAL_ERROR_WINDOW_MS,
+          isRelevantClient,
+        );
   const fatalCauses = relevantErrors.flatMap(({ tie: relevance, cause, error }) =>
     relevance === 'known' && getSeverityRank(error) === 0 ? cause : [],
   );
@@ -158,7 +208,10 @@ export async function findClientErrorCauses(
     ...unreachableAddressCauses,
     ...selectCauses('known'),
   ];
-  return orderedCauses.filter((candidate, index) => orderedCauses.findIndex(({ cause }) => cause === candidate.cause) === index);
+  return orderedCauses.filter(
+    (candidate, index) =>
+      orderedCauses.findIndex(({ cause }) => cause === candidate.cause) === index,
+  );
 }
 
 /** Errors that stop a client come first. */
@@ -171,24 +224,36 @@ async function resolveSubject(
   kafka: Kafka,
 ): Promise<QuestionSubject> {
   const { image, groups } = runningBroker.services;
-  const coordinator = group === undefined ? -1 : (image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(group))?.leader ?? -1);
+  const coordinator =
+    group === undefined
+      ? -1
+      : (image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(group))?.leader ?? -1);
   // Members also get errors from brokers that do not coordinate their group.
   const coordinatorClient: Kafka = {
     ...kafka,
     sendToCoordinator: (_groupId, name, request) => kafka.sendToBroker(coordinator, name, request),
   };
   const describedGroup =
-    group === undefined || coordinator < 0 ? undefined : await findGroup(group, coordinatorClient).catch(ignoreRefusal);
+    group === undefined || coordinator < 0
+      ? undefined
+      : await findGroup(group, coordinatorClient).catch(ignoreRefusal);
   const members = describedGroup?.members ?? [];
   const committedOffsets =
-    describedGroup === undefined ? [] : ((await fetchGroupOffsets(describedGroup, coordinatorClient).catch(ignoreRefusal)) ?? []);
-  const consumedTopics = [...committedOffsets, ...members.flatMap(({ assignment }) => assignment)].map(
-    (partition) => partition.topic,
-  );
+    describedGroup === undefined
+      ? []
+      : ((await fetchGroupOffsets(describedGroup, coordinatorClient).catch(ignoreRefusal)) ?? []);
+  const consumedTopics = [
+    ...committedOffsets,
+    ...members.flatMap(({ assignment }) => assignment),
+  ].map((partition) => partition.topic);
   const formerMembers =
-    group === undefined || coordinator < 0 || members.length > 0 ? [] : await findDepartedMembers(group, runningBroker, kafka);
+    group === undefined || coordinator < 0 || members.length > 0
+      ? []
+      : await findDepartedMembers(group, runningBroker, kafka);
   const subscribedTopics =
-    (await findSubscribedTopics(describedGroup, formerMembers, coordinatorClient).catch(ignoreRefusal)) ?? [];
+    (await findSubscribedTopics(describedGroup, formerMembers, coordinatorClient).catch(
+      ignoreRefusal,
+    )) ?? [];
   return {
     subscribedTopics,
     formerMembers,
@@ -206,7 +271,11 @@ async function findDepartedMembers(
   kafka: Kafka,
 ): Promise<readonly MembershipPeriod[]> {
   const { groups, clock } = runningBroker.services;
-  const history = await readGroupHistory(groupId, groups.topic.partitionOf(groupId), new DiagnosisContext(kafka));
+  const history = await readGroupHistory(
+    groupId,
+    groups.topic.partitionOf(groupId),
+    new DiagnosisContext(kafka),
+  );
   const fromMs = Math.max(
     clock.now() - MAX_ERROR_AGE_MS,
     getLastReset(runningBroker)?.timeMs ?? 0,
@@ -228,21 +297,35 @@ function wasMember(
 ): boolean {
   const monotonicOriginMs = clock.now() - clock.monotonic();
   const isDuringMembership = ({ startMs, endMs = Infinity }: MembershipPeriod): boolean =>
-    monotonicOriginMs + error.firstMs <= endMs && monotonicOriginMs + error.lastSeenMs >= startMs - RECOVERABLE_ERROR_WINDOW_MS;
+    monotonicOriginMs + error.firstMs <= endMs &&
+    monotonicOriginMs + error.lastSeenMs >= startMs - RECOVERABLE_ERROR_WINDOW_MS;
   return (
     topics.includes(error.topic ?? '') &&
-    formerMembers.some((member) => truncateForStorage(member.clientId) === error.clientId && isDuringMembership(member))
+    formerMembers.some(
+      (member) =>
+        truncateForStorage(member.clientId) === error.clientId && isDuringMembership(member),
+    )
   );
 }
 
-/** Most requests name no group, and applications may share a client id, so all connections with that id are compared. */
-function createClientRelevanceRater(subject: QuestionSubject, errors: readonly ClientError[], runningBroker: RunningBroker) {
+/**
+ * Most requests name no group, and applications may share a client id, so all connections with that
+ * id are compared.
+ */
+function createClientRelevanceRater(
+  subject: QuestionSubject,
+  errors: readonly ClientError[],
+  runningBroker: RunningBroker,
+) {
   const connectedClients = Array.from(runningBroker.connections(), (connection) =>
     describeClient(connection, connection.clientId),
   );
   const knownClients = [
     ...connectedClients,
-    ...errors.map((error) => ({ ...error, lastRequestedGroup: error.lastRequestedGroup ?? error.groupId })),
+    ...errors.map((error) => ({
+      ...error,
+      lastRequestedGroup: error.lastRequestedGroup ?? error.groupId,
+    })),
   ];
   const { group, topic, transactionalId, clientIds } = subject;
   return (client: ClientDescription, isFormerMember = false): Relevance => {
@@ -256,15 +339,23 @@ function createClientRelevanceRater(subject: QuestionSubject, errors: readonly C
     }
     const requestedGroup =
       client.lastRequestedGroup ??
-      connectedClients.find(({ connectionId }) => connectionId === client.connectionId)?.lastRequestedGroup;
+      connectedClients.find(({ connectionId }) => connectionId === client.connectionId)
+        ?.lastRequestedGroup;
     if (group === undefined) {
-      const transactionalIds = new Set(errors.filter(isSameClient).flatMap((error) => error.transactionalId ?? []));
-      return requestedGroup === undefined && (transactionalIds.size === 0 || transactionalIds.has(transactionalId ?? ''))
+      const transactionalIds = new Set(
+        errors.filter(isSameClient).flatMap((error) => error.transactionalId ?? []),
+      );
+      return requestedGroup === undefined &&
+        (transactionalIds.size === 0 || transactionalIds.has(transactionalId ?? ''))
         ? 'possible'
         : undefined;
     }
     if (requestedGroup !== undefined) return requestedGroup === group ? 'known' : undefined;
-    const groups = new Set(knownClients.filter(isSameClient).flatMap((otherClient) => otherClient.lastRequestedGroup ?? []));
+    const groups = new Set(
+      knownClients
+        .filter(isSameClient)
+        .flatMap((otherClient) => otherClient.lastRequestedGroup ?? []),
+    );
     if (isFormerMember || clientIds.includes(client.clientId)) groups.add(group);
     if (groups.has(group)) return groups.size === 1 ? 'known' : 'possible';
     return groups.size === 0 && clientIds.length === 0 ? 'possible' : undefined;
@@ -280,25 +371,37 @@ function rateErrorRelevance(
   runningBroker: RunningBroker,
 ): Relevance {
   // A client id does not identify a client that has named nothing yet.
-  if (error.closeReason !== undefined || error.api === 'saslHandshake')
+  if (error.closeReason !== undefined || error.api === 'saslHandshake') {
     return (error.lastRequestedGroup ?? error.lastRequestedTopic) === undefined
       ? downgradeToPossible(clientRelevance)
       : clientRelevance;
-  if (subject.topic !== undefined) return rateRelevanceToTopic(error, subject.topic, clientRelevance, runningBroker);
+  }
+  if (subject.topic !== undefined) {
+    return rateRelevanceToTopic(error, subject.topic, clientRelevance, runningBroker);
+  }
   const effectiveRelevance =
-    clientRelevance === 'possible' && !mayBeClientInQuestion(error, subject, runningBroker) ? undefined : clientRelevance;
+    clientRelevance === 'possible' && !mayBeClientInQuestion(error, subject, runningBroker)
+      ? undefined
+      : clientRelevance;
   if (subject.group !== undefined) return rateRelevanceToGroup(error, subject, effectiveRelevance);
-  if (error.transactionalId === undefined) return error.api === 'metadata' ? effectiveRelevance : undefined;
+  if (error.transactionalId === undefined) {
+    return error.api === 'metadata' ? effectiveRelevance : undefined;
+  }
   const isProducerRequest = WRITE_APIS.has(error.api) || error.api === 'findCoordinator';
-  return isProducerRequest && error.transactionalId === subject.transactionalId ? 'known' : undefined;
+  return isProducerRequest && error.transactionalId === subject.transactionalId
+    ? 'known'
+    : undefined;
 }
 
 const isTopicMissing = ({ errorCode, api }: ClientError): boolean =>
-  api === 'metadata' && (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || errorCode === ErrorCode.LEADER_NOT_AVAILABLE);
+  api === 'metadata' &&
+  (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ||
+    errorCode === ErrorCode.LEADER_NOT_AVAILABLE);
 
 /**
- * Whether an unknown client with an error for a topic may be the one in question. The topic has to fit those of the group. If
- * these are unknown, the error has to be one that keeps a client from naming its group or transactional id.
+ * Whether an unknown client with an error for a topic may be the one in question. The topic has to
+ * fit those of the group. If these are unknown, the error has to be one that keeps a client from
+ * naming its group or transactional id.
  */
 function mayBeClientInQuestion(
   error: ClientError,
@@ -306,7 +409,8 @@ function mayBeClientInQuestion(
   { services: { image }, connections }: RunningBroker,
 ): boolean {
   const { topic = '', connectionId } = error;
-  const isMisspelt = (names: Iterable<string>): boolean => isTopicMissing(error) && findClosestName(topic, names) !== undefined;
+  const isMisspelt = (names: Iterable<string>): boolean =>
+    isTopicMissing(error) && findClosestName(topic, names) !== undefined;
   if (topics.length > 0) return topics.includes(topic) || isMisspelt(topics);
   if (!isTopicMissing(error)) return getSeverityRank(error) === 0;
   const openConnection = [...connections()].find(({ id }) => id === connectionId);
@@ -324,12 +428,17 @@ function rateRelevanceToGroup(
   if (isTopicMissing(error) && isStreamsInternalTopic(group, topic)) return undefined;
   if (groupId !== undefined) {
     const isConsumerRequest =
-      GROUP_MEMBER_APIS.has(api) || READ_APIS.has(api) || api === 'findCoordinator' || api === 'addOffsetsToTxn';
+      GROUP_MEMBER_APIS.has(api) ||
+      READ_APIS.has(api) ||
+      api === 'findCoordinator' ||
+      api === 'addOffsetsToTxn';
     return isConsumerRequest && groupId === group ? 'known' : undefined;
   }
   if (api !== 'metadata' && !READ_APIS.has(api)) return undefined;
   const areTopicsKnown = clientIds.length > 0 && topics.length > 0;
-  return !areTopicsKnown || topics.includes(topic) || lastRequestedGroup === group ? clientRelevance : undefined;
+  return !areTopicsKnown || topics.includes(topic) || lastRequestedGroup === group
+    ? clientRelevance
+    : undefined;
 }
 
 function rateRelevanceToTopic(
@@ -340,27 +449,38 @@ function rateRelevanceToTopic(
 ): Relevance {
   const { api, topic, groupId, errorCode } = error;
   if (topic === name) {
-    const isAboutTopic = groupId === undefined || errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    const isAboutTopic =
+      groupId === undefined || errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     const isApplicationRequest =
-      api === 'metadata' || [READ_APIS, GROUP_MEMBER_APIS, WRITE_APIS, TOPIC_ADMIN_APIS].some((apis) => apis.has(api));
+      api === 'metadata' ||
+      [READ_APIS, GROUP_MEMBER_APIS, WRITE_APIS, TOPIC_ADMIN_APIS].some((apis) => apis.has(api));
     return isAboutTopic && isApplicationRequest ? 'known' : undefined;
   }
-  if (topic !== undefined)
-    return !image.topicsByName.has(topic) && findClosestName(topic, [name]) === name ? 'possible' : undefined;
+  if (topic !== undefined) {
+    return !image.topicsByName.has(topic) && findClosestName(topic, [name]) === name
+      ? 'possible'
+      : undefined;
+  }
   // A client that cannot start never gets to write or to read.
   const isStarting = api === 'initProducerId' || api === 'findCoordinator' || WRITE_APIS.has(api);
   if (!isStarting) return undefined;
   return groupId === undefined || clientRelevance === 'known' ? clientRelevance : undefined;
 }
 
-function inferClientRole({ api, lastRequestedGroup }: ClientError, { group, transactionalId }: QuestionSubject): ClientRole {
+function inferClientRole(
+  { api, lastRequestedGroup }: ClientError,
+  { group, transactionalId }: QuestionSubject,
+): ClientRole {
   if (GROUP_MEMBER_APIS.has(api) || READ_APIS.has(api)) return 'consumer';
   if (WRITE_APIS.has(api) || transactionalId !== undefined) return 'producer';
   return (lastRequestedGroup ?? group) === undefined ? undefined : 'consumer';
 }
 
 /** Producers do not get past a damaged batch, although Kafka calls that error retriable. */
-const isTransientError = ({ errorCode = ErrorCode.NONE, isResponseSuppressed }: ClientError): boolean =>
+const isTransientError = ({
+  errorCode = ErrorCode.NONE,
+  isResponseSuppressed,
+}: ClientError): boolean =>
   isResponseSuppressed !== true &&
   errorCode !== ErrorCode.CORRUPT_MESSAGE &&
   (RETRIABLE_ERRORS.has(errorCode) || OTHER_RETRIED_ERRORS.has(errorCode));
@@ -374,19 +494,27 @@ function classifyErrorRecency(
   const { errorCode = ErrorCode.NONE, count, firstMs, lastSeenMs, connectionId = -1 } = error;
   const ageMs = runningBroker.services.clock.monotonic() - lastSeenMs;
   const classifyByAge = (maxAgeMs: number) => (ageMs <= maxAgeMs ? 'present' : 'past');
-  if (wouldFailAgain !== undefined) return wouldFailAgain ? classifyByAge(FATAL_ERROR_WINDOW_MS) : undefined;
-  if (isTransientError(error))
-    return count >= MIN_PERSISTENT_ERROR_COUNT && lastSeenMs - firstMs >= MIN_PERSISTENT_ERROR_DURATION_MS
+  if (wouldFailAgain !== undefined) {
+    return wouldFailAgain ? classifyByAge(FATAL_ERROR_WINDOW_MS) : undefined;
+  }
+  if (isTransientError(error)) {
+    return count >= MIN_PERSISTENT_ERROR_COUNT &&
+      lastSeenMs - firstMs >= MIN_PERSISTENT_ERROR_DURATION_MS
       ? classifyByAge(ONGOING_ERROR_WINDOW_MS)
       : undefined;
+  }
   // `reset.ts` explains what a reset does to the clients that stay connected.
-  if (RECOVERABLE_ERRORS.has(errorCode))
+  if (RECOVERABLE_ERRORS.has(errorCode)) {
     return getLastReset(runningBroker)?.connectionIds.has(connectionId) === true
       ? undefined
       : classifyByAge(RECOVERABLE_ERROR_WINDOW_MS);
-  // Another application may have the same client id, so a client that seems to have returned makes the error only less likely.
+  }
+  // Another application may have the same client id, so a client that seems to have returned makes
+  // the error only less likely.
   const mayHaveReconnected =
-    error.api !== 'produce' && !isStillRefused(error, runningBroker) && hasReconnected(error, runningBroker);
+    error.api !== 'produce' &&
+    !isStillRefused(error, runningBroker) &&
+    hasReconnected(error, runningBroker);
   return mayHaveReconnected ? 'past' : classifyByAge(FATAL_ERROR_WINDOW_MS);
 }
 
@@ -397,11 +525,15 @@ const FENCING_ERRORS: ReadonlySet<number | undefined> = new Set([
   ErrorCode.INVALID_PRODUCER_EPOCH,
 ]);
 
-function isStillRefused({ errorCode, connectionId }: ClientError, { connections }: RunningBroker): boolean {
+function isStillRefused(
+  { errorCode, connectionId }: ClientError,
+  { connections }: RunningBroker,
+): boolean {
   return (
     FENCING_ERRORS.has(errorCode) ||
     [...connections()].some(
-      (connection) => connection.id === connectionId && getConnectionActivity(connection).memberIds === undefined,
+      (connection) =>
+        connection.id === connectionId && getConnectionActivity(connection).memberIds === undefined,
     )
   );
 }
@@ -414,13 +546,23 @@ function buildErrorCause(
 ): Cause | undefined {
   const errorName = ERROR_NAMES.get(error.errorCode ?? ErrorCode.NONE) ?? '';
   const advice =
-    error.closeReason === undefined ? getErrorAdvice(errorName) : getRefusedConnectionAdvice(error.closeReason, error);
+    error.closeReason === undefined
+      ? getErrorAdvice(errorName)
+      : getRefusedConnectionAdvice(error.closeReason, error);
   const finding = diagnoseClientError(error, inferClientRole(error, subject), runningBroker);
   // A member that has given up gets no more errors, although their reason remains.
   const isLasting =
-    finding.wouldFailAgain === true && relevance === 'known' && subject.subscribedTopics.includes(error.topic ?? '');
+    finding.wouldFailAgain === true &&
+    relevance === 'known' &&
+    subject.subscribedTopics.includes(error.topic ?? '');
   const recency = isLasting ? 'present' : classifyErrorRecency(error, finding, runningBroker);
-  if (advice === undefined || recency === undefined || (recency === 'past' && relevance !== 'known')) return undefined;
+  if (
+    advice === undefined ||
+    recency === undefined ||
+    (recency === 'past' && relevance !== 'known')
+  ) {
+    return undefined;
+  }
   const { cause, remedy, action } = { ...advice, ...finding };
   const evidence = [
     describeErrorOccurrence(error, errorName, runningBroker.services.clock.monotonic()),
@@ -439,22 +581,34 @@ function buildErrorCause(
   };
 }
 
-const formatDuration = (ms: number): string => (ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`);
+const formatDuration = (ms: number): string =>
+  ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`;
 
 function describeErrorOccurrence(error: ClientError, errorName: string, nowMs: number): string {
   const { api, clientId, host, requester, count, firstMs, lastSeenMs, topic, partition } = error;
   const user =
-    requester === undefined || requester.principal.name === 'ANONYMOUS' ? '' : ` (${formatPrincipal(requester.principal)})`;
+    requester === undefined || requester.principal.name === 'ANONYMOUS'
+      ? ''
+      : ` (${formatPrincipal(requester.principal)})`;
   const client = `${clientId === '' ? 'a client' : `client ${clientId}`}${user} at ${host}`;
   const ageText = `${formatDuration(nowMs - lastSeenMs)} ago`;
   const frequencyText =
-    count === 1 ? `once, ${ageText}` : `${count} times in the last ${formatDuration(nowMs - firstMs)}, most recently ${ageText}`;
-  const isGenericReason = error.reason === undefined || error.reason === ERROR_TEXTS.get(error.errorCode ?? ErrorCode.NONE);
+    count === 1
+      ? `once, ${ageText}`
+      : `${count} times in the last ${formatDuration(nowMs - firstMs)}, most recently ${ageText}`;
+  const isGenericReason =
+    error.reason === undefined ||
+    error.reason === ERROR_TEXTS.get(error.errorCode ?? ErrorCode.NONE);
   const reason = isGenericReason ? '' : `: ${error.reason.replace(/(?:(?<=\d)\))?[.?]$/, '')}`;
-  if (api === undefined) return `The listener ${error.listenerName} closed the connection of ${client} ${frequencyText}${reason}`;
+  if (api === undefined) {
+    return `The listener ${error.listenerName} closed the connection of ${client} ${frequencyText}${reason}`;
+  }
   const locationText =
-    topic === undefined ? '' : ` for ${partition === undefined ? topic : formatPartitionName(topic, partition)}`;
-  const noResponseNote = error.isResponseSuppressed === true ? '. With acks=0, the producer gets no error' : '';
+    topic === undefined
+      ? ''
+      : ` for ${partition === undefined ? topic : formatPartitionName(topic, partition)}`;
+  const noResponseNote =
+    error.isResponseSuppressed === true ? '. With acks=0, the producer gets no error' : '';
   return `${SERVER_APIS[api].name}${locationText} of ${client} failed with ${errorName} ${frequencyText}${reason}${noResponseNote}`;
 }
 
@@ -466,17 +620,19 @@ export function findThrottlingCauses(
   const isMember = (clientId: string, host: string): boolean =>
     members.some((member) => member.clientId === clientId && getMemberHost(member) === host);
   const throttledConnection = [...connections()].find(
-    (connection) => connection.throttledMs > 0 && isMember(connection.clientId, connection.remoteHost),
+    (connection) =>
+      connection.throttledMs > 0 && isMember(connection.clientId, connection.remoteHost),
   );
   if (throttledConnection === undefined) return [];
   const { clientId, requester, throttledMs } = throttledConnection;
   const client = { user: requester.principal.name, clientId };
-  const limits = Object.entries({ consumer_byte_rate: quotas.fetch, request_percentage: quotas.request }).flatMap(
-    ([name, { limits: quotaLimits }]) => {
-      const quota = quotaLimits.findClientQuota(client);
-      return quota === undefined ? [] : [{ name, ...quota }];
-    },
-  );
+  const limits = Object.entries({
+    consumer_byte_rate: quotas.fetch,
+    request_percentage: quotas.request,
+  }).flatMap(([name, { limits: quotaLimits }]) => {
+    const quota = quotaLimits.findClientQuota(client);
+    return quota === undefined ? [] : [{ name, ...quota }];
+  });
   return [
     {
       basis: 'seen',
@@ -488,8 +644,15 @@ export function findThrottlingCauses(
   ];
 }
 
-function buildRemoveQuotaAction({ name, limit, user, clientId }: Quota & { readonly name: string }): Action {
-  const entityComponents = Object.entries({ user, 'client id': clientId }).filter(([, value]) => value !== undefined);
+function buildRemoveQuotaAction({
+  name,
+  limit,
+  user,
+  clientId,
+}: Quota & { readonly name: string }): Action {
+  const entityComponents = Object.entries({ user, 'client id': clientId }).filter(
+    ([, value]) => value !== undefined,
+  );
   const entityText = entityComponents
     .map(([type, value]) => (value === null ? `the default ${type}` : `${type} ${value}`))
     .join(', ');

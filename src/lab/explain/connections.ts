@@ -1,4 +1,7 @@
-/** Finds clients that fail before they name a group or a topic: refused connections, and unreachable advertised addresses. */
+/**
+ * Finds clients that fail before they name a group or a topic: refused connections, and unreachable
+ * advertised addresses.
+ */
 import type { ConnectionInfo, Endpoint } from '../../api/context.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { unmapIpv4Address } from '../../basics/java-address.ts';
@@ -10,10 +13,14 @@ import { getConnectionActivity } from '../client-notes.ts';
 
 type Advice = Pick<Cause, 'cause' | 'remedy'>;
 
-const PROTOCOL_MISMATCH_REMEDY = "Set the client's security.protocol to that of the listener, or connect to another listener";
+const PROTOCOL_MISMATCH_REMEDY =
+  "Set the client's security.protocol to that of the listener, or connect to another listener";
 
 const ADVICE_BY_CLOSE_REASON: { readonly [R in ConnectionCloseReason]: Advice } = {
-  login: { cause: 'A client fails to log in', remedy: 'Check its user name, password, sasl.mechanism and security.protocol' },
+  login: {
+    cause: 'A client fails to log in',
+    remedy: 'Check its user name, password, sasl.mechanism and security.protocol',
+  },
   tls: {
     cause: 'The TLS handshake of a client fails',
     remedy: `${PROTOCOL_MISMATCH_REMEDY}. Check that the client trusts the broker's certificate, that it names the host, and the client's own certificate`,
@@ -24,7 +31,8 @@ const ADVICE_BY_CLOSE_REASON: { readonly [R in ConnectionCloseReason]: Advice } 
   },
   size: {
     cause: 'A client sends requests that are larger than socket.request.max.bytes',
-    remedy: 'Lower max.request.size in the producer, or raise socket.request.max.bytes of the broker',
+    remedy:
+      'Lower max.request.size in the producer, or raise socket.request.max.bytes of the broker',
   },
   request: {
     cause: 'A client sends requests that the broker cannot answer',
@@ -49,7 +57,10 @@ export function getRefusedConnectionAdvice(
 }
 
 /** Whether the client has connected again since the error, and has got further. */
-export function hasReconnected({ clientId, host, lastSeenMs }: ClientError, { connections }: RunningBroker): boolean {
+export function hasReconnected(
+  { clientId, host, lastSeenMs }: ClientError,
+  { connections }: RunningBroker,
+): boolean {
   return [...connections()].some(
     (connection) =>
       getConnectionActivity(connection).hasUsedAdvertisedAddress &&
@@ -59,7 +70,10 @@ export function hasReconnected({ clientId, host, lastSeenMs }: ClientError, { co
   );
 }
 
-/** Finds clients that were given an address that they do not know, and have sent nothing but requests for metadata. */
+/**
+ * Finds clients that were given an address that they do not know, and have sent nothing but
+ * requests for metadata.
+ */
 export function findUnreachableAddressCauses(
   { services, connections, clientErrors }: RunningBroker,
   sinceMs: number,
@@ -75,7 +89,8 @@ export function findUnreachableAddressCauses(
   const clients = [
     ...connectedClients,
     ...clientErrors.closedConnections.filter(
-      ({ hasUsedAdvertisedAddress, lastSeenMs }) => hasUsedAdvertisedAddress || lastSeenMs >= sinceMs,
+      ({ hasUsedAdvertisedAddress, lastSeenMs }) =>
+        hasUsedAdvertisedAddress || lastSeenMs >= sinceMs,
     ),
   ];
   return clients.flatMap((client) => {
@@ -84,12 +99,24 @@ export function findUnreachableAddressCauses(
     if (
       clients.some(
         (otherClient) =>
-          otherClient.hasUsedAdvertisedAddress && otherClient.host === host && otherClient.listenerName === listenerName,
+          otherClient.hasUsedAdvertisedAddress &&
+          otherClient.host === host &&
+          otherClient.listenerName === listenerName,
       )
-    )
+    ) {
       return [];
-    const endpoint = services.endpointOf(services.nodeId, { listenerName, localHost, localPort } as ConnectionInfo);
-    if (endpoint === undefined || clients.some((otherClient) => matchesLocalAddress(endpoint, otherClient))) return [];
+    }
+    const endpoint = services.endpointOf(services.nodeId, {
+      listenerName,
+      localHost,
+      localPort,
+    } as ConnectionInfo);
+    if (
+      endpoint === undefined ||
+      clients.some((otherClient) => matchesLocalAddress(endpoint, otherClient))
+    ) {
+      return [];
+    }
     const address = formatHostAndPort({ host: unmapIpv4Address(localHost), port: localPort });
     return {
       basis: 'guess',
@@ -103,10 +130,19 @@ export function findUnreachableAddressCauses(
 
 type LocalAddress = Pick<ConnectionInfo, 'localHost' | 'localPort'>;
 
-const toLocalAddress = ({ localHost, localPort }: LocalAddress): LocalAddress => ({ localHost, localPort });
+const toLocalAddress = ({ localHost, localPort }: LocalAddress): LocalAddress => ({
+  localHost,
+  localPort,
+});
 
 /** In a container, the advertised localhost is not the address at which connections arrive. */
-function matchesLocalAddress({ host, port }: Endpoint, { localHost, localPort }: LocalAddress): boolean {
+function matchesLocalAddress(
+  { host, port }: Endpoint,
+  { localHost, localPort }: LocalAddress,
+): boolean {
   const address = unmapIpv4Address(localHost);
-  return port === localPort && (host === address || (host === 'localhost' && /^(?:127\.|::1$)/.test(address)));
+  return (
+    port === localPort &&
+    (host === address || (host === 'localhost' && /^(?:127\.|::1$)/.test(address)))
+  );
 }

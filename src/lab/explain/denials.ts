@@ -29,12 +29,20 @@ const ALLOW_IF_NO_ACL_SETTING = 'allow.everyone.if.no.acl.found';
 type DenialExplanation = Pick<Cause, 'cause' | 'evidence' | 'remedy' | 'action'>;
 
 /** The lines of the report, the latest first. */
-export function formatDenialsSince(sinceMs: number, { clientErrors, services }: RunningBroker): readonly string[] {
-  return clientErrors.denials.flatMap((denial) => (denial.timeMs < sinceMs ? [] : (formatDenial(denial, services) ?? [])));
+export function formatDenialsSince(
+  sinceMs: number,
+  { clientErrors, services }: RunningBroker,
+): readonly string[] {
+  return clientErrors.denials.flatMap((denial) =>
+    denial.timeMs < sinceMs ? [] : (formatDenial(denial, services) ?? []),
+  );
 }
 
 /** Returns undefined if the client may not have noticed the denial. */
-export function formatDenial(denial: AuthorizationDenial, services: BrokerServices): string | undefined {
+export function formatDenial(
+  denial: AuthorizationDenial,
+  services: BrokerServices,
+): string | undefined {
   const { apiName, operation, resourceType } = denial;
   // The registry also asks this for subjects that it only leaves out of a list.
   if (apiName === 'SchemaRegistry' && operation === DESCRIBE) return undefined;
@@ -47,7 +55,9 @@ export function formatDenial(denial: AuthorizationDenial, services: BrokerServic
   return `${cause}. ${evidence}. ${remedy}`;
 }
 
-/** `nextOperation`: the operation that the client will need after DESCRIBE, and that includes it. */
+/**
+ * `nextOperation`: the operation that the client will need after DESCRIBE, and that includes it.
+ */
 export function explainDenial(
   denial: AuthorizationDenial,
   services: BrokerServices,
@@ -62,34 +72,58 @@ export function explainDenial(
   const resourceTypeName = findEnumName(ResourceType, resourceType).toLowerCase().replace('_', ' ');
   const resource = name === undefined ? `any ${resourceTypeName}` : `the ${resourceTypeName}`;
   const cause = `${principal} may not ${formatOperationVerb(requiredOperation)} ${resource}${name === undefined || resourceTypeName === 'cluster' ? '' : ` ${name}`}`;
-  if (denyingAcl !== undefined)
+  if (denyingAcl !== undefined) {
     return {
       cause,
       evidence: formatDenyAcl(denyingAcl, resourceTypeName),
       remedy: 'Remove that ACL, since a DENY overrides every ALLOW',
     };
+  }
   const evidence = [
     `The ACLs do not allow it ${requiredOperation} on ${resource}`,
     ...generateDenialHints(denial, services),
   ].join('. ');
-  if (!isKnownResourceType(resourceTypeName)) return { cause, evidence, remedy: 'Add that ACL with kafka-acls' };
-  const command = buildAllowAclCommand(principal, resourceTypeName, name ?? 'NAME', requiredOperation);
-  if (requiredOperation === 'DESCRIBE' && resourceTypeName === 'topic')
-    return { cause, evidence, remedy: `A producer needs Write, and a consumer Read. For other clients: ${command}` };
+  if (!isKnownResourceType(resourceTypeName)) {
+    return { cause, evidence, remedy: 'Add that ACL with kafka-acls' };
+  }
+  const command = buildAllowAclCommand(
+    principal,
+    resourceTypeName,
+    name ?? 'NAME',
+    requiredOperation,
+  );
+  if (requiredOperation === 'DESCRIBE' && resourceTypeName === 'topic') {
+    return {
+      cause,
+      evidence,
+      remedy: `A producer needs Write, and a consumer Read. For other clients: ${command}`,
+    };
+  }
   return {
     cause,
     evidence,
     remedy: command,
-    ...(name !== undefined && { action: buildAllowAclAction(principal, resourceTypeName, name, requiredOperation) }),
+    ...(name !== undefined && {
+      action: buildAllowAclAction(principal, resourceTypeName, name, requiredOperation),
+    }),
   };
 }
 
-const isKnownResourceType = (resourceTypeName: string): resourceTypeName is keyof typeof RESOURCE_TYPE_BY_LABEL =>
+const isKnownResourceType = (
+  resourceTypeName: string,
+): resourceTypeName is keyof typeof RESOURCE_TYPE_BY_LABEL =>
   Object.hasOwn(RESOURCE_TYPE_BY_LABEL, resourceTypeName);
 
-function formatDenyAcl({ principal, operation, patternType, resourceName, host }: Acl, resourceTypeName: string): string {
-  const deniedOperation = operation === ALL_OPERATIONS ? 'ALL' : findEnumName(AclOperation, operation);
-  const pattern = patternType === PatternType.PREFIXED ? `every ${resourceTypeName} with the prefix` : `the ${resourceTypeName}`;
+function formatDenyAcl(
+  { principal, operation, patternType, resourceName, host }: Acl,
+  resourceTypeName: string,
+): string {
+  const deniedOperation =
+    operation === ALL_OPERATIONS ? 'ALL' : findEnumName(AclOperation, operation);
+  const pattern =
+    patternType === PatternType.PREFIXED
+      ? `every ${resourceTypeName} with the prefix`
+      : `the ${resourceTypeName}`;
   return `An ACL denies ${principal} ${deniedOperation} on ${pattern} ${resourceName}${host === WILDCARD ? '' : ` from ${host}`}`;
 }
 
@@ -109,14 +143,28 @@ function* generateDenialHints(
     permissionType: ACL_FILTER_ANY,
   };
   const acls = [...image.acls.values()].filter((acl) => matchesFilter(acl, filter));
-  const sufficientOperations: readonly number[] = [operation, ALL_OPERATIONS, ...(operation === DESCRIBE ? [READ, WRITE] : [])];
+  const sufficientOperations: readonly number[] = [
+    operation,
+    ALL_OPERATIONS,
+    ...(operation === DESCRIBE ? [READ, WRITE] : []),
+  ];
   const hosts = acls
-    .filter((acl) => [principal, 'User:*'].includes(acl.principal) && sufficientOperations.includes(acl.operation))
-    .flatMap(({ host, permissionType }) => (permissionType === PermissionType.ALLOW && host !== WILDCARD ? host : []));
-  if (hosts.length > 0)
+    .filter(
+      (acl) =>
+        [principal, 'User:*'].includes(acl.principal) &&
+        sufficientOperations.includes(acl.operation),
+    )
+    .flatMap(({ host, permissionType }) =>
+      permissionType === PermissionType.ALLOW && host !== WILDCARD ? host : [],
+    );
+  if (hosts.length > 0) {
     yield `They allow it only from ${formatNameList([...new Set(hosts)])}, and the client is at ${requester.host}`;
-  if (acls.length === 0 && !settings.explicit().has(ALLOW_IF_NO_ACL_SETTING))
+  }
+  if (acls.length === 0 && !settings.explicit().has(ALLOW_IF_NO_ACL_SETTING)) {
     yield `No ACL covers it, and ${ALLOW_IF_NO_ACL_SETTING} is not set`;
+  }
   if (requester.principal.name === ANONYMOUS_PRINCIPAL.name) yield 'The client has not logged in';
-  if (apiName === 'SchemaRegistry') yield 'The schema registry applies the ACLs of a topic to its subjects';
+  if (apiName === 'SchemaRegistry') {
+    yield 'The schema registry applies the ACLs of a topic to its subjects';
+  }
 }

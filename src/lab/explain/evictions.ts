@@ -8,7 +8,8 @@ const SLOW_CONSUMER_REMEDY = 'Raise max.poll.interval.ms, or lower max.poll.reco
 
 const ADVICE_BY_DEADLINE = {
   poll: {
-    cause: 'A consumer takes longer between two polls than max.poll.interval.ms, and leaves the group',
+    cause:
+      'A consumer takes longer between two polls than max.poll.interval.ms, and leaves the group',
     setting: 'max.poll.interval.ms',
     remedy: SLOW_CONSUMER_REMEDY,
   },
@@ -24,10 +25,14 @@ const ADVICE_BY_DEADLINE = {
   },
 };
 
-export function explainEvictions(evictions: readonly MemberEvictedEffect[], nowMs: number): readonly Cause[] {
+export function explainEvictions(
+  evictions: readonly MemberEvictedEffect[],
+  nowMs: number,
+): readonly Cause[] {
   return Object.entries(ADVICE_BY_DEADLINE).flatMap(([deadline, { cause, setting, remedy }]) => {
     const recentEvictions = evictions.filter(
-      ({ missed: missedDeadline, timeMs }) => missedDeadline === deadline && nowMs - timeMs <= MAX_EVICTION_AGE_MS,
+      ({ missed: missedDeadline, timeMs }) =>
+        missedDeadline === deadline && nowMs - timeMs <= MAX_EVICTION_AGE_MS,
     );
     const lastEviction = recentEvictions.at(-1);
     if (lastEviction === undefined) return [];
@@ -35,7 +40,8 @@ export function explainEvictions(evictions: readonly MemberEvictedEffect[], nowM
       deadline === 'poll'
         ? `${formatClientIds(recentEvictions)} left with this reason`
         : `The broker removed ${formatClientIds(recentEvictions)}`;
-    const timeoutText = lastEviction.timeoutMs === undefined ? '' : ` after ${setting}=${lastEviction.timeoutMs}`;
+    const timeoutText =
+      lastEviction.timeoutMs === undefined ? '' : ` after ${setting}=${lastEviction.timeoutMs}`;
     const lastTimeText = `${recentEvictions.length > 1 ? 'last ' : ''}at ${new Date(lastEviction.timeMs).toISOString()}`;
     return [
       {

@@ -1,4 +1,7 @@
-/** Compares an error that a client got with the broker's present state, and names the settings that caused it. */
+/**
+ * Compares an error that a client got with the broker's present state, and names the settings that
+ * caused it.
+ */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Cause } from '../../inspect/explain/cause.ts';
 import { explainMissingTopic } from '../../inspect/explain/topic.ts';
@@ -14,7 +17,8 @@ import { sumClearedOffsets } from '../clearing/lagging-consumers.ts';
 import type { ClientError } from '../client-errors.ts';
 
 /** Replaces parts of the general advice on an error. */
-export interface ErrorDiagnosis extends Partial<Pick<Cause, 'cause' | 'evidence' | 'remedy' | 'action'>> {
+export interface ErrorDiagnosis
+  extends Partial<Pick<Cause, 'cause' | 'evidence' | 'remedy' | 'action'>> {
   /** Whether the same request would fail again. Undefined if the broker's state does not tell. */
   readonly wouldFailAgain?: boolean | undefined;
 }
@@ -33,7 +37,11 @@ type IntSetting = Parameters<RunningBroker['services']['configs']['int']>[0];
 
 const RESOLVED_DIAGNOSIS: ErrorDiagnosis = { wouldFailAgain: false };
 
-export function diagnoseClientError(error: ClientError, role: ClientRole, runningBroker: RunningBroker): ErrorDiagnosis {
+export function diagnoseClientError(
+  error: ClientError,
+  role: ClientRole,
+  runningBroker: RunningBroker,
+): ErrorDiagnosis {
   switch (error.errorCode) {
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
       return diagnoseUnknownTopic(error, runningBroker);
@@ -42,11 +50,29 @@ export function diagnoseClientError(error: ClientError, role: ClientRole, runnin
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:
       return diagnoseMissingCoordinator(error, runningBroker);
     case ErrorCode.TOPIC_AUTHORIZATION_FAILED:
-      return diagnoseAuthorizationFailure(error, ResourceType.TOPIC, error.topic, role, runningBroker);
+      return diagnoseAuthorizationFailure(
+        error,
+        ResourceType.TOPIC,
+        error.topic,
+        role,
+        runningBroker,
+      );
     case ErrorCode.GROUP_AUTHORIZATION_FAILED:
-      return diagnoseAuthorizationFailure(error, ResourceType.GROUP, error.groupId, 'consumer', runningBroker);
+      return diagnoseAuthorizationFailure(
+        error,
+        ResourceType.GROUP,
+        error.groupId,
+        'consumer',
+        runningBroker,
+      );
     case ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
-      return diagnoseAuthorizationFailure(error, ResourceType.TRANSACTIONAL_ID, error.transactionalId, 'producer', runningBroker);
+      return diagnoseAuthorizationFailure(
+        error,
+        ResourceType.TRANSACTIONAL_ID,
+        error.transactionalId,
+        'producer',
+        runningBroker,
+      );
     case ErrorCode.MESSAGE_TOO_LARGE:
       return diagnoseMessageTooLarge(error, runningBroker);
     case ErrorCode.INVALID_RECORD:
@@ -63,7 +89,10 @@ export function diagnoseClientError(error: ClientError, role: ClientRole, runnin
   }
 }
 
-function diagnoseUnknownTopic({ topic: name, partition }: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
+function diagnoseUnknownTopic(
+  { topic: name, partition }: ClientError,
+  runningBroker: RunningBroker,
+): ErrorDiagnosis {
   if (name === undefined) return {};
   const { image, configs } = runningBroker.services;
   const topic = image.topicsByName.get(name);
@@ -84,7 +113,8 @@ function diagnoseUnknownTopic({ topic: name, partition }: ClientError, runningBr
     name: topicName,
     isInternal: INTERNAL_TOPICS.has(topicName),
   }));
-  const missingTopicCause = explainTopicDeletedByReset(name, runningBroker) ?? explainMissingTopic(name, topics);
+  const missingTopicCause =
+    explainTopicDeletedByReset(name, runningBroker) ?? explainMissingTopic(name, topics);
   const evidence = isAutoCreateEnabled
     ? missingTopicCause.evidence
     : `${missingTopicCause.evidence}, and auto.create.topics.enable is false`;
@@ -95,18 +125,38 @@ function diagnoseUnknownTopic({ topic: name, partition }: ClientError, runningBr
 function diagnoseMissingLeader(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
   const { topic = '', partition } = error;
   if (partition === undefined) return diagnoseUnknownTopic(error, runningBroker);
-  return (runningBroker.services.image.partition(topic, partition)?.leader ?? -1) >= 0 ? RESOLVED_DIAGNOSIS : {};
+  return (runningBroker.services.image.partition(topic, partition)?.leader ?? -1) >= 0
+    ? RESOLVED_DIAGNOSIS
+    : {};
 }
 
-function diagnoseMissingCoordinator({ groupId }: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
-  const { topic } = groupId === undefined ? runningBroker.services.transactions : runningBroker.services.groups;
-  const setting = groupId === undefined ? 'transaction.state.log.replication.factor' : 'offsets.topic.replication.factor';
+function diagnoseMissingCoordinator(
+  { groupId }: ClientError,
+  runningBroker: RunningBroker,
+): ErrorDiagnosis {
+  const { topic } =
+    groupId === undefined ? runningBroker.services.transactions : runningBroker.services.groups;
+  const setting =
+    groupId === undefined
+      ? 'transaction.state.log.replication.factor'
+      : 'offsets.topic.replication.factor';
   if (topic.exists) return {};
-  const diagnosis = diagnoseReplicationFactor(topic.definition.name, setting, runningBroker, topic.definition.replicationFactor);
+  const diagnosis = diagnoseReplicationFactor(
+    topic.definition.name,
+    setting,
+    runningBroker,
+    topic.definition.replicationFactor,
+  );
   if (diagnosis === undefined) return {};
-  const effect = groupId === undefined ? 'No transaction can begin' : 'No consumer can join a group or commit';
-  const minIsrNote = groupId === undefined ? '. transaction.state.log.min.isr must not be higher' : '';
-  return { ...diagnosis, evidence: `${effect} without this topic`, remedy: `${diagnosis.remedy}${minIsrNote}` };
+  const effect =
+    groupId === undefined ? 'No transaction can begin' : 'No consumer can join a group or commit';
+  const minIsrNote =
+    groupId === undefined ? '. transaction.state.log.min.isr must not be higher' : '';
+  return {
+    ...diagnosis,
+    evidence: `${effect} without this topic`,
+    remedy: `${diagnosis.remedy}${minIsrNote}`,
+  };
 }
 
 function diagnoseReplicationFactor(
@@ -116,7 +166,9 @@ function diagnoseReplicationFactor(
   replicationFactor = configs.int(setting),
 ): ErrorDiagnosis | undefined {
   const brokerCount = [...image.brokers.values()].filter(({ fenced }) => !fenced).length;
-  if (replicationFactor <= Math.max(brokerCount, settings.imitatedBrokers?.count ?? 0)) return undefined;
+  if (replicationFactor <= Math.max(brokerCount, settings.imitatedBrokers?.count ?? 0)) {
+    return undefined;
+  }
   return {
     wouldFailAgain: true,
     cause: `${topic} cannot be created, because ${setting} is ${replicationFactor} and the cluster has ${formatCountWithNoun(brokerCount, 'running broker')}`,
@@ -132,7 +184,14 @@ function diagnoseAuthorizationFailure(
   runningBroker: RunningBroker,
 ): ErrorDiagnosis {
   const { authorizer } = runningBroker.services;
-  if (authorizer === undefined || requester === undefined || name === undefined || api === undefined) return {};
+  if (
+    authorizer === undefined ||
+    requester === undefined ||
+    name === undefined ||
+    api === undefined
+  ) {
+    return {};
+  }
   const denial = runningBroker.clientErrors.denials.find(
     ({ apiName = SERVER_APIS[api].name, ...candidate }) =>
       candidate.resourceType === type &&
@@ -143,35 +202,55 @@ function diagnoseAuthorizationFailure(
   );
   if (denial === undefined) return {};
   const isAllowed =
-    authorizer.filterAllowed(requester, denial.operation, type, [name], { apiName: 'explain', kind: 'question' }).size > 0;
+    authorizer.filterAllowed(requester, denial.operation, type, [name], {
+      apiName: 'explain',
+      kind: 'question',
+    }).size > 0;
   return isAllowed
     ? RESOLVED_DIAGNOSIS
-    : { wouldFailAgain: true, ...explainDenial(denial, runningBroker.services, role && REQUIRED_OPERATION_BY_ROLE[role]) };
+    : {
+        wouldFailAgain: true,
+        ...explainDenial(denial, runningBroker.services, role && REQUIRED_OPERATION_BY_ROLE[role]),
+      };
 }
 
-const REQUIRED_OPERATION_BY_ROLE = { consumer: AclOperation.READ, producer: AclOperation.WRITE } as const;
+const REQUIRED_OPERATION_BY_ROLE = {
+  consumer: AclOperation.READ,
+  producer: AclOperation.WRITE,
+} as const;
 
-const findErrorPartition = ({ topic = '', partition = 0 }: ClientError, { services }: RunningBroker) =>
-  services.partitions.find(topic, partition);
+const findErrorPartition = (
+  { topic = '', partition = 0 }: ClientError,
+  { services }: RunningBroker,
+) => services.partitions.find(topic, partition);
 
 function diagnoseMessageTooLarge(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
   const bytes = Number(/ is (\d+) bytes/.exec(error.reason ?? '')?.[1]);
   const limit = findErrorPartition(error, runningBroker)?.log.config.maxMessageBytes;
   if (limit === undefined || Number.isNaN(bytes)) return {};
   if (bytes <= limit) return RESOLVED_DIAGNOSIS;
-  return { cause: `${error.topic} refuses a batch of ${bytes} bytes, because its max.message.bytes is ${limit}` };
+  return {
+    cause: `${error.topic} refuses a batch of ${bytes} bytes, because its max.message.bytes is ${limit}`,
+  };
 }
 
 function diagnoseMissingKey(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
   if (error.reason?.includes('without key') !== true) return {};
-  if (findErrorPartition(error, runningBroker)?.log.config.cleanupPolicy.includes('compact') === false) return RESOLVED_DIAGNOSIS;
+  if (
+    findErrorPartition(error, runningBroker)?.log.config.cleanupPolicy.includes('compact') === false
+  ) {
+    return RESOLVED_DIAGNOSIS;
+  }
   return {
     cause: `${error.topic} is compacted, and refuses records without a key`,
     remedy: 'Give each record a key, or set cleanup.policy=delete for the topic',
   };
 }
 
-function diagnoseNotEnoughReplicas(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
+function diagnoseNotEnoughReplicas(
+  error: ClientError,
+  runningBroker: RunningBroker,
+): ErrorDiagnosis {
   const partition = findErrorPartition(error, runningBroker);
   if (partition === undefined || partition.isr.length >= partition.effectiveMinIsr) return {};
   const isrSizeText = formatCountWithNoun(partition.isr.length, 'replica');
@@ -181,14 +260,20 @@ function diagnoseNotEnoughReplicas(error: ClientError, runningBroker: RunningBro
   };
 }
 
-function diagnoseOffsetOutOfRange(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
+function diagnoseOffsetOutOfRange(
+  error: ClientError,
+  runningBroker: RunningBroker,
+): ErrorDiagnosis {
   const { topic = '', requestValues } = error;
   // Consumers recover from `clear` without losing a record.
   if (sumClearedOffsets(runningBroker, topic) > 0) return RESOLVED_DIAGNOSIS;
   const partition = findErrorPartition(error, runningBroker);
   if (partition === undefined || requestValues?.offset === undefined) return {};
   const { logStartOffset, logEndOffset } = partition.log;
-  const reason = requestValues.offset < logStartOffset ? 'whose record was already deleted' : 'which was beyond its end';
+  const reason =
+    requestValues.offset < logStartOffset
+      ? 'whose record was already deleted'
+      : 'which was beyond its end';
   return {
     cause: `A consumer asked for offset ${requestValues.offset} of ${partition.name}, ${reason}`,
     evidence: `The partition now begins at offset ${logStartOffset} and ends at ${logEndOffset}`,
@@ -196,12 +281,15 @@ function diagnoseOffsetOutOfRange(error: ClientError, runningBroker: RunningBrok
 }
 
 export const isNonMemberCommitError = ({ errorCode, api, requestValues }: ClientError): boolean =>
-  errorCode === ErrorCode.UNKNOWN_MEMBER_ID && api === 'offsetCommit' && (requestValues?.generation ?? 0) < 0;
+  errorCode === ErrorCode.UNKNOWN_MEMBER_ID &&
+  api === 'offsetCommit' &&
+  (requestValues?.generation ?? 0) < 0;
 
 function diagnoseNonMemberCommit({ groupId }: ClientError): ErrorDiagnosis {
   return {
     cause: `A client that is not a member commits for the group ${groupId}, which refuses this while it has members`,
-    evidence: 'The commit has no generation, like that of a consumer with assign() or of a tool that resets offsets',
+    evidence:
+      'The commit has no generation, like that of a consumer with assign() or of a tool that resets offsets',
     remedy:
       'Give the consumer with assign() its own group.id, or let it subscribe. Stop the members before a tool resets offsets',
   };
@@ -219,7 +307,9 @@ function diagnoseSettingMismatch(
       return { evidence: `It asked for ${requestValues?.timeoutMs} ms; ${range}` };
     }
     case ErrorCode.INVALID_TRANSACTION_TIMEOUT:
-      return { evidence: `It asked for ${requestValues?.timeoutMs} ms; ${formatSetting('transaction.max.timeout.ms')}` };
+      return {
+        evidence: `It asked for ${requestValues?.timeoutMs} ms; ${formatSetting('transaction.max.timeout.ms')}`,
+      };
     case ErrorCode.INCONSISTENT_GROUP_PROTOCOL:
       if (api !== 'joinGroup') return {};
       return {
@@ -229,7 +319,9 @@ function diagnoseSettingMismatch(
       return { evidence: `It asked for ${requestValues?.assignors}` };
     case ErrorCode.FENCED_INSTANCE_ID:
     case ErrorCode.UNRELEASED_INSTANCE_ID:
-      return requestValues?.instanceId === undefined ? {} : { evidence: `Its group.instance.id is ${requestValues.instanceId}` };
+      return requestValues?.instanceId === undefined
+        ? {}
+        : { evidence: `Its group.instance.id is ${requestValues.instanceId}` };
     default:
       return {};
   }

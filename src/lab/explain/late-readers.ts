@@ -1,4 +1,7 @@
-/** Finds consumers that skipped the records of a topic, in the recorded requests. These consumers may have ended. */
+/**
+ * Finds consumers that skipped the records of a topic, in the recorded requests. These consumers
+ * may have ended.
+ */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopics } from '../../client/metadata.ts';
@@ -19,7 +22,10 @@ interface FetchRequest {
 interface ListOffsetsRequest {
   readonly topics: readonly {
     readonly name: string;
-    readonly partitions: readonly { readonly partitionIndex: number; readonly timestamp: number | string }[];
+    readonly partitions: readonly {
+      readonly partitionIndex: number;
+      readonly timestamp: number | string;
+    }[];
   }[];
 }
 
@@ -30,9 +36,9 @@ interface ConsumerPosition {
 }
 
 /**
- * A consumer began at the end if it asked for the latest offset of a partition, and all fetches ask for the offset after its last
- * record. Without the first condition, it may have continued after a committed offset, or its first fetches may no longer be
- * recorded.
+ * A consumer began at the end if it asked for the latest offset of a partition, and all fetches ask
+ * for the offset after its last record. Without the first condition, it may have continued after a
+ * committed offset, or its first fetches may no longer be recorded.
  */
 export async function explainConsumersStartedAtEnd(
   topic: string,
@@ -44,19 +50,32 @@ export async function explainConsumersStartedAtEnd(
   const latestOffsetLookups = new Set<string>();
   for (const { api, topics, request, clientId } of requests) {
     if (!topics.includes(topic)) continue;
-    if (api === 'ListOffsets')
-      for (const { name, partitions } of (request as ListOffsetsRequest | undefined)?.topics ?? [])
-        for (const { partitionIndex, timestamp } of name === topic ? partitions : [])
-          if (Number(timestamp) === LATEST_TIMESTAMP) latestOffsetLookups.add(`${partitionIndex} ${clientId}`);
+    if (api === 'ListOffsets') {
+      for (const { name, partitions } of (request as ListOffsetsRequest | undefined)?.topics ??
+        []) {
+        for (const { partitionIndex, timestamp } of name === topic ? partitions : []) {
+          if (Number(timestamp) === LATEST_TIMESTAMP) {
+            latestOffsetLookups.add(`${partitionIndex} ${clientId}`);
+          }
+        }
+      }
+    }
     if (api !== 'Fetch') continue;
-    for (const fetchTopic of (request as FetchRequest | undefined)?.topics ?? [])
-      for (const { partition, fetchOffset } of fetchTopic.topic === topic || fetchTopic.topicId === topicId
+    for (const fetchTopic of (request as FetchRequest | undefined)?.topics ?? []) {
+      for (const { partition, fetchOffset } of fetchTopic.topic === topic ||
+      fetchTopic.topicId === topicId
         ? fetchTopic.partitions
-        : [])
-        if (fetchOffset < (earliestFetchByPartition.get(partition)?.fetchOffset ?? Infinity))
+        : []) {
+        if (fetchOffset < (earliestFetchByPartition.get(partition)?.fetchOffset ?? Infinity)) {
           earliestFetchByPartition.set(partition, { partition, fetchOffset, clientId });
+        }
+      }
+    }
   }
-  const partitions = [...earliestFetchByPartition.keys()].map((partition) => ({ topic, partition }));
+  const partitions = [...earliestFetchByPartition.keys()].map((partition) => ({
+    topic,
+    partition,
+  }));
   const [startOffsets, endOffsets] = await Promise.all([
     listOffsetsAtTimestamp(kafka, partitions, EARLIEST_TIMESTAMP),
     listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP),
@@ -66,7 +85,8 @@ export async function explainConsumersStartedAtEnd(
   const positionsAtEnd = [...earliestFetchByPartition.values()].filter(
     (position) =>
       latestOffsetLookups.has(`${position.partition} ${position.clientId}`) &&
-      position.fetchOffset === endOffsets.get(toPartitionKey({ topic, partition: position.partition })) &&
+      position.fetchOffset ===
+        endOffsets.get(toPartitionKey({ topic, partition: position.partition })) &&
       position.fetchOffset > getLogStartOffset(position),
   );
   const [firstPosition] = positionsAtEnd;

@@ -1,8 +1,15 @@
-/** Observes the members of a group for a short time: their fetches, and whether they are still connected. */
+/**
+ * Observes the members of a group for a short time: their fetches, and whether they are still
+ * connected.
+ */
 import type { GroupDescription, GroupMemberDescription } from '../../admin/group-kinds.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopics } from '../../client/metadata.ts';
-import { listOffsetsAtTimestamp, toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
+import {
+  listOffsetsAtTimestamp,
+  toPartitionKey,
+  type TopicPartition,
+} from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { decodeRequestBody, type Struct } from '../decoding.ts';
 import { isInterBrokerRequest } from '../faults/fetches.ts';
@@ -25,11 +32,12 @@ const POLL_INTERVAL_MS = 1000;
 const MAX_POLLS = 4;
 
 /** Returns the member's address without the slash that Kafka writes before it. */
-export const getMemberHost = ({ clientHost }: GroupMemberDescription): string => clientHost.replace('/', '');
+export const getMemberHost = ({ clientHost }: GroupMemberDescription): string =>
+  clientHost.replace('/', '');
 
 /**
- * Takes a second, or longer if some partitions are not fetched. Omits the positions of partitions that several consumers read if
- * these consumers cannot be distinguished.
+ * Takes a second, or longer if some partitions are not fetched. Omits the positions of partitions
+ * that several consumers read if these consumers cannot be distinguished.
  */
 export async function watchMembers(
   { members, type }: GroupDescription,
@@ -38,7 +46,10 @@ export async function watchMembers(
   sleep: (ms: number) => Promise<void>,
   minDurationMs: number,
 ): Promise<MemberActivity> {
-  const positionsByPartition = new Map<string, MemberFetchPosition & { readonly connectionId: number }>();
+  const positionsByPartition = new Map<
+    string,
+    MemberFetchPosition & { readonly connectionId: number }
+  >();
   const ambiguousPartitions = new Set<string>();
   const heartbeatingMemberIds = new Set<string>();
   const fetchingConnectionIds = new Set<number>();
@@ -53,15 +64,21 @@ export async function watchMembers(
   const topicNamesById = new Map(topics.map(({ topicId, name }) => [topicId, name]));
   const leaderByPartition = new Map(
     topics.flatMap(({ name, partitions }) =>
-      partitions.map(({ partitionIndex, leaderId }) => [toPartitionKey({ topic: name, partition: partitionIndex }), leaderId]),
+      partitions.map(({ partitionIndex, leaderId }) => [
+        toPartitionKey({ topic: name, partition: partitionIndex }),
+        leaderId,
+      ]),
     ),
   );
   const leaderPartitionKeys = assignedPartitions
     .map(toPartitionKey)
     .filter((key) => leaderByPartition.get(key) === services.nodeId);
   const removeInterceptor = intercept((next) => (head, connection, isLate) => {
-    if (/heartbeat$/i.test(head.servedApi.name))
-      heartbeatingMemberIds.add(String((decodeRequestBody(head) as { readonly memberId?: string }).memberId));
+    if (/heartbeat$/i.test(head.servedApi.name)) {
+      heartbeatingMemberIds.add(
+        String((decodeRequestBody(head) as { readonly memberId?: string }).memberId),
+      );
+    }
     if (head.servedApi.name === 'fetch' && isMember(head.clientId, connection.remoteHost)) {
       const request = decodeRequestBody(head);
       fetchingConnectionIds.add(connection.id);
@@ -69,34 +86,48 @@ export async function watchMembers(
     }
     return next(head, connection, isLate);
   });
-  const listUnfetchedPartitions = (): readonly string[] => leaderPartitionKeys.filter((key) => !positionsByPartition.has(key));
-  const isOpen = (connectionId: number): boolean => [...connections()].some(({ id }) => id === connectionId);
+  const listUnfetchedPartitions = (): readonly string[] =>
+    leaderPartitionKeys.filter((key) => !positionsByPartition.has(key));
+  const isOpen = (connectionId: number): boolean =>
+    [...connections()].some(({ id }) => id === connectionId);
   const isConnected = (member: GroupMemberDescription): boolean =>
-    [...connections()].some(({ clientId, remoteHost }) => clientId === member.clientId && remoteHost === getMemberHost(member));
+    [...connections()].some(
+      ({ clientId, remoteHost }) =>
+        clientId === member.clientId && remoteHost === getMemberHost(member),
+    );
   try {
     await sleep(Math.max(POLL_INTERVAL_MS, minDurationMs));
     for (
       let pollCount = 1;
       pollCount < MAX_POLLS && listUnfetchedPartitions().length > 0 && members.every(isConnected);
       pollCount++
-    )
+    ) {
       await sleep(POLL_INTERVAL_MS);
+    }
   } finally {
     removeInterceptor();
   }
   const unfetchedPartitions = new Set(listUnfetchedPartitions());
   const connectedMemberIds = new Set([
     ...heartbeatingMemberIds,
-    ...[...connections()].flatMap((connection) => [...(getConnectionActivity(connection).memberIds ?? [])]),
+    ...[...connections()].flatMap((connection) => [
+      ...(getConnectionActivity(connection).memberIds ?? []),
+    ]),
   ]);
   const hasDisconnected = (member: GroupMemberDescription): boolean =>
     !isConnected(member) ||
     (!connectedMemberIds.has(member.memberId) &&
       unfetchedPartitions.size > 0 &&
       listAssignedPartitionKeys(member).every((key) => unfetchedPartitions.has(key)));
-  const disconnectedMembers = members.filter((member) => listAssignedPartitionKeys(member).length > 0 && hasDisconnected(member));
-  for (const key of [...ambiguousPartitions, ...disconnectedMembers.flatMap(listAssignedPartitionKeys)])
+  const disconnectedMembers = members.filter(
+    (member) => listAssignedPartitionKeys(member).length > 0 && hasDisconnected(member),
+  );
+  for (const key of [
+    ...ambiguousPartitions,
+    ...disconnectedMembers.flatMap(listAssignedPartitionKeys),
+  ]) {
     positionsByPartition.delete(key);
+  }
   const listOffsetsConnections = [...connections()].filter(
     (connection) =>
       getConnectionActivity(connection).listOffsetsTimestamp !== undefined &&
@@ -113,7 +144,9 @@ export async function watchMembers(
   );
   const isWaiting = [...connections()].some(
     (connection) =>
-      connection.isFetching && !fetchingConnectionIds.has(connection.id) && isMember(connection.clientId, connection.remoteHost),
+      connection.isFetching &&
+      !fetchingConnectionIds.has(connection.id) &&
+      isMember(connection.clientId, connection.remoteHost),
   );
   return {
     positions: positionsByPartition,
@@ -126,13 +159,17 @@ export async function watchMembers(
 
   function trackFetch(clientId: string, connectionId: number, request: Struct): void {
     const { sessionId, topics } = request as unknown as FetchRequest;
-    const resolveTopicName = (topic: string, topicId: string): string => topic || (topicNamesById.get(topicId) ?? '');
-    for (const { topic = '', topicId, index, fetchOffset } of services.fetchSessions.partitionsOf(sessionId)) {
+    const resolveTopicName = (topic: string, topicId: string): string =>
+      topic || (topicNamesById.get(topicId) ?? '');
+    for (const { topic = '', topicId, index, fetchOffset } of services.fetchSessions.partitionsOf(
+      sessionId,
+    )) {
       const key = toPartitionKey({ topic: resolveTopicName(topic, topicId), partition: index });
-      if (!positionsByPartition.has(key))
+      if (!positionsByPartition.has(key)) {
         positionsByPartition.set(key, { clientId, fetchOffset, isRepeated: false, connectionId });
+      }
     }
-    for (const { topic, topicId, partitions } of topics)
+    for (const { topic, topicId, partitions } of topics) {
       for (const { partition, fetchOffset } of partitions) {
         const key = toPartitionKey({ topic: resolveTopicName(topic, topicId), partition });
         const previousPosition = positionsByPartition.get(key);
@@ -141,8 +178,9 @@ export async function watchMembers(
           previousPosition !== undefined &&
           previousPosition.connectionId !== connectionId &&
           isOpen(previousPosition.connectionId)
-        )
+        ) {
           ambiguousPartitions.add(key);
+        }
         const offset = Number(fetchOffset);
         // At the end of a partition, consumers repeat the same fetch offset until a record arrives.
         const hasRecords = offset < (stableOffsets.get(key) ?? 0);
@@ -151,29 +189,39 @@ export async function watchMembers(
           (previousPosition !== undefined && offset <= previousPosition.fetchOffset && hasRecords);
         positionsByPartition.set(key, { clientId, fetchOffset: offset, isRepeated, connectionId });
       }
+    }
   }
 }
 
-function inferOffsetResetStrategy(timestamps: readonly (number | undefined)[]): MemberActivity['lastOffsetLookup'] {
+function inferOffsetResetStrategy(
+  timestamps: readonly (number | undefined)[],
+): MemberActivity['lastOffsetLookup'] {
   if (new Set(timestamps).size !== 1) return undefined;
   if (timestamps[0] === EARLIEST_TIMESTAMP) return 'earliest';
   return timestamps[0] === LATEST_TIMESTAMP ? 'latest' : undefined;
 }
 
-const listAssignedPartitions = ({ assignment }: GroupMemberDescription): readonly TopicPartition[] =>
-  assignment.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
+const listAssignedPartitions = ({
+  assignment,
+}: GroupMemberDescription): readonly TopicPartition[] =>
+  assignment.flatMap(({ topic, partitions }) =>
+    partitions.map((partition) => ({ topic, partition })),
+  );
 
 const listAssignedPartitionKeys = (member: GroupMemberDescription): readonly string[] =>
   listAssignedPartitions(member).map(toPartitionKey);
 
-function explainDisconnectedMembers(disconnectedMembers: readonly GroupMemberDescription[]): readonly Cause[] {
+function explainDisconnectedMembers(
+  disconnectedMembers: readonly GroupMemberDescription[],
+): readonly Cause[] {
   if (disconnectedMembers.length === 0) return [];
   return [
     {
       basis: 'seen',
       cause: `${formatNameList(disconnectedMembers.map(({ clientId }) => clientId))} disappeared without leaving the group, and no member reads ${formatNameList(disconnectedMembers.flatMap(listAssignedPartitionKeys))}`,
       evidence: 'Its connection has ended, and it keeps its partitions until its session expires',
-      remedy: 'Wait for session.timeout.ms, or lower it. A consumer that calls close() leaves the group at once',
+      remedy:
+        'Wait for session.timeout.ms, or lower it. A consumer that calls close() leaves the group at once',
     },
   ];
 }

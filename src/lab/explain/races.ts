@@ -1,5 +1,10 @@
 /** Adds the races of `--worst-case` to an explanation. */
-import { type Cause, buildExplanation, type Explanation, extractSummary } from '../../inspect/explain/cause.ts';
+import {
+  type Cause,
+  buildExplanation,
+  type Explanation,
+  extractSummary,
+} from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { Race } from '../worst-case/races.ts';
@@ -14,13 +19,24 @@ export function withRaceCauses(
   { worstCase, services }: RunningBroker,
 ): Explanation {
   const sinceMs = services.clock.now() - MAX_RACE_AGE_MS;
-  const races = (worstCase?.races.list() ?? []).filter((race) => race.timeMs >= sinceMs && matchesQuestion(race, question));
-  const { causes, doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks } = explanation;
+  const races = (worstCase?.races.list() ?? []).filter(
+    (race) => race.timeMs >= sinceMs && matchesQuestion(race, question),
+  );
+  const {
+    causes,
+    doubt: uncertaintyNote,
+    checked: completedChecks,
+    unseen: skippedChecks,
+  } = explanation;
   const certainCauses = causes.filter(({ basis }) => basis !== 'guess');
   const likelyRace = races.find(({ outcome }) => outcome.suspicion === 'likely');
   if (likelyRace !== undefined) {
     const basis = likelyRace.error === undefined || likelyRace.isUnanswered ? 'seen' : 'told';
-    return buildExplanation([toRaceCause(likelyRace, basis), ...certainCauses], {}, extractSummary(explanation));
+    return buildExplanation(
+      [toRaceCause(likelyRace, basis), ...certainCauses],
+      {},
+      extractSummary(explanation),
+    );
   }
   const possibleRace = races.find(({ outcome }) => outcome.suspicion === 'possible');
   if (possibleRace === undefined || uncertaintyNote === undefined) return explanation;

@@ -1,17 +1,33 @@
-/** Finds what the latest reset, restore or clear did to the clients that stayed connected, so that they are not blamed for it. */
+/**
+ * Finds what the latest reset, restore or clear did to the clients that stayed connected, so that
+ * they are not blamed for it.
+ */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup } from '../../admin/groups.ts';
 import { pluralize } from '../../basics/plural.ts';
-import { type Cause, buildExplanation, type Explanation, formatNameList, SYMPTOMS } from '../../inspect/explain/cause.ts';
+import {
+  type Cause,
+  buildExplanation,
+  type Explanation,
+  formatNameList,
+  SYMPTOMS,
+} from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { createInProcessClient } from '../own-broker.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
-import { type FormerMember, type LastReset, getLastReset, formatClientSoftware } from '../snapshots/last-reset.ts';
+import {
+  type FormerMember,
+  type LastReset,
+  getLastReset,
+  formatClientSoftware,
+} from '../snapshots/last-reset.ts';
 import { getConnectionActivity } from '../client-notes.ts';
 
 export interface ResetExplanation extends Pick<Explanation, 'text' | 'causes'> {
-  /** The recorded requests that failed while their clients recovered from the reset or the clear. */
+  /**
+   * The recorded requests that failed while their clients recovered from the reset or the clear.
+   */
   readonly recoveries: readonly { readonly nodeId: number; readonly id: number }[];
 }
 
@@ -82,7 +98,9 @@ const RECOVERY_ERRORS = new Set([
 const deduplicate = (texts: readonly string[]): readonly string[] => [...new Set(texts)];
 
 function formatClient({ clientId, software, groupId }: Client): string {
-  const details = [software, groupId === undefined ? '' : `group ${groupId}`].filter((detail) => detail !== '').join(', ');
+  const details = [software, groupId === undefined ? '' : `group ${groupId}`]
+    .filter((detail) => detail !== '')
+    .join(', ');
   return `${clientId || 'a client without client.id'}${details === '' ? '' : ` (${details})`}`;
 }
 
@@ -100,14 +118,20 @@ async function assessResetImpact(runningBroker: RunningBroker): Promise<ResetImp
   const reset = getLastReset(runningBroker);
   if (reset === undefined) return undefined;
   const kafka = createInProcessClient(runningBroker);
-  const connections = [...runningBroker.connections()].filter(({ id }) => reset.connectionIds.has(id));
+  const connections = [...runningBroker.connections()].filter(({ id }) =>
+    reset.connectionIds.has(id),
+  );
   const members: Member[] = [];
   for (const member of reset.members) {
     const group = await findGroup(member.groupId, kafka);
     const isConnected = connections.some(({ id }) => member.connectionIds.includes(id));
-    const hasRejoined = group?.members.some(({ clientId }) => clientId === member.clientId) === true;
-    // A client that has ended may have failed because of the reset, unless the test has replaced it.
-    if (isConnected || (group?.members.length ?? 0) === 0) members.push({ ...member, isConnected, hasRejoined, group });
+    const hasRejoined =
+      group?.members.some(({ clientId }) => clientId === member.clientId) === true;
+    // A client that has ended may have failed because of the reset, unless the test has replaced
+    // it.
+    if (isConnected || (group?.members.length ?? 0) === 0) {
+      members.push({ ...member, isConnected, hasRejoined, group });
+    }
   }
   // A client may open further connections after the reset.
   const survivingClientConnections = [...runningBroker.connections()].filter(({ clientId }) =>
@@ -115,14 +139,25 @@ async function assessResetImpact(runningBroker: RunningBroker): Promise<ResetImp
   );
   const losses = [
     ...members.flatMap(findLostStateStores),
-    ...members.flatMap((member) => findLostTopics(member, member.subscribedTopics, reset, runningBroker)),
+    ...members.flatMap((member) =>
+      findLostTopics(member, member.subscribedTopics, reset, runningBroker),
+    ),
     ...survivingClientConnections.flatMap((connection) =>
-      findLostTopics(toClient(connection), [getConnectionActivity(connection).missingTopic ?? []].flat(), reset, runningBroker),
+      findLostTopics(
+        toClient(connection),
+        [getConnectionActivity(connection).missingTopic ?? []].flat(),
+        reset,
+        runningBroker,
+      ),
     ),
   ];
   const isFirstLossOfTopic = (loss: UnrecoverableLoss): boolean =>
     losses.find(({ topics }) => loss.topics.some((topic) => topics.includes(topic))) === loss;
-  return { reset, members: members.filter((member) => member.isConnected), losses: losses.filter(isFirstLossOfTopic) };
+  return {
+    reset,
+    members: members.filter((member) => member.isConnected),
+    losses: losses.filter(isFirstLossOfTopic),
+  };
 }
 
 function findLostStateStores(client: Member): readonly UnrecoverableLoss[] {
@@ -132,7 +167,8 @@ function findLostStateStores(client: Member): readonly UnrecoverableLoss[] {
     basis: 'seen',
     cause: `The reset deleted the records of ${formatNameList(topics)}, and the state stores of ${groupId} still contain those of earlier tests`,
     evidence: `${formatConnectedBeforeReset([client])}, and Kafka Streams does not recover from this`,
-    remedy: 'Use clear() instead of a reset, or start the application in each test, with an empty state.dir',
+    remedy:
+      'Use clear() instead of a reset, or start the application in each test, with an empty state.dir',
   };
   return [{ client, topics, cause }];
 }
@@ -149,7 +185,9 @@ function findLostTopics(
     const previousPartitionCount = deletedTopics.get(topic) ?? 0;
     if (partitionCount >= previousPartitionCount) return [];
     const recreationNote =
-      partitionCount === 0 ? '' : `; it was created again with ${partitionCount} of its ${previousPartitionCount} partitions`;
+      partitionCount === 0
+        ? ''
+        : `; it was created again with ${partitionCount} of its ${previousPartitionCount} partitions`;
     const cause: Cause = {
       basis: 'seen',
       cause: `The reset deleted the topic ${topic}`,
@@ -160,8 +198,14 @@ function findLostTopics(
   });
 }
 
-/** The name of a topic that a reset has deleted is not misspelt. Returns undefined for any other topic. */
-export function explainTopicDeletedByReset(topic: string, runningBroker: RunningBroker): Cause | undefined {
+/**
+ * The name of a topic that a reset has deleted is not misspelt. Returns undefined for any other
+ * topic.
+ */
+export function explainTopicDeletedByReset(
+  topic: string,
+  runningBroker: RunningBroker,
+): Cause | undefined {
   if (getLastReset(runningBroker)?.deletedTopics.has(topic) !== true) return undefined;
   return {
     basis: 'seen',
@@ -171,7 +215,10 @@ export function explainTopicDeletedByReset(topic: string, runningBroker: Running
   };
 }
 
-/** Replaces the causes that are effects of the reset. The others are mistakes, also of clients that outlived it. */
+/**
+ * Replaces the causes that are effects of the reset. The others are mistakes, also of clients that
+ * outlived it.
+ */
 export async function withEffectsOfReset(
   { group: groupId, topic }: Question,
   causes: readonly Cause[],
@@ -190,7 +237,10 @@ export async function withEffectsOfReset(
     );
     return relevantLosses.length === 0
       ? causes
-      : [...relevantLosses.map(({ cause }) => cause), ...causes.filter((originalCause) => !isAboutTopic(originalCause))];
+      : [
+          ...relevantLosses.map(({ cause }) => cause),
+          ...causes.filter((originalCause) => !isAboutTopic(originalCause)),
+        ];
   }
   if (groupId === undefined) return causes;
   const groupLosses = losses.filter(({ client }) => client.groupId === groupId);
@@ -199,23 +249,35 @@ export async function withEffectsOfReset(
   const members = impact.members.filter((member) => member.groupId === groupId);
   const revisedCauses = causes.map(
     (originalCause) =>
-      losses.find(({ topics }) => topics.some((name) => originalCause.cause === SYMPTOMS.missingTopic(name)))?.cause ??
+      losses.find(({ topics }) =>
+        topics.some((name) => originalCause.cause === SYMPTOMS.missingTopic(name)),
+      )?.cause ??
       attributeCauseToReset(groupId, members, originalCause) ??
       originalCause,
   );
   return [...new Set(revisedCauses)];
 }
 
-function attributeCauseToReset(groupId: string, members: readonly Member[], { cause, evidence }: Cause): Cause | undefined {
+function attributeCauseToReset(
+  groupId: string,
+  members: readonly Member[],
+  { cause, evidence }: Cause,
+): Cause | undefined {
   const absentMembers = members.filter(({ hasRejoined }) => !hasRejoined);
-  if (absentMembers.length > 0 && [SYMPTOMS.noMembers(groupId), SYMPTOMS.rebalancing(groupId)].includes(cause))
+  if (
+    absentMembers.length > 0 &&
+    [SYMPTOMS.noMembers(groupId), SYMPTOMS.rebalancing(groupId)].includes(cause)
+  ) {
     return {
       basis: 'seen',
       cause: `The reset removed the members of ${groupId}, and not all of them have joined again`,
       evidence: `${formatConnectedBeforeReset(absentMembers)}; a consumer notices it with its next heartbeat, and joins when it polls`,
       remedy: `Wait for the group before the test writes records. Or use ${RESET_ALTERNATIVES_TEXT}`,
     };
-  const isAboutPosition = [SYMPTOMS.atEnd, SYMPTOMS.lostOffset].some((prefix) => cause.startsWith(prefix));
+  }
+  const isAboutPosition = [SYMPTOMS.atEnd, SYMPTOMS.lostOffset].some((prefix) =>
+    cause.startsWith(prefix),
+  );
   if (members.length === 0 || !isAboutPosition) return undefined;
   return {
     basis: 'seen',
@@ -225,25 +287,41 @@ function attributeCauseToReset(groupId: string, members: readonly Member[], { ca
   };
 }
 
-/** Returns the ids of the clients that were members of a group before the reset, and are still connected. */
-export function findPreResetMemberClientIds(runningBroker: RunningBroker, groupId?: string): ReadonlySet<string> {
+/**
+ * Returns the ids of the clients that were members of a group before the reset, and are still
+ * connected.
+ */
+export function findPreResetMemberClientIds(
+  runningBroker: RunningBroker,
+  groupId?: string,
+): ReadonlySet<string> {
   const openConnectionIds = new Set(Array.from(runningBroker.connections(), ({ id }) => id));
   const members = (getLastReset(runningBroker)?.members ?? []).filter(({ connectionIds }) =>
     connectionIds.some((id) => openConnectionIds.has(id)),
   );
-  return new Set(members.filter((member) => member.groupId === (groupId ?? member.groupId)).map(({ clientId }) => clientId));
+  return new Set(
+    members
+      .filter((member) => member.groupId === (groupId ?? member.groupId))
+      .map(({ clientId }) => clientId),
+  );
 }
 
-/** The text first names the clients that outlived the reset, then those that a clear has overtaken. It may be empty. */
+/**
+ * The text first names the clients that outlived the reset, then those that a clear has overtaken.
+ * It may be empty.
+ */
 export async function explainReset(
   runningBroker: RunningBroker,
   requests: readonly RecordedRequest[] = [],
 ): Promise<ResetExplanation> {
   const outOfRangeRequests = requests.filter(
-    (request) => request.annotations.errorSource === 'clear' && request.error === 'OFFSET_OUT_OF_RANGE',
+    (request) =>
+      request.annotations.errorSource === 'clear' && request.error === 'OFFSET_OUT_OF_RANGE',
   );
   const otherRequests = requests.filter(
-    (request) => !['fault', 'race'].includes(request.annotations.errorSource ?? '') && !outOfRangeRequests.includes(request),
+    (request) =>
+      !['fault', 'race'].includes(request.annotations.errorSource ?? '') &&
+      !outOfRangeRequests.includes(request),
   );
   const {
     causes,
@@ -252,13 +330,21 @@ export async function explainReset(
     recoveries: recoveryRequests,
   } = await describeResetEffects(runningBroker, otherRequests);
   const explanation = buildExplanation(causes);
-  const text = [openingText, explanation.text, ...sentences, describeClearEffect(outOfRangeRequests)]
+  const text = [
+    openingText,
+    explanation.text,
+    ...sentences,
+    describeClearEffect(outOfRangeRequests),
+  ]
     .filter((sentence) => sentence !== '')
     .join(' ');
   return {
     ...explanation,
     text,
-    recoveries: [...recoveryRequests, ...outOfRangeRequests].map(({ nodeId, id }) => ({ nodeId, id })),
+    recoveries: [...recoveryRequests, ...outOfRangeRequests].map(({ nodeId, id }) => ({
+      nodeId,
+      id,
+    })),
   };
 }
 
@@ -270,7 +356,10 @@ function describeClearEffect(outOfRangeRequests: readonly RecordedRequest[]): st
   return `Because of clear(), ${formatNameList(deduplicate(names))} received OFFSET_OUT_OF_RANGE for records of an earlier test. Consumers recover from this, unless auto.offset.reset is none.`;
 }
 
-async function describeResetEffects(runningBroker: RunningBroker, requests: readonly RecordedRequest[]) {
+async function describeResetEffects(
+  runningBroker: RunningBroker,
+  requests: readonly RecordedRequest[],
+) {
   const impact = await assessResetImpact(runningBroker);
   if (impact === undefined) return { causes: [], opening: '', sentences: [], recoveries: [] };
   const { reset, members, losses } = impact;
@@ -278,24 +367,50 @@ async function describeResetEffects(runningBroker: RunningBroker, requests: read
     const memberships = reset.members.filter(({ clientId }) => clientId === client.clientId);
     return memberships.length > 0 ? memberships : [client];
   });
-  const absentClientIds = members.filter(({ hasRejoined }) => !hasRejoined).map(({ clientId }) => clientId);
-  const recoveryRequests = findRecoveryRequests(requests, reset, new Set(clients.map(({ clientId }) => clientId)));
+  const absentClientIds = members
+    .filter(({ hasRejoined }) => !hasRejoined)
+    .map(({ clientId }) => clientId);
+  const recoveryRequests = findRecoveryRequests(
+    requests,
+    reset,
+    new Set(clients.map(({ clientId }) => clientId)),
+  );
   const errors = deduplicate(recoveryRequests.map(({ error = '' }) => error));
   const openingText =
     clients.length > 0
       ? `Clients that outlived the reset: ${formatNameList(deduplicate(clients.map(formatClient)))}. ${RESET_ADVICE}`
       : '';
   const sentences = [
-    errors.length > 0 ? `Because of the reset, the clients received ${formatNameList(errors)}.` : '',
-    absentClientIds.length > 0 ? `Not yet in their groups again: ${formatNameList(deduplicate(absentClientIds))}.` : '',
+    errors.length > 0
+      ? `Because of the reset, the clients received ${formatNameList(errors)}.`
+      : '',
+    absentClientIds.length > 0
+      ? `Not yet in their groups again: ${formatNameList(deduplicate(absentClientIds))}.`
+      : '',
   ];
-  return { causes: losses.map(({ cause }) => cause), opening: openingText, sentences, recoveries: recoveryRequests };
+  return {
+    causes: losses.map(({ cause }) => cause),
+    opening: openingText,
+    sentences,
+    recoveries: recoveryRequests,
+  };
 }
 
-/** Merges the explanations of several brokers. The coordinator of a group knows the most, and has the longest text. */
-export function mergeResetExplanations(explanations: readonly ResetExplanation[]): ResetExplanation {
-  const [{ text, causes } = buildExplanation([])] = explanations.toSorted((a, b) => b.text.length - a.text.length);
-  return { text, causes, recoveries: explanations.flatMap(({ recoveries: recoveryRequests }) => recoveryRequests) };
+/**
+ * Merges the explanations of several brokers. The coordinator of a group knows the most, and has
+ * the longest text.
+ */
+export function mergeResetExplanations(
+  explanations: readonly ResetExplanation[],
+): ResetExplanation {
+  const [{ text, causes } = buildExplanation([])] = explanations.toSorted(
+    (a, b) => b.text.length - a.text.length,
+  );
+  return {
+    text,
+    causes,
+    recoveries: explanations.flatMap(({ recoveries: recoveryRequests }) => recoveryRequests),
+  };
 }
 
 /** A client has recovered when the same request has succeeded. Later errors have other reasons. */

@@ -13,18 +13,29 @@ const PLURAL_NOUN_BY_FILTER: Readonly<Record<string, string>> = {
   groupId: 'groups',
   transactionalId: 'transactions',
 };
-const FILTER_NAMES = [...Object.keys(PLURAL_NOUN_BY_FILTER), 'clientId', 'notClientId', 'apiVersion'];
+
+const FILTER_NAMES = [
+  ...Object.keys(PLURAL_NOUN_BY_FILTER),
+  'clientId',
+  'notClientId',
+  'apiVersion',
+];
 
 const createInvalidArgumentError = (message: string): Refusal => new Refusal('invalid', message);
 
 /** Accepts any letter case. */
 export function parseApiName(api: string): ApiName {
-  if (typeof api !== 'string') throw createInvalidArgumentError(`name an API, such as 'Produce', not ${String(api)}`);
+  if (typeof api !== 'string') {
+    throw createInvalidArgumentError(`name an API, such as 'Produce', not ${String(api)}`);
+  }
   const apiEntry = Object.entries(SERVER_APIS).find(
-    ([, { name, listeners }]) => name.toLowerCase() === api.toLowerCase() && listeners.includes('broker'),
+    ([, { name, listeners }]) =>
+      name.toLowerCase() === api.toLowerCase() && listeners.includes('broker'),
   );
   if (apiEntry !== undefined) return apiEntry[0] as ApiName;
-  const names = Object.values(SERVER_APIS).flatMap(({ name, listeners }) => (listeners.includes('broker') ? [name] : []));
+  const names = Object.values(SERVER_APIS).flatMap(({ name, listeners }) =>
+    listeners.includes('broker') ? [name] : [],
+  );
   const suggestion = findClosestName(api, names);
   throw createInvalidArgumentError(
     `brokers serve no API ${api}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
@@ -38,42 +49,69 @@ export function validateFaultScope(name: ApiName, scope: FaultScope): void {
   const { name: api, minVersion, maxVersion } = SERVER_APIS[name];
   for (const [key, value] of Object.entries(scope)) {
     if (value === undefined) continue;
-    if (!FILTER_NAMES.includes(key))
-      throw createInvalidArgumentError(`unknown filter ${key}; requests can be filtered by ${FILTER_NAMES.join(', ')}`);
+    if (!FILTER_NAMES.includes(key)) {
+      throw createInvalidArgumentError(
+        `unknown filter ${key}; requests can be filtered by ${FILTER_NAMES.join(', ')}`,
+      );
+    }
     const isNumber = key === 'partition' || key === 'apiVersion';
-    if (typeof value !== (isNumber ? 'number' : 'string'))
-      throw createInvalidArgumentError(`${key} takes a ${isNumber ? 'number' : 'string'}, not ${String(value)}`);
-    if (PLURAL_NOUN_BY_FILTER[key] !== undefined && !SCOPES[name][0].split(' ').includes(key))
-      throw createInvalidArgumentError(`${api} requests name no ${PLURAL_NOUN_BY_FILTER[key]}; leave ${key} out`);
+    if (typeof value !== (isNumber ? 'number' : 'string')) {
+      throw createInvalidArgumentError(
+        `${key} takes a ${isNumber ? 'number' : 'string'}, not ${String(value)}`,
+      );
+    }
+    if (PLURAL_NOUN_BY_FILTER[key] !== undefined && !SCOPES[name][0].split(' ').includes(key)) {
+      throw createInvalidArgumentError(
+        `${api} requests name no ${PLURAL_NOUN_BY_FILTER[key]}; leave ${key} out`,
+      );
+    }
   }
   const { apiVersion: version = maxVersion } = scope;
-  if (version < minVersion || version > maxVersion)
-    throw createInvalidArgumentError(`the broker supports ${api} versions ${minVersion} to ${maxVersion}, not ${version}`);
+  if (version < minVersion || version > maxVersion) {
+    throw createInvalidArgumentError(
+      `the broker supports ${api} versions ${minVersion} to ${maxVersion}, not ${version}`,
+    );
+  }
 }
 
 /** Returns the error's code, and the first version of the API that can return it. */
-export function parseFaultError(name: ApiName, { apiVersion }: FaultScope, error: string | number): FaultError {
-  const code = typeof error === 'number' ? error : (ErrorCode as Readonly<Record<string, number>>)[error];
+export function parseFaultError(
+  name: ApiName,
+  { apiVersion }: FaultScope,
+  error: string | number,
+): FaultError {
+  const code =
+    typeof error === 'number' ? error : (ErrorCode as Readonly<Record<string, number>>)[error];
   const errorName = code === undefined ? undefined : ERROR_NAMES.get(code);
   if (code === undefined || errorName === undefined) {
     const names = Object.keys(ErrorCode);
-    const suggestion = findClosestName(String(error), names) ?? names.find((candidate) => candidate.startsWith(`${error}_`));
+    const suggestion =
+      findClosestName(String(error), names) ??
+      names.find((candidate) => candidate.startsWith(`${error}_`));
     throw createInvalidArgumentError(
       `Kafka has no error ${error}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
     );
   }
-  if (code === ErrorCode.NONE) throw createInvalidArgumentError('NONE means success; name an error');
+  if (code === ErrorCode.NONE) {
+    throw createInvalidArgumentError('NONE means success; name an error');
+  }
   const { name: api } = SERVER_APIS[name];
-  const { since: minVersionByApi = {}, isElsewhere: isReturnedByOtherApis = true } = LATER_ERRORS.get(code) ?? {};
+  const { since: minVersionByApi = {}, isElsewhere: isReturnedByOtherApis = true } =
+    LATER_ERRORS.get(code) ?? {};
   if (minVersionByApi[name] === undefined && !isReturnedByOtherApis) {
-    const supportingApis = Object.keys(minVersionByApi).map((apiName) => SERVER_APIS[apiName as ApiName].name);
-    throw createInvalidArgumentError(`${api} never returns ${errorName}; only ${supportingApis.join(' and ')} can`);
+    const supportingApis = Object.keys(minVersionByApi).map(
+      (apiName) => SERVER_APIS[apiName as ApiName].name,
+    );
+    throw createInvalidArgumentError(
+      `${api} never returns ${errorName}; only ${supportingApis.join(' and ')} can`,
+    );
   }
   const fromVersion = Math.max(SCOPES[name][1], minVersionByApi[name] ?? 0);
-  if (apiVersion !== undefined && apiVersion < fromVersion)
+  if (apiVersion !== undefined && apiVersion < fromVersion) {
     throw createInvalidArgumentError(
       `${api} returns ${errorName} from version ${fromVersion} on; clients that use version ${apiVersion} do not know it`,
     );
+  }
   return { kind: 'error', code, fromVersion };
 }
 
@@ -82,24 +120,35 @@ const APIS_SUPPORTING_PRETEND: readonly ApiName[] = ['produce', 'offsetCommit', 
 /** `isAfter`: the broker would process the request first. */
 export function validatePretendEffect(name: ApiName, isAfter: boolean): void {
   const apis = APIS_SUPPORTING_PRETEND.map((apiName) => SERVER_APIS[apiName].name).join(', ');
-  if (!APIS_SUPPORTING_PRETEND.includes(name))
-    throw createInvalidArgumentError(`pretend() is only for ${apis}, and not for ${SERVER_APIS[name].name}`);
-  if (isAfter) throw createInvalidArgumentError('after() means that the broker stores the request; leave it out with pretend()');
+  if (!APIS_SUPPORTING_PRETEND.includes(name)) {
+    throw createInvalidArgumentError(
+      `pretend() is only for ${apis}, and not for ${SERVER_APIS[name].name}`,
+    );
+  }
+  if (isAfter) {
+    throw createInvalidArgumentError(
+      'after() means that the broker stores the request; leave it out with pretend()',
+    );
+  }
 }
 
 export function validateCallCount(count: number): number {
-  if (!Number.isSafeInteger(count) || count < 1)
+  if (!Number.isSafeInteger(count) || count < 1) {
     throw createInvalidArgumentError(`the number of a request is at least 1, not ${count}`);
+  }
   return count;
 }
 
 export function validateDelayMs(ms: number): number {
-  if (!Number.isFinite(ms) || ms < 0) throw createInvalidArgumentError(`a delay is a number of milliseconds, not ${ms}`);
+  if (!Number.isFinite(ms) || ms < 0) {
+    throw createInvalidArgumentError(`a delay is a number of milliseconds, not ${ms}`);
+  }
   return ms;
 }
 
 export function validateProbability(probability: number): number {
-  if (!(probability >= 0 && probability <= 1))
+  if (!(probability >= 0 && probability <= 1)) {
     throw createInvalidArgumentError(`a probability is between 0 and 1, not ${probability}`);
+  }
   return probability;
 }

@@ -1,8 +1,8 @@
 /**
  * Returns an error for a request, or for some partitions or groups in it.
  *
- * A fault `before` removes these parts from the request, and the broker processes the rest. A fault `after` only changes the
- * response.
+ * A fault `before` removes these parts from the request, and the broker processes the rest. A fault
+ * `after` only changes the response.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import type { ResponseChunks } from '../../api/dispatching.ts';
@@ -24,7 +24,10 @@ import {
   withResourceError,
 } from './parts.ts';
 
-/** For these APIs, errors apply only to single topics and partitions in the response, because clients react to these errors. */
+/**
+ * For these APIs, errors apply only to single topics and partitions in the response, because
+ * clients react to these errors.
+ */
 const APIS_WITH_PER_RESOURCE_ERRORS: ReadonlySet<ApiName> = new Set(['fetch', 'metadata']);
 
 /** Errors that apply to a Fetch or Metadata response as a whole. */
@@ -36,9 +39,15 @@ const TOP_LEVEL_ERROR_CODES: ReadonlySet<number> = new Set([
 ]);
 
 /** Returns a variant of the request without side effects or waiting, if there is one. */
-function toSideEffectFreeRequest(name: ApiName, request: Struct, version: number): Struct | undefined {
+function toSideEffectFreeRequest(
+  name: ApiName,
+  request: Struct,
+  version: number,
+): Struct | undefined {
   if (name === 'fetch') return { ...request, maxWaitMs: 0 };
-  if (name === 'metadata' && version >= MIN_VERSION_WITH_AUTO_CREATE_FLAG) return { ...request, allowAutoTopicCreation: false };
+  if (name === 'metadata' && version >= MIN_VERSION_WITH_AUTO_CREATE_FLAG) {
+    return { ...request, allowAutoTopicCreation: false };
+  }
   return name === 'metadata' || isAllTopicsRequest(request) ? request : undefined;
 }
 
@@ -55,7 +64,9 @@ export function respondWithError(
   const resources = selectResourcesToFail(call, fault, errorCode, messageContext);
   if (resources === undefined) {
     if (!fault.isAfter) return encodeErrorResponse(head, request, errorCode);
-    return Promise.resolve(call.forward(head)).then(() => encodeErrorResponse(head, request, errorCode));
+    return Promise.resolve(call.forward(head)).then(() =>
+      encodeErrorResponse(head, request, errorCode),
+    );
   }
   return respondWithPartialError(call, fault, { errorCode, resources, messageContext }, services);
 }
@@ -68,7 +79,8 @@ export async function respondWithFakeSuccess(
   const { name, api } = head.servedApi;
   const messageContext = { version: head.apiVersion, topicLookup: services.image };
   const remainingRequest = removeResources(matchedResources, request, name, messageContext);
-  const encodedResponse = remainingRequest === undefined ? undefined : await forward(withRequest(head, remainingRequest));
+  const encodedResponse =
+    remainingRequest === undefined ? undefined : await forward(withRequest(head, remainingRequest));
   if (request['acks'] === 0) return undefined;
   const baseResponse =
     encodedResponse === undefined
@@ -76,24 +88,37 @@ export async function respondWithFakeSuccess(
       : await decodeResponseBody(head, encodedResponse);
   const response = matchedResources.reduce((updatedResponse, resource) => {
     const successResponse =
-      withResourceError(updatedResponse, PLACES[name].response, messageContext.version, resource, ErrorCode.NONE) ??
-      updatedResponse;
+      withResourceError(
+        updatedResponse,
+        PLACES[name].response,
+        messageContext.version,
+        resource,
+        ErrorCode.NONE,
+      ) ?? updatedResponse;
     return name === 'produce' ? withOffsets(successResponse, resource, services) : successResponse;
   }, baseResponse);
   return encodeResponseFrame(api, messageContext.version, head.correlationId, response as never);
 }
 
 /** Adds the offset that the records would have got. */
-function withOffsets(response: Struct, { topic, topicId, partition }: MessageResource, { partitions }: BrokerServices): Struct {
+function withOffsets(
+  response: Struct,
+  { topic, topicId, partition }: MessageResource,
+  { partitions }: BrokerServices,
+): Struct {
   const log = partitions.find(topic ?? '', partition ?? -1)?.log;
   const offsets = log && { baseOffset: log.logEndOffset, logStartOffset: log.logStartOffset };
   const responses = (response['responses'] as readonly Struct[]).map((topicResponse) => {
-    if (topicResponse['name'] !== topic && topicResponse['topicId'] !== topicId) return topicResponse;
+    if (topicResponse['name'] !== topic && topicResponse['topicId'] !== topicId) {
+      return topicResponse;
+    }
     const partitionResponses = topicResponse['partitionResponses'] as readonly Struct[];
     return {
       ...topicResponse,
       partitionResponses: partitionResponses.map((partitionResponse) =>
-        partitionResponse['index'] === partition ? { ...partitionResponse, ...offsets } : partitionResponse,
+        partitionResponse['index'] === partition
+          ? { ...partitionResponse, ...offsets }
+          : partitionResponse,
       ),
     };
   });
@@ -115,14 +140,27 @@ function selectResourcesToFail(
 ): readonly MessageResource[] | undefined {
   const { name } = head.servedApi;
   const isTopicScoped = scope.topic !== undefined || scope.partition !== undefined;
-  const isPerResourceError = APIS_WITH_PER_RESOURCE_ERRORS.has(name) && !TOP_LEVEL_ERROR_CODES.has(errorCode);
-  if (!isTopicScoped && !isPerResourceError && removeResources(matchedResources, request, name, messageContext) === undefined)
+  const isPerResourceError =
+    APIS_WITH_PER_RESOURCE_ERRORS.has(name) && !TOP_LEVEL_ERROR_CODES.has(errorCode);
+  if (
+    !isTopicScoped &&
+    !isPerResourceError &&
+    removeResources(matchedResources, request, name, messageContext) === undefined
+  ) {
     return undefined;
-  const resources = isTopicScoped || isPerResourceError ? matchedResources : matchedResources.map(withoutTopic);
+  }
+  const resources =
+    isTopicScoped || isPerResourceError ? matchedResources : matchedResources.map(withoutTopic);
   const [firstResource = {}] = resources;
   const isForAllTopics = firstResource.topic === undefined && isAllTopicsRequest(request);
   return isForAllTopics ||
-    withResourceError({}, PLACES[name].response, messageContext.version, firstResource, errorCode) !== undefined
+    withResourceError(
+      {},
+      PLACES[name].response,
+      messageContext.version,
+      firstResource,
+      errorCode,
+    ) !== undefined
     ? resources
     : undefined;
 }
@@ -155,24 +193,42 @@ async function respondWithPartialError(
     .map((resource) => (name === 'metadata' ? { ...resource, partition: undefined } : resource))
     .reduce(
       (updatedResponse, resource) =>
-        withResourceError(updatedResponse, PLACES[name].response, messageContext.version, resource, errorCode) ?? updatedResponse,
+        withResourceError(
+          updatedResponse,
+          PLACES[name].response,
+          messageContext.version,
+          resource,
+          errorCode,
+        ) ?? updatedResponse,
       baseResponse,
     );
   if (name === 'fetch') {
     const matchedKeys = new Set(failedResources.map(buildResourceKey));
     // Makes the next response of the fetch session include the partition again.
     for (const sessionPartition of fetchSessions.partitionsOf(Number(baseResponse['sessionId']))) {
-      if (matchedKeys.has(buildResourceKey({ topic: sessionPartition.topic, partition: sessionPartition.index })))
+      if (
+        matchedKeys.has(
+          buildResourceKey({ topic: sessionPartition.topic, partition: sessionPartition.index }),
+        )
+      ) {
         sessionPartition.returnedHighWatermark = -1;
+      }
     }
   }
   return encodeResponseFrame(api, messageContext.version, head.correlationId, response as never);
 }
 
-const withoutTopic = ({ groupId, transactionalId }: MessageResource): MessageResource => ({ groupId, transactionalId });
+const withoutTopic = ({ groupId, transactionalId }: MessageResource): MessageResource => ({
+  groupId,
+  transactionalId,
+});
 
-const buildResourceKey = ({ topic, partition, groupId, transactionalId }: MessageResource): string =>
-  JSON.stringify([topic, partition, groupId, transactionalId]);
+const buildResourceKey = ({
+  topic,
+  partition,
+  groupId,
+  transactionalId,
+}: MessageResource): string => JSON.stringify([topic, partition, groupId, transactionalId]);
 
 /** Returns the request without the parts that were hit, or undefined if no other parts remain. */
 function removeResources(
@@ -204,12 +260,30 @@ function collectResourcesInScope(
   return resources;
 }
 
-const buildErrorResponseBody = ({ servedApi, apiVersion }: ParsedRequestHeader, request: Struct, errorCode: number): Struct =>
+const buildErrorResponseBody = (
+  { servedApi, apiVersion }: ParsedRequestHeader,
+  request: Struct,
+  errorCode: number,
+): Struct =>
   buildErrorResponse(servedApi.name, request as never, errorCode, apiVersion) as unknown as Struct;
 
-/** Throws for a Produce request with acks=0, which has no response, so that the connection is closed instead. */
-function encodeErrorResponse(head: ParsedRequestHeader, request: Struct, errorCode: number): ResponseChunks {
+/**
+ * Throws for a Produce request with acks=0, which has no response, so that the connection is closed
+ * instead.
+ */
+function encodeErrorResponse(
+  head: ParsedRequestHeader,
+  request: Struct,
+  errorCode: number,
+): ResponseChunks {
   const { servedApi, apiVersion, correlationId } = head;
-  if (servedApi.name === 'apiVersions' && errorCode === ErrorCode.UNSUPPORTED_VERSION) return respondToUnsupportedVersion(head);
-  return encodeResponseFrame(servedApi.api, apiVersion, correlationId, buildErrorResponseBody(head, request, errorCode) as never);
+  if (servedApi.name === 'apiVersions' && errorCode === ErrorCode.UNSUPPORTED_VERSION) {
+    return respondToUnsupportedVersion(head);
+  }
+  return encodeResponseFrame(
+    servedApi.api,
+    apiVersion,
+    correlationId,
+    buildErrorResponseBody(head, request, errorCode) as never,
+  );
 }

@@ -3,7 +3,10 @@ import type { BrokerServices } from '../../api/context.ts';
 import type { DispatchMiddleware } from '../../api/dispatching.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 
-/** A fault applies to requests that match all given values. In names and ids, `*` stands for any text, as in `orders-*`. */
+/**
+ * A fault applies to requests that match all given values. In names and ids, `*` stands for any
+ * text, as in `orders-*`.
+ */
 export interface FaultScope {
   /** The name of the topic, even if requests have topic ids. */
   readonly topic?: string | undefined;
@@ -19,19 +22,30 @@ export interface FaultScope {
 export interface FaultError {
   readonly kind: 'error';
   readonly code: number;
-  /** The first API version in which clients support the error. Requests in older versions do not fail. */
+  /**
+   * The first API version in which clients support the error. Requests in older versions do not
+   * fail.
+   */
   readonly fromVersion: number;
 }
 
-/** The effects without an argument. Each is a method of `FaultPoint`, whose comment the manual and the libraries repeat. */
+/**
+ * The effects without an argument. Each is a method of `FaultPoint`, whose comment the manual and
+ * the libraries repeat.
+ */
 export const ARGUMENTLESS_EFFECTS = ['hold', 'pretend', 'disconnect', 'silence'] as const;
 
 export type FaultEffect =
   | FaultError
   | { readonly kind: 'delay'; readonly ms: number }
-  | { [Kind in (typeof ARGUMENTLESS_EFFECTS)[number]]: { readonly kind: Kind } }[(typeof ARGUMENTLESS_EFFECTS)[number]];
+  | {
+      [Kind in (typeof ARGUMENTLESS_EFFECTS)[number]]: { readonly kind: Kind };
+    }[(typeof ARGUMENTLESS_EFFECTS)[number]];
 
-/** Selects which of the matching requests are hit. `first` and `last` count the matching requests from 1. */
+/**
+ * Selects which of the matching requests are hit. `first` and `last` count the matching requests
+ * from 1.
+ */
 export interface Frequency {
   readonly first: number;
   readonly last: number;
@@ -42,7 +56,10 @@ export interface Frequency {
 export interface FaultPlan {
   /** Kafka's name of the API, such as `Produce`. */
   readonly api: string;
-  /** The name of the API's handler, such as `produce`. Functions that ask for an API take Kafka's name instead. */
+  /**
+   * The name of the API's handler, such as `produce`. Functions that ask for an API take Kafka's
+   * name instead.
+   */
   readonly name: ApiName;
   readonly scope: FaultScope;
   /** Whether the broker processes the request before the fault acts. */
@@ -62,7 +79,10 @@ export interface FaultHit {
   /** The first partition that was hit. */
   readonly topic?: string | undefined;
   readonly partition?: number | undefined;
-  readonly partitions: readonly { readonly topic: string; readonly partition?: number | undefined }[];
+  readonly partitions: readonly {
+    readonly topic: string;
+    readonly partition?: number | undefined;
+  }[];
 }
 
 export interface Fault extends FaultPlan {
@@ -75,9 +95,15 @@ export interface Fault extends FaultPlan {
   readonly held: number;
   /** Lets the requests that the fault delays or holds continue. */
   release(): void;
-  /** Closes the connections of these requests. The broker has processed only requests of a fault with `after()`. */
+  /**
+   * Closes the connections of these requests. The broker has processed only requests of a fault
+   * with `after()`.
+   */
   drop(): void;
-  /** Calls `listener` at each hit, until the returned function is called. `waitFor({ fault })` waits for a hit. */
+  /**
+   * Calls `listener` at each hit, until the returned function is called. `waitFor({ fault })` waits
+   * for a hit.
+   */
   onHit(listener: (hit: FaultHit) => void): () => void;
   /** Requests that the fault holds continue. */
   remove(): void;
@@ -96,7 +122,10 @@ export interface FaultFrequency {
 }
 
 export interface FaultPoint {
-  /** The fault acts before the broker processes the request, which then has no effect. This is the default. */
+  /**
+   * The fault acts before the broker processes the request, which then has no effect. This is the
+   * default.
+   */
   before(): FaultPoint;
   /** The broker processes the request first. */
   after(): FaultPoint;
@@ -104,11 +133,13 @@ export interface FaultPoint {
   error(error: string | number): FaultFrequency;
   /** Delays the request, or with `after()` its response. */
   delay(ms: number): FaultFrequency;
-  /** Holds the request, or with `after()` its response, until `release()` or `drop()` of the fault. */
+  /**
+   * Holds the request, or with `after()` its response, until `release()` or `drop()` of the fault.
+   */
   hold(): FaultFrequency;
   /**
-   * Confirms a Produce, OffsetCommit or TxnOffsetCommit request without storing anything. So does a leader that dies before its
-   * followers have the records.
+   * Confirms a Produce, OffsetCommit or TxnOffsetCommit request without storing anything. So does a
+   * leader that dies before its followers have the records.
    */
   pretend(): FaultFrequency;
   /** Closes the connection. */

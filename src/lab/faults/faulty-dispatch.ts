@@ -1,8 +1,10 @@
 /**
- * Applies the faults in the order in which they were set, until one of them answers or drops the request.
+ * Applies the faults in the order in which they were set, until one of them answers or drops the
+ * request.
  *
- * The same code serves all APIs: `protocol/generator/places.ts` finds in the schemas which fields of a request name a topic, a
- * partition or a group, and which fields of the response contain its error. Requests wait while the first fault loads this file.
+ * The same code serves all APIs: `protocol/generator/places.ts` finds in the schemas which fields
+ * of a request name a topic, a partition or a group, and which fields of the response contain its
+ * error. Requests wait while the first fault loads this file.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import type { ResponseChunks, Dispatch, MutableConnection } from '../../api/dispatching.ts';
@@ -52,7 +54,9 @@ export class FaultyDispatch {
   ): ResponseChunks | Promise<ResponseChunks> {
     const { servedApi, apiVersion } = head;
     const forward: ForwardRequest = (forwardedHead) => next(forwardedHead, connection, isLate);
-    if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) return forward(head);
+    if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) {
+      return forward(head);
+    }
     const faults = [...this.#source.faults].filter(({ name }) => name === servedApi.name);
     return this.#applyFaults(faults, head, connection, forward);
   }
@@ -64,14 +68,27 @@ export class FaultyDispatch {
     next: ForwardRequest,
   ): ResponseChunks | Promise<ResponseChunks> {
     if (fault === undefined) return next(head);
-    const forward: ForwardRequest = (forwardedHead) => this.#applyFaults(remainingFaults, forwardedHead, connection, next);
+    const forward: ForwardRequest = (forwardedHead) =>
+      this.#applyFaults(remainingFaults, forwardedHead, connection, next);
     if (fault.isOver || !matchesClientAndVersion(fault, head)) return forward(head);
     const request = decodeRequestBody(head);
-    if (fault.scope.clientId === undefined && isInterBrokerRequest(head, request)) return forward(head);
-    if (fault.effect.kind === 'error' && !canRequestFailWith(fault.effect.code, request, head.servedApi.name))
+    if (fault.scope.clientId === undefined && isInterBrokerRequest(head, request)) {
       return forward(head);
+    }
+    if (
+      fault.effect.kind === 'error' &&
+      !canRequestFailWith(fault.effect.code, request, head.servedApi.name)
+    ) {
+      return forward(head);
+    }
     const matchedResources = this.#findMatchingResources(request, head, fault.scope);
-    if (matchedResources.length === 0 || fault.matches?.(head) === false || !countCallAndCheckHit(fault)) return forward(head);
+    if (
+      matchedResources.length === 0 ||
+      fault.matches?.(head) === false ||
+      !countCallAndCheckHit(fault)
+    ) {
+      return forward(head);
+    }
     const annotations = getRequestAnnotations(connection, head);
     annotations.faults = [...(annotations.faults ?? []), fault];
     this.#recordHit(fault, head, matchedResources);
@@ -79,16 +96,25 @@ export class FaultyDispatch {
     return this.#applyEffect(fault, { head, request, matchedResources, forward }, connection);
   }
 
-  #findMatchingResources(request: Struct, head: ParsedRequestHeader, scope: FaultScope): readonly MessageResource[] {
+  #findMatchingResources(
+    request: Struct,
+    head: ParsedRequestHeader,
+    scope: FaultScope,
+  ): readonly MessageResource[] {
     const { name } = head.servedApi;
-    const fullRequest = name === 'fetch' ? expandIncrementalFetch(request, this.#services) : request;
+    const fullRequest =
+      name === 'fetch' ? expandIncrementalFetch(request, this.#services) : request;
     const isForAllTopics = isAllTopicsRequest(fullRequest);
     const scopeWithoutTopic = { ...scope, topic: undefined, partition: undefined };
     const resources: MessageResource[] = [];
     const messageContext = { version: head.apiVersion, topicLookup: this.#services.image };
     filterMessageResources(fullRequest, PLACES[name].request, messageContext, (resource) => {
-      if (isWithinScope(scope, resource) || (isForAllTopics && isWithinScope(scopeWithoutTopic, resource)))
+      if (
+        isWithinScope(scope, resource) ||
+        (isForAllTopics && isWithinScope(scopeWithoutTopic, resource))
+      ) {
         resources.push(resource);
+      }
       return true;
     });
     return resources;
@@ -100,10 +126,22 @@ export class FaultyDispatch {
     matchedResources: readonly MessageResource[],
   ): void {
     const { clock, nodeId } = this.#services;
-    const partitions = matchedResources.flatMap(({ topic, partition }) => (topic === undefined ? [] : [{ topic, partition }]));
+    const partitions = matchedResources.flatMap(({ topic, partition }) =>
+      topic === undefined ? [] : [{ topic, partition }],
+    );
     const [firstPartition] = partitions;
     const { topic, partition } = firstPartition ?? {};
-    const faultHit = { timeMs: clock.now(), nodeId, clientId, api, apiVersion, correlationId, topic, partition, partitions };
+    const faultHit = {
+      timeMs: clock.now(),
+      nodeId,
+      clientId,
+      api,
+      apiVersion,
+      correlationId,
+      topic,
+      partition,
+      partitions,
+    };
     hits.push(faultHit);
     if (hits.length > MAX_HITS) hits.shift();
     for (const listener of listeners) listener(faultHit);
@@ -126,7 +164,10 @@ export class FaultyDispatch {
       if (!isAfter) return this.#holdRequest(fault, head, connection, forward);
       connection.withholdResponse?.(head.correlationId);
       return Promise.resolve(forward()).then(
-        (response) => new Promise((resolve) => this.#waitForRelease(fault, connection, () => resolve(response))),
+        (response) =>
+          new Promise((resolve) =>
+            this.#waitForRelease(fault, connection, () => resolve(response)),
+          ),
       );
     }
     const drop = (): Promise<ResponseChunks> => {
@@ -150,17 +191,27 @@ export class FaultyDispatch {
     const keepOpen = connection.closeWhenClientLeaves?.();
     const start = async (): Promise<ResponseChunks> => {
       keepOpen?.();
-      // The request arrived before a reset or restore could hold it. Followers have to go on meanwhile.
+      // The request arrived before a reset or restore could hold it. Followers have to go on
+      // meanwhile.
       const pendingReset = getPendingTopicReplacement(this.#services);
       return pendingReset === undefined || isInterBrokerRequest(head, decodeRequestBody(head))
         ? forward()
         : pendingReset.then(forward);
     };
-    return new Promise((resolve) => this.#waitForRelease(fault, connection, () => resolve(start())));
+    return new Promise((resolve) =>
+      this.#waitForRelease(fault, connection, () => resolve(start())),
+    );
   }
 
-  /** Calls `run` after the delay, or when the fault releases the request, unless the connection closes first. */
-  #waitForRelease({ effect, heldRequests }: ActiveFault, connection: MutableConnection, onRelease: () => void): void {
+  /**
+   * Calls `run` after the delay, or when the fault releases the request, unless the connection
+   * closes first.
+   */
+  #waitForRelease(
+    { effect, heldRequests }: ActiveFault,
+    connection: MutableConnection,
+    onRelease: () => void,
+  ): void {
     const cleanUp = (): void => {
       heldRequests.delete(request);
       timer?.cancel();
@@ -172,14 +223,21 @@ export class FaultyDispatch {
     };
     const request = { release, drop: () => connection.destroy() };
     heldRequests.add(request);
-    const timer = effect.kind === 'delay' ? this.#services.clock.after(effect.ms, release) : undefined;
+    const timer =
+      effect.kind === 'delay' ? this.#services.clock.after(effect.ms, release) : undefined;
     const removeCloseListener = connection.onClosed(cleanUp);
   }
 }
 
-function matchesClientAndVersion({ scope, effect }: ActiveFault, head: ParsedRequestHeader): boolean {
+function matchesClientAndVersion(
+  { scope, effect }: ActiveFault,
+  head: ParsedRequestHeader,
+): boolean {
   if (effect.kind === 'error' && head.apiVersion < effect.fromVersion) return false;
-  return matchesClientScope(scope, head.clientId) && (scope.apiVersion ?? head.apiVersion) === head.apiVersion;
+  return (
+    matchesClientScope(scope, head.clientId) &&
+    (scope.apiVersion ?? head.apiVersion) === head.apiVersion
+  );
 }
 
 /** Counts the request, and returns whether the fault hits it. */

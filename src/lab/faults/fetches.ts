@@ -5,24 +5,37 @@ import type { Struct } from '../decoding.ts';
 
 const MIN_INTER_BROKER_ADD_PARTITIONS_VERSION = 4;
 
-/** Followers and transaction coordinators can send their requests to the same listeners as clients. */
+/**
+ * Followers and transaction coordinators can send their requests to the same listeners as clients.
+ */
 export function isInterBrokerRequest(
   { servedApi, apiVersion }: ParsedRequestHeader,
   { replicaId, replicaState }: Struct,
 ): boolean {
-  if (servedApi.name === 'addPartitionsToTxn') return apiVersion >= MIN_INTER_BROKER_ADD_PARTITIONS_VERSION;
+  if (servedApi.name === 'addPartitionsToTxn') {
+    return apiVersion >= MIN_INTER_BROKER_ADD_PARTITIONS_VERSION;
+  }
   const id = Number((replicaState as Struct | undefined)?.['replicaId'] ?? -1);
   return id >= 0 || (typeof replicaId === 'number' && replicaId >= 0);
 }
 
-/** Test functions and the schema registry also send requests to other brokers, with the node's id as their client id. */
+/**
+ * Test functions and the schema registry also send requests to other brokers, with the node's id as
+ * their client id.
+ */
 export function isOtherBroker(clientId: string, { nodeId, image }: BrokerServices): boolean {
   const id = /^\d+$/.test(clientId) ? Number(clientId) : nodeId;
   return id !== nodeId && image.brokers.has(id);
 }
 
-/** Adds the unchanged partitions of the fetch session, which a Fetch request does not list (KIP-227). */
-export function expandIncrementalFetch(request: Struct, { fetchSessions, image }: BrokerServices): Struct {
+/**
+ * Adds the unchanged partitions of the fetch session, which a Fetch request does not list
+ * (KIP-227).
+ */
+export function expandIncrementalFetch(
+  request: Struct,
+  { fetchSessions, image }: BrokerServices,
+): Struct {
   const { sessionId, sessionEpoch, topics, forgottenTopicsData } = request as {
     readonly sessionId: number;
     readonly sessionEpoch: number;
@@ -38,18 +51,26 @@ export function expandIncrementalFetch(request: Struct, { fetchSessions, image }
     `${topic === '' ? (image.topicsById.get(topicId)?.name ?? '') : topic}/${index}`;
   const forgottenKeys = new Set(
     forgottenTopicsData.flatMap((forgottenTopic) =>
-      forgottenTopic.partitions.map((index) => buildPartitionKey(forgottenTopic.topic, forgottenTopic.topicId, index)),
+      forgottenTopic.partitions.map((index) =>
+        buildPartitionKey(forgottenTopic.topic, forgottenTopic.topicId, index),
+      ),
     ),
   );
   const listedKeys = new Set(
     topics.flatMap((fetchTopic) =>
-      fetchTopic.partitions.map(({ partition }) => buildPartitionKey(fetchTopic.topic, fetchTopic.topicId, partition)),
+      fetchTopic.partitions.map(({ partition }) =>
+        buildPartitionKey(fetchTopic.topic, fetchTopic.topicId, partition),
+      ),
     ),
   );
-  const sessionTopics = fetchSessions.partitionsOf(sessionId).flatMap(({ topic = '', topicId, index }) => {
-    const key = buildPartitionKey(topic, topicId, index);
-    return forgottenKeys.has(key) || listedKeys.has(key) ? [] : [{ topic, topicId, partitions: [{ partition: index }] }];
-  });
+  const sessionTopics = fetchSessions
+    .partitionsOf(sessionId)
+    .flatMap(({ topic = '', topicId, index }) => {
+      const key = buildPartitionKey(topic, topicId, index);
+      return forgottenKeys.has(key) || listedKeys.has(key)
+        ? []
+        : [{ topic, topicId, partitions: [{ partition: index }] }];
+    });
   return { ...request, topics: [...topics, ...sessionTopics] };
 }
 

@@ -1,4 +1,7 @@
-/** The topics, partitions, groups and transactions in a message, and the error fields of each in the response. */
+/**
+ * The topics, partitions, groups and transactions in a message, and the error fields of each in the
+ * response.
+ */
 import type { ResponseChunks } from '../../api/dispatching.ts';
 import type { Place } from '../../wire/generated/places.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
@@ -36,7 +39,10 @@ export interface MessageContext {
   readonly topicLookup: TopicLookup;
 }
 
-/** Keeps the parts for which `shouldKeep` is true; undefined if none remain. A topic without partitions is a part, too. */
+/**
+ * Keeps the parts for which `shouldKeep` is true; undefined if none remain. A topic without
+ * partitions is a part, too.
+ */
 export function filterMessageResources(
   message: Struct,
   descriptors: readonly Place[],
@@ -45,10 +51,12 @@ export function filterMessageResources(
   parentResource: MessageResource = {},
 ): Struct | undefined {
   const fieldsInVersion = descriptors.filter(
-    ({ from: minVersion, to: maxVersion }) => messageContext.version >= minVersion && messageContext.version <= maxVersion,
+    ({ from: minVersion, to: maxVersion }) =>
+      messageContext.version >= minVersion && messageContext.version <= maxVersion,
   );
   const resource = fieldsInVersion.reduce(
-    (partialResource, { name, role }) => withFieldValue(partialResource, role, message[name], message),
+    (partialResource, { name, role }) =>
+      withFieldValue(partialResource, role, message[name], message),
     parentResource,
   );
   const resolvedResource = resolveTopicNameAndId(resource, messageContext.topicLookup);
@@ -64,10 +72,21 @@ export function filterMessageResources(
       const filteredEntry =
         fields === undefined
           ? undefined
-          : filterMessageResources(entry as Struct, fields, messageContext, shouldKeep, resolvedResource);
+          : filterMessageResources(
+              entry as Struct,
+              fields,
+              messageContext,
+              shouldKeep,
+              resolvedResource,
+            );
       if (
         fields === undefined
-          ? shouldKeep(resolveTopicNameAndId(withFieldValue(resolvedResource, role, entry, message), messageContext.topicLookup))
+          ? shouldKeep(
+              resolveTopicNameAndId(
+                withFieldValue(resolvedResource, role, entry, message),
+                messageContext.topicLookup,
+              ),
+            )
           : filteredEntry !== undefined
       ) {
         keptEntries.push(filteredEntry ?? entry);
@@ -80,15 +99,42 @@ export function filterMessageResources(
   return keptCount === 0 ? undefined : { ...message, ...filteredLists };
 }
 
-function withFieldValue(resource: MessageResource, role: Place['role'], value: unknown, { keyType }: Struct): MessageResource {
-  if (role === undefined || role === 'error' || value === null || value === '' || value === ZERO_UUID) return resource;
+function withFieldValue(
+  resource: MessageResource,
+  role: Place['role'],
+  value: unknown,
+  { keyType }: Struct,
+): MessageResource {
+  if (
+    role === undefined ||
+    role === 'error' ||
+    value === null ||
+    value === '' ||
+    value === ZERO_UUID
+  ) {
+    return resource;
+  }
   if (Array.isArray(value)) return resource;
-  return { ...resource, [role === 'coordinator' ? (keyType === GROUP_KEY_TYPE ? 'groupId' : 'transactionalId') : role]: value };
+  return {
+    ...resource,
+    [role === 'coordinator' ? (keyType === GROUP_KEY_TYPE ? 'groupId' : 'transactionalId') : role]:
+      value,
+  };
 }
 
-function resolveTopicNameAndId(resource: MessageResource, { topicsById, topicsByName }: TopicLookup): MessageResource {
-  const { topic = topicsById.get(resource.topicId ?? '')?.name, topicId = topicsByName.get(resource.topic ?? '')?.id } = resource;
-  return { ...resource, ...(topic === undefined ? {} : { topic }), ...(topicId === undefined ? {} : { topicId }) };
+function resolveTopicNameAndId(
+  resource: MessageResource,
+  { topicsById, topicsByName }: TopicLookup,
+): MessageResource {
+  const {
+    topic = topicsById.get(resource.topicId ?? '')?.name,
+    topicId = topicsByName.get(resource.topic ?? '')?.id,
+  } = resource;
+  return {
+    ...resource,
+    ...(topic === undefined ? {} : { topic }),
+    ...(topicId === undefined ? {} : { topicId }),
+  };
 }
 
 /** Sets the error in the innermost struct with an error field; undefined if there is none. */
@@ -129,17 +175,27 @@ export function withResourceError(
       [name]:
         index < 0
           ? [...entries, entry]
-          : entries.map((existingEntry, entryIndex) => (entryIndex === index ? entry : existingEntry)),
+          : entries.map((existingEntry, entryIndex) =>
+              entryIndex === index ? entry : existingEntry,
+            ),
     };
   }
   return undefined;
 }
 
 const createEmptyLists = (descriptors: readonly Place[]): Struct =>
-  Object.fromEntries(descriptors.flatMap(({ name, fields }) => (fields === undefined ? [] : [[name, []]])));
+  Object.fromEntries(
+    descriptors.flatMap(({ name, fields }) => (fields === undefined ? [] : [[name, []]])),
+  );
 
-/** The fields that identify the entry of this part; undefined if the part lacks one of them, or if there are none. */
-function buildIdentityFields(descriptors: readonly Place[], resource: MessageResource): Struct | undefined {
+/**
+ * The fields that identify the entry of this part; undefined if the part lacks one of them, or if
+ * there are none.
+ */
+function buildIdentityFields(
+  descriptors: readonly Place[],
+  resource: MessageResource,
+): Struct | undefined {
   const identityFields = descriptors.filter(({ role }) => role !== undefined && role !== 'error');
   const identityEntries = identityFields.flatMap(({ name, role }) => {
     const value = getValueByRole(resource, role);
@@ -148,13 +204,19 @@ function buildIdentityFields(descriptors: readonly Place[], resource: MessageRes
   // A topic is identified by its name or its id.
   const isIdentified =
     identityEntries.length > 0 &&
-    identityFields.every(({ role }) => isTopicRole(role) || getValueByRole(resource, role) !== undefined);
+    identityFields.every(
+      ({ role }) => isTopicRole(role) || getValueByRole(resource, role) !== undefined,
+    );
   return isIdentified ? Object.fromEntries(identityEntries) : undefined;
 }
 
 const isTopicRole = (role: Place['role']): boolean => role === 'topic' || role === 'topicId';
 
-function isEntryOfResource(entry: Struct, descriptors: readonly Place[], resource: MessageResource): boolean {
+function isEntryOfResource(
+  entry: Struct,
+  descriptors: readonly Place[],
+  resource: MessageResource,
+): boolean {
   const identityFields = descriptors.filter(({ role }) => role !== undefined && role !== 'error');
   const hasSameValue = ({ name, role }: Place): boolean =>
     entry[name] !== undefined && entry[name] === getValueByRole(resource, role);
@@ -165,16 +227,23 @@ function isEntryOfResource(entry: Struct, descriptors: readonly Place[], resourc
   );
 }
 
-function getValueByRole(resource: MessageResource, role: Place['role']): string | number | undefined {
+function getValueByRole(
+  resource: MessageResource,
+  role: Place['role'],
+): string | number | undefined {
   if (role === undefined || role === 'error') return undefined;
   return role === 'coordinator' ? (resource.groupId ?? resource.transactionalId) : resource[role];
 }
 
 /** A null list of topics means all topics. */
 export const isAllTopicsRequest = ({ topics, groups }: Struct): boolean =>
-  topics === null || (Array.isArray(groups) && groups.some((group) => (group as Struct)['topics'] === null));
+  topics === null ||
+  (Array.isArray(groups) && groups.some((group) => (group as Struct)['topics'] === null));
 
-export const isWithinScope = ({ topic, partition, groupId, transactionalId }: FaultScope, resource: MessageResource): boolean =>
+export const isWithinScope = (
+  { topic, partition, groupId, transactionalId }: FaultScope,
+  resource: MessageResource,
+): boolean =>
   matchesWildcard(topic, resource.topic) &&
   (partition ?? resource.partition) === resource.partition &&
   matchesWildcard(groupId, resource.groupId) &&

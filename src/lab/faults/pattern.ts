@@ -21,5 +21,9 @@ interface ClientScope {
   readonly notClientId?: string | undefined;
 }
 
-export const matchesClientScope = ({ clientId, notClientId }: ClientScope, senderClientId: string): boolean =>
-  matchesWildcard(clientId, senderClientId) && (notClientId === undefined || !matchesWildcard(notClientId, senderClientId));
+export const matchesClientScope = (
+  { clientId, notClientId }: ClientScope,
+  senderClientId: string,
+): boolean =>
+  matchesWildcard(clientId, senderClientId) &&
+  (notClientId === undefined || !matchesWildcard(notClientId, senderClientId));

@@ -1,6 +1,6 @@
 /**
- * Finds out whether the sender of a request can get an error at all. A fault spares other clients: they do not expect the error,
- * and a test would blame them for it.
+ * Finds out whether the sender of a request can get an error at all. A fault spares other clients:
+ * they do not expect the error, and a test would blame them for it.
  */
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -10,8 +10,13 @@ import { ACKS_ALL } from '../../wire/special-values.ts';
 
 type RequestPredicate = (request: Struct, apiName: ApiName) => boolean;
 
-/** True if a field with this name has such a value, or if the request has no field with this name. */
-function createFieldPredicate<T>(field: string, predicate: (value: T) => boolean): RequestPredicate {
+/**
+ * True if a field with this name has such a value, or if the request has no field with this name.
+ */
+function createFieldPredicate<T>(
+  field: string,
+  predicate: (value: T) => boolean,
+): RequestPredicate {
   return (request) => {
     const values = [...findFieldValues(request, field)] as T[];
     return values.length === 0 || values.some(predicate);
@@ -45,7 +50,10 @@ const isStaticMember: RequestPredicate = (request, apiName) =>
   createFieldPredicate('groupInstanceId', isNonEmpty)(request, apiName) &&
   createFieldPredicate('instanceId', isNonEmpty)(request, apiName);
 
-const PRECONDITION_BY_ERROR_CODE: ReadonlyMap<number, RequestPredicate> = new Map<number, RequestPredicate>([
+const PRECONDITION_BY_ERROR_CODE: ReadonlyMap<number, RequestPredicate> = new Map<
+  number,
+  RequestPredicate
+>([
   [ErrorCode.UNKNOWN_PRODUCER_ID, hasProducerId],
   [ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, hasProducerId],
   [ErrorCode.DUPLICATE_SEQUENCE_NUMBER, hasProducerId],
@@ -65,7 +73,10 @@ const PRECONDITION_BY_ERROR_CODE: ReadonlyMap<number, RequestPredicate> = new Ma
   [ErrorCode.ILLEGAL_GENERATION, isMember],
   [ErrorCode.STALE_MEMBER_EPOCH, isMember],
   [ErrorCode.REBALANCE_IN_PROGRESS, isMember],
-  [ErrorCode.UNKNOWN_MEMBER_ID, (request, apiName) => apiName !== 'joinGroup' || isMember(request, apiName)],
+  [
+    ErrorCode.UNKNOWN_MEMBER_ID,
+    (request, apiName) => apiName !== 'joinGroup' || isMember(request, apiName),
+  ],
   [ErrorCode.MEMBER_ID_REQUIRED, (request, apiName) => !isMember(request, apiName)],
   [ErrorCode.UNSTABLE_OFFSET_COMMIT, createFieldPredicate('requireStable', Boolean)],
   [ErrorCode.FENCED_LEADER_EPOCH, hasLeaderEpoch],

@@ -4,8 +4,9 @@ import type { InspectionSource } from '../sources/source.ts';
 import { type TimeSlicer, ClockTimeSlicer } from '../../world/slices.ts';
 
 /**
- * While clients are busy, a search gets this share of the event loop. Its whole cost is higher, because it also reads files and
- * leaves garbage. `compat/console` measures it. A short slice hardly delays a request.
+ * While clients are busy, a search gets this share of the event loop. Its whole cost is higher,
+ * because it also reads files and leaves garbage. `compat/console` measures it. A short slice
+ * hardly delays a request.
  */
 const BUSY_SLICE_MS = 2;
 const EVENT_LOOP_SHARE = 0.02;
@@ -14,10 +15,13 @@ const PAUSE_MS = BUSY_SLICE_MS / EVENT_LOOP_SHARE;
 const BUSY_REQUEST_THRESHOLD = 3;
 
 /**
- * Runs `work` at full speed while clients send hardly any requests. Otherwise, pauses after each slice, so that clients keep
- * almost their whole rate.
+ * Runs `work` at full speed while clients send hardly any requests. Otherwise, pauses after each
+ * slice, so that clients keep almost their whole rate.
  */
-export async function runAtLowPriority<T>(source: InspectionSource, work: (pacer: TimeSlicer) => Promise<T>): Promise<T> {
+export async function runAtLowPriority<T>(
+  source: InspectionSource,
+  work: (pacer: TimeSlicer) => Promise<T>,
+): Promise<T> {
   let requestCount = 0;
   let lastSeenRequestCount = 0;
   let isBusy = false;
@@ -27,7 +31,10 @@ export async function runAtLowPriority<T>(source: InspectionSource, work: (pacer
       return next(head, connection, isLate);
     }),
   );
-  const timeSlicer = new ClockTimeSlicer(source.clock, { sliceMs: BUSY_SLICE_MS, areItemsLarge: true });
+  const timeSlicer = new ClockTimeSlicer(source.clock, {
+    sliceMs: BUSY_SLICE_MS,
+    areItemsLarge: true,
+  });
   const yieldToClients = async (): Promise<void> => {
     await timeSlicer.yieldToEventLoop();
     if (requestCount === lastSeenRequestCount && !isBusy) return;
@@ -38,7 +45,10 @@ export async function runAtLowPriority<T>(source: InspectionSource, work: (pacer
     await timeSlicer.yieldToEventLoop();
   };
   try {
-    return await work({ shouldYield: (itemCount) => timeSlicer.shouldYield(itemCount), yieldToEventLoop: yieldToClients });
+    return await work({
+      shouldYield: (itemCount) => timeSlicer.shouldYield(itemCount),
+      yieldToEventLoop: yieldToClients,
+    });
   } finally {
     for (const remove of interceptorRemovers) remove();
   }

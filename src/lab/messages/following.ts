@@ -1,4 +1,7 @@
-/** Follows the new records of a topic, also when its leaders change, a log is truncated or a reset replaces the topic. */
+/**
+ * Follows the new records of a topic, also when its leaders change, a log is truncated or a reset
+ * replaces the topic.
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { ChangeSignal } from '../../inspect/change-signal.ts';
 import { estimateMessageMemory } from '../../inspect/messages/answer-memory.ts';
@@ -21,7 +24,10 @@ import {
 } from '../sources/source.ts';
 
 /** Grants amounts below an equal share in full, and shares the rest equally. */
-export function allocateFairShares(requestedAmounts: readonly number[], maxTotal: number): readonly number[] {
+export function allocateFairShares(
+  requestedAmounts: readonly number[],
+  maxTotal: number,
+): readonly number[] {
   const shares = requestedAmounts.map(() => 0);
   let remainingAmount = maxTotal;
   let remainingRequesters = requestedAmounts.length;
@@ -56,21 +62,30 @@ export interface TailRecordsOptions {
   readonly partition?: number | readonly number[] | undefined;
   /** The first offset in each partition that exists at the start. Default: only new records. */
   readonly from?: number | undefined;
-  /** Without `from`, the records from this offset of a partition on count as new, even if they are already readable. */
+  /**
+   * Without `from`, the records from this offset of a partition on count as new, even if they are
+   * already readable.
+   */
   readonly getMaxStartOffset?: (index: number) => number;
   readonly isolation?: Isolation | undefined;
-  /** The maximum number of records in a part. If there are more new records, the part contains the newest ones. */
+  /**
+   * The maximum number of records in a part. If there are more new records, the part contains the
+   * newest ones.
+   */
   readonly maxRecordsPerPart?: number | undefined;
   /** True: a batch has a part for each leader. Default: one part. */
   readonly shouldGroupByLeader?: boolean;
-  /** True if each broker of a cluster is followed by itself: the records that other leaders have taken are left to them. */
+  /**
+   * True if each broker of a cluster is followed by itself: the records that other leaders have
+   * taken are left to them.
+   */
   readonly isTailedPerBroker?: boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * Yields new records. The first batch is empty, and shows that all records written from now on will follow. Records that
- * exceed the memory of a batch follow in the next one.
+ * Yields new records. The first batch is empty, and shows that all records written from now on will
+ * follow. Records that exceed the memory of a batch follow in the next one.
  */
 export async function* tailRecords(
   source: InspectionSource,
@@ -88,8 +103,15 @@ export async function* tailRecords(
   const initialTopic = await getReadableTopicOrThrow(resetAwareSource, topic, partition);
   const startPositions = initialTopic.partitions.map((topicPartition) => {
     const offset =
-      fromOffset ?? Math.min(getReadableEndOffset(topicPartition, isolation), getMaxStartOffset(topicPartition.index));
-    return [topicPartition.index, { offset, leaderEpoch: topicPartition.leaderEpoch, leastOffset: fromOffset ?? 0 }] as const;
+      fromOffset ??
+      Math.min(
+        getReadableEndOffset(topicPartition, isolation),
+        getMaxStartOffset(topicPartition.index),
+      );
+    return [
+      topicPartition.index,
+      { offset, leaderEpoch: topicPartition.leaderEpoch, leastOffset: fromOffset ?? 0 },
+    ] as const;
   });
   let cursor: Cursor = {
     topic: initialTopic,
@@ -105,14 +127,28 @@ export async function* tailRecords(
     let batch = EMPTY_BATCH;
     try {
       const readResult = await tryReadSource(source, async () => {
-        const currentTopic = await resetAwareSource.getTopic(topic, toPartitionIndexList(partition));
-        if (currentTopic === undefined || currentTopic.isBeingReplaced === true) return { cursor, batch };
+        const currentTopic = await resetAwareSource.getTopic(
+          topic,
+          toPartitionIndexList(partition),
+        );
+        if (currentTopic === undefined || currentTopic.isBeingReplaced === true) {
+          return { cursor, batch };
+        }
         const updatedCursor = await refreshCursor(currentTopic, cursor, options);
-        return { cursor: updatedCursor, batch: await readNextBatch(updatedCursor, source, options) };
+        return {
+          cursor: updatedCursor,
+          batch: await readNextBatch(updatedCursor, source, options),
+        };
       });
       if (!(readResult instanceof Refusal)) ({ cursor, batch } = readResult);
-      if (batch === EMPTY_BATCH)
-        await withTimeoutFallback(source.clock, source.pollIntervalMs, changes.waitForChange(), undefined);
+      if (batch === EMPTY_BATCH) {
+        await withTimeoutFallback(
+          source.clock,
+          source.pollIntervalMs,
+          changes.waitForChange(),
+          undefined,
+        );
+      }
     } catch (error) {
       if (options.signal?.aborted !== true) throw error;
     } finally {
@@ -133,16 +169,24 @@ interface Cursor {
   readonly topic: ReadableTopic;
   /** The topic at the start, until it is replaced. */
   readonly initialTopic: ReadableTopic | undefined;
-  /** The highest so far, because a source forgets a reset while the brokers that know of it are unavailable. */
+  /**
+   * The highest so far, because a source forgets a reset while the brokers that know of it are
+   * unavailable.
+   */
   readonly resetNumber: number;
   /** The next record by partition, in the order in which they are read. */
   readonly positionsByPartition: Map<number, ReadPosition>;
 }
 
 /** Returns a copy, so that a read that fails loses no records. */
-async function refreshCursor(topic: ReadableTopic, previousCursor: Cursor, options: TailRecordsOptions): Promise<Cursor> {
+async function refreshCursor(
+  topic: ReadableTopic,
+  previousCursor: Cursor,
+  options: TailRecordsOptions,
+): Promise<Cursor> {
   const resetNumber = Math.max(topic.resetNumber ?? 0, previousCursor.resetNumber);
-  const isReplaced = topic.id !== previousCursor.topic.id || resetNumber > previousCursor.resetNumber;
+  const isReplaced =
+    topic.id !== previousCursor.topic.id || resetNumber > previousCursor.resetNumber;
   const cursor = {
     topic,
     resetNumber,
@@ -154,10 +198,16 @@ async function refreshCursor(topic: ReadableTopic, previousCursor: Cursor, optio
     const position = await (previousPosition === undefined
       ? resolveInitialPosition(partition, cursor, options)
       : validatePosition(previousPosition, partition, partition.leaderEpoch));
-    const mayFollowOtherLeader = previousPosition === undefined || partition.leaderEpoch > previousPosition.leaderEpoch + 1;
+    const mayFollowOtherLeader =
+      previousPosition === undefined || partition.leaderEpoch > previousPosition.leaderEpoch + 1;
     const leadershipStartOffset =
-      options.isTailedPerBroker === true && mayFollowOtherLeader ? (partition.epochStartOffset ?? 0) : 0;
-    cursor.positionsByPartition.set(partition.index, { ...position, offset: Math.max(position.offset, leadershipStartOffset) });
+      options.isTailedPerBroker === true && mayFollowOtherLeader
+        ? (partition.epochStartOffset ?? 0)
+        : 0;
+    cursor.positionsByPartition.set(partition.index, {
+      ...position,
+      offset: Math.max(position.offset, leadershipStartOffset),
+    });
   }
   return cursor;
 }
@@ -170,14 +220,22 @@ async function resolveInitialPosition(
 ): Promise<ReadPosition> {
   const { index, leaderEpoch, epochStartOffset } = partition;
   const { from: fromOffset, isolation = 'read_committed' } = options;
-  if (initialTopic === undefined || index >= initialTopic.partitionCount)
+  if (initialTopic === undefined || index >= initialTopic.partitionCount) {
     return { offset: topic.getEndOffsetAtReset?.(index) ?? 0, leaderEpoch, leastOffset: 0 };
+  }
   const offset = fromOffset ?? epochStartOffset ?? getReadableEndOffset(partition, isolation);
-  const position = { offset, leaderEpoch: initialTopic.leaderEpochs?.[index] ?? leaderEpoch, leastOffset: fromOffset ?? 0 };
+  const position = {
+    offset,
+    leaderEpoch: initialTopic.leaderEpochs?.[index] ?? leaderEpoch,
+    leastOffset: fromOffset ?? 0,
+  };
   return validatePosition(position, partition, leaderEpoch);
 }
 
-/** Moves back to the offset at which the log was truncated, as a consumer does in a new leader epoch (KIP-320). */
+/**
+ * Moves back to the offset at which the log was truncated, as a consumer does in a new leader epoch
+ * (KIP-320).
+ */
 async function validatePosition(
   position: ReadPosition,
   partition: ReadablePartition,
@@ -188,7 +246,10 @@ async function validatePosition(
   return {
     ...position,
     leaderEpoch,
-    offset: epochEndOffset < 0 ? position.offset : Math.min(position.offset, Math.max(epochEndOffset, position.leastOffset)),
+    offset:
+      epochEndOffset < 0
+        ? position.offset
+        : Math.min(position.offset, Math.max(epochEndOffset, position.leastOffset)),
   };
 }
 
@@ -201,17 +262,33 @@ interface UnreadRange {
   readonly endOffset: number;
 }
 
-function findUnreadRanges({ topic, positionsByPartition }: Cursor, isolation: Isolation): readonly UnreadRange[] {
-  const partitionsByIndex = new Map(topic.partitions.map((partition) => [partition.index, partition]));
+function findUnreadRanges(
+  { topic, positionsByPartition }: Cursor,
+  isolation: Isolation,
+): readonly UnreadRange[] {
+  const partitionsByIndex = new Map(
+    topic.partitions.map((partition) => [partition.index, partition]),
+  );
   return [...positionsByPartition].flatMap(([index, position]) => {
     const partition = partitionsByIndex.get(index);
-    const endOffset = partition?.isLeader === true ? getReadableEndOffset(partition, isolation) : position.offset;
-    return partition !== undefined && endOffset > position.offset ? [{ partition, position, endOffset }] : [];
+    const endOffset =
+      partition?.isLeader === true ? getReadableEndOffset(partition, isolation) : position.offset;
+    return partition !== undefined && endOffset > position.offset
+      ? [{ partition, position, endOffset }]
+      : [];
   });
 }
 
-async function readNextBatch(cursor: Cursor, { clock }: InspectionSource, options: TailRecordsOptions): Promise<TailBatch> {
-  const { isolation = 'read_committed', maxRecordsPerPart = Number.POSITIVE_INFINITY, shouldGroupByLeader = false } = options;
+async function readNextBatch(
+  cursor: Cursor,
+  { clock }: InspectionSource,
+  options: TailRecordsOptions,
+): Promise<TailBatch> {
+  const {
+    isolation = 'read_committed',
+    maxRecordsPerPart = Number.POSITIVE_INFINITY,
+    shouldGroupByLeader = false,
+  } = options;
   const timeSlicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
   const startedMs = clock.monotonic();
   let bytes = 0;
@@ -228,8 +305,9 @@ async function readNextBatch(cursor: Cursor, { clock }: InspectionSource, option
     )) {
       // The log may be ahead of the metadata.
       const { partitionLeaderEpoch } = locatedRecord.batch;
-      if (isFromEarlierEpoch(position, partitionLeaderEpoch))
+      if (isFromEarlierEpoch(position, partitionLeaderEpoch)) {
         return validatePosition({ ...position, offset }, partition, partitionLeaderEpoch);
+      }
       part.records.push(locatedRecord);
       offset = locatedRecord.record.offset + 1;
       bytes += estimateMessageMemory(locatedRecord.record);
@@ -257,11 +335,18 @@ async function readNextBatch(cursor: Cursor, { clock }: InspectionSource, option
     if (part.records.length > 0 || part.skippedCount > 0) parts.push(part);
   }
   if (parts.length === 0) return EMPTY_BATCH;
-  return { records: parts.flatMap(({ records }) => records), parts, workMs: clock.monotonic() - startedMs };
+  return {
+    records: parts.flatMap(({ records }) => records),
+    parts,
+    workMs: clock.monotonic() - startedMs,
+  };
 }
 
 /** A reset may delete the partition while it is being read. */
-async function* readWhileLeader(partition: ReadablePartition, records: AsyncIterable<RecordEntry>): AsyncGenerator<RecordEntry> {
+async function* readWhileLeader(
+  partition: ReadablePartition,
+  records: AsyncIterable<RecordEntry>,
+): AsyncGenerator<RecordEntry> {
   try {
     yield* records;
   } catch (error) {

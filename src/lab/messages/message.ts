@@ -1,4 +1,7 @@
-/** A record for assertions, with key, value and headers as strings. Other properties contain the exact bytes. */
+/**
+ * A record for assertions, with key, value and headers as strings. Other properties contain the
+ * exact bytes.
+ */
 import { appendToMultiMap } from '../../basics/map-entries.ts';
 import type { DecodedRecord } from '../../registry/records/record-decoder.ts';
 import type { RecordHeader } from '../../wire/record.ts';
@@ -15,7 +18,10 @@ export interface Message {
   readonly headers: Readonly<Record<string, string | null | readonly (string | null)[]>>;
   /** With the option `decoded`, and only if the key or value has a schema. */
   readonly decoded?: DecodedRecord;
-  /** The exact bytes. These three properties are not enumerable, so that comparisons of messages ignore them. */
+  /**
+   * The exact bytes. These three properties are not enumerable, so that comparisons of messages
+   * ignore them.
+   */
   readonly keyBytes: Buffer | null;
   readonly valueBytes: Buffer | null;
   readonly headerBytes: readonly RecordHeader[];
@@ -38,12 +44,19 @@ export function toMessage({ partition, record }: RecordEntry): Message {
   return Object.defineProperties(enumerableFields, {
     keyBytes: { value: copyBytes(record.key) },
     valueBytes: { value: copyBytes(record.value) },
-    headerBytes: { value: record.headers.map(({ key, value }) => ({ key, value: copyBytes(value) })) },
+    headerBytes: {
+      value: record.headers.map(({ key, value }) => ({ key, value: copyBytes(value) })),
+    },
   }) as Message;
 }
 
 function decodeHeaders(headers: readonly RecordHeader[]): Message['headers'] {
   const valuesByKey = new Map<string, (string | null)[]>();
   for (const { key, value } of headers) appendToMultiMap(valuesByKey, key, toNullableString(value));
-  return Object.fromEntries([...valuesByKey].map(([key, values]) => [key, values.length === 1 ? (values[0] ?? null) : values]));
+  return Object.fromEntries(
+    [...valuesByKey].map(([key, values]) => [
+      key,
+      values.length === 1 ? (values[0] ?? null) : values,
+    ]),
+  );
 }

@@ -1,4 +1,7 @@
-/** Explains the groups and topics of a failed test until it has a cause. Works with any Kafka cluster. */
+/**
+ * Explains the groups and topics of a failed test until it has a cause. Works with any Kafka
+ * cluster.
+ */
 import { listGroupSummaries } from '../../admin/groups.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -26,15 +29,28 @@ const GRACE_MS = 15_000;
 const MAX_TOPICS = 20;
 
 /** Never rejects. */
-export function findLikelyCause(explainer: Explainer, explainMs = DEFAULT_EXPLAIN_MS): Promise<Partial<ReportParts>> {
+export function findLikelyCause(
+  explainer: Explainer,
+  explainMs = DEFAULT_EXPLAIN_MS,
+): Promise<Partial<ReportParts>> {
   if (explainMs <= 0) return Promise.resolve({});
   const search = searchBestCause(explainer, explainMs).then((causes) => ({ causes }), toReportGap);
-  return withTimeoutFallback(explainer.clock, explainMs + GRACE_MS, search, toReportGap('the explanation takes too long'));
+  return withTimeoutFallback(
+    explainer.clock,
+    explainMs + GRACE_MS,
+    search,
+    toReportGap('the explanation takes too long'),
+  );
 }
 
-export const toReportGap = (error: unknown): Partial<ReportParts> => ({ gaps: [getErrorMessage(error)] });
+export const toReportGap = (error: unknown): Partial<ReportParts> => ({
+  gaps: [getErrorMessage(error)],
+});
 
-async function searchBestCause(explainer: Explainer, explainMs: number): Promise<ReportParts['causes']> {
+async function searchBestCause(
+  explainer: Explainer,
+  explainMs: number,
+): Promise<ReportParts['causes']> {
   const { clock } = explainer;
   const rounds = await buildQuestionRounds(explainer);
   const deadlineMs = clock.monotonic() + explainMs;
@@ -46,12 +62,17 @@ async function searchBestCause(explainer: Explainer, explainMs: number): Promise
       const explanation = await explainer.explain(question);
       const [firstCause] = explanation.causes;
       // Guesses about a topic fit many topics that work.
-      if (firstCause === undefined || (firstCause.basis === 'guess' && topic !== undefined)) continue;
+      if (firstCause === undefined || (firstCause.basis === 'guess' && topic !== undefined)) {
+        continue;
+      }
       if (explainer.isReported(firstCause.cause)) return [];
-      const rank = rankCause(firstCause, explanation, topic === undefined || explainer.isTopicUsed(topic)) + round;
+      const rank =
+        rankCause(firstCause, explanation, topic === undefined || explainer.isTopicUsed(topic)) +
+        round;
       const subject = topic === undefined ? `Group ${group}` : `Topic ${topic}`;
-      if (bestCauses.every((rankedCause) => rank < rankedCause.rank))
+      if (bestCauses.every((rankedCause) => rank < rankedCause.rank)) {
         bestCauses = [{ rank, text: `${subject}: ${formatCause(firstCause)}` }];
+      }
       // A further group would take seconds.
       if (rank < CAUSE_RANKS.symptom || topic === undefined) return bestCauses;
     }
@@ -60,14 +81,22 @@ async function searchBestCause(explainer: Explainer, explainMs: number): Promise
   return bestCauses;
 }
 
-function rankCause({ basis, cause }: Cause, { doubt, text }: Explanation, isTopicUsed: boolean): number {
+function rankCause(
+  { basis, cause }: Cause,
+  { doubt, text }: Explanation,
+  isTopicUsed: boolean,
+): number {
   const isHealthy = text === `${cause}.`;
   if (basis !== 'seen' || (doubt === undefined && !isHealthy)) return CAUSE_RANKS[basis];
   return isTopicUsed ? CAUSE_RANKS.symptom : CAUSE_RANKS.unused;
 }
 
-/** Groups without members come last, because most tests have closed their consumers when they fail. */
-async function buildQuestionRounds(explainer: Explainer): Promise<readonly (readonly Question[])[]> {
+/**
+ * Groups without members come last, because most tests have closed their consumers when they fail.
+ */
+async function buildQuestionRounds(
+  explainer: Explainer,
+): Promise<readonly (readonly Question[])[]> {
   const { kafka } = explainer;
   const { groups } = await listGroupSummaries(kafka);
   const topics = (await fetchTopics(kafka))
@@ -76,7 +105,9 @@ async function buildQuestionRounds(explainer: Explainer): Promise<readonly (read
   return [
     groups.filter(({ members }) => members > 0).map(({ groupId }) => ({ group: groupId })),
     topics.slice(0, MAX_TOPICS).map(({ name }) => ({ topic: name })),
-    groups.filter(({ members, lag }) => members === 0 && (lag ?? 0) > 0).map(({ groupId }) => ({ group: groupId })),
+    groups
+      .filter(({ members, lag }) => members === 0 && (lag ?? 0) > 0)
+      .map(({ groupId }) => ({ group: groupId })),
   ];
 }
 

@@ -1,20 +1,32 @@
-/** The races of a report. An explanation takes seconds, in which clients go on and meet further delays. */
+/**
+ * The races of a report. An explanation takes seconds, in which clients go on and meet further
+ * delays.
+ */
 import type { Race, Races } from '../worst-case/races.ts';
 import { type ReportParts, SUSPICION_LEVELS } from './text.ts';
 
 const LATE_RECOVERY_EVIDENCE = 'It got past the delay only while this report was written';
 
-/** The returned function lists the races as they are then. What a client does after its test has failed lowers no suspicion. */
-export function createRaceLister(races: Races | undefined, sinceMs: number): () => ReportParts['races'] {
+/**
+ * The returned function lists the races as they are then. What a client does after its test has
+ * failed lowers no suspicion.
+ */
+export function createRaceLister(
+  races: Races | undefined,
+  sinceMs: number,
+): () => ReportParts['races'] {
   if (races === undefined) return () => [];
   const listRaces = (): readonly Race[] => races.list().filter(({ timeMs }) => timeMs >= sinceMs);
-  const outcomesAtFailure = new Map(listRaces().map((race) => [races.buildKey(race), race.outcome]));
+  const outcomesAtFailure = new Map(
+    listRaces().map((race) => [races.buildKey(race), race.outcome]),
+  );
   return () =>
     listRaces().map((race) => {
       const { timeMs, delay, clientId, cause, remedy, outcome } = race;
       const outcomeAtFailure = outcomesAtFailure.get(races.buildKey(race)) ?? outcome;
       const isSuspicionLowered =
-        SUSPICION_LEVELS.indexOf(outcome.suspicion) > SUSPICION_LEVELS.indexOf(outcomeAtFailure.suspicion);
+        SUSPICION_LEVELS.indexOf(outcome.suspicion) >
+        SUSPICION_LEVELS.indexOf(outcomeAtFailure.suspicion);
       const retainedOutcome =
         outcomeAtFailure.getNextOutcome === undefined
           ? outcomeAtFailure

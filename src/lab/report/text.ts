@@ -1,4 +1,7 @@
-/** The parts of the report on a failed test, and its text. Each broker of a cluster contributes its own parts. */
+/**
+ * The parts of the report on a failed test, and its text. Each broker of a cluster contributes its
+ * own parts.
+ */
 import { escapeMultilineText, escapeControlCharacters } from '../../basics/control-characters.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
@@ -31,9 +34,16 @@ export interface TestFailureReport extends ReportParts {
   readonly text: string;
 }
 
-export const SUSPICION_LEVELS: readonly RaceOutcome['suspicion'][] = ['likely', 'possible', 'unlikely'];
+export const SUSPICION_LEVELS: readonly RaceOutcome['suspicion'][] = [
+  'likely',
+  'possible',
+  'unlikely',
+];
 
-/** The lowest rank of each kind of cause. A `symptom` has no certain reason. `unused`: no request has named its topic. */
+/**
+ * The lowest rank of each kind of cause. A `symptom` has no certain reason. `unused`: no request
+ * has named its topic.
+ */
 export const CAUSE_RANKS = { told: 0, seen: 10, symptom: 20, guess: 30, unused: 40 } as const;
 
 export const MAX_REPORTED_ERRORS = 5;
@@ -41,14 +51,17 @@ const MAX_RACES = 4;
 const MAX_FAULTS = 10;
 const MAX_DENIALS = 5;
 
-export function mergeReportParts(partialReports: readonly Partial<ReportParts>[]): TestFailureReport {
+export function mergeReportParts(
+  partialReports: readonly Partial<ReportParts>[],
+): TestFailureReport {
   const faultsByText = groupBy(
     partialReports.flatMap((partialReport) => partialReport.faults ?? []),
     ({ text }) => text,
   );
   const parts: ReportParts = {
     // The coordinator of a group knows the most.
-    reset: partialReports.map(({ reset = '' }) => reset).sort((a, b) => b.length - a.length)[0] ?? '',
+    reset:
+      partialReports.map(({ reset = '' }) => reset).sort((a, b) => b.length - a.length)[0] ?? '',
     faults: Array.from(faultsByText, ([text, equalFaults]) => ({
       text,
       hits: equalFaults.reduce((sum, { hits }) => sum + hits, 0),
@@ -62,27 +75,46 @@ export function mergeReportParts(partialReports: readonly Partial<ReportParts>[]
     causes: partialReports.flatMap(({ causes = [] }) => causes).sort((a, b) => a.rank - b.rank),
     gaps: [...new Set(partialReports.flatMap(({ gaps = [] }) => gaps))],
   };
-  const visibleParts = { ...parts, causes: parts.causes.filter(({ rank }) => rank < computeRankLimit(parts)) };
+  const visibleParts = {
+    ...parts,
+    causes: parts.causes.filter(({ rank }) => rank < computeRankLimit(parts)),
+  };
   return { text: formatReport(visibleParts), ...visibleParts };
 }
 
 /** From this rank on, the other parts explain the failure better than a cause does. */
 function computeRankLimit({ reset, faults, races, errors, denials }: ReportParts): number {
-  const hasRace = (level: RaceOutcome['suspicion']): boolean => races.some(({ suspicion }) => suspicion === level);
+  const hasRace = (level: RaceOutcome['suspicion']): boolean =>
+    races.some(({ suspicion }) => suspicion === level);
   if (hasRace('likely')) return CAUSE_RANKS.symptom;
-  return hasRace('possible') || reset !== '' || errors.length + denials.length > 0 || faults.some(({ hits }) => hits > 0)
+  return hasRace('possible') ||
+    reset !== '' ||
+    errors.length + denials.length > 0 ||
+    faults.some(({ hits }) => hits > 0)
     ? CAUSE_RANKS.unused
     : Infinity;
 }
 
-function formatReport({ reset, faults, races, errors, denials, causes, gaps }: ReportParts): string {
+function formatReport({
+  reset,
+  faults,
+  races,
+  errors,
+  denials,
+  causes,
+  gaps,
+}: ReportParts): string {
   const faultLines = faults.map(
-    ({ text, hits }) => `${text}; it hit ${hits === 0 ? 'no request' : formatCountWithNoun(hits, 'request')}`,
+    ({ text, hits }) =>
+      `${text}; it hit ${hits === 0 ? 'no request' : formatCountWithNoun(hits, 'request')}`,
   );
   const paragraphs = [
     reset,
     formatList('The faults that were injected:', truncateLines(MAX_FAULTS, faultLines)),
-    formatList('The delays of the worst case that clients met:', formatRaceLines(races).map(escapeControlCharacters)),
+    formatList(
+      'The delays of the worst case that clients met:',
+      formatRaceLines(races).map(escapeControlCharacters),
+    ),
     formatList(
       'The last errors that clients received:',
       errors.map(({ text }) => escapeControlCharacters(text)),
@@ -95,32 +127,49 @@ function formatReport({ reset, faults, races, errors, denials, causes, gaps }: R
 }
 
 const truncateLines = (maxLines: number, lines: readonly string[]): readonly string[] =>
-  lines.length > maxLines ? [...lines.slice(0, maxLines), `and ${lines.length - maxLines} more`] : lines;
+  lines.length > maxLines
+    ? [...lines.slice(0, maxLines), `and ${lines.length - maxLines} more`]
+    : lines;
 
 const formatList = (title: string, lines: readonly string[]): string =>
   lines.length === 0 ? '' : [title, ...lines].join('\n  ');
 
-/** Nearly every client meets some delays, so only the suspicious races get sentences: one race for each client and delay. */
+/**
+ * Nearly every client meets some delays, so only the suspicious races get sentences: one race for
+ * each client and delay.
+ */
 function formatRaceLines(races: readonly ReportedRace[]): readonly string[] {
-  const sortedRaces = SUSPICION_LEVELS.flatMap((level) => races.filter(({ suspicion }) => suspicion === level));
-  const distinctRaces = [...groupBy(sortedRaces, ({ delay, clientId }) => `${delay} ${clientId}`).values()].flatMap(
-    ([firstRace]) => firstRace ?? [],
+  const sortedRaces = SUSPICION_LEVELS.flatMap((level) =>
+    races.filter(({ suspicion }) => suspicion === level),
   );
+  const distinctRaces = [
+    ...groupBy(sortedRaces, ({ delay, clientId }) => `${delay} ${clientId}`).values(),
+  ].flatMap(([firstRace]) => firstRace ?? []);
   const suspiciousRaces = distinctRaces.filter(({ suspicion }) => suspicion !== 'unlikely');
   return [
     ...suspiciousRaces
       .slice(0, MAX_RACES)
-      .flatMap(({ delay, cause, evidence, remedy }) => [`${delay}: ${cause}. ${evidence}.`, `  ${remedy}.`]),
+      .flatMap(({ delay, cause, evidence, remedy }) => [
+        `${delay}: ${cause}. ${evidence}.`,
+        `  ${remedy}.`,
+      ]),
     ...summarizeRaces('Further delays', suspiciousRaces.slice(MAX_RACES)),
-    ...summarizeRaces('Clients went on after these delays', distinctRaces.slice(suspiciousRaces.length)),
+    ...summarizeRaces(
+      'Clients went on after these delays',
+      distinctRaces.slice(suspiciousRaces.length),
+    ),
   ];
 }
 
 function summarizeRaces(title: string, races: readonly ReportedRace[]): readonly string[] {
-  const racesByClient = groupBy(races.toReversed(), ({ clientId }) => clientId || 'a client without client.id');
+  const racesByClient = groupBy(
+    races.toReversed(),
+    ({ clientId }) => clientId || 'a client without client.id',
+  );
   const names = Array.from(
     racesByClient,
-    ([clientId, clientRaces]) => `${clientId} (${clientRaces.map(({ delay }) => delay).join(', ')})`,
+    ([clientId, clientRaces]) =>
+      `${clientId} (${clientRaces.map(({ delay }) => delay).join(', ')})`,
   );
   return names.length === 0 ? [] : [`${title}: ${formatNameList(names)}.`];
 }

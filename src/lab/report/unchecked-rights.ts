@@ -1,8 +1,19 @@
-/** The sentence with which the start and the report on a failed test say that the ACLs of a profile's cluster do not apply. */
+/**
+ * The sentence with which the start and the report on a failed test say that the ACLs of a
+ * profile's cluster do not apply.
+ */
 import type { Profile } from '../../profile/profile.ts';
 
-export function getUncheckedAclWarnings({ acls, unknown: unknownSections }: Profile, hasAuthorizer: boolean): readonly string[] {
-  if (acls === undefined && unknownSections.has('acls'))
-    return ['rights are NOT checked, because the ACLs of the cluster are unknown; write "acls" into the profile'];
-  return acls === undefined || hasAuthorizer ? [] : ['rights are NOT checked, because authorizer.class.name is empty'];
+export function getUncheckedAclWarnings(
+  { acls, unknown: unknownSections }: Profile,
+  hasAuthorizer: boolean,
+): readonly string[] {
+  if (acls === undefined && unknownSections.has('acls')) {
+    return [
+      'rights are NOT checked, because the ACLs of the cluster are unknown; write "acls" into the profile',
+    ];
+  }
+  return acls === undefined || hasAuthorizer
+    ? []
+    : ['rights are NOT checked, because authorizer.class.name is empty'];
 }

@@ -15,14 +15,20 @@ const MAX_STORED_MESSAGE_BYTES = 64 * 1024;
 const SIZE_PREFIX_BYTES = 4;
 /** Approximate memory of the object without its messages. */
 const OBJECT_OVERHEAD_BYTES = 500;
-/** Positions of the length and the magic byte of a record batch, the bytes up to the end of the length, and the magic. */
+/**
+ * Positions of the length and the magic byte of a record batch, the bytes up to the end of the
+ * length, and the magic.
+ */
 const BATCH_LENGTH_POSITION = 8;
 const MAGIC_POSITION = 16;
 const LOG_OVERHEAD_BYTES = 12;
 const MAGIC = 2;
 const LARGE_RECORDS_BYTES = 2048;
 
-/** A message: either its bytes, with the size of each record set in place of its contents, or the decoded message. */
+/**
+ * A message: either its bytes, with the size of each record set in place of its contents, or the
+ * decoded message.
+ */
 type StoredMessage = readonly (Buffer | number)[] | { readonly message: Shown } | undefined;
 
 export class RecordedRequest {
@@ -33,7 +39,10 @@ export class RecordedRequest {
   readonly connectionId: number;
   readonly clientId: string;
   readonly clientAddress: string;
-  /** Name and version of the client's software from ApiVersions; `unknown` until the client sends it. */
+  /**
+   * Name and version of the client's software from ApiVersions; `unknown` until the client sends
+   * it.
+   */
   readonly clientSoftware: string;
   readonly listener: string;
   readonly api: string;
@@ -56,7 +65,12 @@ export class RecordedRequest {
 
   /** @internal */
   constructor(
-    identity: { readonly id: number; readonly timeMs: number; readonly nodeId: number; readonly topics: readonly string[] },
+    identity: {
+      readonly id: number;
+      readonly timeMs: number;
+      readonly nodeId: number;
+      readonly topics: readonly string[];
+    },
     head: ParsedRequestHeader,
     connection: MutableConnection,
     request: Struct,
@@ -68,10 +82,11 @@ export class RecordedRequest {
     this.connectionId = connection.id;
     this.clientId = head.clientId;
     this.clientAddress = `${connection.remoteHost}:${connection.remotePort}`;
-    this.clientSoftware = `${connection.clientSoftwareName} ${connection.clientSoftwareVersion}`.replace(
-      /^unknown unknown$/,
-      'unknown',
-    );
+    this.clientSoftware =
+      `${connection.clientSoftwareName} ${connection.clientSoftwareVersion}`.replace(
+        /^unknown unknown$/,
+        'unknown',
+      );
     this.listener = connection.listenerName;
     this.api = servedApi.api.name;
     this.apiVersion = head.apiVersion;
@@ -81,25 +96,33 @@ export class RecordedRequest {
     this.#apiName = servedApi.name;
     this.#annotations = createRequestAnnotations(connection, head.correlationId);
     // The frames of requests with records are too large to keep.
-    if (servedApi.name === 'produce' || hasSecrets(servedApi.name))
+    if (servedApi.name === 'produce' || hasSecrets(servedApi.name)) {
       this.#request = { message: toRedactedJson(servedApi.name, request) };
-    else if (body.remaining <= MAX_STORED_MESSAGE_BYTES)
+    } else if (body.remaining <= MAX_STORED_MESSAGE_BYTES) {
       this.#request = [Buffer.from(body.buffer.subarray(body.position, body.end))];
+    }
     this.keptBytes = OBJECT_OVERHEAD_BYTES + measureStoredBytes(this.#request);
   }
 
   /** The decoded request; undefined if it was too large to keep. */
   get request(): Shown | undefined {
-    return this.#decodeMessage(this.#request, 0, (reader) => APIS[this.#apiName].readRequest(reader, this.apiVersion));
+    return this.#decodeMessage(this.#request, 0, (reader) =>
+      APIS[this.#apiName].readRequest(reader, this.apiVersion),
+    );
   }
 
   /** The decoded response; undefined if there is none, or if it was too large to keep. */
   get response(): Shown | undefined {
     const position = getResponseBodyPosition(APIS[this.#apiName], this.apiVersion);
-    return this.#decodeMessage(this.#response, position, (reader) => APIS[this.#apiName].readResponse(reader, this.apiVersion));
+    return this.#decodeMessage(this.#response, position, (reader) =>
+      APIS[this.#apiName].readResponse(reader, this.apiVersion),
+    );
   }
 
-  /** The top-level error of the response, or else the first other one, or `NONE`. Undefined until the request is answered. */
+  /**
+   * The top-level error of the response, or else the first other one, or `NONE`. Undefined until
+   * the request is answered.
+   */
   get error(): string | undefined {
     if (this.#error === undefined && this.durationMs !== undefined) {
       const message = this.response;
@@ -138,9 +161,15 @@ export class RecordedRequest {
     this.keptBytes += measureStoredBytes(this.#response);
   }
 
-  #decodeMessage(storedMessage: StoredMessage, position: number, read: (reader: Reader) => object): Shown | undefined {
+  #decodeMessage(
+    storedMessage: StoredMessage,
+    position: number,
+    read: (reader: Reader) => object,
+  ): Shown | undefined {
     if (storedMessage === undefined || 'message' in storedMessage) return storedMessage?.message;
-    const messageBytes = Buffer.concat(storedMessage.map((part) => (typeof part === 'number' ? Buffer.alloc(part) : part)));
+    const messageBytes = Buffer.concat(
+      storedMessage.map((part) => (typeof part === 'number' ? Buffer.alloc(part) : part)),
+    );
     try {
       return toRedactedJson(this.#apiName, read(new Reader(messageBytes, position)));
     } catch (error) {
@@ -165,7 +194,10 @@ const isLargeRecordBatch = (bytes: Buffer): boolean =>
 function measureStoredBytes(storedMessage: StoredMessage): number {
   if (storedMessage === undefined) return 0;
   if ('message' in storedMessage) return JSON.stringify(storedMessage.message).length;
-  return storedMessage.reduce<number>((sum, part) => sum + (typeof part === 'number' ? 0 : part.length), 0);
+  return storedMessage.reduce<number>(
+    (sum, part) => sum + (typeof part === 'number' ? 0 : part.length),
+    0,
+  );
 }
 
 function findFirstErrorName(message: Shown): string {
@@ -178,6 +210,8 @@ function findFirstErrorName(message: Shown): string {
 function collectErrorCodes(message: Shown): readonly number[] {
   if (typeof message !== 'object' || message === null) return [];
   const nestedCodes = Object.values(message).flatMap(collectErrorCodes);
-  const topLevelCodes = Object.entries(message).flatMap(([field, value]) => (/errorCode$/i.test(field) ? [Number(value)] : []));
+  const topLevelCodes = Object.entries(message).flatMap(([field, value]) =>
+    /errorCode$/i.test(field) ? [Number(value)] : [],
+  );
   return [...topLevelCodes, ...nestedCodes];
 }

@@ -16,13 +16,23 @@ export function createRecordedRequest(
   allocateId: () => number,
 ): RecordedRequest | undefined {
   const { servedApi, apiVersion } = head;
-  if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion || servedApi.name === 'writeTxnMarkers')
+  if (
+    apiVersion < servedApi.minVersion ||
+    apiVersion > servedApi.maxVersion ||
+    servedApi.name === 'writeTxnMarkers'
+  ) {
     return undefined;
+  }
   const request = decodeRequestBody(head);
   if (isInterBrokerRequest(head, request)) return undefined;
   const { clock, nodeId } = services;
   const topics = extractTopics(request, head, services);
-  return new RecordedRequest({ id: allocateId(), timeMs: clock.now(), nodeId, topics }, head, connection, request);
+  return new RecordedRequest(
+    { id: allocateId(), timeMs: clock.now(), nodeId, topics },
+    head,
+    connection,
+    request,
+  );
 }
 
 /** Calls `onResponse` before the client gets the answer. */
@@ -43,7 +53,8 @@ function extractTopics(
   services: BrokerServices,
 ): readonly string[] {
   const topics = new Set<string>();
-  const fullRequest = servedApi.name === 'fetch' ? expandIncrementalFetch(request, services) : request;
+  const fullRequest =
+    servedApi.name === 'fetch' ? expandIncrementalFetch(request, services) : request;
   filterMessageResources(
     fullRequest,
     PLACES[servedApi.name].request,
@@ -81,8 +92,12 @@ export class RecentRequestBuffer {
   /** Call this function when a kept request takes more memory, because its response was added. */
   addBytesAndEvict(bytes: number): void {
     this.#totalBytes += bytes;
-    while (this.#requests.length > this.#maxCount || (this.#totalBytes > this.#maxBytes && this.#requests.length > 1))
+    while (
+      this.#requests.length > this.#maxCount ||
+      (this.#totalBytes > this.#maxBytes && this.#requests.length > 1)
+    ) {
       this.#totalBytes -= this.#requests.shift()?.keptBytes ?? 0;
+    }
   }
 
   clear(): void {

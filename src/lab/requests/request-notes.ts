@@ -14,16 +14,25 @@ export interface RequestAnnotations {
   race?: { readonly delay: string; readonly text: string };
 }
 
-/** Those of the unanswered requests. By correlation id, because layers replace the head of a request. */
+/**
+ * Those of the unanswered requests. By correlation id, because layers replace the head of a
+ * request.
+ */
 const annotationsByConnection = new WeakMap<MutableConnection, Map<number, RequestAnnotations>>();
 
 /** Call `deleteRequestAnnotations` when the request is answered. */
-export function createRequestAnnotations(connection: MutableConnection, correlationId: number): RequestAnnotations {
+export function createRequestAnnotations(
+  connection: MutableConnection,
+  correlationId: number,
+): RequestAnnotations {
   const annotationsByCorrelationId = getOrAdd(annotationsByConnection, connection, () => new Map());
   return getOrAdd(annotationsByCorrelationId, correlationId, () => ({}));
 }
 
-export function deleteRequestAnnotations(connection: MutableConnection, correlationId: number): void {
+export function deleteRequestAnnotations(
+  connection: MutableConnection,
+  correlationId: number,
+): void {
   annotationsByConnection.get(connection)?.delete(correlationId);
 }
 
@@ -34,7 +43,11 @@ export const getRequestAnnotations = (
 ): RequestAnnotations => annotationsByConnection.get(connection)?.get(correlationId) ?? {};
 
 /** A fault takes precedence, whichever layer sees the request first. */
-export function annotateErrorSource(connection: MutableConnection, head: ParsedRequestHeader, source: ErrorSource): void {
+export function annotateErrorSource(
+  connection: MutableConnection,
+  head: ParsedRequestHeader,
+  source: ErrorSource,
+): void {
   const annotations = getRequestAnnotations(connection, head);
   if (annotations.errorSource !== 'fault') annotations.errorSource = source;
 }

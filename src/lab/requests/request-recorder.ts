@@ -1,4 +1,7 @@
-/** Records the latest client requests with the responses that clients received, including responses from injected faults. */
+/**
+ * Records the latest client requests with the responses that clients received, including responses
+ * from injected faults.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
@@ -11,7 +14,10 @@ import { RecentRequestBuffer, createRecordedRequest, tapResponse } from './recor
 
 const MAX_REQUESTS = 10_000;
 const MAX_BYTES = 16 * 1024 * 1024;
-/** Maximum number of requests that wait for a caller of `follow`. A caller that is too slow misses the other requests. */
+/**
+ * Maximum number of requests that wait for a caller of `follow`. A caller that is too slow misses
+ * the other requests.
+ */
 const MAX_QUEUED_REQUESTS = 10_000;
 
 /** Selects requests that match all given values. */
@@ -45,7 +51,8 @@ export class RequestRecorder {
   /** Records the requests of this broker, in addition to those already recorded. */
   record({ services, intercept }: RunningBroker): void {
     intercept(
-      (next) => (head, connection, isLate) => this.#record(services, () => next(head, connection, isLate), head, connection),
+      (next) => (head, connection, isLate) =>
+        this.#record(services, () => next(head, connection, isLate), head, connection),
       true,
     );
   }
@@ -65,13 +72,20 @@ export class RequestRecorder {
   /** Yields requests as they are answered, until `signal` is aborted. */
   async *follow(rawFilter: RequestFilter = {}, signal?: AbortSignal): AsyncGenerator<RequestBatch> {
     const filter = normalizeFilter(rawFilter);
-    const subscriber: Subscriber = { filter, queuedRequests: [], skipped: 0, wake: () => undefined };
+    const subscriber: Subscriber = {
+      filter,
+      queuedRequests: [],
+      skipped: 0,
+      wake: () => undefined,
+    };
     const onAbort = (): void => subscriber.wake();
     this.#subscribers.add(subscriber);
     signal?.addEventListener('abort', onAbort);
     try {
       while (signal?.aborted !== true) {
-        if (subscriber.queuedRequests.length === 0) await new Promise<void>((resolve) => (subscriber.wake = resolve));
+        if (subscriber.queuedRequests.length === 0) {
+          await new Promise<void>((resolve) => (subscriber.wake = resolve));
+        }
         if (subscriber.queuedRequests.length === 0) continue;
         const { queuedRequests: requests, skipped: skippedCount } = subscriber;
         subscriber.queuedRequests = [];
@@ -105,19 +119,29 @@ export class RequestRecorder {
 }
 
 function normalizeFilter(filter: RequestFilter): RequestFilter {
-  if (typeof filter !== 'object' || filter === null)
-    throw new Refusal('invalid', `requests takes a filter, such as { api: 'Produce' }, not ${String(filter)}`);
+  if (typeof filter !== 'object' || filter === null) {
+    throw new Refusal(
+      'invalid',
+      `requests takes a filter, such as { api: 'Produce' }, not ${String(filter)}`,
+    );
+  }
   return filter.api === undefined ? filter : { ...filter, api: getCanonicalApiName(filter.api) };
 }
 
 function deliver(subscriber: Subscriber, request: RecordedRequest): void {
   if (!matchesFilter(request, subscriber.filter)) return;
-  if (subscriber.queuedRequests.length < MAX_QUEUED_REQUESTS) subscriber.queuedRequests.push(request);
-  else subscriber.skipped++;
+  if (subscriber.queuedRequests.length < MAX_QUEUED_REQUESTS) {
+    subscriber.queuedRequests.push(request);
+  } else {
+    subscriber.skipped++;
+  }
   subscriber.wake();
 }
 
-const matchesFilter = (request: RecordedRequest, { api, clientId, connectionId, topic }: RequestFilter): boolean =>
+const matchesFilter = (
+  request: RecordedRequest,
+  { api, clientId, connectionId, topic }: RequestFilter,
+): boolean =>
   (api ?? request.api) === request.api &&
   (clientId ?? request.clientId) === request.clientId &&
   (connectionId ?? request.connectionId) === request.connectionId &&

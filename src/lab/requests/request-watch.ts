@@ -1,4 +1,7 @@
-/** Samples requests while a console page is open: records a few of each connection and API, and counts the others. */
+/**
+ * Samples requests while a console page is open: records a few of each connection and API, and
+ * counts the others.
+ */
 import type { ResponseChunks, Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { ChangeSignal } from '../../inspect/change-signal.ts';
@@ -7,7 +10,10 @@ import type { RecordedRequest } from './recorded-request.ts';
 import { RecentRequestBuffer, createRecordedRequest, tapResponse } from './recording.ts';
 import { deleteRequestAnnotations } from './request-notes.ts';
 
-/** Maximum number of requests to record between two batches. 20 consecutive requests show the pattern of a client. */
+/**
+ * Maximum number of requests to record between two batches. 20 consecutive requests show the
+ * pattern of a client.
+ */
 const MAX_SAMPLES_PER_API = 20;
 const MAX_SAMPLES_PER_BATCH = 100;
 /** Limits for the requests whose details can still be opened. */
@@ -55,7 +61,11 @@ export class RequestSampler {
 
   /** Yields the requests since the previous batch, until `signal` is aborted. */
   async *follow(signal: AbortSignal): AsyncGenerator<SampledRequestBatch> {
-    const watcher: Watcher = { changes: new ChangeSignal(signal), requests: [], unsampledCounts: new Map() };
+    const watcher: Watcher = {
+      changes: new ChangeSignal(signal),
+      requests: [],
+      unsampledCounts: new Map(),
+    };
     if (this.#watchers.size === 0) this.#startSampling();
     this.#watchers.add(watcher);
     try {
@@ -116,11 +126,16 @@ export class RequestSampler {
     });
   }
 
-  #countUnsampledRequest(key: string, { servedApi }: ParsedRequestHeader, { id: connectionId }: MutableConnection): void {
+  #countUnsampledRequest(
+    key: string,
+    { servedApi }: ParsedRequestHeader,
+    { id: connectionId }: MutableConnection,
+  ): void {
     for (const { unsampledCounts, changes } of this.#watchers) {
       const existingCount = unsampledCounts.get(key);
-      if (existingCount !== undefined) existingCount.requests++;
-      else {
+      if (existingCount !== undefined) {
+        existingCount.requests++;
+      } else {
         unsampledCounts.set(key, {
           nodeId: this.#getBroker().services.nodeId,
           connectionId,

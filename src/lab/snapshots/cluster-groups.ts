@@ -1,5 +1,12 @@
-/** Describes groups on their coordinators. The leader of a partition has to know whether its consumers have joined again. */
-import { fetchCommittedOffsets, describeGroups, type GroupDescription } from '../../admin/group-kinds.ts';
+/**
+ * Describes groups on their coordinators. The leader of a partition has to know whether its
+ * consumers have joined again.
+ */
+import {
+  fetchCommittedOffsets,
+  describeGroups,
+  type GroupDescription,
+} from '../../admin/group-kinds.ts';
 import { listGroups } from '../../admin/groups.ts';
 import type { SendRequest } from '../../client/kafka.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -8,7 +15,9 @@ import type { RunningBroker } from '../broker-access.ts';
 import { createInProcessClient } from '../own-broker.ts';
 
 /** Returns the groups with members that this broker coordinates. */
-export function describeLocalGroups(runningBroker: RunningBroker): Promise<readonly GroupDescription[]> {
+export function describeLocalGroups(
+  runningBroker: RunningBroker,
+): Promise<readonly GroupDescription[]> {
   const kafka = createInProcessClient(runningBroker);
   return fallBackToEmptyOnRefusal(async () => {
     const nonEmptyGroups = (await listGroups(kafka)).filter(({ state }) => state !== 'Empty');
@@ -23,18 +32,27 @@ export async function describeGroupOnCoordinator(
   const sendRequest = createCoordinatorSender(runningBroker, groupId);
   return (
     sendRequest &&
-    (await fallBackToEmptyOnRefusal(() => describeGroups([{ groupId }], createInProcessClient(runningBroker), sendRequest)))[0]
+    (
+      await fallBackToEmptyOnRefusal(() =>
+        describeGroups([{ groupId }], createInProcessClient(runningBroker), sendRequest),
+      )
+    )[0]
   );
 }
 
 export async function fetchOffsetsFromCoordinator(runningBroker: RunningBroker, groupId: string) {
   const sendRequest = createCoordinatorSender(runningBroker, groupId);
   return sendRequest
-    ? fallBackToEmptyOnRefusal(() => fetchCommittedOffsets(groupId, 'classic', sendRequest, () => undefined))
+    ? fallBackToEmptyOnRefusal(() =>
+        fetchCommittedOffsets(groupId, 'classic', sendRequest, () => undefined),
+      )
     : [];
 }
 
-function createCoordinatorSender(runningBroker: RunningBroker, groupId: string): SendRequest | undefined {
+function createCoordinatorSender(
+  runningBroker: RunningBroker,
+  groupId: string,
+): SendRequest | undefined {
   const { image, groups } = runningBroker.services;
   if (!groups.topic.exists) return undefined;
   const nodeId = image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(groupId))?.leader ?? -1;
@@ -42,7 +60,9 @@ function createCoordinatorSender(runningBroker: RunningBroker, groupId: string):
   return (name, request) => kafka.sendToBroker(nodeId, name, request);
 }
 
-async function fallBackToEmptyOnRefusal<T>(sendRequest: () => Promise<readonly T[]>): Promise<readonly T[]> {
+async function fallBackToEmptyOnRefusal<T>(
+  sendRequest: () => Promise<readonly T[]>,
+): Promise<readonly T[]> {
   try {
     return await sendRequest();
   } catch (error) {

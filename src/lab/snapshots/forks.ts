@@ -46,7 +46,10 @@ export class Forks {
     return fork !== undefined;
   }
 
-  /** Leaves forks that are still starting, because they may wait for the reset that calls this function. */
+  /**
+   * Leaves forks that are still starting, because they may wait for the reset that calls this
+   * function.
+   */
   async stopAll(): Promise<void> {
     await Promise.all([...this.#runningForksById.keys()].map((id) => this.stop(id)));
   }

@@ -1,7 +1,7 @@
 /**
- * Answers the members of groups that a reset or a restore has removed. They learn that their member id is unknown, give up their
- * partitions, and join again. Their commits belong to the former topics, and are confirmed but not stored, as if they had arrived
- * just before the reset.
+ * Answers the members of groups that a reset or a restore has removed. They learn that their member
+ * id is unknown, give up their partitions, and join again. Their commits belong to the former
+ * topics, and are confirmed but not stored, as if they had arrived just before the reset.
  */
 import type { ResponseChunks, Dispatch, DispatchMiddleware } from '../../api/dispatching.ts';
 import { buildErrorResponse } from '../../api/refusals/table.ts';
@@ -14,8 +14,9 @@ import { type Membership, findSurvivingClient, type SurvivingClients } from './s
 import { JOIN_GROUP_MEMBER_EPOCH } from '../../wire/special-values.ts';
 
 /**
- * A member that has outlived one reset will outlive the next, and finds out with its next heartbeat. librdkafka also uses this
- * interval as the timeout of a heartbeat, so a shorter one keeps it from joining on a busy machine.
+ * A member that has outlived one reset will outlive the next, and finds out with its next
+ * heartbeat. librdkafka also uses this interval as the timeout of a heartbeat, so a shorter one
+ * keeps it from joining on a busy machine.
  */
 const HEARTBEAT_INTERVAL_MS = 500;
 /** Clients that send older versions of JoinGroup give up all partitions before they join. */
@@ -29,7 +30,9 @@ interface GroupMemberRequest {
 }
 
 export function createFormerMembersLayer(survivors: SurvivingClients): DispatchMiddleware {
-  const memberships = Array.from(survivors.clientsByKey.values()).flatMap((survivor) => survivor.memberships);
+  const memberships = Array.from(survivors.clientsByKey.values()).flatMap(
+    (survivor) => survivor.memberships,
+  );
   const formerMemberIds = new Set(memberships.flatMap(({ memberIds }) => memberIds));
   /** Connections and groups on which a former member has not got a new assignment yet. */
   const unassignedKeys = new Set<string>();
@@ -37,8 +40,9 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
   const assignedIds = new Map<string, string>();
 
   /**
-   * kafkajs joins once for each broker that reports the deleted topics. If each join got its own member id, the group would wait
-   * for the other ids until the rebalance times out. So a connection keeps its id as long as the coordinator knows it.
+   * kafkajs joins once for each broker that reports the deleted topics. If each join got its own
+   * member id, the group would wait for the other ids until the rebalance times out. So a
+   * connection keeps its id as long as the coordinator knows it.
    */
   async function handleJoinGroup(
     connectionGroupKey: string,
@@ -48,15 +52,26 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
   ) {
     const memberId = assignedIds.get(connectionGroupKey);
     if (request.memberId === '' && memberId !== undefined) {
-      const errorResponse = buildErrorResponse('joinGroup', request as never, ErrorCode.MEMBER_ID_REQUIRED, head.apiVersion);
+      const errorResponse = buildErrorResponse(
+        'joinGroup',
+        request as never,
+        ErrorCode.MEMBER_ID_REQUIRED,
+        head.apiVersion,
+      );
       return encodeResponseToRequest(head, { ...errorResponse, memberId });
     }
     const encodedResponse = await forward();
     if (encodedResponse === undefined) return encodedResponse;
-    const response = (await decodeResponseBody(head, encodedResponse)) as unknown as JoinGroupResponse;
-    if (response.errorCode === ErrorCode.MEMBER_ID_REQUIRED) assignedIds.set(connectionGroupKey, response.memberId);
-    if (response.errorCode === ErrorCode.UNKNOWN_MEMBER_ID && request.memberId === memberId)
+    const response = (await decodeResponseBody(
+      head,
+      encodedResponse,
+    )) as unknown as JoinGroupResponse;
+    if (response.errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
+      assignedIds.set(connectionGroupKey, response.memberId);
+    }
+    if (response.errorCode === ErrorCode.UNKNOWN_MEMBER_ID && request.memberId === memberId) {
       assignedIds.delete(connectionGroupKey);
+    }
     return encodeResponseToRequest(head, response);
   }
 
@@ -67,11 +82,19 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
     membership: Membership,
     forward: () => ReturnType<Dispatch>,
   ) {
-    if (request.memberEpoch === JOIN_GROUP_MEMBER_EPOCH && formerMemberIds.delete(request.memberId))
-      membership.hasRejoined ||= membership.type === 'share' && !membership.memberIds.some((id) => formerMemberIds.has(id));
+    if (
+      request.memberEpoch === JOIN_GROUP_MEMBER_EPOCH &&
+      formerMemberIds.delete(request.memberId)
+    ) {
+      membership.hasRejoined ||=
+        membership.type === 'share' && !membership.memberIds.some((id) => formerMemberIds.has(id));
+    }
     if (formerMemberIds.has(request.memberId)) {
       // A missing group is a fatal error for the Java client.
-      const errorCode = request.memberEpoch > JOIN_GROUP_MEMBER_EPOCH ? ErrorCode.UNKNOWN_MEMBER_ID : ErrorCode.NONE;
+      const errorCode =
+        request.memberEpoch > JOIN_GROUP_MEMBER_EPOCH
+          ? ErrorCode.UNKNOWN_MEMBER_ID
+          : ErrorCode.NONE;
       const { memberId, memberEpoch } = request;
       return encodeResponseToRequest(head, {
         ...buildErrorResponse(head.servedApi.name, request as never, errorCode, head.apiVersion),
@@ -101,7 +124,9 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
     if (isFormerMember && membership.type === 'classic') unassignedKeys.add(connectionGroupKey);
     const leavingMemberIds = getLeavingMemberIds(head, request);
     membership.memberIds = membership.memberIds.filter((id) => !leavingMemberIds.includes(id));
-    if (leavingMemberIds.some((id) => id === assignedIds.get(connectionGroupKey))) assignedIds.delete(connectionGroupKey);
+    if (leavingMemberIds.some((id) => id === assignedIds.get(connectionGroupKey))) {
+      assignedIds.delete(connectionGroupKey);
+    }
     switch (head.servedApi.name) {
       case 'heartbeat':
       case 'leaveGroup':
@@ -111,15 +136,28 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
         return forward();
       case 'joinGroup':
         // kafka-go would wait five seconds after an error.
-        if (isFormerMember && head.apiVersion < COOPERATIVE_FROM_VERSION)
-          return next(withRequest(head, { ...(request as unknown as JoinGroupRequest), memberId: '' }), connection, isLate);
-        return isFormerMember ? forward() : handleJoinGroup(connectionGroupKey, head, request, forward);
+        if (isFormerMember && head.apiVersion < COOPERATIVE_FROM_VERSION) {
+          return next(
+            withRequest(head, { ...(request as unknown as JoinGroupRequest), memberId: '' }),
+            connection,
+            isLate,
+          );
+        }
+        return isFormerMember
+          ? forward()
+          : handleJoinGroup(connectionGroupKey, head, request, forward);
       case 'offsetCommit':
-        // aiokafka forgets its member id, and then commits its positions as a consumer without a group does.
+        // aiokafka forgets its member id, and then commits its positions as a consumer without a
+        // group does.
         if (!isFormerMember && !unassignedKeys.has(connectionGroupKey)) return forward();
         return encodeResponseToRequest(
           head,
-          buildErrorResponse('offsetCommit', request as unknown as OffsetCommitRequest, ErrorCode.NONE, head.apiVersion),
+          buildErrorResponse(
+            'offsetCommit',
+            request as unknown as OffsetCommitRequest,
+            ErrorCode.NONE,
+            head.apiVersion,
+          ),
         );
       default:
         return handleHeartbeat(head, request, membership, forward);
@@ -131,7 +169,9 @@ function getLeavingMemberIds(
   { servedApi }: ParsedRequestHeader,
   { memberId, memberEpoch, members = [] }: GroupMemberRequest,
 ): readonly string[] {
-  if (servedApi.name === 'leaveGroup') return [memberId, ...members.map((member) => member.memberId)];
+  if (servedApi.name === 'leaveGroup') {
+    return [memberId, ...members.map((member) => member.memberId)];
+  }
   return memberEpoch < JOIN_GROUP_MEMBER_EPOCH ? [memberId] : [];
 }
 
@@ -149,4 +189,5 @@ const GROUP_MEMBER_APIS: ReadonlySet<string> = new Set([
 export const encodeResponseToRequest = (
   { servedApi, apiVersion, correlationId }: ParsedRequestHeader,
   response: object,
-): ResponseChunks => encodeResponseFrame(servedApi.api, apiVersion, correlationId, response as never);
+): ResponseChunks =>
+  encodeResponseFrame(servedApi.api, apiVersion, correlationId, response as never);

@@ -1,16 +1,26 @@
 /**
  * Makes the consumers that outlive a reset or a restore read each new record once.
  *
- * - A member of a group gets no records until it has joined again. It would read them again afterwards.
- * - franz-go cannot validate its position until it has joined again. It would report a loss of data to the application.
- * - A position behind the end that the partition had at the reset is out of range, even if the log has grown since then.
- * - A consumer that looks up the end to get a position gets the end that the partition had at the reset.
+ * - A member of a group gets no records until it has joined again. It would read them again
+ *   afterwards.
+ * - franz-go cannot validate its position until it has joined again. It would report a loss of data
+ *   to the application.
+ * - A position behind the end that the partition had at the reset is out of range, even if the log
+ *   has grown since then.
+ * - A consumer that looks up the end to get a position gets the end that the partition had at the
+ *   reset.
  *
- * A join can overtake a request on another connection, and the consumer then ignores the response. Such a request must not count
- * as a sign that it has a position. A member reads its committed offsets after each assignment, so later requests do count.
+ * A join can overtake a request on another connection, and the consumer then ignores the response.
+ * Such a request must not count as a sign that it has a position. A member reads its committed
+ * offsets after each assignment, so later requests do count.
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
-import type { ResponseChunks, Dispatch, DispatchMiddleware, MutableConnection } from '../../api/dispatching.ts';
+import type {
+  ResponseChunks,
+  Dispatch,
+  DispatchMiddleware,
+  MutableConnection,
+} from '../../api/dispatching.ts';
 import { buildErrorResponse } from '../../api/refusals/table.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -63,7 +73,10 @@ interface ConnectionProgress {
   readonly unconfirmedPartitions: Set<string>;
   readonly listOffsetsPartitions: Set<string>;
   readonly outOfRangePartitions: Set<string>;
-  /** The state of the members at the time when the connection got the end of a partition as of the reset. */
+  /**
+   * The state of the members at the time when the connection got the end of a partition as of the
+   * reset.
+   */
   readonly memberStateAtEndLookup: Map<string, string>;
   hasSession: boolean;
   isNotifiedOfDeletion: boolean;
@@ -78,11 +91,13 @@ interface InterceptedCall {
   readonly forward: () => ReturnType<Dispatch>;
 }
 
-const toPartitionName = ({ topic, partition }: TopicPartition): string => formatPartitionName(topic, partition);
+const toPartitionName = ({ topic, partition }: TopicPartition): string =>
+  formatPartitionName(topic, partition);
 
 export function createFormerPositionsLayer(survivors: SurvivingClients): DispatchMiddleware {
   const positions = new FormerPositions(survivors);
-  return (next) => (head, connection, isLate) => positions.handleRequest(head, connection, () => next(head, connection, isLate));
+  return (next) => (head, connection, isLate) =>
+    positions.handleRequest(head, connection, () => next(head, connection, isLate));
 }
 
 class FormerPositions {
@@ -90,16 +105,25 @@ class FormerPositions {
   /** The ends of the partitions at the reset. Partitions that were created later began at 0. */
   readonly #endOffsetsAtReset = new Map<string, number>();
   readonly #progressByConnection = new WeakMap<MutableConnection, ConnectionProgress>();
-  /** For each client and partition, the number of connections on which members have begun to read. */
+  /**
+   * For each client and partition, the number of connections on which members have begun to read.
+   */
   readonly #readerCountsByClient = new Map<SurvivingClient, Map<string, number>>();
   /** The number of OffsetFetch requests since a member has joined again. */
   readonly #offsetFetchCounts = new Map<Membership, number>();
 
   constructor(survivors: SurvivingClients) {
     this.#survivors = survivors;
-    for (const { topic, index, failure, log } of survivors.runningBroker.services.partitions.listAll())
-      if (failure === ErrorCode.NONE && log.logEndOffset > 0)
+    for (const {
+      topic,
+      index,
+      failure,
+      log,
+    } of survivors.runningBroker.services.partitions.listAll()) {
+      if (failure === ErrorCode.NONE && log.logEndOffset > 0) {
         this.#endOffsetsAtReset.set(toPartitionName({ topic, partition: index }), log.logEndOffset);
+      }
+    }
   }
 
   handleRequest(
@@ -109,15 +133,38 @@ class FormerPositions {
   ): ReturnType<Dispatch> {
     const { name } = head.servedApi;
     const survivor = findSurvivingClient(this.#survivors, head.clientId, connection);
-    if (survivor !== undefined && name === 'offsetFetch')
-      return this.#countOffsetFetch(survivor, decodeRequestBody(head) as unknown as OffsetFetchRequest).then(forward);
-    const isValidation = name === 'offsetForLeaderEpoch' && connection.clientSoftwareName === FRANZ_GO_SOFTWARE_NAME;
-    if (survivor === undefined || (name !== 'fetch' && name !== 'listOffsets' && !isValidation)) return forward();
-    if (survivor.memberships.length === 0 && survivor.connections.get(connection.id)?.wasFetching !== true) return forward();
+    if (survivor !== undefined && name === 'offsetFetch') {
+      return this.#countOffsetFetch(
+        survivor,
+        decodeRequestBody(head) as unknown as OffsetFetchRequest,
+      ).then(forward);
+    }
+    const isValidation =
+      name === 'offsetForLeaderEpoch' && connection.clientSoftwareName === FRANZ_GO_SOFTWARE_NAME;
+    if (survivor === undefined || (name !== 'fetch' && name !== 'listOffsets' && !isValidation)) {
+      return forward();
+    }
+    if (
+      survivor.memberships.length === 0 &&
+      survivor.connections.get(connection.id)?.wasFetching !== true
+    ) {
+      return forward();
+    }
     const request = decodeRequestBody(head);
     if (isInterBrokerRequest(head, request)) return forward();
-    const call = { head, connection, survivor, progress: this.#getOrCreateProgress(connection), forward };
-    if (isValidation) return this.#handleOffsetForLeaderEpoch(call, request as unknown as OffsetForLeaderEpochRequest);
+    const call = {
+      head,
+      connection,
+      survivor,
+      progress: this.#getOrCreateProgress(connection),
+      forward,
+    };
+    if (isValidation) {
+      return this.#handleOffsetForLeaderEpoch(
+        call,
+        request as unknown as OffsetForLeaderEpochRequest,
+      );
+    }
     return name === 'fetch'
       ? this.#handleFetch(call, request as unknown as FetchRequest)
       : this.#handleListOffsets(call, request as unknown as ListOffsetsRequest);
@@ -142,10 +189,13 @@ class FormerPositions {
     for (const membership of survivor.memberships) {
       if (!groupIds.includes(membership.groupId) || this.#hasReadOffsets(membership)) continue;
       if (
-        findClientMembers(survivor, await describeGroupOnCoordinator(this.#survivors.runningBroker, membership.groupId)).length >
-        0
-      )
+        findClientMembers(
+          survivor,
+          await describeGroupOnCoordinator(this.#survivors.runningBroker, membership.groupId),
+        ).length > 0
+      ) {
         this.#offsetFetchCounts.set(membership, (this.#offsetFetchCounts.get(membership) ?? 0) + 1);
+      }
     }
   }
 
@@ -155,7 +205,10 @@ class FormerPositions {
 
   #countReader(survivor: SurvivingClient, name: string): void {
     const readerCounts = this.#readerCountsByClient.get(survivor) ?? new Map<string, number>();
-    this.#readerCountsByClient.set(survivor, readerCounts.set(name, (readerCounts.get(name) ?? 0) + 1));
+    this.#readerCountsByClient.set(
+      survivor,
+      readerCounts.set(name, (readerCounts.get(name) ?? 0) + 1),
+    );
   }
 
   #getEndOffsetAtReset(topicPartition: TopicPartition): number {
@@ -163,26 +216,51 @@ class FormerPositions {
   }
 
   /** Returns undefined for a topic that does not exist. */
-  #resolveTopicName({ apiVersion }: ParsedRequestHeader, { topic, topicId }: FetchRequest['topics'][number]): string | undefined {
+  #resolveTopicName(
+    { apiVersion }: ParsedRequestHeader,
+    { topic, topicId }: FetchRequest['topics'][number],
+  ): string | undefined {
     const { topicsById, topicsByName } = this.#survivors.runningBroker.services.image;
-    return (apiVersion >= TOPIC_IDS_FROM_VERSION ? topicsById.get(topicId) : topicsByName.get(topic))?.name;
+    return (
+      apiVersion >= TOPIC_IDS_FROM_VERSION ? topicsById.get(topicId) : topicsByName.get(topic)
+    )?.name;
   }
 
   #handleFetch(call: InterceptedCall, request: FetchRequest): ReturnType<Dispatch> {
     const { head, survivor, connection, progress } = call;
     // A request in a session does not show all positions.
-    if (request.sessionEpoch > 0 && !progress.hasSession && survivor.connections.has(connection.id))
-      return encodeResponseToRequest(head, { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] });
+    if (
+      request.sessionEpoch > 0 &&
+      !progress.hasSession &&
+      survivor.connections.has(connection.id)
+    ) {
+      return encodeResponseToRequest(head, {
+        errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
+        sessionId: 0,
+        responses: [],
+      });
+    }
     const positions = request.topics.flatMap((fetchTopic) => {
       const topic = this.#resolveTopicName(head, fetchTopic);
       if (topic === undefined) return [];
-      return fetchTopic.partitions.map(({ partition, fetchOffset }) => ({ topic, partition, offset: Number(fetchOffset) }));
+      return fetchTopic.partitions.map(({ partition, fetchOffset }) => ({
+        topic,
+        partition,
+        offset: Number(fetchOffset),
+      }));
     });
-    for (const name of request.sessionEpoch > 0 ? progress.unconfirmedPartitions : positions.map(toPartitionName))
+    for (const name of request.sessionEpoch > 0
+      ? progress.unconfirmedPartitions
+      : positions.map(toPartitionName)) {
       if (progress.unconfirmedPartitions.delete(name)) this.#countReader(survivor, name);
-    const uncheckedPositions = positions.filter((position) => !progress.fetchedPartitions.has(toPartitionName(position)));
+    }
+    const uncheckedPositions = positions.filter(
+      (position) => !progress.fetchedPartitions.has(toPartitionName(position)),
+    );
     progress.hasSession = uncheckedPositions.length === 0;
-    return uncheckedPositions.length === 0 ? call.forward() : this.#handleFirstFetch(call, request, uncheckedPositions);
+    return uncheckedPositions.length === 0
+      ? call.forward()
+      : this.#handleFirstFetch(call, request, uncheckedPositions);
   }
 
   async #handleFirstFetch(
@@ -198,15 +276,20 @@ class FormerPositions {
     const hasRejoined = await this.#haveAllRejoined(survivor, memberships);
     const formerConnection = survivor.connections.get(connection.id);
     if (!hasRejoined && formerConnection !== undefined) formerConnection.wasFetching = true;
-    if (!hasRejoined && (formerConnection !== undefined || isReconnected(call)))
+    if (!hasRejoined && (formerConnection !== undefined || isReconnected(call))) {
       return this.#respondWhileAwaitingRejoin(call, request, memberships);
+    }
     const stalePartitions = await this.#findStalePartitions(call, memberships, positions);
     // The request may have waited for a coordinator until the next reset.
-    if (this.#survivors.isSuperseded) return this.#buildEmptyFetchResponse(call, request, () => ErrorCode.NONE);
+    if (this.#survivors.isSuperseded) {
+      return this.#buildEmptyFetchResponse(call, request, () => ErrorCode.NONE);
+    }
     if (stalePartitions.size > 0) {
       for (const name of stalePartitions) progress.outOfRangePartitions.add(name);
       return this.#buildEmptyFetchResponse(call, request, (topicPartition) =>
-        stalePartitions.has(toPartitionName(topicPartition)) ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.NONE,
+        stalePartitions.has(toPartitionName(topicPartition))
+          ? ErrorCode.OFFSET_OUT_OF_RANGE
+          : ErrorCode.NONE,
       );
     }
     for (const name of positions.map(toPartitionName)) {
@@ -230,12 +313,22 @@ class FormerPositions {
     if (await this.#haveAllRejoined(survivor, memberships)) return forward();
     return encodeResponseToRequest(
       head,
-      buildErrorResponse('offsetForLeaderEpoch', request, ErrorCode.NOT_LEADER_OR_FOLLOWER, head.apiVersion),
+      buildErrorResponse(
+        'offsetForLeaderEpoch',
+        request,
+        ErrorCode.NOT_LEADER_OR_FOLLOWER,
+        head.apiVersion,
+      ),
     );
   }
 
-  async #haveAllRejoined(survivor: SurvivingClient, memberships: readonly Membership[]): Promise<boolean> {
-    return (await Promise.all(memberships.map((membership) => this.#hasRejoined(survivor, membership)))).every(Boolean);
+  async #haveAllRejoined(
+    survivor: SurvivingClient,
+    memberships: readonly Membership[],
+  ): Promise<boolean> {
+    return (
+      await Promise.all(memberships.map((membership) => this.#hasRejoined(survivor, membership)))
+    ).every(Boolean);
   }
 
   async #hasRejoined(survivor: SurvivingClient, membership: Membership): Promise<boolean> {
@@ -265,12 +358,20 @@ class FormerPositions {
     );
     if (!progress.isNotifiedOfDeletion && !hasEpochs && survivor.connections.has(connection.id)) {
       progress.isNotifiedOfDeletion = true;
-      return this.#buildEmptyFetchResponse(call, request, () => ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      return this.#buildEmptyFetchResponse(
+        call,
+        request,
+        () => ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      );
     }
     const { clock } = this.#survivors;
-    // The Java consumer can throw if it handles a response while its other thread gives up the partitions.
-    const deadlineMs = clock.monotonic() + (connection.clientSoftwareName === JAVA_CLIENT_SOFTWARE_NAME ? request.maxWaitMs : 0);
-    const isPending = (): boolean => clock.monotonic() < deadlineMs && !this.#survivors.isSuperseded && !connection.closed;
+    // The Java consumer can throw if it handles a response while its other thread gives up the
+    // partitions.
+    const deadlineMs =
+      clock.monotonic() +
+      (connection.clientSoftwareName === JAVA_CLIENT_SOFTWARE_NAME ? request.maxWaitMs : 0);
+    const isPending = (): boolean =>
+      clock.monotonic() < deadlineMs && !this.#survivors.isSuperseded && !connection.closed;
     do await sleep(clock, Math.min(EMPTY_RESPONSE_DELAY_MS, request.maxWaitMs));
     while (isPending() && !(await this.#haveAllRejoined(survivor, memberships)));
     return this.#buildEmptyFetchResponse(call, request, () => ErrorCode.NONE);
@@ -282,16 +383,30 @@ class FormerPositions {
     request: FetchRequest,
     getErrorCode: (topicPartition: TopicPartition) => ErrorCode,
   ): ResponseChunks {
-    if (request.sessionEpoch > 0)
-      return encodeResponseToRequest(head, { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] });
+    if (request.sessionEpoch > 0) {
+      return encodeResponseToRequest(head, {
+        errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
+        sessionId: 0,
+        responses: [],
+      });
+    }
     const unknownTopicError =
-      head.apiVersion >= TOPIC_IDS_FROM_VERSION ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+      head.apiVersion >= TOPIC_IDS_FROM_VERSION
+        ? ErrorCode.UNKNOWN_TOPIC_ID
+        : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     const responses = request.topics.map((fetchTopic) => {
       const topic = this.#resolveTopicName(head, fetchTopic);
       const partitions = fetchTopic.partitions.map(({ partition, fetchOffset }) => {
-        const errorCode = topic === undefined ? unknownTopicError : getErrorCode({ topic, partition });
+        const errorCode =
+          topic === undefined ? unknownTopicError : getErrorCode({ topic, partition });
         const highWatermark = errorCode === ErrorCode.NONE ? fetchOffset : -1;
-        return { partitionIndex: partition, errorCode, highWatermark, lastStableOffset: highWatermark, records: NO_RECORDS };
+        return {
+          partitionIndex: partition,
+          errorCode,
+          highWatermark,
+          lastStableOffset: highWatermark,
+          records: NO_RECORDS,
+        };
       });
       return { topic: fetchTopic.topic, topicId: fetchTopic.topicId, partitions };
     });
@@ -307,9 +422,15 @@ class FormerPositions {
     const { head, survivor, connection, progress } = call;
     const { runningBroker } = this.#survivors;
     const formerConnection = survivor.connections.get(connection.id);
-    if (formerConnection === undefined || (!formerConnection.wasFetching && memberships.length === 0)) return new Set();
+    if (
+      formerConnection === undefined ||
+      (!formerConnection.wasFetching && memberships.length === 0)
+    ) {
+      return new Set();
+    }
     const isBeyondLogEnd = ({ topic, partition, offset }: FetchPosition): boolean =>
-      offset > (runningBroker.services.partitions.find(topic, partition)?.log.logEndOffset ?? offset);
+      offset >
+      (runningBroker.services.partitions.find(topic, partition)?.log.logEndOffset ?? offset);
     const positionsBeyondResetEnd = positions.filter(
       (position) =>
         position.offset > this.#getEndOffsetAtReset(position) &&
@@ -318,42 +439,67 @@ class FormerPositions {
     );
     if (positionsBeyondResetEnd.length === 0) return new Set();
     const committedOffsets = (
-      await Promise.all(memberships.map(({ groupId }) => fetchOffsetsFromCoordinator(runningBroker, groupId)))
+      await Promise.all(
+        memberships.map(({ groupId }) => fetchOffsetsFromCoordinator(runningBroker, groupId)),
+      )
     ).flat();
     const isCommitted = (position: FetchPosition): boolean =>
       committedOffsets.some(
-        (commit) => toPartitionName(commit) === toPartitionName(position) && commit.committedOffset === position.offset,
+        (commit) =>
+          toPartitionName(commit) === toPartitionName(position) &&
+          commit.committedOffset === position.offset,
       );
-    return new Set(positionsBeyondResetEnd.filter((position) => !isCommitted(position)).map(toPartitionName));
+    return new Set(
+      positionsBeyondResetEnd.filter((position) => !isCommitted(position)).map(toPartitionName),
+    );
   }
 
-  async #handleListOffsets(call: InterceptedCall, request: ListOffsetsRequest): Promise<ResponseChunks> {
+  async #handleListOffsets(
+    call: InterceptedCall,
+    request: ListOffsetsRequest,
+  ): Promise<ResponseChunks> {
     const { head, progress } = call;
     const partitionsNeedingResetEnd = new Set<string>();
-    for (const { name: topic, partitions } of request.topics)
+    for (const { name: topic, partitions } of request.topics) {
       for (const { partitionIndex: partition, timestamp } of partitions) {
         const topicPartition = { topic, partition };
         progress.listOffsetsPartitions.add(toPartitionName(topicPartition));
-        if (Number(timestamp) === LATEST_TIMESTAMP && (await this.#needsPosition(call, topicPartition)))
+        if (
+          Number(timestamp) === LATEST_TIMESTAMP &&
+          (await this.#needsPosition(call, topicPartition))
+        ) {
           partitionsNeedingResetEnd.add(toPartitionName(topicPartition));
+        }
       }
+    }
     const encodedResponse = await call.forward();
-    if (encodedResponse === undefined || partitionsNeedingResetEnd.size === 0) return encodedResponse;
-    const response = (await decodeResponseBody(head, encodedResponse)) as unknown as ListOffsetsResponse;
+    if (encodedResponse === undefined || partitionsNeedingResetEnd.size === 0) {
+      return encodedResponse;
+    }
+    const response = (await decodeResponseBody(
+      head,
+      encodedResponse,
+    )) as unknown as ListOffsetsResponse;
     const topics = response.topics.map(({ name: topic, partitions }) => ({
       name: topic,
       partitions: partitions.map((partitionResponse) => {
         const topicPartition = { topic, partition: partitionResponse.partitionIndex };
-        if (!partitionsNeedingResetEnd.has(toPartitionName(topicPartition))) return partitionResponse;
+        if (!partitionsNeedingResetEnd.has(toPartitionName(topicPartition))) {
+          return partitionResponse;
+        }
         if (partitionResponse.errorCode !== ErrorCode.NONE) {
           progress.memberStateAtEndLookup.delete(toPartitionName(topicPartition));
           return partitionResponse;
         }
         const logStartOffset =
-          this.#survivors.runningBroker.services.partitions.find(topic, topicPartition.partition)?.log.logStartOffset ?? 0;
+          this.#survivors.runningBroker.services.partitions.find(topic, topicPartition.partition)
+            ?.log.logStartOffset ?? 0;
         return {
           ...partitionResponse,
-          offset: Math.min(Number(partitionResponse.offset), Math.max(logStartOffset, this.#getEndOffsetAtReset(topicPartition))),
+          offset: Math.min(
+            Number(partitionResponse.offset),
+            Math.max(logStartOffset, this.#getEndOffsetAtReset(topicPartition)),
+          ),
         };
       }),
     }));
@@ -361,23 +507,38 @@ class FormerPositions {
   }
 
   /**
-   * True from the moment when a consumer has lost its position, or has got the partition again, until it fetches. Other requests
-   * for the end, such as those for the lag, get the current end.
+   * True from the moment when a consumer has lost its position, or has got the partition again,
+   * until it fetches. Other requests for the end, such as those for the lag, get the current end.
    */
-  async #needsPosition({ survivor, progress }: InterceptedCall, topicPartition: TopicPartition): Promise<boolean> {
+  async #needsPosition(
+    { survivor, progress }: InterceptedCall,
+    topicPartition: TopicPartition,
+  ): Promise<boolean> {
     const name = toPartitionName(topicPartition);
-    if (progress.fetchedPartitions.has(name) && !progress.unconfirmedPartitions.has(name)) return false;
-    const memberships = survivor.memberships.filter((membership) => isConsumingTopic(membership, topicPartition.topic));
+    if (progress.fetchedPartitions.has(name) && !progress.unconfirmedPartitions.has(name)) {
+      return false;
+    }
+    const memberships = survivor.memberships.filter((membership) =>
+      isConsumingTopic(membership, topicPartition.topic),
+    );
     const readerCount = this.#readerCountsByClient.get(survivor)?.get(name) ?? 0;
     const offsetFetches = memberships.map((membership) => this.#offsetFetchCounts.get(membership));
     const pendingMemberships = readerCount < memberships.length ? memberships : [];
     const groups = await Promise.all(
-      pendingMemberships.map(({ groupId }) => describeGroupOnCoordinator(this.#survivors.runningBroker, groupId)),
+      pendingMemberships.map(({ groupId }) =>
+        describeGroupOnCoordinator(this.#survivors.runningBroker, groupId),
+      ),
     );
-    const owningGroups = groups.filter((group) => isPartitionOwner(survivor, group, topicPartition));
-    if (owningGroups.length <= readerCount && !progress.outOfRangePartitions.has(name)) return false;
+    const owningGroups = groups.filter((group) =>
+      isPartitionOwner(survivor, group, topicPartition),
+    );
+    if (owningGroups.length <= readerCount && !progress.outOfRangePartitions.has(name)) {
+      return false;
+    }
     // After another rebalance, the consumer needs a position again.
-    const members = owningGroups.flatMap((group) => group?.members.map(({ memberId, memberEpoch }) => [memberId, memberEpoch]));
+    const members = owningGroups.flatMap((group) =>
+      group?.members.map(({ memberId, memberEpoch }) => [memberId, memberEpoch]),
+    );
     const state = JSON.stringify([members, offsetFetches]);
     if (progress.memberStateAtEndLookup.get(name) === state) return false;
     if (!owningGroups.some(isRebalancing)) progress.memberStateAtEndLookup.set(name, state);
@@ -391,7 +552,8 @@ const isConsumingTopic = ({ type, topics }: Membership, topic: string): boolean 
 const findClientMembers = (survivor: SurvivingClient, group: GroupDescription | undefined) =>
   group?.members.filter((member) => isMemberOfClient(survivor, member)) ?? [];
 
-const isRebalancing = (group: GroupDescription | undefined): boolean => group?.type === 'classic' && group.state !== 'Stable';
+const isRebalancing = (group: GroupDescription | undefined): boolean =>
+  group?.type === 'classic' && group.state !== 'Stable';
 
 /** A classic group does not show its assignment while it rebalances. */
 const isPartitionOwner = (
@@ -402,19 +564,29 @@ const isPartitionOwner = (
   findClientMembers(survivor, group).some(
     ({ assignment }) =>
       isRebalancing(group) ||
-      assignment.some((topicAssignment) => topicAssignment.topic === topic && topicAssignment.partitions.includes(partition)),
+      assignment.some(
+        (topicAssignment) =>
+          topicAssignment.topic === topic && topicAssignment.partitions.includes(partition),
+      ),
   );
 
 /**
- * kafka-go, which does not send the name of its software, replaces its connection after an error. franz-go does so when it
- * cancels a Fetch request, and may have had none during the reset. Both keep their positions.
+ * kafka-go, which does not send the name of its software, replaces its connection after an error.
+ * franz-go does so when it cancels a Fetch request, and may have had none during the reset. Both
+ * keep their positions.
  */
 function isReconnected({ survivor, connection: { clientSoftwareName } }: InterceptedCall): boolean {
   const formerConnections = [...survivor.connections.values()];
-  if (clientSoftwareName === FRANZ_GO_SOFTWARE_NAME && formerConnections.some(({ connection }) => !connection.closed))
+  if (
+    clientSoftwareName === FRANZ_GO_SOFTWARE_NAME &&
+    formerConnections.some(({ connection }) => !connection.closed)
+  ) {
     return true;
+  }
   return (
     ['unknown', FRANZ_GO_SOFTWARE_NAME].includes(clientSoftwareName) &&
-    formerConnections.some((formerConnection) => formerConnection.wasFetching && formerConnection.connection.closed)
+    formerConnections.some(
+      (formerConnection) => formerConnection.wasFetching && formerConnection.connection.closed,
+    )
   );
 }

@@ -1,9 +1,14 @@
 /**
- * Lets producers continue after a reset or a restore. A producer keeps its id, its epoch and its sequence numbers, and most
- * clients cannot recover if the broker has forgotten them or remembers older ones.
+ * Lets producers continue after a reset or a restore. A producer keeps its id, its epoch and its
+ * sequence numbers, and most clients cannot recover if the broker has forgotten them or remembers
+ * older ones.
  */
 import type { BrokerServices } from '../../api/context.ts';
-import { EPOCH_BUMP_VERSION, NO_PARTITIONS, type Transaction } from '../../machine/transaction/transaction.ts';
+import {
+  EPOCH_BUMP_VERSION,
+  NO_PARTITIONS,
+  type Transaction,
+} from '../../machine/transaction/transaction.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 
 /** The state of a transactional id without its partitions, which is plain JSON. */
@@ -21,10 +26,22 @@ export interface OpenWrite {
 }
 
 /** Resolves when `isDone` returns true. */
-export type WaitUntil = (description: string, isDone: () => boolean | Promise<boolean>) => Promise<void>;
+export type WaitUntil = (
+  description: string,
+  isDone: () => boolean | Promise<boolean>,
+) => Promise<void>;
 
-const ALL_TRANSACTIONS_FILTER = { producerIds: new Set<number>(), states: undefined, durationMs: -1, matches: () => true };
-const COORDINATOR_NOT_READY_ERRORS: readonly ErrorCode[] = [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.NOT_COORDINATOR];
+const ALL_TRANSACTIONS_FILTER = {
+  producerIds: new Set<number>(),
+  states: undefined,
+  durationMs: -1,
+  matches: () => true,
+};
+
+const COORDINATOR_NOT_READY_ERRORS: readonly ErrorCode[] = [
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+  ErrorCode.NOT_COORDINATOR,
+];
 
 /** The transactional ids that this broker coordinates. */
 export async function captureTransactionalProducers(
@@ -43,7 +60,14 @@ export async function captureTransactionalProducers(
     const { partitions: _partitions, ...storedState } = description.transaction;
     const isInterrupted = transactions.isInterrupted(transactionalId);
     const isStillOpen = storedState.state === 'CompleteAbort' && isInterrupted;
-    return [{ transactionalId, ...storedState, state: isStillOpen ? 'Ongoing' : storedState.state, isInterrupted }];
+    return [
+      {
+        transactionalId,
+        ...storedState,
+        state: isStillOpen ? 'Ongoing' : storedState.state,
+        isInterrupted,
+      },
+    ];
   });
   return (await Promise.all(producerPromises)).flat();
 }
@@ -57,7 +81,13 @@ export function listOpenTransactionWrites({ partitions }: BrokerServices): reado
     );
     return openProducers.map(({ producerId, currentTxnFirstOffset, lastBatch, lastTimestamp }) => ({
       producerId,
-      mark: [producerId, partition.name, currentTxnFirstOffset, lastBatch?.lastSequence, lastTimestamp].join(' '),
+      mark: [
+        producerId,
+        partition.name,
+        currentTxnFirstOffset,
+        lastBatch?.lastSequence,
+        lastTimestamp,
+      ].join(' '),
     }));
   });
 }
@@ -76,13 +106,17 @@ export function markInterruptedTransactions(
   return producers.map((producer) => {
     if (producer.state !== 'Ongoing') return producer;
     const fingerprint = computeWritesFingerprint(writesBefore, producer.producerId);
-    return fingerprint !== '' && fingerprint === computeWritesFingerprint(writesAfter, producer.producerId)
+    return fingerprint !== '' &&
+      fingerprint === computeWritesFingerprint(writesAfter, producer.producerId)
       ? producer
       : { ...producer, isInterrupted: true };
   });
 }
 
-/** `formerProducers`: those of all brokers, because the coordinator of an id may be another broker now. */
+/**
+ * `formerProducers`: those of all brokers, because the coordinator of an id may be another broker
+ * now.
+ */
 export async function resumeProducers(
   services: BrokerServices,
   formerProducers: readonly FormerProducer[],
@@ -93,16 +127,23 @@ export async function resumeProducers(
   const continuingProducers = formerProducers.filter(
     ({ state, clientVersion }) => state === 'Ongoing' || clientVersion < EPOCH_BUMP_VERSION,
   );
-  const epochByProducerId = new Map(continuingProducers.map(({ producerId, producerEpoch }) => [producerId, producerEpoch]));
-  for (const partition of partitions.listAll())
-    if (partition.failure === ErrorCode.NONE) partition.log.producerState.allowSequenceGap(epochByProducerId);
+  const epochByProducerId = new Map(
+    continuingProducers.map(({ producerId, producerEpoch }) => [producerId, producerEpoch]),
+  );
+  for (const partition of partitions.listAll()) {
+    if (partition.failure === ErrorCode.NONE) {
+      partition.log.producerState.allowSequenceGap(epochByProducerId);
+    }
+  }
   await Promise.all(
     formerProducers.map(({ transactionalId, isInterrupted, ...state }) =>
       waitUntil(`loaded transactional id ${transactionalId}`, async () => {
         const coordinator = await transactions.topic.coordinatorOf(transactionalId);
         if (coordinator.nodeId !== nodeId) return true;
         const transaction = { ...state, partitions: NO_PARTITIONS };
-        return !COORDINATOR_NOT_READY_ERRORS.includes(await transactions.resume(transactionalId, transaction, isInterrupted));
+        return !COORDINATOR_NOT_READY_ERRORS.includes(
+          await transactions.resume(transactionalId, transaction, isInterrupted),
+        );
       }),
     ),
   );

@@ -1,4 +1,7 @@
-/** Keeps the ids of schemas valid after a reset or a restore, because serializers cache them and do not register again. */
+/**
+ * Keeps the ids of schemas valid after a reset or a restore, because serializers cache them and do
+ * not register again.
+ */
 import { Registry } from '../../registry/registry.ts';
 import { buildPreResetRecords, filterMissingRecords } from '../../registry/schemas/former-ids.ts';
 import { createSchemasTopic, type NewRecord } from '../../registry/topic/schemas-topic.ts';
@@ -7,7 +10,10 @@ import { createInProcessClient, type LocalBroker } from '../own-broker.ts';
 import type { WaitUntil } from './former-producers.ts';
 import { chunkBySize } from '../../basics/portions.ts';
 
-/** Several schemas share a batch up to this length, which is well below Kafka's default limit for a batch. */
+/**
+ * Several schemas share a batch up to this length, which is well below Kafka's default limit for a
+ * batch.
+ */
 const MAX_BATCH_LENGTH = 200_000;
 
 const createRegistry = (broker: LocalBroker): Registry =>
@@ -27,7 +33,9 @@ export async function restoreSchemaRecords(
 ): Promise<void> {
   const { services } = broker;
   const getLeaderId = (): number | undefined => services.image.partition(SCHEMAS_TOPIC, 0)?.leader;
-  if (getLeaderId() === undefined) await createSchemasTopic(createInProcessClient(broker), SCHEMAS_TOPIC);
+  if (getLeaderId() === undefined) {
+    await createSchemasTopic(createInProcessClient(broker), SCHEMAS_TOPIC);
+  }
   await waitUntil(`created topic ${SCHEMAS_TOPIC}`, () =>
     getLeaderId() === services.nodeId
       ? services.partitions.find(SCHEMAS_TOPIC, 0)?.isLeader === true
@@ -36,8 +44,11 @@ export async function restoreSchemaRecords(
   if (getLeaderId() !== services.nodeId) return;
   await writeInitialSchemas();
   const registry = createRegistry(broker);
-  for (const records of splitIntoSchemaBatches(filterMissingRecords(await registry.readState(), capturedRecords)))
+  for (const records of splitIntoSchemaBatches(
+    filterMissingRecords(await registry.readState(), capturedRecords),
+  )) {
     await registry.applyChange(() => ({ records, result: undefined }));
+  }
 }
 
 export const splitIntoSchemaBatches = (records: readonly NewRecord[]) =>

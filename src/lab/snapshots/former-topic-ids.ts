@@ -1,6 +1,7 @@
 /**
- * Lets clients use the ids that topics had before a reset or a restore, in every API. They continue with the new topic of the
- * same name, like clients that send names. Many would otherwise repeat their request for ever, without new metadata.
+ * Lets clients use the ids that topics had before a reset or a restore, in every API. They continue
+ * with the new topic of the same name, like clients that send names. Many would otherwise repeat
+ * their request for ever, without new metadata.
  */
 import type { Dispatch, DispatchMiddleware } from '../../api/dispatching.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
@@ -12,14 +13,18 @@ import { getPendingTopicReplacement } from './replacing.ts';
 
 export const FRANZ_GO_SOFTWARE_NAME = 'kgo';
 const NO_SESSION = { sessionId: 0, sessionEpoch: -1 };
-/** The number of former topic ids that a broker remembers. Clients refresh their metadata after five minutes at the latest. */
+/**
+ * The number of former topic ids that a broker remembers. Clients refresh their metadata after five
+ * minutes at the latest.
+ */
 const MAX_FORMER_TOPIC_IDS = 1000;
 
 const UNTRANSLATED_APIS: ReadonlySet<ApiName> = new Set<ApiName>([
   // Clients learn the new ids from these responses.
   'metadata',
   'consumerGroupHeartbeat',
-  // These refer to records of the former topic. UNKNOWN_TOPIC_ID tells a consumer that its position is gone.
+  // These refer to records of the former topic. UNKNOWN_TOPIC_ID tells a consumer that its position
+  // is gone.
   'fetch',
   'shareFetch',
   'shareAcknowledge',
@@ -34,7 +39,10 @@ const UNTRANSLATED_APIS: ReadonlySet<ApiName> = new Set<ApiName>([
 /** For each broker: the ids of the topics that were created again, by their former ids. */
 const idMappingsByBroker = new WeakMap<RunningBroker['services'], ReadonlyMap<string, string>>();
 
-/** Returns a function that finds the new topics with the same names, and maps the former ids to their ids. */
+/**
+ * Returns a function that finds the new topics with the same names, and maps the former ids to
+ * their ids.
+ */
 export function captureTopicIds({ services }: RunningBroker): () => void {
   const { image } = services;
   const currentIdPairs = Array.from(image.topicsById.keys(), (id): [string, string] => [id, id]);
@@ -53,16 +61,23 @@ export function captureTopicIds({ services }: RunningBroker): () => void {
 const hasTopicIdFields = (descriptors: readonly Place[], version: number): boolean =>
   descriptors.some(
     ({ role, from: minVersion, to: maxVersion, fields = [] }) =>
-      version >= minVersion && version <= maxVersion && (role === 'topicId' || hasTopicIdFields(fields, version)),
+      version >= minVersion &&
+      version <= maxVersion &&
+      (role === 'topicId' || hasTopicIdFields(fields, version)),
   );
 
-function mapTopicIds(message: Struct, descriptors: readonly Place[], mapId: (topicId: string) => string): Struct {
+function mapTopicIds(
+  message: Struct,
+  descriptors: readonly Place[],
+  mapId: (topicId: string) => string,
+): Struct {
   const mappedMessage = { ...message };
   for (const { name, role, fields } of descriptors) {
     const value = message[name];
     if (role === 'topicId' && typeof value === 'string') mappedMessage[name] = mapId(value);
-    if (fields !== undefined && Array.isArray(value))
+    if (fields !== undefined && Array.isArray(value)) {
       mappedMessage[name] = value.map((entry: Struct) => mapTopicIds(entry, fields, mapId));
+    }
   }
   return mappedMessage;
 }
@@ -81,15 +96,25 @@ export const createTopicIdTranslationLayer =
         return newId ?? topicId;
       });
       const isFetch = name === 'fetch';
-      if (formerIds.size === 0 || (isFetch && Number(request['sessionEpoch']) > 0)) return next(head, connection, isLate);
+      if (formerIds.size === 0 || (isFetch && Number(request['sessionEpoch']) > 0)) {
+        return next(head, connection, isLate);
+      }
       // Responses in a session contain topics that the request does not name.
-      const pendingResponse = next(withRequest(head, isFetch ? { ...request, ...NO_SESSION } : request), connection, isLate);
+      const pendingResponse = next(
+        withRequest(head, isFetch ? { ...request, ...NO_SESSION } : request),
+        connection,
+        isLate,
+      );
       return Promise.resolve(pendingResponse).then(async (encodedResponse) => {
         if (encodedResponse === undefined) return encodedResponse;
         const response = await decodeResponseBody(head, encodedResponse);
         return encodeResponseToRequest(
           head,
-          mapTopicIds(response, PLACES[name].response, (topicId) => formerIds.get(topicId) ?? topicId),
+          mapTopicIds(
+            response,
+            PLACES[name].response,
+            (topicId) => formerIds.get(topicId) ?? topicId,
+          ),
         );
       });
     };
@@ -97,8 +122,11 @@ export const createTopicIdTranslationLayer =
       const { name } = head.servedApi;
       // franz-go never changes the id that it knows for a topic name.
       const shouldTranslate =
-        !UNTRANSLATED_APIS.has(name) || (name === 'fetch' && connection.clientSoftwareName === FRANZ_GO_SOFTWARE_NAME);
-      if (!shouldTranslate || !hasTopicIdFields(PLACES[name].request, head.apiVersion)) return next(head, connection, isLate);
+        !UNTRANSLATED_APIS.has(name) ||
+        (name === 'fetch' && connection.clientSoftwareName === FRANZ_GO_SOFTWARE_NAME);
+      if (!shouldTranslate || !hasTopicIdFields(PLACES[name].request, head.apiVersion)) {
+        return next(head, connection, isLate);
+      }
       const pendingReplacement = getPendingTopicReplacement(services);
       if (pendingReplacement === undefined) return dispatchTranslated(head, connection, isLate);
       return pendingReplacement.then(() => dispatchTranslated(head, connection, isLate));

@@ -1,8 +1,9 @@
 /**
- * Holds the requests of clients while the state of a broker changes: each request sees the old state or the new one.
+ * Holds the requests of clients while the state of a broker changes: each request sees the old
+ * state or the new one.
  *
- * The change also waits for the work that earlier requests have begun, so a handler whose work continues in a later turn has to
- * pass it to `partitions.track`.
+ * The change also waits for the work that earlier requests have begun, so a handler whose work
+ * continues in a later turn has to pass it to `partitions.track`.
  */
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
@@ -18,15 +19,22 @@ import { createRequestGate } from '../gate.ts';
 import { captureTopicIds } from './former-topic-ids.ts';
 
 export interface RequestHold {
-  /** Resolves when earlier requests have changed the metadata, and all accepted records are on disk. */
+  /**
+   * Resolves when earlier requests have changed the metadata, and all accepted records are on disk.
+   */
   readonly ready: Promise<unknown>;
   /** Lets the held requests continue. May be called repeatedly. */
   readonly release: () => void;
 }
 
 /** Earlier requests continue. `willReplaceTopics`: the topics will be replaced by others. */
-export function holdRequests(runningBroker: RunningBroker, willReplaceTopics: boolean): RequestHold {
-  const { layer, open } = createRequestGate((head) => isFollowerRequest(head) || isConnectingBroker(head, runningBroker));
+export function holdRequests(
+  runningBroker: RunningBroker,
+  willReplaceTopics: boolean,
+): RequestHold {
+  const { layer, open } = createRequestGate(
+    (head) => isFollowerRequest(head) || isConnectingBroker(head, runningBroker),
+  );
   const removeLayer = runningBroker.intercept(layer);
   const cleanups = [open, removeLayer];
   if (runningBroker.worstCase !== undefined) cleanups.push(runningBroker.worstCase.suspend());
@@ -35,7 +43,9 @@ export function holdRequests(runningBroker: RunningBroker, willReplaceTopics: bo
     if (!willReplaceTopics) return;
     cleanups.push(captureTopicIds(runningBroker));
     // The waiting records of a producer that has left belong to the old topics.
-    for (const connection of existingConnections) if (connection.isClosedByClient) connection.destroy();
+    for (const connection of existingConnections) {
+      if (connection.isClosedByClient) connection.destroy();
+    }
   });
   return {
     ready,
@@ -45,35 +55,56 @@ export function holdRequests(runningBroker: RunningBroker, willReplaceTopics: bo
   };
 }
 
-/** Requests of followers are not held, because records that coordinators write during the change have to be replicated. */
+/**
+ * Requests of followers are not held, because records that coordinators write during the change
+ * have to be replicated.
+ */
 const isFollowerRequest = (head: ParsedRequestHeader): boolean =>
   (head.servedApi.name === 'fetch' || head.servedApi.name === 'offsetForLeaderEpoch') &&
   isInterBrokerRequest(head, decodeRequestBody(head));
 
-/** A follower needs a new connection if the leader of a new partition led none of its partitions before. */
-const isConnectingBroker = ({ servedApi, clientId }: ParsedRequestHeader, { services }: RunningBroker): boolean =>
-  ['apiVersions', 'saslHandshake', 'saslAuthenticate'].includes(servedApi.name) && isOtherBroker(clientId ?? '', services);
+/**
+ * A follower needs a new connection if the leader of a new partition led none of its partitions
+ * before.
+ */
+const isConnectingBroker = (
+  { servedApi, clientId }: ParsedRequestHeader,
+  { services }: RunningBroker,
+): boolean =>
+  ['apiVersions', 'saslHandshake', 'saslAuthenticate'].includes(servedApi.name) &&
+  isOtherBroker(clientId ?? '', services);
 
-async function waitForPendingWrites({ services: { partitions, clock, controller } }: RunningBroker): Promise<void> {
+async function waitForPendingWrites({
+  services: { partitions, clock, controller },
+}: RunningBroker): Promise<void> {
   while (partitions.pendingWork.size > 0) {
     await Promise.allSettled(partitions.pendingWork);
     // The work may have started further work.
     await yieldFairly(clock);
   }
   // The reply to a decision waits for all earlier ones.
-  if (controller instanceof MetadataLog) await controller.decide(() => ({ records: [], reply: null }));
-  else await controller.waitForAbandonedRequests?.().catch(rethrowAsConflict);
+  if (controller instanceof MetadataLog) {
+    await controller.decide(() => ({ records: [], reply: null }));
+  } else {
+    await controller.waitForAbandonedRequests?.().catch(rethrowAsConflict);
+  }
   await Promise.all(Array.from(partitions.listAll(), waitForPartitionWrites));
 }
 
 function rethrowAsConflict(error: unknown): never {
   if (!(error instanceof ControllerUnavailable)) throw error;
-  throw new Refusal('conflict', `an earlier request may still change the metadata: ${error.message}; try again`);
+  throw new Refusal(
+    'conflict',
+    `an earlier request may still change the metadata: ${error.message}; try again`,
+  );
 }
 
 /** Producers get the response to their last write before the partition is deleted. */
 const waitForPartitionWrites = (partition: Partition): Promise<void> =>
   new Promise((resolve) => {
-    if (partition.failure === ErrorCode.NONE) partition.onWritten(partition.log.logEndOffset, () => resolve());
-    else resolve();
+    if (partition.failure === ErrorCode.NONE) {
+      partition.onWritten(partition.log.logEndOffset, () => resolve());
+    } else {
+      resolve();
+    }
   });

@@ -1,4 +1,7 @@
-/** Remembers the clients that were connected during the latest reset or restore, and the topics that they lost. */
+/**
+ * Remembers the clients that were connected during the latest reset or restore, and the topics that
+ * they lost.
+ */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { MemberEvictedEffect } from '../../machine/group/input.ts';
 import { yieldFairly } from '../../world/slices.ts';
@@ -25,10 +28,16 @@ export interface LastReset {
   /** When the broker held the requests, by its clock. */
   readonly timeMs: number;
   readonly connectionIds: ReadonlySet<number>;
-  /** The clients that were still connected when the reset ended, without other brokers. They may have failed and gone since. */
+  /**
+   * The clients that were still connected when the reset ended, without other brokers. They may
+   * have failed and gone since.
+   */
   readonly clients: readonly FormerClient[];
   readonly members: readonly FormerMember[];
-  /** The topics that this reset or an earlier one deleted and did not create again, with their numbers of partitions. */
+  /**
+   * The topics that this reset or an earlier one deleted and did not create again, with their
+   * numbers of partitions.
+   */
   readonly deletedTopics: ReadonlyMap<string, number>;
   /** Also the topics that were created again. */
   readonly formerTopics: ReadonlySet<string>;
@@ -37,35 +46,56 @@ export interface LastReset {
 }
 
 const MAX_DELETED_TOPICS = 1000;
-/** Node.js needs one turn each to read the last request, read the end, and shut the socket down. TLS may need more. */
+/**
+ * Node.js needs one turn each to read the last request, read the end, and shut the socket down. TLS
+ * may need more.
+ */
 const SOCKET_CLOSE_EVENT_LOOP_TURNS = 6;
 
 const lastResets = new WeakMap<RunningBroker['services'], LastReset>();
 
-export const getLastReset = ({ services }: RunningBroker): LastReset | undefined => lastResets.get(services);
+export const getLastReset = ({ services }: RunningBroker): LastReset | undefined =>
+  lastResets.get(services);
 
 /** Returns an empty text if the client has not named its software. */
-export const formatClientSoftware = ({ clientSoftwareName: name, clientSoftwareVersion: version }: ClientConnection): string =>
-  name === 'unknown' ? '' : `${name} ${version}`;
+export const formatClientSoftware = ({
+  clientSoftwareName: name,
+  clientSoftwareVersion: version,
+}: ClientConnection): string => (name === 'unknown' ? '' : `${name} ${version}`);
 
-/** A reset can end within one turn of the event loop, before the broker has noticed that a client has just closed. */
+/**
+ * A reset can end within one turn of the event loop, before the broker has noticed that a client
+ * has just closed.
+ */
 export async function waitForSocketCloseEvents(runningBroker: RunningBroker): Promise<void> {
-  for (let turn = 0; turn < SOCKET_CLOSE_EVENT_LOOP_TURNS; turn++) await yieldFairly(runningBroker.services.clock);
+  for (let turn = 0; turn < SOCKET_CLOSE_EVENT_LOOP_TURNS; turn++) {
+    await yieldFairly(runningBroker.services.clock);
+  }
 }
 
 /** Call this function before the topics are replaced, and the returned function afterwards. */
-export function beginRecordingReset(runningBroker: RunningBroker, groups: readonly GroupDescription[]): () => void {
+export function beginRecordingReset(
+  runningBroker: RunningBroker,
+  groups: readonly GroupDescription[],
+): () => void {
   const { services } = runningBroker;
   const { clock } = services;
   const startMs = clock.now();
   const connections = [...runningBroker.connections()];
   const connectionIds = new Set(connections.map(({ id }) => id));
   const previousReset = getLastReset(runningBroker);
-  const topics = Array.from(services.image.topicsByName.values(), ({ name, partitions }) => [name, partitions.size] as const);
-  const topicsBeforeReset = [...(previousReset?.deletedTopics ?? []), ...topics].slice(-MAX_DELETED_TOPICS);
+  const topics = Array.from(
+    services.image.topicsByName.values(),
+    ({ name, partitions }) => [name, partitions.size] as const,
+  );
+  const topicsBeforeReset = [...(previousReset?.deletedTopics ?? []), ...topics].slice(
+    -MAX_DELETED_TOPICS,
+  );
   // Brokers use their node id as client id.
   const isBroker = (clientId: string): boolean =>
-    runningBroker.remoteBrokers !== undefined && /^\d+$/.test(clientId) && services.image.brokers.has(Number(clientId));
+    runningBroker.remoteBrokers !== undefined &&
+    /^\d+$/.test(clientId) &&
+    services.image.brokers.has(Number(clientId));
   const earlierMembers = (previousReset?.members ?? []).filter((member) =>
     member.connectionIds.some((id) => connectionIds.has(id)),
   );
@@ -73,7 +103,9 @@ export function beginRecordingReset(runningBroker: RunningBroker, groups: readon
     toFormerMembers(group, findChangelogTopics(group, runningBroker), connections, earlierMembers),
   );
   return () => {
-    for (const connection of connections) getConnectionActivity(connection).missingTopic = undefined;
+    for (const connection of connections) {
+      getConnectionActivity(connection).missingTopic = undefined;
+    }
     runningBroker.clientErrors.clear();
     runningBroker.worstCase?.races.clear();
     lastResets.set(services, {
@@ -82,13 +114,21 @@ export function beginRecordingReset(runningBroker: RunningBroker, groups: readon
       connectionIds,
       clients: connections
         .filter(({ closed, api, clientId }) => !closed && api !== undefined && !isBroker(clientId))
-        .map((connection) => ({ clientId: connection.clientId, software: formatClientSoftware(connection) })),
+        .map((connection) => ({
+          clientId: connection.clientId,
+          software: formatClientSoftware(connection),
+        })),
       members: [
         ...new Map(
-          [...earlierMembers, ...currentMembers].map((member) => [`${member.groupId} ${member.clientId}`, member]),
+          [...earlierMembers, ...currentMembers].map((member) => [
+            `${member.groupId} ${member.clientId}`,
+            member,
+          ]),
         ).values(),
       ],
-      deletedTopics: new Map(topicsBeforeReset.filter(([name]) => !services.image.topicsByName.has(name))),
+      deletedTopics: new Map(
+        topicsBeforeReset.filter(([name]) => !services.image.topicsByName.has(name)),
+      ),
       formerTopics: new Set(topicsBeforeReset.map(([name]) => name)),
       earlierEvictions: new Set(services.groups.evicted),
     });
@@ -100,7 +140,8 @@ function findChangelogTopics(
   { groupId }: GroupDescription,
   { services: { image, partitions } }: RunningBroker,
 ): readonly string[] {
-  const isEmpty = (name: string, index: number): boolean => partitions.find(name, index)?.log.logEndOffset === 0;
+  const isEmpty = (name: string, index: number): boolean =>
+    partitions.find(name, index)?.log.logEndOffset === 0;
   return Array.from(image.topicsByName.values())
     .filter(({ name }) => name.startsWith(`${groupId}-`) && name.endsWith('-changelog'))
     .filter((topic) => ![...topic.partitions.keys()].every((index) => isEmpty(topic.name, index)))
@@ -115,14 +156,20 @@ function toFormerMembers(
 ): readonly FormerMember[] {
   return members.flatMap(({ memberId, clientId, subscribed }) => {
     const clientConnections = connections.filter((connection) => connection.clientId === clientId);
-    // Many clients have the default client id of their library. Each thread of Kafka Streams has its own.
+    // Many clients have the default client id of their library. Each thread of Kafka Streams has
+    // its own.
     const heartbeatConnections = clientId.includes('StreamThread')
       ? []
-      : clientConnections.filter((connection) => getConnectionActivity(connection).memberIds?.has(memberId) === true);
-    const memberConnections = heartbeatConnections.length > 0 ? heartbeatConnections : clientConnections;
+      : clientConnections.filter(
+          (connection) => getConnectionActivity(connection).memberIds?.has(memberId) === true,
+        );
+    const memberConnections =
+      heartbeatConnections.length > 0 ? heartbeatConnections : clientConnections;
     const [firstConnection] = memberConnections;
     if (firstConnection === undefined) return [];
-    const earlierMember = earlierMembers.find((member) => member.groupId === groupId && member.clientId === clientId);
+    const earlierMember = earlierMembers.find(
+      (member) => member.groupId === groupId && member.clientId === clientId,
+    );
     const client = {
       clientId,
       software: formatClientSoftware(firstConnection),

@@ -1,6 +1,6 @@
 /**
- * The steps of one node when a broker or a cluster is reset, saved or restored. In a cluster of processes, the process that
- * started the nodes requests each step over HTTP.
+ * The steps of one node when a broker or a cluster is reset, saved or restored. In a cluster of
+ * processes, the process that started the nodes requests each step over HTTP.
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { sleep } from '../../basics/sleep.ts';
@@ -87,45 +87,74 @@ export interface StartState {
   readonly records: readonly string[];
 }
 
-/** `folders`: the folders of a snapshot, one for each data directory, or one for the whole cluster. */
+/**
+ * `folders`: the folders of a snapshot, one for each data directory, or one for the whole cluster.
+ */
 export interface SnapshotNode {
   readonly id: number;
-  /** Holds requests until `release`. Resolves when accepted records are on disk. `willReplaceTopics`: topics will be replaced. */
+  /**
+   * Holds requests until `release`. Resolves when accepted records are on disk.
+   * `willReplaceTopics`: topics will be replaced.
+   */
   hold(willReplaceTopics: boolean): Promise<void>;
-  /** The groups and producers that this broker coordinates, and the schemas if it leads their topic. */
+  /**
+   * The groups and producers that this broker coordinates, and the schemas if it leads their topic.
+   */
   former(): Promise<PreResetClientState>;
   /** The latest writes of open transactions in the partitions that this broker leads. */
   openWrites(): Promise<readonly OpenWrite[]>;
-  /** Lets clients continue with the producer ids and schema ids that they had on any broker before the topics were replaced. */
+  /**
+   * Lets clients continue with the producer ids and schema ids that they had on any broker before
+   * the topics were replaced.
+   */
   resume(clientState: PreResetClientState): Promise<void>;
   /** Releases the held client requests. Removes received logs that were not used. */
   release(): Promise<void>;
-  /** Copies partitions before `hold`, so that `copy` has to copy only those that change. For a broker without others. */
+  /**
+   * Copies partitions before `hold`, so that `copy` has to copy only those that change. For a
+   * broker without others.
+   */
   copyEarly?(folders: readonly string[]): Promise<void>;
   /** Copies the partitions that this broker leads into an unfinished snapshot. */
   copy(folders: readonly string[], part: SnapshotPart): Promise<void>;
-  /** Completes a snapshot from the copies of all brokers and the metadata as of the call. Only the controller can do this. */
+  /**
+   * Completes a snapshot from the copies of all brokers and the metadata as of the call. Only the
+   * controller can do this.
+   */
   finish(folders: readonly string[]): Promise<void>;
   /** Copies the logs of a snapshot for the partitions that this broker will host. */
   receive(folders: readonly string[]): Promise<DirectoryIdsByReplica>;
-  /** Replaces all topics with the topics of a snapshot, with higher leader epochs. Only the controller can do this. */
-  replaceTopics(folders: readonly string[], directoryIds: Readonly<DirectoryIdsByReplica>): Promise<void>;
-  /** Makes a controller start new partitions with at least this leader epoch. Returns the epoch with which they start. */
+  /**
+   * Replaces all topics with the topics of a snapshot, with higher leader epochs. Only the
+   * controller can do this.
+   */
+  replaceTopics(
+    folders: readonly string[],
+    directoryIds: Readonly<DirectoryIdsByReplica>,
+  ): Promise<void>;
+  /**
+   * Makes a controller start new partitions with at least this leader epoch. Returns the epoch with
+   * which they start.
+   */
   raiseFirstLeaderEpoch(epoch: number): Promise<number>;
   startState(): Promise<StartState>;
   /**
-   * Replaces all topics with those that the node was started with, and returns to `startState`, by default the node's own start state.
-   * An unchanged topic stays if all its partitions are in `unused`. Only the controller can do this.
+   * Replaces all topics with those that the node was started with, and returns to `startState`, by
+   * default the node's own start state. An unchanged topic stays if all its partitions are in
+   * `unused`. Only the controller can do this.
    */
   empty(startState?: StartState, unusedPartitionNames?: readonly string[]): Promise<void>;
   /**
-   * Removes the newest records from this broker's replica. Returns the end of its log, or -1 if there is no replica. With
-   * `validateOnly`, the leader only checks the offset.
+   * Removes the newest records from this broker's replica. Returns the end of its log, or -1 if
+   * there is no replica. With `validateOnly`, the leader only checks the offset.
    */
   truncate(truncation: Truncation, validateOnly: boolean): Promise<number>;
   /** Elects the same leader again. Only the controller can do this. */
   raiseLeaderEpoch(topicPartition: Omit<Truncation, 'offset'>): Promise<void>;
-  /** The ends of the partitions that this broker leads, except those that `clear` keeps. `brokerIds`: the running brokers. */
+  /**
+   * The ends of the partitions that this broker leads, except those that `clear` keeps.
+   * `brokerIds`: the running brokers.
+   */
   ends(brokerIds: readonly number[]): Promise<readonly PartitionEnd[]>;
   /** Deletes this broker's records below the ends of all brokers, and moves its groups there. */
   clear(endOffsets: readonly PartitionEnd[]): Promise<void>;
@@ -136,15 +165,18 @@ export interface SnapshotNode {
   /** The end of the metadata that this node has applied. */
   metadataOffset(): Promise<number>;
   /**
-   * Resolves when this node has applied the metadata below this offset. If topics were replaced, their groups then have no
-   * members, whose clients no longer exist.
+   * Resolves when this node has applied the metadata below this offset. If topics were replaced,
+   * their groups then have no members, whose clients no longer exist.
    */
   settle(metadataOffset: number): Promise<void>;
 }
 
 const POLL_INTERVAL_MS = 5;
 const TIMEOUT_MS = 30_000;
-/** Maximum time to hold client requests. It releases clients if the process that requested the hold has died. */
+/**
+ * Maximum time to hold client requests. It releases clients if the process that requested the hold
+ * has died.
+ */
 const MAX_HOLD_MS = 600_000;
 const PART_FILE_PATTERN = /^\d+-(?:transactions|others)\.json$/;
 
@@ -189,11 +221,20 @@ export class NodeSnapshots implements SnapshotNode {
     this.#releaseHold();
     this.#willReplaceTopics = willReplaceTopics;
     // Most records are then on disk before clients have to wait.
-    if (!willReplaceTopics)
-      await forEachConcurrently([...this.#services.partitions.listAll()], this.#services.clock, flushPartition);
-    const recover = willReplaceTopics ? prepareRecovery(this.#broker.getRunningBroker(), this.#broker.machineClock) : undefined;
+    if (!willReplaceTopics) {
+      await forEachConcurrently(
+        [...this.#services.partitions.listAll()],
+        this.#services.clock,
+        flushPartition,
+      );
+    }
+    const recover = willReplaceTopics
+      ? prepareRecovery(this.#broker.getRunningBroker(), this.#broker.machineClock)
+      : undefined;
     const { ready, release } = holdRequests(this.#broker.getRunningBroker(), willReplaceTopics);
-    const endReplacing = willReplaceTopics ? beginTopicReplacement(this.#broker.getRunningBroker()) : undefined;
+    const endReplacing = willReplaceTopics
+      ? beginTopicReplacement(this.#broker.getRunningBroker())
+      : undefined;
     const timer = this.#broker.machineClock.after(MAX_HOLD_MS, () => this.#releaseHold());
     this.#releaseHold = () => {
       this.#releaseHold = () => undefined;
@@ -213,8 +254,10 @@ export class NodeSnapshots implements SnapshotNode {
     this.#finishRecordingReset = beginRecordingReset(this.#broker.getRunningBroker(), groups);
     const producers = await captureTransactionalProducers(this.#services, this.#waitUntil);
     const isSchemasLeader =
-      partitions.find(SCHEMAS_TOPIC, 0)?.isLeader === true && image.topicsByName.get(SCHEMAS_TOPIC)?.partitions.size === 1;
-    const unusedPartitionNames = this.#broker.listUnchangedTopics === undefined ? [] : findUnusedPartitions(this.#services);
+      partitions.find(SCHEMAS_TOPIC, 0)?.isLeader === true &&
+      image.topicsByName.get(SCHEMAS_TOPIC)?.partitions.size === 1;
+    const unusedPartitionNames =
+      this.#broker.listUnchangedTopics === undefined ? [] : findUnusedPartitions(this.#services);
     if (!isSchemasLeader) return { groups, producers, unused: unusedPartitionNames, schemas: [] };
     const { captureSchemaRecords } = await import('./former-schemas.ts');
     return {
@@ -258,9 +301,15 @@ export class NodeSnapshots implements SnapshotNode {
 
   async copy(folders: readonly string[], part: SnapshotPart): Promise<void> {
     const copyContext = this.#createCopyContext(folders, part);
-    const copiedPartitions = await copyLogs(copyContext, part === 'others' ? this.#earlyCopies : new Map());
+    const copiedPartitions = await copyLogs(
+      copyContext,
+      part === 'others' ? this.#earlyCopies : new Map(),
+    );
     // The file need not be synced: `finish` reads and removes it.
-    copyContext.files.writeFile(`${copyContext.folders[0]}/${this.id}-${part}.json`, JSON.stringify(copiedPartitions));
+    copyContext.files.writeFile(
+      `${copyContext.folders[0]}/${this.id}-${part}.json`,
+      JSON.stringify(copiedPartitions),
+    );
   }
 
   #createCopyContext(folders: readonly string[], part: SnapshotPart): LogCopyContext {
@@ -273,7 +322,14 @@ export class NodeSnapshots implements SnapshotNode {
           if ((topic === transactionTopicName) !== (part === 'transactions')) return [];
           assertPartitionOnline(partition);
           return isLeader
-            ? [{ topic, index: partition.index, log: partition.log, folderIndex: folders.length > 1 ? index : 0 }]
+            ? [
+                {
+                  topic,
+                  index: partition.index,
+                  log: partition.log,
+                  folderIndex: folders.length > 1 ? index : 0,
+                },
+              ]
             : [];
         }),
       );
@@ -285,61 +341,101 @@ export class NodeSnapshots implements SnapshotNode {
     const { files, clock } = this.#broker;
     const { image } = this.#controller;
     const folder = toUnfinishedFolder(folders[0] ?? '');
-    const partFiles = files.list(folder).flatMap((file) => (PART_FILE_PATTERN.test(file.name) ? [file.name] : []));
+    const partFiles = files
+      .list(folder)
+      .flatMap((file) => (PART_FILE_PATTERN.test(file.name) ? [file.name] : []));
     const copiedBrokerIds = new Set(partFiles.map((file) => Number.parseInt(file, 10)));
-    for (const { name: topic, partitions } of image.topicsById.values())
-      for (const { index, leader } of partitions.values())
-        if (!copiedBrokerIds.has(leader))
+    for (const { name: topic, partitions } of image.topicsById.values()) {
+      for (const { index, leader } of partitions.values()) {
+        if (!copiedBrokerIds.has(leader)) {
           throw new Refusal(
             'conflict',
             `${formatPartitionName(topic, index)} has no running leader; a snapshot needs a leader for each partition`,
           );
+        }
+      }
+    }
     const partitions = partFiles.flatMap(
       (file) => JSON.parse(files.readFile(`${folder}/${file}`).toString()) as CopiedPartition[],
     );
     for (const file of partFiles) removeFileUnlessInUse(files, `${folder}/${file}`);
-    const contents = { createdMs: clock.now(), records: collectClusterMetadataRecords(image), partitions };
-    await writeSnapshotContents(files, folder, await this.#runTimeSliced(serializeSnapshotContents(contents)));
+    const contents = {
+      createdMs: clock.now(),
+      records: collectClusterMetadataRecords(image),
+      partitions,
+    };
+    await writeSnapshotContents(
+      files,
+      folder,
+      await this.#runTimeSliced(serializeSnapshotContents(contents)),
+    );
     await commitSnapshotFolders(files, folders);
   }
 
   async receive(folders: readonly string[]): Promise<DirectoryIdsByReplica> {
     const contents = await this.#runTimeSliced(this.#readContentsOrThrow(folders));
-    const requiredDirectoryCount = 1 + Math.max(0, ...contents.partitions.map(({ place: folderIndex }) => folderIndex));
-    if (requiredDirectoryCount > folders.length)
+    const requiredDirectoryCount =
+      1 + Math.max(0, ...contents.partitions.map(({ place: folderIndex }) => folderIndex));
+    if (requiredDirectoryCount > folders.length) {
       throw new Refusal(
         'conflict',
         `the snapshot needs ${requiredDirectoryCount} data directories, and this broker has ${folders.length}; start it with ${requiredDirectoryCount} directories`,
       );
+    }
     const snapshotImage = await this.#runTimeSliced(buildSnapshotImage(contents));
     const directoryIds: DirectoryIdsByReplica = {};
-    await forEachConcurrently(contents.partitions, this.#services.clock, async (copiedPartition) => {
-      const topic = snapshotImage.topicsByName.get(copiedPartition.topic);
-      const partition = topic?.partitions.get(copiedPartition.index);
-      if (topic === undefined || partition === undefined || !this.#selectReplicas(partition).includes(this.id)) return;
-      directoryIds[`${this.id}/${formatDirectoryName(copiedPartition.topic, copiedPartition.index)}`] = await copyLogFromSnapshot(
-        this.#broker.files,
-        this.#services,
-        folders,
-        copiedPartition,
-        topic.id,
-      );
-    });
+    await forEachConcurrently(
+      contents.partitions,
+      this.#services.clock,
+      async (copiedPartition) => {
+        const topic = snapshotImage.topicsByName.get(copiedPartition.topic);
+        const partition = topic?.partitions.get(copiedPartition.index);
+        if (
+          topic === undefined ||
+          partition === undefined ||
+          !this.#selectReplicas(partition).includes(this.id)
+        ) {
+          return;
+        }
+        directoryIds[
+          `${this.id}/${formatDirectoryName(copiedPartition.topic, copiedPartition.index)}`
+        ] = await copyLogFromSnapshot(
+          this.#broker.files,
+          this.#services,
+          folders,
+          copiedPartition,
+          topic.id,
+        );
+      },
+    );
     return directoryIds;
   }
 
-  async replaceTopics(folders: readonly string[], directoryIds: Readonly<DirectoryIdsByReplica>): Promise<void> {
+  async replaceTopics(
+    folders: readonly string[],
+    directoryIds: Readonly<DirectoryIdsByReplica>,
+  ): Promise<void> {
     const contents = await this.#runTimeSliced(this.#readContentsOrThrow(folders));
     const snapshotImage = await this.#runTimeSliced(buildSnapshotImage(contents));
     return this.#awaitMetadataChange(
-      replaceTopics(this.#controller, snapshotImage, (partition) => this.#selectReplicas(partition), directoryIds),
+      replaceTopics(
+        this.#controller,
+        snapshotImage,
+        (partition) => this.#selectReplicas(partition),
+        directoryIds,
+      ),
     );
   }
 
-  /** A broker that is its own controller hosts all partitions, since the snapshot may come from another broker. */
+  /**
+   * A broker that is its own controller hosts all partitions, since the snapshot may come from
+   * another broker.
+   */
   #selectReplicas(partition: PartitionImage): readonly number[] {
     const { controller, image, nodeId } = this.#services;
-    return controller instanceof MetadataLog && image.brokers.has(nodeId) ? [nodeId] : getRemainingReplicas(partition);
+    return controller instanceof MetadataLog && image.brokers.has(nodeId)
+      ? [nodeId]
+      : getRemainingReplicas(partition);
   }
 
   raiseFirstLeaderEpoch(epoch: number): Promise<number> {
@@ -349,50 +445,72 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   startState(): Promise<StartState> {
-    const { startupAdminRecords: adminRecords, startupMetadataOffset: metadataOffset } = this.#broker;
+    const { startupAdminRecords: adminRecords, startupMetadataOffset: metadataOffset } =
+      this.#broker;
     const records = adminRecords.map((record) => writeMetadataRecord(record, 0).toString('base64'));
     return Promise.resolve({ metadataOffset, records });
   }
 
   /**
-   * Deletes topics through the metadata log, as in any deletion. Internal topics have many partitions with few records. If they
-   * have no followers, the topics are kept, and only their records are deleted.
+   * Deletes topics through the metadata log, as in any deletion. Internal topics have many
+   * partitions with few records. If they have no followers, the topics are kept, and only their
+   * records are deleted.
    */
-  async empty(startState?: StartState, unusedPartitionNames: readonly string[] = []): Promise<void> {
+  async empty(
+    startState?: StartState,
+    unusedPartitionNames: readonly string[] = [],
+  ): Promise<void> {
     const controller = this.#controller;
     const adminRecords =
-      startState?.records.map((record) => readMetadataRecord(Buffer.from(record, 'base64'))) ?? this.#broker.startupAdminRecords;
+      startState?.records.map((record) => readMetadataRecord(Buffer.from(record, 'base64'))) ??
+      this.#broker.startupAdminRecords;
     const { groups, transactions, image, nodeId } = this.#services;
     const coordinators = [transactions, groups].filter(({ topic }) => topic.exists);
     const hasOnlyLocalReplicas = (name: string): boolean =>
       Array.from(image.topicsByName.get(name)?.partitions.values() ?? []).every(({ replicas }) =>
         replicas.every((id) => id === nodeId),
       );
-    const coordinatorsToClear = coordinators.filter(({ topic }) => hasOnlyLocalReplicas(topic.definition.name));
+    const coordinatorsToClear = coordinators.filter(({ topic }) =>
+      hasOnlyLocalReplicas(topic.definition.name),
+    );
     const keptTopics = new Set(coordinatorsToClear.map(({ topic }) => topic.definition.name));
     const topicsToRecreate = coordinators.flatMap(({ topic }) =>
       keptTopics.has(topic.definition.name) ? [] : [topic.definition],
     );
-    for (const name of findUnusedTopics(this.#broker.listUnchangedTopics?.() ?? [], unusedPartitionNames, this.#services))
+    for (const name of findUnusedTopics(
+      this.#broker.listUnchangedTopics?.() ?? [],
+      unusedPartitionNames,
+      this.#services,
+    )) {
       keptTopics.add(name);
+    }
     startLeaderEpochsAbove(controller, controller.image);
     // Submits all changes at once, so that no other change comes between them.
     const removal = controller.decide((context) => ({
       records: buildResetRecords(context.image, keptTopics, adminRecords),
       reply: null,
     }));
-    await this.#awaitMetadataChange(Promise.all([removal, this.#broker.createTopics(topicsToRecreate)]));
+    await this.#awaitMetadataChange(
+      Promise.all([removal, this.#broker.createTopics(topicsToRecreate)]),
+    );
     for (const coordinator of coordinatorsToClear) await coordinator.clear();
   }
 
-  async truncate({ topic, partition: index, offset }: Truncation, validateOnly: boolean): Promise<number> {
+  async truncate(
+    { topic, partition: index, offset }: Truncation,
+    validateOnly: boolean,
+  ): Promise<number> {
     const partition = this.#services.partitions.find(topic, index);
     if (partition === undefined) return -1;
     assertPartitionOnline(partition);
     const { logStartOffset, logEndOffset } = partition.log;
     const isOutOfRange = offset < logStartOffset || offset > logEndOffset;
-    if (!Number.isSafeInteger(offset) || (partition.isLeader && isOutOfRange))
-      throw new Refusal('invalid', `${partition.name} has offsets ${logStartOffset} to ${logEndOffset}, and not ${offset}`);
+    if (!Number.isSafeInteger(offset) || (partition.isLeader && isOutOfRange)) {
+      throw new Refusal(
+        'invalid',
+        `${partition.name} has offsets ${logStartOffset} to ${logEndOffset}, and not ${offset}`,
+      );
+    }
     if (validateOnly || offset >= logEndOffset) return logEndOffset;
     await partition.truncate(await findBatchBaseOffset(partition, offset));
     return partition.log.logEndOffset;
@@ -402,8 +520,9 @@ export class NodeSnapshots implements SnapshotNode {
     const epochBump = this.#controller.decide(({ image }) => {
       const topicImage = image.topicsByName.get(topic);
       const partition = topicImage?.partitions.get(index);
-      if (topicImage === undefined || partition === undefined)
+      if (topicImage === undefined || partition === undefined) {
         throw new Refusal('missing', `there is no partition ${formatPartitionName(topic, index)}`);
+      }
       const value = { topicId: topicImage.id, partitionId: index, leader: partition.leader };
       const version = getRecordVersions(image).partitionChangeRecord;
       return { records: [{ kind: 'PartitionChangeRecord', value, version }], reply: null };
@@ -444,7 +563,9 @@ export class NodeSnapshots implements SnapshotNode {
     const runningBroker = this.#broker.getRunningBroker();
     await this.#waitUntil(
       'applied the latest metadata',
-      () => runningBroker.services.controller.appliedOffset >= metadataOffset && hasAllReplicas(runningBroker),
+      () =>
+        runningBroker.services.controller.appliedOffset >= metadataOffset &&
+        hasAllReplicas(runningBroker),
     );
     if (this.#willReplaceTopics) await removeAllGroupMembers(runningBroker);
   }
@@ -453,8 +574,12 @@ export class NodeSnapshots implements SnapshotNode {
     const { machineClock } = this.#broker;
     const deadline = machineClock.monotonic() + TIMEOUT_MS;
     while (!(await isDone())) {
-      if (machineClock.monotonic() > deadline)
-        throw new Refusal('conflict', `node ${this.id} has not ${description} within ${TIMEOUT_MS} ms`);
+      if (machineClock.monotonic() > deadline) {
+        throw new Refusal(
+          'conflict',
+          `node ${this.id} has not ${description} within ${TIMEOUT_MS} ms`,
+        );
+      }
       await sleep(machineClock, POLL_INTERVAL_MS);
     }
   };
@@ -477,7 +602,9 @@ export class NodeSnapshots implements SnapshotNode {
 
   *#readContentsOrThrow(folders: readonly string[]): StepwiseTask<SnapshotContents> {
     const contents = yield* readSnapshotContents(this.#broker.files, folders);
-    if (contents === undefined) throw new Refusal('missing', `there is no snapshot in ${folders[0]}`);
+    if (contents === undefined) {
+      throw new Refusal('missing', `there is no snapshot in ${folders[0]}`);
+    }
     return contents;
   }
 }

@@ -1,10 +1,11 @@
 /**
  * Gives the clients that outlive a reset or a restore the responses from which they recover.
  *
- * The first reset or restore installs this layer around the dispatch. `former-members.ts` answers group requests,
- * `former-positions.ts` answers Fetch and ListOffsets, and `former-topic-ids.ts` translates the ids of former topics.
- * Transactional ids and schema ids are stored again (`former-producers.ts`, `former-schemas.ts`). These layers get no more rules
- * for single clients, because `clear` is the way for clients that stay connected.
+ * The first reset or restore installs this layer around the dispatch. `former-members.ts` answers
+ * group requests, `former-positions.ts` answers Fetch and ListOffsets, and `former-topic-ids.ts`
+ * translates the ids of former topics. Transactional ids and schema ids are stored again
+ * (`former-producers.ts`, `former-schemas.ts`). These layers get no more rules for single clients,
+ * because `clear` is the way for clients that stay connected.
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { DispatchMiddleware } from '../../api/dispatching.ts';
@@ -31,11 +32,15 @@ interface Recovery {
 const recoveryByBroker = new WeakMap<RunningBroker['services'], Recovery>();
 
 /**
- * Call this function before requests are held, so that the recovery also applies to held requests. Call the function that it
- * returns when the new topics exist, with the groups that existed before.
+ * Call this function before requests are held, so that the recovery also applies to held requests.
+ * Call the function that it returns when the new topics exist, with the groups that existed before.
  */
-export function prepareRecovery(runningBroker: RunningBroker, clock: Clock): (groups: readonly GroupDescription[]) => void {
-  const recovery = recoveryByBroker.get(runningBroker.services) ?? startRecovery(runningBroker, clock);
+export function prepareRecovery(
+  runningBroker: RunningBroker,
+  clock: Clock,
+): (groups: readonly GroupDescription[]) => void {
+  const recovery =
+    recoveryByBroker.get(runningBroker.services) ?? startRecovery(runningBroker, clock);
   recovery.survivors.isSuperseded = true;
   // The deletion of the topics completes these requests.
   const fetchingConnections = new Set(Array.from(runningBroker.connections()).filter(isFetching));
@@ -63,14 +68,25 @@ export function prepareRecovery(runningBroker: RunningBroker, clock: Clock): (gr
     // kafka-go closes a connection after an error, and may not have opened the next one yet.
     for (const connection of [
       ...fetchingConnections,
-      ...Array.from(recovery.survivors.clientsByKey.values()).flatMap(findConnectionsAwaitingRecords),
+      ...Array.from(recovery.survivors.clientsByKey.values()).flatMap(
+        findConnectionsAwaitingRecords,
+      ),
     ]) {
       if (!connection.closed) continue;
-      const survivor = clientsByKey.get(buildClientKey(connection.clientId, connection.requester.host));
-      survivor?.connections.set(connection.id, { connection, wasFetching: true, hasFetched: false });
+      const survivor = clientsByKey.get(
+        buildClientKey(connection.clientId, connection.requester.host),
+      );
+      survivor?.connections.set(connection.id, {
+        connection,
+        wasFetching: true,
+        hasFetched: false,
+      });
     }
     recovery.survivors = { runningBroker, clock, clientsByKey, isSuperseded: false };
-    recovery.layers = [createFormerMembersLayer(recovery.survivors), createFormerPositionsLayer(recovery.survivors)];
+    recovery.layers = [
+      createFormerMembersLayer(recovery.survivors),
+      createFormerPositionsLayer(recovery.survivors),
+    ];
     startShareGroupsAtReset(recovery.survivors, groups);
   };
 }
@@ -80,24 +96,41 @@ function startShareGroupsAtReset(
   { runningBroker: { services }, clientsByKey }: SurvivingClients,
   groups: readonly GroupDescription[],
 ): void {
-  const pendingMemberships = Array.from(clientsByKey.values()).flatMap(({ memberships }) => memberships);
-  const survivingGroups = [...groups.filter(({ members }) => members.length > 0), ...pendingMemberships];
-  const groupIds = new Set(survivingGroups.filter(({ type }) => type === 'share').map(({ groupId }) => groupId));
+  const pendingMemberships = Array.from(clientsByKey.values()).flatMap(
+    ({ memberships }) => memberships,
+  );
+  const survivingGroups = [
+    ...groups.filter(({ members }) => members.length > 0),
+    ...pendingMemberships,
+  ];
+  const groupIds = new Set(
+    survivingGroups.filter(({ type }) => type === 'share').map(({ groupId }) => groupId),
+  );
   services.partitions.getEndOffsetAtReset = (groupId, partition) =>
     groupIds.has(groupId)
       ? Math.max(partition.log.logStartOffset, getEndOffsetsAtReset(services)?.get(partition) ?? 0)
       : undefined;
 }
 
-const isFetching = (connection: ClientConnection): boolean => connection.isFetching || connection.api === 'fetch';
+const isFetching = (connection: ClientConnection): boolean =>
+  connection.isFetching || connection.api === 'fetch';
 
 /** A broker gets these layers only once, however often it is reset. */
 function startRecovery(runningBroker: RunningBroker, clock: Clock): Recovery {
-  const recovery: Recovery = { survivors: { runningBroker, clock, clientsByKey: new Map(), isSuperseded: false }, layers: [] };
+  const recovery: Recovery = {
+    survivors: { runningBroker, clock, clientsByKey: new Map(), isSuperseded: false },
+    layers: [],
+  };
   recoveryByBroker.set(runningBroker.services, recovery);
   runningBroker.intercept((next) => (head, connection, isLate) => {
-    if (findSurvivingClient(recovery.survivors, head.clientId, connection) === undefined) return next(head, connection, isLate);
-    return recovery.layers.reduce((innerDispatch, layer) => layer(innerDispatch), next)(head, connection, isLate);
+    if (findSurvivingClient(recovery.survivors, head.clientId, connection) === undefined) {
+      return next(head, connection, isLate);
+    }
+    return recovery.layers.reduce((innerDispatch, layer) => layer(innerDispatch), next)(
+      head,
+      connection,
+      isLate,
+    );
   });
   runningBroker.intercept(createTopicIdTranslationLayer(runningBroker), true);
   return recovery;

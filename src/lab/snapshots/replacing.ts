@@ -1,4 +1,7 @@
-/** Lets the schema registry and `tail` wait while topics are replaced. They have no connection whose requests could be held. */
+/**
+ * Lets the schema registry and `tail` wait while topics are replaced. They have no connection whose
+ * requests could be held.
+ */
 import type { Dispatch } from '../../api/dispatching.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -8,6 +11,7 @@ const replacementByBroker = new WeakMap<
   LocalBroker['services'],
   { readonly completion: Promise<void>; readonly complete: () => void }
 >();
+
 const resetEndOffsetsByBroker = new WeakMap<LocalBroker['services'], WeakMap<Partition, number>>();
 const resetEpochByPartition = new WeakMap<Partition, number>();
 const resetNumbers = new WeakMap<LocalBroker['services'], number>();
@@ -23,7 +27,9 @@ export function beginTopicReplacement({ services }: LocalBroker): () => void {
     resetEndOffsetsByBroker.set(services, endOffsets);
     resetNumbers.set(services, ++resetCount);
     for (const partition of services.partitions.listAll()) {
-      if (partition.failure === ErrorCode.NONE) endOffsets.set(partition, partition.log.logEndOffset);
+      if (partition.failure === ErrorCode.NONE) {
+        endOffsets.set(partition, partition.log.logEndOffset);
+      }
       resetEpochByPartition.set(partition, partition.leaderEpoch);
     }
     replacementByBroker.delete(services);
@@ -32,25 +38,35 @@ export function beginTopicReplacement({ services }: LocalBroker): () => void {
 }
 
 /** Returns undefined unless topics are being replaced. */
-export const getPendingTopicReplacement = (services: LocalBroker['services']): Promise<void> | undefined =>
-  replacementByBroker.get(services)?.completion;
+export const getPendingTopicReplacement = (
+  services: LocalBroker['services'],
+): Promise<void> | undefined => replacementByBroker.get(services)?.completion;
 
 /** The ends that the partitions had after the latest reset or restore. */
-export const getEndOffsetsAtReset = (services: LocalBroker['services']): WeakMap<Partition, number> | undefined =>
-  resetEndOffsetsByBroker.get(services);
+export const getEndOffsetsAtReset = (
+  services: LocalBroker['services'],
+): WeakMap<Partition, number> | undefined => resetEndOffsetsByBroker.get(services);
 
 /** Undefined unless the broker has had this replica since its latest reset or restore. */
-export function getReplicaStateAtReset(services: LocalBroker['services'], topic: string, index: number) {
+export function getReplicaStateAtReset(
+  services: LocalBroker['services'],
+  topic: string,
+  index: number,
+) {
   const partition = services.partitions.find(topic, index);
   if (partition === undefined) return undefined;
   const endOffset = getEndOffsetsAtReset(services)?.get(partition);
-  return endOffset === undefined ? undefined : { index, endOffset, leaderEpoch: resetEpochByPartition.get(partition) ?? 0 };
+  return endOffset === undefined
+    ? undefined
+    : { index, endOffset, leaderEpoch: resetEpochByPartition.get(partition) ?? 0 };
 }
 
 /** A later reset or restore has a higher number, also in another broker of this process. */
-export const getResetNumber = (services: LocalBroker['services']): number => resetNumbers.get(services) ?? 0;
+export const getResetNumber = (services: LocalBroker['services']): number =>
+  resetNumbers.get(services) ?? 0;
 
-export const endTopicReplacement = ({ services }: LocalBroker): void => replacementByBroker.get(services)?.complete();
+export const endTopicReplacement = ({ services }: LocalBroker): void =>
+  replacementByBroker.get(services)?.complete();
 
 /** The same broker, whose own requests wait like those of clients. */
 export function withRequestsHeldDuringReset(broker: LocalBroker): LocalBroker {

@@ -1,13 +1,16 @@
 /**
- * Replaces the topics of running brokers by those of a snapshot, with their ids, configs and records. The metadata log is never
- * truncated, so that no producer id is assigned twice.
+ * Replaces the topics of running brokers by those of a snapshot, with their ids, configs and
+ * records. The metadata log is never truncated, so that no producer id is assigned twice.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { forEachStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { cloneLogCopy } from '../../log/log-copy.ts';
-import { formatDirectoryName, generateDeletedOrStrayName } from '../../log/partition-directory-name.ts';
+import {
+  formatDirectoryName,
+  generateDeletedOrStrayName,
+} from '../../log/partition-directory-name.ts';
 import { readPartitionMetadata } from '../../log/partition-metadata.ts';
 import type { ControllerContext } from '../../machine/metadata/decision.ts';
 import { diffMetadataRecords } from '../../machine/metadata/image-difference.ts';
@@ -30,7 +33,10 @@ export function* buildSnapshotImage({ records }: SnapshotContents): StepwiseTask
   return snapshotImage;
 }
 
-/** Copies a log for the creation of the topic with this id. Resolves with the id of its log directory. */
+/**
+ * Copies a log for the creation of the topic with this id. Resolves with the id of its log
+ * directory.
+ */
 export async function copyLogFromSnapshot(
   files: BrokerAccess['files'],
   { logDirectories, partitions, random }: BrokerServices,
@@ -40,14 +46,22 @@ export async function copyLogFromSnapshot(
 ): Promise<string> {
   const source = `${folders[folderIndex]}/${formatDirectoryName(topic, index)}`;
   const storedId = readPartitionMetadata(files, source) ?? topicId;
-  if (storedId !== topicId)
-    throw new Refusal('conflict', `${source} belongs to topic id ${storedId}, not ${topicId}; take the snapshot again`);
+  if (storedId !== topicId) {
+    throw new Refusal(
+      'conflict',
+      `${source} belongs to topic id ${storedId}, not ${topicId}; take the snapshot again`,
+    );
+  }
   const logDirectory = logDirectories[
     Math.min(folderIndex, logDirectories.length - 1)
   ] as BrokerServices['logDirectories'][number];
   // After a crash, the next startup removes a folder with this name.
   const folder = `${logDirectory.path}/${generateDeletedOrStrayName(topic, index, 'delete', random)}`;
-  getOrAdd(partitions.restoredLogsByTopicId, topicId, () => new Map()).set(index, { ...offsets, folder, logDirectory });
+  getOrAdd(partitions.restoredLogsByTopicId, topicId, () => new Map()).set(index, {
+    ...offsets,
+    folder,
+    logDirectory,
+  });
   await cloneLogCopy(files, source, folder);
   return logDirectory.directoryId;
 }
@@ -55,8 +69,9 @@ export async function copyLogFromSnapshot(
 type ReplicaSelector = (partition: PartitionImage) => readonly number[];
 
 /**
- * `selectReplicas` returns the brokers that will host a partition, leader first. `directoryIds` contains directory ids by broker, topic and
- * partition index. Submits all changes at once, so that no other change comes between them.
+ * `selectReplicas` returns the brokers that will host a partition, leader first. `directoryIds`
+ * contains directory ids by broker, topic and partition index. Submits all changes at once, so that
+ * no other change comes between them.
  */
 export async function replaceTopics(
   controller: MetadataLog,
@@ -90,56 +105,93 @@ function* generateTopicRecords(
   const version = getRecordVersions(context.image).partitionRecord;
   for (const { name, id, partitions } of snapshotImage.topicsById.values()) {
     yield { kind: 'TopicRecord', value: { name, topicId: id }, version: 0 };
-    for (const [config, value] of snapshotImage.configsOf(ConfigResourceType.TOPIC, name))
-      yield { kind: 'ConfigRecord', value: { resourceType: ConfigResourceType.TOPIC, resourceName: name, name: config, value } };
+    for (const [config, value] of snapshotImage.configsOf(ConfigResourceType.TOPIC, name)) {
+      yield {
+        kind: 'ConfigRecord',
+        value: { resourceType: ConfigResourceType.TOPIC, resourceName: name, name: config, value },
+      };
+    }
     for (const image of partitions.values()) {
       const { index, partitionEpoch } = image;
       const replicas = selectReplicas(image);
       const partition = newPartition(index, replicas, context);
-      if (partition === undefined)
-        throw new Error(`all replicas of ${formatPartitionName(name, index)} are fenced: ${replicas.join(', ')}`);
+      if (partition === undefined) {
+        throw new Error(
+          `all replicas of ${formatPartitionName(name, index)} are fenced: ${replicas.join(', ')}`,
+        );
+      }
       const directories = replicas.map(
-        (broker) => directoryIds[`${broker}/${formatDirectoryName(name, index)}`] ?? chooseDefaultDirectory(broker, context),
+        (broker) =>
+          directoryIds[`${broker}/${formatDirectoryName(name, index)}`] ??
+          chooseDefaultDirectory(broker, context),
       );
-      yield buildPartitionRecord(id, { ...partition, directories, partitionEpoch: partitionEpoch + 1 }, version);
+      yield buildPartitionRecord(
+        id,
+        { ...partition, directories, partitionEpoch: partitionEpoch + 1 },
+        version,
+      );
     }
   }
 }
 
-/** New partitions then start with a higher leader epoch than any partition in the image, and any that clients have seen. */
+/**
+ * New partitions then start with a higher leader epoch than any partition in the image, and any
+ * that clients have seen.
+ */
 export function startLeaderEpochsAbove(controller: MetadataLog, image: MetadataImage): void {
-  for (const { partitions } of image.topicsById.values())
-    for (const { leaderEpoch } of partitions.values())
+  for (const { partitions } of image.topicsById.values()) {
+    for (const { leaderEpoch } of partitions.values()) {
       controller.firstLeaderEpoch = Math.max(controller.firstLeaderEpoch, leaderEpoch + 1);
+    }
+  }
 }
 
-/** The records may come from another broker, with producer ids that this cluster has not assigned yet. */
+/**
+ * The records may come from another broker, with producer ids that this cluster has not assigned
+ * yet.
+ */
 function buildProducerIdsRecords(
   { nextProducerId }: MetadataImage,
   brokerEpoch: number,
   context: ControllerContext,
 ): MetadataRecordDraft[] {
   if (nextProducerId <= context.image.nextProducerId) return [];
-  return [{ kind: 'ProducerIdsRecord', value: { brokerId: context.nodeId, brokerEpoch, nextProducerId } }];
+  return [
+    { kind: 'ProducerIdsRecord', value: { brokerId: context.nodeId, brokerEpoch, nextProducerId } },
+  ];
 }
 
-/** Removes all topics except `keptTopics`, and changes configs, quotas, ACLs and users to `targetAdminRecords`. */
+/**
+ * Removes all topics except `keptTopics`, and changes configs, quotas, ACLs and users to
+ * `targetAdminRecords`.
+ */
 export function buildResetRecords(
   image: MetadataImage,
   keptTopics: ReadonlySet<string>,
   targetAdminRecords: readonly MetadataRecordDraft[],
 ): readonly MetadataRecordDraft[] {
-  const deletedTopics = Array.from(image.topicsById.values()).filter(({ name }) => !keptTopics.has(name));
-  const removals = deletedTopics.map(({ id }): MetadataRecordDraft => ({ kind: 'RemoveTopicRecord', value: { topicId: id } }));
-  return [...removals, ...diffMetadataRecords(collectConfigAndAccessRecords(image), targetAdminRecords)];
+  const deletedTopics = Array.from(image.topicsById.values()).filter(
+    ({ name }) => !keptTopics.has(name),
+  );
+  const removals = deletedTopics.map(
+    ({ id }): MetadataRecordDraft => ({ kind: 'RemoveTopicRecord', value: { topicId: id } }),
+  );
+  return [
+    ...removals,
+    ...diffMetadataRecords(collectConfigAndAccessRecords(image), targetAdminRecords),
+  ];
 }
 
 /** Returns the replicas of a partition, without those that a reassignment is removing. */
-export const getRemainingReplicas = ({ replicas, removingReplicas }: PartitionImage): readonly number[] =>
-  replicas.filter((id) => !removingReplicas.includes(id));
+export const getRemainingReplicas = ({
+  replicas,
+  removingReplicas,
+}: PartitionImage): readonly number[] => replicas.filter((id) => !removingReplicas.includes(id));
 
 /** Whether the broker has created its replicas, and knows their leaders. */
-export function hasAllReplicas({ services: { image, partitions, nodeId } }: RunningBroker): boolean {
+export function hasAllReplicas({
+  services: { image, partitions, nodeId },
+}: RunningBroker): boolean {
   return Array.from(image.topicsById.values()).every((topic) =>
     Array.from(topic.partitions.values()).every(({ index, leader, leaderEpoch, replicas }) => {
       if (!replicas.includes(nodeId)) return true;

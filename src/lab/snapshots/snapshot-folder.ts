@@ -1,6 +1,7 @@
 /**
- * Manages the files of snapshots. Each data directory has a folder for snapshots next to it, with the same name and the suffix
- * `.snapshots`. There, a snapshot can share files with the data directory, and Apache Kafka finds no unknown files in `log.dirs`.
+ * Manages the files of snapshots. Each data directory has a folder for snapshots next to it, with
+ * the same name and the suffix `.snapshots`. There, a snapshot can share files with the data
+ * directory, and Apache Kafka finds no unknown files in `log.dirs`.
  */
 import { mapStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
@@ -40,13 +41,20 @@ const FORMAT_VERSION = 1;
 
 const getSnapshotsRoot = (dataDir: string): string => `${dataDir}.snapshots`;
 
-/** Returns a folder for each data directory. Throws a Refusal for a name that some operating system does not allow. */
-export function resolveSnapshotFolders(dataDirs: readonly string[], name: string): readonly string[] {
-  if (!/^[\w][\w.-]{0,99}$/.test(name) || name.endsWith('.'))
+/**
+ * Returns a folder for each data directory. Throws a Refusal for a name that some operating system
+ * does not allow.
+ */
+export function resolveSnapshotFolders(
+  dataDirs: readonly string[],
+  name: string,
+): readonly string[] {
+  if (!/^[\w][\w.-]{0,99}$/.test(name) || name.endsWith('.')) {
     throw new Refusal(
       'invalid',
       `${JSON.stringify(name)} is not a valid snapshot name; use up to 100 letters, digits, _, - and .`,
     );
+  }
   return dataDirs.map((dataDir) => `${getSnapshotsRoot(dataDir)}/${name}`);
 }
 
@@ -54,25 +62,44 @@ export function resolveSnapshotFolders(dataDirs: readonly string[], name: string
 export const toUnfinishedFolder = (folder: string): string => `${folder}~new`;
 const toOutdatedFolder = (folder: string): string => `${folder}~old`;
 
-/** Removes files of failed attempts and crashed processes. Keeps a snapshot that was being replaced. */
-export async function removeUnfinishedSnapshot(files: Files, folders: readonly string[]): Promise<void> {
+/**
+ * Removes files of failed attempts and crashed processes. Keeps a snapshot that was being replaced.
+ */
+export async function removeUnfinishedSnapshot(
+  files: Files,
+  folders: readonly string[],
+): Promise<void> {
   rollBackCommit(files, folders);
-  // Removes the first folder last, because `rollBackCommit` uses it to recognize an unfinished replacement.
+  // Removes the first folder last, because `rollBackCommit` uses it to recognize an unfinished
+  // replacement.
   for (const folder of folders.toReversed()) await files.removeLater(toUnfinishedFolder(folder));
   for (const folder of folders) await files.removeLater(toOutdatedFolder(folder));
 }
 
-/** Calls `removeUnfinishedSnapshot` for all snapshots. If a file cannot be removed, the next snapshot with the same name removes it. */
-export async function removeAllUnfinishedSnapshots(files: Files, dataDirs: readonly string[]): Promise<void> {
+/**
+ * Calls `removeUnfinishedSnapshot` for all snapshots. If a file cannot be removed, the next
+ * snapshot with the same name removes it.
+ */
+export async function removeAllUnfinishedSnapshots(
+  files: Files,
+  dataDirs: readonly string[],
+): Promise<void> {
   const entries = dataDirs
     .map(getSnapshotsRoot)
     .flatMap((folder) => (files.stat(folder) === undefined ? [] : files.list(folder)));
   const names = new Set(entries.flatMap(({ name }) => /^(.+)~(?:new|old)$/.exec(name)?.[1] ?? []));
-  for (const name of names) await removeUnfinishedSnapshot(files, resolveSnapshotFolders(dataDirs, name)).catch(() => undefined);
+  for (const name of names) {
+    await removeUnfinishedSnapshot(files, resolveSnapshotFolders(dataDirs, name)).catch(
+      () => undefined,
+    );
+  }
 }
 
 /** Replaces a snapshot of the same name. If this fails, the old snapshot stays. */
-export async function commitSnapshotFolders(files: Files, folders: readonly string[]): Promise<void> {
+export async function commitSnapshotFolders(
+  files: Files,
+  folders: readonly string[],
+): Promise<void> {
   try {
     for (const folder of folders) {
       if (files.stat(folder) !== undefined) files.rename(folder, toOutdatedFolder(folder));
@@ -83,14 +110,17 @@ export async function commitSnapshotFolders(files: Files, folders: readonly stri
     throw error;
   }
   // If the old snapshot cannot be removed, the next snapshot of this name removes it.
-  for (const folder of folders) await files.removeLater(toOutdatedFolder(folder)).catch(() => undefined);
+  for (const folder of folders) {
+    await files.removeLater(toOutdatedFolder(folder)).catch(() => undefined);
+  }
 }
 
 /** Rolls back an interrupted `commitSnapshotFolders`. */
 function rollBackCommit(files: Files, folders: readonly string[]): void {
   const pathExists = (path: string): boolean => files.stat(path) !== undefined;
   const [firstFolder = ''] = folders;
-  const hasBegun = !pathExists(toUnfinishedFolder(firstFolder)) || pathExists(toOutdatedFolder(firstFolder));
+  const hasBegun =
+    !pathExists(toUnfinishedFolder(firstFolder)) || pathExists(toOutdatedFolder(firstFolder));
   if (!hasBegun || !folders.map(toUnfinishedFolder).some(pathExists)) return;
   for (const folder of folders.toReversed()) {
     if (!pathExists(toUnfinishedFolder(folder))) files.rename(folder, toUnfinishedFolder(folder));
@@ -103,24 +133,36 @@ export function* serializeSnapshotContents({
   createdMs,
   records,
   partitions,
-}: Omit<SnapshotContents, 'records'> & { readonly records: readonly MetadataRecordDraft[] }): StepwiseTask<string> {
-  const encodedRecords = yield* mapStepwise(records, (record) => writeMetadataRecord(record, 0).toString('base64'));
+}: Omit<SnapshotContents, 'records'> & {
+  readonly records: readonly MetadataRecordDraft[];
+}): StepwiseTask<string> {
+  const encodedRecords = yield* mapStepwise(records, (record) =>
+    writeMetadataRecord(record, 0).toString('base64'),
+  );
   return JSON.stringify({ format: FORMAT_VERSION, createdMs, partitions, records: encodedRecords });
 }
 
-/** Writes the contents file. This is the last step, because a folder without this file does not count as a snapshot. */
+/**
+ * Writes the contents file. This is the last step, because a folder without this file does not
+ * count as a snapshot.
+ */
 export const writeSnapshotContents = (files: Files, folder: string, text: string): Promise<void> =>
   files.replaceFile(`${folder}/${CONTENTS_FILE}`, text);
 
 /** Returns undefined for an unknown snapshot. */
-export function* readSnapshotContents(files: Files, folders: readonly string[]): StepwiseTask<SnapshotContents | undefined> {
+export function* readSnapshotContents(
+  files: Files,
+  folders: readonly string[],
+): StepwiseTask<SnapshotContents | undefined> {
   // An earlier rollback may have failed on a disk error.
   rollBackCommit(files, folders);
   const storedContents = readContentsFile(files, folders[0] as string);
   if (storedContents === undefined) return undefined;
   return {
     ...storedContents,
-    records: yield* mapStepwise(storedContents.records, (record) => readMetadataRecord(Buffer.from(record, 'base64'))),
+    records: yield* mapStepwise(storedContents.records, (record) =>
+      readMetadataRecord(Buffer.from(record, 'base64')),
+    ),
   };
 }
 
@@ -133,28 +175,44 @@ function readContentsFile(files: Files, folder: string) {
     readonly partitions: readonly CopiedPartition[];
     readonly records: readonly string[];
   };
-  if (storedContents.format !== FORMAT_VERSION)
-    throw new Refusal('conflict', `${path} was written by another release of Blumfeld; take the snapshot again`);
+  if (storedContents.format !== FORMAT_VERSION) {
+    throw new Refusal(
+      'conflict',
+      `${path} was written by another release of Blumfeld; take the snapshot again`,
+    );
+  }
   return storedContents;
 }
 
-export function* listSnapshots(files: Files, dataDirs: readonly string[]): StepwiseTask<readonly SnapshotInfo[]> {
+export function* listSnapshots(
+  files: Files,
+  dataDirs: readonly string[],
+): StepwiseTask<readonly SnapshotInfo[]> {
   const [firstDataDir = ''] = dataDirs;
   if (files.stat(getSnapshotsRoot(firstDataDir)) === undefined) return [];
   const snapshots: SnapshotInfo[] = [];
   for (const { name } of files.list(getSnapshotsRoot(firstDataDir))) {
-    const storedContents = name.includes('~') ? undefined : readContentsFile(files, `${getSnapshotsRoot(firstDataDir)}/${name}`);
+    const storedContents = name.includes('~')
+      ? undefined
+      : readContentsFile(files, `${getSnapshotsRoot(firstDataDir)}/${name}`);
     if (storedContents === undefined) continue;
     let sizeBytes = 0;
-    for (const dataDir of dataDirs) sizeBytes += yield* measureLogBytes(files, `${getSnapshotsRoot(dataDir)}/${name}`);
+    for (const dataDir of dataDirs) {
+      sizeBytes += yield* measureLogBytes(files, `${getSnapshotsRoot(dataDir)}/${name}`);
+    }
     snapshots.push({ name, createdMs: storedContents.createdMs, sizeBytes });
   }
   return snapshots.sort((a, b) => a.createdMs - b.createdMs);
 }
 
-export function createMissingSnapshotError(name: string, snapshots: readonly SnapshotInfo[]): Refusal {
+export function createMissingSnapshotError(
+  name: string,
+  snapshots: readonly SnapshotInfo[],
+): Refusal {
   const hint =
-    snapshots.length === 0 ? 'none exists yet' : `existing snapshots: ${snapshots.map((snapshot) => snapshot.name).join(', ')}`;
+    snapshots.length === 0
+      ? 'none exists yet'
+      : `existing snapshots: ${snapshots.map((snapshot) => snapshot.name).join(', ')}`;
   return new Refusal('missing', `there is no snapshot ${JSON.stringify(name)}; ${hint}`);
 }
 
@@ -162,8 +220,11 @@ function* measureLogBytes(files: Files, folder: string): StepwiseTask<number> {
   let size = 0;
   for (const { name } of files.list(folder)) {
     if (parseDirectoryName(name) === undefined) continue;
-    for (const file of files.list(`${folder}/${name}`))
-      if (file.name.endsWith('.log')) size += files.stat(`${folder}/${name}/${file.name}`)?.size ?? 0;
+    for (const file of files.list(`${folder}/${name}`)) {
+      if (file.name.endsWith('.log')) {
+        size += files.stat(`${folder}/${name}/${file.name}`)?.size ?? 0;
+      }
+    }
     yield;
   }
   return size;

@@ -14,6 +14,7 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** A larger active segment is rolled first, because closed segments are shared and not copied. */
 const MAX_COPIED_SEGMENT_BYTES = 1024 * 1024;
+
 /** Records that describe this node, and not the state of the cluster. */
 const NODE_RECORD_KINDS: ReadonlySet<string> = new Set([
   'FeatureLevelRecord',
@@ -30,11 +31,18 @@ export interface LogToCopy {
 }
 
 export function assertPartitionOnline({ failure, name }: Partition): void {
-  if (failure !== ErrorCode.NONE)
-    throw new Refusal('conflict', `the log directory of ${name} is offline; a snapshot needs all log directories`);
+  if (failure !== ErrorCode.NONE) {
+    throw new Refusal(
+      'conflict',
+      `the log directory of ${name} is offline; a snapshot needs all log directories`,
+    );
+  }
 }
 
-/** Copies that were made before clients were held, by their folders. A copy that has failed is undefined. */
+/**
+ * Copies that were made before clients were held, by their folders. A copy that has failed is
+ * undefined.
+ */
 export type EarlyCopies = Map<string, LogCopy | undefined>;
 
 interface LogCopy {
@@ -50,13 +58,19 @@ export interface LogCopyContext {
   readonly folders: readonly string[];
 }
 
-const getTargetFolder = ({ topic, index, folderIndex }: LogToCopy, { folders }: LogCopyContext): string =>
-  `${folders[folderIndex]}/${formatDirectoryName(topic, index)}`;
+const getTargetFolder = (
+  { topic, index, folderIndex }: LogToCopy,
+  { folders }: LogCopyContext,
+): string => `${folders[folderIndex]}/${formatDirectoryName(topic, index)}`;
 
 /** A truncation raises the leader epoch, so equal states mean equal records. */
-const computeLogFingerprint = (log: Log): string => `${log.logStartOffset} ${log.logEndOffset} ${log.leaderEpochs.latestEpoch}`;
+const computeLogFingerprint = (log: Log): string =>
+  `${log.logStartOffset} ${log.logEndOffset} ${log.leaderEpochs.latestEpoch}`;
 
-/** Copies the logs while clients go on. `copyLogs` repeats the copies that fail, and reports their errors. */
+/**
+ * Copies the logs while clients go on. `copyLogs` repeats the copies that fail, and reports their
+ * errors.
+ */
 export async function copyLogsEarly(context: LogCopyContext): Promise<EarlyCopies> {
   const earlyCopies: EarlyCopies = new Map();
   await forEachFlushedLog(context, async (logToCopy) => {
@@ -68,30 +82,44 @@ export async function copyLogsEarly(context: LogCopyContext): Promise<EarlyCopie
 }
 
 /**
- * Copies the logs in slices, except those that have not changed since their early copy. Clients are held meanwhile, and what
- * coordinators still write is as harmless as between the copies of the brokers of a cluster.
+ * Copies the logs in slices, except those that have not changed since their early copy. Clients are
+ * held meanwhile, and what coordinators still write is as harmless as between the copies of the
+ * brokers of a cluster.
  */
-export async function copyLogs(context: LogCopyContext, earlyCopies: EarlyCopies): Promise<CopiedPartition[]> {
+export async function copyLogs(
+  context: LogCopyContext,
+  earlyCopies: EarlyCopies,
+): Promise<CopiedPartition[]> {
   const copiedPartitions: CopiedPartition[] = [];
   const unchangedLogs = new Set<Log>();
   const outdatedFolders = new Set(earlyCopies.keys());
   for (const logToCopy of context.listLogs()) {
     const folder = getTargetFolder(logToCopy, context);
     const copy = earlyCopies.get(folder);
-    if (copy?.log !== logToCopy.log || copy.fingerprint !== computeLogFingerprint(logToCopy.log)) continue;
+    if (copy?.log !== logToCopy.log || copy.fingerprint !== computeLogFingerprint(logToCopy.log)) {
+      continue;
+    }
     copiedPartitions.push(copy.copiedPartition);
     unchangedLogs.add(logToCopy.log);
     outdatedFolders.delete(folder);
   }
-  await forEachConcurrently([...outdatedFolders], context.clock, (folder) => context.files.removeLater(folder));
-  const listLogs = (): readonly LogToCopy[] => context.listLogs().filter(({ log }) => !unchangedLogs.has(log));
+  await forEachConcurrently([...outdatedFolders], context.clock, (folder) =>
+    context.files.removeLater(folder),
+  );
+  const listLogs = (): readonly LogToCopy[] =>
+    context.listLogs().filter(({ log }) => !unchangedLogs.has(log));
   await forEachFlushedLog({ ...context, listLogs }, async (logToCopy) => {
-    copiedPartitions.push((await copyLog(logToCopy, getTargetFolder(logToCopy, context))).copiedPartition);
+    copiedPartitions.push(
+      (await copyLog(logToCopy, getTargetFolder(logToCopy, context))).copiedPartition,
+    );
   });
   return copiedPartitions;
 }
 
-/** Calls `run` for each log that has records, once its closed segments are on disk and can be shared. */
+/**
+ * Calls `run` for each log that has records, once its closed segments are on disk and can be
+ * shared.
+ */
 function forEachFlushedLog(
   { listLogs, files, clock, folders }: LogCopyContext,
   run: (logToCopy: LogToCopy) => Promise<void>,
@@ -110,16 +138,25 @@ function forEachFlushedLog(
   });
 }
 
-async function copyLog({ topic, index, folderIndex, log }: LogToCopy, folder: string): Promise<LogCopy> {
-  if (log.isClosed)
-    throw new Refusal('conflict', `${formatPartitionName(topic, index)} was deleted or moved during the snapshot; try again`);
+async function copyLog(
+  { topic, index, folderIndex, log }: LogToCopy,
+  folder: string,
+): Promise<LogCopy> {
+  if (log.isClosed) {
+    throw new Refusal(
+      'conflict',
+      `${formatPartitionName(topic, index)} was deleted or moved during the snapshot; try again`,
+    );
+  }
   const { completion: segmentSharingPromise, ...offsets } = log.copyTo(folder);
   const fingerprint = computeLogFingerprint(log);
   await segmentSharingPromise;
   return { log, fingerprint, copiedPartition: { topic, index, place: folderIndex, ...offsets } };
 }
 
-export const collectClusterMetadataRecords = (image: MetadataImage): readonly MetadataRecordDraft[] =>
+export const collectClusterMetadataRecords = (
+  image: MetadataImage,
+): readonly MetadataRecordDraft[] =>
   Array.from(generateImageRecords(image)).filter(({ kind }) => !NODE_RECORD_KINDS.has(kind));
 
 /** Pauses the log cleaner, which would replace segments during the copy. */

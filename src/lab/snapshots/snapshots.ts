@@ -1,13 +1,19 @@
 /**
- * Resets a broker or a cluster, takes snapshots of it and restores them. A single broker is a cluster of one, and its own
- * controller. The steps of each node run in this process or in another. Runs one operation at a time.
+ * Resets a broker or a cluster, takes snapshots of it and restores them. A single broker is a
+ * cluster of one, and its own controller. The steps of each node run in this process or in another.
+ * Runs one operation at a time.
  */
 import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Files } from '../../world/files.ts';
 import { runInSlices, type SliceClock, ClockTimeSlicer } from '../../world/slices.ts';
 import { removeUnlessInUse } from '../../world/files-in-use.ts';
-import type { SnapshotPart, DirectoryIdsByReplica, SnapshotNode, StartState } from './node-snapshots.ts';
+import type {
+  SnapshotPart,
+  DirectoryIdsByReplica,
+  SnapshotNode,
+  StartState,
+} from './node-snapshots.ts';
 import { markInterruptedTransactions } from './former-producers.ts';
 import { buildSnapshotImage, getRemainingReplicas } from './restore.ts';
 import type { SnapshotStore, Truncation } from './restorable.ts';
@@ -33,8 +39,8 @@ export interface SnapshotClusterNodes {
 }
 
 /**
- * First the transaction states: if a transaction is complete in their copy, the partitions that are copied afterwards contain all
- * of its markers.
+ * First the transaction states: if a transaction is complete in their copy, the partitions that are
+ * copied afterwards contain all of its markers.
  */
 const COPY_ORDER: readonly SnapshotPart[] = ['transactions', 'others'];
 
@@ -47,8 +53,16 @@ export class Snapshots implements SnapshotStore {
   #lastOperation: Promise<unknown>;
   #startState: StartState | undefined;
 
-  /** `dataDirs`: those of the broker, or the directory of the whole cluster. The snapshots are in folders next to them. */
-  constructor(files: Files, dataDirs: readonly string[], getNodes: () => Promise<SnapshotClusterNodes>, clock?: SliceClock) {
+  /**
+   * `dataDirs`: those of the broker, or the directory of the whole cluster. The snapshots are in
+   * folders next to them.
+   */
+  constructor(
+    files: Files,
+    dataDirs: readonly string[],
+    getNodes: () => Promise<SnapshotClusterNodes>,
+    clock?: SliceClock,
+  ) {
     this.#files = files;
     this.#clock = clock;
     this.#dataDirs = dataDirs;
@@ -62,23 +76,36 @@ export class Snapshots implements SnapshotStore {
     return result;
   }
 
-  /** Resolves when all brokers have the new topics. Brokers that are stopped get them when they start. */
+  /**
+   * Resolves when all brokers have the new topics. Brokers that are stopped get them when they
+   * start.
+   */
   reset(): Promise<void> {
     return this.#runExclusively(async () => {
       const nodes = await this.#getNodes();
       const startState = await this.#findEarliestStartState(nodes);
       await runAndReleaseBrokers(nodes, async () => {
-        await replaceClusterState(nodes, (unusedPartitions) => nodes.controller.empty(startState, unusedPartitions), true);
+        await replaceClusterState(
+          nodes,
+          (unusedPartitions) => nodes.controller.empty(startState, unusedPartitions),
+          true,
+        );
         await runOnAllNodes(nodes.brokers, (broker) => broker.undo());
       });
     });
   }
 
   /** The start state of a restarted controller contains the changes of earlier tests. */
-  async #findEarliestStartState({ controller, standbys, brokers }: SnapshotClusterNodes): Promise<StartState | undefined> {
+  async #findEarliestStartState({
+    controller,
+    standbys,
+    brokers,
+  }: SnapshotClusterNodes): Promise<StartState | undefined> {
     if (standbys === undefined) return undefined;
     if (this.#startState === undefined) {
-      const startStates = await Promise.all([controller, ...standbys, ...brokers].map((node) => node.startState()));
+      const startStates = await Promise.all(
+        [controller, ...standbys, ...brokers].map((node) => node.startState()),
+      );
       [this.#startState] = startStates.sort((a, b) => a.metadataOffset - b.metadataOffset);
     }
     return this.#startState;
@@ -99,7 +126,10 @@ export class Snapshots implements SnapshotStore {
     return this.snapshotTo(resolveSnapshotFolders(this.#dataDirs, name));
   }
 
-  /** If a folder is on the same file system as its data directory, both share files instead of copying them. */
+  /**
+   * If a folder is on the same file system as its data directory, both share files instead of
+   * copying them.
+   */
   snapshotTo(folders: readonly string[]): Promise<void> {
     return this.#runExclusively(async () => {
       const nodes = await this.#getNodes();
@@ -108,12 +138,16 @@ export class Snapshots implements SnapshotStore {
         await runAndReleaseBrokers(nodes, async () => {
           // In a cluster, a partition could get another leader after its early copy.
           const singleBroker =
-            nodes.brokers.length === 1 ? nodes.brokers.find((broker) => broker === nodes.controller) : undefined;
+            nodes.brokers.length === 1
+              ? nodes.brokers.find((broker) => broker === nodes.controller)
+              : undefined;
           await singleBroker?.copyEarly?.(folders);
           await runOnAllNodes(nodes.brokers, (broker) => broker.hold(false));
           // A broker that lags may still have the logs of an earlier topic with the same name.
           await waitForMetadataSync(nodes);
-          for (const part of COPY_ORDER) await runOnAllNodes(nodes.brokers, (broker) => broker.copy(folders, part));
+          for (const part of COPY_ORDER) {
+            await runOnAllNodes(nodes.brokers, (broker) => broker.copy(folders, part));
+          }
           await Promise.all([nodes.controller.finish(folders), singleBroker?.release()]);
         });
       } catch (error) {
@@ -132,7 +166,8 @@ export class Snapshots implements SnapshotStore {
   /** A failure before the first deletion of a topic changes nothing. */
   restoreFrom(
     folders: readonly string[],
-    createMissingError: () => Refusal | Promise<Refusal> = () => new Refusal('missing', `${folders[0]} has no snapshot`),
+    createMissingError: () => Refusal | Promise<Refusal> = () =>
+      new Refusal('missing', `${folders[0]} has no snapshot`),
   ): Promise<void> {
     return this.#runExclusively(async () => {
       const contents = await this.#runTimeSliced(readSnapshotContents(this.#files, folders));
@@ -140,11 +175,17 @@ export class Snapshots implements SnapshotStore {
       const nodes = await this.#getNodes();
       await this.#runTimeSliced(checkReplicas(contents, nodes));
       await runAndReleaseBrokers(nodes, async () => {
-        // A broker that has yet to create the same topics for a failed restore would give the logs to those.
+        // A broker that has yet to create the same topics for a failed restore would give the logs
+        // to those.
         await waitForMetadataSync(nodes);
         const directoryIds: DirectoryIdsByReplica = {};
-        await runOnAllNodes(nodes.brokers, async (broker) => void Object.assign(directoryIds, await broker.receive(folders)));
-        await replaceClusterState(nodes, () => nodes.controller.replaceTopics(folders, directoryIds));
+        await runOnAllNodes(
+          nodes.brokers,
+          async (broker) => void Object.assign(directoryIds, await broker.receive(folders)),
+        );
+        await replaceClusterState(nodes, () =>
+          nodes.controller.replaceTopics(folders, directoryIds),
+        );
       });
     });
   }
@@ -158,12 +199,15 @@ export class Snapshots implements SnapshotStore {
   }
 
   async #runTimeSliced<T>(work: StepwiseTask<T>): Promise<T> {
-    return this.#clock === undefined ? runToCompletion(work) : runInSlices(work, new ClockTimeSlicer(this.#clock));
+    return this.#clock === undefined
+      ? runToCompletion(work)
+      : runInSlices(work, new ClockTimeSlicer(this.#clock));
   }
 
   /**
-   * Loses the newest records of a partition, as an unclean leader election does: all replicas get the log of one that had not
-   * fetched them, and the leader epoch rises. Returns the end of the log.
+   * Loses the newest records of a partition, as an unclean leader election does: all replicas get
+   * the log of one that had not fetched them, and the leader epoch rises. Returns the end of the
+   * log.
    */
   truncate(truncation: Truncation): Promise<number> {
     return this.#runExclusively(async () => {
@@ -172,7 +216,10 @@ export class Snapshots implements SnapshotStore {
         await runOnAllNodes(nodes.brokers, (broker) => broker.hold(false));
         const endOffsets: number[] = [];
         await runOnAllNodes(nodes.brokers, (broker) => broker.truncate(truncation, true));
-        await runOnAllNodes(nodes.brokers, async (broker) => void endOffsets.push(await broker.truncate(truncation, false)));
+        await runOnAllNodes(
+          nodes.brokers,
+          async (broker) => void endOffsets.push(await broker.truncate(truncation, false)),
+        );
         await nodes.controller.raiseLeaderEpoch(truncation);
         await waitForMetadataSync(nodes);
         return Math.max(...endOffsets);
@@ -183,7 +230,8 @@ export class Snapshots implements SnapshotStore {
   /** Copies all data to another broker or cluster, which has just started. */
   async fork(target: Snapshots): Promise<void> {
     const folders = this.#dataDirs.map(
-      (_dataDir, index) => resolveSnapshotFolders(target.#dataDirs, `fork-origin-${index}`)[0] as string,
+      (_dataDir, index) =>
+        resolveSnapshotFolders(target.#dataDirs, `fork-origin-${index}`)[0] as string,
     );
     try {
       await this.snapshotTo(folders);
@@ -208,32 +256,56 @@ async function replaceClusterState(
   };
   const hasOpenTransactions = clientState.producers.some(({ state }) => state === 'Ongoing');
   const collectOpenWrites = async () =>
-    hasOpenTransactions ? (await Promise.all(nodes.brokers.map((broker) => broker.openWrites()))).flat() : [];
+    hasOpenTransactions
+      ? (await Promise.all(nodes.brokers.map((broker) => broker.openWrites()))).flat()
+      : [];
   const writesBefore = await collectOpenWrites();
   await shareFirstLeaderEpoch(nodes);
   await applyChange(clientStates.flatMap(({ unused: unusedPartitions = [] }) => unusedPartitions));
   await shareFirstLeaderEpoch(nodes);
   await waitForMetadataSync(nodes);
-  const producers = markInterruptedTransactions(clientState.producers, writesBefore, await collectOpenWrites());
-  await runOnAllNodes(nodes.brokers, (broker) => broker.resume({ ...clientState, producers, isReset }));
+  const producers = markInterruptedTransactions(
+    clientState.producers,
+    writesBefore,
+    await collectOpenWrites(),
+  );
+  await runOnAllNodes(nodes.brokers, (broker) =>
+    broker.resume({ ...clientState, producers, isReset }),
+  );
 }
 
-/** This epoch is not in the metadata log. The active controller may have restarted since, and a standby may take over later. */
-async function shareFirstLeaderEpoch({ controller, standbys = [] }: SnapshotClusterNodes): Promise<void> {
+/**
+ * This epoch is not in the metadata log. The active controller may have restarted since, and a
+ * standby may take over later.
+ */
+async function shareFirstLeaderEpoch({
+  controller,
+  standbys = [],
+}: SnapshotClusterNodes): Promise<void> {
   if (standbys.length === 0) return;
   const controllers = [controller, ...standbys];
-  const epoch = Math.max(...(await Promise.all(controllers.map((node) => node.raiseFirstLeaderEpoch(0)))));
+  const epoch = Math.max(
+    ...(await Promise.all(controllers.map((node) => node.raiseFirstLeaderEpoch(0)))),
+  );
   await runOnAllNodes(controllers, (node) => node.raiseFirstLeaderEpoch(epoch));
 }
 
-/** The controller waits, too: if another one has taken over meanwhile, the brokers may be ahead of it. */
+/**
+ * The controller waits, too: if another one has taken over meanwhile, the brokers may be ahead of
+ * it.
+ */
 async function waitForMetadataSync({ controller, brokers }: SnapshotClusterNodes): Promise<void> {
   const nodes = [...new Set([controller, ...brokers])];
-  const metadataOffset = Math.max(...(await Promise.all(nodes.map((node) => node.metadataOffset()))));
+  const metadataOffset = Math.max(
+    ...(await Promise.all(nodes.map((node) => node.metadataOffset()))),
+  );
   await runOnAllNodes(nodes, (node) => node.settle(metadataOffset));
 }
 
-async function runAndReleaseBrokers<T>({ brokers }: SnapshotClusterNodes, run: () => Promise<T>): Promise<T> {
+async function runAndReleaseBrokers<T>(
+  { brokers }: SnapshotClusterNodes,
+  run: () => Promise<T>,
+): Promise<T> {
   try {
     return await run();
   } finally {
@@ -243,23 +315,33 @@ async function runAndReleaseBrokers<T>({ brokers }: SnapshotClusterNodes, run: (
 }
 
 /** Waits for all brokers, even after a failure. */
-async function runOnAllNodes(brokers: readonly SnapshotNode[], step: (broker: SnapshotNode) => Promise<unknown>): Promise<void> {
-  const rejection = (await Promise.allSettled(brokers.map(step))).find((result) => result.status === 'rejected');
+async function runOnAllNodes(
+  brokers: readonly SnapshotNode[],
+  step: (broker: SnapshotNode) => Promise<unknown>,
+): Promise<void> {
+  const rejection = (await Promise.allSettled(brokers.map(step))).find(
+    (result) => result.status === 'rejected',
+  );
   if (rejection !== undefined) throw rejection.reason;
 }
 
 /** A broker that is its own controller gets all partitions. */
-function* checkReplicas(contents: SnapshotContents, { controller, brokers }: SnapshotClusterNodes): StepwiseTask {
+function* checkReplicas(
+  contents: SnapshotContents,
+  { controller, brokers }: SnapshotClusterNodes,
+): StepwiseTask {
   if (brokers.includes(controller)) return;
   const { topicsByName } = yield* buildSnapshotImage(contents);
   const runningBrokerIds = new Set(brokers.map(({ id }) => id));
   for (const { topic, index } of contents.partitions) {
     const partition = topicsByName.get(topic)?.partitions.get(index);
-    const stoppedBrokerId = partition && getRemainingReplicas(partition).find((id) => !runningBrokerIds.has(id));
-    if (stoppedBrokerId !== undefined)
+    const stoppedBrokerId =
+      partition && getRemainingReplicas(partition).find((id) => !runningBrokerIds.has(id));
+    if (stoppedBrokerId !== undefined) {
       throw new Refusal(
         'conflict',
         `broker ${stoppedBrokerId} has a replica of ${formatPartitionName(topic, index)} and is not running; start it first`,
       );
+    }
   }
 }

@@ -1,9 +1,10 @@
 /**
- * The clients that outlive a reset or a restore. They still have the member ids, positions and fetch sessions of the former
- * topics. `former-members.ts` makes them join their groups again, and `former-positions.ts` makes them read from the right
- * offsets.
+ * The clients that outlive a reset or a restore. They still have the member ids, positions and
+ * fetch sessions of the former topics. `former-members.ts` makes them join their groups again, and
+ * `former-positions.ts` makes them read from the right offsets.
  *
- * A client uses several connections, and only its client id and its host show that they belong together.
+ * A client uses several connections, and only its client id and its host show that they belong
+ * together.
  */
 import type { GroupDescription, GroupMemberDescription } from '../../admin/group-kinds.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -62,11 +63,21 @@ export const isMemberOfClient = (
   member: GroupMemberDescription,
 ): boolean => member.clientId === clientId && member.clientHost === `/${host}`;
 
-/** The connections, also closed ones, that have waited for the members of a client that is still connected. */
-export function findConnectionsAwaitingRecords({ connections, memberships }: SurvivingClient): readonly ClientConnection[] {
+/**
+ * The connections, also closed ones, that have waited for the members of a client that is still
+ * connected.
+ */
+export function findConnectionsAwaitingRecords({
+  connections,
+  memberships,
+}: SurvivingClient): readonly ClientConnection[] {
   const formerConnections = [...connections.values()];
-  if (memberships.every(({ hasRejoined }) => hasRejoined) || formerConnections.every(({ connection }) => connection.closed))
+  if (
+    memberships.every(({ hasRejoined }) => hasRejoined) ||
+    formerConnections.every(({ connection }) => connection.closed)
+  ) {
     return [];
+  }
   return formerConnections
     .filter(({ wasFetching, hasFetched }) => wasFetching && !hasFetched)
     .map(({ connection }) => connection);
@@ -79,10 +90,14 @@ export function collectMemberships(
   previousState: SurvivingClient | undefined,
 ): readonly Membership[] {
   const membershipsByGroup = new Map<string, Membership>();
-  const isWaiting = previousState !== undefined && findConnectionsAwaitingRecords(previousState).length > 0;
-  for (const { groupId, type, memberIds, topics, hasRejoined } of previousState?.memberships ?? [])
-    if (!hasRejoined && (isWaiting || (type === 'share' && memberIds.length > 0)))
+  const isWaiting =
+    previousState !== undefined && findConnectionsAwaitingRecords(previousState).length > 0;
+  for (const { groupId, type, memberIds, topics, hasRejoined } of previousState?.memberships ??
+    []) {
+    if (!hasRejoined && (isWaiting || (type === 'share' && memberIds.length > 0))) {
       membershipsByGroup.set(groupId, { groupId, type, memberIds, topics, hasRejoined });
+    }
+  }
   for (const { groupId, type, protocolType, members } of groups) {
     const clientMembers = members.filter((member) => isMemberOfClient(client, member));
     if (clientMembers.length === 0 || (type === 'classic' && protocolType !== 'consumer')) continue;
@@ -94,7 +109,9 @@ export function collectMemberships(
     );
     const pendingMemberIds = membershipsByGroup.get(groupId)?.memberIds ?? [];
     const memberIds =
-      pendingMemberIds.length > clientMembers.length ? pendingMemberIds : clientMembers.map(({ memberId }) => memberId);
+      pendingMemberIds.length > clientMembers.length
+        ? pendingMemberIds
+        : clientMembers.map(({ memberId }) => memberId);
     membershipsByGroup.set(groupId, { groupId, type, memberIds, topics, hasRejoined: false });
   }
   return [...membershipsByGroup.values()];

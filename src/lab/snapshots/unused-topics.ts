@@ -1,9 +1,15 @@
-/** Finds the topics that a reset need not create again. A profile may have thousands of partitions, and a test uses a few. */
+/**
+ * Finds the topics that a reset need not create again. A profile may have thousands of partitions,
+ * and a test uses a few.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
-/** The names of the partitions that this broker leads, and that have neither had a record nor have a waiting consumer. */
+/**
+ * The names of the partitions that this broker leads, and that have neither had a record nor have a
+ * waiting consumer.
+ */
 export function findUnusedPartitions({ partitions }: BrokerServices): readonly string[] {
   return Array.from(partitions.listAll())
     .filter(
@@ -16,7 +22,10 @@ export function findUnusedPartitions({ partitions }: BrokerServices): readonly s
     .map(({ name }) => name);
 }
 
-/** `unusedPartitionNames`: the unused partitions of all brokers. One with a later epoch may have lost records, or have other replicas. */
+/**
+ * `unusedPartitionNames`: the unused partitions of all brokers. One with a later epoch may have
+ * lost records, or have other replicas.
+ */
 export function findUnusedTopics(
   topicNames: readonly string[],
   unusedPartitionNames: readonly string[],
@@ -28,7 +37,8 @@ export function findUnusedTopics(
   const unusedPartitionSet = new Set(unusedPartitionNames);
   return topicNames.filter((name) =>
     Array.from(topicsByName.get(name)?.partitions.values() ?? []).every(
-      ({ index, partitionEpoch }) => partitionEpoch === 0 && unusedPartitionSet.has(formatPartitionName(name, index)),
+      ({ index, partitionEpoch }) =>
+        partitionEpoch === 0 && unusedPartitionSet.has(formatPartitionName(name, index)),
     ),
   );
 }

@@ -1,4 +1,7 @@
-/** Joins brokers of Blumfeld into one cluster. Each answers only for itself, so no request crosses their listeners. */
+/**
+ * Joins brokers of Blumfeld into one cluster. Each answers only for itself, so no request crosses
+ * their listeners.
+ */
 import type { SendRequest, Kafka } from '../../client/kafka.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -6,7 +9,10 @@ import { isApiVersionServedLocally } from '../own-broker.ts';
 
 export type SingleBrokerClient = Pick<Kafka, 'sendToAnyBroker' | 'sendToCoordinator'>;
 
-export const createUnavailableError = (target: string, message = `${target} does not run`): Refusal =>
+export const createUnavailableError = (
+  target: string,
+  message = `${target} does not run`,
+): Refusal =>
   new Refusal('unavailable', message, { what: target, errorCode: ErrorCode.NETWORK_EXCEPTION });
 
 /** `getBrokersById` returns them by id, in the order in which they are asked. */
@@ -14,7 +20,10 @@ export function createMultiBrokerClient(
   getBrokersById: () => ReadonlyMap<number, SingleBrokerClient>,
   world: Pick<Kafka, 'clock' | 'random'>,
 ): Kafka {
-  const sendToFirstAvailable = async <T>(target: string, sendRequest: (broker: SingleBrokerClient) => Promise<T>): Promise<T> => {
+  const sendToFirstAvailable = async <T>(
+    target: string,
+    sendRequest: (broker: SingleBrokerClient) => Promise<T>,
+  ): Promise<T> => {
     for (const broker of getBrokersById().values()) {
       try {
         return await sendRequest(broker);
@@ -31,9 +40,12 @@ export function createMultiBrokerClient(
     sendToAnyBroker,
     sendToController: sendToAnyBroker,
     sendToBroker: (id, name, request) =>
-      getBrokersById().get(id)?.sendToAnyBroker(name, request) ?? Promise.reject(createUnavailableError(`broker ${id}`)),
+      getBrokersById().get(id)?.sendToAnyBroker(name, request) ??
+      Promise.reject(createUnavailableError(`broker ${id}`)),
     sendToCoordinator: (groupId, name, request) =>
-      sendToFirstAvailable('its coordinator', (broker) => broker.sendToCoordinator(groupId, name, request)),
+      sendToFirstAvailable('its coordinator', (broker) =>
+        broker.sendToCoordinator(groupId, name, request),
+      ),
     listBrokerIds: async () => [...getBrokersById().keys()],
     supportsApi: isApiVersionServedLocally,
   };

@@ -7,15 +7,22 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../../wire/refusal.ts';
 import type { InspectionSource } from './source.ts';
 
-interface KafkaSourceOptions extends Pick<InspectionSource, 'pollIntervalMs' | 'assertEventSupported'> {
+interface KafkaSourceOptions
+  extends Pick<InspectionSource, 'pollIntervalMs' | 'assertEventSupported'> {
   readonly signal?: AbortSignal;
   /** If set, a partition that has no leader for this long is an error. Otherwise it is left out. */
   readonly leaderTimeoutMs?: number;
 }
 
-const MISSING_TOPIC_ERRORS: readonly number[] = [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.INVALID_TOPIC_EXCEPTION];
+const MISSING_TOPIC_ERRORS: readonly number[] = [
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.INVALID_TOPIC_EXCEPTION,
+];
 
-export function createRemoteClusterSource(kafka: Kafka, options: KafkaSourceOptions): InspectionSource {
+export function createRemoteClusterSource(
+  kafka: Kafka,
+  options: KafkaSourceOptions,
+): InspectionSource {
   const { signal = new AbortController().signal, leaderTimeoutMs, ...sourceOptions } = options;
   return {
     ...sourceOptions,
@@ -25,19 +32,37 @@ export function createRemoteClusterSource(kafka: Kafka, options: KafkaSourceOpti
     getBrokers: () => [],
     listTopicNames: async () => (await fetchTopics(kafka)).map(({ name }) => name),
     getTopic: async (name, indexes) => {
-      for (const retries = new RetryBackoff(kafka, leaderTimeoutMs ?? 0, sourceOptions.pollIntervalMs); ; await retries.pause()) {
+      for (
+        const retries = new RetryBackoff(kafka, leaderTimeoutMs ?? 0, sourceOptions.pollIntervalMs);
+        ;
+        await retries.pause()
+      ) {
         const topic = await fetchTopic(kafka, name).catch((error: unknown) => {
           if (!MISSING_TOPIC_ERRORS.includes(errorCodeOf(error))) throw error;
         });
         if (topic === undefined) return undefined;
-        const { isComplete, ...leaderPartitions } = await openRemotePartitionsOfTopic(kafka, topic, indexes, {
-          signal,
-          rate: kafka.readRate,
-        });
-        if (isComplete || leaderTimeoutMs === undefined)
-          return { id: topic.topicId, partitionCount: topic.partitions.length, ...leaderPartitions };
-        if (retries.isExpired)
-          throw new Refusal('unavailable', `a partition of ${name} has no leader; check that all brokers run`);
+        const { isComplete, ...leaderPartitions } = await openRemotePartitionsOfTopic(
+          kafka,
+          topic,
+          indexes,
+          {
+            signal,
+            rate: kafka.readRate,
+          },
+        );
+        if (isComplete || leaderTimeoutMs === undefined) {
+          return {
+            id: topic.topicId,
+            partitionCount: topic.partitions.length,
+            ...leaderPartitions,
+          };
+        }
+        if (retries.isExpired) {
+          throw new Refusal(
+            'unavailable',
+            `a partition of ${name} has no leader; check that all brokers run`,
+          );
+        }
       }
     },
   };

@@ -14,8 +14,10 @@ export const toReadablePartition = (partition: Partition): ReadablePartition => 
   get log() {
     return partition.log;
   },
-  fetchEpochEndOffset: async (leaderEpoch) => (partition.isLeader ? partition.log.endOffsetForEpoch(leaderEpoch).endOffset : -1),
-  createTransactionLookup: (startOffset, endOffset) => createTransactionStateLookup(partition, startOffset, endOffset),
+  fetchEpochEndOffset: async (leaderEpoch) =>
+    partition.isLeader ? partition.log.endOffsetForEpoch(leaderEpoch).endOffset : -1,
+  createTransactionLookup: (startOffset, endOffset) =>
+    createTransactionStateLookup(partition, startOffset, endOffset),
 });
 
 function createTransactionStateLookup(
@@ -25,14 +27,22 @@ function createTransactionStateLookup(
 ): (batch: RecordBatch) => RecordEntry['transaction'] {
   const abortedTransactions = log.abortedTransactions(startOffset, endOffset);
   const openTxnOffsetByProducer = new Map<number, number>();
-  if (endOffset > log.lastStableOffset)
-    for (const { producerId, currentTxnFirstOffset } of log.producerState.entries())
-      if (currentTxnFirstOffset >= 0) openTxnOffsetByProducer.set(producerId, currentTxnFirstOffset);
+  if (endOffset > log.lastStableOffset) {
+    for (const { producerId, currentTxnFirstOffset } of log.producerState.entries()) {
+      if (currentTxnFirstOffset >= 0) {
+        openTxnOffsetByProducer.set(producerId, currentTxnFirstOffset);
+      }
+    }
+  }
   return ({ isTransactional, producerId, baseOffset }) => {
     if (!isTransactional) return undefined;
-    if (baseOffset >= (openTxnOffsetByProducer.get(producerId) ?? Number.POSITIVE_INFINITY)) return 'open';
+    if (baseOffset >= (openTxnOffsetByProducer.get(producerId) ?? Number.POSITIVE_INFINITY)) {
+      return 'open';
+    }
     const containsBatch = (transaction: (typeof abortedTransactions)[number]): boolean =>
-      transaction.producerId === producerId && transaction.firstOffset <= baseOffset && baseOffset < transaction.lastOffset;
+      transaction.producerId === producerId &&
+      transaction.firstOffset <= baseOffset &&
+      baseOffset < transaction.lastOffset;
     return abortedTransactions.some(containsBatch) ? 'aborted' : undefined;
   };
 }

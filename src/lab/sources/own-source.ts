@@ -1,4 +1,7 @@
-/** The brokers of this process as a source. Their logs are read directly, so faults and recordings do not see it. */
+/**
+ * The brokers of this process as a source. Their logs are read directly, so faults and recordings
+ * do not see it.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -9,7 +12,11 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { createInProcessClient } from '../own-broker.ts';
-import { getReplicaStateAtReset, getPendingTopicReplacement, getResetNumber } from '../snapshots/replacing.ts';
+import {
+  getReplicaStateAtReset,
+  getPendingTopicReplacement,
+  getResetNumber,
+} from '../snapshots/replacing.ts';
 import { createMultiBrokerClient } from './brokers-kafka.ts';
 import { toReadablePartition } from './own-partition.ts';
 import type { ReadableTopic, InspectionSource } from './source.ts';
@@ -31,7 +38,9 @@ export const createLocalBrokersSource = (
   listTopicNames: async () => [...(getBrokers()[0]?.services.image.topicsByName.keys() ?? [])],
   getTopic: async (name, indexes) => findReadableTopic(getBrokers(), name, indexes),
   watch: (subject, changeSignal) => {
-    const signalSets = getBrokers().map(({ services }) => getMetadataSignals(services).add(changeSignal));
+    const signalSets = getBrokers().map(({ services }) =>
+      getMetadataSignals(services).add(changeSignal),
+    );
     const partitions = getBrokers().flatMap(({ services }) => {
       if ('topic' in subject) return listLeaderPartitions(services, subject.topic);
       // Each change of a group or its offsets appends a record to __consumer_offsets.
@@ -54,7 +63,9 @@ export function createLocalClusterSource(
 ): InspectionSource {
   // A broker that is cut off has old metadata, and may still take itself for a leader.
   const getBrokers = () =>
-    getRunningBrokers().toSorted((a, b) => b.services.controller.appliedOffset - a.services.controller.appliedOffset);
+    getRunningBrokers().toSorted(
+      (a, b) => b.services.controller.appliedOffset - a.services.controller.appliedOffset,
+    );
   const clientsByBroker = new WeakMap<RunningBroker, Kafka>();
   const getClientsByNodeId = () =>
     new Map(
@@ -64,12 +75,19 @@ export function createLocalClusterSource(
       ]),
     );
   return {
-    ...createLocalBrokersSource(getBrokers, createMultiBrokerClient(getClientsByNodeId, world), clock),
+    ...createLocalBrokersSource(
+      getBrokers,
+      createMultiBrokerClient(getClientsByNodeId, world),
+      clock,
+    ),
     shouldRetryDuringOutage: true,
   };
 }
 
-export const listLeaderPartitions = ({ image, partitions }: BrokerServices, topic: string): readonly Partition[] =>
+export const listLeaderPartitions = (
+  { image, partitions }: BrokerServices,
+  topic: string,
+): readonly Partition[] =>
   [...(image.topicsByName.get(topic)?.partitions.keys() ?? [])]
     .flatMap((index) => partitions.find(topic, index) ?? [])
     .filter(({ isLeader }) => isLeader);
@@ -80,7 +98,9 @@ function findReadableTopic(
   indexes?: readonly number[],
 ): ReadableTopic | undefined {
   const brokerServices = brokers.map(({ services }) => services);
-  if (brokerServices[0] === undefined) throw new Refusal('unavailable', 'no broker of the cluster runs');
+  if (brokerServices[0] === undefined) {
+    throw new Refusal('unavailable', 'no broker of the cluster runs');
+  }
   const { image, nodeId } = brokerServices[0];
   const topic = image.topicsByName.get(name);
   if (topic === undefined) return undefined;
@@ -93,7 +113,9 @@ function findReadableTopic(
     return [];
   });
   const partitionWithoutLocalLeader =
-    indexes?.length === 1 && partitions.length === 0 ? topic.partitions.get(indexes[0] ?? 0) : undefined;
+    indexes?.length === 1 && partitions.length === 0
+      ? topic.partitions.get(indexes[0] ?? 0)
+      : undefined;
   return {
     id: topic.id,
     partitionCount: topic.partitions.size,
@@ -107,13 +129,18 @@ function findReadableTopic(
       ),
     resetNumber: Math.max(...brokerServices.map(getResetNumber)),
     getEndOffsetAtReset: (index) =>
-      brokerServices.map((services) => getReplicaStateAtReset(services, name, index)).find(Boolean)?.endOffset,
-    isBeingReplaced: brokerServices.some((services) => getPendingTopicReplacement(services) !== undefined),
+      brokerServices.map((services) => getReplicaStateAtReset(services, name, index)).find(Boolean)
+        ?.endOffset,
+    isBeingReplaced: brokerServices.some(
+      (services) => getPendingTopicReplacement(services) !== undefined,
+    ),
   };
 }
 
 function createNotLeaderError(name: string, brokerId: number, nodeId: number): Refusal {
-  if (brokerId < 0 || brokerId === nodeId) return new Refusal('conflict', `${name} has no leader; check that all brokers run`);
+  if (brokerId < 0 || brokerId === nodeId) {
+    return new Refusal('conflict', `${name} has no leader; check that all brokers run`);
+  }
   const reason = `broker ${nodeId} does not lead ${name}`;
   return new Refusal('conflict', `${reason}; send the request to broker ${brokerId}`, undefined, {
     referral: { brokerId, reason },

@@ -1,6 +1,7 @@
 /**
- * The partitions and groups that `messages`, `tail` and `waitFor` read, in the library and over HTTP. `own-source.ts` reads the
- * logs of brokers in this process, and `kafka-source.ts` sends requests to any cluster.
+ * The partitions and groups that `messages`, `tail` and `waitFor` read, in the library and over
+ * HTTP. `own-source.ts` reads the logs of brokers in this process, and `kafka-source.ts` sends
+ * requests to any cluster.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -32,11 +33,20 @@ export interface InspectionSource {
   getBrokers(): readonly RunningBroker[];
   listTopicNames(): Promise<readonly string[]>;
   /** Undefined for a missing topic. `indexes`: the wanted partitions; default: all. */
-  readonly getTopic: (name: string, indexes?: readonly number[]) => Promise<ReadableTopic | undefined>;
+  readonly getTopic: (
+    name: string,
+    indexes?: readonly number[],
+  ) => Promise<ReadableTopic | undefined>;
   /** Like `topic`, in a source that needs more requests to learn of resets. */
   readonly getTopicWithResetInfo?: InspectionSource['getTopic'];
-  /** Reports the changes of the metadata and of the subject's current partitions, until the returned function is called. */
-  watch?(subject: { readonly topic: string } | { readonly group: string }, changeSignal: ChangeSignal): () => void;
+  /**
+   * Reports the changes of the metadata and of the subject's current partitions, until the returned
+   * function is called.
+   */
+  watch?(
+    subject: { readonly topic: string } | { readonly group: string },
+    changeSignal: ChangeSignal,
+  ): () => void;
   /** Throws if such a condition can never be met. */
   assertEventSupported?(kind: 'request' | 'fault'): void;
 }
@@ -46,7 +56,10 @@ export interface ReadableTopic {
   readonly partitionCount: number;
   /** In the order of their indexes. Those without a leader in the source are left out. */
   readonly partitions: readonly ReadablePartition[];
-  /** By index, also of the partitions that are left out. Only in a source without `epochStartOffset`. */
+  /**
+   * By index, also of the partitions that are left out. Only in a source without
+   * `epochStartOffset`.
+   */
   readonly leaderEpochs?: readonly number[];
   /** Why the only wanted partition is left out. */
   readonly refusal?: Refusal | undefined;
@@ -61,7 +74,8 @@ const MAX_LISTED_TOPICS = 10;
 
 type PartitionIndexes = number | readonly number[] | undefined;
 
-export const toPartitionIndexList = (indexes: PartitionIndexes) => (indexes === undefined ? undefined : [indexes].flat());
+export const toPartitionIndexList = (indexes: PartitionIndexes) =>
+  indexes === undefined ? undefined : [indexes].flat();
 
 /** Undefined for a missing topic. Throws for a missing partition. */
 export async function findTopic(
@@ -75,9 +89,13 @@ export async function findTopic(
     (index) => !Number.isInteger(index) || index < 0 || index >= topic.partitionCount,
   );
   if (invalidIndex === undefined) return topic;
-  if (typeof invalidIndex !== 'number')
+  if (typeof invalidIndex !== 'number') {
     throw new Refusal('invalid', `partition takes a number, not ${formatArgument(invalidIndex)}`);
-  throw new Refusal('missing', `${name} has no partition ${invalidIndex}; it has ${topic.partitionCount}, from 0 on`);
+  }
+  throw new Refusal(
+    'missing',
+    `${name} has no partition ${invalidIndex}; it has ${topic.partitionCount}, from 0 on`,
+  );
 }
 
 export async function getReadableTopicOrThrow(
@@ -87,42 +105,62 @@ export async function getReadableTopicOrThrow(
 ): Promise<ReadableTopic> {
   const topic = await findTopic(source, name, indexes);
   if (topic !== undefined) return topic;
-  const names = (await source.listTopicNames()).filter((topicName) => !topicName.startsWith('__')).sort();
-  const existingTopicsHint = names.length === 0 ? 'there is none' : `there are ${names.slice(0, MAX_LISTED_TOPICS).join(', ')}`;
+  const names = (await source.listTopicNames())
+    .filter((topicName) => !topicName.startsWith('__'))
+    .sort();
+  const existingTopicsHint =
+    names.length === 0
+      ? 'there is none'
+      : `there are ${names.slice(0, MAX_LISTED_TOPICS).join(', ')}`;
   throw new Refusal('missing', `there is no topic ${name}; ${existingTopicsHint}`);
 }
 
 /** Returns a Refusal if a later attempt may succeed. */
-export async function tryReadSource<T extends object>(source: InspectionSource, read: () => Promise<T>): Promise<T | Refusal> {
+export async function tryReadSource<T extends object>(
+  source: InspectionSource,
+  read: () => Promise<T>,
+): Promise<T | Refusal> {
   const initialBrokers = source.getBrokers();
   const findStoppedBrokerError = (): Refusal | undefined => {
     const stoppedBroker = initialBrokers.find(
       (broker) => broker.services.controller.isClosed || !source.getBrokers().includes(broker),
     );
-    return stoppedBroker && new Refusal('unavailable', `broker ${stoppedBroker.services.nodeId} has stopped`);
+    return (
+      stoppedBroker &&
+      new Refusal('unavailable', `broker ${stoppedBroker.services.nodeId} has stopped`)
+    );
   };
   try {
     // The reads of a killed broker never end.
     for (const pendingRead = read(); ; ) {
       const result =
-        (await withTimeoutFallback<T | undefined>(source.clock, source.pollIntervalMs, pendingRead, undefined)) ??
-        findStoppedBrokerError();
+        (await withTimeoutFallback<T | undefined>(
+          source.clock,
+          source.pollIntervalMs,
+          pendingRead,
+          undefined,
+        )) ?? findStoppedBrokerError();
       if (result !== undefined) return result;
     }
   } catch (error) {
-    const refusal = error instanceof Refusal && isRetriable(error, source) ? error : findStoppedBrokerError();
+    const refusal =
+      error instanceof Refusal && isRetriable(error, source) ? error : findStoppedBrokerError();
     if (refusal === undefined) throw error;
     return refusal;
   }
 }
 
 const isRetriable = (error: Refusal, { shouldRetryDuringOutage }: InspectionSource): boolean =>
-  error.kind === 'unavailable' ? shouldRetryDuringOutage : isTransient(error) && errorCodeOf(error) !== ErrorCode.CORRUPT_MESSAGE;
+  error.kind === 'unavailable'
+    ? shouldRetryDuringOutage
+    : isTransient(error) && errorCodeOf(error) !== ErrorCode.CORRUPT_MESSAGE;
 
 /** A decoder remembers the schemas that it has read. */
 const decoders = new WeakMap<Kafka, RecordDecoder>();
 
 export async function getRecordDecoder({ kafka }: InspectionSource): Promise<RecordDecoder> {
-  const { RecordDecoder: RecordDecoderClass } = await import('../../registry/records/record-decoder.ts');
+  const { RecordDecoder: RecordDecoderClass } = await import(
+    '../../registry/records/record-decoder.ts'
+  );
   return getOrAdd(decoders, kafka, () => new RecordDecoderClass(kafka));
 }

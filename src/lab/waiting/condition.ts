@@ -25,8 +25,9 @@ export interface GroupCondition {
   /** The maximum lag of the group, in records. */
   readonly lag?: number | undefined;
   /**
-   * The auto.offset.reset of the group's clients, which the broker does not know. It determines the lag of partitions without a
-   * committed offset: all records, or none. Default: `earliest`, so that no record is overlooked.
+   * The auto.offset.reset of the group's clients, which the broker does not know. It determines the
+   * lag of partitions without a committed offset: all records, or none. Default: `earliest`, so
+   * that no record is overlooked.
    */
   readonly autoOffsetReset?: 'earliest' | 'latest' | undefined;
 }
@@ -79,7 +80,13 @@ export interface WaitOptions {
   readonly takeEarlyRequests?: TakeEarlyRequests | undefined;
 }
 
-export type Condition = MessagesCondition | GroupCondition | RequestCondition | FaultCondition | (() => unknown);
+export type Condition =
+  | MessagesCondition
+  | GroupCondition
+  | RequestCondition
+  | FaultCondition
+  | (() => unknown);
+
 export type Met<C> = C extends MessagesCondition
   ? readonly Message[]
   : C extends GroupCondition
@@ -93,18 +100,26 @@ export type Met<C> = C extends MessagesCondition
           : never;
 
 /** `actualState`: the current state. `sawNothing`: no request of the awaited API has arrived. */
-export type CheckResult = { readonly value: unknown } | { readonly actualState: string; readonly sawNothing?: boolean };
+export type CheckResult =
+  | { readonly value: unknown }
+  | { readonly actualState: string; readonly sawNothing?: boolean };
 
 export interface ConditionWatcher {
   /** The condition in words, for the error message. */
   readonly description: string;
-  /** `isLastCheck`: this is the last check, so an unmet condition needs a description of the current state. */
+  /**
+   * `isLastCheck`: this is the last check, so an unmet condition needs a description of the current
+   * state.
+   */
   check(isLastCheck: boolean): CheckResult | Promise<CheckResult>;
   /** Whether an open transaction in this topic can be the reason for a timeout. Default: no. */
   dependsOn?(topic: string): boolean;
   /** Replaces that of the source. */
   readonly pollIntervalMs?: number;
-  /** Called before each check. Reports what may affect the condition, until the returned function is called. */
+  /**
+   * Called before each check. Reports what may affect the condition, until the returned function is
+   * called.
+   */
   watch?(changeSignal: ChangeSignal): (() => void) | undefined;
   dispose?(): void;
 }

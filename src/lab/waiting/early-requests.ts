@@ -1,4 +1,7 @@
-/** Keeps the requests that arrive between a call of `waitFor` and the moment when its code is loaded. */
+/**
+ * Keeps the requests that arrive between a call of `waitFor` and the moment when its code is
+ * loaded.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch } from '../../api/dispatching.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
@@ -18,9 +21,13 @@ export async function withEarlyRequests<T>(
   condition: unknown,
   wait: (takeRequests: TakeEarlyRequests) => Promise<T>,
 ): Promise<T> {
-  const isRequestCondition = typeof condition === 'object' && condition !== null && 'request' in condition;
+  const isRequestCondition =
+    typeof condition === 'object' && condition !== null && 'request' in condition;
   const takeRequestsByBroker = new Map(
-    (isRequestCondition ? brokers : []).map((broker) => [broker.services, startBufferingRequests(broker)]),
+    (isRequestCondition ? brokers : []).map((broker) => [
+      broker.services,
+      startBufferingRequests(broker),
+    ]),
   );
   try {
     return await wait((services) => takeRequestsByBroker.get(services)?.() ?? []);

@@ -4,8 +4,12 @@ import { Refusal } from '../../wire/refusal.ts';
 import type { FaultCondition, ConditionWatcher } from './condition.ts';
 
 export function createFaultWatcher({ fault, hits = 1 }: FaultCondition): ConditionWatcher {
-  if (typeof fault?.onHit !== 'function')
-    throw new Refusal('invalid', 'waitFor takes the fault that once() and similar functions return, as in { fault: held }');
+  if (typeof fault?.onHit !== 'function') {
+    throw new Refusal(
+      'invalid',
+      'waitFor takes the fault that once() and similar functions return, as in { fault: held }',
+    );
+  }
   return {
     description: `the fault in ${fault.api} to hit ${formatCountWithNoun(hits, 'request')}`,
     check: () => {

@@ -7,7 +7,10 @@ import { correctLagExcludingDeleted } from '../../inspect/messages/unread.ts';
 import type { CheckResult, GroupCondition, GroupView, ConditionWatcher } from './condition.ts';
 import type { InspectionSource } from '../sources/source.ts';
 
-export function createGroupWatcher(source: InspectionSource, condition: GroupCondition): ConditionWatcher {
+export function createGroupWatcher(
+  source: InspectionSource,
+  condition: GroupCondition,
+): ConditionWatcher {
   const { kafka } = source;
   const { group: groupId, members, lag } = condition;
   const state = condition.state ?? (lag === undefined ? 'Stable' : undefined);
@@ -25,14 +28,18 @@ export function createGroupWatcher(source: InspectionSource, condition: GroupCon
     const offsets = progress.filter(hasOffset);
     const relevantProgress = condition.autoOffsetReset === 'latest' ? offsets : progress;
     const adjustedProgress =
-      lag === undefined ? relevantProgress : await correctLagExcludingDeleted(group, relevantProgress, kafka);
+      lag === undefined
+        ? relevantProgress
+        : await correctLagExcludingDeleted(group, relevantProgress, kafka);
     const totalLag = sumLag(adjustedProgress);
     const isMet =
       (state === undefined || group.state.toLowerCase() === state.toLowerCase()) &&
       (members === undefined || group.members.length === members) &&
       // A group without a committed offset may not have started to read.
       (lag === undefined || (offsets.length > 0 && totalLag !== null && totalLag <= lag));
-    return isMet ? { value: toGroupView(group, offsets) } : { actualState: `it is ${formatGroupState(group, adjustedProgress)}` };
+    return isMet
+      ? { value: toGroupView(group, offsets) }
+      : { actualState: `it is ${formatGroupState(group, adjustedProgress)}` };
   };
   return {
     description: `group ${groupId} ${expectations.join(' and ')}`,
@@ -44,19 +51,31 @@ export function createGroupWatcher(source: InspectionSource, condition: GroupCon
 
 const hasOffset = ({ committedOffset }: Progress): boolean => committedOffset >= 0;
 
-function toGroupView({ groupId, type, state, members }: GroupDescription, offsets: readonly Progress[]): GroupView {
-  const memberViews = members.map(({ memberId, groupInstanceId, clientId, clientHost, subscribed, assignment }) => {
-    return { memberId, groupInstanceId, clientId, clientHost, subscribed, assigned: assignment };
-  });
+function toGroupView(
+  { groupId, type, state, members }: GroupDescription,
+  offsets: readonly Progress[],
+): GroupView {
+  const memberViews = members.map(
+    ({ memberId, groupInstanceId, clientId, clientHost, subscribed, assignment }) => {
+      return { memberId, groupInstanceId, clientId, clientHost, subscribed, assigned: assignment };
+    },
+  );
   return { groupId, type, state, members: memberViews, offsets };
 }
 
-function formatGroupState({ state, members }: GroupDescription, progress: readonly Progress[]): string {
+function formatGroupState(
+  { state, members }: GroupDescription,
+  progress: readonly Progress[],
+): string {
   const memberCountText = formatCountWithNoun(members.length, 'member');
-  if (!progress.some(hasOffset)) return `${state} with ${memberCountText}, and has committed nothing`;
+  if (!progress.some(hasOffset)) {
+    return `${state} with ${memberCountText}, and has committed nothing`;
+  }
   const lag = sumLag(progress);
   if (lag === null) {
-    const unknownLagPartitions = progress.filter((partition) => partition.lag === null).map(toPartitionKey);
+    const unknownLagPartitions = progress
+      .filter((partition) => partition.lag === null)
+      .map(toPartitionKey);
     return `${state} with ${memberCountText}, and its lag is unknown, because the leader of ${unknownLagPartitions.join(', ')} does not respond`;
   }
   const summary = `${state} with ${memberCountText}, and its lag is ${lag}`;

@@ -1,6 +1,11 @@
 /** Waits for a number of messages in a topic. */
 import { formatCountWithNoun } from '../../basics/plural.ts';
-import { validateMessagesOptions, type Message, readPartitionMessages, type MessagesOptions } from '../messages.ts';
+import {
+  validateMessagesOptions,
+  type Message,
+  readPartitionMessages,
+  type MessagesOptions,
+} from '../messages.ts';
 import { getReadableEndOffset, readRecords } from '../../inspect/messages/records.ts';
 import { ClockTimeSlicer } from '../../world/slices.ts';
 import type { MessagesCondition, ConditionWatcher } from './condition.ts';
@@ -9,7 +14,10 @@ import { findTopic, type InspectionSource } from '../sources/source.ts';
 const MAX_PREVIEW_MESSAGES = 5;
 const MAX_PREVIEW_LENGTH = 80;
 
-export function createMessagesWatcher(source: InspectionSource, condition: MessagesCondition): ConditionWatcher {
+export function createMessagesWatcher(
+  source: InspectionSource,
+  condition: MessagesCondition,
+): ConditionWatcher {
   const { topic, messages: count, partition, isolation = 'read_committed', decoded } = condition;
   validateMessagesOptions({ isolation });
   return {
@@ -18,12 +26,15 @@ export function createMessagesWatcher(source: InspectionSource, condition: Messa
       const { partitions, refusal } = (await findTopic(source, topic, partition)) ?? {};
       if (partitions === undefined) return { actualState: 'there is no such topic' };
       if (refusal?.fields?.referral !== undefined && !source.shouldRetryDuringOutage) throw refusal;
-      const read = (options: MessagesOptions) => readPartitionMessages(partitions, source, topic, { isolation, ...options });
-      // The offsets show whether there can be enough messages. If not, the messages are counted only for the last check's error
-      // message.
+      const read = (options: MessagesOptions) =>
+        readPartitionMessages(partitions, source, topic, { isolation, ...options });
+      // The offsets show whether there can be enough messages. If not, the messages are counted
+      // only for the last check's error message.
       const maxMessageCount = partitions.reduce(
         (sum, readablePartition) =>
-          sum + getReadableEndOffset(readablePartition, isolation) - readablePartition.log.logStartOffset,
+          sum +
+          getReadableEndOffset(readablePartition, isolation) -
+          readablePartition.log.logStartOffset,
         0,
       );
       if (maxMessageCount >= count) {
@@ -35,15 +46,19 @@ export function createMessagesWatcher(source: InspectionSource, condition: Messa
       if (!isLastCheck) return { actualState: '' };
       let total = 0;
       const timeSlicer = new ClockTimeSlicer(source.clock, { areItemsLarge: true });
-      for (const readablePartition of partitions)
+      for (const readablePartition of partitions) {
         for await (const _record of readRecords(
           readablePartition,
           { from: 0, to: Number.POSITIVE_INFINITY },
           isolation,
           timeSlicer,
-        ))
+        )) {
           total++;
-      return { actualState: `there ${formatMessageCount(total, await read({ limit: MAX_PREVIEW_MESSAGES }))}` };
+        }
+      }
+      return {
+        actualState: `there ${formatMessageCount(total, await read({ limit: MAX_PREVIEW_MESSAGES }))}`,
+      };
     },
     dependsOn: (name) => name === topic && isolation === 'read_committed',
     watch: (changeSignal) => source.watch?.({ topic }, changeSignal),

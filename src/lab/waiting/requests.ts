@@ -56,13 +56,17 @@ export function createRequestWatcher(
     return response;
   };
   const interceptorRemovers = brokers.map((broker) => {
-    for (const { head, response } of takeEarlyRequests?.(broker.services) ?? [])
+    for (const { head, response } of takeEarlyRequests?.(broker.services) ?? []) {
       void observeRequest(head, broker, () => response);
+    }
     return broker.intercept(
-      (next) => (head, connection, isLate) => observeRequest(head, broker, () => next(head, connection, isLate)),
+      (next) => (head, connection, isLate) =>
+        observeRequest(head, broker, () => next(head, connection, isLate)),
     );
   });
-  const filterTexts = Object.entries(scope).flatMap(([key, value]) => (value === undefined ? [] : [`${key} ${value}`]));
+  const filterTexts = Object.entries(scope).flatMap(([key, value]) =>
+    value === undefined ? [] : [`${key} ${value}`],
+  );
   return {
     description: `a request of ${api}${filterTexts.length === 0 ? '' : ` with ${filterTexts.join(', ')}`}`,
     check: () => {

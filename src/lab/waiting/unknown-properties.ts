@@ -1,7 +1,16 @@
-/** Looks at the properties of conditions and options. JavaScript has no compiler that reports unknown ones. */
+/**
+ * Looks at the properties of conditions and options. JavaScript has no compiler that reports
+ * unknown ones.
+ */
 import { formatArgument } from '../arguments.ts';
 import type { MessagesOptions, TailOptions } from '../messages.ts';
-import type { Condition, FaultCondition, GroupCondition, MessagesCondition, WaitOptions } from './condition.ts';
+import type {
+  Condition,
+  FaultCondition,
+  GroupCondition,
+  MessagesCondition,
+  WaitOptions,
+} from './condition.ts';
 
 type PropertySet<T> = Readonly<Record<keyof T, true>>;
 
@@ -12,6 +21,7 @@ const MESSAGES_CONDITION_PROPERTIES: PropertySet<MessagesCondition> = {
   isolation: true,
   decoded: true,
 };
+
 const GROUP_CONDITION_PROPERTIES: PropertySet<GroupCondition> = {
   group: true,
   state: true,
@@ -19,8 +29,13 @@ const GROUP_CONDITION_PROPERTIES: PropertySet<GroupCondition> = {
   lag: true,
   autoOffsetReset: true,
 };
+
 const FAULT_CONDITION_PROPERTIES: PropertySet<FaultCondition> = { fault: true, hits: true };
-/** In the order in which `waitFor` recognizes the kinds. A request condition refuses unknown properties itself. */
+
+/**
+ * In the order in which `waitFor` recognizes the kinds. A request condition refuses unknown
+ * properties itself.
+ */
 const PROPERTIES_BY_CONDITION_KIND = {
   messages: MESSAGES_CONDITION_PROPERTIES,
   group: GROUP_CONDITION_PROPERTIES,
@@ -34,10 +49,12 @@ type OptionRules<T> = Readonly<Record<keyof T, true | ValueRule>>;
 
 const OFFSET_RULE: ValueRule = ['an offset', (value) => typeof value === 'number' && value >= 0];
 const BOOLEAN_RULE: ValueRule = ['true or false', (value) => typeof value === 'boolean'];
+
 const ISOLATION_RULE: ValueRule = [
   'read_committed or read_uncommitted',
   (value) => value === 'read_committed' || value === 'read_uncommitted',
 ];
+
 const OPTION_RULES_BY_FUNCTION = {
   messages: {
     partition: true,
@@ -54,27 +71,45 @@ const OPTION_RULES_BY_FUNCTION = {
     decoded: BOOLEAN_RULE,
     signal: true,
   } satisfies OptionRules<TailOptions>,
-  waitFor: { timeoutMs: true, signal: true } satisfies OptionRules<Omit<WaitOptions, 'takeEarlyRequests'>>,
+  waitFor: { timeoutMs: true, signal: true } satisfies OptionRules<
+    Omit<WaitOptions, 'takeEarlyRequests'>
+  >,
 };
 
 const findUnknownKeys = (input: object, knownProperties: object): readonly string[] =>
-  Object.entries(input).flatMap(([name, value]) => (value === undefined || Object.hasOwn(knownProperties, name) ? [] : [name]));
+  Object.entries(input).flatMap(([name, value]) =>
+    value === undefined || Object.hasOwn(knownProperties, name) ? [] : [name],
+  );
 
 /** Returns one sentence for each option that the function ignores or misreads. */
-export function findOptionWarnings(functionName: keyof typeof OPTION_RULES_BY_FUNCTION, options: unknown): readonly string[] {
+export function findOptionWarnings(
+  functionName: keyof typeof OPTION_RULES_BY_FUNCTION,
+  options: unknown,
+): readonly string[] {
   if (options === undefined || options === null) return [];
   const knownProperties = OPTION_RULES_BY_FUNCTION[functionName];
   const names = Object.keys(knownProperties).join(', ');
-  if (typeof options !== 'object')
-    return [`${functionName} ignores ${formatArgument(options)}. Its second argument is an object with the options ${names}`];
-  const invalidValueWarnings = Object.entries<true | ValueRule>(knownProperties).flatMap(([name, rule]) => {
-    const value: unknown = Reflect.get(options, name);
-    if (rule === true || value === undefined) return [];
-    const [description, isValid] = rule;
-    return isValid(value) ? [] : [`The option ${name} of ${functionName} takes ${description}, not ${formatArgument(value)}`];
-  });
+  if (typeof options !== 'object') {
+    return [
+      `${functionName} ignores ${formatArgument(options)}. Its second argument is an object with the options ${names}`,
+    ];
+  }
+  const invalidValueWarnings = Object.entries<true | ValueRule>(knownProperties).flatMap(
+    ([name, rule]) => {
+      const value: unknown = Reflect.get(options, name);
+      if (rule === true || value === undefined) return [];
+      const [description, isValid] = rule;
+      return isValid(value)
+        ? []
+        : [
+            `The option ${name} of ${functionName} takes ${description}, not ${formatArgument(value)}`,
+          ];
+    },
+  );
   return [
-    ...findUnknownKeys(options, knownProperties).map((name) => `${functionName} ignores ${name}. Its options are ${names}`),
+    ...findUnknownKeys(options, knownProperties).map(
+      (name) => `${functionName} ignores ${name}. Its options are ${names}`,
+    ),
     ...invalidValueWarnings,
   ];
 }
@@ -82,7 +117,9 @@ export function findOptionWarnings(functionName: keyof typeof OPTION_RULES_BY_FU
 /** Returns one sentence for each ignored property. */
 export function findUnknownPropertyWarnings(condition: Condition): readonly string[] {
   if (typeof condition !== 'object' || condition === null) return [];
-  const knownProperties = Object.entries(PROPERTIES_BY_CONDITION_KIND).find(([kind]) => kind in condition)?.[1];
+  const knownProperties = Object.entries(PROPERTIES_BY_CONDITION_KIND).find(
+    ([kind]) => kind in condition,
+  )?.[1];
   if (knownProperties === undefined) return [];
   return findUnknownKeys(condition, knownProperties).map((name) =>
     name === 'timeoutMs' || name === 'signal'
@@ -93,4 +130,6 @@ export function findUnknownPropertyWarnings(condition: Condition): readonly stri
 
 /** Other conditions wait for an event, which must not pass while the broker settles. */
 export const isStateCondition = (condition: unknown): boolean =>
-  typeof condition === 'object' && condition !== null && ('messages' in condition || 'group' in condition);
+  typeof condition === 'object' &&
+  condition !== null &&
+  ('messages' in condition || 'group' in condition);

@@ -44,7 +44,10 @@ export class ClientRequests {
     this.#races = races;
   }
 
-  createDispatch(services: BrokerServices, buildDispatch: (services: BrokerServices) => Dispatch): Dispatch {
+  createDispatch(
+    services: BrokerServices,
+    buildDispatch: (services: BrokerServices) => Dispatch,
+  ): Dispatch {
     const plainDispatch = buildDispatch(services);
     const delayedDispatch = buildDispatch({
       ...services,
@@ -52,26 +55,43 @@ export class ClientRequests {
       nextProducerId: () =>
         this.#pendingSteps.find('producer-ids', WILDCARD_SUBJECT) === undefined
           ? services.nextProducerId()
-          : Promise.reject(new ControllerUnavailable('no producer ids have arrived', ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)),
+          : Promise.reject(
+              new ControllerUnavailable(
+                'no producer ids have arrived',
+                ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+              ),
+            ),
     });
     const raceDetector = new RaceDetector(services, this.#clock, this.#pendingSteps, this.#races);
     return (head, connection, isLate) => {
       const resources = extractRequestedResources(head, services);
       const [firstResource] = resources;
-      if (firstResource === undefined || isInterBrokerRequest(head, firstResource.request))
+      if (firstResource === undefined || isInterBrokerRequest(head, firstResource.request)) {
         return plainDispatch(head, connection, isLate);
+      }
       const request = { head, connection, resources };
       this.#beginRequestDelays(firstResource, services);
-      if (firstResource.api === 'fetch')
-        this.#fetchers.set(connection, { postponedPartitions: [], ...this.#fetchers.get(connection), raceDetector, request });
+      if (firstResource.api === 'fetch') {
+        this.#fetchers.set(connection, {
+          postponedPartitions: [],
+          ...this.#fetchers.get(connection),
+          raceDetector,
+          request,
+        });
+      }
       let holdPromise: Promise<void> | undefined;
       for (const step of this.#pendingSteps.findAffectingSteps(resources).keys()) {
         step.startCountdown(connection);
-        if (step.delay === 'offsets') holdPromise = step.whenElapsed;
+        if (step.delay === 'offsets') {
+          holdPromise = step.whenElapsed;
+        }
         // A process that has waited for a CPU reads its sockets before it runs its timers.
-        else if (firstResource.api === 'metadata' && step.isOverdue()) holdPromise = this.#endStepNow(step);
+        else if (firstResource.api === 'metadata' && step.isOverdue()) {
+          holdPromise = this.#endStepNow(step);
+        }
       }
-      const forward = (): ResponseChunks | Promise<ResponseChunks> => delayedDispatch(head, connection, isLate);
+      const forward = (): ResponseChunks | Promise<ResponseChunks> =>
+        delayedDispatch(head, connection, isLate);
       return raceDetector.observeRequest(request, () => holdPromise?.then(forward) ?? forward());
     };
   }
@@ -90,15 +110,20 @@ export class ClientRequests {
       DELAYS['producer-ids'].getSubject(resource) === WILDCARD_SUBJECT
     ) {
       this.#hasProducerIds = true;
-      this.#pendingSteps.begin('producer-ids', 'the broker asked for its first producer ids', [WILDCARD_SUBJECT]);
+      this.#pendingSteps.begin('producer-ids', 'the broker asked for its first producer ids', [
+        WILDCARD_SUBJECT,
+      ]);
     }
-    if (api === 'syncGroup' || (api === 'consumerGroupHeartbeat' && request['memberEpoch'] === 0))
+    if (api === 'syncGroup' || (api === 'consumerGroupHeartbeat' && request['memberEpoch'] === 0)) {
       this.#pendingSteps.begin('offsets', `it joined ${groupId}`, [toMemberSubject(resource)]);
+    }
   }
 
   #createDelayedPartitions(partitions: Partitions): Partitions {
     const hideIfLeaderDelayed = (partition: Partition | undefined): Partition | undefined =>
-      partition && this.#pendingSteps.find('leader', partition.name) === undefined ? partition : undefined;
+      partition && this.#pendingSteps.find('leader', partition.name) === undefined
+        ? partition
+        : undefined;
     const overrides: Pick<Partitions, 'find' | 'findById' | 'fetch'> = {
       find: (topic, index) => hideIfLeaderDelayed(partitions.find(topic, index)),
       findById: (topicId, index) => hideIfLeaderDelayed(partitions.findById(topicId, index)),
@@ -106,16 +131,24 @@ export class ClientRequests {
     };
     return new Proxy(partitions, {
       get: (_target, name) => {
-        const member: unknown = Reflect.get(Object.hasOwn(overrides, name) ? overrides : partitions, name);
+        const member: unknown = Reflect.get(
+          Object.hasOwn(overrides, name) ? overrides : partitions,
+          name,
+        );
         return typeof member === 'function' ? (member.bind(partitions) as unknown) : member;
       },
     });
   }
 
-  async #fetchSeparately(options: FetchOptions, read: ReadPartitions): Promise<readonly FetchedData[]> {
+  async #fetchSeparately(
+    options: FetchOptions,
+    read: ReadPartitions,
+  ): Promise<readonly FetchedData[]> {
     const fetcher = this.#fetchers.get(options.connection);
     // A response with fewer than minBytes has to wait.
-    if (fetcher === undefined || options.partitions.length < 2 || options.minBytes > 1) return read(options);
+    if (fetcher === undefined || options.partitions.length < 2 || options.minBytes > 1) {
+      return read(options);
+    }
     const immediateOptions = { ...options, maxWaitMs: 0 };
     const event = 'several partitions had records';
     let results = await read(immediateOptions);
@@ -128,30 +161,52 @@ export class ClientRequests {
     }
     const split = splitFetchResults(results, fetcher.postponedPartitions, ({ partition }) => {
       const partitionOrError = options.findPartition(partition);
-      return typeof partitionOrError === 'number' ? 0 : this.#delayedSteps.getLatestWriteSequence(partitionOrError);
+      return typeof partitionOrError === 'number'
+        ? 0
+        : this.#delayedSteps.getLatestWriteSequence(partitionOrError);
     });
     fetcher.postponedPartitions = split.postponedPartitions;
     const postponedResult = results.find((result, index) => result !== split.results[index]);
     const sentResult = split.results.find(hasRecords);
-    if (postponedResult !== undefined && sentResult !== undefined)
-      fetcher.raceDetector.recordSplitFetch(fetcher.request, toResource(sentResult), toResource(postponedResult));
+    if (postponedResult !== undefined && sentResult !== undefined) {
+      fetcher.raceDetector.recordSplitFetch(
+        fetcher.request,
+        toResource(sentResult),
+        toResource(postponedResult),
+      );
+    }
     return split.results;
   }
 }
 
-const toResource = ({ partition: { topic, index } }: FetchedData): MessageResource => ({ topic, partition: index });
+const toResource = ({ partition: { topic, index } }: FetchedData): MessageResource => ({
+  topic,
+  partition: index,
+});
+
 const hasRecords = ({ sizeInBytes }: FetchedData): boolean => sizeInBytes > 0;
 
 /** Empty for a version that the broker does not serve. */
-export function extractRequestedResources(head: ParsedRequestHeader, services: BrokerServices): readonly RequestedResource[] {
+export function extractRequestedResources(
+  head: ParsedRequestHeader,
+  services: BrokerServices,
+): readonly RequestedResource[] {
   const { servedApi, apiVersion: version, clientId } = head;
   if (version < servedApi.minVersion || version > servedApi.maxVersion) return [];
   const api = servedApi.name;
-  const request = api === 'fetch' ? expandIncrementalFetch(decodeRequestBody(head), services) : decodeRequestBody(head);
+  const request =
+    api === 'fetch'
+      ? expandIncrementalFetch(decodeRequestBody(head), services)
+      : decodeRequestBody(head);
   const resources: RequestedResource[] = [];
-  filterMessageResources(request, PLACES[api].request, { version, topicLookup: services.image }, (resource) => {
-    resources.push({ ...resource, api, request, clientId });
-    return true;
-  });
+  filterMessageResources(
+    request,
+    PLACES[api].request,
+    { version, topicLookup: services.image },
+    (resource) => {
+      resources.push({ ...resource, api, request, clientId });
+      return true;
+    },
+  );
   return resources;
 }

@@ -3,11 +3,19 @@ import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { TopicPartitions } from '../../machine/transaction/transaction.ts';
 import type { DelayablePartition, StepDelay, WorstCaseDelays } from '../../partition/late-steps.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
-import { INTERNAL_TOPICS, OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
+import {
+  INTERNAL_TOPICS,
+  OFFSETS_TOPIC,
+  formatPartitionName,
+  TRANSACTION_TOPIC,
+} from '../../wire/topic-name.ts';
 import { WILDCARD_SUBJECT, toTransactionSubject } from './delays.ts';
 import type { PendingStep, PendingSteps } from './pending-steps.ts';
 
-/** The changes that clients request. Nodes request the others, and rely on their own image afterwards. */
+/**
+ * The changes that clients request. Nodes request the others, and rely on their own image
+ * afterwards.
+ */
 const CLIENT_REQUESTED_CHANGE_KINDS: ReadonlySet<MetadataChange['kind']> = new Set([
   'topicCreated',
   'topicDeleted',
@@ -36,11 +44,21 @@ export class DelayedSteps implements WorstCaseDelays {
   }
 
   delayMetadataPublication(changes: readonly MetadataChange[]): StepDelay | undefined {
-    if (changes.length === 0 || changes.some(({ kind }) => !CLIENT_REQUESTED_CHANGE_KINDS.has(kind))) return undefined;
+    if (
+      changes.length === 0 ||
+      changes.some(({ kind }) => !CLIENT_REQUESTED_CHANGE_KINDS.has(kind))
+    ) {
+      return undefined;
+    }
     const topics = changes.flatMap((change) => ('topic' in change ? [change.topic.name] : []));
-    if (topics.length > 0)
-      return this.#pendingSteps.begin('topics', changes, [WILDCARD_SUBJECT, ...topics], () => this.#delayLeaders(changes));
-    return this.#hasZooKeeper ? undefined : this.#pendingSteps.begin('configs', changes, changes.flatMap(getDelaySubjects));
+    if (topics.length > 0) {
+      return this.#pendingSteps.begin('topics', changes, [WILDCARD_SUBJECT, ...topics], () =>
+        this.#delayLeaders(changes),
+      );
+    }
+    return this.#hasZooKeeper
+      ? undefined
+      : this.#pendingSteps.begin('configs', changes, changes.flatMap(getDelaySubjects));
   }
 
   #delayLeaders(changes: readonly MetadataChange[]): void {
@@ -48,10 +66,12 @@ export class DelayedSteps implements WorstCaseDelays {
       if (change.kind !== 'topicCreated' && change.kind !== 'partitionsAdded') continue;
       const { name } = change.topic;
       if (name === OFFSETS_TOPIC || name === TRANSACTION_TOPIC) {
-        const beginLoadingDelay = (): void => void this.#pendingSteps.begin('loading', 'the coordinator was elected', [name]);
+        const beginLoadingDelay = (): void =>
+          void this.#pendingSteps.begin('loading', 'the coordinator was elected', [name]);
         this.#pendingSteps.begin('election', `${name} was created`, [name], beginLoadingDelay);
       } else if (!INTERNAL_TOPICS.has(name)) {
-        const addedPartitions = change.kind === 'topicCreated' ? change.topic.partitions.values() : change.partitions;
+        const addedPartitions =
+          change.kind === 'topicCreated' ? change.topic.partitions.values() : change.partitions;
         const names = Array.from(addedPartitions, ({ index }) => formatPartitionName(name, index));
         this.#pendingSteps.begin('leader', [change], names);
       }
@@ -66,39 +86,59 @@ export class DelayedSteps implements WorstCaseDelays {
     return this.#pendingSteps.find('loading', topic);
   }
 
-  delayTransactionMarkers(transactionalId: string, partitions: TopicPartitions): StepDelay | undefined {
+  delayTransactionMarkers(
+    transactionalId: string,
+    partitions: TopicPartitions,
+  ): StepDelay | undefined {
     const names = [...partitions].flatMap(([topic, indexes]) =>
-      topic === OFFSETS_TOPIC ? [topic] : Array.from(indexes, (index) => formatPartitionName(topic, index)),
+      topic === OFFSETS_TOPIC
+        ? [topic]
+        : Array.from(indexes, (index) => formatPartitionName(topic, index)),
     );
     const event = `the transaction of ${transactionalId} ended`;
-    return this.#pendingSteps.begin('markers', event, [toTransactionSubject(transactionalId), ...names]);
+    return this.#pendingSteps.begin('markers', event, [
+      toTransactionSubject(transactionalId),
+      ...names,
+    ]);
   }
 
   highWatermark(partition: DelayablePartition, offset: number, isAwaited: boolean): number {
     const replicatedOffset = this.#replicatedOffsetByPartition.get(partition);
-    if (replicatedOffset === undefined) this.#writeSequenceByPartition.set(partition, ++this.#writeCount);
+    if (replicatedOffset === undefined) {
+      this.#writeSequenceByPartition.set(partition, ++this.#writeCount);
+    }
     // An earlier leader may have acknowledged its records with acks=all.
-    const allowedOffset = Math.max(replicatedOffset ?? partition.highWatermark, partition.epochStartOffset);
+    const allowedOffset = Math.max(
+      replicatedOffset ?? partition.highWatermark,
+      partition.epochStartOffset,
+    );
     if (partition.isInternal || isAwaited || offset <= allowedOffset) {
       const obsoleteStep = this.#replicationStepByPartition.get(partition);
       this.#replicationStepByPartition.delete(partition);
       obsoleteStep?.end();
       return offset;
     }
-    // Records that are written during a delay get the next one, so the latest record is always late.
-    const step = this.#replicationStepByPartition.get(partition) ?? this.#delayReplication(partition, offset);
+    // Records that are written during a delay get the next one, so the latest record is always
+    // late.
+    const step =
+      this.#replicationStepByPartition.get(partition) ?? this.#delayReplication(partition, offset);
     if (step === undefined) return offset;
     if (partition.hasWaitingConsumer) step.startCountdown(partition);
     return allowedOffset;
   }
 
   #delayReplication(partition: DelayablePartition, offset: number): PendingStep | undefined {
-    const step = this.#pendingSteps.begin('high-watermark', 'a write without acks=all', [partition.name], () => {
-      if (!this.#replicationStepByPartition.delete(partition)) return;
-      this.#replicatedOffsetByPartition.set(partition, offset);
-      partition.advanceHighWatermark();
-      this.#replicatedOffsetByPartition.delete(partition);
-    });
+    const step = this.#pendingSteps.begin(
+      'high-watermark',
+      'a write without acks=all',
+      [partition.name],
+      () => {
+        if (!this.#replicationStepByPartition.delete(partition)) return;
+        this.#replicatedOffsetByPartition.set(partition, offset);
+        partition.advanceHighWatermark();
+        this.#replicatedOffsetByPartition.delete(partition);
+      },
+    );
     if (step !== undefined) this.#replicationStepByPartition.set(partition, step);
     return step;
   }
@@ -110,6 +150,7 @@ export class DelayedSteps implements WorstCaseDelays {
 }
 
 function getDelaySubjects(change: MetadataChange): readonly string[] {
-  const isTopicConfigChange = change.kind === 'configsChanged' && change.resource.type === ConfigResourceType.TOPIC;
+  const isTopicConfigChange =
+    change.kind === 'configsChanged' && change.resource.type === ConfigResourceType.TOPIC;
   return isTopicConfigChange ? [change.kind, change.resource.name] : [change.kind];
 }

@@ -1,9 +1,10 @@
 /**
- * The delays of `--worst-case`: their lengths, the requests that meet them, and the advice for a client that has met one.
+ * The delays of `--worst-case`: their lengths, the requests that meet them, and the advice for a
+ * client that has met one.
  *
- * A delay is long against a round trip, and shorter than the first retry of most clients, which comes after 100 ms. A client that
- * backs off after one delay would sleep through the next one. So a delay counts from the first request that meets it, up to a
- * bound.
+ * A delay is long against a round trip, and shorter than the first retry of most clients, which
+ * comes after 100 ms. A client that backs off after one delay would sleep through the next one. So
+ * a delay counts from the first request that meets it, up to a bound.
  */
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
@@ -22,7 +23,10 @@ export interface RequestedResource extends MessageResource {
 export type DelayEvent = string | readonly MetadataChange[];
 
 interface Timing {
-  /** The time from the first request of a connection that meets the delay. If absent, the delay always lasts `maxWaitMs`. */
+  /**
+   * The time from the first request of a connection that meets the delay. If absent, the delay
+   * always lasts `maxWaitMs`.
+   */
   readonly durationMs?: number;
   /** The time after which the delay ends if no request has met it. */
   readonly maxWaitMs: number;
@@ -36,13 +40,20 @@ export interface Delay extends Timing {
 
 /** The subject of a request that names no topic. No topic has this name. */
 export const WILDCARD_SUBJECT = '*';
-export const toTransactionSubject = (transactionalId: string): string => `transaction ${transactionalId}`;
+
+export const toTransactionSubject = (transactionalId: string): string =>
+  `transaction ${transactionalId}`;
+
 /** Consumers of different groups often have the same client id. */
-export const toMemberSubject = ({ groupId, clientId }: RequestedResource): string => JSON.stringify([groupId, clientId]);
+export const toMemberSubject = ({ groupId, clientId }: RequestedResource): string =>
+  JSON.stringify([groupId, clientId]);
 
-const LEADER_API_PATTERN = /^(?:produce|fetch|listOffsets|offsetForLeaderEpoch|deleteRecords|describeProducers)$/;
+const LEADER_API_PATTERN =
+  /^(?:produce|fetch|listOffsets|offsetForLeaderEpoch|deleteRecords|describeProducers)$/;
 
-/** The kinds of changes that Apache Kafka's brokers describe from their own copy of the metadata. */
+/**
+ * The kinds of changes that Apache Kafka's brokers describe from their own copy of the metadata.
+ */
 const CHANGE_KIND_BY_DESCRIBE_API: Partial<Record<ApiName, string>> = {
   describeConfigs: 'configsChanged',
   describeAcls: 'aclChanged',
@@ -53,11 +64,18 @@ const CHANGE_KIND_BY_DESCRIBE_API: Partial<Record<ApiName, string>> = {
 };
 
 const toPartitionSubject = ({ topic, partition }: MessageResource): string | undefined =>
-  topic === undefined || partition === undefined ? undefined : formatPartitionName(topic, partition);
+  topic === undefined || partition === undefined
+    ? undefined
+    : formatPartitionName(topic, partition);
 
-const isReadRequest = ({ api }: RequestedResource): boolean => api === 'listOffsets' || api === 'fetch';
+const isReadRequest = ({ api }: RequestedResource): boolean =>
+  api === 'listOffsets' || api === 'fetch';
 
-function getCoordinatorTopic({ api, groupId, transactionalId }: RequestedResource): string | undefined {
+function getCoordinatorTopic({
+  api,
+  groupId,
+  transactionalId,
+}: RequestedResource): string | undefined {
   if (groupId !== undefined && api !== 'addOffsetsToTxn') return OFFSETS_TOPIC;
   return transactionalId === undefined ? undefined : TRANSACTION_TOPIC;
 }
@@ -75,20 +93,27 @@ const DELAY_DEFINITIONS = {
     getSubject: (resource) => {
       if (resource.api === 'findCoordinator') return getCoordinatorTopic(resource);
       return (
-        resource.topic ?? (resource.api === 'metadata' && resource.request['topics'] === null ? WILDCARD_SUBJECT : undefined)
+        resource.topic ??
+        (resource.api === 'metadata' && resource.request['topics'] === null
+          ? WILDCARD_SUBJECT
+          : undefined)
       );
     },
-    advice: "Kafka's brokers learn of a change to topics after the controller has confirmed it: retry until they show it",
+    advice:
+      "Kafka's brokers learn of a change to topics after the controller has confirmed it: retry until they show it",
   },
   configs: {
     ...POST_ACKNOWLEDGEMENT_TIMING,
-    getSubject: ({ api, topic }) => CHANGE_KIND_BY_DESCRIBE_API[api] ?? (api === 'produce' ? topic : undefined),
-    advice: "Kafka's brokers apply a change after the controller has confirmed it: describe it until it shows",
+    getSubject: ({ api, topic }) =>
+      CHANGE_KIND_BY_DESCRIBE_API[api] ?? (api === 'produce' ? topic : undefined),
+    advice:
+      "Kafka's brokers apply a change after the controller has confirmed it: describe it until it shows",
   },
   leader: {
     durationMs: 50,
     maxWaitMs: 2000,
-    getSubject: (resource) => (LEADER_API_PATTERN.test(resource.api) ? toPartitionSubject(resource) : undefined),
+    getSubject: (resource) =>
+      LEADER_API_PATTERN.test(resource.api) ? toPartitionSubject(resource) : undefined,
     advice:
       'Kafka may not serve a partition yet when CreateTopics returns: retry on NOT_LEADER_OR_FOLLOWER. With acks=0, the records are lost',
   },
@@ -96,7 +121,8 @@ const DELAY_DEFINITIONS = {
     durationMs: 50,
     maxWaitMs: 3000,
     getSubject: toCoordinatorSubject,
-    advice: 'Kafka may name a coordinator before that broker has taken the role: find it again after NOT_COORDINATOR',
+    advice:
+      'Kafka may name a coordinator before that broker has taken the role: find it again after NOT_COORDINATOR',
   },
   loading: {
     durationMs: 50,
@@ -114,9 +140,13 @@ const DELAY_DEFINITIONS = {
     ...POST_ACKNOWLEDGEMENT_TIMING,
     getSubject: (resource) => {
       const { api, transactionalId, request } = resource;
-      if (transactionalId !== undefined) return api === 'findCoordinator' ? undefined : toTransactionSubject(transactionalId);
+      if (transactionalId !== undefined) {
+        return api === 'findCoordinator' ? undefined : toTransactionSubject(transactionalId);
+      }
       if (api === 'offsetFetch') return OFFSETS_TOPIC;
-      return isReadRequest(resource) && request['isolationLevel'] === READ_COMMITTED ? toPartitionSubject(resource) : undefined;
+      return isReadRequest(resource) && request['isolationLevel'] === READ_COMMITTED
+        ? toPartitionSubject(resource)
+        : undefined;
     },
     advice:
       'Kafka writes the markers of a transaction after EndTxn has returned: retry on CONCURRENT_TRANSACTIONS, and wait for the records and offsets',
@@ -124,14 +154,21 @@ const DELAY_DEFINITIONS = {
   'high-watermark': {
     ...POST_ACKNOWLEDGEMENT_TIMING,
     getSubject: (resource) =>
-      isReadRequest(resource) || resource.api === 'deleteRecords' ? toPartitionSubject(resource) : undefined,
-    advice: 'Kafka shows a record only when the followers have it: write with acks=all, or wait for the end offset',
+      isReadRequest(resource) || resource.api === 'deleteRecords'
+        ? toPartitionSubject(resource)
+        : undefined,
+    advice:
+      'Kafka shows a record only when the followers have it: write with acks=all, or wait for the end offset',
   },
-  /** The request itself waits. It has to outlast a producer's retry, so that the records are written first. */
+  /**
+   * The request itself waits. It has to outlast a producer's retry, so that the records are written
+   * first.
+   */
   offsets: {
     durationMs: 700,
     maxWaitMs: 10_000,
-    getSubject: (resource) => (resource.api === 'offsetFetch' ? toMemberSubject(resource) : undefined),
+    getSubject: (resource) =>
+      resource.api === 'offsetFetch' ? toMemberSubject(resource) : undefined,
     advice:
       'A member gets its offsets after its join, and with auto.offset.reset=latest it skips the records written meanwhile: start from the earliest offset, or wait for its first fetch',
   },
@@ -157,6 +194,8 @@ export const DELAYS: Readonly<Record<DelayName, Delay>> = DELAY_DEFINITIONS;
 /** Of the changes to topics, only a creation needs the fixed length. */
 export function getDelayTiming(delay: DelayName, event: DelayEvent): Timing {
   const isExistingTopicChange =
-    delay === 'topics' && typeof event !== 'string' && event.every(({ kind }) => kind !== 'topicCreated');
+    delay === 'topics' &&
+    typeof event !== 'string' &&
+    event.every(({ kind }) => kind !== 'topicCreated');
   return isExistingTopicChange ? POST_ACKNOWLEDGEMENT_TIMING : DELAYS[delay];
 }

@@ -2,14 +2,23 @@
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { StepDelay } from '../../partition/late-steps.ts';
 import type { Clock } from '../../world/clock.ts';
-import { type RequestedResource, DELAYS, type DelayEvent, type DelayName, getDelayTiming } from './delays.ts';
+import {
+  type RequestedResource,
+  DELAYS,
+  type DelayEvent,
+  type DelayName,
+  getDelayTiming,
+} from './delays.ts';
 
 export interface PendingStep extends StepDelay {
   readonly delay: DelayName;
   /** What has begun the delay. A text continues a sentence that ends with "after". */
   readonly event: DelayEvent;
   readonly beganAtMs: number;
-  /** Starts the countdown. It starts again for each connection, so that the requests that one has in flight fare alike. */
+  /**
+   * Starts the countdown. It starts again for each connection, so that the requests that one has in
+   * flight fare alike.
+   */
   startCountdown(connection: object): void;
   /** Whether a fixed length has passed, although its timer has not run yet. */
   isOverdue(): boolean;
@@ -38,14 +47,25 @@ export class PendingSteps {
     return () => void this.#suspensionCount--;
   }
 
-  /** Returns undefined while delays are suspended. `onEnd` runs in the turn in which the delay ends. */
-  begin(delay: DelayName, event: DelayEvent, subjects: readonly string[], onEnd?: () => void): PendingStep | undefined {
+  /**
+   * Returns undefined while delays are suspended. `onEnd` runs in the turn in which the delay ends.
+   */
+  begin(
+    delay: DelayName,
+    event: DelayEvent,
+    subjects: readonly string[],
+    onEnd?: () => void,
+  ): PendingStep | undefined {
     if (this.#suspensionCount > 0) return undefined;
     const clock = this.#clock;
     const timing = getDelayTiming(delay, event);
     const { durationMs } = timing;
     const maxWaitMs = timing.maxWaitMs * this.#timeScale;
-    const steps = getOrAdd(this.#stepsByDelayAndSubject, delay, () => new Map<string, PendingStep>());
+    const steps = getOrAdd(
+      this.#stepsByDelayAndSubject,
+      delay,
+      () => new Map<string, PendingStep>(),
+    );
     const connections = new WeakSet<object>();
     let resolveCompletion = (): void => undefined;
     const step: PendingStep = {
@@ -55,7 +75,13 @@ export class PendingSteps {
       whenElapsed: new Promise((resolve) => (resolveCompletion = resolve)),
       hasElapsed: () => !this.#activeSteps.has(step),
       startCountdown: (connection) => {
-        if (durationMs === undefined || connections.has(connection) || clock.monotonic() - step.beganAtMs >= maxWaitMs) return;
+        if (
+          durationMs === undefined ||
+          connections.has(connection) ||
+          clock.monotonic() - step.beganAtMs >= maxWaitMs
+        ) {
+          return;
+        }
         connections.add(connection);
         timer.cancel();
         timer = clock.after(durationMs * this.#timeScale, step.end);
@@ -64,7 +90,9 @@ export class PendingSteps {
       end: () => {
         if (!this.#activeSteps.delete(step)) return;
         timer.cancel();
-        for (const subject of subjects) if (steps.get(subject) === step) steps.delete(subject);
+        for (const subject of subjects) {
+          if (steps.get(subject) === step) steps.delete(subject);
+        }
         onEnd?.();
         resolveCompletion();
       },
@@ -80,7 +108,9 @@ export class PendingSteps {
   }
 
   /** The steps that a request meets, each with the first part of the request that meets it. */
-  findAffectingSteps(resources: readonly RequestedResource[]): ReadonlyMap<PendingStep, RequestedResource> {
+  findAffectingSteps(
+    resources: readonly RequestedResource[],
+  ): ReadonlyMap<PendingStep, RequestedResource> {
     const resourceByStep = new Map<PendingStep, RequestedResource>();
     for (const [delay, steps] of this.#stepsByDelayAndSubject) {
       if (steps.size === 0) continue;

@@ -1,6 +1,6 @@
 /**
- * Judges a race by the later requests of its client. An outcome outlives its request, so these functions get only short texts
- * and numbers, and no part of a request's memory.
+ * Judges a race by the later requests of its client. An outcome outlives its request, so these
+ * functions get only short texts and numbers, and no part of a request's memory.
  */
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
@@ -11,14 +11,23 @@ import { getListOffsetsTimestamp } from './race-signs.ts';
 import type { RaceOutcome } from './races.ts';
 
 /** The APIs that meet a delay at one broker, and may be retried at another. */
-const ANY_BROKER_API_PATTERN = /^(?:metadata|findCoordinator|apiVersions|describe(?!Groups|Transactions|Producers).*)$/;
+const ANY_BROKER_API_PATTERN =
+  /^(?:metadata|findCoordinator|apiVersions|describe(?!Groups|Transactions|Producers).*)$/;
 
 export const RECORDS_LOST_OUTCOME: RaceOutcome = {
   suspicion: 'likely',
   evidence: 'With acks=0, it got no error, and the records are lost',
 };
-export const SPLIT_FETCH_OUTCOME: RaceOutcome = { suspicion: 'possible', evidence: 'Both partitions had records at that time' };
-const FETCH_STARTED_OUTCOME: RaceOutcome = { suspicion: 'unlikely', evidence: 'It has begun to fetch' };
+
+export const SPLIT_FETCH_OUTCOME: RaceOutcome = {
+  suspicion: 'possible',
+  evidence: 'Both partitions had records at that time',
+};
+
+const FETCH_STARTED_OUTCOME: RaceOutcome = {
+  suspicion: 'unlikely',
+  evidence: 'It has begun to fetch',
+};
 
 interface Attempt extends MessageResource {
   readonly api: ApiName;
@@ -28,23 +37,39 @@ interface Attempt extends MessageResource {
   readonly isInCluster: boolean;
 }
 
-/** A request has failed, or has seen the former state. `pendingSteps` contains `step` until the delay is over. */
-export function createAwaitingRetryOutcome(attempt: Attempt, step: object, pendingSteps: ReadonlySet<object>): RaceOutcome {
+/**
+ * A request has failed, or has seen the former state. `pendingSteps` contains `step` until the
+ * delay is over.
+ */
+export function createAwaitingRetryOutcome(
+  attempt: Attempt,
+  step: object,
+  pendingSteps: ReadonlySet<object>,
+): RaceOutcome {
   const { api, topic, partition, groupId, transactionalId, hasFailed } = attempt;
-  if (api === 'produce' && !hasFailed)
-    return { suspicion: 'possible', evidence: 'The broker handled the records as before the change' };
+  if (api === 'produce' && !hasFailed) {
+    return {
+      suspicion: 'possible',
+      evidence: 'The broker handled the records as before the change',
+    };
+  }
   const isRetry = (laterRequest: RequestedResource): boolean => {
-    if (laterRequest.groupId !== groupId || laterRequest.transactionalId !== transactionalId) return false;
+    if (laterRequest.groupId !== groupId || laterRequest.transactionalId !== transactionalId) {
+      return false;
+    }
     if (attempt.isCoordinatorRequest) return laterRequest.api !== 'findCoordinator';
     return (
       laterRequest.api === api &&
-      (laterRequest.topic === undefined || (laterRequest.topic === topic && laterRequest.partition === partition))
+      (laterRequest.topic === undefined ||
+        (laterRequest.topic === topic && laterRequest.partition === partition))
     );
   };
   /** Whether a request shows that another broker has answered the retry. */
   const provesRetrySucceeded = (laterRequest: RequestedResource): boolean => {
     if (api === 'initProducerId') return laterRequest.api === 'produce';
-    if (api === 'findCoordinator') return laterRequest.groupId === groupId && laterRequest.transactionalId === transactionalId;
+    if (api === 'findCoordinator') {
+      return laterRequest.groupId === groupId && laterRequest.transactionalId === transactionalId;
+    }
     return laterRequest.topic === topic && laterRequest.partition !== undefined;
   };
   // An application may have used the former state before it asked again.
@@ -54,30 +79,44 @@ export function createAwaitingRetryOutcome(attempt: Attempt, step: object, pendi
   };
   const getNextOutcome = (resources: readonly RequestedResource[]) =>
     !pendingSteps.has(step) && resources.some(isRetry) ? retriedOutcome : undefined;
-  if (attempt.isInCluster && (ANY_BROKER_API_PATTERN.test(api) || (api === 'initProducerId' && transactionalId === undefined)))
+  if (
+    attempt.isInCluster &&
+    (ANY_BROKER_API_PATTERN.test(api) ||
+      (api === 'initProducerId' && transactionalId === undefined))
+  ) {
     return {
       suspicion: 'possible',
       evidence: 'It may have asked another broker since',
       getNextOutcome: (resources) =>
         getNextOutcome(resources) ??
-        (hasFailed && !pendingSteps.has(step) && resources.some(provesRetrySucceeded) ? retriedOutcome : undefined),
+        (hasFailed && !pendingSteps.has(step) && resources.some(provesRetrySucceeded)
+          ? retriedOutcome
+          : undefined),
     };
+  }
   // Clients also send these requests when their application has not asked for anything.
   const isRoutine = !hasFailed && (api === 'metadata' || api === 'apiVersions' || api === 'fetch');
-  return { suspicion: isRoutine ? 'possible' : 'likely', evidence: 'It has not asked again since the delay', getNextOutcome };
+  return {
+    suspicion: isRoutine ? 'possible' : 'likely',
+    evidence: 'It has not asked again since the delay',
+    getNextOutcome,
+  };
 }
 
 export function createAwaitingAssignmentOutcome(groupId: string | undefined): RaceOutcome {
   const assignedOutcome: RaceOutcome = {
     suspicion: 'possible',
     evidence: 'It got its partitions only after this wait',
-    getNextOutcome: ([laterRequest]) => (laterRequest?.api === 'fetch' ? FETCH_STARTED_OUTCOME : undefined),
+    getNextOutcome: ([laterRequest]) =>
+      laterRequest?.api === 'fetch' ? FETCH_STARTED_OUTCOME : undefined,
   };
   return {
     suspicion: 'likely',
     evidence: 'It has not got its partitions',
     getNextOutcome: ([laterRequest]) =>
-      laterRequest?.api === 'syncGroup' && laterRequest.groupId === groupId ? assignedOutcome : undefined,
+      laterRequest?.api === 'syncGroup' && laterRequest.groupId === groupId
+        ? assignedOutcome
+        : undefined,
   };
 }
 
@@ -98,13 +137,18 @@ export function createAwaitingFetchOutcome(
       if (
         (lastWriteMsByPartition.get(name) ?? -Infinity) >= member.startedAtMs &&
         getListOffsetsTimestamp(laterRequest) === LATEST_TIMESTAMP
-      )
+      ) {
         return {
           suspicion: 'likely',
           evidence: `Records were written to ${name} during its start, and it then asked for the end of this partition`,
         };
+      }
     }
     return undefined;
   };
-  return { suspicion: 'possible', evidence: 'It has not fetched from this broker since', getNextOutcome };
+  return {
+    suspicion: 'possible',
+    evidence: 'It has not fetched from this broker since',
+    getNextOutcome,
+  };
 }

@@ -1,4 +1,7 @@
-/** Tells from a request and its response whether a delay has changed the response, and which event the client has raced. */
+/**
+ * Tells from a request and its response whether a delay has changed the response, and which event
+ * the client has raced.
+ */
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { ApiName, ApiTypes } from '../../wire/generated/apis.ts';
@@ -27,16 +30,33 @@ const WAIT_ONLY_SYMPTOMS: DelaySymptoms = { errors: [] };
 
 export const SYMPTOMS_BY_DELAY: Readonly<Record<DelayName, DelaySymptoms>> = {
   topics: {
-    errors: [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.LEADER_NOT_AVAILABLE, ErrorCode.COORDINATOR_NOT_AVAILABLE],
+    errors: [
+      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      ErrorCode.LEADER_NOT_AVAILABLE,
+      ErrorCode.COORDINATOR_NOT_AVAILABLE,
+    ],
     staleApiPattern: /^(?:metadata|describeTopicPartitions)$/,
   },
   configs: {
-    errors: [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.INVALID_RECORD, ErrorCode.INVALID_TIMESTAMP, ErrorCode.RESOURCE_NOT_FOUND],
+    errors: [
+      ErrorCode.MESSAGE_TOO_LARGE,
+      ErrorCode.INVALID_RECORD,
+      ErrorCode.INVALID_TIMESTAMP,
+      ErrorCode.RESOURCE_NOT_FOUND,
+    ],
     staleApiPattern: /^(?:describe.*|apiVersions|produce)$/,
   },
-  leader: { errors: [ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID] },
+  leader: {
+    errors: [
+      ErrorCode.NOT_LEADER_OR_FOLLOWER,
+      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      ErrorCode.UNKNOWN_TOPIC_ID,
+    ],
+  },
   election: { errors: [ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_NOT_AVAILABLE] },
-  loading: { errors: [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE] },
+  loading: {
+    errors: [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE],
+  },
   'producer-ids': { errors: [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS] },
   markers: {
     errors: [ErrorCode.CONCURRENT_TRANSACTIONS, ErrorCode.UNSTABLE_OFFSET_COMMIT],
@@ -48,21 +68,35 @@ export const SYMPTOMS_BY_DELAY: Readonly<Record<DelayName, DelaySymptoms>> = {
   partitions: WAIT_ONLY_SYMPTOMS,
 };
 
-const narrowRequest = <N extends ApiName>(name: N, { api, request }: RequestedResource): ApiTypes[N]['request'] | undefined =>
+const narrowRequest = <N extends ApiName>(
+  name: N,
+  { api, request }: RequestedResource,
+): ApiTypes[N]['request'] | undefined =>
   api === name ? (request as unknown as ApiTypes[N]['request']) : undefined;
 
 /** NaN unless the request is a ListOffsets request. */
 export function getListOffsetsTimestamp(requestedResource: RequestedResource): number {
-  const topic = narrowRequest('listOffsets', requestedResource)?.topics.find(({ name }) => name === requestedResource.topic);
-  return Number(topic?.partitions.find(({ partitionIndex }) => partitionIndex === requestedResource.partition)?.timestamp);
+  const topic = narrowRequest('listOffsets', requestedResource)?.topics.find(
+    ({ name }) => name === requestedResource.topic,
+  );
+  return Number(
+    topic?.partitions.find(({ partitionIndex }) => partitionIndex === requestedResource.partition)
+      ?.timestamp,
+  );
 }
 
 export const isStaleRead = (delay: DelayName, requestedResource: RequestedResource): boolean =>
   SYMPTOMS_BY_DELAY[delay].staleApiPattern?.test(requestedResource.api) === true &&
   getListOffsetsTimestamp(requestedResource) !== EARLIEST_TIMESTAMP;
 
-/** Continues a sentence that ends with "after". Undefined if the request is not about any change of the step. */
-export function describeRacedEvent({ delay, event }: PendingStep, requestedResource: RequestedResource): string | undefined {
+/**
+ * Continues a sentence that ends with "after". Undefined if the request is not about any change of
+ * the step.
+ */
+export function describeRacedEvent(
+  { delay, event }: PendingStep,
+  requestedResource: RequestedResource,
+): string | undefined {
   if (typeof event === 'string') return event;
   // This delay begins when that of the change has ended.
   if (delay === 'leader') return 'the partition appeared in the metadata';
@@ -71,12 +105,21 @@ export function describeRacedEvent({ delay, event }: PendingStep, requestedResou
   return change && describeChange(change, requestedResource);
 }
 
-function isChangeRelevant(change: MetadataChange, subject: string | undefined, requestedResource: RequestedResource): boolean {
-  if ('topic' in change)
-    return subject === WILDCARD_SUBJECT ? !INTERNAL_TOPICS.has(change.topic.name) : subject === change.topic.name;
+function isChangeRelevant(
+  change: MetadataChange,
+  subject: string | undefined,
+  requestedResource: RequestedResource,
+): boolean {
+  if ('topic' in change) {
+    return subject === WILDCARD_SUBJECT
+      ? !INTERNAL_TOPICS.has(change.topic.name)
+      : subject === change.topic.name;
+  }
   if (change.kind !== 'configsChanged') return change.kind === subject;
   const { type, name } = change.resource;
-  if (requestedResource.api === 'produce') return type === ConfigResourceType.TOPIC && name === requestedResource.topic;
+  if (requestedResource.api === 'produce') {
+    return type === ConfigResourceType.TOPIC && name === requestedResource.topic;
+  }
   return (narrowRequest('describeConfigs', requestedResource)?.resources ?? []).some(
     ({ resourceType, resourceName, configurationKeys: keys }) =>
       resourceType === type &&
@@ -94,8 +137,12 @@ const NOUN_BY_CHANGE_KIND: Partial<Record<MetadataChange['kind'], string>> = {
 };
 
 function describeChange(change: MetadataChange, requestedResource: RequestedResource): string {
-  if (change.kind === 'configsChanged') return `${change.names[0]} of ${change.resource.name || 'all brokers'} was changed`;
-  if (!('topic' in change)) return `${NOUN_BY_CHANGE_KIND[change.kind] ?? 'the metadata'} was changed`;
+  if (change.kind === 'configsChanged') {
+    return `${change.names[0]} of ${change.resource.name || 'all brokers'} was changed`;
+  }
+  if (!('topic' in change)) {
+    return `${NOUN_BY_CHANGE_KIND[change.kind] ?? 'the metadata'} was changed`;
+  }
   const topic = change.topic.name === requestedResource.topic ? 'the topic' : change.topic.name;
   if (change.kind === 'partitionsAdded') return `partitions were added to ${topic}`;
   return `${topic} was ${change.kind === 'topicDeleted' ? 'deleted' : 'created'}`;

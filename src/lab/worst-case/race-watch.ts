@@ -1,4 +1,7 @@
-/** Notes a race if a delay has changed the response to a client, or has made it wait. A request during a delay is not enough. */
+/**
+ * Notes a race if a delay has changed the response to a client, or has made it wait. A request
+ * during a delay is not enough.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
@@ -12,7 +15,13 @@ import { extractResponseErrors, setAndEvictOldest, truncateForStorage } from '..
 import type { Struct } from '../decoding.ts';
 import type { MessageResource } from '../faults/parts.ts';
 import { annotateErrorSource, getRequestAnnotations } from '../requests/request-notes.ts';
-import { type RequestedResource, DELAYS, type DelayName, toMemberSubject, toTransactionSubject } from './delays.ts';
+import {
+  type RequestedResource,
+  DELAYS,
+  type DelayName,
+  toMemberSubject,
+  toTransactionSubject,
+} from './delays.ts';
 import type { PendingStep, PendingSteps } from './pending-steps.ts';
 import {
   RECORDS_LOST_OUTCOME,
@@ -21,7 +30,12 @@ import {
   createAwaitingFetchOutcome,
   createAwaitingRetryOutcome,
 } from './race-outcomes.ts';
-import { AUTHORIZATION_ERRORS, describeRacedEvent, isStaleRead, SYMPTOMS_BY_DELAY } from './race-signs.ts';
+import {
+  AUTHORIZATION_ERRORS,
+  describeRacedEvent,
+  isStaleRead,
+  SYMPTOMS_BY_DELAY,
+} from './race-signs.ts';
 import type { RaceOutcome, Races } from './races.ts';
 
 export interface ClientRequest {
@@ -55,6 +69,7 @@ const VERB_BY_API: Partial<Record<ApiName, string>> = {
   findCoordinator: 'asked for the coordinator of',
   offsetFetch: 'asked for the committed offsets of',
 };
+
 const MAX_TOPICS = 100;
 
 export class RaceDetector {
@@ -92,36 +107,78 @@ export class RaceDetector {
       return response;
     };
     const onError = (error: unknown): never => {
-      if (error instanceof UnreportedError) this.#detectRaces(request, hitsOnArrival, error.response, arrivedAtMs);
+      if (error instanceof UnreportedError) {
+        this.#detectRaces(request, hitsOnArrival, error.response, arrivedAtMs);
+      }
       throw error;
     };
     try {
-      const response = head.servedApi.name === 'joinGroup' ? this.#observeJoinGroup(request, forward) : forward();
-      return response instanceof Promise ? response.then(onResponse, onError) : onResponse(response);
+      const response =
+        head.servedApi.name === 'joinGroup' ? this.#observeJoinGroup(request, forward) : forward();
+      return response instanceof Promise
+        ? response.then(onResponse, onError)
+        : onResponse(response);
     } catch (error) {
       return onError(error);
     }
   }
 
-  /** A response to a Fetch request has the records of `sentPartition`, and leaves those of `postponedPartition` out. */
-  recordSplitFetch(request: ClientRequest, sentPartition: MessageResource, postponedPartition: MessageResource): void {
+  /**
+   * A response to a Fetch request has the records of `sentPartition`, and leaves those of
+   * `postponedPartition` out.
+   */
+  recordSplitFetch(
+    request: ClientRequest,
+    sentPartition: MessageResource,
+    postponedPartition: MessageResource,
+  ): void {
     const actionText = `received records of ${formatResource(sentPartition)} without those of ${formatResource(postponedPartition)}`;
-    this.#recordRace(request, { delay: 'partitions', resource: postponedPartition, actionText, outcome: SPLIT_FETCH_OUTCOME });
+    this.#recordRace(request, {
+      delay: 'partitions',
+      resource: postponedPartition,
+      actionText,
+      outcome: SPLIT_FETCH_OUTCOME,
+    });
   }
 
-  /** A consumer may wait for its coordinator and for other members before it waits for its offsets. */
+  /**
+   * A consumer may wait for its coordinator and for other members before it waits for its offsets.
+   */
   #recordMemberStart([resource]: readonly RequestedResource[], arrivedAtMs: number): void {
-    if (resource?.groupId === undefined || (resource.api !== 'findCoordinator' && resource.api !== 'joinGroup')) return;
+    if (
+      resource?.groupId === undefined ||
+      (resource.api !== 'findCoordinator' && resource.api !== 'joinGroup')
+    ) {
+      return;
+    }
     const memberKey = truncateForStorage(toMemberSubject(resource));
-    if (!this.#races.startMsByMember.has(memberKey)) setAndEvictOldest(this.#races.startMsByMember, memberKey, arrivedAtMs);
+    if (!this.#races.startMsByMember.has(memberKey)) {
+      setAndEvictOldest(this.#races.startMsByMember, memberKey, arrivedAtMs);
+    }
   }
 
   #recordWrites(resources: readonly RequestedResource[], arrivedAtMs: number): void {
-    for (const { api, topic = '', partition = 0, groupId = '', transactionalId = '' } of resources) {
-      if (api === 'produce')
-        setAndEvictOldest(this.#races.lastWriteMsByPartition, formatPartitionName(topic, partition), arrivedAtMs);
-      if (api === 'txnOffsetCommit')
-        setAndEvictOldest(this.#races.transactionalIdByGroup, truncateForStorage(groupId), truncateForStorage(transactionalId));
+    for (const {
+      api,
+      topic = '',
+      partition = 0,
+      groupId = '',
+      transactionalId = '',
+    } of resources) {
+      if (api === 'produce') {
+        setAndEvictOldest(
+          this.#races.lastWriteMsByPartition,
+          formatPartitionName(topic, partition),
+          arrivedAtMs,
+        );
+      }
+      if (api === 'txnOffsetCommit') {
+        setAndEvictOldest(
+          this.#races.transactionalIdByGroup,
+          truncateForStorage(groupId),
+          truncateForStorage(transactionalId),
+        );
+      }
     }
   }
 
@@ -132,24 +189,43 @@ export class RaceDetector {
         .flatMap((matchedStep) => this.#resolveRelevantStep(matchedStep, resource) ?? [])
         .flatMap((step) => {
           const event = describeRacedEvent(step, resource);
-          return event === undefined ? [] : { step, resource, event, errors: SYMPTOMS_BY_DELAY[step.delay].errors };
+          return event === undefined
+            ? []
+            : { step, resource, event, errors: SYMPTOMS_BY_DELAY[step.delay].errors };
         }),
     );
   }
 
-  /** OffsetFetch meets the markers of any transaction, but only those with offsets of its group change the response. */
-  #resolveRelevantStep(matchedStep: PendingStep, { api, groupId = '' }: RequestedResource): PendingStep | undefined {
+  /**
+   * OffsetFetch meets the markers of any transaction, but only those with offsets of its group
+   * change the response.
+   */
+  #resolveRelevantStep(
+    matchedStep: PendingStep,
+    { api, groupId = '' }: RequestedResource,
+  ): PendingStep | undefined {
     if (matchedStep.delay !== 'markers' || api !== 'offsetFetch') return matchedStep;
-    return this.#pendingSteps.find('markers', toTransactionSubject(this.#races.transactionalIdByGroup.get(groupId) ?? ''));
+    return this.#pendingSteps.find(
+      'markers',
+      toTransactionSubject(this.#races.transactionalIdByGroup.get(groupId) ?? ''),
+    );
   }
 
   /** The request may itself have created its topic. A late ACL affects all APIs. */
-  #findDelayHitsAfterError(resources: readonly RequestedResource[], arrivedAtMs: number): readonly DelayHit[] {
+  #findDelayHitsAfterError(
+    resources: readonly RequestedResource[],
+    arrivedAtMs: number,
+  ): readonly DelayHit[] {
     const step = this.#pendingSteps.find('configs', 'aclChanged');
     const aclHits =
       step === undefined
         ? []
-        : resources.map((resource) => ({ step, resource, event: 'an ACL was changed', errors: AUTHORIZATION_ERRORS }));
+        : resources.map((resource) => ({
+            step,
+            resource,
+            event: 'an ACL was changed',
+            errors: AUTHORIZATION_ERRORS,
+          }));
     return [
       ...this.#findDelayHits(resources),
       ...resources.flatMap((resource) => this.#findTopicCreationHit(resource, arrivedAtMs) ?? []),
@@ -157,7 +233,10 @@ export class RaceDetector {
     ];
   }
 
-  /** In a cluster, the response may precede the metadata records with which the delay of this broker begins. */
+  /**
+   * In a cluster, the response may precede the metadata records with which the delay of this broker
+   * begins.
+   */
   #findTopicCreationHit(resource: RequestedResource, arrivedAtMs: number): DelayHit | undefined {
     const topic = DELAYS.topics.getSubject(resource) ?? '';
     const beganAtMs = this.#races.creationMsByTopic.get(truncateForStorage(topic)) ?? -Infinity;
@@ -170,7 +249,10 @@ export class RaceDetector {
     };
   }
 
-  /** `errorResponse`: the response, if it has an error. A request gets at most one race for each delay. */
+  /**
+   * `errorResponse`: the response, if it has an error. A request gets at most one race for each
+   * delay.
+   */
   #detectRaces(
     request: ClientRequest,
     hitsOnArrival: readonly DelayHit[],
@@ -179,22 +261,37 @@ export class RaceDetector {
   ): void {
     const { resources } = request;
     const hits =
-      errorResponse === undefined ? hitsOnArrival : [...hitsOnArrival, ...this.#findDelayHitsAfterError(resources, arrivedAtMs)];
+      errorResponse === undefined
+        ? hitsOnArrival
+        : [...hitsOnArrival, ...this.#findDelayHitsAfterError(resources, arrivedAtMs)];
     if (hits.length === 0) return;
-    const errors = errorResponse === undefined ? [] : extractResponseErrors(errorResponse as Struct, resources[0]?.request ?? {});
+    const errors =
+      errorResponse === undefined
+        ? []
+        : extractResponseErrors(errorResponse as Struct, resources[0]?.request ?? {});
     const pendingSteps: ReadonlySet<object> = this.#pendingSteps.activeSteps;
     const recordedDelays = new Set<DelayName>();
     for (const hit of hits) {
       const { step, resource } = hit;
       if (recordedDelays.has(step.delay)) continue;
-      const codes = errors.flatMap((error) => (isErrorOfResource(error, resource) ? (error.errorCode ?? []) : []));
+      const codes = errors.flatMap((error) =>
+        isErrorOfResource(error, resource) ? (error.errorCode ?? []) : [],
+      );
       const code = codes.find((errorCode) => hit.errors.includes(errorCode));
       // A request that has outlasted the delay has seen the new state.
       const isStale =
-        codes.length === 0 && hitsOnArrival.includes(hit) && pendingSteps.has(step) && isStaleRead(step.delay, resource);
+        codes.length === 0 &&
+        hitsOnArrival.includes(hit) &&
+        pendingSteps.has(step) &&
+        isStaleRead(step.delay, resource);
       if (code === undefined && !isStale) continue;
       recordedDelays.add(step.delay);
-      this.#recordResponseRace(request, hit, code === undefined ? undefined : ERROR_NAMES.get(code), arrivedAtMs);
+      this.#recordResponseRace(
+        request,
+        hit,
+        code === undefined ? undefined : ERROR_NAMES.get(code),
+        arrivedAtMs,
+      );
     }
   }
 
@@ -219,7 +316,8 @@ export class RaceDetector {
       hasFailed && resource.request['acks'] === 0
         ? RECORDS_LOST_OUTCOME
         : createAwaitingRetryOutcome(attempt, step, this.#pendingSteps.activeSteps);
-    const timingText = arrivedAtMs < beganAtMs ? 'while' : `${Math.round(arrivedAtMs - beganAtMs)} ms after`;
+    const timingText =
+      arrivedAtMs < beganAtMs ? 'while' : `${Math.round(arrivedAtMs - beganAtMs)} ms after`;
     const result = hasFailed ? `which failed with ${error}` : 'and met the former state';
     const actionText = `${describeAction(request.head, resource)} ${timingText} ${truncateForStorage(event)}, ${result}`;
     if (hasFailed) annotateErrorSource(request.connection, request.head, 'race');
@@ -228,7 +326,9 @@ export class RaceDetector {
 
   #recordOffsetsRace(request: ClientRequest, { step, resource }: DelayHit): void {
     const topics = new Set(
-      [...new Set(request.resources.map((resource) => truncateResourceNames(resource).topic))].slice(0, MAX_TOPICS),
+      [
+        ...new Set(request.resources.map((resource) => truncateResourceNames(resource).topic)),
+      ].slice(0, MAX_TOPICS),
     );
     const memberKey = truncateForStorage(toMemberSubject(resource));
     const startedAtMs = this.#races.startMsByMember.get(memberKey) ?? step.beganAtMs;
@@ -247,7 +347,10 @@ export class RaceDetector {
     });
   }
 
-  /** The coordinator measures the delay `rebalance`. It begins when a join takes a group from empty to rebalancing. */
+  /**
+   * The coordinator measures the delay `rebalance`. It begins when a join takes a group from empty
+   * to rebalancing.
+   */
   #observeJoinGroup(
     request: ClientRequest,
     forward: () => ResponseChunks | Promise<ResponseChunks>,
@@ -261,20 +364,27 @@ export class RaceDetector {
     const describeGroup = () => groups.describeGroups([groupId], client);
     const descriptionBeforeJoin = describeGroup();
     const response = forward();
-    const raceCheck = Promise.all([descriptionBeforeJoin, describeGroup()]).then(([[groupBeforeJoin], [group]]) => {
-      if (groupBeforeJoin?.members.length !== 0 || group?.groupState !== 'PreparingRebalance') return;
-      const actionText = `joined the empty group ${truncateForStorage(groupId)}, which waits ${delayMs} ms for more members`;
-      this.#recordRace(request, {
-        delay: 'rebalance',
-        resource: { groupId },
-        actionText,
-        outcome: createAwaitingAssignmentOutcome(truncateForStorage(groupId)),
-      });
-    });
+    const raceCheck = Promise.all([descriptionBeforeJoin, describeGroup()]).then(
+      ([[groupBeforeJoin], [group]]) => {
+        if (groupBeforeJoin?.members.length !== 0 || group?.groupState !== 'PreparingRebalance') {
+          return;
+        }
+        const actionText = `joined the empty group ${truncateForStorage(groupId)}, which waits ${delayMs} ms for more members`;
+        this.#recordRace(request, {
+          delay: 'rebalance',
+          resource: { groupId },
+          actionText,
+          outcome: createAwaitingAssignmentOutcome(truncateForStorage(groupId)),
+        });
+      },
+    );
     return Promise.all([response, raceCheck]).then(([joinResponse]) => joinResponse);
   }
 
-  #recordRace({ head, connection }: ClientRequest, { delay, resource, actionText, outcome, error }: DetectedRace): void {
+  #recordRace(
+    { head, connection }: ClientRequest,
+    { delay, resource, actionText, outcome, error }: DetectedRace,
+  ): void {
     const clientId = truncateForStorage(head.clientId);
     const cause = `${clientId || 'A client without client.id'} ${actionText}`;
     const remedy = outcome === RECORDS_LOST_OUTCOME ? RECORDS_LOST_REMEDY : DELAYS[delay].advice;
@@ -300,7 +410,12 @@ export class RaceDetector {
 const RECORDS_LOST_REMEDY =
   "Kafka's brokers apply a change after the controller has confirmed it: write with acks=1 or acks=all, so that the producer can retry";
 
-const truncateResourceNames = ({ topic, partition, groupId, transactionalId }: MessageResource): MessageResource => ({
+const truncateResourceNames = ({
+  topic,
+  partition,
+  groupId,
+  transactionalId,
+}: MessageResource): MessageResource => ({
   topic: topic && truncateForStorage(topic),
   partition,
   groupId: groupId && truncateForStorage(groupId),
@@ -308,19 +423,31 @@ const truncateResourceNames = ({ topic, partition, groupId, transactionalId }: M
 });
 
 function isErrorOfResource(error: MessageResource, resource: MessageResource): boolean {
-  const names = [error.topic === undefined ? 'topicId' : 'topic', 'partition', 'groupId', 'transactionalId'] as const;
-  return names.every((name) => error[name] === undefined || resource[name] === undefined || error[name] === resource[name]);
+  const names = [
+    error.topic === undefined ? 'topicId' : 'topic',
+    'partition',
+    'groupId',
+    'transactionalId',
+  ] as const;
+  return names.every(
+    (name) =>
+      error[name] === undefined || resource[name] === undefined || error[name] === resource[name],
+  );
 }
 
 function formatResource(resource: MessageResource): string | undefined {
   const { topic, partition, groupId, transactionalId } = truncateResourceNames(resource);
   if (groupId !== undefined) return `the group ${groupId}`;
-  if (topic !== undefined) return partition === undefined ? topic : formatPartitionName(topic, partition);
+  if (topic !== undefined) {
+    return partition === undefined ? topic : formatPartitionName(topic, partition);
+  }
   return transactionalId && `the transactional id ${transactionalId}`;
 }
 
 function describeAction({ servedApi }: ParsedRequestHeader, resource: MessageResource): string {
   const subject = formatResource(resource);
-  if (subject === undefined) return servedApi.name === 'metadata' ? 'listed the topics' : `sent ${servedApi.api.name}`;
+  if (subject === undefined) {
+    return servedApi.name === 'metadata' ? 'listed the topics' : `sent ${servedApi.api.name}`;
+  }
   return `${VERB_BY_API[servedApi.name] ?? `sent ${servedApi.api.name} for`} ${subject}`;
 }

@@ -4,11 +4,16 @@ import type { MessageResource } from '../faults/parts.ts';
 import type { RequestedResource, DelayName } from './delays.ts';
 
 export interface RaceOutcome {
-  /** Whether the race is a cause of a failed test. `unlikely`: the client has got past the delay. */
+  /**
+   * Whether the race is a cause of a failed test. `unlikely`: the client has got past the delay.
+   */
   readonly suspicion: 'likely' | 'possible' | 'unlikely';
   /** What the client did next. */
   readonly evidence: string;
-  /** Sees the later requests with the same client id. Returns undefined if a request does not change the outcome. */
+  /**
+   * Sees the later requests with the same client id. Returns undefined if a request does not change
+   * the outcome.
+   */
   readonly getNextOutcome?: (resources: readonly RequestedResource[]) => RaceOutcome | undefined;
 }
 
@@ -33,7 +38,9 @@ const MAX_RACES = 50;
 export class Races {
   /** The time of the latest write, by partition. */
   readonly lastWriteMsByPartition = new Map<string, number>();
-  /** The time of the first request for its group, by member that has not asked for its offsets yet. */
+  /**
+   * The time of the first request for its group, by member that has not asked for its offsets yet.
+   */
   readonly startMsByMember = new Map<string, number>();
   /** The transactional id that has last committed offsets, by group. */
   readonly transactionalIdByGroup = new Map<string, string>();
@@ -53,14 +60,20 @@ export class Races {
     races.set(key, race);
     if (races.size <= MAX_RACES) return;
     const [oldestKey = key] = races.keys();
-    races.delete([...races].find(([, { outcome }]) => outcome.suspicion === 'unlikely')?.[0] ?? oldestKey);
+    races.delete(
+      [...races].find(([, { outcome }]) => outcome.suspicion === 'unlikely')?.[0] ?? oldestKey,
+    );
   }
 
   /** Call this function for each request, before the broker processes it. */
   updateOutcomes(clientId: string, resources: readonly RequestedResource[]): void {
-    for (const races of this.#racesByDelay.values())
-      for (const race of races.values())
-        if (race.clientId === clientId) race.outcome = race.outcome.getNextOutcome?.(resources) ?? race.outcome;
+    for (const races of this.#racesByDelay.values()) {
+      for (const race of races.values()) {
+        if (race.clientId === clientId) {
+          race.outcome = race.outcome.getNextOutcome?.(resources) ?? race.outcome;
+        }
+      }
+    }
   }
 
   clear(): void {
@@ -70,12 +83,15 @@ export class Races {
       this.startMsByMember,
       this.transactionalIdByGroup,
       this.creationMsByTopic,
-    ])
+    ]) {
       map.clear();
+    }
   }
 
   /** The latest first. */
   list(): readonly Race[] {
-    return [...this.#racesByDelay.values()].flatMap((races) => [...races.values()].reverse()).sort((a, b) => b.timeMs - a.timeMs);
+    return [...this.#racesByDelay.values()]
+      .flatMap((races) => [...races.values()].reverse())
+      .sort((a, b) => b.timeMs - a.timeMs);
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Returns the records of a fetch as three leaders might: a third of the partitions in each response, those with the latest writes
- * first. The other partitions get no records, as when a response is full. They come first in the next responses.
+ * Returns the records of a fetch as three leaders might: a third of the partitions in each
+ * response, those with the latest writes first. The other partitions get no records, as when a
+ * response is full. They come first in the next responses.
  */
 import type { FetchedData } from '../../partition/fetch-sessions.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
@@ -14,7 +15,8 @@ export interface SplitFetchResults {
   readonly postponedPartitions: readonly string[];
 }
 
-const toPartitionName = ({ partition }: FetchedData): string => formatPartitionName(partition.topic ?? '', partition.index);
+const toPartitionName = ({ partition }: FetchedData): string =>
+  formatPartitionName(partition.topic ?? '', partition.index);
 
 export function splitFetchResults(
   results: readonly FetchedData[],
@@ -22,13 +24,20 @@ export function splitFetchResults(
   getLatestWriteSequence: (result: FetchedData) => number,
 ): SplitFetchResults {
   const rankByPartition = new Map(postponedPartitions.map((name, index) => [name, index]));
-  const getRank = (result: FetchedData): number => rankByPartition.get(toPartitionName(result)) ?? rankByPartition.size;
+  const getRank = (result: FetchedData): number =>
+    rankByPartition.get(toPartitionName(result)) ?? rankByPartition.size;
   const orderedResults = results
     .filter(({ sizeInBytes }) => sizeInBytes > 0)
-    .sort((a, b) => getRank(a) - getRank(b) || getLatestWriteSequence(b) - getLatestWriteSequence(a));
-  const postponedResults = new Set(orderedResults.slice(Math.ceil(orderedResults.length / SIMULATED_LEADER_COUNT)));
+    .sort(
+      (a, b) => getRank(a) - getRank(b) || getLatestWriteSequence(b) - getLatestWriteSequence(a),
+    );
+  const postponedResults = new Set(
+    orderedResults.slice(Math.ceil(orderedResults.length / SIMULATED_LEADER_COUNT)),
+  );
   return {
-    results: results.map((result) => (postponedResults.has(result) ? withoutRecords(result) : result)),
+    results: results.map((result) =>
+      postponedResults.has(result) ? withoutRecords(result) : result,
+    ),
     postponedPartitions: Array.from(postponedResults, toPartitionName),
   };
 }

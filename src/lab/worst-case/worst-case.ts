@@ -1,9 +1,11 @@
 /**
- * `--worst-case`: the broker takes its steps as late as a healthy cluster of Apache Kafka may. No handler knows of it, and no
- * response is invented: the errors follow from the state that handlers find. `delays.ts` lists the delays.
+ * `--worst-case`: the broker takes its steps as late as a healthy cluster of Apache Kafka may. No
+ * handler knows of it, and no response is invented: the errors follow from the state that handlers
+ * find. `delays.ts` lists the delays.
  *
- * Most steps are delayed where the broker takes them (`delayed-steps.ts`). New partitions, producer ids and fetched records are
- * late only in the services of clients' requests (`client-requests.ts`).
+ * Most steps are delayed where the broker takes them (`delayed-steps.ts`). New partitions, producer
+ * ids and fetched records are late only in the services of clients' requests
+ * (`client-requests.ts`).
  */
 import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch } from '../../api/dispatching.ts';
@@ -28,15 +30,30 @@ export interface WorstCaseOptions {
 }
 
 /** The delays that also affect the broker's own requests. These wait instead of failing. */
-const BROKER_WIDE_DELAYS: ReadonlySet<DelayName> = new Set(['topics', 'configs', 'election', 'loading']);
+const BROKER_WIDE_DELAYS: ReadonlySet<DelayName> = new Set([
+  'topics',
+  'configs',
+  'election',
+  'loading',
+]);
+
 /** The delays of the work for which `lab/settling.ts` waits. */
-const DELAYS_AWAITED_BY_TESTS: ReadonlySet<DelayName> = new Set(['topics', 'configs', 'loading', 'markers', 'high-watermark']);
+const DELAYS_AWAITED_BY_TESTS: ReadonlySet<DelayName> = new Set([
+  'topics',
+  'configs',
+  'loading',
+  'markers',
+  'high-watermark',
+]);
+
 const METADATA_DELAYS: ReadonlySet<DelayName> = new Set(['topics', 'configs', 'leader']);
 
 /** The settings that the mode changes, unless the user has set them. */
 export function buildWorstCaseSettings(scale: number): ReadonlyMap<string, string> {
   const names = ['group.initial.rebalance.delay.ms', 'group.streams.initial.rebalance.delay.ms'];
-  return new Map(names.map((name) => [name, String(Math.round(DELAYS.rebalance.maxWaitMs * scale))]));
+  return new Map(
+    names.map((name) => [name, String(Math.round(DELAYS.rebalance.maxWaitMs * scale))]),
+  );
 }
 
 export class WorstCase {
@@ -53,7 +70,12 @@ export class WorstCase {
     this.#clock = clock;
     this.#pendingSteps = new PendingSteps(clock, scale);
     this.steps = new DelayedSteps(this.#pendingSteps, hasZooKeeper);
-    this.#clientRequestDelayer = new ClientRequests(clock, this.#pendingSteps, this.steps, this.races);
+    this.#clientRequestDelayer = new ClientRequests(
+      clock,
+      this.#pendingSteps,
+      this.steps,
+      this.races,
+    );
     this.start = this.#suspendNewDelays();
   }
 
@@ -64,11 +86,19 @@ export class WorstCase {
     return resume;
   }
 
-  /** Whether a broker of a cluster waits until it knows the topics that it has created. If not, this is noted for the races. */
+  /**
+   * Whether a broker of a cluster waits until it knows the topics that it has created. If not, this
+   * is noted for the races.
+   */
   shouldAwaitTopics(createdTopics: readonly string[]): boolean {
     if (this.#suspensionCount > 0) return true;
-    for (const topic of createdTopics)
-      setAndEvictOldest(this.races.creationMsByTopic, truncateForStorage(topic), this.#clock.monotonic());
+    for (const topic of createdTopics) {
+      setAndEvictOldest(
+        this.races.creationMsByTopic,
+        truncateForStorage(topic),
+        this.#clock.monotonic(),
+      );
+    }
     return false;
   }
 
@@ -81,10 +111,15 @@ export class WorstCase {
     };
   }
 
-  /** Ends the delays of the metadata, and begins none until `work` has ended. Test functions leave no race behind. */
+  /**
+   * Ends the delays of the metadata, and begins none until `work` has ended. Test functions leave
+   * no race behind.
+   */
   async withoutMetadataDelays<T>(work: () => Promise<T> | undefined): Promise<T | undefined> {
     const resume = this.#suspendNewDelays();
-    for (const step of this.#pendingSteps.activeSteps) if (METADATA_DELAYS.has(step.delay)) step.end();
+    for (const step of this.#pendingSteps.activeSteps) {
+      if (METADATA_DELAYS.has(step.delay)) step.end();
+    }
     try {
       return await work();
     } finally {
@@ -92,9 +127,14 @@ export class WorstCase {
     }
   }
 
-  /** Starts the countdown of the delays for which test functions wait. They keep their length, so a wait hides no race. */
+  /**
+   * Starts the countdown of the delays for which test functions wait. They keep their length, so a
+   * wait hides no race.
+   */
   startAwaitedCountdowns(): void {
-    for (const step of this.#pendingSteps.activeSteps) if (DELAYS_AWAITED_BY_TESTS.has(step.delay)) step.startCountdown(this);
+    for (const step of this.#pendingSteps.activeSteps) {
+      if (DELAYS_AWAITED_BY_TESTS.has(step.delay)) step.startCountdown(this);
+    }
   }
 
   async #waitForSteps(steps: readonly PendingStep[]): Promise<void> {
@@ -106,15 +146,20 @@ export class WorstCase {
   }
 
   /** The dispatch for the listeners. */
-  createClientDispatch(services: BrokerServices, buildDispatch: (services: BrokerServices) => Dispatch): Dispatch {
+  createClientDispatch(
+    services: BrokerServices,
+    buildDispatch: (services: BrokerServices) => Dispatch,
+  ): Dispatch {
     const delayedDispatch = this.#clientRequestDelayer.createDispatch(services, buildDispatch);
     const plainDispatch = buildDispatch(services);
     const internalDispatch = this.createInternalDispatch(services, plainDispatch);
     return (head, connection, isLate) => {
       if (!isOtherBroker(head.clientId, services)) return delayedDispatch(head, connection, isLate);
-      if (head.servedApi.name !== 'fetch' || !isInterBrokerRequest(head, decodeRequestBody(head)))
+      if (head.servedApi.name !== 'fetch' || !isInterBrokerRequest(head, decodeRequestBody(head))) {
         return internalDispatch(head, connection, isLate);
-      // A follower that knows a partition before its leader would back off, which never ends on a virtual clock.
+      }
+      // A follower that knows a partition before its leader would back off, which never ends on a
+      // virtual clock.
       const steps = [...this.#pendingSteps.activeSteps].filter(({ delay }) => delay === 'topics');
       const isUnknown = ({ topic = '', partition }: MessageResource): boolean =>
         partition !== undefined && services.image.partition(topic, partition) === undefined;
@@ -125,11 +170,15 @@ export class WorstCase {
     };
   }
 
-  /** The broker's own requests wait for the delays that they meet, and their changes take effect at once. */
+  /**
+   * The broker's own requests wait for the delays that they meet, and their changes take effect at
+   * once.
+   */
   createInternalDispatch(services: BrokerServices, dispatch: Dispatch): Dispatch {
     return async (head, connection, isLate) => {
       const { api, name } = head.servedApi;
-      const resources = this.#pendingSteps.activeSteps.size === 0 ? [] : extractRequestedResources(head, services);
+      const resources =
+        this.#pendingSteps.activeSteps.size === 0 ? [] : extractRequestedResources(head, services);
       // The end of one delay may begin the next one.
       for (const delay of BROKER_WIDE_DELAYS) {
         const affectingSteps =
@@ -138,7 +187,9 @@ export class WorstCase {
             : this.#pendingSteps.findAffectingSteps(resources).keys();
         await this.#waitForSteps([...affectingSteps].filter((step) => step.delay === delay));
       }
-      const isChange = (FORWARDABLE.has(api.key) && !/^(?:describe|list)/.test(name)) || name === 'findCoordinator';
+      const isChange =
+        (FORWARDABLE.has(api.key) && !/^(?:describe|list)/.test(name)) ||
+        name === 'findCoordinator';
       const resume = isChange ? this.#suspendNewDelays() : undefined;
       try {
         return await dispatch(head, connection, isLate);

@@ -1,4 +1,7 @@
-/** One node of a cluster in this process. Each start gets a new `World`, from which `kill` disconnects the node. */
+/**
+ * One node of a cluster in this process. Each start gets a new `World`, from which `kill`
+ * disconnects the node.
+ */
 import type { BrokerServices } from '../../api/context.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -19,7 +22,10 @@ export interface ClusterBrokerOptions {
   readonly id: number;
   readonly world: World;
   readonly connectionTracker: InterNodeTrafficTracker;
-  /** Where the node listens. With port 0, the first start picks a free port, and later starts keep that port. */
+  /**
+   * Where the node listens. With port 0, the first start picks a free port, and later starts keep
+   * that port.
+   */
   readonly address: string;
   /** Set only for one of several controllers. */
   readonly isMajorityRunning: (() => boolean) | undefined;
@@ -87,7 +93,10 @@ export class ClusterBroker {
     return this.#incarnation?.broker?.timed;
   }
 
-  /** @internal What the schema registry of the cluster needs to know about this node; undefined while it does not run. */
+  /**
+   * @internal What the schema registry of the cluster needs to know about this node; undefined
+   * while it does not run.
+   */
   get registryHost(): RegistryHost | undefined {
     return this.#incarnation?.broker?.registryHost;
   }
@@ -99,7 +108,9 @@ export class ClusterBroker {
     return broker.services;
   }
 
-  /** Client requests since this broker started, the newest last. Recording begins as in `Broker`. */
+  /**
+   * Client requests since this broker started, the newest last. Recording begins as in `Broker`.
+   */
   requests(filter?: RequestFilter): Promise<readonly RecordedRequest[]> {
     const broker = this.#incarnation?.broker;
     return broker === undefined ? Promise.resolve([]) : broker.requests(filter);
@@ -124,11 +135,15 @@ export class ClusterBroker {
     if (incarnation?.broker === undefined) return this.#stopPromise;
     const { broker, world } = incarnation;
     incarnation.broker = undefined;
-    this.#stopPromise = this.#options.advanceClockDuring(Promise.race([broker.stop(), world.whenKilled]));
+    this.#stopPromise = this.#options.advanceClockDuring(
+      Promise.race([broker.stop(), world.whenKilled]),
+    );
     return this.#stopPromise;
   }
 
-  /** Works like `kill -9`, also for a controller. Resolves when the node's ports and files are free. */
+  /**
+   * Works like `kill -9`, also for a controller. Resolves when the node's ports and files are free.
+   */
   kill(): Promise<void> {
     const incarnation = this.#incarnation;
     if (incarnation === undefined) return this.#stopPromise;
@@ -139,8 +154,9 @@ export class ClusterBroker {
   }
 
   /**
-   * Stops the node first. Resolves when it serves clients: after `kill`, once its previous session has expired. If no majority of
-   * the controllers runs, the restart of a controller resolves as soon as this controller waits for the others.
+   * Stops the node first. Resolves when it serves clients: after `kill`, once its previous session
+   * has expired. If no majority of the controllers runs, the restart of a controller resolves as
+   * soon as this controller waits for the others.
    */
   async restart(): Promise<void> {
     await this.stop();
@@ -160,11 +176,15 @@ export class ClusterBroker {
     let isAwaited = true;
     startPromise.catch((error: unknown) => {
       if (isAwaited || incarnation.world.isKilled) return;
-      process.emitWarning(`controller ${this.id} did not start: ${getErrorMessage(error)}`, 'BlumfeldWarning');
+      process.emitWarning(
+        `controller ${this.id} did not start: ${getErrorMessage(error)}`,
+        'BlumfeldWarning',
+      );
     });
     const realClock = new NodeClock();
-    while (incarnation.isStarting && (!incarnation.world.isListening || isMajorityRunning()))
+    while (incarnation.isStarting && (!incarnation.world.isListening || isMajorityRunning())) {
       await sleep(realClock, POLL_INTERVAL_MS);
+    }
     isAwaited = !incarnation.isStarting;
     if (isAwaited) await startPromise;
   }
@@ -180,8 +200,13 @@ export class ClusterBroker {
 
   async #start(incarnation: NodeIncarnation): Promise<void> {
     try {
-      const broker = await Promise.race([this.#startBroker(incarnation.world), incarnation.world.whenKilled]);
-      if (broker === undefined || incarnation.world.isKilled) throw new Error(`node ${this.id} was killed while it started`);
+      const broker = await Promise.race([
+        this.#startBroker(incarnation.world),
+        incarnation.world.whenKilled,
+      ]);
+      if (broker === undefined || incarnation.world.isKilled) {
+        throw new Error(`node ${this.id} was killed while it started`);
+      }
       this.#detachFaults();
       this.#detachFaults = broker.hold(this.#options.faults);
       // The first listener is for clients. Further listeners may be for connections between nodes.

@@ -1,4 +1,7 @@
-/** The directory of a cluster: a data directory for each node, such as `controller`, `controller-101` and `broker-1`. */
+/**
+ * The directory of a cluster: a data directory for each node, such as `controller`,
+ * `controller-101` and `broker-1`.
+ */
 import { readQuorumState } from '../../host/quorum/quorum-state.ts';
 import { FAULT_COUNTERS_FOLDER } from '../../lab/faults/shared-count.ts';
 import { isDirectoryLocked } from '../../log/directory-lock.ts';
@@ -6,45 +9,74 @@ import { LOCK_FILE } from '../../log/log-directory.ts';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import type { Files } from '../../world/files.ts';
-import { FIRST_CONTROLLER_ID, listControllerIds, getNodeFolderName, isController, type NodeCounts } from './cluster-settings.ts';
+import {
+  FIRST_CONTROLLER_ID,
+  listControllerIds,
+  getNodeFolderName,
+  isController,
+  type NodeCounts,
+} from './cluster-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
 /**
- * Returns the cluster's id; undefined for a new directory. Rejects with a SettingsError if the directory is unsuitable or in use.
- * Removes what an earlier run has left.
+ * Returns the cluster's id; undefined for a new directory. Rejects with a SettingsError if the
+ * directory is unsuitable or in use. Removes what an earlier run has left.
  */
-export async function inspectClusterDirectory(files: Files, path: string, counts: NodeCounts): Promise<string | undefined> {
+export async function inspectClusterDirectory(
+  files: Files,
+  path: string,
+  counts: NodeCounts,
+): Promise<string | undefined> {
   const { brokers } = counts;
   const stat = files.stat(path);
   if (stat === undefined) return undefined;
-  if (!stat.directory) throw new SettingsError(`${path} is not a directory; name another one for the cluster`);
-  if (files.stat(`${path}/${META_PROPERTIES_FILE}`) !== undefined)
-    throw new SettingsError(`${path} holds the data of a single broker, not of a cluster; name another directory`);
-  const folders = files.list(path).filter(({ directory, name }) => directory && name !== FAULT_COUNTERS_FOLDER);
-  const unexpectedFolder = folders.find(({ name }) => !/^(?:controller|controller-10[1-9]|broker-[1-9]\d?)$/.test(name));
-  if (unexpectedFolder !== undefined)
+  if (!stat.directory) {
+    throw new SettingsError(`${path} is not a directory; name another one for the cluster`);
+  }
+  if (files.stat(`${path}/${META_PROPERTIES_FILE}`) !== undefined) {
+    throw new SettingsError(
+      `${path} holds the data of a single broker, not of a cluster; name another directory`,
+    );
+  }
+  const folders = files
+    .list(path)
+    .filter(({ directory, name }) => directory && name !== FAULT_COUNTERS_FOLDER);
+  const unexpectedFolder = folders.find(
+    ({ name }) => !/^(?:controller|controller-10[1-9]|broker-[1-9]\d?)$/.test(name),
+  );
+  if (unexpectedFolder !== undefined) {
     throw new SettingsError(
       `${path} contains ${unexpectedFolder.name}, which is not a node of a cluster; name an empty directory`,
     );
-  for (const directoryPath of [path, ...folders.map(({ name }) => `${path}/${name}`)])
+  }
+  for (const directoryPath of [path, ...folders.map(({ name }) => `${path}/${name}`)]) {
     if (await isDirectoryLocked(files, directoryPath)) throw createInUseError(path);
+  }
   const nodeIds = folders.map(({ name }) => Number(name.split('-')[1] ?? FIRST_CONTROLLER_ID));
   const storedBrokerCount = Math.max(0, ...nodeIds.filter((id) => !isController(id)));
-  if (storedBrokerCount > brokers)
+  if (storedBrokerCount > brokers) {
     throw new SettingsError(
       `${path} holds a cluster of ${storedBrokerCount} brokers, not of ${brokers}; start ${storedBrokerCount}, or name another directory`,
     );
+  }
   const isFormatted = (id: number): boolean =>
     files.stat(`${path}/${getNodeFolderName(id)}/${META_PROPERTIES_FILE}`) !== undefined;
   const formattedControllerIds = nodeIds.filter((id) => isController(id) && isFormatted(id));
   const [firstFormattedId] = formattedControllerIds;
-  if (firstFormattedId !== undefined) checkControllers(files, path, nodeIds.filter(isController), counts);
+  if (firstFormattedId !== undefined) {
+    checkControllers(files, path, nodeIds.filter(isController), counts);
+  }
   // A majority without data would elect a leader that has no metadata.
-  if (storedBrokerCount > 0 && isFormatted(storedBrokerCount) && 2 * formattedControllerIds.length <= counts.controllers) {
+  if (
+    storedBrokerCount > 0 &&
+    isFormatted(storedBrokerCount) &&
+    2 * formattedControllerIds.length <= counts.controllers
+  ) {
     const missingFolders = listControllerIds(counts).flatMap((id) =>
       formattedControllerIds.includes(id) ? [] : [`${path}/${getNodeFolderName(id)}`],
     );
-    const missingDescription = counts.controllers === 1 ? 'their controller' : 'a majority of their controllers';
+    const missingDescription =
+      counts.controllers === 1 ? 'their controller' : 'a majority of their controllers';
     throw new SettingsError(
       `${path} holds brokers without ${missingDescription}; restore ${missingFolders.join(', ')}, or name another directory`,
     );
@@ -54,10 +86,20 @@ export async function inspectClusterDirectory(files: Files, path: string, counts
   return readMetaProperties(files, `${path}/${getNodeFolderName(firstFormattedId)}`)?.clusterId;
 }
 
-/** Another set of voters could lose committed metadata. The stored voters also count controllers whose folders are lost. */
-function checkControllers(files: Files, path: string, controllerIds: readonly number[], { controllers }: NodeCounts): void {
+/**
+ * Another set of voters could lose committed metadata. The stored voters also count controllers
+ * whose folders are lost.
+ */
+function checkControllers(
+  files: Files,
+  path: string,
+  controllerIds: readonly number[],
+  { controllers }: NodeCounts,
+): void {
   const voterIds = controllerIds.flatMap(
-    (id) => readQuorumState(files, `${path}/${getNodeFolderName(id)}/${METADATA_DIRECTORY}`)?.voterIds ?? [],
+    (id) =>
+      readQuorumState(files, `${path}/${getNodeFolderName(id)}/${METADATA_DIRECTORY}`)?.voterIds ??
+      [],
   );
   const storedControllerCount = Math.max(...controllerIds, ...voterIds) - FIRST_CONTROLLER_ID + 1;
   if (storedControllerCount === controllers) return;
@@ -67,7 +109,10 @@ function checkControllers(files: Files, path: string, controllerIds: readonly nu
   );
 }
 
-/** Creates and locks the directory. Nodes lock only their own folders, and only after the cluster has written their settings. */
+/**
+ * Creates and locks the directory. Nodes lock only their own folders, and only after the cluster
+ * has written their settings.
+ */
 export async function lockClusterDirectory(files: Files, path: string): Promise<() => void> {
   files.makeDirectory(path);
   const unlock = await files.lock(`${path}/${LOCK_FILE}`);
@@ -76,4 +121,6 @@ export async function lockClusterDirectory(files: Files, path: string): Promise<
 }
 
 const createInUseError = (path: string): SettingsError =>
-  new SettingsError(`${path} is in use by a running cluster or one of its nodes; stop it, or name another directory`);
+  new SettingsError(
+    `${path} is in use by a running cluster or one of its nodes; stop it, or name another directory`,
+  );

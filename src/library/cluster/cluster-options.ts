@@ -1,4 +1,6 @@
-/** Options of `Cluster.start`. They are validated in the same way as the options of `Broker.start`. */
+/**
+ * Options of `Cluster.start`. They are validated in the same way as the options of `Broker.start`.
+ */
 import {
   type BrokerOptions,
   type BrokerSources,
@@ -10,15 +12,24 @@ import {
   describeOptionValue,
   parseBrokerOptions,
 } from '../options.ts';
-import { rejectPerNodeSettings, MAX_BROKERS, MAX_CONTROLLERS, type NodeCounts } from './cluster-settings.ts';
+import {
+  rejectPerNodeSettings,
+  MAX_BROKERS,
+  MAX_CONTROLLERS,
+  type NodeCounts,
+} from './cluster-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
-export interface ClusterOptions extends Omit<BrokerOptions, 'port' | 'clock' | 'world' | 'onFatal' | 'onTransactionStep'> {
+export interface ClusterOptions
+  extends Omit<BrokerOptions, 'port' | 'clock' | 'world' | 'onFatal' | 'onTransactionStep'> {
   /** Number of brokers, 3 by default. The controllers are additional nodes. */
   readonly brokers?: number;
   /** Number of controllers, 1 by default. With 3, the cluster survives the loss of any one node. */
   readonly controllers?: number;
-  /** `virtual`: time advances only by `cluster.time.advance`, from the current time or from the given time. */
+  /**
+   * `virtual`: time advances only by `cluster.time.advance`, from the current time or from the
+   * given time.
+   */
   readonly clock?: 'virtual' | { readonly virtual: Date | number };
 }
 
@@ -38,6 +49,7 @@ const {
   onTransactionStep: _step,
   ...SHARED_OPTION_VALIDATORS
 } = BROKER_OPTION_VALIDATORS;
+
 const CLUSTER_OPTION_VALIDATORS: Readonly<Record<keyof ClusterOptions, OptionValidator>> = {
   brokers: createCountValidator(MAX_BROKERS),
   controllers: createCountValidator(MAX_CONTROLLERS),
@@ -45,19 +57,28 @@ const CLUSTER_OPTION_VALIDATORS: Readonly<Record<keyof ClusterOptions, OptionVal
   clock: {
     description: "'virtual' or { virtual: new Date('2030-01-01') }",
     isValid: (value) =>
-      value === 'virtual' || (isPlainObject(value) && 'virtual' in value && BROKER_OPTION_VALIDATORS.clock.isValid(value)),
+      value === 'virtual' ||
+      (isPlainObject(value) && 'virtual' in value && BROKER_OPTION_VALIDATORS.clock.isValid(value)),
   },
 };
 
 export function parseClusterOptions(options: ClusterOptions): ClusterSources {
-  if (!isPlainObject(options))
-    throw new SettingsError(`Cluster.start takes an object such as { brokers: 3 }, not ${describeOptionValue(options)}`);
+  if (!isPlainObject(options)) {
+    throw new SettingsError(
+      `Cluster.start takes an object such as { brokers: 3 }, not ${describeOptionValue(options)}`,
+    );
+  }
   const warnings: string[] = [];
   const {
     brokers = 3,
     controllers = 1,
     ...brokerOptions
-  } = validateOptions('Cluster.start', options, CLUSTER_OPTION_VALIDATORS, warnings) as ClusterOptions;
+  } = validateOptions(
+    'Cluster.start',
+    options,
+    CLUSTER_OPTION_VALIDATORS,
+    warnings,
+  ) as ClusterOptions;
   rejectPerNodeSettings(Object.keys(brokerOptions.settings ?? {}), 'settings');
   return { brokers, controllers, sharedSources: parseBrokerOptions(brokerOptions, warnings) };
 }

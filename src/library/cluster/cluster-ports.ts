@@ -3,8 +3,8 @@ import type { ListeningSocket, Network } from '../../world/network.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 
 /**
- * The nodes open these ports a moment later. Operating systems give higher ports to outgoing connections, which could take them
- * in the meantime.
+ * The nodes open these ports a moment later. Operating systems give higher ports to outgoing
+ * connections, which could take them in the meantime.
  */
 const LOWEST_PORT = 20_000;
 const PORT_RANGE_SIZE = 12_000;
@@ -24,7 +24,11 @@ export async function reserveFreePort(network: Network, host: string): Promise<L
   return network.listen(host, 0, (connection) => connection.destroy());
 }
 
-export async function findFreePorts(network: Network, host: string, count: number): Promise<readonly number[]> {
+export async function findFreePorts(
+  network: Network,
+  host: string,
+  count: number,
+): Promise<readonly number[]> {
   const sockets: ListeningSocket[] = [];
   try {
     while (sockets.length < count) sockets.push(await reserveFreePort(network, host));

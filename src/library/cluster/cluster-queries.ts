@@ -10,9 +10,15 @@ import type { Laboratory } from '../../lab/laboratory.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { ClusterBroker } from './cluster-broker.ts';
 
-export async function getRunningLaboratories(brokers: readonly ClusterBroker[]): Promise<readonly [Laboratory, ...Laboratory[]]> {
-  const [firstLaboratory, ...otherLaboratories] = await Promise.all(brokers.flatMap(({ laboratory }) => laboratory ?? []));
-  if (firstLaboratory === undefined) throw new Refusal('conflict', 'no broker of the cluster runs; call restart() of one');
+export async function getRunningLaboratories(
+  brokers: readonly ClusterBroker[],
+): Promise<readonly [Laboratory, ...Laboratory[]]> {
+  const [firstLaboratory, ...otherLaboratories] = await Promise.all(
+    brokers.flatMap(({ laboratory }) => laboratory ?? []),
+  );
+  if (firstLaboratory === undefined) {
+    throw new Refusal('conflict', 'no broker of the cluster runs; call restart() of one');
+  }
   return [firstLaboratory, ...otherLaboratories];
 }
 
@@ -24,23 +30,37 @@ async function findResponsibleLaboratories(
   const [firstLaboratory, ...otherLaboratories] = (await getRunningLaboratories(brokers)).filter(
     ({ services }) => !isCoordinatedByOtherBroker(question, services),
   );
-  if (firstLaboratory === undefined)
-    throw new Refusal('conflict', 'the broker that coordinates it does not run; call its restart()');
+  if (firstLaboratory === undefined) {
+    throw new Refusal(
+      'conflict',
+      'the broker that coordinates it does not run; call its restart()',
+    );
+  }
   return [firstLaboratory, ...otherLaboratories];
 }
 
-export const findCoordinatorLaboratory = async (brokers: readonly ClusterBroker[], group: string): Promise<Laboratory> =>
-  (await findResponsibleLaboratories(brokers, { group }))[0];
+export const findCoordinatorLaboratory = async (
+  brokers: readonly ClusterBroker[],
+  group: string,
+): Promise<Laboratory> => (await findResponsibleLaboratories(brokers, { group }))[0];
 
-export async function explainCluster(brokers: readonly ClusterBroker[], question: Question): Promise<Explanation> {
+export async function explainCluster(
+  brokers: readonly ClusterBroker[],
+  question: Question,
+): Promise<Explanation> {
   const responsibleLaboratories = await findResponsibleLaboratories(brokers, question);
-  const queriedLaboratories = question.topic === undefined ? responsibleLaboratories.slice(0, 1) : responsibleLaboratories;
+  const queriedLaboratories =
+    question.topic === undefined ? responsibleLaboratories.slice(0, 1) : responsibleLaboratories;
   const otherLaboratories = (await getRunningLaboratories(brokers)).filter(
     (laboratory) => !queriedLaboratories.includes(laboratory),
   );
-  const explanations = await Promise.all(queriedLaboratories.map((laboratory) => laboratory.explain(question)));
+  const explanations = await Promise.all(
+    queriedLaboratories.map((laboratory) => laboratory.explain(question)),
+  );
   return mergeExplanations([
-    ...(await Promise.all(otherLaboratories.map(({ running }) => explainErrors(question, running)))),
+    ...(await Promise.all(
+      otherLaboratories.map(({ running }) => explainErrors(question, running)),
+    )),
     ...explanations,
   ]);
 }

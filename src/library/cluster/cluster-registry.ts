@@ -16,8 +16,12 @@ export async function openClusterRegistry(
   if (schemaRegistry === undefined) return undefined;
   let hostBroker: ClusterBroker | undefined;
   const getRegistryHost = (): RegistryHost => {
-    if (hostBroker?.registryHost === undefined) hostBroker = brokers.find(({ registryHost }) => registryHost !== undefined);
-    if (hostBroker?.registryHost === undefined) throw new Refusal('unavailable', 'no broker of the cluster runs');
+    if (hostBroker?.registryHost === undefined) {
+      hostBroker = brokers.find(({ registryHost }) => registryHost !== undefined);
+    }
+    if (hostBroker?.registryHost === undefined) {
+      throw new Refusal('unavailable', 'no broker of the cluster runs');
+    }
     return hostBroker.registryHost;
   };
   const clock = new NodeClock();

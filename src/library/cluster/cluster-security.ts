@@ -1,12 +1,15 @@
 /**
- * `tls` and `users` of a cluster: every broker secures its client listener like a single broker, with certificates of one CA.
- * Nodes connect to each other through separate loopback listeners, where they authenticate as a super user. Loaded only by
- * secured clusters.
+ * `tls` and `users` of a cluster: every broker secures its client listener like a single broker,
+ * with certificates of one CA. Nodes connect to each other through separate loopback listeners,
+ * where they authenticate as a super user. Loaded only by secured clusters.
  */
 import { SettingsError } from '../../config/settings-error.ts';
 import { formatJaasConfig, LOGIN_MODULES, toUserOptions } from '../../security/login-modules.ts';
 import { buildSecurityOverrides } from '../../security/auto/secured-settings.ts';
-import { type StoredCertificates, loadOrCreateCertificates } from '../../security/auto/stored-certificates.ts';
+import {
+  type StoredCertificates,
+  loadOrCreateCertificates,
+} from '../../security/auto/stored-certificates.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { listLocalHosts } from '../../world/node-addresses.ts';
@@ -16,7 +19,10 @@ import { isWildcard } from '../../server/listener-config.ts';
 
 export interface ClusterSecurity {
   readonly certificates: StoredCertificates | undefined;
-  /** `nodeSettings`: the node's other settings, which the returned settings override. Throws SettingsError. */
+  /**
+   * `nodeSettings`: the node's other settings, which the returned settings override. Throws
+   * SettingsError.
+   */
   buildSettings(nodeSettings: ReadonlyMap<string, string>): ReadonlyMap<string, string>;
 }
 
@@ -40,12 +46,16 @@ export async function createClusterSecurity(
   location: ClusterLocation,
 ): Promise<ClusterSecurity> {
   const { files, random, folder, host } = location;
-  if (Object.hasOwn(users, NODE_USER))
-    throw new SettingsError(`${NODE_USER} is the super user that the nodes of a cluster log in as; choose another name`);
+  if (Object.hasOwn(users, NODE_USER)) {
+    throw new SettingsError(
+      `${NODE_USER} is the super user that the nodes of a cluster log in as; choose another name`,
+    );
+  }
   const hosts = new Set([...listLocalHosts(isWildcard(host)), ...(isWildcard(host) ? [] : [host])]);
   // Clients check certificates by the machine's clock, even if the cluster has a virtual one.
   const now = new NodeClock().now();
-  const certificates = tls === undefined ? undefined : await loadOrCreateCertificates(files, folder, [...hosts], now);
+  const certificates =
+    tls === undefined ? undefined : await loadOrCreateCertificates(files, folder, [...hosts], now);
   const autoSecurity = { certificates, users: new Map(Object.entries(users)) };
   const password = random.bytes(PASSWORD_BYTES).toString('base64url');
   return {
@@ -54,7 +64,10 @@ export async function createClusterSecurity(
       const clientSecuritySettings = buildSecurityOverrides(nodeSettings, autoSecurity);
       return new Map([
         ...clientSecuritySettings,
-        ...generateInterNodeSettings(new Map([...nodeSettings, ...clientSecuritySettings]), password),
+        ...generateInterNodeSettings(
+          new Map([...nodeSettings, ...clientSecuritySettings]),
+          password,
+        ),
       ]);
     },
   };
@@ -79,14 +92,22 @@ function* generateInterNodeSettings(
   if (nodeSettings.get('process.roles') !== 'broker') return;
   yield ['inter.broker.listener.name', INTER_NODE_LISTENER_NAME];
   yield ['sasl.mechanism.inter.broker.protocol', 'PLAIN'];
-  for (const name of ['listeners', 'advertised.listeners'])
+  for (const name of ['listeners', 'advertised.listeners']) {
     if (nodeSettings.has(name)) yield [name, `${nodeSettings.get(name)},${INTER_NODE_LISTENER}`];
+  }
   yield* generateLoginSettings(INTER_NODE_LISTENER_NAME, password);
 }
 
-function* generateLoginSettings(listener: string, password: string): Iterable<readonly [string, string]> {
+function* generateLoginSettings(
+  listener: string,
+  password: string,
+): Iterable<readonly [string, string]> {
   const prefix = `listener.name.${listener.toLowerCase()}`;
-  const options = [['username', NODE_USER] as const, ['password', password] as const, ...toUserOptions([[NODE_USER, password]])];
+  const options = [
+    ['username', NODE_USER] as const,
+    ['password', password] as const,
+    ...toUserOptions([[NODE_USER, password]]),
+  ];
   yield [`${prefix}.sasl.enabled.mechanisms`, 'PLAIN'];
   yield [`${prefix}.plain.sasl.jaas.config`, formatJaasConfig(LOGIN_MODULES.PLAIN, options)];
 }

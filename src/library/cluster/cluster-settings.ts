@@ -1,9 +1,15 @@
-/** Settings of the nodes of a cluster on one machine: ids, addresses, and replication that tolerates the loss of one broker. */
+/**
+ * Settings of the nodes of a cluster on one machine: ids, addresses, and replication that tolerates
+ * the loss of one broker.
+ */
 import { SettingsError } from '../../config/settings-error.ts';
 import type { BrokerOptions } from '../options.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 
-/** The node id of the first controller. Further controllers have the next ids, and brokers have 1, 2, 3 and so on. */
+/**
+ * The node id of the first controller. Further controllers have the next ids, and brokers have 1,
+ * 2, 3 and so on.
+ */
 export const FIRST_CONTROLLER_ID = 100;
 export const MAX_BROKERS = FIRST_CONTROLLER_ID - 1;
 export const MAX_CONTROLLERS = 9;
@@ -15,9 +21,11 @@ export interface NodeCounts {
 
 export const isController = (nodeId: number): boolean => nodeId >= FIRST_CONTROLLER_ID;
 
-const createIdRange = (firstId: number, length: number): readonly number[] => Array.from({ length }, (_unused, i) => firstId + i);
+const createIdRange = (firstId: number, length: number): readonly number[] =>
+  Array.from({ length }, (_unused, i) => firstId + i);
 
-export const listBrokerIds = ({ brokers }: NodeCounts): readonly number[] => createIdRange(1, brokers);
+export const listBrokerIds = ({ brokers }: NodeCounts): readonly number[] =>
+  createIdRange(1, brokers);
 
 export const listControllerIds = ({ controllers }: NodeCounts): readonly number[] =>
   createIdRange(FIRST_CONTROLLER_ID, controllers);
@@ -42,8 +50,11 @@ const PER_NODE_SETTINGS: ReadonlySet<string> = new Set([
 /** Throws SettingsError for settings that must differ between nodes. */
 export function rejectPerNodeSettings(settings: Iterable<string>, origin: string): void {
   for (const name of settings) {
-    if (PER_NODE_SETTINGS.has(name))
-      throw new SettingsError(`${name} (${origin}) differs between nodes and is set by the cluster; leave it out`);
+    if (PER_NODE_SETTINGS.has(name)) {
+      throw new SettingsError(
+        `${name} (${origin}) differs between nodes and is set by the cluster; leave it out`,
+      );
+    }
   }
 }
 
@@ -53,7 +64,9 @@ export function dropPerNodeSettings(source: SettingsSource): SettingsSource {
   return {
     ...source,
     values: new Map([...source.values].filter(([name]) => !names.includes(name))),
-    warnings: names.map((name) => `${name} (${source.origin}) has no effect: the cluster sets it for each node`),
+    warnings: names.map(
+      (name) => `${name} (${source.origin}) has no effect: the cluster sets it for each node`,
+    ),
   };
 }
 
@@ -62,9 +75,17 @@ export interface ClusterSecurityOptions {
   readonly users?: BrokerOptions['users'] | undefined;
 }
 
-/** Nodes authenticate to each other if clients have to authenticate, or if an authorizer is configured. */
-export const isSecured = ({ tls, users = {} }: ClusterSecurityOptions, settings: ReadonlyMap<string, string>): boolean =>
-  tls !== undefined || Object.keys(users).length > 0 || (settings.get('authorizer.class.name') ?? '') !== '';
+/**
+ * Nodes authenticate to each other if clients have to authenticate, or if an authorizer is
+ * configured.
+ */
+export const isSecured = (
+  { tls, users = {} }: ClusterSecurityOptions,
+  settings: ReadonlyMap<string, string>,
+): boolean =>
+  tls !== undefined ||
+  Object.keys(users).length > 0 ||
+  (settings.get('authorizer.class.name') ?? '') !== '';
 
 export interface ClusterDefaultsOptions {
   readonly brokers: number;
@@ -73,7 +94,10 @@ export interface ClusterDefaultsOptions {
 }
 
 /** Defaults that let producers with acks=all continue when a single broker fails. */
-export function buildClusterDefaults({ brokers, sessionTimeoutMs }: ClusterDefaultsOptions): ReadonlyMap<string, string> {
+export function buildClusterDefaults({
+  brokers,
+  sessionTimeoutMs,
+}: ClusterDefaultsOptions): ReadonlyMap<string, string> {
   const replicas = String(Math.min(3, brokers));
   const minInSyncReplicas = String(Math.max(1, Math.min(2, brokers - 1)));
   const sessionSettings =
@@ -95,8 +119,15 @@ export function buildClusterDefaults({ brokers, sessionTimeoutMs }: ClusterDefau
   ]);
 }
 
-/** `address`: the `host:port` on which the node listens. `controllers`: the addresses of all controllers, by ascending id. */
-export function buildNodeSettings(id: number, address: string, controllers: readonly string[]): ReadonlyMap<string, string> {
+/**
+ * `address`: the `host:port` on which the node listens. `controllers`: the addresses of all
+ * controllers, by ascending id.
+ */
+export function buildNodeSettings(
+  id: number,
+  address: string,
+  controllers: readonly string[],
+): ReadonlyMap<string, string> {
   return new Map([
     ['process.roles', isController(id) ? 'controller' : 'broker'],
     ['node.id', String(id)],
@@ -107,10 +138,18 @@ export function buildNodeSettings(id: number, address: string, controllers: read
 }
 
 /** The voters are static, because their ports may change whenever the cluster starts. */
-function buildQuorumSettings(id: number, controllers: readonly string[]): readonly (readonly [string, string])[] {
+function buildQuorumSettings(
+  id: number,
+  controllers: readonly string[],
+): readonly (readonly [string, string])[] {
   if (!isController(id)) return [['controller.quorum.bootstrap.servers', controllers.join()]];
   if (controllers.length === 1) return [];
-  return [['controller.quorum.voters', controllers.map((address, i) => `${FIRST_CONTROLLER_ID + i}@${address}`).join()]];
+  return [
+    [
+      'controller.quorum.voters',
+      controllers.map((address, i) => `${FIRST_CONTROLLER_ID + i}@${address}`).join(),
+    ],
+  ];
 }
 
 /** Lists the node ids of a cluster, for error messages. */

@@ -1,4 +1,7 @@
-/** Starts the nodes of a cluster in this process: first the controllers, then all brokers. Then creates the topics. */
+/**
+ * Starts the nodes of a cluster in this process: first the controllers, then all brokers. Then
+ * creates the topics.
+ */
 import type * as clusterAdmin from '../../admin/cluster.ts';
 import { waitForMetadataCatchUp } from '../../api/shared/caught-up.ts';
 import type { Coordinated } from '../../admin/cluster.ts';
@@ -6,10 +9,19 @@ import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { randomUuid } from '../../wire/uuid.ts';
-import { waitForActiveController, type ControllerState, isMajorityRunning, toControllerStates } from '../../lab/controllers.ts';
+import {
+  waitForActiveController,
+  type ControllerState,
+  isMajorityRunning,
+  toControllerStates,
+} from '../../lab/controllers.ts';
 import { Faults } from '../../lab/faults.ts';
 import type { Forks } from '../../lab/snapshots/forks.ts';
-import type { NodeRestartOptions, Restorable, SnapshotStore } from '../../lab/snapshots/restorable.ts';
+import type {
+  NodeRestartOptions,
+  Restorable,
+  SnapshotStore,
+} from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
 import type { StoredCertificates } from '../../security/auto/stored-certificates.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -18,14 +30,22 @@ import { type CancellableDelay, startDelay } from '../../world/pause.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { untrackTemporaryPath, removeTemporaryDirectory, reserveTemporaryPath } from '../../world/node-temporary.ts';
+import {
+  untrackTemporaryPath,
+  removeTemporaryDirectory,
+  reserveTemporaryPath,
+} from '../../world/node-temporary.ts';
 import { NodeUnsyncedFiles } from '../../world/node-unsynced-files.ts';
 import { SharedVirtualClock } from '../../world/shared-time.ts';
 import type { VirtualClock } from '../../world/virtual-clock.ts';
 import { InterNodeTrafficTracker } from '../../world/wires.ts';
 import { ClusterBroker } from './cluster-broker.ts';
 import { inspectClusterDirectory } from './cluster-directory.ts';
-import { type ClusterOptions, type ClusterSources, parseClusterOptions } from './cluster-options.ts';
+import {
+  type ClusterOptions,
+  type ClusterSources,
+  parseClusterOptions,
+} from './cluster-options.ts';
 import { findFreePorts } from './cluster-ports.ts';
 import {
   listBrokerIds,
@@ -71,7 +91,10 @@ interface ClusterComponents {
   remove(): Promise<void>;
 }
 
-/** The session timeout is short because tests wait for it. A process that stalls for longer stalls all nodes alike. */
+/**
+ * The session timeout is short because tests wait for it. A process that stalls for longer stalls
+ * all nodes alike.
+ */
 const SESSION_TIMEOUT_MS = 1000;
 const HOST = '127.0.0.1';
 const POLL_INTERVAL_MS = 1;
@@ -83,7 +106,10 @@ const SNAPSHOTS_SUFFIX = '.snapshots';
 export async function startCluster(options: ClusterOptions): Promise<RunningCluster> {
   const sources = parseClusterOptions(options);
   const registry = options.schemaRegistry === false ? undefined : { port: 0 };
-  return startClusterFromSources({ ...sources, sharedSources: await withProfile(sources.sharedSources, registry) });
+  return startClusterFromSources({
+    ...sources,
+    sharedSources: await withProfile(sources.sharedSources, registry),
+  });
 }
 
 async function startClusterFromSources(sources: ClusterSources): Promise<RunningCluster> {
@@ -97,14 +123,24 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
   const faults = new Faults();
   const isBusy = (): boolean => !connectionTracker.isIdle || nodes.some((node) => node.isBusy);
   const virtualClock =
-    sharedSources.clock === undefined ? undefined : new SharedVirtualClock(resolveClockOption(sharedSources.clock).now(), isBusy);
+    sharedSources.clock === undefined
+      ? undefined
+      : new SharedVirtualClock(resolveClockOption(sharedSources.clock).now(), isBusy);
   const clock = virtualClock ?? new NodeClock();
-  const time = createClusterTestClock(clock, () => nodes.flatMap(({ timed: runningBroker }) => runningBroker ?? []));
+  const time = createClusterTestClock(clock, () =>
+    nodes.flatMap(({ timed: runningBroker }) => runningBroker ?? []),
+  );
   const random = new NodeRandom();
   const files = sharedSources.dataDir === undefined ? new NodeUnsyncedFiles() : new NodeFiles();
-  const directory = resolveClusterDirectory(sharedSources.dataDir, random.bytes(8).toString('hex'), files);
+  const directory = resolveClusterDirectory(
+    sharedSources.dataDir,
+    random.bytes(8).toString('hex'),
+    files,
+  );
   const clusterId =
-    (await inspectClusterDirectory(files, directory.path, sources)) ?? sharedSources.clusterId ?? randomUuid(random);
+    (await inspectClusterDirectory(files, directory.path, sources)) ??
+    sharedSources.clusterId ??
+    randomUuid(random);
   const world = {
     clock,
     files,
@@ -113,7 +149,10 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     threads: workerThreads(),
   };
   const sessionTimeoutMs = sharedSources.likeProduction === true ? undefined : SESSION_TIMEOUT_MS;
-  const defaults = { origin: 'default', values: buildClusterDefaults({ brokers: brokerCount, sessionTimeoutMs }) };
+  const defaults = {
+    origin: 'default',
+    values: buildClusterDefaults({ brokers: brokerCount, sessionTimeoutMs }),
+  };
   const commonSources = [
     defaults,
     sharedSources.imitation?.getSettingsNotOverridden(sharedSources.sources) ?? [],
@@ -134,7 +173,8 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     const buildNodeSource = (address: string): SettingsSource => {
       const addresses = controllers.map(({ bootstrapServers }) => bootstrapServers);
       const values = buildNodeSettings(id, address, addresses);
-      const securitySettings = security?.buildSettings(new Map([...commonSettings, ...values])) ?? [];
+      const securitySettings =
+        security?.buildSettings(new Map([...commonSettings, ...values])) ?? [];
       return { origin: 'cluster', values: new Map([...values, ...securitySettings]) };
     };
     const buildSources = (address: string): BrokerSources => ({
@@ -146,7 +186,8 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
       brokersOfCluster: hasStarted ? 0 : brokerCount,
       sources: [...commonSources, buildNodeSource(address)],
     });
-    const advanceClockDuring = <T>(work: Promise<T>): Promise<T> => virtualClock?.advanceUntilSettled(work) ?? work;
+    const advanceClockDuring = <T>(work: Promise<T>): Promise<T> =>
+      virtualClock?.advanceUntilSettled(work) ?? work;
     const isVoter = hasVoters && isController(id);
     const newNode = new ClusterBroker({
       id,
@@ -166,23 +207,46 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
   const brokers = listBrokerIds(sources).map(createNode);
   const { path: dataDir, remove } = directory;
   const { certificates } = security ?? {};
-  const components = { controllers, brokers, faults, virtualClock, time, certificates, sources, dataDir, files, clock, remove };
+  const components = {
+    controllers,
+    brokers,
+    faults,
+    virtualClock,
+    time,
+    certificates,
+    sources,
+    dataDir,
+    files,
+    clock,
+    remove,
+  };
   const cluster = new RunningCluster(components);
   try {
-    if (control !== undefined)
+    if (control !== undefined) {
       cluster.control = await openControlServer(control, {
-        log: sharedSources.log ?? createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
+        log:
+          sharedSources.log ??
+          createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
         random,
         isCluster: true,
         cluster,
         getEmbeddedRegistryClient: async () => cluster.registry?.createClient(),
-        getActors: () => createInProcessActors(new Map(brokers.map((broker) => [broker.id, () => broker.laboratory]))),
+        getActors: () =>
+          createInProcessActors(
+            new Map(brokers.map((broker) => [broker.id, () => broker.laboratory])),
+          ),
         getAccessSettings: () => ({ isSecured: security !== undefined, names: [] }),
       });
-    for (const nodeGroup of [controllers, brokers]) await Promise.all(nodeGroup.map((node) => node.start()));
+    }
+    for (const nodeGroup of [controllers, brokers]) {
+      await Promise.all(nodeGroup.map((node) => node.start()));
+    }
     hasStarted = true;
-    const topics = sharedSources.imitation?.mergeTopics(sharedSources.topics) ?? sharedSources.topics;
-    const resumeCallbacks = brokers.map(({ timed: runningBroker }) => runningBroker?.worstCase?.suspend());
+    const topics =
+      sharedSources.imitation?.mergeTopics(sharedSources.topics) ?? sharedSources.topics;
+    const resumeCallbacks = brokers.map(({ timed: runningBroker }) =>
+      runningBroker?.worstCase?.suspend(),
+    );
     await cluster.advanceClockDuring(createTopics(cluster.services.controller, topics));
     for (const { name } of topics) await cluster.waitForTopicLeaders(name);
     await cluster.waitForReplication();
@@ -198,8 +262,13 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
 
 /** If there is no `dataDir`, the data is temporary and is deleted when the cluster stops. */
 function resolveClusterDirectory(dataDir: string | undefined, name: string, files: NodeFiles) {
-  if (dataDir !== undefined)
-    return { path: dataDir, folder: (folder: string) => `${dataDir}/${folder}`, remove: () => Promise.resolve() };
+  if (dataDir !== undefined) {
+    return {
+      path: dataDir,
+      folder: (folder: string) => `${dataDir}/${folder}`,
+      remove: () => Promise.resolve(),
+    };
+  }
   const root = `blumfeld-${name}`;
   const paths = [reserveTemporaryPath(root), reserveTemporaryPath(`${root}${SNAPSHOTS_SUFFIX}`)];
   const path = paths[0] as string;
@@ -211,14 +280,22 @@ function resolveClusterDirectory(dataDir: string | undefined, name: string, file
       return fullPath;
     },
     remove: async () => {
-      for (const temporaryDir of paths.slice(0, 2)) await removeTemporaryDirectory(files, temporaryDir);
+      for (const temporaryDir of paths.slice(0, 2)) {
+        await removeTemporaryDirectory(files, temporaryDir);
+      }
       for (const temporaryDir of paths.slice(2)) untrackTemporaryPath(temporaryDir);
     },
   };
 }
 
-/** Whether the broker leads a partition that lacks a running follower in its ISR, or has uncommitted records. */
-function isReplicating({ services: { image, partitions } }: ClusterBroker, runningIds: readonly number[]): boolean {
+/**
+ * Whether the broker leads a partition that lacks a running follower in its ISR, or has uncommitted
+ * records.
+ */
+function isReplicating(
+  { services: { image, partitions } }: ClusterBroker,
+  runningIds: readonly number[],
+): boolean {
   return [...image.topicsByName.values()].some((topic) =>
     [...topic.partitions.values()].some(({ index, replicas, isr }) => {
       const partition = partitions.find(topic.name, index);
@@ -282,7 +359,10 @@ export class RunningCluster implements Restorable {
     await (await this.#forks)?.stopAll();
   }
 
-  async stopNode(nodeId: number, { kill = false }: Pick<NodeRestartOptions, 'kill'>): Promise<void> {
+  async stopNode(
+    nodeId: number,
+    { kill = false }: Pick<NodeRestartOptions, 'kill'>,
+  ): Promise<void> {
     const node = this.getNode(nodeId);
     await (kill ? node.kill() : node.stop());
   }
@@ -291,28 +371,41 @@ export class RunningCluster implements Restorable {
     const node = this.getNode(nodeId);
     if (node.isRunning) {
       await this.stopNode(nodeId, { kill });
-      const restartPause = startDelay(this.#realClock, this.#stopController.signal.aborted ? 0 : pauseMs);
+      const restartPause = startDelay(
+        this.#realClock,
+        this.#stopController.signal.aborted ? 0 : pauseMs,
+      );
       this.#pauses.add(restartPause);
       await restartPause.promise;
       this.#pauses.delete(restartPause);
     }
-    if (this.#stopController.signal.aborted) throw new Refusal('unavailable', 'the cluster is stopping');
+    if (this.#stopController.signal.aborted) {
+      throw new Refusal('unavailable', 'the cluster is stopping');
+    }
     await node.restart();
   }
 
   getNode(nodeId: number): ClusterBroker {
     const { brokers, controllers, sources } = this.components;
     const node = [...brokers, ...controllers].find(({ id }) => id === nodeId);
-    if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${describeNodeIds(sources)}`);
+    if (node === undefined) {
+      throw new Refusal('missing', `there is no node ${nodeId}; ${describeNodeIds(sources)}`);
+    }
     return node;
   }
 
   /** The services of the node with the most recent metadata. */
   get services(): ClusterBroker['services'] {
     const { brokers, controllers } = this.components;
-    const readyServices = [...controllers, ...brokers].flatMap((node) => (node.isReady ? [node.services] : []));
-    const [newestServices] = readyServices.sort((a, b) => b.controller.appliedOffset - a.controller.appliedOffset);
-    if (newestServices === undefined) throw new Error('no node of the cluster runs; call restart() of one');
+    const readyServices = [...controllers, ...brokers].flatMap((node) =>
+      node.isReady ? [node.services] : [],
+    );
+    const [newestServices] = readyServices.sort(
+      (a, b) => b.controller.appliedOffset - a.controller.appliedOffset,
+    );
+    if (newestServices === undefined) {
+      throw new Error('no node of the cluster runs; call restart() of one');
+    }
     return newestServices;
   }
 
@@ -320,7 +413,12 @@ export class RunningCluster implements Restorable {
     const reports = this.components.controllers.map((node) => {
       const metadata = node.isReady ? node.services.controller : undefined;
       const activeEpoch = metadata?.isActive === true ? metadata.leaderEpoch : -1;
-      return { nodeId: node.id, address: node.bootstrapServers, isRunning: node.isRunning, activeEpoch };
+      return {
+        nodeId: node.id,
+        address: node.bootstrapServers,
+        isRunning: node.isRunning,
+        activeEpoch,
+      };
     });
     return Promise.resolve(toControllerStates(reports));
   }
@@ -328,7 +426,10 @@ export class RunningCluster implements Restorable {
   async activeController(): Promise<ControllerState> {
     // A virtual clock advances only if there is an election to wait for.
     const activeState = (await this.controllers()).find(({ isActive }) => isActive);
-    return activeState ?? this.advanceClockDuring(waitForActiveController(() => this.controllers(), this.#realClock));
+    return (
+      activeState ??
+      this.advanceClockDuring(waitForActiveController(() => this.controllers(), this.#realClock))
+    );
   }
 
   get snapshotStore(): Promise<SnapshotStore> {
@@ -336,16 +437,23 @@ export class RunningCluster implements Restorable {
       snapshot: (name) => this.advanceClockDuring(snapshotStore.snapshot(name)),
       restore: (name) => this.advanceClockDuring(snapshotStore.restore(name)),
       snapshots: () => snapshotStore.snapshots(),
-      truncate: (truncationPoint) => this.advanceClockDuring(snapshotStore.truncate(truncationPoint)),
+      truncate: (truncationPoint) =>
+        this.advanceClockDuring(snapshotStore.truncate(truncationPoint)),
     }));
   }
 
   get forks(): Promise<Forks> {
     this.#forks ??= import('../../lab/snapshots/forks.ts').then(({ Forks: ForksClass }) => {
-      const control = { ...this.components.sources.sharedSources.control, port: 0, token: this.control?.token };
+      const control = {
+        ...this.components.sources.sharedSources.control,
+        port: 0,
+        token: this.control?.token,
+      };
       return new ForksClass(async () => {
         const fork = await this.fork({}, control);
-        const bootstrapServers = fork.components.brokers.map((broker) => broker.bootstrapServers).join(',');
+        const bootstrapServers = fork.components.brokers
+          .map((broker) => broker.bootstrapServers)
+          .join(',');
         const { control: controlServer, registry, components } = fork;
         return {
           bootstrapServers,
@@ -365,11 +473,15 @@ export class RunningCluster implements Restorable {
     const { sources, clock } = this.components;
     const forkSources = buildClusterForkSources(sources, clock, options);
     const forkedCluster = await startClusterFromSources(
-      control === undefined ? forkSources : { ...forkSources, sharedSources: { ...forkSources.sharedSources, control } },
+      control === undefined
+        ? forkSources
+        : { ...forkSources, sharedSources: { ...forkSources.sharedSources, control } },
     );
     try {
       await this.advanceClockDuring(
-        forkedCluster.advanceClockDuring((await this.#openSnapshotStore()).fork(await forkedCluster.#openSnapshotStore())),
+        forkedCluster.advanceClockDuring(
+          (await this.#openSnapshotStore()).fork(await forkedCluster.#openSnapshotStore()),
+        ),
       );
       return forkedCluster;
     } catch (error) {
@@ -379,22 +491,30 @@ export class RunningCluster implements Restorable {
   }
 
   #openSnapshotStore(): Promise<Snapshots> {
-    this.#snapshotStore ??= import('../../lab/snapshots/snapshots.ts').then(({ Snapshots: SnapshotsClass }) => {
-      const { dataDir, files, controllers, brokers } = this.components;
-      const getNodeSnapshots = async (nodes: readonly ClusterBroker[]) =>
-        Promise.all(nodes.flatMap(({ laboratory }) => laboratory?.then(({ nodeSnapshots }) => nodeSnapshots) ?? []));
-      return new SnapshotsClass(files, [dataDir], async () => {
-        const { nodeId } = await this.activeController();
-        const runningControllers = await getNodeSnapshots(controllers);
-        const controller = runningControllers.find(({ id }) => id === nodeId);
-        if (controller === undefined) throw new Refusal('conflict', `controller ${nodeId} has just stopped; try again`);
-        return {
-          controller,
-          standbys: runningControllers.filter((node) => node !== controller),
-          brokers: await getNodeSnapshots(brokers),
-        };
-      });
-    });
+    this.#snapshotStore ??= import('../../lab/snapshots/snapshots.ts').then(
+      ({ Snapshots: SnapshotsClass }) => {
+        const { dataDir, files, controllers, brokers } = this.components;
+        const getNodeSnapshots = async (nodes: readonly ClusterBroker[]) =>
+          Promise.all(
+            nodes.flatMap(
+              ({ laboratory }) => laboratory?.then(({ nodeSnapshots }) => nodeSnapshots) ?? [],
+            ),
+          );
+        return new SnapshotsClass(files, [dataDir], async () => {
+          const { nodeId } = await this.activeController();
+          const runningControllers = await getNodeSnapshots(controllers);
+          const controller = runningControllers.find(({ id }) => id === nodeId);
+          if (controller === undefined) {
+            throw new Refusal('conflict', `controller ${nodeId} has just stopped; try again`);
+          }
+          return {
+            controller,
+            standbys: runningControllers.filter((node) => node !== controller),
+            brokers: await getNodeSnapshots(brokers),
+          };
+        });
+      },
+    );
     return this.#snapshotStore;
   }
 
@@ -406,11 +526,15 @@ export class RunningCluster implements Restorable {
   }
 
   moveCoordinator(coordinatorKey: Coordinated, brokerId: number): Promise<void> {
-    return this.#moveAndWait(({ moveCoordinator }, kafka) => moveCoordinator(coordinatorKey, brokerId, kafka));
+    return this.#moveAndWait(({ moveCoordinator }, kafka) =>
+      moveCoordinator(coordinatorKey, brokerId, kafka),
+    );
   }
 
   /** `move` returns the topic whose leaders it has changed. */
-  async #moveAndWait(move: (admin: typeof clusterAdmin, kafka: Kafka) => Promise<string>): Promise<void> {
+  async #moveAndWait(
+    move: (admin: typeof clusterAdmin, kafka: Kafka) => Promise<string>,
+  ): Promise<void> {
     const [admin, { getRunningLaboratories }] = await Promise.all([
       import('../../admin/cluster.ts'),
       import('./cluster-queries.ts'),
@@ -422,25 +546,37 @@ export class RunningCluster implements Restorable {
     await this.waitForTopicLeaders(await this.advanceClockDuring(move(admin, kafka)));
   }
 
-  /** Resolves when all running brokers know the topic's leaders, and each leader has taken over its partitions. */
+  /**
+   * Resolves when all running brokers know the topic's leaders, and each leader has taken over its
+   * partitions.
+   */
   async waitForTopicLeaders(topic: string): Promise<void> {
     while (!this.#areLeadersPropagated(topic)) await this.#sleepPollInterval();
   }
 
-  /** After a restart, a leader shows its newest records and accepts new ones only when its followers are in sync again. */
+  /**
+   * After a restart, a leader shows its newest records and accepts new ones only when its followers
+   * are in sync again.
+   */
   async waitForReplication(): Promise<void> {
     const { clock, brokers } = this.components;
     const deadline = clock.monotonic() + REPLICATION_TIMEOUT_MS;
     const ids = brokers.map(({ id }) => id);
     while (brokers.some((broker) => isReplicating(broker, ids))) {
-      if (clock.monotonic() >= deadline)
-        return this.services.loggers.getLogger('kafka.server.BrokerServer').warn(NOT_IN_SYNC_WARNING);
+      if (clock.monotonic() >= deadline) {
+        return this.services.loggers
+          .getLogger('kafka.server.BrokerServer')
+          .warn(NOT_IN_SYNC_WARNING);
+      }
       await this.#sleepPollInterval();
     }
   }
 
   #sleepPollInterval(): Promise<unknown> {
-    return this.components.virtualClock?.advance(POLL_INTERVAL_MS) ?? sleep(this.#realClock, POLL_INTERVAL_MS);
+    return (
+      this.components.virtualClock?.advance(POLL_INTERVAL_MS) ??
+      sleep(this.#realClock, POLL_INTERVAL_MS)
+    );
   }
 
   #areLeadersPropagated(name: string): boolean {
@@ -451,11 +587,15 @@ export class RunningCluster implements Restorable {
     return brokers.every((broker) => {
       if (!broker.isRunning) return true;
       const { image, partitions } = broker.services;
-      return [...latestTopic.partitions.values()].every(({ index, leader, replicas, partitionEpoch }) => {
-        const brokerPartition = image.topicsByName.get(name)?.partitions.get(index);
-        if (brokerPartition === undefined || brokerPartition.partitionEpoch < partitionEpoch) return false;
-        return !replicas.includes(broker.id) || partitions.find(name, index)?.leaderId === leader;
-      });
+      return [...latestTopic.partitions.values()].every(
+        ({ index, leader, replicas, partitionEpoch }) => {
+          const brokerPartition = image.topicsByName.get(name)?.partitions.get(index);
+          if (brokerPartition === undefined || brokerPartition.partitionEpoch < partitionEpoch) {
+            return false;
+          }
+          return !replicas.includes(broker.id) || partitions.find(name, index)?.leaderId === leader;
+        },
+      );
     });
   }
 
@@ -466,8 +606,9 @@ export class RunningCluster implements Restorable {
       await this.control?.close();
       await this.registry?.close();
       await (await this.#forks)?.close();
-      for (const nodeGroup of [this.components.brokers, this.components.controllers])
+      for (const nodeGroup of [this.components.brokers, this.components.controllers]) {
         await Promise.all(nodeGroup.map((node) => node.stop()));
+      }
     } finally {
       await this.components.remove();
     }

@@ -4,7 +4,9 @@ import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from '../t
 import type { ClusterBroker } from './cluster-broker.ts';
 
 interface TargetCluster extends Restorable, Pick<TestTarget, 'getDataSource' | 'stop'> {
-  readonly components: Pick<TestTarget, 'faults' | 'time'> & { readonly brokers: readonly ClusterBroker[] };
+  readonly components: Pick<TestTarget, 'faults' | 'time'> & {
+    readonly brokers: readonly ClusterBroker[];
+  };
 }
 
 const importClusterQueries = () => import('./cluster-queries.ts');
@@ -19,8 +21,11 @@ export function createClusterTarget(cluster: TargetCluster): TestTarget {
   };
   const inProcessTarget: InProcessTarget = {
     requests: async (filter) =>
-      (await Promise.all(brokers.map((broker) => broker.requests(filter)))).flat().sort((a, b) => a.timeMs - b.timeMs),
-    findCoordinator: async (groupId) => (await importClusterQueries()).findCoordinatorLaboratory(brokers, groupId),
+      (await Promise.all(brokers.map((broker) => broker.requests(filter))))
+        .flat()
+        .sort((a, b) => a.timeMs - b.timeMs),
+    findCoordinator: async (groupId) =>
+      (await importClusterQueries()).findCoordinatorLaboratory(brokers, groupId),
     getSnapshotStore: () => cluster.snapshotStore,
   };
   return {
@@ -29,11 +34,20 @@ export function createClusterTarget(cluster: TargetCluster): TestTarget {
     settle: waitUntilSettled,
     requireInProcess: () => inProcessTarget,
     listRunningBrokers: () => brokers.flatMap(({ timed: runningBroker }) => runningBroker ?? []),
-    getDataSource: async () => (await importClusterQueries()).getRunningLaboratories(brokers).then(() => cluster.getDataSource()),
+    getDataSource: async () =>
+      (await importClusterQueries())
+        .getRunningLaboratories(brokers)
+        .then(() => cluster.getDataSource()),
     explain: (question) =>
-      waitUntilSettled(question.topic).then(async () => (await importClusterQueries()).explainCluster(brokers, question)),
+      waitUntilSettled(question.topic).then(async () =>
+        (await importClusterQueries()).explainCluster(brokers, question),
+      ),
     report: async (options) =>
-      (await import('../../lab/report.ts')).buildBrokersReport(listLaboratories(), options, faults.list()),
+      (await import('../../lab/report.ts')).buildBrokersReport(
+        listLaboratories(),
+        options,
+        faults.list(),
+      ),
     reset: () => cluster.reset(),
     clear: () => waitUntilSettled().then(() => cluster.clear()),
     stop: () => (stopPromise ??= cluster.stop()),

@@ -3,12 +3,17 @@ import type { Clock, GivenClock } from '../../world/clock.ts';
 import { adaptCustomClock } from '../../world/given-world.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 
-/** `virtual`: time advances only by `broker.time.advance`. The clock starts at the current time, or at the given time. */
+/**
+ * `virtual`: time advances only by `broker.time.advance`. The clock starts at the current time, or
+ * at the given time.
+ */
 export type ClockOption = 'virtual' | { readonly virtual: Date | number } | GivenClock;
 
 export function resolveClockOption(option: ClockOption): Clock {
   if (option === 'virtual') return new VirtualClock();
-  return 'virtual' in option ? new VirtualClock(parseVirtualStartMs(option)) : adaptCustomClock(option);
+  return 'virtual' in option
+    ? new VirtualClock(parseVirtualStartMs(option))
+    : adaptCustomClock(option);
 }
 
 export const isVirtualClockOption = (option: unknown): boolean =>
@@ -18,6 +23,7 @@ export const isVirtualClockOption = (option: unknown): boolean =>
 function parseVirtualStartMs(option: unknown): number | undefined {
   if (typeof option !== 'object' || option === null || !('virtual' in option)) return undefined;
   const { virtual: startTime } = option;
-  const startMs = typeof startTime === 'number' || typeof startTime === 'object' ? Number(startTime ?? NaN) : NaN;
+  const startMs =
+    typeof startTime === 'number' || typeof startTime === 'object' ? Number(startTime ?? NaN) : NaN;
   return Number.isFinite(startMs) ? startMs : undefined;
 }

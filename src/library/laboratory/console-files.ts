@@ -12,12 +12,18 @@ export function createConsoleFileReader(): ConsoleFileReader {
   const folder = findConsoleFolder(files, dirname(fileURLToPath(import.meta.url)));
   return (name) => {
     const path = join(folder ?? '', name);
-    return folder === undefined || files.stat(path) === undefined ? undefined : files.readFile(path).toString();
+    return folder === undefined || files.stat(path) === undefined
+      ? undefined
+      : files.readFile(path).toString();
   };
 }
 
 function findConsoleFolder(files: NodeFiles, startDirectory: string): string | undefined {
-  for (let ancestor = startDirectory; ancestor !== dirname(ancestor); ancestor = dirname(ancestor)) {
+  for (
+    let ancestor = startDirectory;
+    ancestor !== dirname(ancestor);
+    ancestor = dirname(ancestor)
+  ) {
     const consoleFolder = CANDIDATE_FOLDERS.map((folder) => join(ancestor, folder)).find(
       (path) => files.stat(join(path, 'index.html')) !== undefined,
     );

@@ -1,10 +1,15 @@
-/** Addresses of the control interface. The library's types refer to this file, so it imports no package. */
+/**
+ * Addresses of the control interface. The library's types refer to this file, so it imports no
+ * package.
+ */
 
 /** The schema registry from which the console gets record schemas. */
 export interface RegistryConfig {
   /** URL of the registry, with user and password if it requires them. */
   readonly schemaRegistry?: string | undefined;
-  /** File with the CA certificates of the registry, in PEM. Undefined: the CAs that Node.js trusts. */
+  /**
+   * File with the CA certificates of the registry, in PEM. Undefined: the CAs that Node.js trusts.
+   */
   readonly schemaRegistryCa?: string | undefined;
 }
 

@@ -19,7 +19,10 @@ export interface BrokerControlTarget extends ControlTargetBase {
   readonly isCluster: boolean;
   getActors(): Promise<readonly ControlledBroker[]>;
   readonly cluster?: ControlledCluster | undefined;
-  /** Returns a client for the brokers' own schema registry, which the console uses unless another one is configured. */
+  /**
+   * Returns a client for the brokers' own schema registry, which the console uses unless another
+   * one is configured.
+   */
   readonly getEmbeddedRegistryClient?: () => Promise<SchemaRegistry | undefined>;
 }
 
@@ -34,17 +37,20 @@ export async function createControlRequestHandler(
   ca: string | undefined,
   target: BrokerControlTarget | ExternalControlTarget,
 ): Promise<HttpHandler> {
-  const [{ createControlHandler }, { readPackageVersion }, { createConsoleFileReader }] = await Promise.all([
-    import('../../control/control.ts'),
-    import('../version.ts'),
-    import('./console-files.ts'),
-  ]);
+  const [{ createControlHandler }, { readPackageVersion }, { createConsoleFileReader }] =
+    await Promise.all([
+      import('../../control/control.ts'),
+      import('../version.ts'),
+      import('./console-files.ts'),
+    ]);
   const { isSecured, names: advertisedHostNames } = target.getAccessSettings();
   const commonOptions: SharedControlOptions = {
     access: {
       token,
       isSecured,
-      allowedHostNames: [...configuredHostNames, ...advertisedHostNames].map((name) => name.toLowerCase()),
+      allowedHostNames: [...configuredHostNames, ...advertisedHostNames].map((name) =>
+        name.toLowerCase(),
+      ),
     },
     version: readPackageVersion(),
     readPageFile: createConsoleFileReader(),
@@ -52,18 +58,36 @@ export async function createControlRequestHandler(
   };
   if ('handlerOf' in target) return target.handlerOf(commonOptions);
   const registry =
-    schemaRegistry === undefined ? await target.getEmbeddedRegistryClient?.() : await createRegistryClient(schemaRegistry, ca);
+    schemaRegistry === undefined
+      ? await target.getEmbeddedRegistryClient?.()
+      : await createRegistryClient(schemaRegistry, ca);
   const { isCluster, cluster } = target;
-  return createControlHandler({ ...commonOptions, brokers: await target.getActors(), isCluster, cluster, registry });
+  return createControlHandler({
+    ...commonOptions,
+    brokers: await target.getActors(),
+    isCluster,
+    cluster,
+    registry,
+  });
 }
 
 /** `ca`: the certificate that the client trusts, as PEM text. */
-export async function createRegistryClient(url: string, ca: string | undefined): Promise<SchemaRegistry> {
-  const [{ SchemaRegistry: SchemaRegistryClass }, { createHttpClient }, { NodeClock }, { NodeRandom }] = await Promise.all([
+export async function createRegistryClient(
+  url: string,
+  ca: string | undefined,
+): Promise<SchemaRegistry> {
+  const [
+    { SchemaRegistry: SchemaRegistryClass },
+    { createHttpClient },
+    { NodeClock },
+    { NodeRandom },
+  ] = await Promise.all([
     import('../../registry/client/schema-registry.ts'),
     import('../../world/node-http-caller.ts'),
     import('../../world/node-clock.ts'),
     import('../../world/node-random.ts'),
   ]);
-  return new SchemaRegistryClass(url, createHttpClient(ca), { retries: { clock: new NodeClock(), random: new NodeRandom() } });
+  return new SchemaRegistryClass(url, createHttpClient(ca), {
+    retries: { clock: new NodeClock(), random: new NodeRandom() },
+  });
 }

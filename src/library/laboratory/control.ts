@@ -14,18 +14,25 @@ import type { Settings } from '../../broker/settings/settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { BrokerControlTarget, ExternalControlTarget } from './control-handler.ts';
 
-/** If no port is configured, each broker on this machine takes the next free port of this list, or else any free port. */
+/**
+ * If no port is configured, each broker on this machine takes the next free port of this list, or
+ * else any free port.
+ */
 const DEFAULT_PORTS = Array.from({ length: 20 }, (_unused, index) => 9080 + index);
 const TOKEN_BYTES = 16;
 
-/** If the port cannot be opened, rejects with SettingsError if it is configured, and otherwise resolves with undefined. */
+/**
+ * If the port cannot be opened, rejects with SettingsError if it is configured, and otherwise
+ * resolves with undefined.
+ */
 export async function openControlServer(
   config: ControlConfig,
   target: BrokerControlTarget | ExternalControlTarget,
 ): Promise<ControlServer | undefined> {
   const ca = readRegistryCa(config);
   const token = config.token ?? target.random.bytes(TOKEN_BYTES).toString('base64url');
-  const loadHandler = async () => (await import('./control-handler.ts')).createControlRequestHandler(config, token, ca, target);
+  const loadHandler = async () =>
+    (await import('./control-handler.ts')).createControlRequestHandler(config, token, ca, target);
   const socket = await listen(config, loadHandler, target.log);
   if (socket === undefined) return undefined;
   return { url: `http://localhost:${socket.port}`, token, close: () => socket.close() };
@@ -43,9 +50,14 @@ async function listen(
     } catch (error) {
       const isTaken = (error as { readonly code?: string }).code === 'EADDRINUSE';
       if (isTaken && port === undefined) continue;
-      const reason = isTaken ? 'is in use by another process' : `cannot be opened: ${getErrorMessage(error)}`;
-      if (port !== undefined)
-        throw new SettingsError(`Port ${port} of the control interface ${reason}; choose another one, or 0`);
+      const reason = isTaken
+        ? 'is in use by another process'
+        : `cannot be opened: ${getErrorMessage(error)}`;
+      if (port !== undefined) {
+        throw new SettingsError(
+          `Port ${port} of the control interface ${reason}; choose another one, or 0`,
+        );
+      }
       log.warn(`the control interface is disabled: port ${candidatePort} ${reason}`);
       break;
     }
@@ -53,20 +65,29 @@ async function listen(
   return undefined;
 }
 
-/** Returns the brokers of this process, by id. Each function returns undefined while its broker does not run. */
+/**
+ * Returns the brokers of this process, by id. Each function returns undefined while its broker does
+ * not run.
+ */
 export async function createInProcessActors(
   laboratories: ReadonlyMap<number, () => Promise<Laboratory> | undefined>,
   getWaitReason?: () => string | undefined,
 ): Promise<readonly ControlledBroker[]> {
   const { createLocalControlledBroker } = await import('../../control/acting.ts');
-  return [...laboratories].map(([id, getLaboratory]) => createLocalControlledBroker(id, getLaboratory, getWaitReason));
+  return [...laboratories].map(([id, getLaboratory]) =>
+    createLocalControlledBroker(id, getLaboratory, getWaitReason),
+  );
 }
 
-export function readControlAccessSettings(settings: Settings): ReturnType<BrokerControlTarget['getAccessSettings']> {
+export function readControlAccessSettings(
+  settings: Settings,
+): ReturnType<BrokerControlTarget['getAccessSettings']> {
   const { client, controller, advertisedByListener } = parseListenerConfigs(settings);
   // The clients of a dedicated controller are the brokers.
   const listeners = client.length > 0 ? client : controller;
-  const hasSecuredListener = listeners.some(({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT);
+  const hasSecuredListener = listeners.some(
+    ({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT,
+  );
   return {
     isSecured: hasSecuredListener || settings.string('authorizer.class.name') !== '',
     names: [...advertisedByListener.values()].map(({ host }) => host),

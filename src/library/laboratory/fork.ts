@@ -8,11 +8,21 @@ import type { BrokerOptions, BrokerSources } from '../options.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 
 /** These options work as in `Broker.start`. The fork inherits all other options. */
-export type ForkOptions = Pick<BrokerOptions, 'port' | 'dataDir' | 'settings' | 'log' | 'logLevel' | 'onFatal'>;
+export type ForkOptions = Pick<
+  BrokerOptions,
+  'port' | 'dataDir' | 'settings' | 'log' | 'logLevel' | 'onFatal'
+>;
+
 /** These options work as in `Cluster.start`. */
 export type ClusterForkOptions = Pick<BrokerOptions, 'dataDir' | 'settings' | 'log' | 'logLevel'>;
 
-const CLUSTER_FORK_OPTIONS: readonly string[] = ['dataDir', 'settings', 'log', 'logLevel'] satisfies (keyof ClusterForkOptions)[];
+const CLUSTER_FORK_OPTIONS: readonly string[] = [
+  'dataDir',
+  'settings',
+  'log',
+  'logLevel',
+] satisfies (keyof ClusterForkOptions)[];
+
 const BROKER_FORK_OPTIONS: readonly string[] = ['port', ...CLUSTER_FORK_OPTIONS, 'onFatal'];
 /** Settings that a fork does not inherit: directories and advertised addresses. */
 const UNINHERITED_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir', 'advertised.listeners'];
@@ -33,13 +43,19 @@ export function buildClusterForkSources(
 ): ClusterSources {
   rejectUnknownOptions(options, CLUSTER_FORK_OPTIONS);
   rejectPerNodeSettings(Object.keys(options.settings ?? {}), 'settings');
-  return { ...parentSources, sharedSources: inheritSources(parentSources.sharedSources, clock, options) };
+  return {
+    ...parentSources,
+    sharedSources: inheritSources(parentSources.sharedSources, clock, options),
+  };
 }
 
 function rejectUnknownOptions(options: object, allowedNames: readonly string[]): void {
   const unknownName = Object.keys(options).find((name) => !allowedNames.includes(name));
-  if (unknownName !== undefined)
-    throw new SettingsError(`fork has no option ${unknownName}; there are ${allowedNames.join(', ')}`);
+  if (unknownName !== undefined) {
+    throw new SettingsError(
+      `fork has no option ${unknownName}; there are ${allowedNames.join(', ')}`,
+    );
+  }
 }
 
 function inheritSources(
@@ -48,7 +64,12 @@ function inheritSources(
   { settings = {}, ...overrides }: Omit<ForkOptions, 'port'>,
 ): BrokerSources {
   // Callbacks and the process belong to the original broker alone.
-  const { onFatal: _fatal, onTransactionStep: _step, ownsProcess: _ownsProcess, ...optionsWithoutCallbacks } = parentSources;
+  const {
+    onFatal: _fatal,
+    onTransactionStep: _step,
+    ownsProcess: _ownsProcess,
+    ...optionsWithoutCallbacks
+  } = parentSources;
   const {
     port: _port,
     dataDir: _dataDir,
@@ -59,20 +80,31 @@ function inheritSources(
   } = optionsWithoutCallbacks;
   const { schemaRegistry, ...inheritedOptions } = sharedOptions;
   const forkSettings = new Map<string, string>();
-  for (const [name, value] of Object.entries(settings)) if (value !== undefined) forkSettings.set(name, String(value));
+  for (const [name, value] of Object.entries(settings)) {
+    if (value !== undefined) forkSettings.set(name, String(value));
+  }
   return {
     ...inheritedOptions,
     ...overrides,
-    ...(schemaRegistry === undefined ? {} : { schemaRegistry: { schemas: schemaRegistry.schemas, port: 0 } }),
+    ...(schemaRegistry === undefined
+      ? {}
+      : { schemaRegistry: { schemas: schemaRegistry.schemas, port: 0 } }),
     ...(clock instanceof VirtualClock ? { clock: new VirtualClock(clock.now()) } : {}),
-    sources: [...parentSources.sources.map(withFreePorts), { origin: 'settings', values: forkSettings }],
+    sources: [
+      ...parentSources.sources.map(withFreePorts),
+      { origin: 'settings', values: forkSettings },
+    ],
   };
 }
 
 /** Returns the source with the same listeners on free ports. */
 function withFreePorts(source: SettingsSource): SettingsSource {
-  const values = new Map([...source.values].filter(([name]) => !UNINHERITED_SETTINGS.includes(name)));
+  const values = new Map(
+    [...source.values].filter(([name]) => !UNINHERITED_SETTINGS.includes(name)),
+  );
   const listeners = values.get('listeners');
-  if (listeners !== undefined) values.set('listeners', listeners.replaceAll(/:\d+(?=\s*(?:,|$))/g, ':0'));
+  if (listeners !== undefined) {
+    values.set('listeners', listeners.replaceAll(/:\d+(?=\s*(?:,|$))/g, ':0'));
+  }
   return { ...source, values };
 }

@@ -6,10 +6,17 @@ import { NodeFiles } from '../../world/node-files.ts';
 import type { RegistryConfig } from './control-config.ts';
 
 /** Completes the error message "... takes". */
-export const REGISTRY_ADDRESS_DESCRIPTION = 'an address such as http://localhost:8081, or https://USER:PASSWORD@localhost:8081';
+export const REGISTRY_ADDRESS_DESCRIPTION =
+  'an address such as http://localhost:8081, or https://USER:PASSWORD@localhost:8081';
 
 export function isRegistryAddress(value: unknown): boolean {
-  if (typeof value !== 'string' || !/^https?:\/\/[^/?#]+(?:\/[^?#]*)?$/i.test(value) || !URL.canParse(value)) return false;
+  if (
+    typeof value !== 'string' ||
+    !/^https?:\/\/[^/?#]+(?:\/[^?#]*)?$/i.test(value) ||
+    !URL.canParse(value)
+  ) {
+    return false;
+  }
   const { username, password } = new URL(value);
   try {
     return decodeURIComponent(username + password) !== undefined;
@@ -19,20 +26,27 @@ export function isRegistryAddress(value: unknown): boolean {
 }
 
 /** Returns the configured CA certificates in PEM. Throws SettingsError if the file is unusable. */
-export function readRegistryCa({ schemaRegistry = '', schemaRegistryCa }: RegistryConfig): string | undefined {
+export function readRegistryCa({
+  schemaRegistry = '',
+  schemaRegistryCa,
+}: RegistryConfig): string | undefined {
   if (schemaRegistryCa === undefined) return undefined;
   const throwCaFileError = (reason: string): never => {
     throw new SettingsError(`The file ${schemaRegistryCa} (CA of the schema registry) ${reason}`);
   };
-  if (!/^https:/i.test(schemaRegistry))
+  if (!/^https:/i.test(schemaRegistry)) {
     throwCaFileError('has no effect, since the URL of the registry does not begin with https://');
+  }
   let text = '';
   try {
     text = decodeTextFile(new NodeFiles().readFile(schemaRegistryCa));
   } catch (error) {
     throwCaFileError(`cannot be read: ${getErrorMessage(error)}`);
   }
-  if (!text.includes('-----BEGIN CERTIFICATE-----'))
-    throwCaFileError('contains no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----');
+  if (!text.includes('-----BEGIN CERTIFICATE-----')) {
+    throwCaFileError(
+      'contains no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----',
+    );
+  }
   return text;
 }

@@ -3,7 +3,10 @@ import type { ListenerAddress } from '../../server/listener-config.ts';
 import type { Settings, SettingsSource } from '../../broker/settings/settings.ts';
 
 /** `boundListeners`: the listeners before the restart. */
-export function pinListenerPorts(settings: Settings, boundListeners: readonly ListenerAddress[]): SettingsSource {
+export function pinListenerPorts(
+  settings: Settings,
+  boundListeners: readonly ListenerAddress[],
+): SettingsSource {
   const portByListener = new Map(boundListeners.map(({ name, port }) => [name, port]));
   const listeners = settings
     .string('listeners')
@@ -11,7 +14,9 @@ export function pinListenerPorts(settings: Settings, boundListeners: readonly Li
     .map((listener) => {
       const [, name = ''] = /^\s*([^:]+):/.exec(listener) ?? [];
       return listener.replace(/:\d+\s*$/, (port) =>
-        portByListener.has(name.toUpperCase()) ? `:${portByListener.get(name.toUpperCase())}` : port,
+        portByListener.has(name.toUpperCase())
+          ? `:${portByListener.get(name.toUpperCase())}`
+          : port,
       );
     });
   return { origin: 'restart', values: new Map([['listeners', listeners.join(',')]]) };

@@ -1,4 +1,7 @@
-/** Moves the clock of brokers for tests. The clock waits for their disks, and client requests wait while it moves. */
+/**
+ * Moves the clock of brokers for tests. The clock waits for their disks, and client requests wait
+ * while it moves.
+ */
 import { createRequestGate } from '../../lab/gate.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -8,9 +11,15 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import type { RunningBroker } from '../../broker/composition.ts';
 
-export type ClockControlledBroker = Pick<RunningBroker, 'services' | 'intercept' | 'extendClientTimeouts' | 'worstCase'>;
+export type ClockControlledBroker = Pick<
+  RunningBroker,
+  'services' | 'intercept' | 'extendClientTimeouts' | 'worstCase'
+>;
 
-/** APIs between brokers. If these requests waited too, replication would stop, and writes with acks=all would hang. */
+/**
+ * APIs between brokers. If these requests waited too, replication would stop, and writes with
+ * acks=all would hang.
+ */
 const INTER_BROKER_APIS: ReadonlySet<string> = new Set([
   'fetch',
   'listOffsets',
@@ -26,7 +35,9 @@ export function createTestClock(
   exemptApis: ReadonlySet<string> = new Set(),
 ): VirtualClock {
   const testClock = toAdvanceableClock(clock, getBrokers, exemptApis);
-  testClock.beforeKeeping((ms) => getBrokers().forEach((broker) => broker.extendClientTimeouts(ms)));
+  testClock.beforeKeeping((ms) =>
+    getBrokers().forEach((broker) => broker.extendClientTimeouts(ms)),
+  );
   return testClock;
 }
 
@@ -36,7 +47,9 @@ function toAdvanceableClock(
   exemptApis: ReadonlySet<string>,
 ): VirtualClock {
   if (clock instanceof VirtualClock) return clock;
-  if (!(clock instanceof NodeClock)) throw new Error('this broker was started with a custom clock; move that clock directly');
+  if (!(clock instanceof NodeClock)) {
+    throw new Error('this broker was started with a custom clock; move that clock directly');
+  }
   return new MachineTime(clock, {
     isBusy: () => getBrokers().some(({ services }) => isDiskBusy(services.partitions)),
     pauseRequests: () => {
@@ -50,8 +63,10 @@ function toAdvanceableClock(
   });
 }
 
-export const createClusterTestClock = (clock: Clock, getBrokers: () => readonly ClockControlledBroker[]): VirtualClock =>
-  createTestClock(clock, getBrokers, INTER_BROKER_APIS);
+export const createClusterTestClock = (
+  clock: Clock,
+  getBrokers: () => readonly ClockControlledBroker[],
+): VirtualClock => createTestClock(clock, getBrokers, INTER_BROKER_APIS);
 
 function isDiskBusy(partitions: Partitions): boolean {
   for (const partition of partitions.listAll()) {

@@ -6,7 +6,10 @@ import { SettingsError } from '../../config/settings-error.ts';
 export const MAX_WORST_CASE_SCALE = 10;
 const WORST_CASE_ENV_VAR = 'BLUMFELD_WORST_CASE';
 
-/** Returns the factor for the delays, which is 0 without the mode. `origin`: the name of the flag or variable. */
+/**
+ * Returns the factor for the delays, which is 0 without the mode. `origin`: the name of the flag or
+ * variable.
+ */
 export function parseWorstCaseScale(text: string, origin: string): number {
   // Files with variables often keep their quotes.
   const normalizedText = text.replaceAll(/^[\s'"]+|[\s'"]+$/g, '').toLowerCase();
@@ -24,6 +27,8 @@ export function resolveWorstCaseOption(
   option: boolean | number | undefined,
   environment: Environment,
 ): { readonly worstCase?: number } {
-  const scale = Number(option ?? parseWorstCaseScale(environment[WORST_CASE_ENV_VAR] ?? '', WORST_CASE_ENV_VAR));
+  const scale = Number(
+    option ?? parseWorstCaseScale(environment[WORST_CASE_ENV_VAR] ?? '', WORST_CASE_ENV_VAR),
+  );
   return scale === 0 ? {} : { worstCase: scale };
 }

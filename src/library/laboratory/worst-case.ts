@@ -21,12 +21,19 @@ export function createWorstCaseSetup(
   olderRelease: OlderRelease | undefined,
 ): WorstCaseSetup {
   const scale = Number(options.worstCase);
-  // A virtual clock stands still while clients work. So the delays take real time, and a new group does not wait.
+  // A virtual clock stands still while clients work. So the delays take real time, and a new group
+  // does not wait.
   const hasVirtualClock =
-    isVirtualClockOption(options.clock) || options.clock instanceof VirtualClock || options.time instanceof SharedVirtualClock;
+    isVirtualClockOption(options.clock) ||
+    options.clock instanceof VirtualClock ||
+    options.time instanceof SharedVirtualClock;
   const hasZooKeeper = olderRelease?.hasZooKeeper === true;
   return {
-    defaults: { origin: '--worst-case', values: hasVirtualClock ? new Map() : buildWorstCaseSettings(scale) },
-    create: () => new WorstCase({ clock: hasVirtualClock ? withRealTime(clock) : clock, scale, hasZooKeeper }),
+    defaults: {
+      origin: '--worst-case',
+      values: hasVirtualClock ? new Map() : buildWorstCaseSettings(scale),
+    },
+    create: () =>
+      new WorstCase({ clock: hasVirtualClock ? withRealTime(clock) : clock, scale, hasZooKeeper }),
   };
 }

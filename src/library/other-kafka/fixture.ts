@@ -1,8 +1,9 @@
 /**
- * Assembles a fixture that uses the Kafka in BLUMFELD_KAFKA in place of a broker, with its own HTTP servers.
+ * Assembles a fixture that uses the Kafka in BLUMFELD_KAFKA in place of a broker, with its own HTTP
+ * servers.
  *
- * `Broker.start` returns it as `stand-in.ts`. The libraries for Java and Python run it with `cli/fixture.ts`, and call its
- * control interface (`control/other-kafka.ts`).
+ * `Broker.start` returns it as `stand-in.ts`. The libraries for Java and Python run it with
+ * `cli/fixture.ts`, and call its control interface (`control/other-kafka.ts`).
  */
 import type { Address } from '../../client/connections/broker-connection.ts';
 import { KafkaClient } from '../../client/kafka-client.ts';
@@ -60,7 +61,10 @@ const connect = (brokers: readonly Address[]): KafkaClient =>
     { network: new NodeNetwork(), clock: new NodeClock(), random: new NodeRandom() },
   );
 
-/** Rejects with NeedsBlumfeld for options that another Kafka cannot have, and with SettingsError if the guard refuses it. */
+/**
+ * Rejects with NeedsBlumfeld for options that another Kafka cannot have, and with SettingsError if
+ * the guard refuses it.
+ */
 export async function openFixture(
   envValue: string,
   options: BrokerSources,
@@ -71,23 +75,33 @@ export async function openFixture(
   const log = createLoggers(options, new NodeClock()).getLogger('kafka.server.BrokerServer');
   const settings = collectExplicitSettings(options, log);
   const { schemas } = options.schemaRegistry ?? {};
-  const register = schemas && (await import('../registry/start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
+  const register =
+    schemas &&
+    (await import('../registry/start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
 
   const acceptedCluster = await verifyThrowawayCluster(addresses, connect);
   const { clusterId, bootstrapServers } = acceptedCluster;
-  if ((options.clusterId ?? clusterId) !== clusterId) throw new NeedsBlumfeld('the option clusterId');
+  if ((options.clusterId ?? clusterId) !== clusterId) {
+    throw new NeedsBlumfeld('the option clusterId');
+  }
   const kafka = connect(acceptedCluster.brokers);
   const closers: (() => Promise<void> | void)[] = [() => kafka.close()];
   const stop = async (): Promise<void> => {
     const failures: unknown[] = [];
-    for (const close of closers.toReversed()) await Promise.resolve(close()).catch((error: unknown) => failures.push(error));
+    for (const close of closers.toReversed()) {
+      await Promise.resolve(close()).catch((error: unknown) => failures.push(error));
+    }
     if (failures.length > 0) throw failures[0];
   };
 
   let registryPromise: Promise<OpenRegistry> | undefined;
   const loadRegistry = (): Promise<OpenRegistry> =>
     (registryPromise ??= import('../../registry/open-registry.ts').then(({ openRegistry }) =>
-      openRegistry({ kafka, threads: workerThreads(), log: (message, fields) => log.error(message, fields) }),
+      openRegistry({
+        kafka,
+        threads: workerThreads(),
+        log: (message, fields) => log.error(message, fields),
+      }),
     ));
   const registryClient = new SchemaRegistry(
     'http://localhost',
@@ -96,10 +110,16 @@ export async function openFixture(
   try {
     const topics = options.topics.map(({ replicationFactor, mayHaveFewerReplicas, ...topic }) => ({
       ...topic,
-      replicationFactor: mayHaveFewerReplicas === true ? DEFAULT_REPLICATION_FACTOR : replicationFactor,
+      replicationFactor:
+        mayHaveFewerReplicas === true ? DEFAULT_REPLICATION_FACTOR : replicationFactor,
     }));
     const registerSchemas = async (): Promise<void> => register?.(registryClient);
-    const cluster = await OtherKafka.acquire(kafka, acceptedCluster, { topics, settings, registerSchemas }, lockWaiter);
+    const cluster = await OtherKafka.acquire(
+      kafka,
+      acceptedCluster,
+      { topics, settings, registerSchemas },
+      lockWaiter,
+    );
     closers.push(
       () => cluster.release(),
       async () => (await registryPromise)?.close(),
@@ -107,11 +127,16 @@ export async function openFixture(
     await cluster.reset();
     const server =
       options.schemaRegistry &&
-      (await openRegistryServer({ port: options.schemaRegistry.port, host: 'localhost' }, async () => {
-        const { handle } = await loadRegistry();
-        return (request) =>
-          request.method === 'GET' ? handle(request) : cluster.waitForPropagation().then(() => handle(request));
-      }));
+      (await openRegistryServer(
+        { port: options.schemaRegistry.port, host: 'localhost' },
+        async () => {
+          const { handle } = await loadRegistry();
+          return (request) =>
+            request.method === 'GET'
+              ? handle(request)
+              : cluster.waitForPropagation().then(() => handle(request));
+        },
+      ));
     closers.push(() => server?.close());
     const control =
       options.control &&
@@ -120,8 +145,14 @@ export async function openFixture(
         random: kafka.random,
         getAccessSettings: () => ({ isSecured: false, names: [] }),
         handlerOf: async (commonOptions) => {
-          const { createExternalKafkaControlHandler } = await import('../../control/other-kafka.ts');
-          return createExternalKafkaControlHandler(cluster, server && registryClient, commonOptions);
+          const { createExternalKafkaControlHandler } = await import(
+            '../../control/other-kafka.ts'
+          );
+          return createExternalKafkaControlHandler(
+            cluster,
+            server && registryClient,
+            commonOptions,
+          );
         },
       }));
     closers.push(() => control?.close());
@@ -129,7 +160,16 @@ export async function openFixture(
       `tests use the Kafka at ${bootstrapServers} (BLUMFELD_KAFKA) in place of Blumfeld, ` +
       'and delete everything that is written to it while they run';
     const [nodeId = -1] = await kafka.listBrokerIds();
-    return { cluster, bootstrapServers, clusterId, nodeId, control, schemaRegistryUrl: server?.url, announcement, stop };
+    return {
+      cluster,
+      bootstrapServers,
+      clusterId,
+      nodeId,
+      control,
+      schemaRegistryUrl: server?.url,
+      announcement,
+      stop,
+    };
   } catch (error) {
     await stop().catch(() => undefined);
     throw error;
@@ -137,23 +177,41 @@ export async function openFixture(
 }
 
 function checkOptions(options: BrokerSources, addresses: readonly Address[]): void {
-  const optionValues: Record<string, unknown> = { ...options, users: Object.keys(options.users ?? {}).length > 0 };
+  const optionValues: Record<string, unknown> = {
+    ...options,
+    users: Object.keys(options.users ?? {}).length > 0,
+  };
   const [name] =
     Object.entries(BROKER_OPTION_VALIDATORS).find(
-      ([optionName, validator]) => validator.needsBlumfeld === true && Boolean(optionValues[optionName]),
+      ([optionName, validator]) =>
+        validator.needsBlumfeld === true && Boolean(optionValues[optionName]),
     ) ?? [];
   if (name !== undefined) throw new NeedsBlumfeld(`the option ${name}`);
-  if (options.control?.schemaRegistry !== undefined) throw new NeedsBlumfeld('the option control.schemaRegistry');
+  if (options.control?.schemaRegistry !== undefined) {
+    throw new NeedsBlumfeld('the option control.schemaRegistry');
+  }
   const { port = 0 } = options;
-  if (port !== 0 && !addresses.some((address) => address.port === port))
-    throw new NeedsBlumfeld(`the port ${port}`, 'choose the port 0, and give clients the address of the fixture', 'another port');
+  if (port !== 0 && !addresses.some((address) => address.port === port)) {
+    throw new NeedsBlumfeld(
+      `the port ${port}`,
+      'choose the port 0, and give clients the address of the fixture',
+      'another port',
+    );
+  }
 }
 
-/** The settings that the test has chosen. Throws SettingsError for invalid ones, as a broker does. */
-function collectExplicitSettings({ sources }: BrokerSources, log: Logger): ReadonlyMap<string, string> {
+/**
+ * The settings that the test has chosen. Throws SettingsError for invalid ones, as a broker does.
+ */
+function collectExplicitSettings(
+  { sources }: BrokerSources,
+  log: Logger,
+): ReadonlyMap<string, string> {
   const explicitSources = sources.filter(({ origin }) => !LOOPBACK_SOURCE_ORIGINS.includes(origin));
   const names = new Set(explicitSources.flatMap(({ values }) => [...values.keys()]));
-  const settings = new Settings(explicitSources.map((source) => ({ ...source, isForOtherKafka: true })));
+  const settings = new Settings(
+    explicitSources.map((source) => ({ ...source, isForOtherKafka: true })),
+  );
   for (const warning of settings.warnings) log.warn(warning);
   return new Map([...settings.explicit()].filter(([name]) => names.has(name)));
 }

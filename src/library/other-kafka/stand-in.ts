@@ -17,7 +17,8 @@ const THREAD_ID = new NodeRandom().bytes(8).toString('hex');
 /** Jest loads this file for each test file, but gives all of them the same stream. */
 const LAST_ANNOUNCEMENT_KEY = Symbol.for('blumfeld.announced');
 
-const printNotice = (message: string): void => void process.stderr.write(`Blumfeld: ${escapeMultilineText(message)}\n`);
+const printNotice = (message: string): void =>
+  void process.stderr.write(`Blumfeld: ${escapeMultilineText(message)}\n`);
 
 function throwNeedsBlumfeld(feature: string, requiredCapability?: string): never {
   throw new NeedsBlumfeld(feature, undefined, requiredCapability);
@@ -34,13 +35,18 @@ class UnsupportedClock extends VirtualClock {
   override timeAfter = (): never => throwNeedsBlumfeld('time.timeAfter()', 'the clock');
 }
 
-export async function createExternalKafkaTarget(envValue: string, options: BrokerSources): Promise<BrokerTarget> {
+export async function createExternalKafkaTarget(
+  envValue: string,
+  options: BrokerSources,
+): Promise<BrokerTarget> {
   const fixture = await openFixture(envValue, options, {
     threadId: THREAD_ID,
     label: formatProcessName(process.pid),
     log: printNotice,
   });
-  if (Reflect.get(process.stderr, LAST_ANNOUNCEMENT_KEY) !== fixture.announcement) printNotice(fixture.announcement);
+  if (Reflect.get(process.stderr, LAST_ANNOUNCEMENT_KEY) !== fixture.announcement) {
+    printNotice(fixture.announcement);
+  }
   Reflect.set(process.stderr, LAST_ANNOUNCEMENT_KEY, fixture.announcement);
   const { bootstrapServers, control, schemaRegistryUrl } = fixture;
   const stopController = new AbortController();
@@ -60,13 +66,18 @@ export async function createExternalKafkaTarget(envValue: string, options: Broke
     },
     requireInProcess: throwNeedsBlumfeld,
     listRunningBrokers: () => [],
-    getDataSource: async () => ({ ...createExternalKafkaSource(requireCluster().reader), shutdownSignal: stopController.signal }),
+    getDataSource: async () => ({
+      ...createExternalKafkaSource(requireCluster().reader),
+      shutdownSignal: stopController.signal,
+    }),
     settle: () => requireCluster().waitForPropagation(),
     reset: () => requireCluster().reset(),
     clear: () => requireCluster().clear(),
     explain: (question) => requireCluster().explain(question),
     report: (reportOptions) =>
-      stopPromise === undefined ? buildExternalClusterReport(requireCluster(), reportOptions) : buildBrokersReport([]),
+      stopPromise === undefined
+        ? buildExternalClusterReport(requireCluster(), reportOptions)
+        : buildBrokersReport([]),
     stop: () => {
       stopController.abort();
       return (stopPromise ??= fixture.stop());

@@ -1,4 +1,7 @@
-/** The schema registry of a broker in this process, which stores its schemas in the broker's topic `_schemas`. */
+/**
+ * The schema registry of a broker in this process, which stores its schemas in the broker's topic
+ * `_schemas`.
+ */
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { OpenRegistry } from '../../registry/open-registry.ts';
@@ -21,13 +24,19 @@ import { getLeaderTopicEnd } from '../../broker/registry/topic-end.ts';
 export interface EmbeddedRegistry extends RegistryServer {
   /** The client needs no password, since it calls the registry without a connection. */
   createClient(): Promise<SchemaRegistry>;
-  /** Registers the schemas of the config, unless they exist. Rejects with SettingsError if one of them is refused. */
+  /**
+   * Registers the schemas of the config, unless they exist. Rejects with SettingsError if one of
+   * them is refused.
+   */
   registerSchemas(): Promise<void>;
 }
 
 interface EmbeddedRegistryContext {
   readonly settings: BrokerConfigs;
-  /** Resolves when the broker runs. In a cluster, the function returns another broker if the previous one has stopped. */
+  /**
+   * Resolves when the broker runs. In a cluster, the function returns another broker if the
+   * previous one has stopped.
+   */
   readonly hostReady: Promise<() => RegistryHost>;
   readonly log: Logger;
   readonly threads: Threads;
@@ -36,8 +45,9 @@ interface EmbeddedRegistryContext {
 }
 
 /**
- * Opens the registry with the address, the certificate and the users of the broker's first listener. Its requests wait until the
- * broker runs. Resolves with undefined if the node is not a broker, or if the port is in use and the registry is optional.
+ * Opens the registry with the address, the certificate and the users of the broker's first
+ * listener. Its requests wait until the broker runs. Resolves with undefined if the node is not a
+ * broker, or if the port is in use and the registry is optional.
  */
 export async function openEmbeddedRegistry(
   { port, host, schemas, isOptional = false, token }: OwnRegistryConfig,
@@ -56,11 +66,17 @@ export async function openEmbeddedRegistry(
       failed: createHandshakeFailureLogger(context.log, 'schema-registry'),
     };
   };
-  const register = schemas && (await import('./start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
+  const register =
+    schemas && (await import('./start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
   let registryPromise: Promise<OpenRegistry> | undefined;
-  const load = (): Promise<OpenRegistry> => (registryPromise ??= loadRegistry(listener, context, token));
+  const load = (): Promise<OpenRegistry> =>
+    (registryPromise ??= loadRegistry(listener, context, token));
   try {
-    const listenOptions = { port, host: address, tls: usesTls(listener.securityProtocol) ? createTlsListener : undefined };
+    const listenOptions = {
+      port,
+      host: address,
+      tls: usesTls(listener.securityProtocol) ? createTlsListener : undefined,
+    };
     const server = await openRegistryServer(listenOptions, async () => (await load()).handle);
     const close = async (): Promise<void> => {
       await server.close();
@@ -68,10 +84,11 @@ export async function openEmbeddedRegistry(
     };
     const { url } = server;
     const createClient = async (): Promise<SchemaRegistry> => {
-      const [{ SchemaRegistry: SchemaRegistryClass }, { createInProcessHttpCaller }] = await Promise.all([
-        import('../../registry/client/schema-registry.ts'),
-        import('./own-caller.ts'),
-      ]);
+      const [{ SchemaRegistry: SchemaRegistryClass }, { createInProcessHttpCaller }] =
+        await Promise.all([
+          import('../../registry/client/schema-registry.ts'),
+          import('./own-caller.ts'),
+        ]);
       return new SchemaRegistryClass(
         url,
         createInProcessHttpCaller(async (request) => (await load()).handleInternal(request)),
@@ -80,7 +97,9 @@ export async function openEmbeddedRegistry(
     const registerSchemas = async (): Promise<void> => {
       if (register === undefined) return;
       // This is the last step of a reset, so the registry must not wait for its end.
-      (await import('../../lab/snapshots/replacing.ts')).endTopicReplacement((await context.hostReady)());
+      (await import('../../lab/snapshots/replacing.ts')).endTopicReplacement(
+        (await context.hostReady)(),
+      );
       await register(await createClient());
     };
     return { url, close, createClient, registerSchemas };

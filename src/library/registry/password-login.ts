@@ -1,15 +1,22 @@
-/** Checks users and passwords, or bearer tokens, of HTTP clients with the SASL mechanisms of a Kafka listener. */
+/**
+ * Checks users and passwords, or bearer tokens, of HTTP clients with the SASL mechanisms of a Kafka
+ * listener.
+ */
 import { sleep } from '../../basics/sleep.ts';
 import type { ListenerSasl } from '../../security/sasl.ts';
 import type { SaslIdentity } from '../../security/sasl/authentication.ts';
 import type { AuthenticationServices } from '../../security/sasl/mechanism.ts';
-import { type SaslResponder, createPlainResponder, createScramResponder } from '../../security/sasl-client.ts';
+import {
+  type SaslResponder,
+  createPlainResponder,
+  createScramResponder,
+} from '../../security/sasl-client.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Principal } from '../../wire/requester.ts';
 
 /**
- * Successful logins are cached for this time, because clients send their password with each request, and SCRAM takes
- * milliseconds.
+ * Successful logins are cached for this time, because clients send their password with each
+ * request, and SCRAM takes milliseconds.
  */
 const LOGIN_CACHE_TTL_MS = 10_000;
 const MAX_CACHED_LOGINS = 1000;
@@ -17,14 +24,20 @@ const MAX_CACHED_LOGINS = 1000;
 export class PasswordLogin {
   readonly #sasl: ListenerSasl;
   readonly #services: AuthenticationServices;
-  readonly #cachedLoginByHeader = new Map<string, { readonly principal: Principal; readonly expiresAtMs: number }>();
+  readonly #cachedLoginByHeader = new Map<
+    string,
+    { readonly principal: Principal; readonly expiresAtMs: number }
+  >();
 
   constructor(sasl: ListenerSasl, services: AuthenticationServices) {
     this.#sasl = sasl;
     this.#services = services;
   }
 
-  /** Takes the value of the header `Authorization`. Returns undefined if the client does not authenticate successfully. */
+  /**
+   * Takes the value of the header `Authorization`. Returns undefined if the client does not
+   * authenticate successfully.
+   */
   async authenticate(header: string): Promise<Principal | undefined> {
     const now = this.#services.clock.monotonic();
     const cachedLogin = this.#cachedLoginByHeader.get(header);
@@ -38,7 +51,10 @@ export class PasswordLogin {
     }
     if (this.#cachedLoginByHeader.size >= MAX_CACHED_LOGINS) this.#cachedLoginByHeader.clear();
     const { principal, endsAtMs = Infinity } = identity;
-    this.#cachedLoginByHeader.set(header, { principal, expiresAtMs: Math.min(now + LOGIN_CACHE_TTL_MS, endsAtMs) });
+    this.#cachedLoginByHeader.set(header, {
+      principal,
+      expiresAtMs: Math.min(now + LOGIN_CACHE_TTL_MS, endsAtMs),
+    });
     return principal;
   }
 
@@ -49,21 +65,36 @@ export class PasswordLogin {
       return this.#tryMechanism('OAUTHBEARER', () => tokens.shift());
     }
     if (scheme.toLowerCase() !== 'basic') return undefined;
-    const [, username = '', password = ''] = /^([^:]*):([\s\S]*)$/.exec(Buffer.from(value, 'base64').toString()) ?? [];
+    const [, username = '', password = ''] =
+      /^([^:]*):([\s\S]*)$/.exec(Buffer.from(value, 'base64').toString()) ?? [];
     const nonce = this.#services.random.bytes(18).toString('base64url');
     const credentials = { username, password };
     return (
       (await this.#tryMechanism('PLAIN', createPlainResponder(credentials))) ??
-      (await this.#tryMechanism('SCRAM-SHA-512', createScramResponder('sha512', credentials, nonce))) ??
-      (await this.#tryMechanism('SCRAM-SHA-256', createScramResponder('sha256', credentials, nonce)))
+      (await this.#tryMechanism(
+        'SCRAM-SHA-512',
+        createScramResponder('sha512', credentials, nonce),
+      )) ??
+      (await this.#tryMechanism(
+        'SCRAM-SHA-256',
+        createScramResponder('sha256', credentials, nonce),
+      ))
     );
   }
 
-  /** Runs the exchange of a mechanism. Returns undefined if the listener does not offer it, or refuses the client. */
-  async #tryMechanism(mechanism: string, respondToChallenge: SaslResponder): Promise<SaslIdentity | undefined> {
+  /**
+   * Runs the exchange of a mechanism. Returns undefined if the listener does not offer it, or
+   * refuses the client.
+   */
+  async #tryMechanism(
+    mechanism: string,
+    respondToChallenge: SaslResponder,
+  ): Promise<SaslIdentity | undefined> {
     const authentication = this.#sasl.authenticate();
     const context = { ...this.#services, apiVersion: 1 };
-    if (authentication.handshake({ mechanism }, context).errorCode !== ErrorCode.NONE) return undefined;
+    if (authentication.handshake({ mechanism }, context).errorCode !== ErrorCode.NONE) {
+      return undefined;
+    }
     let challenge = Buffer.alloc(0);
     while (authentication.identity === undefined) {
       const authBytes = respondToChallenge(challenge);

@@ -1,6 +1,6 @@
 /**
- * Authenticates clients of the schema registry, and checks their permissions. They authenticate like clients of the broker's
- * first listener. The ACLs of a topic apply to its subjects.
+ * Authenticates clients of the schema registry, and checks their permissions. They authenticate
+ * like clients of the broker's first listener. The ACLs of a topic apply to its subjects.
  */
 import type { Authorizer } from '../../api/authorizer.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
@@ -17,7 +17,10 @@ import type { Listener } from '../../server/listener-config.ts';
 import { PasswordLogin } from './password-login.ts';
 
 /** The parts of a running broker that its registry uses. */
-export type RegistryHost = Pick<RunningBroker, 'services' | 'securities' | 'getInternalDispatch' | 'remoteBrokers'>;
+export type RegistryHost = Pick<
+  RunningBroker,
+  'services' | 'securities' | 'getInternalDispatch' | 'remoteBrokers'
+>;
 
 /** The operation that a client needs on the topic of a subject. */
 const ACL_OPERATION_BY_PERMISSION: Readonly<Record<Permission, AclOperation>> = {
@@ -27,7 +30,10 @@ const ACL_OPERATION_BY_PERMISSION: Readonly<Record<Permission, AclOperation>> = 
   configure: AclOperation.ALTER_CONFIGS,
 };
 
-/** Returns undefined if every client may do everything. A client with `token` as its user name always may. */
+/**
+ * Returns undefined if every client may do everything. A client with `token` as its user name
+ * always may.
+ */
 export function createRegistryAccess(
   { name: listenerName, securityProtocol }: Listener,
   getHost: () => RegistryHost,
@@ -38,7 +44,9 @@ export function createRegistryAccess(
   const authenticateRequest = async (request: HttpRequest): Promise<Principal> => {
     const broker = getHost();
     const { tls, sasl } = broker.securities.get(listenerName) ?? {};
-    if (sasl === undefined) return tls?.resolvePrincipal(request.tlsPeer?.()) ?? ANONYMOUS_PRINCIPAL;
+    if (sasl === undefined) {
+      return tls?.resolvePrincipal(request.tlsPeer?.()) ?? ANONYMOUS_PRINCIPAL;
+    }
     const login = getOrAdd(loginByHost, broker, () => new PasswordLogin(sasl, broker.services));
     const principal = await login.authenticate(request.headers['authorization'] ?? '');
     if (principal === undefined) throw unauthorizedError();
@@ -47,23 +55,44 @@ export function createRegistryAccess(
   const adminAuthorizationHeader = token && `Basic ${Buffer.from(`${token}:`).toString('base64')}`;
   return {
     async authenticate(request) {
-      if (adminAuthorizationHeader && isSameSecret(request.headers['authorization'] ?? '', adminAuthorizationHeader))
+      if (
+        adminAuthorizationHeader &&
+        isSameSecret(request.headers['authorization'] ?? '', adminAuthorizationHeader)
+      ) {
         return () => true;
-      // Once a client has disconnected, its address is unknown, and an ACL that denies this address would not apply.
+      }
+      // Once a client has disconnected, its address is unknown, and an ACL that denies this address
+      // would not apply.
       const { remoteHost = '' } = request;
       if (remoteHost === '') throw unauthorizedError();
-      const requester = { principal: await authenticateRequest(request), host: remoteHost, listenerName, securityProtocol };
+      const requester = {
+        principal: await authenticateRequest(request),
+        host: remoteHost,
+        listenerName,
+        securityProtocol,
+      };
       const { authorizer } = getHost().services;
-      return (topic, permission) => authorizer === undefined || isAllowed(authorizer, requester, topic, permission);
+      return (topic, permission) =>
+        authorizer === undefined || isAllowed(authorizer, requester, topic, permission);
     },
   };
 }
 
 /** Without a topic, the permission concerns the whole registry. */
-function isAllowed(authorizer: Authorizer, requester: Requester, topic: string | undefined, permission: Permission): boolean {
+function isAllowed(
+  authorizer: Authorizer,
+  requester: Requester,
+  topic: string | undefined,
+  permission: Permission,
+): boolean {
   if (authorizer.allowsAll) return true;
-  const [type, name] = topic === undefined ? [ResourceType.CLUSTER, CLUSTER_RESOURCE_NAME] : [ResourceType.TOPIC, topic];
+  const [type, name] =
+    topic === undefined
+      ? [ResourceType.CLUSTER, CLUSTER_RESOURCE_NAME]
+      : [ResourceType.TOPIC, topic];
   return authorizer
-    .filterAllowed(requester, ACL_OPERATION_BY_PERMISSION[permission], type, [name], { apiName: 'SchemaRegistry' })
+    .filterAllowed(requester, ACL_OPERATION_BY_PERMISSION[permission], type, [name], {
+      apiName: 'SchemaRegistry',
+    })
     .has(name);
 }

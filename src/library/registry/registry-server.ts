@@ -29,10 +29,17 @@ export async function openRegistryServer(
   try {
     const socket = await listenHttp(host, port, loadHandler, { tls });
     const urlHost = isWildcardHost(host) ? 'localhost' : bracketIpv6Host(host);
-    return { url: `${tls === undefined ? 'http' : 'https'}://${urlHost}:${socket.port}`, close: () => socket.close() };
+    return {
+      url: `${tls === undefined ? 'http' : 'https'}://${urlHost}:${socket.port}`,
+      close: () => socket.close(),
+    };
   } catch (error) {
     const isTaken = (error as { readonly code?: string }).code === 'EADDRINUSE';
-    const reason = isTaken ? 'is in use by another process' : `cannot be opened: ${getErrorMessage(error)}`;
-    throw new SettingsError(`Port ${port} of the schema registry ${reason}; choose another one, or 0`);
+    const reason = isTaken
+      ? 'is in use by another process'
+      : `cannot be opened: ${getErrorMessage(error)}`;
+    throw new SettingsError(
+      `Port ${port} of the schema registry ${reason}; choose another one, or 0`,
+    );
   }
 }

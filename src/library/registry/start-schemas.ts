@@ -13,10 +13,15 @@ interface FileSchema extends Pick<NewSchema, 'schemaType' | 'schema'> {
   readonly file: string;
 }
 
-/** Registers the schemas that do not exist yet. Rejects with SettingsError if the registry refuses one. */
+/**
+ * Registers the schemas that do not exist yet. Rejects with SettingsError if the registry refuses
+ * one.
+ */
 export type SchemaRegistrar = (registry: SchemaRegistry) => Promise<void>;
 
-/** Reads the files, by subject. Throws SettingsError if one cannot be read or has an unknown ending. */
+/**
+ * Reads the files, by subject. Throws SettingsError if one cannot be read or has an unknown ending.
+ */
 export function createSchemaRegistrar(
   pathBySubject: Readonly<Record<string, string>>,
   files: Pick<Files, 'readFile'>,
@@ -27,9 +32,14 @@ export function createSchemaRegistrar(
       const throwSchemaFileError = (reason: string): never => {
         throw new SettingsError(`The file ${file} (schema of ${subject}) ${reason}`);
       };
-      if (schemaType === undefined) return throwSchemaFileError('does not end with .avsc, .proto or .json');
+      if (schemaType === undefined) {
+        return throwSchemaFileError('does not end with .avsc, .proto or .json');
+      }
       try {
-        return [subject, { file, schemaType, schema: decodeTextFileStrictly(files.readFile(file)) }];
+        return [
+          subject,
+          { file, schemaType, schema: decodeTextFileStrictly(files.readFile(file)) },
+        ];
       } catch (error) {
         return throwSchemaFileError(`cannot be read: ${getErrorMessage(error)}`);
       }
@@ -39,25 +49,40 @@ export function createSchemaRegistrar(
 }
 
 /** A schema that uses the name of another subject in the list gets a reference to it. */
-async function registerAll(schemas: ReadonlyMap<string, FileSchema>, registry: SchemaRegistry): Promise<void> {
+async function registerAll(
+  schemas: ReadonlyMap<string, FileSchema>,
+  registry: SchemaRegistry,
+): Promise<void> {
   const referenceBySubject = new Map<string, SchemaReference>();
-  const register = async (subject: string, referrerChain: readonly string[]): Promise<SchemaReference> => {
+  const register = async (
+    subject: string,
+    referrerChain: readonly string[],
+  ): Promise<SchemaReference> => {
     const existingReference = referenceBySubject.get(subject);
     if (existingReference !== undefined) return existingReference;
     const { file, schemaType, schema } = schemas.get(subject) as FileSchema;
     const throwSchemaFileError = (reason: string): never => {
-      throw new SettingsError(`The file ${file} (schema of ${subject}) cannot be registered: ${reason}`);
+      throw new SettingsError(
+        `The file ${file} (schema of ${subject}) cannot be registered: ${reason}`,
+      );
     };
-    if (referrerChain.includes(subject))
+    if (referrerChain.includes(subject)) {
       return throwSchemaFileError(
         `it refers to itself through ${referrerChain.slice(referrerChain.indexOf(subject) + 1).join(' and ')}`,
       );
+    }
     const references: SchemaReference[] = [];
-    for (const otherSubject of schemas.keys())
-      if (otherSubject !== subject && refersTo(otherSubject, schemaType, schema))
+    for (const otherSubject of schemas.keys()) {
+      if (otherSubject !== subject && refersTo(otherSubject, schemaType, schema)) {
         references.push(await register(otherSubject, [...referrerChain, subject]));
+      }
+    }
     try {
-      const { version } = await registry.register(subject, { schemaType, schema, references }, new AbortController().signal);
+      const { version } = await registry.register(
+        subject,
+        { schemaType, schema, references },
+        new AbortController().signal,
+      );
       const reference = { name: subject, subject, version };
       referenceBySubject.set(subject, reference);
       return reference;
@@ -68,11 +93,19 @@ async function registerAll(schemas: ReadonlyMap<string, FileSchema>, registry: S
   for (const subject of schemas.keys()) await register(subject, []);
 }
 
-/** Whether the schema uses the type (Avro), the import (Protobuf) or the `$ref` (JSON Schema) with this name. */
+/**
+ * Whether the schema uses the type (Avro), the import (Protobuf) or the `$ref` (JSON Schema) with
+ * this name.
+ */
 function refersTo(name: string, schemaType: SchemaType, schema: string): boolean {
-  const findMatches = (pattern: RegExp): readonly string[] => Array.from(schema.matchAll(pattern), ([, text = '']) => text);
-  if (schemaType === 'PROTOBUF') return findMatches(/\bimport\s+(?:public\s+)?["']([^"']+)/g).includes(name);
+  const findMatches = (pattern: RegExp): readonly string[] =>
+    Array.from(schema.matchAll(pattern), ([, text = '']) => text);
+  if (schemaType === 'PROTOBUF') {
+    return findMatches(/\bimport\s+(?:public\s+)?["']([^"']+)/g).includes(name);
+  }
   if (schemaType === 'JSON') return findMatches(/"\$ref"\s*:\s*"([^"#]+)/g).includes(name);
   // Within its namespace, a type needs only its short name.
-  return findUndefinedNames(schema).some((text) => text === name || text === name.slice(name.lastIndexOf('.') + 1));
+  return findUndefinedNames(schema).some(
+    (text) => text === name || text === name.slice(name.lastIndexOf('.') + 1),
+  );
 }

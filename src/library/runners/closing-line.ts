@@ -1,13 +1,22 @@
-/** Says how many tests have run on the Kafka of BLUMFELD_KAFKA, because a run that skips all tests succeeds, too. */
+/**
+ * Says how many tests have run on the Kafka of BLUMFELD_KAFKA, because a run that skips all tests
+ * succeeds, too.
+ */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 
 /** `requiredCapabilities` has an item for each skipped test. */
-export function formatTestSummary(address: string, executedCount: number, requiredCapabilities: readonly string[]): string {
+export function formatTestSummary(
+  address: string,
+  executedCount: number,
+  requiredCapabilities: readonly string[],
+): string {
   const line = `${formatCountWithNoun(executedCount, 'test')} ran on Apache Kafka at ${address}`;
   if (requiredCapabilities.length === 0) return line;
   const reasons = [...groupBy(requiredCapabilities.toSorted(), (capability) => capability)]
     .sort(([, a], [, b]) => b.length - a.length)
-    .map(([capability, { length }]) => `${formatCountWithNoun(length, 'needs', 'need')} ${capability}`);
+    .map(
+      ([capability, { length }]) => `${formatCountWithNoun(length, 'needs', 'need')} ${capability}`,
+    );
   return `${line}; ${formatCountWithNoun(requiredCapabilities.length, 'was', 'were')} skipped: ${reasons.join(', ')}`;
 }

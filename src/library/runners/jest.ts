@@ -1,13 +1,19 @@
 /**
- * The fixtures of `blumfeld/jest`. Jest tells its hooks nothing about a test, so they read the state of its default runner.
- * With another runner, a failed test has no report.
+ * The fixtures of `blumfeld/jest`. Jest tells its hooks nothing about a test, so they read the
+ * state of its default runner. With another runner, a failed test has no report.
  */
-import { createFixtures, findNeedsBlumfeldError, getExternalKafkaAddress, type SuiteFixture } from './suite-fixture.ts';
+import {
+  createFixtures,
+  findNeedsBlumfeldError,
+  getExternalKafkaAddress,
+  type SuiteFixture,
+} from './suite-fixture.ts';
 
 type Hook = (run: () => Promise<void>, timeoutMs: number) => void;
 type Test = (title: string, run: () => unknown, timeoutMs?: number) => void;
 
-interface Jest extends Readonly<Record<'beforeAll' | 'beforeEach' | 'afterEach' | 'afterAll', Hook>> {
+interface Jest
+  extends Readonly<Record<'beforeAll' | 'beforeEach' | 'afterEach' | 'afterAll', Hook>> {
   readonly test: Test & { readonly skip: Test };
 }
 
@@ -17,10 +23,13 @@ interface JestState {
   readonly currentDescribeBlock?: { readonly hooks: { readonly fn: unknown }[] };
 }
 
-const CANNOT_SKIP_MESSAGE = 'Jest cannot skip a test that has begun; declare it with testOnBlumfeld of blumfeld/jest';
+const CANNOT_SKIP_MESSAGE =
+  'Jest cannot skip a test that has begun; declare it with testOnBlumfeld of blumfeld/jest';
 
 function getJestState(): JestState {
-  const key = Object.getOwnPropertySymbols(globalThis).find(({ description }) => description === 'JEST_STATE_SYMBOL');
+  const key = Object.getOwnPropertySymbols(globalThis).find(
+    ({ description }) => description === 'JEST_STATE_SYMBOL',
+  );
   return key === undefined ? {} : (Reflect.get(globalThis, key) as JestState);
 }
 
@@ -44,9 +53,12 @@ export function fixturesOf(jest: Jest) {
     }, timeoutMs);
     jest.afterEach(endTest, timeoutMs);
     jest.afterAll(stop, timeoutMs);
-    // The file has declared its hooks by then. They close the clients, which need the broker for that.
+    // The file has declared its hooks by then. They close the clients, which need the broker for
+    // that.
     const hooks = getJestState().currentDescribeBlock?.hooks;
-    void Promise.resolve().then(() => hooks?.sort((a, b) => Number(a.fn === stop) - Number(b.fn === stop)));
+    void Promise.resolve().then(() =>
+      hooks?.sort((a, b) => Number(a.fn === stop) - Number(b.fn === stop)),
+    );
   });
   const testOnBlumfeld: Test = (...declaration) => {
     if (getExternalKafkaAddress() === '') return jest.test(...declaration);

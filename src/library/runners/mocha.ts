@@ -29,7 +29,9 @@ interface Context {
   skip(): never;
 }
 
-type Mocha = Readonly<Record<'before' | 'beforeEach' | 'afterEach', (title: string, run: MochaCallback) => void>>;
+type Mocha = Readonly<
+  Record<'before' | 'beforeEach' | 'afterEach', (title: string, run: MochaCallback) => void>
+>;
 
 const HOOK_TITLE = 'Blumfeld';
 const usedRoots = new WeakSet<Suite>();
@@ -52,10 +54,11 @@ function skipIfBlumfeldRequired(test: Test, fixture: SuiteFixture): void {
 
 async function startFixture(context: Context, fixture: SuiteFixture): Promise<void> {
   const suite = context.test.parent;
-  if (usedRoots.has(suite))
+  if (usedRoots.has(suite)) {
     throw new Error(
       'BLUMFELD_KAFKA serves one fixture at a time, but Mocha shares the top level of all files; call useBroker inside describe',
     );
+  }
   if (suite.root && getExternalKafkaAddress() !== '') usedRoots.add(suite);
   await fixture.start();
   if (fixture.skipError === undefined) return;
@@ -73,7 +76,8 @@ export const fixturesOf = (mocha: Mocha): Fixtures =>
       };
     const afterAllHook = createHook(() => fixture.stop());
     const beforeAllHook = createHook((context) => {
-      // The suite has declared its hooks by now. They close the clients, which need the broker for that.
+      // The suite has declared its hooks by now. They close the clients, which need the broker for
+      // that.
       context.test.parent.afterAll(HOOK_TITLE, afterAllHook);
       return startFixture(context, fixture);
     });
@@ -83,7 +87,10 @@ export const fixturesOf = (mocha: Mocha): Fixtures =>
     });
     const afterEachHook = createHook(async ({ currentTest }) => {
       const { state, err } = currentTest;
-      const report = await fixture.endTest(currentTest, state === 'passed' || state === 'failed' ? state : 'skipped');
+      const report = await fixture.endTest(
+        currentTest,
+        state === 'passed' || state === 'failed' ? state : 'skipped',
+      );
       if (err !== undefined && report !== '') err.stack = `${err.stack ?? ''}\n\n${report}`;
     });
     mocha.before(HOOK_TITLE, beforeAllHook);

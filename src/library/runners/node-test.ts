@@ -1,15 +1,24 @@
-/** The fixtures of `blumfeld/node-test`, with the functions of `node:test` that have to know them. */
+/**
+ * The fixtures of `blumfeld/node-test`, with the functions of `node:test` that have to know them.
+ */
 import { AsyncResource } from 'node:async_hooks';
 import type * as NodeTest from 'node:test';
 import { promisify } from 'node:util';
-import { createFixtures, findNeedsBlumfeldError, getExternalKafkaAddress, type SuiteFixture } from './suite-fixture.ts';
+import {
+  createFixtures,
+  findNeedsBlumfeldError,
+  getExternalKafkaAddress,
+  type SuiteFixture,
+} from './suite-fixture.ts';
 
 type Context = NodeTest.TestContext & { readonly passed?: boolean };
 type TestFunction = (this: unknown, ...args: unknown[]) => unknown;
 
 /** The fixtures that have begun to start, and have not stopped. */
 const activeFixtures = new Set<SuiteFixture>();
-const findSkipError = () => [...activeFixtures].find((fixture) => fixture.skipError !== undefined)?.skipError;
+
+const findSkipError = () =>
+  [...activeFixtures].find((fixture) => fixture.skipError !== undefined)?.skipError;
 
 /** A function with a second parameter ends with that callback, and must not return a promise. */
 const hasCallback = (run: TestFunction): boolean => run.length > 1;
@@ -25,7 +34,9 @@ function withSkipIfBlumfeldRequired(run: TestFunction): TestFunction {
     } catch (error) {
       const needsBlumfeldError = findNeedsBlumfeldError(error);
       if (needsBlumfeldError === undefined) throw error;
-      for (const fixture of activeFixtures) await fixture.endTest(context as Context, needsBlumfeldError);
+      for (const fixture of activeFixtures) {
+        await fixture.endTest(context as Context, needsBlumfeldError);
+      }
       (context as Context).skip(needsBlumfeldError.message);
     }
   };
@@ -33,7 +44,10 @@ function withSkipIfBlumfeldRequired(run: TestFunction): TestFunction {
   return Object.defineProperty(wrappedTest, 'name', { value: run.name });
 }
 
-/** At the top level of a file, `node:test` runs each `before` at once, without waiting for the previous one. */
+/**
+ * At the top level of a file, `node:test` runs each `before` at once, without waiting for the
+ * previous one.
+ */
 function withFixturesStarted(run: TestFunction): TestFunction {
   return async function (context) {
     await Promise.all(Array.from(activeFixtures, (fixture) => fixture.start()));
@@ -43,12 +57,19 @@ function withFixturesStarted(run: TestFunction): TestFunction {
 }
 
 /** Returns `declare`, whose function arguments pass through `wrap`. */
-function wrapCallbackArguments<F extends object>(declare: F, wrap: (run: TestFunction) => TestFunction): F {
+function wrapCallbackArguments<F extends object>(
+  declare: F,
+  wrap: (run: TestFunction) => TestFunction,
+): F {
   return new Proxy(declare, {
     apply: (target, _this, args: unknown[]) =>
-      (target as TestFunction)(...args.map((arg) => (typeof arg === 'function' ? wrap(arg as TestFunction) : arg))),
+      (target as TestFunction)(
+        ...args.map((arg) => (typeof arg === 'function' ? wrap(arg as TestFunction) : arg)),
+      ),
     get: (target, name): unknown =>
-      name === 'only' ? wrapCallbackArguments(Reflect.get(target, name) as TestFunction, wrap) : Reflect.get(target, name),
+      name === 'only'
+        ? wrapCallbackArguments(Reflect.get(target, name) as TestFunction, wrap)
+        : Reflect.get(target, name),
   });
 }
 
@@ -70,7 +91,8 @@ function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
   }, options);
   runner.beforeEach(async (hookContext) => {
     const context = hookContext as Context;
-    // The suite has declared its hooks by now. They close the clients, which need the broker for that.
+    // The suite has declared its hooks by now. They close the clients, which need the broker for
+    // that.
     if (!hasFinalStopHook) registerFinalStopHook();
     hasFinalStopHook = true;
     // `afterEach` does not run for a test that skips itself, or if another hook has failed.
@@ -84,7 +106,10 @@ function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
 export function fixturesOf(runner: typeof NodeTest) {
   const { describe, beforeEach, afterEach, after } = runner;
   // The runner reports the place of the call, which a wrapper would hide.
-  const test = getExternalKafkaAddress() === '' ? runner.test : wrapCallbackArguments(runner.test, withSkipIfBlumfeldRequired);
+  const test =
+    getExternalKafkaAddress() === ''
+      ? runner.test
+      : wrapCallbackArguments(runner.test, withSkipIfBlumfeldRequired);
   const before = wrapCallbackArguments(runner.before, withFixturesStarted);
   return {
     ...createFixtures((fixture) => registerHooks(runner, fixture)),

@@ -1,4 +1,7 @@
-/** The broker or cluster of a file or suite of tests. The other files of this folder call it from the hooks of their runners. */
+/**
+ * The broker or cluster of a file or suite of tests. The other files of this folder call it from
+ * the hooks of their runners.
+ */
 import type { NeedsBlumfeld, NeedsSettings } from '../../other-kafka/needs-blumfeld.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { Broker } from '../broker.ts';
@@ -8,13 +11,21 @@ import type { BrokerOptions } from '../options.ts';
 import { formatTestSummary } from './closing-line.ts';
 
 export interface FixtureOptions {
-  /** What happens to the data before each test. Clients that stay connected need `clear`. Default: `reset`. */
+  /**
+   * What happens to the data before each test. Clients that stay connected need `clear`. Default:
+   * `reset`.
+   */
   readonly beforeEach?: 'reset' | 'clear' | 'keep' | undefined;
 }
 
-/** The functions of `blumfeld/node-test`, `blumfeld/vitest`, `blumfeld/jest` and `blumfeld/mocha`. */
+/**
+ * The functions of `blumfeld/node-test`, `blumfeld/vitest`, `blumfeld/jest` and `blumfeld/mocha`.
+ */
 export interface Fixtures {
-  /** Runs a broker on a free port for the tests of this file or `describe`. Use the result only in hooks and tests. */
+  /**
+   * Runs a broker on a free port for the tests of this file or `describe`. Use the result only in
+   * hooks and tests.
+   */
   readonly useBroker: (options?: BrokerOptions & FixtureOptions) => Broker;
   /** The same for a cluster. Its stopped nodes start again before the next test. */
   readonly useCluster: (options?: ClusterOptions & FixtureOptions) => Cluster;
@@ -43,7 +54,9 @@ export function findNeedsBlumfeldError(thrown: unknown, depth = 0): NeedsBlumfel
 
 export class SuiteFixture {
   readonly timeoutMs = getExternalKafkaAddress() === '' ? HOOK_TIMEOUT_MS : NO_TIMEOUT_MS;
-  /** After `start`: why another Kafka cannot have the options, so that all tests have to be skipped. */
+  /**
+   * After `start`: why another Kafka cannot have the options, so that all tests have to be skipped.
+   */
   skipError: NeedsBlumfeld | undefined;
   readonly #open: () => Promise<Broker | Cluster>;
   readonly #beforeEach: FixtureOptions['beforeEach'];
@@ -57,16 +70,23 @@ export class SuiteFixture {
   #executedCount = 0;
   #failureCount = 0;
 
-  constructor(open: () => Promise<Broker | Cluster>, beforeEach: FixtureOptions['beforeEach'] = 'reset') {
-    if (!CLEANUP_MODES.includes(beforeEach))
-      throw new TypeError(`the option beforeEach is ${JSON.stringify(beforeEach)}; set it to one of ${CLEANUP_MODES.join(', ')}`);
+  constructor(
+    open: () => Promise<Broker | Cluster>,
+    beforeEach: FixtureOptions['beforeEach'] = 'reset',
+  ) {
+    if (!CLEANUP_MODES.includes(beforeEach)) {
+      throw new TypeError(
+        `the option beforeEach is ${JSON.stringify(beforeEach)}; set it to one of ${CLEANUP_MODES.join(', ')}`,
+      );
+    }
     this.#open = open;
     this.#beforeEach = beforeEach;
   }
 
   get kafka(): Broker | Cluster {
     if (this.#kafka !== undefined) return this.#kafka;
-    const remedy = 'use it in tests and in later hooks. With node:test, import `before` from blumfeld/node-test';
+    const remedy =
+      'use it in tests and in later hooks. With node:test, import `before` from blumfeld/node-test';
     throw this.skipError ?? new Error(`the broker of the fixture has not started; ${remedy}`);
   }
 
@@ -75,7 +95,10 @@ export class SuiteFixture {
     return this.#startPromise;
   }
 
-  /** Cleans the data, unless a concurrent or enclosing test still needs it. `test` is any object that stands for the test. */
+  /**
+   * Cleans the data, unless a concurrent or enclosing test still needs it. `test` is any object
+   * that stands for the test.
+   */
   async beginTest(test: object): Promise<void> {
     await this.start();
     if (this.#startMsByRunningTest.size === 0) this.#cleanupPromise = this.#clean();
@@ -83,7 +106,9 @@ export class SuiteFixture {
     await this.#cleanupPromise;
   }
 
-  /** Returns the report of a failed test, which may be empty. Only the first call for a test counts. */
+  /**
+   * Returns the report of a failed test, which may be empty. Only the first call for a test counts.
+   */
   async endTest(test: object, outcome: TestOutcome): Promise<string> {
     const sinceMs = this.#startMsByRunningTest.get(test);
     if (sinceMs === undefined) return '';
@@ -102,18 +127,24 @@ export class SuiteFixture {
     await this.#startPromise?.catch(() => undefined);
     await this.#kafka?.stop();
     if (getExternalKafkaAddress() === '' || (this.#kafka ?? this.skipError) === undefined) return;
-    process.stderr.write(`Blumfeld: ${formatTestSummary(getExternalKafkaAddress(), this.#executedCount, this.#skipReasons)}\n`);
+    process.stderr.write(
+      `Blumfeld: ${formatTestSummary(getExternalKafkaAddress(), this.#executedCount, this.#skipReasons)}\n`,
+    );
   }
 
   async #start(): Promise<void> {
     try {
       this.#kafka = await this.#open();
     } catch (error) {
-      const needsBlumfeldError: NeedsBlumfeld | NeedsSettings | undefined = findNeedsBlumfeldError(error);
+      const needsBlumfeldError: NeedsBlumfeld | NeedsSettings | undefined =
+        findNeedsBlumfeldError(error);
       if (needsBlumfeldError === undefined) throw error;
       // With the error as its cause, this one would skip the tests.
-      if ('settings' in needsBlumfeldError)
-        return Promise.reject(new Error(Object.values((needsBlumfeldError as NeedsSettings).settings).join('\n')));
+      if ('settings' in needsBlumfeldError) {
+        return Promise.reject(
+          new Error(Object.values((needsBlumfeldError as NeedsSettings).settings).join('\n')),
+        );
+      }
       this.skipError = needsBlumfeldError;
     }
   }
@@ -122,8 +153,11 @@ export class SuiteFixture {
     const kafka = this.#kafka;
     if (kafka === undefined || this.#beforeEach === 'keep') return;
     // A broker cannot start without an active controller.
-    if (kafka instanceof Cluster)
-      for (const node of [...kafka.controllers, ...kafka.brokers]) if (!node.isRunning) await node.restart();
+    if (kafka instanceof Cluster) {
+      for (const node of [...kafka.controllers, ...kafka.brokers]) {
+        if (!node.isRunning) await node.restart();
+      }
+    }
     await (this.#beforeEach === 'clear' ? kafka.clear() : kafka.reset());
   }
 
@@ -143,7 +177,8 @@ export function createFixtures(register: (fixture: SuiteFixture) => void): Fixtu
   ): K {
     const fixture = new SuiteFixture(open, beforeEach);
     register(fixture);
-    // CommonJS and `describe` cannot wait for the start, so tests get an object that leads to the later broker.
+    // CommonJS and `describe` cannot wait for the start, so tests get an object that leads to the
+    // later broker.
     return new Proxy(Object.create(prototype) as K, {
       get(_target, name): unknown {
         if (name === 'then') return undefined;
@@ -156,7 +191,11 @@ export function createFixtures(register: (fixture: SuiteFixture) => void): Fixtu
   const defaults = { requests: true };
   return {
     useBroker: ({ beforeEach, ...options } = {}) =>
-      useFixture(Broker.prototype, () => Broker.start({ port: 0, ...defaults, ...options }), beforeEach),
+      useFixture(
+        Broker.prototype,
+        () => Broker.start({ port: 0, ...defaults, ...options }),
+        beforeEach,
+      ),
     useCluster: ({ beforeEach, ...options } = {}) =>
       useFixture(Cluster.prototype, () => Cluster.start({ ...defaults, ...options }), beforeEach),
   };

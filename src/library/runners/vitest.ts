@@ -1,8 +1,15 @@
 /** The fixtures of `blumfeld/vitest`. */
-import { type Fixtures, createFixtures, findNeedsBlumfeldError, type TestOutcome } from './suite-fixture.ts';
+import {
+  type Fixtures,
+  createFixtures,
+  findNeedsBlumfeldError,
+  type TestOutcome,
+} from './suite-fixture.ts';
 
 interface Context {
-  readonly task: { readonly result?: { readonly state: string; readonly errors?: readonly { message: string }[] } };
+  readonly task: {
+    readonly result?: { readonly state: string; readonly errors?: readonly { message: string }[] };
+  };
   /** Throws. */
   readonly skip: (note: string) => never;
   readonly onTestFinished: Hook;
@@ -15,8 +22,11 @@ const OUTCOME_BY_STATE: Readonly<Record<string, TestOutcome>> = { pass: 'passed'
 
 export const fixturesOf = (vitest: Vitest): Fixtures =>
   createFixtures((fixture) => {
-    if (!('beforeAll' in vitest))
-      throw new Error("require('blumfeld/vitest') needs Vitest's option globals; set it, or use import");
+    if (!('beforeAll' in vitest)) {
+      throw new Error(
+        "require('blumfeld/vitest') needs Vitest's option globals; set it, or use import",
+      );
+    }
     const { timeoutMs } = fixture;
     vitest.beforeAll(() => fixture.start(), timeoutMs);
     vitest.beforeEach(async ({ task, onTestFinished }) => {
@@ -25,7 +35,10 @@ export const fixturesOf = (vitest: Vitest): Fixtures =>
         const { state, errors = [] } = task.result ?? {};
         const [error] = errors;
         const needsBlumfeldError = findNeedsBlumfeldError(error);
-        const report = await fixture.endTest(task, needsBlumfeldError ?? OUTCOME_BY_STATE[state ?? ''] ?? 'skipped');
+        const report = await fixture.endTest(
+          task,
+          needsBlumfeldError ?? OUTCOME_BY_STATE[state ?? ''] ?? 'skipped',
+        );
         if (needsBlumfeldError !== undefined) skip(needsBlumfeldError.message);
         if (error !== undefined && report !== '') error.message += `\n\n${report}\n`;
       }, timeoutMs);

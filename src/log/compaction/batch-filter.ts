@@ -1,10 +1,12 @@
 /**
  * Removes records from a batch.
  *
- * Invariants: a batch keeps its base offset, last offset, producer, sequences, leader epoch, timestamp type and codec, and the
- * remaining records keep their offsets and timestamps. A batch that loses no record does not change at all, unless it gets a
- * delete horizon. The delete horizon replaces the base timestamp, so the timestamps of the records are encoded again, relative to
- * it. Message sets of magic 0 and 1 become batches of magic 2. Source: Apache Kafka's MemoryRecords.filterTo; KIP-534.
+ * Invariants: a batch keeps its base offset, last offset, producer, sequences, leader epoch,
+ * timestamp type and codec, and the remaining records keep their offsets and timestamps. A batch
+ * that loses no record does not change at all, unless it gets a delete horizon. The delete horizon
+ * replaces the base timestamp, so the timestamps of the records are encoded again, relative to it.
+ * Message sets of magic 0 and 1 become batches of magic 2. Source: Apache Kafka's
+ * MemoryRecords.filterTo; KIP-534.
  */
 import { type CompressionCodec, compress } from '../../wire/compression/codec.ts';
 import {
@@ -16,7 +18,12 @@ import {
 } from '../../wire/exact-timestamps.ts';
 import { readExactLegacyTimestamps } from '../../wire/legacy-message-set.ts';
 import { NO_TIMESTAMP, type RecordBatch } from '../../wire/record-batch.ts';
-import { assembleBatch, type BatchHeader, encodeRecord, copyRecordWithTimestampDelta } from '../../wire/record-batch-builder.ts';
+import {
+  assembleBatch,
+  type BatchHeader,
+  encodeRecord,
+  copyRecordWithTimestampDelta,
+} from '../../wire/record-batch-builder.ts';
 import { decompressRecordSection, decodeBatchRecords } from '../../wire/record.ts';
 import { RecordCursor } from '../../wire/record-cursor.ts';
 import { Writer } from '../../wire/writer.ts';
@@ -24,27 +31,50 @@ import { Writer } from '../../wire/writer.ts';
 export interface BatchFilter {
   /** What happens to a batch that loses all its records. */
   readonly emptyBatchRetention: 'dropped' | 'kept';
-  /** True for a transaction marker whose transaction has no batches left. It gets a delete horizon, as tombstones do. */
+  /**
+   * True for a transaction marker whose transaction has no batches left. It gets a delete horizon,
+   * as tombstones do.
+   */
   readonly needsDeleteHorizon: boolean;
-  /** The delete horizon for tombstones and markers that have none yet; undefined if they are kept forever. */
+  /**
+   * The delete horizon for tombstones and markers that have none yet; undefined if they are kept
+   * forever.
+   */
   readonly deleteHorizonMs: number | undefined;
   /** Largest valid record, in bytes. */
   readonly maxRecordBytes: number;
-  /** Whether to keep the record. Its key is `bytes[keyFrom, keyTo)`, or null if `keyEnd` is less than `keyStart`. */
-  shouldRetainRecord(offset: number, bytes: Buffer, keyStart: number, keyEnd: number, hasValue: boolean): boolean;
+  /**
+   * Whether to keep the record. Its key is `bytes[keyFrom, keyTo)`, or null if `keyEnd` is less
+   * than `keyStart`.
+   */
+  shouldRetainRecord(
+    offset: number,
+    bytes: Buffer,
+    keyStart: number,
+    keyEnd: number,
+    hasValue: boolean,
+  ): boolean;
 }
 
 /** Largest decompressed size of a batch, because a buffer cannot be larger. */
 export const MAX_DECOMPRESSED_BATCH_BYTES = 0x7fff_ffff;
 
-/** Returns the batch with the retained records, or undefined if it is dropped. Throws DecodeError. */
+/**
+ * Returns the batch with the retained records, or undefined if it is dropped. Throws DecodeError.
+ */
 export function filterBatch(batch: RecordBatch, filter: BatchFilter): Buffer | undefined {
   if (batch.magic < 2) return convertLegacyBatch(batch, filter);
-  const recordBytes = batch.count === 0 ? Buffer.alloc(0) : decompressRecordSection(batch, MAX_DECOMPRESSED_BATCH_BYTES);
+  const recordBytes =
+    batch.count === 0
+      ? Buffer.alloc(0)
+      : decompressRecordSection(batch, MAX_DECOMPRESSED_BATCH_BYTES);
   const { positionDeltaPairs, hasTombstone } = findRetainedRecords(batch, recordBytes, filter);
   const count = positionDeltaPairs.length / 2;
-  if (count === 0) return filter.emptyBatchRetention === 'kept' ? buildEmptyBatch(batch) : undefined;
-  const shouldSetDeleteHorizon = (hasTombstone || filter.needsDeleteHorizon) && batch.deleteHorizonMs === undefined;
+  if (count === 0) {
+    return filter.emptyBatchRetention === 'kept' ? buildEmptyBatch(batch) : undefined;
+  }
+  const shouldSetDeleteHorizon =
+    (hasTombstone || filter.needsDeleteHorizon) && batch.deleteHorizonMs === undefined;
   const deleteHorizonMs = shouldSetDeleteHorizon ? filter.deleteHorizonMs : batch.deleteHorizonMs;
   if (count === batch.count && deleteHorizonMs === batch.deleteHorizonMs) return batch.bytes;
   return rebuildBatch(batch, recordBytes, positionDeltaPairs, deleteHorizonMs);
@@ -66,7 +96,17 @@ function findRetainedRecords(
     const hasValue = cursor.valueLength >= 0;
     const { keyPosition } = cursor;
     const offset = baseOffset + cursor.offsetDelta;
-    if (!filter.shouldRetainRecord(offset, recordBytes, keyPosition, keyPosition + cursor.keyLength, hasValue)) continue;
+    if (
+      !filter.shouldRetainRecord(
+        offset,
+        recordBytes,
+        keyPosition,
+        keyPosition + cursor.keyLength,
+        hasValue,
+      )
+    ) {
+      continue;
+    }
     positionDeltaPairs.push(cursor.position, cursor.timestampDelta);
     if (!hasValue) hasTombstone = true;
   }
@@ -74,7 +114,9 @@ function findRetainedRecords(
 }
 
 /** The header fields that do not change. */
-const copyUnchangedHeaderFields = (batch: RecordBatch): Omit<BatchHeader, 'count' | 'baseTimestamp' | 'maxTimestamp'> => ({
+const copyUnchangedHeaderFields = (
+  batch: RecordBatch,
+): Omit<BatchHeader, 'count' | 'baseTimestamp' | 'maxTimestamp'> => ({
   baseOffset: batch.baseOffset,
   lastOffsetDelta: batch.lastOffsetDelta,
   partitionLeaderEpoch: batch.partitionLeaderEpoch,
@@ -91,7 +133,9 @@ const buildEmptyBatch = (batch: RecordBatch): Buffer =>
     ...copyUnchangedHeaderFields(batch),
     count: 0,
     baseTimestamp: NO_TIMESTAMP,
-    maxTimestamp: isSafeTimestamp(batch.maxTimestamp) ? batch.maxTimestamp : readExactMaxTimestamp(batch),
+    maxTimestamp: isSafeTimestamp(batch.maxTimestamp)
+      ? batch.maxTimestamp
+      : readExactMaxTimestamp(batch),
   });
 
 const isSafeTimestamp = (timestamp: number): boolean => Number.isSafeInteger(timestamp);
@@ -120,17 +164,33 @@ function rebuildBatch(
 ): Buffer {
   const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
   const oldBaseTimestamp = batch.baseTimestamp;
-  const baseTimestamp = deleteHorizonMs ?? appendTime ?? oldBaseTimestamp + (positionDeltaPairs[1] ?? 0);
+  const baseTimestamp =
+    deleteHorizonMs ?? appendTime ?? oldBaseTimestamp + (positionDeltaPairs[1] ?? 0);
   let maxTimestamp = NO_TIMESTAMP;
   const writer = new Writer(recordBytes.length + 64);
   for (let i = 0; i < positionDeltaPairs.length; i += 2) {
     const timestampDelta = positionDeltaPairs[i + 1] as number;
     const timestamp = appendTime ?? oldBaseTimestamp + timestampDelta;
-    if (!isSafeTimestamp(timestampDelta) || !isSafeTimestamp(timestamp) || !isSafeTimestamp(oldBaseTimestamp))
-      return rebuildBatchWithBigIntTimestamps(batch, recordBytes, positionDeltaPairs, deleteHorizonMs);
+    if (
+      !isSafeTimestamp(timestampDelta) ||
+      !isSafeTimestamp(timestamp) ||
+      !isSafeTimestamp(oldBaseTimestamp)
+    ) {
+      return rebuildBatchWithBigIntTimestamps(
+        batch,
+        recordBytes,
+        positionDeltaPairs,
+        deleteHorizonMs,
+      );
+    }
     checkTimestamp(batch, timestamp);
     if (timestamp > maxTimestamp) maxTimestamp = timestamp;
-    copyRecordWithTimestampDelta(writer, recordBytes, positionDeltaPairs[i] as number, timestamp - baseTimestamp);
+    copyRecordWithTimestampDelta(
+      writer,
+      recordBytes,
+      positionDeltaPairs[i] as number,
+      timestamp - baseTimestamp,
+    );
   }
   return assembleFilteredBatch(batch, writer, deleteHorizonMs, {
     count: positionDeltaPairs.length / 2,
@@ -149,23 +209,44 @@ function rebuildBatchWithBigIntTimestamps(
   const positions = positionDeltaPairs.filter((_value, index) => index % 2 === 0);
   const timestamps = readExactTimestamps(batch, recordBytes, positions);
   for (const timestamp of timestamps) checkTimestamp(batch, timestamp);
-  const exactDeleteHorizon = batch.deleteHorizonMs === undefined ? deleteHorizonMs : readExactBaseTimestamp(batch);
+  const exactDeleteHorizon =
+    batch.deleteHorizonMs === undefined ? deleteHorizonMs : readExactBaseTimestamp(batch);
   const baseTimestamp = BigInt(exactDeleteHorizon ?? timestamps[0] ?? -1n);
   const writer = new Writer(recordBytes.length + 64);
   for (const [index, position] of positions.entries()) {
-    copyRecordWithTimestampDelta(writer, recordBytes, position, computeExactDelta(timestamps[index] ?? -1n, baseTimestamp));
+    copyRecordWithTimestampDelta(
+      writer,
+      recordBytes,
+      position,
+      computeExactDelta(timestamps[index] ?? -1n, baseTimestamp),
+    );
   }
-  const maxTimestamp = batch.timestampType === 'LogAppendTime' ? readExactMaxTimestamp(batch) : findMaxTimestamp(timestamps);
-  return assembleFilteredBatch(batch, writer, deleteHorizonMs, { count: positions.length, baseTimestamp, maxTimestamp });
+  const maxTimestamp =
+    batch.timestampType === 'LogAppendTime'
+      ? readExactMaxTimestamp(batch)
+      : findMaxTimestamp(timestamps);
+  return assembleFilteredBatch(batch, writer, deleteHorizonMs, {
+    count: positions.length,
+    baseTimestamp,
+    maxTimestamp,
+  });
 }
 
-/** Throws an Error for a negative timestamp other than -1 (none). Apache Kafka refuses to rewrite such records, too. */
+/**
+ * Throws an Error for a negative timestamp other than -1 (none). Apache Kafka refuses to rewrite
+ * such records, too.
+ */
 function checkTimestamp(batch: RecordBatch, timestamp: number | bigint): void {
   if (timestamp >= NO_TIMESTAMP) return;
-  throw new Error(`the batch at offset ${batch.baseOffset} has a record with timestamp ${timestamp}, which cannot be rewritten`);
+  throw new Error(
+    `the batch at offset ${batch.baseOffset} has a record with timestamp ${timestamp}, which cannot be rewritten`,
+  );
 }
 
-/** Converts a message set of magic 0 or 1 to a batch of magic 2; records keep their offsets and timestamps. */
+/**
+ * Converts a message set of magic 0 or 1 to a batch of magic 2; records keep their offsets and
+ * timestamps.
+ */
 function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | undefined {
   const allRecords = decodeBatchRecords(batch, MAX_DECOMPRESSED_BATCH_BYTES);
   const hasSafeTimestamps = allRecords.every(({ timestamp }) => isSafeTimestamp(timestamp));
@@ -174,7 +255,13 @@ function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | u
     : readExactLegacyTimestamps(batch, MAX_DECOMPRESSED_BATCH_BYTES);
   const records = allRecords.flatMap((record, index) => {
     const { offset, key, value } = record;
-    const isRetained = filter.shouldRetainRecord(offset, key ?? batch.buffer, 0, key?.length ?? -1, value !== null);
+    const isRetained = filter.shouldRetainRecord(
+      offset,
+      key ?? batch.buffer,
+      0,
+      key?.length ?? -1,
+      value !== null,
+    );
     return isRetained ? [{ ...record, exact: timestamps[index] ?? -1n }] : [];
   });
   const firstRecord = records[0];
@@ -183,11 +270,19 @@ function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | u
   for (const { exact: exactTimestamp } of records) checkTimestamp(batch, exactTimestamp);
   const codec = batch.codec as CompressionCodec;
   const isAppendTime = batch.magic === 1 && batch.timestampType === 'LogAppendTime';
-  const deleteHorizonMs = records.some(({ value }) => value === null) ? filter.deleteHorizonMs : undefined;
+  const deleteHorizonMs = records.some(({ value }) => value === null)
+    ? filter.deleteHorizonMs
+    : undefined;
   const baseTimestamp = deleteHorizonMs === undefined ? firstRecord.exact : BigInt(deleteHorizonMs);
   const writer = new Writer();
-  for (const record of records)
-    encodeRecord(writer, record, record.offset - firstRecord.offset, computeExactDelta(record.exact, baseTimestamp));
+  for (const record of records) {
+    encodeRecord(
+      writer,
+      record,
+      record.offset - firstRecord.offset,
+      computeExactDelta(record.exact, baseTimestamp),
+    );
+  }
   return assembleBatch(compress(codec, writer.concat()), {
     baseOffset: firstRecord.offset,
     lastOffsetDelta: lastRecord.offset - firstRecord.offset,

@@ -1,17 +1,27 @@
 /**
- * Finds the cleanable part of a log, which begins at the cleaner offset and ends at the first of these: the last stable offset,
- * the active segment, a segment with a record younger than min.compaction.lag.ms. Source: Apache Kafka's LogCleanerManager.
+ * Finds the cleanable part of a log, which begins at the cleaner offset and ends at the first of
+ * these: the last stable offset, the active segment, a segment with a record younger than
+ * min.compaction.lag.ms. Source: Apache Kafka's LogCleanerManager.
  */
 import type { Log } from '../log.ts';
 import type { Segment } from '../segment.ts';
 
 export type CleanableRange = ReturnType<typeof computeCleanableRange>;
 
-/** As in Apache Kafka: from the segment that contains `startOffset`, or the first one, to the last one that begins below `endOffset`. */
-export function selectSegmentsInRange(segments: readonly Segment[], startOffset: number, endOffset: number): readonly Segment[] {
+/**
+ * As in Apache Kafka: from the segment that contains `startOffset`, or the first one, to the last
+ * one that begins below `endOffset`.
+ */
+export function selectSegmentsInRange(
+  segments: readonly Segment[],
+  startOffset: number,
+  endOffset: number,
+): readonly Segment[] {
   if (startOffset === endOffset) return [];
   let firstIndex = 0;
-  for (let i = 0; i < segments.length && (segments[i] as Segment).baseOffset <= startOffset; i++) firstIndex = i;
+  for (let i = 0; i < segments.length && (segments[i] as Segment).baseOffset <= startOffset; i++) {
+    firstIndex = i;
+  }
   return segments.slice(firstIndex).filter((segment) => segment.baseOffset < endOffset);
 }
 
@@ -20,17 +30,31 @@ export function computeCleanableRange(log: Log, cleanerOffset: number | undefine
   const segments = log.segmentList();
   const activeSegment = segments.at(-1) as Segment;
   const needsOffsetReset =
-    cleanerOffset !== undefined && (cleanerOffset < log.logStartOffset || cleanerOffset > log.logEndOffset);
-  const firstDirtyOffset = cleanerOffset === undefined || needsOffsetReset ? log.logStartOffset : cleanerOffset;
+    cleanerOffset !== undefined &&
+    (cleanerOffset < log.logStartOffset || cleanerOffset > log.logEndOffset);
+  const firstDirtyOffset =
+    cleanerOffset === undefined || needsOffsetReset ? log.logStartOffset : cleanerOffset;
   const listInactiveSegments = (startOffset: number): readonly Segment[] =>
-    startOffset > activeSegment.baseOffset ? [] : selectSegmentsInRange(segments, startOffset, activeSegment.baseOffset);
+    startOffset > activeSegment.baseOffset
+      ? []
+      : selectSegmentsInRange(segments, startOffset, activeSegment.baseOffset);
   const dirtySegments = listInactiveSegments(firstDirtyOffset);
-  const uncleanableOffset = Math.max(firstDirtyOffset, findFirstUncleanableOffset(log, activeSegment, dirtySegments, nowMs));
-  const firstUncleanableOffset = (listInactiveSegments(uncleanableOffset)[0] ?? activeSegment).baseOffset;
+  const uncleanableOffset = Math.max(
+    firstDirtyOffset,
+    findFirstUncleanableOffset(log, activeSegment, dirtySegments, nowMs),
+  );
+  const firstUncleanableOffset = (listInactiveSegments(uncleanableOffset)[0] ?? activeSegment)
+    .baseOffset;
   const sumSegmentBytes = (startOffset: number, endOffset: number): number =>
-    selectSegmentsInRange(segments, startOffset, endOffset).reduce((sum, segment) => sum + segment.size, 0);
+    selectSegmentsInRange(segments, startOffset, endOffset).reduce(
+      (sum, segment) => sum + segment.size,
+      0,
+    );
   const cleanBytes = sumSegmentBytes(-1, firstDirtyOffset);
-  const cleanableBytes = sumSegmentBytes(Math.min(firstDirtyOffset, firstUncleanableOffset), firstUncleanableOffset);
+  const cleanableBytes = sumSegmentBytes(
+    Math.min(firstDirtyOffset, firstUncleanableOffset),
+    firstUncleanableOffset,
+  );
   const totalBytes = cleanBytes + cleanableBytes;
   return {
     firstDirtyOffset,
@@ -44,12 +68,21 @@ export function computeCleanableRange(log: Log, cleanerOffset: number | undefine
   };
 }
 
-function findFirstUncleanableOffset(log: Log, activeSegment: Segment, dirtySegments: readonly Segment[], nowMs: number): number {
+function findFirstUncleanableOffset(
+  log: Log,
+  activeSegment: Segment,
+  dirtySegments: readonly Segment[],
+  nowMs: number,
+): number {
   const { minCompactionLagMs } = log.config;
   const upperBoundOffset = Math.min(log.lastStableOffset, activeSegment.baseOffset);
   if (minCompactionLagMs <= 0) return upperBoundOffset;
-  const segmentWithinMinLag = dirtySegments.find((segment) => segment.getLargestTimestamp() > nowMs - minCompactionLagMs);
-  return segmentWithinMinLag === undefined ? upperBoundOffset : Math.min(upperBoundOffset, segmentWithinMinLag.baseOffset);
+  const segmentWithinMinLag = dirtySegments.find(
+    (segment) => segment.getLargestTimestamp() > nowMs - minCompactionLagMs,
+  );
+  return segmentWithinMinLag === undefined
+    ? upperBoundOffset
+    : Math.min(upperBoundOffset, segmentWithinMinLag.baseOffset);
 }
 
 function isOverdue(log: Log, dirtySegments: readonly Segment[], nowMs: number): boolean {
@@ -62,12 +95,16 @@ function isOverdue(log: Log, dirtySegments: readonly Segment[], nowMs: number): 
 }
 
 /**
- * Groups the segments that compaction merges into one. A group gets as many segments as possible without exceeding segment.bytes,
- * segment.index.bytes for each index, or an offset range of 2^31. Source: Apache Kafka's Cleaner.groupSegmentsBySize.
+ * Groups the segments that compaction merges into one. A group gets as many segments as possible
+ * without exceeding segment.bytes, segment.index.bytes for each index, or an offset range of 2^31.
+ * Source: Apache Kafka's Cleaner.groupSegmentsBySize.
  */
 export function groupSegments(
   segments: readonly Segment[],
-  { segmentBytes, segmentIndexBytes }: { readonly segmentBytes: number; readonly segmentIndexBytes: number },
+  {
+    segmentBytes,
+    segmentIndexBytes,
+  }: { readonly segmentBytes: number; readonly segmentIndexBytes: number },
   firstUncleanableOffset: number,
 ): Segment[][] {
   const groups: Segment[][] = [];

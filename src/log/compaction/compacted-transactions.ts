@@ -1,9 +1,10 @@
 /**
- * Tracks transactions while a compaction reads a log in order. Finds out which batches are aborted and which markers are no
- * longer needed.
+ * Tracks transactions while a compaction reads a log in order. Finds out which batches are aborted
+ * and which markers are no longer needed.
  *
- * Invariants: a marker is needed while a batch of its transaction exists; the transaction index of the compacted segment gets the
- * aborted transactions that still have batches. Source: Apache Kafka's CleanedTransactionMetadata.
+ * Invariants: a marker is needed while a batch of its transaction exists; the transaction index of
+ * the compacted segment gets the aborted transactions that still have batches. Source: Apache
+ * Kafka's CleanedTransactionMetadata.
  */
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { decodeBatchRecords } from '../../wire/record.ts';
@@ -27,10 +28,12 @@ export class CompactedTransactions {
 
   /** Call it before reading the batches of these transactions. */
   addAbortedTransactions(transactions: readonly AbortedTransaction[]): void {
-    if (transactions.length > 0)
-      this.#upcomingAbortedTransactions = [...this.#upcomingAbortedTransactions, ...transactions].toSorted(
-        (a, b) => b.firstOffset - a.firstOffset,
-      );
+    if (transactions.length > 0) {
+      this.#upcomingAbortedTransactions = [
+        ...this.#upcomingAbortedTransactions,
+        ...transactions,
+      ].toSorted((a, b) => b.firstOffset - a.firstOffset);
+    }
   }
 
   #consumeAbortedTransactionsUpTo(offset: number): void {
@@ -40,8 +43,12 @@ export class CompactedTransactions {
       transaction = this.#upcomingAbortedTransactions.at(-1)
     ) {
       this.#upcomingAbortedTransactions.pop();
-      if (!this.#ongoingAbortedByProducerId.has(transaction.producerId))
-        this.#ongoingAbortedByProducerId.set(transaction.producerId, { transaction, hasBatches: false });
+      if (!this.#ongoingAbortedByProducerId.has(transaction.producerId)) {
+        this.#ongoingAbortedByProducerId.set(transaction.producerId, {
+          transaction,
+          hasBatches: false,
+        });
+      }
     }
   }
 
@@ -55,14 +62,20 @@ export class CompactedTransactions {
     return abortedTransaction !== undefined;
   }
 
-  /** Whether the marker can be removed after its delete horizon: its transaction has no batches left. */
+  /**
+   * Whether the marker can be removed after its delete horizon: its transaction has no batches
+   * left.
+   */
   onControlBatchRead(batch: RecordBatch): boolean {
     this.#consumeAbortedTransactionsUpTo(batch.lastOffset);
     const [record] = decodeBatchRecords(batch);
     // An earlier compaction has removed the marker from the batch.
     if (record === undefined) return true;
-    const markerType = record.key !== null && record.key.length >= 4 ? record.key.readInt16BE(2) : -1;
-    if (markerType === COMMIT_MARKER_TYPE) return !this.#ongoingCommittedProducerIds.delete(batch.producerId);
+    const markerType =
+      record.key !== null && record.key.length >= 4 ? record.key.readInt16BE(2) : -1;
+    if (markerType === COMMIT_MARKER_TYPE) {
+      return !this.#ongoingCommittedProducerIds.delete(batch.producerId);
+    }
     if (markerType !== ABORT_MARKER_TYPE) return false;
     const abortedTransaction = this.#ongoingAbortedByProducerId.get(batch.producerId);
     this.#ongoingAbortedByProducerId.delete(batch.producerId);

@@ -1,4 +1,7 @@
-/** Prevents compaction of a log while other code changes its segments. At most one compaction of the log runs at a time. */
+/**
+ * Prevents compaction of a log while other code changes its segments. At most one compaction of the
+ * log runs at a time.
+ */
 
 export interface RunningCompaction {
   /** Resolves when the compaction no longer accesses the log. */
@@ -17,7 +20,10 @@ export class CompactionGate {
     return this.#runningCompaction !== undefined;
   }
 
-  /** Until `end`, only `Log.replaceSegments` may change segments. Other code that has to change them must call `abort` first. */
+  /**
+   * Until `end`, only `Log.replaceSegments` may change segments. Other code that has to change them
+   * must call `abort` first.
+   */
   begin(compaction: RunningCompaction): void {
     this.#runningCompaction = compaction;
   }
@@ -31,7 +37,10 @@ export class CompactionGate {
     await this.#runningCompaction?.abort();
   }
 
-  /** Prevents compactions until `resume` has been called once for each `pause`. Resolves when no compaction is running. */
+  /**
+   * Prevents compactions until `resume` has been called once for each `pause`. Resolves when no
+   * compaction is running.
+   */
   async pause(): Promise<void> {
     this.#pauseCount++;
     await this.abort();

@@ -1,6 +1,6 @@
 /**
- * Controls a compaction thread from the event loop. The thread starts with the first job, and again with the first job after
- * `end`. The promise of a job is always settled, even if the thread fails.
+ * Controls a compaction thread from the event loop. The thread starts with the first job, and again
+ * with the first job after `end`. The promise of a job is always settled, even if the thread fails.
  */
 import type { Clock, Timer } from '../../world/clock.ts';
 import { StorageFailure } from '../../world/files.ts';
@@ -90,10 +90,15 @@ export class CompactionThread {
       case 'cleaned':
         return this.#settlePendingJob((pendingJob) => pendingJob.resolve(report.result));
       case 'aborted':
-        return this.#settlePendingJob((pendingJob) => pendingJob.reject(new CompactionAborted('the compaction was aborted')));
+        return this.#settlePendingJob((pendingJob) =>
+          pendingJob.reject(new CompactionAborted('the compaction was aborted')),
+        );
       case 'failed': {
         const { message, storage } = report;
-        const reason = storage === undefined ? new Error(message) : new StorageFailure('compaction', storage.path, storage.code);
+        const reason =
+          storage === undefined
+            ? new Error(message)
+            : new StorageFailure('compaction', storage.path, storage.code);
         return this.#settlePendingJob((pendingJob) => pendingJob.reject(reason));
       }
     }
@@ -102,7 +107,8 @@ export class CompactionThread {
   #resumeAfterThrottle(thread: Thread, processedBytes: number): void {
     const { clock, throttle } = this.#options;
     const now = clock.monotonic();
-    this.#waitUntilMs = Math.max(this.#waitUntilMs, now) + throttle.recordAndGetDelayMs(processedBytes);
+    this.#waitUntilMs =
+      Math.max(this.#waitUntilMs, now) + throttle.recordAndGetDelayMs(processedBytes);
     const delayMs = this.#waitUntilMs - now;
     if (delayMs <= 0 || this.#isAborting) return thread.post({ kind: 'goOn' });
     const timer = clock.after(delayMs, () => {
@@ -121,7 +127,10 @@ export class CompactionThread {
     this.#waitUntilMs = 0;
   }
 
-  /** Aborts the running job. Its promise rejects with CompactionAborted, unless the job finishes first. */
+  /**
+   * Aborts the running job. Its promise rejects with CompactionAborted, unless the job finishes
+   * first.
+   */
   abort(): void {
     if (this.#pendingJob === undefined) return;
     this.#isAborting = true;
@@ -135,7 +144,9 @@ export class CompactionThread {
     const thread = this.#thread;
     this.#thread = undefined;
     this.#cancelThrottleTimers(() => undefined);
-    this.#settlePendingJob((pendingJob) => pendingJob.reject(new CompactionAborted('the cleaner has stopped')));
+    this.#settlePendingJob((pendingJob) =>
+      pendingJob.reject(new CompactionAborted('the cleaner has stopped')),
+    );
     await thread?.end();
   }
 }

@@ -1,11 +1,13 @@
 /**
- * Compacts the logs of a broker: selects the next log, runs the compaction, and applies retention to compacted logs.
+ * Compacts the logs of a broker: selects the next log, runs the compaction, and applies retention
+ * to compacted logs.
  *
- * The cleaner repeatedly cleans the dirtiest log that is due. If no log is due, it sleeps for log.cleaner.backoff.ms. Threads do
- * the work. They are started when a log is due, and ended after a minute without work. This class selects logs and replaces
- * segments. Invariants: a log is cleaned by at most one thread, never beyond its last stable offset and never in its active
- * segment; the cleaner offset advances only when all segments below it are replaced. Source: Apache Kafka's LogCleaner and
- * LogCleanerManager.
+ * The cleaner repeatedly cleans the dirtiest log that is due. If no log is due, it sleeps for
+ * log.cleaner.backoff.ms. Threads do the work. They are started when a log is due, and ended after
+ * a minute without work. This class selects logs and replaces segments. Invariants: a log is
+ * cleaned by at most one thread, never beyond its last stable offset and never in its active
+ * segment; the cleaner offset advances only when all segments below it are replaced. Source: Apache
+ * Kafka's LogCleaner and LogCleanerManager.
  */
 import type { Clock, Timer } from '../../world/clock.ts';
 import { StorageFailure } from '../../world/files.ts';
@@ -40,7 +42,10 @@ export interface LogCleanerOptions {
   readonly directories: readonly LogDirectory[];
   readonly settings: CleanerSettings;
   onCompacted?(result: LogCompactionResult): void;
-  /** Called if a log cannot be compacted, for instance because it is corrupt. The cleaner skips it until the broker restarts. */
+  /**
+   * Called if a log cannot be compacted, for instance because it is corrupt. The cleaner skips it
+   * until the broker restarts.
+   */
   onUncleanable?(log: Log, reason: Error): void;
 }
 
@@ -81,7 +86,10 @@ export class LogCleaner {
     }
   }
 
-  /** As in Apache Kafka, running compactions are aborted and start again. Resolves when the new settings apply. */
+  /**
+   * As in Apache Kafka, running compactions are aborted and start again. Resolves when the new
+   * settings apply.
+   */
   reconfigure(settings: CleanerSettings): Promise<void> {
     this.#reconfigureQueue = this.#reconfigureQueue.then(async () => {
       if (this.#isShutDown) return;
@@ -138,23 +146,35 @@ export class LogCleaner {
   *#listCleanableLogs(): Iterable<{ log: Log; directory: LogDirectory }> {
     for (const directory of this.#options.directories) {
       if (directory.failure !== undefined) continue;
-      for (const log of directory.listCompactedLogs())
+      for (const log of directory.listCompactedLogs()) {
         if (log.isCleanable && !this.#uncleanableLogs.has(log)) yield { log, directory };
+      }
     }
   }
 
-  /** The log with the highest dirty ratio among those that exceed min.cleanable.dirty.ratio or max.compaction.lag.ms. */
+  /**
+   * The log with the highest dirty ratio among those that exceed min.cleanable.dirty.ratio or
+   * max.compaction.lag.ms.
+   */
   #findDirtiestLog(): LogToClean | undefined {
     const nowMs = this.#options.clock.now();
     let dirtiestLog: LogToClean | undefined;
     for (const { log, directory } of this.#listCleanableLogs()) {
       this.#runCatchingErrors(log, () => {
         const range = computeCleanableRange(log, directory.getCleanedOffset(log), nowMs);
-        // The caller need not wait for this write, since a disk failure takes the directory offline anyway.
-        if (range.isReset)
-          directory.setCleanedOffset(log, range.firstDirtyOffset).catch((error: unknown) => this.#handleError(log, error));
-        const isDue = (range.isOverdue && range.cleanableBytes > 0) || range.dirtyRatio > log.config.minCleanableDirtyRatio;
-        if (isDue && range.dirtyRatio >= (dirtiestLog?.range.dirtyRatio ?? 0)) dirtiestLog = { log, directory, range };
+        // The caller need not wait for this write, since a disk failure takes the directory offline
+        // anyway.
+        if (range.isReset) {
+          directory
+            .setCleanedOffset(log, range.firstDirtyOffset)
+            .catch((error: unknown) => this.#handleError(log, error));
+        }
+        const isDue =
+          (range.isOverdue && range.cleanableBytes > 0) ||
+          range.dirtyRatio > log.config.minCleanableDirtyRatio;
+        if (isDue && range.dirtyRatio >= (dirtiestLog?.range.dirtyRatio ?? 0)) {
+          dirtiestLog = { log, directory, range };
+        }
       });
     }
     return dirtiestLog;
@@ -179,7 +199,10 @@ export class LogCleaner {
     this.#options.onUncleanable?.(log, asError(error));
   }
 
-  /** Returns false if there was nothing to clean, or if the compaction made no progress, so that a retry would be useless. */
+  /**
+   * Returns false if there was nothing to clean, or if the compaction made no progress, so that a
+   * retry would be useless.
+   */
   async #cleanDirtiestLog(thread: CompactionThread): Promise<boolean> {
     const logToClean = this.#findDirtiestLog();
     if (logToClean === undefined || this.#areWorkersStopped) return false;
@@ -215,18 +238,29 @@ export class LogCleaner {
     return hasProgressed;
   }
 
-  #computeMemoryLimits(): { readonly maxKeys: number; readonly loadFactor: number; readonly readBufferBytes: number } {
+  #computeMemoryLimits(): {
+    readonly maxKeys: number;
+    readonly loadFactor: number;
+    readonly readBufferBytes: number;
+  } {
     const { threads, dedupeBufferBytes, loadFactor, ioBufferBytes } = this.#settings;
-    const slotCount = Math.floor(Math.min(MAX_OFFSET_MAP_BYTES, Math.floor(dedupeBufferBytes / threads)) / OFFSET_MAP_SLOT_BYTES);
+    const slotCount = Math.floor(
+      Math.min(MAX_OFFSET_MAP_BYTES, Math.floor(dedupeBufferBytes / threads)) /
+        OFFSET_MAP_SLOT_BYTES,
+    );
     return {
-      // As in Apache Kafka, any number is a valid load factor, even if no key fits into the map with it.
+      // As in Apache Kafka, any number is a valid load factor, even if no key fits into the map
+      // with it.
       maxKeys: Math.max(0, Math.floor(slotCount * loadFactor) || 0),
       loadFactor,
       readBufferBytes: Math.max(1, Math.floor(ioBufferBytes / threads / 2)),
     };
   }
 
-  /** Applies retention: by log start offset, and also by size and time if cleanup.policy includes delete. */
+  /**
+   * Applies retention: by log start offset, and also by size and time if cleanup.policy includes
+   * delete.
+   */
   #deleteOldSegments(): void {
     for (const { log } of [...this.#listCleanableLogs()]) {
       if (this.#areWorkersStopped) return;

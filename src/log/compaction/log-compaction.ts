@@ -1,9 +1,10 @@
 /**
- * Compacts one log: maps the keys of the dirty part to their latest offsets, then compacts the segments group by group. While the
- * segments of one group are being replaced, the thread already compacts the next group.
+ * Compacts one log: maps the keys of the dirty part to their latest offsets, then compacts the
+ * segments group by group. While the segments of one group are being replaced, the thread already
+ * compacts the next group.
  *
- * Each group is compacted with the producer state, high watermark and config at that time. Source: Apache Kafka's Cleaner.doClean
- * and cleanSegments.
+ * Each group is compacted with the producer state, high watermark and config at that time. Source:
+ * Apache Kafka's Cleaner.doClean and cleanSegments.
  */
 import { type CleanableRange, groupSegments, selectSegmentsInRange } from './cleanable-range.ts';
 import type { CompactionJobResult, CompactionJob, OffsetMapJob } from './thread-messages.ts';
@@ -22,16 +23,27 @@ export interface CompactLogOptions {
   isAborted(): boolean;
 }
 
-/** Rejects with CompactionAborted, StorageFailure, or an Error if the log is corrupt. Replaced segments stay replaced. */
+/**
+ * Rejects with CompactionAborted, StorageFailure, or an Error if the log is corrupt. Replaced
+ * segments stay replaced.
+ */
 export async function compactLog(log: Log, range: CleanableRange, options: CompactLogOptions) {
   const { firstDirtyOffset, firstUncleanableOffset } = range;
   const lastCleanSegment = selectSegmentsInRange(log.segmentList(), 0, firstDirtyOffset).at(-1);
   const legacyDeleteHorizonMs =
-    lastCleanSegment === undefined ? 0 : lastCleanSegment.getLastModifiedMs() - log.config.deleteRetentionMs;
+    lastCleanSegment === undefined
+      ? 0
+      : lastCleanSegment.getLastModifiedMs() - log.config.deleteRetentionMs;
   const mappingResult = await options.thread.buildOffsetMap(buildMappingJob(log, range, options));
   /** The new cleaner offset. */
   const endOffset = mappingResult.latestOffset + 1;
-  const totals = { bytesRead: mappingResult.bytesRead, bytesWritten: 0, recordsRead: 0, recordsKept: 0, keyless: 0 };
+  const totals = {
+    bytesRead: mappingResult.bytesRead,
+    bytesWritten: 0,
+    recordsRead: 0,
+    recordsKept: 0,
+    keyless: 0,
+  };
   let pendingReplacement: Promise<void> = Promise.resolve();
   for (const segmentGroup of groupSegments(
     selectSegmentsInRange(log.segmentList(), 0, endOffset),
@@ -60,7 +72,9 @@ async function compactSegmentGroup(
   options: CompactLogOptions,
 ): Promise<CompactionJobResult> {
   if (options.isAborted()) throw new CompactionAborted('the compaction was aborted');
-  return options.thread.clean(buildCompactionJob(log, segmentGroup, legacyDeleteHorizonMs, options));
+  return options.thread.clean(
+    buildCompactionJob(log, segmentGroup, legacyDeleteHorizonMs, options),
+  );
 }
 
 /** Waits for both, even if one fails. */
@@ -75,7 +89,11 @@ function buildMappingJob(
   { firstDirtyOffset, firstUncleanableOffset }: CleanableRange,
   options: CompactLogOptions,
 ): OffsetMapJob {
-  const dirtySegments = selectSegmentsInRange(log.segmentList(), firstDirtyOffset, firstUncleanableOffset);
+  const dirtySegments = selectSegmentsInRange(
+    log.segmentList(),
+    firstDirtyOffset,
+    firstUncleanableOffset,
+  );
   return {
     directory: log.directory,
     segments: dirtySegments.map((segment, index) => ({
@@ -106,7 +124,10 @@ function buildCompactionJob(
     segments: segmentGroup.map((segment, index) => ({
       baseOffset: segment.baseOffset,
       size: segment.size,
-      aborted: log.abortedTransactions(segment.baseOffset, segmentGroup[index + 1]?.baseOffset ?? segment.readNextOffset()),
+      aborted: log.abortedTransactions(
+        segment.baseOffset,
+        segmentGroup[index + 1]?.baseOffset ?? segment.readNextOffset(),
+      ),
       retainsLegacyTombstones: segment.getLastModifiedMs() > legacyDeleteHorizonMs,
     })),
     modifiedMs: segmentGroup.at(-1)?.getLastModifiedMs() ?? options.nowMs,
@@ -115,7 +136,8 @@ function buildCompactionJob(
     indexIntervalBytes: config.indexIntervalBytes,
     highWatermark: log.highWatermark,
     producers: [...log.producerState.entries()].map(
-      (entry) => [entry.producerId, entry.lastBatch?.lastOffset ?? -1, entry.producerEpoch] as const,
+      (entry) =>
+        [entry.producerId, entry.lastBatch?.lastOffset ?? -1, entry.producerEpoch] as const,
     ),
     readBytes: options.readBufferBytes,
     maxRecordBytes: config.maxDecompressedMessageBytes,

@@ -1,8 +1,9 @@
 /**
- * Maps each key to its latest offset. A key of any length takes one slot of 24 bytes: 16 for its MD5, and 8 for the offset.
+ * Maps each key to its latest offset. A key of any length takes one slot of 24 bytes: 16 for its
+ * MD5, and 8 for the offset.
  *
- * Invariants: open addressing without removal; at least one slot stays empty, so every search ends. The slot of a key does not
- * affect the result of a search. Source: Apache Kafka's SkimpyOffsetMap.
+ * Invariants: open addressing without removal; at least one slot stays empty, so every search ends.
+ * The slot of a key does not affect the result of a search. Source: Apache Kafka's SkimpyOffsetMap.
  */
 import { md5 } from './md5.ts';
 
@@ -43,7 +44,10 @@ export class OffsetMap {
       ) {
         break;
       }
-      slot = attempt < DIGEST_WORDS ? ((digest[attempt] as number) >>> 0) % slotCount : (slot + 1) % slotCount;
+      slot =
+        attempt < DIGEST_WORDS
+          ? ((digest[attempt] as number) >>> 0) % slotCount
+          : (slot + 1) % slotCount;
     }
     return slot;
   }
@@ -52,7 +56,9 @@ export class OffsetMap {
   put(bytes: Buffer, keyStart: number, keyEnd: number, offset: number): void {
     const slot = this.#findSlot(bytes, keyStart, keyEnd);
     if (this.#offsets[slot] === 0) {
-      if (this.size + 1 >= this.slotCount) throw new Error(`an offset map of ${this.slotCount} slots is full`);
+      if (this.size + 1 >= this.slotCount) {
+        throw new Error(`an offset map of ${this.slotCount} slots is full`);
+      }
       this.#digests.set(this.#lastDigest, slot * DIGEST_WORDS);
       this.size++;
     }

@@ -1,10 +1,12 @@
 /**
- * Compacts segments: keeps only the latest record of each key, and removes tombstones and transaction markers after their delete
- * horizon. Runs in a worker thread and accesses only the files of a log.
+ * Compacts segments: keeps only the latest record of each key, and removes tombstones and
+ * transaction markers after their delete horizon. Runs in a worker thread and accesses only the
+ * files of a log.
  *
- * Invariants: a record within the mapped offsets is kept only if the map has no later record with the same key. Records after the
- * mapped offsets are all kept. The last batch of each producer is kept, even if it becomes empty, to preserve the producer's
- * sequence and epoch. The batch that ends at the high watermark is also kept. The output files are synced and have the suffix
+ * Invariants: a record within the mapped offsets is kept only if the map has no later record with
+ * the same key. Records after the mapped offsets are all kept. The last batch of each producer is
+ * kept, even if it becomes empty, to preserve the producer's sequence and epoch. The batch that
+ * ends at the high watermark is also kept. The output files are synced and have the suffix
  * `.cleaned`; the caller renames them. Source: Apache Kafka's Cleaner.
  */
 import type { RecordBatch } from '../../wire/record-batch.ts';
@@ -14,24 +16,42 @@ import type { Files } from '../../world/files.ts';
 import { filterBatch, MAX_DECOMPRESSED_BATCH_BYTES } from './batch-filter.ts';
 import { scanBatchChunksSync } from '../batch-scanner.ts';
 import { CompactedTransactions } from './compacted-transactions.ts';
-import type { CompactionJobResult, CompactionJob, OffsetMapResult, OffsetMapJob } from './thread-messages.ts';
+import type {
+  CompactionJobResult,
+  CompactionJob,
+  OffsetMapResult,
+  OffsetMapJob,
+} from './thread-messages.ts';
 import { FileHandleCache } from '../file-handles.ts';
 import { OffsetMap } from './offset-map.ts';
 import { Segment } from '../segment.ts';
 import { CLEANED_SUFFIX, LOG_SUFFIX, formatOffsetPrefix } from '../segment-names.ts';
 
 type SourceSegment = CompactionJob['segments'][number];
-type LastRecordByProducerId = ReadonlyMap<number, readonly [lastDataOffset: number, producerEpoch: number]>;
+
+type LastRecordByProducerId = ReadonlyMap<
+  number,
+  readonly [lastDataOffset: number, producerEpoch: number]
+>;
 
 interface CleaningContext {
   readonly job: CompactionJob;
   readonly producers: LastRecordByProducerId;
-  readonly counts: { -readonly [name in 'bytesRead' | 'recordsRead' | 'recordsKept' | 'keyless']: CompactionJobResult[name] };
+  readonly counts: {
+    -readonly [name in
+      | 'bytesRead'
+      | 'recordsRead'
+      | 'recordsKept'
+      | 'keyless']: CompactionJobResult[name];
+  };
 }
 
 export class SegmentCompactor {
   readonly #files: Files;
-  /** Awaited after each run of batches, with the number of bytes read and written. Rejects if the job is aborted. */
+  /**
+   * Awaited after each run of batches, with the number of bytes read and written. Rejects if the
+   * job is aborted.
+   */
   readonly #throttle: (bytes: number) => Promise<void>;
   #offsetMap = new OffsetMap(1);
   #transactions = new CompactedTransactions();
@@ -67,10 +87,15 @@ export class SegmentCompactor {
     } finally {
       file.close();
     }
-    if (endPosition < segment.size) throw new Error(`${path} has no whole batch at position ${endPosition}; it may be corrupt`);
+    if (endPosition < segment.size) {
+      throw new Error(`${path} has no whole batch at position ${endPosition}; it may be corrupt`);
+    }
   }
 
-  /** The first step of a compaction: maps each key of the dirty part to its latest offset, until the map is full. */
+  /**
+   * The first step of a compaction: maps each key of the dirty part to its latest offset, until the
+   * map is full.
+   */
   async buildOffsetMap(job: OffsetMapJob): Promise<OffsetMapResult> {
     const keyCount = Math.min(job.maxKeys, job.endOffset - job.firstDirtyOffset);
     const offsetMap = new OffsetMap((keyCount > 0 ? Math.ceil(keyCount / job.loadFactor) : 0) + 2);
@@ -86,7 +111,9 @@ export class SegmentCompactor {
         segment.position,
         job.readBytes,
       )) {
-        for (const batch of batches) if (!addBatchToOffsetMap(batch, offsetMap, transactions, job)) break segments;
+        for (const batch of batches) {
+          if (!addBatchToOffsetMap(batch, offsetMap, transactions, job)) break segments;
+        }
         bytesRead += chunkBytes;
         await this.#throttle(chunkBytes);
       }
@@ -100,16 +127,26 @@ export class SegmentCompactor {
     const files = this.#files;
     const handles = new FileHandleCache(files);
     const baseOffset = job.segments[0]?.baseOffset ?? 0;
-    const segmentContext = { files, handles, directory: job.directory, clock: { now: () => job.nowMs } };
+    const segmentContext = {
+      files,
+      handles,
+      directory: job.directory,
+      clock: { now: () => job.nowMs },
+    };
     const cleanedSegment = new Segment(segmentContext, baseOffset, 0, CLEANED_SUFFIX);
     const counts = { bytesRead: 0, recordsRead: 0, recordsKept: 0, keyless: 0 };
     try {
       for (const path of cleanedSegment.listFilePaths()) files.remove(path);
       cleanedSegment.indexes.reset();
-      this.#transactions.onRetained = (transaction) => cleanedSegment.indexes.addAbortedTransaction(transaction);
+      this.#transactions.onRetained = (transaction) =>
+        cleanedSegment.indexes.addAbortedTransaction(transaction);
       handles.create(cleanedSegment.path);
-      const producers = new Map(job.producers.map(([producerId, ...lastRecord]) => [producerId, lastRecord]));
-      for (const segment of job.segments) await this.#cleanInto(cleanedSegment, segment, { job, producers, counts });
+      const producers = new Map(
+        job.producers.map(([producerId, ...lastRecord]) => [producerId, lastRecord]),
+      );
+      for (const segment of job.segments) {
+        await this.#cleanInto(cleanedSegment, segment, { job, producers, counts });
+      }
       cleanedSegment.indexes.deactivate();
       await cleanedSegment.sync(true);
       files.setModified(cleanedSegment.path, job.modifiedMs);
@@ -122,10 +159,19 @@ export class SegmentCompactor {
     return { baseOffset, size: cleanedSegment.size, ...counts };
   }
 
-  async #cleanInto(cleanedSegment: Segment, segment: SourceSegment, context: CleaningContext): Promise<void> {
+  async #cleanInto(
+    cleanedSegment: Segment,
+    segment: SourceSegment,
+    context: CleaningContext,
+  ): Promise<void> {
     const { job, counts } = context;
     this.#transactions.addAbortedTransactions(segment.aborted);
-    for (const { batches, bytes: chunkBytes } of this.#readBatchChunks(job.directory, segment, 0, job.readBytes)) {
+    for (const { batches, bytes: chunkBytes } of this.#readBatchChunks(
+      job.directory,
+      segment,
+      0,
+      job.readBytes,
+    )) {
       const retainedBatches: Buffer[] = [];
       for (const batch of batches) {
         const filteredBatch = this.#cleanBatch(batch, segment, context);
@@ -142,18 +188,28 @@ export class SegmentCompactor {
     }
   }
 
-  #cleanBatch(batch: RecordBatch, segment: SourceSegment, { job, producers, counts }: CleaningContext): Buffer | undefined {
+  #cleanBatch(
+    batch: RecordBatch,
+    segment: SourceSegment,
+    { job, producers, counts }: CleaningContext,
+  ): Buffer | undefined {
     const isControl = batch.isControl;
     const deleteHorizonMs = batch.deleteHorizonMs;
-    const isDiscardable = isControl ? this.#transactions.onControlBatchRead(batch) : this.#transactions.onBatchRead(batch);
+    const isDiscardable = isControl
+      ? this.#transactions.onControlBatchRead(batch)
+      : this.#transactions.onBatchRead(batch);
     const isPastDeleteHorizon = deleteHorizonMs !== undefined && deleteHorizonMs <= job.nowMs;
     const shouldDiscard = isDiscardable && (!isControl || isPastDeleteHorizon);
     const emptyBatchRetention =
-      isLastBatchOfProducer(batch, producers) || batch.lastOffset + 1 === job.highWatermark ? 'kept' : 'dropped';
+      isLastBatchOfProducer(batch, producers) || batch.lastOffset + 1 === job.highWatermark
+        ? 'kept'
+        : 'dropped';
     if (shouldDiscard && emptyBatchRetention === 'dropped') return undefined;
     const offsetMap = this.#offsetMap;
     const shouldRetainTombstones =
-      batch.magic < 2 ? segment.retainsLegacyTombstones : deleteHorizonMs === undefined || job.nowMs < deleteHorizonMs;
+      batch.magic < 2
+        ? segment.retainsLegacyTombstones
+        : deleteHorizonMs === undefined || job.nowMs < deleteHorizonMs;
     const newDeleteHorizonMs = job.nowMs + job.deleteRetentionMs;
     return filterBatch(batch, {
       emptyBatchRetention,
@@ -165,8 +221,13 @@ export class SegmentCompactor {
         if (shouldDiscard) return false;
         if (!isControl && offset <= offsetMap.latestOffset) {
           if (keyEnd < keyStart) counts.keyless++;
-          if (keyEnd < keyStart || offset < offsetMap.get(bytes, keyStart, keyEnd) || !(hasValue || shouldRetainTombstones))
+          if (
+            keyEnd < keyStart ||
+            offset < offsetMap.get(bytes, keyStart, keyEnd) ||
+            !(hasValue || shouldRetainTombstones)
+          ) {
             return false;
+          }
         }
         counts.recordsKept++;
         return true;
@@ -180,7 +241,9 @@ function isLastBatchOfProducer(batch: RecordBatch, producers: LastRecordByProduc
   const lastRecord = batch.producerId < 0 ? undefined : producers.get(batch.producerId);
   if (lastRecord === undefined) return false;
   const [lastDataOffset, producerEpoch] = lastRecord;
-  return lastDataOffset >= 0 ? batch.lastOffset === lastDataOffset : batch.isControl && batch.producerEpoch === producerEpoch;
+  return lastDataOffset >= 0
+    ? batch.lastOffset === lastDataOffset
+    : batch.isControl && batch.producerEpoch === producerEpoch;
 }
 
 /** Returns false if the map is full. */
@@ -190,8 +253,11 @@ function addBatchToOffsetMap(
   transactions: CompactedTransactions,
   job: OffsetMapJob,
 ): boolean {
-  if (batch.isControl) transactions.onControlBatchRead(batch);
-  else if (!transactions.onBatchRead(batch) && !addRecordsToOffsetMap(batch, offsetMap, job)) return false;
+  if (batch.isControl) {
+    transactions.onControlBatchRead(batch);
+  } else if (!transactions.onBatchRead(batch) && !addRecordsToOffsetMap(batch, offsetMap, job)) {
+    return false;
+  }
   if (batch.lastOffset >= job.firstDirtyOffset) offsetMap.latestOffset = batch.lastOffset;
   return true;
 }

@@ -14,7 +14,10 @@ export interface OffsetMapJob {
   readonly firstDirtyOffset: number;
   readonly endOffset: number;
   readonly aborted: readonly AbortedTransaction[];
-  /** Maximum number of keys in the map; if there are more, only the beginning of the dirty part is cleaned. */
+  /**
+   * Maximum number of keys in the map; if there are more, only the beginning of the dirty part is
+   * cleaned.
+   */
   readonly maxKeys: number;
   /** Ratio of keys to slots in the map. */
   readonly loadFactor: number;
@@ -34,7 +37,9 @@ export interface CompactionJob {
     readonly size: number;
     /** Aborted transactions with batches in the segment. */
     readonly aborted: readonly AbortedTransaction[];
-    /** Whether tombstones in message sets of magic 0 and 1, which have no delete horizon, are kept. */
+    /**
+     * Whether tombstones in message sets of magic 0 and 1, which have no delete horizon, are kept.
+     */
     readonly retainsLegacyTombstones: boolean;
   }[];
   /** Modification time for the file of the compacted segment. */
@@ -44,8 +49,15 @@ export interface CompactionJob {
   readonly indexIntervalBytes: number;
   /** The batch that ends at the high watermark is kept, even if it becomes empty. */
   readonly highWatermark: number;
-  /** For each producer in the log: the offset of its last data batch (-1 if only markers are known), and its epoch. */
-  readonly producers: readonly (readonly [producerId: number, lastDataOffset: number, producerEpoch: number])[];
+  /**
+   * For each producer in the log: the offset of its last data batch (-1 if only markers are known),
+   * and its epoch.
+   */
+  readonly producers: readonly (readonly [
+    producerId: number,
+    lastDataOffset: number,
+    producerEpoch: number,
+  ])[];
   readonly readBytes: number;
   readonly maxRecordBytes: number;
 }
@@ -73,7 +85,11 @@ export type CompactionReport =
   /** Bytes read or written since the last report. */
   | { readonly kind: 'worked'; readonly bytes: number }
   | { readonly kind: 'aborted' }
-  | { readonly kind: 'failed'; readonly message: string; readonly storage?: { readonly path: string; readonly code: string } };
+  | {
+      readonly kind: 'failed';
+      readonly message: string;
+      readonly storage?: { readonly path: string; readonly code: string };
+    };
 
 /** The thread waits if this many reports are unacknowledged. */
 export const MAX_UNACKNOWLEDGED_REPORTS = 4;

@@ -1,10 +1,14 @@
 /**
- * Runs in the compaction thread, one job after another. It waits if several reports are unacknowledged, so that the event loop
- * can throttle or abort it.
+ * Runs in the compaction thread, one job after another. It waits if several reports are
+ * unacknowledged, so that the event loop can throttle or abort it.
  */
 import { type Files, StorageFailure } from '../../world/files.ts';
 import type { Port } from '../../world/threads.ts';
-import { type CompactionReport, type CompactionRequest, MAX_UNACKNOWLEDGED_REPORTS } from './thread-messages.ts';
+import {
+  type CompactionReport,
+  type CompactionRequest,
+  MAX_UNACKNOWLEDGED_REPORTS,
+} from './thread-messages.ts';
 import { SegmentCompactor } from './segment-compactor.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 
@@ -29,8 +33,9 @@ export function serveCompaction(port: Port, files: Files): void {
     unacknowledgedReports++;
     postReport({ kind: 'worked', bytes: unreportedBytes });
     unreportedBytes = 0;
-    while (unacknowledgedReports >= MAX_UNACKNOWLEDGED_REPORTS && !isAborted)
+    while (unacknowledgedReports >= MAX_UNACKNOWLEDGED_REPORTS && !isAborted) {
       await new Promise<void>((resolve) => (resume = resolve));
+    }
     if (isAborted) throw new Aborted();
   });
   const runAndReport = (runJob: () => Promise<CompactionReport>): void => {
@@ -47,9 +52,15 @@ export function serveCompaction(port: Port, files: Files): void {
         isAborted = true;
         return resume();
       case 'map':
-        return runAndReport(async () => ({ kind: 'mapped', result: await compactor.buildOffsetMap(request.job) }));
+        return runAndReport(async () => ({
+          kind: 'mapped',
+          result: await compactor.buildOffsetMap(request.job),
+        }));
       case 'clean':
-        return runAndReport(async () => ({ kind: 'cleaned', result: await compactor.clean(request.job) }));
+        return runAndReport(async () => ({
+          kind: 'cleaned',
+          result: await compactor.clean(request.job),
+        }));
     }
   });
 }

@@ -1,7 +1,10 @@
 /** Delays work to keep its average rate below a limit. Source: Apache Kafka's Throttler. */
 import type { Clock } from '../../world/clock.ts';
 
-/** Longest delay. It is used if the rate is 0, which Apache Kafka allows, and ends only when the setting is changed. */
+/**
+ * Longest delay. It is used if the rate is 0, which Apache Kafka allows, and ends only when the
+ * setting is changed.
+ */
 const MAX_DELAY_MS = 1e12;
 /** Work within this interval is not throttled. */
 const CHECK_INTERVAL_MS = 300;

@@ -1,4 +1,7 @@
-/** DescribeGroups, ListGroups and DeleteGroups; expiry of offsets and groups; offsets of deleted topics. */
+/**
+ * DescribeGroups, ListGroups and DeleteGroups; expiry of offsets and groups; offsets of deleted
+ * topics.
+ */
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { sortLikeTimelineHashMap } from '../../wire/java-hash.ts';
@@ -14,7 +17,10 @@ import { collectPartitionsWithOffsets } from './stored-offsets.ts';
 import type { GroupState } from './transitions.ts';
 import { type GroupStepContext, queueReply } from './turn.ts';
 
-/** First version that reports a missing group as an error (KIP-1043). Earlier versions describe it as Dead. */
+/**
+ * First version that reports a missing group as an error (KIP-1043). Earlier versions describe it
+ * as Dead.
+ */
 const NOT_FOUND_FROM_VERSION = 6;
 
 export function handleDescribeGroups(
@@ -46,25 +52,51 @@ function describeClassicGroup(
     members: [],
   };
   if (apiVersion < NOT_FOUND_FROM_VERSION) return deadGroupDescription;
-  const errorMessage = group === undefined ? `Group ${groupId} not found.` : `Group ${groupId} is not a classic group.`;
+  const errorMessage =
+    group === undefined
+      ? `Group ${groupId} not found.`
+      : `Group ${groupId} is not a classic group.`;
   return { ...deadGroupDescription, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
 }
 
-export function handleConsumerGroupDescribe(context: GroupStepContext, requestId: number, groupIds: readonly string[]): void {
+export function handleConsumerGroupDescribe(
+  context: GroupStepContext,
+  requestId: number,
+  groupIds: readonly string[],
+): void {
   const describeGroup = (group: ConsumerGroup) => describeConsumerGroup(context, group);
-  const groups = describeGroupsOfType(context, 'consumer', groupIds, EMPTY_GROUP_DESCRIPTION, describeGroup);
+  const groups = describeGroupsOfType(
+    context,
+    'consumer',
+    groupIds,
+    EMPTY_GROUP_DESCRIPTION,
+    describeGroup,
+  );
   queueReply(context, requestId, { kind: 'describeConsumers', groups });
 }
 
-export function handleListGroups(context: GroupStepContext, requestId: number, request: Request<'listGroups'>): void {
+export function handleListGroups(
+  context: GroupStepContext,
+  requestId: number,
+  request: Request<'listGroups'>,
+): void {
   const { durable } = context;
   const states = new Set(request.statesFilter.map((state) => state.toLowerCase().trim()));
   const types = new Set(request.typesFilter.map((type) => type.toLowerCase()));
   const groups: Response<'listGroups'>['groups'][number][] = [];
-  for (const groupId of sortLikeTimelineHashMap([...durable.groups.keys()], (id) => id, durable.peakGroupCount)) {
+  for (const groupId of sortLikeTimelineHashMap(
+    [...durable.groups.keys()],
+    (id) => id,
+    durable.peakGroupCount,
+  )) {
     const group = context.findGroup(groupId);
     if (group === undefined) continue;
-    const listedGroup = { groupId, protocolType: group.protocolType, groupState: group.state, groupType: group.type };
+    const listedGroup = {
+      groupId,
+      protocolType: group.protocolType,
+      groupState: group.state,
+      groupType: group.type,
+    };
     if (states.size > 0 && !states.has(listedGroup.groupState.toLowerCase())) continue;
     if (types.size > 0 && !types.has(listedGroup.groupType.toLowerCase())) continue;
     groups.push(listedGroup);
@@ -72,7 +104,11 @@ export function handleListGroups(context: GroupStepContext, requestId: number, r
   queueReply(context, requestId, { kind: 'list', groups });
 }
 
-export function handleDeleteGroups(context: GroupStepContext, requestId: number, groupIds: readonly string[]): void {
+export function handleDeleteGroups(
+  context: GroupStepContext,
+  requestId: number,
+  groupIds: readonly string[],
+): void {
   const { durable } = context;
   const results = groupIds.map((groupId): Response<'deleteGroups'>['results'][number] => {
     const group = context.findGroup(groupId);
@@ -82,7 +118,9 @@ export function handleDeleteGroups(context: GroupStepContext, requestId: number,
       [durable.offsets, ...durable.openTransactions.values()],
       groupId,
     )) {
-      for (const partition of partitions) context.records.push(buildOffsetTombstone(groupId, topic, partition));
+      for (const partition of partitions) {
+        context.records.push(buildOffsetTombstone(groupId, topic, partition));
+      }
     }
     context.records.push(...group.buildTombstones());
     return { groupId, errorCode: ErrorCode.NONE };
@@ -91,18 +129,23 @@ export function handleDeleteGroups(context: GroupStepContext, requestId: number,
 }
 
 /**
- * Deletes the committed offsets of deleted topics. An offset committed with a topic id belongs to that topic only. An offset
- * committed without a topic id belongs to any topic with that name.
+ * Deletes the committed offsets of deleted topics. An offset committed with a topic id belongs to
+ * that topic only. An offset committed without a topic id belongs to any topic with that name.
  */
-export function handleTopicsChanged(context: GroupStepContext, requestId: number, change: TopicsChange): void {
+export function handleTopicsChanged(
+  context: GroupStepContext,
+  requestId: number,
+  change: TopicsChange,
+): void {
   const { deletedTopics } = change;
   invalidateTopicMetadata(context, change);
   for (const offsets of [context.durable.offsets, ...context.durable.openTransactions.values()]) {
     for (const groupId of offsets.groupIds()) {
       for (const { name, id } of deletedTopics) {
         for (const [partition, offset] of offsets.getGroupOffsets(groupId)?.get(name) ?? []) {
-          if (offset.topicId === ZERO_UUID || offset.topicId === id)
+          if (offset.topicId === ZERO_UUID || offset.topicId === id) {
             context.records.push(buildOffsetTombstone(groupId, name, partition));
+          }
         }
       }
     }
@@ -110,20 +153,29 @@ export function handleTopicsChanged(context: GroupStepContext, requestId: number
   queueReply(context, requestId, { kind: 'topicsChanged' });
 }
 
-/** Deletes the offsets of topics that were deleted while no coordinator had loaded them, or just before a crash. */
+/**
+ * Deletes the offsets of topics that were deleted while no coordinator had loaded them, or just
+ * before a crash.
+ */
 export function removeOffsetsOfDeletedTopics({ durable, topics, records }: GroupStepContext): void {
   for (const offsets of [durable.offsets, ...durable.openTransactions.values()]) {
     for (const groupId of offsets.groupIds()) {
       for (const [name, partitions] of offsets.getGroupOffsets(groupId) ?? []) {
         const id = topics.getByName(name)?.id;
-        for (const [partition, offset] of partitions)
-          if (id === undefined || isTopicIdMismatch(offset, id)) records.push(buildOffsetTombstone(groupId, name, partition));
+        for (const [partition, offset] of partitions) {
+          if (id === undefined || isTopicIdMismatch(offset, id)) {
+            records.push(buildOffsetTombstone(groupId, name, partition));
+          }
+        }
       }
     }
   }
 }
 
-/** Makes each group that subscribes to one of these topics check its topics again at the next heartbeat. */
+/**
+ * Makes each group that subscribes to one of these topics check its topics again at the next
+ * heartbeat.
+ */
 function invalidateTopicMetadata(
   context: GroupStepContext,
   { deletedTopics, createdOrExpandedTopics, reassignedTopics = [] }: TopicsChange,
@@ -131,16 +183,21 @@ function invalidateTopicMetadata(
   const { volatile, topics } = context;
   const { refreshEpochByGroupId, hashByTopicName } = volatile.topics;
   if (createdOrExpandedTopics.length > 0) volatile.topics.lastTopicCreationVersion = topics.version;
-  const changedTopicNames = [...deletedTopics, ...createdOrExpandedTopics, ...reassignedTopics].map(({ name }) => name);
+  const changedTopicNames = [...deletedTopics, ...createdOrExpandedTopics, ...reassignedTopics].map(
+    ({ name }) => name,
+  );
   for (const name of changedTopicNames) hashByTopicName.delete(name);
   for (const groupId of refreshEpochByGroupId.keys()) {
     const group = context.findGroup(groupId);
-    if (group === undefined || changedTopicNames.some((name) => group.isSubscribedTo(name)))
+    if (group === undefined || changedTopicNames.some((name) => group.isSubscribedTo(name))) {
       refreshEpochByGroupId.delete(groupId);
+    }
   }
 }
 
-/** Expires offsets past their retention, and an empty group together with its last offset (KIP-211). */
+/**
+ * Expires offsets past their retention, and an empty group together with its last offset (KIP-211).
+ */
 export function expireGroupsAndOffsets(
   context: GroupStepContext,
   groupIds: Iterable<string> = context.durable.groups.keys(),
@@ -148,13 +205,18 @@ export function expireGroupsAndOffsets(
   for (const groupId of groupIds) {
     const group = context.findGroup(groupId);
     if (group?.canExpire !== true) continue;
-    if (expireOffsets(context, groupId, group) && group.isEmpty) context.records.push(...group.buildTombstones());
+    if (expireOffsets(context, groupId, group) && group.isEmpty) {
+      context.records.push(...group.buildTombstones());
+    }
   }
 }
 
 /** True when the group has no offsets left. */
 function expireOffsets(context: GroupStepContext, groupId: string, group: Group): boolean {
-  const pendingTransactionalPartitions = collectPartitionsWithOffsets(context.durable.openTransactions.values(), groupId);
+  const pendingTransactionalPartitions = collectPartitionsWithOffsets(
+    context.durable.openTransactions.values(),
+    groupId,
+  );
   const offsets = context.durable.offsets.getGroupOffsets(groupId);
   if (offsets === undefined) return pendingTransactionalPartitions.size === 0;
   const getRetentionStartMs = group.getRetentionStartResolver();
@@ -167,15 +229,21 @@ function expireOffsets(context: GroupStepContext, groupId: string, group: Group)
         isSubscribed ||
         pendingTransactionalPartitions.get(topic)?.has(partition) ||
         !isExpired(context, offset, getRetentionStartMs(offset))
-      )
+      ) {
         areAllExpired = false;
-      else context.records.push(buildOffsetTombstone(groupId, topic, partition));
+      } else {
+        context.records.push(buildOffsetTombstone(groupId, topic, partition));
+      }
     }
   }
   return areAllExpired && pendingTransactionalPartitions.size === 0;
 }
 
-function isExpired(context: GroupStepContext, offset: StoredOffset, retentionStartMs: number): boolean {
+function isExpired(
+  context: GroupStepContext,
+  offset: StoredOffset,
+  retentionStartMs: number,
+): boolean {
   const { timeMs } = context.now;
   return offset.expireTimestampMs === null
     ? timeMs - retentionStartMs >= context.config.offsetsRetentionMs

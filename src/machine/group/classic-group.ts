@@ -1,11 +1,14 @@
 /**
- * A group of the classic protocol in memory: its members, their pending requests and its state. The group is loaded from the log.
- * During a rebalance, it is ahead of the log.
+ * A group of the classic protocol in memory: its members, their pending requests and its state. The
+ * group is loaded from the log. During a rebalance, it is ahead of the log.
  *
- * SPEC.md lists the numbered invariants. The functions in this file change only the group that they are given; rebalance.ts and
- * the files next to it handle time and replies.
+ * SPEC.md lists the numbered invariants. The functions in this file change only the group that they
+ * are given; rebalance.ts and the files next to it handle time and replies.
  */
-import type { GroupMetadataValue, GroupMetadataValueMemberMetadata } from '../../wire/generated/records/group-metadata.ts';
+import type {
+  GroupMetadataValue,
+  GroupMetadataValueMemberMetadata,
+} from '../../wire/generated/records/group-metadata.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../wire/consumer-protocol.ts';
 import { type GroupRecord, buildGroupMetadataRecord } from './record.ts';
@@ -23,10 +26,14 @@ export type ClassicGroupPhase =
   | {
       readonly state: 'PreparingRebalance';
       /**
-       * Set if the group was Empty before the rebalance. The join phase then lasts for `delayMs`. It is extended while members
-       * join, by at most `remainingMs`.
+       * Set if the group was Empty before the rebalance. The join phase then lasts for `delayMs`.
+       * It is extended while members join, by at most `remainingMs`.
        */
-      readonly initialDelay: { readonly delayMs: number; readonly remainingMs: number; readonly wasMemberAdded: boolean } | null;
+      readonly initialDelay: {
+        readonly delayMs: number;
+        readonly remainingMs: number;
+        readonly wasMemberAdded: boolean;
+      } | null;
     }
   | {
       readonly state: 'CompletingRebalance';
@@ -57,14 +64,19 @@ export interface ClassicMember {
   pendingJoinRequestId: number | null;
   /** The pending SyncGroup request, answered when the assignment is committed. */
   pendingSyncRequestId: number | null;
-  /** The member has not completed its first rebalance. It does not know its id yet, so it cannot send heartbeats. */
+  /**
+   * The member has not completed its first rebalance. It does not know its id yet, so it cannot
+   * send heartbeats.
+   */
   isNew: boolean;
 }
 
 export interface ClassicGroup {
   readonly groupId: string;
   phase: ClassicGroupPhase;
-  /** Wall-clock time of the last state change; null if the stored record is too old to contain it. */
+  /**
+   * Wall-clock time of the last state change; null if the stored record is too old to contain it.
+   */
   stateChangeTimeMs: number | null;
   generation: number;
   /** Null for a group that only has offsets. */
@@ -97,33 +109,46 @@ export function newClassicGroup(groupId: string, timeMs: number): ClassicGroup {
   };
 }
 
-export function restoreClassicGroup(groupId: string, storedClassicGroup: StoredClassicGroup): ClassicGroup {
+export function restoreClassicGroup(
+  groupId: string,
+  storedClassicGroup: StoredClassicGroup,
+): ClassicGroup {
   const group = newClassicGroup(groupId, 0);
   const value = storedClassicGroup.value;
   group.stateChangeTimeMs = null;
   if (value === null) return group;
-  group.phase = value.members.length === 0 ? { state: 'Empty' } : { state: 'Stable', pendingSyncMembers: new Set() };
-  group.stateChangeTimeMs = value.currentStateTimestamp === -1n ? null : Number(value.currentStateTimestamp);
+  group.phase =
+    value.members.length === 0
+      ? { state: 'Empty' }
+      : { state: 'Stable', pendingSyncMembers: new Set() };
+  group.stateChangeTimeMs =
+    value.currentStateTimestamp === -1n ? null : Number(value.currentStateTimestamp);
   group.generation = value.generation;
   group.protocolType = value.protocolType === '' ? null : value.protocolType;
   group.protocol = value.protocol;
   group.leader = value.leader;
   for (const member of value.members) {
     group.members.set(member.memberId, restoreMember(member, value));
-    if (member.groupInstanceId !== null) group.staticMembers.set(member.groupInstanceId, member.memberId);
+    if (member.groupInstanceId !== null) {
+      group.staticMembers.set(member.groupInstanceId, member.memberId);
+    }
   }
   updateSubscribedTopics(group);
   return group;
 }
 
-function restoreMember(member: GroupMetadataValueMemberMetadata, group: GroupMetadataValue): ClassicMember {
+function restoreMember(
+  member: GroupMetadataValueMemberMetadata,
+  group: GroupMetadataValue,
+): ClassicMember {
   return {
     memberId: member.memberId,
     groupInstanceId: member.groupInstanceId,
     clientId: member.clientId,
     clientHost: member.clientHost,
     protocolType: group.protocolType,
-    rebalanceTimeoutMs: member.rebalanceTimeout === -1 ? member.sessionTimeout : member.rebalanceTimeout,
+    rebalanceTimeoutMs:
+      member.rebalanceTimeout === -1 ? member.sessionTimeout : member.rebalanceTimeout,
     sessionTimeoutMs: member.sessionTimeout,
     protocols: [{ name: group.protocol ?? '', metadata: member.subscription }],
     assignment: member.assignment,
@@ -161,13 +186,17 @@ const getEmptyAssignment = (): Buffer => EMPTY_ASSIGNMENT;
 
 /** The member's metadata for this protocol; empty if the member does not support the protocol. */
 export function getProtocolMetadata(member: ClassicMember, protocol: string | null): Buffer {
-  return member.protocols.find((memberProtocol) => memberProtocol.name === protocol)?.metadata ?? EMPTY_ASSIGNMENT;
+  return (
+    member.protocols.find((memberProtocol) => memberProtocol.name === protocol)?.metadata ??
+    EMPTY_ASSIGNMENT
+  );
 }
 
 export function setPhase(group: ClassicGroup, phase: ClassicGroupPhase, timeMs: number): void {
   const { state } = group.phase;
-  if (!GROUP_STATE_TRANSITIONS[state].includes(phase.state))
+  if (!GROUP_STATE_TRANSITIONS[state].includes(phase.state)) {
     throw new Error(`group ${group.groupId} cannot go from ${state} to ${phase.state}`);
+  }
   group.phase = phase;
   group.stateChangeTimeMs = timeMs;
 }
@@ -177,7 +206,9 @@ export function addMember(group: ClassicGroup, member: ClassicMember): void {
   if (group.members.size === 0) group.protocolType = member.protocolType;
   group.leader ??= member.memberId;
   group.members.set(member.memberId, member);
-  if (member.groupInstanceId !== null) group.staticMembers.set(member.groupInstanceId, member.memberId);
+  if (member.groupInstanceId !== null) {
+    group.staticMembers.set(member.groupInstanceId, member.memberId);
+  }
   group.pendingMembers.delete(member.memberId);
 }
 
@@ -188,12 +219,20 @@ export function removeMember(group: ClassicGroup, memberId: string): void {
   const [firstMemberId = null] = group.members.keys();
   if (group.leader === memberId) group.leader = firstMemberId;
   group.pendingMembers.delete(memberId);
-  if (group.phase.state === 'CompletingRebalance' || group.phase.state === 'Stable')
+  if (group.phase.state === 'CompletingRebalance' || group.phase.state === 'Stable') {
     group.phase.pendingSyncMembers.delete(memberId);
+  }
 }
 
-/** Gives a static member a new member id and drops its pending requests. Everything else stays the same (KIP-345). */
-export function renameStaticMember(group: ClassicGroup, member: ClassicMember, memberId: string): ClassicMember {
+/**
+ * Gives a static member a new member id and drops its pending requests. Everything else stays the
+ * same (KIP-345).
+ */
+export function renameStaticMember(
+  group: ClassicGroup,
+  member: ClassicMember,
+  memberId: string,
+): ClassicMember {
   const renamedMember: ClassicMember = {
     ...member,
     memberId,
@@ -210,7 +249,9 @@ export function renameStaticMember(group: ClassicGroup, member: ClassicMember, m
 
 export function countMembersAwaitingJoin(group: ClassicGroup): number {
   let count = 0;
-  for (const member of group.members.values()) if (member.pendingJoinRequestId !== null) count++;
+  for (const member of group.members.values()) {
+    if (member.pendingJoinRequestId !== null) count++;
+  }
   return count;
 }
 
@@ -219,8 +260,8 @@ export function haveAllMembersJoined(group: ClassicGroup): boolean {
 }
 
 /**
- * Keeps the leader if it has rejoined. Otherwise the first member that has rejoined becomes leader. Returns false if no member
- * has rejoined.
+ * Keeps the leader if it has rejoined. Otherwise the first member that has rejoined becomes leader.
+ * Returns false if no member has rejoined.
  */
 export function electJoinedLeader(group: ClassicGroup): boolean {
   const leader = group.leader === null ? undefined : group.members.get(group.leader);
@@ -236,11 +277,17 @@ export function electJoinedLeader(group: ClassicGroup): boolean {
 /** The longest rebalance timeout of any member. */
 export function getMaxRebalanceTimeoutMs(group: ClassicGroup): number {
   let maxTimeoutMs = 0;
-  for (const member of group.members.values()) maxTimeoutMs = Math.max(maxTimeoutMs, member.rebalanceTimeoutMs);
+  for (const member of group.members.values()) {
+    maxTimeoutMs = Math.max(maxTimeoutMs, member.rebalanceTimeoutMs);
+  }
   return maxTimeoutMs;
 }
 
-export function supportsProtocols(group: ClassicGroup, protocolType: string, protocols: readonly JoinProtocol[]): boolean {
+export function supportsProtocols(
+  group: ClassicGroup,
+  protocolType: string,
+  protocols: readonly JoinProtocol[],
+): boolean {
   if (group.phase.state === 'Empty') return protocolType !== '' && protocols.length > 0;
   if (group.protocolType !== protocolType) return false;
   return protocols.some((protocol) => isSupportedByAll(group, protocol.name));
@@ -253,12 +300,19 @@ function isSupportedByAll(group: ClassicGroup, name: string): boolean {
   return true;
 }
 
-/** Every member votes for the first of its protocols that all members support. The protocol with the most votes wins. */
+/**
+ * Every member votes for the first of its protocols that all members support. The protocol with the
+ * most votes wins.
+ */
 export function selectProtocol(group: ClassicGroup): string | null {
   const votes = new Map<string, number>();
   for (const member of group.members.values()) {
-    const preferredProtocol = member.protocols.find((memberProtocol) => isSupportedByAll(group, memberProtocol.name));
-    if (preferredProtocol !== undefined) votes.set(preferredProtocol.name, (votes.get(preferredProtocol.name) ?? 0) + 1);
+    const preferredProtocol = member.protocols.find((memberProtocol) =>
+      isSupportedByAll(group, memberProtocol.name),
+    );
+    if (preferredProtocol !== undefined) {
+      votes.set(preferredProtocol.name, (votes.get(preferredProtocol.name) ?? 0) + 1);
+    }
   }
   let selectedProtocol: string | null = null;
   let maxVotes = 0;
@@ -272,9 +326,18 @@ export function updateSubscribedTopics(group: ClassicGroup): void {
   group.subscribedTopics = collectSubscribedTopics(group);
 }
 
-/** Null when unknown: the group has another protocol type, has no protocol yet, or has unreadable member metadata. */
-function collectSubscribedTopics({ protocolType, protocol, members }: ClassicGroup): ReadonlySet<string> | null {
-  if (protocolType !== CONSUMER_PROTOCOL_TYPE || (members.size > 0 && protocol === null)) return null;
+/**
+ * Null when unknown: the group has another protocol type, has no protocol yet, or has unreadable
+ * member metadata.
+ */
+function collectSubscribedTopics({
+  protocolType,
+  protocol,
+  members,
+}: ClassicGroup): ReadonlySet<string> | null {
+  if (protocolType !== CONSUMER_PROTOCOL_TYPE || (members.size > 0 && protocol === null)) {
+    return null;
+  }
   const topics = new Set<string>();
   for (const member of members.values()) {
     const memberTopics = decodeSubscribedTopics(getProtocolMetadata(member, protocol));
@@ -285,11 +348,20 @@ function collectSubscribedTopics({ protocolType, protocol, members }: ClassicGro
 }
 
 export function isSubscribedToTopic(group: ClassicGroup, topic: string): boolean {
-  return group.subscribedTopics === null ? group.protocolType === CONSUMER_PROTOCOL_TYPE : group.subscribedTopics.has(topic);
+  return group.subscribedTopics === null
+    ? group.protocolType === CONSUMER_PROTOCOL_TYPE
+    : group.subscribedTopics.has(topic);
 }
 
-/** Returns UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID if the instance id belongs to a newer member id, or NONE. */
-export function checkMember(group: ClassicGroup, memberId: string, groupInstanceId: string | null): ErrorCode {
+/**
+ * Returns UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID if the instance id belongs to a newer member id, or
+ * NONE.
+ */
+export function checkMember(
+  group: ClassicGroup,
+  memberId: string,
+  groupInstanceId: string | null,
+): ErrorCode {
   if (groupInstanceId !== null) {
     const currentMemberId = group.staticMembers.get(groupInstanceId);
     if (currentMemberId === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
@@ -302,15 +374,18 @@ export function areProtocolsEqual(a: readonly JoinProtocol[], b: readonly JoinPr
   return (
     a.length === b.length &&
     a.every(
-      (memberProtocol, index) => memberProtocol.name === b[index]?.name && memberProtocol.metadata.equals(b[index].metadata),
+      (memberProtocol, index) =>
+        memberProtocol.name === b[index]?.name && memberProtocol.metadata.equals(b[index].metadata),
     )
   );
 }
 
 /**
- * Whether a member counts as alive even after its session timeout: it has completed a rebalance before, and has a pending
- * JoinGroup or SyncGroup.
+ * Whether a member counts as alive even after its session timeout: it has completed a rebalance
+ * before, and has a pending JoinGroup or SyncGroup.
  */
 export function hasSatisfiedHeartbeat(member: ClassicMember): boolean {
-  return !member.isNew && (member.pendingJoinRequestId !== null || member.pendingSyncRequestId !== null);
+  return (
+    !member.isNew && (member.pendingJoinRequestId !== null || member.pendingSyncRequestId !== null)
+  );
 }

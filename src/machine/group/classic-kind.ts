@@ -2,7 +2,12 @@
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
-import { type ClassicGroup, checkMember, isSubscribedToTopic, getProtocolMetadata } from './classic-group.ts';
+import {
+  type ClassicGroup,
+  checkMember,
+  isSubscribedToTopic,
+  getProtocolMetadata,
+} from './classic-group.ts';
 import { isCommitWithoutMember } from './commit-errors.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../../wire/consumer-protocol.ts';
 import type { Group, RetentionStartResolver, SessionContext } from './group.ts';
@@ -41,14 +46,16 @@ export class ClassicGroupAdapter implements Group {
       groupState: this.state,
       protocolType: this.protocolType,
       protocolData: isStable ? (group.protocol ?? '') : '',
-      members: sortLikeJavaHashMap([...group.members.values()], ({ memberId }) => memberId).map((member) => ({
-        memberId: member.memberId,
-        groupInstanceId: member.groupInstanceId,
-        clientId: member.clientId,
-        clientHost: member.clientHost,
-        memberMetadata: isStable ? getProtocolMetadata(member, group.protocol) : Buffer.alloc(0),
-        memberAssignment: member.assignment,
-      })),
+      members: sortLikeJavaHashMap([...group.members.values()], ({ memberId }) => memberId).map(
+        (member) => ({
+          memberId: member.memberId,
+          groupInstanceId: member.groupInstanceId,
+          clientId: member.clientId,
+          clientHost: member.clientHost,
+          memberMetadata: isStable ? getProtocolMetadata(member, group.protocol) : Buffer.alloc(0),
+          memberAssignment: member.assignment,
+        }),
+      ),
     };
   }
 
@@ -58,16 +65,24 @@ export class ClassicGroupAdapter implements Group {
 
   renewMemberSession(sessions: SessionContext, memberId: string): void {
     const member = this.classicGroup.members.get(memberId);
-    if (member !== undefined) renewSession(sessions, this.classicGroup.groupId, memberId, member.sessionTimeoutMs);
+    if (member !== undefined) {
+      renewSession(sessions, this.classicGroup.groupId, memberId, member.sessionTimeoutMs);
+    }
   }
 
-  checkCommit({ memberId, groupInstanceId, generationIdOrMemberEpoch: generation }: Request<'offsetCommit'>): ErrorCode {
+  checkCommit({
+    memberId,
+    groupInstanceId,
+    generationIdOrMemberEpoch: generation,
+  }: Request<'offsetCommit'>): ErrorCode {
     const group = this.classicGroup;
     if (generation < 0 && this.isEmpty) return ErrorCode.NONE;
     const error = checkMember(group, memberId, groupInstanceId);
     if (error !== ErrorCode.NONE) return error;
     if (generation !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
-    return group.phase.state === 'CompletingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
+    return group.phase.state === 'CompletingRebalance'
+      ? ErrorCode.REBALANCE_IN_PROGRESS
+      : ErrorCode.NONE;
   }
 
   /** Unlike OffsetCommit, TxnOffsetCommit is accepted while the group rebalances. */
@@ -77,22 +92,27 @@ export class ClassicGroupAdapter implements Group {
     if (isCommitWithoutMember(request)) return ErrorCode.NONE;
     const error = checkMember(this.classicGroup, memberId, groupInstanceId);
     if (error !== ErrorCode.NONE) return error;
-    return generation === this.classicGroup.generation ? ErrorCode.NONE : ErrorCode.ILLEGAL_GENERATION;
+    return generation === this.classicGroup.generation
+      ? ErrorCode.NONE
+      : ErrorCode.ILLEGAL_GENERATION;
   }
 
   /**
-   * The coordinator can read only the subscriptions of consumers. In other groups, offsets can be deleted only while the group is
-   * empty.
+   * The coordinator can read only the subscriptions of consumers. In other groups, offsets can be
+   * deleted only while the group is empty.
    */
   checkDeleteOffsets(): ErrorCode {
-    return this.isEmpty || this.classicGroup.protocolType === CONSUMER_PROTOCOL_TYPE ? ErrorCode.NONE : ErrorCode.NON_EMPTY_GROUP;
+    return this.isEmpty || this.classicGroup.protocolType === CONSUMER_PROTOCOL_TYPE
+      ? ErrorCode.NONE
+      : ErrorCode.NON_EMPTY_GROUP;
   }
 
   getRetentionStartResolver(): RetentionStartResolver | null {
     const group = this.classicGroup;
     if (group.protocolType === null) return getCommitTimestampMs;
     if (this.isEmpty) return (offset) => group.stateChangeTimeMs ?? offset.commitTimestampMs;
-    const areSubscribedTopicsKnown = group.protocolType === CONSUMER_PROTOCOL_TYPE && group.subscribedTopics !== null;
+    const areSubscribedTopicsKnown =
+      group.protocolType === CONSUMER_PROTOCOL_TYPE && group.subscribedTopics !== null;
     return areSubscribedTopicsKnown && group.phase.state === 'Stable' ? getCommitTimestampMs : null;
   }
 

@@ -6,15 +6,28 @@ import type { Request } from '../../wire/message-types.ts';
 export const OFFSET_COMMIT_KIP_848_MIN_VERSION = 9;
 export const TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION = 6;
 
-/** A commit without a generation needs no group: it comes from a tool, or from a consumer that assigns its partitions itself. */
-export function checkCommitWithoutGroup(generation: number, supportsKip848Errors: boolean): ErrorCode {
+/**
+ * A commit without a generation needs no group: it comes from a tool, or from a consumer that
+ * assigns its partitions itself.
+ */
+export function checkCommitWithoutGroup(
+  generation: number,
+  supportsKip848Errors: boolean,
+): ErrorCode {
   if (generation < 0) return ErrorCode.NONE;
   return supportsKip848Errors ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
 }
 
 /** Before version 3 of TxnOffsetCommit a producer could not name its consumer group member. */
 export function isCommitWithoutMember(
-  request: Pick<Request<'offsetCommit'>, 'memberId' | 'groupInstanceId' | 'generationIdOrMemberEpoch'>,
+  request: Pick<
+    Request<'offsetCommit'>,
+    'memberId' | 'groupInstanceId' | 'generationIdOrMemberEpoch'
+  >,
 ): boolean {
-  return request.generationIdOrMemberEpoch < 0 && request.memberId === '' && request.groupInstanceId === null;
+  return (
+    request.generationIdOrMemberEpoch < 0 &&
+    request.memberId === '' &&
+    request.groupInstanceId === null
+  );
 }

@@ -1,8 +1,12 @@
 /**
- * State that a replay of one partition of `__consumer_offsets` rebuilds: groups, committed offsets, and offsets of open
- * transactions. Only `applyRecord` and `applyTransactionEnd` change this state, both live and during a replay.
+ * State that a replay of one partition of `__consumer_offsets` rebuilds: groups, committed offsets,
+ * and offsets of open transactions. Only `applyRecord` and `applyTransactionEnd` change this state,
+ * both live and during a replay.
  */
-import type { OffsetCommitKey, OffsetCommitValue } from '../../wire/generated/records/offset-commit.ts';
+import type {
+  OffsetCommitKey,
+  OffsetCommitValue,
+} from '../../wire/generated/records/offset-commit.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { RecordLocation } from '../machine.ts';
 import type { StoredClassicGroup } from './classic-group.ts';
@@ -18,8 +22,8 @@ import {
 import { StoredOffsets } from './stored-offsets.ts';
 
 /**
- * A group that was read in a replay before the code of its type is loaded. `records` contains its latest records by kind and key,
- * in log order.
+ * A group that was read in a replay before the code of its type is loaded. `records` contains its
+ * latest records by kind and key, in log order.
  */
 interface DeferredGroup {
   readonly type: 'unread';
@@ -40,7 +44,10 @@ export interface GroupRecordReplayer<TGroup extends EpochGroup = EpochGroup> {
 
 export interface GroupDurableState<TGroup = StoredGroup> {
   readonly groups: Map<string, TGroup>;
-  /** The largest number of groups so far. It determines the order in which Apache Kafka lists the groups. */
+  /**
+   * The largest number of groups so far. It determines the order in which Apache Kafka lists the
+   * groups.
+   */
   peakGroupCount: number;
   readonly offsets: StoredOffsets;
   /** Offsets of open transactions, by producer id. */
@@ -48,7 +55,12 @@ export interface GroupDurableState<TGroup = StoredGroup> {
 }
 
 export function createGroupDurableState(): GroupDurableState {
-  return { groups: new Map(), peakGroupCount: 0, offsets: new StoredOffsets(), openTransactions: new Map() };
+  return {
+    groups: new Map(),
+    peakGroupCount: 0,
+    offsets: new StoredOffsets(),
+    openTransactions: new Map(),
+  };
 }
 
 export function applyRecord(
@@ -78,7 +90,12 @@ function applyByKind(
       return applyOffset(state, record.key, record.value, recordLocation);
     case 'LegacyOffsetCommit': {
       const value = record.value;
-      const convertedValue = value && { ...value, leaderEpoch: -1, expireTimestamp: -1n, topicId: ZERO_UUID };
+      const convertedValue = value && {
+        ...value,
+        leaderEpoch: -1,
+        expireTimestamp: -1n,
+        topicId: ZERO_UUID,
+      };
       return applyOffset(state, record.key, convertedValue, recordLocation);
     }
     default:
@@ -94,7 +111,9 @@ function applyToEpochGroup(
 ): void {
   const type = getRecordGroupType(record);
   const existingGroup = groups.get(groupId);
-  const hasSameType = existingGroup?.type === type || (existingGroup?.type === 'unread' && existingGroup.groupType === type);
+  const hasSameType =
+    existingGroup?.type === type ||
+    (existingGroup?.type === 'unread' && existingGroup.groupType === type);
   if (!hasSameType && record.value === null) return;
   if (isGroupTombstone(record)) {
     groups.delete(groupId);
@@ -102,7 +121,11 @@ function applyToEpochGroup(
   }
   let group = existingGroup as EpochGroup | DeferredGroup;
   if (!hasSameType) {
-    group = getReplayer(type)?.create(groupId) ?? { type: 'unread', groupType: type as LazyLoadedGroupType, records: new Map() };
+    group = getReplayer(type)?.create(groupId) ?? {
+      type: 'unread',
+      groupType: type as LazyLoadedGroupType,
+      records: new Map(),
+    };
     groups.set(groupId, group);
   }
   if (group.type === 'unread') bufferRecord(group, record);
@@ -116,13 +139,20 @@ function bufferRecord({ records }: DeferredGroup, record: GroupRecord): void {
 }
 
 /** Types of groups whose code is not loaded yet. */
-export function listDeferredGroupTypes({ groups }: GroupDurableState): ReadonlySet<LazyLoadedGroupType> {
+export function listDeferredGroupTypes({
+  groups,
+}: GroupDurableState): ReadonlySet<LazyLoadedGroupType> {
   const types = new Set<LazyLoadedGroupType>();
-  for (const group of groups.values()) if (group.type === 'unread') types.add(group.groupType);
+  for (const group of groups.values()) {
+    if (group.type === 'unread') types.add(group.groupType);
+  }
   return types;
 }
 
-/** Called at the end of a replay: builds the groups whose records were kept until the code of their type was loaded. */
+/**
+ * Called at the end of a replay: builds the groups whose records were kept until the code of their
+ * type was loaded.
+ */
 export function replayDeferredGroups(
   { groups }: GroupDurableState,
   getReplayer: (type: LazyLoadedGroupType) => GroupRecordReplayer,
@@ -137,18 +167,23 @@ export function replayDeferredGroups(
 }
 
 /**
- * Makes the offsets of a committed transaction visible, or drops the offsets of an aborted transaction. If a later commit outside
- * the transaction exists, that commit stays valid.
+ * Makes the offsets of a committed transaction visible, or drops the offsets of an aborted
+ * transaction. If a later commit outside the transaction exists, that commit stays valid.
  */
-export function applyTransactionEnd(state: GroupDurableState, producerId: number, isCommitted: boolean): void {
+export function applyTransactionEnd(
+  state: GroupDurableState,
+  producerId: number,
+  isCommitted: boolean,
+): void {
   const pendingOffsets = state.openTransactions.get(producerId);
   if (pendingOffsets === undefined) return;
   state.openTransactions.delete(producerId);
   if (!isCommitted) return;
   for (const { groupId, topic, partition, offset } of pendingOffsets.entries()) {
     const existingOffset = state.offsets.get(groupId, topic, partition);
-    if (existingOffset === undefined || offset.recordOffset > existingOffset.recordOffset)
+    if (existingOffset === undefined || offset.recordOffset > existingOffset.recordOffset) {
       state.offsets.put(groupId, topic, partition, offset);
+    }
   }
 }
 
@@ -160,7 +195,9 @@ function applyOffset(
 ): void {
   if (value === null) {
     state.offsets.remove(key.group, key.topic, key.partition);
-    for (const pendingOffsets of state.openTransactions.values()) pendingOffsets.remove(key.group, key.topic, key.partition);
+    for (const pendingOffsets of state.openTransactions.values()) {
+      pendingOffsets.remove(key.group, key.topic, key.partition);
+    }
     return;
   }
   if (!state.groups.has(key.group)) state.groups.set(key.group, { type: 'classic', value: null });

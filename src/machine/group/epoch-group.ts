@@ -1,9 +1,10 @@
 /**
- * A group whose assignment the coordinator computes. Every change of the group's subscriptions or topics raises the group epoch.
- * The next target assignment gets this epoch, and each member moves to it at its own pace, heartbeat by heartbeat.
+ * A group whose assignment the coordinator computes. Every change of the group's subscriptions or
+ * topics raises the group epoch. The next target assignment gets this epoch, and each member moves
+ * to it at its own pace, heartbeat by heartbeat.
  *
- * The group is durable state: only records change it. Consumer, share and streams groups add their own fields; `epochs/` contains
- * the code that they have in common.
+ * The group is durable state: only records change it. Consumer, share and streams groups add their
+ * own fields; `epochs/` contains the code that they have in common.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { sortLikeTimelineHashMap } from '../../wire/java-hash.ts';
@@ -19,6 +20,7 @@ export const MemberState = {
   /** A state that a later release has written. */
   UNKNOWN: 127,
 } as const;
+
 export type MemberState = (typeof MemberState)[keyof typeof MemberState];
 export const MEMBER_STATES = Object.values(MemberState);
 
@@ -44,7 +46,10 @@ export interface EpochGroup<Member extends EpochMember = EpochMember, Target = u
   /** Hash of the topics that the group subscribes to, including their partitions and racks. */
   metadataHash: bigint;
   readonly members: Map<string, Member>;
-  /** The largest number of members so far. It determines the order in which Apache Kafka lists the members. */
+  /**
+   * The largest number of members so far. It determines the order in which Apache Kafka lists the
+   * members.
+   */
   mostMembers: number;
   /** Member id by instance id. */
   readonly staticMembers: Map<string, string>;
@@ -93,10 +98,18 @@ export function newEpochMember(memberId: string): EpochMember {
   };
 }
 
-/** The member with these changes; the same object if nothing has changed. Equal values are not replaced. */
-export function withChanges<Member extends EpochMember>(member: Member, changes: Partial<Member>): Member {
+/**
+ * The member with these changes; the same object if nothing has changed. Equal values are not
+ * replaced.
+ */
+export function withChanges<Member extends EpochMember>(
+  member: Member,
+  changes: Partial<Member>,
+): Member {
   const fieldNames = Object.keys(changes) as (keyof Member)[];
-  const changedFields = fieldNames.filter((name) => !isDeepStrictEqual(member[name], changes[name]));
+  const changedFields = fieldNames.filter(
+    (name) => !isDeepStrictEqual(member[name], changes[name]),
+  );
   return changedFields.length === 0
     ? member
     : { ...member, ...Object.fromEntries(changedFields.map((name) => [name, changes[name]])) };
@@ -114,10 +127,14 @@ export function isReconciled({ state, epoch }: EpochMember, assignmentEpoch: num
   return state === MemberState.STABLE && epoch === assignmentEpoch;
 }
 
-export function computeEpochGroupState(group: EpochGroup): 'Empty' | 'Assigning' | 'Reconciling' | 'Stable' {
+export function computeEpochGroupState(
+  group: EpochGroup,
+): 'Empty' | 'Assigning' | 'Reconciling' | 'Stable' {
   if (group.members.size === 0) return 'Empty';
   if (group.epoch > group.assignmentEpoch) return 'Assigning';
-  for (const member of group.members.values()) if (!isReconciled(member, group.assignmentEpoch)) return 'Reconciling';
+  for (const member of group.members.values()) {
+    if (!isReconciled(member, group.assignmentEpoch)) return 'Reconciling';
+  }
   return 'Stable';
 }
 
@@ -126,7 +143,11 @@ export function listMembersInKafkaOrder<Member extends EpochMember>({
   members,
   mostMembers: peakMemberCount,
 }: EpochGroup<Member>): readonly Member[] {
-  return sortLikeTimelineHashMap([...members.values()], ({ memberId }) => memberId, peakMemberCount);
+  return sortLikeTimelineHashMap(
+    [...members.values()],
+    ({ memberId }) => memberId,
+    peakMemberCount,
+  );
 }
 
 /** Whether a new assignment may be computed: there is at most one per assignment interval. */

@@ -1,6 +1,6 @@
 /**
- * The group coordinator for one partition of `__consumer_offsets`, as a pure state machine. SPEC.md contains the numbered
- * invariants and the transition table.
+ * The group coordinator for one partition of `__consumer_offsets`, as a pure state machine. SPEC.md
+ * contains the numbered invariants and the transition table.
  */
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import { Alarms } from '../alarms.ts';
@@ -25,8 +25,21 @@ import { CONSUMER_PROTOCOL } from './consumer/protocol.ts';
 import { precomputeTopicHashes } from './seen-topics.ts';
 import { handleAssignmentComputed, onComputedAssignmentNotStored } from './consumer/target.ts';
 import { rollBackFollowUp } from './consumer/undo.ts';
-import type { GroupFollowUp, GroupAlarm, GroupConfig, GroupEffect, GroupInput, GroupReply, MemberAlarm } from './input.ts';
-import { handleJoinGroup, onNewGroupNotStored, onStaticMemberNotStored, onStaticMemberStored } from './join.ts';
+import type {
+  GroupFollowUp,
+  GroupAlarm,
+  GroupConfig,
+  GroupEffect,
+  GroupInput,
+  GroupReply,
+  MemberAlarm,
+} from './input.ts';
+import {
+  handleJoinGroup,
+  onNewGroupNotStored,
+  onStaticMemberNotStored,
+  onStaticMemberStored,
+} from './join.ts';
 import {
   type GroupDurableState,
   applyRecord,
@@ -43,7 +56,12 @@ import {
   handleLeaveGroup,
   handleSyncGroup,
 } from './membership.ts';
-import { advanceOffsets, handleOffsetCommit, handleOffsetDelete, handleOffsetFetch } from './offsets.ts';
+import {
+  advanceOffsets,
+  handleOffsetCommit,
+  handleOffsetDelete,
+  handleOffsetFetch,
+} from './offsets.ts';
 import { type EpochGroupProtocol, type GroupProtocols, requireGroupProtocol } from './protocol.ts';
 import { onJoinAlarm, onSessionAlarm, onSyncAlarm, prepareRebalance } from './rebalance.ts';
 import {
@@ -56,14 +74,22 @@ import {
 import type { ShareGroup } from './share/share-group.ts';
 import type { StreamsGroup } from './streams/streams-group.ts';
 import { handleTxnOffsetCommit } from './transactional-offsets.ts';
-import { type GroupVolatileState, type GroupStepContext, cancelDeadline, renewSession, queueReply } from './turn.ts';
+import {
+  type GroupVolatileState,
+  type GroupStepContext,
+  cancelDeadline,
+  renewSession,
+  queueReply,
+} from './turn.ts';
 
 export type GroupStep = MachineStep<GroupRecord, GroupReply, GroupFollowUp, GroupEffect>;
 
 /** A group as stored in the log, once the code of its type is loaded. */
 export type LoadedGroup = StoredClassicGroup | ConsumerGroup | ShareGroup | StreamsGroup;
 
-export class GroupMachine implements Machine<GroupInput, GroupRecord, GroupReply, GroupFollowUp, GroupEffect> {
+export class GroupMachine
+  implements Machine<GroupInput, GroupRecord, GroupReply, GroupFollowUp, GroupEffect>
+{
   readonly config: GroupConfig;
   readonly durable = createGroupDurableState() as GroupDurableState<LoadedGroup>;
   readonly volatile: GroupVolatileState = {
@@ -88,7 +114,9 @@ export class GroupMachine implements Machine<GroupInput, GroupRecord, GroupReply
     const liveGroup = this.volatile.groups.get(groupId);
     if (liveGroup !== undefined) return new ClassicGroupAdapter(liveGroup);
     const storedGroup = this.durable.groups.get(groupId);
-    if (storedGroup?.type === 'classic') return new ClassicGroupAdapter(restoreClassicGroup(groupId, storedGroup));
+    if (storedGroup?.type === 'classic') {
+      return new ClassicGroupAdapter(restoreClassicGroup(groupId, storedGroup));
+    }
     return storedGroup && this.#getProtocol(storedGroup.type).createAdapter(storedGroup);
   };
 
@@ -99,7 +127,8 @@ export class GroupMachine implements Machine<GroupInput, GroupRecord, GroupReply
   }
 
   /** The protocol for this type of group; undefined while its code is not loaded. */
-  readonly #findLoadedProtocol = (type: EpochGroupType) => (type === 'consumer' ? CONSUMER_PROTOCOL : this.protocols[type]);
+  readonly #findLoadedProtocol = (type: EpochGroupType) =>
+    type === 'consumer' ? CONSUMER_PROTOCOL : this.protocols[type];
 
   #getProtocol(type: EpochGroupType): EpochGroupProtocol {
     return type === 'consumer' ? CONSUMER_PROTOCOL : requireGroupProtocol(this.protocols, type);
@@ -124,7 +153,10 @@ export class GroupMachine implements Machine<GroupInput, GroupRecord, GroupReply
     applyTransactionEnd(this.durable, producerId, isCommitted);
   }
 
-  /** Called after the last `apply` of a replay. Every member gets a full session timeout to send its next heartbeat. */
+  /**
+   * Called after the last `apply` of a replay. Every member gets a full session timeout to send its
+   * next heartbeat.
+   */
   onLoaded(now: Instant): GroupStep {
     replayDeferredGroups(this.durable, (type) => requireGroupProtocol(this.protocols, type));
     return this.#runStep(now, false, (context) => {
@@ -133,34 +165,63 @@ export class GroupMachine implements Machine<GroupInput, GroupRecord, GroupReply
       context.volatile.topics.lastTopicCreationVersion = context.topics.version;
       for (const [groupId, storedGroup] of this.durable.groups) {
         this.#restoreDeadlines(context, groupId);
-        if (storedGroup.type !== 'classic') this.#getProtocol(storedGroup.type).onLoaded?.(context, storedGroup);
-        if (storedGroup.type !== 'classic' || storedGroup.value === null || storedGroup.value.members.length === 0) continue;
+        if (storedGroup.type !== 'classic') {
+          this.#getProtocol(storedGroup.type).onLoaded?.(context, storedGroup);
+        }
+        if (
+          storedGroup.type !== 'classic' ||
+          storedGroup.value === null ||
+          storedGroup.value.members.length === 0
+        ) {
+          continue;
+        }
         const group = restoreClassicGroup(groupId, storedGroup);
         context.volatile.groups.set(groupId, group);
-        for (const member of group.members.values()) renewSession(context, groupId, member.memberId, member.sessionTimeoutMs);
+        for (const member of group.members.values()) {
+          renewSession(context, groupId, member.memberId, member.sessionTimeoutMs);
+        }
         if (group.members.size > this.config.groupMaxSize) prepareRebalance(context, group);
       }
     });
   }
 
   step(requestId: number, input: GroupInput, now: Instant): GroupStep {
-    return this.#runStep(now, input.kind !== 'topicsChanged' && input.kind !== 'expire', (context) => {
-      if (input.kind === 'share' || input.kind === 'streams')
-        return requireGroupProtocol(this.protocols, input.kind).handleInput(context, requestId, input.input);
-      if (input.kind === 'rebalance') return this.#forceRebalance(context, requestId, input.groupId);
-      dispatchInput(context, requestId, input);
-      if (input.kind !== 'topicsChanged') return;
-      for (const protocol of Object.values(this.protocols)) protocol.onTopicsChanged(context, input.change);
-    });
+    return this.#runStep(
+      now,
+      input.kind !== 'topicsChanged' && input.kind !== 'expire',
+      (context) => {
+        if (input.kind === 'share' || input.kind === 'streams') {
+          return requireGroupProtocol(this.protocols, input.kind).handleInput(
+            context,
+            requestId,
+            input.input,
+          );
+        }
+        if (input.kind === 'rebalance') {
+          return this.#forceRebalance(context, requestId, input.groupId);
+        }
+        dispatchInput(context, requestId, input);
+        if (input.kind !== 'topicsChanged') return;
+        for (const protocol of Object.values(this.protocols)) {
+          protocol.onTopicsChanged(context, input.change);
+        }
+      },
+    );
   }
 
   #forceRebalance(context: GroupStepContext, requestId: number, groupId: string): void {
     const classicGroup = this.volatile.groups.get(groupId);
     const storedGroup = this.durable.groups.get(groupId);
-    if (classicGroup?.phase.state === 'Stable' || classicGroup?.phase.state === 'CompletingRebalance')
+    if (
+      classicGroup?.phase.state === 'Stable' ||
+      classicGroup?.phase.state === 'CompletingRebalance'
+    ) {
       prepareRebalance(context, classicGroup);
-    else if (storedGroup !== undefined && storedGroup.type !== 'classic')
-      context.records.push(this.#getProtocol(storedGroup.type).buildEpochRecord(storedGroup, storedGroup.epoch + 1));
+    } else if (storedGroup !== undefined && storedGroup.type !== 'classic') {
+      context.records.push(
+        this.#getProtocol(storedGroup.type).buildEpochRecord(storedGroup, storedGroup.epoch + 1),
+      );
+    }
     queueReply(context, requestId, { kind: 'rebalance' });
   }
 
@@ -171,7 +232,11 @@ export class GroupMachine implements Machine<GroupInput, GroupRecord, GroupReply
       now,
       () => !isExpiry,
       (context) => {
-        const expiredAlarmsByType: MemberAlarmsByGroupType = { consumer: [], share: [], streams: [] };
+        const expiredAlarmsByType: MemberAlarmsByGroupType = {
+          consumer: [],
+          share: [],
+          streams: [],
+        };
         const firstAssignmentGroupIds: string[] = [];
         for (
           let alarm = context.volatile.alarms.takeDue(now.monotonicMs);
@@ -179,15 +244,21 @@ export class GroupMachine implements Machine<GroupInput, GroupRecord, GroupReply
           alarm = context.volatile.alarms.takeDue(now.monotonicMs)
         ) {
           if (alarm.kind === 'expiry') isExpiry = true;
-          const type = 'memberId' in alarm ? this.durable.groups.get(alarm.groupId)?.type : undefined;
-          if (alarm.kind === 'firstAssignment') firstAssignmentGroupIds.push(alarm.groupId);
-          else if (!('memberId' in alarm) || type === undefined || type === 'classic') onAlarm(context, alarm);
-          else expiredAlarmsByType[type].push(alarm);
+          const type =
+            'memberId' in alarm ? this.durable.groups.get(alarm.groupId)?.type : undefined;
+          if (alarm.kind === 'firstAssignment') {
+            firstAssignmentGroupIds.push(alarm.groupId);
+          } else if (!('memberId' in alarm) || type === undefined || type === 'classic') {
+            onAlarm(context, alarm);
+          } else {
+            expiredAlarmsByType[type].push(alarm);
+          }
         }
         for (const type of ['consumer', 'share', 'streams'] as const) {
           const dueGroups = type === 'streams' ? firstAssignmentGroupIds : [];
-          if (expiredAlarmsByType[type].length + dueGroups.length > 0)
+          if (expiredAlarmsByType[type].length + dueGroups.length > 0) {
             this.#getProtocol(type).onAlarms(context, expiredAlarmsByType[type], dueGroups);
+          }
         }
       },
     );
@@ -225,24 +296,47 @@ export class GroupMachine implements Machine<GroupInput, GroupRecord, GroupReply
 
   #restoreDeadlines(context: GroupStepContext, groupId: string): void {
     const group = this.durable.groups.get(groupId);
-    if (group !== undefined && group.type !== 'classic') this.#getProtocol(group.type).restoreDeadlines(context, group);
+    if (group !== undefined && group.type !== 'classic') {
+      this.#getProtocol(group.type).restoreDeadlines(context, group);
+    }
   }
 
-  #runStep(now: Instant, atomic: boolean | (() => boolean), run: (context: GroupStepContext) => void): GroupStep {
+  #runStep(
+    now: Instant,
+    atomic: boolean | (() => boolean),
+    run: (context: GroupStepContext) => void,
+  ): GroupStep {
     const { config, durable, volatile, topics } = this;
     const emptyOutputs = { records: [], replies: [], followUps: [], effects: [] };
-    const context: GroupStepContext = { config, durable, volatile, topics, now, findGroup: this.#findGroup, ...emptyOutputs };
+    const context: GroupStepContext = {
+      config,
+      durable,
+      volatile,
+      topics,
+      now,
+      findGroup: this.#findGroup,
+      ...emptyOutputs,
+    };
     run(context);
     const { records, replies, followUps, effects } = context;
     const isAtomic = typeof atomic === 'boolean' ? atomic : atomic();
-    return { records, isAtomic, replies, followUps, effects, wakeAtMs: volatile.alarms.nextDeadlineMs };
+    return {
+      records,
+      isAtomic,
+      replies,
+      followUps,
+      effects,
+      wakeAtMs: volatile.alarms.nextDeadlineMs,
+    };
   }
 
   #evictClassicGroup(groupId: string): void {
     const group = this.volatile.groups.get(groupId);
     if (group === undefined) return;
     this.volatile.groups.delete(groupId);
-    for (const memberId of [...group.members.keys(), ...group.pendingMembers]) cancelDeadline(this, 'session', groupId, memberId);
+    for (const memberId of [...group.members.keys(), ...group.pendingMembers]) {
+      cancelDeadline(this, 'session', groupId, memberId);
+    }
     cancelDeadline(this, 'join', groupId);
     cancelDeadline(this, 'sync', groupId);
   }
@@ -306,22 +400,30 @@ function postponeMemberDeadlines(
   { durationMs, disconnectedMemberIds }: KeepMembersInput,
 ): void {
   const { volatile, now } = context;
-  volatile.deadlinesPausedUntilMs = Math.max(now.monotonicMs, volatile.deadlinesPausedUntilMs) + durationMs;
+  volatile.deadlinesPausedUntilMs =
+    Math.max(now.monotonicMs, volatile.deadlinesPausedUntilMs) + durationMs;
   volatile.alarms.postpone(
     durationMs,
-    (alarm) => alarm.kind !== 'expiry' && !('memberId' in alarm && disconnectedMemberIds.has(alarm.memberId)),
+    (alarm) =>
+      alarm.kind !== 'expiry' &&
+      !('memberId' in alarm && disconnectedMemberIds.has(alarm.memberId)),
   );
   queueReply(context, requestId, { kind: 'keepMembers' });
 }
 
 function scheduleExpiryCheck({ volatile, now, config }: GroupStepContext): void {
-  volatile.alarms.set('expiry', now.monotonicMs + config.offsetsRetentionCheckIntervalMs, { kind: 'expiry' });
+  volatile.alarms.set('expiry', now.monotonicMs + config.offsetsRetentionCheckIntervalMs, {
+    kind: 'expiry',
+  });
 }
 
 /** Member deadlines that have passed, by type of group. */
 type MemberAlarmsByGroupType = { readonly [type in EpochGroupType]: MemberAlarm[] };
 
-function onAlarm(context: GroupStepContext, alarm: Exclude<GroupAlarm, { kind: 'firstAssignment' }>): void {
+function onAlarm(
+  context: GroupStepContext,
+  alarm: Exclude<GroupAlarm, { kind: 'firstAssignment' }>,
+): void {
   switch (alarm.kind) {
     // The group has become a classic group since then.
     case 'revocation':

@@ -1,9 +1,9 @@
 /**
- * The interface through which the coordinator uses a group, whatever its protocol is: classic, consumer (KIP-848), share
- * (KIP-932) or streams (KIP-1071).
+ * The interface through which the coordinator uses a group, whatever its protocol is: classic,
+ * consumer (KIP-848), share (KIP-932) or streams (KIP-1071).
  *
- * A group may change its type while it has members. Only the files of the group's own type may therefore keep a `Group` after the
- * current step.
+ * A group may change its type while it has members. Only the files of the group's own type may
+ * therefore keep a `Group` after the current step.
  */
 import type { Request, Response } from '../../wire/message-types.ts';
 import type { ErrorCode } from '../../wire/generated/errors.ts';
@@ -17,12 +17,18 @@ import type { GroupRecord, GroupType, StoredOffset } from './record.ts';
 export type RetentionStartResolver = (offset: StoredOffset) => number;
 
 /** The member that sent OffsetCommit or TxnOffsetCommit. */
-export type CommittingMember = Pick<Request<'offsetCommit'>, 'memberId' | 'generationIdOrMemberEpoch'>;
+export type CommittingMember = Pick<
+  Request<'offsetCommit'>,
+  'memberId' | 'generationIdOrMemberEpoch'
+>;
 
 /** The part of a step that tracks the members' deadlines. */
 export interface SessionContext {
   readonly now: Instant;
-  readonly volatile: { readonly alarms: Alarms<GroupAlarm>; readonly deadlinesPausedUntilMs: number };
+  readonly volatile: {
+    readonly alarms: Alarms<GroupAlarm>;
+    readonly deadlinesPausedUntilMs: number;
+  };
 }
 
 export interface Group {
@@ -42,11 +48,19 @@ export interface Group {
   checkCommit(request: Request<'offsetCommit'>, apiVersion: number): ErrorCode;
   checkCommitInTransaction(request: Request<'txnOffsetCommit'>, apiVersion: number): ErrorCode;
   /** Checks one partition of a commit. An error rejects the whole request. */
-  checkPartition?(committer: CommittingMember, topicId: string, partition: number, topic: string): ErrorCode;
+  checkPartition?(
+    committer: CommittingMember,
+    topicId: string,
+    partition: number,
+    topic: string,
+  ): ErrorCode;
   checkFetch?(groupRequest: Request<'offsetFetch'>['groups'][number]): ErrorCode;
   checkDeleteOffsets(): ErrorCode;
 
-  /** Whether the group's offsets expire. An empty group is deleted together with its last offset (KIP-211). */
+  /**
+   * Whether the group's offsets expire. An empty group is deleted together with its last offset
+   * (KIP-211).
+   */
   readonly canExpire: boolean;
   /** Null while none of the group's offsets can expire. */
   getRetentionStartResolver(): RetentionStartResolver | null;

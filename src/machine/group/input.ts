@@ -1,4 +1,7 @@
-/** The inputs and replies of the group machine, and the callbacks that it needs once its records are committed. */
+/**
+ * The inputs and replies of the group machine, and the callbacks that it needs once its records are
+ * committed.
+ */
 import type { Behaviour } from '../../wire/generated/older/behaviour.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
 import type { TopicsChange } from '../machine.ts';
@@ -12,8 +15,8 @@ import type { TopicNames } from './topic-names.ts';
 
 export type GroupInput =
   /**
-   * Both ids are random UUIDs for a new member id: `newMemberIdSuffix` in canonical text form for a classic group, `newMemberUuid` in Kafka's
-   * form for a consumer group.
+   * Both ids are random UUIDs for a new member id: `newMemberIdSuffix` in canonical text form for a
+   * classic group, `newMemberUuid` in Kafka's form for a consumer group.
    */
   | {
       readonly kind: 'join';
@@ -38,9 +41,19 @@ export type GroupInput =
       readonly groupId: string;
       readonly resolvedRegexes: ReadonlyMap<string, ResolvedRegex>;
     }
-  /** Prepares a member's subscription to many topics, some topics at a time. The last of these inputs also contains all names. */
-  | { readonly kind: 'lookAhead'; readonly topicNames: readonly string[]; readonly allTopicNames?: TopicNames }
-  /** The result of the effect `assign`. If `outcome` is undefined, the effect has failed and has to be requested again. */
+  /**
+   * Prepares a member's subscription to many topics, some topics at a time. The last of these
+   * inputs also contains all names.
+   */
+  | {
+      readonly kind: 'lookAhead';
+      readonly topicNames: readonly string[];
+      readonly allTopicNames?: TopicNames;
+    }
+  /**
+   * The result of the effect `assign`. If `outcome` is undefined, the effect has failed and has to
+   * be requested again.
+   */
   | {
       readonly kind: 'assigned';
       readonly groupId: string;
@@ -48,12 +61,28 @@ export type GroupInput =
       readonly outcome: AssignmentJobResult | undefined;
     }
   /** Topics have both name and id. */
-  | { readonly kind: 'commit'; readonly request: Request<'offsetCommit'>; readonly client: GroupClient }
+  | {
+      readonly kind: 'commit';
+      readonly request: Request<'offsetCommit'>;
+      readonly client: GroupClient;
+    }
   /** Topics have both name and id. The records are part of the producer's transaction. */
-  | { readonly kind: 'commitInTransaction'; readonly request: Request<'txnOffsetCommit'>; readonly apiVersion: number }
-  | { readonly kind: 'fetch'; readonly group: Request<'offsetFetch'>['groups'][number]; readonly requireStable: boolean }
+  | {
+      readonly kind: 'commitInTransaction';
+      readonly request: Request<'txnOffsetCommit'>;
+      readonly apiVersion: number;
+    }
+  | {
+      readonly kind: 'fetch';
+      readonly group: Request<'offsetFetch'>['groups'][number];
+      readonly requireStable: boolean;
+    }
   | { readonly kind: 'deleteOffsets'; readonly request: Request<'offsetDelete'> }
-  | { readonly kind: 'describe'; readonly groupIds: readonly string[]; readonly client: GroupClient }
+  | {
+      readonly kind: 'describe';
+      readonly groupIds: readonly string[];
+      readonly client: GroupClient;
+    }
   | { readonly kind: 'list'; readonly request: Request<'listGroups'> }
   | { readonly kind: 'deleteGroups'; readonly groupIds: readonly string[] }
   /** Answered once the tombstones are committed. */
@@ -62,10 +91,24 @@ export type GroupInput =
   | { readonly kind: 'expire'; readonly groupId?: string | undefined }
   /** Starts a rebalance although neither members nor topics have changed. Tests use it. */
   | { readonly kind: 'rebalance'; readonly groupId: string }
-  /** Commits the offsets that are above the committed ones, even while the group has members. Tests use it. */
-  | { readonly kind: 'advanceOffsets'; readonly groupId: string; readonly offsets: readonly PartitionOffset[] }
-  /** Keeps all members until the clock has advanced by this time, except those whose clients are gone. Tests use it. */
-  | { readonly kind: 'keepMembers'; readonly durationMs: number; readonly disconnectedMemberIds: ReadonlySet<string> }
+  /**
+   * Commits the offsets that are above the committed ones, even while the group has members. Tests
+   * use it.
+   */
+  | {
+      readonly kind: 'advanceOffsets';
+      readonly groupId: string;
+      readonly offsets: readonly PartitionOffset[];
+    }
+  /**
+   * Keeps all members until the clock has advanced by this time, except those whose clients are
+   * gone. Tests use it.
+   */
+  | {
+      readonly kind: 'keepMembers';
+      readonly durationMs: number;
+      readonly disconnectedMemberIds: ReadonlySet<string>;
+    }
   | { readonly kind: 'share'; readonly input: ShareInput }
   | { readonly kind: 'streams'; readonly input: StreamsInput };
 
@@ -83,7 +126,10 @@ export type GroupReply =
   | { readonly kind: 'heartbeat'; readonly response: Response<'heartbeat'> }
   | { readonly kind: 'leave'; readonly response: Response<'leaveGroup'> }
   | { readonly kind: 'consumerHeartbeat'; readonly response: Response<'consumerGroupHeartbeat'> }
-  | { readonly kind: 'describeConsumers'; readonly groups: Response<'consumerGroupDescribe'>['groups'] }
+  | {
+      readonly kind: 'describeConsumers';
+      readonly groups: Response<'consumerGroupDescribe'>['groups'];
+    }
   | { readonly kind: 'expressionsResolved' }
   | { readonly kind: 'assigned' }
   | { readonly kind: 'lookAhead' }
@@ -131,7 +177,10 @@ export type GroupFollowUp =
   | { readonly kind: 'newGroup'; readonly groupId: string }
   | { readonly kind: 'upgrade'; readonly group: ClassicGroup }
   | { readonly kind: 'downgrade'; readonly groupId: string }
-  /** The records cancel deadlines of members. If the records cannot be stored, these deadlines are set again. */
+  /**
+   * The records cancel deadlines of members. If the records cannot be stored, these deadlines are
+   * set again.
+   */
   | { readonly kind: 'deadlines'; readonly groupId: string }
   /** A consumer group that has requested `resolveExpressions`. */
   | { readonly kind: 'expressions'; readonly groupId: string }
@@ -152,7 +201,10 @@ export interface MemberEvictedEffect {
   readonly groupId: string;
   readonly clientId: string;
   readonly timeMs: number;
-  /** The deadline: for heartbeats, for taking part in a rebalance, or for the next poll, which the client reports itself. */
+  /**
+   * The deadline: for heartbeats, for taking part in a rebalance, or for the next poll, which the
+   * client reports itself.
+   */
   readonly missed: 'session' | 'rebalance' | 'poll';
   /** The client's timeout; undefined if the broker's configs set it. */
   readonly timeoutMs: number | undefined;
@@ -167,8 +219,8 @@ export interface ResolvedRegex {
 }
 
 /**
- * Match the regular expressions with the topics that the client may describe, and pass the result as the input
- * `expressionsResolved`.
+ * Match the regular expressions with the topics that the client may describe, and pass the result
+ * as the input `expressionsResolved`.
  */
 export interface ResolveRegexesEffect {
   readonly kind: 'resolveExpressions';
@@ -177,7 +229,10 @@ export interface ResolveRegexesEffect {
   readonly client: GroupClient;
 }
 
-/** Compute the assignment of a large group in another thread, and pass the result as the input `assigned`. */
+/**
+ * Compute the assignment of a large group in another thread, and pass the result as the input
+ * `assigned`.
+ */
 export interface ComputeAssignmentEffect {
   readonly kind: 'assign';
   readonly groupId: string;
@@ -189,10 +244,18 @@ export type GroupAlarm =
   | { readonly kind: 'join'; readonly groupId: string }
   | { readonly kind: 'sync'; readonly groupId: string; readonly generation: number }
   /** A member has not revoked its partitions or tasks in time. */
-  | { readonly kind: 'revocation'; readonly groupId: string; readonly memberId: string; readonly epoch: number }
+  | {
+      readonly kind: 'revocation';
+      readonly groupId: string;
+      readonly memberId: string;
+      readonly epoch: number;
+    }
   /** A classic member of a consumer group has not sent JoinGroup or SyncGroup in time. */
   | { readonly kind: 'rejoin' | 'resync'; readonly groupId: string; readonly memberId: string }
-  /** The first assignment of a new streams group is due. It was delayed so that more members could join. */
+  /**
+   * The first assignment of a new streams group is due. It was delayed so that more members could
+   * join.
+   */
   | { readonly kind: 'firstAssignment'; readonly groupId: string }
   | { readonly kind: 'expiry' };
 
@@ -222,6 +285,9 @@ export interface ConsumerGroupConfig {
 }
 
 export interface ConsumerGroupSettings extends EpochGroupSettings {
-  /** Maximum sum of members, subscribed topics and partitions. The assignment of a larger group is computed in another thread. */
+  /**
+   * Maximum sum of members, subscribed topics and partitions. The assignment of a larger group is
+   * computed in another thread.
+   */
   readonly maxInlineAssignmentSize: number;
 }

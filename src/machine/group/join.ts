@@ -1,4 +1,7 @@
-/** JoinGroup: who may join, under which member id, and whether the group has to rebalance (KIP-62, KIP-345, KIP-394). */
+/**
+ * JoinGroup: who may join, under which member id, and whether the group has to rebalance (KIP-62,
+ * KIP-345, KIP-394).
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Request } from '../../wire/message-types.ts';
 import {
@@ -42,27 +45,39 @@ import {
 const SKIP_ASSIGNMENT_FROM_VERSION = 9;
 
 /**
- * A new member does not know its id and cannot send heartbeats. Its join expires after this time, so that repeated joins do not
- * pile up.
+ * A new member does not know its id and cannot send heartbeats. Its join expires after this time,
+ * so that repeated joins do not pile up.
  */
 const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60 * 1000;
 
 type JoinInput = Extract<GroupInput, { kind: 'join' }>;
 
-export function handleJoinGroup(context: GroupStepContext, requestId: number, input: JoinInput): void {
+export function handleJoinGroup(
+  context: GroupStepContext,
+  requestId: number,
+  input: JoinInput,
+): void {
   const { groupId, memberId } = input.request;
   const existingGroup = context.findGroup(groupId);
-  if (existingGroup?.admitsClassicMembers === false)
-    return replyJoin(context, requestId, buildJoinResponse('', ErrorCode.INCONSISTENT_GROUP_PROTOCOL));
-  if (existingGroup instanceof ConsumerGroupAdapter && !existingGroup.isEmpty)
+  if (existingGroup?.admitsClassicMembers === false) {
+    return replyJoin(
+      context,
+      requestId,
+      buildJoinResponse('', ErrorCode.INCONSISTENT_GROUP_PROTOCOL),
+    );
+  }
+  if (existingGroup instanceof ConsumerGroupAdapter && !existingGroup.isEmpty) {
     return joinConsumerGroup(context, requestId, existingGroup.group, input);
+  }
   const classicGroup = existingGroup?.classicGroup;
   if (classicGroup !== undefined) {
     context.volatile.groups.set(groupId, classicGroup);
     joinClassicGroup(context, requestId, input, classicGroup);
     return;
   }
-  if (memberId !== '') return replyJoin(context, requestId, buildJoinResponse(memberId, ErrorCode.UNKNOWN_MEMBER_ID));
+  if (memberId !== '') {
+    return replyJoin(context, requestId, buildJoinResponse(memberId, ErrorCode.UNKNOWN_MEMBER_ID));
+  }
   if (existingGroup !== undefined) context.records.push(...existingGroup.buildTombstones());
   const group = newClassicGroup(groupId, context.now.timeMs);
   context.volatile.groups.set(groupId, group);
@@ -71,25 +86,43 @@ export function handleJoinGroup(context: GroupStepContext, requestId: number, in
   joinClassicGroup(context, requestId, input, group);
 }
 
-function joinClassicGroup(context: GroupStepContext, requestId: number, input: JoinInput, group: ClassicGroup): void {
+function joinClassicGroup(
+  context: GroupStepContext,
+  requestId: number,
+  input: JoinInput,
+  group: ClassicGroup,
+): void {
   const { memberId } = input.request;
   if (!canAcceptMember(context, group, memberId)) {
     const member = group.members.get(memberId);
-    if (member !== undefined) completePendingSync(context, member, buildSyncResponse(ErrorCode.UNKNOWN_MEMBER_ID));
+    if (member !== undefined) {
+      completePendingSync(context, member, buildSyncResponse(ErrorCode.UNKNOWN_MEMBER_ID));
+    }
     removeMember(group, memberId);
     cancelDeadline(context, 'session', group.groupId, memberId);
     replyJoin(context, requestId, buildJoinResponse('', ErrorCode.GROUP_MAX_SIZE_REACHED));
   } else if (!supportsProtocols(group, input.request.protocolType, input.request.protocols)) {
-    replyJoin(context, requestId, buildJoinResponse(memberId, ErrorCode.INCONSISTENT_GROUP_PROTOCOL));
-  } else if (memberId === '') joinAsNewMember(context, requestId, input, group);
-  else joinAsKnownMember(context, requestId, input, group);
+    replyJoin(
+      context,
+      requestId,
+      buildJoinResponse(memberId, ErrorCode.INCONSISTENT_GROUP_PROTOCOL),
+    );
+  } else if (memberId === '') {
+    joinAsNewMember(context, requestId, input, group);
+  } else {
+    joinAsKnownMember(context, requestId, input, group);
+  }
 }
 
 /**
- * In PreparingRebalance only members that have rejoined count, so that a group above `group.max.size` shrinks. In other states
- * all members count.
+ * In PreparingRebalance only members that have rejoined count, so that a group above
+ * `group.max.size` shrinks. In other states all members count.
  */
-function canAcceptMember(context: GroupStepContext, group: ClassicGroup, memberId: string): boolean {
+function canAcceptMember(
+  context: GroupStepContext,
+  group: ClassicGroup,
+  memberId: string,
+): boolean {
   const member = group.members.get(memberId);
   switch (group.phase.state) {
     case 'Empty':
@@ -105,61 +138,103 @@ function canAcceptMember(context: GroupStepContext, group: ClassicGroup, memberI
   }
 }
 
-function joinAsNewMember(context: GroupStepContext, requestId: number, input: JoinInput, group: ClassicGroup): void {
+function joinAsNewMember(
+  context: GroupStepContext,
+  requestId: number,
+  input: JoinInput,
+  group: ClassicGroup,
+): void {
   const { request, client } = input;
   const memberId = `${request.groupInstanceId ?? client.clientId}-${input.newMemberIdSuffix}`;
   if (request.groupInstanceId !== null) {
-    const existingStaticMember = group.members.get(group.staticMembers.get(request.groupInstanceId) ?? '');
-    if (existingStaticMember === undefined) addAndRebalance(context, requestId, input, group, memberId);
-    else replaceStaticMember(context, requestId, input, group, existingStaticMember, memberId);
+    const existingStaticMember = group.members.get(
+      group.staticMembers.get(request.groupInstanceId) ?? '',
+    );
+    if (existingStaticMember === undefined) {
+      addAndRebalance(context, requestId, input, group, memberId);
+    } else {
+      replaceStaticMember(context, requestId, input, group, existingStaticMember, memberId);
+    }
   } else if (client.apiVersion >= MEMBER_ID_REQUIRED_FROM_VERSION) {
     group.pendingMembers.add(memberId);
     renewSession(context, group.groupId, memberId, request.sessionTimeoutMs);
     replyJoin(context, requestId, buildJoinResponse(memberId, ErrorCode.MEMBER_ID_REQUIRED));
-  } else addAndRebalance(context, requestId, input, group, memberId);
+  } else {
+    addAndRebalance(context, requestId, input, group, memberId);
+  }
 }
 
-function joinAsKnownMember(context: GroupStepContext, requestId: number, input: JoinInput, group: ClassicGroup): void {
+function joinAsKnownMember(
+  context: GroupStepContext,
+  requestId: number,
+  input: JoinInput,
+  group: ClassicGroup,
+): void {
   const { request } = input;
   const { memberId } = request;
   if (group.pendingMembers.has(memberId)) {
-    // Only a dynamic member gets an id before it joins, so a join with both such an id and an instance id is a client error.
-    if (request.groupInstanceId !== null) replyWithError(context, requestId, ErrorCode.UNKNOWN_SERVER_ERROR);
-    else addAndRebalance(context, requestId, input, group, memberId);
+    // Only a dynamic member gets an id before it joins, so a join with both such an id and an
+    // instance id is a client error.
+    if (request.groupInstanceId !== null) {
+      replyWithError(context, requestId, ErrorCode.UNKNOWN_SERVER_ERROR);
+    } else {
+      addAndRebalance(context, requestId, input, group, memberId);
+    }
     return;
   }
   const error = checkMember(group, memberId, request.groupInstanceId);
   const member = group.members.get(memberId);
-  if (error !== ErrorCode.NONE || member === undefined) return replyJoin(context, requestId, buildJoinResponse(memberId, error));
+  if (error !== ErrorCode.NONE || member === undefined) {
+    return replyJoin(context, requestId, buildJoinResponse(memberId, error));
+  }
   if (needsNewGeneration(group, member, request)) {
     updateMember(context, member, request, requestId);
     rebalanceOrCompleteJoin(context, group);
     return;
   }
-  const members = group.phase.state === 'CompletingRebalance' && group.leader === memberId ? listJoinResponseMembers(group) : [];
+  const members =
+    group.phase.state === 'CompletingRebalance' && group.leader === memberId
+      ? listJoinResponseMembers(group)
+      : [];
   replyJoin(context, requestId, { ...buildCurrentJoinResponse(group, memberId), members });
 }
 
 /**
- * Whether a member's JoinGroup requires a new generation. This is the case during the join phase, if the protocols have changed,
- * or if the request comes from the leader of a Stable group. Otherwise the member has only missed the last response.
+ * Whether a member's JoinGroup requires a new generation. This is the case during the join phase,
+ * if the protocols have changed, or if the request comes from the leader of a Stable group.
+ * Otherwise the member has only missed the last response.
  */
-function needsNewGeneration(group: ClassicGroup, member: ClassicMember, request: Request<'joinGroup'>): boolean {
+function needsNewGeneration(
+  group: ClassicGroup,
+  member: ClassicMember,
+  request: Request<'joinGroup'>,
+): boolean {
   switch (group.phase.state) {
     case 'PreparingRebalance':
       return true;
     case 'CompletingRebalance':
       return !areProtocolsEqual(member.protocols, request.protocols);
     case 'Stable':
-      return group.leader === member.memberId || !areProtocolsEqual(member.protocols, request.protocols);
+      return (
+        group.leader === member.memberId || !areProtocolsEqual(member.protocols, request.protocols)
+      );
     case 'Empty':
       throw new Error(`group ${group.groupId} is Empty and has member ${member.memberId}`);
   }
 }
 
 /** The new request replaces a pending join, whose connection is most likely gone. */
-function updateMember(context: GroupStepContext, member: ClassicMember, request: Request<'joinGroup'>, requestId: number): void {
-  completePendingJoin(context, member, buildJoinResponse(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS));
+function updateMember(
+  context: GroupStepContext,
+  member: ClassicMember,
+  request: Request<'joinGroup'>,
+  requestId: number,
+): void {
+  completePendingJoin(
+    context,
+    member,
+    buildJoinResponse(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS),
+  );
   member.protocols = copyProtocols(request);
   member.rebalanceTimeoutMs = request.rebalanceTimeoutMs;
   member.sessionTimeoutMs = request.sessionTimeoutMs;
@@ -181,7 +256,10 @@ function addAndRebalance(
   const { request, client } = input;
   const phase = group.phase;
   if (phase.state === 'PreparingRebalance' && phase.initialDelay !== null) {
-    group.phase = { state: 'PreparingRebalance', initialDelay: { ...phase.initialDelay, wasMemberAdded: true } };
+    group.phase = {
+      state: 'PreparingRebalance',
+      initialDelay: { ...phase.initialDelay, wasMemberAdded: true },
+    };
   }
   addMember(group, {
     memberId,
@@ -201,7 +279,10 @@ function addAndRebalance(
   rebalanceOrCompleteJoin(context, group);
 }
 
-/** A static member sends its instance id without a member id after a restart. Its old member id is fenced. */
+/**
+ * A static member sends its instance id without a member id after a restart. Its old member id is
+ * fenced.
+ */
 function replaceStaticMember(
   context: GroupStepContext,
   requestId: number,
@@ -217,7 +298,11 @@ function replaceStaticMember(
     existingStaticMember,
     buildJoinResponse(existingStaticMember.memberId, ErrorCode.FENCED_INSTANCE_ID),
   );
-  completePendingSync(context, existingStaticMember, buildSyncResponse(ErrorCode.FENCED_INSTANCE_ID));
+  completePendingSync(
+    context,
+    existingStaticMember,
+    buildSyncResponse(ErrorCode.FENCED_INSTANCE_ID),
+  );
   const member = renameStaticMember(group, existingStaticMember, memberId);
   cancelDeadline(context, 'session', group.groupId, existingStaticMember.memberId);
   replacePendingSync(group, existingStaticMember.memberId, memberId);
@@ -228,7 +313,8 @@ function replaceStaticMember(
     case 'Stable':
       break;
     case 'CompletingRebalance':
-      // The leader may already have received the old member id, and would assign nothing to the new one.
+      // The leader may already have received the old member id, and would assign nothing to the new
+      // one.
       return prepareRebalance(context, group);
     case 'PreparingRebalance':
       return completeJoinWhenAllHaveJoined(context, group);
@@ -259,18 +345,27 @@ function replacePendingSync(group: ClassicGroup, oldMemberId: string, memberId: 
 type StaticMemberFollowUp = Extract<GroupFollowUp, { kind: 'staticMember' }>;
 
 /**
- * The new member id is committed, so the member keeps its assignment. If the leader supports it, the response tells it to skip
- * the computation of a new assignment (KIP-814).
+ * The new member id is committed, so the member keeps its assignment. If the leader supports it,
+ * the response tells it to skip the computation of a new assignment (KIP-814).
  */
-export function onStaticMemberStored(context: GroupStepContext, followUp: StaticMemberFollowUp): void {
+export function onStaticMemberStored(
+  context: GroupStepContext,
+  followUp: StaticMemberFollowUp,
+): void {
   const group = context.volatile.groups.get(followUp.groupId);
   const member = group?.members.get(followUp.memberId);
   // If a rebalance has begun meanwhile, it answers the join.
-  if (group?.phase.state !== 'Stable' || member?.pendingJoinRequestId !== followUp.requestId) return;
+  if (group?.phase.state !== 'Stable' || member?.pendingJoinRequestId !== followUp.requestId) {
+    return;
+  }
   renewSession(context, group.groupId, followUp.memberId, member.sessionTimeoutMs);
   const baseResponse = buildCurrentJoinResponse(group, followUp.memberId);
-  if (!followUp.supportsSkipAssignment)
-    return completePendingJoin(context, member, { ...baseResponse, leader: followUp.previousLeader ?? '' });
+  if (!followUp.supportsSkipAssignment) {
+    return completePendingJoin(context, member, {
+      ...baseResponse,
+      leader: followUp.previousLeader ?? '',
+    });
+  }
   const isLeader = group.leader === followUp.memberId;
   completePendingJoin(context, member, {
     ...baseResponse,
@@ -280,28 +375,47 @@ export function onStaticMemberStored(context: GroupStepContext, followUp: Static
 }
 
 /** The new member id could not be stored, so the member gets its old id back. */
-export function onStaticMemberNotStored(context: GroupStepContext, followUp: StaticMemberFollowUp, error: ErrorCode): void {
+export function onStaticMemberNotStored(
+  context: GroupStepContext,
+  followUp: StaticMemberFollowUp,
+  error: ErrorCode,
+): void {
   const group = context.volatile.groups.get(followUp.groupId);
   const member = group?.members.get(followUp.memberId);
   if (group === undefined || member === undefined) return;
-  const response = { ...buildCurrentJoinResponse(group, ''), errorCode: error, leader: followUp.previousLeader ?? '' };
+  const response = {
+    ...buildCurrentJoinResponse(group, ''),
+    errorCode: error,
+    leader: followUp.previousLeader ?? '',
+  };
   completePendingJoin(context, member, response);
   Object.assign(member, followUp.previousSettings);
   renameStaticMember(group, member, followUp.oldMemberId);
   replacePendingSync(group, followUp.memberId, followUp.oldMemberId);
   cancelDeadline(context, 'session', followUp.groupId, followUp.memberId);
-  renewSession(context, followUp.groupId, followUp.oldMemberId, followUp.previousSettings.sessionTimeoutMs);
+  renewSession(
+    context,
+    followUp.groupId,
+    followUp.oldMemberId,
+    followUp.previousSettings.sessionTimeoutMs,
+  );
 }
 
 /** The first record of a new group could not be stored: the group is dropped. */
-export function onNewGroupNotStored(context: GroupStepContext, groupId: string, error: ErrorCode): void {
+export function onNewGroupNotStored(
+  context: GroupStepContext,
+  groupId: string,
+  error: ErrorCode,
+): void {
   const group = context.volatile.groups.get(groupId);
   if (group === undefined) return;
   for (const member of group.members.values()) {
     completePendingJoin(context, member, buildJoinResponse(member.memberId, error));
     cancelDeadline(context, 'session', groupId, member.memberId);
   }
-  for (const memberId of group.pendingMembers) cancelDeadline(context, 'session', groupId, memberId);
+  for (const memberId of group.pendingMembers) {
+    cancelDeadline(context, 'session', groupId, memberId);
+  }
   cancelDeadline(context, 'join', groupId);
   context.volatile.groups.delete(groupId);
 }

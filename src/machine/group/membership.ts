@@ -1,9 +1,19 @@
 /** SyncGroup, Heartbeat and LeaveGroup. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Request } from '../../wire/message-types.ts';
-import { type ClassicGroup, EMPTY_ASSIGNMENT, checkMember, setPhase, buildClassicGroupRecord } from './classic-group.ts';
+import {
+  type ClassicGroup,
+  EMPTY_ASSIGNMENT,
+  checkMember,
+  setPhase,
+  buildClassicGroupRecord,
+} from './classic-group.ts';
 import { ConsumerGroupAdapter } from './consumer/consumer-kind.ts';
-import { handleClassicMemberHeartbeat, leaveConsumerGroup, handleClassicMemberSync } from './consumer/classic-members.ts';
+import {
+  handleClassicMemberHeartbeat,
+  leaveConsumerGroup,
+  handleClassicMemberSync,
+} from './consumer/classic-members.ts';
 import type { GroupFollowUp } from './input.ts';
 import { getEffectiveInstanceId } from './older-rules.ts';
 import {
@@ -24,15 +34,22 @@ import {
   buildSyncResponse,
 } from './turn.ts';
 
-export function handleSyncGroup(context: GroupStepContext, requestId: number, request: Request<'syncGroup'>): void {
+export function handleSyncGroup(
+  context: GroupStepContext,
+  requestId: number,
+  request: Request<'syncGroup'>,
+): void {
   const existingGroup = context.findGroup(request.groupId);
-  if (existingGroup instanceof ConsumerGroupAdapter)
+  if (existingGroup instanceof ConsumerGroupAdapter) {
     return handleClassicMemberSync(context, requestId, existingGroup.group, request);
+  }
   const group = existingGroup?.classicGroup;
-  const error = group === undefined ? ErrorCode.UNKNOWN_MEMBER_ID : checkSync(context, group, request);
+  const error =
+    group === undefined ? ErrorCode.UNKNOWN_MEMBER_ID : checkSync(context, group, request);
   const member = group?.members.get(request.memberId);
-  if (group === undefined || member === undefined || error !== ErrorCode.NONE)
+  if (group === undefined || member === undefined || error !== ErrorCode.NONE) {
     return replySync(context, requestId, buildSyncResponse(error));
+  }
   const phase = group.phase;
   if (phase.state === 'CompletingRebalance') {
     completePendingSync(context, member, buildSyncResponse(ErrorCode.REBALANCE_IN_PROGRESS));
@@ -41,38 +58,68 @@ export function handleSyncGroup(context: GroupStepContext, requestId: number, re
     if (group.leader !== member.memberId || phase.isStoringAssignment) return;
     group.phase = { ...phase, isStoringAssignment: true };
     const assignments = new Map(
-      request.assignments.map((memberAssignment) => [memberAssignment.memberId, Buffer.from(memberAssignment.assignment)]),
+      request.assignments.map((memberAssignment) => [
+        memberAssignment.memberId,
+        Buffer.from(memberAssignment.assignment),
+      ]),
     );
     context.records.push(
-      buildClassicGroupRecord(group, (groupMember) => assignments.get(groupMember.memberId) ?? EMPTY_ASSIGNMENT),
+      buildClassicGroupRecord(
+        group,
+        (groupMember) => assignments.get(groupMember.memberId) ?? EMPTY_ASSIGNMENT,
+      ),
     );
-    context.followUps.push({ kind: 'assignment', groupId: group.groupId, generation: group.generation, assignments });
+    context.followUps.push({
+      kind: 'assignment',
+      groupId: group.groupId,
+      generation: group.generation,
+      assignments,
+    });
   } else {
     markMemberSynced(context, group, member.memberId);
     const { protocolType, protocol: protocolName } = group;
     replySync(
       context,
       requestId,
-      buildSyncResponse(ErrorCode.NONE, { protocolType, protocolName, assignment: member.assignment }),
+      buildSyncResponse(ErrorCode.NONE, {
+        protocolType,
+        protocolName,
+        assignment: member.assignment,
+      }),
     );
   }
 }
 
-function checkSync(context: GroupStepContext, group: ClassicGroup, request: Request<'syncGroup'>): ErrorCode {
-  const error = checkMember(group, request.memberId, getEffectiveInstanceId(context, group, request));
+function checkSync(
+  context: GroupStepContext,
+  group: ClassicGroup,
+  request: Request<'syncGroup'>,
+): ErrorCode {
+  const error = checkMember(
+    group,
+    request.memberId,
+    getEffectiveInstanceId(context, group, request),
+  );
   if (error !== ErrorCode.NONE) return error;
   if (request.generationId !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
-  if (isMismatch(request.protocolType, group.protocolType) || isMismatch(request.protocolName, group.protocol)) {
+  if (
+    isMismatch(request.protocolType, group.protocolType) ||
+    isMismatch(request.protocolName, group.protocol)
+  ) {
     return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
   }
-  return group.phase.state === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
+  return group.phase.state === 'PreparingRebalance'
+    ? ErrorCode.REBALANCE_IN_PROGRESS
+    : ErrorCode.NONE;
 }
 
 function isMismatch(requestedValue: string | null, groupValue: string | null): boolean {
   return requestedValue !== null && groupValue !== null && requestedValue !== groupValue;
 }
 
-/** Records that a member has synced. Once all members have synced, the sync deadline is cancelled. */
+/**
+ * Records that a member has synced. Once all members have synced, the sync deadline is cancelled.
+ */
 function markMemberSynced(context: GroupStepContext, group: ClassicGroup, memberId: string): void {
   if (group.phase.state !== 'CompletingRebalance' && group.phase.state !== 'Stable') return;
   group.phase.pendingSyncMembers.delete(memberId);
@@ -81,10 +128,18 @@ function markMemberSynced(context: GroupStepContext, group: ClassicGroup, member
 
 type AssignmentFollowUp = Extract<GroupFollowUp, { kind: 'assignment' }>;
 
-/** The group that waits for this assignment; undefined if the group has begun another rebalance meanwhile. */
-function findGroupAwaitingAssignment(context: GroupStepContext, followUp: AssignmentFollowUp): ClassicGroup | undefined {
+/**
+ * The group that waits for this assignment; undefined if the group has begun another rebalance
+ * meanwhile.
+ */
+function findGroupAwaitingAssignment(
+  context: GroupStepContext,
+  followUp: AssignmentFollowUp,
+): ClassicGroup | undefined {
   const group = context.volatile.groups.get(followUp.groupId);
-  return group?.phase.state === 'CompletingRebalance' && group.generation === followUp.generation ? group : undefined;
+  return group?.phase.state === 'CompletingRebalance' && group.generation === followUp.generation
+    ? group
+    : undefined;
 }
 
 export function onAssignmentStored(context: GroupStepContext, followUp: AssignmentFollowUp): void {
@@ -93,39 +148,72 @@ export function onAssignmentStored(context: GroupStepContext, followUp: Assignme
   const { protocolType, protocol: protocolName } = group;
   for (const member of group.members.values()) {
     member.assignment = followUp.assignments.get(member.memberId) ?? EMPTY_ASSIGNMENT;
-    const response = buildSyncResponse(ErrorCode.NONE, { protocolType, protocolName, assignment: member.assignment });
+    const response = buildSyncResponse(ErrorCode.NONE, {
+      protocolType,
+      protocolName,
+      assignment: member.assignment,
+    });
     // The session may have expired during the pending sync.
-    if (completePendingSync(context, member, response))
+    if (completePendingSync(context, member, response)) {
       renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
+    }
   }
-  setPhase(group, { state: 'Stable', pendingSyncMembers: group.phase.pendingSyncMembers }, context.now.timeMs);
+  setPhase(
+    group,
+    { state: 'Stable', pendingSyncMembers: group.phase.pendingSyncMembers },
+    context.now.timeMs,
+  );
 }
 
-export function onAssignmentNotStored(context: GroupStepContext, followUp: AssignmentFollowUp, error: ErrorCode): void {
+export function onAssignmentNotStored(
+  context: GroupStepContext,
+  followUp: AssignmentFollowUp,
+  error: ErrorCode,
+): void {
   const group = findGroupAwaitingAssignment(context, followUp);
   if (group === undefined) return;
   dropAssignments(context, group, error);
   prepareRebalance(context, group);
 }
 
-export function handleClassicHeartbeat(context: GroupStepContext, requestId: number, request: Request<'heartbeat'>): void {
+export function handleClassicHeartbeat(
+  context: GroupStepContext,
+  requestId: number,
+  request: Request<'heartbeat'>,
+): void {
   const existingGroup = context.findGroup(request.groupId);
-  if (existingGroup instanceof ConsumerGroupAdapter)
+  if (existingGroup instanceof ConsumerGroupAdapter) {
     return handleClassicMemberHeartbeat(context, requestId, existingGroup.group, request);
+  }
   const group = existingGroup?.classicGroup;
   if (group === undefined) return replyWithError(context, requestId, ErrorCode.UNKNOWN_MEMBER_ID);
-  const error = checkMember(group, request.memberId, getEffectiveInstanceId(context, group, request));
+  const error = checkMember(
+    group,
+    request.memberId,
+    getEffectiveInstanceId(context, group, request),
+  );
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
-  if (request.generationId !== group.generation) return replyWithError(context, requestId, ErrorCode.ILLEGAL_GENERATION);
+  if (request.generationId !== group.generation) {
+    return replyWithError(context, requestId, ErrorCode.ILLEGAL_GENERATION);
+  }
   const member = group.members.get(request.memberId);
-  if (member !== undefined) renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
-  const errorCode = group.phase.state === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
+  if (member !== undefined) {
+    renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
+  }
+  const errorCode =
+    group.phase.state === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
   queueReply(context, requestId, { kind: 'heartbeat', response: { errorCode } });
 }
 
-export function handleLeaveGroup(context: GroupStepContext, requestId: number, request: Request<'leaveGroup'>): void {
+export function handleLeaveGroup(
+  context: GroupStepContext,
+  requestId: number,
+  request: Request<'leaveGroup'>,
+): void {
   const existingGroup = context.findGroup(request.groupId);
-  if (existingGroup instanceof ConsumerGroupAdapter) return leaveConsumerGroup(context, requestId, existingGroup.group, request);
+  if (existingGroup instanceof ConsumerGroupAdapter) {
+    return leaveConsumerGroup(context, requestId, existingGroup.group, request);
+  }
   const group = existingGroup?.classicGroup;
   if (group === undefined) return replyWithError(context, requestId, ErrorCode.UNKNOWN_MEMBER_ID);
   const members = request.members.map((identity) => ({
@@ -135,13 +223,19 @@ export function handleLeaveGroup(context: GroupStepContext, requestId: number, r
   }));
   const hasAnyMemberLeft = members.some((member) => member.errorCode === ErrorCode.NONE);
   if (hasAnyMemberLeft && group.phase.state !== 'Empty') rebalanceOrCompleteJoin(context, group);
-  queueReply(context, requestId, { kind: 'leave', response: { errorCode: ErrorCode.NONE, members } });
+  queueReply(context, requestId, {
+    kind: 'leave',
+    response: { errorCode: ErrorCode.NONE, members },
+  });
 }
 
 /** Part of the reason that Apache Kafka's consumers send when they exceed max.poll.interval.ms. */
 const POLL_TIMEOUT_REASON = 'poll timeout';
 
-/** Removes one member. An administrator sends no member id, but only the instance id of a static member. */
+/**
+ * Removes one member. An administrator sends no member id, but only the instance id of a static
+ * member.
+ */
 function removeLeavingMember(
   context: GroupStepContext,
   group: ClassicGroup,
@@ -150,7 +244,8 @@ function removeLeavingMember(
   const { groupInstanceId } = identity;
   let { memberId } = identity;
   if (memberId === '') {
-    const staticMemberId = groupInstanceId === null ? undefined : group.staticMembers.get(groupInstanceId);
+    const staticMemberId =
+      groupInstanceId === null ? undefined : group.staticMembers.get(groupInstanceId);
     if (staticMemberId === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
     memberId = staticMemberId;
   } else if (group.pendingMembers.delete(memberId)) {
@@ -160,8 +255,9 @@ function removeLeavingMember(
   const error = checkMember(group, memberId, getEffectiveInstanceId(context, group, identity));
   const member = group.members.get(memberId);
   if (error !== ErrorCode.NONE || member === undefined) return error;
-  if (identity.reason?.includes(POLL_TIMEOUT_REASON) === true)
+  if (identity.reason?.includes(POLL_TIMEOUT_REASON) === true) {
     context.effects.push(buildEvictionEffect(context, group, member, 'poll'));
+  }
   removeMemberAndFailRequests(context, group, member);
   return error;
 }

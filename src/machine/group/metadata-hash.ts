@@ -1,6 +1,6 @@
 /**
- * The hash of the topics that a group subscribes to. It is stored with the group to detect changes of these topics. Strings are
- * hashed as UTF-16, followed by their length.
+ * The hash of the topics that a group subscribes to. It is stored with the group to detect changes
+ * of these topics. Strings are hashed as UTF-16, followed by their length.
  */
 import { xxh3 } from '../../basics/xxh3.ts';
 import { writeUuid } from '../../wire/uuid.ts';
@@ -26,7 +26,9 @@ export function computeTopicHash(topic: Topic): bigint {
   let position = bytes.writeInt32LE(partitions, writeUtf16String(bytes, name, BYTES_BEFORE_NAME));
   for (const [index, partitionRacks] of racksByPartition.entries()) {
     position = bytes.writeInt32LE(index, position);
-    for (const rack of partitionRacks) position = writeUtf16String(bytes, rack, bytes.writeInt32LE(rack.length, position));
+    for (const rack of partitionRacks) {
+      position = writeUtf16String(bytes, rack, bytes.writeInt32LE(rack.length, position));
+    }
   }
   return BigInt.asIntN(64, xxh3(bytes));
 }

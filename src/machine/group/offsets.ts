@@ -1,4 +1,7 @@
-/** OffsetCommit, OffsetFetch and OffsetDelete (KIP-447 stable reads, KIP-496 deletion, KIP-848 errors). */
+/**
+ * OffsetCommit, OffsetFetch and OffsetDelete (KIP-447 stable reads, KIP-496 deletion, KIP-848
+ * errors).
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Request } from '../../wire/message-types.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
@@ -16,7 +19,11 @@ const NO_OFFSET = -1n;
 type CommitInput = Extract<GroupInput, { kind: 'commit' }>;
 type AdvanceOffsetsInput = Extract<GroupInput, { kind: 'advanceOffsets' }>;
 
-export function handleOffsetCommit(context: GroupStepContext, requestId: number, input: CommitInput): void {
+export function handleOffsetCommit(
+  context: GroupStepContext,
+  requestId: number,
+  input: CommitInput,
+): void {
   const { request, client } = input;
   const group = context.findGroup(request.groupId);
   const error =
@@ -25,14 +32,20 @@ export function handleOffsetCommit(context: GroupStepContext, requestId: number,
       { ...request, groupInstanceId: getEffectiveInstanceId(context, group.classicGroup, request) },
       client.apiVersion,
     ) ??
-    checkCommitWithoutGroup(request.generationIdOrMemberEpoch, client.apiVersion >= OFFSET_COMMIT_KIP_848_MIN_VERSION);
+    checkCommitWithoutGroup(
+      request.generationIdOrMemberEpoch,
+      client.apiVersion >= OFFSET_COMMIT_KIP_848_MIN_VERSION,
+    );
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
-  const partitionError = group === undefined ? ErrorCode.NONE : validateCommitPartitions(context, group, request);
+  const partitionError =
+    group === undefined ? ErrorCode.NONE : validateCommitPartitions(context, group, request);
   if (partitionError !== ErrorCode.NONE) return replyWithError(context, requestId, partitionError);
   group?.renewMemberSession?.(context, request.memberId);
   const { retentionTimeMs } = request;
   const expireTimestampMs =
-    retentionTimeMs === NO_RETENTION_TIME ? null : BigInt.asIntN(64, BigInt(context.now.timeMs) + retentionTimeMs);
+    retentionTimeMs === NO_RETENTION_TIME
+      ? null
+      : BigInt.asIntN(64, BigInt(context.now.timeMs) + retentionTimeMs);
   queueReply(context, requestId, {
     kind: 'commit',
     response: { topics: commitTopicOffsets(context, request, expireTimestampMs) },
@@ -40,8 +53,8 @@ export function handleOffsetCommit(context: GroupStepContext, requestId: number,
 }
 
 /**
- * The first error of any partition. Partitions whose metadata is too long are skipped, since each of them gets its own error
- * later.
+ * The first error of any partition. Partitions whose metadata is too long are skipped, since each
+ * of them gets its own error later.
  */
 export function validateCommitPartitions(
   context: GroupStepContext,
@@ -51,7 +64,8 @@ export function validateCommitPartitions(
   for (const { name, topicId, partitions } of request.topics) {
     for (const { partitionIndex, committedMetadata } of partitions) {
       if ((committedMetadata ?? '').length > context.config.offsetMetadataMaxBytes) continue;
-      const error = group.checkPartition?.(request, topicId, partitionIndex, name) ?? ErrorCode.NONE;
+      const error =
+        group.checkPartition?.(request, topicId, partitionIndex, name) ?? ErrorCode.NONE;
       if (error !== ErrorCode.NONE) return error;
     }
   }
@@ -67,25 +81,57 @@ export function commitTopicOffsets(
   return topics.map(({ name, topicId, partitions }) => ({
     name,
     topicId,
-    partitions: partitions.map(({ partitionIndex, committedOffset, committedLeaderEpoch: leaderEpoch, committedMetadata }) => {
-      const metadata = committedMetadata ?? '';
-      if (metadata.length > context.config.offsetMetadataMaxBytes) {
-        return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
-      }
-      const commitTimestampMs = context.now.timeMs;
-      const offset = { committedOffset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId };
-      context.records.push(buildOffsetCommitRecord(groupId, name, partitionIndex, offset));
-      return { partitionIndex, errorCode: ErrorCode.NONE };
-    }),
+    partitions: partitions.map(
+      ({
+        partitionIndex,
+        committedOffset,
+        committedLeaderEpoch: leaderEpoch,
+        committedMetadata,
+      }) => {
+        const metadata = committedMetadata ?? '';
+        if (metadata.length > context.config.offsetMetadataMaxBytes) {
+          return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
+        }
+        const commitTimestampMs = context.now.timeMs;
+        const offset = {
+          committedOffset,
+          leaderEpoch,
+          metadata,
+          commitTimestampMs,
+          expireTimestampMs,
+          topicId,
+        };
+        context.records.push(buildOffsetCommitRecord(groupId, name, partitionIndex, offset));
+        return { partitionIndex, errorCode: ErrorCode.NONE };
+      },
+    ),
   }));
 }
 
-export function advanceOffsets(context: GroupStepContext, requestId: number, { groupId, offsets }: AdvanceOffsetsInput): void {
-  for (const { topic, topicId, partition, offset } of context.findGroup(groupId) === undefined ? [] : offsets) {
-    if ((context.durable.offsets.get(groupId, topic, partition)?.committedOffset ?? NO_OFFSET) >= offset) continue;
-    const offsetFields = { committedOffset: BigInt(offset), leaderEpoch: -1, metadata: '', topicId };
+export function advanceOffsets(
+  context: GroupStepContext,
+  requestId: number,
+  { groupId, offsets }: AdvanceOffsetsInput,
+): void {
+  for (const { topic, topicId, partition, offset } of context.findGroup(groupId) === undefined
+    ? []
+    : offsets) {
+    if (
+      (context.durable.offsets.get(groupId, topic, partition)?.committedOffset ?? NO_OFFSET) >=
+      offset
+    ) {
+      continue;
+    }
+    const offsetFields = {
+      committedOffset: BigInt(offset),
+      leaderEpoch: -1,
+      metadata: '',
+      topicId,
+    };
     const timestamps = { commitTimestampMs: context.now.timeMs, expireTimestampMs: null };
-    context.records.push(buildOffsetCommitRecord(groupId, topic, partition, { ...offsetFields, ...timestamps }));
+    context.records.push(
+      buildOffsetCommitRecord(groupId, topic, partition, { ...offsetFields, ...timestamps }),
+    );
   }
   queueReply(context, requestId, { kind: 'advanceOffsets' });
 }
@@ -108,24 +154,46 @@ export function handleOffsetFetch(
     // The offsets of a deleted topic remain if their tombstones were refused.
     const id = topicId === ZERO_UUID ? (context.topics.getByName(name)?.id ?? ZERO_UUID) : topicId;
     const partitions = partitionIndexes.map((partitionIndex) => {
-      if (unstablePartitions?.get(name)?.has(partitionIndex))
+      if (unstablePartitions?.get(name)?.has(partitionIndex)) {
         return buildNoOffsetResponse(partitionIndex, ErrorCode.UNSTABLE_OFFSET_COMMIT);
+      }
       const offset = offsets?.get(name)?.get(partitionIndex);
-      if (offset === undefined || isTopicIdMismatch(offset, id)) return buildNoOffsetResponse(partitionIndex, ErrorCode.NONE);
+      if (offset === undefined || isTopicIdMismatch(offset, id)) {
+        return buildNoOffsetResponse(partitionIndex, ErrorCode.NONE);
+      }
       const { committedOffset, leaderEpoch: committedLeaderEpoch, metadata } = offset;
-      return { partitionIndex, committedOffset, committedLeaderEpoch, metadata, errorCode: ErrorCode.NONE };
+      return {
+        partitionIndex,
+        committedOffset,
+        committedLeaderEpoch,
+        metadata,
+        errorCode: ErrorCode.NONE,
+      };
     });
     return { name, topicId, partitions };
   });
-  queueReply(context, requestId, { kind: 'fetch', response: { groupId, topics: response, errorCode: ErrorCode.NONE } });
+  queueReply(context, requestId, {
+    kind: 'fetch',
+    response: { groupId, topics: response, errorCode: ErrorCode.NONE },
+  });
 }
 
 function listCommittedTopics(offsets: TopicOffsets = new Map()) {
-  return [...offsets].map(([name, partitions]) => ({ name, topicId: ZERO_UUID, partitionIndexes: [...partitions.keys()] }));
+  return [...offsets].map(([name, partitions]) => ({
+    name,
+    topicId: ZERO_UUID,
+    partitionIndexes: [...partitions.keys()],
+  }));
 }
 
 function buildNoOffsetResponse(partitionIndex: number, errorCode: ErrorCode) {
-  return { partitionIndex, committedOffset: NO_OFFSET, committedLeaderEpoch: -1, metadata: '', errorCode };
+  return {
+    partitionIndex,
+    committedOffset: NO_OFFSET,
+    committedLeaderEpoch: -1,
+    metadata: '',
+    errorCode,
+  };
 }
 
 /** Whether the topic was deleted and recreated after the commit. */
@@ -133,13 +201,21 @@ export function isTopicIdMismatch(offset: StoredOffset, topicId: string): boolea
   return offset.topicId !== ZERO_UUID && topicId !== ZERO_UUID && offset.topicId !== topicId;
 }
 
-export function handleOffsetDelete(context: GroupStepContext, requestId: number, request: Request<'offsetDelete'>): void {
+export function handleOffsetDelete(
+  context: GroupStepContext,
+  requestId: number,
+  request: Request<'offsetDelete'>,
+): void {
   const { groupId } = request;
   const group = context.findGroup(groupId);
   const error = group?.checkDeleteOffsets() ?? ErrorCode.GROUP_ID_NOT_FOUND;
-  if (group === undefined || error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
+  if (group === undefined || error !== ErrorCode.NONE) {
+    return replyWithError(context, requestId, error);
+  }
   const topics = request.topics.map((topic) => {
-    const errorCode = group.isSubscribedTo(topic.name) ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC : ErrorCode.NONE;
+    const errorCode = group.isSubscribedTo(topic.name)
+      ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
+      : ErrorCode.NONE;
     const partitions = topic.partitions.map(({ partitionIndex }) => {
       if (errorCode === ErrorCode.NONE && hasOffset(context, groupId, topic.name, partitionIndex)) {
         context.records.push(buildOffsetTombstone(groupId, topic.name, partitionIndex));
@@ -148,10 +224,18 @@ export function handleOffsetDelete(context: GroupStepContext, requestId: number,
     });
     return { name: topic.name, partitions };
   });
-  queueReply(context, requestId, { kind: 'deleteOffsets', response: { errorCode: ErrorCode.NONE, topics } });
+  queueReply(context, requestId, {
+    kind: 'deleteOffsets',
+    response: { errorCode: ErrorCode.NONE, topics },
+  });
 }
 
-function hasOffset({ durable }: GroupStepContext, groupId: string, topic: string, partition: number): boolean {
+function hasOffset(
+  { durable }: GroupStepContext,
+  groupId: string,
+  topic: string,
+  partition: number,
+): boolean {
   const offsetStores = [durable.offsets, ...durable.openTransactions.values()];
   return offsetStores.some((offsets) => offsets.get(groupId, topic, partition) !== undefined);
 }

@@ -1,4 +1,7 @@
-/** How groups of older releases check members. Source: GroupCoordinator.scala of Apache Kafka 2.8, 3.0 and 3.3. */
+/**
+ * How groups of older releases check members. Source: GroupCoordinator.scala of Apache Kafka 2.8,
+ * 3.0 and 3.3.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Request } from '../../wire/message-types.ts';
 import type { ClassicGroup } from './classic-group.ts';
@@ -15,7 +18,8 @@ export function getEffectiveInstanceId(
   { groupInstanceId }: Pick<CommitRequest, 'groupInstanceId'>,
 ): string | null {
   const isIgnored =
-    config.olderReleaseBehaviour?.ignoresUnknownInstances && group?.staticMembers.has(groupInstanceId ?? '') === false;
+    config.olderReleaseBehaviour?.ignoresUnknownInstances &&
+    group?.staticMembers.has(groupInstanceId ?? '') === false;
   return isIgnored ? null : groupInstanceId;
 }
 
@@ -25,8 +29,12 @@ export function checkCommitAsOlderRelease(
   group: Group | undefined,
   request: CommitRequest,
 ): ErrorCode | undefined {
-  if (!config.olderReleaseBehaviour?.checksCommitsToEmptyGroups || group?.isEmpty === false) return undefined;
-  return request.generationIdOrMemberEpoch < 0 && !isCommitWithoutMember(request) ? ErrorCode.UNKNOWN_MEMBER_ID : undefined;
+  if (!config.olderReleaseBehaviour?.checksCommitsToEmptyGroups || group?.isEmpty === false) {
+    return undefined;
+  }
+  return request.generationIdOrMemberEpoch < 0 && !isCommitWithoutMember(request)
+    ? ErrorCode.UNKNOWN_MEMBER_ID
+    : undefined;
 }
 
 /** Returns undefined if today's rules apply. */
@@ -35,11 +43,22 @@ export function checkTxnCommitAsOlderRelease(
   group: Group | undefined,
   request: CommitRequest,
 ): ErrorCode | undefined {
-  if (!context.config.olderReleaseBehaviour?.ignoresUnknownInstances || group?.classicGroup === undefined)
+  if (
+    !context.config.olderReleaseBehaviour?.ignoresUnknownInstances ||
+    group?.classicGroup === undefined
+  ) {
     return checkCommitAsOlderRelease(context, group, request);
+  }
   const { memberId, groupInstanceId, generationIdOrMemberEpoch: generation } = request;
-  const staticMemberId = groupInstanceId === null ? undefined : group.classicGroup.staticMembers.get(groupInstanceId);
-  if (staticMemberId !== undefined && staticMemberId !== memberId) return ErrorCode.FENCED_INSTANCE_ID;
-  if (memberId !== '' && !group.classicGroup.members.has(memberId)) return ErrorCode.UNKNOWN_MEMBER_ID;
-  return generation >= 0 && generation !== group.classicGroup.generation ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.NONE;
+  const staticMemberId =
+    groupInstanceId === null ? undefined : group.classicGroup.staticMembers.get(groupInstanceId);
+  if (staticMemberId !== undefined && staticMemberId !== memberId) {
+    return ErrorCode.FENCED_INSTANCE_ID;
+  }
+  if (memberId !== '' && !group.classicGroup.members.has(memberId)) {
+    return ErrorCode.UNKNOWN_MEMBER_ID;
+  }
+  return generation >= 0 && generation !== group.classicGroup.generation
+    ? ErrorCode.ILLEGAL_GENERATION
+    : ErrorCode.NONE;
 }

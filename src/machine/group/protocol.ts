@@ -1,7 +1,7 @@
 /**
- * What the group machine needs from each type of group with epochs. The code of consumer groups is always loaded. The code of
- * share groups (KIP-932) and streams groups (KIP-1071) is loaded with the first group of that type; until then, a replay keeps
- * their records.
+ * What the group machine needs from each type of group with epochs. The code of consumer groups is
+ * always loaded. The code of share groups (KIP-932) and streams groups (KIP-1071) is loaded with
+ * the first group of that type; until then, a replay keeps their records.
  */
 import type { TopicsChange } from '../machine.ts';
 import type { GroupRecordReplayer } from './durable-state.ts';
@@ -11,20 +11,29 @@ import type { MemberAlarm } from './input.ts';
 import type { GroupRecord, LazyLoadedGroupType } from './record.ts';
 import type { GroupStepContext, GroupVolatileState } from './turn.ts';
 
-export interface EpochGroupProtocol<TGroup extends EpochGroup = EpochGroup> extends GroupRecordReplayer<TGroup> {
+export interface EpochGroupProtocol<TGroup extends EpochGroup = EpochGroup>
+  extends GroupRecordReplayer<TGroup> {
   /** The group, as the rest of the coordinator sees it. */
   createAdapter(group: TGroup): Group;
   onLoaded?(context: GroupStepContext, group: TGroup): void;
   /** The record that raises the group epoch while everything else stays. */
   buildEpochRecord(group: TGroup, epoch: number): GroupRecord;
   restoreDeadlines(context: GroupStepContext, group: TGroup): void;
-  /** Handles deadlines that have passed: `alarms` of members, and groups whose first assignment is due. */
-  onAlarms(context: GroupStepContext, alarms: readonly MemberAlarm[], dueGroupIds: readonly string[]): void;
+  /**
+   * Handles deadlines that have passed: `alarms` of members, and groups whose first assignment is
+   * due.
+   */
+  onAlarms(
+    context: GroupStepContext,
+    alarms: readonly MemberAlarm[],
+    dueGroupIds: readonly string[],
+  ): void;
   /** Called when the group is no longer in the log. */
   onGroupRemoved(volatileState: GroupVolatileState, groupId: string): void;
 }
 
-export interface GroupProtocol<TGroup extends EpochGroup = EpochGroup, Input = unknown> extends EpochGroupProtocol<TGroup> {
+export interface GroupProtocol<TGroup extends EpochGroup = EpochGroup, Input = unknown>
+  extends EpochGroupProtocol<TGroup> {
   handleInput(context: GroupStepContext, requestId: number, input: Input): void;
   onTopicsChanged(context: GroupStepContext, change: TopicsChange): void;
 }
@@ -32,7 +41,10 @@ export interface GroupProtocol<TGroup extends EpochGroup = EpochGroup, Input = u
 /** The protocols whose code is loaded. */
 export type GroupProtocols = { [type in LazyLoadedGroupType]?: GroupProtocol };
 
-export function requireGroupProtocol(protocols: GroupProtocols, type: LazyLoadedGroupType): GroupProtocol {
+export function requireGroupProtocol(
+  protocols: GroupProtocols,
+  type: LazyLoadedGroupType,
+): GroupProtocol {
   const protocol = protocols[type];
   if (protocol === undefined) throw new Error(`the code of ${type} groups is not loaded`);
   return protocol;

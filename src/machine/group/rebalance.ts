@@ -28,21 +28,29 @@ import {
   buildSyncResponse,
 } from './turn.ts';
 
-/** After a change in membership: starts a rebalance, or ends the current join phase if it is complete now. */
+/**
+ * After a change in membership: starts a rebalance, or ends the current join phase if it is
+ * complete now.
+ */
 export function rebalanceOrCompleteJoin(context: GroupStepContext, group: ClassicGroup): void {
   if (group.phase.state === 'PreparingRebalance') completeJoinWhenAllHaveJoined(context, group);
   else prepareRebalance(context, group);
 }
 
 export function prepareRebalance(context: GroupStepContext, group: ClassicGroup): void {
-  if (group.phase.state === 'CompletingRebalance') dropAssignments(context, group, ErrorCode.REBALANCE_IN_PROGRESS);
+  if (group.phase.state === 'CompletingRebalance') {
+    dropAssignments(context, group, ErrorCode.REBALANCE_IN_PROGRESS);
+  }
   cancelDeadline(context, 'sync', group.groupId);
   if (group.phase.state === 'Empty') {
     const delayMs = context.config.groupInitialRebalanceDelayMs;
     const remainingMs = Math.max(getMaxRebalanceTimeoutMs(group) - delayMs, 0);
     setPhase(
       group,
-      { state: 'PreparingRebalance', initialDelay: { delayMs, remainingMs, wasMemberAdded: false } },
+      {
+        state: 'PreparingRebalance',
+        initialDelay: { delayMs, remainingMs, wasMemberAdded: false },
+      },
       context.now.timeMs,
     );
     setJoinAlarm(context, group, delayMs);
@@ -54,18 +62,31 @@ export function prepareRebalance(context: GroupStepContext, group: ClassicGroup)
 }
 
 /**
- * Ends the join phase if all members have joined. The initial join phase of an empty group always lasts until its delay has
- * passed.
+ * Ends the join phase if all members have joined. The initial join phase of an empty group always
+ * lasts until its delay has passed.
  */
-export function completeJoinWhenAllHaveJoined(context: GroupStepContext, group: ClassicGroup): void {
-  if (group.phase.state === 'PreparingRebalance' && group.phase.initialDelay === null && haveAllMembersJoined(group))
+export function completeJoinWhenAllHaveJoined(
+  context: GroupStepContext,
+  group: ClassicGroup,
+): void {
+  if (
+    group.phase.state === 'PreparingRebalance' &&
+    group.phase.initialDelay === null &&
+    haveAllMembersJoined(group)
+  ) {
     completeJoin(context, group);
+  }
 }
 
-/** Continues a rebalance whose requests have been answered and whose deadlines have been cancelled. */
+/**
+ * Continues a rebalance whose requests have been answered and whose deadlines have been cancelled.
+ */
 export function resumeRebalance(context: GroupStepContext, group: ClassicGroup): void {
-  if (group.phase.state === 'CompletingRebalance') prepareRebalance(context, group);
-  else if (group.phase.state === 'PreparingRebalance') setJoinAlarm(context, group, getMaxRebalanceTimeoutMs(group));
+  if (group.phase.state === 'CompletingRebalance') {
+    prepareRebalance(context, group);
+  } else if (group.phase.state === 'PreparingRebalance') {
+    setJoinAlarm(context, group, getMaxRebalanceTimeoutMs(group));
+  }
 }
 
 function setJoinAlarm(context: GroupStepContext, group: ClassicGroup, delayMs: number): void {
@@ -79,14 +100,19 @@ export function onJoinAlarm(context: GroupStepContext, groupId: string): void {
   if (initialDelay?.wasMemberAdded && initialDelay.remainingMs !== 0) {
     const delayMs = Math.min(context.config.groupInitialRebalanceDelayMs, initialDelay.remainingMs);
     const remainingMs = Math.max(initialDelay.remainingMs - initialDelay.delayMs, 0);
-    group.phase = { state: 'PreparingRebalance', initialDelay: { delayMs, remainingMs, wasMemberAdded: false } };
+    group.phase = {
+      state: 'PreparingRebalance',
+      initialDelay: { delayMs, remainingMs, wasMemberAdded: false },
+    };
     setJoinAlarm(context, group, delayMs);
-  } else completeJoin(context, group);
+  } else {
+    completeJoin(context, group);
+  }
 }
 
 /**
- * Ends the join phase with the members that have rejoined. Static members stay in the group even if they have not rejoined. If no
- * member has rejoined, the group waits for another rebalance timeout.
+ * Ends the join phase with the members that have rejoined. Static members stay in the group even if
+ * they have not rejoined. If no member has rejoined, the group waits for another rebalance timeout.
  */
 function completeJoin(context: GroupStepContext, group: ClassicGroup): void {
   cancelDeadline(context, 'join', group.groupId);
@@ -96,7 +122,9 @@ function completeJoin(context: GroupStepContext, group: ClassicGroup): void {
     removeMember(group, member.memberId);
     cancelDeadline(context, 'session', group.groupId, member.memberId);
   }
-  if (!electJoinedLeader(group) && group.members.size > 0) return setJoinAlarm(context, group, getMaxRebalanceTimeoutMs(group));
+  if (!electJoinedLeader(group) && group.members.size > 0) {
+    return setJoinAlarm(context, group, getMaxRebalanceTimeoutMs(group));
+  }
   group.generation++;
   if (group.members.size === 0) transitionToEmpty(context, group);
   else beginSync(context, group);
@@ -114,18 +142,30 @@ function beginSync(context: GroupStepContext, group: ClassicGroup): void {
   updateSubscribedTopics(group);
   setPhase(
     group,
-    { state: 'CompletingRebalance', pendingSyncMembers: new Set(group.members.keys()), isStoringAssignment: false },
+    {
+      state: 'CompletingRebalance',
+      pendingSyncMembers: new Set(group.members.keys()),
+      isStoringAssignment: false,
+    },
     context.now.timeMs,
   );
   for (const member of group.members.values()) {
     const members = group.leader === member.memberId ? listJoinResponseMembers(group) : [];
-    completePendingJoin(context, member, { ...buildCurrentJoinResponse(group, member.memberId), members });
+    completePendingJoin(context, member, {
+      ...buildCurrentJoinResponse(group, member.memberId),
+      members,
+    });
     renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
     member.isNew = false;
   }
   const { groupId, generation } = group;
-  if (context.config.olderReleaseBehaviour?.hasSyncDeadline !== false)
-    scheduleDeadline(context, getMaxRebalanceTimeoutMs(group), { kind: 'sync', groupId, generation });
+  if (context.config.olderReleaseBehaviour?.hasSyncDeadline !== false) {
+    scheduleDeadline(context, getMaxRebalanceTimeoutMs(group), {
+      kind: 'sync',
+      groupId,
+      generation,
+    });
+  }
 }
 
 export function listJoinResponseMembers(
@@ -139,16 +179,28 @@ export function listJoinResponseMembers(
 }
 
 /** Clears all assignments, and answers pending syncs with `error`. */
-export function dropAssignments(context: GroupStepContext, group: ClassicGroup, error: ErrorCode): void {
+export function dropAssignments(
+  context: GroupStepContext,
+  group: ClassicGroup,
+  error: ErrorCode,
+): void {
   for (const member of group.members.values()) {
     member.assignment = EMPTY_ASSIGNMENT;
-    if (completePendingSync(context, member, buildSyncResponse(error)))
+    if (completePendingSync(context, member, buildSyncResponse(error))) {
       renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
+    }
   }
 }
 
-/** Removes a member and answers its pending requests. The caller decides whether the group rebalances. */
-export function removeMemberAndFailRequests(context: GroupStepContext, group: ClassicGroup, member: ClassicMember): void {
+/**
+ * Removes a member and answers its pending requests. The caller decides whether the group
+ * rebalances.
+ */
+export function removeMemberAndFailRequests(
+  context: GroupStepContext,
+  group: ClassicGroup,
+  member: ClassicMember,
+): void {
   completePendingJoin(context, member, buildJoinResponse('', ErrorCode.UNKNOWN_MEMBER_ID));
   completePendingSync(context, member, buildSyncResponse(ErrorCode.UNKNOWN_MEMBER_ID));
   removeMember(group, member.memberId);
@@ -158,7 +210,9 @@ export function removeMemberAndFailRequests(context: GroupStepContext, group: Cl
 export function onSessionAlarm(context: GroupStepContext, groupId: string, memberId: string): void {
   const group = context.volatile.groups.get(groupId);
   if (group === undefined) return;
-  if (group.pendingMembers.delete(memberId)) return completeJoinIgnoringInitialDelay(context, group);
+  if (group.pendingMembers.delete(memberId)) {
+    return completeJoinIgnoringInitialDelay(context, group);
+  }
   const member = group.members.get(memberId);
   if (member === undefined || hasSatisfiedHeartbeat(member)) return;
   context.effects.push(buildEvictionEffect(context, group, member, 'session'));
@@ -167,9 +221,14 @@ export function onSessionAlarm(context: GroupStepContext, groupId: string, membe
   else if (group.phase.state !== 'Empty') prepareRebalance(context, group);
 }
 
-/** As in Kafka, the initial join phase can end early when a member's session expires, but not when a member leaves. */
+/**
+ * As in Kafka, the initial join phase can end early when a member's session expires, but not when a
+ * member leaves.
+ */
 function completeJoinIgnoringInitialDelay(context: GroupStepContext, group: ClassicGroup): void {
-  if (group.phase.state === 'PreparingRebalance' && haveAllMembersJoined(group)) completeJoin(context, group);
+  if (group.phase.state === 'PreparingRebalance' && haveAllMembersJoined(group)) {
+    completeJoin(context, group);
+  }
 }
 
 /** Removes members that have not sent SyncGroup in time. */
@@ -194,6 +253,14 @@ export function buildEvictionEffect(
   member: ClassicMember,
   missedDeadline: MemberEvictedEffect['missed'],
 ): MemberEvictedEffect {
-  const timeoutMs = missedDeadline === 'session' ? member.sessionTimeoutMs : member.rebalanceTimeoutMs;
-  return { kind: 'evicted', groupId, clientId: member.clientId, timeMs: context.now.timeMs, missed: missedDeadline, timeoutMs };
+  const timeoutMs =
+    missedDeadline === 'session' ? member.sessionTimeoutMs : member.rebalanceTimeoutMs;
+  return {
+    kind: 'evicted',
+    groupId,
+    clientId: member.clientId,
+    timeMs: context.now.timeMs,
+    missed: missedDeadline,
+    timeoutMs,
+  };
 }

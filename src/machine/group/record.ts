@@ -1,7 +1,8 @@
 /**
  * Records of `__consumer_offsets`, in the versions that Kafka 4.4 writes.
  *
- * Source: README of the protocol data, KIP-211 (expiry of offsets), KIP-848 (records of consumer groups).
+ * Source: README of the protocol data, KIP-211 (expiry of offsets), KIP-848 (records of consumer
+ * groups).
  */
 import type { GroupRecord } from '../../wire/coordinator-record.ts';
 import type { GroupMetadataValue } from '../../wire/generated/records/group-metadata.ts';
@@ -34,11 +35,17 @@ export interface StoredOffset {
   readonly leaderEpoch: number;
   readonly metadata: string;
   readonly commitTimestampMs: number;
-  /** Set only if the commit was an OffsetCommit request before version 5 that contained a retention time. */
+  /**
+   * Set only if the commit was an OffsetCommit request before version 5 that contained a retention
+   * time.
+   */
   readonly expireTimestampMs: bigint | null;
   /** ZERO_UUID when unknown. */
   readonly topicId: string;
-  /** Offset of the record itself. If a partition has several commits, the latest record is valid, transactional or not. */
+  /**
+   * Offset of the record itself. If a partition has several commits, the latest record is valid,
+   * transactional or not.
+   */
   readonly recordOffset: number;
 }
 
@@ -54,12 +61,16 @@ export function getGroupRecordValueVersion(record: GroupRecord): number {
   return hasExpiry ? OFFSET_COMMIT_VALUE_VERSION_WITH_EXPIRY : OFFSET_COMMIT_VALUE_VERSION;
 }
 
-export function buildGroupMetadataRecord(groupId: string, value: GroupMetadataValue | null): GroupRecord {
+export function buildGroupMetadataRecord(
+  groupId: string,
+  value: GroupMetadataValue | null,
+): GroupRecord {
   return { kind: 'GroupMetadata', key: { group: groupId }, value };
 }
 
 /**
- * The record of a commit. A commit with an expiry timestamp is written in version 1, which has no leader epoch and no topic id.
+ * The record of a commit. A commit with an expiry timestamp is written in version 1, which has no
+ * leader epoch and no topic id.
  */
 export function buildOffsetCommitRecord(
   groupId: string,
@@ -82,6 +93,10 @@ export function buildOffsetCommitRecord(
   };
 }
 
-export function buildOffsetTombstone(groupId: string, topic: string, partition: number): GroupRecord {
+export function buildOffsetTombstone(
+  groupId: string,
+  topic: string,
+  partition: number,
+): GroupRecord {
   return { kind: 'OffsetCommit', key: { group: groupId, topic, partition }, value: null };
 }

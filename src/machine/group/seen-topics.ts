@@ -1,16 +1,27 @@
-/** Tracks whether a group has seen the current state of its topics. The group's record contains a hash of that state. */
+/**
+ * Tracks whether a group has seen the current state of its topics. The group's record contains a
+ * hash of that state.
+ */
 import type { EpochGroup } from './epoch-group.ts';
 import { computeGroupHash, computeTopicHash } from './metadata-hash.ts';
-import { type Subscriptions, hasNoSubscribedTopics, createEmptySubscriptions, iterateSubscribedTopics } from './subscriptions.ts';
+import {
+  type Subscriptions,
+  hasNoSubscribedTopics,
+  createEmptySubscriptions,
+  iterateSubscribedTopics,
+} from './subscriptions.ts';
 import type { TopicNames } from './topic-names.ts';
 import type { TopicLookup } from '../topics.ts';
 import { type GroupStepContext, queueReply } from './turn.ts';
 
 /**
- * Whether the group has seen the current state of its topics. False after loading, after a change of its topics, and until the
- * new group epoch is in the log.
+ * Whether the group has seen the current state of its topics. False after loading, after a change
+ * of its topics, and until the new group epoch is in the log.
  */
-export function isTopicMetadataFresh(context: GroupStepContext, group: Pick<EpochGroup, 'groupId' | 'epoch'>): boolean {
+export function isTopicMetadataFresh(
+  context: GroupStepContext,
+  group: Pick<EpochGroup, 'groupId' | 'epoch'>,
+): boolean {
   const refreshEpoch = context.volatile.topics.refreshEpochByGroupId.get(group.groupId);
   return refreshEpoch !== undefined && group.epoch >= refreshEpoch;
 }
@@ -23,7 +34,9 @@ export function computeMetadataHash(
 ): bigint {
   const { precomputedHash } = volatile.topics;
   const isPrecomputed =
-    precomputedHash !== undefined && precomputedHash.names === additionalTopics && precomputedHash.version === topics.version;
+    precomputedHash !== undefined &&
+    precomputedHash.names === additionalTopics &&
+    precomputedHash.version === topics.version;
   if (isPrecomputed && hasNoSubscribedTopics(subscriptions)) return precomputedHash.hash;
   const subscribedTopicHashes = new Map<string, bigint>();
   for (const names of [iterateSubscribedTopics(subscriptions), additionalTopics]) {
@@ -37,7 +50,11 @@ export function computeMetadataHash(
 
 const NO_TOPICS: TopicNames = new Set();
 
-function getOrComputeTopicHash(hashes: Map<string, bigint>, topics: TopicLookup, name: string): bigint | undefined {
+function getOrComputeTopicHash(
+  hashes: Map<string, bigint>,
+  topics: TopicLookup,
+  name: string,
+): bigint | undefined {
   const cachedHash = hashes.get(name);
   if (cachedHash !== undefined) return cachedHash;
   const topic = topics.getByName(name);
@@ -47,7 +64,10 @@ function getOrComputeTopicHash(hashes: Map<string, bigint>, topics: TopicLookup,
   return hash;
 }
 
-/** Hashes some of the many topics that a member is about to subscribe to, because hashing all of them at once takes long. */
+/**
+ * Hashes some of the many topics that a member is about to subscribe to, because hashing all of
+ * them at once takes long.
+ */
 export function precomputeTopicHashes(
   context: GroupStepContext,
   requestId: number,

@@ -1,4 +1,7 @@
-/** Committed offsets by group, topic and partition. Empty maps are removed, so that equal states compare equal. */
+/**
+ * Committed offsets by group, topic and partition. Empty maps are removed, so that equal states
+ * compare equal.
+ */
 import type { StoredOffset } from './record.ts';
 
 export type TopicOffsets = ReadonlyMap<string, ReadonlyMap<number, StoredOffset>>;
@@ -20,7 +23,9 @@ export class StoredOffsets {
 
   put(groupId: string, topic: string, partition: number, offset: StoredOffset): void {
     let topics = this.#offsetsByGroupId.get(groupId);
-    if (topics === undefined) this.#offsetsByGroupId.set(groupId, (topics = new Map<string, Map<number, StoredOffset>>()));
+    if (topics === undefined) {
+      this.#offsetsByGroupId.set(groupId, (topics = new Map<string, Map<number, StoredOffset>>()));
+    }
     let partitions = topics.get(topic);
     if (partitions === undefined) topics.set(topic, (partitions = new Map<number, StoredOffset>()));
     partitions.set(partition, offset);

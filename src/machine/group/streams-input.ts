@@ -7,10 +7,16 @@ import type { GroupClient } from './group-client.ts';
 export type InternalTopic = StreamsGroupTopologyValueTopicInfo;
 
 export type StreamsInput =
-  | { readonly kind: 'heartbeat'; readonly request: Request<'streamsGroupHeartbeat'>; readonly client: GroupClient }
+  | {
+      readonly kind: 'heartbeat';
+      readonly request: Request<'streamsGroupHeartbeat'>;
+      readonly client: GroupClient;
+    }
   | { readonly kind: 'describe'; readonly groupIds: readonly string[] };
 
-/** All types of groups share one set of reply kinds, so the names of these kinds contain the type. */
+/**
+ * All types of groups share one set of reply kinds, so the names of these kinds contain the type.
+ */
 export type StreamsReply =
   | {
       readonly kind: 'streamsHeartbeat';
@@ -18,4 +24,7 @@ export type StreamsReply =
       /** Internal topics of the application that do not exist yet. */
       readonly toCreate: readonly InternalTopic[];
     }
-  | { readonly kind: 'describeStreams'; readonly groups: Response<'streamsGroupDescribe'>['groups'] };
+  | {
+      readonly kind: 'describeStreams';
+      readonly groups: Response<'streamsGroupDescribe'>['groups'];
+    };

@@ -1,13 +1,17 @@
 /**
- * Counts the subscriptions of a group's members. A topic is subscribed to while a member names it or a member's regular
- * expression matches it. All groups whose assignment the coordinator computes use this file.
+ * Counts the subscriptions of a group's members. A topic is subscribed to while a member names it
+ * or a member's regular expression matches it. All groups whose assignment the coordinator computes
+ * use this file.
  */
 import { type TopicNames, isLargeSet, areTopicNamesEqual } from './topic-names.ts';
 
 export interface Subscriptions {
   /** Number of members that name each topic, without the members in `memberCountByLargeSet`. */
   readonly memberCountByTopic: Map<string, number>;
-  /** Number of members that name all topics of a large set. Counting each of a hundred thousand names would take long. */
+  /**
+   * Number of members that name all topics of a large set. Counting each of a hundred thousand
+   * names would take long.
+   */
   readonly memberCountByLargeSet: Map<TopicNames, number>;
   /** Number of expressions that match each topic. */
   readonly regexCountByTopic: Map<string, number>;
@@ -57,27 +61,49 @@ export function adjustSubscriberCounts(
   { topicNames, topicRegex }: Subscriber,
   delta: 1 | -1,
 ): void {
-  if (isLargeSet(topicNames)) adjustCount(memberCountByLargeSet, internLargeSet(memberCountByLargeSet, topicNames), delta);
-  else for (const name of topicNames) adjustCount(memberCountByTopic, name, delta);
+  if (isLargeSet(topicNames)) {
+    adjustCount(memberCountByLargeSet, internLargeSet(memberCountByLargeSet, topicNames), delta);
+  } else {
+    for (const name of topicNames) adjustCount(memberCountByTopic, name, delta);
+  }
   if (topicRegex !== null && topicRegex !== '') adjustCount(memberCountByRegex, topicRegex, delta);
 }
 
-/** Returns the set of another member if it is large and has the same names, so that it is stored only once. */
-export function internTopicNames({ memberCountByLargeSet }: Subscriptions, names: TopicNames): TopicNames {
+/**
+ * Returns the set of another member if it is large and has the same names, so that it is stored
+ * only once.
+ */
+export function internTopicNames(
+  { memberCountByLargeSet }: Subscriptions,
+  names: TopicNames,
+): TopicNames {
   return isLargeSet(names) ? internLargeSet(memberCountByLargeSet, names) : names;
 }
 
-function internLargeSet(memberCountByLargeSet: Subscriptions['memberCountByLargeSet'], names: TopicNames): TopicNames {
+function internLargeSet(
+  memberCountByLargeSet: Subscriptions['memberCountByLargeSet'],
+  names: TopicNames,
+): TopicNames {
   if (memberCountByLargeSet.has(names)) return names;
-  for (const existingNames of memberCountByLargeSet.keys()) if (areTopicNamesEqual(existingNames, names)) return existingNames;
+  for (const existingNames of memberCountByLargeSet.keys()) {
+    if (areTopicNamesEqual(existingNames, names)) return existingNames;
+  }
   return names;
 }
 
-export function adjustRegexMatchCounts({ regexCountByTopic }: Subscriptions, topics: Iterable<string>, delta: 1 | -1): void {
+export function adjustRegexMatchCounts(
+  { regexCountByTopic }: Subscriptions,
+  topics: Iterable<string>,
+  delta: 1 | -1,
+): void {
   for (const topic of topics) adjustCount(regexCountByTopic, topic, delta);
 }
 
-export function hasNoSubscribedTopics({ memberCountByTopic, memberCountByLargeSet, regexCountByTopic }: Subscriptions): boolean {
+export function hasNoSubscribedTopics({
+  memberCountByTopic,
+  memberCountByLargeSet,
+  regexCountByTopic,
+}: Subscriptions): boolean {
   return memberCountByTopic.size + memberCountByLargeSet.size + regexCountByTopic.size === 0;
 }
 
@@ -86,11 +112,16 @@ export function isSubscribed(subscriptions: Subscriptions, topic: string): boole
 }
 
 function isSubscribedByName(
-  { memberCountByTopic, memberCountByLargeSet }: Pick<Subscriptions, 'memberCountByTopic' | 'memberCountByLargeSet'>,
+  {
+    memberCountByTopic,
+    memberCountByLargeSet,
+  }: Pick<Subscriptions, 'memberCountByTopic' | 'memberCountByLargeSet'>,
   topic: string,
 ): boolean {
   if (memberCountByTopic.has(topic)) return true;
-  for (const names of memberCountByLargeSet.keys()) if (names.has(topic)) return true;
+  for (const names of memberCountByLargeSet.keys()) {
+    if (names.has(topic)) return true;
+  }
   return false;
 }
 
@@ -98,34 +129,65 @@ function isSubscribedByName(
 export function* iterateSubscribedTopics(subscriptions: Subscriptions): Iterable<string> {
   const { memberCountByTopic, memberCountByLargeSet, regexCountByTopic } = subscriptions;
   yield* memberCountByTopic.keys();
-  const yieldedSubscriptions = { memberCountByTopic, memberCountByLargeSet: new Map<TopicNames, number>() };
+  const yieldedSubscriptions = {
+    memberCountByTopic,
+    memberCountByLargeSet: new Map<TopicNames, number>(),
+  };
   for (const [names, memberCount] of memberCountByLargeSet) {
-    const isFirst = memberCountByTopic.size === 0 && yieldedSubscriptions.memberCountByLargeSet.size === 0;
-    for (const name of names) if (isFirst || !isSubscribedByName(yieldedSubscriptions, name)) yield name;
+    const isFirst =
+      memberCountByTopic.size === 0 && yieldedSubscriptions.memberCountByLargeSet.size === 0;
+    for (const name of names) {
+      if (isFirst || !isSubscribedByName(yieldedSubscriptions, name)) yield name;
+    }
     yieldedSubscriptions.memberCountByLargeSet.set(names, memberCount);
   }
-  for (const topic of regexCountByTopic.keys()) if (!isSubscribedByName(subscriptions, topic)) yield topic;
+  for (const topic of regexCountByTopic.keys()) {
+    if (!isSubscribedByName(subscriptions, topic)) yield topic;
+  }
 }
 
 /** Number of topics that each member names, summed over all members. */
-export function countSubscriptionsByName({ memberCountByTopic, memberCountByLargeSet }: Subscriptions): number {
+export function countSubscriptionsByName({
+  memberCountByTopic,
+  memberCountByLargeSet,
+}: Subscriptions): number {
   let sum = 0;
   for (const memberCount of memberCountByTopic.values()) sum += memberCount;
   for (const [names, memberCount] of memberCountByLargeSet) sum += names.size * memberCount;
   return sum;
 }
 
-/** Whether all of `memberCount` members subscribe to the same topics: all by the same names, or all with one expression. */
-export function areSubscriptionsHomogeneous(subscriptions: Subscriptions, memberCount: number): boolean {
-  const { memberCountByTopic, memberCountByLargeSet, regexCountByTopic, memberCountByRegex } = subscriptions;
+/**
+ * Whether all of `memberCount` members subscribe to the same topics: all by the same names, or all
+ * with one expression.
+ */
+export function areSubscriptionsHomogeneous(
+  subscriptions: Subscriptions,
+  memberCount: number,
+): boolean {
+  const { memberCountByTopic, memberCountByLargeSet, regexCountByTopic, memberCountByRegex } =
+    subscriptions;
   const [firstRegexMemberCount] = memberCountByRegex.values();
   if (firstRegexMemberCount === undefined) {
-    for (const topic of regexCountByTopic.keys()) if (!isSubscribedByName(subscriptions, topic)) return false;
-    for (const counts of [memberCountByTopic, memberCountByLargeSet])
-      for (const subscriberCount of counts.values()) if (subscriberCount !== memberCount) return false;
+    for (const topic of regexCountByTopic.keys()) {
+      if (!isSubscribedByName(subscriptions, topic)) return false;
+    }
+    for (const counts of [memberCountByTopic, memberCountByLargeSet]) {
+      for (const subscriberCount of counts.values()) {
+        if (subscriberCount !== memberCount) return false;
+      }
+    }
     return true;
   }
-  if (firstRegexMemberCount !== memberCount || memberCountByTopic.size > 0 || memberCountByLargeSet.size > 0) return false;
-  for (const regexCount of regexCountByTopic.values()) if (regexCount !== 1) return false;
+  if (
+    firstRegexMemberCount !== memberCount ||
+    memberCountByTopic.size > 0 ||
+    memberCountByLargeSet.size > 0
+  ) {
+    return false;
+  }
+  for (const regexCount of regexCountByTopic.values()) {
+    if (regexCount !== 1) return false;
+  }
   return true;
 }

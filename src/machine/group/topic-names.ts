@@ -1,6 +1,6 @@
 /**
- * The topics that a member names. There may be a hundred thousand names, so a large set is created only once and shared by the
- * request, the record and the member.
+ * The topics that a member names. There may be a hundred thousand names, so a large set is created
+ * only once and shared by the request, the record and the member.
  */
 import type { TopicLookup } from '../topics.ts';
 
@@ -35,12 +35,17 @@ function cacheIfLarge(list: readonly string[], names: TopicNames): TopicNames {
 export function areTopicNamesEqual(a: TopicNames, b: TopicNames): boolean {
   if (a === b) return true;
   if (a.size !== b.size) return false;
-  for (const name of a) if (!b.has(name)) return false;
+  for (const name of a) {
+    if (!b.has(name)) return false;
+  }
   return true;
 }
 
 /** Ids of the topics that exist. */
-export function resolveTopicIds(topics: TopicLookup, ...nameSets: readonly TopicNames[]): ReadonlySet<string> {
+export function resolveTopicIds(
+  topics: TopicLookup,
+  ...nameSets: readonly TopicNames[]
+): ReadonlySet<string> {
   const ids = new Set<string>();
   for (const names of nameSets) {
     for (const name of names) {

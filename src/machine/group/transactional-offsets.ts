@@ -1,6 +1,7 @@
 /**
- * TxnOffsetCommit: offsets that become visible when the producer's transaction commits (KIP-98, KIP-447 for the check of the
- * group member). The records are the same as for OffsetCommit, in transactional batches.
+ * TxnOffsetCommit: offsets that become visible when the producer's transaction commits (KIP-98,
+ * KIP-447 for the check of the group member). The records are the same as for OffsetCommit, in
+ * transactional batches.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Request } from '../../wire/message-types.ts';
@@ -22,9 +23,18 @@ export function handleTxnOffsetCommit(
     group?.checkCommitInTransaction(request, apiVersion) ??
     checkCommitWithoutGroup(request.generationIdOrMemberEpoch, supportsKip848Errors);
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
-  const partitionError = group === undefined ? ErrorCode.NONE : validateCommitPartitions(context, group, request);
-  if (partitionError !== ErrorCode.NONE)
-    return replyWithError(context, requestId, supportsKip848Errors ? partitionError : ErrorCode.ILLEGAL_GENERATION);
+  const partitionError =
+    group === undefined ? ErrorCode.NONE : validateCommitPartitions(context, group, request);
+  if (partitionError !== ErrorCode.NONE) {
+    return replyWithError(
+      context,
+      requestId,
+      supportsKip848Errors ? partitionError : ErrorCode.ILLEGAL_GENERATION,
+    );
+  }
   const topics = commitTopicOffsets(context, request, null);
-  queueReply(context, requestId, { kind: 'commitInTransaction', response: { throttleTimeMs: 0, topics } });
+  queueReply(context, requestId, {
+    kind: 'commitInTransaction',
+    response: { throttleTimeMs: 0, topics },
+  });
 }

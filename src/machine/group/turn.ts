@@ -1,4 +1,6 @@
-/** One step of the group machine: the state it reads, its outcome so far, and helpers for responses. */
+/**
+ * One step of the group machine: the state it reads, its outcome so far, and helpers for responses.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Response } from '../../wire/message-types.ts';
 import type { Alarms } from '../alarms.ts';
@@ -28,18 +30,26 @@ export interface GroupVolatileState {
 export interface PendingAssignment {
   /** The group epoch for which the assignment is computed. */
   readonly epoch: number;
-  /** Undefined if the result could not be stored. The assignment is then not computed again before `retryAtMs`. */
+  /**
+   * Undefined if the result could not be stored. The assignment is then not computed again before
+   * `retryAtMs`.
+   */
   readonly group: GroupToAssign | undefined;
   readonly retryAtMs: number;
 }
 
 /** Tracks which state of their topics the groups have seen. */
 export interface TopicMetadataCache {
-  /** The group epoch when a group last checked its topics; missing if the topics may have changed since then. */
+  /**
+   * The group epoch when a group last checked its topics; missing if the topics may have changed
+   * since then.
+   */
   readonly refreshEpochByGroupId: Map<string, number>;
   readonly hashByTopicName: Map<string, bigint>;
   /** The combined hash of many topics that a member is about to subscribe to. */
-  precomputedHash: { readonly names: TopicNames; readonly version: number; readonly hash: bigint } | undefined;
+  precomputedHash:
+    | { readonly names: TopicNames; readonly version: number; readonly hash: bigint }
+    | undefined;
   /** Groups that wait for the result of `resolveExpressions`. */
   readonly groupsResolvingRegexes: Set<string>;
   /** Metadata version at which a topic was last created. */
@@ -51,16 +61,27 @@ export interface GroupStepContext extends StepContext<GroupRecord, GroupReply, G
   readonly durable: GroupDurableState;
   readonly volatile: GroupVolatileState;
   readonly topics: TopicLookup;
-  /** A group in memory or in the log. For reading only: changes to a classic group that is not in memory are lost. */
+  /**
+   * A group in memory or in the log. For reading only: changes to a classic group that is not in
+   * memory are lost.
+   */
   findGroup(groupId: string): Group | undefined;
   readonly effects: GroupEffect[];
 }
 
-export function queueReply(context: GroupStepContext, requestId: number, groupReply: GroupReply): void {
+export function queueReply(
+  context: GroupStepContext,
+  requestId: number,
+  groupReply: GroupReply,
+): void {
   context.replies.push({ requestId, reply: groupReply });
 }
 
-export function replyWithError(context: GroupStepContext, requestId: number, error: ErrorCode): void {
+export function replyWithError(
+  context: GroupStepContext,
+  requestId: number,
+  error: ErrorCode,
+): void {
   queueReply(context, requestId, { kind: 'refused', error });
 }
 
@@ -69,15 +90,31 @@ export function buildJoinResponse(
   errorCode: ErrorCode,
   overrides: Partial<Response<'joinGroup'>> = {},
 ): Response<'joinGroup'> {
-  return { errorCode, generationId: -1, protocolType: null, protocolName: null, leader: '', memberId, members: [], ...overrides };
+  return {
+    errorCode,
+    generationId: -1,
+    protocolType: null,
+    protocolName: null,
+    leader: '',
+    memberId,
+    members: [],
+    ...overrides,
+  };
 }
 
-export function replyJoin(context: GroupStepContext, requestId: number, response: Response<'joinGroup'>): void {
+export function replyJoin(
+  context: GroupStepContext,
+  requestId: number,
+  response: Response<'joinGroup'>,
+): void {
   queueReply(context, requestId, { kind: 'join', response });
 }
 
 /** A JoinGroup response with the current generation. */
-export function buildCurrentJoinResponse(group: ClassicGroup, memberId: string): Response<'joinGroup'> {
+export function buildCurrentJoinResponse(
+  group: ClassicGroup,
+  memberId: string,
+): Response<'joinGroup'> {
   return buildJoinResponse(memberId, ErrorCode.NONE, {
     generationId: group.generation,
     protocolType: group.protocolType,
@@ -87,29 +124,53 @@ export function buildCurrentJoinResponse(group: ClassicGroup, memberId: string):
 }
 
 /** Answers a pending JoinGroup request. */
-export function completePendingJoin(context: GroupStepContext, member: ClassicMember, response: Response<'joinGroup'>): void {
+export function completePendingJoin(
+  context: GroupStepContext,
+  member: ClassicMember,
+  response: Response<'joinGroup'>,
+): void {
   if (member.pendingJoinRequestId === null) return;
   replyJoin(context, member.pendingJoinRequestId, response);
   member.pendingJoinRequestId = null;
 }
 
-export function buildSyncResponse(errorCode: ErrorCode, overrides: Partial<Response<'syncGroup'>> = {}): Response<'syncGroup'> {
-  return { errorCode, protocolType: null, protocolName: null, assignment: EMPTY_ASSIGNMENT, ...overrides };
+export function buildSyncResponse(
+  errorCode: ErrorCode,
+  overrides: Partial<Response<'syncGroup'>> = {},
+): Response<'syncGroup'> {
+  return {
+    errorCode,
+    protocolType: null,
+    protocolName: null,
+    assignment: EMPTY_ASSIGNMENT,
+    ...overrides,
+  };
 }
 
-export function replySync(context: GroupStepContext, requestId: number, response: Response<'syncGroup'>): void {
+export function replySync(
+  context: GroupStepContext,
+  requestId: number,
+  response: Response<'syncGroup'>,
+): void {
   queueReply(context, requestId, { kind: 'sync', response });
 }
 
 /** Answers a pending SyncGroup request. Returns false if there is none. */
-export function completePendingSync(context: GroupStepContext, member: ClassicMember, response: Response<'syncGroup'>): boolean {
+export function completePendingSync(
+  context: GroupStepContext,
+  member: ClassicMember,
+  response: Response<'syncGroup'>,
+): boolean {
   if (member.pendingSyncRequestId === null) return false;
   replySync(context, member.pendingSyncRequestId, response);
   member.pendingSyncRequestId = null;
   return true;
 }
 
-/** A group or a member has at most one deadline of each kind. The length separates the ids, which may contain spaces. */
+/**
+ * A group or a member has at most one deadline of each kind. The length separates the ids, which
+ * may contain spaces.
+ */
 export function buildDeadlineKey(kind: GroupAlarm['kind'], groupId: string, memberId = ''): string {
   return `${kind} ${groupId.length} ${groupId} ${memberId}`;
 }
@@ -120,10 +181,17 @@ export function scheduleDeadline(
   alarm: GroupAlarm & { readonly groupId: string; readonly memberId?: string },
 ): void {
   const startMs = Math.max(now.monotonicMs, volatile.deadlinesPausedUntilMs);
-  volatile.alarms.set(buildDeadlineKey(alarm.kind, alarm.groupId, alarm.memberId), startMs + delayMs, alarm);
+  volatile.alarms.set(
+    buildDeadlineKey(alarm.kind, alarm.groupId, alarm.memberId),
+    startMs + delayMs,
+    alarm,
+  );
 }
 
-export function hasDeadline({ volatile }: GroupStepContext, ...key: Parameters<typeof buildDeadlineKey>): boolean {
+export function hasDeadline(
+  { volatile }: GroupStepContext,
+  ...key: Parameters<typeof buildDeadlineKey>
+): boolean {
   return volatile.alarms.getDeadlineMs(buildDeadlineKey(...key)) !== undefined;
 }
 
@@ -134,10 +202,21 @@ export function cancelDeadline(
   volatile.alarms.cancel(buildDeadlineKey(...key));
 }
 
-export function renewSession(context: SessionContext, groupId: string, memberId: string, timeoutMs: number): void {
+export function renewSession(
+  context: SessionContext,
+  groupId: string,
+  memberId: string,
+  timeoutMs: number,
+): void {
   scheduleDeadline(context, timeoutMs, { kind: 'session', groupId, memberId });
 }
 
-export function cancelMemberDeadlines(context: GroupStepContext, groupId: string, memberId: string): void {
-  for (const kind of ['session', 'revocation', 'rejoin', 'resync'] as const) cancelDeadline(context, kind, groupId, memberId);
+export function cancelMemberDeadlines(
+  context: GroupStepContext,
+  groupId: string,
+  memberId: string,
+): void {
+  for (const kind of ['session', 'revocation', 'rejoin', 'resync'] as const) {
+    cancelDeadline(context, kind, groupId, memberId);
+  }
 }

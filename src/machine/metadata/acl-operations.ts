@@ -1,4 +1,7 @@
-/** CreateAcls and DeleteAcls (Kafka's AclControlManager). Each ACL has an id in the metadata log, and no ACL is stored twice. */
+/**
+ * CreateAcls and DeleteAcls (Kafka's AclControlManager). Each ACL has an id in the metadata log,
+ * and no ACL is stored twice.
+ */
 import type { Request, Response } from '../../wire/message-types.ts';
 import {
   type Acl,
@@ -33,20 +36,27 @@ export function createAcls(
 ): ControllerResult<readonly AclCreationResult[]> {
   const names = new Set(creations.map(({ resourceName }) => resourceName));
   const existingAclKeys = new Set<string>();
-  for (const acl of image.acls.values()) if (names.has(acl.resourceName)) existingAclKeys.add(buildAclKey(acl));
+  for (const acl of image.acls.values()) {
+    if (names.has(acl.resourceName)) existingAclKeys.add(buildAclKey(acl));
+  }
   const records: MetadataRecordDraft[] = [];
   const reply = creations.map(({ resourcePatternType: patternType, ...otherFields }) => {
     const acl = withoutId({ ...otherFields, patternType });
     const problem = validateAcl(acl, image);
     if (problem !== undefined) return toErrorResult(problem);
     const key = buildAclKey(acl);
-    if (!existingAclKeys.has(key))
-      records.push({ kind: 'AccessControlEntryRecord', value: { id: generateAclId(image, generateUuid), ...acl } });
+    if (!existingAclKeys.has(key)) {
+      records.push({
+        kind: 'AccessControlEntryRecord',
+        value: { id: generateAclId(image, generateUuid), ...acl },
+      });
+    }
     existingAclKeys.add(key);
     return CREATION_SUCCESS;
   });
-  if (records.length > MAX_RECORDS_PER_OPERATION)
+  if (records.length > MAX_RECORDS_PER_OPERATION) {
     return { records: [], reply: creations.map(() => toErrorResult(BATCH_TOO_LARGE_ERROR)) };
+  }
   return { records, reply };
 }
 
@@ -59,20 +69,34 @@ function generateAclId(image: MetadataImage, generateUuid: () => string): string
   }
 }
 
-const toErrorResult = ({ error, message }: ApiError): AclCreationResult => ({ errorCode: error, errorMessage: message });
+const toErrorResult = ({ error, message }: ApiError): AclCreationResult => ({
+  errorCode: error,
+  errorMessage: message,
+});
 
-const isOneOf = (ids: Readonly<Record<string, number>>, id: number): boolean => Object.values(ids).includes(id);
+const isOneOf = (ids: Readonly<Record<string, number>>, id: number): boolean =>
+  Object.values(ids).includes(id);
 
 function validateAcl(acl: Acl, image: MetadataImage): ApiError | undefined {
   const { resourceType, resourceName, patternType, principal, operation, permissionType } = acl;
-  if (resourceType === ResourceType.CLUSTER && resourceName !== CLUSTER_RESOURCE_NAME)
-    return createInvalidRequestError(`The only valid name for the CLUSTER resource is ${CLUSTER_RESOURCE_NAME}`);
+  if (resourceType === ResourceType.CLUSTER && resourceName !== CLUSTER_RESOURCE_NAME) {
+    return createInvalidRequestError(
+      `The only valid name for the CLUSTER resource is ${CLUSTER_RESOURCE_NAME}`,
+    );
+  }
   if (resourceName === '') return createInvalidRequestError('Invalid empty resource name');
-  if (!isOneOf(ResourceType, resourceType)) return createInvalidRequestError('Invalid resourceType UNKNOWN');
-  if (!isOneOf(PatternType, patternType)) return createInvalidRequestError('Invalid patternType UNKNOWN');
-  if (operation !== ALL_OPERATIONS && !isOneOf(AclOperation, operation))
+  if (!isOneOf(ResourceType, resourceType)) {
+    return createInvalidRequestError('Invalid resourceType UNKNOWN');
+  }
+  if (!isOneOf(PatternType, patternType)) {
+    return createInvalidRequestError('Invalid patternType UNKNOWN');
+  }
+  if (operation !== ALL_OPERATIONS && !isOneOf(AclOperation, operation)) {
     return createInvalidRequestError('Invalid operation UNKNOWN');
-  if (!isOneOf(PermissionType, permissionType)) return createInvalidRequestError('Invalid permissionType UNKNOWN');
+  }
+  if (!isOneOf(PermissionType, permissionType)) {
+    return createInvalidRequestError('Invalid permissionType UNKNOWN');
+  }
   if (!principal.includes(':')) {
     const reason = 'no colon is present separating the principal type from the principal name';
     return createInvalidRequestError(`Could not parse principal from \`${principal}\` (${reason})`);
@@ -106,20 +130,36 @@ export function deleteAcls(
   const ids = new Set<string>();
   const reply = filters.map((filter): AclFilterResult => {
     const problem = validateAclFilter(filter);
-    if (problem !== undefined) return { errorCode: problem.error, errorMessage: problem.message, matchingAcls: [] };
+    if (problem !== undefined) {
+      return { errorCode: problem.error, errorMessage: problem.message, matchingAcls: [] };
+    }
     const matchingAcls = [...image.acls.values()].filter((acl) => matchesFilter(acl, filter));
     for (const { id } of matchingAcls) ids.add(id);
     return { ...OK, matchingAcls: matchingAcls.map((acl) => ({ ...OK, ...withoutId(acl) })) };
   });
   if (ids.size > MAX_RECORDS_PER_OPERATION) {
-    const errorResult = { errorCode: TOO_MANY_ACLS_ERROR.error, errorMessage: TOO_MANY_ACLS_ERROR.message, matchingAcls: [] };
+    const errorResult = {
+      errorCode: TOO_MANY_ACLS_ERROR.error,
+      errorMessage: TOO_MANY_ACLS_ERROR.message,
+      matchingAcls: [],
+    };
     return { records: [], reply: filters.map(() => errorResult) };
   }
-  const records = [...ids].map((id) => ({ kind: 'RemoveAccessControlEntryRecord', value: { id } }) as const);
+  const records = [...ids].map(
+    (id) => ({ kind: 'RemoveAccessControlEntryRecord', value: { id } }) as const,
+  );
   return { records, reply };
 }
 
-function withoutId({ resourceType, resourceName, patternType, principal, host, operation, permissionType }: Acl) {
+function withoutId({
+  resourceType,
+  resourceName,
+  patternType,
+  principal,
+  host,
+  operation,
+  permissionType,
+}: Acl) {
   return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
 }
 
@@ -129,9 +169,11 @@ function validateAclFilter({
   operation,
   permissionType,
 }: AclFilter): ApiError | undefined {
-  const isKnown = (ids: Readonly<Record<string, number>>, id: number): boolean => id === ACL_FILTER_ANY || isOneOf(ids, id);
-  if (!isKnown(ResourceType, resourceTypeFilter) || !isKnown(PatternType, patternTypeFilter))
+  const isKnown = (ids: Readonly<Record<string, number>>, id: number): boolean =>
+    id === ACL_FILTER_ANY || isOneOf(ids, id);
+  if (!isKnown(ResourceType, resourceTypeFilter) || !isKnown(PatternType, patternTypeFilter)) {
     return createInvalidRequestError('Unknown patternFilter.');
+  }
   const isKnownOperation = operation === ALL_OPERATIONS || isKnown(AclOperation, operation);
   return isKnownOperation && isKnown(PermissionType, permissionType)
     ? undefined

@@ -1,6 +1,6 @@
 /**
- * The controller's decision on AlterPartition, with which a leader reports its ISR (KIP-497, KIP-841, KIP-903). Source:
- * ReplicationControlManager.
+ * The controller's decision on AlterPartition, with which a leader reports its ISR (KIP-497,
+ * KIP-841, KIP-903). Source: ReplicationControlManager.
  */
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -21,7 +21,10 @@ export function alterPartition(
 ): ControllerResult<Response<'alterPartition'>> {
   const broker = context.image.brokers.get(request.brokerId);
   if (broker?.epoch !== Number(request.brokerEpoch)) {
-    return { records: [], reply: { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, topics: [] } };
+    return {
+      records: [],
+      reply: { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, topics: [] },
+    };
   }
   const records: MetadataRecordDraft[] = [];
   const topics = request.topics.map(({ topicId, partitions }) => {
@@ -30,7 +33,9 @@ export function alterPartition(
       topicId,
       partitions: partitions.map((partitionRequest): PartitionResponse => {
         const { partitionIndex } = partitionRequest;
-        if (topic === undefined) return buildErrorResponse(partitionIndex, ErrorCode.UNKNOWN_TOPIC_ID);
+        if (topic === undefined) {
+          return buildErrorResponse(partitionIndex, ErrorCode.UNKNOWN_TOPIC_ID);
+        }
         return alterSinglePartition(request.brokerId, topic, partitionRequest, records, context);
       }),
     };
@@ -47,7 +52,9 @@ function alterSinglePartition(
 ): PartitionResponse {
   const { partitionIndex } = partitionRequest;
   const partition = topic.partitions.get(partitionIndex);
-  if (partition === undefined) return buildErrorResponse(partitionIndex, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  if (partition === undefined) {
+    return buildErrorResponse(partitionIndex, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  }
   const error = validatePartitionRequest(brokerId, partition, partitionRequest, context);
   if (error !== ErrorCode.NONE) return buildErrorResponse(partitionIndex, error);
   const isr = partitionRequest.newIsrWithEpochs.map((member) => member.brokerId);
@@ -58,9 +65,11 @@ function alterSinglePartition(
   if (record?.kind === 'PartitionChangeRecord') {
     records.push(record);
     updatedPartition = applyPartitionChange(partition, record.value);
-    // The new ISR has completed a reassignment that moves the leadership to another broker. The record stays valid, and the old
-    // leader has to read the new metadata.
-    if (updatedPartition.leader !== brokerId) return buildErrorResponse(partitionIndex, ErrorCode.NEW_LEADER_ELECTED);
+    // The new ISR has completed a reassignment that moves the leadership to another broker. The
+    // record stays valid, and the old leader has to read the new metadata.
+    if (updatedPartition.leader !== brokerId) {
+      return buildErrorResponse(partitionIndex, ErrorCode.NEW_LEADER_ELECTED);
+    }
   }
   return {
     partitionIndex,
@@ -77,7 +86,9 @@ function buildErrorResponse(partitionIndex: number, errorCode: ErrorCode): Parti
   return { partitionIndex, errorCode, leaderId: 0, leaderEpoch: 0, isr: [], partitionEpoch: 0 };
 }
 
-/** If a leader reports a higher epoch than this controller knows, there must be a newer controller. */
+/**
+ * If a leader reports a higher epoch than this controller knows, there must be a newer controller.
+ */
 function validatePartitionRequest(
   brokerId: number,
   partition: PartitionImage,
@@ -85,18 +96,23 @@ function validatePartitionRequest(
   { image }: ControllerContext,
 ): ErrorCode {
   const { leaderEpoch, partitionEpoch, newIsrWithEpochs } = partitionRequest;
-  if (leaderEpoch > partition.leaderEpoch || partitionEpoch > partition.partitionEpoch) return ErrorCode.NOT_CONTROLLER;
+  if (leaderEpoch > partition.leaderEpoch || partitionEpoch > partition.partitionEpoch) {
+    return ErrorCode.NOT_CONTROLLER;
+  }
   if (leaderEpoch < partition.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH;
   if (brokerId !== partition.leader) return ErrorCode.INVALID_REQUEST;
   if (partitionEpoch < partition.partitionEpoch) return ErrorCode.INVALID_UPDATE_VERSION;
   const isr = newIsrWithEpochs.map((member) => member.brokerId);
-  const isValid = new Set(isr).size === isr.length && isr.every((broker) => partition.replicas.includes(broker));
+  const isValid =
+    new Set(isr).size === isr.length && isr.every((broker) => partition.replicas.includes(broker));
   if (!isValid || !isr.includes(partition.leader)) return ErrorCode.INVALID_REQUEST;
   const isRecovering = partitionRequest.leaderRecoveryState === 1;
   if (isRecovering && (isr.length > 1 || !partition.recovering)) return ErrorCode.INVALID_REQUEST;
   const isEligible = newIsrWithEpochs.every(({ brokerId: member, brokerEpoch }) => {
     const broker = image.brokers.get(member);
-    return isBrokerActive(broker) && (brokerEpoch === ANY_EPOCH || broker?.epoch === Number(brokerEpoch));
+    return (
+      isBrokerActive(broker) && (brokerEpoch === ANY_EPOCH || broker?.epoch === Number(brokerEpoch))
+    );
   });
   return isEligible ? ErrorCode.NONE : ErrorCode.INELIGIBLE_REPLICA;
 }

@@ -1,7 +1,8 @@
 /**
- * The controller's decision on BrokerHeartbeat: a broker asks to be unfenced, to be fenced or to shut down, and reports which of
- * its log directories have failed or are cordoned (KIP-631, KIP-841, KIP-858, KIP-1066). Source: BrokerHeartbeatManager and
- * ReplicationControlManager in Apache Kafka.
+ * The controller's decision on BrokerHeartbeat: a broker asks to be unfenced, to be fenced or to
+ * shut down, and reports which of its log directories have failed or are cordoned (KIP-631,
+ * KIP-841, KIP-858, KIP-1066). Source: BrokerHeartbeatManager and ReplicationControlManager in
+ * Apache Kafka.
  */
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -25,20 +26,32 @@ export function handleBrokerHeartbeat(
   const { sessions } = context;
   const broker = context.image.brokers.get(brokerId);
   if (broker?.epoch !== Number(request.brokerEpoch)) {
-    return { records: [], reply: { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, shouldShutDown: false } };
+    return {
+      records: [],
+      reply: { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, shouldShutDown: false },
+    };
   }
   const offset = Number(request.currentMetadataOffset);
   const isCaughtUp = offset >= Math.max(broker.epoch, sessions.registeredOffset(brokerId));
   const currentState = getCurrentState(broker, sessions);
   const nextState = computeNextState(currentState, request, isCaughtUp, context);
-  const records = [...(nextState === currentState ? [] : buildTransitionRecords(nextState, broker, context))];
-  if (nextState === 'shuttingDown') sessions.beginShutdown(brokerId, context.nextOffset + records.length - 1);
-  else if (nextState !== 'unfenced') sessions.endShutdown(brokerId);
+  const records = [
+    ...(nextState === currentState ? [] : buildTransitionRecords(nextState, broker, context)),
+  ];
+  if (nextState === 'shuttingDown') {
+    sessions.beginShutdown(brokerId, context.nextOffset + records.length - 1);
+  } else if (nextState !== 'unfenced') {
+    sessions.endShutdown(brokerId);
+  }
   sessions.touch(brokerId, offset, context.monotonicMs);
   const directoryIds = request.offlineLogDirs;
-  if (directoryIds.length > 0) records.push(...handleDirectoriesOffline({ brokerId, directoryIds }, context).records);
+  if (directoryIds.length > 0) {
+    records.push(...handleDirectoriesOffline({ brokerId, directoryIds }, context).records);
+  }
   if (request.cordonedLogDirs !== null) {
-    records.push(...cordonDirectories({ brokerId, directoryIds: request.cordonedLogDirs }, context).records);
+    records.push(
+      ...cordonDirectories({ brokerId, directoryIds: request.cordonedLogDirs }, context).records,
+    );
   }
   const isFenced = nextState === 'fenced' || nextState === 'shutDownNow';
   const reply = {
@@ -51,7 +64,10 @@ export function handleBrokerHeartbeat(
   return { records, reply };
 }
 
-function getCurrentState({ id, fenced }: BrokerImage, sessions: BrokerSessions): BrokerControlState {
+function getCurrentState(
+  { id, fenced }: BrokerImage,
+  sessions: BrokerSessions,
+): BrokerControlState {
   if (sessions.shutdownOffset(id) >= 0) return 'shuttingDown';
   return fenced ? 'fenced' : 'unfenced';
 }
@@ -68,7 +84,9 @@ function computeNextState(
   }
   const hasLeaderships = (): boolean => {
     for (const { partitions } of image.topicsByName.values()) {
-      for (const { leader } of partitions.values()) if (leader === brokerId) return true;
+      for (const { leader } of partitions.values()) {
+        if (leader === brokerId) return true;
+      }
     }
     return false;
   };
@@ -78,7 +96,8 @@ function computeNextState(
     return hasLeaderships() ? 'shuttingDown' : 'shutDownNow';
   }
   // The broker may stop once all other active brokers have read who the new leaders are.
-  const isLeadershipHandedOver = !hasLeaderships() && sessions.shutdownOffset(brokerId) <= sessions.getLowestActiveOffset(image);
+  const isLeadershipHandedOver =
+    !hasLeaderships() && sessions.shutdownOffset(brokerId) <= sessions.getLowestActiveOffset(image);
   return isLeadershipHandedOver ? 'shutDownNow' : 'shuttingDown';
 }
 
@@ -99,8 +118,10 @@ function buildTransitionRecords(
         value: { brokerId, brokerEpoch: epoch, inControlledShutdown: IN_CONTROLLED_SHUTDOWN },
         version: 1,
       };
-      const elections = buildPartitionChangeRecords(context, { ...NO_BROKER_EVENT, leavingBrokerId: brokerId }, ({ isr }) =>
-        isr.includes(brokerId),
+      const elections = buildPartitionChangeRecords(
+        context,
+        { ...NO_BROKER_EVENT, leavingBrokerId: brokerId },
+        ({ isr }) => isr.includes(brokerId),
       );
       return [...(inControlledShutdown ? [] : [change]), ...elections];
     }
@@ -108,8 +129,9 @@ function buildTransitionRecords(
 }
 
 /**
- * Fences the broker that has been silent for longest, if its session has expired. Fences only one broker per call, so that the
- * decision on the next broker includes the new leaders. `intervalMs`: how often the controller makes this call.
+ * Fences the broker that has been silent for longest, if its session has expired. Fences only one
+ * broker per call, so that the decision on the next broker includes the new leaders. `intervalMs`:
+ * how often the controller makes this call.
  */
 export function fenceStaleBroker(
   { intervalMs }: { readonly intervalMs: number },
@@ -117,9 +139,13 @@ export function fenceStaleBroker(
 ): ControllerResult<{ readonly fencedBrokerId: number | undefined }> {
   context.sessions.extendSessionsAfterStall(context.monotonicMs, intervalMs);
   const oldestSession = context.sessions.findOldestSession(context.image);
-  if (oldestSession === undefined || oldestSession.expiresAtMs >= context.monotonicMs)
+  if (oldestSession === undefined || oldestSession.expiresAtMs >= context.monotonicMs) {
     return { records: [], reply: { fencedBrokerId: undefined } };
+  }
   const { brokerId } = oldestSession;
   context.sessions.endShutdown(brokerId);
-  return { records: fenceBroker({ brokerId }, context).records, reply: { fencedBrokerId: brokerId } };
+  return {
+    records: fenceBroker({ brokerId }, context).records,
+    reply: { fencedBrokerId: brokerId },
+  };
 }

@@ -68,14 +68,28 @@ export function isBrokerActive(broker: BrokerImage | undefined): boolean {
 }
 
 function toListenerEndpoints(endpoints: RegisterBrokerRecord['endPoints']): ListenerEndpoint[] {
-  return endpoints.map(({ name, host, port, securityProtocol }) => ({ name, host, port, securityProtocol }));
+  return endpoints.map(({ name, host, port, securityProtocol }) => ({
+    name,
+    host,
+    port,
+    securityProtocol,
+  }));
 }
 
-export function toFeatureRangeMap(features: RegisterBrokerRecord['features']): ReadonlyMap<string, FeatureRange> {
+export function toFeatureRangeMap(
+  features: RegisterBrokerRecord['features'],
+): ReadonlyMap<string, FeatureRange> {
   return new Map(
-    features.map((feature) => [feature.name, { min: feature.minSupportedVersion, max: feature.maxSupportedVersion }]),
+    features.map((feature) => [
+      feature.name,
+      { min: feature.minSupportedVersion, max: feature.maxSupportedVersion },
+    ]),
   );
 }
 
 export const toFeatureRangeList = (features: ReadonlyMap<string, FeatureRange>) =>
-  [...features].map(([name, { min, max }]) => ({ name, minSupportedVersion: min, maxSupportedVersion: max }));
+  [...features].map(([name, { min, max }]) => ({
+    name,
+    minSupportedVersion: min,
+    maxSupportedVersion: max,
+  }));

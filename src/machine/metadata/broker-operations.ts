@@ -27,10 +27,11 @@ const FENCE = 1;
 const UNFENCE = -1;
 
 /**
- * Registers a new incarnation of a broker, which starts fenced. The previous broker epoch shows whether the last shutdown was
- * clean. After an unclean shutdown, the broker first leaves all ISRs and ELRs. The new broker epoch is the next offset of the
- * log, not the offset of the registration record. If the same incarnation registers again, it updates its registration and keeps
- * its epoch and fenced state.
+ * Registers a new incarnation of a broker, which starts fenced. The previous broker epoch shows
+ * whether the last shutdown was clean. After an unclean shutdown, the broker first leaves all ISRs
+ * and ELRs. The new broker epoch is the next offset of the log, not the offset of the registration
+ * record. If the same incarnation registers again, it updates its registration and keeps its epoch
+ * and fenced state.
  */
 export function registerBroker(
   request: BrokerRegistration,
@@ -39,7 +40,8 @@ export function registerBroker(
   const { brokerId } = request;
   const existingBroker = context.image.brokers.get(brokerId);
   const version = getRecordVersions(context.image).registerBrokerRecord;
-  const sameIncarnationBroker = existingBroker?.incarnationId === request.incarnationId ? existingBroker : undefined;
+  const sameIncarnationBroker =
+    existingBroker?.incarnationId === request.incarnationId ? existingBroker : undefined;
   const wasCleanShutdown = (existingBroker?.epoch ?? -2) === request.previousBrokerEpoch;
   const brokerEpoch = sameIncarnationBroker?.epoch ?? context.nextOffset;
   const value = {
@@ -55,7 +57,9 @@ export function registerBroker(
   };
   return {
     records: [
-      ...(sameIncarnationBroker === undefined ? buildShutdownRecords(request, wasCleanShutdown, context) : []),
+      ...(sameIncarnationBroker === undefined
+        ? buildShutdownRecords(request, wasCleanShutdown, context)
+        : []),
       { kind: 'RegisterBrokerRecord', value, version },
     ],
     reply: { brokerEpoch },
@@ -71,9 +75,12 @@ function buildShutdownRecords(
   // A broker with several directories can stop cleanly, and come back without one of them.
   const mayLackRecords = (partition: PartitionImage): boolean =>
     hasElr &&
-    (!wasCleanShutdown || (partition.replicas.length > 1 && !isDirectoryOnline(directoryOf(partition, brokerId), logDirs)));
+    (!wasCleanShutdown ||
+      (partition.replicas.length > 1 &&
+        !isDirectoryOnline(directoryOf(partition, brokerId), logDirs)));
   const isInSync = (partition: PartitionImage): boolean => partition.isr.includes(brokerId);
-  const isEligible = (partition: PartitionImage): boolean => isInSync(partition) || partition.elr.includes(brokerId);
+  const isEligible = (partition: PartitionImage): boolean =>
+    isInSync(partition) || partition.elr.includes(brokerId);
   return [
     ...buildPartitionChangeRecords(
       context,
@@ -88,8 +95,14 @@ function buildShutdownRecords(
   ];
 }
 
-/** Unfences a registered broker, and elects it as leader of every leaderless partition for which it is eligible. */
-export function unfenceBroker(request: { readonly brokerId: number }, context: ControllerContext): ControllerResult<null> {
+/**
+ * Unfences a registered broker, and elects it as leader of every leaderless partition for which it
+ * is eligible.
+ */
+export function unfenceBroker(
+  request: { readonly brokerId: number },
+  context: ControllerContext,
+): ControllerResult<null> {
   const { brokerId } = request;
   const broker = context.image.brokers.get(brokerId);
   if (broker === undefined) throw new Error(`broker ${brokerId} is not registered`);
@@ -105,13 +118,21 @@ export function unfenceBroker(request: { readonly brokerId: number }, context: C
   return { records: [change, ...elections], reply: null };
 }
 
-/** Fences a broker, and removes it from leadership and ISRs. Does nothing for a broker that is fenced or not registered. */
-export function fenceBroker(request: { readonly brokerId: number }, context: ControllerContext): ControllerResult<null> {
+/**
+ * Fences a broker, and removes it from leadership and ISRs. Does nothing for a broker that is
+ * fenced or not registered.
+ */
+export function fenceBroker(
+  request: { readonly brokerId: number },
+  context: ControllerContext,
+): ControllerResult<null> {
   const { brokerId } = request;
   const broker = context.image.brokers.get(brokerId);
   if (broker === undefined || broker.fenced) return { records: [], reply: null };
-  const elections = buildPartitionChangeRecords(context, { ...NO_BROKER_EVENT, leavingBrokerId: brokerId }, ({ isr }) =>
-    isr.includes(brokerId),
+  const elections = buildPartitionChangeRecords(
+    context,
+    { ...NO_BROKER_EVENT, leavingBrokerId: brokerId },
+    ({ isr }) => isr.includes(brokerId),
   );
   const change: MetadataRecordDraft = {
     kind: 'BrokerRegistrationChangeRecord',
@@ -121,8 +142,8 @@ export function fenceBroker(request: { readonly brokerId: number }, context: Con
 }
 
 /**
- * Removes a broker's registration, after removing it from leadership and ISRs. A running broker registers again on its next
- * start.
+ * Removes a broker's registration, after removing it from leadership and ISRs. A running broker
+ * registers again on its next start.
  */
 export function unregisterBroker(
   { brokerId }: { readonly brokerId: number },
@@ -133,8 +154,10 @@ export function unregisterBroker(
     const message = `Broker ID ${brokerId} is not currently registered`;
     return { records: [], reply: { error: ErrorCode.BROKER_ID_NOT_REGISTERED, message } };
   }
-  const elections = buildPartitionChangeRecords(context, { ...NO_BROKER_EVENT, leavingBrokerId: brokerId }, ({ isr }) =>
-    isr.includes(brokerId),
+  const elections = buildPartitionChangeRecords(
+    context,
+    { ...NO_BROKER_EVENT, leavingBrokerId: brokerId },
+    ({ isr }) => isr.includes(brokerId),
   );
   const removal: MetadataRecordDraft = {
     kind: 'UnregisterBrokerRecord',
@@ -143,7 +166,10 @@ export function unregisterBroker(
   return { records: [...elections, removal], reply: { error: ErrorCode.NONE, message: null } };
 }
 
-/** Whether this is the epoch of the broker's latest registration, which the image of the handlers may still lack. */
+/**
+ * Whether this is the epoch of the broker's latest registration, which the image of the handlers
+ * may still lack.
+ */
 export function isCurrentBroker(
   { brokerId, brokerEpoch }: { readonly brokerId: number; readonly brokerEpoch: number },
   context: ControllerContext,

@@ -1,6 +1,6 @@
 /**
- * The controller's decision on BrokerRegistration from other nodes: which brokers may register, and with which properties
- * (KIP-631, KIP-858). Source: ClusterControlManager.
+ * The controller's decision on BrokerRegistration from other nodes: which brokers may register, and
+ * with which properties (KIP-631, KIP-858). Source: ClusterControlManager.
  */
 import type { Request } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -24,7 +24,9 @@ export function registerRemoteBroker(
 ): ControllerResult<RegistrationReply> {
   const { brokerId, incarnationId } = request;
   const registrationError = validateRegistration(request, context);
-  if (registrationError !== undefined) return { records: [], reply: { ...registrationError, brokerEpoch: -1 } };
+  if (registrationError !== undefined) {
+    return { records: [], reply: { ...registrationError, brokerEpoch: -1 } };
+  }
   const isNewIncarnation = context.image.brokers.get(brokerId)?.incarnationId !== incarnationId;
   const features = toFeatureRangeMap(request.features);
   const previousBrokerEpoch = Number(request.previousBrokerEpoch);
@@ -32,27 +34,53 @@ export function registerRemoteBroker(
   const { records, reply } = registerBroker(registration, context);
   const registeredOffset = context.nextOffset + records.length - 1;
   if (isNewIncarnation) context.sessions.register(brokerId, registeredOffset, context.monotonicMs);
-  return { records, reply: { error: ErrorCode.NONE, message: null, brokerEpoch: reply.brokerEpoch } };
+  return {
+    records,
+    reply: { error: ErrorCode.NONE, message: null, brokerEpoch: reply.brokerEpoch },
+  };
 }
 
-function validateRegistration(request: Request<'brokerRegistration'>, context: ControllerContext): ApiError | undefined {
+function validateRegistration(
+  request: Request<'brokerRegistration'>,
+  context: ControllerContext,
+): ApiError | undefined {
   const { image, sessions, monotonicMs, otherVoterIds = [] } = context;
   const isSoleVoterBroker = request.brokerId === context.nodeId && otherVoterIds.length === 0;
   const existingBroker = image.brokers.get(request.brokerId);
-  const isOtherIncarnation = existingBroker !== undefined && existingBroker.incarnationId !== request.incarnationId;
-  if (isOtherIncarnation && !existingBroker.fenced && (isSoleVoterBroker || sessions.isValid(request.brokerId, monotonicMs))) {
-    return { error: ErrorCode.DUPLICATE_BROKER_REGISTRATION, message: 'Another broker is registered with that broker id.' };
+  const isOtherIncarnation =
+    existingBroker !== undefined && existingBroker.incarnationId !== request.incarnationId;
+  if (
+    isOtherIncarnation &&
+    !existingBroker.fenced &&
+    (isSoleVoterBroker || sessions.isValid(request.brokerId, monotonicMs))
+  ) {
+    return {
+      error: ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+      message: 'Another broker is registered with that broker id.',
+    };
   }
   if (request.isMigratingZkBroker) {
-    return { error: ErrorCode.BROKER_ID_NOT_REGISTERED, message: 'Controller does not support registering ZK brokers.' };
+    return {
+      error: ErrorCode.BROKER_ID_NOT_REGISTERED,
+      message: 'Controller does not support registering ZK brokers.',
+    };
   }
-  const directoryError = supportsDirectoryAssignment(image) ? findDirectoryProblem(request, context) : undefined;
-  if (directoryError !== undefined) return { error: ErrorCode.INVALID_REGISTRATION, message: directoryError };
+  const directoryError = supportsDirectoryAssignment(image)
+    ? findDirectoryProblem(request, context)
+    : undefined;
+  if (directoryError !== undefined) {
+    return { error: ErrorCode.INVALID_REGISTRATION, message: directoryError };
+  }
   if (!toFeatureRangeMap(request.features).has(METADATA_VERSION)) {
-    return { error: ErrorCode.INVALID_REGISTRATION, message: "Request features do not contain 'metadata.version'" };
+    return {
+      error: ErrorCode.INVALID_REGISTRATION,
+      message: "Request features do not contain 'metadata.version'",
+    };
   }
   const featureError = findFeatureProblem(request, context);
-  return featureError === undefined ? undefined : { error: ErrorCode.UNSUPPORTED_VERSION, message: featureError };
+  return featureError === undefined
+    ? undefined
+    : { error: ErrorCode.UNSUPPORTED_VERSION, message: featureError };
 }
 
 function findDirectoryProblem(
@@ -64,13 +92,20 @@ function findDirectoryProblem(
   if (new Set(logDirs).size < logDirs.length) return 'Duplicate directory ID in request';
   for (const { id, logDirs: registeredDirectories } of image.brokers.values()) {
     const conflictingDirectory =
-      id === brokerId ? undefined : logDirs.find((directory) => registeredDirectories.includes(directory));
-    if (conflictingDirectory !== undefined) return `Broker ${id} is already registered with directory ${conflictingDirectory}`;
+      id === brokerId
+        ? undefined
+        : logDirs.find((directory) => registeredDirectories.includes(directory));
+    if (conflictingDirectory !== undefined) {
+      return `Broker ${id} is already registered with directory ${conflictingDirectory}`;
+    }
   }
   return undefined;
 }
 
-/** The broker must support the level of every finalized feature. If it does not name a feature, it supports only level 0. */
+/**
+ * The broker must support the level of every finalized feature. If it does not name a feature, it
+ * supports only level 0.
+ */
 function findFeatureProblem(
   request: Request<'brokerRegistration'>,
   { image, kraftVersion }: ControllerContext,

@@ -1,7 +1,7 @@
 /**
- * Tracks when each broker last sent a heartbeat, and how far it has read the metadata log. This state is lost with the
- * controller: a new controller starts a new session for every broker. Source: BrokerHeartbeatManager in Apache Kafka, KIP-631,
- * KIP-841.
+ * Tracks when each broker last sent a heartbeat, and how far it has read the metadata log. This
+ * state is lost with the controller: a new controller starts a new session for every broker.
+ * Source: BrokerHeartbeatManager in Apache Kafka, KIP-631, KIP-841.
  */
 import type { MetadataImage } from './image.ts';
 
@@ -9,7 +9,10 @@ interface Session {
   lastContactMs: number;
   /** The last offset that the broker has applied; -1 until the broker reports an offset. */
   metadataOffset: number;
-  /** The offset that all other brokers must reach before the broker may stop; -1 if the broker is not shutting down. */
+  /**
+   * The offset that all other brokers must reach before the broker may stop; -1 if the broker is
+   * not shutting down.
+   */
   shutdownOffset: number;
   /** Offset of the broker's RegisterBrokerRecord; -1 if an earlier controller wrote the record. */
   registeredOffset: number;
@@ -26,12 +29,22 @@ export class BrokerSessions {
 
   start(image: MetadataImage, nowMs: number): void {
     this.#nextCheckMs = nowMs;
-    for (const { id, fenced } of image.brokers.values()) if (!fenced) this.touch(id, -1, nowMs);
+    for (const { id, fenced } of image.brokers.values()) {
+      if (!fenced) this.touch(id, -1, nowMs);
+    }
   }
 
-  /** Starts a session for a new process of the broker, and discards the state of the previous process. */
+  /**
+   * Starts a session for a new process of the broker, and discards the state of the previous
+   * process.
+   */
   register(brokerId: number, registeredOffset: number, nowMs: number): void {
-    this.#sessions.set(brokerId, { lastContactMs: nowMs, metadataOffset: -1, shutdownOffset: -1, registeredOffset });
+    this.#sessions.set(brokerId, {
+      lastContactMs: nowMs,
+      metadataOffset: -1,
+      shutdownOffset: -1,
+      registeredOffset,
+    });
   }
 
   remove(brokerId: number): void {
@@ -41,7 +54,12 @@ export class BrokerSessions {
   touch(brokerId: number, metadataOffset: number, nowMs: number): void {
     const session = this.#sessions.get(brokerId);
     if (session === undefined) {
-      this.#sessions.set(brokerId, { lastContactMs: nowMs, metadataOffset, shutdownOffset: -1, registeredOffset: -1 });
+      this.#sessions.set(brokerId, {
+        lastContactMs: nowMs,
+        metadataOffset,
+        shutdownOffset: -1,
+        registeredOffset: -1,
+      });
       return;
     }
     session.lastContactMs = nowMs;
@@ -49,14 +67,17 @@ export class BrokerSessions {
   }
 
   /**
-   * Call this with each periodic check. If the check is late, the controller was suspended, or busy with a large operation or a
-   * slow disk. Heartbeats had to wait too, so the sessions are extended by that time.
+   * Call this with each periodic check. If the check is late, the controller was suspended, or busy
+   * with a large operation or a slow disk. Heartbeats had to wait too, so the sessions are extended
+   * by that time.
    */
   extendSessionsAfterStall(nowMs: number, intervalMs: number): void {
     const stallMs = nowMs - this.#nextCheckMs;
     this.#nextCheckMs = nowMs + intervalMs;
     if (stallMs <= this.timeoutMs / 4) return;
-    for (const session of this.#sessions.values()) session.lastContactMs = Math.min(nowMs, session.lastContactMs + stallMs);
+    for (const session of this.#sessions.values()) {
+      session.lastContactMs = Math.min(nowMs, session.lastContactMs + stallMs);
+    }
   }
 
   registeredOffset(brokerId: number): number {
@@ -72,7 +93,9 @@ export class BrokerSessions {
     return this.#sessions.get(brokerId)?.shutdownOffset ?? -1;
   }
 
-  /** Stores the offset at which the broker first asked to shut down. Later calls do not change it. */
+  /**
+   * Stores the offset at which the broker first asked to shut down. Later calls do not change it.
+   */
   beginShutdown(brokerId: number, offset: number): void {
     const session = this.#sessions.get(brokerId);
     if (session !== undefined && session.shutdownOffset < 0) session.shutdownOffset = offset;
@@ -87,19 +110,24 @@ export class BrokerSessions {
   getLowestActiveOffset(image: MetadataImage): number {
     let lowestOffset = Number.POSITIVE_INFINITY;
     for (const [brokerId, { metadataOffset, shutdownOffset }] of this.#sessions) {
-      if (shutdownOffset < 0 && image.brokers.get(brokerId)?.fenced === false)
+      if (shutdownOffset < 0 && image.brokers.get(brokerId)?.fenced === false) {
         lowestOffset = Math.min(lowestOffset, metadataOffset);
+      }
     }
     return lowestOffset;
   }
 
   /** The unfenced broker that has been silent for longest. */
-  findOldestSession(image: MetadataImage): { readonly brokerId: number; readonly expiresAtMs: number } | undefined {
+  findOldestSession(
+    image: MetadataImage,
+  ): { readonly brokerId: number; readonly expiresAtMs: number } | undefined {
     let oldestSession: { brokerId: number; expiresAtMs: number } | undefined;
     for (const [brokerId, { lastContactMs }] of this.#sessions) {
       if (image.brokers.get(brokerId)?.fenced !== false) continue;
       const expiresAtMs = lastContactMs + this.timeoutMs;
-      if (oldestSession === undefined || expiresAtMs < oldestSession.expiresAtMs) oldestSession = { brokerId, expiresAtMs };
+      if (oldestSession === undefined || expiresAtMs < oldestSession.expiresAtMs) {
+        oldestSession = { brokerId, expiresAtMs };
+      }
     }
     return oldestSession;
   }

@@ -4,7 +4,10 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import { findTopicNameError } from '../../wire/topic-name.ts';
-import { resolveClusterDefaultConfigs, resolveEffectiveBrokerConfigs } from '../../config/broker-configs.ts';
+import {
+  resolveClusterDefaultConfigs,
+  resolveEffectiveBrokerConfigs,
+} from '../../config/broker-configs.ts';
 import { resolveEffectiveClientMetricsConfigs } from '../../config/client-metrics-configs.ts';
 import { type EffectiveConfig, buildConfigLayers } from '../../config/sources.ts';
 import type { ApiError } from '../../wire/api-error.ts';
@@ -25,9 +28,16 @@ const toInvalidRequestResult = (message: string): DescribedConfigs => ({
   ok: false,
   error: { error: ErrorCode.INVALID_REQUEST, message },
 });
-const toSuccessResult = (configs: readonly EffectiveConfig[]): DescribedConfigs => ({ ok: true, configs });
 
-/** The configs are sorted by name. For brokers, only this broker and the cluster-wide default (empty name) can be described. */
+const toSuccessResult = (configs: readonly EffectiveConfig[]): DescribedConfigs => ({
+  ok: true,
+  configs,
+});
+
+/**
+ * The configs are sorted by name. For brokers, only this broker and the cluster-wide default (empty
+ * name) can be described.
+ */
 export function describeResourceConfigs(
   { type, name }: ConfigResource,
   image: MetadataImage,
@@ -39,9 +49,14 @@ export function describeResourceConfigs(
   switch (type) {
     case ConfigResourceType.TOPIC: {
       const message = findTopicNameError(name);
-      if (message !== null) return { ok: false, error: { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message } };
-      if (image.topicsByName.has(name))
-        return toSuccessResult(resolveEffectiveTopicConfigs(image.configsOf(type, name), layers, names));
+      if (message !== null) {
+        return { ok: false, error: { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message } };
+      }
+      if (image.topicsByName.has(name)) {
+        return toSuccessResult(
+          resolveEffectiveTopicConfigs(image.configsOf(type, name), layers, names),
+        );
+      }
       return { ok: false, error: { error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message: null } };
     }
     case ConfigResourceType.BROKER:
@@ -54,7 +69,9 @@ export function describeResourceConfigs(
       if (name === '') return toInvalidRequestResult('Broker id must not be empty');
       return validateBrokerId(name, nodeId, `expected ${nodeId}`) ?? toSuccessResult([]);
     case ConfigResourceType.CLIENT_METRICS:
-      if (name === '') return toInvalidRequestResult('Client metrics subscription name must not be empty');
+      if (name === '') {
+        return toInvalidRequestResult('Client metrics subscription name must not be empty');
+      }
       return toSuccessResult(resolveEffectiveClientMetricsConfigs(image.configsOf(type, name)));
     case ConfigResourceType.GROUP:
       if (name === '') return toInvalidRequestResult('Group name must not be empty');
@@ -64,9 +81,15 @@ export function describeResourceConfigs(
   }
 }
 
-function validateBrokerId(name: string, nodeId: number, expectationText: string): DescribedConfigs | undefined {
+function validateBrokerId(
+  name: string,
+  nodeId: number,
+  expectationText: string,
+): DescribedConfigs | undefined {
   const requestedBrokerId = parseJavaInt(name);
-  if (requestedBrokerId === undefined) return toInvalidRequestResult(`Broker id must be an integer, but it is: ${name}`);
+  if (requestedBrokerId === undefined) {
+    return toInvalidRequestResult(`Broker id must be an integer, but it is: ${name}`);
+  }
   return requestedBrokerId === nodeId
     ? undefined
     : toInvalidRequestResult(`Unexpected broker id, ${expectationText} but received ${name}`);

@@ -1,11 +1,16 @@
 /**
- * IncrementalAlterConfigs (KIP-339) and AlterConfigs, as Kafka's broker (ConfigAdminManager) and controller
- * (ConfigurationControlManager) decide them together. Changes to one resource are atomic.
+ * IncrementalAlterConfigs (KIP-339) and AlterConfigs, as Kafka's broker (ConfigAdminManager) and
+ * controller (ConfigurationControlManager) decide them together. Changes to one resource are
+ * atomic.
  */
 import { parseJavaInt } from '../../basics/java-int.ts';
 import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
-import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS } from '../../wire/generated/configs.ts';
+import {
+  CLIENT_METRICS_CONFIGS,
+  type ConfigFact,
+  GROUP_CONFIGS,
+} from '../../wire/generated/configs.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -13,7 +18,11 @@ import { validateDynamicBrokerConfigs } from '../../config/broker-configs.ts';
 import { validateClientMetricsConfigs } from '../../config/client-metrics-configs.ts';
 import { rewriteSmallSegmentChanges } from '../../config/small-segments.ts';
 import { BROKER_CONFIGS_BY_NAME, buildConfigLayers } from '../../config/sources.ts';
-import { type ApiError, createInvalidConfigError, createInvalidRequestError } from '../../wire/api-error.ts';
+import {
+  type ApiError,
+  createInvalidConfigError,
+  createInvalidRequestError,
+} from '../../wire/api-error.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import { validateGroupConfigs } from '../../config/group-configs.ts';
 import { validateLoggerLevelChanges } from '../../config/logger-levels.ts';
@@ -23,8 +32,14 @@ import { isElrEnabled } from './record-versions.ts';
 import { TOPIC_CONFIGS_BY_NAME, validateTopicConfigs } from '../../config/topic-configs.ts';
 import { findTopicNameError } from '../../wire/topic-name.ts';
 
-/** The part of `ControllerContext` that a broker also has, when it validates a request before it forwards the request. */
-export type ConfigValidationContext = Pick<ControllerContext, 'image' | 'nodeId' | 'brokerConfigs' | 'isControllerListener'>;
+/**
+ * The part of `ControllerContext` that a broker also has, when it validates a request before it
+ * forwards the request.
+ */
+export type ConfigValidationContext = Pick<
+  ControllerContext,
+  'image' | 'nodeId' | 'brokerConfigs' | 'isControllerListener'
+>;
 
 const OPERATION_NAMES = ['SET', 'DELETE', 'APPEND', 'SUBTRACT'];
 
@@ -36,11 +51,20 @@ type ConfigRecordDraft = Extract<MetadataRecordDraft, { kind: 'ConfigRecord' }>;
 type ConfigChange = Request<'incrementalAlterConfigs'>['resources'][number]['configs'][number];
 type Resource = Request<'alterConfigs'>['resources'][number];
 
-const CONFIG_DEFINITIONS_BY_RESOURCE_TYPE: ReadonlyMap<number, ReadonlyMap<string, ConfigFact>> = new Map([
+const CONFIG_DEFINITIONS_BY_RESOURCE_TYPE: ReadonlyMap<
+  number,
+  ReadonlyMap<string, ConfigFact>
+> = new Map([
   [ConfigResourceType.TOPIC, TOPIC_CONFIGS_BY_NAME],
   [ConfigResourceType.BROKER, BROKER_CONFIGS_BY_NAME],
-  [ConfigResourceType.CLIENT_METRICS, new Map(CLIENT_METRICS_CONFIGS.map((definition) => [definition.name, definition]))],
-  [ConfigResourceType.GROUP, new Map(GROUP_CONFIGS.map((definition) => [definition.name, definition]))],
+  [
+    ConfigResourceType.CLIENT_METRICS,
+    new Map(CLIENT_METRICS_CONFIGS.map((definition) => [definition.name, definition])),
+  ],
+  [
+    ConfigResourceType.GROUP,
+    new Map(GROUP_CONFIGS.map((definition) => [definition.name, definition])),
+  ],
 ]);
 
 export function incrementalAlterConfigs(
@@ -49,9 +73,13 @@ export function incrementalAlterConfigs(
 ): ControllerResult<Response<'incrementalAlterConfigs'>['responses'][number][]> {
   return alterEachResource(request.resources, request.validateOnly, context, (resource) => {
     const { resourceType, resourceName, configs } = resource;
-    if (resourceType === ConfigResourceType.BROKER_LOGGER)
+    if (resourceType === ConfigResourceType.BROKER_LOGGER) {
       return validateLoggerLevelChanges(resourceName, configs, context.nodeId) ?? [];
-    return validateResourceTarget(resource, context) ?? buildIncrementalChangeRecords(resource, configs, context);
+    }
+    return (
+      validateResourceTarget(resource, context) ??
+      buildIncrementalChangeRecords(resource, configs, context)
+    );
   });
 }
 
@@ -72,17 +100,27 @@ function alterEachResource<R extends Resource>(
   alter: (resource: R) => readonly ConfigRecordDraft[] | ApiError,
 ): ControllerResult<Response<'incrementalAlterConfigs'>['responses'][number][]> {
   const counts = new Map<string, number>();
-  const toResourceKey = ({ resourceType, resourceName }: R): string => `${resourceType}:${resourceName}`;
-  for (const resource of resources) counts.set(toResourceKey(resource), (counts.get(toResourceKey(resource)) ?? 0) + 1);
+  const toResourceKey = ({ resourceType, resourceName }: R): string =>
+    `${resourceType}:${resourceName}`;
+  for (const resource of resources) {
+    counts.set(toResourceKey(resource), (counts.get(toResourceKey(resource)) ?? 0) + 1);
+  }
   const records: ConfigRecordDraft[] = [];
   const reply = resources.map((resource) => {
     const { resourceType, resourceName } = resource;
     const recordsOrError =
       (counts.get(toResourceKey(resource)) ?? 0) > 1
         ? createInvalidRequestError('Each resource must appear at most once.')
-        : (validateConfigList(resource) ?? alter({ ...resource, configs: toStoredConfigs(resource, context) }));
-    if ('error' in recordsOrError)
-      return { resourceType, resourceName, errorCode: recordsOrError.error, errorMessage: recordsOrError.message };
+        : (validateConfigList(resource) ??
+          alter({ ...resource, configs: toStoredConfigs(resource, context) }));
+    if ('error' in recordsOrError) {
+      return {
+        resourceType,
+        resourceName,
+        errorCode: recordsOrError.error,
+        errorMessage: recordsOrError.message,
+      };
+    }
     records.push(...recordsOrError);
     return { resourceType, resourceName, errorCode: ErrorCode.NONE, errorMessage: null };
   });
@@ -92,24 +130,37 @@ function alterEachResource<R extends Resource>(
   };
 }
 
-function toStoredConfigs({ resourceType, configs }: Resource, { brokerConfigs }: ConfigValidationContext): Resource['configs'] {
+function toStoredConfigs(
+  { resourceType, configs }: Resource,
+  { brokerConfigs }: ConfigValidationContext,
+): Resource['configs'] {
   return brokerConfigs.allowsSmallSegments && resourceType === ConfigResourceType.TOPIC
     ? rewriteSmallSegmentChanges(configs)
     : configs;
 }
 
 /** An error message too long for the response makes the whole request fail. */
-function failAllIfMessageTooLong<R extends { readonly errorMessage: string | null }>(reply: R[]): R[] {
+function failAllIfMessageTooLong<R extends { readonly errorMessage: string | null }>(
+  reply: R[],
+): R[] {
   if (reply.every(({ errorMessage }) => fitsInResponse(errorMessage))) return reply;
-  return reply.map((result) => ({ ...result, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: null }));
+  return reply.map((result) => ({
+    ...result,
+    errorCode: ErrorCode.UNKNOWN_SERVER_ERROR,
+    errorMessage: null,
+  }));
 }
 
 /** Errors in the list of configs that do not depend on the resource. */
 function validateConfigList({ configs }: Resource): ApiError | undefined {
-  if (new Set(configs.map((config) => config.name)).size < configs.length)
+  if (new Set(configs.map((config) => config.name)).size < configs.length) {
     return createInvalidRequestError('Error due to duplicate config keys');
-  const isDelete = (config: object): boolean => 'configOperation' in config && config.configOperation === ConfigOperation.DELETE;
-  const nullConfigNames = configs.filter((config) => config.value === null && !isDelete(config)).map((config) => config.name);
+  }
+  const isDelete = (config: object): boolean =>
+    'configOperation' in config && config.configOperation === ConfigOperation.DELETE;
+  const nullConfigNames = configs
+    .filter((config) => config.value === null && !isDelete(config))
+    .map((config) => config.name);
   return nullConfigNames.length > 0
     ? createInvalidRequestError(`Null value not supported for : ${nullConfigNames.join(', ')}`)
     : undefined;
@@ -119,17 +170,26 @@ function validateResourceTarget(
   { resourceType, resourceName }: Resource,
   context: ConfigValidationContext,
 ): ApiError | undefined {
-  if (!CONFIG_DEFINITIONS_BY_RESOURCE_TYPE.has(resourceType))
+  if (!CONFIG_DEFINITIONS_BY_RESOURCE_TYPE.has(resourceType)) {
     return createInvalidRequestError(`Unknown resource type ${resourceType}`);
+  }
   if (resourceType !== ConfigResourceType.BROKER || resourceName === '') return undefined;
   const requestedBrokerId = parseJavaInt(resourceName);
   if (context.isControllerListener === true) {
-    if (requestedBrokerId === undefined) return createInvalidRequestError('Unable to parse broker name as a base 10 number.');
-    return requestedBrokerId < 0 ? createInvalidRequestError('Invalid negative broker ID.') : undefined;
+    if (requestedBrokerId === undefined) {
+      return createInvalidRequestError('Unable to parse broker name as a base 10 number.');
+    }
+    return requestedBrokerId < 0
+      ? createInvalidRequestError('Invalid negative broker ID.')
+      : undefined;
   }
-  if (requestedBrokerId === undefined) return createInvalidRequestError(`Node id must be an integer, but it is: ${resourceName}`);
+  if (requestedBrokerId === undefined) {
+    return createInvalidRequestError(`Node id must be an integer, but it is: ${resourceName}`);
+  }
   if (requestedBrokerId === context.nodeId) return undefined;
-  return createInvalidRequestError(`Unexpected broker id, expected ${context.nodeId}, but received ${resourceName}`);
+  return createInvalidRequestError(
+    `Unexpected broker id, expected ${context.nodeId}, but received ${resourceName}`,
+  );
 }
 
 function buildIncrementalChangeRecords(
@@ -141,22 +201,36 @@ function buildIncrementalChangeRecords(
   const currentConfigs = context.image.configsOf(resourceType, resourceName);
   const isBroker = resourceType === ConfigResourceType.BROKER;
   const records: ConfigRecordDraft[] = [];
-  // Kafka's broker validates changes to brokers in request order. The controller validates all others in the iteration order of a
-  // Java HashMap.
+  // Kafka's broker validates changes to brokers in request order. The controller validates all
+  // others in the iteration order of a Java HashMap.
   const orderedChanges = isBroker ? changes : sortLikeJavaHashMap(changes, ({ name }) => name);
   const requestedConfigs = new Map(currentConfigs);
   for (const change of orderedChanges) {
-    const newValue = applyConfigOperation(resourceType, currentConfigs.get(change.name) ?? null, change);
+    const newValue = applyConfigOperation(
+      resourceType,
+      currentConfigs.get(change.name) ?? null,
+      change,
+    );
     if (typeof newValue === 'object' && newValue !== null) return newValue;
-    if (newValue !== (currentConfigs.get(change.name) ?? null) || isBroker)
+    if (newValue !== (currentConfigs.get(change.name) ?? null) || isBroker) {
       records.push(buildConfigRecord(resource, change.name, newValue));
-    if (newValue === null) requestedConfigs.delete(change.name);
-    else requestedConfigs.set(change.name, computeBrokerAppendValue(currentConfigs.get(change.name) ?? null, change) ?? newValue);
+    }
+    if (newValue === null) {
+      requestedConfigs.delete(change.name);
+    } else {
+      requestedConfigs.set(
+        change.name,
+        computeBrokerAppendValue(currentConfigs.get(change.name) ?? null, change) ?? newValue,
+      );
+    }
   }
   return validateConfigRecords(resource, requestedConfigs, records, context);
 }
 
-/** Returns the records if the resource would be valid with them. `requestedConfigs`: its configs as the request sets them. */
+/**
+ * Returns the records if the resource would be valid with them. `requestedConfigs`: its configs as
+ * the request sets them.
+ */
 function validateConfigRecords(
   resource: Resource,
   requestedConfigs: ReadonlyMap<string, string>,
@@ -164,19 +238,27 @@ function validateConfigRecords(
   context: ConfigValidationContext,
 ): readonly ConfigRecordDraft[] | ApiError {
   const { resourceType, resourceName } = resource;
-  // For brokers, Kafka validates the configs on the broker before the controller validates anything.
+  // For brokers, Kafka validates the configs on the broker before the controller validates
+  // anything.
   const brokerError =
-    resourceType === ConfigResourceType.BROKER ? validateResourceConfigs(resource, requestedConfigs, context) : undefined;
+    resourceType === ConfigResourceType.BROKER
+      ? validateResourceConfigs(resource, requestedConfigs, context)
+      : undefined;
   const problem = brokerError ?? validateConfigValues(resource, records, context);
   if (problem !== undefined) return problem;
   // Only topics must exist before they are configured. The broker's id was checked earlier.
-  if (resourceType !== ConfigResourceType.TOPIC || context.image.topicsByName.has(resourceName)) return records;
-  return { error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message: `The topic '${resourceName}' does not exist.` };
+  if (resourceType !== ConfigResourceType.TOPIC || context.image.topicsByName.has(resourceName)) {
+    return records;
+  }
+  return {
+    error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    message: `The topic '${resourceName}' does not exist.`,
+  };
 }
 
 /**
- * The result of APPEND as Kafka's broker computes it for validation. Unlike the controller, the broker keeps duplicates within
- * the appended items.
+ * The result of APPEND as Kafka's broker computes it for validation. Unlike the controller, the
+ * broker keeps duplicates within the appended items.
  */
 function computeBrokerAppendValue(
   currentValue: string | null,
@@ -184,34 +266,54 @@ function computeBrokerAppendValue(
 ): string | undefined {
   if (configOperation !== ConfigOperation.APPEND) return undefined;
   const items = splitNonEmptyItems(currentValue ?? BROKER_CONFIGS_BY_NAME.get(name)?.default ?? '');
-  return [...items, ...splitLikeJava(value ?? '').filter((item) => !items.includes(item))].join(',');
+  return [...items, ...splitLikeJava(value ?? '').filter((item) => !items.includes(item))].join(
+    ',',
+  );
 }
 
-function applyConfigOperation(type: number, currentValue: string | null, change: ConfigChange): string | null | ApiError {
+function applyConfigOperation(
+  type: number,
+  currentValue: string | null,
+  change: ConfigChange,
+): string | null | ApiError {
   const { name, configOperation: operation, value } = change;
   if (operation === ConfigOperation.SET) return value;
   if (operation === ConfigOperation.DELETE) return null;
   const operationName = OPERATION_NAMES[operation];
-  if (operationName === undefined) return createInvalidRequestError(`Unknown operations type ${operation}`);
-  // Kafka knows the config types of brokers and topics only. For other resources no config is a list.
+  if (operationName === undefined) {
+    return createInvalidRequestError(`Unknown operations type ${operation}`);
+  }
+  // Kafka knows the config types of brokers and topics only. For other resources no config is a
+  // list.
   const isTyped = type === ConfigResourceType.BROKER || type === ConfigResourceType.TOPIC;
   const definition = isTyped ? CONFIG_DEFINITIONS_BY_RESOURCE_TYPE.get(type)?.get(name) : undefined;
   if (type === ConfigResourceType.BROKER) {
-    if (definition === undefined || definition.dynamicOnly === true)
+    if (definition === undefined || definition.dynamicOnly === true) {
       return createInvalidConfigError(`Unknown config name: ${name}`);
-    if (definition.type !== 'LIST')
-      return createInvalidConfigError(`Config value ${operationName.toLowerCase()} is not allowed for config key: ${name}`);
+    }
+    if (definition.type !== 'LIST') {
+      return createInvalidConfigError(
+        `Config value ${operationName.toLowerCase()} is not allowed for config key: ${name}`,
+      );
+    }
   }
-  if (definition?.type !== 'LIST')
-    return createInvalidConfigError(`Can't ${operationName} to key ${name} because its type is not LIST.`);
+  if (definition?.type !== 'LIST') {
+    return createInvalidConfigError(
+      `Can't ${operationName} to key ${name} because its type is not LIST.`,
+    );
+  }
   // A required config has no default to append to. Kafka does not handle that case.
   if (definition.required === true) return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
   const items = splitNonEmptyItems(currentValue ?? definition.default ?? '');
   const requestedItems = splitLikeJava(value ?? '');
-  if (operation === ConfigOperation.APPEND)
-    return [...items, ...requestedItems.filter((item, i) => !items.includes(item) && requestedItems.indexOf(item) === i)].join(
-      ',',
-    );
+  if (operation === ConfigOperation.APPEND) {
+    return [
+      ...items,
+      ...requestedItems.filter(
+        (item, i) => !items.includes(item) && requestedItems.indexOf(item) === i,
+      ),
+    ].join(',');
+  }
   for (const item of requestedItems) {
     const itemIndex = items.indexOf(item);
     if (itemIndex !== -1) items.splice(itemIndex, 1);
@@ -219,7 +321,8 @@ function applyConfigOperation(type: number, currentValue: string | null, change:
   return items.join(',');
 }
 
-const splitNonEmptyItems = (text: string): string[] => text.split(',').filter((item) => item !== '');
+const splitNonEmptyItems = (text: string): string[] =>
+  text.split(',').filter((item) => item !== '');
 
 /** Drops empty items at the end as Java's String.split does; empty text gives one empty item. */
 function splitLikeJava(text: string): string[] {
@@ -229,19 +332,30 @@ function splitLikeJava(text: string): string[] {
 }
 
 /** AlterConfigs: removes every config that the request does not name. */
-function buildReplacementRecords(resource: Resource, context: ConfigValidationContext): readonly ConfigRecordDraft[] | ApiError {
+function buildReplacementRecords(
+  resource: Resource,
+  context: ConfigValidationContext,
+): readonly ConfigRecordDraft[] | ApiError {
   const { resourceType, resourceName, configs } = resource;
   const currentConfigs = context.image.configsOf(resourceType, resourceName);
   const requestedConfigs = new Map(configs.map(({ name, value }) => [name, value ?? '']));
   const records = configs
-    .filter(({ name, value }) => resourceType === ConfigResourceType.BROKER || currentConfigs.get(name) !== value)
+    .filter(
+      ({ name, value }) =>
+        resourceType === ConfigResourceType.BROKER || currentConfigs.get(name) !== value,
+    )
     .map(({ name, value }) => buildConfigRecord(resource, name, value));
-  for (const name of currentConfigs.keys())
+  for (const name of currentConfigs.keys()) {
     if (!requestedConfigs.has(name)) records.push(buildConfigRecord(resource, name, null));
+  }
   return validateConfigRecords(resource, requestedConfigs, records, context);
 }
 
-function buildConfigRecord({ resourceType, resourceName }: Resource, name: string, value: string | null): ConfigRecordDraft {
+function buildConfigRecord(
+  { resourceType, resourceName }: Resource,
+  name: string,
+  value: string | null,
+): ConfigRecordDraft {
   return { kind: 'ConfigRecord', value: { resourceType, resourceName, name, value } };
 }
 
@@ -261,14 +375,22 @@ function validateConfigValues(
   for (const { value: config } of records) {
     const { name, value } = config;
     if (isBroker && name === MIN_ISR_CONFIG && isElrEnabled(context.image)) {
-      if (resourceName !== '')
-        return createInvalidConfigError(`Broker-level ${MIN_ISR_CONFIG} cannot be altered while ELR is enabled.`);
-      if (value === null)
-        return createInvalidConfigError(`Cluster-level ${MIN_ISR_CONFIG} cannot be removed while ELR is enabled.`);
+      if (resourceName !== '') {
+        return createInvalidConfigError(
+          `Broker-level ${MIN_ISR_CONFIG} cannot be altered while ELR is enabled.`,
+        );
+      }
+      if (value === null) {
+        return createInvalidConfigError(
+          `Cluster-level ${MIN_ISR_CONFIG} cannot be removed while ELR is enabled.`,
+        );
+      }
     }
     if (value !== null && value.length > MAX_VALUE_LENGTH) {
       const limitText = `it exceeds the maximum value size of ${MAX_VALUE_LENGTH} bytes.`;
-      return createInvalidConfigError(`The configuration value cannot be added because ${limitText}`);
+      return createInvalidConfigError(
+        `The configuration value cannot be added because ${limitText}`,
+      );
     }
   }
   return validateResourceConfigs(resource, configs, context);
@@ -282,16 +404,22 @@ function validateResourceConfigs(
   const layers = buildConfigLayers(context.image, context.nodeId, context.brokerConfigs);
   switch (resourceType) {
     case ConfigResourceType.TOPIC: {
-      if (resourceName === '') return createInvalidRequestError('Default topic resources are not allowed.');
+      if (resourceName === '') {
+        return createInvalidRequestError('Default topic resources are not allowed.');
+      }
       const nameError = findTopicNameError(resourceName);
-      if (nameError !== null) return { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message: nameError };
+      if (nameError !== null) {
+        return { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message: nameError };
+      }
       const message = validateTopicConfigs(configs, layers);
       return message === null ? undefined : createInvalidConfigError(message);
     }
     case ConfigResourceType.BROKER: {
       if (context.isControllerListener === true) return undefined;
       const isPerBroker = resourceName !== '';
-      const updatedLayers = isPerBroker ? { ...layers, perBroker: configs } : { ...layers, clusterDefault: configs };
+      const updatedLayers = isPerBroker
+        ? { ...layers, perBroker: configs }
+        : { ...layers, clusterDefault: configs };
       const message =
         validateDynamicBrokerConfigs(configs, isPerBroker, layers.isBeforeKafka4) ??
         validateReconfiguration(layers, updatedLayers);
@@ -300,7 +428,9 @@ function validateResourceConfigs(
     case ConfigResourceType.CLIENT_METRICS:
       return validateClientMetricsConfigs(resourceName, configs) ?? undefined;
     default: {
-      if (resourceName === '') return createInvalidRequestError('Default group resources are not allowed.');
+      if (resourceName === '') {
+        return createInvalidRequestError('Default group resources are not allowed.');
+      }
       const message = validateGroupConfigs(configs, layers);
       return message === null ? undefined : createInvalidConfigError(message);
     }
@@ -308,11 +438,17 @@ function validateResourceConfigs(
 }
 
 /** A change of min.insync.replicas invalidates stored ELRs (KIP-966). */
-function buildClearElrRecords(records: readonly ConfigRecordDraft[], context: ConfigValidationContext): MetadataRecordDraft[] {
+function buildClearElrRecords(
+  records: readonly ConfigRecordDraft[],
+  context: ConfigValidationContext,
+): MetadataRecordDraft[] {
   if (!isElrEnabled(context.image)) return [];
   return records.flatMap(({ value: { name, resourceType, resourceName } }) => {
     if (name !== MIN_ISR_CONFIG) return [];
-    return { kind: 'ClearElrRecord', value: { topicName: resourceType === ConfigResourceType.TOPIC ? resourceName : '' } };
+    return {
+      kind: 'ClearElrRecord',
+      value: { topicName: resourceType === ConfigResourceType.TOPIC ? resourceName : '' },
+    };
   });
 }
 
@@ -320,13 +456,29 @@ function buildClearElrRecords(records: readonly ConfigRecordDraft[], context: Co
 export function validateNewTopicConfigs(
   topic: Request<'createTopics'>['topics'][number],
   context: ConfigValidationContext,
-): { readonly configs: ReadonlyMap<string, string>; readonly records: readonly MetadataRecordDraft[] } | ApiError {
-  const nullConfigNames = topic.configs.filter((config) => config.value === null).map((config) => config.name);
-  if (nullConfigNames.length > 0)
-    return createInvalidConfigError(`Null value not supported for topic configs: ${nullConfigNames.join(',')}`);
+):
+  | {
+      readonly configs: ReadonlyMap<string, string>;
+      readonly records: readonly MetadataRecordDraft[];
+    }
+  | ApiError {
+  const nullConfigNames = topic.configs
+    .filter((config) => config.value === null)
+    .map((config) => config.name);
+  if (nullConfigNames.length > 0) {
+    return createInvalidConfigError(
+      `Null value not supported for topic configs: ${nullConfigNames.join(',')}`,
+    );
+  }
   const lastConfigByName = new Map(topic.configs.map((config) => [config.name, config]));
-  const resource = { resourceType: ConfigResourceType.TOPIC, resourceName: topic.name, configs: [...lastConfigByName.values()] };
-  const configs = new Map(toStoredConfigs(resource, context).map(({ name, value }) => [name, value ?? '']));
+  const resource = {
+    resourceType: ConfigResourceType.TOPIC,
+    resourceName: topic.name,
+    configs: [...lastConfigByName.values()],
+  };
+  const configs = new Map(
+    toStoredConfigs(resource, context).map(({ name, value }) => [name, value ?? '']),
+  );
   if (configs.size === 0) return { configs, records: [] };
   const records = [...configs].map(([name, value]) => buildConfigRecord(resource, name, value));
   return (

@@ -1,13 +1,16 @@
 /**
- * Registrations of controllers (KIP-919): their ids, endpoints and supported features. Source: ClusterControlManager in Apache
- * Kafka.
+ * Registrations of controllers (KIP-919): their ids, endpoints and supported features. Source:
+ * ClusterControlManager in Apache Kafka.
  */
 import type { ApiError } from '../../wire/api-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type ListenerEndpoint, toFeatureRangeList } from './broker-image.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import { SUPPORTED_FEATURES } from './features.ts';
-import { supportsControllerRegistration, supportsControllerUnregistration } from './record-versions.ts';
+import {
+  supportsControllerRegistration,
+  supportsControllerUnregistration,
+} from './record-versions.ts';
 
 export interface ControllerRegistration {
   readonly controllerId: number;
@@ -22,14 +25,22 @@ export function registerController(
   registration: ControllerRegistration,
   context: ControllerContext,
 ): ControllerResult<ErrorCode> {
-  if (!supportsControllerRegistration(context.image)) return { records: [], reply: ErrorCode.UNSUPPORTED_VERSION };
+  if (!supportsControllerRegistration(context.image)) {
+    return { records: [], reply: ErrorCode.UNSUPPORTED_VERSION };
+  }
   const {
     controllerId,
     endpoints,
     incarnationId = context.generateUuid(),
     features = toFeatureRangeList(SUPPORTED_FEATURES),
   } = registration;
-  const value = { controllerId, incarnationId, zkMigrationReady: false, endPoints: [...endpoints], features };
+  const value = {
+    controllerId,
+    incarnationId,
+    zkMigrationReady: false,
+    endPoints: [...endpoints],
+    features,
+  };
   return { records: [{ kind: 'RegisterControllerRecord', value }], reply: ErrorCode.NONE };
 }
 
@@ -45,7 +56,10 @@ export function unregisterController(
   if (controllerId === nodeId) {
     return {
       records: [],
-      reply: { error: ErrorCode.INVALID_REQUEST, message: 'Controller cannot unregister itself while it is active.' },
+      reply: {
+        error: ErrorCode.INVALID_REQUEST,
+        message: 'Controller cannot unregister itself while it is active.',
+      },
     };
   }
   if (!image.controllers.has(controllerId)) {

@@ -1,17 +1,25 @@
 /**
- * The controller as a pure function: a request and the metadata image in, records and a response out (Kafka's QuorumController
- * with its control managers).
+ * The controller as a pure function: a request and the metadata image in, records and a response
+ * out (Kafka's QuorumController with its control managers).
  *
- * The controller never changes the image itself: the records change it once they are in the log. Requests are decided one at a
- * time, and the image always includes the records of all earlier requests.
+ * The controller never changes the image itself: the records change it once they are in the log.
+ * Requests are decided one at a time, and the image always includes the records of all earlier
+ * requests.
  *
- * Not included: authorization, which the handlers and the broker do, and policies for creating topics and altering configs.
+ * Not included: authorization, which the handlers and the broker do, and policies for creating
+ * topics and altering configs.
  */
 import { createAcls, deleteAcls } from './acl-operations.ts';
 import { alterPartition } from './alter-partition.ts';
 import { handleBrokerHeartbeat, fenceStaleBroker } from './broker-heartbeat.ts';
 import { registerRemoteBroker } from './broker-registration.ts';
-import { fenceBroker, isCurrentBroker, registerBroker, unfenceBroker, unregisterBroker } from './broker-operations.ts';
+import {
+  fenceBroker,
+  isCurrentBroker,
+  registerBroker,
+  unfenceBroker,
+  unregisterBroker,
+} from './broker-operations.ts';
 import { alterConfigs, incrementalAlterConfigs } from './config-operations.ts';
 import { registerController, unregisterController } from './controller-operations.ts';
 import {
@@ -26,7 +34,11 @@ import {
   removeExpiredTokens,
   renewDelegationToken,
 } from './delegation-token-operations.ts';
-import { assignReplicasToDirs, cordonDirectories, handleDirectoriesOffline } from './directory-operations.ts';
+import {
+  assignReplicasToDirs,
+  cordonDirectories,
+  handleDirectoriesOffline,
+} from './directory-operations.ts';
 import { updateFeatures } from './feature-operations.ts';
 import { balanceLeaders, electLeaders, electUncleanLeaders } from './leader-elections.ts';
 import { allocateProducerIds } from './producer-id-operations.ts';
@@ -97,7 +109,9 @@ export function runControllerOperation<K extends ControllerOperation>(
   request: ControllerOperations[K]['request'],
   context: ControllerContext,
 ): ControllerResult<ControllerOperations[K]['reply']> {
-  return runToCompletion(resolveControllerResult(startControllerOperation(operation, request, context)));
+  return runToCompletion(
+    resolveControllerResult(startControllerOperation(operation, request, context)),
+  );
 }
 
 /** Like `runControllerOperation`, but the caller may pause between the items of a large request. */

@@ -1,4 +1,6 @@
-/** Input and output of every controller operation. Operations do not change the image themselves. */
+/**
+ * Input and output of every controller operation. Operations do not change the image themselves.
+ */
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { StepwiseTask } from '../../basics/stepwise.ts';
@@ -30,13 +32,13 @@ export interface ControllerContext {
   /** A random integer from 0 to `bound` - 1. */
   randomIntBelow(bound: number): number;
   /**
-   * Whether the client's controller mutation quota allows creating or deleting this many partitions now (KIP-599). Called once
-   * per topic, after all other checks.
+   * Whether the client's controller mutation quota allows creating or deleting this many partitions
+   * now (KIP-599). Called once per topic, after all other checks.
    */
   readonly mayChangePartitions: PartitionChangeQuota;
   /**
-   * True if the request came through a controller listener. It may then change the configs of any broker, and these configs are
-   * not validated again.
+   * True if the request came through a controller listener. It may then change the configs of any
+   * broker, and these configs are not validated again.
    */
   readonly isControllerListener?: boolean | undefined;
 }
@@ -52,7 +54,9 @@ export interface ControllerResult<Reply> {
 }
 
 /** An operation on many items is a generator. The image must not change until it has returned. */
-export type PendingControllerResult<Reply> = ControllerResult<Reply> | StepwiseTask<ControllerResult<Reply>>;
+export type PendingControllerResult<Reply> =
+  | ControllerResult<Reply>
+  | StepwiseTask<ControllerResult<Reply>>;
 
 export function* resolveControllerResult<Reply>(
   pendingResult: PendingControllerResult<Reply>,

@@ -1,9 +1,10 @@
 /**
- * Delegation tokens (KIP-48, KIP-373; Kafka's DelegationTokenControlManager). The metadata log contains the tokens without their
- * HMACs. Every node with the same `delegation.token.secret.key` can compute the HMACs.
+ * Delegation tokens (KIP-48, KIP-373; Kafka's DelegationTokenControlManager). The metadata log
+ * contains the tokens without their HMACs. Every node with the same `delegation.token.secret.key`
+ * can compute the HMACs.
  *
- * The request handlers have already checked whether the requester may create tokens, and whether it may create them for another
- * owner.
+ * The request handlers have already checked whether the requester may create tokens, and whether it
+ * may create them for another owner.
  */
 import type { Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -43,12 +44,19 @@ export interface TokenExpiryResult {
 const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;
 
 const minBigInt = (a: bigint, b: bigint): bigint => (a < b ? a : b);
-const addSaturating = (now: bigint, durationMs: bigint): bigint => minBigInt(now + durationMs, MAX_INT64);
 
-const isExpired = ({ maxTimestamp, expirationTimestamp }: DelegationTokenRecord, nowMs: number): boolean =>
-  maxTimestamp < nowMs || expirationTimestamp < nowMs;
+const addSaturating = (now: bigint, durationMs: bigint): bigint =>
+  minBigInt(now + durationMs, MAX_INT64);
 
-export function createDelegationToken(request: CreateTokenRequest, context: ControllerContext): ControllerResult<CreatedToken> {
+const isExpired = (
+  { maxTimestamp, expirationTimestamp }: DelegationTokenRecord,
+  nowMs: number,
+): boolean => maxTimestamp < nowMs || expirationTimestamp < nowMs;
+
+export function createDelegationToken(
+  request: CreateTokenRequest,
+  context: ControllerContext,
+): ControllerResult<CreatedToken> {
   const { requester, owner, renewers } = request;
   const principalFields = {
     principalType: owner.type,
@@ -59,11 +67,16 @@ export function createDelegationToken(request: CreateTokenRequest, context: Cont
   const secret = getTokenSecretKey(context.brokerConfigs);
   const error =
     checkTokensEnabled(secret, context) ??
-    (renewers.some(({ type }) => type !== USER_PRINCIPAL_TYPE) ? ErrorCode.INVALID_PRINCIPAL_TYPE : undefined);
+    (renewers.some(({ type }) => type !== USER_PRINCIPAL_TYPE)
+      ? ErrorCode.INVALID_PRINCIPAL_TYPE
+      : undefined);
   if (secret === undefined || error !== undefined) {
     const timestamps = { issueTimestampMs: 0, expiryTimestampMs: 0, maxTimestampMs: 0 };
     const errorCode = error ?? ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
-    return { records: [], reply: { ...principalFields, ...timestamps, errorCode, tokenId: '', hmac: Buffer.alloc(0) } };
+    return {
+      records: [],
+      reply: { ...principalFields, ...timestamps, errorCode, tokenId: '', hmac: Buffer.alloc(0) },
+    };
   }
   const maxPeriodMs = getLongConfig(context, 'delegation.token.max.lifetime.ms');
   const now = BigInt(context.nowMs);
@@ -85,7 +98,11 @@ export function createDelegationToken(request: CreateTokenRequest, context: Cont
     expirationTimestamp,
     tokenId,
   };
-  const timestamps = { issueTimestampMs: now, expiryTimestampMs: expirationTimestamp, maxTimestampMs: maxTimestamp };
+  const timestamps = {
+    issueTimestampMs: now,
+    expiryTimestampMs: expirationTimestamp,
+    maxTimestampMs: maxTimestamp,
+  };
   const hmac = computeTokenHmac(value, secret);
   return {
     records: [{ kind: 'DelegationTokenRecord', value }],
@@ -100,9 +117,15 @@ export function renewDelegationToken(
   const token = findTokenByHmac(request, context);
   if (typeof token === 'number') return buildErrorResult(token);
   if (isExpired(token, context.nowMs)) return buildErrorResult(ErrorCode.DELEGATION_TOKEN_EXPIRED);
-  if (!canRenew(token, request.requester)) return buildErrorResult(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
+  if (!canRenew(token, request.requester)) {
+    return buildErrorResult(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
+  }
   const maxPeriodMs = getLongConfig(context, 'delegation.token.expiry.time.ms');
-  return updateTokenExpiry(token, request.periodMs > 0n ? minBigInt(maxPeriodMs, request.periodMs) : maxPeriodMs, context);
+  return updateTokenExpiry(
+    token,
+    request.periodMs > 0n ? minBigInt(maxPeriodMs, request.periodMs) : maxPeriodMs,
+    context,
+  );
 }
 
 /** A negative period removes the token at once, even if the token has expired. */
@@ -112,7 +135,9 @@ export function expireDelegationToken(
 ): ControllerResult<TokenExpiryResult> {
   const token = findTokenByHmac(request, context);
   if (typeof token === 'number') return buildErrorResult(token);
-  if (!canRenew(token, request.requester)) return buildErrorResult(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
+  if (!canRenew(token, request.requester)) {
+    return buildErrorResult(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
+  }
   if (request.periodMs < 0n) {
     return {
       records: [buildRemoveTokenRecord(token)],
@@ -127,7 +152,9 @@ export function removeExpiredTokens(
   _request: null,
   { image, nowMs }: ControllerContext,
 ): ControllerResult<readonly DelegationTokenRecord[]> {
-  const expiredTokens = [...image.delegationTokens.values()].filter((token) => isExpired(token, nowMs));
+  const expiredTokens = [...image.delegationTokens.values()].filter((token) =>
+    isExpired(token, nowMs),
+  );
   return { records: expiredTokens.map(buildRemoveTokenRecord), reply: expiredTokens };
 }
 
@@ -160,15 +187,23 @@ const getLongConfig = (
   // `long` would clamp the largest LONG, which users set for tokens that never expire.
   BigInt(brokerConfigs.string(name));
 
-function checkTokensEnabled(secret: string | undefined, { image }: ControllerContext): ErrorCode | undefined {
+function checkTokensEnabled(
+  secret: string | undefined,
+  { image }: ControllerContext,
+): ErrorCode | undefined {
   if (secret === undefined) return ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
   return supportsDelegationTokens(image) ? undefined : ErrorCode.UNSUPPORTED_VERSION;
 }
 
-function findTokenByHmac({ hmac }: TokenExpiryRequest, context: ControllerContext): DelegationTokenRecord | ErrorCode {
+function findTokenByHmac(
+  { hmac }: TokenExpiryRequest,
+  context: ControllerContext,
+): DelegationTokenRecord | ErrorCode {
   const secret = getTokenSecretKey(context.brokerConfigs);
   const error = checkTokensEnabled(secret, context);
-  if (secret === undefined || error !== undefined) return error ?? ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
+  if (secret === undefined || error !== undefined) {
+    return error ?? ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
+  }
   for (const token of context.image.delegationTokens.values()) {
     if (isTokenHmac(token, secret, hmac)) return token;
   }

@@ -1,11 +1,13 @@
 /**
  * UpdateFeatures: all features of a request change, or none (KIP-584, KIP-778, KIP-1022).
  *
- * A level is refused when this node or any registered node does not support it. metadata.version can only be downgraded to a
- * level with the same record formats, even by an unsafe downgrade. kraft.version cannot be downgraded. As in Apache Kafka, level
- * 0 is accepted for the features that its own tests use.
+ * A level is refused when this node or any registered node does not support it. metadata.version
+ * can only be downgraded to a level with the same record formats, even by an unsafe downgrade.
+ * kraft.version cannot be downgraded. As in Apache Kafka, level 0 is accepted for the features that
+ * its own tests use.
  *
- * Source: FeatureControlManager, QuorumFeatures and ConfigurationControlManager.updateFeatures in Apache Kafka.
+ * Source: FeatureControlManager, QuorumFeatures and ConfigurationControlManager.updateFeatures in
+ * Apache Kafka.
  */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -48,7 +50,10 @@ const DISABLED_RANGE: FeatureRange = { min: 0, max: 0 };
 /** Features that only Apache Kafka's tests use, with the dependencies of their level 0. */
 const TEST_FEATURES: ReadonlyMap<string, LevelByFeature> = new Map([
   ['test.feature.version', new Map()],
-  ...[0, 1, 2, 3, 4, 5, 6].map((i): [string, LevelByFeature] => [`unit.test.feature.version.${i}`, new Map()]),
+  ...[0, 1, 2, 3, 4, 5, 6].map((i): [string, LevelByFeature] => [
+    `unit.test.feature.version.${i}`,
+    new Map(),
+  ]),
   ['unit.test.feature.version.7', new Map([[METADATA_VERSION, 15]])],
 ]);
 
@@ -74,7 +79,11 @@ export function updateFeatures(
   const reply: ApiError = { error: ErrorCode.NONE, message: null };
   if (request.validateOnly) return { records: [], reply };
   const enablesElr = updates.some(({ name, level }) => name === ELR_VERSION && level > 0);
-  return { records: [...(enablesElr ? buildClusterMinIsrRecords(context) : []), ...records], reply, kraftVersion };
+  return {
+    records: [...(enablesElr ? buildClusterMinIsrRecords(context) : []), ...records],
+    reply,
+    kraftVersion,
+  };
 }
 
 function collectFeatureUpdates(request: Request<'updateFeatures'>): readonly FeatureUpdate[] {
@@ -93,9 +102,13 @@ function updateFeature(
 ): FeatureUpdateResult {
   const { name, level, upgradeType } = update;
   if (!Object.values<number>(UpgradeType).includes(upgradeType)) {
-    return buildInvalidUpdateError(update, 'The controller does not support the given upgrade type.');
+    return buildInvalidUpdateError(
+      update,
+      'The controller does not support the given upgrade type.',
+    );
   }
-  const storedLevel = name === KRAFT_VERSION ? context.kraftVersion : context.image.featureLevel(name);
+  const storedLevel =
+    name === KRAFT_VERSION ? context.kraftVersion : context.image.featureLevel(name);
   const currentLevel = release?.getEffectiveFeatureLevel(name, storedLevel) ?? storedLevel;
   if (level < 0) return buildInvalidUpdateError(update, 'A feature version cannot be less than 0.');
   const reason = explainUnsupportedLevel(name, level, context, release?.features);
@@ -106,7 +119,9 @@ function updateFeature(
       "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade.";
     return buildInvalidUpdateError(update, explanation);
   }
-  if (level > currentLevel && !isUpgrade) return buildInvalidUpdateError(update, "Can't downgrade to a newer version.");
+  if (level > currentLevel && !isUpgrade) {
+    return buildInvalidUpdateError(update, "Can't downgrade to a newer version.");
+  }
   if (level === currentLevel && level !== storedLevel) return { records: [] };
   if (name === METADATA_VERSION) return updateMetadataVersion(update, storedLevel);
   if (name === KRAFT_VERSION) return updateKraftVersion(update, currentLevel, context);
@@ -116,11 +131,17 @@ function updateFeature(
     : buildInvalidUpdateError(update, dependencyError);
 }
 
-function updateMetadataVersion({ name, level, upgradeType }: FeatureUpdate, currentLevel: number): FeatureUpdateResult {
+function updateMetadataVersion(
+  { name, level, upgradeType }: FeatureUpdate,
+  currentLevel: number,
+): FeatureUpdateResult {
   const levels = FEATURES.find((feature) => feature.name === METADATA_VERSION)?.levels ?? [];
-  const revertedLevels = levels.filter((levelInfo) => levelInfo.level > level && levelInfo.level <= currentLevel);
-  if (!revertedLevels.some((levelInfo) => levelInfo['metadataChanged'] === true))
+  const revertedLevels = levels.filter(
+    (levelInfo) => levelInfo.level > level && levelInfo.level <= currentLevel,
+  );
+  if (!revertedLevels.some((levelInfo) => levelInfo['metadataChanged'] === true)) {
     return { records: [buildFeatureLevelRecord(name, level)] };
+  }
   const explanation =
     upgradeType === UpgradeType.UNSAFE_DOWNGRADE
       ? 'Unsafe metadata downgrade is not supported in this version.'
@@ -130,7 +151,11 @@ function updateMetadataVersion({ name, level, upgradeType }: FeatureUpdate, curr
 }
 
 /** An upgrade to the current level still writes a NoOpRecord, as in Apache Kafka. */
-function updateKraftVersion(update: FeatureUpdate, currentLevel: number, context: ControllerContext): FeatureUpdateResult {
+function updateKraftVersion(
+  update: FeatureUpdate,
+  currentLevel: number,
+  context: ControllerContext,
+): FeatureUpdateResult {
   const { level, upgradeType } = update;
   if (upgradeType === UpgradeType.UPGRADE) {
     if (level > currentLevel && context.canUpgradeQuorum?.() === false) {
@@ -174,7 +199,11 @@ function explainUnsupportedLevel(
     : `controller ${unregisteredVoterId} has not registered, and may not support this feature`;
 }
 
-function findUnmetDependency(name: string, level: number, proposedLevels: LevelByFeature): string | undefined {
+function findUnmetDependency(
+  name: string,
+  level: number,
+  proposedLevels: LevelByFeature,
+): string | undefined {
   const dependencies = getFeatureDependencies(name, level);
   if (dependencies === undefined) return `Feature ${name} not found.`;
   const messagePrefix = `${name} could not be set to ${level} because it depends on `;
@@ -186,7 +215,9 @@ function findUnmetDependency(name: string, level: number, proposedLevels: LevelB
     return `${messagePrefix}metadata.version=${MIN_METADATA_VERSION.level} (${String(MIN_METADATA_VERSION['version'])})`;
   }
   for (const [dependencyName, minLevel] of dependencies) {
-    if ((proposedLevels.get(dependencyName) ?? -1) < minLevel) return `${messagePrefix}${dependencyName} level ${minLevel}`;
+    if ((proposedLevels.get(dependencyName) ?? -1) < minLevel) {
+      return `${messagePrefix}${dependencyName} level ${minLevel}`;
+    }
   }
   return undefined;
 }
@@ -195,12 +226,19 @@ function findUnmetDependency(name: string, level: number, proposedLevels: LevelB
 function getFeatureDependencies(name: string, level: number): LevelByFeature | undefined {
   const knownFeature = FEATURES.find((feature) => feature.name === name);
   if (knownFeature === undefined) return TEST_FEATURES.get(name);
-  const dependencies = knownFeature.levels.find((levelInfo) => levelInfo.level === level)?.['dependencies'];
+  const dependencies = knownFeature.levels.find((levelInfo) => levelInfo.level === level)?.[
+    'dependencies'
+  ];
   return new Map(Object.entries((dependencies ?? {}) as Readonly<Record<string, number>>));
 }
 
-/** ELR needs a cluster-wide min.insync.replicas (KIP-966), so values of single brokers are removed. */
-function buildClusterMinIsrRecords({ image, brokerConfigs }: ControllerContext): MetadataRecordDraft[] {
+/**
+ * ELR needs a cluster-wide min.insync.replicas (KIP-966), so values of single brokers are removed.
+ */
+function buildClusterMinIsrRecords({
+  image,
+  brokerConfigs,
+}: ControllerContext): MetadataRecordDraft[] {
   const name = 'min.insync.replicas';
   const buildConfigRecord = (resourceName: string, value: string | null): MetadataRecordDraft => ({
     kind: 'ConfigRecord',
@@ -210,7 +248,9 @@ function buildClusterMinIsrRecords({ image, brokerConfigs }: ControllerContext):
   const records = isSet ? [] : [buildConfigRecord('', String(brokerConfigs.int(name)))];
   for (const { resource, configs } of image.configuredResources()) {
     const isPerBrokerConfig = resource.type === ConfigResourceType.BROKER && resource.name !== '';
-    if (isPerBrokerConfig && configs.has(name)) records.push(buildConfigRecord(resource.name, null));
+    if (isPerBrokerConfig && configs.has(name)) {
+      records.push(buildConfigRecord(resource.name, null));
+    }
   }
   return records;
 }

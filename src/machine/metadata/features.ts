@@ -1,6 +1,6 @@
 /**
- * Feature levels that this broker supports (KIP-584). Other brokers and clients rely on them, so a maximum rises only once the
- * feature is implemented. New clusters are formatted with the maxima.
+ * Feature levels that this broker supports (KIP-584). Other brokers and clients rely on them, so a
+ * maximum rises only once the feature is implemented. New clusters are formatted with the maxima.
  */
 import { FEATURES } from '../../wire/generated/features.ts';
 import type { FeatureRange } from './broker-image.ts';
@@ -22,14 +22,19 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map(
   FEATURES.map(({ name, min, max }) => [name, { min, max }]),
 );
 
-/** Initial feature levels of a new cluster. `kraft.version` is stored outside the metadata records. */
+/**
+ * Initial feature levels of a new cluster. `kraft.version` is stored outside the metadata records.
+ */
 export const INITIAL_FEATURES: ReadonlyMap<string, number> = new Map(
-  [...SUPPORTED_FEATURES].filter(([name]) => name !== KRAFT_VERSION).map(([name, { max }]) => [name, max]),
+  [...SUPPORTED_FEATURES]
+    .filter(([name]) => name !== KRAFT_VERSION)
+    .map(([name, { max }]) => [name, max]),
 );
 
 /**
- * Finalized features for ApiVersions, sorted by name. Features that the cluster has finalized but this broker does not support
- * are missing. The list includes `kraft.version`, which is not in a metadata record.
+ * Finalized features for ApiVersions, sorted by name. Features that the cluster has finalized but
+ * this broker does not support are missing. The list includes `kraft.version`, which is not in a
+ * metadata record.
  */
 export function listSupportedFinalizedFeatures(
   image: MetadataImage,

@@ -1,6 +1,6 @@
 /**
- * The records that turn one metadata image into another. A follower of the metadata log applies them when it gets a snapshot
- * instead of the records in between.
+ * The records that turn one metadata image into another. A follower of the metadata log applies
+ * them when it gets a snapshot instead of the records in between.
  */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -8,8 +8,13 @@ import { writeMetadataRecord } from '../../wire/metadata-record.ts';
 import type { MetadataImage } from './image.ts';
 import { generateImageRecords } from './image-records.ts';
 
-/** Removals come first, since a topic may have been deleted and created again under the same name. */
-export function diffImages(oldImage: MetadataImage, newImage: MetadataImage): readonly MetadataRecordDraft[] {
+/**
+ * Removals come first, since a topic may have been deleted and created again under the same name.
+ */
+export function diffImages(
+  oldImage: MetadataImage,
+  newImage: MetadataImage,
+): readonly MetadataRecordDraft[] {
   return diffMetadataRecords(toRecords(oldImage), toRecords(newImage));
 }
 
@@ -31,8 +36,12 @@ export function diffMetadataRecords(
   const additions: MetadataRecordDraft[] = [];
   for (const [key, record] of newRecordsByKey) {
     const oldRecord = oldRecordsByKey.get(key);
-    if (oldRecord === undefined || !writeMetadataRecord(oldRecord, 0).equals(writeMetadataRecord(record, 0)))
+    if (
+      oldRecord === undefined ||
+      !writeMetadataRecord(oldRecord, 0).equals(writeMetadataRecord(record, 0))
+    ) {
       additions.push(record);
+    }
   }
   return [...removals, ...additions];
 }
@@ -44,7 +53,9 @@ const toRecords = (image: MetadataImage): Iterable<MetadataRecordDraft> =>
 /** Kafka's number of the resource type. */
 
 /** The fields that identify a record among all records of its kind. */
-const KEY_FIELDS_BY_RECORD_KIND: { readonly [K in MetadataRecordDraft['kind']]?: readonly string[] } = {
+const KEY_FIELDS_BY_RECORD_KIND: {
+  readonly [K in MetadataRecordDraft['kind']]?: readonly string[];
+} = {
   FeatureLevelRecord: ['name'],
   RegisterBrokerRecord: ['brokerId'],
   RegisterControllerRecord: ['controllerId'],
@@ -58,8 +69,8 @@ const KEY_FIELDS_BY_RECORD_KIND: { readonly [K in MetadataRecordDraft['kind']]?:
 };
 
 /**
- * Records by key. A topic must come before its configs: their keys include the topic id, since a recreated topic has none of the
- * old configs.
+ * Records by key. A topic must come before its configs: their keys include the topic id, since a
+ * recreated topic has none of the old configs.
  */
 function indexByKey(records: Iterable<MetadataRecordDraft>): Map<string, MetadataRecordDraft> {
   const topicIds = new Map<string, string>();
@@ -68,10 +79,16 @@ function indexByKey(records: Iterable<MetadataRecordDraft>): Map<string, Metadat
     const { kind, value } = record;
     if (kind === 'TopicRecord') topicIds.set(value.name, value.topicId);
     const topicId =
-      kind === 'ConfigRecord' && value.resourceType === ConfigResourceType.TOPIC ? topicIds.get(value.resourceName) : undefined;
+      kind === 'ConfigRecord' && value.resourceType === ConfigResourceType.TOPIC
+        ? topicIds.get(value.resourceName)
+        : undefined;
     const fields = value as unknown as Readonly<Record<string, unknown>>;
     recordsByKey.set(
-      JSON.stringify([kind, topicId, ...(KEY_FIELDS_BY_RECORD_KIND[kind] ?? []).map((name) => fields[name])]),
+      JSON.stringify([
+        kind,
+        topicId,
+        ...(KEY_FIELDS_BY_RECORD_KIND[kind] ?? []).map((name) => fields[name]),
+      ]),
       record,
     );
   }
@@ -79,7 +96,8 @@ function indexByKey(records: Iterable<MetadataRecordDraft>): Map<string, Metadat
 }
 
 /**
- * The record that removes `record`. Undefined if the removal of a topic already removes it, as for partitions and topic configs.
+ * The record that removes `record`. Undefined if the removal of a topic already removes it, as for
+ * partitions and topic configs.
  */
 function buildRemovalRecord(
   { kind, value }: MetadataRecordDraft,
@@ -95,14 +113,22 @@ function buildRemovalRecord(
     case 'TopicRecord':
       return { kind: 'RemoveTopicRecord', value };
     case 'ConfigRecord':
-      if (value.resourceType === ConfigResourceType.TOPIC && removedTopics.has(value.resourceName)) return undefined;
+      if (
+        value.resourceType === ConfigResourceType.TOPIC &&
+        removedTopics.has(value.resourceName)
+      ) {
+        return undefined;
+      }
       return { kind, value: { ...value, value: null } };
     case 'ClientQuotaRecord':
       return { kind, value: { ...value, remove: true } };
     case 'AccessControlEntryRecord':
       return { kind: 'RemoveAccessControlEntryRecord', value: { id: value.id } };
     case 'UserScramCredentialRecord':
-      return { kind: 'RemoveUserScramCredentialRecord', value: { name: value.name, mechanism: value.mechanism } };
+      return {
+        kind: 'RemoveUserScramCredentialRecord',
+        value: { name: value.name, mechanism: value.mechanism },
+      };
     case 'DelegationTokenRecord':
       return { kind: 'RemoveDelegationTokenRecord', value: { tokenId: value.tokenId } };
     default:

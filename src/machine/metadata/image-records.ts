@@ -1,6 +1,7 @@
 /**
- * Writes an image as records, in the order of Apache Kafka's snapshots. Feature levels come first because they decide the record
- * versions. Replaying the records into an empty image gives the same image.
+ * Writes an image as records, in the order of Apache Kafka's snapshots. Feature levels come first
+ * because they decide the record versions. Replaying the records into an empty image gives the same
+ * image.
  *
  * Source: MetadataImage.write in Apache Kafka.
  */
@@ -14,17 +15,27 @@ import { METADATA_VERSION } from '../../wire/special-values.ts';
 /** With the ELR feature disabled, a snapshot does not keep ELRs. */
 const NO_ELR = { elr: [], lastKnownElr: [] };
 
-/** Reads the image lazily, so it must not change during the iteration. Throws when the image has no known metadata.version. */
+/**
+ * Reads the image lazily, so it must not change during the iteration. Throws when the image has no
+ * known metadata.version.
+ */
 export function* generateImageRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
   const versions = getRecordVersions(image);
   const hasElr = isElrEnabled(image);
   yield* generateFeatureRecords(image);
-  for (const broker of image.brokers.values()) yield buildBrokerRecord(broker, versions.registerBrokerRecord);
+  for (const broker of image.brokers.values()) {
+    yield buildBrokerRecord(broker, versions.registerBrokerRecord);
+  }
   for (const controller of image.controllers.values()) yield buildControllerRecord(controller);
   for (const topic of image.topicsById.values()) {
     yield { kind: 'TopicRecord', value: { name: topic.name, topicId: topic.id } };
-    for (const partition of topic.partitions.values())
-      yield buildPartitionRecord(topic.id, hasElr ? partition : { ...partition, ...NO_ELR }, versions.partitionRecord);
+    for (const partition of topic.partitions.values()) {
+      yield buildPartitionRecord(
+        topic.id,
+        hasElr ? partition : { ...partition, ...NO_ELR },
+        versions.partitionRecord,
+      );
+    }
   }
   yield* generateConfigRecords(image);
   yield {
@@ -34,11 +45,19 @@ export function* generateImageRecords(image: MetadataImage): Generator<MetadataR
   yield* generateAccessRecords(image);
 }
 
-/** Dynamic configs, quotas, ACLs, users and tokens: everything that administrators set, except for topics and their configs. */
-export function collectConfigAndAccessRecords(image: MetadataImage): readonly MetadataRecordDraft[] {
+/**
+ * Dynamic configs, quotas, ACLs, users and tokens: everything that administrators set, except for
+ * topics and their configs.
+ */
+export function collectConfigAndAccessRecords(
+  image: MetadataImage,
+): readonly MetadataRecordDraft[] {
   const records: MetadataRecordDraft[] = [];
-  for (const record of generateConfigRecords(image))
-    if (record.kind !== 'ConfigRecord' || record.value.resourceType !== ConfigResourceType.TOPIC) records.push(record);
+  for (const record of generateConfigRecords(image)) {
+    if (record.kind !== 'ConfigRecord' || record.value.resourceType !== ConfigResourceType.TOPIC) {
+      records.push(record);
+    }
+  }
   for (const record of generateAccessRecords(image)) records.push(record);
   return records;
 }
@@ -51,14 +70,20 @@ function* generateConfigRecords(image: MetadataImage): Generator<MetadataRecordD
     }
   }
   for (const { entity, values } of image.clientQuotas.values()) {
-    for (const [key, value] of values) yield { kind: 'ClientQuotaRecord', value: { entity, key, value, remove: false } };
+    for (const [key, value] of values) {
+      yield { kind: 'ClientQuotaRecord', value: { entity, key, value, remove: false } };
+    }
   }
 }
 
 function* generateAccessRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
   for (const value of image.acls.values()) yield { kind: 'AccessControlEntryRecord', value };
-  for (const value of image.scramCredentials.values()) yield { kind: 'UserScramCredentialRecord', value };
-  for (const value of image.delegationTokens.values()) yield { kind: 'DelegationTokenRecord', value };
+  for (const value of image.scramCredentials.values()) {
+    yield { kind: 'UserScramCredentialRecord', value };
+  }
+  for (const value of image.delegationTokens.values()) {
+    yield { kind: 'DelegationTokenRecord', value };
+  }
 }
 
 function* generateFeatureRecords(image: MetadataImage): Generator<MetadataRecordDraft> {

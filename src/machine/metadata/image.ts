@@ -1,7 +1,7 @@
 /**
- * The cluster's metadata: the state that results from a replay of `__cluster_metadata-0`. Only `apply` changes it, one record at
- * a time, and the same records give the same image on every node. All other code only reads the image.
- * SPEC.md lists the invariants.
+ * The cluster's metadata: the state that results from a replay of `__cluster_metadata-0`. Only
+ * `apply` changes it, one record at a time, and the same records give the same image on every node.
+ * All other code only reads the image. SPEC.md lists the invariants.
  */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { AccessControlEntryRecord } from '../../wire/generated/records/access-control-entry-record.ts';
@@ -9,7 +9,12 @@ import type { ClientQuotaRecord } from '../../wire/generated/records/client-quot
 import type { DelegationTokenRecord } from '../../wire/generated/records/delegation-token-record.ts';
 import type { UserScramCredentialRecord } from '../../wire/generated/records/user-scram-credential-record.ts';
 import type { MetadataRecord } from '../../wire/metadata-record.ts';
-import { type BrokerImage, type ControllerImage, toBrokerImage, toControllerImage } from './broker-image.ts';
+import {
+  type BrokerImage,
+  type ControllerImage,
+  toBrokerImage,
+  toControllerImage,
+} from './broker-image.ts';
 import type { ConfigResource, MetadataChanges } from './metadata-change.ts';
 import {
   type MutableTopicImage,
@@ -21,7 +26,8 @@ import {
 import { formatPartitionName, unifyCollisionChars } from '../../wire/topic-name.ts';
 
 /**
- * One quota entity with its limits, such as user alice's producer_byte_rate. A null name means the default for that entity type.
+ * One quota entity with its limits, such as user alice's producer_byte_rate. A null name means the
+ * default for that entity type.
  */
 export interface ClientQuotaImage {
   readonly entity: readonly { readonly entityType: string; readonly entityName: string | null }[];
@@ -48,7 +54,10 @@ export class MetadataImage {
   readonly #configs = new Map<string, Map<string, string>>();
   readonly #features = new Map<string, number>();
   readonly #acls = new Map<string, AccessControlEntryRecord>();
-  readonly #quotas = new Map<string, { entity: ClientQuotaImage['entity']; values: Map<string, number> }>();
+  readonly #quotas = new Map<
+    string,
+    { entity: ClientQuotaImage['entity']; values: Map<string, number> }
+  >();
   readonly #scramCredentials = new Map<string, UserScramCredentialRecord>();
   readonly #tokens = new Map<string, DelegationTokenRecord>();
   #nextProducerId = 0;
@@ -59,15 +68,16 @@ export class MetadataImage {
   readonly brokers: ReadonlyMap<number, BrokerImage> = this.#brokers;
   readonly controllers: ReadonlyMap<number, ControllerImage> = this.#controllers;
   /**
-   * Finalized levels by feature name, without features at level 0. Never contains `kraft.version`, which is not in a metadata
-   * record.
+   * Finalized levels by feature name, without features at level 0. Never contains `kraft.version`,
+   * which is not in a metadata record.
    */
   readonly features: ReadonlyMap<string, number> = this.#features;
   readonly acls: ReadonlyMap<string, AccessControlEntryRecord> = this.#acls;
   /** Client quotas by `buildQuotaKey`. */
   readonly clientQuotas: ReadonlyMap<string, ClientQuotaImage> = this.#quotas;
   /** SCRAM credentials by `<mechanism> <user>`. */
-  readonly scramCredentials: ReadonlyMap<string, UserScramCredentialRecord> = this.#scramCredentials;
+  readonly scramCredentials: ReadonlyMap<string, UserScramCredentialRecord> =
+    this.#scramCredentials;
   readonly delegationTokens: ReadonlyMap<string, DelegationTokenRecord> = this.#tokens;
   /** Offset of the last applied record; -1 before the first. The caller of `apply` sets it. */
   offset = -1;
@@ -95,10 +105,16 @@ export class MetadataImage {
     return this.#configs.get(`${type}:${name}`) ?? NO_CONFIGS;
   }
 
-  *configuredResources(): Iterable<{ readonly resource: ConfigResource; readonly configs: ReadonlyMap<string, string> }> {
+  *configuredResources(): Iterable<{
+    readonly resource: ConfigResource;
+    readonly configs: ReadonlyMap<string, string>;
+  }> {
     for (const [key, configs] of this.#configs) {
       const colonIndex = key.indexOf(':');
-      yield { resource: { type: Number(key.slice(0, colonIndex)), name: key.slice(colonIndex + 1) }, configs };
+      yield {
+        resource: { type: Number(key.slice(0, colonIndex)), name: key.slice(colonIndex + 1) },
+        configs,
+      };
     }
   }
 
@@ -120,9 +136,13 @@ export class MetadataImage {
       copy.#topicsByName.set(name, topic);
       copy.#topicsById.set(id, topic);
     }
-    for (const [key, names] of this.#topicsByNormalizedName) copy.#topicsByNormalizedName.set(key, new Set(names));
+    for (const [key, names] of this.#topicsByNormalizedName) {
+      copy.#topicsByNormalizedName.set(key, new Set(names));
+    }
     for (const [key, configs] of this.#configs) copy.#configs.set(key, new Map(configs));
-    for (const [key, { entity, values }] of this.#quotas) copy.#quotas.set(key, { entity, values: new Map(values) });
+    for (const [key, { entity, values }] of this.#quotas) {
+      copy.#quotas.set(key, { entity, values: new Map(values) });
+    }
     copyEntries(this.#brokers, copy.#brokers);
     copyEntries(this.#controllers, copy.#controllers);
     copyEntries(this.#features, copy.#features);
@@ -137,8 +157,8 @@ export class MetadataImage {
   }
 
   /**
-   * Applies one record, and adds to `changes` what the record has changed. Throws if the record contradicts the image, which
-   * means that the log is corrupt.
+   * Applies one record, and adds to `changes` what the record has changed. Throws if the record
+   * contradicts the image, which means that the log is corrupt.
    */
   apply(record: MetadataRecord, changes: MetadataChanges): void {
     switch (record.kind) {
@@ -162,9 +182,15 @@ export class MetadataImage {
       case 'BrokerRegistrationChangeRecord':
         return this.#changeBroker(record.value, changes);
       case 'FenceBrokerRecord':
-        return this.#putBroker({ ...this.#requireBroker(record.value.id, record.value.epoch), fenced: true }, changes);
+        return this.#putBroker(
+          { ...this.#requireBroker(record.value.id, record.value.epoch), fenced: true },
+          changes,
+        );
       case 'UnfenceBrokerRecord':
-        return this.#putBroker({ ...this.#requireBroker(record.value.id, record.value.epoch), fenced: false }, changes);
+        return this.#putBroker(
+          { ...this.#requireBroker(record.value.id, record.value.epoch), fenced: false },
+          changes,
+        );
       case 'RegisterControllerRecord':
         this.#controllers.set(record.value.controllerId, toControllerImage(record.value));
         return changes.add({ kind: 'controllerChanged', controllerId: record.value.controllerId });
@@ -183,7 +209,9 @@ export class MetadataImage {
         this.#acls.set(record.value.id, record.value);
         return changes.add({ kind: 'aclChanged', id: record.value.id });
       case 'RemoveAccessControlEntryRecord':
-        if (!this.#acls.delete(record.value.id)) throw createInconsistentLogError(`removes the unknown ACL ${record.value.id}`);
+        if (!this.#acls.delete(record.value.id)) {
+          throw createInconsistentLogError(`removes the unknown ACL ${record.value.id}`);
+        }
         return changes.add({ kind: 'aclChanged', id: record.value.id });
       case 'ClientQuotaRecord':
         return this.#putQuota(record.value, changes);
@@ -205,19 +233,25 @@ export class MetadataImage {
       case 'BeginTransactionRecord':
       case 'EndTransactionRecord':
       case 'AbortTransactionRecord':
-        throw new Error(`${record.kind} reached the image: transactions are resolved by the replay`);
+        throw new Error(
+          `${record.kind} reached the image: transactions are resolved by the replay`,
+        );
     }
   }
 
   #createTopic(name: string, id: string, changes: MetadataChanges): void {
-    if (this.#topicsByName.has(name) || this.#topicsById.has(id))
+    if (this.#topicsByName.has(name) || this.#topicsById.has(id)) {
       throw createInconsistentLogError(`creates topic ${name} (${id}), which exists`);
+    }
     const topic: MutableTopicImage = { name, id, partitions: new Map() };
     this.#topicsByName.set(name, topic);
     this.#topicsById.set(id, topic);
     if (hasCollisionCharacter(name)) {
       const key = unifyCollisionChars(name);
-      this.#topicsByNormalizedName.set(key, (this.#topicsByNormalizedName.get(key) ?? new Set<string>()).add(name));
+      this.#topicsByNormalizedName.set(
+        key,
+        (this.#topicsByNormalizedName.get(key) ?? new Set<string>()).add(name),
+      );
     }
     changes.onTopicCreated(topic);
   }
@@ -242,7 +276,9 @@ export class MetadataImage {
     const partition = toPartitionImage(record);
     const previousPartition = topic.partitions.get(partition.index);
     topic.partitions.set(partition.index, partition);
-    if (previousPartition !== undefined) return changes.onPartitionChanged(topic, partition, previousPartition);
+    if (previousPartition !== undefined) {
+      return changes.onPartitionChanged(topic, partition, previousPartition);
+    }
     this.#partitionCount++;
     changes.onPartitionAdded(topic, partition);
   }
@@ -250,10 +286,11 @@ export class MetadataImage {
   #changePartition(record: RecordValue<'PartitionChangeRecord'>, changes: MetadataChanges): void {
     const topic = this.#requireTopic(record.topicId);
     const previousPartition = topic.partitions.get(record.partitionId);
-    if (previousPartition === undefined)
+    if (previousPartition === undefined) {
       throw createInconsistentLogError(
         `changes partition ${formatPartitionName(topic.name, record.partitionId)}, which does not exist`,
       );
+    }
     const partition = applyPartitionChange(previousPartition, record);
     topic.partitions.set(partition.index, partition);
     changes.onPartitionChanged(topic, partition, previousPartition);
@@ -262,12 +299,20 @@ export class MetadataImage {
   /** An empty name means all topics. */
   #clearElr(topicName: string, changes: MetadataChanges): void {
     const namedTopic = this.#topicsByName.get(topicName);
-    if (topicName !== '' && namedTopic === undefined)
-      throw createInconsistentLogError(`clears the eligible leaders of the unknown topic ${topicName}`);
+    if (topicName !== '' && namedTopic === undefined) {
+      throw createInconsistentLogError(
+        `clears the eligible leaders of the unknown topic ${topicName}`,
+      );
+    }
     for (const topic of namedTopic === undefined ? this.#topicsByName.values() : [namedTopic]) {
       for (const partition of topic.partitions.values()) {
         if (partition.elr.length === 0 && partition.lastKnownElr.length === 0) continue;
-        const clearedPartition = { ...partition, elr: [], lastKnownElr: [], partitionEpoch: partition.partitionEpoch + 1 };
+        const clearedPartition = {
+          ...partition,
+          elr: [],
+          lastKnownElr: [],
+          partitionEpoch: partition.partitionEpoch + 1,
+        };
         topic.partitions.set(partition.index, clearedPartition);
         changes.onPartitionChanged(topic, clearedPartition, partition);
       }
@@ -281,8 +326,15 @@ export class MetadataImage {
     else configs.set(record.name, record.value);
     if (configs.size === 0) this.#configs.delete(key);
     else this.#configs.set(key, configs);
-    const topic = record.resourceType === ConfigResourceType.TOPIC ? this.#topicsByName.get(record.resourceName) : undefined;
-    changes.onConfigChanged({ type: record.resourceType, name: record.resourceName }, record.name, topic);
+    const topic =
+      record.resourceType === ConfigResourceType.TOPIC
+        ? this.#topicsByName.get(record.resourceName)
+        : undefined;
+    changes.onConfigChanged(
+      { type: record.resourceType, name: record.resourceName },
+      record.name,
+      topic,
+    );
   }
 
   #putBroker(broker: BrokerImage, changes: MetadataChanges): void {
@@ -290,13 +342,18 @@ export class MetadataImage {
     changes.add({ kind: 'brokerChanged', brokerId: broker.id });
   }
 
-  #changeBroker(record: RecordValue<'BrokerRegistrationChangeRecord'>, changes: MetadataChanges): void {
+  #changeBroker(
+    record: RecordValue<'BrokerRegistrationChangeRecord'>,
+    changes: MetadataChanges,
+  ): void {
     const oldBroker = this.#requireBroker(record.brokerId, record.brokerEpoch);
     const broker: BrokerImage = {
       ...oldBroker,
       fenced: record.fenced === 0 ? oldBroker.fenced : record.fenced === 1,
       inControlledShutdown:
-        record.inControlledShutdown === 0 ? oldBroker.inControlledShutdown : record.inControlledShutdown === 1,
+        record.inControlledShutdown === 0
+          ? oldBroker.inControlledShutdown
+          : record.inControlledShutdown === 1,
       logDirs: record.logDirs.length === 0 ? oldBroker.logDirs : record.logDirs,
       cordonedLogDirs: record.cordonedLogDirs ?? oldBroker.cordonedLogDirs,
     };
@@ -316,15 +373,22 @@ export class MetadataImage {
 
   #requireTopic(id: string): MutableTopicImage {
     const topic = this.#topicsById.get(id);
-    if (topic === undefined) throw createInconsistentLogError(`names the topic id ${id}, which no topic has`);
+    if (topic === undefined) {
+      throw createInconsistentLogError(`names the topic id ${id}, which no topic has`);
+    }
     return topic;
   }
 
   #requireBroker(id: number, epoch: bigint): BrokerImage {
     const broker = this.#brokers.get(id);
-    if (broker === undefined) throw createInconsistentLogError(`changes broker ${id}, which is not registered`);
-    if (BigInt(broker.epoch) !== epoch)
-      throw createInconsistentLogError(`changes broker ${id} at epoch ${epoch}, which is at epoch ${broker.epoch}`);
+    if (broker === undefined) {
+      throw createInconsistentLogError(`changes broker ${id}, which is not registered`);
+    }
+    if (BigInt(broker.epoch) !== epoch) {
+      throw createInconsistentLogError(
+        `changes broker ${id} at epoch ${epoch}, which is at epoch ${broker.epoch}`,
+      );
+    }
     return broker;
   }
 }

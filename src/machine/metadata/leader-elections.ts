@@ -1,6 +1,6 @@
 /**
- * The controller's decision on ElectLeaders (Kafka's ReplicationControlManager): elects the preferred leader or, in an unclean
- * election, any live replica.
+ * The controller's decision on ElectLeaders (Kafka's ReplicationControlManager): elects the
+ * preferred leader or, in an unclean election, any live replica.
  */
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -22,28 +22,50 @@ const ELECTION_NOT_NEEDED_ERROR: ApiError = {
   error: ErrorCode.ELECTION_NOT_NEEDED,
   message: RESPONSE_TEXTS.ELECTION_NOT_NEEDED,
 };
+
 const NO_PREFERRED_LEADER_ERROR: ApiError = {
   error: ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE,
   message: RESPONSE_TEXTS.PREFERRED_LEADER_NOT_AVAILABLE,
 };
+
 const NO_ELIGIBLE_LEADER_ERROR: ApiError = {
   error: ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE,
   message: RESPONSE_TEXTS.ELIGIBLE_LEADERS_NOT_AVAILABLE,
 };
+
 const ELECTION_SUCCESS: ApiError = { error: ErrorCode.NONE, message: null };
 
-/** If `topicPartitions` is null, the request is for all partitions, and the response omits partitions that needed no election. */
-export function electLeaders(request: Request<'electLeaders'>, context: ControllerContext): ControllerResult<ElectLeadersReply> {
+/**
+ * If `topicPartitions` is null, the request is for all partitions, and the response omits
+ * partitions that needed no election.
+ */
+export function electLeaders(
+  request: Request<'electLeaders'>,
+  context: ControllerContext,
+): ControllerResult<ElectLeadersReply> {
   const { electionType, topicPartitions } = request;
-  if (topicPartitions?.length === 0) return { records: [], reply: { errorCode: ErrorCode.NONE, replicaElectionResults: [] } };
-  if (electionType !== ElectionType.PREFERRED && electionType !== ElectionType.UNCLEAN) return rejectUnknownElectionType(request);
+  if (topicPartitions?.length === 0) {
+    return { records: [], reply: { errorCode: ErrorCode.NONE, replicaElectionResults: [] } };
+  }
+  if (electionType !== ElectionType.PREFERRED && electionType !== ElectionType.UNCLEAN) {
+    return rejectUnknownElectionType(request);
+  }
   const records: MetadataRecordDraft[] = [];
   const requestedTopics =
     topicPartitions ??
-    [...context.image.topicsByName.values()].map(({ name, partitions }) => ({ topic: name, partitions: [...partitions.keys()] }));
+    [...context.image.topicsByName.values()].map(({ name, partitions }) => ({
+      topic: name,
+      partitions: [...partitions.keys()],
+    }));
   const replicaElectionResults = requestedTopics.map(({ topic, partitions }) => {
     const partitionResults = partitions.map((partitionId) => {
-      const { error, message } = electLeader(topic, partitionId, electionType === ElectionType.UNCLEAN, records, context);
+      const { error, message } = electLeader(
+        topic,
+        partitionId,
+        electionType === ElectionType.UNCLEAN,
+        records,
+        context,
+      );
       return { partitionId, errorCode: error, errorMessage: message };
     });
     const isExplicitlyRequested = topicPartitions !== null;
@@ -61,11 +83,16 @@ function rejectUnknownElectionType({
   electionType,
   topicPartitions,
 }: Request<'electLeaders'>): ControllerResult<ElectLeadersReply> {
-  const errorFields = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: `Unknown election type ${electionType}` };
-  const replicaElectionResults: ElectionResults = (topicPartitions ?? []).map(({ topic, partitions }) => ({
-    topic,
-    partitionResult: partitions.map((partitionId) => ({ partitionId, ...errorFields })),
-  }));
+  const errorFields = {
+    errorCode: ErrorCode.INVALID_REQUEST,
+    errorMessage: `Unknown election type ${electionType}`,
+  };
+  const replicaElectionResults: ElectionResults = (topicPartitions ?? []).map(
+    ({ topic, partitions }) => ({
+      topic,
+      partitionResult: partitions.map((partitionId) => ({ partitionId, ...errorFields })),
+    }),
+  );
   return { records: [], reply: { errorCode: ErrorCode.INVALID_REQUEST, replicaElectionResults } };
 }
 
@@ -76,29 +103,45 @@ function electLeader(
   records: MetadataRecordDraft[],
   context: ControllerContext,
 ): ApiError {
-  const buildUnknownPartitionError = (message: string): ApiError => ({ error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message });
+  const buildUnknownPartitionError = (message: string): ApiError => ({
+    error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    message,
+  });
   const topic = context.image.topicsByName.get(name);
   if (topic === undefined) return buildUnknownPartitionError(`No such topic as ${name}`);
   const partition = topic.partitions.get(index);
-  if (partition === undefined) return buildUnknownPartitionError(`No such partition as ${formatPartitionName(name, index)}`);
-  const hasLeader = isUnclean ? partition.leader !== NO_LEADER : partition.leader === partition.replicas[0];
+  if (partition === undefined) {
+    return buildUnknownPartitionError(`No such partition as ${formatPartitionName(name, index)}`);
+  }
+  const hasLeader = isUnclean
+    ? partition.leader !== NO_LEADER
+    : partition.leader === partition.replicas[0];
   if (hasLeader) return ELECTION_NOT_NEEDED_ERROR;
-  const record = buildPartitionChangeRecord(context, topic, partition, { election: isUnclean ? 'unclean' : 'preferred' });
+  const record = buildPartitionChangeRecord(context, topic, partition, {
+    election: isUnclean ? 'unclean' : 'preferred',
+  });
   if (record === undefined) return isUnclean ? NO_ELIGIBLE_LEADER_ERROR : NO_PREFERRED_LEADER_ERROR;
   records.push(record);
   return ELECTION_SUCCESS;
 }
 
 /**
- * Runs every `leader.imbalance.check.interval.seconds`. If the preferred replica of a partition may lead and is not the leader,
- * it becomes the leader.
+ * Runs every `leader.imbalance.check.interval.seconds`. If the preferred replica of a partition may
+ * lead and is not the leader, it becomes the leader.
  */
-export function balanceLeaders(_request: null, context: ControllerContext): ControllerResult<{ readonly electedCount: number }> {
+export function balanceLeaders(
+  _request: null,
+  context: ControllerContext,
+): ControllerResult<{ readonly electedCount: number }> {
   const records: MetadataRecordDraft[] = [];
   for (const topic of context.image.topicsByName.values()) {
     for (const partition of topic.partitions.values()) {
-      if (partition.leader === partition.replicas[0] || records.length >= MAX_AUTOMATIC_ELECTIONS) continue;
-      const record = buildPartitionChangeRecord(context, topic, partition, { election: 'preferred' });
+      if (partition.leader === partition.replicas[0] || records.length >= MAX_AUTOMATIC_ELECTIONS) {
+        continue;
+      }
+      const record = buildPartitionChangeRecord(context, topic, partition, {
+        election: 'preferred',
+      });
       if (record !== undefined) records.push(record);
     }
   }
@@ -106,8 +149,9 @@ export function balanceLeaders(_request: null, context: ControllerContext): Cont
 }
 
 /**
- * Runs every `unclean.leader.election.interval.ms`. Elects any live replica for partitions without a leader, if their topic
- * allows unclean elections. The topic may have allowed them only after it lost its last leader.
+ * Runs every `unclean.leader.election.interval.ms`. Elects any live replica for partitions without
+ * a leader, if their topic allows unclean elections. The topic may have allowed them only after it
+ * lost its last leader.
  */
 export function electUncleanLeaders(
   _request: null,
@@ -115,7 +159,9 @@ export function electUncleanLeaders(
 ): ControllerResult<{ readonly electedCount: number }> {
   const records: MetadataRecordDraft[] = [];
   for (const topic of context.image.topicsByName.values()) {
-    const leaderlessPartitions = [...topic.partitions.values()].filter(({ leader }) => leader === NO_LEADER);
+    const leaderlessPartitions = [...topic.partitions.values()].filter(
+      ({ leader }) => leader === NO_LEADER,
+    );
     if (leaderlessPartitions.length === 0 || !allowsUncleanElection(context, topic)) continue;
     for (const partition of leaderlessPartitions) {
       const record =

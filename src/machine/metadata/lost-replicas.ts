@@ -1,63 +1,123 @@
 /**
- * Replicas that have lost their log directory. The metadata goes on naming the old directory, which the broker's registration
- * lacks, until the replica has caught up. So no controller elects the replica, whether it has restarted or is Apache Kafka's.
+ * Replicas that have lost their log directory. The metadata goes on naming the old directory, which
+ * the broker's registration lacks, until the replica has caught up. So no controller elects the
+ * replica, whether it has restarted or is Apache Kafka's.
  */
-import { DIRECTORY_LOST, DIRECTORY_UNASSIGNED, directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
+import {
+  DIRECTORY_LOST,
+  DIRECTORY_UNASSIGNED,
+  directoryOf,
+  isDirectoryOnline,
+} from '../../wire/directory-id.ts';
 import type { MetadataImage } from './image.ts';
 import type { PartitionImage } from './topic-image.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 
 /** A broker that is down counts as having the directories of its last registration. */
-export function hasOnlineDirectory({ brokers }: MetadataImage, partition: PartitionImage, brokerId: number): boolean {
+export function hasOnlineDirectory(
+  { brokers }: MetadataImage,
+  partition: PartitionImage,
+  brokerId: number,
+): boolean {
   const broker = brokers.get(brokerId);
-  return broker !== undefined && isDirectoryOnline(directoryOf(partition, brokerId), broker.logDirs);
+  return (
+    broker !== undefined && isDirectoryOnline(directoryOf(partition, brokerId), broker.logDirs)
+  );
 }
 
-/** Whether the replica has lost its directory, and has not caught up since. The only replica has nothing to catch up with. */
-export function isLostReplica(image: MetadataImage, partition: PartitionImage, brokerId: number): boolean {
+/**
+ * Whether the replica has lost its directory, and has not caught up since. The only replica has
+ * nothing to catch up with.
+ */
+export function isLostReplica(
+  image: MetadataImage,
+  partition: PartitionImage,
+  brokerId: number,
+): boolean {
   const { replicas, isr, leader, lastKnownElr } = partition;
-  // Without eligible leader replicas, the last leader stays in the ISR, whatever happens to its directory.
+  // Without eligible leader replicas, the last leader stays in the ISR, whatever happens to its
+  // directory.
   const isInSync = isr.includes(brokerId) && (leader !== NO_LEADER || lastKnownElr.length > 0);
   return replicas.length > 1 && !isInSync && !hasOnlineDirectory(image, partition, brokerId);
 }
 
-/** Whether the partition has several replicas, and none has kept its directory. Some directories may only be offline. */
+/**
+ * Whether the partition has several replicas, and none has kept its directory. Some directories may
+ * only be offline.
+ */
 export function hasLostAllDirectories(image: MetadataImage, partition: PartitionImage): boolean {
-  return partition.replicas.length > 1 && !partition.replicas.some((id) => hasOnlineDirectory(image, partition, id));
+  return (
+    partition.replicas.length > 1 &&
+    !partition.replicas.some((id) => hasOnlineDirectory(image, partition, id))
+  );
 }
 
-/** Whether the broker has reported that the log is gone, which it does not do for a directory that is offline. */
+/**
+ * Whether the broker has reported that the log is gone, which it does not do for a directory that
+ * is offline.
+ */
 export const isReportedLost = (partition: PartitionImage, brokerId: number): boolean =>
   directoryOf(partition, brokerId) === DIRECTORY_LOST;
 
-/** Undefined if the partition has a leader, or if its last leader is unknown or no longer a replica. */
-export function findLastKnownLeader({ leader, replicas, isr, lastKnownElr }: PartitionImage): number | undefined {
-  return leader === NO_LEADER ? [...lastKnownElr, ...isr].find((id) => replicas.includes(id)) : undefined;
+/**
+ * Undefined if the partition has a leader, or if its last leader is unknown or no longer a replica.
+ */
+export function findLastKnownLeader({
+  leader,
+  replicas,
+  isr,
+  lastKnownElr,
+}: PartitionImage): number | undefined {
+  return leader === NO_LEADER
+    ? [...lastKnownElr, ...isr].find((id) => replicas.includes(id))
+    : undefined;
 }
 
 /** With DIRECTORY_UNASSIGNED, the last leader reports that its lost log is back. */
-const isLostLogRestored = (partition: PartitionImage, brokerId: number, directoryId: string): boolean =>
-  directoryId === DIRECTORY_UNASSIGNED && isReportedLost(partition, brokerId) && findLastKnownLeader(partition) === brokerId;
+const isLostLogRestored = (
+  partition: PartitionImage,
+  brokerId: number,
+  directoryId: string,
+): boolean =>
+  directoryId === DIRECTORY_UNASSIGNED &&
+  isReportedLost(partition, brokerId) &&
+  findLastKnownLeader(partition) === brokerId;
 
-/** Whether the replica could replace an intact one as the leader if this directory were recorded now. */
+/**
+ * Whether the replica could replace an intact one as the leader if this directory were recorded
+ * now.
+ */
 export function mustCatchUpFirst(
   image: MetadataImage,
   partition: PartitionImage,
   brokerId: number,
   directoryId: string,
 ): boolean {
-  if (!isLostReplica(image, partition, brokerId) || isLostLogRestored(partition, brokerId, directoryId)) return false;
+  if (
+    !isLostReplica(image, partition, brokerId) ||
+    isLostLogRestored(partition, brokerId, directoryId)
+  ) {
+    return false;
+  }
   return !hasLostAllDirectories(image, partition);
 }
 
 /**
- * If no replica has kept its directory, the last leader starts the partition again, once all others are reported lost. It has the
- * best log if the directories have only changed their ids.
+ * If no replica has kept its directory, the last leader starts the partition again, once all others
+ * are reported lost. It has the best log if the directories have only changed their ids.
  */
-export function mustWaitForOtherReplicas(image: MetadataImage, partition: PartitionImage, brokerId: number): boolean {
-  if (!isLostReplica(image, partition, brokerId) || !hasLostAllDirectories(image, partition)) return false;
+export function mustWaitForOtherReplicas(
+  image: MetadataImage,
+  partition: PartitionImage,
+  brokerId: number,
+): boolean {
+  if (!isLostReplica(image, partition, brokerId) || !hasLostAllDirectories(image, partition)) {
+    return false;
+  }
   // This replica had caught up, but its directory was not recorded yet.
   if (partition.elr.includes(brokerId)) return false;
-  const areOthersLost = partition.replicas.every((id) => id === brokerId || isReportedLost(partition, id));
+  const areOthersLost = partition.replicas.every(
+    (id) => id === brokerId || isReportedLost(partition, id),
+  );
   return !areOthersLost || (findLastKnownLeader(partition) ?? brokerId) !== brokerId;
 }

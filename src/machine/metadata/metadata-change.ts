@@ -12,14 +12,22 @@ export type MetadataChange =
   /** Includes the partitions and configs with which the topic was created. */
   | { readonly kind: 'topicCreated'; readonly topic: TopicImage }
   | { readonly kind: 'topicDeleted'; readonly topic: TopicImage }
-  | { readonly kind: 'partitionsAdded'; readonly topic: TopicImage; readonly partitions: readonly PartitionImage[] }
+  | {
+      readonly kind: 'partitionsAdded';
+      readonly topic: TopicImage;
+      readonly partitions: readonly PartitionImage[];
+    }
   | {
       readonly kind: 'partitionChanged';
       readonly topic: TopicImage;
       readonly partition: PartitionImage;
       readonly previous: PartitionImage;
     }
-  | { readonly kind: 'configsChanged'; readonly resource: ConfigResource; readonly names: readonly string[] }
+  | {
+      readonly kind: 'configsChanged';
+      readonly resource: ConfigResource;
+      readonly names: readonly string[];
+    }
   | { readonly kind: 'brokerChanged'; readonly brokerId: number }
   | { readonly kind: 'controllerChanged'; readonly controllerId: number }
   | { readonly kind: 'featureChanged'; readonly name: string }
@@ -29,17 +37,26 @@ export type MetadataChange =
   | { readonly kind: 'scramCredentialsChanged'; readonly user: string }
   | { readonly kind: 'delegationTokensChanged' };
 
-/** Topics that were created, deleted, extended or moved, for the coordinators; undefined if there are none. */
-export function summarizeTopicChanges(changes: readonly MetadataChange[]): TopicsChange | undefined {
+/**
+ * Topics that were created, deleted, extended or moved, for the coordinators; undefined if there
+ * are none.
+ */
+export function summarizeTopicChanges(
+  changes: readonly MetadataChange[],
+): TopicsChange | undefined {
   const deletedTopics: TopicImage[] = [];
   const createdOrExpandedTopics: TopicsChange['createdOrExpandedTopics'][number][] = [];
   const reassignedTopics = new Set<TopicImage>();
   for (const change of changes) {
-    if (change.kind === 'topicDeleted') deletedTopics.push(change.topic);
-    else if (change.kind === 'topicCreated' || change.kind === 'partitionsAdded') {
+    if (change.kind === 'topicDeleted') {
+      deletedTopics.push(change.topic);
+    } else if (change.kind === 'topicCreated' || change.kind === 'partitionsAdded') {
       const { name, id, partitions } = change.topic;
       createdOrExpandedTopics.push({ name, id, partitions: partitions.size });
-    } else if (change.kind === 'partitionChanged' && change.partition.replicas.join() !== change.previous.replicas.join()) {
+    } else if (
+      change.kind === 'partitionChanged' &&
+      change.partition.replicas.join() !== change.previous.replicas.join()
+    ) {
       reassignedTopics.add(change.topic);
     }
   }
@@ -49,22 +66,28 @@ export function summarizeTopicChanges(changes: readonly MetadataChange[]): Topic
 }
 
 /**
- * Collects the changes of one batch. If the batch creates a topic, its later changes to this topic are part of the creation.
- * Partitions added to one topic are one change, and so are configs of one resource. A topic that the batch both creates and
- * deletes causes no change.
+ * Collects the changes of one batch. If the batch creates a topic, its later changes to this topic
+ * are part of the creation. Partitions added to one topic are one change, and so are configs of one
+ * resource. A topic that the batch both creates and deletes causes no change.
  */
 export class MetadataChanges {
   #changes: MetadataChange[] = [];
   readonly #createdTopics = new Set<TopicImage>();
   readonly #addedPartitionsByTopic = new Map<TopicImage, PartitionImage[]>();
   readonly #changedConfigNamesByResource = new Map<string, string[]>();
-  /** Deleted topics whose earlier changes are still listed. One pass removes them all, since a batch may delete thousands. */
+  /**
+   * Deleted topics whose earlier changes are still listed. One pass removes them all, since a batch
+   * may delete thousands.
+   */
   readonly #deletedTopics = new Set<TopicImage>();
 
   get list(): readonly MetadataChange[] {
     if (this.#deletedTopics.size > 0) {
       this.#changes = this.#changes.filter(
-        (change) => !('topic' in change) || change.kind === 'topicDeleted' || !this.#deletedTopics.has(change.topic),
+        (change) =>
+          !('topic' in change) ||
+          change.kind === 'topicDeleted' ||
+          !this.#deletedTopics.has(change.topic),
       );
       this.#deletedTopics.clear();
     }

@@ -1,8 +1,8 @@
 /**
  * Assigns new partitions to brokers, either by itself or as the request specifies.
  *
- * The checks, their order and their messages are those of Apache Kafka's ReplicationControlManager. Either all partitions of a
- * topic are valid, or none is created.
+ * The checks, their order and their messages are those of Apache Kafka's ReplicationControlManager.
+ * Either all partitions of a topic are valid, or none is created.
  */
 import type { Request } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -10,7 +10,13 @@ import type { ApiError } from '../../wire/api-error.ts';
 import type { StepwiseTask } from '../../basics/stepwise.ts';
 import type { ControllerContext } from './decision.ts';
 import { MUTATION_QUOTA_EXCEEDED_ERROR } from './operation-errors.ts';
-import { isCordoned, newPartition, type ReplicaPlacer, createReplicaPlacer, explainMissingBrokers } from './replica-placement.ts';
+import {
+  isCordoned,
+  newPartition,
+  type ReplicaPlacer,
+  createReplicaPlacer,
+  explainMissingBrokers,
+} from './replica-placement.ts';
 import type { PartitionImage, TopicImage } from './topic-image.ts';
 
 export type NewPartitions = StepwiseTask<readonly PartitionImage[] | ApiError>;
@@ -22,7 +28,9 @@ export function resolveReplicationFactor(
   context: ControllerContext,
 ): number {
   if (replicationFactor !== -1) return replicationFactor;
-  return assignments[0]?.brokerIds.length ?? context.brokerConfigs.int('default.replication.factor');
+  return (
+    assignments[0]?.brokerIds.length ?? context.brokerConfigs.int('default.replication.factor')
+  );
 }
 
 /** Partitions of a new topic, placed by the controller. */
@@ -37,9 +45,13 @@ export function* createAutoPlacedPartitions(
     );
   }
   if (topic.numPartitions < -1 || topic.numPartitions === 0) {
-    return toApiError(ErrorCode.INVALID_PARTITIONS, 'Number of partitions was set to an invalid non-positive value.');
+    return toApiError(
+      ErrorCode.INVALID_PARTITIONS,
+      'Number of partitions was set to an invalid non-positive value.',
+    );
   }
-  const count = topic.numPartitions === -1 ? context.brokerConfigs.int('num.partitions') : topic.numPartitions;
+  const count =
+    topic.numPartitions === -1 ? context.brokerConfigs.int('num.partitions') : topic.numPartitions;
   const replicationFactor = resolveReplicationFactor(topic, context);
   const placement = createReplicaPlacer(replicationFactor, context);
   if ('error' in placement) {
@@ -76,9 +88,12 @@ export function* createManuallyAssignedPartitions(
 ): NewPartitions {
   const formatConflictMessage = (subject: string): string =>
     `A manual partition assignment was specified, but ${subject} not set to -1.`;
-  if (topic.replicationFactor !== -1)
+  if (topic.replicationFactor !== -1) {
     return toApiError(ErrorCode.INVALID_REQUEST, formatConflictMessage('replication factor was'));
-  if (topic.numPartitions !== -1) return toApiError(ErrorCode.INVALID_REQUEST, formatConflictMessage('numPartitions was'));
+  }
+  if (topic.numPartitions !== -1) {
+    return toApiError(ErrorCode.INVALID_REQUEST, formatConflictMessage('numPartitions was'));
+  }
   const partitionsByIndex = new Map<number, PartitionImage>();
   let replicationFactor: number | undefined;
   for (const { partitionIndex, brokerIds } of topic.assignments) {
@@ -86,7 +101,12 @@ export function* createManuallyAssignedPartitions(
       const message = `Found multiple manual partition assignments for partition ${partitionIndex}`;
       return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
     }
-    const partitionOrError = createManualPartition(partitionIndex, brokerIds, replicationFactor, context);
+    const partitionOrError = createManualPartition(
+      partitionIndex,
+      brokerIds,
+      replicationFactor,
+      context,
+    );
     if ('error' in partitionOrError) return partitionOrError;
     partitionsByIndex.set(partitionIndex, partitionOrError);
     replicationFactor = brokerIds.length;
@@ -96,7 +116,10 @@ export function* createManuallyAssignedPartitions(
   for (let index = 0; index < partitionsByIndex.size; index++) {
     const partition = partitionsByIndex.get(index);
     if (partition === undefined) {
-      return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, 'partitions should be a consecutive 0-based integer sequence');
+      return toApiError(
+        ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+        'partitions should be a consecutive 0-based integer sequence',
+      );
     }
     partitions.push(partition);
   }
@@ -117,13 +140,18 @@ function createManualPartition(
   return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
 }
 
-/** Why a manual partition assignment is invalid; null when it is valid. `replicationFactor` is the required number of replicas. */
+/**
+ * Why a manual partition assignment is invalid; null when it is valid. `replicationFactor` is the
+ * required number of replicas.
+ */
 export function findAssignmentProblem(
   brokerIds: readonly number[],
   replicationFactor: number | undefined,
   context: ControllerContext,
 ): string | null {
-  if (brokerIds.length === 0) return 'The manual partition assignment includes an empty replica list.';
+  if (brokerIds.length === 0) {
+    return 'The manual partition assignment includes an empty replica list.';
+  }
   let previousBrokerId: number | undefined;
   for (const broker of [...brokerIds].sort((a, b) => a - b)) {
     if (!context.image.brokers.has(broker)) {
@@ -132,7 +160,9 @@ export function findAssignmentProblem(
     if (isCordoned(context.image.brokers.get(broker))) {
       return `The manual partition assignment includes broker ${broker}, but all its log directories are cordoned.`;
     }
-    if (broker === previousBrokerId) return `The manual partition assignment includes the broker ${broker} more than once.`;
+    if (broker === previousBrokerId) {
+      return `The manual partition assignment includes the broker ${broker} more than once.`;
+    }
     previousBrokerId = broker;
   }
   if (replicationFactor === undefined || brokerIds.length === replicationFactor) return null;
@@ -148,8 +178,12 @@ export function* createAdditionalPartitions(
   context: ControllerContext,
 ): NewPartitions {
   const existingCount = image.partitions.size;
-  if (topic.count === existingCount)
-    return toApiError(ErrorCode.INVALID_PARTITIONS, `Topic already has ${existingCount} partition(s).`);
+  if (topic.count === existingCount) {
+    return toApiError(
+      ErrorCode.INVALID_PARTITIONS,
+      `Topic already has ${existingCount} partition(s).`,
+    );
+  }
   if (topic.count < existingCount) {
     const message = `The topic ${topic.name} currently has ${existingCount} partition(s); ${topic.count} would not be an increase.`;
     return toApiError(ErrorCode.INVALID_PARTITIONS, message);
@@ -163,10 +197,18 @@ export function* createAdditionalPartitions(
   }
   if (!context.mayChangePartitions(additionalCount)) return MUTATION_QUOTA_EXCEEDED_ERROR;
   const replicationFactor = image.partitions.get(0)?.replicas.length ?? 1;
-  if (topic.assignments !== null)
-    return yield* createPartitionsFromAssignments(topic.assignments, existingCount, replicationFactor, context);
+  if (topic.assignments !== null) {
+    return yield* createPartitionsFromAssignments(
+      topic.assignments,
+      existingCount,
+      replicationFactor,
+      context,
+    );
+  }
   const placement = createReplicaPlacer(replicationFactor, context);
-  return 'error' in placement ? placement : yield* createPartitionsWithPlacer(placement, existingCount, additionalCount, context);
+  return 'error' in placement
+    ? placement
+    : yield* createPartitionsWithPlacer(placement, existingCount, additionalCount, context);
 }
 
 function* createPartitionsFromAssignments(
@@ -177,7 +219,12 @@ function* createPartitionsFromAssignments(
 ): NewPartitions {
   const partitions: PartitionImage[] = [];
   for (const [i, { brokerIds }] of assignments.entries()) {
-    const partitionOrError = createManualPartition(firstIndex + i, brokerIds, replicationFactor, context);
+    const partitionOrError = createManualPartition(
+      firstIndex + i,
+      brokerIds,
+      replicationFactor,
+      context,
+    );
     if ('error' in partitionOrError) return partitionOrError;
     partitions.push(partitionOrError);
     yield;

@@ -3,7 +3,10 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 
-/** The controller refuses an operation with more records, because its batch would be too large for the log. */
+/**
+ * The controller refuses an operation with more records, because its batch would be too large for
+ * the log.
+ */
 export const MAX_RECORDS_PER_OPERATION = 10_000;
 
 export const UNKNOWN_TOPIC: ApiError = {
@@ -22,9 +25,13 @@ export const BATCH_TOO_LARGE_ERROR: ApiError = {
 };
 
 /** The controller mutation quota is exceeded. */
-export const MUTATION_QUOTA_EXCEEDED_ERROR: ApiError = { error: ErrorCode.THROTTLING_QUOTA_EXCEEDED, message: null };
+export const MUTATION_QUOTA_EXCEEDED_ERROR: ApiError = {
+  error: ErrorCode.THROTTLING_QUOTA_EXCEEDED,
+  message: null,
+};
 
 const MAX_TEXT_BYTES = 32_767;
 
 /** Whether a message fits into a string field of a response. */
-export const fitsInResponse = (text: string | null): boolean => text === null || Buffer.byteLength(text) <= MAX_TEXT_BYTES;
+export const fitsInResponse = (text: string | null): boolean =>
+  text === null || Buffer.byteLength(text) <= MAX_TEXT_BYTES;

@@ -1,13 +1,15 @@
 /**
- * How a change of replicas, ISR or brokers affects one partition: its leader, its ISR, its eligible leader replicas (KIP-966),
- * and the end of a reassignment. The rules and their order are those of Kafka's PartitionChangeBuilder.
+ * How a change of replicas, ISR or brokers affects one partition: its leader, its ISR, its eligible
+ * leader replicas (KIP-966), and the end of a reassignment. The rules and their order are those of
+ * Kafka's PartitionChangeBuilder.
  */
 import { NO_LEADER_CHANGE, type PartitionImage } from './topic-image.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 
 /**
- * `online`: keeps an eligible leader, or elects one from the ISR. `preferredReplica`: elects the first replica if it is eligible.
- * `isUnclean`: elects any live replica if none is eligible, which can lose records.
+ * `online`: keeps an eligible leader, or elects one from the ISR. `preferredReplica`: elects the
+ * first replica if it is eligible. `isUnclean`: elects any live replica if none is eligible, which
+ * can lose records.
  */
 export type ElectionMode = 'online' | 'preferred' | 'unclean';
 
@@ -26,7 +28,10 @@ export interface PartitionChangeRules {
   readonly isElrEnabled: boolean;
   /** min.insync.replicas, but at most the number of replicas. */
   readonly minInsyncReplicas: number;
-  /** A broker that stopped uncleanly, so its replica may lack records that it had acknowledged; NO_LEADER if there is none. */
+  /**
+   * A broker that stopped uncleanly, so its replica may lack records that it had acknowledged;
+   * NO_LEADER if there is none.
+   */
   readonly uncleanShutdownBrokerId: number;
   /** Before metadata.version 3.6, the leader epoch rises whenever the ISR shrinks (KAFKA-15021). */
   readonly bumpsEpochOnIsrShrink: boolean;
@@ -69,24 +74,43 @@ export function computePartitionChange(
       if (!oldPartition.recovering) change.leaderRecoveryState = RECOVERING;
     }
   }
-  // When replicas are removed, the leader epoch must rise, so that brokers that use the old list of replicas notice the change.
-  if (change.leader === NO_LEADER_CHANGE && oldPartition.replicas.some((broker) => !target.replicas.includes(broker))) {
+  // When replicas are removed, the leader epoch must rise, so that brokers that use the old list of
+  // replicas notice the change.
+  if (
+    change.leader === NO_LEADER_CHANGE &&
+    oldPartition.replicas.some((broker) => !target.replicas.includes(broker))
+  ) {
     change.leader = oldPartition.leader;
   }
   if (change.isr !== undefined || !rules.isElrEnabled) elr = [];
   if (!areBrokerListsEqual(elr, oldPartition.elr)) change.eligibleLeaderReplicas = elr;
-  if (change.isr === undefined && (isr.length > 0 || rules.isElrEnabled) && !areBrokerListsEqual(isr, oldPartition.isr))
+  if (
+    change.isr === undefined &&
+    (isr.length > 0 || rules.isElrEnabled) &&
+    !areBrokerListsEqual(isr, oldPartition.isr)
+  ) {
     change.isr = isr;
+  }
   const { isr: newIsr } = change;
-  const isIsrShrinking = newIsr !== undefined && oldPartition.isr.some((broker) => !newIsr.includes(broker));
-  if (rules.bumpsEpochOnIsrShrink && isIsrShrinking && change.leader === NO_LEADER_CHANGE) change.leader = oldPartition.leader;
+  const isIsrShrinking =
+    newIsr !== undefined && oldPartition.isr.some((broker) => !newIsr.includes(broker));
+  if (rules.bumpsEpochOnIsrShrink && isIsrShrinking && change.leader === NO_LEADER_CHANGE) {
+    change.leader = oldPartition.leader;
+  }
   updateLastKnownLeader(oldPartition, change, rules);
 
-  if (!areBrokerListsEqual(target.replicas, oldPartition.replicas)) change.replicas = target.replicas;
-  if (!areBrokerListsEqual(target.removingReplicas, oldPartition.removingReplicas))
+  if (!areBrokerListsEqual(target.replicas, oldPartition.replicas)) {
+    change.replicas = target.replicas;
+  }
+  if (!areBrokerListsEqual(target.removingReplicas, oldPartition.removingReplicas)) {
     change.removingReplicas = target.removingReplicas;
-  if (!areBrokerListsEqual(target.addingReplicas, oldPartition.addingReplicas)) change.addingReplicas = target.addingReplicas;
-  if (target.recovering !== oldPartition.recovering) change.leaderRecoveryState = target.recovering ? RECOVERING : 0;
+  }
+  if (!areBrokerListsEqual(target.addingReplicas, oldPartition.addingReplicas)) {
+    change.addingReplicas = target.addingReplicas;
+  }
+  if (target.recovering !== oldPartition.recovering) {
+    change.leaderRecoveryState = target.recovering ? RECOVERING : 0;
+  }
   return change;
 }
 
@@ -95,8 +119,9 @@ export function isNoOpChange(change: PartitionChange): boolean {
 }
 
 /**
- * Completes the reassignment if the added replicas are in sync: the result no longer contains the replicas to remove. Otherwise
- * returns `target`. Source: PartitionReassignmentReplicas in Apache Kafka 4.4.
+ * Completes the reassignment if the added replicas are in sync: the result no longer contains the
+ * replicas to remove. Otherwise returns `target`. Source: PartitionReassignmentReplicas in Apache
+ * Kafka 4.4.
  */
 function maybeCompleteReassignment(target: PartitionTarget): PartitionTarget {
   const { removingReplicas, addingReplicas } = target;
@@ -106,17 +131,29 @@ function maybeCompleteReassignment(target: PartitionTarget): PartitionTarget {
   const isr = target.isr.filter(isRetained);
 
   // With fewer replicas the ISR may shrink, so all remaining ones have to be in sync.
-  const requiredInSyncReplicas = addingReplicas.length < removingReplicas.length ? replicas : addingReplicas.filter(isRetained);
-  if (isr.length === 0 || !requiredInSyncReplicas.every((broker) => isr.includes(broker))) return target;
+  const requiredInSyncReplicas =
+    addingReplicas.length < removingReplicas.length ? replicas : addingReplicas.filter(isRetained);
+  if (isr.length === 0 || !requiredInSyncReplicas.every((broker) => isr.includes(broker))) {
+    return target;
+  }
   return { ...target, replicas, isr, removingReplicas: [], addingReplicas: [] };
 }
 
-/** If the ISR is smaller than min.insync.replicas, a broker that leaves the ISR stays eligible, unless it stopped uncleanly. */
-function computeElr(oldPartition: PartitionImage, isr: readonly number[], rules: PartitionChangeRules): readonly number[] {
+/**
+ * If the ISR is smaller than min.insync.replicas, a broker that leaves the ISR stays eligible,
+ * unless it stopped uncleanly.
+ */
+function computeElr(
+  oldPartition: PartitionImage,
+  isr: readonly number[],
+  rules: PartitionChangeRules,
+): readonly number[] {
   if (!rules.isElrEnabled) return oldPartition.elr;
   if (isr.length >= rules.minInsyncReplicas) return [];
   const candidates = new Set([...oldPartition.elr, ...oldPartition.isr]);
-  const eligibleReplicas = [...candidates].filter((broker) => !isr.includes(broker) && broker !== rules.uncleanShutdownBrokerId);
+  const eligibleReplicas = [...candidates].filter(
+    (broker) => !isr.includes(broker) && broker !== rules.uncleanShutdownBrokerId,
+  );
   // Sorted by id, as in Apache Kafka.
   return eligibleReplicas.sort((a, b) => a - b);
 }
@@ -128,14 +165,17 @@ function electLeader(
   { election, isElrEnabled, isAcceptableLeader }: PartitionChangeRules,
 ): { readonly leader: number; readonly isUnclean: boolean } {
   const isEligible = (broker: number): boolean =>
-    (isr.includes(broker) || (isr.length === 0 && elr.includes(broker))) && isAcceptableLeader(broker);
+    (isr.includes(broker) || (isr.length === 0 && elr.includes(broker))) &&
+    isAcceptableLeader(broker);
   const [preferredReplica] = replicas;
-  if (election === 'preferred' && preferredReplica !== undefined && isEligible(preferredReplica))
+  if (election === 'preferred' && preferredReplica !== undefined && isEligible(preferredReplica)) {
     return { leader: preferredReplica, isUnclean: false };
+  }
   if (isEligible(oldPartition.leader)) return { leader: oldPartition.leader, isUnclean: false };
   const cleanLeader = replicas.find(isEligible);
   if (cleanLeader !== undefined) return { leader: cleanLeader, isUnclean: false };
-  const lastKnownLeader = oldPartition.lastKnownElr.length === 1 ? oldPartition.lastKnownElr[0] : undefined;
+  const lastKnownLeader =
+    oldPartition.lastKnownElr.length === 1 ? oldPartition.lastKnownElr[0] : undefined;
   if (
     isElrEnabled &&
     isr.length === 0 &&
@@ -146,13 +186,22 @@ function electLeader(
     return { leader: lastKnownLeader, isUnclean: true };
   }
   const liveReplica = election === 'unclean' ? replicas.find(isAcceptableLeader) : undefined;
-  return liveReplica === undefined ? { leader: NO_LEADER, isUnclean: false } : { leader: liveReplica, isUnclean: true };
+  return liveReplica === undefined
+    ? { leader: NO_LEADER, isUnclean: false }
+    : { leader: liveReplica, isUnclean: true };
 }
 
-function updateLastKnownLeader(oldPartition: PartitionImage, change: PartitionChange, rules: PartitionChangeRules): void {
+function updateLastKnownLeader(
+  oldPartition: PartitionImage,
+  change: PartitionChange,
+  rules: PartitionChangeRules,
+): void {
   if (!rules.isElrEnabled) return;
-  if (change.leader === NO_LEADER && oldPartition.lastKnownElr.length === 0) change.lastKnownElr = [oldPartition.leader];
-  else if (change.leader >= 0 && oldPartition.lastKnownElr.length > 0) change.lastKnownElr = [];
+  if (change.leader === NO_LEADER && oldPartition.lastKnownElr.length === 0) {
+    change.lastKnownElr = [oldPartition.leader];
+  } else if (change.leader >= 0 && oldPartition.lastKnownElr.length > 0) {
+    change.lastKnownElr = [];
+  }
 }
 
 function areBrokerListsEqual(a: readonly number[], b: readonly number[]): boolean {

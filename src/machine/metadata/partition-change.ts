@@ -1,6 +1,7 @@
 /**
- * Creates PartitionChangeRecords when a broker joins or leaves, when a leader changes the ISR, or when an administrator requests
- * a leader or other replicas. The rules are in partition-change-rules.ts.
+ * Creates PartitionChangeRecords when a broker joins or leaves, when a leader changes the ISR, or
+ * when an administrator requests a leader or other replicas. The rules are in
+ * partition-change-rules.ts.
  */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { DIRECTORY_MIGRATING } from '../../wire/directory-id.ts';
@@ -17,13 +18,21 @@ import {
   type PartitionChange,
   type PartitionTarget,
 } from './partition-change-rules.ts';
-import { supportsDirectoryAssignment, isElrEnabled, bumpsEpochOnIsrShrink, getRecordVersions } from './record-versions.ts';
+import {
+  supportsDirectoryAssignment,
+  isElrEnabled,
+  bumpsEpochOnIsrShrink,
+  getRecordVersions,
+} from './record-versions.ts';
 import { chooseDefaultDirectory } from './replica-placement.ts';
 import { resolveTopicConfigValue } from '../../config/topic-configs.ts';
 import type { PartitionImage, TopicImage } from './topic-image.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 
-/** The broker that caused a change. Its id is in the field that describes the event, and the other fields are NO_LEADER. */
+/**
+ * The broker that caused a change. Its id is in the field that describes the event, and the other
+ * fields are NO_LEADER.
+ */
 export interface BrokerEvent {
   /** This broker may no longer be a leader or in an ISR. */
   readonly leavingBrokerId: number;
@@ -48,7 +57,10 @@ interface TopicElectionConfig {
   readonly isUncleanElectionEnabled: boolean;
 }
 
-/** The change records of all partitions that `isAffected` selects. A partition that does not change gets no record. */
+/**
+ * The change records of all partitions that `isAffected` selects. A partition that does not change
+ * gets no record.
+ */
 export function buildPartitionChangeRecords(
   context: ControllerContext,
   event: BrokerEvent,
@@ -61,11 +73,19 @@ export function buildPartitionChangeRecords(
     for (const partition of topic.partitions.values()) {
       if (!isAffected(partition)) continue;
       topicConfig ??= readTopicElectionConfig(context, topic, layers);
-      const isr = partition.isr.filter((broker) => broker !== event.leavingBrokerId && broker !== event.uncleanShutdownBrokerId);
+      const isr = partition.isr.filter(
+        (broker) => broker !== event.leavingBrokerId && broker !== event.uncleanShutdownBrokerId,
+      );
       const change = computePartitionChange(
         partition,
         { ...partition, isr },
-        buildChangeRules(context, partition, event, getDefaultElectionMode(topicConfig), topicConfig),
+        buildChangeRules(
+          context,
+          partition,
+          event,
+          getDefaultElectionMode(topicConfig),
+          topicConfig,
+        ),
       );
       const record = toChangeRecord(context, topic, partition, change);
       if (record !== undefined) records.push(record);
@@ -96,7 +116,8 @@ export function buildPartitionChangeRecord(
   { target, election, directory }: PartitionChangeRequest,
 ): MetadataRecordDraft | undefined {
   const topicConfig = readTopicElectionConfig(context, topic, getConfigLayers(context));
-  const restoredPartition = directory === undefined ? partition : withRestoredDirectory(context, partition, directory);
+  const restoredPartition =
+    directory === undefined ? partition : withRestoredDirectory(context, partition, directory);
   const electionRules = buildChangeRules(
     context,
     restoredPartition,
@@ -115,10 +136,16 @@ function withRestoredDirectory(
   { brokerId, id }: NonNullable<PartitionChangeRequest['directory']>,
 ): PartitionImage {
   if (hasOnlineDirectory(image, partition, brokerId)) return partition;
-  return { ...partition, directories: partition.directories.with(partition.replicas.indexOf(brokerId), id) };
+  return {
+    ...partition,
+    directories: partition.directories.with(partition.replicas.indexOf(brokerId), id),
+  };
 }
 
-/** The record of a change, with the directories that its replicas have afterwards. Undefined if nothing changes. */
+/**
+ * The record of a change, with the directories that its replicas have afterwards. Undefined if
+ * nothing changes.
+ */
 function toChangeRecord(
   context: ControllerContext,
   topic: TopicImage,
@@ -136,11 +163,17 @@ function toChangeRecord(
   const directories = (change.replicas ?? partition.replicas).map((broker) =>
     broker === directory?.brokerId ? directory.id : getReplicaDirectory(broker),
   );
-  const haveDirectoriesChanged = directories.join() !== currentDirectories.join() && supportsDirectoryAssignment(context.image);
+  const haveDirectoriesChanged =
+    directories.join() !== currentDirectories.join() && supportsDirectoryAssignment(context.image);
   if (!haveDirectoriesChanged && isNoOpChange(change)) return undefined;
   return {
     kind: 'PartitionChangeRecord',
-    value: { topicId: topic.id, partitionId: partition.index, ...change, ...(haveDirectoriesChanged && { directories }) },
+    value: {
+      topicId: topic.id,
+      partitionId: partition.index,
+      ...change,
+      ...(haveDirectoriesChanged && { directories }),
+    },
     version: getRecordVersions(context.image).partitionChangeRecord,
   };
 }
@@ -163,8 +196,9 @@ function buildChangeRules(
 }
 
 /**
- * Tells whether a broker may lead the partition: the broker must be active, and its log directory with the replica must be
- * online. If no replica has such a directory, an unclean election may choose one that is reported lost.
+ * Tells whether a broker may lead the partition: the broker must be active, and its log directory
+ * with the replica must be online. If no replica has such a directory, an unclean election may
+ * choose one that is reported lost.
  */
 function createLeaderPredicate(
   { image }: ControllerContext,
@@ -188,11 +222,19 @@ function getConfigLayers({ image, nodeId, brokerConfigs }: ControllerContext): C
 const getDefaultElectionMode = ({ isUncleanElectionEnabled }: TopicElectionConfig): ElectionMode =>
   isUncleanElectionEnabled ? 'unclean' : 'online';
 
-function readTopicElectionConfig({ image }: ControllerContext, topic: TopicImage, layers: ConfigLayers): TopicElectionConfig {
+function readTopicElectionConfig(
+  { image }: ControllerContext,
+  topic: TopicImage,
+  layers: ConfigLayers,
+): TopicElectionConfig {
   const topicConfigs = image.configsOf(ConfigResourceType.TOPIC, topic.name);
   const replicationFactor = topic.partitions.get(0)?.replicas.length ?? 1;
   return {
-    minInsyncReplicas: Math.min(Number(resolveTopicConfigValue('min.insync.replicas', topicConfigs, layers)), replicationFactor),
-    isUncleanElectionEnabled: resolveTopicConfigValue('unclean.leader.election.enable', topicConfigs, layers) === 'true',
+    minInsyncReplicas: Math.min(
+      Number(resolveTopicConfigValue('min.insync.replicas', topicConfigs, layers)),
+      replicationFactor,
+    ),
+    isUncleanElectionEnabled:
+      resolveTopicConfigValue('unclean.leader.election.enable', topicConfigs, layers) === 'true',
   };
 }

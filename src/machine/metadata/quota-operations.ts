@@ -1,8 +1,9 @@
 /**
- * AlterClientQuotas: quotas of users, client ids and IP addresses (Kafka's ClientQuotaControlManager, KIP-546).
+ * AlterClientQuotas: quotas of users, client ids and IP addresses (Kafka's
+ * ClientQuotaControlManager, KIP-546).
  *
- * Changes to one entity are atomic, and independent of other entities. When a request repeats an entity, the first entry takes
- * effect, but the response has an error.
+ * Changes to one entity are atomic, and independent of other entities. When a request repeats an
+ * entity, the first entry takes effect, but the response has an error.
  */
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -17,8 +18,8 @@ import { MAX_RECORDS_PER_OPERATION, fitsInResponse } from './operation-errors.ts
 
 export interface QuotaAlterations extends Request<'alterClientQuotas'> {
   /**
-   * Names of `ip` entities that are neither an address nor a resolvable host. The caller looks them up, because the controller
-   * cannot use DNS.
+   * Names of `ip` entities that are neither an address nor a resolvable host. The caller looks them
+   * up, because the controller cannot use DNS.
    */
   readonly unknownHosts: ReadonlySet<string>;
 }
@@ -34,7 +35,12 @@ interface QuotaValueBounds {
 }
 
 const LONG_BOUNDS: QuotaValueBounds = { max: 2 ** 63, type: 'a LONG', isInteger: true };
-const DOUBLE_BOUNDS: QuotaValueBounds = { max: Number.POSITIVE_INFINITY, type: 'a DOUBLE', isInteger: false };
+
+const DOUBLE_BOUNDS: QuotaValueBounds = {
+  max: Number.POSITIVE_INFINITY,
+  type: 'a DOUBLE',
+  isInteger: false,
+};
 
 const CLIENT_QUOTAS: ReadonlyMap<string, QuotaValueBounds> = new Map([
   ['producer_byte_rate', LONG_BOUNDS],
@@ -42,9 +48,11 @@ const CLIENT_QUOTAS: ReadonlyMap<string, QuotaValueBounds> = new Map([
   ['request_percentage', DOUBLE_BOUNDS],
   ['controller_mutation_rate', DOUBLE_BOUNDS],
 ]);
+
 const IP_QUOTAS: ReadonlyMap<string, QuotaValueBounds> = new Map([
   ['connection_creation_rate', { max: 2 ** 31 - 1, type: 'an INT', isInteger: true }],
 ]);
+
 /** Largest fraction that still counts as an integer. */
 const MAX_FRACTION = 1e-6;
 
@@ -52,6 +60,7 @@ const TOO_MANY_RECORDS_ERROR: ApiError = {
   error: ErrorCode.POLICY_VIOLATION,
   message: RESPONSE_TEXTS.POLICY_VIOLATION,
 };
+
 const MESSAGE_TOO_LONG: ApiError = {
   error: ErrorCode.UNKNOWN_SERVER_ERROR,
   message: RESPONSE_TEXTS.UNKNOWN_SERVER_ERROR,
@@ -62,24 +71,40 @@ export function alterClientQuotas(
   context: ControllerContext,
 ): ControllerResult<readonly QuotaEntryResult[]> {
   const records: MetadataRecordDraft[] = [];
-  const results = new Map<string, { readonly entity: Entity; readonly error: ApiError | undefined }>();
+  const results = new Map<
+    string,
+    { readonly entity: Entity; readonly error: ApiError | undefined }
+  >();
   for (const { entity: requestedEntity, ops } of request.entries) {
     const entity = normalizeEntity(requestedEntity);
     const key = buildQuotaKey(entity);
     if (results.has(key) || hasDuplicateKey(ops)) {
-      results.set(key, { entity, error: createInvalidRequestError(`Ignoring duplicate entity ${formatEntity(entity)}`) });
+      results.set(key, {
+        entity,
+        error: createInvalidRequestError(`Ignoring duplicate entity ${formatEntity(entity)}`),
+      });
       continue;
     }
     const recordsOrError = buildQuotaRecords(entity, ops, request.unknownHosts, context);
     results.set(key, { entity, error: 'error' in recordsOrError ? recordsOrError : undefined });
     if (!('error' in recordsOrError)) records.push(...recordsOrError);
   }
-  if (records.length > MAX_RECORDS_PER_OPERATION) return rejectAllEntries(request, TOO_MANY_RECORDS_ERROR);
-  const orderedResults = sortLikeJavaHashMap([...results.values()], ({ entity }) => hashQuotaEntity(entity));
+  if (records.length > MAX_RECORDS_PER_OPERATION) {
+    return rejectAllEntries(request, TOO_MANY_RECORDS_ERROR);
+  }
+  const orderedResults = sortLikeJavaHashMap([...results.values()], ({ entity }) =>
+    hashQuotaEntity(entity),
+  );
   const reply = orderedResults.map(({ entity, error }): QuotaEntryResult => {
-    return { entity, errorCode: error?.error ?? ErrorCode.NONE, errorMessage: error?.message ?? null };
+    return {
+      entity,
+      errorCode: error?.error ?? ErrorCode.NONE,
+      errorMessage: error?.message ?? null,
+    };
   });
-  if (!reply.every(({ errorMessage }) => fitsInResponse(errorMessage))) return rejectAllEntries(request, MESSAGE_TOO_LONG);
+  if (!reply.every(({ errorMessage }) => fitsInResponse(errorMessage))) {
+    return rejectAllEntries(request, MESSAGE_TOO_LONG);
+  }
   return { records: request.validateOnly ? [] : records, reply };
 }
 
@@ -96,15 +121,28 @@ function rejectAllEntries(
 }
 
 /** Drops the unknown tagged fields that the client may have sent. */
-const copyEntityComponent = ({ entityType, entityName }: Entity[number]): Entity[number] => ({ entityType, entityName });
+const copyEntityComponent = ({ entityType, entityName }: Entity[number]): Entity[number] => ({
+  entityType,
+  entityName,
+});
 
-/** The entity with each type only once, in Apache Kafka's iteration order. If the client repeats a type, the last name counts. */
+/**
+ * The entity with each type only once, in Apache Kafka's iteration order. If the client repeats a
+ * type, the last name counts.
+ */
 function normalizeEntity(requestedEntity: Entity): Entity {
-  const componentsByType = new Map(requestedEntity.map((component) => [component.entityType, copyEntityComponent(component)]));
-  return sortLikeJavaHashMap([...componentsByType.values()], ({ entityType }) => entityType, requestedEntity.length);
+  const componentsByType = new Map(
+    requestedEntity.map((component) => [component.entityType, copyEntityComponent(component)]),
+  );
+  return sortLikeJavaHashMap(
+    [...componentsByType.values()],
+    ({ entityType }) => entityType,
+    requestedEntity.length,
+  );
 }
 
-const hasDuplicateKey = (ops: Operations): boolean => new Set(ops.map(({ key }) => key)).size < ops.length;
+const hasDuplicateKey = (ops: Operations): boolean =>
+  new Set(ops.map(({ key }) => key)).size < ops.length;
 
 const formatEntity = (entity: Entity): string =>
   `ClientQuotaEntity(entries={${entity.map(({ entityType, entityName }) => `${entityType}=${entityName}`).join(', ')}})`;
@@ -125,7 +163,10 @@ function buildQuotaRecords(
     if (valueError !== undefined) return createInvalidRequestError(valueError);
     const currentValue = values?.get(key);
     if (remove ? currentValue === undefined : currentValue === value) continue;
-    records.push({ kind: 'ClientQuotaRecord', value: { entity, key, value: remove ? 0 : value, remove } });
+    records.push({
+      kind: 'ClientQuotaRecord',
+      value: { entity, key, value: remove ? 0 : value, remove },
+    });
   }
   return records;
 }
@@ -133,19 +174,31 @@ function buildQuotaRecords(
 function findEntityProblem(entity: Entity, unknownHosts: ReadonlySet<string>): string | undefined {
   if (entity.length === 0) return 'Invalid empty client quota entity';
   for (const { entityType, entityName } of entity) {
-    if (!['user', 'client-id', 'ip'].includes(entityType)) return `Unhandled client quota entity type: ${entityType}`;
+    if (!['user', 'client-id', 'ip'].includes(entityType)) {
+      return `Unhandled client quota entity type: ${entityType}`;
+    }
     if (entityName === '') return `Empty ${entityType} not supported`;
   }
   const address = entity.find(({ entityType }) => entityType === 'ip')?.entityName;
   if (address === undefined) return undefined;
-  if (entity.length > 1) return 'Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId';
-  return address !== null && unknownHosts.has(address) ? `${address} is not a valid IP or resolvable host.` : undefined;
+  if (entity.length > 1) {
+    return 'Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId';
+  }
+  return address !== null && unknownHosts.has(address)
+    ? `${address} is not a valid IP or resolvable host.`
+    : undefined;
 }
 
-function findValueProblem(key: string, value: number, bounds: QuotaValueBounds | undefined): string | undefined {
+function findValueProblem(
+  key: string,
+  value: number,
+  bounds: QuotaValueBounds | undefined,
+): string | undefined {
   if (bounds === undefined) return `Invalid configuration key ${key}`;
   if (!Number.isFinite(value)) return `Quota ${key} must be a finite number`;
   if (value <= 0) return `Quota ${key} must be greater than 0`;
   if (value > bounds.max) return `Proposed value for ${key} is too large for ${bounds.type}.`;
-  return bounds.isInteger && value % 1 > MAX_FRACTION ? `${key} cannot be a fractional value.` : undefined;
+  return bounds.isInteger && value % 1 > MAX_FRACTION
+    ? `${key} cannot be a fractional value.`
+    : undefined;
 }

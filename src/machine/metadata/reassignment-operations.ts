@@ -1,8 +1,8 @@
 /**
  * AlterPartitionReassignments (Kafka's ReplicationControlManager, KIP-455, KIP-860).
  *
- * A change that only reorders or removes in-sync replicas is complete at once. Any other change is complete when the leader
- * reports that the new replicas are in sync.
+ * A change that only reorders or removes in-sync replicas is complete at once. Any other change is
+ * complete when the leader reports that the new replicas are in sync.
  */
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -10,11 +10,17 @@ import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import { findAssignmentProblem } from './new-partitions.ts';
-import { allowsUncleanElection, type PartitionAssignment, buildPartitionChangeRecord } from './partition-change.ts';
+import {
+  allowsUncleanElection,
+  type PartitionAssignment,
+  buildPartitionChangeRecord,
+} from './partition-change.ts';
 import type { PartitionImage, TopicImage } from './topic-image.ts';
 
 type ReassignmentReply = Omit<Response<'alterPartitionReassignments'>, 'throttleTimeMs'>;
-type PartitionReassignmentRequest = Request<'alterPartitionReassignments'>['topics'][number]['partitions'][number];
+
+type PartitionReassignmentRequest =
+  Request<'alterPartitionReassignments'>['topics'][number]['partitions'][number];
 
 const toApiError = (error: ErrorCode, message: string | null): ApiError => ({ error, message });
 
@@ -26,18 +32,37 @@ export function alterPartitionReassignments(
   const { allowReplicationFactorChange, topics } = request;
   // Kafka's broker answers an empty request itself, with field values other than the controller's.
   if (topics.length === 0) {
-    const reply = { allowReplicationFactorChange: true, errorCode: ErrorCode.NONE, errorMessage: '', responses: [] };
+    const reply = {
+      allowReplicationFactorChange: true,
+      errorCode: ErrorCode.NONE,
+      errorMessage: '',
+      responses: [],
+    };
     return { records: [], reply };
   }
   const records: MetadataRecordDraft[] = [];
   const responses = topics.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map((target) => {
-      const { error, message } = alterReassignment(name, target, allowReplicationFactorChange, records, context);
+      const { error, message } = alterReassignment(
+        name,
+        target,
+        allowReplicationFactorChange,
+        records,
+        context,
+      );
       return { partitionIndex: target.partitionIndex, errorCode: error, errorMessage: message };
     }),
   }));
-  return { records, reply: { allowReplicationFactorChange, errorCode: ErrorCode.NONE, errorMessage: null, responses } };
+  return {
+    records,
+    reply: {
+      allowReplicationFactorChange,
+      errorCode: ErrorCode.NONE,
+      errorMessage: null,
+      responses,
+    },
+  };
 }
 
 function alterReassignment(
@@ -47,18 +72,28 @@ function alterReassignment(
   records: MetadataRecordDraft[],
   context: ControllerContext,
 ): ApiError {
-  const buildUnknownPartitionError = (message: string): ApiError => ({ error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message });
+  const buildUnknownPartitionError = (message: string): ApiError => ({
+    error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    message,
+  });
   const topic = context.image.topicsByName.get(name);
-  if (topic === undefined) return buildUnknownPartitionError(`Unable to find a topic named ${name}.`);
+  if (topic === undefined) {
+    return buildUnknownPartitionError(`Unable to find a topic named ${name}.`);
+  }
   const partition = topic.partitions.get(target.partitionIndex);
-  if (partition === undefined) return buildUnknownPartitionError(`Unable to find partition ${name}:${target.partitionIndex}.`);
+  if (partition === undefined) {
+    return buildUnknownPartitionError(`Unable to find partition ${name}:${target.partitionIndex}.`);
+  }
   const assignment =
     target.replicas === null
       ? cancelReassignment(topic, partition, context)
       : startReassignment(partition, target.replicas, canChangeReplicationFactor, context);
   if ('error' in assignment) return assignment;
   const election = target.replicas === null ? undefined : 'online';
-  const record = buildPartitionChangeRecord(context, topic, partition, { target: assignment, election });
+  const record = buildPartitionChangeRecord(context, topic, partition, {
+    target: assignment,
+    election,
+  });
   if (record !== undefined) records.push(record);
   return { error: ErrorCode.NONE, message: null };
 }
@@ -72,7 +107,9 @@ function cancelReassignment(
   partition: PartitionImage,
   context: ControllerContext,
 ): PartitionAssignment | ApiError {
-  if (!isReassignmentInProgress(partition)) return toApiError(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, null);
+  if (!isReassignmentInProgress(partition)) {
+    return toApiError(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, null);
+  }
   const isRetained = (broker: number): boolean => !partition.addingReplicas.includes(broker);
   const replicas = partition.replicas.filter(isRetained);
   const isr = partition.isr.filter(isRetained);
@@ -104,8 +141,12 @@ function startReassignment(
     const message = `The replication factor is changed from ${replicationFactor} to ${targetReplicas.length}`;
     return toApiError(ErrorCode.INVALID_REPLICATION_FACTOR, message);
   }
-  const replicasToRemove = sortBrokerIds(partition.replicas.filter((broker) => !targetReplicas.includes(broker)));
-  const replicasToAdd = sortBrokerIds(targetReplicas.filter((broker) => !partition.replicas.includes(broker)));
+  const replicasToRemove = sortBrokerIds(
+    partition.replicas.filter((broker) => !targetReplicas.includes(broker)),
+  );
+  const replicasToAdd = sortBrokerIds(
+    targetReplicas.filter((broker) => !partition.replicas.includes(broker)),
+  );
   return {
     replicas: [...targetReplicas, ...replicasToRemove],
     isr: partition.isr,
@@ -115,10 +156,15 @@ function startReassignment(
 }
 
 /** The replication factor after the current reassignment. */
-function computeTargetReplicationFactor({ replicas, addingReplicas, removingReplicas }: PartitionImage): number {
+function computeTargetReplicationFactor({
+  replicas,
+  addingReplicas,
+  removingReplicas,
+}: PartitionImage): number {
   const targetReplicas = new Set([...replicas, ...addingReplicas]);
   for (const broker of removingReplicas) targetReplicas.delete(broker);
   return targetReplicas.size;
 }
 
-const sortBrokerIds = (brokers: readonly number[]): readonly number[] => [...brokers].sort((a, b) => a - b);
+const sortBrokerIds = (brokers: readonly number[]): readonly number[] =>
+  [...brokers].sort((a, b) => a - b);

@@ -40,8 +40,11 @@ const createMinLevelCheck =
 
 const skipsEpochBumpOnIsrShrink = createMinLevelCheck(12);
 
-/** Whether the leader epoch rises when the ISR shrinks, which brokers before 3.6 need (KAFKA-15021). */
-export const bumpsEpochOnIsrShrink = (image: MetadataImage): boolean => !skipsEpochBumpOnIsrShrink(image);
+/**
+ * Whether the leader epoch rises when the ISR shrinks, which brokers before 3.6 need (KAFKA-15021).
+ */
+export const bumpsEpochOnIsrShrink = (image: MetadataImage): boolean =>
+  !skipsEpochBumpOnIsrShrink(image);
 
 export const MIN_SCRAM_METADATA_VERSION = 11;
 
@@ -75,7 +78,11 @@ export function isElrEnabled(image: MetadataImage): boolean {
 }
 
 /** The full state of a partition as a record, without fields that the version does not have. */
-export function buildPartitionRecord(topicId: string, partition: PartitionImage, version: number): MetadataRecordDraft {
+export function buildPartitionRecord(
+  topicId: string,
+  partition: PartitionImage,
+  version: number,
+): MetadataRecordDraft {
   const value: PartitionRecordDraft = {
     topicId,
     partitionId: partition.index,
@@ -89,12 +96,17 @@ export function buildPartitionRecord(topicId: string, partition: PartitionImage,
     partitionEpoch: partition.partitionEpoch,
     ...(version >= 1 ? { directories: getDirectoriesOrDefault(partition) } : {}),
     ...(version >= 2 && partition.elr.length > 0 ? { eligibleLeaderReplicas: partition.elr } : {}),
-    ...(version >= 2 && partition.lastKnownElr.length > 0 ? { lastKnownElr: partition.lastKnownElr } : {}),
+    ...(version >= 2 && partition.lastKnownElr.length > 0
+      ? { lastKnownElr: partition.lastKnownElr }
+      : {}),
   };
   return { kind: 'PartitionRecord', value, version };
 }
 
-/** Partitions that were recorded before KIP-858 have no directories. Their records contain DIRECTORY_MIGRATING instead. */
+/**
+ * Partitions that were recorded before KIP-858 have no directories. Their records contain
+ * DIRECTORY_MIGRATING instead.
+ */
 function getDirectoriesOrDefault({ replicas, directories }: PartitionImage): readonly string[] {
   return directories.length > 0 ? directories : replicas.map(() => DIRECTORY_MIGRATING);
 }

@@ -1,6 +1,7 @@
 /**
- * Replays records into an image, including metadata transactions (KIP-868). Records of a transaction are applied together at its
- * end, or dropped if it is aborted. A snapshot contains no transactions, so loading a snapshot drops an open transaction.
+ * Replays records into an image, including metadata transactions (KIP-868). Records of a
+ * transaction are applied together at its end, or dropped if it is aborted. A snapshot contains no
+ * transactions, so loading a snapshot drops an open transaction.
  */
 import type { MetadataRecord } from '../../wire/metadata-record.ts';
 import type { StepwiseTask } from '../../basics/stepwise.ts';
@@ -29,10 +30,14 @@ export class MetadataReplay {
 
   /** Throws when the records of transactions are out of order. */
   replay(record: MetadataRecord, changes: MetadataChanges): void {
-    for (const readyRecord of this.#bufferOrReleaseRecords(record)) this.image.apply(readyRecord, changes);
+    for (const readyRecord of this.#bufferOrReleaseRecords(record)) {
+      this.image.apply(readyRecord, changes);
+    }
   }
 
-  /** Others can see half a change at each `yield`, so this is not for an image that handlers read. */
+  /**
+   * Others can see half a change at each `yield`, so this is not for an image that handlers read.
+   */
   *replayAll(records: readonly MetadataRecord[], changes: MetadataChanges): StepwiseTask {
     for (const record of records) {
       for (const readyRecord of this.#bufferOrReleaseRecords(record)) {
@@ -45,12 +50,16 @@ export class MetadataReplay {
   #bufferOrReleaseRecords(record: MetadataRecord): readonly MetadataRecord[] {
     const transactionRecords = this.#transactionRecords;
     if (record.kind === 'BeginTransactionRecord') {
-      if (transactionRecords !== undefined) throw new Error('the metadata log begins a transaction inside a transaction');
+      if (transactionRecords !== undefined) {
+        throw new Error('the metadata log begins a transaction inside a transaction');
+      }
       this.#transactionRecords = [];
       return [];
     }
     if (record.kind === 'EndTransactionRecord' || record.kind === 'AbortTransactionRecord') {
-      if (transactionRecords === undefined) throw new Error(`the metadata log has ${record.kind} outside a transaction`);
+      if (transactionRecords === undefined) {
+        throw new Error(`the metadata log has ${record.kind} outside a transaction`);
+      }
       this.#transactionRecords = undefined;
       return record.kind === 'EndTransactionRecord' ? transactionRecords : [];
     }

@@ -11,22 +11,36 @@ import type { PartitionImage } from './topic-image.ts';
 /** Returns the replicas of one new partition at each call, preferred leader first. */
 export type ReplicaPlacer = () => readonly number[];
 
-export function createReplicaPlacer(replicationFactor: number, context: ControllerContext): ReplicaPlacer | ApiError {
-  const usableBrokers = [...context.image.brokers.values()].filter((broker) => !isShuttingDown(broker) && !isCordoned(broker));
+export function createReplicaPlacer(
+  replicationFactor: number,
+  context: ControllerContext,
+): ReplicaPlacer | ApiError {
+  const usableBrokers = [...context.image.brokers.values()].filter(
+    (broker) => !isShuttingDown(broker) && !isCordoned(broker),
+  );
   const unfencedCount = usableBrokers.filter((broker) => !broker.fenced).length;
   // Brokers that only a profile has count for the limit, and get no replicas.
-  const profileOnlyBrokerCount = Math.max(0, (context.brokerConfigs.imitatedBrokers?.count ?? 0) - context.image.brokers.size);
-  const message = findPlacementProblem(replicationFactor, unfencedCount, usableBrokers.length + profileOnlyBrokerCount, context);
+  const profileOnlyBrokerCount = Math.max(
+    0,
+    (context.brokerConfigs.imitatedBrokers?.count ?? 0) - context.image.brokers.size,
+  );
+  const message = findPlacementProblem(
+    replicationFactor,
+    unfencedCount,
+    usableBrokers.length + profileOnlyBrokerCount,
+    context,
+  );
   if (message !== null) return { error: ErrorCode.INVALID_REPLICATION_FACTOR, message };
   const placer = new StripedReplicaPlacer(usableBrokers, (bound) => context.randomIntBelow(bound));
   return () => placer.next(Math.min(replicationFactor, usableBrokers.length));
 }
 
 /**
- * A broker is fenced when its controlled shutdown is over, but its registration keeps the flag until it registers again. Source:
- * BrokerHeartbeatManager.touch in Apache Kafka.
+ * A broker is fenced when its controlled shutdown is over, but its registration keeps the flag
+ * until it registers again. Source: BrokerHeartbeatManager.touch in Apache Kafka.
  */
-const isShuttingDown = ({ inControlledShutdown, fenced }: BrokerImage): boolean => inControlledShutdown && !fenced;
+const isShuttingDown = ({ inControlledShutdown, fenced }: BrokerImage): boolean =>
+  inControlledShutdown && !fenced;
 
 function findPlacementProblem(
   replicationFactor: number,
@@ -34,8 +48,12 @@ function findPlacementProblem(
   usableCount: number,
   context: ControllerContext,
 ): string | null {
-  if (replicationFactor <= 0) return `Invalid replication factor ${replicationFactor}: the replication factor must be positive.`;
-  if (unfencedCount === 0) return 'All brokers are currently fenced, or have all their log directories cordoned.';
+  if (replicationFactor <= 0) {
+    return `Invalid replication factor ${replicationFactor}: the replication factor must be positive.`;
+  }
+  if (unfencedCount === 0) {
+    return 'All brokers are currently fenced, or have all their log directories cordoned.';
+  }
   if (replicationFactor <= usableCount) return null;
   return (
     `The target replication factor of ${replicationFactor} cannot be reached because only ${usableCount} broker(s) are registered ` +
@@ -43,13 +61,24 @@ function findPlacementProblem(
   );
 }
 
-/** Sentences to append to a message about missing brokers. Empty unless the settings show the cause. */
-export function explainMissingBrokers({ brokerConfigs: { whyAlone }, image }: ControllerContext): string {
-  return whyAlone === undefined || image.brokers.size > 1 ? '' : ` ${whyAlone}. Its log names the settings that join them.`;
+/**
+ * Sentences to append to a message about missing brokers. Empty unless the settings show the cause.
+ */
+export function explainMissingBrokers({
+  brokerConfigs: { whyAlone },
+  image,
+}: ControllerContext): string {
+  return whyAlone === undefined || image.brokers.size > 1
+    ? ''
+    : ` ${whyAlone}. Its log names the settings that join them.`;
 }
 
 /** A new partition, led by its first active replica; undefined when none is active. */
-export function newPartition(index: number, replicas: readonly number[], context: ControllerContext): PartitionImage | undefined {
+export function newPartition(
+  index: number,
+  replicas: readonly number[],
+  context: ControllerContext,
+): PartitionImage | undefined {
   const isr = replicas.filter((broker) => isBrokerActive(context.image.brokers.get(broker)));
   const leader = isr[0];
   if (leader === undefined) return undefined;
@@ -69,17 +98,27 @@ export function newPartition(index: number, replicas: readonly number[], context
   };
 }
 
-/** The broker's only directory that accepts new partitions. If several directories accept them, the broker itself chooses one. */
+/**
+ * The broker's only directory that accepts new partitions. If several directories accept them, the
+ * broker itself chooses one.
+ */
 export function chooseDefaultDirectory(brokerId: number, context: ControllerContext): string {
   if (getRecordVersions(context.image).partitionRecord < 1) return DIRECTORY_MIGRATING;
   const broker = context.image.brokers.get(brokerId);
-  const uncordonedDirectories = broker?.logDirs.filter((directory) => broker.cordonedLogDirs?.includes(directory) !== true) ?? [];
-  return uncordonedDirectories.length === 1 ? (uncordonedDirectories[0] ?? DIRECTORY_UNASSIGNED) : DIRECTORY_UNASSIGNED;
+  const uncordonedDirectories =
+    broker?.logDirs.filter((directory) => broker.cordonedLogDirs?.includes(directory) !== true) ??
+    [];
+  return uncordonedDirectories.length === 1
+    ? (uncordonedDirectories[0] ?? DIRECTORY_UNASSIGNED)
+    : DIRECTORY_UNASSIGNED;
 }
 
 /** Whether all log directories of the broker are cordoned (KIP-1066). */
 export function isCordoned(broker: BrokerImage | undefined): boolean {
   if (broker === undefined) return false;
   const cordonedDirectories = broker.cordonedLogDirs ?? [];
-  return broker.logDirs.length > 0 && broker.logDirs.every((directory) => cordonedDirectories.includes(directory));
+  return (
+    broker.logDirs.length > 0 &&
+    broker.logDirs.every((directory) => cordonedDirectories.includes(directory))
+  );
 }

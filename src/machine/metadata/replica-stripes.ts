@@ -1,9 +1,10 @@
 /**
- * Spreads the replicas of new partitions over racks, and over the brokers of each rack. Places them like Apache Kafka's
- * StripedReplicaPlacer, which draws the same random numbers in the same order.
+ * Spreads the replicas of new partitions over racks, and over the brokers of each rack. Places them
+ * like Apache Kafka's StripedReplicaPlacer, which draws the same random numbers in the same order.
  *
- * Racks take turns, and each partition begins with the next rack. Brokers without a rack count as one rack. The first replica is
- * always on an unfenced broker. A rack's fenced brokers get replicas only after its unfenced brokers.
+ * Racks take turns, and each partition begins with the next rack. Brokers without a rack count as
+ * one rack. The first replica is always on an unfenced broker. A rack's fenced brokers get replicas
+ * only after its unfenced brokers.
  */
 import type { BrokerImage } from './broker-image.ts';
 
@@ -28,15 +29,23 @@ export class StripedReplicaPlacer {
     this.#racks = rackNames.map((name) => createRack(brokers.filter(({ rack }) => rack === name)));
     this.#rackOrder = [...this.#racks];
     this.#unfencedBrokerCount = brokers.filter(({ fenced }) => !fenced).length;
-    for (const { fencedBrokers, unfencedBrokers } of this.#racks)
-      for (const rotation of [fencedBrokers, unfencedBrokers]) rotation.randomizeStart(this.#randomIntBelow);
+    for (const { fencedBrokers, unfencedBrokers } of this.#racks) {
+      for (const rotation of [fencedBrokers, unfencedBrokers]) {
+        rotation.randomizeStart(this.#randomIntBelow);
+      }
+    }
     this.#firstRackIndex = this.#randomIntBelow(this.#racks.length);
   }
 
-  /** The replicas of the next partition, preferred leader first. There must be at least `replicationFactor` brokers. */
+  /**
+   * The replicas of the next partition, preferred leader first. There must be at least
+   * `replicationFactor` brokers.
+   */
   next(replicationFactor: number): readonly number[] {
     // Every unfenced broker has led a partition. Another order avoids the same sets of replicas.
-    if (this.#partition === this.#unfencedBrokerCount && this.#unfencedBrokerCount > 1) this.#shuffle();
+    if (this.#partition === this.#unfencedBrokerCount && this.#unfencedBrokerCount > 1) {
+      this.#shuffle();
+    }
     const rackOrder = this.#rackOrder;
     const partition = this.#partition++;
     const firstRackIndex = this.#firstRackIndex;
@@ -49,7 +58,11 @@ export class StripedReplicaPlacer {
     }
     const replicas = [leader];
     let hasSkippedLeaderRack = false;
-    for (let rackIndex = firstRackIndex; replicas.length < replicationFactor; rackIndex = (rackIndex + 1) % rackOrder.length) {
+    for (
+      let rackIndex = firstRackIndex;
+      replicas.length < replicationFactor;
+      rackIndex = (rackIndex + 1) % rackOrder.length
+    ) {
       if (rackIndex === leaderRackIndex && !hasSkippedLeaderRack) {
         hasSkippedLeaderRack = true;
         continue;
@@ -63,8 +76,11 @@ export class StripedReplicaPlacer {
 
   #shuffle(): void {
     shuffle(this.#rackOrder, this.#randomIntBelow);
-    for (const { fencedBrokers, unfencedBrokers } of this.#racks)
-      for (const rotation of [fencedBrokers, unfencedBrokers]) rotation.shuffle(this.#randomIntBelow);
+    for (const { fencedBrokers, unfencedBrokers } of this.#racks) {
+      for (const rotation of [fencedBrokers, unfencedBrokers]) {
+        rotation.shuffle(this.#randomIntBelow);
+      }
+    }
     this.#partition = 0;
   }
 }
@@ -84,7 +100,8 @@ function createRack(brokers: readonly UsableBroker[]): Rack {
 }
 
 /**
- * Brokers that take turns. Each broker gets at most one replica of a partition, and each partition begins with the next broker.
+ * Brokers that take turns. Each broker gets at most one replica of a partition, and each partition
+ * begins with the next broker.
  */
 class BrokerRotation {
   readonly #brokerIds: number[];
@@ -113,7 +130,9 @@ class BrokerRotation {
       this.#usedBrokerCount = 0;
       this.#startIndex = (this.#startIndex + 1) % length;
     }
-    return this.#usedBrokerCount < length ? this.#brokerIds[(this.#startIndex + this.#usedBrokerCount++) % length] : undefined;
+    return this.#usedBrokerCount < length
+      ? this.#brokerIds[(this.#startIndex + this.#usedBrokerCount++) % length]
+      : undefined;
   }
 }
 

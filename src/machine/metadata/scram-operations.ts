@@ -1,6 +1,7 @@
 /**
- * AlterUserScramCredentials (Kafka's ScramControlManager, KIP-554). The client sends a salted password, never the password
- * itself. The stored keys let a broker verify a password but not recover it (RFC 5802).
+ * AlterUserScramCredentials (Kafka's ScramControlManager, KIP-554). The client sends a salted
+ * password, never the password itself. The stored keys let a broker verify a password but not
+ * recover it (RFC 5802).
  */
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -26,10 +27,12 @@ const DUPLICATE_USER: ApiError = {
   error: ErrorCode.DUPLICATE_RESOURCE,
   message: 'A user credential cannot be altered twice in the same request',
 };
+
 const SCRAM_UNSUPPORTED: ApiError = {
   error: ErrorCode.UNSUPPORTED_VERSION,
   message: 'The current metadata.version does not support SCRAM',
 };
+
 const NO_SUCH_CREDENTIAL: ApiError = {
   error: ErrorCode.RESOURCE_NOT_FOUND,
   message: 'Attempt to delete a user credential that does not exist',
@@ -49,42 +52,73 @@ export function alterUserScramCredentials(
     buildRecord: () => MetadataRecordDraft,
   ): void => {
     if (errors.has(name)) return;
-    const error = records.delete(name) ? DUPLICATE_USER : (validateUserAndMechanism(name, mechanism, context) ?? problem);
+    const error = records.delete(name)
+      ? DUPLICATE_USER
+      : (validateUserAndMechanism(name, mechanism, context) ?? problem);
     if (error === undefined) records.set(name, buildRecord());
     else errors.set(name, error);
   };
   for (const { name, mechanism } of request.deletions) {
-    const problem = context.image.scramCredential(name, mechanism) === undefined ? NO_SUCH_CREDENTIAL : undefined;
+    const problem =
+      context.image.scramCredential(name, mechanism) === undefined ? NO_SUCH_CREDENTIAL : undefined;
     const value = { name, mechanism };
-    addAlteration(name, mechanism, problem, () => ({ kind: 'RemoveUserScramCredentialRecord', value }));
+    addAlteration(name, mechanism, problem, () => ({
+      kind: 'RemoveUserScramCredentialRecord',
+      value,
+    }));
   }
   for (const upsertion of request.upsertions) {
     const { name, mechanism } = upsertion;
-    addAlteration(name, mechanism, validateUpsertion(upsertion), () => buildCredentialRecord(upsertion));
+    addAlteration(name, mechanism, validateUpsertion(upsertion), () =>
+      buildCredentialRecord(upsertion),
+    );
   }
-  const successResults = [...records.keys()].map((user): UserResult => ({ user, errorCode: ErrorCode.NONE, errorMessage: null }));
+  const successResults = [...records.keys()].map(
+    (user): UserResult => ({ user, errorCode: ErrorCode.NONE, errorMessage: null }),
+  );
   const errorResults = [...errors].map(
-    ([user, apiError]): UserResult => ({ user, errorCode: apiError.error, errorMessage: apiError.message }),
+    ([user, apiError]): UserResult => ({
+      user,
+      errorCode: apiError.error,
+      errorMessage: apiError.message,
+    }),
   );
   return { records: [...records.values()], reply: [...successResults, ...errorResults] };
 }
 
-function validateUserAndMechanism(name: string, mechanism: number, context: ControllerContext): ApiError | undefined {
+function validateUserAndMechanism(
+  name: string,
+  mechanism: number,
+  context: ControllerContext,
+): ApiError | undefined {
   if (!supportsScram(context.image)) return SCRAM_UNSUPPORTED;
-  if (name === '') return { error: ErrorCode.UNACCEPTABLE_CREDENTIAL, message: 'Username must not be empty' };
+  if (name === '') {
+    return { error: ErrorCode.UNACCEPTABLE_CREDENTIAL, message: 'Username must not be empty' };
+  }
   if (HASH_BY_MECHANISM.has(mechanism)) return undefined;
   return { error: ErrorCode.UNSUPPORTED_SASL_MECHANISM, message: 'Unknown SCRAM mechanism' };
 }
 
 function validateUpsertion({ iterations, saltedPassword }: Upsertion): ApiError | undefined {
-  const buildCredentialError = (message: string): ApiError => ({ error: ErrorCode.UNACCEPTABLE_CREDENTIAL, message });
+  const buildCredentialError = (message: string): ApiError => ({
+    error: ErrorCode.UNACCEPTABLE_CREDENTIAL,
+    message,
+  });
   if (iterations < MIN_SCRAM_ITERATIONS) return buildCredentialError('Too few iterations');
   if (iterations > MAX_ITERATIONS) return buildCredentialError('Too many iterations');
   // Java's Mac rejects an empty key, and Kafka does not handle that.
-  return saltedPassword.length === 0 ? { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null } : undefined;
+  return saltedPassword.length === 0
+    ? { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null }
+    : undefined;
 }
 
-function buildCredentialRecord({ name, mechanism, iterations, salt, saltedPassword }: Upsertion): MetadataRecordDraft {
+function buildCredentialRecord({
+  name,
+  mechanism,
+  iterations,
+  salt,
+  saltedPassword,
+}: Upsertion): MetadataRecordDraft {
   const keys = deriveScramKeys(HASH_BY_MECHANISM.get(mechanism) ?? '', saltedPassword);
   const value = { name, mechanism, salt: Buffer.from(salt), ...keys, iterations };
   return { kind: 'UserScramCredentialRecord', value };

@@ -1,5 +1,6 @@
 /**
- * A topic and its partitions, as stored in the metadata log. A PartitionImage is immutable: a change replaces the whole object.
+ * A topic and its partitions, as stored in the metadata log. A PartitionImage is immutable: a
+ * change replaces the whole object.
  */
 import type { PartitionChangeRecordDraft } from '../../wire/generated/records/partition-change-record.ts';
 import type { PartitionRecord } from '../../wire/generated/records/partition-record.ts';
@@ -38,8 +39,8 @@ export interface TopicImage {
 }
 
 /**
- * Shares equal lists between partitions. Thousands of partitions have the same empty or one-element lists. Longer lists are
- * copied, because a list built entry by entry has spare capacity.
+ * Shares equal lists between partitions. Thousands of partitions have the same empty or one-element
+ * lists. Longer lists are copied, because a list built entry by entry has spare capacity.
  */
 class ListInterner<T> {
   readonly #emptyList: readonly T[] = [];
@@ -83,31 +84,49 @@ export function toPartitionImage(record: PartitionRecord): PartitionImage {
 }
 
 /**
- * Applies a PartitionChangeRecord. Null, and -2 for the leader, leave a field unchanged. The leader epoch rises whenever the
- * record contains a leader, even if it is the same leader or NO_LEADER. The partition epoch always rises.
+ * Applies a PartitionChangeRecord. Null, and -2 for the leader, leave a field unchanged. The leader
+ * epoch rises whenever the record contains a leader, even if it is the same leader or NO_LEADER.
+ * The partition epoch always rises.
  */
-export function applyPartitionChange(oldPartition: PartitionImage, record: PartitionChangeRecordDraft): PartitionImage {
+export function applyPartitionChange(
+  oldPartition: PartitionImage,
+  record: PartitionChangeRecordDraft,
+): PartitionImage {
   const replicas = brokerLists.intern(record.replicas ?? oldPartition.replicas);
   const { leader = NO_LEADER_CHANGE, leaderRecoveryState = NO_RECOVERY_CHANGE } = record;
   const hasLeaderChange = leader !== NO_LEADER_CHANGE;
   return {
     index: oldPartition.index,
     replicas,
-    directories: normalizeDirectories(record.directories ?? oldPartition.directories, replicas.length),
+    directories: normalizeDirectories(
+      record.directories ?? oldPartition.directories,
+      replicas.length,
+    ),
     isr: brokerLists.intern(record.isr ?? oldPartition.isr),
     elr: brokerLists.intern(record.eligibleLeaderReplicas ?? oldPartition.elr),
     lastKnownElr: brokerLists.intern(record.lastKnownElr ?? oldPartition.lastKnownElr),
     removingReplicas: brokerLists.intern(record.removingReplicas ?? oldPartition.removingReplicas),
     addingReplicas: brokerLists.intern(record.addingReplicas ?? oldPartition.addingReplicas),
     leader: hasLeaderChange ? leader : oldPartition.leader,
-    recovering: leaderRecoveryState === NO_RECOVERY_CHANGE ? oldPartition.recovering : leaderRecoveryState === 1,
+    recovering:
+      leaderRecoveryState === NO_RECOVERY_CHANGE
+        ? oldPartition.recovering
+        : leaderRecoveryState === 1,
     leaderEpoch: hasLeaderChange ? oldPartition.leaderEpoch + 1 : oldPartition.leaderEpoch,
     partitionEpoch: oldPartition.partitionEpoch + 1,
   };
 }
 
-/** Before metadata.version 3.7-IV2, a record changes the number of replicas without naming their directories. */
-function normalizeDirectories(directories: readonly string[], replicaCount: number): readonly string[] {
-  if (directories.some((id) => id !== DIRECTORY_MIGRATING)) return directoryLists.intern(directories);
+/**
+ * Before metadata.version 3.7-IV2, a record changes the number of replicas without naming their
+ * directories.
+ */
+function normalizeDirectories(
+  directories: readonly string[],
+  replicaCount: number,
+): readonly string[] {
+  if (directories.some((id) => id !== DIRECTORY_MIGRATING)) {
+    return directoryLists.intern(directories);
+  }
   return new Array<string>(replicaCount).fill(DIRECTORY_MIGRATING);
 }

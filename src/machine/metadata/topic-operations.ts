@@ -24,7 +24,11 @@ import {
 import { buildPartitionRecord, getRecordVersions } from './record-versions.ts';
 import { describeCreatedTopicConfigs } from '../../config/topic-configs.ts';
 import type { TopicImage } from './topic-image.ts';
-import { CLUSTER_METADATA_TOPIC, isWindowsDeviceName, findTopicNameError } from '../../wire/topic-name.ts';
+import {
+  CLUSTER_METADATA_TOPIC,
+  isWindowsDeviceName,
+  findTopicNameError,
+} from '../../wire/topic-name.ts';
 import { forEachStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
 
 const MAX_PARTITIONS_PER_REQUEST = 10_000;
@@ -38,7 +42,9 @@ export interface FileSystemNameRules {
 }
 
 /** If `diskNames` is undefined, every topic name is usable, and no two names share a directory. */
-export type CreateTopicsContext = ControllerContext & { readonly diskNames?: FileSystemNameRules | undefined };
+export type CreateTopicsContext = ControllerContext & {
+  readonly diskNames?: FileSystemNameRules | undefined;
+};
 
 /** Topic names by their lower-case form; undefined when disks are case-sensitive. */
 type TopicNamesByLowerCase = Map<string, string> | undefined;
@@ -46,17 +52,28 @@ type TopicNamesByLowerCase = Map<string, string> | undefined;
 type NewTopic = Request<'createTopics'>['topics'][number];
 type TopicResult = Response<'createTopics'>['topics'][number];
 
-/** Results start with the topics that were validated, in request order. Duplicate and prohibited names follow. */
+/**
+ * Results start with the topics that were validated, in request order. Duplicate and prohibited
+ * names follow.
+ */
 export function* createTopics(
   request: Request<'createTopics'>,
   context: CreateTopicsContext,
 ): StepwiseTask<ControllerResult<TopicResult[]>> {
   const duplicates = findDuplicates(request.topics.map((topic) => topic.name));
-  const candidates = request.topics.filter(({ name }) => !duplicates.has(name) && name !== CLUSTER_METADATA_TOPIC);
+  const candidates = request.topics.filter(
+    ({ name }) => !duplicates.has(name) && name !== CLUSTER_METADATA_TOPIC,
+  );
   const defaultPartitions = context.brokerConfigs.int('num.partitions');
   if (countRequestedPartitions(candidates, defaultPartitions) > MAX_PARTITIONS_PER_REQUEST) {
-    const error = { error: ErrorCode.POLICY_VIOLATION, message: 'Excessively large number of partitions per request.' };
-    return { records: [], reply: request.topics.map(({ name }) => buildTopicErrorResult(name, error)) };
+    const error = {
+      error: ErrorCode.POLICY_VIOLATION,
+      message: 'Excessively large number of partitions per request.',
+    };
+    return {
+      records: [],
+      reply: request.topics.map(({ name }) => buildTopicErrorResult(name, error)),
+    };
   }
   const records: MetadataRecordDraft[] = [];
   const namesByLowerCase = indexNamesByLowerCase(context);
@@ -66,14 +83,27 @@ export function* createTopics(
     yield;
   }
   if (records.length > MAX_RECORDS_PER_OPERATION) {
-    return { records: [], reply: request.topics.map(({ name }) => buildTopicErrorResult(name, BATCH_TOO_LARGE_ERROR)) };
+    return {
+      records: [],
+      reply: request.topics.map(({ name }) => buildTopicErrorResult(name, BATCH_TOO_LARGE_ERROR)),
+    };
   }
   for (const name of duplicates) {
-    results.push(buildTopicErrorResult(name, { error: ErrorCode.INVALID_REQUEST, message: 'Duplicate topic name.' }));
+    results.push(
+      buildTopicErrorResult(name, {
+        error: ErrorCode.INVALID_REQUEST,
+        message: 'Duplicate topic name.',
+      }),
+    );
   }
-  if (request.topics.some(({ name }) => name === CLUSTER_METADATA_TOPIC) && !duplicates.has(CLUSTER_METADATA_TOPIC)) {
+  if (
+    request.topics.some(({ name }) => name === CLUSTER_METADATA_TOPIC) &&
+    !duplicates.has(CLUSTER_METADATA_TOPIC)
+  ) {
     const message = `Creation of internal topic ${CLUSTER_METADATA_TOPIC} is prohibited.`;
-    results.push(buildTopicErrorResult(CLUSTER_METADATA_TOPIC, { error: ErrorCode.INVALID_REQUEST, message }));
+    results.push(
+      buildTopicErrorResult(CLUSTER_METADATA_TOPIC, { error: ErrorCode.INVALID_REQUEST, message }),
+    );
   }
   return { records: request.validateOnly ? [] : records, reply: failAllIfMessageTooLong(results) };
 }
@@ -81,7 +111,9 @@ export function* createTopics(
 /** An error message too long for the response makes the whole request fail. */
 function failAllIfMessageTooLong(results: TopicResult[]): TopicResult[] {
   if (results.every(({ errorMessage }) => fitsInResponse(errorMessage ?? null))) return results;
-  return results.map(({ name }) => buildTopicErrorResult(name, { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null }));
+  return results.map(({ name }) =>
+    buildTopicErrorResult(name, { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null }),
+  );
 }
 
 function* createTopic(
@@ -91,7 +123,9 @@ function* createTopic(
   namesByLowerCase: TopicNamesByLowerCase,
 ): StepwiseTask<TopicResult> {
   const { name } = topic;
-  const nameError = validateNewTopicName(name, context) ?? validateNameForFileSystem(name, context, namesByLowerCase);
+  const nameError =
+    validateNewTopicName(name, context) ??
+    validateNameForFileSystem(name, context, namesByLowerCase);
   if (nameError !== null) return buildTopicErrorResult(name, nameError);
   const configs = validateNewTopicConfigs(topic, context);
   if ('error' in configs) return buildTopicErrorResult(name, configs);
@@ -99,14 +133,22 @@ function* createTopic(
     ? createManuallyAssignedPartitions(topic, context)
     : createAutoPlacedPartitions(topic, context);
   if ('error' in partitions) return buildTopicErrorResult(name, partitions);
-  if (!context.mayChangePartitions(partitions.length)) return buildTopicErrorResult(name, MUTATION_QUOTA_EXCEEDED_ERROR);
+  if (!context.mayChangePartitions(partitions.length)) {
+    return buildTopicErrorResult(name, MUTATION_QUOTA_EXCEEDED_ERROR);
+  }
 
   namesByLowerCase?.set(name.toLowerCase(), name);
   const topicId = context.generateUuid();
-  context.brokerConfigs.imitatedBrokers?.recordReplicationFactor?.(name, topicId, resolveReplicationFactor(topic, context));
+  context.brokerConfigs.imitatedBrokers?.recordReplicationFactor?.(
+    name,
+    topicId,
+    resolveReplicationFactor(topic, context),
+  );
   const version = getRecordVersions(context.image).partitionRecord;
   records.push({ kind: 'TopicRecord', value: { name, topicId } }, ...configs.records);
-  yield* forEachStepwise(partitions, (partition) => records.push(buildPartitionRecord(topicId, partition, version)));
+  yield* forEachStepwise(partitions, (partition) =>
+    records.push(buildPartitionRecord(topicId, partition, version)),
+  );
   return {
     name,
     topicId,
@@ -149,19 +191,27 @@ function validateNewTopicName(name: string, context: ControllerContext): ApiErro
 
 function indexNamesByLowerCase({ image, diskNames }: CreateTopicsContext): TopicNamesByLowerCase {
   if (diskNames?.isCaseInsensitive !== true) return undefined;
-  return new Map([CLUSTER_METADATA_TOPIC, ...image.topicsByName.keys()].map((name) => [name.toLowerCase(), name]));
+  return new Map(
+    [CLUSTER_METADATA_TOPIC, ...image.topicsByName.keys()].map((name) => [
+      name.toLowerCase(),
+      name,
+    ]),
+  );
 }
 
 /**
- * Rejects a topic whose directory cannot be created. Apache Kafka has no such check, and cannot go on after creating such a
- * topic.
+ * Rejects a topic whose directory cannot be created. Apache Kafka has no such check, and cannot go
+ * on after creating such a topic.
  */
 function validateNameForFileSystem(
   name: string,
   { diskNames }: CreateTopicsContext,
   namesByLowerCase: TopicNamesByLowerCase,
 ): ApiError | null {
-  const buildInvalidTopicError = (message: string): ApiError => ({ error: ErrorCode.INVALID_TOPIC_EXCEPTION, message });
+  const buildInvalidTopicError = (message: string): ApiError => ({
+    error: ErrorCode.INVALID_TOPIC_EXCEPTION,
+    message,
+  });
   const collidingName = namesByLowerCase?.get(name.toLowerCase());
   if (collidingName !== undefined) {
     return buildInvalidTopicError(
@@ -169,7 +219,9 @@ function validateNameForFileSystem(
     );
   }
   if (diskNames?.hasReservedDeviceNames !== true || !isWindowsDeviceName(name)) return null;
-  return buildInvalidTopicError(`Topic name is invalid: '${name}' is the name of a device on the broker's system`);
+  return buildInvalidTopicError(
+    `Topic name is invalid: '${name}' is the name of a device on the broker's system`,
+  );
 }
 
 function countRequestedPartitions(topics: readonly NewTopic[], defaultPartitions: number): number {
@@ -182,7 +234,10 @@ function countRequestedPartitions(topics: readonly NewTopic[], defaultPartitions
   return total;
 }
 
-/** Deletes topics by name (before v6, or without an id) or by id. Errors in the request itself come first in the response. */
+/**
+ * Deletes topics by name (before v6, or without an id) or by id. Errors in the request itself come
+ * first in the response.
+ */
 export function* deleteTopics(
   request: Request<'deleteTopics'>,
   context: ControllerContext,
@@ -191,20 +246,39 @@ export function* deleteTopics(
   const addResult = (name: string | null, topicId: string, { error, message }: ApiError): void => {
     results.push({ name, topicId, errorCode: error, errorMessage: message });
   };
-  const buildInvalidRequestError = (message: string): ApiError => ({ error: ErrorCode.INVALID_REQUEST, message });
+  const buildInvalidRequestError = (message: string): ApiError => ({
+    error: ErrorCode.INVALID_REQUEST,
+    message,
+  });
   const names: string[] = [...request.topicNames];
   const ids: string[] = [];
   for (const { name, topicId } of request.topics) {
-    if (name === null && topicId === ZERO_UUID)
-      addResult(null, ZERO_UUID, buildInvalidRequestError('Neither topic name nor id were specified.'));
-    else if (name === null) ids.push(topicId);
-    else if (topicId === ZERO_UUID) names.push(name);
-    else addResult(name, topicId, buildInvalidRequestError('You may not specify both topic name and topic id.'));
+    if (name === null && topicId === ZERO_UUID) {
+      addResult(
+        null,
+        ZERO_UUID,
+        buildInvalidRequestError('Neither topic name nor id were specified.'),
+      );
+    } else if (name === null) {
+      ids.push(topicId);
+    } else if (topicId === ZERO_UUID) {
+      names.push(name);
+    } else {
+      addResult(
+        name,
+        topicId,
+        buildInvalidRequestError('You may not specify both topic name and topic id.'),
+      );
+    }
   }
   const duplicateNames = findDuplicates(names);
   const duplicateIds = findDuplicates(ids);
-  for (const name of duplicateNames) addResult(name, ZERO_UUID, buildInvalidRequestError('Duplicate topic name.'));
-  for (const id of duplicateIds) addResult(null, id, buildInvalidRequestError('Duplicate topic id.'));
+  for (const name of duplicateNames) {
+    addResult(name, ZERO_UUID, buildInvalidRequestError('Duplicate topic name.'));
+  }
+  for (const id of duplicateIds) {
+    addResult(null, id, buildInvalidRequestError('Duplicate topic id.'));
+  }
 
   const topicsToDelete = new Map<string, TopicImage>();
   for (const id of ids) {
@@ -220,7 +294,13 @@ export function* deleteTopics(
       addResult(name, ZERO_UUID, UNKNOWN_TOPIC);
     } else if (topicsToDelete.has(topic.id) || duplicateIds.has(topic.id)) {
       topicsToDelete.delete(topic.id);
-      addResult(name, topic.id, buildInvalidRequestError('The provided topic name maps to an ID that was already supplied.'));
+      addResult(
+        name,
+        topic.id,
+        buildInvalidRequestError(
+          'The provided topic name maps to an ID that was already supplied.',
+        ),
+      );
     } else {
       topicsToDelete.set(topic.id, topic);
     }
@@ -250,24 +330,39 @@ export function* createPartitions(
   let additionalCount = 0;
   for (const { name, count } of request.topics) {
     const existingCount = context.image.topicsByName.get(name)?.partitions.size;
-    if (existingCount !== undefined && !duplicates.has(name)) additionalCount += Math.max(0, count - existingCount);
+    if (existingCount !== undefined && !duplicates.has(name)) {
+      additionalCount += Math.max(0, count - existingCount);
+    }
   }
   if (additionalCount > MAX_RECORDS_PER_OPERATION) {
     const errorMessage = 'Excessively large number of additional partitions per request.';
-    const reply = request.topics.map(({ name }) => ({ name, errorCode: ErrorCode.POLICY_VIOLATION, errorMessage }));
+    const reply = request.topics.map(({ name }) => ({
+      name,
+      errorCode: ErrorCode.POLICY_VIOLATION,
+      errorMessage,
+    }));
     return { records: [], reply };
   }
   for (const name of duplicates) {
-    results.push({ name, errorCode: ErrorCode.INVALID_REQUEST, errorMessage: 'Duplicate topic name.' });
+    results.push({
+      name,
+      errorCode: ErrorCode.INVALID_REQUEST,
+      errorMessage: 'Duplicate topic name.',
+    });
   }
   for (const topic of request.topics) {
     if (duplicates.has(topic.name)) continue;
     const image = context.image.topicsByName.get(topic.name);
     const newPartitions =
-      image === undefined ? { ...UNKNOWN_TOPIC, message: null } : yield* createAdditionalPartitions(topic, image, context);
-    const { error, message } = 'error' in newPartitions ? newPartitions : { error: ErrorCode.NONE, message: null };
+      image === undefined
+        ? { ...UNKNOWN_TOPIC, message: null }
+        : yield* createAdditionalPartitions(topic, image, context);
+    const { error, message } =
+      'error' in newPartitions ? newPartitions : { error: ErrorCode.NONE, message: null };
     if (image !== undefined && !('error' in newPartitions)) {
-      yield* forEachStepwise(newPartitions, (partition) => records.push(buildPartitionRecord(image.id, partition, version)));
+      yield* forEachStepwise(newPartitions, (partition) =>
+        records.push(buildPartitionRecord(image.id, partition, version)),
+      );
     }
     results.push({ name: topic.name, errorCode: error, errorMessage: message });
     yield;

@@ -18,7 +18,11 @@ export const OBSERVER_SESSION_TIMEOUT_MS = 300_000;
 export function describeQuorum(quorum: Quorum, now: Instant): QuorumDescription | undefined {
   const { leadership } = quorum;
   if (leadership === undefined) return undefined;
-  const leaderProgress = { endOffset: quorum.log.endOffset, lastFetchMs: now.timeMs, lastCaughtUpMs: now.timeMs };
+  const leaderProgress = {
+    endOffset: quorum.log.endOffset,
+    lastFetchMs: now.timeMs,
+    lastCaughtUpMs: now.timeMs,
+  };
   const voters = votersOf(quorum);
   const isObserver = (replica: ReplicaProgress): boolean =>
     now.monotonicMs - replica.lastContactMs < OBSERVER_SESSION_TIMEOUT_MS &&
@@ -26,10 +30,15 @@ export function describeQuorum(quorum: Quorum, now: Instant): QuorumDescription 
   return {
     highWatermark: getLeaderHighWatermark(quorum),
     voters: voters.map((voter) => ({
-      ...describeReplica(voter, voter.id === quorum.leaderId ? leaderProgress : findReplicaProgress(leadership, voter)),
+      ...describeReplica(
+        voter,
+        voter.id === quorum.leaderId ? leaderProgress : findReplicaProgress(leadership, voter),
+      ),
       endpoints: voter.endpoints,
     })),
-    observers: leadership.replicas.filter(isObserver).map((replica) => describeReplica(replica, replica)),
+    observers: leadership.replicas
+      .filter(isObserver)
+      .map((replica) => describeReplica(replica, replica)),
   };
 }
 
@@ -42,12 +51,14 @@ function describeReplica(
 }
 
 /**
- * The Voters record with which the leader of static voters raises kraft.version to 1. Undefined until every other voter has
- * reported its directory id and its support of that version.
+ * The Voters record with which the leader of static voters raises kraft.version to 1. Undefined
+ * until every other voter has reported its directory id and its support of that version.
  */
 export function buildUpgradedVoterSet(quorum: Quorum): readonly Voter[] | undefined {
   const voters = votersOf(quorum).flatMap(({ id }) =>
-    id === quorum.leaderId ? [getLocalVoter(quorum)] : (quorum.leadership?.reportedVotersById.get(id) ?? []),
+    id === quorum.leaderId
+      ? [getLocalVoter(quorum)]
+      : (quorum.leadership?.reportedVotersById.get(id) ?? []),
   );
   const isComplete = quorum.role === 'leader' && voters.length === votersOf(quorum).length;
   return isComplete && voters.every(({ maxVersion }) => maxVersion >= 1) ? voters : undefined;

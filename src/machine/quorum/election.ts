@@ -1,4 +1,7 @@
-/** Pre-votes and votes on both sides (KIP-595, KIP-996), and the announcements of a leader's start and end. */
+/**
+ * Pre-votes and votes on both sides (KIP-595, KIP-996), and the announcements of a leader's start
+ * and end.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import {
   isAbstaining,
@@ -7,7 +10,12 @@ import {
   recordVoterUnreachable,
   recordBootstrapObjection,
 } from './empty-voter.ts';
-import { lacksLeaderChangeRecord, canBecomeCandidate, canVoteForCandidate, clearLegacyLeaderIfMatches } from './founder.ts';
+import {
+  lacksLeaderChangeRecord,
+  canBecomeCandidate,
+  canVoteForCandidate,
+  clearLegacyLeaderIfMatches,
+} from './founder.ts';
 import {
   SUCCESS_RESPONSE,
   selectListenerAddress,
@@ -26,7 +34,15 @@ import type {
   Voter,
   VoteRequest,
 } from './messages.ts';
-import { isVoter, type RequestChannel, becomeLeader, matchesReplica, type Quorum, voteForSelf, votersOf } from './quorum.ts';
+import {
+  isVoter,
+  type RequestChannel,
+  becomeLeader,
+  matchesReplica,
+  type Quorum,
+  voteForSelf,
+  votersOf,
+} from './quorum.ts';
 import {
   transitionToRole,
   pickElectionBackoffMs,
@@ -37,9 +53,11 @@ import {
   estimateRoundTripMs,
 } from './roles.ts';
 
-const compareLogEnds = (a: EpochEnd, b: EpochEnd): number => a.epoch - b.epoch || a.endOffset - b.endOffset;
+const compareLogEnds = (a: EpochEnd, b: EpochEnd): number =>
+  a.epoch - b.epoch || a.endOffset - b.endOffset;
 
-const isForThisNode = (quorum: Quorum, voter: ReplicaKey): boolean => voter.id < 0 || matchesReplica(voter, quorum.options.self);
+const isForThisNode = (quorum: Quorum, voter: ReplicaKey): boolean =>
+  voter.id < 0 || matchesReplica(voter, quorum.options.self);
 
 function validateSender(quorum: Quorum, id: number, epoch: number): ErrorCode {
   if (epoch < quorum.epoch) return ErrorCode.FENCED_LEADER_EPOCH;
@@ -49,21 +67,35 @@ function validateSender(quorum: Quorum, id: number, epoch: number): ErrorCode {
 export function handleVoteRequest(quorum: Quorum, request: VoteRequest): QuorumResponseBody {
   const { epoch, candidate, logEnd, isPreVote } = request;
   const isValid = logEnd.endOffset >= 0 && logEnd.epoch >= 0 && logEnd.epoch <= epoch;
-  const errorCode = isValid ? validateSender(quorum, candidate.id, epoch) : ErrorCode.INVALID_REQUEST;
+  const errorCode = isValid
+    ? validateSender(quorum, candidate.id, epoch)
+    : ErrorCode.INVALID_REQUEST;
   if (errorCode !== ErrorCode.NONE) return { errorCode, isGranted: false };
   adoptLeaderAndEpoch(quorum, { id: -1, epoch, endpoints: [] });
-  if (!isForThisNode(quorum, request.voter)) return { errorCode: ErrorCode.INVALID_VOTER_KEY, isGranted: false };
+  if (!isForThisNode(quorum, request.voter)) {
+    return { errorCode: ErrorCode.INVALID_VOTER_KEY, isGranted: false };
+  }
   if (candidate.id === quorum.options.self.id) return { errorCode, isGranted: false };
   if (logEnd.endOffset === 0) {
     clearLegacyLeaderIfMatches(quorum, candidate.id);
     endAbstention(quorum);
-  } else recordBootstrapObjection(quorum, candidate.id);
+  } else {
+    recordBootstrapObjection(quorum, candidate.id);
+  }
   if (isAbstaining(quorum)) return { errorCode, isGranted: false };
-  return { errorCode, isGranted: isPreVote ? decidePreVote(quorum, request) : tryGrantVote(quorum, request) };
+  return {
+    errorCode,
+    isGranted: isPreVote ? decidePreVote(quorum, request) : tryGrantVote(quorum, request),
+  };
 }
 
 function decidePreVote(quorum: Quorum, request: VoteRequest): boolean {
-  if (quorum.role === 'leader' || (quorum.role === 'follower' && quorum.leaderContact === 'alive')) return false;
+  if (
+    quorum.role === 'leader' ||
+    (quorum.role === 'follower' && quorum.leaderContact === 'alive')
+  ) {
+    return false;
+  }
   const logComparison = compareLogEnds(request.logEnd, getStableLogEnd(quorum));
   const rivalVoter = votersOf(quorum).find(({ id }) => id === request.candidate.id);
   const channel =
@@ -72,35 +104,50 @@ function decidePreVote(quorum: Quorum, request: VoteRequest): boolean {
       : undefined;
   // The rival is up and has no leader, so it would now grant this node's request.
   if (logComparison < 0 && channel !== undefined) channel.readyAtMs = quorum.nowMs;
-  // If two requests cross, both voters would become candidates and split the vote. The lower id goes first.
+  // If two requests cross, both voters would become candidates and split the vote. The lower id
+  // goes first.
   const areRequestsConcurrent =
-    channel?.inFlight !== undefined && quorum.nowMs - channel.inFlight.sentAtMs < estimateRoundTripMs(quorum);
+    channel?.inFlight !== undefined &&
+    quorum.nowMs - channel.inFlight.sentAtMs < estimateRoundTripMs(quorum);
   // So would two empty voters that wait for the same third one.
   const isBootstrappingCluster =
-    quorum.role === 'prospective' && quorum.log.endOffset === 0 && hasMajority(quorum) && canBecomeCandidate(quorum);
+    quorum.role === 'prospective' &&
+    quorum.log.endOffset === 0 &&
+    hasMajority(quorum) &&
+    canBecomeCandidate(quorum);
   if (
     logComparison === 0 &&
     (areRequestsConcurrent || isBootstrappingCluster) &&
     quorum.options.self.id < request.candidate.id &&
     canBecomeCandidate(quorum)
-  )
+  ) {
     return false;
+  }
   if (isBootstrappingCluster) quorum.responsesByVoterId.delete(request.candidate.id);
   return logComparison >= 0 && canVoteForCandidate(quorum, request);
 }
 
 function tryGrantVote(quorum: Quorum, request: VoteRequest): boolean {
-  // A voter of Apache Kafka that has lost an election asks for it again after a restart, although it has the winner's records.
+  // A voter of Apache Kafka that has lost an election asks for it again after a restart, although
+  // it has the winner's records.
   if (quorum.leaderId >= 0 || request.logEnd.epoch === request.epoch) return false;
   if (quorum.votedFor !== undefined) return matchesReplica(quorum.votedFor, request.candidate);
-  if (compareLogEnds(request.logEnd, getStableLogEnd(quorum)) < 0 || !canVoteForCandidate(quorum, request)) return false;
+  if (
+    compareLogEnds(request.logEnd, getStableLogEnd(quorum)) < 0 ||
+    !canVoteForCandidate(quorum, request)
+  ) {
+    return false;
+  }
   quorum.votedFor = { id: request.candidate.id, directoryId: request.candidate.directoryId };
   quorum.pendingStateWrite = 'urgent';
   transitionToRole(quorum, 'unattached', pickElectionTimeoutMs(quorum));
   return true;
 }
 
-/** As prospective or candidate: moves on with a majority, and else asks the voters that have not answered. */
+/**
+ * As prospective or candidate: moves on with a majority, and else asks the voters that have not
+ * answered.
+ */
 export function pollElection(quorum: Quorum): void {
   const isReady =
     canBecomeCandidate(quorum) &&
@@ -118,8 +165,12 @@ export function pollElection(quorum: Quorum): void {
     quorum.electionAttempts++;
     transitionToRole(quorum, 'candidate', pickElectionTimeoutMs(quorum));
   }
-  if (quorum.role === 'candidate' && hasMajority(quorum)) return becomeLeader(quorum, listGrantingVoterIds(quorum));
-  for (const voter of listOtherVoters(quorum)) if (!quorum.responsesByVoterId.has(voter.id)) sendVoteRequest(quorum, voter);
+  if (quorum.role === 'candidate' && hasMajority(quorum)) {
+    return becomeLeader(quorum, listGrantingVoterIds(quorum));
+  }
+  for (const voter of listOtherVoters(quorum)) {
+    if (!quorum.responsesByVoterId.has(voter.id)) sendVoteRequest(quorum, voter);
+  }
 }
 
 function sendVoteRequest(quorum: Quorum, voter: Voter): void {
@@ -135,10 +186,21 @@ function sendVoteRequest(quorum: Quorum, voter: Voter): void {
   });
 }
 
-/** A leader refuses a pre-vote and is not disturbed by it. A controller of an earlier release does not answer at all. */
+/**
+ * A leader refuses a pre-vote and is not disturbed by it. A controller of an earlier release does
+ * not answer at all.
+ */
 export function probeLeader(quorum: Quorum): void {
-  if (!lacksLeaderChangeRecord(quorum) || quorum.electedEpoch === quorum.epoch || !isVoter(quorum)) return;
-  for (const voter of listOtherVoters(quorum)) if (voter.id === quorum.leaderId) sendVoteRequest(quorum, voter);
+  if (
+    !lacksLeaderChangeRecord(quorum) ||
+    quorum.electedEpoch === quorum.epoch ||
+    !isVoter(quorum)
+  ) {
+    return;
+  }
+  for (const voter of listOtherVoters(quorum)) {
+    if (voter.id === quorum.leaderId) sendVoteRequest(quorum, voter);
+  }
 }
 
 const listGrantingVoterIds = (quorum: Quorum): number[] =>
@@ -146,7 +208,8 @@ const listGrantingVoterIds = (quorum: Quorum): number[] =>
     .map(({ id }) => id)
     .filter((id) => id === quorum.options.self.id || quorum.responsesByVoterId.get(id) === true);
 
-const hasMajority = (quorum: Quorum): boolean => listGrantingVoterIds(quorum).length > votersOf(quorum).length / 2;
+const hasMajority = (quorum: Quorum): boolean =>
+  listGrantingVoterIds(quorum).length > votersOf(quorum).length / 2;
 
 export function handleVoteResponse(
   quorum: Quorum,
@@ -155,17 +218,32 @@ export function handleVoteResponse(
   response: QuorumResponse,
 ): void {
   const { id } = request.voter;
-  if (response.leader.id === id && response.leader.epoch === quorum.epoch) quorum.electedEpoch = quorum.epoch;
-  const isValidResponse = response.errorCode === ErrorCode.NONE && response.leader.epoch === request.epoch;
+  if (response.leader.id === id && response.leader.epoch === quorum.epoch) {
+    quorum.electedEpoch = quorum.epoch;
+  }
+  const isValidResponse =
+    response.errorCode === ErrorCode.NONE && response.leader.epoch === request.epoch;
   const isGranted = isValidResponse && response.isGranted === true;
-  if (isGranted) clearLegacyLeaderIfMatches(quorum, id);
-  else if (response.errorCode === ErrorCode.NONE || response.errorCode === ErrorCode.FENCED_LEADER_EPOCH)
+  if (isGranted) {
+    clearLegacyLeaderIfMatches(quorum, id);
+  } else if (
+    response.errorCode === ErrorCode.NONE ||
+    response.errorCode === ErrorCode.FENCED_LEADER_EPOCH
+  ) {
     recordBootstrapObjection(quorum, id);
-  else handleVoteFailure(quorum, request);
+  } else {
+    handleVoteFailure(quorum, request);
+  }
   if (!isGranted || quorum.role === 'follower') backOff(quorum, channel);
-  if (request.epoch !== quorum.epoch || quorum.role !== (request.isPreVote ? 'prospective' : 'candidate')) return;
-  if (isGranted) quorum.responsesByVoterId.set(id, true);
-  else if (isValidResponse && !request.isPreVote) {
+  if (
+    request.epoch !== quorum.epoch ||
+    quorum.role !== (request.isPreVote ? 'prospective' : 'candidate')
+  ) {
+    return;
+  }
+  if (isGranted) {
+    quorum.responsesByVoterId.set(id, true);
+  } else if (isValidResponse && !request.isPreVote) {
     quorum.responsesByVoterId.set(id, false);
     // The vote may be split, and the voter that would decide it may be down.
     quorum.deadlineMs = Math.min(quorum.deadlineMs, quorum.nowMs + pickElectionBackoffMs(quorum));
@@ -176,22 +254,37 @@ export function handleVoteFailure(quorum: Quorum, { voter }: VoteRequest): void 
   recordVoterUnreachable(quorum, voter.id, hasMajority(quorum));
 }
 
-/** A voter of Apache Kafka 3.9 cannot protect a live leader, so its consent is assumed only after the whole fetch timeout. */
+/**
+ * A voter of Apache Kafka 3.9 cannot protect a live leader, so its consent is assumed only after
+ * the whole fetch timeout.
+ */
 export function assumePreVoteGranted(quorum: Quorum, { voter }: VoteRequest): void {
-  if (quorum.role === 'prospective' && quorum.nowMs - quorum.lastContactMs >= quorum.options.timeouts.fetchTimeoutMs)
+  if (
+    quorum.role === 'prospective' &&
+    quorum.nowMs - quorum.lastContactMs >= quorum.options.timeouts.fetchTimeoutMs
+  ) {
     quorum.responsesByVoterId.set(voter.id, true);
+  }
 }
 
-export function handleBeginQuorumEpoch(quorum: Quorum, { leader, voter }: BeginQuorumEpochRequest): QuorumResponseBody {
+export function handleBeginQuorumEpoch(
+  quorum: Quorum,
+  { leader, voter }: BeginQuorumEpochRequest,
+): QuorumResponseBody {
   const errorCode = validateSender(quorum, leader.id, leader.epoch);
   if (errorCode !== ErrorCode.NONE) return { errorCode };
   adoptLeaderAndEpoch(quorum, leader);
   quorum.electedEpoch = quorum.epoch;
   if (quorum.leaderContact === 'untried') quorum.leaderContact = 'alive';
-  return isForThisNode(quorum, voter) ? SUCCESS_RESPONSE : { errorCode: ErrorCode.INVALID_VOTER_KEY };
+  return isForThisNode(quorum, voter)
+    ? SUCCESS_RESPONSE
+    : { errorCode: ErrorCode.INVALID_VOTER_KEY };
 }
 
-export function handleEndQuorumEpoch(quorum: Quorum, { leader, successors }: EndQuorumEpochRequest): QuorumResponseBody {
+export function handleEndQuorumEpoch(
+  quorum: Quorum,
+  { leader, successors }: EndQuorumEpochRequest,
+): QuorumResponseBody {
   const errorCode = validateSender(quorum, leader.id, leader.epoch);
   if (errorCode !== ErrorCode.NONE) return { errorCode };
   adoptLeaderAndEpoch(quorum, leader);

@@ -1,17 +1,25 @@
 /**
- * The rules for a voter that starts with an empty log. It may have lost its disk, and with it records that were committed and
- * votes that it has given. So it leaves the election to the other voters for a while, and founds no cluster while another
- * voter objects. SPEC.md has the rules and their limits.
+ * The rules for a voter that starts with an empty log. It may have lost its disk, and with it
+ * records that were committed and votes that it has given. So it leaves the election to the other
+ * voters for a while, and founds no cluster while another voter objects. SPEC.md has the rules and
+ * their limits.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { selectListenerAddress, findRequestChannel, listOtherVoters, scheduleWakeUp } from './lanes.ts';
+import {
+  selectListenerAddress,
+  findRequestChannel,
+  listOtherVoters,
+  scheduleWakeUp,
+} from './lanes.ts';
 import type { Quorum } from './quorum.ts';
 
 const ABSTENTION_ELECTION_TIMEOUTS = 10;
 
 export function abstainIfLogIsEmpty(quorum: Quorum): void {
-  if (quorum.log.endOffset === 0)
-    quorum.abstainsUntilMs = quorum.nowMs + ABSTENTION_ELECTION_TIMEOUTS * quorum.options.timeouts.electionTimeoutMs;
+  if (quorum.log.endOffset === 0) {
+    quorum.abstainsUntilMs =
+      quorum.nowMs + ABSTENTION_ELECTION_TIMEOUTS * quorum.options.timeouts.electionTimeoutMs;
+  }
 }
 
 export const isAbstaining = (quorum: Quorum): boolean => quorum.nowMs < quorum.abstainsUntilMs;
@@ -25,28 +33,48 @@ export function endAbstention(quorum: Quorum): void {
 export const hasVotedWithEmptyLog = (quorum: Quorum): boolean =>
   quorum.abstainsUntilMs > -Infinity && !isAbstaining(quorum) && quorum.votedFor !== undefined;
 
-/** A node that starts waits this long for a voter that neither answers nor refuses the connection. */
-export const getVoterResponseTimeoutMs = ({ electionTimeoutMs }: { readonly electionTimeoutMs: number }): number =>
-  Math.ceil(electionTimeoutMs / 2);
+/**
+ * A node that starts waits this long for a voter that neither answers nor refuses the connection.
+ */
+export const getVoterResponseTimeoutMs = ({
+  electionTimeoutMs,
+}: {
+  readonly electionTimeoutMs: number;
+}): number => Math.ceil(electionTimeoutMs / 2);
 
-/** Called when a voter has shown a log, or has refused a pre-vote, as every voter with a log does. */
+/**
+ * Called when a voter has shown a log, or has refused a pre-vote, as every voter with a log does.
+ */
 export function recordBootstrapObjection(quorum: Quorum, voterId: number): void {
-  if (listOtherVoters(quorum).some(({ id }) => id === voterId)) quorum.consentDeadlineMsByVoterId.set(voterId, Infinity);
+  if (listOtherVoters(quorum).some(({ id }) => id === voterId)) {
+    quorum.consentDeadlineMsByVoterId.set(voterId, Infinity);
+  }
 }
 
-/** A voter that was down before there was a majority may have started since, so it is asked again. */
-export function recordVoterUnreachable(quorum: Quorum, voterId: number, hasMajority: boolean): void {
+/**
+ * A voter that was down before there was a majority may have started since, so it is asked again.
+ */
+export function recordVoterUnreachable(
+  quorum: Quorum,
+  voterId: number,
+  hasMajority: boolean,
+): void {
   if (hasMajority) quorum.consentDeadlineMsByVoterId.set(voterId, -Infinity);
   else quorum.consentDeadlineMsByVoterId.delete(voterId);
 }
 
-/** Called for an empty voter with a majority of pre-votes. Returns whether one of the remaining voters may have a log. */
+/**
+ * Called for an empty voter with a majority of pre-votes. Returns whether one of the remaining
+ * voters may have a log.
+ */
 export function awaitOtherVoters(quorum: Quorum): boolean {
   let latestDeadlineMs = -Infinity;
   for (const { id, endpoints } of listOtherVoters(quorum)) {
     if (quorum.responsesByVoterId.has(id)) continue;
     const channel = findRequestChannel(quorum, 'vote', selectListenerAddress(quorum, endpoints));
-    if (channel !== undefined && !quorum.consentDeadlineMsByVoterId.has(id)) channel.readyAtMs = quorum.nowMs;
+    if (channel !== undefined && !quorum.consentDeadlineMsByVoterId.has(id)) {
+      channel.readyAtMs = quorum.nowMs;
+    }
     const deadlineMs = getOrAdd(
       quorum.consentDeadlineMsByVoterId,
       id,

@@ -1,13 +1,35 @@
-/** A follower or an observer: finds the leader, and keeps its log equal to the leader's (KIP-595, KIP-630). */
+/**
+ * A follower or an observer: finds the leader, and keeps its log equal to the leader's (KIP-595,
+ * KIP-630).
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Address, WriteEffect } from './contract.ts';
 import { getLocalVoter } from './description.ts';
 import { endAbstention } from './empty-voter.ts';
 import { clearLegacyLeaderIfElectionSeen } from './founder.ts';
-import { selectListenerAddress, backOff, isSameAddress, listOtherVoters, maybeSendRequest } from './lanes.ts';
+import {
+  selectListenerAddress,
+  backOff,
+  isSameAddress,
+  listOtherVoters,
+  maybeSendRequest,
+} from './lanes.ts';
 import type { EpochEnd, FetchRequest, FetchSnapshotRequest, QuorumResponse } from './messages.ts';
-import { getCurrentLeader, isVoterEntryOutdated, isVoter, type RequestChannel, type Quorum } from './quorum.ts';
-import { transitionToRole, isLogSynced, addJitter, getStableLogEnd, QuorumFailure, estimateRoundTripMs } from './roles.ts';
+import {
+  getCurrentLeader,
+  isVoterEntryOutdated,
+  isVoter,
+  type RequestChannel,
+  type Quorum,
+} from './quorum.ts';
+import {
+  transitionToRole,
+  isLogSynced,
+  addJitter,
+  getStableLogEnd,
+  QuorumFailure,
+  estimateRoundTripMs,
+} from './roles.ts';
 
 const MAX_FETCH_WAIT_MS = 500;
 
@@ -19,12 +41,16 @@ export function pollFollower(quorum: Quorum): void {
   // The leader takes the fetch offset as a promise that everything before it is on disk.
   if (!isLogSynced(quorum)) return;
   const leader = getLeaderAddress(quorum);
-  const isFollowing = quorum.role === 'follower' && quorum.leaderContact !== 'lost' && leader !== undefined;
+  const isFollowing =
+    quorum.role === 'follower' && quorum.leaderContact !== 'lost' && leader !== undefined;
   if (isFollowing) {
     maybeSendRequest(
       quorum,
       leader,
-      buildNextFetchRequest(quorum, Math.min(MAX_FETCH_WAIT_MS, Math.ceil(quorum.options.timeouts.fetchTimeoutMs / 4))),
+      buildNextFetchRequest(
+        quorum,
+        Math.min(MAX_FETCH_WAIT_MS, Math.ceil(quorum.options.timeouts.fetchTimeoutMs / 4)),
+      ),
     );
     return maybeSendUpdateVoter(quorum, leader);
   }
@@ -32,16 +58,29 @@ export function pollFollower(quorum: Quorum): void {
   const request = buildNextFetchRequest(quorum, 0);
   maybeSendRequest(quorum, leader, request);
   for (const server of quorum.options.bootstrapServers) maybeSendRequest(quorum, server, request);
-  for (const { endpoints } of listOtherVoters(quorum))
+  for (const { endpoints } of listOtherVoters(quorum)) {
     maybeSendRequest(quorum, selectListenerAddress(quorum, endpoints), request);
+  }
 }
 
-function buildNextFetchRequest(quorum: Quorum, maxWaitMs: number): FetchRequest | FetchSnapshotRequest {
+function buildNextFetchRequest(
+  quorum: Quorum,
+  maxWaitMs: number,
+): FetchRequest | FetchSnapshotRequest {
   const { epoch, snapshotDownload } = quorum;
   const replica = quorum.options.self;
-  if (snapshotDownload !== undefined) return { kind: 'fetchSnapshot', epoch, replica, ...snapshotDownload };
+  if (snapshotDownload !== undefined) {
+    return { kind: 'fetchSnapshot', epoch, replica, ...snapshotDownload };
+  }
   const highWatermark = quorum.highWatermark > 0 ? quorum.highWatermark : -1;
-  return { kind: 'fetch', epoch, replica, logEnd: getStableLogEnd(quorum), highWatermark, maxWaitMs };
+  return {
+    kind: 'fetch',
+    epoch,
+    replica,
+    logEnd: getStableLogEnd(quorum),
+    highWatermark,
+    maxWaitMs,
+  };
 }
 
 /** A static voter reports to each leader, which needs its directory id to raise kraft.version. */
@@ -52,15 +91,28 @@ function maybeSendUpdateVoter(quorum: Quorum, leader: Address): void {
       ? !quorum.responsesByVoterId.has(quorum.leaderId)
       : isVoterEntryOutdated(loggedVoters.voters, quorum.options.self);
   if (!isNeeded || quorum.leaderContact !== 'alive' || !isVoter(quorum)) return;
-  maybeSendRequest(quorum, leader, { kind: 'updateRaftVoter', epoch: quorum.epoch, voter: getLocalVoter(quorum) });
+  maybeSendRequest(quorum, leader, {
+    kind: 'updateRaftVoter',
+    epoch: quorum.epoch,
+    voter: getLocalVoter(quorum),
+  });
 }
 
-/** A leader that has died usually closes its connections, so a voter need not wait for the whole fetch timeout. */
+/**
+ * A leader that has died usually closes its connections, so a voter need not wait for the whole
+ * fetch timeout.
+ */
 export function handleFetchFailure(quorum: Quorum, channel: RequestChannel): void {
   backOff(quorum, channel);
-  if (quorum.role !== 'follower' || !isSameAddress(channel.destination, getLeaderAddress(quorum))) return;
-  if (quorum.leaderContact !== 'lost')
-    quorum.deadlineMs = Math.min(quorum.deadlineMs, quorum.nowMs + addJitter(quorum, estimateRoundTripMs(quorum)));
+  if (quorum.role !== 'follower' || !isSameAddress(channel.destination, getLeaderAddress(quorum))) {
+    return;
+  }
+  if (quorum.leaderContact !== 'lost') {
+    quorum.deadlineMs = Math.min(
+      quorum.deadlineMs,
+      quorum.nowMs + addJitter(quorum, estimateRoundTripMs(quorum)),
+    );
+  }
   quorum.leaderContact = 'lost';
   // A bootstrap address may lead to another node with the next connection.
   quorum.leaderAddress = undefined;
@@ -74,9 +126,11 @@ export function handleFetchResponse(
 ): void {
   const { errorCode, leader } = response;
   if (request.epoch !== quorum.epoch) return;
-  if (errorCode === ErrorCode.SNAPSHOT_NOT_FOUND || errorCode === ErrorCode.POSITION_OUT_OF_RANGE)
+  if (errorCode === ErrorCode.SNAPSHOT_NOT_FOUND || errorCode === ErrorCode.POSITION_OUT_OF_RANGE) {
     return abortSnapshotDownload(quorum, channel);
-  const isFromLeader = leader.epoch === quorum.epoch && leader.id >= 0 && leader.id !== quorum.options.self.id;
+  }
+  const isFromLeader =
+    leader.epoch === quorum.epoch && leader.id >= 0 && leader.id !== quorum.options.self.id;
   if (errorCode !== ErrorCode.NONE || !isFromLeader) {
     // A node that has only just named the leader has not failed as that leader.
     if (quorum.channels.includes(channel)) handleFetchFailure(quorum, channel);
@@ -88,25 +142,39 @@ export function handleFetchResponse(
   quorum.lastContactMs = quorum.nowMs;
   quorum.leaderAddress = channel.destination;
   // Other fetches in flight describe the log as it was before this response.
-  quorum.channels = quorum.channels.filter(({ kind }) => kind !== 'fetch' && kind !== 'fetchSnapshot');
+  quorum.channels = quorum.channels.filter(
+    ({ kind }) => kind !== 'fetch' && kind !== 'fetchSnapshot',
+  );
   if (request.kind === 'fetchSnapshot') applySnapshotChunk(quorum, request, response);
   else applyFetchResult(quorum, response);
 }
 
-function applyFetchResult(quorum: Quorum, { divergingEpoch, snapshot, hasRecords, highWatermark = -1 }: QuorumResponse): void {
-  if (divergingEpoch !== undefined)
-    startWrite(quorum, { kind: 'truncate', offset: computeTruncationOffset(quorum, divergingEpoch) }, -1);
-  else if (snapshot !== undefined) {
+function applyFetchResult(
+  quorum: Quorum,
+  { divergingEpoch, snapshot, hasRecords, highWatermark = -1 }: QuorumResponse,
+): void {
+  if (divergingEpoch !== undefined) {
+    startWrite(
+      quorum,
+      { kind: 'truncate', offset: computeTruncationOffset(quorum, divergingEpoch) },
+      -1,
+    );
+  } else if (snapshot !== undefined) {
     assertCommittedRecordsKept(quorum, snapshot.endOffset);
     quorum.snapshotDownload = { snapshot, position: 0 };
-  } else if (hasRecords === true) startWrite(quorum, { kind: 'append', epoch: quorum.epoch }, highWatermark);
-  else updateFollowerHighWatermark(quorum, highWatermark);
+  } else if (hasRecords === true) {
+    startWrite(quorum, { kind: 'append', epoch: quorum.epoch }, highWatermark);
+  } else {
+    updateFollowerHighWatermark(quorum, highWatermark);
+  }
 }
 
 function computeTruncationOffset(quorum: Quorum, divergingEpoch: EpochEnd): number {
   const localEpochEnd = quorum.log.endOffsetForEpoch(divergingEpoch.epoch);
   const offset =
-    localEpochEnd.leaderEpoch < 0 ? divergingEpoch.endOffset : Math.min(divergingEpoch.endOffset, localEpochEnd.endOffset);
+    localEpochEnd.leaderEpoch < 0
+      ? divergingEpoch.endOffset
+      : Math.min(divergingEpoch.endOffset, localEpochEnd.endOffset);
   // If no record can be removed, the snapshot itself has an epoch that the leader's log lacks.
   assertCommittedRecordsKept(quorum, Math.min(offset, quorum.log.endOffset - 1));
   return offset;
@@ -128,7 +196,11 @@ function applySnapshotChunk(
   if (snapshotChunk?.position !== position || snapshotChunk.sizeBytes === 0) return;
   const isLast = position + snapshotChunk.sizeBytes >= snapshotChunk.snapshotBytes;
   if (!isLast) quorum.snapshotDownload = { snapshot, position: position + snapshotChunk.sizeBytes };
-  startWrite(quorum, { kind: 'writeSnapshot', snapshot, position, isLast }, isLast ? snapshot.endOffset : -1);
+  startWrite(
+    quorum,
+    { kind: 'writeSnapshot', snapshot, position, isLast },
+    isLast ? snapshot.endOffset : -1,
+  );
 }
 
 /** The leader has deleted the snapshot. The next Fetch returns a newer one. */
@@ -149,7 +221,10 @@ export function finishWrite(quorum: Quorum): void {
 }
 
 function updateFollowerHighWatermark(quorum: Quorum, highWatermark: number): void {
-  quorum.highWatermark = Math.max(quorum.highWatermark, Math.min(highWatermark, quorum.log.endOffset));
+  quorum.highWatermark = Math.max(
+    quorum.highWatermark,
+    Math.min(highWatermark, quorum.log.endOffset),
+  );
   if (highWatermark > 0 && quorum.highWatermark >= highWatermark) endAbstention(quorum);
   clearLegacyLeaderIfElectionSeen(quorum);
 }

@@ -1,4 +1,7 @@
-/** Sends requests and replies. Requests of one kind to one address go one at a time, with a pause after a failure. */
+/**
+ * Sends requests and replies. Requests of one kind to one address go one at a time, with a pause
+ * after a failure.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Address } from './contract.ts';
 import type { Endpoint, QuorumRequest, QuorumResponse, Voter } from './messages.ts';
@@ -7,9 +10,13 @@ import { getCurrentLeader, type RequestChannel, type Quorum, votersOf } from './
 /** The pause grows to this multiple of controller.quorum.retry.backoff.ms. */
 const MAX_BACKOFF_FACTOR = 5;
 
-export const isSameAddress = (a: Address, b: Address | undefined): boolean => a.port === b?.port && a.host === b.host;
+export const isSameAddress = (a: Address, b: Address | undefined): boolean =>
+  a.port === b?.port && a.host === b.host;
 
-export const selectListenerAddress = (quorum: Quorum, endpoints: readonly Endpoint[]): Address | undefined =>
+export const selectListenerAddress = (
+  quorum: Quorum,
+  endpoints: readonly Endpoint[],
+): Address | undefined =>
   endpoints.find(({ name }) => name === quorum.options.listenerName) ?? endpoints[0];
 
 export const listOtherVoters = (quorum: Quorum): readonly Voter[] =>
@@ -20,14 +27,23 @@ export const findRequestChannel = (
   kind: RequestChannel['kind'],
   destination: Address | undefined,
 ): RequestChannel | undefined =>
-  quorum.channels.find((channel) => channel.kind === kind && isSameAddress(channel.destination, destination));
+  quorum.channels.find(
+    (channel) => channel.kind === kind && isSameAddress(channel.destination, destination),
+  );
 
 export function scheduleWakeUp(quorum: Quorum, wakeTimeMs: number): void {
   if (wakeTimeMs < quorum.wakeAtMs) quorum.wakeAtMs = wakeTimeMs;
 }
 
-/** Sends nothing while the lane is busy or pauses. Callers repeat their request in every step for as long as they need it. */
-export function maybeSendRequest(quorum: Quorum, destination: Address | undefined, request: QuorumRequest): void {
+/**
+ * Sends nothing while the lane is busy or pauses. Callers repeat their request in every step for as
+ * long as they need it.
+ */
+export function maybeSendRequest(
+  quorum: Quorum,
+  destination: Address | undefined,
+  request: QuorumRequest,
+): void {
   if (destination === undefined) return;
   let channel = findRequestChannel(quorum, request.kind, destination);
   if (channel === undefined) {
@@ -49,7 +65,8 @@ export function maybeSendRequest(quorum: Quorum, destination: Address | undefine
 
 export function backOff(quorum: Quorum, channel: RequestChannel): void {
   channel.retries = Math.min(channel.retries + 1, MAX_BACKOFF_FACTOR);
-  channel.readyAtMs = quorum.nowMs + channel.retries * Math.max(1, quorum.options.timeouts.retryBackoffMs);
+  channel.readyAtMs =
+    quorum.nowMs + channel.retries * Math.max(1, quorum.options.timeouts.retryBackoffMs);
 }
 
 /** A response before the leader is added to it. */
@@ -57,6 +74,14 @@ export type QuorumResponseBody = Omit<QuorumResponse, 'leader'>;
 
 export const SUCCESS_RESPONSE: QuorumResponseBody = { errorCode: ErrorCode.NONE };
 
-export function queueResponse(quorum: Quorum, requestId: number, responseBody: QuorumResponseBody): void {
-  quorum.heldMessages.push({ kind: 'reply', requestId, response: { leader: getCurrentLeader(quorum), ...responseBody } });
+export function queueResponse(
+  quorum: Quorum,
+  requestId: number,
+  responseBody: QuorumResponseBody,
+): void {
+  quorum.heldMessages.push({
+    kind: 'reply',
+    requestId,
+    response: { leader: getCurrentLeader(quorum), ...responseBody },
+  });
 }

@@ -1,4 +1,7 @@
-/** The leader among other nodes: serves their fetches, checks that a majority still follows, and resigns. */
+/**
+ * The leader among other nodes: serves their fetches, checks that a majority still follows, and
+ * resigns.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import { OBSERVER_SESSION_TIMEOUT_MS } from './description.ts';
@@ -11,7 +14,13 @@ import {
   maybeSendRequest,
   scheduleWakeUp,
 } from './lanes.ts';
-import type { EpochEnd, FetchRequest, FetchSnapshotRequest, ReplicaKey, UpdateRaftVoterRequest } from './messages.ts';
+import type {
+  EpochEnd,
+  FetchRequest,
+  FetchSnapshotRequest,
+  ReplicaKey,
+  UpdateRaftVoterRequest,
+} from './messages.ts';
 import {
   advanceHighWatermark,
   getCurrentLeader,
@@ -35,7 +44,8 @@ import {
 } from './roles.ts';
 
 /** A voter gets BeginQuorumEpoch whenever it has been silent for this time. */
-export const getBeginEpochIntervalMs = (quorum: Quorum): number => Math.max(1, quorum.options.timeouts.fetchTimeoutMs / 2);
+export const getBeginEpochIntervalMs = (quorum: Quorum): number =>
+  Math.max(1, quorum.options.timeouts.fetchTimeoutMs / 2);
 
 /** Returns undefined if the fetch is parked. */
 export function handleFetchRequest(
@@ -45,19 +55,34 @@ export function handleFetchRequest(
   timeMs: number,
 ): QuorumResponseBody | undefined {
   const { epoch, logEnd, maxWaitMs } = request;
-  const isValid = maxWaitMs >= 0 && logEnd.endOffset >= 0 && logEnd.epoch >= 0 && logEnd.epoch <= epoch;
+  const isValid =
+    maxWaitMs >= 0 && logEnd.endOffset >= 0 && logEnd.epoch >= 0 && logEnd.epoch <= epoch;
   const errorCode = isValid ? validateLeaderEpoch(quorum, epoch) : ErrorCode.INVALID_REQUEST;
   const { leadership } = quorum;
   if (errorCode !== ErrorCode.NONE || leadership === undefined) return { errorCode };
   const progress = recordReplicaContact(quorum, leadership, request.replica, logEnd.endOffset);
   const divergence = findLogDivergence(quorum, logEnd);
-  if (divergence !== undefined) return { errorCode, highWatermark: getLeaderHighWatermark(quorum), ...divergence };
-  if (progress !== undefined) updateFetchProgress(progress, logEnd.endOffset, quorum.log.endOffset, timeMs);
+  if (divergence !== undefined) {
+    return { errorCode, highWatermark: getLeaderHighWatermark(quorum), ...divergence };
+  }
+  if (progress !== undefined) {
+    updateFetchProgress(progress, logEnd.endOffset, quorum.log.endOffset, timeMs);
+  }
   advanceHighWatermark(quorum);
   const highWatermark = getLeaderHighWatermark(quorum);
-  if (maxWaitMs === 0 || logEnd.endOffset < quorum.log.endOffset || request.highWatermark < highWatermark)
+  if (
+    maxWaitMs === 0 ||
+    logEnd.endOffset < quorum.log.endOffset ||
+    request.highWatermark < highWatermark
+  ) {
     return buildFetchResponse(quorum, request);
-  leadership.delayedFetches.push({ requestId, request, highWatermark, deadlineMs: quorum.nowMs + maxWaitMs });
+  }
+  leadership.delayedFetches.push({
+    requestId,
+    request,
+    highWatermark,
+    deadlineMs: quorum.nowMs + maxWaitMs,
+  });
   return undefined;
 }
 
@@ -67,7 +92,9 @@ const buildFetchResponse = (quorum: Quorum, { logEnd }: FetchRequest): QuorumRes
   hasRecords: logEnd.endOffset < quorum.log.endOffset,
 });
 
-/** Returns undefined if the follower's log is a prefix of this log, and can be continued from it. */
+/**
+ * Returns undefined if the follower's log is a prefix of this log, and can be continued from it.
+ */
 function findLogDivergence(
   { log }: Quorum,
   { epoch, endOffset }: EpochEnd,
@@ -77,7 +104,8 @@ function findLogDivergence(
   if (snapshot?.endOffset === endOffset && snapshot.epoch === epoch) return undefined;
   const epochEnd = log.endOffsetForEpoch(epoch);
   // The log cannot tell where an epoch ends if none of its records are left.
-  const isBeforeStart = startOffset > 0 && (endOffset < startOffset || epochEnd.endOffset <= startOffset);
+  const isBeforeStart =
+    startOffset > 0 && (endOffset < startOffset || epochEnd.endOffset <= startOffset);
   if (isBeforeStart && snapshot !== undefined) return { snapshot };
   if (epochEnd.leaderEpoch === epoch && epochEnd.endOffset >= endOffset) return undefined;
   return { divergingEpoch: { epoch: epochEnd.leaderEpoch, endOffset: epochEnd.endOffset } };
@@ -91,27 +119,54 @@ function recordReplicaContact(
   requestedOffset: number,
 ): ReplicaProgress | undefined {
   if (id < 0 || id === quorum.options.self.id) return undefined;
-  const existingReplica = leadership.replicas.find((replica) => replica.id === id && replica.directoryId === directoryId);
+  const existingReplica = leadership.replicas.find(
+    (replica) => replica.id === id && replica.directoryId === directoryId,
+  );
   if (existingReplica !== undefined) {
-    // A replica that asks for the same data again gets no responses. It must not keep a leader in office that cannot commit.
-    if (requestedOffset !== existingReplica.lastRequestedOffset || requestedOffset === quorum.log.endOffset)
+    // A replica that asks for the same data again gets no responses. It must not keep a leader in
+    // office that cannot commit.
+    if (
+      requestedOffset !== existingReplica.lastRequestedOffset ||
+      requestedOffset === quorum.log.endOffset
+    ) {
       existingReplica.lastContactMs = quorum.nowMs;
+    }
     existingReplica.lastRequestedOffset = requestedOffset;
     return existingReplica;
   }
-  const initialProgress = { endOffset: -1, lastFetchMs: -1, lastCaughtUpMs: -1, leaderEndOffsetAtFetch: Infinity };
-  const newReplica = { id, directoryId, lastContactMs: quorum.nowMs, lastRequestedOffset: requestedOffset, ...initialProgress };
+  const initialProgress = {
+    endOffset: -1,
+    lastFetchMs: -1,
+    lastCaughtUpMs: -1,
+    leaderEndOffsetAtFetch: Infinity,
+  };
+  const newReplica = {
+    id,
+    directoryId,
+    lastContactMs: quorum.nowMs,
+    lastRequestedOffset: requestedOffset,
+    ...initialProgress,
+  };
   // A static voter with a new directory no longer has what the old one had.
   const voter = votersOf(quorum).find((knownVoter) => matchesReplica(knownVoter, newReplica));
   const shouldKeep = (oldReplica: ReplicaProgress): boolean =>
-    quorum.nowMs - oldReplica.lastContactMs < OBSERVER_SESSION_TIMEOUT_MS && !(voter && matchesReplica(voter, oldReplica));
+    quorum.nowMs - oldReplica.lastContactMs < OBSERVER_SESSION_TIMEOUT_MS &&
+    !(voter && matchesReplica(voter, oldReplica));
   leadership.replicas = [...leadership.replicas.filter(shouldKeep), newReplica];
   return newReplica;
 }
 
-function updateFetchProgress(progress: ReplicaProgress, fetchOffset: number, leaderEndOffset: number, timeMs: number): void {
-  if (fetchOffset >= leaderEndOffset) progress.lastCaughtUpMs = timeMs;
-  else if (fetchOffset >= progress.leaderEndOffsetAtFetch) progress.lastCaughtUpMs = progress.lastFetchMs;
+function updateFetchProgress(
+  progress: ReplicaProgress,
+  fetchOffset: number,
+  leaderEndOffset: number,
+  timeMs: number,
+): void {
+  if (fetchOffset >= leaderEndOffset) {
+    progress.lastCaughtUpMs = timeMs;
+  } else if (fetchOffset >= progress.leaderEndOffsetAtFetch) {
+    progress.lastCaughtUpMs = progress.lastFetchMs;
+  }
   progress.leaderEndOffsetAtFetch = leaderEndOffset;
   progress.lastFetchMs = timeMs;
   progress.endOffset = fetchOffset;
@@ -122,19 +177,25 @@ export function handleFetchSnapshotRequest(
   { epoch, replica, position }: FetchSnapshotRequest,
 ): QuorumResponseBody {
   const errorCode = validateLeaderEpoch(quorum, epoch);
-  if (errorCode === ErrorCode.NONE && quorum.leadership !== undefined)
+  if (errorCode === ErrorCode.NONE && quorum.leadership !== undefined) {
     recordReplicaContact(quorum, quorum.leadership, replica, -1 - position);
+  }
   return { errorCode };
 }
 
-export function handleUpdateRaftVoter(quorum: Quorum, request: UpdateRaftVoterRequest): QuorumResponseBody {
+export function handleUpdateRaftVoter(
+  quorum: Quorum,
+  request: UpdateRaftVoterRequest,
+): QuorumResponseBody {
   const errorCode = validateVoterUpdate(quorum, request);
   if (errorCode !== ErrorCode.NONE) return { errorCode };
   const { voter } = request;
   const loggedVoters = quorum.log.voters?.voters;
-  if (loggedVoters === undefined) quorum.leadership?.reportedVotersById.set(voter.id, voter);
-  else if (isVoterEntryOutdated(loggedVoters, voter))
+  if (loggedVoters === undefined) {
+    quorum.leadership?.reportedVotersById.set(voter.id, voter);
+  } else if (isVoterEntryOutdated(loggedVoters, voter)) {
     quorum.effects.push({ kind: 'appendVoters', voters: withVoter(loggedVoters, voter) });
+  }
   return SUCCESS_RESPONSE;
 }
 
@@ -144,11 +205,15 @@ function validateVoterUpdate(quorum: Quorum, { epoch, voter }: UpdateRaftVoterRe
   const loggedVoters = quorum.log.voters;
   const kraftVersion = loggedVoters === undefined ? 0 : 1;
   const hasKey = voter.id >= 0 && voter.directoryId !== ZERO_UUID;
-  const hasVersion = voter.minVersion >= 0 && voter.minVersion <= kraftVersion && kraftVersion <= voter.maxVersion;
+  const hasVersion =
+    voter.minVersion >= 0 && voter.minVersion <= kraftVersion && kraftVersion <= voter.maxVersion;
   const isReachable = voter.endpoints.some(({ name }) => name === quorum.options.listenerName);
   if (!hasKey || !hasVersion || !isReachable) return ErrorCode.INVALID_REQUEST;
-  // The voter set changes one record at a time, and only after the leader has committed a record of its epoch.
-  if (getLeaderHighWatermark(quorum) <= (loggedVoters?.offset ?? -1)) return ErrorCode.REQUEST_TIMED_OUT;
+  // The voter set changes one record at a time, and only after the leader has committed a record of
+  // its epoch.
+  if (getLeaderHighWatermark(quorum) <= (loggedVoters?.offset ?? -1)) {
+    return ErrorCode.REQUEST_TIMED_OUT;
+  }
   return listOtherVoters(quorum).some((knownVoter) => matchesReplica(knownVoter, voter))
     ? ErrorCode.NONE
     : ErrorCode.VOTER_NOT_FOUND;
@@ -157,7 +222,9 @@ function validateVoterUpdate(quorum: Quorum, { epoch, voter }: UpdateRaftVoterRe
 /** The leader's work in every step. */
 export function pollLeader(quorum: Quorum, leadership: LeaderState): void {
   const majorityContactMs = computeMajorityValue(quorum, (voter) =>
-    voter.id === quorum.leaderId ? Infinity : (findReplicaProgress(leadership, voter)?.lastContactMs ?? leadership.startedAtMs),
+    voter.id === quorum.leaderId
+      ? Infinity
+      : (findReplicaProgress(leadership, voter)?.lastContactMs ?? leadership.startedAtMs),
   );
   const resignAtMs = majorityContactMs + getCheckQuorumTimeoutMs(quorum);
   if (quorum.nowMs >= resignAtMs || quorum.isStalled) return resign(quorum);
@@ -165,14 +232,17 @@ export function pollLeader(quorum: Quorum, leadership: LeaderState): void {
   completeDelayedFetches(quorum, leadership);
   for (const voter of listOtherVoters(quorum)) {
     const beginEpochDueMs =
-      (findReplicaProgress(leadership, voter)?.lastContactMs ?? -Infinity) + getBeginEpochIntervalMs(quorum);
-    if (beginEpochDueMs > quorum.nowMs) scheduleWakeUp(quorum, beginEpochDueMs);
-    else
+      (findReplicaProgress(leadership, voter)?.lastContactMs ?? -Infinity) +
+      getBeginEpochIntervalMs(quorum);
+    if (beginEpochDueMs > quorum.nowMs) {
+      scheduleWakeUp(quorum, beginEpochDueMs);
+    } else {
       maybeSendRequest(quorum, selectListenerAddress(quorum, voter.endpoints), {
         kind: 'beginQuorumEpoch',
         leader: getCurrentLeader(quorum),
         voter,
       });
+    }
   }
 }
 
@@ -181,10 +251,16 @@ function completeDelayedFetches(quorum: Quorum, leadership: LeaderState): void {
   const { delayedFetches } = leadership;
   leadership.delayedFetches = [];
   for (const delayedFetch of delayedFetches) {
-    const hasNewData = delayedFetch.request.logEnd.endOffset < quorum.log.endOffset || delayedFetch.highWatermark < highWatermark;
-    if (hasNewData || delayedFetch.deadlineMs <= quorum.nowMs)
-      queueResponse(quorum, delayedFetch.requestId, buildFetchResponse(quorum, delayedFetch.request));
-    else {
+    const hasNewData =
+      delayedFetch.request.logEnd.endOffset < quorum.log.endOffset ||
+      delayedFetch.highWatermark < highWatermark;
+    if (hasNewData || delayedFetch.deadlineMs <= quorum.nowMs) {
+      queueResponse(
+        quorum,
+        delayedFetch.requestId,
+        buildFetchResponse(quorum, delayedFetch.request),
+      );
+    } else {
       leadership.delayedFetches.push(delayedFetch);
       scheduleWakeUp(quorum, delayedFetch.deadlineMs);
     }
@@ -194,7 +270,8 @@ function completeDelayedFetches(quorum: Quorum, leadership: LeaderState): void {
 export function resign(quorum: Quorum): void {
   const { leadership } = quorum;
   if (leadership === undefined) return;
-  const getEndOffset = (voter: ReplicaKey): number => findReplicaProgress(leadership, voter)?.endOffset ?? -1;
+  const getEndOffset = (voter: ReplicaKey): number =>
+    findReplicaProgress(leadership, voter)?.endOffset ?? -1;
   const getLastContactMs = (voter: ReplicaKey): number =>
     findReplicaProgress(leadership, voter)?.lastContactMs ?? leadership.startedAtMs;
   quorum.successors = listOtherVoters(quorum).toSorted(
@@ -206,13 +283,20 @@ export function resign(quorum: Quorum): void {
 
 /** A resigned leader's work in every step. */
 export function pollResigned(quorum: Quorum): void {
-  const leader = { id: quorum.leaderId, epoch: quorum.epoch, endpoints: quorum.options.self.endpoints };
-  const unacknowledgedVoters = listOtherVoters(quorum).filter(({ id }) => !quorum.responsesByVoterId.has(id));
+  const leader = {
+    id: quorum.leaderId,
+    epoch: quorum.epoch,
+    endpoints: quorum.options.self.endpoints,
+  };
+  const unacknowledgedVoters = listOtherVoters(quorum).filter(
+    ({ id }) => !quorum.responsesByVoterId.has(id),
+  );
   if (unacknowledgedVoters.length === 0 && quorum.isStopping) return startLeaderDiscovery(quorum);
-  for (const { endpoints } of unacknowledgedVoters)
+  for (const { endpoints } of unacknowledgedVoters) {
     maybeSendRequest(quorum, selectListenerAddress(quorum, endpoints), {
       kind: 'endQuorumEpoch',
       leader,
       successors: quorum.successors,
     });
+  }
 }

@@ -1,6 +1,7 @@
 /**
- * The requests and responses of the quorum protocol as plain data, the same for the sender and the receiver. The host converts
- * them from and to the wire, and checks the cluster id, the topic and the partition. Records and snapshots stay with the host.
+ * The requests and responses of the quorum protocol as plain data, the same for the sender and the
+ * receiver. The host converts them from and to the wire, and checks the cluster id, the topic and
+ * the partition. Records and snapshots stay with the host.
  */
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 
@@ -35,7 +36,10 @@ export interface Leader {
   /** -1 if the leader of the epoch is unknown. */
   readonly id: number;
   readonly epoch: number;
-  /** May be empty. A response on the wire has only one endpoint, which gets the name in `QuorumOptions.listenerName`. */
+  /**
+   * May be empty. A response on the wire has only one endpoint, which gets the name in
+   * `QuorumOptions.listenerName`.
+   */
   readonly endpoints: readonly Endpoint[];
 }
 
@@ -46,7 +50,10 @@ export interface VoteRequest {
   readonly candidate: ReplicaKey;
   readonly voter: ReplicaKey;
   readonly logEnd: EpochEnd;
-  /** Needs version 2. If the receiver has only older versions, the host sends nothing and reports `lacksPreVote`. */
+  /**
+   * Needs version 2. If the receiver has only older versions, the host sends nothing and reports
+   * `lacksPreVote`.
+   */
   readonly isPreVote: boolean;
 }
 
@@ -110,13 +117,18 @@ export interface QuorumResponse {
   /** Fetch: the follower has to fetch this snapshot. */
   readonly snapshot?: EpochEnd;
   /**
-   * Fetch. In a reply, the host adds the records from the fetch offset on, committed or not. If the epoch has changed by the time
-   * it has read them, it adds none. In a response, the host sets this field if there are records.
+   * Fetch. In a reply, the host adds the records from the fetch offset on, committed or not. If the
+   * epoch has changed by the time it has read them, it adds none. In a response, the host sets this
+   * field if there are records.
    */
   readonly hasRecords?: boolean;
   /**
-   * FetchSnapshot, set by the host in a response. If a reply has no error, the host reads the file, and may itself answer with
-   * SNAPSHOT_NOT_FOUND or POSITION_OUT_OF_RANGE.
+   * FetchSnapshot, set by the host in a response. If a reply has no error, the host reads the file,
+   * and may itself answer with SNAPSHOT_NOT_FOUND or POSITION_OUT_OF_RANGE.
    */
-  readonly snapshotChunk?: { readonly position: number; readonly sizeBytes: number; readonly snapshotBytes: number };
+  readonly snapshotChunk?: {
+    readonly position: number;
+    readonly sizeBytes: number;
+    readonly snapshotBytes: number;
+  };
 }

@@ -1,10 +1,27 @@
 /**
- * The state of one node in the metadata quorum, and the steps that a single voter needs: it stores its election state, leads, and
- * advances the high watermark. `step.ts` adds everything that involves other nodes. SPEC.md has the rules.
+ * The state of one node in the metadata quorum, and the steps that a single voter needs: it stores
+ * its election state, leads, and advances the high watermark. `step.ts` adds everything that
+ * involves other nodes. SPEC.md has the rules.
  */
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import type { Address, ElectionState, LocalInput, QuorumEffect, QuorumLog, QuorumOptions, QuorumRole } from './contract.ts';
-import type { Endpoint, EpochEnd, FetchRequest, Leader, QuorumRequest, ReplicaKey, Voter } from './messages.ts';
+import type {
+  Address,
+  ElectionState,
+  LocalInput,
+  QuorumEffect,
+  QuorumLog,
+  QuorumOptions,
+  QuorumRole,
+} from './contract.ts';
+import type {
+  Endpoint,
+  EpochEnd,
+  FetchRequest,
+  Leader,
+  QuorumRequest,
+  ReplicaKey,
+  Voter,
+} from './messages.ts';
 
 /** What the leader knows about a replica that has fetched in its epoch. */
 export interface ReplicaProgress extends ReplicaKey {
@@ -39,18 +56,26 @@ export interface LeaderState {
 export interface RequestChannel {
   readonly kind: QuorumRequest['kind'];
   readonly destination: Address;
-  inFlight: { readonly requestId: number; readonly request: QuorumRequest; readonly sentAtMs: number } | undefined;
+  inFlight:
+    | { readonly requestId: number; readonly request: QuorumRequest; readonly sentAtMs: number }
+    | undefined;
   readyAtMs: number;
   retries: number;
 }
 
-/** The host reads `role`, `epoch`, `highWatermark`, `wakeAtMs`, `legacyLeaderId` and `isStalled`, and changes nothing. */
+/**
+ * The host reads `role`, `epoch`, `highWatermark`, `wakeAtMs`, `legacyLeaderId` and `isStalled`,
+ * and changes nothing.
+ */
 export interface Quorum {
   readonly options: QuorumOptions;
   readonly log: QuorumLog;
   role: QuorumRole;
   epoch: number;
-  /** All records before this offset are committed, and synced on this node. It starts at the snapshot and never decreases. */
+  /**
+   * All records before this offset are committed, and synced on this node. It starts at the
+   * snapshot and never decreases.
+   */
   highWatermark: number;
   /** Monotonic time of the next `wake`; Infinity if none is needed. */
   wakeAtMs: number;
@@ -58,11 +83,19 @@ export interface Quorum {
   leaderId: number;
   leaderEndpoints: readonly Endpoint[];
   votedFor: ReplicaKey | undefined;
-  /** The voter that may hold the log of an earlier release, which this node may lack. -1 once that is ruled out. */
+  /**
+   * The voter that may hold the log of an earlier release, which this node may lack. -1 once that
+   * is ruled out.
+   */
   legacyLeaderId: number;
-  /** Until this time, a voter that has started with an empty log helps to elect no leader with records. */
+  /**
+   * Until this time, a voter that has started with an empty log helps to elect no leader with
+   * records.
+   */
   abstainsUntilMs: number;
-  /** Until when this voter waits for the consent of each other voter, before it founds a cluster. */
+  /**
+   * Until when this voter waits for the consent of each other voter, before it founds a cluster.
+   */
   readonly consentDeadlineMsByVoterId: Map<number, number>;
   leadership: LeaderState | undefined;
 
@@ -97,14 +130,22 @@ export interface Quorum {
   leaderAddress: Address | undefined;
   /** The last epoch whose leader has shown that it takes part in elections. */
   electedEpoch: number;
-  /** The follower's write in progress: the end of the log before it, and the high watermark after it. */
+  /**
+   * The follower's write in progress: the end of the log before it, and the high watermark after
+   * it.
+   */
   pendingWrite: { readonly logEnd: EpochEnd; readonly highWatermark: number } | undefined;
   snapshotDownload: { readonly snapshot: EpochEnd; readonly position: number } | undefined;
 }
 
 /** `storedState` is undefined if there is no `quorum-state`. */
-export function newQuorum(options: QuorumOptions, log: QuorumLog, storedState: ElectionState | undefined): Quorum {
-  const currentState = storedState !== undefined && storedState.epoch >= log.lastEpoch ? storedState : undefined;
+export function newQuorum(
+  options: QuorumOptions,
+  log: QuorumLog,
+  storedState: ElectionState | undefined,
+): Quorum {
+  const currentState =
+    storedState !== undefined && storedState.epoch >= log.lastEpoch ? storedState : undefined;
   return {
     options,
     log,
@@ -154,28 +195,37 @@ function findLegacyLeaderId(
   if (storedIds.length > 1 || loggedIds.length > 1) return -1;
   const recordedId = loggedIds[0] ?? storedIds[0];
   const id = recordedId ?? staticVoters[0]?.id ?? -1;
-  // A node that has led alone has recorded it. A voter that has only lost `quorum-state` must still follow other leaders.
+  // A node that has led alone has recorded it. A voter that has only lost `quorum-state` must still
+  // follow other leaders.
   return id === self.id && (recordedId === undefined || log.endOffset === 0) ? -1 : id;
 }
 
-export const votersOf = ({ log, options }: Quorum): readonly Voter[] => log.voters?.voters ?? options.staticVoters;
+export const votersOf = ({ log, options }: Quorum): readonly Voter[] =>
+  log.voters?.voters ?? options.staticVoters;
 
 /** A voter without a directory id matches every directory of its node. */
 export const matchesReplica = (voter: ReplicaKey, replica: ReplicaKey): boolean =>
-  voter.id === replica.id && (voter.directoryId === ZERO_UUID || voter.directoryId === replica.directoryId);
+  voter.id === replica.id &&
+  (voter.directoryId === ZERO_UUID || voter.directoryId === replica.directoryId);
 
 export const isVoter = (quorum: Quorum): boolean =>
-  quorum.options.isController && votersOf(quorum).some((listedVoter) => matchesReplica(listedVoter, quorum.options.self));
+  quorum.options.isController &&
+  votersOf(quorum).some((listedVoter) => matchesReplica(listedVoter, quorum.options.self));
 
-export const isOnlyVoter = (quorum: Quorum): boolean => votersOf(quorum).length === 1 && isVoter(quorum);
+export const isOnlyVoter = (quorum: Quorum): boolean =>
+  votersOf(quorum).length === 1 && isVoter(quorum);
 
 /** The leader that this node names to others. A former leader does not name itself. */
 export function getCurrentLeader(quorum: Quorum): Leader {
   const { leaderId: id, epoch } = quorum;
-  const announcedEndpoints = quorum.role === 'leader' ? quorum.options.self.endpoints : quorum.leaderEndpoints;
+  const announcedEndpoints =
+    quorum.role === 'leader' ? quorum.options.self.endpoints : quorum.leaderEndpoints;
   const endpoints =
-    announcedEndpoints.length > 0 ? announcedEndpoints : (votersOf(quorum).find((voter) => voter.id === id)?.endpoints ?? []);
-  const isKnown = quorum.role === 'leader' || (id !== quorum.options.self.id && endpoints.length > 0);
+    announcedEndpoints.length > 0
+      ? announcedEndpoints
+      : (votersOf(quorum).find((voter) => voter.id === id)?.endpoints ?? []);
+  const isKnown =
+    quorum.role === 'leader' || (id !== quorum.options.self.id && endpoints.length > 0);
   return isKnown ? { id, epoch, endpoints } : { id: -1, epoch, endpoints: [] };
 }
 
@@ -184,8 +234,11 @@ export function stepAsOnlyVoter(quorum: Quorum, input: LocalInput): readonly Quo
   if (input.kind === 'start') {
     voteForSelf(quorum);
     becomeLeader(quorum, [quorum.options.self.id]);
-  } else if (input.kind === 'stored') quorum.activeStateWrite = 'nothing';
-  else advanceHighWatermark(quorum);
+  } else if (input.kind === 'stored') {
+    quorum.activeStateWrite = 'nothing';
+  } else {
+    advanceHighWatermark(quorum);
+  }
   return drainEffects(quorum);
 }
 
@@ -224,8 +277,9 @@ export function becomeLeader(quorum: Quorum, grantingVoterIds: readonly number[]
   else if (quorum.pendingStateWrite === 'nothing') quorum.pendingStateWrite = 'lazy';
   quorum.legacyLeaderId = -1;
   let voters = loggedVoters?.offset === -1 ? loggedVoters.voters : undefined;
-  if (loggedVoters !== undefined && isVoterEntryOutdated(loggedVoters.voters, self))
+  if (loggedVoters !== undefined && isVoterEntryOutdated(loggedVoters.voters, self)) {
     voters = withVoter(loggedVoters.voters, self);
+  }
   quorum.effects.push({
     kind: 'lead',
     epoch: quorum.epoch,
@@ -240,16 +294,25 @@ export function isVoterEntryOutdated(voters: readonly Voter[], voter: Voter): bo
   const entry = voters.find((listedVoter) => matchesReplica(listedVoter, voter));
   if (entry === undefined || voter.endpoints.length === 0) return false;
   const isListed = ({ name, host, port }: Endpoint): boolean =>
-    entry.endpoints.some((endpoint) => endpoint.name === name && endpoint.host === host && endpoint.port === port);
-  const hasSameEndpoints = entry.endpoints.length === voter.endpoints.length && voter.endpoints.every(isListed);
-  return !hasSameEndpoints || entry.minVersion !== voter.minVersion || entry.maxVersion !== voter.maxVersion;
+    entry.endpoints.some(
+      (endpoint) => endpoint.name === name && endpoint.host === host && endpoint.port === port,
+    );
+  const hasSameEndpoints =
+    entry.endpoints.length === voter.endpoints.length && voter.endpoints.every(isListed);
+  return (
+    !hasSameEndpoints ||
+    entry.minVersion !== voter.minVersion ||
+    entry.maxVersion !== voter.maxVersion
+  );
 }
 
 export const withVoter = (voters: readonly Voter[], voter: Voter): readonly Voter[] =>
   voters.map((listedVoter) => (listedVoter.id === voter.id ? voter : listedVoter));
 
-export const findReplicaProgress = ({ replicas }: LeaderState, voter: ReplicaKey): ReplicaProgress | undefined =>
-  replicas.find((replica) => matchesReplica(voter, replica));
+export const findReplicaProgress = (
+  { replicas }: LeaderState,
+  voter: ReplicaKey,
+): ReplicaProgress | undefined => replicas.find((replica) => matchesReplica(voter, replica));
 
 /** The largest value that a majority of the voters has reached. */
 export function computeMajorityValue(quorum: Quorum, getValue: (voter: Voter) => number): number {
@@ -261,33 +324,57 @@ export function advanceHighWatermark(quorum: Quorum): void {
   const { leadership, log, options } = quorum;
   if (leadership === undefined || log.syncedOffset <= quorum.highWatermark) return;
   const replicatedOffset = computeMajorityValue(quorum, (voter) =>
-    voter.id === options.self.id ? log.syncedOffset : (findReplicaProgress(leadership, voter)?.endOffset ?? -1),
+    voter.id === options.self.id
+      ? log.syncedOffset
+      : (findReplicaProgress(leadership, voter)?.endOffset ?? -1),
   );
   const offset = Math.min(replicatedOffset, log.syncedOffset);
-  // A later leader may still replace records of earlier epochs that a majority has, until a record of this epoch follows them.
-  if (offset > leadership.startOffset && offset > quorum.highWatermark) quorum.highWatermark = offset;
+  // A later leader may still replace records of earlier epochs that a majority has, until a record
+  // of this epoch follows them.
+  if (offset > leadership.startOffset && offset > quorum.highWatermark) {
+    quorum.highWatermark = offset;
+  }
 }
 
-/** The high watermark that the leader tells others: -1 until it is sure that no earlier leader has told a higher one. */
+/**
+ * The high watermark that the leader tells others: -1 until it is sure that no earlier leader has
+ * told a higher one.
+ */
 export const getLeaderHighWatermark = (quorum: Quorum): number =>
-  quorum.leadership !== undefined && quorum.highWatermark > quorum.leadership.startOffset ? quorum.highWatermark : -1;
+  quorum.leadership !== undefined && quorum.highWatermark > quorum.leadership.startOffset
+    ? quorum.highWatermark
+    : -1;
 
-/** Ends a step: stores the election state if it has changed, and releases the messages that no longer wait for it. */
+/**
+ * Ends a step: stores the election state if it has changed, and releases the messages that no
+ * longer wait for it.
+ */
 export function drainEffects(quorum: Quorum): readonly QuorumEffect[] {
   const { effects } = quorum;
   if (!quorum.options.isController) quorum.pendingStateWrite = 'nothing';
   if (quorum.pendingStateWrite !== 'nothing' && quorum.activeStateWrite === 'nothing') {
-    const voterIds = quorum.legacyLeaderId >= 0 ? [quorum.legacyLeaderId] : votersOf(quorum).map(({ id }) => id);
+    const voterIds =
+      quorum.legacyLeaderId >= 0 ? [quorum.legacyLeaderId] : votersOf(quorum).map(({ id }) => id);
     effects.push({
       kind: 'store',
-      state: { epoch: quorum.epoch, leaderId: quorum.leaderId, votedFor: quorum.votedFor, voterIds },
+      state: {
+        epoch: quorum.epoch,
+        leaderId: quorum.leaderId,
+        votedFor: quorum.votedFor,
+        voterIds,
+      },
     });
     quorum.activeStateWrite = quorum.pendingStateWrite;
     quorum.stateWriteStartedAtMs = quorum.nowMs;
     quorum.pendingStateWrite = 'nothing';
   }
-  if (quorum.heldMessages.length > 0 && quorum.pendingStateWrite !== 'urgent' && quorum.activeStateWrite !== 'urgent')
+  if (
+    quorum.heldMessages.length > 0 &&
+    quorum.pendingStateWrite !== 'urgent' &&
+    quorum.activeStateWrite !== 'urgent'
+  ) {
     effects.push(...quorum.heldMessages.splice(0));
+  }
   quorum.effects = [];
   return effects;
 }

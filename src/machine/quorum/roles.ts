@@ -6,7 +6,10 @@ import { queueResponse } from './lanes.ts';
 import type { EpochEnd, Leader } from './messages.ts';
 import { getCurrentLeader, enterEpoch, isVoter, type Quorum } from './quorum.ts';
 
-/** The node cannot go on without losing or corrupting metadata. `step` turns this into the effect `fail`. */
+/**
+ * The node cannot go on without losing or corrupting metadata. `step` turns this into the effect
+ * `fail`.
+ */
 export class QuorumFailure extends Error {}
 
 export const canStartElection = (quorum: Quorum): boolean => !quorum.isStopping && isVoter(quorum);
@@ -18,19 +21,27 @@ export const getStableLogEnd = ({ pendingWrite, log }: Quorum): EpochEnd =>
 export const isLogSynced = ({ pendingWrite, log }: Quorum): boolean =>
   pendingWrite === undefined && log.syncedOffset >= log.endOffset;
 
-/** A leader resigns if it could not commit for this time: because no majority has fetched, or because its own sync hangs. */
-export const getCheckQuorumTimeoutMs = (quorum: Quorum): number => 1.5 * quorum.options.timeouts.fetchTimeoutMs;
+/**
+ * A leader resigns if it could not commit for this time: because no majority has fetched, or
+ * because its own sync hangs.
+ */
+export const getCheckQuorumTimeoutMs = (quorum: Quorum): number =>
+  1.5 * quorum.options.timeouts.fetchTimeoutMs;
 
 /** A random time from `baseMs` to twice as much. */
-export const addJitter = (quorum: Quorum, baseMs: number): number => baseMs + quorum.options.randomIntBelow(Math.max(1, baseMs));
+export const addJitter = (quorum: Quorum, baseMs: number): number =>
+  baseMs + quorum.options.randomIntBelow(Math.max(1, baseMs));
 
 /** Long enough for a new connection and a response, if the other node is up. */
-export const estimateRoundTripMs = (quorum: Quorum): number => Math.ceil(quorum.options.timeouts.electionTimeoutMs / 10);
+export const estimateRoundTripMs = (quorum: Quorum): number =>
+  Math.ceil(quorum.options.timeouts.electionTimeoutMs / 10);
 
 export const pickElectionTimeoutMs = (quorum: Quorum): number =>
   addJitter(quorum, Math.max(1, quorum.options.timeouts.electionTimeoutMs));
 
-/** The pause after an election that this node cannot win. It doubles with each of its own attempts. */
+/**
+ * The pause after an election that this node cannot win. It doubles with each of its own attempts.
+ */
 export function pickElectionBackoffMs(quorum: Quorum): number {
   const maxBackoffMs = computeBackoffMs(
     estimateRoundTripMs(quorum),
@@ -40,14 +51,19 @@ export function pickElectionBackoffMs(quorum: Quorum): number {
   return addJitter(quorum, Math.max(1, maxBackoffMs >> 1));
 }
 
-export function transitionToRole(quorum: Quorum, role: Exclude<QuorumRole, 'leader'>, timeoutMs: number): void {
+export function transitionToRole(
+  quorum: Quorum,
+  role: Exclude<QuorumRole, 'leader'>,
+  timeoutMs: number,
+): void {
   const delayedFetches = quorum.leadership?.delayedFetches ?? [];
   quorum.leadership = undefined;
   quorum.role = role;
   quorum.deadlineMs = quorum.nowMs + timeoutMs;
   quorum.responsesByVoterId.clear();
-  for (const { requestId, request } of delayedFetches)
+  for (const { requestId, request } of delayedFetches) {
     queueResponse(quorum, requestId, { errorCode: validateLeaderEpoch(quorum, request.epoch) });
+  }
 }
 
 /** The error for a request that only the leader of `epoch` can handle. */
@@ -57,11 +73,21 @@ export function validateLeaderEpoch(quorum: Quorum, epoch: number): ErrorCode {
   return quorum.role === 'leader' ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER;
 }
 
-/** The node has no live leader: a voter asks for pre-votes, and every node looks for the leader with Fetch. */
+/**
+ * The node has no live leader: a voter asks for pre-votes, and every node looks for the leader with
+ * Fetch.
+ */
 export function startLeaderDiscovery(quorum: Quorum): void {
   quorum.leaderContact = 'lost';
-  if (canStartElection(quorum)) transitionToRole(quorum, 'prospective', pickElectionTimeoutMs(quorum));
-  else transitionToRole(quorum, getCurrentLeader(quorum).id >= 0 ? 'follower' : 'unattached', Infinity);
+  if (canStartElection(quorum)) {
+    transitionToRole(quorum, 'prospective', pickElectionTimeoutMs(quorum));
+  } else {
+    transitionToRole(
+      quorum,
+      getCurrentLeader(quorum).id >= 0 ? 'follower' : 'unattached',
+      Infinity,
+    );
+  }
 }
 
 /** Adopts the epoch and the leader that a request or a response names, unless the epoch is over. */
@@ -72,13 +98,18 @@ export function adoptLeaderAndEpoch(quorum: Quorum, { id, epoch, endpoints }: Le
   if (id < 0 || id === quorum.options.self.id) {
     if (!isNewEpoch) return;
     enterEpoch(quorum, epoch);
-    // The timer of an unattached voter goes on, or a candidate that cannot win could keep it from ever campaigning.
-    if (quorum.role !== 'unattached') transitionToRole(quorum, 'unattached', pickElectionBackoffMs(quorum));
+    // The timer of an unattached voter goes on, or a candidate that cannot win could keep it from
+    // ever campaigning.
+    if (quorum.role !== 'unattached') {
+      transitionToRole(quorum, 'unattached', pickElectionBackoffMs(quorum));
+    }
     return;
   }
   assertNoLeaderConflict(quorum, id, epoch);
   if (isNewEpoch) enterEpoch(quorum, epoch);
-  if (endpoints.length > 0 && (quorum.leaderId < 0 || quorum.leaderContact !== 'alive')) quorum.leaderEndpoints = endpoints;
+  if (endpoints.length > 0 && (quorum.leaderId < 0 || quorum.leaderContact !== 'alive')) {
+    quorum.leaderEndpoints = endpoints;
+  }
   if (quorum.leaderId >= 0) return;
   quorum.leaderId = id;
   if (quorum.pendingStateWrite === 'nothing') quorum.pendingStateWrite = 'lazy';

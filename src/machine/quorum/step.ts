@@ -1,4 +1,7 @@
-/** One step of a node in a quorum with other nodes: it handles the input, and then does whatever its role has to do now. */
+/**
+ * One step of a node in a quorum with other nodes: it handles the input, and then does whatever its
+ * role has to do now.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Instant } from '../machine.ts';
 import type { QuorumEffect, QuorumInput } from './contract.ts';
@@ -33,7 +36,13 @@ import {
   resign,
 } from './leader.ts';
 import type { QuorumRequest, QuorumResponse } from './messages.ts';
-import { advanceHighWatermark, isOnlyVoter, type RequestChannel, type Quorum, drainEffects } from './quorum.ts';
+import {
+  advanceHighWatermark,
+  isOnlyVoter,
+  type RequestChannel,
+  type Quorum,
+  drainEffects,
+} from './quorum.ts';
 import {
   getCheckQuorumTimeoutMs,
   isLogSynced,
@@ -43,7 +52,11 @@ import {
   QuorumFailure,
 } from './roles.ts';
 
-export function stepQuorum(quorum: Quorum, input: QuorumInput, now: Instant): readonly QuorumEffect[] {
+export function stepQuorum(
+  quorum: Quorum,
+  input: QuorumInput,
+  now: Instant,
+): readonly QuorumEffect[] {
   quorum.nowMs = now.monotonicMs;
   quorum.wakeAtMs = Infinity;
   try {
@@ -60,13 +73,18 @@ export function stepQuorum(quorum: Quorum, input: QuorumInput, now: Instant): re
 /** The only voter waits for its disk as long as it takes, since no other node can replace it. */
 function detectDiskStall(quorum: Quorum): void {
   const { syncedOffset } = quorum.log;
-  if (isLogSynced(quorum)) quorum.pendingSync = undefined;
-  else if (quorum.pendingSync?.syncedOffset !== syncedOffset) quorum.pendingSync = { startedAtMs: quorum.nowMs, syncedOffset };
+  if (isLogSynced(quorum)) {
+    quorum.pendingSync = undefined;
+  } else if (quorum.pendingSync?.syncedOffset !== syncedOffset) {
+    quorum.pendingSync = { startedAtMs: quorum.nowMs, syncedOffset };
+  }
   const diskWaitStartMs = Math.min(
     quorum.pendingSync?.startedAtMs ?? Infinity,
     quorum.activeStateWrite === 'nothing' ? Infinity : quorum.stateWriteStartedAtMs,
   );
-  const stalledAtMs = isOnlyVoter(quorum) ? Infinity : diskWaitStartMs + getCheckQuorumTimeoutMs(quorum);
+  const stalledAtMs = isOnlyVoter(quorum)
+    ? Infinity
+    : diskWaitStartMs + getCheckQuorumTimeoutMs(quorum);
   quorum.isStalled = quorum.nowMs >= stalledAtMs;
   if (!quorum.isStalled) scheduleWakeUp(quorum, stalledAtMs);
 }
@@ -100,7 +118,12 @@ function handleInput(quorum: Quorum, input: QuorumInput, now: Instant): void {
   }
 }
 
-function handleRequest(quorum: Quorum, requestId: number, request: QuorumRequest, now: Instant): QuorumResponseBody | undefined {
+function handleRequest(
+  quorum: Quorum,
+  requestId: number,
+  request: QuorumRequest,
+  now: Instant,
+): QuorumResponseBody | undefined {
   switch (request.kind) {
     case 'vote':
       return handleVoteRequest(quorum, request);
@@ -118,22 +141,37 @@ function handleRequest(quorum: Quorum, requestId: number, request: QuorumRequest
 }
 
 /** Ignores the outcome of a request whose lane is gone, as after a change of the epoch. */
-function completeInFlightRequest(quorum: Quorum, input: Extract<QuorumInput, { kind: 'response' | 'failure' }>): void {
+function completeInFlightRequest(
+  quorum: Quorum,
+  input: Extract<QuorumInput, { kind: 'response' | 'failure' }>,
+): void {
   const channel = quorum.channels.find(({ inFlight }) => inFlight?.requestId === input.requestId);
   if (channel?.inFlight === undefined) return;
   const { request } = channel.inFlight;
   channel.inFlight = undefined;
   if (input.kind === 'response') return handleResponse(quorum, channel, request, input.response);
-  if (request.kind === 'fetch' || request.kind === 'fetchSnapshot') return handleFetchFailure(quorum, channel);
+  if (request.kind === 'fetch' || request.kind === 'fetchSnapshot') {
+    return handleFetchFailure(quorum, channel);
+  }
   backOff(quorum, channel);
   if (request.kind === 'vote') handleVoteFailure(quorum, request);
-  if (request.kind === 'vote' && input.lacksPreVote === true) assumePreVoteGranted(quorum, request);
+  if (request.kind === 'vote' && input.lacksPreVote === true) {
+    assumePreVoteGranted(quorum, request);
+  }
   // A node that stops does not wait for a voter that is down.
-  else if (request.kind === 'endQuorumEpoch' && quorum.isStopping) markResignationAcknowledged(quorum, channel);
-  else if (quorum.role === 'follower') channel.readyAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
+  else if (request.kind === 'endQuorumEpoch' && quorum.isStopping) {
+    markResignationAcknowledged(quorum, channel);
+  } else if (quorum.role === 'follower') {
+    channel.readyAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
+  }
 }
 
-function handleResponse(quorum: Quorum, channel: RequestChannel, request: QuorumRequest, response: QuorumResponse): void {
+function handleResponse(
+  quorum: Quorum,
+  channel: RequestChannel,
+  request: QuorumRequest,
+  response: QuorumResponse,
+): void {
   adoptLeaderAndEpoch(quorum, response.leader);
   switch (request.kind) {
     case 'vote':
@@ -148,8 +186,11 @@ function handleResponse(quorum: Quorum, channel: RequestChannel, request: Quorum
       return;
     case 'updateRaftVoter': {
       channel.readyAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
-      const isFinal = request.epoch === quorum.epoch && response.errorCode !== ErrorCode.REQUEST_TIMED_OUT;
-      if (isFinal && quorum.role === 'follower') quorum.responsesByVoterId.set(quorum.leaderId, true);
+      const isFinal =
+        request.epoch === quorum.epoch && response.errorCode !== ErrorCode.REQUEST_TIMED_OUT;
+      if (isFinal && quorum.role === 'follower') {
+        quorum.responsesByVoterId.set(quorum.leaderId, true);
+      }
       return;
     }
   }
@@ -157,19 +198,26 @@ function handleResponse(quorum: Quorum, channel: RequestChannel, request: Quorum
 
 function markResignationAcknowledged(quorum: Quorum, channel: RequestChannel): void {
   if (quorum.role !== 'resigned') return;
-  for (const { id, endpoints } of listOtherVoters(quorum))
-    if (isSameAddress(channel.destination, selectListenerAddress(quorum, endpoints))) quorum.responsesByVoterId.set(id, true);
+  for (const { id, endpoints } of listOtherVoters(quorum)) {
+    if (isSameAddress(channel.destination, selectListenerAddress(quorum, endpoints))) {
+      quorum.responsesByVoterId.set(id, true);
+    }
+  }
 }
 
 const isCampaigning = ({ role }: Quorum): boolean => role === 'prospective' || role === 'candidate';
 
 /** Each part may change the role, and the parts after it then act for the new role. */
 function pollCurrentRole(quorum: Quorum): void {
-  if (quorum.nowMs >= quorum.deadlineMs || (isCampaigning(quorum) && !canStartElection(quorum))) startLeaderDiscovery(quorum);
+  if (quorum.nowMs >= quorum.deadlineMs || (isCampaigning(quorum) && !canStartElection(quorum))) {
+    startLeaderDiscovery(quorum);
+  }
   if (isCampaigning(quorum)) pollElection(quorum);
   if (quorum.leadership !== undefined) pollLeader(quorum, quorum.leadership);
   if (quorum.role === 'resigned') pollResigned(quorum);
-  if (quorum.role === 'follower' || quorum.role === 'unattached' || quorum.role === 'prospective') pollFollower(quorum);
+  if (quorum.role === 'follower' || quorum.role === 'unattached' || quorum.role === 'prospective') {
+    pollFollower(quorum);
+  }
   if (quorum.role === 'follower') probeLeader(quorum);
   scheduleWakeUp(quorum, quorum.deadlineMs);
 }

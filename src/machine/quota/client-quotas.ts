@@ -41,11 +41,15 @@ export class ClientQuotas {
     this.fetch.limits = new QuotaLimits(quotas.values(), 'consumer_byte_rate');
     this.request.limits = new QuotaLimits(quotas.values(), 'request_percentage');
     this.mutation.limits = new QuotaLimits(quotas.values(), 'controller_mutation_rate');
-    this.hasAnyQuota = [this.produce, this.fetch, this.request, this.mutation].some(({ limits }) => !limits.isEmpty);
+    this.hasAnyQuota = [this.produce, this.fetch, this.request, this.mutation].some(
+      ({ limits }) => !limits.isEmpty,
+    );
   }
 }
 
-/** The usage that one request adds to its client's quotas. All times come from one monotonic clock. */
+/**
+ * The usage that one request adds to its client's quotas. All times come from one monotonic clock.
+ */
 export class RequestQuotaUsage {
   readonly #quotas: ClientQuotas;
   readonly #client: QuotaClient;
@@ -78,10 +82,16 @@ export class RequestQuotaUsage {
     this.#isTimeCharged = true;
     this.pause();
     this.#chargedAtMs = this.#now();
-    return this.#quotas.request.record(this.#client, (this.#spentMs ?? 0) * PERCENT_PER_MS, this.#chargedAtMs);
+    return this.#quotas.request.record(
+      this.#client,
+      (this.#spentMs ?? 0) * PERCENT_PER_MS,
+      this.#chargedAtMs,
+    );
   }
 
-  /** Charges the time spent on sending the response. It counts towards the client's next request. */
+  /**
+   * Charges the time spent on sending the response. It counts towards the client's next request.
+   */
   chargeSendTime(): void {
     if (this.#chargedAtMs === undefined) return;
     const nowMs = this.#now();
@@ -98,12 +108,15 @@ export class RequestQuotaUsage {
   }
 
   /**
-   * Charges the request's time and the response's bytes, and returns the throttle time. A throttled client does not get the
-   * response, so its bytes are not charged.
+   * Charges the request's time and the response's bytes, and returns the throttle time. A throttled
+   * client does not get the response, so its bytes are not charged.
    */
   chargeFetchedBytes(bytes: number): number {
     const requestThrottleTimeMs = this.chargeTime();
-    const throttleTimeMs = Math.max(requestThrottleTimeMs, this.#quotas.fetch.record(this.#client, bytes, this.#now()));
+    const throttleTimeMs = Math.max(
+      requestThrottleTimeMs,
+      this.#quotas.fetch.record(this.#client, bytes, this.#now()),
+    );
     if (throttleTimeMs > 0) this.#quotas.fetch.adjust(this.#client, -bytes, this.#now());
     return throttleTimeMs;
   }

@@ -1,8 +1,14 @@
-/** One meter per holder of a limit. It is created on first use and dropped after an hour without use, as in Apache Kafka. */
+/**
+ * One meter per holder of a limit. It is created on first use and dropped after an hour without
+ * use, as in Apache Kafka.
+ */
 import type { QuotaClient } from './quota-limits.ts';
 
 const METER_EXPIRY_MS = 3_600_000;
-/** Shortest time between two searches for expired meters. A search starts only when a meter is created. */
+/**
+ * Shortest time between two searches for expired meters. A search starts only when a meter is
+ * created.
+ */
 const SWEEP_INTERVAL_MS = 30_000;
 
 interface MeterEntry<Meter> {
@@ -42,8 +48,9 @@ export class QuotaMeterRegistry<Meter> {
   #removeExpiredMeters(nowMs: number): void {
     this.#lastSweepAtMs = nowMs;
     for (const [user, metersByClientId] of this.#metersByUser) {
-      for (const [clientId, { lastUsedAtMs }] of metersByClientId)
+      for (const [clientId, { lastUsedAtMs }] of metersByClientId) {
         if (nowMs - lastUsedAtMs > METER_EXPIRY_MS) metersByClientId.delete(clientId);
+      }
       if (metersByClientId.size === 0) this.#metersByUser.delete(user);
     }
   }

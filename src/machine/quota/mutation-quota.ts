@@ -1,8 +1,8 @@
 /**
  * The controller mutation quota: limits the partitions created and deleted per second (KIP-599).
  *
- * While the quota is exceeded, a strict request is refused. An older client would not understand the error, so its request
- * succeeds and the client is throttled afterwards.
+ * While the quota is exceeded, a strict request is refused. An older client would not understand
+ * the error, so its request succeeds and the client is throttled afterwards.
  */
 import { QuotaMeterRegistry } from './meters.ts';
 import type { QuotaClient, QuotaLimits } from './quota-limits.ts';

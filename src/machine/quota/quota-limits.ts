@@ -1,25 +1,30 @@
 /**
- * Finds the limit that applies to a client, for one type of quota (KIP-55, KIP-546). Limits can be set for a user, a client id,
- * or a client id of a user, with a default for each. The most specific limit applies, in this order: user and client id, user and
- * default client id, user, default user and client id, default user and default client id, default user, client id, default
- * client id.
+ * Finds the limit that applies to a client, for one type of quota (KIP-55, KIP-546). Limits can be
+ * set for a user, a client id, or a client id of a user, with a default for each. The most specific
+ * limit applies, in this order: user and client id, user and default client id, user, default user
+ * and client id, default user and default client id, default user, client id, default client id.
  *
- * All clients with the same holder share a limit. For a user quota, the holder is the user with all client ids; for a client id
- * quota, the holder is the client id with all users.
+ * All clients with the same holder share a limit. For a user quota, the holder is the user with all
+ * client ids; for a client id quota, the holder is the client id with all users.
  *
- * Source: ClientQuotaManager.DefaultQuotaCallback in Apache Kafka, including its treatment of clients without an id.
+ * Source: ClientQuotaManager.DefaultQuotaCallback in Apache Kafka, including its treatment of
+ * clients without an id.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ClientQuotaImage } from '../metadata/image.ts';
 
-/** The sender of a request, or the holder of a limit. For a holder, an empty name means all users or all client ids. */
+/**
+ * The sender of a request, or the holder of a limit. For a holder, an empty name means all users or
+ * all client ids.
+ */
 export interface QuotaClient {
   readonly user: string;
   readonly clientId: string;
 }
 
 /**
- * Null is the default entity, as in the image. Undefined means that the limit does not depend on the user, or on the client id.
+ * Null is the default entity, as in the image. Undefined means that the limit does not depend on
+ * the user, or on the client id.
  */
 type EntityName = string | null | undefined;
 
@@ -47,7 +52,8 @@ export class QuotaLimits {
     for (const { entity, values } of quotas) {
       const limit = values.get(quotaType);
       if (limit === undefined) continue;
-      const getEntityName = (type: string): EntityName => entity.find(({ entityType }) => entityType === type)?.entityName;
+      const getEntityName = (type: string): EntityName =>
+        entity.find(({ entityType }) => entityType === type)?.entityName;
       const user = getEntityName('user');
       const clientId = getEntityName('client-id');
       if (user === undefined && clientId === undefined) continue;
@@ -70,7 +76,9 @@ export class QuotaLimits {
     if (!this.#hasClientIdQuotas && !this.#hasUserQuotas) return { user, clientId };
     if (!this.#hasClientIdQuotas && !this.#hasUserClientIdQuotas) return { user, clientId: '' };
     for (const name of [user, null]) {
-      if (this.#find(name, clientId) !== undefined || this.#find(name, null) !== undefined) return { user, clientId };
+      if (this.#find(name, clientId) !== undefined || this.#find(name, null) !== undefined) {
+        return { user, clientId };
+      }
       if (this.#find(name, undefined) !== undefined) return { user, clientId: '' };
     }
     return { user: '', clientId };

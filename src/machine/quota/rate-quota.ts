@@ -1,6 +1,6 @@
 /**
- * A quota on a rate per second: produced bytes, fetched bytes or request time. Usage is recorded first and throttles the client
- * afterwards.
+ * A quota on a rate per second: produced bytes, fetched bytes or request time. Usage is recorded
+ * first and throttles the client afterwards.
  */
 import { QuotaMeterRegistry } from './meters.ts';
 import type { QuotaClient, QuotaLimits } from './quota-limits.ts';
@@ -15,7 +15,11 @@ export class RateQuota {
   readonly #meters: QuotaMeterRegistry<WindowedRate>;
   readonly #maxThrottleTimeMs: number;
 
-  constructor(limits: QuotaLimits, windows: QuotaWindows, maxThrottleTimeMs = MAX_THROTTLE_TIME_MS) {
+  constructor(
+    limits: QuotaLimits,
+    windows: QuotaWindows,
+    maxThrottleTimeMs = MAX_THROTTLE_TIME_MS,
+  ) {
     this.limits = limits;
     this.#windows = windows;
     this.#meters = new QuotaMeterRegistry(() => new WindowedRate(windows));
@@ -28,18 +32,25 @@ export class RateQuota {
     const quotaEntity = this.limits.resolveQuotaEntity(client);
     const rate = this.#meters.getOrCreate(quotaEntity, nowMs);
     rate.record(value, nowMs);
-    return Math.min(rate.throttleTimeMs(this.limits.getLimit(quotaEntity), nowMs), this.#maxThrottleTimeMs);
+    return Math.min(
+      rate.throttleTimeMs(this.limits.getLimit(quotaEntity), nowMs),
+      this.#maxThrottleTimeMs,
+    );
   }
 
   /** Records usage without throttling. A negative value takes back earlier usage. */
   adjust(client: QuotaClient, value: number, nowMs: number): void {
-    if (!this.limits.isEmpty) this.#meters.getOrCreate(this.limits.resolveQuotaEntity(client), nowMs).record(value, nowMs);
+    if (!this.limits.isEmpty) {
+      this.#meters.getOrCreate(this.limits.resolveQuotaEntity(client), nowMs).record(value, nowMs);
+    }
   }
 
   /** The largest burst after a long idle time that does not throttle the client. */
   getMaxBurst(client: QuotaClient): number {
     if (this.limits.isEmpty) return Number.POSITIVE_INFINITY;
     const { count, sizeMs } = this.#windows;
-    return (this.limits.getLimit(this.limits.resolveQuotaEntity(client)) * (count - 1) * sizeMs) / 1000;
+    return (
+      (this.limits.getLimit(this.limits.resolveQuotaEntity(client)) * (count - 1) * sizeMs) / 1000
+    );
   }
 }

@@ -1,6 +1,7 @@
 /**
- * The throttle of replication on one side, leader or follower. All partitions that are listed as throttled share one rate limit.
- * Traffic is recorded first; once it exceeds the limit, further traffic has to wait.
+ * The throttle of replication on one side, leader or follower. All partitions that are listed as
+ * throttled share one rate limit. Traffic is recorded first; once it exceeds the limit, further
+ * traffic has to wait.
  *
  * Source: ReplicationQuotaManager and TopicConfigHandler in Apache Kafka; KIP-73.
  */
@@ -22,7 +23,10 @@ export class ReplicationThrottle {
   readonly #options: ReplicationThrottleOptions;
   readonly #rate: WindowedRate;
   /** The last parsed list of each topic, cached because every fetch needs it. */
-  readonly #parsedListsByTopic = new Map<string, { readonly text: string; readonly replicas: ReadonlySet<string> }>();
+  readonly #parsedListsByTopic = new Map<
+    string,
+    { readonly text: string; readonly replicas: ReadonlySet<string> }
+  >();
 
   constructor(options: ReplicationThrottleOptions) {
     this.#options = options;
@@ -39,7 +43,10 @@ export class ReplicationThrottle {
       parsedList = { text, replicas: new Set(text.split(',').map((entry) => entry.trim())) };
       this.#parsedListsByTopic.set(topic, parsedList);
     }
-    return parsedList.replicas.has(ALL_REPLICAS) || parsedList.replicas.has(`${partition}:${this.#options.nodeId}`);
+    return (
+      parsedList.replicas.has(ALL_REPLICAS) ||
+      parsedList.replicas.has(`${partition}:${this.#options.nodeId}`)
+    );
   }
 
   /** Call it for throttled partitions only. */

@@ -1,6 +1,7 @@
 /**
- * A token bucket that refills at a steady rate, up to the quota of all windows together. One request may overdraw the bucket; the
- * next request has to wait until the balance is positive again (KIP-599).
+ * A token bucket that refills at a steady rate, up to the quota of all windows together. One
+ * request may overdraw the bucket; the next request has to wait until the balance is positive again
+ * (KIP-599).
  *
  * Source: TokenBucket in Apache Kafka.
  */
@@ -30,8 +31,12 @@ export class TokenBucket {
   }
 
   #refill(tokensPerSecond: number, nowMs: number): void {
-    const maxTokens = (this.#windows.count * this.#windows.sizeMs * tokensPerSecond) / MS_PER_SECOND;
-    this.#tokens = Math.min(maxTokens, this.#tokens + (tokensPerSecond * (nowMs - this.#lastRefillAtMs)) / MS_PER_SECOND);
+    const maxTokens =
+      (this.#windows.count * this.#windows.sizeMs * tokensPerSecond) / MS_PER_SECOND;
+    this.#tokens = Math.min(
+      maxTokens,
+      this.#tokens + (tokensPerSecond * (nowMs - this.#lastRefillAtMs)) / MS_PER_SECOND,
+    );
     this.#lastRefillAtMs = nowMs;
   }
 }

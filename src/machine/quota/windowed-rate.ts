@@ -1,9 +1,10 @@
 /**
  * Measures a rate per second over the last few time windows, for quotas.
  *
- * Invariants: there is one more sample than windows, so that the oldest sample is complete while the newest fills. The rate of a
- * client is never computed over less than all windows but one, so that a short burst does not look like a high rate. The rate of
- * a replica is never computed over less than one window.
+ * Invariants: there is one more sample than windows, so that the oldest sample is complete while
+ * the newest fills. The rate of a client is never computed over less than all windows but one, so
+ * that a short burst does not look like a high rate. The rate of a replica is never computed over
+ * less than one window.
  *
  * Source: SampledStat, Rate, SimpleRate and QuotaUtils in Apache Kafka.
  */
@@ -47,7 +48,10 @@ export class WindowedRate {
     return (sum * MS_PER_SECOND) / spanMs;
   }
 
-  /** How long the client must stay idle until the rate is back at `limit`; 0 if the rate is not above `limit`. */
+  /**
+   * How long the client must stay idle until the rate is back at `limit`; 0 if the rate is not
+   * above `limit`.
+   */
   throttleTimeMs(limit: number, nowMs: number): number {
     const rate = this.measureRatePerSecond(nowMs);
     return rate <= limit ? 0 : Math.round(((rate - limit) / limit) * this.#computeSpanMs(nowMs));
@@ -56,7 +60,9 @@ export class WindowedRate {
   #getOrStartSample(nowMs: number): Sample {
     const sample = this.#samples[this.#currentSampleIndex];
     if (sample !== undefined && nowMs - sample.startMs < this.#windows.sizeMs) return sample;
-    if (sample !== undefined) this.#currentSampleIndex = (this.#currentSampleIndex + 1) % (this.#windows.count + 1);
+    if (sample !== undefined) {
+      this.#currentSampleIndex = (this.#currentSampleIndex + 1) % (this.#windows.count + 1);
+    }
     const newSample = { startMs: nowMs, lastRecordedAtMs: nowMs, sum: 0 };
     this.#samples[this.#currentSampleIndex] = newSample;
     return newSample;
@@ -66,8 +72,9 @@ export class WindowedRate {
     const { count, sizeMs } = this.#windows;
     let oldestStartMs = nowMs;
     for (const sample of this.#samples) {
-      if (nowMs - sample.lastRecordedAtMs >= count * sizeMs)
+      if (nowMs - sample.lastRecordedAtMs >= count * sizeMs) {
         Object.assign(sample, { startMs: nowMs, lastRecordedAtMs: nowMs, sum: 0 });
+      }
       oldestStartMs = Math.min(oldestStartMs, sample.startMs);
     }
     const elapsedMs = nowMs - oldestStartMs;

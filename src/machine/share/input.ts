@@ -1,4 +1,7 @@
-/** The share machine's inputs, replies and effects. Each request is about one partition of one group. */
+/**
+ * The share machine's inputs, replies and effects. Each request is about one partition of one
+ * group.
+ */
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import type { TopicLookup } from '../topics.ts';
 import type { SharePartitionKey, ShareState, ShareUpdate } from './share-state.ts';
@@ -40,10 +43,16 @@ export type ShareInput =
 
 export type ShareReply =
   | { readonly kind: 'done' }
-  | { readonly kind: 'read'; readonly state: Pick<ShareState, 'stateEpoch' | 'startOffset' | 'stateBatches'> }
+  | {
+      readonly kind: 'read';
+      readonly state: Pick<ShareState, 'stateEpoch' | 'startOffset' | 'stateBatches'>;
+    }
   | {
       readonly kind: 'readSummary';
-      readonly state: Pick<ShareState, 'stateEpoch' | 'leaderEpoch' | 'startOffset' | 'deliveryCompleteCount'>;
+      readonly state: Pick<
+        ShareState,
+        'stateEpoch' | 'leaderEpoch' | 'startOffset' | 'deliveryCompleteCount'
+      >;
     }
   | { readonly kind: 'refused'; readonly error: ErrorCode; readonly message: string };
 

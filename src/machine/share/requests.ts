@@ -1,4 +1,7 @@
-/** Decides on requests that read or change the state of share groups. Source: ShareCoordinatorShard in Apache Kafka. */
+/**
+ * Decides on requests that read or change the state of share groups. Source: ShareCoordinatorShard
+ * in Apache Kafka.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { InitializeInput, ReadInput, WriteInput } from './input.ts';
 import type { SharePartitionKey, ShareRecord } from './share-state.ts';
@@ -28,7 +31,9 @@ export function handleInitializeState(
   const storedPartition = findStoredPartition(context, key);
   const requestError =
     validateNonNegative(key.partition, 0, stateEpoch) ??
-    (stateEpoch < highestStateEpochOf(storedPartition) ? ErrorCode.FENCED_STATE_EPOCH : checkPartitionExists(context, key));
+    (stateEpoch < highestStateEpochOf(storedPartition)
+      ? ErrorCode.FENCED_STATE_EPOCH
+      : checkPartitionExists(context, key));
   if (requestError !== undefined) return replyWithError(context, requestId, requestError);
   const { timeMs } = context.now;
   const state = {
@@ -46,45 +51,83 @@ export function handleInitializeState(
 }
 
 /**
- * Returns the state to a new leader of the partition. Stores the leader's epoch, so that writes from earlier leaders are fenced.
+ * Returns the state to a new leader of the partition. Stores the leader's epoch, so that writes
+ * from earlier leaders are fenced.
  */
-export function handleReadState(context: ShareStepContext, requestId: number, { key, leaderEpoch }: ReadInput): void {
+export function handleReadState(
+  context: ShareStepContext,
+  requestId: number,
+  { key, leaderEpoch }: ReadInput,
+): void {
   const storedPartition = findStoredPartition(context, key);
   const validationError = validateNonNegative(key.partition, leaderEpoch, 0);
   if (validationError !== undefined) return replyWithError(context, requestId, validationError);
-  if (storedPartition === undefined)
-    return replyWithError(context, requestId, { invalid: 'Read operation on uninitialized share partition not allowed.' });
+  if (storedPartition === undefined) {
+    return replyWithError(context, requestId, {
+      invalid: 'Read operation on uninitialized share partition not allowed.',
+    });
+  }
   const requestError =
-    leaderEpoch < storedPartition.highestLeaderEpoch ? ErrorCode.FENCED_LEADER_EPOCH : checkPartitionExists(context, key);
+    leaderEpoch < storedPartition.highestLeaderEpoch
+      ? ErrorCode.FENCED_LEADER_EPOCH
+      : checkPartitionExists(context, key);
   if (requestError !== undefined) return replyWithError(context, requestId, requestError);
   const { state } = storedPartition;
-  if (leaderEpoch !== storedPartition.highestLeaderEpoch)
-    appendShareRecord(context, buildChangeRecord(context, storedPartition, { ...state, stateBatches: [] }, leaderEpoch));
+  if (leaderEpoch !== storedPartition.highestLeaderEpoch) {
+    appendShareRecord(
+      context,
+      buildChangeRecord(context, storedPartition, { ...state, stateBatches: [] }, leaderEpoch),
+    );
+  }
   queueReply(context, requestId, { kind: 'read', state });
 }
 
-export function handleWriteState(context: ShareStepContext, requestId: number, input: WriteInput): void {
+export function handleWriteState(
+  context: ShareStepContext,
+  requestId: number,
+  input: WriteInput,
+): void {
   const { key, leaderEpoch, stateEpoch } = input;
   const storedPartition = findStoredPartition(context, key);
   const validationError = validateNonNegative(key.partition, leaderEpoch, stateEpoch);
   if (validationError !== undefined) return replyWithError(context, requestId, validationError);
-  if (storedPartition === undefined)
-    return replyWithError(context, requestId, { invalid: 'Write operation on uninitialized share partition not allowed.' });
-  const requestError = checkEpochFencing(storedPartition, leaderEpoch, stateEpoch) ?? checkPartitionExists(context, key);
+  if (storedPartition === undefined) {
+    return replyWithError(context, requestId, {
+      invalid: 'Write operation on uninitialized share partition not allowed.',
+    });
+  }
+  const requestError =
+    checkEpochFencing(storedPartition, leaderEpoch, stateEpoch) ??
+    checkPartitionExists(context, key);
   if (requestError !== undefined) return replyWithError(context, requestId, requestError);
-  appendShareRecord(context, buildChangeRecord(context, storedPartition, input, storedPartition.state.leaderEpoch));
+  appendShareRecord(
+    context,
+    buildChangeRecord(context, storedPartition, input, storedPartition.state.leaderEpoch),
+  );
   queueReply(context, requestId, { kind: 'done' });
 }
 
-export function handleDeleteState(context: ShareStepContext, requestId: number, key: SharePartitionKey): void {
-  const requestError = validateNonNegative(key.partition, 0, 0) ?? checkPartitionExists(context, key);
+export function handleDeleteState(
+  context: ShareStepContext,
+  requestId: number,
+  key: SharePartitionKey,
+): void {
+  const requestError =
+    validateNonNegative(key.partition, 0, 0) ?? checkPartitionExists(context, key);
   if (requestError !== undefined) return replyWithError(context, requestId, requestError);
-  if (findStoredPartition(context, key) !== undefined) appendShareRecord(context, { kind: 'snapshot', key, state: null });
+  if (findStoredPartition(context, key) !== undefined) {
+    appendShareRecord(context, { kind: 'snapshot', key, state: null });
+  }
   queueReply(context, requestId, { kind: 'done' });
 }
 
-export function handleReadStateSummary(context: ShareStepContext, requestId: number, key: SharePartitionKey): void {
-  const requestError = validateNonNegative(key.partition, 0, 0) ?? checkPartitionExists(context, key);
+export function handleReadStateSummary(
+  context: ShareStepContext,
+  requestId: number,
+  key: SharePartitionKey,
+): void {
+  const requestError =
+    validateNonNegative(key.partition, 0, 0) ?? checkPartitionExists(context, key);
   if (requestError !== undefined) return replyWithError(context, requestId, requestError);
   queueReply(context, requestId, {
     kind: 'readSummary',
@@ -99,7 +142,10 @@ const UNINITIALIZED_SUMMARY = {
   deliveryCompleteCount: NOT_INITIALIZED,
 };
 
-/** The record for a change: an update with the new values or, after enough updates, a snapshot of the whole state. */
+/**
+ * The record for a change: an update with the new values or, after enough updates, a snapshot of
+ * the whole state.
+ */
 function buildChangeRecord(
   { config, now }: ShareStepContext,
   { key, state, updatesSinceSnapshot }: StoredSharePartition,
@@ -111,7 +157,11 @@ function buildChangeRecord(
   if (updatesSinceSnapshot < config.updatesPerSnapshot) {
     const stateBatches = combineStateBatches([], change.stateBatches, startOffset);
     const { snapshotEpoch } = state;
-    return { kind: 'update', key, update: { snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches } };
+    return {
+      kind: 'update',
+      key,
+      update: { snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches },
+    };
   }
   return {
     kind: 'snapshot',
@@ -138,13 +188,19 @@ function mergeDeliveryCompleteCount(change: DeliveryProgress, state: DeliveryPro
   return Math.max(change.deliveryCompleteCount, state.deliveryCompleteCount);
 }
 
-const findStoredPartition = ({ durable }: ShareStepContext, key: SharePartitionKey): StoredSharePartition | undefined =>
-  durable.partitions.get(formatShareCoordinatorKey(key));
+const findStoredPartition = (
+  { durable }: ShareStepContext,
+  key: SharePartitionKey,
+): StoredSharePartition | undefined => durable.partitions.get(formatShareCoordinatorKey(key));
 
 const highestStateEpochOf = (storedPartition: StoredSharePartition | undefined): number =>
   storedPartition?.highestStateEpoch ?? 0;
 
-function validateNonNegative(partition: number, leaderEpoch: number, stateEpoch: number): ShareRequestError | undefined {
+function validateNonNegative(
+  partition: number,
+  leaderEpoch: number,
+  stateEpoch: number,
+): ShareRequestError | undefined {
   if (partition < 0) return NEGATIVE_PARTITION;
   if (leaderEpoch < 0) return NEGATIVE_LEADER_EPOCH;
   return stateEpoch < 0 ? NEGATIVE_STATE_EPOCH : undefined;

@@ -1,6 +1,7 @@
 /**
- * The share coordinator for one partition of `__share_group_state`, as a pure state machine. For each group and partition, it
- * stores the offset where delivery starts, and the state of the records after this offset.
+ * The share coordinator for one partition of `__share_group_state`, as a pure state machine. For
+ * each group and partition, it stores the offset where delivery starts, and the state of the
+ * records after this offset.
  *
  * SPEC.md contains the numbered invariants.
  */
@@ -17,8 +18,17 @@ import {
 import type { ShareRecord, ShareState, ShareUpdate } from './share-state.ts';
 import { formatShareCoordinatorKey } from '../../wire/java-hash.ts';
 import { combineStateBatches } from './state-batches.ts';
-import { schedulePeriodicAlarm, type ShareDurableState, queueReply, type ShareStepContext } from './turn.ts';
-import { pruneRedundantRecords, removeStateOfDeletedTopics, snapshotColdPartitions } from './upkeep.ts';
+import {
+  schedulePeriodicAlarm,
+  type ShareDurableState,
+  queueReply,
+  type ShareStepContext,
+} from './turn.ts';
+import {
+  pruneRedundantRecords,
+  removeStateOfDeletedTopics,
+  snapshotColdPartitions,
+} from './upkeep.ts';
 
 export type ShareStep = MachineStep<ShareRecord, ShareReply, never, ShareEffect>;
 
@@ -34,7 +44,9 @@ const UNKNOWN_STATE: ShareState = {
   writeTimestamp: 0,
 };
 
-export class ShareMachine implements Machine<ShareInput, ShareRecord, ShareReply, never, ShareEffect> {
+export class ShareMachine
+  implements Machine<ShareInput, ShareRecord, ShareReply, never, ShareEffect>
+{
   readonly config: ShareConfig;
   readonly durable: ShareDurableState = { partitions: new Map(), lastTombstoneOffset: -1 };
   readonly alarms = new Alarms<ShareAlarm>();
@@ -62,14 +74,18 @@ export class ShareMachine implements Machine<ShareInput, ShareRecord, ShareReply
       highestLeaderEpoch: Math.max(storedPartition?.highestLeaderEpoch ?? 0, state.leaderEpoch),
       highestStateEpoch: Math.max(storedPartition?.highestStateEpoch ?? 0, state.stateEpoch),
       updatesSinceSnapshot: isUpdate ? (storedPartition?.updatesSinceSnapshot ?? 0) + 1 : 0,
-      snapshotOffset: isUpdate && storedPartition !== undefined ? storedPartition.snapshotOffset : offset,
+      snapshotOffset:
+        isUpdate && storedPartition !== undefined ? storedPartition.snapshotOffset : offset,
     });
   }
 
   /** `__share_group_state` has no transactional records. */
   applyTransactionEnd(): void {}
 
-  /** Called after the last `apply` of a replay. Topics may have been deleted while no coordinator had loaded this state. */
+  /**
+   * Called after the last `apply` of a replay. Topics may have been deleted while no coordinator
+   * had loaded this state.
+   */
   onLoaded(now: Instant): ShareStep {
     return this.#runStep(now, (context) => {
       removeStateOfDeletedTopics(context);
@@ -83,7 +99,10 @@ export class ShareMachine implements Machine<ShareInput, ShareRecord, ShareReply
     return this.#runStep(now, (context) => dispatchInput(context, requestId, input));
   }
 
-  /** Handles the first deadline that has passed. If more deadlines have passed, the host calls `onDeadline` again at once. */
+  /**
+   * Handles the first deadline that has passed. If more deadlines have passed, the host calls
+   * `onDeadline` again at once.
+   */
   onDeadline(now: Instant): ShareStep {
     return this.#runStep(now, (context) => {
       const alarm = context.alarms.takeDue(now.monotonicMs);
@@ -100,13 +119,31 @@ export class ShareMachine implements Machine<ShareInput, ShareRecord, ShareReply
     return this.#runStep(now, () => undefined);
   }
 
-  /** If a step has several records, they are for different partitions and need not be in one batch. */
+  /**
+   * If a step has several records, they are for different partitions and need not be in one batch.
+   */
   #runStep(now: Instant, run: (context: ShareStepContext) => void): ShareStep {
     const { config, durable, alarms } = this;
-    const context: ShareStepContext = { config, durable, alarms, now, records: [], replies: [], followUps: [], effects: [] };
+    const context: ShareStepContext = {
+      config,
+      durable,
+      alarms,
+      now,
+      records: [],
+      replies: [],
+      followUps: [],
+      effects: [],
+    };
     run(context);
     const { records, replies, followUps, effects } = context;
-    return { records, isAtomic: records.length <= 1, replies, followUps, effects, wakeAtMs: alarms.nextDeadlineMs };
+    return {
+      records,
+      isAtomic: records.length <= 1,
+      replies,
+      followUps,
+      effects,
+      wakeAtMs: alarms.nextDeadlineMs,
+    };
   }
 }
 
@@ -128,7 +165,10 @@ function dispatchInput(context: ShareStepContext, requestId: number, input: Shar
   }
 }
 
-/** Applies an update. It contains the epoch of the snapshot before it, but no state epoch and no timestamps. */
+/**
+ * Applies an update. It contains the epoch of the snapshot before it, but no state epoch and no
+ * timestamps.
+ */
 function applyUpdate(
   state: ShareState,
   { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches }: ShareUpdate,

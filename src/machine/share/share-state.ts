@@ -14,13 +14,19 @@ export interface ShareState {
   /** Raised by the group coordinator with each new start offset. */
   readonly stateEpoch: number;
   readonly leaderEpoch: number;
-  /** -1 if nothing has been delivered yet. The group's `share.auto.offset.reset` then decides where delivery starts. */
+  /**
+   * -1 if nothing has been delivered yet. The group's `share.auto.offset.reset` then decides where
+   * delivery starts.
+   */
   readonly startOffset: number;
   /** Number of records after the start offset whose delivery is complete; -1 when unknown. */
   readonly deliveryCompleteCount: number;
   readonly stateBatches: readonly StateBatch[];
   readonly createTimestamp: number;
-  /** Later than `createTimestamp` if the snapshot was written only because the previous snapshot was old. */
+  /**
+   * Later than `createTimestamp` if the snapshot was written only because the previous snapshot was
+   * old.
+   */
   readonly writeTimestamp: number;
 }
 
@@ -29,10 +35,20 @@ export type ShareUpdate = Pick<
   'snapshotEpoch' | 'leaderEpoch' | 'startOffset' | 'deliveryCompleteCount' | 'stateBatches'
 >;
 
-/** A snapshot contains the whole state, an update only the new values. A snapshot of null deletes the state. */
+/**
+ * A snapshot contains the whole state, an update only the new values. A snapshot of null deletes
+ * the state.
+ */
 export type ShareRecord =
-  | { readonly kind: 'snapshot'; readonly key: SharePartitionKey; readonly state: ShareState | null }
+  | {
+      readonly kind: 'snapshot';
+      readonly key: SharePartitionKey;
+      readonly state: ShareState | null;
+    }
   | { readonly kind: 'update'; readonly key: SharePartitionKey; readonly update: ShareUpdate };
 
-/** Converts an offset that a client has sent. Clients may send any number, but offsets in the log are always safe integers. */
+/**
+ * Converts an offset that a client has sent. Clients may send any number, but offsets in the log
+ * are always safe integers.
+ */
 export const toSafeOffset = clampToSafeInteger;

@@ -1,4 +1,7 @@
-/** Ranges of records that have the same delivery state, and how later ranges are combined with earlier ones. */
+/**
+ * Ranges of records that have the same delivery state, and how later ranges are combined with
+ * earlier ones.
+ */
 import { NO_START_OFFSET } from '../../wire/special-values.ts';
 
 export interface StateBatch {
@@ -10,19 +13,25 @@ export interface StateBatch {
 }
 
 /**
- * The state of each record after `startOffset`, as sorted ranges that do not overlap. If several ranges contain a record, the
- * range with the highest delivery count applies or, if the counts are equal, the range with the highest state. So the order in
- * which the ranges were written does not matter.
+ * The state of each record after `startOffset`, as sorted ranges that do not overlap. If several
+ * ranges contain a record, the range with the highest delivery count applies or, if the counts are
+ * equal, the range with the highest state. So the order in which the ranges were written does not
+ * matter.
  */
 export function combineStateBatches(
   existingBatches: readonly StateBatch[],
   newBatches: readonly StateBatch[],
   startOffset: number,
 ): readonly StateBatch[] {
-  const batches = [...trimToStartOffset(startOffset, existingBatches), ...trimToStartOffset(startOffset, newBatches)];
+  const batches = [
+    ...trimToStartOffset(startOffset, existingBatches),
+    ...trimToStartOffset(startOffset, newBatches),
+  ];
   if (batches.length <= 1) return batches;
   batches.sort((a, b) => a.firstOffset - b.firstOffset);
-  const boundaryOffsets = batches.flatMap(({ firstOffset, lastOffset }) => [firstOffset, lastOffset + 1]).sort((a, b) => a - b);
+  const boundaryOffsets = batches
+    .flatMap(({ firstOffset, lastOffset }) => [firstOffset, lastOffset + 1])
+    .sort((a, b) => a - b);
   const combinedBatches: StateBatch[] = [];
   let activeBatches: StateBatch[] = [];
   let nextBatchIndex = 0;
@@ -30,29 +39,46 @@ export function combineStateBatches(
   for (const boundaryOffset of boundaryOffsets) {
     if (boundaryOffset === rangeStartOffset) continue;
     const dominantBatch = findHighestPriorityBatch(activeBatches);
-    if (dominantBatch !== undefined) appendOrMergeRange(combinedBatches, rangeStartOffset, boundaryOffset - 1, dominantBatch);
+    if (dominantBatch !== undefined) {
+      appendOrMergeRange(combinedBatches, rangeStartOffset, boundaryOffset - 1, dominantBatch);
+    }
     activeBatches = activeBatches.filter(({ lastOffset }) => lastOffset >= boundaryOffset);
-    for (let batch = batches[nextBatchIndex]; batch?.firstOffset === boundaryOffset; batch = batches[++nextBatchIndex])
+    for (
+      let batch = batches[nextBatchIndex];
+      batch?.firstOffset === boundaryOffset;
+      batch = batches[++nextBatchIndex]
+    ) {
       activeBatches.push(batch);
+    }
     rangeStartOffset = boundaryOffset;
   }
   return combinedBatches;
 }
 
-function trimToStartOffset(startOffset: number, batches: readonly StateBatch[]): readonly StateBatch[] {
-  const remainingBatches = batches.filter(({ firstOffset, lastOffset }) => lastOffset >= Math.max(firstOffset, startOffset));
+function trimToStartOffset(
+  startOffset: number,
+  batches: readonly StateBatch[],
+): readonly StateBatch[] {
+  const remainingBatches = batches.filter(
+    ({ firstOffset, lastOffset }) => lastOffset >= Math.max(firstOffset, startOffset),
+  );
   if (startOffset === NO_START_OFFSET) return remainingBatches;
-  return remainingBatches.map((batch) => (batch.firstOffset < startOffset ? { ...batch, firstOffset: startOffset } : batch));
+  return remainingBatches.map((batch) =>
+    batch.firstOffset < startOffset ? { ...batch, firstOffset: startOffset } : batch,
+  );
 }
 
 function findHighestPriorityBatch(batches: readonly StateBatch[]): StateBatch | undefined {
   let bestBatch = batches[0];
-  for (const batch of batches) if (bestBatch !== undefined && hasHigherPriority(batch, bestBatch)) bestBatch = batch;
+  for (const batch of batches) {
+    if (bestBatch !== undefined && hasHigherPriority(batch, bestBatch)) bestBatch = batch;
+  }
   return bestBatch;
 }
 
 const hasHigherPriority = (a: StateBatch, b: StateBatch): boolean =>
-  a.deliveryCount > b.deliveryCount || (a.deliveryCount === b.deliveryCount && a.deliveryState > b.deliveryState);
+  a.deliveryCount > b.deliveryCount ||
+  (a.deliveryCount === b.deliveryCount && a.deliveryState > b.deliveryState);
 
 function appendOrMergeRange(
   batches: StateBatch[],

@@ -1,4 +1,7 @@
-/** One step of the share machine: the state it reads, its outcome so far, and helpers to write records. */
+/**
+ * One step of the share machine: the state it reads, its outcome so far, and helpers to write
+ * records.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { Alarms } from '../alarms.ts';
@@ -6,11 +9,16 @@ import type { StepContext } from '../machine.ts';
 import type { ShareAlarm, ShareConfig, ShareEffect, ShareReply } from './input.ts';
 import type { SharePartitionKey, ShareRecord, ShareState } from './share-state.ts';
 
-/** The stored state of one partition of one group, with values that are derived from its records. */
+/**
+ * The stored state of one partition of one group, with values that are derived from its records.
+ */
 export interface StoredSharePartition {
   readonly key: SharePartitionKey;
   readonly state: ShareState;
-  /** Requests with an earlier leader epoch are fenced. A new start offset resets the stored leader epoch, but not this one. */
+  /**
+   * Requests with an earlier leader epoch are fenced. A new start offset resets the stored leader
+   * epoch, but not this one.
+   */
   readonly highestLeaderEpoch: number;
   readonly highestStateEpoch: number;
   /** Number of update records since the last snapshot. */
@@ -33,7 +41,11 @@ export interface ShareStepContext extends StepContext<ShareRecord, ShareReply, n
   readonly effects: ShareEffect[];
 }
 
-export function queueReply(context: ShareStepContext, requestId: number, shareReply: ShareReply): void {
+export function queueReply(
+  context: ShareStepContext,
+  requestId: number,
+  shareReply: ShareReply,
+): void {
   context.replies.push({ requestId, reply: shareReply });
 }
 
@@ -46,7 +58,11 @@ const MESSAGE_BY_ERROR_CODE = {
 
 export type ShareRequestError = keyof typeof MESSAGE_BY_ERROR_CODE | { readonly invalid: string };
 
-export function replyWithError(context: ShareStepContext, requestId: number, requestError: ShareRequestError): void {
+export function replyWithError(
+  context: ShareStepContext,
+  requestId: number,
+  requestError: ShareRequestError,
+): void {
   const { error, message } =
     typeof requestError === 'number'
       ? { error: requestError, message: MESSAGE_BY_ERROR_CODE[requestError] }
@@ -60,8 +76,14 @@ export function appendShareRecord(context: ShareStepContext, record: ShareRecord
   schedulePeriodicAlarm(context, 'snapshotCold', context.config.coldSnapshotIntervalMs);
 }
 
-/** Sets an alarm for the next multiple of the interval, unless an alarm of this kind is already set. */
-export function schedulePeriodicAlarm({ alarms, now }: ShareStepContext, kind: ShareAlarm['kind'], intervalMs: number): void {
+/**
+ * Sets an alarm for the next multiple of the interval, unless an alarm of this kind is already set.
+ */
+export function schedulePeriodicAlarm(
+  { alarms, now }: ShareStepContext,
+  kind: ShareAlarm['kind'],
+  intervalMs: number,
+): void {
   if (alarms.getDeadlineMs(kind) !== undefined) return;
   alarms.set(kind, (Math.floor(now.monotonicMs / intervalMs) + 1) * intervalMs, { kind });
 }

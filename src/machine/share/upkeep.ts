@@ -1,26 +1,44 @@
-/** Keeps `__share_group_state` short by writing old snapshots again, so that all records before them can be removed. */
-import { schedulePeriodicAlarm, type StoredSharePartition, appendShareRecord, type ShareStepContext } from './turn.ts';
+/**
+ * Keeps `__share_group_state` short by writing old snapshots again, so that all records before them
+ * can be removed.
+ */
+import {
+  schedulePeriodicAlarm,
+  type StoredSharePartition,
+  appendShareRecord,
+  type ShareStepContext,
+} from './turn.ts';
 
 export function removeStateOfDeletedTopics(context: ShareStepContext): void {
-  for (const { key } of context.durable.partitions.values())
-    if (context.config.topics.getById(key.topicId) === undefined)
+  for (const { key } of context.durable.partitions.values()) {
+    if (context.config.topics.getById(key.topicId) === undefined) {
       appendShareRecord(context, { kind: 'snapshot', key, state: null });
+    }
+  }
 }
 
-/** Writes snapshots again that are older than the interval. Stops once this has been done for all partitions. */
+/**
+ * Writes snapshots again that are older than the interval. Stops once this has been done for all
+ * partitions.
+ */
 export function snapshotColdPartitions(context: ShareStepContext): void {
   const { config, durable, now } = context;
   const partitions = [...durable.partitions.values()];
   if (partitions.every(hasColdSnapshot)) return;
   for (const { key, state } of partitions) {
     if (now.timeMs - state.writeTimestamp < config.coldSnapshotIntervalMs) continue;
-    const refreshedState = { ...state, snapshotEpoch: state.snapshotEpoch + 1, writeTimestamp: now.timeMs };
+    const refreshedState = {
+      ...state,
+      snapshotEpoch: state.snapshotEpoch + 1,
+      writeTimestamp: now.timeMs,
+    };
     appendShareRecord(context, { kind: 'snapshot', key, state: refreshedState });
   }
   schedulePeriodicAlarm(context, 'snapshotCold', config.coldSnapshotIntervalMs);
 }
 
-const hasColdSnapshot = ({ state }: StoredSharePartition): boolean => state.writeTimestamp !== state.createTimestamp;
+const hasColdSnapshot = ({ state }: StoredSharePartition): boolean =>
+  state.writeTimestamp !== state.createTimestamp;
 
 export function pruneRedundantRecords(context: ShareStepContext): void {
   const { partitions, lastTombstoneOffset } = context.durable;

@@ -1,5 +1,6 @@
 /**
- * AddPartitionsToTxn and AddOffsetsToTxn: adds partitions to a transaction, or verifies that they are in it (KIP-98, KIP-890).
+ * AddPartitionsToTxn and AddOffsetsToTxn: adds partitions to a transaction, or verifies that they
+ * are in it (KIP-98, KIP-890).
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { TransactionInput } from './input.ts';
@@ -22,35 +23,58 @@ import {
 type AddInput = Extract<TransactionInput, { kind: 'add' }>;
 type VerifyInput = Extract<TransactionInput, { kind: 'verify' }>;
 
-export function addPartitions(context: TransactionStepContext, requestId: number, input: AddInput): void {
+export function addPartitions(
+  context: TransactionStepContext,
+  requestId: number,
+  input: AddInput,
+): void {
   const { transactionalId, partitions, clientVersion } = input;
   const transaction = context.durable.transactions.get(transactionalId);
-  if (transaction === undefined) return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
-  if (isPrepared(transaction)) return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
+  if (transaction === undefined) {
+    return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+  }
+  if (isPrepared(transaction)) {
+    return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
+  }
   const error = checkProducer(transaction, input);
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
   const isOngoing = transaction.state === 'Ongoing';
   if (!isOngoing || !containsAllPartitions(transaction.partitions, partitions)) {
-    if (!canStoreClientVersion(context, clientVersion)) return replyWithError(context, requestId, ErrorCode.UNSUPPORTED_VERSION);
+    if (!canStoreClientVersion(context, clientVersion)) {
+      return replyWithError(context, requestId, ErrorCode.UNSUPPORTED_VERSION);
+    }
     const { timeMs } = context.now;
     const startMs = isOngoing ? transaction.startMs : timeMs;
     const allPartitions = mergeTopicPartitions(transaction.partitions, partitions);
     appendTransactionRecord(
       context,
       transactionalId,
-      transitionTransaction(transaction, 'Ongoing', { partitions: allPartitions, startMs, lastUpdateMs: timeMs, clientVersion }),
+      transitionTransaction(transaction, 'Ongoing', {
+        partitions: allPartitions,
+        startMs,
+        lastUpdateMs: timeMs,
+        clientVersion,
+      }),
     );
   }
   queueReply(context, requestId, { kind: 'add' });
 }
 
 /** Returns the partitions that are not in the transaction. */
-export function verifyPartitions(context: TransactionStepContext, requestId: number, input: VerifyInput): void {
+export function verifyPartitions(
+  context: TransactionStepContext,
+  requestId: number,
+  input: VerifyInput,
+): void {
   const transaction = context.durable.transactions.get(input.transactionalId);
-  if (transaction === undefined) return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+  if (transaction === undefined) {
+    return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+  }
   const error = checkProducer(transaction, input);
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
-  if (isPrepared(transaction)) return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
+  if (isPrepared(transaction)) {
+    return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
+  }
   queueReply(context, requestId, {
     kind: 'verify',
     missingPartitions: subtractTopicPartitions(input.partitions, transaction.partitions),

@@ -4,9 +4,15 @@ import type { TransactionFilter } from './input.ts';
 import { type Transaction, isPrepared } from './transaction.ts';
 import { type TransactionStepContext, replyWithError, queueReply } from './turn.ts';
 
-export function handleDescribeTransaction(context: TransactionStepContext, requestId: number, transactionalId: string): void {
+export function handleDescribeTransaction(
+  context: TransactionStepContext,
+  requestId: number,
+  transactionalId: string,
+): void {
   const transaction = context.durable.transactions.get(transactionalId);
-  if (transaction === undefined) return replyWithError(context, requestId, ErrorCode.TRANSACTIONAL_ID_NOT_FOUND);
+  if (transaction === undefined) {
+    return replyWithError(context, requestId, ErrorCode.TRANSACTIONAL_ID_NOT_FOUND);
+  }
   const partitionsAwaitingMarkers = isPrepared(transaction)
     ? context.volatile.partitionsAwaitingMarkers.get(transactionalId)
     : undefined;
@@ -14,9 +20,15 @@ export function handleDescribeTransaction(context: TransactionStepContext, reque
   queueReply(context, requestId, { kind: 'describe', description: { transaction, partitions } });
 }
 
-export function handleListTransactions(context: TransactionStepContext, requestId: number, filter: TransactionFilter): void {
+export function handleListTransactions(
+  context: TransactionStepContext,
+  requestId: number,
+  filter: TransactionFilter,
+): void {
   const transactions = [...context.durable.transactions]
-    .filter(([transactionalId, transaction]) => matchesFilter(context, transactionalId, transaction, filter))
+    .filter(([transactionalId, transaction]) =>
+      matchesFilter(context, transactionalId, transaction, filter),
+    )
     .map(([transactionalId, { producerId, state }]) => ({ transactionalId, producerId, state }));
   queueReply(context, requestId, { kind: 'list', transactions });
 }

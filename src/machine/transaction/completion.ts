@@ -1,7 +1,16 @@
-/** Completes a prepared transaction: writes markers to all its partitions, then appends the Complete record. */
+/**
+ * Completes a prepared transaction: writes markers to all its partitions, then appends the Complete
+ * record.
+ */
 import { getProducerAfterCompletion } from './end-transaction.ts';
 import type { TransactionFollowUp, TransactionInput } from './input.ts';
-import { NO_PARTITIONS, type Transaction, isPrepared, transitionTransaction, subtractTopicPartitions } from './transaction.ts';
+import {
+  NO_PARTITIONS,
+  type Transaction,
+  isPrepared,
+  transitionTransaction,
+  subtractTopicPartitions,
+} from './transaction.ts';
 import { type TransactionStepContext, appendTransactionRecord, queueReply } from './turn.ts';
 import { NO_PRODUCER_ID } from '../../wire/record-batch.ts';
 
@@ -16,20 +25,29 @@ export function onPrepareStored(
   { transactionalId, producerId, producerEpoch }: PreparedFollowUp,
 ): void {
   const transaction = findPreparedTransaction(context, transactionalId);
-  if (transaction?.producerId === producerId && transaction.producerEpoch === producerEpoch)
+  if (transaction?.producerId === producerId && transaction.producerEpoch === producerEpoch) {
     startCompletion(context, transactionalId, transaction);
+  }
 }
 
 /**
- * Resumes a completion after loading. The previous coordinator may have written some markers already; a repeated marker does no
- * harm.
+ * Resumes a completion after loading. The previous coordinator may have written some markers
+ * already; a repeated marker does no harm.
  */
-export function resumeCompletion(context: TransactionStepContext, transactionalId: string, transaction: Transaction): void {
+export function resumeCompletion(
+  context: TransactionStepContext,
+  transactionalId: string,
+  transaction: Transaction,
+): void {
   if (transaction.partitions.size === 0) scheduleCompletion(context, transactionalId, 0);
   else startCompletion(context, transactionalId, transaction);
 }
 
-function startCompletion(context: TransactionStepContext, transactionalId: string, transaction: Transaction): void {
+function startCompletion(
+  context: TransactionStepContext,
+  transactionalId: string,
+  transaction: Transaction,
+): void {
   const { producerId, producerEpoch, partitions, clientVersion } = transaction;
   if (partitions.size === 0) return completeTransaction(context, transactionalId);
   context.volatile.partitionsAwaitingMarkers.set(transactionalId, partitions);
@@ -44,39 +62,74 @@ function startCompletion(context: TransactionStepContext, transactionalId: strin
   });
 }
 
-export function onMarkersWritten(context: TransactionStepContext, requestId: number, input: MarkersWrittenInput): void {
+export function onMarkersWritten(
+  context: TransactionStepContext,
+  requestId: number,
+  input: MarkersWrittenInput,
+): void {
   const { transactionalId } = input;
   const transaction = findPreparedTransaction(context, transactionalId);
   const partitionsAwaitingMarkers = context.volatile.partitionsAwaitingMarkers.get(transactionalId);
-  const isSameProducer = transaction?.producerId === input.producerId && transaction.producerEpoch === input.producerEpoch;
+  const isSameProducer =
+    transaction?.producerId === input.producerId &&
+    transaction.producerEpoch === input.producerEpoch;
   if (isSameProducer && partitionsAwaitingMarkers !== undefined) {
-    const remainingPartitions = subtractTopicPartitions(partitionsAwaitingMarkers, input.partitions);
+    const remainingPartitions = subtractTopicPartitions(
+      partitionsAwaitingMarkers,
+      input.partitions,
+    );
     context.volatile.partitionsAwaitingMarkers.set(transactionalId, remainingPartitions);
     if (remainingPartitions.size === 0) completeTransaction(context, transactionalId);
   }
   queueReply(context, requestId, { kind: 'noted' });
 }
 
-export function completeTransaction(context: TransactionStepContext, transactionalId: string): void {
+export function completeTransaction(
+  context: TransactionStepContext,
+  transactionalId: string,
+): void {
   const transaction = findPreparedTransaction(context, transactionalId);
   if (transaction === undefined) return;
   const state = transaction.state === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort';
   const { producerId, producerEpoch } = getProducerAfterCompletion(transaction);
   const lastUpdateMs = context.now.timeMs;
-  const changes = { producerId, producerEpoch, nextProducerId: NO_PRODUCER_ID, partitions: NO_PARTITIONS, lastUpdateMs };
-  appendTransactionRecord(context, transactionalId, transitionTransaction(transaction, state, changes));
+  const changes = {
+    producerId,
+    producerEpoch,
+    nextProducerId: NO_PRODUCER_ID,
+    partitions: NO_PARTITIONS,
+    lastUpdateMs,
+  };
+  appendTransactionRecord(
+    context,
+    transactionalId,
+    transitionTransaction(transaction, state, changes),
+  );
   context.followUps.push({ kind: 'completed', transactionalId });
 }
 
-export function onCompletionNotStored(context: TransactionStepContext, transactionalId: string): void {
+export function onCompletionNotStored(
+  context: TransactionStepContext,
+  transactionalId: string,
+): void {
   scheduleCompletion(context, transactionalId, COMPLETION_RETRY_DELAY_MS);
 }
 
-function scheduleCompletion({ volatile, now }: TransactionStepContext, transactionalId: string, delayMs: number): void {
-  volatile.alarms.set(`complete ${transactionalId}`, now.monotonicMs + delayMs, { kind: 'complete', transactionalId });
+function scheduleCompletion(
+  { volatile, now }: TransactionStepContext,
+  transactionalId: string,
+  delayMs: number,
+): void {
+  volatile.alarms.set(`complete ${transactionalId}`, now.monotonicMs + delayMs, {
+    kind: 'complete',
+    transactionalId,
+  });
 }
 
-function findPreparedTransaction(context: TransactionStepContext, transactionalId: string): Transaction | undefined {
+function findPreparedTransaction(
+  context: TransactionStepContext,
+  transactionalId: string,
+): Transaction | undefined {
   const transaction = context.durable.transactions.get(transactionalId);
   return transaction !== undefined && isPrepared(transaction) ? transaction : undefined;
 }

@@ -1,8 +1,10 @@
 /**
- * Prepares the end of a transaction: for EndTxn, or because a new producer initializes or the transaction times out.
+ * Prepares the end of a transaction: for EndTxn, or because a new producer initializes or the
+ * transaction times out.
  *
- * With transaction.version 2, the end bumps the producer epoch, so that no late write of the old transaction is accepted
- * (KIP-890). A producer that missed the response and retries is recognized by its previous epoch.
+ * With transaction.version 2, the end bumps the producer epoch, so that no late write of the old
+ * transaction is accepted (KIP-890). A producer that missed the response and retries is recognized
+ * by its previous epoch.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { TransactionInput } from './input.ts';
@@ -27,11 +29,20 @@ import { MAX_PRODUCER_EPOCH } from '../../wire/special-values.ts';
 
 type EndInput = Extract<TransactionInput, { kind: 'end' }>;
 
-export function endTransaction(context: TransactionStepContext, requestId: number, input: EndInput): void {
+export function endTransaction(
+  context: TransactionStepContext,
+  requestId: number,
+  input: EndInput,
+): void {
   const transaction = context.durable.transactions.get(input.transactionalId);
-  if (transaction === undefined) return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
-  if (input.clientVersion >= EPOCH_BUMP_VERSION) endWithEpochBump(context, requestId, input, transaction);
-  else endWithoutEpochBump(context, requestId, input, transaction);
+  if (transaction === undefined) {
+    return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+  }
+  if (input.clientVersion >= EPOCH_BUMP_VERSION) {
+    endWithEpochBump(context, requestId, input, transaction);
+  } else {
+    endWithoutEpochBump(context, requestId, input, transaction);
+  }
 }
 
 function endWithoutEpochBump(
@@ -41,36 +52,70 @@ function endWithoutEpochBump(
   transaction: Transaction,
 ): void {
   const { transactionalId, producerId, producerEpoch, committed: isCommit } = input;
-  if (transaction.producerId !== producerId) return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
-  if (transaction.producerEpoch !== producerEpoch) return replyWithError(context, requestId, ErrorCode.PRODUCER_FENCED);
-  if (isPrepared(transaction)) return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
+  if (transaction.producerId !== producerId) {
+    return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+  }
+  if (transaction.producerEpoch !== producerEpoch) {
+    return replyWithError(context, requestId, ErrorCode.PRODUCER_FENCED);
+  }
+  if (isPrepared(transaction)) {
+    return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
+  }
   if (transaction.state === 'Ongoing') {
     appendPrepareRecord(
       context,
       transactionalId,
-      transitionTransaction(transaction, toPrepareState(isCommit), { lastUpdateMs: context.now.timeMs, clientVersion: 0 }),
+      transitionTransaction(transaction, toPrepareState(isCommit), {
+        lastUpdateMs: context.now.timeMs,
+        clientVersion: 0,
+      }),
     );
-  } else if (transaction.state !== toCompleteState(isCommit))
+  } else if (transaction.state !== toCompleteState(isCommit)) {
     return replyWithError(context, requestId, ErrorCode.INVALID_TXN_STATE);
-  queueReply(context, requestId, { kind: 'end', producerId: NO_PRODUCER_ID, producerEpoch: NO_PRODUCER_EPOCH });
+  }
+  queueReply(context, requestId, {
+    kind: 'end',
+    producerId: NO_PRODUCER_ID,
+    producerEpoch: NO_PRODUCER_EPOCH,
+  });
 }
 
-function endWithEpochBump(context: TransactionStepContext, requestId: number, input: EndInput, transaction: Transaction): void {
-  const { transactionalId, producerId, producerEpoch, committed: isCommit, freshProducerId } = input;
-  // As in Apache Kafka 4.4, this is also true for a producer that was fenced by an older client, whose EndTxn does not bump the
-  // epoch.
+function endWithEpochBump(
+  context: TransactionStepContext,
+  requestId: number,
+  input: EndInput,
+  transaction: Transaction,
+): void {
+  const {
+    transactionalId,
+    producerId,
+    producerEpoch,
+    committed: isCommit,
+    freshProducerId,
+  } = input;
+  // As in Apache Kafka 4.4, this is also true for a producer that was fenced by an older client,
+  // whose EndTxn does not bump the epoch.
   const isRetryAfterBump = transaction.producerEpoch === producerEpoch + 1;
   const isRetryAfterRotation =
-    transaction.previousProducerId === producerId && producerEpoch === MAX_PRODUCER_EPOCH - 1 && transaction.producerEpoch === 0;
+    transaction.previousProducerId === producerId &&
+    producerEpoch === MAX_PRODUCER_EPOCH - 1 &&
+    transaction.producerEpoch === 0;
   const isRetry = isRetryAfterBump || isRetryAfterRotation;
-  if (isPrepared(transaction)) return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
-  if (transaction.producerId !== producerId && !isRetryAfterRotation)
+  if (isPrepared(transaction)) {
+    return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
+  }
+  if (transaction.producerId !== producerId && !isRetryAfterRotation) {
     return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
-  const isComplete = transaction.state === 'CompleteCommit' || transaction.state === 'CompleteAbort';
-  if (transaction.producerEpoch !== producerEpoch && !(isComplete && isRetry))
+  }
+  const isComplete =
+    transaction.state === 'CompleteCommit' || transaction.state === 'CompleteAbort';
+  if (transaction.producerEpoch !== producerEpoch && !(isComplete && isRetry)) {
     return replyWithError(context, requestId, ErrorCode.PRODUCER_FENCED);
+  }
   if (isComplete && isRetry) {
-    if (transaction.state !== toCompleteState(isCommit)) return replyWithError(context, requestId, ErrorCode.INVALID_TXN_STATE);
+    if (transaction.state !== toCompleteState(isCommit)) {
+      return replyWithError(context, requestId, ErrorCode.INVALID_TXN_STATE);
+    }
     return queueReply(context, requestId, {
       kind: 'end',
       producerId: transaction.producerId,
@@ -78,13 +123,24 @@ function endWithEpochBump(context: TransactionStepContext, requestId: number, in
     });
   }
   // A transaction without partitions can only be aborted, which bumps the epoch.
-  if (transaction.state !== 'Ongoing' && isCommit) return replyWithError(context, requestId, ErrorCode.INVALID_TXN_STATE);
-  if (transaction.producerEpoch >= MAX_PRODUCER_EPOCH && isCommit)
+  if (transaction.state !== 'Ongoing' && isCommit) {
+    return replyWithError(context, requestId, ErrorCode.INVALID_TXN_STATE);
+  }
+  if (transaction.producerEpoch >= MAX_PRODUCER_EPOCH && isCommit) {
     return replyWithError(context, requestId, ErrorCode.UNKNOWN_SERVER_ERROR);
-  if (!canStoreClientVersion(context, input.clientVersion))
+  }
+  if (!canStoreClientVersion(context, input.clientVersion)) {
     return replyWithError(context, requestId, ErrorCode.UNSUPPORTED_VERSION);
-  const preparedTransaction = bumpProducerEpoch(context, transaction, toPrepareState(isCommit), freshProducerId);
-  if (preparedTransaction === undefined) return queueReply(context, requestId, { kind: 'needsProducerId' });
+  }
+  const preparedTransaction = bumpProducerEpoch(
+    context,
+    transaction,
+    toPrepareState(isCommit),
+    freshProducerId,
+  );
+  if (preparedTransaction === undefined) {
+    return queueReply(context, requestId, { kind: 'needsProducerId' });
+  }
   appendPrepareRecord(context, transactionalId, preparedTransaction);
   const producerIdAndEpoch = getProducerAfterCompletion(preparedTransaction);
   queueReply(context, requestId, {
@@ -94,7 +150,10 @@ function endWithEpochBump(context: TransactionStepContext, requestId: number, in
   });
 }
 
-/** Aborts the transaction and bumps the epoch, which fences the producer. Returns false if this needs a new producer id. */
+/**
+ * Aborts the transaction and bumps the epoch, which fences the producer. Returns false if this
+ * needs a new producer id.
+ */
 export function abortAndFenceProducer(
   context: TransactionStepContext,
   transactionalId: string,
@@ -102,14 +161,28 @@ export function abortAndFenceProducer(
   freshProducerId: number | undefined,
 ): boolean {
   if (context.config.transactionVersion >= EPOCH_BUMP_VERSION) {
-    const preparedTransaction = bumpProducerEpoch(context, transaction, 'PrepareAbort', freshProducerId);
+    const preparedTransaction = bumpProducerEpoch(
+      context,
+      transaction,
+      'PrepareAbort',
+      freshProducerId,
+    );
     if (preparedTransaction === undefined) return false;
     appendPrepareRecord(context, transactionalId, preparedTransaction);
     return true;
   }
   const producerEpoch = Math.min(transaction.producerEpoch + 1, MAX_PRODUCER_EPOCH);
-  const changes = { producerEpoch, lastProducerEpoch: NO_PRODUCER_EPOCH, lastUpdateMs: context.now.timeMs, clientVersion: 0 };
-  appendPrepareRecord(context, transactionalId, transitionTransaction(transaction, 'PrepareAbort', changes));
+  const changes = {
+    producerEpoch,
+    lastProducerEpoch: NO_PRODUCER_EPOCH,
+    lastUpdateMs: context.now.timeMs,
+    clientVersion: 0,
+  };
+  appendPrepareRecord(
+    context,
+    transactionalId,
+    transitionTransaction(transaction, 'PrepareAbort', changes),
+  );
   return true;
 }
 
@@ -144,25 +217,41 @@ export function appendPrepareRecord(
 }
 
 /** Producer id and epoch after the prepared transaction completes. */
-export function getProducerAfterCompletion({ producerId, producerEpoch, nextProducerId, clientVersion }: Transaction): {
+export function getProducerAfterCompletion({
+  producerId,
+  producerEpoch,
+  nextProducerId,
+  clientVersion,
+}: Transaction): {
   readonly producerId: number;
   readonly producerEpoch: number;
 } {
-  if (clientVersion >= EPOCH_BUMP_VERSION && nextProducerId !== NO_PRODUCER_ID)
+  if (clientVersion >= EPOCH_BUMP_VERSION && nextProducerId !== NO_PRODUCER_ID) {
     return { producerId: nextProducerId, producerEpoch: 0 };
+  }
   return { producerId, producerEpoch };
 }
 
 /**
- * Ends a transaction whose partitions no longer exist, so that its producer can begin another. An open transaction counts as
- * aborted.
+ * Ends a transaction whose partitions no longer exist, so that its producer can begin another. An
+ * open transaction counts as aborted.
  */
 export function toCompletedTransaction(transaction: Transaction): Transaction {
   const { state } = transaction;
   const producerIdAndEpoch = isPrepared(transaction) ? getProducerAfterCompletion(transaction) : {};
   const isAborted = state === 'Ongoing' || state === 'PrepareAbort';
-  const finalState = isAborted ? 'CompleteAbort' : state === 'PrepareCommit' ? 'CompleteCommit' : state;
-  return { ...transaction, ...producerIdAndEpoch, state: finalState, nextProducerId: NO_PRODUCER_ID, partitions: NO_PARTITIONS };
+  const finalState = isAborted
+    ? 'CompleteAbort'
+    : state === 'PrepareCommit'
+      ? 'CompleteCommit'
+      : state;
+  return {
+    ...transaction,
+    ...producerIdAndEpoch,
+    state: finalState,
+    nextProducerId: NO_PRODUCER_ID,
+    partitions: NO_PARTITIONS,
+  };
 }
 
 const toPrepareState = (isCommit: boolean) => (isCommit ? 'PrepareCommit' : 'PrepareAbort');

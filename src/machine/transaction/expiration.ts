@@ -15,8 +15,9 @@ export function abortNextTimedOutTransaction(context: TransactionStepContext): v
     }
     context.effects.push({ kind: 'abortTimedOut', transactionalId });
   }
-  if (context.durable.ongoingTransactionalIds.size > 0)
+  if (context.durable.ongoingTransactionalIds.size > 0) {
     schedulePeriodicAlarm(context, 'timeouts', context.config.abortTimedOutIntervalMs);
+  }
 }
 
 export function abortTimedOutWithNewProducerId(
@@ -25,8 +26,9 @@ export function abortTimedOutWithNewProducerId(
   input: Extract<TransactionInput, { kind: 'abortTimedOut' }>,
 ): void {
   const transaction = context.durable.transactions.get(input.transactionalId);
-  if (transaction?.state === 'Ongoing' && isTimedOut(context, transaction))
+  if (transaction?.state === 'Ongoing' && isTimedOut(context, transaction)) {
     abortAndFenceProducer(context, input.transactionalId, transaction, input.freshProducerId);
+  }
   queueReply(context, requestId, { kind: 'noted' });
 }
 
@@ -34,19 +36,29 @@ function isTimedOut(context: TransactionStepContext, { timeoutMs, startMs }: Tra
   return timeoutMs !== TWO_PHASE_TIMEOUT_MS && startMs + timeoutMs < context.now.timeMs;
 }
 
-/** The append of an abort has failed, and the next append would fail, too. Retries after the regular interval. */
+/**
+ * The append of an abort has failed, and the next append would fail, too. Retries after the regular
+ * interval.
+ */
 export function retryTimeoutsLater(context: TransactionStepContext): void {
   context.volatile.alarms.cancel('timeouts');
-  if (context.durable.ongoingTransactionalIds.size > 0)
+  if (context.durable.ongoingTransactionalIds.size > 0) {
     schedulePeriodicAlarm(context, 'timeouts', context.config.abortTimedOutIntervalMs);
+  }
 }
 
 /** Ids with an open or prepared transaction never expire. */
 export function expireTransactionalIds(context: TransactionStepContext): void {
   const { transactionalIdExpirationMs, removeExpiredIntervalMs } = context.config;
   for (const [transactionalId, transaction] of context.durable.transactions) {
-    if (isEmptyOrComplete(transaction) && transaction.lastUpdateMs <= context.now.timeMs - transactionalIdExpirationMs)
+    if (
+      isEmptyOrComplete(transaction) &&
+      transaction.lastUpdateMs <= context.now.timeMs - transactionalIdExpirationMs
+    ) {
       context.records.push({ transactionalId, transaction: null });
+    }
   }
-  if (context.durable.transactions.size > 0) schedulePeriodicAlarm(context, 'expiry', removeExpiredIntervalMs);
+  if (context.durable.transactions.size > 0) {
+    schedulePeriodicAlarm(context, 'expiry', removeExpiredIntervalMs);
+  }
 }

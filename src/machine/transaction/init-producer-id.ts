@@ -1,6 +1,6 @@
 /**
- * InitProducerId with a transactional id. The latest caller becomes the producer (KIP-98), unless it sends an outdated producer
- * id and epoch (KIP-360).
+ * InitProducerId with a transactional id. The latest caller becomes the producer (KIP-98), unless
+ * it sends an outdated producer id and epoch (KIP-360).
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { abortAndFenceProducer } from './end-transaction.ts';
@@ -13,28 +13,48 @@ import {
   newTransaction,
   transitionTransaction,
 } from './transaction.ts';
-import { type TransactionStepContext, appendTransactionRecord, replyWithError, queueReply } from './turn.ts';
+import {
+  type TransactionStepContext,
+  appendTransactionRecord,
+  replyWithError,
+  queueReply,
+} from './turn.ts';
 import { NO_PRODUCER_EPOCH } from '../../wire/record-batch.ts';
 
 type InitInput = Extract<TransactionInput, { kind: 'init' }>;
 
-export function initProducerId(context: TransactionStepContext, requestId: number, input: InitInput): void {
+export function initProducerId(
+  context: TransactionStepContext,
+  requestId: number,
+  input: InitInput,
+): void {
   const { transactionalId, freshProducerId } = input;
   const existingTransaction = context.durable.transactions.get(transactionalId);
-  if (existingTransaction === undefined && freshProducerId === undefined)
+  if (existingTransaction === undefined && freshProducerId === undefined) {
     return queueReply(context, requestId, { kind: 'needsProducerId' });
-  const currentTransaction = existingTransaction ?? newTransaction(freshProducerId ?? -1, input.timeoutMs, context.now.timeMs);
-  if (isPrepared(currentTransaction)) return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
-  if (!isValidProducerId(currentTransaction, input.expectedProducer))
+  }
+  const currentTransaction =
+    existingTransaction ??
+    newTransaction(freshProducerId ?? -1, input.timeoutMs, context.now.timeMs);
+  if (isPrepared(currentTransaction)) {
+    return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
+  }
+  if (!isValidProducerId(currentTransaction, input.expectedProducer)) {
     return replyWithError(context, requestId, ErrorCode.PRODUCER_FENCED);
+  }
   if (currentTransaction.state === 'Ongoing') {
-    if (!abortAndFenceProducer(context, transactionalId, currentTransaction, freshProducerId))
+    if (!abortAndFenceProducer(context, transactionalId, currentTransaction, freshProducerId)) {
       return queueReply(context, requestId, { kind: 'needsProducerId' });
+    }
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }
   const nextTransaction = computeInitializedTransaction(context, currentTransaction, input);
-  if (nextTransaction === 'needsProducerId') return queueReply(context, requestId, { kind: 'needsProducerId' });
-  if (typeof nextTransaction === 'number') return replyWithError(context, requestId, nextTransaction);
+  if (nextTransaction === 'needsProducerId') {
+    return queueReply(context, requestId, { kind: 'needsProducerId' });
+  }
+  if (typeof nextTransaction === 'number') {
+    return replyWithError(context, requestId, nextTransaction);
+  }
   appendTransactionRecord(context, transactionalId, nextTransaction);
   queueReply(context, requestId, {
     kind: 'init',
@@ -44,13 +64,21 @@ export function initProducerId(context: TransactionStepContext, requestId: numbe
 }
 
 /**
- * Whether the client sent the current producer id, or the previous one with its epochs exhausted. A new transactional id accepts
- * any producer id.
+ * Whether the client sent the current producer id, or the previous one with its epochs exhausted. A
+ * new transactional id accepts any producer id.
  */
-function isValidProducerId(transaction: Transaction, expectedProducer: InitInput['expectedProducer']): boolean {
-  if (expectedProducer === undefined || transaction.producerEpoch === NO_PRODUCER_EPOCH) return true;
+function isValidProducerId(
+  transaction: Transaction,
+  expectedProducer: InitInput['expectedProducer'],
+): boolean {
+  if (expectedProducer === undefined || transaction.producerEpoch === NO_PRODUCER_EPOCH) {
+    return true;
+  }
   if (expectedProducer.producerId === transaction.producerId) return true;
-  return expectedProducer.producerId === transaction.previousProducerId && isEpochExhausted(expectedProducer.producerEpoch);
+  return (
+    expectedProducer.producerId === transaction.previousProducerId &&
+    isEpochExhausted(expectedProducer.producerEpoch)
+  );
 }
 
 function computeInitializedTransaction(
@@ -60,10 +88,17 @@ function computeInitializedTransaction(
 ): Transaction | ErrorCode | 'needsProducerId' {
   const { expectedProducer, timeoutMs, freshProducerId } = input;
   const { producerEpoch, lastProducerEpoch } = currentTransaction;
-  const resetFields = { timeoutMs, partitions: NO_PARTITIONS, startMs: -1, lastUpdateMs: context.now.timeMs };
+  const resetFields = {
+    timeoutMs,
+    partitions: NO_PARTITIONS,
+    startMs: -1,
+    lastUpdateMs: context.now.timeMs,
+  };
   if (isEpochExhausted(producerEpoch)) {
     // Apache Kafka fails here, too, because no epoch is left for a producer with an outdated epoch.
-    if (expectedProducer !== undefined && expectedProducer.producerEpoch !== producerEpoch) return ErrorCode.UNKNOWN_SERVER_ERROR;
+    if (expectedProducer !== undefined && expectedProducer.producerEpoch !== producerEpoch) {
+      return ErrorCode.UNKNOWN_SERVER_ERROR;
+    }
     if (freshProducerId === undefined) return 'needsProducerId';
     const previousEpoch = expectedProducer === undefined ? NO_PRODUCER_EPOCH : producerEpoch;
     return transitionTransaction(currentTransaction, 'Empty', {

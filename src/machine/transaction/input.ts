@@ -1,4 +1,7 @@
-/** The inputs, replies and effects of the transaction machine, and the callbacks that it needs once its records are committed. */
+/**
+ * The inputs, replies and effects of the transaction machine, and the callbacks that it needs once
+ * its records are committed.
+ */
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import type { TopicPartitions, Transaction } from './transaction.ts';
 
@@ -9,8 +12,8 @@ interface Producer {
 }
 
 /**
- * `freshProducerId` is an unused producer id, in case the request needs one. If it is missing, the reply may be
- * `needsProducerId`.
+ * `freshProducerId` is an unused producer id, in case the request needs one. If it is missing, the
+ * reply may be `needsProducerId`.
  */
 export type TransactionInput =
   | {
@@ -18,11 +21,17 @@ export type TransactionInput =
       readonly transactionalId: string;
       /** Already validated; `TWO_PHASE_TIMEOUT_MS` for a producer in a two-phase commit. */
       readonly timeoutMs: number;
-      readonly expectedProducer: { readonly producerId: number; readonly producerEpoch: number } | undefined;
+      readonly expectedProducer:
+        | { readonly producerId: number; readonly producerEpoch: number }
+        | undefined;
       readonly freshProducerId: number | undefined;
     }
   /** `clientVersion`: 0, or 2 when a partition leader adds partitions for its client. */
-  | (Producer & { readonly kind: 'add'; readonly partitions: TopicPartitions; readonly clientVersion: number })
+  | (Producer & {
+      readonly kind: 'add';
+      readonly partitions: TopicPartitions;
+      readonly clientVersion: number;
+    })
   | (Producer & { readonly kind: 'verify'; readonly partitions: TopicPartitions })
   | (Producer & {
       readonly kind: 'end';
@@ -31,7 +40,11 @@ export type TransactionInput =
       readonly freshProducerId: number | undefined;
     })
   /** Answers the effect `abortTimedOut`. */
-  | { readonly kind: 'abortTimedOut'; readonly transactionalId: string; readonly freshProducerId: number }
+  | {
+      readonly kind: 'abortTimedOut';
+      readonly transactionalId: string;
+      readonly freshProducerId: number;
+    }
   /** The markers of these partitions are committed, or the partitions were deleted. */
   | (Producer & { readonly kind: 'marked'; readonly partitions: TopicPartitions })
   /** `transaction`: the state of the id before a reset or a restore. */
@@ -62,7 +75,11 @@ export type TransactionReply =
   /** The producer id and epoch to continue with; both -1 when the epoch is not bumped. */
   | { readonly kind: 'end'; readonly producerId: number; readonly producerEpoch: number }
   | { readonly kind: 'describe'; readonly description: TransactionDescription }
-  | { readonly kind: 'list'; readonly transactions: readonly (Omit<Producer, 'producerEpoch'> & Pick<Transaction, 'state'>)[] }
+  | {
+      readonly kind: 'list';
+      readonly transactions: readonly (Omit<Producer, 'producerEpoch'> &
+        Pick<Transaction, 'state'>)[];
+    }
   | { readonly kind: 'noted' }
   | { readonly kind: 'needsProducerId' }
   | { readonly kind: 'refused'; readonly error: ErrorCode };
@@ -72,7 +89,10 @@ export type TransactionFollowUp =
   | { readonly kind: 'completed'; readonly transactionalId: string };
 
 export type TransactionEffect =
-  /** The host retries until every partition has the marker or is deleted. Replaces an earlier `writeMarkers` for the same id. */
+  /**
+   * The host retries until every partition has the marker or is deleted. Replaces an earlier
+   * `writeMarkers` for the same id.
+   */
   | (Producer & {
       readonly kind: 'writeMarkers';
       readonly committed: boolean;
@@ -80,7 +100,8 @@ export type TransactionEffect =
       readonly transactionVersion: number;
     })
   /**
-   * The transaction timed out and its producer has no epochs left. The host must send `abortTimedOut` with a fresh producer id.
+   * The transaction timed out and its producer has no epochs left. The host must send
+   * `abortTimedOut` with a fresh producer id.
    */
   | { readonly kind: 'abortTimedOut'; readonly transactionalId: string }
   /** Notifies callers that wait for the end of the transaction. */

@@ -1,6 +1,6 @@
 /**
- * Gives a transactional id back to the producer that had it before a test reset the broker or restored a snapshot. Apache Kafka
- * has no such step.
+ * Gives a transactional id back to the producer that had it before a test reset the broker or
+ * restored a snapshot. Apache Kafka has no such step.
  */
 import { toCompletedTransaction, appendPrepareRecord } from './end-transaction.ts';
 import type { TransactionInput } from './input.ts';
@@ -15,16 +15,29 @@ export function resumeTransactionalId(
   requestId: number,
   { transactionalId, transaction }: ResumeInput,
 ): void {
-  const latestTransaction = { ...toCompletedTransaction(transaction), lastUpdateMs: context.now.timeMs };
+  const latestTransaction = {
+    ...toCompletedTransaction(transaction),
+    lastUpdateMs: context.now.timeMs,
+  };
   const storedTransaction = context.durable.transactions.get(transactionalId);
   const isSameProducerId = storedTransaction?.producerId === latestTransaction.producerId;
   if (storedTransaction === undefined || isEmptyOrComplete(storedTransaction)) {
-    if (!isSameProducerId || storedTransaction.producerEpoch <= latestTransaction.producerEpoch)
+    if (!isSameProducerId || storedTransaction.producerEpoch <= latestTransaction.producerEpoch) {
       appendTransactionRecord(context, transactionalId, latestTransaction);
-  } else if (isSameProducerId && storedTransaction.producerEpoch < latestTransaction.producerEpoch) {
-    const bumpedTransaction = { ...storedTransaction, producerEpoch: latestTransaction.producerEpoch };
-    if (isPrepared(storedTransaction)) appendPrepareRecord(context, transactionalId, bumpedTransaction);
-    else appendTransactionRecord(context, transactionalId, bumpedTransaction);
+    }
+  } else if (
+    isSameProducerId &&
+    storedTransaction.producerEpoch < latestTransaction.producerEpoch
+  ) {
+    const bumpedTransaction = {
+      ...storedTransaction,
+      producerEpoch: latestTransaction.producerEpoch,
+    };
+    if (isPrepared(storedTransaction)) {
+      appendPrepareRecord(context, transactionalId, bumpedTransaction);
+    } else {
+      appendTransactionRecord(context, transactionalId, bumpedTransaction);
+    }
   }
   queueReply(context, requestId, { kind: 'noted' });
 }

@@ -1,13 +1,19 @@
 /**
- * The transaction coordinator for one partition of `__transaction_state`, as a pure state machine. SPEC.md contains the numbered
- * invariants and the transition table.
+ * The transaction coordinator for one partition of `__transaction_state`, as a pure state machine.
+ * SPEC.md contains the numbered invariants and the transition table.
  */
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import { Alarms } from '../alarms.ts';
 import type { Instant, Machine, MachineStep } from '../machine.ts';
 import { addPartitions, verifyPartitions } from './add-partitions.ts';
 import { handleDescribeTransaction, handleListTransactions } from './administration.ts';
-import { completeTransaction, onCompletionNotStored, onMarkersWritten, onPrepareStored, resumeCompletion } from './completion.ts';
+import {
+  completeTransaction,
+  onCompletionNotStored,
+  onMarkersWritten,
+  onPrepareStored,
+  resumeCompletion,
+} from './completion.ts';
 import { endTransaction } from './end-transaction.ts';
 import { initProducerId } from './init-producer-id.ts';
 import type {
@@ -34,14 +40,32 @@ import {
   schedulePeriodicAlarm,
 } from './turn.ts';
 
-export type TransactionStep = MachineStep<TransactionRecord, TransactionReply, TransactionFollowUp, TransactionEffect>;
+export type TransactionStep = MachineStep<
+  TransactionRecord,
+  TransactionReply,
+  TransactionFollowUp,
+  TransactionEffect
+>;
 
 export class TransactionMachine
-  implements Machine<TransactionInput, TransactionRecord, TransactionReply, TransactionFollowUp, TransactionEffect>
+  implements
+    Machine<
+      TransactionInput,
+      TransactionRecord,
+      TransactionReply,
+      TransactionFollowUp,
+      TransactionEffect
+    >
 {
   readonly config: TransactionConfig;
-  readonly durable: TransactionDurableState = { transactions: new Map(), ongoingTransactionalIds: new Set() };
-  readonly volatile: TransactionVolatileState = { partitionsAwaitingMarkers: new Map(), alarms: new Alarms<TransactionAlarm>() };
+  readonly durable: TransactionDurableState = {
+    transactions: new Map(),
+    ongoingTransactionalIds: new Set(),
+  };
+  readonly volatile: TransactionVolatileState = {
+    partitionsAwaitingMarkers: new Map(),
+    alarms: new Alarms<TransactionAlarm>(),
+  };
 
   constructor(config: TransactionConfig) {
     this.config = config;
@@ -53,7 +77,9 @@ export class TransactionMachine
     else transactions.set(transactionalId, transaction);
     if (transaction?.state === 'Ongoing') ongoingTransactionalIds.add(transactionalId);
     else ongoingTransactionalIds.delete(transactionalId);
-    if (transaction === null || !isPrepared(transaction)) this.volatile.partitionsAwaitingMarkers.delete(transactionalId);
+    if (transaction === null || !isPrepared(transaction)) {
+      this.volatile.partitionsAwaitingMarkers.delete(transactionalId);
+    }
   }
 
   /** `__transaction_state` has no transactional records itself. */
@@ -63,10 +89,15 @@ export class TransactionMachine
   onLoaded(now: Instant): TransactionStep {
     return this.#runStep(now, (context) => {
       const { transactions, ongoingTransactionalIds } = context.durable;
-      if (transactions.size > 0) schedulePeriodicAlarm(context, 'expiry', context.config.removeExpiredIntervalMs);
-      if (ongoingTransactionalIds.size > 0) schedulePeriodicAlarm(context, 'timeouts', context.config.abortTimedOutIntervalMs);
-      for (const [transactionalId, transaction] of transactions)
+      if (transactions.size > 0) {
+        schedulePeriodicAlarm(context, 'expiry', context.config.removeExpiredIntervalMs);
+      }
+      if (ongoingTransactionalIds.size > 0) {
+        schedulePeriodicAlarm(context, 'timeouts', context.config.abortTimedOutIntervalMs);
+      }
+      for (const [transactionalId, transaction] of transactions) {
         if (isPrepared(transaction)) resumeCompletion(context, transactionalId, transaction);
+      }
     });
   }
 
@@ -74,7 +105,10 @@ export class TransactionMachine
     return this.#runStep(now, (context) => dispatchInput(context, requestId, input));
   }
 
-  /** Handles the first deadline that has passed. If more deadlines have passed, the host calls `onDeadline` again at once. */
+  /**
+   * Handles the first deadline that has passed. If more deadlines have passed, the host calls
+   * `onDeadline` again at once.
+   */
   onDeadline(now: Instant): TransactionStep {
     return this.#runStep(now, (context) => {
       const alarm = context.volatile.alarms.takeDue(now.monotonicMs);
@@ -91,7 +125,10 @@ export class TransactionMachine
     });
   }
 
-  /** The append failed and left none of the records in the log, so the decision is void. A completion or a timeout is retried. */
+  /**
+   * The append failed and left none of the records in the log, so the decision is void. A
+   * completion or a timeout is retried.
+   */
   onNotStored(followUp: TransactionFollowUp, _error: ErrorCode, now: Instant): TransactionStep {
     return this.#runStep(now, (context) => {
       if (followUp.kind === 'completed') onCompletionNotStored(context, followUp.transactionalId);
@@ -114,11 +151,22 @@ export class TransactionMachine
     };
     run(context);
     const { records, replies, followUps, effects } = context;
-    return { records, isAtomic: records.length <= 1, replies, followUps, effects, wakeAtMs: volatile.alarms.nextDeadlineMs };
+    return {
+      records,
+      isAtomic: records.length <= 1,
+      replies,
+      followUps,
+      effects,
+      wakeAtMs: volatile.alarms.nextDeadlineMs,
+    };
   }
 }
 
-function dispatchInput(context: TransactionStepContext, requestId: number, input: TransactionInput): void {
+function dispatchInput(
+  context: TransactionStepContext,
+  requestId: number,
+  input: TransactionInput,
+): void {
   switch (input.kind) {
     case 'init':
       return initProducerId(context, requestId, input);

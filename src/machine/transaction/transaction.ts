@@ -1,13 +1,22 @@
 /**
  * The coordinator's state of one transactional id as stored in the log, and its transitions.
  *
- * Every state is derived from the previous state by `transitionTransaction`, which rejects transitions that are not in SPEC.md.
+ * Every state is derived from the previous state by `transitionTransaction`, which rejects
+ * transitions that are not in SPEC.md.
  *
- * Source: TransactionMetadata and TransactionState in Apache Kafka; KIP-98, KIP-360, KIP-890, KIP-939.
+ * Source: TransactionMetadata and TransactionState in Apache Kafka; KIP-98, KIP-360, KIP-890,
+ * KIP-939.
  */
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from '../../wire/record-batch.ts';
 import { MAX_PRODUCER_EPOCH } from '../../wire/special-values.ts';
-export type TransactionState = 'Empty' | 'Ongoing' | 'PrepareCommit' | 'PrepareAbort' | 'CompleteCommit' | 'CompleteAbort';
+
+export type TransactionState =
+  | 'Empty'
+  | 'Ongoing'
+  | 'PrepareCommit'
+  | 'PrepareAbort'
+  | 'CompleteCommit'
+  | 'CompleteAbort';
 
 /** Partition indexes by topic. */
 export type TopicPartitions = ReadonlyMap<string, ReadonlySet<number>>;
@@ -17,13 +26,16 @@ export interface Transaction {
   readonly producerId: number;
   /** The producer id in the previous record; -1 if there was none. */
   readonly previousProducerId: number;
-  /** The producer id that replaces `producerId` on completion, if the epochs of `producerId` are exhausted; otherwise -1. */
+  /**
+   * The producer id that replaces `producerId` on completion, if the epochs of `producerId` are
+   * exhausted; otherwise -1.
+   */
   readonly nextProducerId: number;
   /** -1 only for a new transactional id. */
   readonly producerEpoch: number;
   /**
-   * The previous epoch, to recognize a retried request (KIP-360); -1 if there is none. The log does not store it, so it is lost
-   * when the state is loaded again.
+   * The previous epoch, to recognize a retried request (KIP-360); -1 if there is none. The log does
+   * not store it, so it is lost when the state is loaded again.
    */
   readonly lastProducerEpoch: number;
   readonly timeoutMs: number;
@@ -35,7 +47,9 @@ export interface Transaction {
   readonly clientVersion: number;
 }
 
-export const VALID_PREVIOUS_STATES: Readonly<Record<TransactionState, ReadonlySet<TransactionState>>> = {
+export const VALID_PREVIOUS_STATES: Readonly<
+  Record<TransactionState, ReadonlySet<TransactionState>>
+> = {
   Empty: new Set(['Empty', 'CompleteCommit', 'CompleteAbort']),
   Ongoing: new Set(['Ongoing', 'Empty', 'CompleteCommit', 'CompleteAbort']),
   PrepareCommit: new Set(['Ongoing']),
@@ -54,7 +68,8 @@ export const NO_PARTITIONS: TopicPartitions = new Map();
 export const isEpochExhausted = (epoch: number): boolean => epoch >= MAX_PRODUCER_EPOCH - 1;
 
 /** The end is decided, but some partitions may not have their marker yet. */
-export const isPrepared = ({ state }: Transaction): boolean => state === 'PrepareCommit' || state === 'PrepareAbort';
+export const isPrepared = ({ state }: Transaction): boolean =>
+  state === 'PrepareCommit' || state === 'PrepareAbort';
 
 export const isEmptyOrComplete = ({ state }: Transaction): boolean =>
   state === 'Empty' || state === 'CompleteCommit' || state === 'CompleteAbort';
@@ -81,8 +96,9 @@ export function transitionTransaction(
   state: TransactionState,
   changes: Partial<Omit<Transaction, 'state' | 'previousProducerId'>>,
 ): Transaction {
-  if (!VALID_PREVIOUS_STATES[state].has(oldTransaction.state))
+  if (!VALID_PREVIOUS_STATES[state].has(oldTransaction.state)) {
     throw new Error(`a transaction does not go from ${oldTransaction.state} to ${state}`);
+  }
   const nextTransaction: Transaction = {
     state,
     producerId: changes.producerId ?? oldTransaction.producerId,
@@ -96,33 +112,56 @@ export function transitionTransaction(
     lastUpdateMs: changes.lastUpdateMs ?? oldTransaction.lastUpdateMs,
     clientVersion: changes.clientVersion ?? oldTransaction.clientVersion,
   };
-  if (nextTransaction.producerId < 0 || nextTransaction.producerEpoch < 0 || nextTransaction.producerEpoch > MAX_PRODUCER_EPOCH)
-    throw new Error(`${state} with producer ${nextTransaction.producerId} and epoch ${nextTransaction.producerEpoch}`);
+  if (
+    nextTransaction.producerId < 0 ||
+    nextTransaction.producerEpoch < 0 ||
+    nextTransaction.producerEpoch > MAX_PRODUCER_EPOCH
+  ) {
+    throw new Error(
+      `${state} with producer ${nextTransaction.producerId} and epoch ${nextTransaction.producerEpoch}`,
+    );
+  }
   return nextTransaction;
 }
 
-export function toTopicPartitions(partitions: Iterable<{ readonly topic: string; readonly index: number }>): TopicPartitions {
+export function toTopicPartitions(
+  partitions: Iterable<{ readonly topic: string; readonly index: number }>,
+): TopicPartitions {
   const topics = new Map<string, Set<number>>();
-  for (const { topic, index } of partitions) topics.set(topic, (topics.get(topic) ?? new Set<number>()).add(index));
+  for (const { topic, index } of partitions) {
+    topics.set(topic, (topics.get(topic) ?? new Set<number>()).add(index));
+  }
   return topics;
 }
 
-export function containsAllPartitions(partitions: TopicPartitions, requiredPartitions: TopicPartitions): boolean {
+export function containsAllPartitions(
+  partitions: TopicPartitions,
+  requiredPartitions: TopicPartitions,
+): boolean {
   for (const [topic, indexes] of requiredPartitions) {
     const existingIndexes = partitions.get(topic);
-    for (const index of indexes) if (existingIndexes?.has(index) !== true) return false;
+    for (const index of indexes) {
+      if (existingIndexes?.has(index) !== true) return false;
+    }
   }
   return true;
 }
 
-export function mergeTopicPartitions(partitions: TopicPartitions, addedPartitions: TopicPartitions): TopicPartitions {
+export function mergeTopicPartitions(
+  partitions: TopicPartitions,
+  addedPartitions: TopicPartitions,
+): TopicPartitions {
   const mergedPartitions = new Map(partitions);
-  for (const [topic, indexes] of addedPartitions)
+  for (const [topic, indexes] of addedPartitions) {
     mergedPartitions.set(topic, new Set([...(mergedPartitions.get(topic) ?? []), ...indexes]));
+  }
   return mergedPartitions;
 }
 
-export function subtractTopicPartitions(partitions: TopicPartitions, removedPartitions: TopicPartitions): TopicPartitions {
+export function subtractTopicPartitions(
+  partitions: TopicPartitions,
+  removedPartitions: TopicPartitions,
+): TopicPartitions {
   const remainingPartitions = new Map<string, ReadonlySet<number>>();
   for (const [topic, indexes] of partitions) {
     const removedIndexes = removedPartitions.get(topic);

@@ -1,4 +1,7 @@
-/** One step of the transaction machine: the state it reads, its outcome so far, and helpers to write records. */
+/**
+ * One step of the transaction machine: the state it reads, its outcome so far, and helpers to write
+ * records.
+ */
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Alarms } from '../alarms.ts';
 import type { StepContext } from '../machine.ts';
@@ -23,8 +26,12 @@ export interface TransactionVolatileState {
   readonly alarms: Alarms<TransactionAlarm>;
 }
 
-/** Records and transaction timeouts use wall-clock time. The alarms that check for timeouts use monotonic time. */
-export interface TransactionStepContext extends StepContext<TransactionRecord, TransactionReply, TransactionFollowUp> {
+/**
+ * Records and transaction timeouts use wall-clock time. The alarms that check for timeouts use
+ * monotonic time.
+ */
+export interface TransactionStepContext
+  extends StepContext<TransactionRecord, TransactionReply, TransactionFollowUp> {
   readonly config: TransactionConfig;
   readonly durable: TransactionDurableState;
   readonly volatile: TransactionVolatileState;
@@ -33,16 +40,30 @@ export interface TransactionStepContext extends StepContext<TransactionRecord, T
 
 const MIN_VERSION_STORING_CLIENT_VERSION = 1;
 
-export function queueReply(context: TransactionStepContext, requestId: number, transactionReply: TransactionReply): void {
+export function queueReply(
+  context: TransactionStepContext,
+  requestId: number,
+  transactionReply: TransactionReply,
+): void {
   context.replies.push({ requestId, reply: transactionReply });
 }
 
-export function replyWithError(context: TransactionStepContext, requestId: number, error: ErrorCode): void {
+export function replyWithError(
+  context: TransactionStepContext,
+  requestId: number,
+  error: ErrorCode,
+): void {
   queueReply(context, requestId, { kind: 'refused', error });
 }
 
-/** Whether a record can store the client's version. Records of transaction.version 0 have no field for it. */
-export function canStoreClientVersion({ config }: TransactionStepContext, clientVersion: number): boolean {
+/**
+ * Whether a record can store the client's version. Records of transaction.version 0 have no field
+ * for it.
+ */
+export function canStoreClientVersion(
+  { config }: TransactionStepContext,
+  clientVersion: number,
+): boolean {
   return clientVersion === 0 || config.transactionVersion >= MIN_VERSION_STORING_CLIENT_VERSION;
 }
 
@@ -56,10 +77,14 @@ export function appendTransactionRecord(
     : { ...nextTransaction, clientVersion: 0 };
   context.records.push({ transactionalId, transaction });
   schedulePeriodicAlarm(context, 'expiry', context.config.removeExpiredIntervalMs);
-  if (transaction.state === 'Ongoing') schedulePeriodicAlarm(context, 'timeouts', context.config.abortTimedOutIntervalMs);
+  if (transaction.state === 'Ongoing') {
+    schedulePeriodicAlarm(context, 'timeouts', context.config.abortTimedOutIntervalMs);
+  }
 }
 
-/** Sets an alarm for the next multiple of the interval, unless an alarm of this kind is already set. */
+/**
+ * Sets an alarm for the next multiple of the interval, unless an alarm of this kind is already set.
+ */
 export function schedulePeriodicAlarm(
   { volatile, now }: TransactionStepContext,
   kind: 'timeouts' | 'expiry',

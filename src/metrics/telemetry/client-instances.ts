@@ -1,6 +1,6 @@
 /**
- * The client instances that push their own metrics (KIP-714). Handles GetTelemetrySubscriptions and PushTelemetry, and keeps the
- * latest metrics of each client until shortly after it disconnects.
+ * The client instances that push their own metrics (KIP-714). Handles GetTelemetrySubscriptions and
+ * PushTelemetry, and keeps the latest metrics of each client until shortly after it disconnects.
  *
  * Source: Apache Kafka's ClientMetricsManager and ClientMetricsInstance.
  */
@@ -13,13 +13,20 @@ import type { Request, Response } from '../../wire/message-types.ts';
 import { randomUuid, ZERO_UUID } from '../../wire/uuid.ts';
 import { decodeOtlpMetrics } from './otlp.ts';
 import { PushedSeries } from './pushed-series.ts';
-import { type ClientMatchAttributes, type Subscription, computeSubscription } from './subscriptions.ts';
+import {
+  type ClientMatchAttributes,
+  type Subscription,
+  computeSubscription,
+} from './subscriptions.ts';
 
 const ACCEPTED_COMPRESSION_TYPES = [ZSTD, LZ4, GZIP, SNAPPY];
 /** Above this number, the instance with the oldest request is removed. */
 const MAX_INSTANCES = 16_384;
 const MIN_EXPIRY_MS = 60_000;
-/** Keeps the last metrics of a disconnected client for the next scrape. By default, Prometheus scrapes every minute. */
+/**
+ * Keeps the last metrics of a disconnected client for the next scrape. By default, Prometheus
+ * scrapes every minute.
+ */
 const DISCONNECTED_RETENTION_MS = 120_000;
 
 /** Reserved uuids: zero, and the id of the metadata topic. */
@@ -43,8 +50,8 @@ interface ClientInstance {
   /** The error code of the last push. */
   error: ErrorCode;
   /**
-   * Time by the monotonic clock at which the instance expires. Each scrape checks it, because a timer would keep the process
-   * running.
+   * Time by the monotonic clock at which the instance expires. Each scrape checks it, because a
+   * timer would keep the process running.
    */
   expiresAtMs: number;
 }
@@ -54,7 +61,10 @@ export class ClientInstances {
   /** Connected instances by id, in the order of their last request. */
   readonly #instancesById = new Map<string, ClientInstance>();
   /** Metrics of disconnected clients by instance id, in the order of their disconnection. */
-  readonly #disconnectedById = new Map<string, { readonly series: PushedSeries; readonly retainUntilMs: number }>();
+  readonly #disconnectedById = new Map<
+    string,
+    { readonly series: PushedSeries; readonly retainUntilMs: number }
+  >();
   /** The instance id in the last request of each connection. */
   readonly #instanceIdByConnectionId = new Map<number, string>();
   /** Incremented with each change of a subscription. */
@@ -64,7 +74,9 @@ export class ClientInstances {
     this.#services = services;
     services.controller.onChange((changes) => {
       const affectsSubscriptions = changes.some(
-        (change) => change.kind === 'configsChanged' && change.resource.type === ConfigResourceType.CLIENT_METRICS,
+        (change) =>
+          change.kind === 'configsChanged' &&
+          change.resource.type === ConfigResourceType.CLIENT_METRICS,
       );
       if (affectsSubscriptions) this.#subscriptionsVersion++;
     });
@@ -82,16 +94,23 @@ export class ClientInstances {
     }
   }
 
-  subscribe(request: Request<'getTelemetrySubscriptions'>, context: RequestContext): Response<'getTelemetrySubscriptions'> {
+  subscribe(
+    request: Request<'getTelemetrySubscriptions'>,
+    context: RequestContext,
+  ): Response<'getTelemetrySubscriptions'> {
     const { clock, random } = this.#services;
-    const id = request.clientInstanceId === ZERO_UUID ? randomUuid(random) : request.clientInstanceId;
+    const id =
+      request.clientInstanceId === ZERO_UUID ? randomUuid(random) : request.clientInstanceId;
     const instance = this.#getOrCreateInstance(id, context);
     const { subscription } = instance;
     const nowMs = clock.now();
-    const isDue = nowMs - Math.max(instance.subscribedMs, instance.pushedMs) >= subscription.pushIntervalMs;
-    if (isDue) instance.subscribedMs = nowMs;
-    else if (!ERRORS_ALLOWING_RESUBSCRIBE.has(instance.error))
+    const isDue =
+      nowMs - Math.max(instance.subscribedMs, instance.pushedMs) >= subscription.pushIntervalMs;
+    if (isDue) {
+      instance.subscribedMs = nowMs;
+    } else if (!ERRORS_ALLOWING_RESUBSCRIBE.has(instance.error)) {
       return { ...EMPTY_SUBSCRIPTION_RESPONSE, errorCode: ErrorCode.THROTTLING_QUOTA_EXCEEDED };
+    }
     instance.error = ErrorCode.NONE;
     return {
       throttleTimeMs: 0,
@@ -115,8 +134,9 @@ export class ClientInstances {
     const instance = this.#getOrCreateInstance(request.clientInstanceId, context);
     instance.error = this.#validatePush(request, instance);
     instance.isTerminating = request.terminating;
-    if (instance.error === ErrorCode.NONE && request.metrics.length > 0)
+    if (instance.error === ErrorCode.NONE && request.metrics.length > 0) {
       instance.error = this.#ingestMetrics(request, instance.series);
+    }
     return instance.error;
   }
 
@@ -140,11 +160,17 @@ export class ClientInstances {
     const nowMs = this.#services.clock.now();
     if (instance.isTerminating) return ErrorCode.INVALID_REQUEST;
     // The first push after a subscription may be early, because clients add jitter to the interval.
-    const isDue = instance.subscribedMs > instance.pushedMs || nowMs - instance.pushedMs >= instance.subscription.pushIntervalMs;
+    const isDue =
+      instance.subscribedMs > instance.pushedMs ||
+      nowMs - instance.pushedMs >= instance.subscription.pushIntervalMs;
     if (isDue) instance.pushedMs = nowMs;
     else if (!request.terminating) return ErrorCode.THROTTLING_QUOTA_EXCEEDED;
-    if (request.subscriptionId !== instance.subscription.id) return ErrorCode.UNKNOWN_SUBSCRIPTION_ID;
-    if (CODEC_NAMES[request.compressionType] === undefined) return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE;
+    if (request.subscriptionId !== instance.subscription.id) {
+      return ErrorCode.UNKNOWN_SUBSCRIPTION_ID;
+    }
+    if (CODEC_NAMES[request.compressionType] === undefined) {
+      return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE;
+    }
     return request.metrics.length > this.#maxBytes ? ErrorCode.TELEMETRY_TOO_LARGE : ErrorCode.NONE;
   }
 
@@ -156,7 +182,8 @@ export class ClientInstances {
       const matchAttributes = buildMatchAttributes(id, context);
       instance = {
         matchAttributes,
-        series: this.#disconnectedById.get(id)?.series ?? new PushedSeries(id, context.clientId ?? ''),
+        series:
+          this.#disconnectedById.get(id)?.series ?? new PushedSeries(id, context.clientId ?? ''),
         subscription: computeSubscription(id, matchAttributes, image),
         subscriptionsVersion: this.#subscriptionsVersion,
         ...INITIAL_STATE,
@@ -164,15 +191,23 @@ export class ClientInstances {
       };
     } else if (instance.subscriptionsVersion < this.#subscriptionsVersion) {
       const subscription = computeSubscription(id, instance.matchAttributes, image);
-      Object.assign(instance, { subscription, subscriptionsVersion: this.#subscriptionsVersion, ...INITIAL_STATE });
+      Object.assign(instance, {
+        subscription,
+        subscriptionsVersion: this.#subscriptionsVersion,
+        ...INITIAL_STATE,
+      });
     }
     this.#disconnectedById.delete(id);
     this.#trackConnection(id, context.connection);
     this.#instancesById.delete(id);
     this.#instancesById.set(id, instance);
-    if (this.#instancesById.size > MAX_INSTANCES)
-      for (const oldestId of [...this.#instancesById.keys()].slice(0, 1)) this.#instancesById.delete(oldestId);
-    instance.expiresAtMs = nowMs + Math.max(MIN_EXPIRY_MS, 3 * instance.subscription.pushIntervalMs);
+    if (this.#instancesById.size > MAX_INSTANCES) {
+      for (const oldestId of [...this.#instancesById.keys()].slice(0, 1)) {
+        this.#instancesById.delete(oldestId);
+      }
+    }
+    instance.expiresAtMs =
+      nowMs + Math.max(MIN_EXPIRY_MS, 3 * instance.subscription.pushIntervalMs);
     return instance;
   }
 
@@ -192,15 +227,21 @@ export class ClientInstances {
     const series = this.#instancesById.get(id)?.series;
     this.#instancesById.delete(id);
     if (series === undefined || series.isEmpty) return;
-    this.#disconnectedById.set(id, { series, retainUntilMs: this.#services.clock.monotonic() + DISCONNECTED_RETENTION_MS });
-    if (this.#disconnectedById.size > MAX_INSTANCES)
-      for (const oldestId of [...this.#disconnectedById.keys()].slice(0, 1)) this.#disconnectedById.delete(oldestId);
+    this.#disconnectedById.set(id, {
+      series,
+      retainUntilMs: this.#services.clock.monotonic() + DISCONNECTED_RETENTION_MS,
+    });
+    if (this.#disconnectedById.size > MAX_INSTANCES) {
+      for (const oldestId of [...this.#disconnectedById.keys()].slice(0, 1)) {
+        this.#disconnectedById.delete(oldestId);
+      }
+    }
   }
 }
 
 /**
- * The state of a new instance. An instance also returns to this state when its subscription changes, so that the client can get
- * the new subscription immediately.
+ * The state of a new instance. An instance also returns to this state when its subscription
+ * changes, so that the client can get the new subscription immediately.
  */
 const INITIAL_STATE = { subscribedMs: 0, pushedMs: 0, isTerminating: false, error: ErrorCode.NONE };
 
@@ -215,7 +256,10 @@ const EMPTY_SUBSCRIPTION_RESPONSE = {
   requestedMetrics: [],
 };
 
-function buildMatchAttributes(id: string, { clientId, connection }: RequestContext): ClientMatchAttributes {
+function buildMatchAttributes(
+  id: string,
+  { clientId, connection }: RequestContext,
+): ClientMatchAttributes {
   return {
     client_instance_id: id,
     client_id: clientId ?? '',

@@ -1,6 +1,6 @@
 /**
- * Reads OpenTelemetry metrics (OTLP 1, MetricsData). Supports gauges and sums; Kafka clients push no other types. Throws only
- * DecodeError.
+ * Reads OpenTelemetry metrics (OTLP 1, MetricsData). Supports gauges and sums; Kafka clients push
+ * no other types. Throws only DecodeError.
  */
 import { type ProtobufField, readProtobufFields } from '../../wire/protobuf-fields.ts';
 
@@ -34,8 +34,9 @@ export function* decodeOtlpMetrics(payload: Buffer): Generator<PushedMetric> {
       .flatMap(({ bytes }) => decodeAttributes(bytes, 1));
     for (const scopeMetrics of fields) {
       if (scopeMetrics.number !== 2) continue;
-      for (const metric of readProtobufFields(scopeMetrics.bytes))
+      for (const metric of readProtobufFields(scopeMetrics.bytes)) {
         if (metric.number === 2) yield* decodeMetric(metric.bytes, resourceAttributes);
+      }
     }
   }
 }
@@ -58,7 +59,14 @@ function* decodeMetric(message: Buffer, resourceAttributes: Attributes): Generat
     else if (field.number === 2) isDelta = field.int64 === DELTA_TEMPORALITY;
     else if (field.number === 3) isMonotonic = field.int64 !== 0;
   }
-  yield { name, description, kind: dataField.number === 5 ? 'gauge' : 'sum', isMonotonic, isDelta, points };
+  yield {
+    name,
+    description,
+    kind: dataField.number === 5 ? 'gauge' : 'sum',
+    isMonotonic,
+    isDelta,
+    points,
+  };
 }
 
 function decodeDataPoint(message: Buffer, resourceAttributes: Attributes): DataPoint {
@@ -81,9 +89,13 @@ function decodeAttribute(message: Buffer): readonly [string, string] {
   let name = '';
   let value = '';
   for (const field of readProtobufFields(message)) {
-    if (field.number === 1) name = field.text;
-    else if (field.number === 2)
-      for (const valueField of readProtobufFields(field.bytes)) value = decodeAttributeValue(valueField);
+    if (field.number === 1) {
+      name = field.text;
+    } else if (field.number === 2) {
+      for (const valueField of readProtobufFields(field.bytes)) {
+        value = decodeAttributeValue(valueField);
+      }
+    }
   }
   return [name, value];
 }

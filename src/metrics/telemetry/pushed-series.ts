@@ -1,4 +1,7 @@
-/** Converts the metrics that one client pushes into metrics for Prometheus. Adds up deltas to counters. */
+/**
+ * Converts the metrics that one client pushes into metrics for Prometheus. Adds up deltas to
+ * counters.
+ */
 import { type MetricsExposition, formatLabels, type Metric } from '../exposition.ts';
 import type { Attributes, PushedMetric } from './otlp.ts';
 
@@ -33,14 +36,19 @@ export class PushedSeries {
         const labels = formatLabels({ ...toPrometheusLabels(attributes), ...this.#clientLabels });
         const key = `${metric.name}${labels}`;
         const existingSeries = this.#seriesByKey.get(key);
-        if (existingSeries !== undefined) existingSeries.value = pushedMetric.isDelta ? existingSeries.value + value : value;
-        else if (this.#seriesByKey.size < MAX_SERIES) this.#seriesByKey.set(key, { metric, labels, value });
+        if (existingSeries !== undefined) {
+          existingSeries.value = pushedMetric.isDelta ? existingSeries.value + value : value;
+        } else if (this.#seriesByKey.size < MAX_SERIES) {
+          this.#seriesByKey.set(key, { metric, labels, value });
+        }
       }
     }
   }
 
   write(exposition: MetricsExposition): void {
-    for (const { metric, labels, value } of this.#seriesByKey.values()) exposition.add(metric, value, labels);
+    for (const { metric, labels, value } of this.#seriesByKey.values()) {
+      exposition.add(metric, value, labels);
+    }
   }
 }
 
@@ -60,5 +68,8 @@ function toPrometheusMetric({ name, description, kind, isMonotonic }: PushedMetr
 /** Prometheus reserves labels with two leading underscores. */
 const toPrometheusLabels = (attributes: Attributes): Readonly<Record<string, string>> =>
   Object.fromEntries(
-    attributes.map(([name, value]) => [name.replaceAll(/[^a-zA-Z0-9_]/g, '_').replace(/^(?:_+|(?=\d|$))/, '_'), value]),
+    attributes.map(([name, value]) => [
+      name.replaceAll(/[^a-zA-Z0-9_]/g, '_').replace(/^(?:_+|(?=\d|$))/, '_'),
+      value,
+    ]),
   );

@@ -30,10 +30,17 @@ export function computeSubscription(
   const requestedMetrics = new Set<string>();
   let pushIntervalMs = DEFAULT_INTERVAL_MS;
   for (const { resource, configs } of image.configuredResources()) {
-    if (resource.type !== ConfigResourceType.CLIENT_METRICS || !matchesSelectors(configs.get('match') ?? '', matchAttributes))
+    if (
+      resource.type !== ConfigResourceType.CLIENT_METRICS ||
+      !matchesSelectors(configs.get('match') ?? '', matchAttributes)
+    ) {
       continue;
+    }
     for (const name of splitCommaList(configs.get('metrics') ?? '')) requestedMetrics.add(name);
-    pushIntervalMs = Math.min(pushIntervalMs, Number(configs.get('interval.ms') ?? DEFAULT_INTERVAL_MS));
+    pushIntervalMs = Math.min(
+      pushIntervalMs,
+      Number(configs.get('interval.ms') ?? DEFAULT_INTERVAL_MS),
+    );
   }
   const metrics = requestedMetrics.has(ALL_METRICS_WILDCARD)
     ? [ALL_METRICS_WILDCARD]
@@ -45,9 +52,13 @@ export function computeSubscription(
 /** Each selector must match the whole value. */
 function matchesSelectors(matchConfig: string, matchAttributes: ClientMatchAttributes): boolean {
   const selectors = new Map(
-    splitCommaList(matchConfig).map((selector) => selector.split('=').map((part) => part.trim()) as [string, string]),
+    splitCommaList(matchConfig).map(
+      (selector) => selector.split('=').map((part) => part.trim()) as [string, string],
+    ),
   );
-  return [...selectors].every(([name, pattern]) => new RegExp(`^(?:${pattern})$`, 's').test(matchAttributes[name] ?? ''));
+  return [...selectors].every(([name, pattern]) =>
+    new RegExp(`^(?:${pattern})$`, 's').test(matchAttributes[name] ?? ''),
+  );
 }
 
 /** Returns the same hash as Java's `Uuid.hashCode()`. */

@@ -1,4 +1,7 @@
-/** Applies acknowledgements, with the checks and messages of Apache Kafka's SharePartition.acknowledge. */
+/**
+ * Applies acknowledgements, with the checks and messages of Apache Kafka's
+ * SharePartition.acknowledge.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import { beginStateChange, type ShareLimits } from './changes.ts';
@@ -46,7 +49,10 @@ export interface AcknowledgeContext {
 }
 
 const TRANSITION_IN_PROGRESS_MESSAGE = RESPONSE_TEXTS.INVALID_RECORD_STATE;
-const NOT_ACQUIRED_MESSAGE = 'The batch cannot be acknowledged. The batch is not in the acquired state.';
+
+const NOT_ACQUIRED_MESSAGE =
+  'The batch cannot be acknowledged. The batch is not in the acquired state.';
+
 const RENEWAL_DISABLED_MESSAGE = 'Renewing acquisition locks is not enabled for the group.';
 
 /** Applies the acknowledgements in order. Stops at the first one that fails a check. */
@@ -73,7 +79,10 @@ function applyAcknowledgement(
   if (acknowledgement.lastOffset < inFlight.startOffset) return undefined;
   const failure = validateOffsetRange(inFlight, acknowledgement);
   if (failure !== undefined) return failure;
-  for (const batch of inFlight.findOverlappingBatches(acknowledgement.firstOffset, acknowledgement.lastOffset)) {
+  for (const batch of inFlight.findOverlappingBatches(
+    acknowledgement.firstOffset,
+    acknowledgement.lastOffset,
+  )) {
     if (batch.lastOffset < inFlight.startOffset) continue;
     const error = acknowledgeBatch(batch, inFlight.startOffset, acknowledgement, context, changes);
     if (error !== undefined) return { error: ErrorCode.INVALID_RECORD_STATE, message: error };
@@ -105,12 +114,16 @@ function acknowledgeBatch(
   changes: RecordStateChange[],
 ): string | undefined {
   const [firstRange] = batch.ranges;
-  const coversWholeBatch = firstOffset <= batch.firstOffset && lastOffset >= batch.lastOffset && startOffset <= batch.firstOffset;
+  const coversWholeBatch =
+    firstOffset <= batch.firstOffset &&
+    lastOffset >= batch.lastOffset &&
+    startOffset <= batch.firstOffset;
   if (!batch.isSplit && firstRange !== undefined) {
     if (firstRange.memberId === '') return NOT_ACQUIRED_MESSAGE;
     if (firstRange.memberId !== context.memberId) return 'Member is not the owner of batch record';
-    if (coversWholeBatch && types.length === 1)
+    if (coversWholeBatch && types.length === 1) {
       return acknowledgeRange(firstRange, types[0] ?? AcknowledgeType.GAP, context, changes);
+    }
   }
   batch.isSplit = true;
   for (const range of splitAndSelectRanges(batch, Math.max(firstOffset, startOffset), lastOffset)) {
@@ -119,7 +132,9 @@ function acknowledgeBatch(
     for (const segment of splitByAcknowledgeType(range, firstOffset, types)) {
       const [matchingRange] = splitAndSelectRanges(batch, segment.firstOffset, segment.lastOffset);
       const errorMessage =
-        matchingRange === undefined ? undefined : acknowledgeRange(matchingRange, segment.type, context, changes);
+        matchingRange === undefined
+          ? undefined
+          : acknowledgeRange(matchingRange, segment.type, context, changes);
       if (errorMessage !== undefined) return errorMessage;
     }
   }
@@ -128,7 +143,9 @@ function acknowledgeBatch(
 }
 
 function findRangeStateProblem(range: RecordRange, memberId: string): string | undefined {
-  if (range.state !== RecordState.ACQUIRED) return 'The offset cannot be acknowledged. The offset is not acquired.';
+  if (range.state !== RecordState.ACQUIRED) {
+    return 'The offset cannot be acknowledged. The offset is not acquired.';
+  }
   if (range.pendingChange !== undefined) return TRANSITION_IN_PROGRESS_MESSAGE;
   return range.memberId === memberId ? undefined : 'Member is not the owner of offset';
 }
@@ -145,7 +162,9 @@ function splitByAcknowledgeType(
   typesBaseOffset: number,
   types: readonly number[],
 ): readonly SameTypeSegment[] {
-  if (types.length === 1) return [{ firstOffset, lastOffset, type: types[0] ?? AcknowledgeType.GAP }];
+  if (types.length === 1) {
+    return [{ firstOffset, lastOffset, type: types[0] ?? AcknowledgeType.GAP }];
+  }
   const segments: SameTypeSegment[] = [];
   for (let offset = firstOffset; offset <= lastOffset; offset++) {
     const type = types[offset - typesBaseOffset] ?? AcknowledgeType.GAP;
@@ -174,5 +193,7 @@ function acknowledgeRange(
 function toRecordState(type: number, { hasDeadLetterQueue }: ShareLimits): RecordState {
   if (type === AcknowledgeType.ACCEPT) return RecordState.ACKNOWLEDGED;
   if (type === AcknowledgeType.RELEASE) return RecordState.AVAILABLE;
-  return type === AcknowledgeType.REJECT && hasDeadLetterQueue ? RecordState.ARCHIVING : RecordState.ARCHIVED;
+  return type === AcknowledgeType.REJECT && hasDeadLetterQueue
+    ? RecordState.ARCHIVING
+    : RecordState.ARCHIVED;
 }

@@ -1,9 +1,9 @@
 /**
  * Acquires records for a member: released records first, then new ones.
  *
- * Records that have already been delivered several times are acquired in smaller batches, and a record is delivered alone on its
- * last attempt. This way, one bad record does not use up the delivery attempts of the records around it. Source:
- * SharePartition.acquire.
+ * Records that have already been delivered several times are acquired in smaller batches, and a
+ * record is delivered alone on its last attempt. This way, one bad record does not use up the
+ * delivery attempts of the records around it. Source: SharePartition.acquire.
  */
 import type { ShareLimits } from './changes.ts';
 import {
@@ -27,7 +27,10 @@ export interface AcquireOptions {
   readonly memberId: string;
   /** Whether `maxRecords` is a strict limit, even if that splits a batch (KIP-1206). */
   readonly isRecordLimitStrict: boolean;
-  /** New records are acquired in batches of about this many records. Each ends at the end of a batch in the log. */
+  /**
+   * New records are acquired in batches of about this many records. Each ends at the end of a batch
+   * in the log.
+   */
   readonly batchSize: number;
   readonly maxRecords: number;
   /** The offset from which the log was read. */
@@ -45,20 +48,41 @@ export interface AcquiredRecords {
   readonly deliveryCount: number;
 }
 
-/** Records with this many deliveries are acquired in smaller batches. Groups with a lower limit never reach it. */
+/**
+ * Records with this many deliveries are acquired in smaller batches. Groups with a lower limit
+ * never reach it.
+ */
 const MIN_THROTTLED_DELIVERY_COUNT = 2;
 
-export function acquireRecords(inFlight: InFlightRecords, options: AcquireOptions): readonly AcquiredRecords[] {
+export function acquireRecords(
+  inFlight: InFlightRecords,
+  options: AcquireOptions,
+): readonly AcquiredRecords[] {
   const firstBatch = options.logBatches[0];
   const lastBatch = options.logBatches.at(-1);
-  if (firstBatch === undefined || lastBatch === undefined || lastBatch.lastOffset < inFlight.startOffset) return [];
+  if (
+    firstBatch === undefined ||
+    lastBatch === undefined ||
+    lastBatch.lastOffset < inFlight.startOffset
+  ) {
+    return [];
+  }
   // Compaction has removed the records before the first batch.
-  if (options.fetchOffset < firstBatch.baseOffset)
+  if (options.fetchOffset < firstBatch.baseOffset) {
     inFlight.archive(options.fetchOffset, firstBatch.baseOffset - 1, RecordState.AVAILABLE);
-  const acquiredRecords = new Acquisition(inFlight, options, firstBatch.baseOffset, lastBatch.lastOffset).run();
+  }
+  const acquiredRecords = new Acquisition(
+    inFlight,
+    options,
+    firstBatch.baseOffset,
+    lastBatch.lastOffset,
+  ).run();
   const deliverableRecords = excludeBatches(acquiredRecords, options.abortedBatches);
-  for (const { baseOffset, lastOffset } of options.abortedBatches) inFlight.archive(baseOffset, lastOffset, RecordState.ACQUIRED);
-  // Records of aborted transactions need no acknowledgement, so the start offset may now advance past them.
+  for (const { baseOffset, lastOffset } of options.abortedBatches) {
+    inFlight.archive(baseOffset, lastOffset, RecordState.ACQUIRED);
+  }
+  // Records of aborted transactions need no acknowledgement, so the start offset may now advance
+  // past them.
   inFlight.advanceStartOffset();
   return deliverableRecords;
 }
@@ -71,7 +95,12 @@ class Acquisition {
   readonly #acquiredRecords: AcquiredRecords[] = [];
   #remainingRecords: number;
 
-  constructor(inFlight: InFlightRecords, options: AcquireOptions, firstOffset: number, lastOffset: number) {
+  constructor(
+    inFlight: InFlightRecords,
+    options: AcquireOptions,
+    firstOffset: number,
+    lastOffset: number,
+  ) {
     this.#inFlight = inFlight;
     this.#options = options;
     this.#firstOffset = firstOffset;
@@ -80,30 +109,42 @@ class Acquisition {
     // If there is no room for new records, released records can still be acquired.
     const isFull = freeLockCount <= 0;
     this.#lastOffset = isFull ? Math.min(lastOffset, inFlight.endOffset - 1) : lastOffset;
-    if (isFull) this.#remainingRecords = Math.min(options.maxRecords, inFlight.endOffset - options.fetchOffset);
+    if (isFull) {
+      this.#remainingRecords = Math.min(
+        options.maxRecords,
+        inFlight.endOffset - options.fetchOffset,
+      );
+    }
   }
 
   run(): readonly AcquiredRecords[] {
-    for (const batch of this.#inFlight.findOverlappingBatches(this.#firstOffset, this.#lastOffset)) {
+    for (const batch of this.#inFlight.findOverlappingBatches(
+      this.#firstOffset,
+      this.#lastOffset,
+    )) {
       if (this.#remainingRecords <= 0) return this.#acquiredRecords;
       if (isGap(batch)) this.#acquireGap(batch);
       else this.#reacquireBatch(batch);
     }
     const firstNewOffset = Math.max(this.#firstOffset, this.#inFlight.endOffset);
-    if (this.#remainingRecords > 0 && firstNewOffset <= this.#lastOffset)
+    if (this.#remainingRecords > 0 && firstNewOffset <= this.#lastOffset) {
       this.#acquireNewRecords(firstNewOffset, this.#lastOffset);
+    }
     return this.#acquiredRecords;
   }
 
   /** Acquires the available records of a batch that has been acquired before. */
   #reacquireBatch(batch: InFlightBatch): void {
-    const isThrottled = this.#getMaxDeliveryCount(batch) >= getThrottleThreshold(this.#options.limits);
+    const isThrottled =
+      this.#getMaxDeliveryCount(batch) >= getThrottleThreshold(this.#options.limits);
     if (isThrottled && this.#acquiredRecords.length > 0) {
       this.#remainingRecords = 0;
       return;
     }
-    const coversWholeBatch = batch.firstOffset >= this.#firstOffset && batch.lastOffset <= this.#lastOffset;
-    const isTooLarge = this.#options.isRecordLimitStrict && countRecords(batch) > this.#remainingRecords;
+    const coversWholeBatch =
+      batch.firstOffset >= this.#firstOffset && batch.lastOffset <= this.#lastOffset;
+    const isTooLarge =
+      this.#options.isRecordLimitStrict && countRecords(batch) > this.#remainingRecords;
     const [range] = batch.ranges;
     if (batch.isSplit || !coversWholeBatch || isTooLarge || isThrottled) {
       const count = this.#acquireBatchSubset(batch);
@@ -117,20 +158,28 @@ class Acquisition {
   #getMaxDeliveryCount(batch: InFlightBatch): number {
     let highestDeliveryCount = 0;
     for (const range of batch.ranges) {
-      const overlapsFetch = range.lastOffset >= this.#firstOffset && range.firstOffset <= this.#lastOffset;
-      if (overlapsFetch && isAvailable(range)) highestDeliveryCount = Math.max(highestDeliveryCount, range.deliveryCount);
+      const overlapsFetch =
+        range.lastOffset >= this.#firstOffset && range.firstOffset <= this.#lastOffset;
+      if (overlapsFetch && isAvailable(range)) {
+        highestDeliveryCount = Math.max(highestDeliveryCount, range.deliveryCount);
+      }
     }
     return highestDeliveryCount;
   }
 
-  /** Acquires only a few records if they have many deliveries. Returns the number of acquired records. */
+  /**
+   * Acquires only a few records if they have many deliveries. Returns the number of acquired
+   * records.
+   */
   #acquireBatchSubset(batch: InFlightBatch): number {
     const { limits, isRecordLimitStrict } = this.#options;
     const { maxDeliveryCount } = limits;
     const isLastAttempt = (deliveryCount: number): boolean =>
       maxDeliveryCount > MIN_THROTTLED_DELIVERY_COUNT && deliveryCount === maxDeliveryCount - 1;
     let count = 0;
-    let maxRecordsToAcquire = isRecordLimitStrict ? this.#remainingRecords : Number.POSITIVE_INFINITY;
+    let maxRecordsToAcquire = isRecordLimitStrict
+      ? this.#remainingRecords
+      : Number.POSITIVE_INFINITY;
     let isThrottled = false;
     const lockedRanges: RecordRange[] = [];
     if (!batch.ranges.some(isAvailable)) return 0;
@@ -145,9 +194,13 @@ class Acquisition {
       if (excessDeliveries > 0 && !isThrottled) {
         isThrottled = true;
         const throttledLimit = Math.max(1, Math.floor(countRecords(batch) / 2 ** excessDeliveries));
-        if (throttledLimit > count) maxRecordsToAcquire = Math.min(maxRecordsToAcquire, throttledLimit);
+        if (throttledLimit > count) {
+          maxRecordsToAcquire = Math.min(maxRecordsToAcquire, throttledLimit);
+        }
       }
-      const size = isLastAttempt(deliveryCount) ? 1 : Math.min(lastOffset - firstOffset + 1, maxRecordsToAcquire - count);
+      const size = isLastAttempt(deliveryCount)
+        ? 1
+        : Math.min(lastOffset - firstOffset + 1, maxRecordsToAcquire - count);
       const [range] = splitAndSelectRanges(batch, firstOffset, firstOffset + size - 1);
       if (range === undefined) break;
       this.#lockRange(range);
@@ -160,12 +213,17 @@ class Acquisition {
     return count;
   }
 
-  /** Acquires records between stored state batches, for which the coordinator had no state when the partition was loaded. */
+  /**
+   * Acquires records between stored state batches, for which the coordinator had no state when the
+   * partition was loaded.
+   */
   #acquireGap(gap: InFlightBatch): void {
     const fromOffset = Math.max(gap.firstOffset, this.#firstOffset);
     const toOffset = Math.min(gap.lastOffset, this.#lastOffset);
     this.#inFlight.remove(gap);
-    if (fromOffset > gap.firstOffset) this.#inFlight.add(createGapBatch(gap.firstOffset, fromOffset - 1));
+    if (fromOffset > gap.firstOffset) {
+      this.#inFlight.add(createGapBatch(gap.firstOffset, fromOffset - 1));
+    }
     const endOffset = this.#acquireNewRecords(fromOffset, toOffset);
     if (endOffset <= gap.lastOffset) this.#inFlight.add(createGapBatch(endOffset, gap.lastOffset));
   }
@@ -180,12 +238,21 @@ class Acquisition {
         : Math.min(toOffset, findBatchLastOffset(fromOffset + count - 1, logBatches)) + 1;
     const lockedUntilMs = nowMs + limits.lockDurationMs;
     const acquireNewRange = (firstOffset: number, lastOffset: number): RecordRange => {
-      const range = { ...createRecordRange(firstOffset, lastOffset, RecordState.ACQUIRED, 1), memberId, lockedUntilMs };
+      const range = {
+        ...createRecordRange(firstOffset, lastOffset, RecordState.ACQUIRED, 1),
+        memberId,
+        lockedUntilMs,
+      };
       this.#addToResult(range, 1);
       return range;
     };
     if (isRecordLimitStrict && endOffset - fromOffset > count) {
-      const remainingRange = createRecordRange(fromOffset + count, endOffset - 1, RecordState.AVAILABLE, 0);
+      const remainingRange = createRecordRange(
+        fromOffset + count,
+        endOffset - 1,
+        RecordState.AVAILABLE,
+        0,
+      );
       this.#inFlight.add({
         firstOffset: fromOffset,
         lastOffset: endOffset - 1,
@@ -223,17 +290,24 @@ class Acquisition {
         nextRange !== undefined &&
         nextRange.firstOffset === range.lastOffset + 1 &&
         nextRange.deliveryCount === range.deliveryCount
-      )
+      ) {
         continue;
+      }
       this.#addToResult(
-        { firstOffset: firstMergedRange?.firstOffset ?? range.firstOffset, lastOffset: range.lastOffset },
+        {
+          firstOffset: firstMergedRange?.firstOffset ?? range.firstOffset,
+          lastOffset: range.lastOffset,
+        },
         range.deliveryCount,
       );
       firstMergedRange = nextRange;
     }
   }
 
-  #addToResult({ firstOffset, lastOffset }: Pick<RecordRange, 'firstOffset' | 'lastOffset'>, deliveryCount: number): void {
+  #addToResult(
+    { firstOffset, lastOffset }: Pick<RecordRange, 'firstOffset' | 'lastOffset'>,
+    deliveryCount: number,
+  ): void {
     this.#acquiredRecords.push({ firstOffset, lastOffset, deliveryCount });
     this.#remainingRecords -= lastOffset - firstOffset + 1;
   }
@@ -257,7 +331,10 @@ function getThrottleThreshold({ maxDeliveryCount }: ShareLimits): number {
   return Math.max(MIN_THROTTLED_DELIVERY_COUNT, Math.ceil(maxDeliveryCount / 2));
 }
 
-/** The last offset of the log's batch that contains `offset`. Returns `offset` itself if there is no such batch. */
+/**
+ * The last offset of the log's batch that contains `offset`. Returns `offset` itself if there is no
+ * such batch.
+ */
 function findBatchLastOffset(offset: number, logBatches: readonly LogBatch[]): number {
   const batch = logBatches.findLast(({ baseOffset }) => baseOffset <= offset);
   return Math.max(offset, batch?.lastOffset ?? offset);
@@ -273,9 +350,13 @@ function excludeBatches(
     let { firstOffset } = records;
     for (const { baseOffset, lastOffset } of excludedBatches) {
       if (lastOffset < firstOffset || baseOffset > records.lastOffset) continue;
-      if (baseOffset > firstOffset) remainingRanges.push({ ...records, firstOffset, lastOffset: baseOffset - 1 });
+      if (baseOffset > firstOffset) {
+        remainingRanges.push({ ...records, firstOffset, lastOffset: baseOffset - 1 });
+      }
       firstOffset = lastOffset + 1;
     }
-    return firstOffset > records.lastOffset ? remainingRanges : [...remainingRanges, { ...records, firstOffset }];
+    return firstOffset > records.lastOffset
+      ? remainingRanges
+      : [...remainingRanges, { ...records, firstOffset }];
   });
 }

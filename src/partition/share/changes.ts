@@ -1,4 +1,7 @@
-/** State changes of acquired records. If they cannot be persisted, those that a member requested are rolled back. */
+/**
+ * State changes of acquired records. If they cannot be persisted, those that a member requested are
+ * rolled back.
+ */
 import {
   type InFlightBatch,
   type InFlightRecords,
@@ -9,7 +12,10 @@ import {
 } from './in-flight.ts';
 import { type RecordStateChange, RecordState } from './record-state.ts';
 
-/** The reasons for writing a record to the dead-letter queue. The dead letter contains the reason in a header. */
+/**
+ * The reasons for writing a record to the dead-letter queue. The dead letter contains the reason in
+ * a header.
+ */
 const REJECTED_CAUSE = 'Offset rejected by client.';
 const DELIVERY_COUNT_EXCEEDED_CAUSE = 'Offset delivery count exceeded the threshold.';
 
@@ -23,8 +29,15 @@ export interface ShareLimits {
   readonly hasDeadLetterQueue: boolean;
 }
 
-/** The records cannot be acquired until the change is persisted or rolled back. After the delivery limit, archives them. */
-export function beginStateChange(range: RecordRange, state: RecordState, limits: ShareLimits): RecordStateChange {
+/**
+ * The records cannot be acquired until the change is persisted or rolled back. After the delivery
+ * limit, archives them.
+ */
+export function beginStateChange(
+  range: RecordRange,
+  state: RecordState,
+  limits: ShareLimits,
+): RecordStateChange {
   const stateChange = buildStateChange(range, state, limits);
   range.state = stateChange.state;
   range.memberId = '';
@@ -32,8 +45,15 @@ export function beginStateChange(range: RecordRange, state: RecordState, limits:
   return stateChange;
 }
 
-/** Changes the state of records whose acquisition lock has expired. The change takes effect before it is persisted. */
-function applyLockExpiry(range: RecordRange, state: RecordState, limits: ShareLimits): RecordStateChange {
+/**
+ * Changes the state of records whose acquisition lock has expired. The change takes effect before
+ * it is persisted.
+ */
+function applyLockExpiry(
+  range: RecordRange,
+  state: RecordState,
+  limits: ShareLimits,
+): RecordStateChange {
   const stateChange = buildStateChange(range, state, limits);
   unlockWithState(range, stateChange.state);
   return stateChange;
@@ -45,15 +65,23 @@ function buildStateChange(
   { maxDeliveryCount, hasDeadLetterQueue }: ShareLimits,
 ): RecordStateChange {
   const { firstOffset, lastOffset, deliveryCount, memberId } = range;
-  const isDeliveryLimitReached = requestedState === RecordState.AVAILABLE && deliveryCount >= maxDeliveryCount;
+  const isDeliveryLimitReached =
+    requestedState === RecordState.AVAILABLE && deliveryCount >= maxDeliveryCount;
   const archiveState = hasDeadLetterQueue ? RecordState.ARCHIVING : RecordState.ARCHIVED;
   const state = isDeliveryLimitReached ? archiveState : requestedState;
   const cause =
-    state !== RecordState.ARCHIVING ? undefined : isDeliveryLimitReached ? DELIVERY_COUNT_EXCEEDED_CAUSE : REJECTED_CAUSE;
+    state !== RecordState.ARCHIVING
+      ? undefined
+      : isDeliveryLimitReached
+        ? DELIVERY_COUNT_EXCEEDED_CAUSE
+        : REJECTED_CAUSE;
   return { firstOffset, lastOffset, state, deliveryCount, cause, memberId, maxDeliveryCount };
 }
 
-/** Rolls back changes that are not persisted, but does not restore locks that have expired in the meantime. */
+/**
+ * Rolls back changes that are not persisted, but does not restore locks that have expired in the
+ * meantime.
+ */
 export function commitOrRollBackChanges(
   inFlight: InFlightRecords,
   changes: readonly RecordStateChange[],
@@ -61,7 +89,10 @@ export function commitOrRollBackChanges(
   nowMs: number,
 ): void {
   for (const stateChange of changes) {
-    for (const batch of inFlight.findOverlappingBatches(stateChange.firstOffset, stateChange.lastOffset)) {
+    for (const batch of inFlight.findOverlappingBatches(
+      stateChange.firstOffset,
+      stateChange.lastOffset,
+    )) {
       for (const range of batch.ranges) {
         if (range.pendingChange !== stateChange) continue;
         commitOrRollBackRange(range, stateChange, arePersisted, nowMs);
@@ -82,9 +113,13 @@ function commitOrRollBackRange(
   isPersisted: boolean,
   nowMs: number,
 ): void {
-  if (isPersisted) unlockWithState(range, state);
-  else if (range.lockedUntilMs <= nowMs) {
-    unlockWithState(range, range.deliveryCount >= maxDeliveryCount ? RecordState.ARCHIVED : RecordState.AVAILABLE);
+  if (isPersisted) {
+    unlockWithState(range, state);
+  } else if (range.lockedUntilMs <= nowMs) {
+    unlockWithState(
+      range,
+      range.deliveryCount >= maxDeliveryCount ? RecordState.ARCHIVED : RecordState.AVAILABLE,
+    );
   } else {
     range.state = RecordState.ACQUIRED;
     range.memberId = memberId;
@@ -93,33 +128,61 @@ function commitOrRollBackRange(
 }
 
 /** Archives records that are in the dead-letter queue or could not be written to it. */
-export function completeArchiving(inFlight: InFlightRecords, { firstOffset, lastOffset }: RecordStateChange): void {
+export function completeArchiving(
+  inFlight: InFlightRecords,
+  { firstOffset, lastOffset }: RecordStateChange,
+): void {
   inFlight.archive(firstOffset, lastOffset, RecordState.ARCHIVING);
 }
 
-/** Returns the records that were being written to the dead-letter queue when the previous leader stopped. */
-export function listInterruptedArchivals(inFlight: InFlightRecords, { maxDeliveryCount }: ShareLimits): RecordStateChange[] {
-  const ranges = inFlight.batches.flatMap((batch) => batch.ranges).filter((range) => range.state === RecordState.ARCHIVING);
+/**
+ * Returns the records that were being written to the dead-letter queue when the previous leader
+ * stopped.
+ */
+export function listInterruptedArchivals(
+  inFlight: InFlightRecords,
+  { maxDeliveryCount }: ShareLimits,
+): RecordStateChange[] {
+  const ranges = inFlight.batches
+    .flatMap((batch) => batch.ranges)
+    .filter((range) => range.state === RecordState.ARCHIVING);
   return ranges.map(({ firstOffset, lastOffset, state, deliveryCount, memberId }) => {
-    const cause = deliveryCount >= maxDeliveryCount ? DELIVERY_COUNT_EXCEEDED_CAUSE : REJECTED_CAUSE;
+    const cause =
+      deliveryCount >= maxDeliveryCount ? DELIVERY_COUNT_EXCEEDED_CAUSE : REJECTED_CAUSE;
     return { firstOffset, lastOffset, state, deliveryCount, cause, memberId, maxDeliveryCount };
   });
 }
 
-export function releaseMemberRecords(inFlight: InFlightRecords, memberId: string, limits: ShareLimits): RecordStateChange[] {
+export function releaseMemberRecords(
+  inFlight: InFlightRecords,
+  memberId: string,
+  limits: ShareLimits,
+): RecordStateChange[] {
   const changes: RecordStateChange[] = [];
   for (const batch of inFlight.batches) {
-    for (const range of findAcquiredRanges(batch, inFlight, (range) => range.memberId === memberId)) {
+    for (const range of findAcquiredRanges(
+      batch,
+      inFlight,
+      (range) => range.memberId === memberId,
+    )) {
       changes.push(beginStateChange(range, getStateAfterRelease(range, inFlight), limits));
     }
   }
   return changes;
 }
 
-export function expireLocks(inFlight: InFlightRecords, nowMs: number, limits: ShareLimits): RecordStateChange[] {
+export function expireLocks(
+  inFlight: InFlightRecords,
+  nowMs: number,
+  limits: ShareLimits,
+): RecordStateChange[] {
   const changes: RecordStateChange[] = [];
   for (const batch of inFlight.batches) {
-    for (const range of findAcquiredRanges(batch, inFlight, (range) => range.lockedUntilMs <= nowMs)) {
+    for (const range of findAcquiredRanges(
+      batch,
+      inFlight,
+      (range) => range.lockedUntilMs <= nowMs,
+    )) {
       changes.push(applyLockExpiry(range, getStateAfterRelease(range, inFlight), limits));
     }
     if (batch.isSplit) mergeAdjacentRanges(batch);
@@ -134,7 +197,8 @@ function findAcquiredRanges(
   { startOffset }: InFlightRecords,
   predicate: (range: RecordRange) => boolean,
 ): readonly RecordRange[] {
-  const isAcquiredMatch = (range: RecordRange): boolean => range.state === RecordState.ACQUIRED && predicate(range);
+  const isAcquiredMatch = (range: RecordRange): boolean =>
+    range.state === RecordState.ACQUIRED && predicate(range);
   if (!batch.ranges.some(isAcquiredMatch)) return [];
   splitRangeAtOffset(batch, startOffset);
   return batch.ranges.filter(isAcquiredMatch);

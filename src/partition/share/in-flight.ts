@@ -1,4 +1,7 @@
-/** The in-flight records of one share partition, in the batches in which they were acquired. SPEC.md has the rules. */
+/**
+ * The in-flight records of one share partition, in the batches in which they were acquired. SPEC.md
+ * has the rules.
+ */
 import { findFloorIndex } from '../../basics/binary-search.ts';
 import { type RecordStateChange, isFinalRecordState, RecordState } from './record-state.ts';
 
@@ -21,7 +24,10 @@ export interface InFlightBatch {
   readonly lastOffset: number;
   /** Together, the runs cover the whole batch. */
   ranges: readonly RecordRange[];
-  /** True if the state is tracked per record. This stays true even if all records have the same state again. */
+  /**
+   * True if the state is tracked per record. This stays true even if all records have the same
+   * state again.
+   */
   isSplit: boolean;
 }
 
@@ -63,7 +69,9 @@ export class InFlightRecords {
     let count = 0;
     for (const { ranges } of this.#batches) {
       for (const { firstOffset, lastOffset, state } of ranges) {
-        if (isFinalRecordState(state)) count += Math.max(0, lastOffset - Math.max(firstOffset, this.#startOffset) + 1);
+        if (isFinalRecordState(state)) {
+          count += Math.max(0, lastOffset - Math.max(firstOffset, this.#startOffset) + 1);
+        }
       }
     }
     return count;
@@ -72,7 +80,11 @@ export class InFlightRecords {
   /** The offset of the first record that can be acquired. */
   get nextFetchOffset(): number {
     if (this.#mayHaveAvailable) {
-      for (const { ranges } of this.#batches) for (const range of ranges) if (isAvailable(range)) return range.firstOffset;
+      for (const { ranges } of this.#batches) {
+        for (const range of ranges) {
+          if (isAvailable(range)) return range.firstOffset;
+        }
+      }
       this.#mayHaveAvailable = false;
     }
     return this.#endOffset;
@@ -83,18 +95,23 @@ export class InFlightRecords {
     let count = Math.max(0, lastOffset - Math.max(firstOffset, this.#endOffset) + 1);
     for (const { ranges } of this.findOverlappingBatches(firstOffset, lastOffset)) {
       for (const range of ranges) {
-        const size = Math.min(range.lastOffset, lastOffset) - Math.max(range.firstOffset, firstOffset) + 1;
+        const size =
+          Math.min(range.lastOffset, lastOffset) - Math.max(range.firstOffset, firstOffset) + 1;
         if (isAvailable(range)) count += Math.max(0, size);
       }
     }
     return count;
   }
 
-  /** The time at which the next acquisition lock after `nowMs` expires; infinity if there is none. */
+  /**
+   * The time at which the next acquisition lock after `nowMs` expires; infinity if there is none.
+   */
   findNextLockExpiryMs(nowMs: number): number {
     let earliestMs = Number.POSITIVE_INFINITY;
     for (const { ranges } of this.#batches) {
-      for (const { lockedUntilMs } of ranges) if (lockedUntilMs > nowMs) earliestMs = Math.min(earliestMs, lockedUntilMs);
+      for (const { lockedUntilMs } of ranges) {
+        if (lockedUntilMs > nowMs) earliestMs = Math.min(earliestMs, lockedUntilMs);
+      }
     }
     return earliestMs;
   }
@@ -109,7 +126,9 @@ export class InFlightRecords {
     const endIndex = this.#findIndexAfter(lastOffset);
     const floorBatch = this.#batches[floorIndex];
     return this.#batches.slice(
-      floorBatch !== undefined && floorBatch.lastOffset >= firstOffset ? floorIndex : floorIndex + 1,
+      floorBatch !== undefined && floorBatch.lastOffset >= firstOffset
+        ? floorIndex
+        : floorIndex + 1,
       endIndex,
     );
   }
@@ -143,7 +162,10 @@ export class InFlightRecords {
     }
   }
 
-  /** Called when the log starts at `logStartOffset`. Members may still acknowledge earlier records that they have acquired. */
+  /**
+   * Called when the log starts at `logStartOffset`. Members may still acknowledge earlier records
+   * that they have acquired.
+   */
   applyLogStartOffset(logStartOffset: number): void {
     if (logStartOffset <= this.#startOffset) return;
     this.archive(0, logStartOffset - 1, RecordState.AVAILABLE);
@@ -155,11 +177,15 @@ export class InFlightRecords {
   /** Moves the start offset past acknowledged and archived records. */
   advanceStartOffset(): void {
     let completedBatchCount = 0;
-    while (this.#batches[completedBatchCount]?.ranges.every(isCompleted) === true) completedBatchCount++;
+    while (this.#batches[completedBatchCount]?.ranges.every(isCompleted) === true) {
+      completedBatchCount++;
+    }
     if (completedBatchCount > 0) this.#batches.splice(0, completedBatchCount);
     const [firstBatch] = this.#batches;
     const firstIncompleteOffset =
-      firstBatch === undefined ? this.#endOffset : firstBatch.ranges.find((range) => !isCompleted(range))?.firstOffset;
+      firstBatch === undefined
+        ? this.#endOffset
+        : firstBatch.ranges.find((range) => !isCompleted(range))?.firstOffset;
     this.#startOffset = Math.max(this.#startOffset, firstIncompleteOffset ?? this.#startOffset);
   }
 
@@ -172,7 +198,12 @@ export class InFlightRecords {
 }
 
 export function createInFlightBatch(range: RecordRange): InFlightBatch {
-  return { firstOffset: range.firstOffset, lastOffset: range.lastOffset, ranges: [range], isSplit: false };
+  return {
+    firstOffset: range.firstOffset,
+    lastOffset: range.lastOffset,
+    ranges: [range],
+    isSplit: false,
+  };
 }
 
 export function createRecordRange(
@@ -182,7 +213,15 @@ export function createRecordRange(
   deliveryCount: number,
 ): RecordRange {
   const lockedUntilMs = Number.POSITIVE_INFINITY;
-  return { firstOffset, lastOffset, state, deliveryCount, memberId: NO_MEMBER, lockedUntilMs, pendingChange: undefined };
+  return {
+    firstOffset,
+    lastOffset,
+    state,
+    deliveryCount,
+    memberId: NO_MEMBER,
+    lockedUntilMs,
+    pendingChange: undefined,
+  };
 }
 
 export function isAvailable({ state, pendingChange }: RecordRange): boolean {
@@ -201,26 +240,44 @@ export function unlockWithState(range: RecordRange, state: RecordState): void {
   range.pendingChange = undefined;
 }
 
-/** The runs of the batch from `firstOffset` to `lastOffset`. Splits the runs at both ends of this range if necessary. */
-export function splitAndSelectRanges(batch: InFlightBatch, firstOffset: number, lastOffset: number): readonly RecordRange[] {
+/**
+ * The runs of the batch from `firstOffset` to `lastOffset`. Splits the runs at both ends of this
+ * range if necessary.
+ */
+export function splitAndSelectRanges(
+  batch: InFlightBatch,
+  firstOffset: number,
+  lastOffset: number,
+): readonly RecordRange[] {
   if (firstOffset <= batch.firstOffset && lastOffset >= batch.lastOffset) return batch.ranges;
   splitRangeAtOffset(batch, firstOffset);
   splitRangeAtOffset(batch, lastOffset + 1);
-  return batch.ranges.filter((range) => range.firstOffset >= firstOffset && range.lastOffset <= lastOffset);
+  return batch.ranges.filter(
+    (range) => range.firstOffset >= firstOffset && range.lastOffset <= lastOffset,
+  );
 }
 
-/** Splits the run that contains `offset`, so that a run starts at `offset`. Does nothing if `offset` is outside the batch. */
+/**
+ * Splits the run that contains `offset`, so that a run starts at `offset`. Does nothing if `offset`
+ * is outside the batch.
+ */
 export function splitRangeAtOffset(batch: InFlightBatch, offset: number): void {
   if (offset <= batch.firstOffset || offset > batch.lastOffset) return;
   batch.isSplit = true;
-  const index = batch.ranges.findIndex((range) => offset > range.firstOffset && offset <= range.lastOffset);
+  const index = batch.ranges.findIndex(
+    (range) => offset > range.firstOffset && offset <= range.lastOffset,
+  );
   const range = batch.ranges[index];
   if (range === undefined) return;
   const splitRanges = [
     { ...range, lastOffset: offset - 1 },
     { ...range, firstOffset: offset },
   ];
-  batch.ranges = [...batch.ranges.slice(0, index), ...splitRanges, ...batch.ranges.slice(index + 1)];
+  batch.ranges = [
+    ...batch.ranges.slice(0, index),
+    ...splitRanges,
+    ...batch.ranges.slice(index + 1),
+  ];
 }
 
 /** Otherwise, a batch that is acknowledged in many steps would keep one run per step. */
@@ -229,9 +286,11 @@ export function mergeAdjacentRanges(batch: InFlightBatch): void {
   const mergedRanges: RecordRange[] = [];
   for (const range of batch.ranges) {
     const lastRange = mergedRanges.at(-1);
-    if (lastRange !== undefined && hasSameState(lastRange, range))
+    if (lastRange !== undefined && hasSameState(lastRange, range)) {
       mergedRanges[mergedRanges.length - 1] = { ...lastRange, lastOffset: range.lastOffset };
-    else mergedRanges.push(range);
+    } else {
+      mergedRanges.push(range);
+    }
   }
   if (mergedRanges.length < batch.ranges.length) batch.ranges = mergedRanges;
 }

@@ -1,4 +1,6 @@
-/** Finds the batches in the records read from a log, and selects the batches to deliver to a member. */
+/**
+ * Finds the batches in the records read from a log, and selects the batches to deliver to a member.
+ */
 import type { LogReadResult } from '../../log/log-contract.ts';
 import { readLastOffset } from '../../log/batch-header.ts';
 import { readControlRecordKind } from '../../wire/control-record.ts';
@@ -19,14 +21,23 @@ export function parseLogBatches({ records }: LogReadResult): readonly ReadBatch[
   for (const chunk of Buffer.isBuffer(records) ? [records] : records) {
     for (let position = 0; position < chunk.length; ) {
       const { baseOffset, sizeInBytes } = new RecordBatch(chunk, position);
-      batches.push({ baseOffset, lastOffset: readLastOffset(chunk, position), chunk, position, sizeInBytes });
+      batches.push({
+        baseOffset,
+        lastOffset: readLastOffset(chunk, position),
+        chunk,
+        position,
+        sizeInBytes,
+      });
       position += sizeInBytes;
     }
   }
   return batches;
 }
 
-/** Lends the caller the memory of the batches from the first to the last acquired record, and releases the rest. */
+/**
+ * Lends the caller the memory of the batches from the first to the last acquired record, and
+ * releases the rest.
+ */
 export function sliceAcquiredBatches(
   batches: readonly ReadBatch[],
   acquiredRecords: readonly AcquiredRecords[],
@@ -46,16 +57,22 @@ export function sliceAcquiredBatches(
   }
   const deliveredChunks: Buffer[] = [];
   for (const [chunk, { startPosition, endPosition }] of slicesByChunk) {
-    if (startPosition === 0 && endPosition === chunk.length) deliveredChunks.push(chunk);
-    else {
-      if (endPosition > startPosition) deliveredChunks.push(retainOrCopyBuffer(chunk.subarray(startPosition, endPosition)));
+    if (startPosition === 0 && endPosition === chunk.length) {
+      deliveredChunks.push(chunk);
+    } else {
+      if (endPosition > startPosition) {
+        deliveredChunks.push(retainOrCopyBuffer(chunk.subarray(startPosition, endPosition)));
+      }
       releaseBuffer(chunk);
     }
   }
   return deliveredChunks;
 }
 
-/** Returns the batches of aborted transactions. Does not include their markers, which are delivered because members skip them. */
+/**
+ * Returns the batches of aborted transactions. Does not include their markers, which are delivered
+ * because members skip them.
+ */
 export function findAbortedBatches(
   batches: readonly ReadBatch[],
   { abortedTransactions = [] }: LogReadResult,
@@ -67,11 +84,13 @@ export function findAbortedBatches(
     const batch = new RecordBatch(chunk, position);
     const { producerId } = batch;
     if (producerId < 0) return false;
-    while ((pendingAborts[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= lastOffset)
+    while ((pendingAborts[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= lastOffset) {
       abortedProducerIds.add(pendingAborts.shift()?.producerId ?? -1);
+    }
     if (!batch.isControl) return batch.isTransactional && abortedProducerIds.has(producerId);
     const [marker] = decodeBatchRecords(batch);
-    const isAbort = marker !== undefined && marker.key !== null && readControlRecordKind(marker.key) === 'Abort';
+    const isAbort =
+      marker !== undefined && marker.key !== null && readControlRecordKind(marker.key) === 'Abort';
     if (isAbort) abortedProducerIds.delete(producerId);
     return abortedProducerIds.has(producerId);
   });

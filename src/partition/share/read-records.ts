@@ -1,4 +1,7 @@
-/** Reads a number of records from a log, which is read by size: continues until there are enough records. */
+/**
+ * Reads a number of records from a log, which is read by size: continues until there are enough
+ * records.
+ */
 import type { LogReadResult, LogReadOptions } from '../../log/log-contract.ts';
 import type { Log } from '../../log/log.ts';
 
@@ -7,11 +10,17 @@ const MIN_READ_BYTES = 64 * 1024;
 
 export interface ReadRecordsOptions extends LogReadOptions {
   readonly fetchOffset: number;
-  /** Given that the log was read up to `nextOffset`, the number of further records that the member could acquire. */
+  /**
+   * Given that the log was read up to `nextOffset`, the number of further records that the member
+   * could acquire.
+   */
   countMissingRecords(nextOffset: number): number;
 }
 
-export function readRecords(log: Pick<Log, 'read'>, options: ReadRecordsOptions): LogReadResult | Promise<LogReadResult> {
+export function readRecords(
+  log: Pick<Log, 'read'>,
+  options: ReadRecordsOptions,
+): LogReadResult | Promise<LogReadResult> {
   const emptyRead = { records: [], sizeInBytes: 0, nextOffset: options.fetchOffset };
   return continueReading(log, options, emptyRead, MIN_READ_BYTES);
 }
@@ -28,23 +37,40 @@ function continueReading(
   const handleRead = (logRead: LogReadResult): LogReadResult | Promise<LogReadResult> => {
     const combinedRead = isFirstRead ? logRead : concatReads(previousRead, logRead);
     const missingRecordCount = options.countMissingRecords(combinedRead.nextOffset);
-    if (missingRecordCount <= 0 || targetReadBytes >= remainingBytes || combinedRead.sizeInBytes >= options.maxBytes)
+    if (
+      missingRecordCount <= 0 ||
+      targetReadBytes >= remainingBytes ||
+      combinedRead.sizeInBytes >= options.maxBytes
+    ) {
       return combinedRead;
-    const bytesPerRecord = combinedRead.sizeInBytes / Math.max(1, combinedRead.nextOffset - fetchOffset);
+    }
+    const bytesPerRecord =
+      combinedRead.sizeInBytes / Math.max(1, combinedRead.nextOffset - fetchOffset);
     // An empty read means that the next batch is larger than the limit.
     const nextReadBytes =
-      logRead.sizeInBytes === 0 ? 4 * targetReadBytes : MIN_READ_BYTES + Math.ceil(missingRecordCount * bytesPerRecord);
+      logRead.sizeInBytes === 0
+        ? 4 * targetReadBytes
+        : MIN_READ_BYTES + Math.ceil(missingRecordCount * bytesPerRecord);
     return continueReading(log, options, combinedRead, nextReadBytes);
   };
-  /** Delivers what was read before. The next fetch then starts at the failed offset and returns the error. */
+  /**
+   * Delivers what was read before. The next fetch then starts at the failed offset and returns the
+   * error.
+   */
   const handleFailure = (reason: unknown): LogReadResult => {
     if (isFirstRead) throw reason;
     return previousRead;
   };
   try {
     const maxBytes = Math.min(remainingBytes, targetReadBytes);
-    const logRead = log.read(previousRead.nextOffset, { maxBytes, minOneBatch: options.minOneBatch && isFirstRead, readBound });
-    return logRead instanceof Promise ? logRead.then(handleRead, handleFailure) : handleRead(logRead);
+    const logRead = log.read(previousRead.nextOffset, {
+      maxBytes,
+      minOneBatch: options.minOneBatch && isFirstRead,
+      readBound,
+    });
+    return logRead instanceof Promise
+      ? logRead.then(handleRead, handleFailure)
+      : handleRead(logRead);
   } catch (reason) {
     return handleFailure(reason);
   }
@@ -56,6 +82,9 @@ function concatReads(firstRead: LogReadResult, secondRead: LogReadResult): LogRe
     sizeInBytes: firstRead.sizeInBytes + secondRead.sizeInBytes,
     nextOffset: secondRead.nextOffset,
     // A transaction that appears in both reads is listed twice, which is harmless.
-    abortedTransactions: [...(firstRead.abortedTransactions ?? []), ...(secondRead.abortedTransactions ?? [])],
+    abortedTransactions: [
+      ...(firstRead.abortedTransactions ?? []),
+      ...(secondRead.abortedTransactions ?? []),
+    ],
   };
 }

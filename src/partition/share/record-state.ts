@@ -1,4 +1,7 @@
-/** The states of a record in a share group. The ids are also used in the share coordinator's records. Source: RecordState. */
+/**
+ * The states of a record in a share group. The ids are also used in the share coordinator's
+ * records. Source: RecordState.
+ */
 export const RecordState = {
   AVAILABLE: 0,
   ACQUIRED: 1,
@@ -7,6 +10,7 @@ export const RecordState = {
   ARCHIVING: 3,
   ARCHIVED: 4,
 } as const;
+
 export type RecordState = (typeof RecordState)[keyof typeof RecordState];
 
 /** Whether records in this state are never delivered again. */
@@ -14,7 +18,10 @@ export function isFinalRecordState(state: RecordState): boolean {
   return state === RecordState.ACKNOWLEDGED || state === RecordState.ARCHIVED;
 }
 
-/** A new state for consecutive records that a member had acquired. The change is written to the share coordinator. */
+/**
+ * A new state for consecutive records that a member had acquired. The change is written to the
+ * share coordinator.
+ */
 export interface RecordStateChange {
   readonly firstOffset: number;
   readonly lastOffset: number;

@@ -1,9 +1,9 @@
 /**
- * A ShareFetch request of a share group's member. It completes when its partitions have enough records. Until then, it waits for
- * new or released records, up to its deadline.
+ * A ShareFetch request of a share group's member. It completes when its partitions have enough
+ * records. Until then, it waits for new or released records, up to its deadline.
  *
- * Invariants: a fetch completes exactly once, or is dropped when its connection closes; no records are acquired for a closed
- * connection; no partition wakes a completed fetch.
+ * Invariants: a fetch completes exactly once, or is dropped when its connection closes; no records
+ * are acquired for a closed connection; no partition wakes a completed fetch.
  */
 import type { ReadBound } from '../../log/log-contract.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -43,7 +43,10 @@ type ShareFetchResults = readonly SharePartitionFetchResult[];
 const ANY_EPOCH = -1;
 const RESOLVED_PROMISE = Promise.resolve();
 
-export function runShareFetch(options: ShareFetchOptions, deadlines: Deadlines): ShareFetchResults | Promise<ShareFetchResults> {
+export function runShareFetch(
+  options: ShareFetchOptions,
+  deadlines: Deadlines,
+): ShareFetchResults | Promise<ShareFetchResults> {
   const fetch = new ShareFetch(options);
   return fetch.tryDeliver(options.maxWaitMs <= 0) ?? fetch.wait(deadlines);
 }
@@ -63,16 +66,22 @@ class ShareFetch implements WaitingFetch {
   }
 
   /** Returns undefined if there are too few records and `isDeadlineReached` is false. */
-  tryDeliver(isDeadlineReached: boolean): ShareFetchResults | Promise<ShareFetchResults> | undefined {
+  tryDeliver(
+    isDeadlineReached: boolean,
+  ): ShareFetchResults | Promise<ShareFetchResults> | undefined {
     const { partitions } = this.#options;
-    // If this broker no longer leads a partition, the fetch returns immediately, because the member has to fetch from the new
-    // leader.
+    // If this broker no longer leads a partition, the fetch returns immediately, because the member
+    // has to fetch from the new leader.
     const hasLostLeadership = partitions.some(
       (sharePartition) => !sharePartition.isCurrent && sharePartition.loadFailure === undefined,
     );
     if (!isDeadlineReached && !hasLostLeadership && !this.#hasEnoughBytes()) return undefined;
-    const readyPartitionCount = partitions.filter((sharePartition) => sharePartition.nextFetchOffset !== undefined).length;
-    this.#maxBytesPerPartition = Math.floor(this.#options.maxBytes / Math.max(1, readyPartitionCount));
+    const readyPartitionCount = partitions.filter(
+      (sharePartition) => sharePartition.nextFetchOffset !== undefined,
+    ).length;
+    this.#maxBytesPerPartition = Math.floor(
+      this.#options.maxBytes / Math.max(1, readyPartitionCount),
+    );
     return this.#readPartitions(partitions, []);
   }
 
@@ -143,7 +152,8 @@ class ShareFetch implements WaitingFetch {
         readBound: this.#readBound,
       });
       if (!(logRead instanceof Promise)) return logRead.sizeInBytes;
-      // The records are no longer in memory, which happens only to old records. So there are enough bytes.
+      // The records are no longer in memory, which happens only to old records. So there are enough
+      // bytes.
       logRead.catch(() => {});
     } catch {
       // The read for the response meets the same failure, and reports it.
@@ -182,9 +192,12 @@ class ShareFetch implements WaitingFetch {
     const fetchOffset = sharePartition.nextFetchOffset;
     if (fetchOffset === undefined) return undefined;
     const remainingBudget = this.#computeRemainingBudget(earlierResults);
-    if (remainingBudget.records <= 0 || fetchOffset >= this.#getReadableEndOffset(sharePartition))
+    if (remainingBudget.records <= 0 || fetchOffset >= this.#getReadableEndOffset(sharePartition)) {
       return buildEmptyResult(sharePartition, ErrorCode.NONE);
-    const acquireFromRead = (logRead: Parameters<typeof parseLogBatches>[0]): SharePartitionFetchResult => {
+    }
+    const acquireFromRead = (
+      logRead: Parameters<typeof parseLogBatches>[0],
+    ): SharePartitionFetchResult => {
       const logBatches = parseLogBatches(logRead);
       const { memberId, isRecordLimitStrict, batchSize, connection } = this.#options;
       const abortedBatches = findAbortedBatches(logBatches, logRead);
@@ -214,22 +227,32 @@ class ShareFetch implements WaitingFetch {
         countMissingRecords: (nextOffset) =>
           nextOffset >= this.#getReadableEndOffset(sharePartition)
             ? 0
-            : sharePartition.countMissingRecords(nextOffset, { fetchOffset, maxRecords: remainingBudget.records }),
+            : sharePartition.countMissingRecords(nextOffset, {
+                fetchOffset,
+                maxRecords: remainingBudget.records,
+              }),
       });
       if (!(logRead instanceof Promise)) return acquireFromRead(logRead);
       sharePartition.isReading = true;
       return logRead
-        .then(acquireFromRead, (reason: unknown) => buildEmptyResult(sharePartition, toShareReadErrorCode(reason)))
+        .then(acquireFromRead, (reason: unknown) =>
+          buildEmptyResult(sharePartition, toShareReadErrorCode(reason)),
+        )
         .finally(() => sharePartition.finishRead());
     } catch (reason) {
       return buildEmptyResult(sharePartition, toShareReadErrorCode(reason));
     }
   }
 
-  #computeRemainingBudget(earlierResults: ShareFetchResults): { readonly records: number; readonly bytes: number } {
+  #computeRemainingBudget(earlierResults: ShareFetchResults): {
+    readonly records: number;
+    readonly bytes: number;
+  } {
     let { maxRecords: records, maxBytes: bytes } = this.#options;
     for (const { acquiredRecords, records: deliveredChunks } of earlierResults) {
-      for (const { firstOffset, lastOffset } of acquiredRecords) records -= lastOffset - firstOffset + 1;
+      for (const { firstOffset, lastOffset } of acquiredRecords) {
+        records -= lastOffset - firstOffset + 1;
+      }
       for (const { length } of deliveredChunks) bytes -= length;
     }
     return { records, bytes: Math.max(0, bytes) };

@@ -1,18 +1,24 @@
 /**
- * One partition for one share group, while members of the group are connected to this broker. SPEC.md has the rules.
+ * One partition for one share group, while members of the group are connected to this broker.
+ * SPEC.md has the rules.
  *
  * A new share partition reads its state from the share coordinator, which may be on another broker
- * (`host/share/share-states.ts`). A ShareFetch first applies its acknowledgements (`acknowledge.ts`), which `state-writer.ts`
- * persists before the response. Then it locks records for the member (`acquire.ts`), and reads them (`read-records.ts`). A record
- * becomes available again when it is released or its lock expires, and goes to the dead-letter queue at the delivery limit
- * (`host/share/dead-letters.ts`).
+ * (`host/share/share-states.ts`). A ShareFetch first applies its acknowledgements
+ * (`acknowledge.ts`), which `state-writer.ts` persists before the response. Then it locks records
+ * for the member (`acquire.ts`), and reads them (`read-records.ts`). A record becomes available
+ * again when it is released or its lock expires, and goes to the dead-letter queue at the delivery
+ * limit (`host/share/dead-letters.ts`).
  */
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Deadline, Deadlines } from '../deadlines.ts';
 import type { WaitingFetch, Partition } from '../partition.ts';
-import { applyAcknowledgements, type Acknowledgement, type SharePartitionFailure } from './acknowledge.ts';
+import {
+  applyAcknowledgements,
+  type Acknowledgement,
+  type SharePartitionFailure,
+} from './acknowledge.ts';
 import { acquireRecords, type AcquiredRecords, type AcquireOptions } from './acquire.ts';
 import {
   completeArchiving,
@@ -34,7 +40,10 @@ export type OffsetReset = 'earliest' | 'latest' | { readonly timestamp: number }
 
 export interface ShareConfigs {
   limitsOf(groupId: string): ShareLimits;
-  /** Includes every change that was made before the call, on any broker. Resolves with undefined if no controller responds. */
+  /**
+   * Includes every change that was made before the call, on any broker. Resolves with undefined if
+   * no controller responds.
+   */
   loadOffsetReset(groupId: string): Promise<OffsetReset | undefined>;
   /** The offset that stands for `latestOffset`. Default: the high watermark. */
   latestOffsetOf?(groupId: string, partition: Partition): number | undefined;
@@ -49,7 +58,11 @@ export interface SharePartitionOptions {
   readonly deadlines: Deadlines;
   readonly configs: ShareConfigs;
   /** Writes records to the dead-letter queue. Resolves even if the write fails. */
-  sendToDeadLetterQueue(groupId: string, partition: Partition, change: RecordStateChange): Promise<void>;
+  sendToDeadLetterQueue(
+    groupId: string,
+    partition: Partition,
+    change: RecordStateChange,
+  ): Promise<void>;
   /** Holds each write to a dead-letter queue until its records are archived. */
   readonly pendingDeadLetterWrites?: Set<Promise<unknown>>;
 }
@@ -85,9 +98,13 @@ export class SharePartition {
     this.#writer = new StateWriter((changes) => this.#sendStateWrite(changes));
   }
 
-  /** Whether this broker has led the partition without interruption since this object was created. */
+  /**
+   * Whether this broker has led the partition without interruption since this object was created.
+   */
   get isCurrent(): boolean {
-    return !this.#isFenced && this.partition.isLeader && this.partition.leaderEpoch === this.leaderEpoch;
+    return (
+      !this.#isFenced && this.partition.isLeader && this.partition.leaderEpoch === this.leaderEpoch
+    );
   }
 
   /** Why the state could not be loaded; undefined if it was loaded or is still loading. */
@@ -99,16 +116,23 @@ export class SharePartition {
     return this.#options.configs.limitsOf(this.groupId);
   }
 
-  /** The next offset to read for a member. Undefined if no records can be acquired now, whatever the log contains. */
+  /**
+   * The next offset to read for a member. Undefined if no records can be acquired now, whatever the
+   * log contains.
+   */
   get nextFetchOffset(): number | undefined {
     if (!this.#isLoaded || this.isReading || !this.isCurrent) return undefined;
     this.#inFlight.applyLogStartOffset(this.partition.log.logStartOffset);
     const { nextFetchOffset, endOffset, size } = this.#inFlight;
-    return nextFetchOffset < endOffset || size < this.limits.maxRecordLocks ? nextFetchOffset : undefined;
+    return nextFetchOffset < endOffset || size < this.limits.maxRecordLocks
+      ? nextFetchOffset
+      : undefined;
   }
 
   /** First waits for the pending writes of the previous share partition (`predecessorWrites`). */
-  async load(predecessorWrites: Promise<void> | undefined): Promise<SharePartitionFailure | undefined> {
+  async load(
+    predecessorWrites: Promise<void> | undefined,
+  ): Promise<SharePartitionFailure | undefined> {
     await predecessorWrites;
     this.#loadFailure = await this.#load();
     return this.#loadFailure;
@@ -116,13 +140,19 @@ export class SharePartition {
 
   async #load(): Promise<SharePartitionFailure | undefined> {
     const { partition, groupId, leaderEpoch } = this;
-    const topicRequest = { topicId: partition.topicId, partitions: [{ partition: partition.index, leaderEpoch }] };
+    const topicRequest = {
+      topicId: partition.topicId,
+      partitions: [{ partition: partition.index, leaderEpoch }],
+    };
     const response = await this.#options.store.read({ groupId, topics: [topicRequest] });
     const state = response.results[0]?.partitions[0];
     const failure = toSharePartitionFailure(state);
     if (failure !== undefined || state === undefined) return failure;
     const storedStartOffset = Number(state.startOffset);
-    const startOffsetOrFailure = storedStartOffset === NO_START_OFFSET ? await this.#resolveInitialOffset() : storedStartOffset;
+    const startOffsetOrFailure =
+      storedStartOffset === NO_START_OFFSET
+        ? await this.#resolveInitialOffset()
+        : storedStartOffset;
     if (typeof startOffsetOrFailure !== 'number') return startOffsetOrFailure;
     const batches = state.stateBatches.map((batch) => ({
       ...batch,
@@ -132,13 +162,18 @@ export class SharePartition {
     const inFlight = restoreInFlightRecords(startOffsetOrFailure, batches);
     const name = `${groupId}-${partition.topicId}:${partition.name}`;
     if (inFlight === undefined) {
-      return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: `Failed to initialize the share partition ${name}` };
+      return {
+        error: ErrorCode.UNKNOWN_SERVER_ERROR,
+        message: `Failed to initialize the share partition ${name}`,
+      };
     }
     this.#inFlight = inFlight;
     this.#stateEpoch = state.stateEpoch;
     this.#isLoaded = true;
     this.#wakeWaitingFetches();
-    for (const change of listInterruptedArchivals(inFlight, this.limits)) this.#sendToDeadLetterQueue(change);
+    for (const change of listInterruptedArchivals(inFlight, this.limits)) {
+      this.#sendToDeadLetterQueue(change);
+    }
     return undefined;
   }
 
@@ -146,11 +181,17 @@ export class SharePartition {
     const resetStrategy = await this.#options.configs.loadOffsetReset(this.groupId);
     if (resetStrategy === undefined) return START_OFFSET_UNAVAILABLE;
     const timestamp =
-      resetStrategy === 'earliest' ? EARLIEST_TIMESTAMP : resetStrategy === 'latest' ? LATEST_TIMESTAMP : resetStrategy.timestamp;
+      resetStrategy === 'earliest'
+        ? EARLIEST_TIMESTAMP
+        : resetStrategy === 'latest'
+          ? LATEST_TIMESTAMP
+          : resetStrategy.timestamp;
     const error = this.partition.checkLeader(this.leaderEpoch);
     if (error !== ErrorCode.NONE) return { error, message: null };
     const latestOffset =
-      resetStrategy === 'latest' ? this.#options.configs.latestOffsetOf?.(this.groupId, this.partition) : undefined;
+      resetStrategy === 'latest'
+        ? this.#options.configs.latestOffsetOf?.(this.groupId, this.partition)
+        : undefined;
     if (latestOffset !== undefined) return latestOffset;
     const lookupResult = await this.partition.lookUpOffset(timestamp, 'highWatermark');
     if ('error' in lookupResult) return { error: lookupResult.error, message: null };
@@ -158,12 +199,18 @@ export class SharePartition {
     return lookupResult.offset < 0 ? this.partition.highWatermark : lookupResult.offset;
   }
 
-  /** How many of `maxRecords` records the member has to acquire from the records after `nextOffset`. */
-  countMissingRecords(nextOffset: number, options: { readonly fetchOffset: number; readonly maxRecords: number }): number {
+  /**
+   * How many of `maxRecords` records the member has to acquire from the records after `nextOffset`.
+   */
+  countMissingRecords(
+    nextOffset: number,
+    options: { readonly fetchOffset: number; readonly maxRecords: number },
+  ): number {
     const { endOffset, size } = this.#inFlight;
     const freeLockCount = this.limits.maxRecordLocks - size;
     if (freeLockCount <= 0 && nextOffset >= endOffset) return 0;
-    const targetRecordCount = freeLockCount > 0 ? Math.min(options.maxRecords, freeLockCount) : options.maxRecords;
+    const targetRecordCount =
+      freeLockCount > 0 ? Math.min(options.maxRecords, freeLockCount) : options.maxRecords;
     return targetRecordCount - this.#inFlight.countAvailable(options.fetchOffset, nextOffset - 1);
   }
 
@@ -175,11 +222,21 @@ export class SharePartition {
     return acquiredRecords;
   }
 
-  /** Resolves with undefined once the acknowledgements are persisted, or with the error if they are rejected. */
-  acknowledge(memberId: string, acknowledgements: readonly Acknowledgement[]): Promise<SharePartitionFailure | undefined> {
+  /**
+   * Resolves with undefined once the acknowledgements are persisted, or with the error if they are
+   * rejected.
+   */
+  acknowledge(
+    memberId: string,
+    acknowledgements: readonly Acknowledgement[],
+  ): Promise<SharePartitionFailure | undefined> {
     const { limits } = this;
     const nowMs = this.#options.clock.monotonic();
-    const { changes, failure } = applyAcknowledgements(this.#inFlight, acknowledgements, { memberId, limits, nowMs });
+    const { changes, failure } = applyAcknowledgements(this.#inFlight, acknowledgements, {
+      memberId,
+      limits,
+      nowMs,
+    });
     if (failure === undefined) return this.#persistChanges(changes, false);
     this.#commitOrRollBack(changes, false);
     return Promise.resolve(failure);
@@ -220,8 +277,9 @@ export class SharePartition {
     if (expiryMs >= this.#nextLockExpiryMs) return;
     this.#lockExpiryTimer?.cancel();
     this.#nextLockExpiryMs = expiryMs;
-    this.#lockExpiryTimer = this.#options.deadlines.after(expiryMs - this.#options.clock.monotonic(), () =>
-      this.#handleLockExpiry(),
+    this.#lockExpiryTimer = this.#options.deadlines.after(
+      expiryMs - this.#options.clock.monotonic(),
+      () => this.#handleLockExpiry(),
     );
   }
 
@@ -230,7 +288,8 @@ export class SharePartition {
     if (!this.isCurrent) return;
     const nowMs = this.#options.clock.monotonic();
     const changes = expireLocks(this.#inFlight, nowMs, this.limits);
-    // The records are already available again. If this write fails, only their delivery counts are lost.
+    // The records are already available again. If this write fails, only their delivery counts are
+    // lost.
     void this.#persistChanges(changes, true);
     this.#scheduleLockExpiry(this.#inFlight.findNextLockExpiryMs(nowMs));
     if (changes.length > 0) this.#wakeWaitingFetches();
@@ -245,7 +304,9 @@ export class SharePartition {
       const onComplete = (failure: SharePartitionFailure | undefined): void => {
         this.#commitOrRollBack(changes, failure === undefined);
         if (failure === undefined || needsSeparateRequest) {
-          for (const change of changes) if (change.state === RecordState.ARCHIVING) this.#sendToDeadLetterQueue(change);
+          for (const change of changes) {
+            if (change.state === RecordState.ARCHIVING) this.#sendToDeadLetterQueue(change);
+          }
         }
         resolve(failure);
       };
@@ -261,15 +322,19 @@ export class SharePartition {
 
   #sendToDeadLetterQueue(change: RecordStateChange): void {
     const { pendingDeadLetterWrites } = this.#options;
-    const deadLetterWrite = this.#options.sendToDeadLetterQueue(this.groupId, this.partition, change).then(() => {
-      completeArchiving(this.#inFlight, change);
-      return this.#persistChanges([{ ...change, state: RecordState.ARCHIVED }], false);
-    });
+    const deadLetterWrite = this.#options
+      .sendToDeadLetterQueue(this.groupId, this.partition, change)
+      .then(() => {
+        completeArchiving(this.#inFlight, change);
+        return this.#persistChanges([{ ...change, state: RecordState.ARCHIVED }], false);
+      });
     pendingDeadLetterWrites?.add(deadLetterWrite);
     void deadLetterWrite.then(() => pendingDeadLetterWrites?.delete(deadLetterWrite));
   }
 
-  async #sendStateWrite(changes: readonly RecordStateChange[]): Promise<SharePartitionFailure | undefined> {
+  async #sendStateWrite(
+    changes: readonly RecordStateChange[],
+  ): Promise<SharePartitionFailure | undefined> {
     const { partition, groupId, leaderEpoch } = this;
     const partitionState = {
       partition: partition.index,

@@ -1,21 +1,33 @@
 /**
- * The share partitions on this broker: one for each share group and each partition that the group consumes and this broker leads.
- * Also holds the share sessions of the groups' members. The first ShareFetch request creates this object.
+ * The share partitions on this broker: one for each share group and each partition that the group
+ * consumes and this broker leads. Also holds the share sessions of the groups' members. The first
+ * ShareFetch request creates this object.
  *
- * Invariants: a group has at most one share partition for each partition. It exists only while this broker leads the partition
- * and a member of the group is connected. A new share partition is loaded only after the previous one has completed all writes.
+ * Invariants: a group has at most one share partition for each partition. It exists only while this
+ * broker leads the partition and a member of the group is connected. A new share partition is
+ * loaded only after the previous one has completed all writes.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { Partitions } from '../partitions.ts';
 import type { Acknowledgement, SharePartitionFailure } from './acknowledge.ts';
-import { type SharePartitionFetchResult, runShareFetch, type ShareFetchOptions } from './share-fetch.ts';
+import {
+  type SharePartitionFetchResult,
+  runShareFetch,
+  type ShareFetchOptions,
+} from './share-fetch.ts';
 import { SharePartition, type SharePartitionOptions } from './share-partition.ts';
-import { type TopicIdPartition, partitionKey, type ShareSession, ShareSessions } from './share-sessions.ts';
+import {
+  type TopicIdPartition,
+  partitionKey,
+  type ShareSession,
+  ShareSessions,
+} from './share-sessions.ts';
 import { FENCING_ERRORS } from './state-store.ts';
 
-export interface SharePartitionsOptions extends Omit<SharePartitionOptions, 'groupId' | 'partition' | 'deadlines'> {
+export interface SharePartitionsOptions
+  extends Omit<SharePartitionOptions, 'groupId' | 'partition' | 'deadlines'> {
   readonly partitions: Partitions;
   /** group.share.max.share.sessions */
   readonly maxSessions: number;
@@ -28,7 +40,10 @@ export interface GroupFetchOptions extends Omit<ShareFetchOptions, 'partitions' 
 
 export type { Acknowledgement, TopicIdPartition, ShareSession };
 
-export type FetchedSharePartition = Pick<SharePartitionFetchResult, 'error' | 'acquiredRecords' | 'records'> & {
+export type FetchedSharePartition = Pick<
+  SharePartitionFetchResult,
+  'error' | 'acquiredRecords' | 'records'
+> & {
   readonly topicPartition: TopicIdPartition;
 };
 
@@ -36,7 +51,10 @@ const ANY_EPOCH = -1;
 
 export class SharePartitions {
   readonly sessions: ShareSessions;
-  /** The writes to dead-letter queues that are under way. They follow the response to an acknowledgement. */
+  /**
+   * The writes to dead-letter queues that are under way. They follow the response to an
+   * acknowledgement.
+   */
   readonly pendingDeadLetterWrites = new Set<Promise<unknown>>();
   readonly #options: SharePartitionsOptions;
   /** By group id, and then by topic id and partition index. */
@@ -46,7 +64,9 @@ export class SharePartitions {
 
   constructor(options: SharePartitionsOptions) {
     this.#options = { ...options, pendingDeadLetterWrites: this.pendingDeadLetterWrites };
-    this.sessions = new ShareSessions(options.maxSessions, (session) => this.#handleSessionDisconnect(session));
+    this.sessions = new ShareSessions(options.maxSessions, (session) =>
+      this.#handleSessionDisconnect(session),
+    );
   }
 
   /** Number of share partitions. A partition counts once for each group that consumes it. */
@@ -60,16 +80,20 @@ export class SharePartitions {
     return this.#options.configs.limitsOf(groupId).lockDurationMs;
   }
 
-  fetch(options: GroupFetchOptions): readonly FetchedSharePartition[] | Promise<readonly FetchedSharePartition[]> {
+  fetch(
+    options: GroupFetchOptions,
+  ): readonly FetchedSharePartition[] | Promise<readonly FetchedSharePartition[]> {
     const { groupId, partitions: topicPartitions, maxRecords, maxBytes } = options;
     if (topicPartitions.length === 0 || maxRecords === 0 || maxBytes === 0) return [];
     const errorResults: FetchedSharePartition[] = [];
     const topicPartitionBySharePartition = new Map<SharePartition, TopicIdPartition>();
     for (const topicPartition of topicPartitions) {
       const partition = this.#getOrCreate(groupId, topicPartition);
-      if (typeof partition === 'number')
+      if (typeof partition === 'number') {
         errorResults.push({ topicPartition, error: partition, acquiredRecords: [], records: [] });
-      else topicPartitionBySharePartition.set(partition, topicPartition);
+      } else {
+        topicPartitionBySharePartition.set(partition, topicPartition);
+      }
     }
     if (topicPartitionBySharePartition.size === 0) return errorResults;
     const readCommitted = this.#options.configs.isReadCommitted(groupId);
@@ -77,10 +101,14 @@ export class SharePartitions {
       { ...options, readCommitted, partitions: [...topicPartitionBySharePartition.keys()] },
       this.#options.partitions.deadlines,
     );
-    const buildResults = (fetchResults: readonly SharePartitionFetchResult[]): readonly FetchedSharePartition[] => [
+    const buildResults = (
+      fetchResults: readonly SharePartitionFetchResult[],
+    ): readonly FetchedSharePartition[] => [
       ...fetchResults.flatMap(({ partition, error, acquiredRecords, records }) => {
         const topicPartition = topicPartitionBySharePartition.get(partition);
-        return topicPartition === undefined ? [] : [{ topicPartition, error, acquiredRecords, records }];
+        return topicPartition === undefined
+          ? []
+          : [{ topicPartition, error, acquiredRecords, records }];
       }),
       ...errorResults,
     ];
@@ -95,7 +123,11 @@ export class SharePartitions {
   ): Promise<SharePartitionFailure | undefined> {
     const partition = this.#find(groupId, topicPartition);
     if (partition === undefined) return UNKNOWN_PARTITION_FAILURE;
-    return this.#removeIfFenced(partition, topicPartition, await partition.acknowledge(memberId, acknowledgements));
+    return this.#removeIfFenced(
+      partition,
+      topicPartition,
+      await partition.acknowledge(memberId, acknowledgements),
+    );
   }
 
   /** Closes the member's session and releases the records that it has acquired. */
@@ -104,10 +136,16 @@ export class SharePartitions {
     if (session !== undefined) await this.#release(session);
   }
 
-  /** Must be called when topics were deleted or leaders have changed, since members may never ask for these partitions again. */
+  /**
+   * Must be called when topics were deleted or leaders have changed, since members may never ask
+   * for these partitions again.
+   */
   removeStalePartitions(): void {
-    for (const partitions of this.#partitionsByGroupId.values())
-      for (const sharePartition of partitions.values()) if (!sharePartition.isCurrent) this.#remove(sharePartition);
+    for (const partitions of this.#partitionsByGroupId.values()) {
+      for (const sharePartition of partitions.values()) {
+        if (!sharePartition.isCurrent) this.#remove(sharePartition);
+      }
+    }
   }
 
   /** Must be called when `share.version` was set to 0. */
@@ -119,7 +157,9 @@ export class SharePartitions {
   async #release({ groupId, memberId, partitions }: ShareSession): Promise<void> {
     const pendingReleases = [...partitions.values()].map(async (topicPartition) => {
       const partition = this.#find(groupId, topicPartition);
-      if (partition !== undefined) this.#removeIfFenced(partition, topicPartition, await partition.release(memberId));
+      if (partition !== undefined) {
+        this.#removeIfFenced(partition, topicPartition, await partition.release(memberId));
+      }
     });
     await Promise.all(pendingReleases);
   }
@@ -130,7 +170,9 @@ export class SharePartitions {
   }
 
   #removeGroup(groupId: string): void {
-    for (const partition of this.#partitionsByGroupId.get(groupId)?.values() ?? []) this.#remove(partition);
+    for (const partition of this.#partitionsByGroupId.get(groupId)?.values() ?? []) {
+      this.#remove(partition);
+    }
   }
 
   #removeIfFenced(
@@ -148,7 +190,10 @@ export class SharePartitions {
     return failure;
   }
 
-  #find(groupId: string, topicPartition: Pick<TopicIdPartition, 'topicId' | 'index'>): SharePartition | undefined {
+  #find(
+    groupId: string,
+    topicPartition: Pick<TopicIdPartition, 'topicId' | 'index'>,
+  ): SharePartition | undefined {
     const partition = this.#partitionsByGroupId.get(groupId)?.get(partitionKey(topicPartition));
     if (partition === undefined || partition.isCurrent) return partition;
     this.#remove(partition);
@@ -158,7 +203,10 @@ export class SharePartitions {
   #getOrCreate(groupId: string, topicPartition: TopicIdPartition): SharePartition | ErrorCode {
     const existingPartition = this.#find(groupId, topicPartition);
     if (existingPartition !== undefined) return existingPartition;
-    const partition = this.#options.partitions.findById(topicPartition.topicId, topicPartition.index);
+    const partition = this.#options.partitions.findById(
+      topicPartition.topicId,
+      topicPartition.index,
+    );
     if (partition === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const error = partition.checkLeader(ANY_EPOCH);
     if (error !== ErrorCode.NONE) return error;
@@ -168,10 +216,15 @@ export class SharePartitions {
       partition,
       deadlines: this.#options.partitions.deadlines,
     });
-    getOrAdd(this.#partitionsByGroupId, groupId, () => new Map()).set(partitionKey(topicPartition), sharePartition);
-    void sharePartition.load(this.#pendingWritesOfRemoved.get(toGroupPartitionKey(sharePartition))).then((failure) => {
-      if (failure !== undefined) this.#remove(sharePartition);
-    });
+    getOrAdd(this.#partitionsByGroupId, groupId, () => new Map()).set(
+      partitionKey(topicPartition),
+      sharePartition,
+    );
+    void sharePartition
+      .load(this.#pendingWritesOfRemoved.get(toGroupPartitionKey(sharePartition)))
+      .then((failure) => {
+        if (failure !== undefined) this.#remove(sharePartition);
+      });
     return sharePartition;
   }
 
@@ -182,13 +235,16 @@ export class SharePartitions {
     if (groupPartitions?.get(key) !== partition) return;
     groupPartitions.delete(key);
     if (groupPartitions.size === 0) this.#partitionsByGroupId.delete(groupId);
-    // A share partition that is removed before it has loaded passes on the pending writes of its predecessor.
-    const pendingWrites = Promise.all([this.#pendingWritesOfRemoved.get(toGroupPartitionKey(partition)), partition.fence()]).then(
-      () => {
-        if (this.#pendingWritesOfRemoved.get(toGroupPartitionKey(partition)) === pendingWrites)
-          this.#pendingWritesOfRemoved.delete(toGroupPartitionKey(partition));
-      },
-    );
+    // A share partition that is removed before it has loaded passes on the pending writes of its
+    // predecessor.
+    const pendingWrites = Promise.all([
+      this.#pendingWritesOfRemoved.get(toGroupPartitionKey(partition)),
+      partition.fence(),
+    ]).then(() => {
+      if (this.#pendingWritesOfRemoved.get(toGroupPartitionKey(partition)) === pendingWrites) {
+        this.#pendingWritesOfRemoved.delete(toGroupPartitionKey(partition));
+      }
+    });
     this.#pendingWritesOfRemoved.set(toGroupPartitionKey(partition), pendingWrites);
   }
 }

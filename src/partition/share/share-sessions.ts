@@ -1,9 +1,9 @@
 /**
- * The share sessions of ShareFetch and ShareAcknowledge: a session contains the partitions that a member fetches from this
- * broker. A member has one session, which closes with its connection.
+ * The share sessions of ShareFetch and ShareAcknowledge: a session contains the partitions that a
+ * member fetches from this broker. A member has one session, which closes with its connection.
  *
- * Invariants: `epoch` is the epoch that the session's next request must have; there are at most `group.share.max.share.sessions`
- * sessions.
+ * Invariants: `epoch` is the epoch that the session's next request must have; there are at most
+ * `group.share.max.share.sessions` sessions.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ClosableConnection } from '../parked-fetch.ts';
@@ -61,11 +61,16 @@ export class ShareSessions {
   }
 
   hasMemberOf(groupId: string): boolean {
-    for (const session of this.#sessions.values()) if (session.groupId === groupId) return true;
+    for (const session of this.#sessions.values()) {
+      if (session.groupId === groupId) return true;
+    }
     return false;
   }
 
-  /** For ShareFetch. The errors and their order are the same as in Apache Kafka's SharePartitionManager.newContext. */
+  /**
+   * For ShareFetch. The errors and their order are the same as in Apache Kafka's
+   * SharePartitionManager.newContext.
+   */
   open(request: ShareSessionRequest): OpenShareSessionResult {
     const { groupId, memberId, epoch, partitions, forgottenPartitions } = request;
     const key = toSessionKey(groupId, memberId);
@@ -75,7 +80,9 @@ export class ShareSessions {
     if (epoch === FINAL_EPOCH) return { session: undefined, isNew: false };
     if (session.epoch !== epoch) return { error: ErrorCode.INVALID_SHARE_SESSION_EPOCH };
     addPartitions(session, partitions, true);
-    for (const topicPartition of forgottenPartitions) session.partitions.delete(partitionKey(topicPartition));
+    for (const topicPartition of forgottenPartitions) {
+      session.partitions.delete(partitionKey(topicPartition));
+    }
     session.epoch = nextEpoch(epoch);
     return { session, isNew: false };
   }
@@ -107,8 +114,16 @@ export class ShareSessions {
     const { groupId, memberId, connection, hasAcknowledgements } = request;
     if (hasAcknowledgements) return { error: ErrorCode.INVALID_REQUEST };
     this.#sessions.delete(key);
-    if (this.#sessions.size >= this.#maxSessions) return { error: ErrorCode.SHARE_SESSION_LIMIT_REACHED };
-    const session: ShareSession = { groupId, memberId, connection, partitions: new Map(), epoch: 1 };
+    if (this.#sessions.size >= this.#maxSessions) {
+      return { error: ErrorCode.SHARE_SESSION_LIMIT_REACHED };
+    }
+    const session: ShareSession = {
+      groupId,
+      memberId,
+      connection,
+      partitions: new Map(),
+      epoch: 1,
+    };
     addPartitions(session, request.partitions, false);
     this.#sessions.set(key, session);
 
@@ -124,7 +139,8 @@ export class ShareSessions {
     this.#sessionsByConnection.delete(connection);
     if (session === undefined) return;
     // The member may have opened a new session through another connection.
-    const isLatest = this.#sessions.get(toSessionKey(session.groupId, session.memberId)) === session;
+    const isLatest =
+      this.#sessions.get(toSessionKey(session.groupId, session.memberId)) === session;
     if (isLatest) this.remove(session.groupId, session.memberId);
     this.#onDisconnect(isLatest ? session : { ...session, partitions: new Map() });
   }
@@ -138,12 +154,18 @@ function addPartitions(
   for (const { topicId, topic, index } of topicPartitions) {
     const key = partitionKey({ topicId, index });
     const existingPartition = partitions.get(key);
-    if (existingPartition === undefined) partitions.set(key, { topicId, topic, index, isInNextResponse });
-    else existingPartition.topic ??= topic;
+    if (existingPartition === undefined) {
+      partitions.set(key, { topicId, topic, index, isInNextResponse });
+    } else {
+      existingPartition.topic ??= topic;
+    }
   }
 }
 
-export function partitionKey({ topicId, index }: Pick<TopicIdPartition, 'topicId' | 'index'>): string {
+export function partitionKey({
+  topicId,
+  index,
+}: Pick<TopicIdPartition, 'topicId' | 'index'>): string {
   return `${topicId}:${index}`;
 }
 

@@ -1,7 +1,15 @@
-/** Converts in-flight records to the state batches that the share coordinator stores, and state batches to in-flight records. */
+/**
+ * Converts in-flight records to the state batches that the share coordinator stores, and state
+ * batches to in-flight records.
+ */
 import { createGapBatch } from './acquire.ts';
 import type { RecordStateChange, RecordState } from './record-state.ts';
-import { createInFlightBatch, InFlightRecords, isAvailable, createRecordRange } from './in-flight.ts';
+import {
+  createInFlightBatch,
+  InFlightRecords,
+  isAvailable,
+  createRecordRange,
+} from './in-flight.ts';
 
 export interface StateBatch {
   readonly firstOffset: number;
@@ -10,27 +18,46 @@ export interface StateBatch {
   readonly deliveryCount: number;
 }
 
-/** Converts changes to state batches. Joins adjacent changes with the same state, as the coordinator would. */
+/**
+ * Converts changes to state batches. Joins adjacent changes with the same state, as the coordinator
+ * would.
+ */
 export function toStateBatches(changes: readonly RecordStateChange[]): readonly StateBatch[] {
   const batches: StateBatch[] = [];
   for (const { firstOffset, lastOffset, state, deliveryCount } of changes) {
     const lastBatch = batches.at(-1);
     const extendsLastBatch =
-      lastBatch?.lastOffset === firstOffset - 1 && lastBatch.deliveryState === state && lastBatch.deliveryCount === deliveryCount;
-    if (lastBatch !== undefined && extendsLastBatch) batches[batches.length - 1] = { ...lastBatch, lastOffset };
-    else batches.push({ firstOffset, lastOffset, deliveryState: state, deliveryCount });
+      lastBatch?.lastOffset === firstOffset - 1 &&
+      lastBatch.deliveryState === state &&
+      lastBatch.deliveryCount === deliveryCount;
+    if (lastBatch !== undefined && extendsLastBatch) {
+      batches[batches.length - 1] = { ...lastBatch, lastOffset };
+    } else {
+      batches.push({ firstOffset, lastOffset, deliveryState: state, deliveryCount });
+    }
   }
   return batches;
 }
 
-/** Records between the batches are available. Returns undefined if batches overlap or start before the start offset. */
-export function restoreInFlightRecords(startOffset: number, batches: readonly StateBatch[]): InFlightRecords | undefined {
+/**
+ * Records between the batches are available. Returns undefined if batches overlap or start before
+ * the start offset.
+ */
+export function restoreInFlightRecords(
+  startOffset: number,
+  batches: readonly StateBatch[],
+): InFlightRecords | undefined {
   const inFlight = new InFlightRecords(startOffset);
   let nextOffset = startOffset;
   for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of batches) {
     if (firstOffset < nextOffset || lastOffset < firstOffset) return undefined;
     if (firstOffset > nextOffset) inFlight.add(createGapBatch(nextOffset, firstOffset - 1));
-    const range = createRecordRange(firstOffset, lastOffset, deliveryState as RecordState, deliveryCount);
+    const range = createRecordRange(
+      firstOffset,
+      lastOffset,
+      deliveryState as RecordState,
+      deliveryCount,
+    );
     inFlight.add(createInFlightBatch(range));
     if (firstOffset > nextOffset || isAvailable(range)) inFlight.markRecordsAvailable();
     nextOffset = lastOffset + 1;

@@ -1,12 +1,18 @@
-/** The share-group state that a share partition reads and writes, and the errors that members get. */
+/**
+ * The share-group state that a share partition reads and writes, and the errors that members get.
+ */
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { SharePartitionFailure } from './acknowledge.ts';
 
 /** Neither method rejects: the response contains the errors. */
 export interface StateStore {
-  read(request: ApiTypes['readShareGroupState']['requestDraft']): Promise<ApiTypes['readShareGroupState']['response']>;
-  write(request: ApiTypes['writeShareGroupState']['requestDraft']): Promise<ApiTypes['writeShareGroupState']['response']>;
+  read(
+    request: ApiTypes['readShareGroupState']['requestDraft'],
+  ): Promise<ApiTypes['readShareGroupState']['response']>;
+  write(
+    request: ApiTypes['writeShareGroupState']['requestDraft'],
+  ): Promise<ApiTypes['writeShareGroupState']['response']>;
 }
 
 interface PartitionStateResult {
@@ -24,17 +30,31 @@ const MEMBER_ERROR_BY_COORDINATOR_ERROR: ReadonlyMap<number, ErrorCode> = new Ma
   [ErrorCode.FENCED_STATE_EPOCH, ErrorCode.NOT_LEADER_OR_FOLLOWER],
 ]);
 
-/** The error that members receive if the state could not be read or written; undefined if there was no error. */
-export function toSharePartitionFailure(result: PartitionStateResult | undefined): SharePartitionFailure | undefined {
-  if (result === undefined) return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: 'The share coordinator did not respond.' };
+/**
+ * The error that members receive if the state could not be read or written; undefined if there was
+ * no error.
+ */
+export function toSharePartitionFailure(
+  result: PartitionStateResult | undefined,
+): SharePartitionFailure | undefined {
+  if (result === undefined) {
+    return {
+      error: ErrorCode.UNKNOWN_SERVER_ERROR,
+      message: 'The share coordinator did not respond.',
+    };
+  }
   if (result.errorCode === ErrorCode.NONE) return undefined;
   return {
-    error: MEMBER_ERROR_BY_COORDINATOR_ERROR.get(result.errorCode) ?? ErrorCode.UNKNOWN_SERVER_ERROR,
+    error:
+      MEMBER_ERROR_BY_COORDINATOR_ERROR.get(result.errorCode) ?? ErrorCode.UNKNOWN_SERVER_ERROR,
     message: result.errorMessage,
   };
 }
 
-/** After these errors, the state must be loaded again: another leader has taken it over, or it was deleted. */
+/**
+ * After these errors, the state must be loaded again: another leader has taken it over, or it was
+ * deleted.
+ */
 export const FENCING_ERRORS: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.FENCED_STATE_EPOCH,

@@ -1,20 +1,30 @@
-/** Writes changes to the share coordinator in order: one request at a time, with all changes made during the previous one. */
+/**
+ * Writes changes to the share coordinator in order: one request at a time, with all changes made
+ * during the previous one.
+ */
 import type { SharePartitionFailure } from './acknowledge.ts';
 import type { RecordStateChange } from './record-state.ts';
 
 export interface PendingWrite {
   readonly changes: readonly RecordStateChange[];
-  /** Must be sent in a separate request, because the records may have been acquired again in the meantime. */
+  /**
+   * Must be sent in a separate request, because the records may have been acquired again in the
+   * meantime.
+   */
   readonly needsSeparateRequest: boolean;
   onComplete(failure: SharePartitionFailure | undefined): void;
 }
 
 export class StateWriter {
-  readonly #send: (changes: readonly RecordStateChange[]) => Promise<SharePartitionFailure | undefined>;
+  readonly #send: (
+    changes: readonly RecordStateChange[],
+  ) => Promise<SharePartitionFailure | undefined>;
   #queuedWrites: PendingWrite[] = [];
   #sendLoop: Promise<void> | undefined;
 
-  constructor(send: (changes: readonly RecordStateChange[]) => Promise<SharePartitionFailure | undefined>) {
+  constructor(
+    send: (changes: readonly RecordStateChange[]) => Promise<SharePartitionFailure | undefined>,
+  ) {
     this.#send = send;
   }
 
@@ -48,7 +58,8 @@ export class StateWriter {
 
   #takeNextBatch(): readonly PendingWrite[] {
     const separateWriteIndex = this.#queuedWrites.findIndex((write) => write.needsSeparateRequest);
-    const count = separateWriteIndex < 0 ? this.#queuedWrites.length : Math.max(1, separateWriteIndex);
+    const count =
+      separateWriteIndex < 0 ? this.#queuedWrites.length : Math.max(1, separateWriteIndex);
     return this.#queuedWrites.splice(0, count);
   }
 }

@@ -1,4 +1,7 @@
-/** Reads the configs of all brokers: the settings of a profile, and the plug-ins that it cannot contain. */
+/**
+ * Reads the configs of all brokers: the settings of a profile, and the plug-ins that it cannot
+ * contain.
+ */
 import { describeConfigsOfResources } from '../../admin/configs.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -6,7 +9,12 @@ import { throwOnErrorCode } from '../../client/refused.ts';
 import { findGroupRequirementProblem } from '../../config/group-requirements.ts';
 import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
-import { AUTHORIZER_SETTINGS, normalizeToMilliseconds, PROFILE_SETTINGS, findProfileValueProblem } from '../settings.ts';
+import {
+  AUTHORIZER_SETTINGS,
+  normalizeToMilliseconds,
+  PROFILE_SETTINGS,
+  findProfileValueProblem,
+} from '../settings.ts';
 import { type ProfileGaps, UNSUPPORTED_REASON, explainGapFromError } from './gaps.ts';
 import type { ReleaseCapabilities } from './release.ts';
 
@@ -14,19 +22,37 @@ import type { ReleaseCapabilities } from './release.ts';
 export type BrokerConfigs = ReadonlyMap<string, string | null>;
 
 /** Returns the configs of the brokers that show them, in the order of their ids. */
-export async function readAllBrokerConfigs(kafka: Kafka, gaps: ProfileGaps): Promise<readonly BrokerConfigs[]> {
+export async function readAllBrokerConfigs(
+  kafka: Kafka,
+  gaps: ProfileGaps,
+): Promise<readonly BrokerConfigs[]> {
   const readConfigs = async (id: number): Promise<BrokerConfigs> => {
-    const [result] = await describeConfigsOfResources(ConfigResourceType.BROKER, [String(id)], kafka);
-    if (result !== undefined) throwOnErrorCode(`broker ${id}`, 'cannot be described', result.errorCode);
-    return new Map(result?.configs.map(({ name, value, isSensitive }) => [name, isSensitive ? null : value]));
+    const [result] = await describeConfigsOfResources(
+      ConfigResourceType.BROKER,
+      [String(id)],
+      kafka,
+    );
+    if (result !== undefined) {
+      throwOnErrorCode(`broker ${id}`, 'cannot be described', result.errorCode);
+    }
+    return new Map(
+      result?.configs.map(({ name, value, isSensitive }) => [name, isSensitive ? null : value]),
+    );
   };
   const ids = (await kafka.listBrokerIds()).toSorted((a, b) => a - b);
   const results = await Promise.all(
-    ids.map((id) => readConfigs(id).catch((error: unknown) => explainGapFromError(error, 'DESCRIBE_CONFIGS on the cluster'))),
+    ids.map((id) =>
+      readConfigs(id).catch((error: unknown) =>
+        explainGapFromError(error, 'DESCRIBE_CONFIGS on the cluster'),
+      ),
+    ),
   );
   const brokers = results.filter((result) => typeof result !== 'string');
-  for (const [index, result] of results.entries())
-    if (typeof result === 'string') gaps.set(brokers.length === 0 ? 'settings' : `brokers.${ids[index]}`, result);
+  for (const [index, result] of results.entries()) {
+    if (typeof result === 'string') {
+      gaps.set(brokers.length === 0 ? 'settings' : `brokers.${ids[index]}`, result);
+    }
+  }
   recordPluginGaps(brokers, gaps);
   return brokers;
 }
@@ -37,28 +63,45 @@ const PLUGIN_SETTINGS = [
   'create.topic.policy.class.name',
   'principal.builder.class',
 ];
-const APACHE_CLASS_PATTERN = /^(?:org\.apache\.kafka\.(?:common\.security|metadata\.authorizer)\.|kafka\.security\.|$)/;
+
+const APACHE_CLASS_PATTERN =
+  /^(?:org\.apache\.kafka\.(?:common\.security|metadata\.authorizer)\.|kafka\.security\.|$)/;
 
 export const hasPlugIn = (brokers: readonly BrokerConfigs[], name: string): boolean =>
   brokers.some((configs) => !APACHE_CLASS_PATTERN.test(configs.get(name) ?? ''));
 
 function recordPluginGaps(brokers: readonly BrokerConfigs[], gaps: ProfileGaps): void {
-  for (const name of PLUGIN_SETTINGS)
-    if (hasPlugIn(brokers, name)) gaps.set(`settings.${name}`, 'the cluster has a plug-in, which Blumfeld cannot imitate');
-  if (!brokers.some((configs) => configs.has('create.topic.policy.class.name')))
-    gaps.set('policies', 'the cluster does not show whether it has policies for topics and configs');
-  else if (brokers.every((configs) => configs.get('process.roles') === 'broker'))
-    gaps.set('controllers', 'brokers do not show the policies of dedicated controllers, nor their defaults for new topics');
+  for (const name of PLUGIN_SETTINGS) {
+    if (hasPlugIn(brokers, name)) {
+      gaps.set(`settings.${name}`, 'the cluster has a plug-in, which Blumfeld cannot imitate');
+    }
+  }
+  if (!brokers.some((configs) => configs.has('create.topic.policy.class.name'))) {
+    gaps.set(
+      'policies',
+      'the cluster does not show whether it has policies for topics and configs',
+    );
+  } else if (brokers.every((configs) => configs.get('process.roles') === 'broker')) {
+    gaps.set(
+      'controllers',
+      'brokers do not show the policies of dedicated controllers, nor their defaults for new topics',
+    );
+  }
 }
 
-/** `inheritedSettings`: the settings that topics reveal as their defaults, even to a login that may not describe brokers. */
+/**
+ * `inheritedSettings`: the settings that topics reveal as their defaults, even to a login that may
+ * not describe brokers.
+ */
 export function deriveProfileSettings(
   brokers: readonly BrokerConfigs[],
   inheritedSettings: BrokerConfigs,
   release: ReleaseCapabilities,
   gaps: ProfileGaps,
 ): Map<string, string> {
-  const settingsPerBroker = brokers.map((configs) => selectClientVisibleSettings(configs, release, gaps));
+  const settingsPerBroker = brokers.map((configs) =>
+    selectClientVisibleSettings(configs, release, gaps),
+  );
   const settings = selectClientVisibleSettings(inheritedSettings, release, gaps);
   for (const [name, entries] of groupBy(
     settingsPerBroker.flatMap((brokerSettings) => [...brokerSettings]),
@@ -68,22 +111,46 @@ export function deriveProfileSettings(
       .sort(([, a], [, b]) => b.length - a.length)
       .map(([value]) => value);
     settings.set(name, values[0] ?? '');
-    if (values.length > 1)
-      gaps.set(`brokers.${name}`, `the brokers disagree (${values.join(' | ')}); the profile has the first value`);
+    if (values.length > 1) {
+      gaps.set(
+        `brokers.${name}`,
+        `the brokers disagree (${values.join(' | ')}); the profile has the first value`,
+      );
+    }
   }
-  const expectedSettings = normalizeToMilliseconds(new Map([...PROFILE_SETTINGS.keys()].map((name) => [name, ''])));
-  for (const name of expectedSettings.keys())
-    if (brokers.length > 0 && release.brokerConfigs.has(name) && !settings.has(name) && !gaps.has(`settings.${name}`))
+  const expectedSettings = normalizeToMilliseconds(
+    new Map([...PROFILE_SETTINGS.keys()].map((name) => [name, ''])),
+  );
+  for (const name of expectedSettings.keys()) {
+    if (
+      brokers.length > 0 &&
+      release.brokerConfigs.has(name) &&
+      !settings.has(name) &&
+      !gaps.has(`settings.${name}`)
+    ) {
       gaps.set(`settings.${name}`, 'the cluster does not show the value');
+    }
+  }
   removeContradictions(settings, gaps);
   return withTimestampLimits(settings);
 }
 
-/** A value may be outside of its limits if the cluster hides these, or if its release has none. A broker would not start. */
+/**
+ * A value may be outside of its limits if the cluster hides these, or if its release has none. A
+ * broker would not start.
+ */
 function removeContradictions(settings: Map<string, string>, gaps: ProfileGaps): void {
   for (const prefix of ['group.consumer.', 'group.share.', 'group.streams.']) {
     const properties = new Map([...settings].filter(([name]) => name.startsWith(prefix)));
-    if (findGroupRequirementProblem({ properties, perBroker: new Map(), clusterDefault: new Map() }) === null) continue;
+    if (
+      findGroupRequirementProblem({
+        properties,
+        perBroker: new Map(),
+        clusterDefault: new Map(),
+      }) === null
+    ) {
+      continue;
+    }
     for (const name of properties.keys()) {
       settings.delete(name);
       gaps.set(`settings.${name}`, UNSUPPORTED_REASON);
@@ -101,20 +168,28 @@ function selectClientVisibleSettings(
     const definition = PROFILE_SETTINGS.get(name);
     if (definition === undefined || value === null) continue;
     const exists = release.brokerConfigs.has(name) || AUTHORIZER_SETTINGS.includes(definition);
-    if (exists && findProfileValueProblem(definition, value) === undefined)
+    if (exists && findProfileValueProblem(definition, value) === undefined) {
       settings.set(name, toConfigDisplayValue(definition, value) ?? value);
-    else gaps.set(`settings.${name}`, UNSUPPORTED_REASON);
+    } else {
+      gaps.set(`settings.${name}`, UNSUPPORTED_REASON);
+    }
   }
   return normalizeToMilliseconds(settings);
 }
 
 const UNLIMITED = String(2n ** 63n - 1n);
 
-/** Releases 3.6 to 3.9 have three limits. The former one applies where one of its two successors is unlimited (KIP-937). */
+/**
+ * Releases 3.6 to 3.9 have three limits. The former one applies where one of its two successors is
+ * unlimited (KIP-937).
+ */
 function withTimestampLimits(settings: Map<string, string>): Map<string, string> {
   const legacyName = 'log.message.timestamp.difference.max.ms';
   const legacyLimit = settings.get(legacyName) ?? UNLIMITED;
-  for (const name of ['log.message.timestamp.before.max.ms', 'log.message.timestamp.after.max.ms']) {
+  for (const name of [
+    'log.message.timestamp.before.max.ms',
+    'log.message.timestamp.after.max.ms',
+  ]) {
     if (settings.get(name) === UNLIMITED) settings.set(name, legacyLimit);
     if (settings.has(name)) settings.delete(legacyName);
   }

@@ -1,4 +1,7 @@
-/** Collects what could not be read. A reason never quotes a broker or the client, whose messages may contain addresses. */
+/**
+ * Collects what could not be read. A reason never quotes a broker or the client, whose messages may
+ * contain addresses.
+ */
 import { parseJson } from '../../registry/formats/json-text.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
@@ -10,7 +13,10 @@ export type ProfileGaps = Map<string, string>;
 export const NO_RESPONSE_REASON = 'the connection failed, was closed or timed out';
 export const UNSUPPORTED_REASON = 'Blumfeld cannot imitate this';
 
-const AUTHORIZATION_ERRORS: readonly number[] = [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, ErrorCode.TOPIC_AUTHORIZATION_FAILED];
+const AUTHORIZATION_ERRORS: readonly number[] = [
+  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+];
 
 /** `requiredPermission`: what the request needs, such as `DESCRIBE on the cluster`. */
 export const explainGapFromErrorCode = (errorCode: number, requiredPermission: string): string =>
@@ -23,11 +29,18 @@ export function explainGapFromError(error: unknown, requiredPermission: string):
   if (error instanceof DecodeError) return "the cluster's response is invalid";
   if (!(error instanceof Refusal)) throw error;
   const responseError = getBrokerResponseError(error);
-  if (responseError !== undefined) return explainGapFromErrorCode(responseError.errorCode, requiredPermission);
-  return error.kind === 'conflict' ? 'the cluster does not support the request' : NO_RESPONSE_REASON;
+  if (responseError !== undefined) {
+    return explainGapFromErrorCode(responseError.errorCode, requiredPermission);
+  }
+  return error.kind === 'conflict'
+    ? 'the cluster does not support the request'
+    : NO_RESPONSE_REASON;
 }
 
-/** Passes a value of the cluster through the validation of files. Returns undefined if a file cannot contain it. */
+/**
+ * Passes a value of the cluster through the validation of files. Returns undefined if a file cannot
+ * contain it.
+ */
 export function tryParseWithShape<T>(shape: Shape<T>, value: unknown): T | undefined {
   try {
     return shape.read(parseJson(JSON.stringify(value)), []);

@@ -28,7 +28,11 @@ const CANDIDATE_RELEASES = OLDER_RELEASES.filter(({ release }) => release !== '0
 );
 
 /** Brokers advertise these APIs only with a plug-in for client metrics. */
-const OPTIONAL_API_KEYS: readonly number[] = [APIS.getTelemetrySubscriptions.key, APIS.pushTelemetry.key];
+const OPTIONAL_API_KEYS: readonly number[] = [
+  APIS.getTelemetrySubscriptions.key,
+  APIS.pushTelemetry.key,
+];
+
 const MAX_LISTED_NAMES = 5;
 
 export async function readRelease(
@@ -43,45 +47,70 @@ export async function readRelease(
   const { answers: responses } = await requestFromEachBroker(await kafka.listBrokerIds(), (id) =>
     kafka.sendToBroker(id, 'apiVersions', CLIENT_SOFTWARE).then(throwOnError),
   );
-  if (responses.length === 0) responses.push(throwOnError(await kafka.sendToAnyBroker('apiVersions', CLIENT_SOFTWARE)));
+  if (responses.length === 0) {
+    responses.push(throwOnError(await kafka.sendToAnyBroker('apiVersions', CLIENT_SOFTWARE)));
+  }
   const matches = responses
     .map((response) => findNearestRelease(response, getReleaseCapabilities))
     .sort((a, b) => a.index - b.index);
-  const { release, doubt: uncertaintyReason, answer: response } = matches[0] as (typeof matches)[number];
+  const {
+    release,
+    doubt: uncertaintyReason,
+    answer: response,
+  } = matches[0] as (typeof matches)[number];
   const names = [...new Set(matches.map((candidate) => candidate.release.name))];
   if (uncertaintyReason !== undefined) gaps.set('release', uncertaintyReason);
-  if (names.length > 1)
+  if (names.length > 1) {
     gaps.set(
       'brokers.release',
       `the brokers run ${formatListWithConjunction(names, MAX_LISTED_NAMES, ' and ')}; the profile has the oldest`,
     );
+  }
   return { release, features: extractFeatureLevels(response, release, gaps) };
 }
 
 /** Compares only the highest versions, because bug-fix releases have changed the lowest ones. */
-function findNearestRelease(response: AdvertisedApiVersions, getReleaseCapabilities: (release: string) => ReleaseCapabilities) {
-  const clusterMaxVersions = new Map(response.apiKeys.map(({ apiKey, maxVersion }) => [apiKey, maxVersion]));
+function findNearestRelease(
+  response: AdvertisedApiVersions,
+  getReleaseCapabilities: (release: string) => ReleaseCapabilities,
+) {
+  const clusterMaxVersions = new Map(
+    response.apiKeys.map(({ apiKey, maxVersion }) => [apiKey, maxVersion]),
+  );
   const comparisons = CANDIDATE_RELEASES.map(({ name, rows: apiVersionRanges }, index) => {
-    const releaseMaxVersions = new Map(apiVersionRanges.map(([key, , maxVersion]) => [key, maxVersion]));
+    const releaseMaxVersions = new Map(
+      apiVersionRanges.map(([key, , maxVersion]) => [key, maxVersion]),
+    );
     const keys = [...new Set([...releaseMaxVersions.keys(), ...clusterMaxVersions.keys()])];
     return {
       name,
       index,
       differing: keys.filter(
-        (key) => !OPTIONAL_API_KEYS.includes(key) && releaseMaxVersions.get(key) !== clusterMaxVersions.get(key),
+        (key) =>
+          !OPTIONAL_API_KEYS.includes(key) &&
+          releaseMaxVersions.get(key) !== clusterMaxVersions.get(key),
       ),
     };
   });
-  const minDifferenceCount = Math.min(...comparisons.map(({ differing: differingApiKeys }) => differingApiKeys.length));
+  const minDifferenceCount = Math.min(
+    ...comparisons.map(({ differing: differingApiKeys }) => differingApiKeys.length),
+  );
   const nearestCandidates = comparisons
     .filter(({ differing: differingApiKeys }) => differingApiKeys.length === minDifferenceCount)
     .map((candidate) => ({ ...candidate, release: getReleaseCapabilities(candidate.name) }));
-  const level = response.supportedFeatures.find(({ name }) => name === METADATA_VERSION)?.maxVersion;
+  const level = response.supportedFeatures.find(
+    ({ name }) => name === METADATA_VERSION,
+  )?.maxVersion;
   const candidatesWithSameLevel = nearestCandidates.filter(
     ({ release }) => release.features.get(METADATA_VERSION)?.max === level,
   );
-  const bestCandidates = candidatesWithSameLevel.length > 0 ? candidatesWithSameLevel : nearestCandidates;
-  const { index, release, differing: differingApiKeys } = bestCandidates[0] as (typeof bestCandidates)[number];
+  const bestCandidates =
+    candidatesWithSameLevel.length > 0 ? candidatesWithSameLevel : nearestCandidates;
+  const {
+    index,
+    release,
+    differing: differingApiKeys,
+  } = bestCandidates[0] as (typeof bestCandidates)[number];
   return {
     index,
     release,
@@ -93,10 +122,16 @@ function findNearestRelease(response: AdvertisedApiVersions, getReleaseCapabilit
   };
 }
 
-function explainUncertainty(releases: readonly string[], differingApiKeys: readonly number[]): string | undefined {
-  const apis = differingApiKeys.map((key) => Object.values(APIS).find((api) => api.key === key)?.name ?? `API ${key}`);
-  if (apis.length > 0)
+function explainUncertainty(
+  releases: readonly string[],
+  differingApiKeys: readonly number[],
+): string | undefined {
+  const apis = differingApiKeys.map(
+    (key) => Object.values(APIS).find((api) => api.key === key)?.name ?? `API ${key}`,
+  );
+  if (apis.length > 0) {
     return `no known release has the cluster's API versions; the nearest, ${releases[0]}, differs in ${formatTruncatedList(apis, MAX_LISTED_NAMES)}`;
+  }
   return releases.length > 1
     ? `${formatListWithConjunction(releases, MAX_LISTED_NAMES, ' and ')} have the same API versions`
     : undefined;
@@ -115,14 +150,20 @@ function extractFeatureLevels(
     if (release.features.size > 0) gaps.set('features', 'the cluster does not show them');
     return features;
   }
-  const levels = new Map(finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]));
+  const levels = new Map(
+    finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]),
+  );
   for (const name of new Set([...release.features.keys(), ...levels.keys()])) {
     if (name === KRAFT_VERSION_FEATURE) continue;
     // Brokers leave out the features that are off.
     const level = levels.get(name) ?? 0;
-    const minLevel = FEATURES.find((feature) => feature.name === name)?.min ?? Number.POSITIVE_INFINITY;
-    if (level >= minLevel && level <= (release.features.get(name)?.max ?? -1)) features.set(name, level);
-    else gaps.set(`features.${name}`, UNSUPPORTED_REASON);
+    const minLevel =
+      FEATURES.find((feature) => feature.name === name)?.min ?? Number.POSITIVE_INFINITY;
+    if (level >= minLevel && level <= (release.features.get(name)?.max ?? -1)) {
+      features.set(name, level);
+    } else {
+      gaps.set(`features.${name}`, UNSUPPORTED_REASON);
+    }
   }
   return features;
 }

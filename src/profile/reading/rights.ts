@@ -1,4 +1,7 @@
-/** Reads the ACLs and quotas of a cluster. ACLs that cannot be read are a gap, and never an empty list. */
+/**
+ * Reads the ACLs and quotas of a cluster. ACLs that cannot be read are a gap, and never an empty
+ * list.
+ */
 import { listAcls, type NamedAcl } from '../../admin/acls.ts';
 import { listQuotas } from '../../admin/quotas.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -6,10 +9,18 @@ import { ACL_SHAPE, QUOTA_SHAPE } from '../format.ts';
 import type { ProfileQuota } from '../profile.ts';
 import { AUTHORIZER_SETTINGS } from '../settings.ts';
 import { type BrokerConfigs, hasPlugIn } from './brokers.ts';
-import { tryParseWithShape, type ProfileGaps, UNSUPPORTED_REASON, explainGapFromError } from './gaps.ts';
+import {
+  tryParseWithShape,
+  type ProfileGaps,
+  UNSUPPORTED_REASON,
+  explainGapFromError,
+} from './gaps.ts';
 
-const IAM_GAP_REASON = "the login uses Amazon MSK's IAM, whose policies replace ACLs and cannot be read";
-const CUSTOM_AUTHORIZER_GAP_REASON = "the authorizer is not Apache Kafka's, and may have rules other than ACLs";
+const IAM_GAP_REASON =
+  "the login uses Amazon MSK's IAM, whose policies replace ACLs and cannot be read";
+
+const CUSTOM_AUTHORIZER_GAP_REASON =
+  "the authorizer is not Apache Kafka's, and may have rules other than ACLs";
 
 export async function readAcls(
   kafka: Kafka,
@@ -19,19 +30,25 @@ export async function readAcls(
 ): Promise<NamedAcl[] | undefined> {
   const describeResult = isIam
     ? IAM_GAP_REASON
-    : await listAcls(kafka).catch((error: unknown) => explainGapFromError(error, 'DESCRIBE on the cluster'));
+    : await listAcls(kafka).catch((error: unknown) =>
+        explainGapFromError(error, 'DESCRIBE on the cluster'),
+      );
   const hasCustomAuthorizer = hasPlugIn(brokers, 'authorizer.class.name');
   const aclsOrGapReason =
-    hasCustomAuthorizer && (describeResult ?? []).length === 0 ? CUSTOM_AUTHORIZER_GAP_REASON : describeResult;
+    hasCustomAuthorizer && (describeResult ?? []).length === 0
+      ? CUSTOM_AUTHORIZER_GAP_REASON
+      : describeResult;
   if (aclsOrGapReason === undefined) return undefined;
   gaps.set('topics', 'the cluster lists only those that the login may describe');
   if (typeof aclsOrGapReason === 'string') {
     gaps.set('acls', aclsOrGapReason);
     return undefined;
   }
-  if (hasCustomAuthorizer) gaps.set('authorizer', CUSTOM_AUTHORIZER_GAP_REASON);
-  else if (!brokers.some((configs) => configs.get('authorizer.class.name')))
+  if (hasCustomAuthorizer) {
+    gaps.set('authorizer', CUSTOM_AUTHORIZER_GAP_REASON);
+  } else if (!brokers.some((configs) => configs.get('authorizer.class.name'))) {
     gaps.set('authorizer', "the cluster does not show whether it is Apache Kafka's");
+  }
   for (const { name } of AUTHORIZER_SETTINGS) {
     if (brokers.some((configs) => typeof configs.get(name) === 'string')) continue;
     const reason = brokers.some((configs) => configs.has(name))
@@ -40,8 +57,9 @@ export async function readAcls(
     gaps.set(`settings.${name}`, `${reason} write it into "settings"`);
   }
   const acls = aclsOrGapReason.flatMap((acl) => tryParseWithShape(ACL_SHAPE, acl) ?? []);
-  if (acls.length < aclsOrGapReason.length)
+  if (acls.length < aclsOrGapReason.length) {
     gaps.set('acls.others', 'some ACLs have resources or operations that Blumfeld does not know');
+  }
   return acls;
 }
 
@@ -56,7 +74,8 @@ export async function readQuotas(kafka: Kafka, gaps: ProfileGaps): Promise<Profi
   return quotasOrGapReason.flatMap(({ entity, values }) => {
     const entries = Object.entries(values);
     const supportedEntries = entries.filter(
-      ([name, value]) => tryParseWithShape(QUOTA_SHAPE, { ...entity, values: { [name]: value } }) !== undefined,
+      ([name, value]) =>
+        tryParseWithShape(QUOTA_SHAPE, { ...entity, values: { [name]: value } }) !== undefined,
     );
     if (supportedEntries.length < entries.length) gaps.set('quotas.others', UNSUPPORTED_REASON);
     return supportedEntries.length === 0 ? [] : { ...entity, values: new Map(supportedEntries) };

@@ -1,4 +1,7 @@
-/** Reads the subjects of a schema registry, with their ids and compatibility levels. Sends only GET requests. */
+/**
+ * Reads the subjects of a schema registry, with their ids and compatibility levels. Sends only GET
+ * requests.
+ */
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { parseSubject, resolveRelativeSubject } from '../../registry/subject.ts';
@@ -15,19 +18,26 @@ const toGapPath = (subject: string): string => `schemas.subjects.${subject}`;
 export const parseSubjectTopic = (subject: string): string | undefined =>
   /^(.+)-(?:key|value)$/.exec(parseSubject(subject).name)?.[1];
 
-/** Also reads the subjects to which the selected ones refer. Rejects if the registry cannot be reached. */
+/**
+ * Also reads the subjects to which the selected ones refer. Rejects if the registry cannot be
+ * reached.
+ */
 export async function readSchemas(
   registry: SchemaRegistry,
   isSelected: (subject: string) => boolean,
   gaps: ProfileGaps,
 ): Promise<ProfileSchemas | undefined> {
-  const allSubjects = await registry.listSubjects(false, signal).catch(createGapRecorder('schemas', gaps));
+  const allSubjects = await registry
+    .listSubjects(false, signal)
+    .catch(createGapRecorder('schemas', gaps));
   if (allSubjects === undefined) return undefined;
   const pendingSubjects = allSubjects.map(({ subject }) => subject).filter(isSelected);
   const seenSubjects = new Set(pendingSubjects);
   const subjects = new Map<string, ProfileSubject>();
   const loadSubject = async (name: string): Promise<void> => {
-    const subject = await readSubject(registry, name, gaps).catch(createGapRecorder(toGapPath(name), gaps));
+    const subject = await readSubject(registry, name, gaps).catch(
+      createGapRecorder(toGapPath(name), gaps),
+    );
     if (subject === undefined) return;
     subjects.set(name, subject);
     for (const { subject: referencedSubject } of listReferences(name, subject)) {
@@ -35,7 +45,9 @@ export async function readSchemas(
       seenSubjects.add(referencedSubject);
     }
   };
-  while (pendingSubjects.length > 0) await Promise.all(pendingSubjects.splice(-MAX_CONCURRENT_SUBJECTS).map(loadSubject));
+  while (pendingSubjects.length > 0) {
+    await Promise.all(pendingSubjects.splice(-MAX_CONCURRENT_SUBJECTS).map(loadSubject));
+  }
   removeUnresolved(subjects, gaps);
   return { compatibility: await readCompatibilityLevel(registry, undefined, gaps), subjects };
 }
@@ -53,28 +65,54 @@ const createGapRecorder =
     return undefined;
   };
 
-async function readCompatibilityLevel(registry: SchemaRegistry, subject: string | undefined, gaps: ProfileGaps) {
+async function readCompatibilityLevel(
+  registry: SchemaRegistry,
+  subject: string | undefined,
+  gaps: ProfileGaps,
+) {
   const gapPath = `${subject === undefined ? 'schemas' : toGapPath(subject)}.compatibility`;
-  const compatibility = await registry.getLevel(subject, signal).catch(createGapRecorder(gapPath, gaps));
+  const compatibility = await registry
+    .getLevel(subject, signal)
+    .catch(createGapRecorder(gapPath, gaps));
   // A subject in a context may inherit the level of this context, which a profile does not have.
-  if (compatibility === undefined || (compatibility.isDefault && subject !== undefined && parseSubject(subject).name === subject))
+  if (
+    compatibility === undefined ||
+    (compatibility.isDefault && subject !== undefined && parseSubject(subject).name === subject)
+  ) {
     return undefined;
+  }
   const level = tryParseWithShape(COMPATIBILITY_LEVEL_SHAPE, compatibility.level);
-  if (level === undefined) gaps.set(gapPath, 'the schema registry shows no level that Blumfeld knows');
+  if (level === undefined) {
+    gaps.set(gapPath, 'the schema registry shows no level that Blumfeld knows');
+  }
   return level;
 }
 
-async function readSubject(registry: SchemaRegistry, subject: string, gaps: ProfileGaps): Promise<ProfileSubject | undefined> {
+async function readSubject(
+  registry: SchemaRegistry,
+  subject: string,
+  gaps: ProfileGaps,
+): Promise<ProfileSubject | undefined> {
   const versions = [];
   for (const { version, isDeleted } of await registry.listVersions(subject, signal)) {
     if (isDeleted) continue;
-    const { id, schemaType, schema, references } = await registry.getVersion(subject, version, signal);
+    const { id, schemaType, schema, references } = await registry.getVersion(
+      subject,
+      version,
+      signal,
+    );
     versions.push({ version, id, schemaType, schema, references });
   }
   const latestVersion = versions.at(-1);
-  const content = latestVersion && (await registry.getContent({ subject, version: latestVersion.version }, signal));
-  if (content?.metadata || content?.ruleSet)
-    gaps.set(`${toGapPath(subject)}.rules`, 'a profile leaves out metadata and rules, which may contain secrets');
+  const content =
+    latestVersion &&
+    (await registry.getContent({ subject, version: latestVersion.version }, signal));
+  if (content?.metadata || content?.ruleSet) {
+    gaps.set(
+      `${toGapPath(subject)}.rules`,
+      'a profile leaves out metadata and rules, which may contain secrets',
+    );
+  }
   const profileSubject = tryParseWithShape(SUBJECT_SHAPE, {
     compatibility: await readCompatibilityLevel(registry, subject, gaps),
     versions,
@@ -85,7 +123,10 @@ async function readSubject(registry: SchemaRegistry, subject: string, gaps: Prof
 
 const listReferences = (name: string, { versions }: ProfileSubject) =>
   versions.flatMap(({ references }) =>
-    references.map(({ subject, version }) => ({ subject: resolveRelativeSubject(name, subject), version })),
+    references.map(({ subject, version }) => ({
+      subject: resolveRelativeSubject(name, subject),
+      version,
+    })),
   );
 
 /** A registry refuses a schema without its references. */
@@ -93,7 +134,9 @@ function removeUnresolved(subjects: Map<string, ProfileSubject>, gaps: ProfileGa
   const initialCount = subjects.size;
   for (const [name, profileSubject] of subjects) {
     const isResolved = listReferences(name, profileSubject).every(({ subject, version }) =>
-      subjects.get(subject)?.versions.some((candidate) => version < 0 || candidate.version === version),
+      subjects
+        .get(subject)
+        ?.versions.some((candidate) => version < 0 || candidate.version === version),
     );
     if (isResolved) continue;
     subjects.delete(name);

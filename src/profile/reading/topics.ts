@@ -9,52 +9,108 @@ import { SCHEMAS_TOPIC, findTopicNameError } from '../../wire/topic-name.ts';
 import { findTopicNameCollisions, isOwnedByBrokers } from '../format.ts';
 import type { ProfileTopic } from '../profile.ts';
 import { PROFILE_TOPIC_CONFIGS, getBrokerSynonyms, findProfileValueProblem } from '../settings.ts';
-import { type ProfileGaps, UNSUPPORTED_REASON, explainGapFromError, explainGapFromErrorCode } from './gaps.ts';
+import {
+  type ProfileGaps,
+  UNSUPPORTED_REASON,
+  explainGapFromError,
+  explainGapFromErrorCode,
+} from './gaps.ts';
 import type { ReleaseCapabilities } from './release.ts';
 
 export interface TopicSelection {
   readonly matches: (topic: string) => boolean;
-  /** Are asked for by name if the cluster does not list them, which tells a deleted topic from a hidden one. */
+  /**
+   * Are asked for by name if the cluster does not list them, which tells a deleted topic from a
+   * hidden one.
+   */
   readonly expectedTopics: ReadonlySet<string>;
 }
 
 /** Version 0 of DescribeConfigs has `isDefault` instead of the source. */
-type Config = ApiResponse<'describeConfigs'>['results'][number]['configs'][number] & { readonly isDefault?: boolean };
+type Config = ApiResponse<'describeConfigs'>['results'][number]['configs'][number] & {
+  readonly isDefault?: boolean;
+};
 
 const TOPICS_PER_REQUEST = 200;
 const REQUIRED_PERMISSION = 'DESCRIBE_CONFIGS on the topic';
 /** Reassignments set and remove these configs, which name brokers. */
 const TRANSIENT_CONFIG_PATTERN = /\.replication\.throttled\.replicas$/;
-/** Blumfeld has no tiered storage, and stores one format of records. */
-const UNSUPPORTED_CONFIG_PATTERN = /^(?:remote\..*=true|message\.format\.version=.*|message\.downconversion\.enable=false)$/;
 
-export async function readTopics(kafka: Kafka, selection: TopicSelection, release: ReleaseCapabilities, gaps: ProfileGaps) {
-  const cluster = await kafka.sendToAnyBroker('metadata', { topics: null, allowAutoTopicCreation: false });
+/** Blumfeld has no tiered storage, and stores one format of records. */
+const UNSUPPORTED_CONFIG_PATTERN =
+  /^(?:remote\..*=true|message\.format\.version=.*|message\.downconversion\.enable=false)$/;
+
+export async function readTopics(
+  kafka: Kafka,
+  selection: TopicSelection,
+  release: ReleaseCapabilities,
+  gaps: ProfileGaps,
+) {
+  const cluster = await kafka.sendToAnyBroker('metadata', {
+    topics: null,
+    allowAutoTopicCreation: false,
+  });
   const listedNames = new Set(cluster.topics.map(({ name }) => name));
-  const missingTopics = [...selection.expectedTopics].filter((name) => !listedNames.has(name)).map((name) => ({ name }));
+  const missingTopics = [...selection.expectedTopics]
+    .filter((name) => !listedNames.has(name))
+    .map((name) => ({ name }));
   const unlistedTopics =
     missingTopics.length === 0
       ? []
-      : (await kafka.sendToAnyBroker('metadata', { topics: missingTopics, allowAutoTopicCreation: false })).topics;
+      : (
+          await kafka.sendToAnyBroker('metadata', {
+            topics: missingTopics,
+            allowAutoTopicCreation: false,
+          })
+        ).topics;
   // A broker that is down still has its replicas.
   const brokerIds = new Set(cluster.brokers.map(({ nodeId }) => nodeId));
   const topics = new Map<string, ProfileTopic>();
-  for (const { name, errorCode, isInternal, partitions } of [...cluster.topics, ...unlistedTopics]) {
-    for (const { replicaNodes } of partitions) for (const id of replicaNodes) brokerIds.add(id);
-    if (name === null || isInternal || isOwnedByBrokers(name) || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
-    if (!selection.expectedTopics.has(name) && (name === SCHEMAS_TOPIC || !selection.matches(name))) continue;
+  for (const { name, errorCode, isInternal, partitions } of [
+    ...cluster.topics,
+    ...unlistedTopics,
+  ]) {
+    for (const { replicaNodes } of partitions) {
+      for (const id of replicaNodes) brokerIds.add(id);
+    }
+    if (
+      name === null ||
+      isInternal ||
+      isOwnedByBrokers(name) ||
+      errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    ) {
+      continue;
+    }
+    if (
+      !selection.expectedTopics.has(name) &&
+      (name === SCHEMAS_TOPIC || !selection.matches(name))
+    ) {
+      continue;
+    }
     if (partitions.length === 0 || findTopicNameError(name) !== null) {
       gaps.set(
         `topics.${name}`,
-        errorCode === ErrorCode.NONE ? UNSUPPORTED_REASON : explainGapFromErrorCode(errorCode, 'DESCRIBE on the topic'),
+        errorCode === ErrorCode.NONE
+          ? UNSUPPORTED_REASON
+          : explainGapFromErrorCode(errorCode, 'DESCRIBE on the topic'),
       );
       continue;
     }
     // A partition has more replicas while it is reassigned.
-    const replicaCounts = new Set(partitions.map(({ replicaNodes }) => Math.max(1, new Set(replicaNodes).size)));
-    if (replicaCounts.size > 1)
-      gaps.set(`topics.${name}.replicationFactor`, 'the partitions differ; the profile has the lowest number');
-    topics.set(name, { partitions: partitions.length, replicationFactor: Math.min(...replicaCounts), configs: new Map() });
+    const replicaCounts = new Set(
+      partitions.map(({ replicaNodes }) => Math.max(1, new Set(replicaNodes).size)),
+    );
+    if (replicaCounts.size > 1) {
+      gaps.set(
+        `topics.${name}.replicationFactor`,
+        'the partitions differ; the profile has the lowest number',
+      );
+    }
+    topics.set(name, {
+      partitions: partitions.length,
+      replicationFactor: Math.min(...replicaCounts),
+      configs: new Map(),
+    });
   }
   // One CreateTopics request can create both topics.
   for (const [name, reason] of findTopicNameCollisions([...topics.keys()].sort(compareStrings))) {
@@ -62,12 +118,20 @@ export async function readTopics(kafka: Kafka, selection: TopicSelection, releas
     gaps.set(`topics.${name}`, reason);
   }
   const inheritedSettings = new Map<string, string | null>();
-  for await (const [name, configs] of describeTopicConfigs([...topics.keys()].sort(compareStrings), kafka, gaps)) {
-    topics.set(name, { ...topics.get(name), configs: extractTopicOverrides(name, configs, release, gaps) });
+  for await (const [name, configs] of describeTopicConfigs(
+    [...topics.keys()].sort(compareStrings),
+    kafka,
+    gaps,
+  )) {
+    topics.set(name, {
+      ...topics.get(name),
+      configs: extractTopicOverrides(name, configs, release, gaps),
+    });
     for (const config of configs) {
       const [setting] = getBrokerSynonyms(config.name);
-      if (setting !== undefined && !isTopicOverride(config) && !config.isSensitive)
+      if (setting !== undefined && !isTopicOverride(config) && !config.isSensitive) {
         inheritedSettings.set(setting.name, config.value);
+      }
     }
   }
   return { topics, inherited: inheritedSettings, brokers: Math.max(1, brokerIds.size) };
@@ -80,9 +144,11 @@ async function* describeTopicConfigs(
 ): AsyncGenerator<[string, readonly Config[]]> {
   for (let index = 0; index < names.length; index += TOPICS_PER_REQUEST) {
     const batchNames = names.slice(index, index + TOPICS_PER_REQUEST);
-    const results = await describeConfigsOfResources(ConfigResourceType.TOPIC, batchNames, kafka).catch((error: unknown) =>
-      explainGapFromError(error, REQUIRED_PERMISSION),
-    );
+    const results = await describeConfigsOfResources(
+      ConfigResourceType.TOPIC,
+      batchNames,
+      kafka,
+    ).catch((error: unknown) => explainGapFromError(error, REQUIRED_PERMISSION));
     if (typeof results === 'string') {
       // Each further request could take a whole timeout.
       for (const name of names.slice(index)) gaps.set(`topics.${name}.configs`, results);
@@ -91,17 +157,23 @@ async function* describeTopicConfigs(
     const resultsByName = new Map(results.map((result) => [result.resourceName, result]));
     for (const name of batchNames) {
       const { errorCode = ErrorCode.NONE, configs = [] } = resultsByName.get(name) ?? {};
-      if (errorCode !== ErrorCode.NONE)
+      if (errorCode !== ErrorCode.NONE) {
         gaps.set(`topics.${name}.configs`, explainGapFromErrorCode(errorCode, REQUIRED_PERMISSION));
-      else if (configs.length === 0) gaps.set(`topics.${name}.configs`, 'the cluster does not show them');
-      else yield [name, configs];
+      } else if (configs.length === 0) {
+        gaps.set(`topics.${name}.configs`, 'the cluster does not show them');
+      } else {
+        yield [name, configs];
+      }
     }
   }
 }
 
-/** A value of an unknown source is kept with its topic, where it has the right effect in any case. */
+/**
+ * A value of an unknown source is kept with its topic, where it has the right effect in any case.
+ */
 const isTopicOverride = ({ configSource, isDefault = false }: Config): boolean =>
-  configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG || (configSource <= ConfigSource.UNKNOWN && !isDefault);
+  configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG ||
+  (configSource <= ConfigSource.UNKNOWN && !isDefault);
 
 function extractTopicOverrides(
   topic: string,
@@ -115,14 +187,17 @@ function extractTopicOverrides(
   )) {
     const definition = release.topicConfigs.has(name) ? PROFILE_TOPIC_CONFIGS.get(name) : undefined;
     const gapPath = `topics.${topic}.configs.${name}`;
-    if (value === null || isSensitive) gaps.set(gapPath, 'the cluster does not show the value');
-    else if (
+    if (value === null || isSensitive) {
+      gaps.set(gapPath, 'the cluster does not show the value');
+    } else if (
       definition === undefined ||
       findProfileValueProblem(definition, value) !== undefined ||
       UNSUPPORTED_CONFIG_PATTERN.test(`${name}=${value}`)
-    )
+    ) {
       gaps.set(gapPath, UNSUPPORTED_REASON);
-    else overrides.set(name, toConfigDisplayValue(definition, value) ?? value);
+    } else {
+      overrides.set(name, toConfigDisplayValue(definition, value) ?? value);
+    }
   }
   return overrides;
 }

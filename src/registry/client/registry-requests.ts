@@ -16,8 +16,14 @@ export class RejectedLogin extends RegistryRefusal {}
 export interface RegistryRequestOptions {
   /** For each attempt. */
   readonly timeoutMs?: number;
-  /** For the pauses between attempts. A registry in this process needs none, and gets each request once. */
-  readonly retries?: { readonly clock: Pick<Clock, 'after'>; readonly random: Pick<Random, 'below'> };
+  /**
+   * For the pauses between attempts. A registry in this process needs none, and gets each request
+   * once.
+   */
+  readonly retries?: {
+    readonly clock: Pick<Clock, 'after'>;
+    readonly random: Pick<Random, 'below'>;
+  };
 }
 
 export interface RegistryRequest {
@@ -52,13 +58,19 @@ export class RegistryHttpClient {
   readonly #timeoutMs: number;
   readonly #retries: RegistryRequestOptions['retries'];
 
-  constructor(url: string, callHttp: HttpClient, { timeoutMs = TIMEOUT_MS, retries }: RegistryRequestOptions) {
+  constructor(
+    url: string,
+    callHttp: HttpClient,
+    { timeoutMs = TIMEOUT_MS, retries }: RegistryRequestOptions,
+  ) {
     const { protocol, host, pathname, username, password } = new URL(url);
     const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
     this.address = `${protocol}//${host}${pathname.replace(/\/+$/, '')}`;
     this.#headers = {
       accept: 'application/vnd.schemaregistry.v1+json, application/json',
-      ...(username === '' ? {} : { authorization: `Basic ${Buffer.from(credentials).toString('base64')}` }),
+      ...(username === ''
+        ? {}
+        : { authorization: `Basic ${Buffer.from(credentials).toString('base64')}` }),
     };
     this.#callHttp = callHttp;
     this.#timeoutMs = timeoutMs;
@@ -67,15 +79,22 @@ export class RegistryHttpClient {
 
   async request<T>(request: RegistryRequest): Promise<T> {
     const { status, text } = await this.#sendWithRetries(request);
-    if (status >= 200 && status < 300) return parseBody<T>(text) ?? this.throwUnexpectedResponse('something other than JSON');
+    if (status >= 200 && status < 300) {
+      return parseBody<T>(text) ?? this.throwUnexpectedResponse('something other than JSON');
+    }
     const { message } = parseBody<{ readonly message?: string }>(text) ?? {};
-    if (status === 404)
-      throw new RegistryRefusal('missing', `the schema registry at ${this.address} has no ${request.resourceLabel}`);
-    if (status === 401 || (status === 403 && message === undefined))
+    if (status === 404) {
+      throw new RegistryRefusal(
+        'missing',
+        `the schema registry at ${this.address} has no ${request.resourceLabel}`,
+      );
+    }
+    if (status === 401 || (status === 403 && message === undefined)) {
       throw new RejectedLogin(
         'conflict',
         `the schema registry at ${this.address} rejected the user or password; write them into its address, as in http://USER:PASSWORD@localhost:8081`,
       );
+    }
     if (RETRIABLE_STATUSES.has(status)) {
       const reason = `status ${status}${message === undefined ? '' : ` (${message})`}`;
       throw new RegistryRefusal(
@@ -83,12 +102,15 @@ export class RegistryHttpClient {
         `the schema registry at ${this.address} responded with ${reason}; try again later`,
       );
     }
-    if (status >= 400 && status < 500 && message !== undefined)
+    if (status >= 400 && status < 500 && message !== undefined) {
       throw new RegistryRefusal(
         status === 409 || status === 403 ? 'conflict' : 'invalid',
         `the schema registry refuses this: ${message}`,
       );
-    return this.throwUnexpectedResponse(`status ${status}${message === undefined ? '' : ` (${message})`}`);
+    }
+    return this.throwUnexpectedResponse(
+      `status ${status}${message === undefined ? '' : ` (${message})`}`,
+    );
   }
 
   /** Returns undefined if the registry responds with 404. */
@@ -121,10 +143,14 @@ export class RegistryHttpClient {
   }
 
   async #sendWithTimeout(request: RegistryRequest): Promise<RawResponse> {
-    // Keeps a reference to the timeout, because Node.js garbage-collects a timeout that only `AbortSignal.any` refers to.
+    // Keeps a reference to the timeout, because Node.js garbage-collects a timeout that only
+    // `AbortSignal.any` refers to.
     const timeoutSignal = AbortSignal.timeout(this.#timeoutMs);
     try {
-      return await this.#send({ ...request, signal: AbortSignal.any([request.signal, timeoutSignal]) });
+      return await this.#send({
+        ...request,
+        signal: AbortSignal.any([request.signal, timeoutSignal]),
+      });
     } catch (error) {
       if (!timeoutSignal.aborted) throw this.#toRegistryError(error);
       throw new RegistryRefusal(
@@ -136,19 +162,32 @@ export class RegistryHttpClient {
 
   async #send({ method = 'GET', path, body, signal }: RegistryRequest): Promise<RawResponse> {
     const bodyText = body === undefined ? undefined : JSON.stringify(body);
-    const contentTypeHeader = bodyText === undefined ? {} : { 'content-type': 'application/vnd.schemaregistry.v1+json' };
+    const contentTypeHeader =
+      bodyText === undefined ? {} : { 'content-type': 'application/vnd.schemaregistry.v1+json' };
     const headers = { ...this.#headers, ...contentTypeHeader };
-    const response = await this.#callHttp({ method, url: `${this.address}${path}`, headers, body: bodyText, signal });
+    const response = await this.#callHttp({
+      method,
+      url: `${this.address}${path}`,
+      headers,
+      body: bodyText,
+      signal,
+    });
     let text = '';
-    for await (const chunk of response.body) if ((text += chunk).length > MAX_RESPONSE_LENGTH) break;
+    for await (const chunk of response.body) {
+      if ((text += chunk).length > MAX_RESPONSE_LENGTH) break;
+    }
     return { status: response.status, text };
   }
 
   #toRegistryError(error: unknown): RegistryRefusal {
     if (error instanceof Refusal) return new RegistryRefusal(error.kind, error.message);
     const { code = '' } = error as { readonly code?: string };
-    if (code === 'ECONNRESET' || code === 'EPIPE')
-      return new LostConnection('unavailable', `the schema registry at ${this.address} closed the connection; check its address`);
+    if (code === 'ECONNRESET' || code === 'EPIPE') {
+      return new LostConnection(
+        'unavailable',
+        `the schema registry at ${this.address} closed the connection; check its address`,
+      );
+    }
     const isUntrusted = /CERT|SIGNED|VERIFY/.test(code);
     return new RegistryRefusal(
       'unavailable',

@@ -1,19 +1,31 @@
 /**
- * The client for a schema registry, with the API of Confluent's registry. Requests to the control interface select
- * only ids and subjects, never the address, and the client does not follow redirects. So the broker cannot be used to send
- * requests to other servers.
+ * The client for a schema registry, with the API of Confluent's registry. Requests to the control
+ * interface select only ids and subjects, never the address, and the client does not follow
+ * redirects. So the broker cannot be used to send requests to other servers.
  */
-import { type SchemaContent, type CompatibilityLevel, MAX_REFERENCES, type SchemaReference } from '../entities.ts';
+import {
+  type SchemaContent,
+  type CompatibilityLevel,
+  MAX_REFERENCES,
+  type SchemaReference,
+} from '../entities.ts';
 import type { WholeSchema } from '../records/codec.ts';
 import { resolveRelativeSubject } from '../subject.ts';
 import type { HttpClient } from '../../world/http.ts';
-import { RegistryRefusal, RegistryHttpClient, type RegistryRequestOptions } from './registry-requests.ts';
+import {
+  RegistryRefusal,
+  RegistryHttpClient,
+  type RegistryRequestOptions,
+} from './registry-requests.ts';
 
 export interface SchemaWithId extends WholeSchema {
   readonly id: number;
 }
 
-/** A schema as clients register it: it contains the names of the schemas to which it refers, not their texts. */
+/**
+ * A schema as clients register it: it contains the names of the schemas to which it refers, not
+ * their texts.
+ */
 export interface NewSchema extends Pick<WholeSchema, 'schemaType' | 'schema'> {
   readonly references: readonly SchemaReference[];
 }
@@ -75,10 +87,16 @@ export class SchemaRegistry {
     return this.#http.address;
   }
 
-  /** Ids are unique within a context only. With `subject`, the registry looks in the context that has this subject. */
+  /**
+   * Ids are unique within a context only. With `subject`, the registry looks in the context that
+   * has this subject.
+   */
   async getSchemaById(id: number, signal: AbortSignal, subject?: string): Promise<SchemaWithId> {
     const query = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;
-    return { id, ...(await this.#fetchWithReferences(`ids/${id}${query}`, `schema ${id}`, signal)) };
+    return {
+      id,
+      ...(await this.#fetchWithReferences(`ids/${id}${query}`, `schema ${id}`, signal)),
+    };
   }
 
   /** Some clients identify schemas by GUIDs, which are the same in all registries. */
@@ -86,24 +104,53 @@ export class SchemaRegistry {
     return this.#fetchWithReferences(`guids/${encodeURIComponent(guid)}`, `schema ${guid}`, signal);
   }
 
-  /** All versions with this schema. `subject` selects its context, because ids are unique within a context only. */
-  listVersionsById(id: number, signal: AbortSignal, subject = ''): Promise<readonly SubjectVersion[]> {
+  /**
+   * All versions with this schema. `subject` selects its context, because ids are unique within a
+   * context only.
+   */
+  listVersionsById(
+    id: number,
+    signal: AbortSignal,
+    subject = '',
+  ): Promise<readonly SubjectVersion[]> {
     const context = /^:\.[^:]*:/.exec(subject)?.[0];
     const query = context === undefined ? '' : `?subject=${encodeURIComponent(context)}`;
-    return this.#http.request({ path: `/schemas/ids/${id}/versions${query}`, resourceLabel: `schema ${id}`, signal });
+    return this.#http.request({
+      path: `/schemas/ids/${id}/versions${query}`,
+      resourceLabel: `schema ${id}`,
+      signal,
+    });
   }
 
-  /** All versions with the schema of a record, also deleted ones. `subject` is the one that serializers derive from its topic. */
-  listVersionsOfRecord(id: number, subject: string, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
+  /**
+   * All versions with the schema of a record, also deleted ones. `subject` is the one that
+   * serializers derive from its topic.
+   */
+  listVersionsOfRecord(
+    id: number,
+    subject: string,
+    signal: AbortSignal,
+  ): Promise<readonly SubjectVersion[]> {
     const path = `/schemas/ids/${id}/versions?subject=${encodeURIComponent(subject)}&deleted=true`;
     return this.#http.request({ path, resourceLabel: `schema ${id}`, signal });
   }
 
   /** All versions with this schema, in all contexts, also deleted ones. */
   async listVersionsByGuid(guid: string, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
-    const request = { path: `/schemas/guids/${encodeURIComponent(guid)}/ids`, resourceLabel: `schema ${guid}`, signal };
-    const ids = await this.#http.request<readonly { readonly context: string; readonly id: number }[]>(request);
-    return (await Promise.all(ids.map(({ context, id }) => this.listVersionsOfRecord(id, `:${context}:`, signal)))).flat();
+    const request = {
+      path: `/schemas/guids/${encodeURIComponent(guid)}/ids`,
+      resourceLabel: `schema ${guid}`,
+      signal,
+    };
+    const ids =
+      await this.#http.request<readonly { readonly context: string; readonly id: number }[]>(
+        request,
+      );
+    return (
+      await Promise.all(
+        ids.map(({ context, id }) => this.listVersionsOfRecord(id, `:${context}:`, signal)),
+      )
+    ).flat();
   }
 
   /** With `includesDeleted`, also returns subjects that are deleted, but not permanently. */
@@ -111,10 +158,14 @@ export class SchemaRegistry {
     const request = { resourceLabel: 'subjects', signal };
     const [liveSubjects, allSubjects] = await Promise.all([
       this.#http.request<readonly string[]>({ ...request, path: '/subjects' }),
-      includesDeleted ? this.#http.request<readonly string[]>({ ...request, path: '/subjects?deleted=true' }) : undefined,
+      includesDeleted
+        ? this.#http.request<readonly string[]>({ ...request, path: '/subjects?deleted=true' })
+        : undefined,
     ]);
     const liveNames = new Set(liveSubjects);
-    return (allSubjects ?? liveSubjects).toSorted().map((subject) => ({ subject, isDeleted: !liveNames.has(subject) }));
+    return (allSubjects ?? liveSubjects)
+      .toSorted()
+      .map((subject) => ({ subject, isDeleted: !liveNames.has(subject) }));
   }
 
   /** In ascending order, with those that are deleted, but not permanently. */
@@ -129,33 +180,60 @@ export class SchemaRegistry {
   }
 
   /** Also returns deleted versions. */
-  async getVersion(subject: string, version: number | 'latest', signal: AbortSignal): Promise<RegisteredSchema> {
+  async getVersion(
+    subject: string,
+    version: number | 'latest',
+    signal: AbortSignal,
+  ): Promise<RegisteredSchema> {
     const response = await this.#fetchVersion(subject, version, signal);
     const { schema, schemaType = 'AVRO', references = [], id, ts: timestampMs } = response;
-    return { subject, version: response.version, id, schemaType, schema, references, registeredMs: timestampMs };
+    return {
+      subject,
+      version: response.version,
+      id,
+      schemaType,
+      schema,
+      references,
+      registeredMs: timestampMs,
+    };
   }
 
-  async getContent({ subject, version }: SubjectVersion, signal: AbortSignal): Promise<SchemaWithContract> {
+  async getContent(
+    { subject, version }: SubjectVersion,
+    signal: AbortSignal,
+  ): Promise<SchemaWithContract> {
     const response = await this.#fetchVersion(subject, version, signal);
     const { schema, schemaType = 'AVRO', references = [], metadata, ruleSet } = response;
     return { schemaType, schema, references, metadata, ruleSet };
   }
 
   /** Returns undefined if the registry has no GUIDs. */
-  async getGuid({ subject, version }: SubjectVersion, signal: AbortSignal): Promise<string | undefined> {
+  async getGuid(
+    { subject, version }: SubjectVersion,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
     return (await this.#fetchVersion(subject, version, signal)).guid;
   }
 
   /** The versions that refer to this version. */
-  async listReferrers({ subject, version }: SubjectVersion, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
+  async listReferrers(
+    { subject, version }: SubjectVersion,
+    signal: AbortSignal,
+  ): Promise<readonly SubjectVersion[]> {
     const path = `${buildSubjectPath(subject)}/versions/${version}/referencedby`;
     const ids = [
-      ...(await this.#http.request<readonly number[]>({ path, resourceLabel: describeVersion(subject, version), signal })),
+      ...(await this.#http.request<readonly number[]>({
+        path,
+        resourceLabel: describeVersion(subject, version),
+        signal,
+      })),
     ];
     const referrers: SubjectVersion[] = [];
     while (ids.length > 0) {
       const versionLists = await Promise.all(
-        ids.splice(0, MAX_CONCURRENT_REQUESTS).map((id) => this.listVersionsById(id, signal, subject)),
+        ids
+          .splice(0, MAX_CONCURRENT_REQUESTS)
+          .map((id) => this.listVersionsById(id, signal, subject)),
       );
       referrers.push(...versionLists.flat());
     }
@@ -165,19 +243,36 @@ export class SchemaRegistry {
   /** Without a subject, returns the default level. */
   async getLevel(subject: string | undefined, signal: AbortSignal): Promise<SubjectLevel> {
     const fetchLevel = async (path: string): Promise<CompatibilityLevel | undefined> =>
-      (await this.#http.requestOptional<{ compatibilityLevel?: CompatibilityLevel }>({ path, resourceLabel: 'level', signal }))
-        ?.compatibilityLevel;
-    const subjectLevel = subject === undefined ? undefined : await fetchLevel(buildSubjectPath(subject, 'config'));
+      (
+        await this.#http.requestOptional<{ compatibilityLevel?: CompatibilityLevel }>({
+          path,
+          resourceLabel: 'level',
+          signal,
+        })
+      )?.compatibilityLevel;
+    const subjectLevel =
+      subject === undefined ? undefined : await fetchLevel(buildSubjectPath(subject, 'config'));
     if (subjectLevel !== undefined) return { level: subjectLevel, isDefault: false };
     const inheritedLevel =
-      subject === undefined ? undefined : await fetchLevel(`${buildSubjectPath(subject, 'config')}?defaultToGlobal=true`);
+      subject === undefined
+        ? undefined
+        : await fetchLevel(`${buildSubjectPath(subject, 'config')}?defaultToGlobal=true`);
     return { level: inheritedLevel ?? (await fetchLevel('/config')) ?? null, isDefault: true };
   }
 
-  /** Without a subject, sets the default level. Without a level, the default level applies to the subject again. */
-  async setLevel(subject: string | undefined, level: CompatibilityLevel | null, signal: AbortSignal): Promise<void> {
+  /**
+   * Without a subject, sets the default level. Without a level, the default level applies to the
+   * subject again.
+   */
+  async setLevel(
+    subject: string | undefined,
+    level: CompatibilityLevel | null,
+    signal: AbortSignal,
+  ): Promise<void> {
     await this.#http.request({
-      ...(level === null ? { method: 'DELETE' } : { method: 'PUT', body: { compatibility: level } }),
+      ...(level === null
+        ? { method: 'DELETE' }
+        : { method: 'PUT', body: { compatibility: level } }),
       path: subject === undefined ? '/config' : buildSubjectPath(subject, 'config'),
       resourceLabel: `compatibility level for ${subject ?? 'all subjects'}`,
       signal,
@@ -185,10 +280,14 @@ export class SchemaRegistry {
   }
 
   /**
-   * Compares a schema with the versions that the subject's compatibility level selects. Returns the registry's reasons why they
-   * are incompatible.
+   * Compares a schema with the versions that the subject's compatibility level selects. Returns the
+   * registry's reasons why they are incompatible.
    */
-  async findIncompatibilities(subject: string, schema: NewSchema, signal: AbortSignal): Promise<readonly string[]> {
+  async findIncompatibilities(
+    subject: string,
+    schema: NewSchema,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
     const checkCompatibility = (versionsPath: string): Promise<CompatibilityResponse | undefined> =>
       this.#http.requestOptional({
         method: 'POST',
@@ -201,11 +300,22 @@ export class SchemaRegistry {
     const response = (await checkCompatibility('versions')) ??
       (await checkCompatibility('versions/latest')) ?? { is_compatible: true };
     if (response.is_compatible) return [];
-    return response.messages?.length ? response.messages : ['The schema is incompatible with an earlier version'];
+    return response.messages?.length
+      ? response.messages
+      : ['The schema is incompatible with an earlier version'];
   }
 
-  async register(subject: string, schema: SchemaWithContract, signal: AbortSignal): Promise<{ id: number; version: number }> {
-    const request = { method: 'POST', resourceLabel: describeSubject(subject), body: toRequestBody(schema), signal } as const;
+  async register(
+    subject: string,
+    schema: SchemaWithContract,
+    signal: AbortSignal,
+  ): Promise<{ id: number; version: number }> {
+    const request = {
+      method: 'POST',
+      resourceLabel: describeSubject(subject),
+      body: toRequestBody(schema),
+      signal,
+    } as const;
     const response = await this.#http.request<Partial<SchemaResponse>>({
       ...request,
       path: `${buildSubjectPath(subject)}/versions`,
@@ -218,22 +328,41 @@ export class SchemaRegistry {
     return { id: Number(id), version: Number(version) };
   }
 
-  /** Registers a schema of another registry. That one may not have checked it: Debezium writes names with hyphens. */
-  async registerCopy(subject: string, schema: SchemaWithContract, signal: AbortSignal): Promise<{ id: number; version: number }> {
+  /**
+   * Registers a schema of another registry. That one may not have checked it: Debezium writes names
+   * with hyphens.
+   */
+  async registerCopy(
+    subject: string,
+    schema: SchemaWithContract,
+    signal: AbortSignal,
+  ): Promise<{ id: number; version: number }> {
     try {
       return await this.register(subject, schema, signal);
     } catch (error) {
       if (!(error instanceof RegistryRefusal) || error.kind !== 'invalid') throw error;
     }
-    const configRequest = { path: buildSubjectPath(subject, 'config'), resourceLabel: `config of ${subject}`, signal };
-    const previousConfig = await this.#http.requestOptional<{ readonly validateNewSchemas?: boolean }>(configRequest);
-    await this.#http.request({ ...configRequest, method: 'PUT', body: { validateNewSchemas: false } });
+    const configRequest = {
+      path: buildSubjectPath(subject, 'config'),
+      resourceLabel: `config of ${subject}`,
+      signal,
+    };
+    const previousConfig = await this.#http.requestOptional<{
+      readonly validateNewSchemas?: boolean;
+    }>(configRequest);
+    await this.#http.request({
+      ...configRequest,
+      method: 'PUT',
+      body: { validateNewSchemas: false },
+    });
     try {
       return await this.register(subject, schema, signal);
     } finally {
       const body = { validateNewSchemas: previousConfig?.validateNewSchemas ?? null };
       await this.#http.request(
-        previousConfig === undefined ? { ...configRequest, method: 'DELETE' } : { ...configRequest, method: 'PUT', body },
+        previousConfig === undefined
+          ? { ...configRequest, method: 'DELETE' }
+          : { ...configRequest, method: 'PUT', body },
       );
     }
   }
@@ -255,12 +384,13 @@ export class SchemaRegistry {
     await this.#http.request({ ...request, path: `${path}?permanent=true` });
   }
 
-  async #fetchWithReferences(path: string, resourceLabel: string, signal: AbortSignal): Promise<WholeSchema> {
-    const response: Partial<SchemaResponse> & Pick<SchemaResponse, 'schema'> = await this.#fetchSchema(
-      `/schemas/${path}`,
-      resourceLabel,
-      signal,
-    );
+  async #fetchWithReferences(
+    path: string,
+    resourceLabel: string,
+    signal: AbortSignal,
+  ): Promise<WholeSchema> {
+    const response: Partial<SchemaResponse> & Pick<SchemaResponse, 'schema'> =
+      await this.#fetchSchema(`/schemas/${path}`, resourceLabel, signal);
     const { schema, schemaType = 'AVRO', references = [] } = response;
     const textByName = new Map<string, string>();
     const seenNames = new Set<string>();
@@ -270,44 +400,79 @@ export class SchemaRegistry {
     ): Promise<void> => {
       const subject = resolveRelativeSubject(parentSubject, referencedSubject);
       if (seenNames.has(name)) return;
-      if (seenNames.add(name).size > MAX_REFERENCES)
+      if (seenNames.add(name).size > MAX_REFERENCES) {
         throw new RegistryRefusal(
           'conflict',
           `${resourceLabel} has more than ${MAX_REFERENCES} references, which is too many to show`,
         );
+      }
       const referencedSchema = await this.getVersion(subject, version, signal);
-      for (const nestedReference of referencedSchema.references) await addReference(subject, nestedReference);
+      for (const nestedReference of referencedSchema.references) {
+        await addReference(subject, nestedReference);
+      }
       textByName.set(name, referencedSchema.schema);
     };
     for (const reference of references) await addReference(response.subject ?? '', reference);
-    return { schemaType, schema, references: [...textByName].map(([name, text]) => ({ name, schema: text })) };
+    return {
+      schemaType,
+      schema,
+      references: [...textByName].map(([name, text]) => ({ name, schema: text })),
+    };
   }
 
-  #fetchVersion(subject: string, version: number | 'latest', signal: AbortSignal): Promise<SchemaResponse> {
+  #fetchVersion(
+    subject: string,
+    version: number | 'latest',
+    signal: AbortSignal,
+  ): Promise<SchemaResponse> {
     const path = `${buildSubjectPath(subject)}/versions/${version}${version === 'latest' ? '' : '?deleted=true'}`;
     return this.#fetchSchema(path, describeVersion(subject, version), signal);
   }
 
-  async #fetchSchema(path: string, resourceLabel: string, signal: AbortSignal): Promise<SchemaResponse> {
-    const response = await this.#http.request<Partial<SchemaResponse>>({ path, resourceLabel, signal });
-    if (typeof response.schema !== 'string') return this.#http.throwUnexpectedResponse('something other than a schema');
+  async #fetchSchema(
+    path: string,
+    resourceLabel: string,
+    signal: AbortSignal,
+  ): Promise<SchemaResponse> {
+    const response = await this.#http.request<Partial<SchemaResponse>>({
+      path,
+      resourceLabel,
+      signal,
+    });
+    if (typeof response.schema !== 'string') {
+      return this.#http.throwUnexpectedResponse('something other than a schema');
+    }
     return response as SchemaResponse;
   }
 }
 
 const describeSubject = (subject: string): string => `subject ${subject}`;
+
 const describeVersion = (subject: string, version: number | 'latest'): string =>
   version === 'latest' ? describeSubject(subject) : `version ${version} of ${subject}`;
 
-/** Clients resolve `.` and `..` in URLs, even if they are encoded, so a request would reach another path. */
+/**
+ * Clients resolve `.` and `..` in URLs, even if they are encoded, so a request would reach another
+ * path.
+ */
 function buildSubjectPath(subject: string, root = 'subjects'): string {
-  if (/^\.{0,2}$/.test(subject))
-    throw new RegistryRefusal('invalid', `a URL cannot contain the subject "${subject}"; choose another name`);
+  if (/^\.{0,2}$/.test(subject)) {
+    throw new RegistryRefusal(
+      'invalid',
+      `a URL cannot contain the subject "${subject}"; choose another name`,
+    );
+  }
   return `/${root}/${encodeURIComponent(subject)}`;
 }
 
 /** Leaves out what old registries do not know. */
-const toRequestBody = ({ schemaType, schema, references, metadata, ruleSet }: SchemaWithContract): object => ({
+const toRequestBody = ({
+  schemaType,
+  schema,
+  references,
+  metadata,
+  ruleSet,
+}: SchemaWithContract): object => ({
   ...(schemaType === 'AVRO' ? {} : { schemaType }),
   ...(references.length === 0 ? {} : { references }),
   // JSON leaves out undefined fields.

@@ -1,8 +1,14 @@
-/** What the registry requires of a schema format. Implementations are pure: they read no files, no network and no clock. */
+/**
+ * What the registry requires of a schema format. Implementations are pure: they read no files, no
+ * network and no clock.
+ */
 
 export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF';
 
-/** The canonical texts of all referenced schemas by reference name. A schema comes after the schemas that it refers to. */
+/**
+ * The canonical texts of all referenced schemas by reference name. A schema comes after the schemas
+ * that it refers to.
+ */
 export type ReferencedSchemas = ReadonlyMap<string, string>;
 
 export interface ParsedSchema {
@@ -10,9 +16,14 @@ export interface ParsedSchema {
   readonly text: string;
   /** The canonical text with `normalize=true`. */
   toNormalizedText(): string;
-  /** Two schemas with the same value are the same schema. In contrast to `text`, it includes referenced schemas. */
+  /**
+   * Two schemas with the same value are the same schema. In contrast to `text`, it includes
+   * referenced schemas.
+   */
   toIdentityKey(): string;
-  /** The text for the query parameter `format`, or undefined if the format does not know this value. */
+  /**
+   * The text for the query parameter `format`, or undefined if the format does not know this value.
+   */
   toFormat(format: string): string | undefined;
 }
 
@@ -26,7 +37,10 @@ export interface ComparisonOptions {
 export interface ParseOptions {
   /** Stricter checks apply only to new schemas. */
   readonly isNew?: boolean;
-  /** The schema is registered already, here or in another registry. Then it may name types that do not exist. */
+  /**
+   * The schema is registered already, here or in another registry. Then it may name types that do
+   * not exist.
+   */
   readonly isRegistered?: boolean;
 }
 
@@ -35,8 +49,9 @@ export interface SchemaFormat {
   /** Throws an `InvalidSchema` with a message for the user. */
   parse(text: string, referencedSchemas: ReferencedSchemas, options?: ParseOptions): ParsedSchema;
   /**
-   * The reasons why a reader with one schema cannot read data written with the other, as Confluent's registry words them. With
-   * `hasWorkLimit`, throws `LongComparison` after a few milliseconds of work.
+   * The reasons why a reader with one schema cannot read data written with the other, as
+   * Confluent's registry words them. With `hasWorkLimit`, throws `LongComparison` after a few
+   * milliseconds of work.
    */
   findIncompatibilities(
     reader: ParsedSchema,

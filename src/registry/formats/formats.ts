@@ -4,4 +4,8 @@ import type { SchemaFormat } from './format.ts';
 import { jsonSchemaFormat } from './json/json-schema.ts';
 import { protobufFormat } from './protobuf/protobuf.ts';
 
-export const SCHEMA_FORMATS: readonly SchemaFormat[] = [jsonSchemaFormat, protobufFormat, avroFormat];
+export const SCHEMA_FORMATS: readonly SchemaFormat[] = [
+  jsonSchemaFormat,
+  protobufFormat,
+  avroFormat,
+];

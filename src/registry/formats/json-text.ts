@@ -1,6 +1,7 @@
 /**
- * Reads and prints the JSON text of schemas and records. Unlike `JSON.parse`, it keeps the order of all members and the digits of
- * all numbers, because the registry returns schemas as users wrote them, and records contain 64-bit integers.
+ * Reads and prints the JSON text of schemas and records. Unlike `JSON.parse`, it keeps the order of
+ * all members and the digits of all numbers, because the registry returns schemas as users wrote
+ * them, and records contain 64-bit integers.
  */
 import { InvalidSchema } from './format.ts';
 
@@ -23,7 +24,10 @@ export class JsonNumber {
 export const isObject = (json: Json | undefined): json is JsonObject => json instanceof Map;
 export const isArray = (json: Json | undefined): json is readonly Json[] => Array.isArray(json);
 
-/** The limits of Confluent's registry. They also keep recursive functions within the stack, and arithmetic quick. */
+/**
+ * The limits of Confluent's registry. They also keep recursive functions within the stack, and
+ * arithmetic quick.
+ */
 export const MAX_DEPTH = 1000;
 const MAX_DIGITS = 1000;
 
@@ -33,7 +37,9 @@ interface JsonParseOptions {
   readonly allowsTrailingCommas?: boolean;
   /** Called with the path of each member and item, and with its position in the text. */
   readonly onMember?: (path: readonly (string | number)[], position: number) => void;
-  /** Called with the path of a member that its object has already. Otherwise, the last value counts. */
+  /**
+   * Called with the path of a member that its object has already. Otherwise, the last value counts.
+   */
   readonly onDuplicate?: (path: readonly (string | number)[]) => void;
 }
 
@@ -59,7 +65,15 @@ class Scanner {
   readonly #path: (string | number)[] = [];
   #position = 0;
 
-  constructor(text: string, { allowsComments = false, allowsTrailingCommas = false, onDuplicate, onMember }: JsonParseOptions) {
+  constructor(
+    text: string,
+    {
+      allowsComments = false,
+      allowsTrailingCommas = false,
+      onDuplicate,
+      onMember,
+    }: JsonParseOptions,
+  ) {
     this.#allowsTrailingCommas = allowsTrailingCommas;
     this.#onMember = onMember;
     this.#onDuplicate = onDuplicate;
@@ -71,7 +85,9 @@ class Scanner {
     const firstCharacter = this.#peek();
     if (firstCharacter === '{' || firstCharacter === '[') {
       if (depth === MAX_DEPTH) {
-        throw new InvalidSchema(`Document nesting depth (${MAX_DEPTH + 1}) exceeds the maximum allowed (${MAX_DEPTH})`);
+        throw new InvalidSchema(
+          `Document nesting depth (${MAX_DEPTH + 1}) exceeds the maximum allowed (${MAX_DEPTH})`,
+        );
       }
       this.#position++;
       return firstCharacter === '{' ? this.#readObject(depth) : this.#readArray(depth);
@@ -80,7 +96,9 @@ class Scanner {
     const number = this.#match(NUMBER_PATTERN);
     if (number !== undefined) {
       if (number.length <= MAX_DIGITS) return new JsonNumber(number);
-      throw new InvalidSchema(`Number value length (${number.length}) exceeds the maximum allowed (${MAX_DIGITS})`);
+      throw new InvalidSchema(
+        `Number value length (${number.length}) exceeds the maximum allowed (${MAX_DIGITS})`,
+      );
     }
     const word = this.#match(WORD_PATTERN);
     if (word === 'null') return null;
@@ -100,16 +118,22 @@ class Scanner {
     const members = new Map<string, Json>();
     if (this.#tryConsume('}')) return members;
     for (;;) {
-      if (this.#peek() !== '"') throw this.#createUnexpectedError('double-quote to start field name');
+      if (this.#peek() !== '"') {
+        throw this.#createUnexpectedError('double-quote to start field name');
+      }
       const position = this.#position;
       const name = this.#readString();
-      if (!this.#tryConsume(':')) throw this.#createUnexpectedError('a colon to separate field name and value');
+      if (!this.#tryConsume(':')) {
+        throw this.#createUnexpectedError('a colon to separate field name and value');
+      }
       this.#path[depth] = name;
       this.#onMember?.(this.#path.slice(0, depth + 1), position);
       if (members.has(name)) this.#onDuplicate?.(this.#path.slice(0, depth + 1));
       members.set(name, this.readValue(depth + 1));
       if (this.#tryConsume('}')) return members;
-      if (!this.#tryConsume(',')) throw this.#createUnexpectedError('comma to separate Object entries');
+      if (!this.#tryConsume(',')) {
+        throw this.#createUnexpectedError('comma to separate Object entries');
+      }
       if (this.#allowsTrailingCommas && this.#tryConsume('}')) return members;
     }
   }
@@ -119,23 +143,31 @@ class Scanner {
     if (this.#tryConsume(']')) return items;
     for (;;) {
       this.#path[depth] = items.length;
-      if (this.#onMember && this.#peek()) this.#onMember(this.#path.slice(0, depth + 1), this.#position);
+      if (this.#onMember && this.#peek()) {
+        this.#onMember(this.#path.slice(0, depth + 1), this.#position);
+      }
       items.push(this.readValue(depth + 1));
       if (this.#tryConsume(']')) return items;
-      if (!this.#tryConsume(',')) throw this.#createUnexpectedError('comma to separate Array entries');
+      if (!this.#tryConsume(',')) {
+        throw this.#createUnexpectedError('comma to separate Array entries');
+      }
       if (this.#allowsTrailingCommas && this.#tryConsume(']')) return items;
     }
   }
 
   #readString(): string {
     let end = this.#position + 1;
-    while (end < this.#text.length && this.#text[end] !== '"') end += this.#text[end] === '\\' ? 2 : 1;
+    while (end < this.#text.length && this.#text[end] !== '"') {
+      end += this.#text[end] === '\\' ? 2 : 1;
+    }
     try {
       const string = JSON.parse(this.#text.slice(this.#position, end + 1)) as string;
       this.#position = end + 1;
       return string;
     } catch {
-      throw this.#createSyntaxError('Invalid string: it has no closing quote, an unknown escape sequence or a control character');
+      throw this.#createSyntaxError(
+        'Invalid string: it has no closing quote, an unknown escape sequence or a control character',
+      );
     }
   }
 
@@ -160,7 +192,9 @@ class Scanner {
 
   #createUnexpectedError(expected: string): InvalidSchema {
     const character = this.#text[this.#position];
-    if (character === undefined) return this.#createSyntaxError(`Unexpected end-of-input: was expecting ${expected}`);
+    if (character === undefined) {
+      return this.#createSyntaxError(`Unexpected end-of-input: was expecting ${expected}`);
+    }
     return this.#createSyntaxError(
       `Unexpected character ('${character}' (code ${character.charCodeAt(0)})): was expecting ${expected}`,
     );
@@ -168,13 +202,15 @@ class Scanner {
 
   #createSyntaxError(problem: string): InvalidSchema {
     const lines = this.#text.slice(0, this.#position).split('\n');
-    return new InvalidSchema(`${problem} at line: ${lines.length}, column: ${(lines.at(-1) ?? '').length + 1}`);
+    return new InvalidSchema(
+      `${problem} at line: ${lines.length}, column: ${(lines.at(-1) ?? '').length + 1}`,
+    );
   }
 }
 
 /**
- * A string, or an integer with at least 16 digits. For strings with millions of characters, a simpler pattern needs too much
- * stack.
+ * A string, or an integer with at least 16 digits. For strings with millions of characters, a
+ * simpler pattern needs too much stack.
  */
 const STRING_OR_LONG_PATTERN = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
 
@@ -202,5 +238,7 @@ export function printJson(json: Json, options: JsonPrintOptions = {}): string {
 export function printString(text: string): string {
   const literal = JSON.stringify(text);
   if (!literal.includes('\\u00')) return literal;
-  return literal.replace(/\\(?:u00..|.)/g, (escape) => (escape[1] === 'u' ? `\\u${escape.slice(2).toUpperCase()}` : escape));
+  return literal.replace(/\\(?:u00..|.)/g, (escape) =>
+    escape[1] === 'u' ? `\\u${escape.slice(2).toUpperCase()}` : escape,
+  );
 }

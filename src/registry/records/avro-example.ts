@@ -1,4 +1,6 @@
-/** An example of a record for an Avro schema: each field with its default, or with an empty value. */
+/**
+ * An example of a record for an Avro schema: each field with its default, or with an empty value.
+ */
 import { type AvroType, toFullName, type RecordType } from '../formats/avro/types.ts';
 import { type Json, JsonNumber } from '../formats/json-text.ts';
 import { getLogicalType } from './avro-reader.ts';
@@ -7,7 +9,10 @@ import { MAX_EXAMPLE_FIELDS } from './codec.ts';
 
 const ZERO = new JsonNumber('0');
 
-/** `enclosingRecords`: the records that contain this value. `budget`: the number of fields that the example may still have. */
+/**
+ * `enclosingRecords`: the records that contain this value. `budget`: the number of fields that the
+ * example may still have.
+ */
 export function buildAvroExample(
   type: AvroType,
   enclosingRecords: readonly RecordType[] = [],
@@ -56,4 +61,5 @@ export function buildAvroExample(
 }
 
 const isRecursive = (type: AvroType, enclosingRecords: readonly RecordType[]): boolean =>
-  type.kind === 'record' && enclosingRecords.some(({ name }) => toFullName(name) === toFullName(type.name));
+  type.kind === 'record' &&
+  enclosingRecords.some(({ name }) => toFullName(name) === toFullName(type.name));

@@ -1,6 +1,12 @@
 /** Reads Avro's binary encoding, and writes its JSON encoding. */
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { type AvroType, toBranchKey, type FixedType, type PrimitiveType, type UnionType } from '../formats/avro/types.ts';
+import {
+  type AvroType,
+  toBranchKey,
+  type FixedType,
+  type PrimitiveType,
+  type UnionType,
+} from '../formats/avro/types.ts';
 import { type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts';
 import { formatLogicalTime } from './avro-times.ts';
 import { formatPath, createPathError } from './mismatch.ts';
@@ -59,9 +65,12 @@ export class AvroReader {
       case 'int':
       case 'long': {
         const value = this.#readVarint();
-        if (type.kind === 'int' && value !== (Number(value) | 0))
+        if (type.kind === 'int' && value !== (Number(value) | 0)) {
           throw new Error('the data contains an int of more than 32 bits');
-        const text = this.#isHumanReadable ? formatLogicalTime(BigInt(value), getLogicalType(type.props)) : undefined;
+        }
+        const text = this.#isHumanReadable
+          ? formatLogicalTime(BigInt(value), getLogicalType(type.props))
+          : undefined;
         return text === undefined ? String(value) : JSON.stringify(text);
       }
       case 'float':
@@ -76,7 +85,9 @@ export class AvroReader {
         return this.readBytesValue(type, type.size);
       case 'enum': {
         const symbol = type.symbols[this.#readSize()];
-        if (symbol === undefined) throw new Error(`the data contains an unknown symbol of ${toBranchKey(type)}`);
+        if (symbol === undefined) {
+          throw new Error(`the data contains an unknown symbol of ${toBranchKey(type)}`);
+        }
         return JSON.stringify(symbol);
       }
       case 'array':
@@ -93,23 +104,32 @@ export class AvroReader {
   readBytesValue({ props }: PrimitiveType | FixedType, length: number): string {
     const bytes = this.#readBytes(length);
     const isDecimal = getLogicalType(props) === 'decimal';
-    if (this.#isHumanReadable)
-      return JSON.stringify(isDecimal ? formatDecimal(bytes, scaleOf(props)) : formatReadableBytes(bytes));
+    if (this.#isHumanReadable) {
+      return JSON.stringify(
+        isDecimal ? formatDecimal(bytes, scaleOf(props)) : formatReadableBytes(bytes),
+      );
+    }
     const text = decodeLatin1(bytes);
     // The writer refuses such bytes, or takes them for the number that they look like.
-    return isDecimal && looksLikeText(text) ? formatDecimal(bytes, scaleOf(props)) : JSON.stringify(text);
+    return isDecimal && looksLikeText(text)
+      ? formatDecimal(bytes, scaleOf(props))
+      : JSON.stringify(text);
   }
 
   expectEnd(): void {
     const remainingBytes = this.#bytes.length - this.#position;
-    if (remainingBytes > 0) throw new Error(`the data is ${remainingBytes} bytes longer than the schema describes`);
+    if (remainingBytes > 0) {
+      throw new Error(`the data is ${remainingBytes} bytes longer than the schema describes`);
+    }
   }
 
   #readUnion({ branches }: UnionType): string {
     const branch = branches[this.#readSize()];
     if (branch === undefined) throw new Error('the data contains an unknown type of a union');
     const text = this.#readValue(branch);
-    return this.#isHumanReadable || branch.kind === 'null' ? text : `{${JSON.stringify(toBranchKey(branch))}:${text}}`;
+    return this.#isHumanReadable || branch.kind === 'null'
+      ? text
+      : `{${JSON.stringify(toBranchKey(branch))}:${text}}`;
   }
 
   /** Arrays and maps consist of blocks. A negative count is followed by the size of the block. */
@@ -120,8 +140,9 @@ export class AvroReader {
       for (let remainingItems = Math.abs(count); remainingItems > 0; remainingItems--) {
         const startPosition = this.#position;
         items.push(readItem(items.length));
-        if (this.#position === startPosition && ++this.#emptyItemCount > MAX_EMPTY_ITEMS)
+        if (this.#position === startPosition && ++this.#emptyItemCount > MAX_EMPTY_ITEMS) {
           throw new Error(`the data contains more than ${MAX_EMPTY_ITEMS} empty items`);
+        }
       }
     }
     return items;
@@ -146,7 +167,9 @@ export class AvroReader {
     for (let shift = 49n; shift < 70n; shift += 7n) {
       const byte = this.#readByte();
       bigValue |= BigInt(byte & 0x7f) << shift;
-      if (byte < 0x80 && bigValue >> 64n === 0n) return BigInt.asIntN(64, (bigValue >> 1n) ^ -(bigValue & 1n));
+      if (byte < 0x80 && bigValue >> 64n === 0n) {
+        return BigInt.asIntN(64, (bigValue >> 1n) ^ -(bigValue & 1n));
+      }
     }
     throw new Error('the data contains an integer of more than 64 bits');
   }
@@ -163,18 +186,21 @@ export class AvroReader {
   /** Returns the position before the skipped bytes. */
   #skip(length: number): number {
     const startPosition = this.#position;
-    if (startPosition + length > this.#bytes.length) throw new Error('the data is truncated, or has another schema');
+    if (startPosition + length > this.#bytes.length) {
+      throw new Error('the data is truncated, or has another schema');
+    }
     this.#position += length;
     return startPosition;
   }
 }
 
 /**
- * Whether people could have written this for a decimal, such as `1,50`, `£5` or `n/a`. In Avro's JSON, it would be the bytes of
- * quite another number.
+ * Whether people could have written this for a decimal, such as `1,50`, `£5` or `n/a`. In Avro's
+ * JSON, it would be the bytes of quite another number.
  */
 export const looksLikeText = (text: string): boolean =>
-  /^[\t\n\r -~]*$/.test(text) || (/^[\t\n\r -~\xa0-\xff]*$/.test(text) && /[\d¼½¾]|[a-z]{2}/i.test(text));
+  /^[\t\n\r -~]*$/.test(text) ||
+  (/^[\t\n\r -~\xa0-\xff]*$/.test(text) && /[\d¼½¾]|[a-z]{2}/i.test(text));
 
 /** Like Avro, ignores decimals with an invalid precision or scale. */
 export const getLogicalType = (props: JsonObject): string => {
@@ -182,14 +208,18 @@ export const getLogicalType = (props: JsonObject): string => {
   if (typeof name !== 'string') return '';
   const precision = precisionOf(props);
   const scale = scaleOf(props);
-  const isValid = precision > 0 && precision <= MAX_DECIMAL_DIGITS && scale >= 0 && scale <= precision;
+  const isValid =
+    precision > 0 && precision <= MAX_DECIMAL_DIGITS && scale >= 0 && scale <= precision;
   return name === 'decimal' && !isValid ? '' : name;
 };
 
 export const precisionOf = (props: JsonObject): number => toInteger(props.get('precision'));
-export const scaleOf = (props: JsonObject): number => toInteger(props.get('scale') ?? new JsonNumber('0'));
 
-const toInteger = (json: Json | undefined): number => (json instanceof JsonNumber && json.isInteger ? Number(json.text) : -1);
+export const scaleOf = (props: JsonObject): number =>
+  toInteger(props.get('scale') ?? new JsonNumber('0'));
+
+const toInteger = (json: Json | undefined): number =>
+  json instanceof JsonNumber && json.isInteger ? Number(json.text) : -1;
 
 function decodeLatin1(bytes: Uint8Array): string {
   let text = '';
@@ -205,6 +235,8 @@ function formatDecimal(bytes: Uint8Array, scale: number): string {
 }
 
 /** Text as text, and other bytes in hex. */
-const formatReadableBytes = (bytes: Uint8Array): string => tryDecodePrintable(bytes) ?? toHexPairs(bytes).join(' ');
+const formatReadableBytes = (bytes: Uint8Array): string =>
+  tryDecodePrintable(bytes) ?? toHexPairs(bytes).join(' ');
 
-const toHexPairs = (bytes: Uint8Array): string[] => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0'));
+const toHexPairs = (bytes: Uint8Array): string[] =>
+  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0'));

@@ -7,7 +7,10 @@ const TIME_START_INDEX = 11;
 interface TimeFormat {
   /** The number of units per millisecond. */
   readonly unitsPerMs: bigint;
-  /** The part of a complete date and time, such as `2026-01-31T12:00:00.000Z`, that the text contains. */
+  /**
+   * The part of a complete date and time, such as `2026-01-31T12:00:00.000Z`, that the text
+   * contains.
+   */
   readonly sliceStart: number;
   readonly sliceEnd: number | undefined;
 }
@@ -22,11 +25,19 @@ const FORMAT_BY_LOGICAL_TYPE = new Map<string, TimeFormat>(
   ]),
 );
 
-/** Returns undefined for other logical types, for times outside the range of `Date`, and for times of day outside a day. */
+/**
+ * Returns undefined for other logical types, for times outside the range of `Date`, and for times
+ * of day outside a day.
+ */
 export function formatLogicalTime(value: bigint, logicalType: string): string | undefined {
   if (logicalType === 'date') return toIsoTimestamp(value * MS_PER_DAY, 1n)?.replace(/T.*/, '');
   const format = FORMAT_BY_LOGICAL_TYPE.get(logicalType);
-  if (format === undefined || (format.sliceStart === TIME_START_INDEX && !isWithinDay(value, format))) return undefined;
+  if (
+    format === undefined ||
+    (format.sliceStart === TIME_START_INDEX && !isWithinDay(value, format))
+  ) {
+    return undefined;
+  }
   return toIsoTimestamp(value, format.unitsPerMs)?.slice(format.sliceStart, format.sliceEnd);
 }
 
@@ -39,7 +50,9 @@ export function parseLogicalTime(text: string, logicalType: string): bigint | un
   if (format === undefined) return undefined;
   const isoTimestamp = `${format.sliceStart === 0 ? '' : '1970-01-01T'}${text}${format.sliceEnd === undefined ? '' : 'Z'}`;
   const [, day = '', time, fraction = '', zone] =
-    /^(.*)(T\d\d:\d\d(?::\d\d)?)(?:(?<=:\d\d:\d\d)\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/.exec(isoTimestamp) ?? [];
+    /^(.*)(T\d\d:\d\d(?::\d\d)?)(?:(?<=:\d\d:\d\d)\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/.exec(
+      isoTimestamp,
+    ) ?? [];
   const epochMs = Date.parse(`${day}${time}${zone}`);
   if (Number.isNaN(epochMs) || !isValidDate(day)) return undefined;
   const millionths = BigInt(fraction.padEnd(9, '0')) * format.unitsPerMs;
@@ -48,7 +61,8 @@ export function parseLogicalTime(text: string, logicalType: string): bigint | un
   return format.sliceStart === TIME_START_INDEX && !isWithinDay(value, format) ? undefined : value;
 }
 
-const isWithinDay = (value: bigint, { unitsPerMs }: TimeFormat): boolean => value >= 0n && value < MS_PER_DAY * unitsPerMs;
+const isWithinDay = (value: bigint, { unitsPerMs }: TimeFormat): boolean =>
+  value >= 0n && value < MS_PER_DAY * unitsPerMs;
 
 /** JavaScript accepts February 30 as March 1. */
 function isValidDate(text: string): boolean {
@@ -60,6 +74,7 @@ function toIsoTimestamp(value: bigint, unitsPerMs: bigint): string | undefined {
   const subMsUnits = ((value % unitsPerMs) + unitsPerMs) % unitsPerMs;
   const time = new Date(Number((value - subMsUnits) / unitsPerMs));
   if (Number.isNaN(time.getTime())) return undefined;
-  const digits = unitsPerMs === 1n ? '' : String(subMsUnits).padStart(String(unitsPerMs).length - 1, '0');
+  const digits =
+    unitsPerMs === 1n ? '' : String(subMsUnits).padStart(String(unitsPerMs).length - 1, '0');
   return time.toISOString().replace('Z', `${digits}Z`);
 }

@@ -1,6 +1,7 @@
 /**
- * Reads Avro's JSON encoding, and writes its binary encoding. Also accepts what people would write: values of unions without the
- * name of their type, dates and times as text, decimals as numbers, and records without the fields that have defaults.
+ * Reads Avro's JSON encoding, and writes its binary encoding. Also accepts what people would write:
+ * values of unions without the name of their type, dates and times as text, decimals as numbers,
+ * and records without the fields that have defaults.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import {
@@ -36,7 +37,9 @@ interface Branch {
   readonly isNamed?: boolean;
 }
 
-/** How much a type changes a value. Of the types of a union, the one with the least loss is used. */
+/**
+ * How much a type changes a value. Of the types of a union, the one with the least loss is used.
+ */
 const LOSS_RANK = { none: 0, double: 1, float: 2, textAsBytes: 3 };
 
 /** Text that people write for decimals. It could also be bytes, with one character for each. */
@@ -83,9 +86,18 @@ export class AvroWriter {
       case 'fixed': {
         const bytes = this.#toBytesTrackingLoss(type, json, path);
         // Avro for Java fills a short default with zeros.
-        if (this.#isWritingDefault && bytes.length < type.size && type.size <= MAX_ZERO_PADDED_BYTES)
-          return this.#append(Uint8Array.from({ length: type.size }, (_unused, i) => bytes[i] ?? 0));
-        if (bytes.length !== type.size) throw createPathError(path, `expected ${type.size} bytes, not ${bytes.length}`);
+        if (
+          this.#isWritingDefault &&
+          bytes.length < type.size &&
+          type.size <= MAX_ZERO_PADDED_BYTES
+        ) {
+          return this.#append(
+            Uint8Array.from({ length: type.size }, (_unused, i) => bytes[i] ?? 0),
+          );
+        }
+        if (bytes.length !== type.size) {
+          throw createPathError(path, `expected ${type.size} bytes, not ${bytes.length}`);
+        }
         return this.#append(bytes);
       }
       case 'enum': {
@@ -95,7 +107,9 @@ export class AvroWriter {
       }
       case 'array':
         if (!isArray(json)) throw createMismatchError(path, 'an array', json);
-        return this.#writeBlock(json, (item, index) => this.writeValue(type.items, item, `${path}[${index}]`));
+        return this.#writeBlock(json, (item, index) =>
+          this.writeValue(type.items, item, `${path}[${index}]`),
+        );
       case 'map':
         if (!isObject(json)) throw createMismatchError(path, 'an object', json);
         return this.#writeBlock([...json], ([name, item]) => {
@@ -115,17 +129,26 @@ export class AvroWriter {
   }
 
   #writeRecord(type: RecordType, json: Json, path: string): void {
-    if (!isObject(json)) throw createMismatchError(path, `an object for ${toBranchKey(type)}`, json);
+    if (!isObject(json)) {
+      throw createMismatchError(path, `an object for ${toBranchKey(type)}`, json);
+    }
     const names = type.fields.map(({ name }) => name);
     const unknownName = [...json.keys()].find((name) => !names.includes(name));
-    if (unknownName !== undefined && !this.#isWritingDefault)
+    if (unknownName !== undefined && !this.#isWritingDefault) {
       throw createUnknownFieldError(path, unknownName, toBranchKey(type), names);
+    }
     for (const field of type.fields) {
       const fieldPath = joinMemberPath(path, field.name);
-      if (json.has(field.name)) this.writeValue(field.type, json.get(field.name) as Json, fieldPath);
-      else if (field.default === undefined)
-        throw createPathError(fieldPath, `expected ${describeExpectedValue(field.type)}, because the field has no default`);
-      else this.#writeDefault(field, field.default, fieldPath);
+      if (json.has(field.name)) {
+        this.writeValue(field.type, json.get(field.name) as Json, fieldPath);
+      } else if (field.default === undefined) {
+        throw createPathError(
+          fieldPath,
+          `expected ${describeExpectedValue(field.type)}, because the field has no default`,
+        );
+      } else {
+        this.#writeDefault(field, field.default, fieldPath);
+      }
     }
   }
 
@@ -136,8 +159,12 @@ export class AvroWriter {
 
   /** Schemas that are already registered may have defaults without an end. */
   #writeDefault(field: AvroField, json: Json, path: string): void {
-    if (this.#defaultsInProgress.has(field))
-      throw createPathError(path, `the schema is invalid: the default of ${field.name} contains itself`);
+    if (this.#defaultsInProgress.has(field)) {
+      throw createPathError(
+        path,
+        `the schema is invalid: the default of ${field.name} contains itself`,
+      );
+    }
     this.#defaultsInProgress.add(field);
     try {
       this.writeValue(field.type, json, path);
@@ -149,7 +176,9 @@ export class AvroWriter {
   #writeUnion(type: UnionType, json: Json, path: string): void {
     const candidates = findCandidateBranches(type, json, this.#isWritingDefault);
     const branch =
-      candidates.length > 1 && !this.#isWritingDefault ? this.#chooseBranch(type, json, candidates, path) : candidates[0];
+      candidates.length > 1 && !this.#isWritingDefault
+        ? this.#chooseBranch(type, json, candidates, path)
+        : candidates[0];
     if (branch === undefined) throw createMismatchError(path, describeExpectedValue(type), json);
     this.#writeBranch(type, branch, path);
   }
@@ -161,9 +190,13 @@ export class AvroWriter {
 
   #chooseBranch(type: UnionType, json: Json, candidates: readonly Branch[], path: string): Branch {
     this.#branchCache ??= new Map();
-    const branchByUnion = (isObject(json) ? this.#branchCache.get(json) : undefined) ?? new Map<UnionType, Branch | Error>();
+    const branchByUnion =
+      (isObject(json) ? this.#branchCache.get(json) : undefined) ??
+      new Map<UnionType, Branch | Error>();
     if (isObject(json)) this.#branchCache.set(json, branchByUnion);
-    const branch = getOrAdd(branchByUnion, type, () => this.#findBestBranch(type, candidates, path));
+    const branch = getOrAdd(branchByUnion, type, () =>
+      this.#findBestBranch(type, candidates, path),
+    );
     if (branch instanceof Error) throw branch;
     return branch;
   }
@@ -183,7 +216,12 @@ export class AvroWriter {
         bestBranch ??= error as Error;
       }
       this.#length = savedLength;
-      if (minLossRank === LOSS_RANK.none || (minLossRank < Number.POSITIVE_INFINITY && candidate.isNamed)) break;
+      if (
+        minLossRank === LOSS_RANK.none ||
+        (minLossRank < Number.POSITIVE_INFINITY && candidate.isNamed)
+      ) {
+        break;
+      }
     }
     this.#lossRank = savedLossRank;
     return bestBranch as Branch | Error;
@@ -223,7 +261,9 @@ export class AvroWriter {
   #writeVarint(value: bigint): void {
     const bytes: number[] = [];
     let remainingBits = BigInt.asUintN(64, (value << 1n) ^ (value >> 63n));
-    for (; remainingBits > 0x7fn; remainingBits >>= 7n) bytes.push(Number(remainingBits & 0x7fn) | 0x80);
+    for (; remainingBits > 0x7fn; remainingBits >>= 7n) {
+      bytes.push(Number(remainingBits & 0x7fn) | 0x80);
+    }
     this.#append(Uint8Array.of(...bytes, Number(remainingBits)));
   }
 
@@ -240,20 +280,32 @@ export class AvroWriter {
 }
 
 /** The types of a union that may hold the value. The type that the value names is the first one. */
-function findCandidateBranches({ branches }: UnionType, json: Json, isDefault: boolean): readonly Branch[] {
-  const [name = '', wrappedValue = null] = isObject(json) && json.size === 1 ? ([...json][0] ?? []) : [];
+function findCandidateBranches(
+  { branches }: UnionType,
+  json: Json,
+  isDefault: boolean,
+): readonly Branch[] {
+  const [name = '', wrappedValue = null] =
+    isObject(json) && json.size === 1 ? ([...json][0] ?? []) : [];
   const allBranches = branches.map((type, index) => ({ type, index, json }));
   const nonNullBranches = allBranches.filter(({ type }) => type.kind !== 'null');
   const namedBranches = nonNullBranches
     .filter(({ type }) => toBranchKey(type) === name)
     .map(({ index }) => ({ index, json: wrappedValue, isNamed: true }));
   const matchingBranches = allBranches.filter(({ type }) => canHoldValue(type, json));
-  const candidates = isDefault ? [...matchingBranches, ...namedBranches] : [...namedBranches, ...matchingBranches];
+  const candidates = isDefault
+    ? [...matchingBranches, ...namedBranches]
+    : [...namedBranches, ...matchingBranches];
   // If there is only one other type, its own error is more precise.
-  return candidates.length === 0 && nonNullBranches.length === 1 && json !== null ? nonNullBranches : candidates;
+  return candidates.length === 0 && nonNullBranches.length === 1 && json !== null
+    ? nonNullBranches
+    : candidates;
 }
 
-/** Whether to try this type of a union for a value without a name. Does not look into arrays and objects. */
+/**
+ * Whether to try this type of a union for a value without a name. Does not look into arrays and
+ * objects.
+ */
 function canHoldValue(type: AvroType, json: Json): boolean {
   switch (type.kind) {
     case 'null':
@@ -262,8 +314,12 @@ function canHoldValue(type: AvroType, json: Json): boolean {
       return typeof json === 'boolean';
     case 'int':
     case 'long':
-      if (typeof json === 'string') return parseLogicalTime(json, getLogicalType(type.props)) !== undefined;
-      return json instanceof JsonNumber && json.isInteger && isInRange(type.kind, BigInt(json.text));
+      if (typeof json === 'string') {
+        return parseLogicalTime(json, getLogicalType(type.props)) !== undefined;
+      }
+      return (
+        json instanceof JsonNumber && json.isInteger && isInRange(type.kind, BigInt(json.text))
+      );
     case 'float':
     case 'double':
       return json instanceof JsonNumber || NON_FINITE_NAMES.includes(json);
@@ -271,7 +327,10 @@ function canHoldValue(type: AvroType, json: Json): boolean {
       return typeof json === 'string';
     case 'bytes':
     case 'fixed':
-      return typeof json === 'string' || (json instanceof JsonNumber && getLogicalType(type.props) === 'decimal');
+      return (
+        typeof json === 'string' ||
+        (json instanceof JsonNumber && getLogicalType(type.props) === 'decimal')
+      );
     case 'enum':
       return type.symbols.includes(json as string);
     case 'array':
@@ -289,18 +348,27 @@ function canHoldValue(type: AvroType, json: Json): boolean {
   }
 }
 
-const isInRange = (kind: AvroType['kind'], value: bigint): boolean => BigInt.asIntN(kind === 'int' ? 32 : 64, value) === value;
+const isInRange = (kind: AvroType['kind'], value: bigint): boolean =>
+  BigInt.asIntN(kind === 'int' ? 32 : 64, value) === value;
 
 function parseInteger(type: PrimitiveType, json: Json, path: string): bigint {
-  const time = typeof json === 'string' ? parseLogicalTime(json, getLogicalType(type.props)) : undefined;
+  const time =
+    typeof json === 'string' ? parseLogicalTime(json, getLogicalType(type.props)) : undefined;
   const value = json instanceof JsonNumber && json.isInteger ? BigInt(json.text) : time;
   if (
     value === undefined &&
     typeof json === 'string' &&
     parseLogicalTime(json.replace(/\.\d+/, ''), getLogicalType(type.props)) !== undefined
-  )
-    throw createMismatchError(path, `a time that ${getLogicalType(type.props)} holds with all decimal places`, json);
-  if (value === undefined || !isInRange(type.kind, value)) throw createMismatchError(path, describeExpectedValue(type), json);
+  ) {
+    throw createMismatchError(
+      path,
+      `a time that ${getLogicalType(type.props)} holds with all decimal places`,
+      json,
+    );
+  }
+  if (value === undefined || !isInRange(type.kind, value)) {
+    throw createMismatchError(path, describeExpectedValue(type), json);
+  }
   return value;
 }
 
@@ -323,34 +391,58 @@ function parseBytes(type: BytesType, json: Json, path: string, isDefault: boolea
     if (json instanceof JsonNumber) return encodeDecimal(type, json, path);
     if (typeof json === 'string' && DECIMAL_PATTERN.test(json)) {
       if (json.includes('.')) return encodeDecimal(type, new JsonNumber(json), path);
-      if (!isDefault) throw createPathError(path, `"${json}" can be a number or bytes; write the number without quotes`);
+      if (!isDefault) {
+        throw createPathError(
+          path,
+          `"${json}" can be a number or bytes; write the number without quotes`,
+        );
+      }
     }
-    if (typeof json === 'string' && !isDefault && looksLikeText(json))
+    if (typeof json === 'string' && !isDefault && looksLikeText(json)) {
       throw createMismatchError(path, describeExpectedValue(type), json);
+    }
   }
   if (typeof json !== 'string') throw createMismatchError(path, describeExpectedValue(type), json);
-  if (BINARY_LOGICAL_TYPES.includes(logicalType) && !isDefault && /^[ -~]+$/.test(json))
-    throw createMismatchError(path, `the bytes of a ${logicalType}, with one character for each`, json);
+  if (BINARY_LOGICAL_TYPES.includes(logicalType) && !isDefault && /^[ -~]+$/.test(json)) {
+    throw createMismatchError(
+      path,
+      `the bytes of a ${logicalType}, with one character for each`,
+      json,
+    );
+  }
   const nonLatin1Character = /[^\0-\xff]/u.exec(json)?.[0];
-  if (nonLatin1Character !== undefined)
-    throw createPathError(path, `expected bytes, written as characters from \\u0000 to \\u00ff, not ${nonLatin1Character}`);
+  if (nonLatin1Character !== undefined) {
+    throw createPathError(
+      path,
+      `expected bytes, written as characters from \\u0000 to \\u00ff, not ${nonLatin1Character}`,
+    );
+  }
   return Uint8Array.from(json, (character) => character.charCodeAt(0));
 }
 
-/** The shortest two's complement of the number without its decimal point. For `fixed`, it has the size of the type. */
+/**
+ * The shortest two's complement of the number without its decimal point. For `fixed`, it has the
+ * size of the type.
+ */
 function encodeDecimal(type: BytesType, number: JsonNumber, path: string): Uint8Array {
   const scale = scaleOf(type.props);
   const precision = precisionOf(type.props);
   const size = 'size' in type ? type.size : undefined;
   const value = toUnscaledInteger(number, scale);
-  if (value === undefined) throw createMismatchError(path, `a number with at most ${scale} decimal places`, number);
-  if (String(value).replace('-', '').length > precision)
+  if (value === undefined) {
+    throw createMismatchError(path, `a number with at most ${scale} decimal places`, number);
+  }
+  if (String(value).replace('-', '').length > precision) {
     throw createMismatchError(path, `a number with at most ${precision} digits`, number);
+  }
   let length = size ?? 1;
   while (size === undefined && BigInt.asIntN(length * 8, value) !== value) length++;
-  if (BigInt.asIntN(length * 8, value) !== value)
+  if (BigInt.asIntN(length * 8, value) !== value) {
     throw createMismatchError(path, `a number that fits into ${length} bytes`, number);
-  return Uint8Array.from({ length }, (_unused, index) => Number((value >> BigInt(8 * (length - 1 - index))) & 0xffn));
+  }
+  return Uint8Array.from({ length }, (_unused, index) =>
+    Number((value >> BigInt(8 * (length - 1 - index))) & 0xffn),
+  );
 }
 
 /** What a value of this type looks like, for error messages. */
@@ -371,7 +463,9 @@ function describeExpectedValue(type: AvroType): string {
       return 'true or false';
     case 'bytes':
     case 'fixed':
-      return logicalType === 'decimal' ? 'a number (decimal)' : 'text with one character for each byte';
+      return logicalType === 'decimal'
+        ? 'a number (decimal)'
+        : 'text with one character for each byte';
     case 'array':
       return 'an array';
     case 'map':

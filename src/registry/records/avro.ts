@@ -7,9 +7,19 @@ import { AvroWriter } from './avro-writer.ts';
 import type { RecordCodec, WholeSchema } from './codec.ts';
 import { parseRecordJson } from './mismatch.ts';
 
-/** `usesRegistrySerializer`: whether the serializer of a schema registry writes the data, and not Avro's own library. */
-export function createAvroCodec({ schema, references }: WholeSchema, usesRegistrySerializer = true): RecordCodec {
-  const { type } = parseAvroSchema(schema, new Map(references.map((reference) => [reference.name, reference.schema])), false);
+/**
+ * `usesRegistrySerializer`: whether the serializer of a schema registry writes the data, and not
+ * Avro's own library.
+ */
+export function createAvroCodec(
+  { schema, references }: WholeSchema,
+  usesRegistrySerializer = true,
+): RecordCodec {
+  const { type } = parseAvroSchema(
+    schema,
+    new Map(references.map((reference) => [reference.name, reference.schema])),
+    false,
+  );
   // With the schema `readBytesValue`, these serializers write the bytes without a length.
   const isRawBytes = usesRegistrySerializer && type.kind === 'bytes';
   return {

@@ -1,6 +1,7 @@
 /**
- * Converts the data of records to and from JSON, in the form that Confluent's console tools use: Avro's JSON encoding and
- * Protobuf's JSON format. `encode` returns the same data for the text that `decode` returned.
+ * Converts the data of records to and from JSON, in the form that Confluent's console tools use:
+ * Avro's JSON encoding and Protobuf's JSON format. `encode` returns the same data for the text that
+ * `decode` returned.
  */
 import type { SchemaType } from '../formats/format.ts';
 
@@ -14,8 +15,8 @@ export interface WholeSchema {
 
 export interface DecodeOptions {
   /**
-   * For people: dates, times and decimals instead of numbers and bytes, and values of unions without the names of their types.
-   * `encode` accepts most of this form, too.
+   * For people: dates, times and decimals instead of numbers and bytes, and values of unions
+   * without the names of their types. `encode` accepts most of this form, too.
    */
   readonly isReadable?: boolean;
 }
@@ -23,19 +24,28 @@ export interface DecodeOptions {
 /** Pairs of a field's name in a Protobuf schema and its name in JSON, where the two differ. */
 export type JsonNamePairs = readonly (readonly [string, string])[];
 
-/** An example leaves out parts after this number of fields, because types that contain each other could have millions. */
+/**
+ * An example leaves out parts after this number of fields, because types that contain each other
+ * could have millions.
+ */
 export const MAX_EXAMPLE_FIELDS = 1000;
 
-/** With a schema of a registry, the data begins after the schema's id, and for Protobuf with the message indexes. */
+/**
+ * With a schema of a registry, the data begins after the schema's id, and for Protobuf with the
+ * message indexes.
+ */
 export interface RecordCodec {
   /** Returns JSON in one line. Throws an Error if the data does not match the schema. */
   decode(data: Uint8Array, options?: DecodeOptions): string;
   /**
-   * Throws an Error that names the path of the wrong field, and what is expected there. `message` is the full name of a Protobuf
-   * message; the default is the first one of the schema.
+   * Throws an Error that names the path of the wrong field, and what is expected there. `message`
+   * is the full name of a Protobuf message; the default is the first one of the schema.
    */
   encode(json: string, message?: string): Uint8Array<ArrayBuffer>;
-  /** JSON with a value for each field, which people replace by their own. `encode` accepts most examples. */
+  /**
+   * JSON with a value for each field, which people replace by their own. `encode` accepts most
+   * examples.
+   */
   buildExample(message?: string): string;
   /** Only Protobuf's fields have two names. */
   jsonNames?(): JsonNamePairs;

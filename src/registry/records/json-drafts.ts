@@ -1,4 +1,7 @@
-/** Rewrites a JSON schema for the validator, which knows the keywords of all drafts at once, and only JavaScript's numbers. */
+/**
+ * Rewrites a JSON schema for the validator, which knows the keywords of all drafts at once, and
+ * only JavaScript's numbers.
+ */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { compareNumbers, isMultiple, toReducedDecimal } from '../formats/json/decimal.ts';
 import { type JsonSchemaDraft, detectDraft } from '../formats/json/documents.ts';
@@ -6,8 +9,8 @@ import { isArray, isObject, type Json, JsonNumber, type JsonObject } from '../fo
 import { compileSchemaPattern } from './json-patterns.ts';
 
 /**
- * Gives the validator a small substitute for each number, because JavaScript's numbers would lose digits. Equal numbers have the
- * same substitute, and only integers have an integer.
+ * Gives the validator a small substitute for each number, because JavaScript's numbers would lose
+ * digits. Equal numbers have the same substitute, and only integers have an integer.
  */
 export class NumberSubstitutes {
   readonly #substituteByKey = new Map<string, number>();
@@ -17,7 +20,9 @@ export class NumberSubstitutes {
   toPlainValue(json: Json): unknown {
     if (json instanceof JsonNumber) return this.#substitute(json);
     if (isArray(json)) return json.map((item) => this.toPlainValue(item));
-    return isObject(json) ? toNullPrototypeObject([...json].map(([name, value]) => [name, this.toPlainValue(value)])) : json;
+    return isObject(json)
+      ? toNullPrototypeObject([...json].map(([name, value]) => [name, this.toPlainValue(value)]))
+      : json;
   }
 
   /** The inverse function. */
@@ -34,13 +39,19 @@ export class NumberSubstitutes {
     try {
       return callback(this.toPlainValue(record));
     } finally {
-      for (const number of this.#numbers.splice(length)) this.#substituteByKey.delete(toNumberKey(number));
+      for (const number of this.#numbers.splice(length)) {
+        this.#substituteByKey.delete(toNumberKey(number));
+      }
     }
   }
 
   #substitute(number: JsonNumber): number {
     const key = toNumberKey(number);
-    return getOrAdd(this.#substituteByKey, key, () => this.#numbers.push(number) - (key.includes('e-') ? 0.5 : 1));
+    return getOrAdd(
+      this.#substituteByKey,
+      key,
+      () => this.#numbers.push(number) - (key.includes('e-') ? 0.5 : 1),
+    );
   }
 }
 
@@ -50,7 +61,9 @@ function toNumberKey(number: JsonNumber): string {
 }
 
 /** The validator would find inherited members such as `toString`. */
-const toNullPrototypeObject = (members: readonly (readonly [string, unknown])[]): Record<string, unknown> =>
+const toNullPrototypeObject = (
+  members: readonly (readonly [string, unknown])[],
+): Record<string, unknown> =>
   Object.assign(Object.create(null) as Record<string, unknown>, Object.fromEntries(members));
 
 /** The first and the last draft in which a keyword has an effect. */
@@ -62,25 +75,38 @@ const DRAFT_RANGE_BY_KEYWORD = new Map<string, readonly [JsonSchemaDraft, JsonSc
       [6, 2020, '$id const contains propertyNames'],
       [7, 2020, 'if then else'],
       [2019, 2019, '$recursiveRef $recursiveAnchor'],
-      [2019, 2020, 'dependentRequired dependentSchemas minContains maxContains unevaluatedItems unevaluatedProperties'],
+      [
+        2019,
+        2020,
+        'dependentRequired dependentSchemas minContains maxContains unevaluatedItems unevaluatedProperties',
+      ],
       [2020, 2020, 'prefixItems $dynamicRef'],
     ] as const
-  ).flatMap(([firstDraft, lastDraft, names]) => names.split(' ').map((name) => [name, [firstDraft, lastDraft]] as const)),
+  ).flatMap(([firstDraft, lastDraft, names]) =>
+    names.split(' ').map((name) => [name, [firstDraft, lastDraft]] as const),
+  ),
 );
 
-/** Up to draft 7, these keywords have no effect beside `$ref`. Other members stay, because references may point into them. */
+/**
+ * Up to draft 7, these keywords have no effect beside `$ref`. Other members stay, because
+ * references may point into them.
+ */
 const IGNORED_BESIDE_REF_PATTERN =
   /^(?:\$?id|type|enum|const|format|pattern|required|not|if|(?:all|any|one|multiple)Of|(?:m|exclusiveM)(?:in|ax)[a-zA-Z]+|(?:additional|unique)Items|items|contains|(?:additionalP|patternP|p)roperties|propertyNames|dependencies)$/;
 
 /** The members of these keywords have names that users chose. */
-const NAMED_MEMBERS_KEYWORD_PATTERN = /^(?:properties|definitions|\$defs|dependencies|dependentSchemas|dependentRequired)$/;
+const NAMED_MEMBERS_KEYWORD_PATTERN =
+  /^(?:properties|definitions|\$defs|dependencies|dependentSchemas|dependentRequired)$/;
 
 interface Refinement {
   readonly check: (value: unknown) => boolean;
   readonly error: () => string;
 }
 
-const LIMIT_CHECKS = new Map<string, readonly [string, (value: JsonNumber, limit: JsonNumber) => boolean]>([
+const LIMIT_CHECKS = new Map<
+  string,
+  readonly [string, (value: JsonNumber, limit: JsonNumber) => boolean]
+>([
   ['minimum', ['>=', (value, limit) => compareNumbers(value, limit) >= 0]],
   ['maximum', ['<=', (value, limit) => compareNumbers(value, limit) <= 0]],
   ['exclusiveMinimum', ['>', (value, limit) => compareNumbers(value, limit) > 0]],
@@ -89,12 +115,17 @@ const LIMIT_CHECKS = new Map<string, readonly [string, (value: JsonNumber, limit
 ]);
 
 /** `defaultDraft`: the draft of a schema that names none. */
-export function toValidatorSchema(json: Json, defaultDraft: JsonSchemaDraft, substitutes: NumberSubstitutes): unknown {
+export function toValidatorSchema(
+  json: Json,
+  defaultDraft: JsonSchemaDraft,
+  substitutes: NumberSubstitutes,
+): unknown {
   if (json instanceof JsonNumber) return Number(json.text);
   if (isArray(json)) return json.map((item) => toValidatorSchema(item, defaultDraft, substitutes));
   if (!isObject(json)) return json;
   const draft = detectDraft(json) ?? defaultDraft;
-  const convertSubschema = (subschema: Json): unknown => toValidatorSchema(subschema, draft, substitutes);
+  const convertSubschema = (subschema: Json): unknown =>
+    toValidatorSchema(subschema, draft, substitutes);
   const schema = toNullPrototypeObject([]);
   const refinements: Refinement[] = [];
   for (const [name, value] of listEffectiveKeywords(json, draft)) {
@@ -103,33 +134,57 @@ export function toValidatorSchema(json: Json, defaultDraft: JsonSchemaDraft, sub
       const [operatorText, satisfiesLimit] = limit;
       refinements.push({
         check: (instance) =>
-          typeof instance !== 'number' || satisfiesLimit(substitutes.toExactJson(instance) as JsonNumber, value),
+          typeof instance !== 'number' ||
+          satisfiesLimit(substitutes.toExactJson(instance) as JsonNumber, value),
         error: () => `must be ${operatorText} ${value.text}`,
       });
-    } else if (name === 'pattern' && typeof value === 'string') refinements.push(createPatternCheck(value));
-    else if (name === 'const' || name === 'enum') schema[name] = substitutes.toPlainValue(value);
-    else if (name === 'patternProperties' && isObject(value))
+    } else if (name === 'pattern' && typeof value === 'string') {
+      refinements.push(createPatternCheck(value));
+    } else if (name === 'const' || name === 'enum') {
+      schema[name] = substitutes.toPlainValue(value);
+    } else if (name === 'patternProperties' && isObject(value)) {
       schema[name] = toNullPrototypeObject(
-        [...value].map(([pattern, subschema]) => [withoutFlags(pattern), convertSubschema(subschema)]),
+        [...value].map(([pattern, subschema]) => [
+          withoutFlags(pattern),
+          convertSubschema(subschema),
+        ]),
       );
-    else if (NAMED_MEMBERS_KEYWORD_PATTERN.test(name) && isObject(value))
-      schema[name] = toNullPrototypeObject([...value].map(([key, subschema]) => [key, convertSubschema(subschema)]));
-    else schema[name] = convertSubschema(value);
+    } else if (NAMED_MEMBERS_KEYWORD_PATTERN.test(name) && isObject(value)) {
+      schema[name] = toNullPrototypeObject(
+        [...value].map(([key, subschema]) => [key, convertSubschema(subschema)]),
+      );
+    } else {
+      schema[name] = convertSubschema(value);
+    }
   }
   if (refinements.length > 0) schema['~refine'] = refinements;
   return schema;
 }
 
 /** The keywords that have an effect in the draft, with the names of later drafts. */
-function listEffectiveKeywords(json: JsonObject, draft: JsonSchemaDraft): readonly (readonly [string, Json])[] {
+function listEffectiveKeywords(
+  json: JsonObject,
+  draft: JsonSchemaDraft,
+): readonly (readonly [string, Json])[] {
   const isReference = draft <= 7 && typeof json.get('$ref') === 'string';
   return [...json]
     .flatMap(([name, value]): (readonly [string, Json])[] => {
       const [firstDraft, lastDraft] = DRAFT_RANGE_BY_KEYWORD.get(name) ?? [draft, draft];
-      if (draft < firstDraft || draft > lastDraft || (isReference && IGNORED_BESIDE_REF_PATTERN.test(name))) return [];
+      if (
+        draft < firstDraft ||
+        draft > lastDraft ||
+        (isReference && IGNORED_BESIDE_REF_PATTERN.test(name))
+      ) {
+        return [];
+      }
       if (draft === 4 && name === 'id' && typeof value === 'string') return [['$id', value]];
       const exclusiveKeyword = `exclusiveM${name.slice(1)}`;
-      return [[LIMIT_CHECKS.has(name) && json.get(exclusiveKeyword) === true ? exclusiveKeyword : name, value]];
+      return [
+        [
+          LIMIT_CHECKS.has(name) && json.get(exclusiveKeyword) === true ? exclusiveKeyword : name,
+          value,
+        ],
+      ];
     })
     .filter(([name, value]) => !(LIMIT_CHECKS.has(name) && typeof value === 'boolean'));
 }
@@ -137,17 +192,23 @@ function listEffectiveKeywords(json: JsonObject, draft: JsonSchemaDraft): readon
 function createPatternCheck(pattern: string): Refinement {
   const regExp = compileSchemaPattern(pattern);
   return {
-    check: (instance) => typeof instance !== 'string' || (regExp ?? throwUnsupportedPattern(pattern)).test(instance),
+    check: (instance) =>
+      typeof instance !== 'string' || (regExp ?? throwUnsupportedPattern(pattern)).test(instance),
     error: () => `must match pattern "${pattern}"`,
   };
 }
 
-/** The validator takes only the text of these patterns. It refuses those that stay as they are when it needs them. */
+/**
+ * The validator takes only the text of these patterns. It refuses those that stay as they are when
+ * it needs them.
+ */
 function withoutFlags(pattern: string): string {
   const regExp = compileSchemaPattern(pattern);
   return regExp?.flags === 'u' ? regExp.source : pattern;
 }
 
 function throwUnsupportedPattern(pattern: string): never {
-  throw new Error(`the pattern "${pattern}" cannot be checked, because JavaScript does not have its syntax`);
+  throw new Error(
+    `the pattern "${pattern}" cannot be checked, because JavaScript does not have its syntax`,
+  );
 }

@@ -1,36 +1,65 @@
-/** An example for a JSON schema: each property with the value that the schema suggests, or with an empty one. */
+/**
+ * An example for a JSON schema: each property with the value that the schema suggests, or with an
+ * empty one.
+ */
 
 import { MAX_EXAMPLE_FIELDS } from './codec.ts';
 
 type Schema = Readonly<Record<string, unknown>>;
 
-const EMPTY_VALUE_BY_TYPE: Readonly<Record<string, unknown>> = { string: '', integer: 0, number: 0, boolean: false, null: null };
+const EMPTY_VALUE_BY_TYPE: Readonly<Record<string, unknown>> = {
+  string: '',
+  integer: 0,
+  number: 0,
+  boolean: false,
+  null: null,
+};
+
 const MAX_DEPTH = 6;
 
-/** `resolve` returns the schema to which a `$ref` refers. `budget`: the number of fields that the example may still have. */
+/**
+ * `resolve` returns the schema to which a `$ref` refers. `budget`: the number of fields that the
+ * example may still have.
+ */
 export function buildJsonExample(
   schema: unknown,
   resolve: (reference: string) => unknown,
   depth = 0,
   budget = { fields: MAX_EXAMPLE_FIELDS },
 ): unknown {
-  if (typeof schema !== 'object' || schema === null || depth > MAX_DEPTH || budget.fields-- <= 0) return {};
-  const buildNested = (subschema: unknown): unknown => buildJsonExample(subschema, resolve, depth + 1, budget);
+  if (typeof schema !== 'object' || schema === null || depth > MAX_DEPTH || budget.fields-- <= 0) {
+    return {};
+  }
+  const buildNested = (subschema: unknown): unknown =>
+    buildJsonExample(subschema, resolve, depth + 1, budget);
   const { $ref, type, properties, items, minimum, ...otherKeywords } = schema as Schema;
   if (typeof $ref === 'string') return buildNested(resolve($ref));
-  const suggestionKeyword = ['const', 'default', 'examples', 'enum'].find((name) => Object.hasOwn(otherKeywords, name));
+  const suggestionKeyword = ['const', 'default', 'examples', 'enum'].find((name) =>
+    Object.hasOwn(otherKeywords, name),
+  );
   if (suggestionKeyword !== undefined) {
     const value = otherKeywords[suggestionKeyword];
-    return suggestionKeyword === 'examples' || suggestionKeyword === 'enum' ? (value as readonly unknown[])[0] : value;
+    return suggestionKeyword === 'examples' || suggestionKeyword === 'enum'
+      ? (value as readonly unknown[])[0]
+      : value;
   }
-  const [alternative] = ['anyOf', 'oneOf'].flatMap((name) => (otherKeywords[name] as readonly unknown[] | undefined) ?? []);
+  const [alternative] = ['anyOf', 'oneOf'].flatMap(
+    (name) => (otherKeywords[name] as readonly unknown[] | undefined) ?? [],
+  );
   if (alternative !== undefined) return buildNested(alternative);
-  if (Array.isArray(otherKeywords['allOf'])) return Object.assign({}, ...otherKeywords['allOf'].map(buildNested)) as unknown;
+  if (Array.isArray(otherKeywords['allOf'])) {
+    return Object.assign({}, ...otherKeywords['allOf'].map(buildNested)) as unknown;
+  }
   const [firstType] = Array.isArray(type) ? (type as readonly unknown[]) : [type];
   if (firstType === 'array') return typeof items === 'object' ? [buildNested(items)] : [];
   if (firstType === 'integer' || firstType === 'number') return minimum ?? 0;
-  if (typeof firstType === 'string' && firstType !== 'object') return EMPTY_VALUE_BY_TYPE[firstType];
+  if (typeof firstType === 'string' && firstType !== 'object') {
+    return EMPTY_VALUE_BY_TYPE[firstType];
+  }
   return Object.fromEntries(
-    Object.entries((properties as Schema | undefined) ?? {}).map(([name, subschema]) => [name, buildNested(subschema)]),
+    Object.entries((properties as Schema | undefined) ?? {}).map(([name, subschema]) => [
+      name,
+      buildNested(subschema),
+    ]),
   );
 }

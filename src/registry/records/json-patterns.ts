@@ -1,9 +1,16 @@
-/** Reads the patterns of JSON schemas. Java's validators accept more than JavaScript does for Unicode text, such as `\_`. */
+/**
+ * Reads the patterns of JSON schemas. Java's validators accept more than JavaScript does for
+ * Unicode text, such as `\_`.
+ */
 
-/** An escape sequence, a class of characters, a number of repetitions, or a bracket that is none of these. */
+/**
+ * An escape sequence, a class of characters, a number of repetitions, or a bracket that is none of
+ * these.
+ */
 const TOKEN_PATTERN = /\\[pPu]\{[^}]*\}|\\[^]|\[(?:\\[^]|[^\\\]])*\]|\{\d+(?:,\d*)?\}|[{}\]]/gu;
 /** A hyphen beside a class such as `\w` is no range. */
 const CLASS_TOKEN_PATTERN = /-?\\[dDsSwW]-?|\\[^]/gu;
+
 const JAVA_ANCHOR_REPLACEMENTS: Readonly<Record<string, string>> = {
   '\\A': '(?<![^])',
   '\\z': '(?![^])',
@@ -14,7 +21,9 @@ const JAVA_ANCHOR_REPLACEMENTS: Readonly<Record<string, string>> = {
 export function compileSchemaPattern(pattern: string): RegExp | undefined {
   const [flagPrefix = '', flags = ''] = /^\(\?([ims]+)\)/.exec(pattern) ?? [];
   const body = pattern.slice(flagPrefix.length);
-  return tryCompile(body, flags) ?? tryCompile(body.replaceAll(TOKEN_PATTERN, toStrictToken), flags);
+  return (
+    tryCompile(body, flags) ?? tryCompile(body.replaceAll(TOKEN_PATTERN, toStrictToken), flags)
+  );
 }
 
 function toStrictToken(token: string): string {

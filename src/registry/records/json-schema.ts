@@ -20,13 +20,16 @@ const META_REFERENCE_PATTERN = /"\$ref"\s*:\s*"https?:\/\/json-schema\.org\//;
 export function createJsonSchemaCodec({ schema, references }: WholeSchema): RecordCodec {
   const substitutes = new NumberSubstitutes();
   const draft = detectDraft(parseJson(schema)) ?? 7;
-  const prepareSchema = (text: string): Schema => toValidatorSchema(parseJson(text), draft, substitutes) as Schema;
+  const prepareSchema = (text: string): Schema =>
+    toValidatorSchema(parseJson(text), draft, substitutes) as Schema;
   const root = prepareSchema(schema);
-  const baseUri = new URL(typeof root === 'object' && '$id' in root ? String(root.$id) : readSchemaId(schema), DEFAULT_BASE_URI)
-    .href;
+  const baseUri = new URL(
+    typeof root === 'object' && '$id' in root ? String(root.$id) : readSchemaId(schema),
+    DEFAULT_BASE_URI,
+  ).href;
   const mainSchema = typeof root === 'object' ? { ...root, $id: baseUri } : root;
-  const needsMetaSchemas = [schema, ...references.map((reference) => reference.schema)].some((text) =>
-    META_REFERENCE_PATTERN.test(text),
+  const needsMetaSchemas = [schema, ...references.map((reference) => reference.schema)].some(
+    (text) => META_REFERENCE_PATTERN.test(text),
   );
   const metaSchemas = Object.entries(needsMetaSchemas ? Meta : {}).map(([name, metaSchema]) => ({
     name: name.replace('#', ''),
@@ -36,10 +39,9 @@ export function createJsonSchemaCodec({ schema, references }: WholeSchema): Reco
     Object.fromEntries(
       [...metaSchemas, ...references].flatMap(({ name, schema: text }) => {
         const referencedSchema = parseSchema(text);
-        return [name, URL.canParse(name, baseUri) ? new URL(name, baseUri).href : name].map((address) => [
-          address,
-          referencedSchema,
-        ]);
+        return [name, URL.canParse(name, baseUri) ? new URL(name, baseUri).href : name].map(
+          (address) => [address, referencedSchema],
+        );
       }),
     );
   const context = indexSchemasByAddress(prepareSchema);
@@ -60,8 +62,13 @@ export function createJsonSchemaCodec({ schema, references }: WholeSchema): Reco
         const [address = '', pointer = ''] = reference.split('#');
         const names = splitPointer(decodeURIComponent(pointer));
         const document: unknown =
-          address === '' ? rawSchema : (schemasByAddress[address] ?? schemasByAddress[new URL(address, baseUri).href]);
-        return names.reduce((parent, name) => (parent as Readonly<Record<string, unknown>> | undefined)?.[name], document);
+          address === ''
+            ? rawSchema
+            : (schemasByAddress[address] ?? schemasByAddress[new URL(address, baseUri).href]);
+        return names.reduce(
+          (parent, name) => (parent as Readonly<Record<string, unknown>> | undefined)?.[name],
+          document,
+        );
       };
       return JSON.stringify(buildJsonExample(rawSchema, resolve));
     },
@@ -83,13 +90,28 @@ function toFirstError(errors: readonly SchemaError[], substitutes: NumberSubstit
   const [firstError = errors[0]] = specificErrors;
   if (firstError === undefined) return new Error('does not match the schema');
   const path = pointerToPath(firstError.instancePath);
-  if (firstError.keyword === 'required')
-    return createPathError(joinMemberPath(path, firstError.params.requiredProperties[0] ?? ''), 'is missing');
-  if (firstError.keyword === 'additionalProperties')
-    return createPathError(joinMemberPath(path, String(firstError.params.additionalProperties[0])), 'is not in the schema');
-  if (specificErrors.length === 0) return createPathError(path, 'is not allowed by the schema, or its $ref points to nothing');
-  const alternatives = specificErrors.filter(({ instancePath }) => instancePath === firstError.instancePath);
-  return createPathError(path, [...new Set(alternatives.map((error) => formatSchemaError(error, substitutes)))].join(', or '));
+  if (firstError.keyword === 'required') {
+    return createPathError(
+      joinMemberPath(path, firstError.params.requiredProperties[0] ?? ''),
+      'is missing',
+    );
+  }
+  if (firstError.keyword === 'additionalProperties') {
+    return createPathError(
+      joinMemberPath(path, String(firstError.params.additionalProperties[0])),
+      'is not in the schema',
+    );
+  }
+  if (specificErrors.length === 0) {
+    return createPathError(path, 'is not allowed by the schema, or its $ref points to nothing');
+  }
+  const alternatives = specificErrors.filter(
+    ({ instancePath }) => instancePath === firstError.instancePath,
+  );
+  return createPathError(
+    path,
+    [...new Set(alternatives.map((error) => formatSchemaError(error, substitutes)))].join(', or '),
+  );
 }
 
 const formatSchemaError = (error: SchemaError, substitutes: NumberSubstitutes): string =>

@@ -6,15 +6,20 @@ import { isArray, isObject, type Json, parseJson, printJson } from '../formats/j
 const MAX_DISPLAYED_LENGTH = 40;
 
 /** `path`: such as `lines[2].total`, or empty for the whole value. */
-export const createPathError = (path: string, problem: string): Error => new Error(path === '' ? problem : `${path}: ${problem}`);
+export const createPathError = (path: string, problem: string): Error =>
+  new Error(path === '' ? problem : `${path}: ${problem}`);
 
 export const createMismatchError = (path: string, expected: string, actualValue: Json): Error =>
   createPathError(path, `expected ${expected}, not ${describeValue(actualValue)}`);
 
-export const joinMemberPath = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
+export const joinMemberPath = (path: string, name: string): string =>
+  path === '' ? name : `${path}.${name}`;
 
 export const formatPath = (parts: readonly (string | number)[]): string =>
-  parts.reduce<string>((path, part) => (typeof part === 'number' ? `${path}[${part}]` : joinMemberPath(path, part)), '');
+  parts.reduce<string>(
+    (path, part) => (typeof part === 'number' ? `${path}[${part}]` : joinMemberPath(path, part)),
+    '',
+  );
 
 /** Refuses a member that occurs twice, because one of its values would be lost. */
 export const parseRecordJson = (text: string): Json =>
@@ -27,14 +32,24 @@ export const parseRecordJson = (text: string): Json =>
 /** UTF-8 cannot contain half of a surrogate pair. */
 export function requireString(json: Json, path: string): string {
   if (typeof json !== 'string') throw createMismatchError(path, 'text', json);
-  if (/\p{Surrogate}/u.test(json)) throw createMismatchError(path, 'text without half of a surrogate pair', json);
+  if (/\p{Surrogate}/u.test(json)) {
+    throw createMismatchError(path, 'text without half of a surrogate pair', json);
+  }
   return json;
 }
 
 /** `type` has the members `names`, but not `name`. */
-export function createUnknownFieldError(path: string, name: string, type: string, names: readonly string[]): Error {
+export function createUnknownFieldError(
+  path: string,
+  name: string,
+  type: string,
+  names: readonly string[],
+): Error {
   const suggestion = findClosestName(name, names);
-  const hint = suggestion === undefined ? `expected ${formatAlternatives(names)}` : `did you mean ${suggestion}?`;
+  const hint =
+    suggestion === undefined
+      ? `expected ${formatAlternatives(names)}`
+      : `did you mean ${suggestion}?`;
   return createPathError(joinMemberPath(path, name), `${type} has no such field; ${hint}`);
 }
 

@@ -12,27 +12,45 @@ export function formatDouble(value: number): string {
   return Object.is(value, -0) ? '-0.0' : String(value);
 }
 
-/** The shortest number that is the same float, whether a parser rounds it to a double first or not. */
+/**
+ * The shortest number that is the same float, whether a parser rounds it to a double first or not.
+ */
 export function formatFloat(value: number): string {
   for (let digits = 1; digits <= 9 && Number.isFinite(value) && value !== 0; digits++) {
     const roundedText = value.toPrecision(digits);
-    if (Math.fround(Number(roundedText)) === value && roundToFloat(new JsonNumber(roundedText)) === value)
+    if (
+      Math.fround(Number(roundedText)) === value &&
+      roundToFloat(new JsonNumber(roundedText)) === value
+    ) {
       return formatDouble(Number(roundedText));
+    }
   }
   return formatDouble(value);
 }
 
-/** Rounds once, as Java does. The nearest double can be halfway between two floats although the number is not. */
+/**
+ * Rounds once, as Java does. The nearest double can be halfway between two floats although the
+ * number is not.
+ */
 export function roundToFloat(number: JsonNumber): number {
   const double = Number(number.text);
   const float = Math.fround(double);
   const neighborFloat = 2 * double - float;
-  if (float === double || !Number.isFinite(neighborFloat) || Math.fround(neighborFloat) !== neighborFloat) return float;
+  if (
+    float === double ||
+    !Number.isFinite(neighborFloat) ||
+    Math.fround(neighborFloat) !== neighborFloat
+  ) {
+    return float;
+  }
   const comparison = compareNumbers(number, toExactDecimal(double));
   return comparison === Math.sign(neighborFloat - float) ? neighborFloat : float;
 }
 
-/** Whether a double keeps all digits of the number. Programs read 0.1 as 0.1 again, although no double is a tenth. */
+/**
+ * Whether a double keeps all digits of the number. Programs read 0.1 as 0.1 again, although no
+ * double is a tenth.
+ */
 export function fitsInDouble(number: JsonNumber): boolean {
   const value = Number(number.text);
   if (!Number.isFinite(value)) return false;
@@ -41,4 +59,5 @@ export function fitsInDouble(number: JsonNumber): boolean {
 }
 
 /** Floats, and the numbers halfway between them, are multiples of 2^-150. */
-const toExactDecimal = (value: number): JsonNumber => new JsonNumber(`${BigInt(value * 2 ** 150) * 5n ** 150n}e-150`);
+const toExactDecimal = (value: number): JsonNumber =>
+  new JsonNumber(`${BigInt(value * 2 ** 150) * 5n ** 150n}e-150`);

@@ -1,4 +1,6 @@
-/** An example of a Protobuf message: each field with an empty value, and one field of each oneof. */
+/**
+ * An example of a Protobuf message: each field with an empty value, and one field of each oneof.
+ */
 import protobuf, { type Field, type Type } from 'protobufjs/light.js';
 import { MAX_EXAMPLE_FIELDS } from './codec.ts';
 import { getDefaultValue } from './protobuf-to-json.ts';
@@ -23,33 +25,51 @@ const WELL_KNOWN_TYPE_EXAMPLES: Readonly<Record<string, unknown>> = {
   UInt64Value: '0',
 };
 
-/** `enclosingTypes`: the messages that contain this message. `budget`: the number of fields that the example may still have. */
+/**
+ * `enclosingTypes`: the messages that contain this message. `budget`: the number of fields that the
+ * example may still have.
+ */
 export function buildProtobufExample(
   type: Type,
   enclosingTypes: readonly Type[] = [],
   budget = { fields: MAX_EXAMPLE_FIELDS },
 ): unknown {
   const { name, fullName } = type;
-  if (fullName === `.google.protobuf.${name}` && Object.hasOwn(WELL_KNOWN_TYPE_EXAMPLES, name))
+  if (fullName === `.google.protobuf.${name}` && Object.hasOwn(WELL_KNOWN_TYPE_EXAMPLES, name)) {
     return WELL_KNOWN_TYPE_EXAMPLES[name];
+  }
   const fields = type.fieldsArray.filter(
     (field) =>
-      (field.partOf === null || field.partOf.fieldsArray.length === 1 || field.partOf.fieldsArray[0] === field) &&
-      !(field.resolvedType instanceof protobuf.Type && [...enclosingTypes, type].includes(field.resolvedType)),
+      (field.partOf === null ||
+        field.partOf.fieldsArray.length === 1 ||
+        field.partOf.fieldsArray[0] === field) &&
+      !(
+        field.resolvedType instanceof protobuf.Type &&
+        [...enclosingTypes, type].includes(field.resolvedType)
+      ),
   );
   budget.fields -= fields.length;
-  const isOverBudget = ({ resolvedType }: Field): boolean => budget.fields <= 0 && resolvedType instanceof protobuf.Type;
+  const isOverBudget = ({ resolvedType }: Field): boolean =>
+    budget.fields <= 0 && resolvedType instanceof protobuf.Type;
   return Object.fromEntries(
     fields.flatMap((field) =>
-      isOverBudget(field) ? [] : [[field.jsonName, buildFieldExample(field, [...enclosingTypes, type], budget)]],
+      isOverBudget(field)
+        ? []
+        : [[field.jsonName, buildFieldExample(field, [...enclosingTypes, type], budget)]],
     ),
   );
 }
 
-function buildFieldExample(field: Field, enclosingTypes: readonly Type[], budget: { fields: number }): unknown {
+function buildFieldExample(
+  field: Field,
+  enclosingTypes: readonly Type[],
+  budget: { fields: number },
+): unknown {
   if (field.map) return {};
   const { resolvedType } = field;
   const value =
-    resolvedType instanceof protobuf.Type ? buildProtobufExample(resolvedType, enclosingTypes, budget) : getDefaultValue(field);
+    resolvedType instanceof protobuf.Type
+      ? buildProtobufExample(resolvedType, enclosingTypes, budget)
+      : getDefaultValue(field);
   return field.repeated ? [value] : value;
 }

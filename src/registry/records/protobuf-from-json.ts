@@ -1,13 +1,20 @@
 /**
- * Reads Protobuf's JSON format into the messages of protobufjs. Its own reader takes JavaScript's numbers, which have lost digits
- * already, drops the sign of -0.0, and does not name the wrong field.
+ * Reads Protobuf's JSON format into the messages of protobufjs. Its own reader takes JavaScript's
+ * numbers, which have lost digits already, drops the sign of -0.0, and does not name the wrong
+ * field.
  */
 import protobuf, { type Enum, type Field, type MapField, type Type } from 'protobufjs/light.js';
 import protojson from 'protobufjs/ext/protojson.js';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { compareNumbers, toUnscaledInteger } from '../formats/json/decimal.ts';
 import { isArray, isObject, type Json, JsonNumber, printJson } from '../formats/json-text.ts';
-import { joinMemberPath, createMismatchError, requireString, createUnknownFieldError, createPathError } from './mismatch.ts';
+import {
+  joinMemberPath,
+  createMismatchError,
+  requireString,
+  createUnknownFieldError,
+  createPathError,
+} from './mismatch.ts';
 import { fitsInDouble, NON_FINITE_NAMES } from './numbers.ts';
 import { getJsonForm, type MessageValues, type ProtobufTypes } from './protobuf-types.ts';
 
@@ -15,7 +22,12 @@ const NUMBER_PATTERN = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/;
 const MAX_DIGITS = 1000;
 
 /** The message has only the fields that are set. */
-export function messageFromJson(types: ProtobufTypes, type: Type, json: Json, path: string): MessageValues {
+export function messageFromJson(
+  types: ProtobufTypes,
+  type: Type,
+  json: Json,
+  path: string,
+): MessageValues {
   switch (getJsonForm(type)) {
     case 'text':
       return fromText(type, json, path);
@@ -50,13 +62,15 @@ function selectValueField(json: Json, path: string): string {
   if (typeof json === 'boolean') return 'bool_value';
   if (!(json instanceof JsonNumber)) return isArray(json) ? 'list_value' : 'struct_value';
   // Nothing tells users that the id in a Struct is a double.
-  if (json.isInteger && !fitsInDouble(json) && !isShortestDouble(json))
+  if (json.isInteger && !fitsInDouble(json) && !isShortestDouble(json)) {
     throw createMismatchError(path, 'a number that a double holds with all digits, or text', json);
+  }
   return 'number_value';
 }
 
 const isShortestDouble = (number: JsonNumber): boolean =>
-  Number.isFinite(Number(number.text)) && compareNumbers(number, new JsonNumber(String(Number(number.text)))) === 0;
+  Number.isFinite(Number(number.text)) &&
+  compareNumbers(number, new JsonNumber(String(Number(number.text)))) === 0;
 
 function anyFromJson(types: ProtobufTypes, json: Json, path: string): MessageValues {
   if (!isObject(json)) throw createMismatchError(path, 'an object with @type', json);
@@ -66,13 +80,24 @@ function anyFromJson(types: ProtobufTypes, json: Json, path: string): MessageVal
   const url = requireString(json.get('@type') ?? null, urlPath);
   const type = types.resolveTypeUrl(url, urlPath);
   const payload = new Map([...json].filter(([name]) => name !== '@type'));
-  if (getJsonForm(type) === 'fields')
-    return { type_url: url, value: type.encode(fieldsFromJson(types, type, payload, path)).finish() };
+  if (getJsonForm(type) === 'fields') {
+    return {
+      type_url: url,
+      value: type.encode(fieldsFromJson(types, type, payload, path)).finish(),
+    };
+  }
   const unknownName = [...payload.keys()].find((name) => name !== 'value');
-  if (unknownName !== undefined) throw createUnknownFieldError(path, unknownName, type.name, ['value']);
+  if (unknownName !== undefined) {
+    throw createUnknownFieldError(path, unknownName, type.name, ['value']);
+  }
   const valuePath = joinMemberPath(path, 'value');
   if (!payload.has('value')) throw createPathError(valuePath, 'is missing');
-  return { type_url: url, value: type.encode(messageFromJson(types, type, payload.get('value') ?? null, valuePath)).finish() };
+  return {
+    type_url: url,
+    value: type
+      .encode(messageFromJson(types, type, payload.get('value') ?? null, valuePath))
+      .finish(),
+  };
 }
 
 function fieldsFromJson(types: ProtobufTypes, type: Type, json: Json, path: string): MessageValues {
@@ -83,24 +108,35 @@ function fieldsFromJson(types: ProtobufTypes, type: Type, json: Json, path: stri
   const jsonNameByFieldOrOneof = new Map<object, string>();
   for (const [name, value] of json) {
     const childPath = joinMemberPath(path, name);
-    const field = fields.find((candidate) => candidate.jsonName === name) ?? fields.find((candidate) => candidate.name === name);
-    if (field === undefined)
+    const field =
+      fields.find((candidate) => candidate.jsonName === name) ??
+      fields.find((candidate) => candidate.name === name);
+    if (field === undefined) {
       throw createUnknownFieldError(
         path,
         name,
         type.name,
         fields.map(({ jsonName }) => jsonName),
       );
+    }
     if (value === null && !canHoldNull(field)) continue;
     const conflictingName = jsonNameByFieldOrOneof.get(field.partOf ?? field);
-    if (conflictingName !== undefined)
-      throw createPathError(childPath, `${conflictingName} is set, too; only one of them is allowed`);
+    if (conflictingName !== undefined) {
+      throw createPathError(
+        childPath,
+        `${conflictingName} is set, too; only one of them is allowed`,
+      );
+    }
     jsonNameByFieldOrOneof.set(field.partOf ?? field, name);
     message[field.name] = fieldFromJson(types, field, value, childPath);
   }
   const missingField = fields.find((field) => field.required && !(field.name in message));
-  if (missingField !== undefined)
-    throw createPathError(joinMemberPath(path, missingField.jsonName), 'is missing, but the field is required');
+  if (missingField !== undefined) {
+    throw createPathError(
+      joinMemberPath(path, missingField.jsonName),
+      'is missing, but the field is required',
+    );
+  }
   return message;
 }
 
@@ -128,12 +164,21 @@ function fieldFromJson(types: ProtobufTypes, field: Field, json: Json, path: str
 function parseMapKey(type: string, name: string, path: string): string {
   if (type === 'string') return requireString(name, path);
   if (type !== 'bool') return String(parseInteger(type, name, path));
-  if (name !== 'true' && name !== 'false') throw createMismatchError(path, 'true or false as the key', name);
+  if (name !== 'true' && name !== 'false') {
+    throw createMismatchError(path, 'true or false as the key', name);
+  }
   return name;
 }
 
-function itemFromJson(types: ProtobufTypes, { type, resolvedType }: Field, json: Json, path: string): unknown {
-  if (resolvedType instanceof protobuf.Type) return messageFromJson(types, resolvedType, json, path);
+function itemFromJson(
+  types: ProtobufTypes,
+  { type, resolvedType }: Field,
+  json: Json,
+  path: string,
+): unknown {
+  if (resolvedType instanceof protobuf.Type) {
+    return messageFromJson(types, resolvedType, json, path);
+  }
   if (resolvedType instanceof protobuf.Enum) return parseEnumValue(resolvedType, json, path);
   switch (type) {
     case 'bool':
@@ -154,25 +199,38 @@ function itemFromJson(types: ProtobufTypes, { type, resolvedType }: Field, json:
 
 function parseEnumValue(type: Enum, json: Json, path: string): number {
   if (json === null && type.fullName === '.google.protobuf.NullValue') return 0;
-  if (typeof json === 'string' && Object.hasOwn(type.values, json)) return type.values[json] as number;
+  if (typeof json === 'string' && Object.hasOwn(type.values, json)) {
+    return type.values[json] as number;
+  }
   const number = json instanceof JsonNumber ? Number(parseInteger('int32', json, path)) : undefined;
-  const isClosed = (type as unknown as { _features: { enum_type?: string } })._features.enum_type === 'CLOSED';
+  const isClosed =
+    (type as unknown as { _features: { enum_type?: string } })._features.enum_type === 'CLOSED';
   if (number !== undefined && (!isClosed || number in type.valuesById)) return number;
   throw createPathError(path, `unknown enum value: ${printJson(json)}`);
 }
 
-/** Both alphabets of base64 are allowed, and the padding is optional. Text with bits that no byte holds is not base64. */
+/**
+ * Both alphabets of base64 are allowed, and the padding is optional. Text with bits that no byte
+ * holds is not base64.
+ */
 function parseBase64(json: Json, path: string): Uint8Array {
-  const text = typeof json === 'string' ? json.replaceAll('-', '+').replaceAll('_', '/').replace(/==?$/, '') : '?';
+  const text =
+    typeof json === 'string'
+      ? json.replaceAll('-', '+').replaceAll('_', '/').replace(/==?$/, '')
+      : '?';
   const binary = /^[A-Za-z\d+/]*$/.test(text) && text.length % 4 !== 1 ? atob(text) : undefined;
-  if (binary === undefined || btoa(binary).replace(/==?$/, '') !== text) throw createMismatchError(path, 'bytes in base64', json);
+  if (binary === undefined || btoa(binary).replace(/==?$/, '') !== text) {
+    throw createMismatchError(path, 'bytes in base64', json);
+  }
   return Uint8Array.from(binary, (character) => character.charCodeAt(0));
 }
 
 /** All numbers may be in quotes. */
 function toJsonNumber(json: Json): JsonNumber | undefined {
   if (json instanceof JsonNumber) return json;
-  return typeof json === 'string' && json.length <= MAX_DIGITS && NUMBER_PATTERN.test(json) ? new JsonNumber(json) : undefined;
+  return typeof json === 'string' && json.length <= MAX_DIGITS && NUMBER_PATTERN.test(json)
+    ? new JsonNumber(json)
+    : undefined;
 }
 
 function parseFloatingPoint(type: 'float' | 'double', json: Json, path: string): number {
@@ -180,7 +238,9 @@ function parseFloatingPoint(type: 'float' | 'double', json: Json, path: string):
   const number = toJsonNumber(json);
   if (number === undefined) throw createMismatchError(path, 'a number', json);
   const value = type === 'float' ? Math.fround(Number(number.text)) : Number(number.text);
-  if (!Number.isFinite(value)) throw createMismatchError(path, `a number that fits into a ${type}`, json);
+  if (!Number.isFinite(value)) {
+    throw createMismatchError(path, `a number that fits into a ${type}`, json);
+  }
   return value;
 }
 
@@ -188,9 +248,12 @@ function parseFloatingPoint(type: 'float' | 'double', json: Json, path: string):
 function parseInteger(type: string, json: Json, path: string): number | string {
   const number = toJsonNumber(json);
   const value = number && toUnscaledInteger(number, 0);
-  if (number === undefined || value === undefined) throw createPathError(path, `invalid integer: ${printJson(json)}`);
+  if (number === undefined || value === undefined) {
+    throw createPathError(path, `invalid integer: ${printJson(json)}`);
+  }
   const bits = type.endsWith('64') ? 64 : 32;
-  if ((/^[uf]/.test(type) ? BigInt.asUintN(bits, value) : BigInt.asIntN(bits, value)) !== value)
+  if ((/^[uf]/.test(type) ? BigInt.asUintN(bits, value) : BigInt.asIntN(bits, value)) !== value) {
     throw createPathError(path, `out of range for ${type}: "${number.text}"`);
+  }
   return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
 }

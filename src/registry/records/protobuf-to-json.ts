@@ -1,6 +1,7 @@
 /**
- * Writes Protobuf's JSON format. Fields with the default value are included, as in Confluent's console tools. Fields that know
- * whether they are set are left out if they are not, so that the JSON can be converted back.
+ * Writes Protobuf's JSON format. Fields with the default value are included, as in Confluent's
+ * console tools. Fields that know whether they are set are left out if they are not, so that the
+ * JSON can be converted back.
  */
 import protobuf, { type Field, type MapField, type Type } from 'protobufjs/light.js';
 import protojson from 'protobufjs/ext/protojson.js';
@@ -56,8 +57,9 @@ export class ProtobufPrinter {
   #printMessage(type: Type, message: MessageValues, path: string): string {
     const jsonForm = getJsonForm(type);
     const unknownFields = (message['$unknowns'] ?? []) as readonly Uint8Array[];
-    if (unknownFields[0] !== undefined && !(this.#isHumanReadable && jsonForm === 'fields'))
+    if (unknownFields[0] !== undefined && !(this.#isHumanReadable && jsonForm === 'fields')) {
       throw createUnknownFieldError(type, unknownFields[0], path);
+    }
     switch (jsonForm) {
       case 'text':
         return printAsString(type, message, path);
@@ -65,8 +67,12 @@ export class ProtobufPrinter {
         return this.#printField(type.fieldsArray[0] as Field, message, path);
       case 'value': {
         const field = type.fieldsArray.find(({ name }) => Object.hasOwn(message, name));
-        if (field?.type === 'double' && !Number.isFinite(message[field.name]))
-          throw createPathError(path, `the Value is ${String(message[field.name])}, which JSON does not have`);
+        if (field?.type === 'double' && !Number.isFinite(message[field.name])) {
+          throw createPathError(
+            path,
+            `the Value is ${String(message[field.name])}, which JSON does not have`,
+          );
+        }
         return field === undefined ? 'null' : this.#printField(field, message, path);
       }
       case 'any':
@@ -78,8 +84,11 @@ export class ProtobufPrinter {
             (field) =>
               `${JSON.stringify(field.jsonName)}:${this.#printField(field, message, joinMemberPath(path, field.jsonName))}`,
           );
-        if (unknownFields.length > 0)
-          members.push(`"(fields that are not in the schema)":${JSON.stringify(unknownFields.map(toBase64))}`);
+        if (unknownFields.length > 0) {
+          members.push(
+            `"(fields that are not in the schema)":${JSON.stringify(unknownFields.map(toBase64))}`,
+          );
+        }
         return `{${members.join(',')}}`;
       }
     }
@@ -90,8 +99,9 @@ export class ProtobufPrinter {
     const data = Uint8Array.from(message['value'] as Uint8Array);
     if (url === '' && data.length === 0) return '{}';
     const type = this.#types.resolveTypeUrl(url, joinMemberPath(path, '@type'));
-    if (++this.#anyDepth > MAX_ANY_DEPTH)
+    if (++this.#anyDepth > MAX_ANY_DEPTH) {
       throw createPathError(path, `more than ${MAX_ANY_DEPTH} messages of type Any are nested`);
+    }
     const text = this.printEncoded(type, data, path);
     this.#anyDepth--;
     const prefix = `{"@type":${JSON.stringify(url)}`;
@@ -101,23 +111,35 @@ export class ProtobufPrinter {
 
   #printField(field: Field, message: MessageValues, path: string): string {
     const value = Object.hasOwn(message, field.name) ? message[field.name] : undefined;
-    if (field.repeated)
+    if (field.repeated) {
       return `[${((value ?? []) as readonly unknown[]).map((item, index) => this.#printItem(field, item, `${path}[${index}]`)).join(',')}]`;
-    if (!field.map) return value === undefined ? JSON.stringify(getDefaultValue(field)) : this.#printItem(field, value, path);
+    }
+    if (!field.map) {
+      return value === undefined
+        ? JSON.stringify(getDefaultValue(field))
+        : this.#printItem(field, value, path);
+    }
     const { keyType } = field as unknown as MapField;
     const entries = Object.entries((value ?? {}) as MessageValues).map(([key, item]) => {
-      const name = keyType.endsWith('64') ? formatLong(protobuf.util.longFromHash(key, /^[uf]/.test(keyType))) : key;
+      const name = keyType.endsWith('64')
+        ? formatLong(protobuf.util.longFromHash(key, /^[uf]/.test(keyType)))
+        : key;
       return `${quoteString(name, path)}:${this.#printItem(field, item, joinMemberPath(path, name))}`;
     });
     return `{${entries.join(',')}}`;
   }
 
   #printItem({ type, resolvedType }: Field, value: unknown, path: string): string {
-    if (resolvedType instanceof protobuf.Type) return this.#printMessage(resolvedType, value as MessageValues, path);
+    if (resolvedType instanceof protobuf.Type) {
+      return this.#printMessage(resolvedType, value as MessageValues, path);
+    }
     if (resolvedType instanceof protobuf.Enum) {
       if (resolvedType.fullName === '.google.protobuf.NullValue' && value === 0) return 'null';
       // Of several names for a number, the first one counts.
-      return JSON.stringify(Object.keys(resolvedType.values).find((name) => resolvedType.values[name] === value) ?? value);
+      return JSON.stringify(
+        Object.keys(resolvedType.values).find((name) => resolvedType.values[name] === value) ??
+          value,
+      );
     }
     if (type === 'float') return formatFloat(value as number);
     if (type === 'double') return formatDouble(value as number);
@@ -128,13 +150,17 @@ export class ProtobufPrinter {
 }
 
 const tracksPresence = (field: Field): boolean =>
-  !field.repeated && !field.map && (field.hasPresence || field.resolvedType instanceof protobuf.Type);
+  !field.repeated &&
+  !field.map &&
+  (field.hasPresence || field.resolvedType instanceof protobuf.Type);
 
 const formatLong = (long: unknown): string => (long as { toString(): string }).toString();
 const toBase64 = (bytes: Uint8Array): string => protobuf.util.base64.encode(bytes, 0, bytes.length);
 
 function quoteString(text: string, path: string): string {
-  if (text === INVALID_UTF8_MARKER) throw createPathError(path, 'the data contains text that is not UTF-8');
+  if (text === INVALID_UTF8_MARKER) {
+    throw createPathError(path, 'the data contains text that is not UTF-8');
+  }
   return JSON.stringify(text);
 }
 
@@ -143,8 +169,9 @@ function printAsString(type: Type, message: MessageValues, path: string): string
     ((message['paths'] ?? []) as readonly string[]).some(
       (maskPath) => maskPath === '' || maskPath === INVALID_UTF8_MARKER || maskPath.includes(','),
     )
-  )
+  ) {
     throw createPathError(path, 'the FieldMask has a path that is not a name');
+  }
   try {
     return JSON.stringify(protojson.toJson(type, message));
   } catch (error) {
@@ -152,13 +179,23 @@ function printAsString(type: Type, message: MessageValues, path: string): string
   }
 }
 
-/** `bytes` begins with the tag. Values that the type of their field does not have are unknown fields, too. */
+/**
+ * `bytes` begins with the tag. Values that the type of their field does not have are unknown
+ * fields, too.
+ */
 function createUnknownFieldError(type: Type, bytes: Uint8Array, path: string): Error {
   const number = protobuf.Reader.create(bytes).uint32() >>> 3;
   const field = type.fieldsById[number];
-  if (field !== undefined)
-    return createPathError(joinMemberPath(path, field.jsonName), 'the data contains a value that its type does not have');
-  return createPathError(path, `the data contains field ${number}, which ${type.name} does not have`);
+  if (field !== undefined) {
+    return createPathError(
+      joinMemberPath(path, field.jsonName),
+      'the data contains a value that its type does not have',
+    );
+  }
+  return createPathError(
+    path,
+    `the data contains field ${number}, which ${type.name} does not have`,
+  );
 }
 
 /** The default value of a field that is neither a message nor repeated. */

@@ -27,12 +27,17 @@ import { createPathError } from './mismatch.ts';
 export type MessageValues = Readonly<Record<string, unknown>>;
 
 /** How JSON shows a message. Only well-known types have a form other than their fields. */
-export function getJsonForm({ fullName, name }: Type): 'fields' | 'text' | 'only field' | 'value' | 'any' {
+export function getJsonForm({
+  fullName,
+  name,
+}: Type): 'fields' | 'text' | 'only field' | 'value' | 'any' {
   if (fullName !== `.google.protobuf.${name}`) return 'fields';
   if (name === 'Any') return 'any';
   if (name === 'Value') return 'value';
   if (/^(?:Timestamp|Duration|FieldMask)$/.test(name)) return 'text';
-  return /^(?:Struct|(?:List|Double|Float|U?Int(?:32|64)|Bool|String|Bytes)Value)$/.test(name) ? 'only field' : 'fields';
+  return /^(?:Struct|(?:List|Double|Float|U?Int(?:32|64)|Bool|String|Bytes)Value)$/.test(name)
+    ? 'only field'
+    : 'fields';
 }
 
 /** The place of a declaration. */
@@ -43,8 +48,9 @@ interface DeclarationContext {
 }
 
 /**
- * The types of a file, of its references, and of the files that every registry knows. A file is added when one of its types is
- * needed, so that files with options, such as those of protovalidate, have no effect.
+ * The types of a file, of its references, and of the files that every registry knows. A file is
+ * added when one of its types is needed, so that files with options, such as those of
+ * protovalidate, have no effect.
  */
 export class ProtobufTypes {
   readonly #root = new protobuf.Root();
@@ -53,21 +59,30 @@ export class ProtobufTypes {
   readonly #messageTypesByName = new Map<string, Type>();
 
   constructor(file: ProtoFile, references: WholeSchema['references']) {
-    this.#scope = new TypeScope([...references.map(({ schema }) => parseProtoFile(schema)), file], getWellKnownTypes());
+    this.#scope = new TypeScope(
+      [...references.map(({ schema }) => parseProtoFile(schema)), file],
+      getWellKnownTypes(),
+    );
     this.#addFile(file);
     this.#root.resolveAll();
   }
 
   /** `name`: with the package. */
   getMessageType(name: string): Type {
-    return getOrAdd(this.#messageTypesByName, name, () => this.#root.lookupType(name.replace(/^\.?/, '.')));
+    return getOrAdd(this.#messageTypesByName, name, () =>
+      this.#root.lookupType(name.replace(/^\.?/, '.')),
+    );
   }
 
   /** The type of the message in an Any. */
   resolveTypeUrl(url: string, path: string): Type {
     const declaredType = this.#scope.getTypeByName(url.slice(url.lastIndexOf('/') + 1));
-    if (declaredType?.message === undefined)
-      throw createPathError(path, `neither the schema nor its references have the message "${url}"`);
+    if (declaredType?.message === undefined) {
+      throw createPathError(
+        path,
+        `neither the schema nor its references have the message "${url}"`,
+      );
+    }
     if (!this.#files.has(declaredType.file)) {
       this.#addFile(declaredType.file);
       this.#root.resolveAll();
@@ -83,17 +98,33 @@ export class ProtobufTypes {
     if (this.#files.has(file)) return;
     this.#files.add(file);
     const { package: scope = '', edition = file.syntax ?? 'proto2' } = file;
-    const types = this.#convertDeclarations(file, { scope, edition, features: extractFeatures(file.options) });
+    const types = this.#convertDeclarations(file, {
+      scope,
+      edition,
+      features: extractFeatures(file.options),
+    });
     const namespace = scope === '' ? this.#root : this.#root.define(scope);
-    for (const [name, type] of Object.entries(types))
-      if (this.#scope.getTypeByName(qualifyName(scope, name))?.file === file)
-        namespace.add('values' in type ? protobuf.Enum.fromJSON(name, type) : protobuf.Type.fromJSON(name, type));
+    for (const [name, type] of Object.entries(types)) {
+      if (this.#scope.getTypeByName(qualifyName(scope, name))?.file === file) {
+        namespace.add(
+          'values' in type
+            ? protobuf.Enum.fromJSON(name, type)
+            : protobuf.Type.fromJSON(name, type),
+        );
+      }
+    }
   }
 
-  #convertDeclarations({ messages, enums }: Declarations, context: DeclarationContext): Record<string, IType | IEnum> {
+  #convertDeclarations(
+    { messages, enums }: Declarations,
+    context: DeclarationContext,
+  ): Record<string, IType | IEnum> {
     const { edition, features } = context;
     return Object.fromEntries<IType | IEnum>([
-      ...messages.map((message): [string, IType] => [message.name, this.#convertMessage(message, context)]),
+      ...messages.map((message): [string, IType] => [
+        message.name,
+        this.#convertMessage(message, context),
+      ]),
       ...enums.map(({ name, constants, options }): [string, IEnum] => [
         name,
         {
@@ -105,7 +136,10 @@ export class ProtobufTypes {
     ]);
   }
 
-  #convertMessage(message: DeclaredMessage, { scope, edition, features }: DeclarationContext): IType {
+  #convertMessage(
+    message: DeclaredMessage,
+    { scope, edition, features }: DeclarationContext,
+  ): IType {
     const context = {
       scope: qualifyName(scope, message.name),
       edition,
@@ -113,14 +147,20 @@ export class ProtobufTypes {
     };
     const fields = [...message.fields, ...message.oneofs.flatMap((oneof) => oneof.fields)];
     const groups = fields.flatMap(({ group }): [string, IType][] =>
-      group === undefined ? [] : [[group.name, { ...this.#convertMessage(group, context), group: true }]],
+      group === undefined
+        ? []
+        : [[group.name, { ...this.#convertMessage(group, context), group: true }]],
     );
-    const extensions = message.extensions.length === 0 ? [] : this.#scope.listExtensions(context.scope);
+    const extensions =
+      message.extensions.length === 0 ? [] : this.#scope.listExtensions(context.scope);
     return {
       edition,
       options: { features: context.features },
       fields: Object.fromEntries([
-        ...fields.map((field): [string, IField] => [getFieldName(field), this.#convertField(field, context)]),
+        ...fields.map((field): [string, IField] => [
+          getFieldName(field),
+          this.#convertField(field, context),
+        ]),
         ...extensions
           .filter(({ field }) => field.group === undefined)
           .map(({ name, field, scope: declaringScope }): [string, IField] => [
@@ -131,7 +171,9 @@ export class ProtobufTypes {
             ),
           ]),
       ]),
-      oneofs: Object.fromEntries(message.oneofs.map(({ name, fields }) => [name, { oneof: fields.map(getFieldName) }])),
+      oneofs: Object.fromEntries(
+        message.oneofs.map(({ name, fields }) => [name, { oneof: fields.map(getFieldName) }]),
+      ),
       nested: { ...this.#convertDeclarations(message, context), ...Object.fromEntries(groups) },
     };
   }
@@ -140,7 +182,9 @@ export class ProtobufTypes {
     { label, type, name, number: id, options, group }: ProtoField,
     { scope, edition }: DeclarationContext,
   ): IField | IMapField {
-    const [packed, jsonName] = ['packed', 'json_name'].map((option) => findOptionText(options, option));
+    const [packed, jsonName] = ['packed', 'json_name'].map((option) =>
+      findOptionText(options, option),
+    );
     const tracksPresence = edition === 'proto3' && label === 'optional';
     const fieldOptions = {
       features: tracksPresence ? { field_presence: 'EXPLICIT' } : extractFeatures(options),
@@ -148,22 +192,43 @@ export class ProtobufTypes {
       ...(jsonName === undefined ? {} : { json_name: jsonName }),
     };
     const map = parseMapType(type) ?? this.#findMapEntryTypes(type, scope);
-    if (map !== undefined) return { keyType: map.key, type: this.#requireType(map.value, scope), id, options: fieldOptions };
+    if (map !== undefined) {
+      return {
+        keyType: map.key,
+        type: this.#requireType(map.value, scope),
+        id,
+        options: fieldOptions,
+      };
+    }
     const rule = label === undefined ? {} : { rule: label };
-    return { type: group === undefined ? this.#requireType(type, scope) : name, id, options: fieldOptions, ...rule };
+    return {
+      type: group === undefined ? this.#requireType(type, scope) : name,
+      id,
+      options: fieldOptions,
+      ...rule,
+    };
   }
 
   /** Schemas that were registered as descriptors declare a message for the entries of each map. */
   #findMapEntryTypes(type: string, scope: string): ReturnType<typeof parseMapType> {
     const entry = this.#scope.resolveType(type, scope)?.message;
-    if (entry === undefined || findOptionText(entry.options, 'map_entry') !== 'true') return undefined;
-    const [key, value] = ['key', 'value'].map((part) => entry.fields.find((field) => field.name === part)?.type);
+    if (entry === undefined || findOptionText(entry.options, 'map_entry') !== 'true') {
+      return undefined;
+    }
+    const [key, value] = ['key', 'value'].map(
+      (part) => entry.fields.find((field) => field.name === part)?.type,
+    );
     return key === undefined || value === undefined ? undefined : { key, value };
   }
 
-  /** Adds the file of a type, and returns its full name. The library finds the types within groups itself. */
+  /**
+   * Adds the file of a type, and returns its full name. The library finds the types within groups
+   * itself.
+   */
   #requireType(type: string, scope: string): string {
-    const declaredType = Object.hasOwn(protobuf.types.basic, type) ? undefined : this.#scope.resolveType(type, scope);
+    const declaredType = Object.hasOwn(protobuf.types.basic, type)
+      ? undefined
+      : this.#scope.resolveType(type, scope);
     if (declaredType === undefined) return type;
     this.#addFile(declaredType.file);
     return `.${declaredType.name}`;
@@ -173,14 +238,22 @@ export class ProtobufTypes {
 function collectJsonNames(namespace: NamespaceBase): JsonNamePairs {
   const fields = namespace instanceof protobuf.Type ? namespace.fieldsArray : [];
   return [
-    ...fields.filter(({ name, jsonName }) => name !== jsonName).map(({ name, jsonName }) => [name, jsonName] as const),
-    ...namespace.nestedArray.flatMap((child) => (child instanceof protobuf.Namespace ? collectJsonNames(child) : [])),
+    ...fields
+      .filter(({ name, jsonName }) => name !== jsonName)
+      .map(({ name, jsonName }) => [name, jsonName] as const),
+    ...namespace.nestedArray.flatMap((child) =>
+      child instanceof protobuf.Namespace ? collectJsonNames(child) : [],
+    ),
   ];
 }
 
-const createJsonNameOption = (value: string): ProtoOption => ({ path: [{ name: 'json_name', isExtension: false }], value });
+const createJsonNameOption = (value: string): ProtoOption => ({
+  path: [{ name: 'json_name', isExtension: false }],
+  value,
+});
 
-const getFieldName = ({ name, group }: ProtoField): string => (group === undefined ? name : name.toLowerCase());
+const getFieldName = ({ name, group }: ProtoField): string =>
+  group === undefined ? name : name.toLowerCase();
 
 type Features = Readonly<Record<string, string>>;
 
@@ -193,5 +266,7 @@ function extractFeatures(options: readonly ProtoOption[]): Features {
       ? [...(value as ReadonlyMap<string, unknown>)]
       : [[featureName ?? '', value]];
   });
-  return Object.fromEntries(entries.map(([name, value]) => [name, (value as { readonly word?: string }).word ?? '']));
+  return Object.fromEntries(
+    entries.map(([name, value]) => [name, (value as { readonly word?: string }).word ?? '']),
+  );
 }

@@ -10,7 +10,10 @@ import { loadSchemaCodec } from './codecs.ts';
 import { RegistrySchemas } from './registry-schemas.ts';
 import { findRecordSchemaId } from './schema-id.ts';
 
-/** Keys and values as JSON in its readable form, if they have a schema. Integers beyond 2^53 are strings with all digits. */
+/**
+ * Keys and values as JSON in its readable form, if they have a schema. Integers beyond 2^53 are
+ * strings with all digits.
+ */
 export interface DecodedRecord {
   readonly key?: unknown;
   readonly value?: unknown;
@@ -28,8 +31,14 @@ export class RecordDecoder {
     this.#schemas = new RegistrySchemas(kafka);
   }
 
-  /** Returns undefined for records without a schema. The subjects of `topic` select the context of ids. */
-  async decodeRecords(records: readonly DecodableRecord[], topic: string): Promise<readonly (DecodedRecord | undefined)[]> {
+  /**
+   * Returns undefined for records without a schema. The subjects of `topic` select the context of
+   * ids.
+   */
+  async decodeRecords(
+    records: readonly DecodableRecord[],
+    topic: string,
+  ): Promise<readonly (DecodedRecord | undefined)[]> {
     let hasReadSchemas = false;
     const decodedRecords: (DecodedRecord | undefined)[] = [];
     for (const record of records) {
@@ -41,10 +50,13 @@ export class RecordDecoder {
         hasReadSchemas = true;
         try {
           decodedParts[part] = parseLosslessJson(
-            (await this.#getCodec(schema.id, `${topic}-${part}`)).decode(schema.data, { isReadable: true }),
+            (await this.#getCodec(schema.id, `${topic}-${part}`)).decode(schema.data, {
+              isReadable: true,
+            }),
           );
         } catch (error) {
-          decodedParts['error'] ??= `The ${part} cannot be decoded by schema ${schema.id}: ${getErrorMessage(error)}`;
+          decodedParts['error'] ??=
+            `The ${part} cannot be decoded by schema ${schema.id}: ${getErrorMessage(error)}`;
         }
       }
       decodedRecords.push(Object.keys(decodedParts).length === 0 ? undefined : decodedParts);
@@ -55,9 +67,15 @@ export class RecordDecoder {
   #getCodec(id: number | string, subject: string): Promise<RecordCodec> {
     const version = this.#schemas.find(id, subject);
     if (version === undefined) throw new Error('it is not registered');
-    return getOrAdd(this.#codecByVersion, version, () => loadSchemaCodec(this.#schemas.withReferences(version)));
+    return getOrAdd(this.#codecByVersion, version, () =>
+      loadSchemaCodec(this.#schemas.withReferences(version)),
+    );
   }
 }
 
 const parseLosslessJson = (json: string): unknown =>
-  JSON.parse(replaceLongIntegers(json, (digits) => (Number.isSafeInteger(Number(digits)) ? digits : `"${digits}"`)));
+  JSON.parse(
+    replaceLongIntegers(json, (digits) =>
+      Number.isSafeInteger(Number(digits)) ? digits : `"${digits}"`,
+    ),
+  );

@@ -1,4 +1,7 @@
-/** The names of the types in a schema. RecordNameStrategy and TopicRecordNameStrategy derive subjects from them. */
+/**
+ * The names of the types in a schema. RecordNameStrategy and TopicRecordNameStrategy derive
+ * subjects from them.
+ */
 import { tryParseJson } from '../../basics/json.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaVersion } from '../entities.ts';
@@ -16,7 +19,12 @@ export function getRecordNames(version: SchemaVersion): readonly string[] {
 function parseRecordNames({ schemaType, schema }: SchemaVersion): readonly string[] {
   if (schemaType === 'PROTOBUF') return listMessageNames(parseProtoFile(schema));
   const root = tryParseJson(schema);
-  const name = schemaType === 'JSON' ? (isObject(root) ? asString(root['title']) : undefined) : getAvroName(root);
+  const name =
+    schemaType === 'JSON'
+      ? isObject(root)
+        ? asString(root['title'])
+        : undefined
+      : getAvroName(root);
   return name === undefined ? [] : [name];
 }
 
@@ -25,7 +33,10 @@ export const listMessageNames = (file: ProtoFile): readonly string[] =>
   listNestedNames(file, file.package === undefined ? '' : `${file.package}.`);
 
 const listNestedNames = ({ messages }: Declarations, prefix: string): readonly string[] =>
-  messages.flatMap((message) => [prefix + message.name, ...listNestedNames(message, `${prefix}${message.name}.`)]);
+  messages.flatMap((message) => [
+    prefix + message.name,
+    ...listNestedNames(message, `${prefix}${message.name}.`),
+  ]);
 
 /** Types without a name, such as arrays, have the name of their type. */
 function getAvroName(schema: unknown): string | undefined {

@@ -47,7 +47,10 @@ export class RegistrySchemas {
     return this.#topic.catchUp();
   }
 
-  /** Finds a schema by its GUID, or by its id in the context that has `subject`, else in the default context. */
+  /**
+   * Finds a schema by its GUID, or by its id in the context that has `subject`, else in the default
+   * context.
+   */
   find(id: number | string, subject: string): SchemaVersion | undefined {
     if (typeof id === 'number') return findSchemaById(this.#state, id, subject);
     const [contextAndId] = findIdsByGuid(this.#state, id);
@@ -59,7 +62,10 @@ export class RegistrySchemas {
     return {
       schemaType,
       schema,
-      references: Array.from(versionsByName, ([name, version]) => ({ name, schema: version.schema })),
+      references: Array.from(versionsByName, ([name, version]) => ({
+        name,
+        schema: version.schema,
+      })),
     };
   }
 

@@ -1,6 +1,7 @@
 /**
- * Checks the schema ids in the records of a topic, like Confluent Server: the schema has to be registered under the subject that
- * the topic's strategy derives. The data is not decoded. Records without a key or a value pass, as tombstones have none.
+ * Checks the schema ids in the records of a topic, like Confluent Server: the schema has to be
+ * registered under the subject that the topic's strategy derives. The data is not decoded. Records
+ * without a key or a value pass, as tombstones have none.
  */
 import { formatListWithConjunction } from '../../basics/shortened.ts';
 import type { RecordCheck, RecordCursor } from '../../wire/record-cursor.ts';
@@ -9,12 +10,21 @@ import { findIdsByGuid } from '../schemas/look-ups.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import { getSubjectContext, resolveRelativeSubject } from '../subject.ts';
 import { getRecordNames } from './record-names.ts';
-import { type RecordPart, schemaHeaderName, parseSchemaIdHeader, parseSchemaIdPrefix } from './schema-id.ts';
+import {
+  type RecordPart,
+  schemaHeaderName,
+  parseSchemaIdHeader,
+  parseSchemaIdPrefix,
+} from './schema-id.ts';
 
 /** The class whose errors clients of Confluent Server see. */
 const INTERCEPTOR_CLASS_NAME = 'io.confluent.kafka.schemaregistry.validator.RecordSchemaValidator';
 
-type SubjectNameStrategy = (topic: string, part: RecordPart, names: readonly string[]) => readonly string[];
+type SubjectNameStrategy = (
+  topic: string,
+  part: RecordPart,
+  names: readonly string[],
+) => readonly string[];
 
 /** The subjects under which a schema may be registered, by the name of the strategy's class. */
 const STRATEGIES: Readonly<Record<string, SubjectNameStrategy>> = {
@@ -28,12 +38,19 @@ const ID_BYTES = 5;
 
 export interface PartValidationConfig {
   readonly part: RecordPart;
-  /** A class of Confluent's serializers, such as `io.confluent.kafka.serializers.subject.TopicNameStrategy`. */
+  /**
+   * A class of Confluent's serializers, such as
+   * `io.confluent.kafka.serializers.subject.TopicNameStrategy`.
+   */
   readonly strategy: string;
 }
 
 /** The check is valid as long as the state does not change. */
-export function createSchemaCheck(state: RegistryState, topic: string, parts: readonly PartValidationConfig[]): RecordCheck {
+export function createSchemaCheck(
+  state: RegistryState,
+  topic: string,
+  parts: readonly PartValidationConfig[],
+): RecordCheck {
   const [keyCheck, valueCheck] = (['key', 'value'] as const).map((part) => {
     const config = parts.find((candidate) => candidate.part === part);
     return config && new RecordPartCheck(state, topic, config);
@@ -64,13 +81,25 @@ class RecordPartCheck {
     this.#topic = topic;
     this.#part = part;
     this.#headerName = Buffer.from(schemaHeaderName(part));
-    this.#deriveSubjects = STRATEGIES[strategy.slice(strategy.lastIndexOf('.') + 1)] as SubjectNameStrategy;
+    this.#deriveSubjects = STRATEGIES[
+      strategy.slice(strategy.lastIndexOf('.') + 1)
+    ] as SubjectNameStrategy;
   }
 
-  findProblem(bytes: Buffer, position: number, length: number, record: RecordCursor): string | undefined {
+  findProblem(
+    bytes: Buffer,
+    position: number,
+    length: number,
+    record: RecordCursor,
+  ): string | undefined {
     if (length < 0) return undefined;
     const header = record.headerCount === 0 ? undefined : record.findHeaderValue(this.#headerName);
-    if (!header && length >= ID_BYTES && bytes[position] === 0 && this.acceptedIds.has(bytes.readInt32BE(position + 1))) {
+    if (
+      !header &&
+      length >= ID_BYTES &&
+      bytes[position] === 0 &&
+      this.acceptedIds.has(bytes.readInt32BE(position + 1))
+    ) {
       return undefined;
     }
     const data = bytes.subarray(position, position + length);
@@ -89,26 +118,42 @@ class RecordPartCheck {
     for (const subject of subjects) {
       const alias = this.#state.getConfig(subject)?.alias;
       for (const target of alias ? [subject, resolveRelativeSubject(subject, alias)] : [subject]) {
-        const subjectVersions = this.#findVersions(id, target).filter((candidate) => candidate.subject === target);
+        const subjectVersions = this.#findVersions(id, target).filter(
+          (candidate) => candidate.subject === target,
+        );
         if (subjectVersions.some(({ isDeleted }) => !isDeleted)) return undefined;
         deletedVersion ??= subjectVersions[0];
       }
     }
     const schemaLabel = `the schema ${id} of the ${this.#part}`;
-    if (deletedVersion !== undefined) return `${schemaLabel} was deleted from subject ${deletedVersion.subject}`;
+    if (deletedVersion !== undefined) {
+      return `${schemaLabel} was deleted from subject ${deletedVersion.subject}`;
+    }
     if (allVersions.length === 0) return `${schemaLabel} is not registered`;
-    const actualSubjects = formatSubjects([...new Set(allVersions.map(({ subject }) => subject))], ' and ');
-    if (subjects.length === 0) return `${schemaLabel} has no name, which the subject name strategy of the topic needs`;
+    const actualSubjects = formatSubjects(
+      [...new Set(allVersions.map(({ subject }) => subject))],
+      ' and ',
+    );
+    if (subjects.length === 0) {
+      return `${schemaLabel} has no name, which the subject name strategy of the topic needs`;
+    }
     return `${schemaLabel} belongs to subject ${actualSubjects}, not to ${formatSubjects(subjects, ' or ')}`;
   }
 
-  /** All versions with this id in the context of the subject, also those before a reset: serializers do not register again. */
+  /**
+   * All versions with this id in the context of the subject, also those before a reset: serializers
+   * do not register again.
+   */
   #findVersions(id: number | string, subject: string): readonly SchemaVersion[] {
     const context = getSubjectContext(subject);
     const numericId =
-      typeof id === 'number' ? id : findIdsByGuid(this.#state, id).find((candidate) => candidate.context === context)?.id;
+      typeof id === 'number'
+        ? id
+        : findIdsByGuid(this.#state, id).find((candidate) => candidate.context === context)?.id;
     const ids = this.#state.getIds(context);
-    return numericId === undefined ? [] : [...ids.getVersions(numericId), ...ids.getPreResetVersions(numericId)];
+    return numericId === undefined
+      ? []
+      : [...ids.getVersions(numericId), ...ids.getPreResetVersions(numericId)];
   }
 }
 

@@ -17,23 +17,33 @@ const ID_BYTES = 5;
 const GUID_BYTES = 17;
 
 /** Serializers with a schema registry write a zero byte and the schema's id before the data. */
-export function parseSchemaIdPrefix<B extends ArrayBufferLike>(bytes: Uint8Array<B>): SchemaIdAndData<Uint8Array<B>> | undefined {
+export function parseSchemaIdPrefix<B extends ArrayBufferLike>(
+  bytes: Uint8Array<B>,
+): SchemaIdAndData<Uint8Array<B>> | undefined {
   if (bytes.length < ID_BYTES || bytes[0] !== 0) return undefined;
   const id = new DataView(bytes.buffer, bytes.byteOffset).getInt32(1);
   return id > 0 ? { id, data: bytes.subarray(ID_BYTES) } : undefined;
 }
 
 /**
- * Some serializers write a zero byte and the schema's id, or the byte 1 and its GUID, into a header. For Protobuf, the header
- * also contains the message indexes.
+ * Some serializers write a zero byte and the schema's id, or the byte 1 and its GUID, into a
+ * header. For Protobuf, the header also contains the message indexes.
  */
-export function parseSchemaIdHeader(header: Uint8Array, bytes: Uint8Array): SchemaIdAndData<Uint8Array<ArrayBuffer>> | undefined {
+export function parseSchemaIdHeader(
+  header: Uint8Array,
+  bytes: Uint8Array,
+): SchemaIdAndData<Uint8Array<ArrayBuffer>> | undefined {
   const headerAndData = new Uint8Array(header.length + bytes.length);
   headerAndData.set(header);
   headerAndData.set(bytes, header.length);
   if (header[0] !== 1 || header.length < GUID_BYTES) return parseSchemaIdPrefix(headerAndData);
-  const digits = [...header.subarray(1, GUID_BYTES)].map((byte) => byte.toString(16).padStart(2, '0')).join('');
-  return { id: digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'), data: headerAndData.subarray(GUID_BYTES) };
+  const digits = [...header.subarray(1, GUID_BYTES)]
+    .map((byte) => byte.toString(16).padStart(2, '0'))
+    .join('');
+  return {
+    id: digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
+    data: headerAndData.subarray(GUID_BYTES),
+  };
 }
 
 /** Returns undefined if the key or value has no schema. */

@@ -18,7 +18,9 @@ export function decodeUtf8Strictly(bytes: Uint8Array): string {
   return text;
 }
 
-/** Returns undefined for binary data. Text has no control characters except tabs and line breaks. */
+/**
+ * Returns undefined for binary data. Text has no control characters except tabs and line breaks.
+ */
 export function tryDecodePrintable(bytes: Uint8Array): string | undefined {
   const text = tryDecodeUtf8(bytes);
   return text === undefined || /(?![\t\n\r])\p{Cc}/u.test(text) ? undefined : text;

@@ -11,10 +11,12 @@ import { parseSchemaRequest, shouldNormalize } from './subjects.ts';
 
 async function checkCompatibility(request: RouteRequest, versions: readonly SchemaVersion[]) {
   const isVerbose = request.query.getBoolean('verbose');
-  const messages = await collectIncompatibilityMessages(request, versions).catch((error: unknown) => {
-    if (isVerbose && isInvalidSchema(error)) return [error.message];
-    throw error as Error;
-  });
+  const messages = await collectIncompatibilityMessages(request, versions).catch(
+    (error: unknown) => {
+      if (isVerbose && isInvalidSchema(error)) return [error.message];
+      throw error as Error;
+    },
+  );
   return { is_compatible: messages.length === 0, ...(isVerbose ? { messages } : {}) };
 }
 
@@ -27,8 +29,16 @@ async function collectIncompatibilityMessages(
   const content = parseSchemaRequest(request);
   const config = getEffectiveConfig(state, subject);
   if (content.schema.trim() === '') throw invalidSchemaError('Empty schema');
-  const parsedSchema = await parser.parse(state, subject, content, { isNew: shouldValidateNewSchemas(config) });
-  const candidate = await buildCandidate(parser, state, subject, parsedSchema, shouldNormalize(request));
+  const parsedSchema = await parser.parse(state, subject, content, {
+    isNew: shouldValidateNewSchemas(config),
+  });
+  const candidate = await buildCandidate(
+    parser,
+    state,
+    subject,
+    parsedSchema,
+    shouldNormalize(request),
+  );
   return findSubjectIncompatibilities({ candidate, config, versions, parser, state });
 }
 
@@ -50,8 +60,12 @@ export const COMPATIBILITY_ROUTES: readonly RegistryRoute[] = [
       const version = parseVersionParameter(request);
       const liveVersions = listLiveVersions(request);
       const selectedVersions =
-        version === LATEST_VERSION ? liveVersions.slice(-1) : liveVersions.filter((candidate) => candidate.version === version);
-      if (selectedVersions.length === 0 && version !== LATEST_VERSION) throw versionNotFoundError(version);
+        version === LATEST_VERSION
+          ? liveVersions.slice(-1)
+          : liveVersions.filter((candidate) => candidate.version === version);
+      if (selectedVersions.length === 0 && version !== LATEST_VERSION) {
+        throw versionNotFoundError(version);
+      }
       return checkCompatibility(request, selectedVersions);
     },
   },

@@ -25,7 +25,10 @@ export interface RegistryRoute {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** Parameters are written `{name}`. */
   readonly path: string;
-  /** The permission for the subject in the path, or for the whole registry. Undefined: the response contains no secrets. */
+  /**
+   * The permission for the subject in the path, or for the whole registry. Undefined: the response
+   * contains no secrets.
+   */
   readonly requiredPermission?: Permission;
   /** Defaults to 200. */
   readonly status?: number;
@@ -83,21 +86,34 @@ export function parseVersionParameter({ parameters }: RouteRequest): number {
   const text = parameters['version'] ?? '';
   if (text.trim().toLowerCase() === 'latest') return LATEST_VERSION;
   const version = asInteger(text);
-  if (version === undefined || (version <= 0 && version !== LATEST_VERSION) || version > 2 ** 31 - 1)
+  if (
+    version === undefined ||
+    (version <= 0 && version !== LATEST_VERSION) ||
+    version > 2 ** 31 - 1
+  ) {
     throw invalidVersionError(text);
+  }
   return version;
 }
 
 /** Returns the text in the requested format, or as it is stored if the format is unknown. */
-export function formatSchemaText({ registry, state, query }: RouteRequest, version: SchemaVersion): string | Promise<string> {
+export function formatSchemaText(
+  { registry, state, query }: RouteRequest,
+  version: SchemaVersion,
+): string | Promise<string> {
   const format = query.getString('format')?.trim();
   if (!format) return version.schema;
   const { parser } = registry;
-  return parser.format(parser.toStoredSource(state, version), format).then((text) => text ?? version.schema);
+  return parser
+    .format(parser.toStoredSource(state, version), format)
+    .then((text) => text ?? version.schema);
 }
 
 /** With `referenceFormat=qualified`, the subjects of references name their context. */
-export function withReferenceFormat({ query }: RouteRequest, version: SchemaVersion): SchemaVersion {
+export function withReferenceFormat(
+  { query }: RouteRequest,
+  version: SchemaVersion,
+): SchemaVersion {
   if (query.getString('referenceFormat') !== 'qualified') return version;
   return {
     ...version,
@@ -108,7 +124,10 @@ export function withReferenceFormat({ query }: RouteRequest, version: SchemaVers
   };
 }
 
-/** The fields of a schema that all responses contain, in the order of Confluent's registry. JSON leaves out undefined ones. */
+/**
+ * The fields of a schema that all responses contain, in the order of Confluent's registry. JSON
+ * leaves out undefined ones.
+ */
 export const toSchemaResponse = (
   version: Omit<SchemaVersion, 'timestamp'> & { readonly timestamp?: number },
   schema = version.schema,

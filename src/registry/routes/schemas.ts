@@ -33,9 +33,16 @@ function findRequestedSchema(request: RouteRequest): SchemaVersion {
 }
 
 /** A client may read a schema if it may read one of the subjects that contain it. */
-function requireReadable({ state, canRead }: RouteRequest, schemaVersion: SchemaVersion): SchemaVersion {
-  if (canRead(schemaVersion.subject) || listVersionsSharingId(state, schemaVersion, true).some(({ subject }) => canRead(subject)))
+function requireReadable(
+  { state, canRead }: RouteRequest,
+  schemaVersion: SchemaVersion,
+): SchemaVersion {
+  if (
+    canRead(schemaVersion.subject) ||
+    listVersionsSharingId(state, schemaVersion, true).some(({ subject }) => canRead(subject))
+  ) {
     return schemaVersion;
+  }
   throw forbiddenError(schemaVersion.subject);
 }
 
@@ -46,15 +53,22 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
     handle({ state, query, canRead }) {
       const ruleType = query.getString('ruleType');
       const matchesFilters = ({ isDeleted, ruleSet }: SchemaVersion): boolean => {
-        const rules = [ruleSet?.migrationRules, ruleSet?.domainRules, ruleSet?.encodingRules].flatMap(
-          (ruleList) => ruleList ?? [],
+        const rules = [
+          ruleSet?.migrationRules,
+          ruleSet?.domainRules,
+          ruleSet?.encodingRules,
+        ].flatMap((ruleList) => ruleList ?? []);
+        return (
+          (query.getBoolean('deleted') || !isDeleted) &&
+          (!ruleType || rules.some(({ type }) => type === ruleType))
         );
-        return (query.getBoolean('deleted') || !isDeleted) && (!ruleType || rules.some(({ type }) => type === ruleType));
       };
       // Unlike /subjects, this route lists only the default context unless the prefix names others.
       const prefix = query.getString('subjectPrefix') ?? '';
       const prefixedSubjects = listSubjectsWithPrefix(state, prefix);
-      const aliasesBySubject = query.getBoolean('aliases') ? collectAliases(state, prefix) : new Map<string, string[]>();
+      const aliasesBySubject = query.getBoolean('aliases')
+        ? collectAliases(state, prefix)
+        : new Map<string, string[]>();
       const matchingVersions = [...new Set([...prefixedSubjects, ...aliasesBySubject.keys()])]
         .filter(canRead)
         .flatMap((subject) => {
@@ -81,24 +95,32 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
       return {
         subject: hasSubjectParameter ? subject : undefined,
         version: hasSubjectParameter ? version : undefined,
-        ...toSchemaResponse(withReferenceFormat(request, schemaVersion), await formatSchemaText(request, schemaVersion)),
-        maxId: query.getBoolean('fetchMaxId') ? state.getIds(getSubjectContext(subject)).highestId : undefined,
+        ...toSchemaResponse(
+          withReferenceFormat(request, schemaVersion),
+          await formatSchemaText(request, schemaVersion),
+        ),
+        maxId: query.getBoolean('fetchMaxId')
+          ? state.getIds(getSubjectContext(subject)).highestId
+          : undefined,
       };
     },
   },
   {
     method: 'GET',
     path: '/schemas/ids/{id}/schema',
-    handle: async (request) => new BareText(await formatSchemaText(request, findRequestedSchema(request))),
+    handle: async (request) =>
+      new BareText(await formatSchemaText(request, findRequestedSchema(request))),
   },
   {
     method: 'GET',
     path: '/schemas/ids/{id}/subjects',
     handle(request) {
       const { state, query, canRead } = request;
-      const subjects = listVersionsSharingId(state, findRequestedSchema(request), query.getBoolean('deleted')).map(
-        ({ subject }) => subject,
-      );
+      const subjects = listVersionsSharingId(
+        state,
+        findRequestedSchema(request),
+        query.getBoolean('deleted'),
+      ).map(({ subject }) => subject);
       return query.paginate(subjects.filter(canRead).toSorted());
     },
   },
@@ -107,9 +129,11 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
     path: '/schemas/ids/{id}/versions',
     handle(request) {
       const { state, query, canRead } = request;
-      const matchingVersions = listVersionsSharingId(state, findRequestedSchema(request), query.getBoolean('deleted')).filter(
-        ({ subject }) => canRead(subject),
-      );
+      const matchingVersions = listVersionsSharingId(
+        state,
+        findRequestedSchema(request),
+        query.getBoolean('deleted'),
+      ).filter(({ subject }) => canRead(subject));
       return query.paginate(matchingVersions.map(({ subject, version }) => ({ subject, version })));
     },
   },

@@ -5,7 +5,10 @@ import { buildKeyTombstones } from '../schemas/deletion.ts';
 import { parseContextName, DEFAULT_CONTEXT, toContextPrefix } from '../subject.ts';
 import type { RegistryRoute } from './route.ts';
 
-/** The release of Confluent's registry that has the same API. Tools request it to find out which features they can use. */
+/**
+ * The release of Confluent's registry that has the same API. Tools request it to find out which
+ * features they can use.
+ */
 const API_RELEASE = '8.1.0';
 /** The id of a group of registries, which Confluent's registry has by default. */
 const REGISTRY_GROUP_ID = 'schema-registry';
@@ -23,14 +26,24 @@ export const SERVER_ROUTES: readonly RegistryRoute[] = [
     method: 'GET',
     path: '/v1/metadata/id',
     async handle({ registry }) {
-      const { clusterId } = await registry.kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
+      const { clusterId } = await registry.kafka.sendToAnyBroker('metadata', {
+        topics: [],
+        allowAutoTopicCreation: false,
+      });
       return {
-        scope: { path: [], clusters: { 'kafka-cluster': clusterId, 'schema-registry-cluster': REGISTRY_GROUP_ID } },
+        scope: {
+          path: [],
+          clusters: { 'kafka-cluster': clusterId, 'schema-registry-cluster': REGISTRY_GROUP_ID },
+        },
         id: '',
       };
     },
   },
-  { method: 'GET', path: '/v1/metadata/version', handle: () => ({ version: API_RELEASE, commitId: '' }) },
+  {
+    method: 'GET',
+    path: '/v1/metadata/version',
+    handle: () => ({ version: API_RELEASE, commitId: '' }),
+  },
   {
     method: 'GET',
     path: '/v1/metadata/deployment',
@@ -41,7 +54,9 @@ export const SERVER_ROUTES: readonly RegistryRoute[] = [
     path: '/contexts',
     handle({ state, query }) {
       const prefix = query.getString('contextPrefix') ?? '';
-      return query.paginate([DEFAULT_CONTEXT, ...state.listContexts()].filter((context) => context.startsWith(prefix)));
+      return query.paginate(
+        [DEFAULT_CONTEXT, ...state.listContexts()].filter((context) => context.startsWith(prefix)),
+      );
     },
   },
   {
@@ -52,13 +67,21 @@ export const SERVER_ROUTES: readonly RegistryRoute[] = [
     async handle({ registry, parameters }) {
       const context = parseContextName(parameters['context'] ?? '') ?? '';
       await registry.applyChange((state) => {
-        if (!state.listContexts().includes(context)) throw subjectNotFoundError(toContextPrefix(context));
-        if (hasVersions(state, toContextPrefix(context), true)) throw contextNotEmptyError(toContextPrefix(context));
-        return { records: buildKeyTombstones(state, { keytype: 'CONTEXT', context }), result: undefined };
+        if (!state.listContexts().includes(context)) {
+          throw subjectNotFoundError(toContextPrefix(context));
+        }
+        if (hasVersions(state, toContextPrefix(context), true)) {
+          throw contextNotEmptyError(toContextPrefix(context));
+        }
+        return {
+          records: buildKeyTombstones(state, { keytype: 'CONTEXT', context }),
+          result: undefined,
+        };
       });
     },
   },
-  // Serializers first request the topic's associations. If there are none, they derive the subject from the topic.
+  // Serializers first request the topic's associations. If there are none, they derive the subject
+  // from the topic.
   ...ASSOCIATION_PATHS.map((path): RegistryRoute => ({ method: 'GET', path, handle: () => [] })),
   ...(['POST', 'PUT', 'DELETE'] as const).flatMap((method) =>
     ['/associations', '/associations/resources/{resourceId}'].map(

@@ -1,9 +1,18 @@
 /** Routes of configs and modes. Without a subject, they apply to the default context. */
-import { invalidSubjectError, subjectLevelNotConfiguredError, subjectModeNotConfiguredError } from '../errors.ts';
+import {
+  invalidSubjectError,
+  subjectLevelNotConfiguredError,
+  subjectModeNotConfiguredError,
+} from '../errors.ts';
 import { omitUndefined, type JsonRecord } from '../json.ts';
 import { forbiddenError } from '../permissions.ts';
 import { changeConfig, changeMode, deleteConfig, deleteMode } from '../schemas/setting-changes.ts';
-import { getEffectiveConfig, DEFAULT_MODE, getEffectiveMode, getExplicitConfig } from '../schemas/settings.ts';
+import {
+  getEffectiveConfig,
+  DEFAULT_MODE,
+  getEffectiveMode,
+  getExplicitConfig,
+} from '../schemas/settings.ts';
 import { parseConfig } from '../state/record-value.ts';
 import { GLOBAL_PREFIX, isContext, isValidSubject } from '../subject.ts';
 import type { RouteRequest, RegistryRoute } from './route.ts';
@@ -14,10 +23,15 @@ function parseScope({ subject }: RouteRequest): string | undefined {
   return subject === '' ? undefined : subject;
 }
 
-/** The settings of a subject require the permission to read its schemas. All clients may read those of a context. */
+/**
+ * The settings of a subject require the permission to read its schemas. All clients may read those
+ * of a context.
+ */
 function requireReadableScope(request: RouteRequest): string | undefined {
   const scope = parseScope(request);
-  if (scope !== undefined && !isContext(scope) && !request.canRead(scope)) throw forbiddenError(scope);
+  if (scope !== undefined && !isContext(scope) && !request.canRead(scope)) {
+    throw forbiddenError(scope);
+  }
   return scope;
 }
 
@@ -29,7 +43,9 @@ const CONFIG_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
       const scope = requireReadableScope(request);
       const isGlobal = scope === GLOBAL_PREFIX;
       const config =
-        query.getBoolean('defaultToGlobal') || isGlobal ? getEffectiveConfig(state, scope) : getExplicitConfig(state, scope);
+        query.getBoolean('defaultToGlobal') || isGlobal
+          ? getEffectiveConfig(state, scope)
+          : getExplicitConfig(state, scope);
       if (config === undefined) throw subjectLevelNotConfiguredError(request.subject);
       return parseConfig(config as JsonRecord);
     },
@@ -40,7 +56,9 @@ const CONFIG_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
     async handle(request) {
       const { registry, body } = request;
       const scope = parseScope(request);
-      const { compatibilityLevel, ...otherSettings } = await registry.applyChange((state) => changeConfig(state, scope, body));
+      const { compatibilityLevel, ...otherSettings } = await registry.applyChange((state) =>
+        changeConfig(state, scope, body),
+      );
       return omitUndefined({ ...otherSettings, compatibility: compatibilityLevel });
     },
   },
@@ -49,7 +67,9 @@ const CONFIG_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
     requiredPermission: 'configure',
     async handle(request) {
       const scope = parseScope(request);
-      return parseConfig((await request.registry.applyChange((state) => deleteConfig(state, scope))) as JsonRecord);
+      return parseConfig(
+        (await request.registry.applyChange((state) => deleteConfig(state, scope))) as JsonRecord,
+      );
     },
   },
 ];
@@ -60,7 +80,9 @@ const MODE_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
     handle(request) {
       const { state, query } = request;
       const scope = requireReadableScope(request);
-      const scopeMode = state.getMode(scope) ?? (scope === undefined || scope === GLOBAL_PREFIX ? DEFAULT_MODE : undefined);
+      const scopeMode =
+        state.getMode(scope) ??
+        (scope === undefined || scope === GLOBAL_PREFIX ? DEFAULT_MODE : undefined);
       const mode = query.getBoolean('defaultToGlobal') ? getEffectiveMode(state, scope) : scopeMode;
       if (mode === undefined) throw subjectModeNotConfiguredError(request.subject);
       return { mode };
@@ -72,7 +94,11 @@ const MODE_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
     async handle(request) {
       const { registry, query, body } = request;
       const scope = parseScope(request);
-      return { mode: await registry.applyChange((state) => changeMode(state, scope, body['mode'], query.getBoolean('force'))) };
+      return {
+        mode: await registry.applyChange((state) =>
+          changeMode(state, scope, body['mode'], query.getBoolean('force')),
+        ),
+      };
     },
   },
   {
@@ -82,13 +108,19 @@ const MODE_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
       const { registry, query } = request;
       const scope = parseScope(request);
       return omitUndefined({
-        mode: await registry.applyChange((state) => deleteMode(state, scope, query.getBoolean('recursive'))),
+        mode: await registry.applyChange((state) =>
+          deleteMode(state, scope, query.getBoolean('recursive')),
+        ),
       });
     },
   },
 ];
 
 export const SETTING_ROUTES: readonly RegistryRoute[] = [
-  ...CONFIG_ROUTES.flatMap((route) => ['/config', '/config/{subject}'].map((path) => ({ ...route, path }))),
-  ...MODE_ROUTES.flatMap((route) => ['/mode', '/mode/{subject}'].map((path) => ({ ...route, path }))),
+  ...CONFIG_ROUTES.flatMap((route) =>
+    ['/config', '/config/{subject}'].map((path) => ({ ...route, path })),
+  ),
+  ...MODE_ROUTES.flatMap((route) =>
+    ['/mode', '/mode/{subject}'].map((path) => ({ ...route, path })),
+  ),
 ];

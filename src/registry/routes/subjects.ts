@@ -1,17 +1,32 @@
 /** Routes of subjects and their versions. */
 import { parseMetadata, parseRuleSet, validateRuleSet } from '../contracts.ts';
 import type { SchemaContent } from '../entities.ts';
-import { invalidSubjectError, RegistryError, schemaNotFoundError, subjectNotFoundError } from '../errors.ts';
+import {
+  invalidSubjectError,
+  RegistryError,
+  schemaNotFoundError,
+  subjectNotFoundError,
+} from '../errors.ts';
 import type { SchemaType } from '../formats/format.ts';
 import { asInteger, isObject, asString } from '../json.ts';
 import { forbiddenError } from '../permissions.ts';
 import { deleteSubject, deleteVersion } from '../schemas/deletion.ts';
-import { listCandidateSubjects, hasVersions, listSubjectsWithPrefix, requireVersion } from '../schemas/look-ups.ts';
+import {
+  listCandidateSubjects,
+  hasVersions,
+  listSubjectsWithPrefix,
+  requireVersion,
+} from '../schemas/look-ups.ts';
 import { lookUpSchema } from '../schemas/matching.ts';
 import { isInvalidSchema } from '../schemas/parsing.ts';
 import { getEffectiveConfig } from '../schemas/settings.ts';
 import { parseReferences } from '../state/record-value.ts';
-import { getSubjectContext, ALL_CONTEXTS_PREFIX, isValidSubject, resolveRelativeSubject } from '../subject.ts';
+import {
+  getSubjectContext,
+  ALL_CONTEXTS_PREFIX,
+  isValidSubject,
+  resolveRelativeSubject,
+} from '../subject.ts';
 import {
   BareText,
   type RouteRequest,
@@ -23,13 +38,22 @@ import {
   withReferenceFormat,
 } from './route.ts';
 
-/** The schema in the body of a request. The client must be able to read the schemas to which it refers. */
+/**
+ * The schema in the body of a request. The client must be able to read the schemas to which it
+ * refers.
+ */
 export function parseSchemaRequest({ body, subject, canRead }: RouteRequest): SchemaContent {
   const { schema } = body;
   // An empty text would mean the schema of the previous version.
-  if (typeof schema === 'object' && schema !== null)
-    throw new RegistryError(400, 'The field schema has to be a string that contains the schema, not JSON itself');
-  if (isObject(body['references'])) throw new RegistryError(400, 'The field references has to be an array');
+  if (typeof schema === 'object' && schema !== null) {
+    throw new RegistryError(
+      400,
+      'The field schema has to be a string that contains the schema, not JSON itself',
+    );
+  }
+  if (isObject(body['references'])) {
+    throw new RegistryError(400, 'The field references has to be an array');
+  }
   const references = parseReferences(body['references']);
   const unreadableSubject = references
     .map((reference) => resolveRelativeSubject(subject, reference.subject))
@@ -47,7 +71,9 @@ export function parseSchemaRequest({ body, subject, canRead }: RouteRequest): Sc
 /** Clients store ids in 32 bits. */
 function readInt32Field({ body }: RouteRequest, name: 'id' | 'version'): number | undefined {
   const number = asInteger(body[name]);
-  if (number !== undefined && number > 2 ** 31 - 1) throw new RegistryError(400, `The ${name} ${number} is larger than 2^31-1`);
+  if (number !== undefined && number > 2 ** 31 - 1) {
+    throw new RegistryError(400, `The ${name} ${number} is larger than 2^31-1`);
+  }
   return number;
 }
 
@@ -64,9 +90,14 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
     handle({ state, query, canRead }) {
       const isIncluded = (subject: string): boolean => {
         const isDeleted = state.getVersions(subject).every((version) => version.isDeleted);
-        return query.getBoolean('deletedOnly') ? isDeleted : query.getBoolean('deleted') || !isDeleted;
+        return query.getBoolean('deletedOnly')
+          ? isDeleted
+          : query.getBoolean('deleted') || !isDeleted;
       };
-      const subjects = listSubjectsWithPrefix(state, query.getString('subjectPrefix') ?? ALL_CONTEXTS_PREFIX);
+      const subjects = listSubjectsWithPrefix(
+        state,
+        query.getString('subjectPrefix') ?? ALL_CONTEXTS_PREFIX,
+      );
       return query.paginate(subjects.filter((subject) => isIncluded(subject) && canRead(subject)));
     },
   },
@@ -78,7 +109,9 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
       const { state, registry, query } = request;
       const content = parseSchemaRequest(request);
       const includesDeleted = query.getBoolean('deleted');
-      if (content.schema.trim() === '') throw schemaOrSubjectNotFoundError(request, includesDeleted);
+      if (content.schema.trim() === '') {
+        throw schemaOrSubjectNotFoundError(request, includesDeleted);
+      }
       for (const subject of listCandidateSubjects(state, request.subject)) {
         const lookup = {
           subject,
@@ -89,8 +122,9 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
         };
         try {
           const schemaVersion = await lookUpSchema(registry.parser, state, lookup);
-          if (schemaVersion !== undefined)
+          if (schemaVersion !== undefined) {
             return toVersionResponse(schemaVersion, await formatSchemaText(request, schemaVersion));
+          }
         } catch (error) {
           // In other contexts, the schema may lack its references.
           if (subject === request.subject || !isInvalidSchema(error)) throw error;
@@ -112,10 +146,15 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
     requiredPermission: 'read',
     handle(request) {
       const { state, subject, query } = request;
-      if (!hasVersions(state, subject, requestsDeleted(request))) throw subjectNotFoundError(subject);
+      if (!hasVersions(state, subject, requestsDeleted(request))) {
+        throw subjectNotFoundError(subject);
+      }
       const versions = state.getVersions(subject);
-      if (query.getBoolean('deletedAsNegative'))
-        return query.paginate(versions.map(({ version, isDeleted }) => (isDeleted ? -version : version)));
+      if (query.getBoolean('deletedAsNegative')) {
+        return query.paginate(
+          versions.map(({ version, isDeleted }) => (isDeleted ? -version : version)),
+        );
+      }
       const selectedVersions = versions.filter(({ isDeleted }) =>
         query.getBoolean('deletedOnly') ? isDeleted : query.getBoolean('deleted') || !isDeleted,
       );
@@ -144,7 +183,10 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
         version: registeredVersion.version,
         ...toSchemaResponse(
           registeredVersion,
-          await formatSchemaText({ ...request, state: await registry.readState() }, { ...registeredVersion, timestamp: 0 }),
+          await formatSchemaText(
+            { ...request, state: await registry.readState() },
+            { ...registeredVersion, timestamp: 0 },
+          ),
         ),
       };
     },
@@ -160,7 +202,10 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
         parseVersionParameter(request),
         request.query.getBoolean('deleted'),
       );
-      return toVersionResponse(withReferenceFormat(request, schemaVersion), await formatSchemaText(request, schemaVersion));
+      return toVersionResponse(
+        withReferenceFormat(request, schemaVersion),
+        await formatSchemaText(request, schemaVersion),
+      );
     },
   },
   {
@@ -194,11 +239,21 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
     requiredPermission: 'read',
     handle(request) {
       const { state, query } = request;
-      const { subject, version } = requireVersion(state, request.subject, parseVersionParameter(request), true);
+      const { subject, version } = requireVersion(
+        state,
+        request.subject,
+        parseVersionParameter(request),
+        true,
+      );
       const referrers = state
         .listReferrers(subject, version)
         .filter(({ isDeleted }) => query.getBoolean('deleted') || !isDeleted);
-      const ids = new Map(referrers.map((referrer) => [`${getSubjectContext(referrer.subject)} ${referrer.id}`, referrer.id]));
+      const ids = new Map(
+        referrers.map((referrer) => [
+          `${getSubjectContext(referrer.subject)} ${referrer.id}`,
+          referrer.id,
+        ]),
+      );
       return query.paginate([...ids.values()].toSorted((a, b) => a - b));
     },
   },
@@ -211,7 +266,9 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
       const names = query.getAll('key');
       const values = query.getAll('value');
       const includesDeleted = query.getBoolean('deleted');
-      const requiredProperties = names.slice(0, values.length).map((name, index) => [name, values[index]] as const);
+      const requiredProperties = names
+        .slice(0, values.length)
+        .map((name, index) => [name, values[index]] as const);
       const schemaVersion = state.getVersions(subject).findLast(({ isDeleted, metadata }) => {
         if (metadata === undefined || (isDeleted && !includesDeleted)) return false;
         return requiredProperties.every(([name, value]) => metadata.properties?.[name] === value);
@@ -222,5 +279,10 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
   },
 ];
 
-const schemaOrSubjectNotFoundError = ({ state, subject }: RouteRequest, includesDeleted: boolean): Error =>
-  hasVersions(state, subject, includesDeleted) ? schemaNotFoundError() : subjectNotFoundError(subject);
+const schemaOrSubjectNotFoundError = (
+  { state, subject }: RouteRequest,
+  includesDeleted: boolean,
+): Error =>
+  hasVersions(state, subject, includesDeleted)
+    ? schemaNotFoundError()
+    : subjectNotFoundError(subject);

@@ -20,7 +20,9 @@ const ROUTES: readonly RegistryRoute[] = [
 export function splitPath(path: string): readonly string[] {
   const segments = path.split('/').slice(1);
   while (segments.at(-1) === '') segments.pop();
-  return segments.map((segment) => decodePathSegment(segment, (message) => new RegistryError(400, message)));
+  return segments.map((segment) =>
+    decodePathSegment(segment, (message) => new RegistryError(400, message)),
+  );
 }
 
 export const findRegistryRoute = createRouter(ROUTES, {

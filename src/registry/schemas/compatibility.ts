@@ -26,19 +26,32 @@ export interface CompatibilityCheck {
   readonly state: RegistryState;
 }
 
-/** Returns the reasons why the schema is incompatible. Stops at the first version with a difference. */
-export async function findSubjectIncompatibilities(comparison: CompatibilityCheck): Promise<readonly string[]> {
+/**
+ * Returns the reasons why the schema is incompatible. Stops at the first version with a difference.
+ */
+export async function findSubjectIncompatibilities(
+  comparison: CompatibilityCheck,
+): Promise<readonly string[]> {
   const { candidate, config, versions } = comparison;
-  const { compatibilityLevel = 'BACKWARD', compatibilityGroup: group, validateFields = false } = config;
+  const {
+    compatibilityLevel = 'BACKWARD',
+    compatibilityGroup: group,
+    validateFields = false,
+  } = config;
   const groupOf = ({ metadata }: Pick<SchemaVersion, 'metadata'>): string | undefined =>
     group === undefined ? undefined : metadata?.properties?.[group];
-  const comparableVersions = versions.filter((version) => groupOf(version) === groupOf(candidate.content));
+  const comparableVersions = versions.filter(
+    (version) => groupOf(version) === groupOf(candidate.content),
+  );
   const messages = [
     ...(validateFields ? findReservedFieldProblems(candidate.content, versions.at(-1)) : []),
     ...(await compareWithVersions(comparison, compatibilityLevel, comparableVersions.toReversed())),
   ];
   if (messages.length === 0) return messages;
-  return [...messages, `{validateFields: '${validateFields}', compatibility: '${compatibilityLevel}'}`];
+  return [
+    ...messages,
+    `{validateFields: '${validateFields}', compatibility: '${compatibilityLevel}'}`,
+  ];
 }
 
 async function compareWithVersions(
@@ -48,7 +61,9 @@ async function compareWithVersions(
 ): Promise<readonly string[]> {
   const directions = DIRECTIONS_BY_LEVEL[level.replace('_TRANSITIVE', '')] ?? [];
   if (directions.length === 0) return [];
-  for (const version of level.endsWith('_TRANSITIVE') ? versionsNewestFirst : versionsNewestFirst.slice(0, 1)) {
+  for (const version of level.endsWith('_TRANSITIVE')
+    ? versionsNewestFirst
+    : versionsNewestFirst.slice(0, 1)) {
     const messages = await compareWithVersion(version, directions, comparison);
     if (messages.length > 0) return messages;
   }
@@ -67,12 +82,21 @@ async function compareWithVersion(
   for (const direction of directions) {
     const messages =
       direction === 'newReadsOld'
-        ? await parser.findIncompatibilities(candidate.schema, storedSchema, { reader: 'new', writer: 'old', policy })
-        : await parser.findIncompatibilities(storedSchema, candidate.schema, { reader: 'old', writer: 'new', policy });
+        ? await parser.findIncompatibilities(candidate.schema, storedSchema, {
+            reader: 'new',
+            writer: 'old',
+            policy,
+          })
+        : await parser.findIncompatibilities(storedSchema, candidate.schema, {
+            reader: 'old',
+            writer: 'new',
+            policy,
+          });
     for (const message of messages) allMessages.push(message);
     // With both directions, the older schema is shown once, at the end.
-    if (messages.length > 0 && direction === directions.at(-1))
+    if (messages.length > 0 && direction === directions.at(-1)) {
       allMessages.push(`{oldSchemaVersion: ${version.version}}`, formatOldSchema(version.schema));
+    }
   }
   return allMessages;
 }

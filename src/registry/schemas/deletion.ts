@@ -1,5 +1,6 @@
 /**
- * Decides which records delete versions and subjects. A soft deletion hides a schema, and a permanent deletion then removes it.
+ * Decides which records delete versions and subjects. A soft deletion hides a schema, and a
+ * permanent deletion then removes it.
  */
 import type { SchemaVersion } from '../entities.ts';
 import {
@@ -28,19 +29,35 @@ export function deleteVersion(
   const versions = state.getVersions(subject);
   const liveVersions = versions.filter(({ isDeleted }) => !isDeleted);
   const targetVersion =
-    version === LATEST_VERSION ? liveVersions.at(-1) : versions.find((schemaVersion) => schemaVersion.version === version);
+    version === LATEST_VERSION
+      ? liveVersions.at(-1)
+      : versions.find((schemaVersion) => schemaVersion.version === version);
   if (versions.length === 0) throw subjectNotFoundError(subject);
   if (targetVersion === undefined) throw versionNotFoundError(version);
-  if (!isPermanent && targetVersion.isDeleted) throw versionSoftDeletedError(subject, targetVersion.version);
+  if (!isPermanent && targetVersion.isDeleted) {
+    throw versionSoftDeletedError(subject, targetVersion.version);
+  }
   requireWritable(state, subject);
   requireUnreferenced(state, targetVersion, isPermanent);
-  if (!isPermanent) return { records: [buildSchemaRecord({ ...targetVersion, isDeleted: true })], result: targetVersion.version };
+  if (!isPermanent) {
+    return {
+      records: [buildSchemaRecord({ ...targetVersion, isDeleted: true })],
+      result: targetVersion.version,
+    };
+  }
   if (!targetVersion.isDeleted) throw versionNotSoftDeletedError(subject, targetVersion.version);
   const isLast = versions.length === 1;
-  return { records: buildRemovalRecords(state, subject, [targetVersion], isLast), result: targetVersion.version };
+  return {
+    records: buildRemovalRecords(state, subject, [targetVersion], isLast),
+    result: targetVersion.version,
+  };
 }
 
-export function deleteSubject(state: RegistryState, subject: string, isPermanent: boolean): RegistryChange<readonly number[]> {
+export function deleteSubject(
+  state: RegistryState,
+  subject: string,
+  isPermanent: boolean,
+): RegistryChange<readonly number[]> {
   const versions = state.getVersions(subject);
   const liveVersions = versions.filter(({ isDeleted }) => !isDeleted);
   if (versions.length === 0) throw subjectNotFoundError(subject);
@@ -52,9 +69,17 @@ export function deleteSubject(state: RegistryState, subject: string, isPermanent
     if (isPermanent && !schemaVersion.isDeleted) throw subjectNotSoftDeletedError(subject);
   }
   const versionNumbers = versionsToDelete.map(({ version }) => version);
-  if (isPermanent) return { records: buildRemovalRecords(state, subject, versions.toReversed(), true), result: versionNumbers };
+  if (isPermanent) {
+    return {
+      records: buildRemovalRecords(state, subject, versions.toReversed(), true),
+      result: versionNumbers,
+    };
+  }
   const value = JSON.stringify({ subject, version: versionNumbers.at(-1) });
-  return { records: [{ key: serializeRecordKey({ keytype: 'DELETE_SUBJECT', subject }), value }], result: versionNumbers };
+  return {
+    records: [{ key: serializeRecordKey({ keytype: 'DELETE_SUBJECT', subject }), value }],
+    result: versionNumbers,
+  };
 }
 
 /** `deleted`: a subject that is deleted as a whole. Its versions may refer to each other. */
@@ -65,13 +90,17 @@ function requireUnreferenced(
   deletedSubject?: string,
 ): void {
   const { subject, version } = schemaVersion;
-  const referrers = state.listReferrers(subject, version).filter(({ isDeleted }) => isPermanent || !isDeleted);
-  if (referrers.some((referrer) => referrer.subject !== deletedSubject)) throw referenceExistsError(subject, version);
+  const referrers = state
+    .listReferrers(subject, version)
+    .filter(({ isDeleted }) => isPermanent || !isDeleted);
+  if (referrers.some((referrer) => referrer.subject !== deletedSubject)) {
+    throw referenceExistsError(subject, version);
+  }
 }
 
 /**
- * Removes versions, and the settings of a subject without versions. One batch contains all these records, so that a crash cannot
- * separate them. The ids stay reserved.
+ * Removes versions, and the settings of a subject without versions. One batch contains all these
+ * records, so that a crash cannot separate them. The ids stay reserved.
  */
 export function buildRemovalRecords(
   state: RegistryState,

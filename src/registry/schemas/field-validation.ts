@@ -6,12 +6,21 @@ import { isObject, asArray, asString } from '../json.ts';
 
 const RESERVED_PROPERTY = 'confluent:reserved';
 
-/** A name that was reserved has to stay reserved, and no field may have it. `content` has the canonical text. */
-export function findReservedFieldProblems(content: SchemaContent, previousContent: SchemaContent | undefined): readonly string[] {
+/**
+ * A name that was reserved has to stay reserved, and no field may have it. `content` has the
+ * canonical text.
+ */
+export function findReservedFieldProblems(
+  content: SchemaContent,
+  previousContent: SchemaContent | undefined,
+): readonly string[] {
   const reservedNames = listReservedNames(content);
   const fields = listTopLevelFields(content);
-  if (content.schemaType === 'JSON' && fields.some((name) => name.startsWith('$$')))
-    throw invalidSchemaError('Invalid schema of type JSON, details: Field names cannot start with $$ prefix');
+  if (content.schemaType === 'JSON' && fields.some((name) => name.startsWith('$$'))) {
+    throw invalidSchemaError(
+      'Invalid schema of type JSON, details: Field names cannot start with $$ prefix',
+    );
+  }
   return [
     ...listReservedNames(previousContent)
       .filter((name) => !reservedNames.includes(name))
@@ -31,12 +40,20 @@ function listReservedNames(content: SchemaContent | undefined): readonly string[
 }
 
 function listTopLevelFields({ schemaType, schema }: SchemaContent): readonly string[] {
-  if (schemaType === 'PROTOBUF')
+  if (schemaType === 'PROTOBUF') {
     return parseProtoFile(schema)
-      .messages.flatMap(({ fields, oneofs }) => [...fields, ...oneofs.flatMap((oneof) => oneof.fields)])
+      .messages.flatMap(({ fields, oneofs }) => [
+        ...fields,
+        ...oneofs.flatMap((oneof) => oneof.fields),
+      ])
       .map(({ name }) => name);
+  }
   const json: unknown = JSON.parse(schema);
   if (!isObject(json)) return [];
-  if (schemaType === 'JSON') return isObject(json['properties']) ? Object.keys(json['properties']) : [];
-  return asArray(json['fields']).flatMap((field) => (isObject(field) ? (asString(field['name']) ?? []) : []));
+  if (schemaType === 'JSON') {
+    return isObject(json['properties']) ? Object.keys(json['properties']) : [];
+  }
+  return asArray(json['fields']).flatMap((field) =>
+    isObject(field) ? (asString(field['name']) ?? []) : [],
+  );
 }

@@ -1,6 +1,7 @@
 /**
- * The records that keep ids valid after a test has reset the broker or restored a snapshot. A former schema belongs to no
- * subject. Its references name ids, because their subjects are gone, or contain other schemas by now.
+ * The records that keep ids valid after a test has reset the broker or restored a snapshot. A
+ * former schema belongs to no subject. Its references name ids, because their subjects are gone, or
+ * contain other schemas by now.
  */
 import { tryParseJson } from '../../basics/json.ts';
 import type { SchemaReference, SchemaVersion } from '../entities.ts';
@@ -16,9 +17,16 @@ export function toIdReferences(
   references: readonly SchemaReference[],
 ): readonly SchemaReference[] {
   return references.map((reference) => {
-    const target = state.getVersion(resolveRelativeSubject(subject, reference.subject), reference.version);
+    const target = state.getVersion(
+      resolveRelativeSubject(subject, reference.subject),
+      reference.version,
+    );
     if (target === undefined) return reference;
-    return { name: reference.name, subject: toIdSubject(getSubjectContext(target.subject), target.id), version: 1 };
+    return {
+      name: reference.name,
+      subject: toIdSubject(getSubjectContext(target.subject), target.id),
+      version: 1,
+    };
   });
 }
 
@@ -28,7 +36,12 @@ export function buildPreResetRecords(state: RegistryState): readonly NewRecord[]
   const currentVersions = state
     .listSubjects()
     .flatMap((subject) => state.getVersions(subject))
-    .map((version): SchemaVersion => ({ ...version, references: toIdReferences(state, version.subject, version.references) }));
+    .map(
+      (version): SchemaVersion => ({
+        ...version,
+        references: toIdReferences(state, version.subject, version.references),
+      }),
+    );
   const valueByKey = new Map(
     [...state.listPreResetVersions(), ...currentVersions].map((version) => [
       serializePreResetKey(version),
@@ -41,18 +54,31 @@ export function buildPreResetRecords(state: RegistryState): readonly NewRecord[]
   ];
 }
 
-/** The records that tell this state something new. If it has another schema with an id, that schema keeps the id. */
-export function filterMissingRecords(state: RegistryState, records: readonly NewRecord[]): readonly NewRecord[] {
+/**
+ * The records that tell this state something new. If it has another schema with an id, that schema
+ * keeps the id.
+ */
+export function filterMissingRecords(
+  state: RegistryState,
+  records: readonly NewRecord[],
+): readonly NewRecord[] {
   return records.flatMap((record) => {
     const value = tryParseJson(record.value ?? '');
     const preResetVersion = parsePreResetValue(value, 0);
     if (preResetVersion === undefined) {
       const highestIdsJson = state.serializeHighestIds(value);
-      return highestIdsJson === state.serializeHighestIds() ? [] : [{ ...record, value: highestIdsJson }];
+      return highestIdsJson === state.serializeHighestIds()
+        ? []
+        : [{ ...record, value: highestIdsJson }];
     }
     const ids = state.getIds(getSubjectContext(preResetVersion.subject));
-    const knownVersions = [...ids.getVersions(preResetVersion.id), ...ids.getPreResetVersions(preResetVersion.id)];
-    return knownVersions.some(({ subject, guid }) => subject === preResetVersion.subject || guid !== preResetVersion.guid)
+    const knownVersions = [
+      ...ids.getVersions(preResetVersion.id),
+      ...ids.getPreResetVersions(preResetVersion.id),
+    ];
+    return knownVersions.some(
+      ({ subject, guid }) => subject === preResetVersion.subject || guid !== preResetVersion.guid,
+    )
       ? []
       : [record];
   });

@@ -1,24 +1,49 @@
-/** Finds schemas by id, GUID, subject and version. An id or a plain subject may belong to any context. */
+/**
+ * Finds schemas by id, GUID, subject and version. An id or a plain subject may belong to any
+ * context.
+ */
 import type { SchemaVersion } from '../entities.ts';
 import { schemaNotFoundError, subjectNotFoundError, versionNotFoundError } from '../errors.ts';
 import type { RegistryState } from '../state/registry-state.ts';
-import { getSubjectContext, DEFAULT_CONTEXT, ALL_CONTEXTS_PREFIX, parseSubject, formatSubject } from '../subject.ts';
+import {
+  getSubjectContext,
+  DEFAULT_CONTEXT,
+  ALL_CONTEXTS_PREFIX,
+  parseSubject,
+  formatSubject,
+} from '../subject.ts';
 
 export const LATEST_VERSION = -1;
 
-/** The subject itself, and if it names no context, the subjects of this name in all other contexts. */
+/**
+ * The subject itself, and if it names no context, the subjects of this name in all other contexts.
+ */
 export function listCandidateSubjects(state: RegistryState, subject: string): readonly string[] {
   const { context, name } = parseSubject(subject);
   if (context !== DEFAULT_CONTEXT) return [subject];
-  return [subject, ...state.listContexts().map((otherContext) => formatSubject({ context: otherContext, name }))];
+  return [
+    subject,
+    ...state.listContexts().map((otherContext) => formatSubject({ context: otherContext, name })),
+  ];
 }
 
-export const hasVersions = (state: RegistryState, subject: string, includesDeleted: boolean): boolean =>
+export const hasVersions = (
+  state: RegistryState,
+  subject: string,
+  includesDeleted: boolean,
+): boolean =>
   state
     .listSubjectsInScope(subject)
-    .some((scopedSubject) => state.getVersions(scopedSubject).some(({ isDeleted }) => includesDeleted || !isDeleted));
+    .some((scopedSubject) =>
+      state.getVersions(scopedSubject).some(({ isDeleted }) => includesDeleted || !isDeleted),
+    );
 
-export function requireVersion(state: RegistryState, subject: string, version: number, includesDeleted: boolean): SchemaVersion {
+export function requireVersion(
+  state: RegistryState,
+  subject: string,
+  version: number,
+  includesDeleted: boolean,
+): SchemaVersion {
   for (const candidate of listCandidateSubjects(state, subject)) {
     const match =
       version === LATEST_VERSION
@@ -26,7 +51,9 @@ export function requireVersion(state: RegistryState, subject: string, version: n
         : state.getVersion(candidate, version);
     if (match !== undefined && (includesDeleted || !match.isDeleted)) return match;
   }
-  throw hasVersions(state, subject, includesDeleted) ? versionNotFoundError(version) : subjectNotFoundError(subject);
+  throw hasVersions(state, subject, includesDeleted)
+    ? versionNotFoundError(version)
+    : subjectNotFoundError(subject);
 }
 
 /** Without a subject, the id belongs to the default context. */
@@ -36,7 +63,11 @@ export function requireSchemaById(state: RegistryState, id: number, subject = ''
   return match;
 }
 
-export function findSchemaById(state: RegistryState, id: number, subject: string): SchemaVersion | undefined {
+export function findSchemaById(
+  state: RegistryState,
+  id: number,
+  subject: string,
+): SchemaVersion | undefined {
   const { context, name } = parseSubject(subject);
   if (name !== '') {
     for (const candidate of listCandidateSubjects(state, subject)) {
@@ -48,7 +79,10 @@ export function findSchemaById(state: RegistryState, id: number, subject: string
     }
     const preResetVersions = state
       .listPreResetVersions()
-      .filter((schemaVersion) => schemaVersion.id === id && parseSubject(schemaVersion.subject).name === name);
+      .filter(
+        (schemaVersion) =>
+          schemaVersion.id === id && parseSubject(schemaVersion.subject).name === name,
+      );
     const match =
       preResetVersions.find((schemaVersion) => schemaVersion.subject === subject) ??
       (context === DEFAULT_CONTEXT ? preResetVersions[0] : undefined);
@@ -65,30 +99,42 @@ export function listVersionsSharingId(
 ): readonly SchemaVersion[] {
   const versions = state.getIds(getSubjectContext(subject)).getVersions(id);
   const newestBySubject = new Map(
-    versions.toSorted((a, b) => a.version - b.version).map((schemaVersion) => [schemaVersion.subject, schemaVersion]),
+    versions
+      .toSorted((a, b) => a.version - b.version)
+      .map((schemaVersion) => [schemaVersion.subject, schemaVersion]),
   );
   return [...newestBySubject.values()].filter(({ isDeleted }) => includesDeleted || !isDeleted);
 }
 
 /** The ids of a GUID in all contexts. */
-export function findIdsByGuid(state: RegistryState, guid: string): readonly { readonly context: string; readonly id: number }[] {
+export function findIdsByGuid(
+  state: RegistryState,
+  guid: string,
+): readonly { readonly context: string; readonly id: number }[] {
   const normalizedGuid = guid.toLowerCase();
   const currentIds = [DEFAULT_CONTEXT, ...state.listContexts()].flatMap((context) => {
     const id = state.getIds(context).findIdByGuid(normalizedGuid);
     return id === undefined ? [] : [{ context, id }];
   });
-  const preResetVersions = state.listPreResetVersions().filter((schemaVersion) => schemaVersion.guid === normalizedGuid);
-  const preResetIdByContext = new Map(preResetVersions.map(({ subject, id }) => [getSubjectContext(subject), id]));
+  const preResetVersions = state
+    .listPreResetVersions()
+    .filter((schemaVersion) => schemaVersion.guid === normalizedGuid);
+  const preResetIdByContext = new Map(
+    preResetVersions.map(({ subject, id }) => [getSubjectContext(subject), id]),
+  );
   for (const { context } of currentIds) preResetIdByContext.delete(context);
   return [...currentIds, ...Array.from(preResetIdByContext, ([context, id]) => ({ context, id }))];
 }
 
 /** The prefix `:*:` selects all contexts; a prefix without a context selects the default one. */
 export function hasPrefix(subject: string, prefix: string): boolean {
-  if (prefix.startsWith(ALL_CONTEXTS_PREFIX))
+  if (prefix.startsWith(ALL_CONTEXTS_PREFIX)) {
     return parseSubject(subject).name.startsWith(prefix.slice(ALL_CONTEXTS_PREFIX.length));
+  }
   if (getSubjectContext(prefix) !== DEFAULT_CONTEXT) return subject.startsWith(prefix);
-  return getSubjectContext(subject) === DEFAULT_CONTEXT && subject.startsWith(parseSubject(prefix).name);
+  return (
+    getSubjectContext(subject) === DEFAULT_CONTEXT && subject.startsWith(parseSubject(prefix).name)
+  );
 }
 
 export const listSubjectsWithPrefix = (state: RegistryState, prefix: string): readonly string[] =>

@@ -10,7 +10,11 @@ import type { ParsedContent, SchemaParser } from './parsing.ts';
 
 const areEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
-const toCanonicalContent = ({ content }: ParsedContent, schema: string, shouldNormalize: boolean): SchemaContent => ({
+const toCanonicalContent = (
+  { content }: ParsedContent,
+  schema: string,
+  shouldNormalize: boolean,
+): SchemaContent => ({
   ...content,
   schema,
   references: shouldNormalize
@@ -37,19 +41,24 @@ export async function buildCandidate(
 }
 
 /**
- * The id of equal content in the same context, also in other subjects or before a reset. A GUID covers only the names of
- * references, which may have meant other schemas then.
+ * The id of equal content in the same context, also in other subjects or before a reset. A GUID
+ * covers only the names of references, which may have meant other schemas then.
  */
-export function findExistingId(state: RegistryState, subject: string, { guid, content }: CandidateSchema): number | undefined {
+export function findExistingId(
+  state: RegistryState,
+  subject: string,
+  { guid, content }: CandidateSchema,
+): number | undefined {
   const ids = state.getIds(getSubjectContext(subject));
   const isEqual = (preResetVersion: SchemaVersion): boolean =>
-    preResetVersion.guid === guid && areEqual(preResetVersion.references, toIdReferences(state, subject, content.references));
+    preResetVersion.guid === guid &&
+    areEqual(preResetVersion.references, toIdReferences(state, subject, content.references));
   return ids.findIdByGuid(guid) ?? ids.listPreResetVersions().find(isEqual)?.id;
 }
 
 /**
- * Whether a client's schema is the stored one. The client may have inlined the referenced schemas, or omitted the version number
- * in the metadata.
+ * Whether a client's schema is the stored one. The client may have inlined the referenced schemas,
+ * or omitted the version number in the metadata.
  */
 async function isSameSchema(
   candidate: CandidateSchema,
@@ -61,7 +70,9 @@ async function isSameSchema(
   if (guid === version.guid) return true;
   if (content.schemaType !== version.schemaType) return false;
   if (!hasSameReferences(content.references, version.references)) return false;
-  if (!areEqual(content.ruleSet, version.ruleSet) || !hasSameMetadata(content, version)) return false;
+  if (!areEqual(content.ruleSet, version.ruleSet) || !hasSameMetadata(content, version)) {
+    return false;
+  }
   return parser.areSame(schema, parser.toStoredSource(state, version));
 }
 
@@ -73,13 +84,22 @@ const hasSameReferences = (
 function hasSameMetadata({ metadata }: SchemaContent, storedVersion: SchemaVersion): boolean {
   const requestVersionNumber = getConfluentVersion(metadata);
   const storedVersionNumber = getConfluentVersion(storedVersion.metadata);
-  if ((requestVersionNumber === undefined) === (storedVersionNumber === undefined))
+  if ((requestVersionNumber === undefined) === (storedVersionNumber === undefined)) {
     return areEqual(metadata, storedVersion.metadata);
-  if (requestVersionNumber !== undefined && requestVersionNumber !== storedVersion.version) return false;
-  return areEqual(withConfluentVersion(metadata, undefined), withConfluentVersion(storedVersion.metadata, undefined));
+  }
+  if (requestVersionNumber !== undefined && requestVersionNumber !== storedVersion.version) {
+    return false;
+  }
+  return areEqual(
+    withConfluentVersion(metadata, undefined),
+    withConfluentVersion(storedVersion.metadata, undefined),
+  );
 }
 
-/** The versions that differ from a schema, with its GUID. Registrations search twice, but compare each version only once. */
+/**
+ * The versions that differ from a schema, with its GUID. Registrations search twice, but compare
+ * each version only once.
+ */
 export type MismatchCache = Map<SchemaVersion, string>;
 
 /** `versions`: the versions to search, the preferred one first. */
@@ -108,7 +128,10 @@ export interface SchemaLookup {
   readonly config: RegistryConfig;
 }
 
-/** Finds the schema as the client sent it, or else with the metadata and rules that a registration would add. */
+/**
+ * Finds the schema as the client sent it, or else with the metadata and rules that a registration
+ * would add.
+ */
 export async function lookUpSchema(
   parser: SchemaParser,
   state: RegistryState,
@@ -119,7 +142,9 @@ export async function lookUpSchema(
     .getVersions(subject)
     .filter(({ isDeleted }) => includesDeleted || !isDeleted)
     .toReversed();
-  const findByContent = async (searchedContent: SchemaContent): Promise<SchemaVersion | undefined> => {
+  const findByContent = async (
+    searchedContent: SchemaContent,
+  ): Promise<SchemaVersion | undefined> => {
     const candidate = await buildCandidate(
       parser,
       state,
@@ -133,6 +158,9 @@ export async function lookUpSchema(
   const latestVersion = versions.find(({ isDeleted }) => !isDeleted);
   if (match !== undefined || latestVersion === undefined) return match;
   const fullContract = completeContract(content, latestVersion, config);
-  const hasContractChanged = !areEqual([fullContract.metadata, fullContract.ruleSet], [content.metadata, content.ruleSet]);
+  const hasContractChanged = !areEqual(
+    [fullContract.metadata, fullContract.ruleSet],
+    [content.metadata, content.ruleSet],
+  );
   return hasContractChanged ? findByContent({ ...content, ...fullContract }) : undefined;
 }

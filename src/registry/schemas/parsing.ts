@@ -1,4 +1,7 @@
-/** Parses and compares schemas with their references. A worker thread processes large ones, and does long comparisons. */
+/**
+ * Parses and compares schemas with their references. A worker thread processes large ones, and does
+ * long comparisons.
+ */
 import { createHash } from 'node:crypto';
 import type { Clock } from '../../world/clock.ts';
 import type { Threads } from '../../world/threads.ts';
@@ -9,7 +12,13 @@ import type { ComparisonOptions, ParseOptions, SchemaFormat } from '../formats/f
 import type { RegistryState } from '../state/registry-state.ts';
 import { resolveRelativeSubject } from '../subject.ts';
 import { yieldFairly } from '../../world/slices.ts';
-import { type SchemaOutcome, type SchemaSource, type SchemaWork, SchemaWorker, type SchemaWorkResults } from './schema-work.ts';
+import {
+  type SchemaOutcome,
+  type SchemaSource,
+  type SchemaWork,
+  SchemaWorker,
+  type SchemaWorkResults,
+} from './schema-work.ts';
 import { SCHEMA_WORK } from './thread.ts';
 
 /** Kafka's default limit for a record is 1 MiB, so a larger schema could not be stored. */
@@ -50,17 +59,31 @@ export class SchemaParser {
   }
 
   /** Parses a schema that a client has sent. Its references have to exist. */
-  async parse(state: RegistryState, subject: string, content: SchemaContent, options: ParseOptions = {}): Promise<ParsedContent> {
+  async parse(
+    state: RegistryState,
+    subject: string,
+    content: SchemaContent,
+    options: ParseOptions = {},
+  ): Promise<ParsedContent> {
     const { schemaType, schema: text } = content;
-    if (!this.types.includes(schemaType)) throw invalidSchemaError(`Invalid schema type ${schemaType}`);
-    if (text.length > MAX_SCHEMA_LENGTH)
-      throw schemaTooLargeError(`The schema has ${text.length} characters; at most ${MAX_SCHEMA_LENGTH} are allowed`);
+    if (!this.types.includes(schemaType)) {
+      throw invalidSchemaError(`Invalid schema type ${schemaType}`);
+    }
+    if (text.length > MAX_SCHEMA_LENGTH) {
+      throw schemaTooLargeError(
+        `The schema has ${text.length} characters; at most ${MAX_SCHEMA_LENGTH} are allowed`,
+      );
+    }
     const references = content.references.map((reference) => {
       const { version } = resolveReference(state, subject, reference, options.isNew === true);
       return { ...reference, version };
     });
     const schema = buildSource(state, subject, { ...content, references }, options);
-    return { content: { ...content, references }, schema, text: await this.#run({ kind: 'text', schema }) };
+    return {
+      content: { ...content, references },
+      schema,
+      text: await this.#run({ kind: 'text', schema }),
+    };
   }
 
   /** A registered schema, which is parsed when it is used. */
@@ -83,7 +106,10 @@ export class SchemaParser {
     return this.#run({ kind: 'areSame', schema, otherSchema });
   }
 
-  /** Returns the reasons why a reader with one schema cannot read data written with the other one of the same type. */
+  /**
+   * Returns the reasons why a reader with one schema cannot read data written with the other one of
+   * the same type.
+   */
   async findIncompatibilities(
     reader: SchemaSource,
     writer: SchemaSource,
@@ -93,9 +119,15 @@ export class SchemaParser {
     return this.#run({ kind: 'compare', reader, writer, options });
   }
 
-  async #run<K extends SchemaWork['kind']>(work: SchemaWork & { readonly kind: K }): Promise<SchemaWorkResults[K]> {
+  async #run<K extends SchemaWork['kind']>(
+    work: SchemaWork & { readonly kind: K },
+  ): Promise<SchemaWorkResults[K]> {
     const outcome = this.#tryRunInline(work) ?? (await this.#thread?.run(work));
-    if (outcome === undefined) throw new Error(`the thread that processes large schemas has ended: ${this.#thread?.endReason}`);
+    if (outcome === undefined) {
+      throw new Error(
+        `the thread that processes large schemas has ended: ${this.#thread?.endReason}`,
+      );
+    }
     if ('invalid' in outcome) throw invalidSchemaError(outcome.invalid);
     if ('failure' in outcome) throw outcome.failure as Error;
     return outcome.result as SchemaWorkResults[K];
@@ -104,10 +136,14 @@ export class SchemaParser {
   /** Undefined if the thread has to do the work. */
   #tryRunInline(work: SchemaWork): SchemaOutcome | undefined {
     if (this.#thread === undefined) return this.#inlineWorker.run(work);
-    return measureWork(work) < WORKER_THRESHOLD_LENGTH ? this.#inlineWorker.runWithWorkLimit(work) : undefined;
+    return measureWork(work) < WORKER_THRESHOLD_LENGTH
+      ? this.#inlineWorker.runWithWorkLimit(work)
+      : undefined;
   }
 
-  /** Lets other work of the process run between two comparisons: a subject may have many versions. */
+  /**
+   * Lets other work of the process run between two comparisons: a subject may have many versions.
+   */
   #yieldToEventLoop(): Promise<void> {
     return yieldFairly(this.#clock);
   }
@@ -122,7 +158,12 @@ function measureWork(work: SchemaWork): number {
   return work.schema.length + (work.kind === 'areSame' ? work.otherSchema.length : 0);
 }
 
-function buildSource(state: RegistryState, subject: string, content: SchemaContent, options: ParseOptions): SchemaSource {
+function buildSource(
+  state: RegistryState,
+  subject: string,
+  content: SchemaContent,
+  options: ParseOptions,
+): SchemaSource {
   const { schemaType: type, schema: text, references } = content;
   const hash = createHash('md5').update(text);
   const referencedSchemas = new Map<string, string>();
@@ -138,15 +179,29 @@ function buildSource(state: RegistryState, subject: string, content: SchemaConte
 
 type Reference = SchemaContent['references'][number];
 
-function resolveReference(state: RegistryState, subject: string, reference: Reference, isNew: boolean): SchemaVersion {
+function resolveReference(
+  state: RegistryState,
+  subject: string,
+  reference: Reference,
+  isNew: boolean,
+): SchemaVersion {
   const { name, version } = reference;
-  if (name === '' || reference.subject === '' || version === 0)
-    throw invalidSchemaError(`Invalid reference: {name='${name}', subject='${reference.subject}', version=${version}}`);
+  if (name === '' || reference.subject === '' || version === 0) {
+    throw invalidSchemaError(
+      `Invalid reference: {name='${name}', subject='${reference.subject}', version=${version}}`,
+    );
+  }
   const target = resolveRelativeSubject(subject, reference.subject);
   const referencedVersion =
-    version < 0 ? state.getVersions(target).findLast(({ isDeleted }) => !isDeleted) : state.getVersion(target, version);
-  if (referencedVersion !== undefined && !(isNew && referencedVersion.isDeleted)) return referencedVersion;
-  throw invalidSchemaError(`No schema reference found for subject "${target}" and version ${version}`);
+    version < 0
+      ? state.getVersions(target).findLast(({ isDeleted }) => !isDeleted)
+      : state.getVersion(target, version);
+  if (referencedVersion !== undefined && !(isNew && referencedVersion.isDeleted)) {
+    return referencedVersion;
+  }
+  throw invalidSchemaError(
+    `No schema reference found for subject "${target}" and version ${version}`,
+  );
 }
 
 /** All schemas that a schema refers to, each one after those that it refers to itself. */
@@ -160,12 +215,20 @@ export function collectTransitiveReferences(
   let length = 0;
   const addReference = (parent: string, reference: Reference): void => {
     if (seenNames.has(reference.name)) return;
-    if (seenNames.add(reference.name).size > MAX_REFERENCES)
-      throw invalidSchemaError(`The schema refers to more than ${MAX_REFERENCES} schemas, directly or indirectly`);
+    if (seenNames.add(reference.name).size > MAX_REFERENCES) {
+      throw invalidSchemaError(
+        `The schema refers to more than ${MAX_REFERENCES} schemas, directly or indirectly`,
+      );
+    }
     const version = resolveReference(state, parent, reference, false);
-    if ((length += version.schema.length) > MAX_REFERENCED_LENGTH)
-      throw invalidSchemaError(`The schema refers to schemas with more than ${MAX_REFERENCED_LENGTH} characters in total`);
-    for (const nestedReference of version.references) addReference(version.subject, nestedReference);
+    if ((length += version.schema.length) > MAX_REFERENCED_LENGTH) {
+      throw invalidSchemaError(
+        `The schema refers to schemas with more than ${MAX_REFERENCED_LENGTH} characters in total`,
+      );
+    }
+    for (const nestedReference of version.references) {
+      addReference(version.subject, nestedReference);
+    }
     versionsByName.set(reference.name, version);
   };
   for (const reference of references) addReference(subject, reference);
@@ -173,4 +236,5 @@ export function collectTransitiveReferences(
 }
 
 /** Whether an error reports an invalid schema. */
-export const isInvalidSchema = (error: unknown): error is RegistryError => error instanceof RegistryError && error.code === 42201;
+export const isInvalidSchema = (error: unknown): error is RegistryError =>
+  error instanceof RegistryError && error.code === 42201;

@@ -1,16 +1,31 @@
 /** Decides which records register a schema. */
 import { completeContract, getConfluentVersion, withConfluentVersion } from '../contracts.ts';
 import type { RegistryConfig, SchemaContent, SchemaVersion } from '../entities.ts';
-import { incompatibleSchemaError, invalidSchemaError, operationNotPermittedError } from '../errors.ts';
+import {
+  incompatibleSchemaError,
+  invalidSchemaError,
+  operationNotPermittedError,
+} from '../errors.ts';
 import type { NewRecord } from '../topic/schemas-topic.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import { serializeSchemaValue } from '../state/record-value.ts';
 import { serializeRecordKey } from '../state/record-key.ts';
 import { getSubjectContext, DEFAULT_CONTEXT, toContextPrefix } from '../subject.ts';
 import { findSubjectIncompatibilities } from './compatibility.ts';
-import { type CandidateSchema, buildCandidate, type MismatchCache, findExistingId, findMatchingVersion } from './matching.ts';
+import {
+  type CandidateSchema,
+  buildCandidate,
+  type MismatchCache,
+  findExistingId,
+  findMatchingVersion,
+} from './matching.ts';
 import type { SchemaParser } from './parsing.ts';
-import { getEffectiveConfig, isImporting, requireRegistrable, shouldValidateNewSchemas } from './settings.ts';
+import {
+  getEffectiveConfig,
+  isImporting,
+  requireRegistrable,
+  shouldValidateNewSchemas,
+} from './settings.ts';
 
 export interface Registration {
   readonly subject: string;
@@ -32,10 +47,17 @@ export interface RegistryChange<T> {
   readonly result: T;
 }
 
-const hasDefaults = ({ defaultMetadata, overrideMetadata, defaultRuleSet, overrideRuleSet }: RegistryConfig): boolean =>
+const hasDefaults = ({
+  defaultMetadata,
+  overrideMetadata,
+  defaultRuleSet,
+  overrideRuleSet,
+}: RegistryConfig): boolean =>
   (defaultMetadata ?? overrideMetadata ?? defaultRuleSet ?? overrideRuleSet) !== undefined;
 
-/** Returns the version that already contains the schema, so that the registration changes nothing. */
+/**
+ * Returns the version that already contains the schema, so that the registration changes nothing.
+ */
 export async function findExistingRegistration(
   state: RegistryState,
   registration: Registration,
@@ -43,17 +65,33 @@ export async function findExistingRegistration(
   mismatchCache: MismatchCache,
 ): Promise<SchemaVersion | undefined> {
   const { subject, content, id, version, normalize } = registration;
-  if (content.schema.trim() === '' || hasDefaults(getEffectiveConfig(state, subject))) return undefined;
+  if (content.schema.trim() === '' || hasDefaults(getEffectiveConfig(state, subject))) {
+    return undefined;
+  }
   const liveVersions = state.getVersions(subject).filter(({ isDeleted }) => !isDeleted);
   const versionsToSearch = version === -1 ? liveVersions.slice(-1) : liveVersions.toReversed();
   if (versionsToSearch.length === 0) return undefined;
-  const candidate = await buildCandidate(parser, state, subject, await parser.parse(state, subject, content), normalize);
-  const match = await findMatchingVersion(candidate, versionsToSearch, parser, state, mismatchCache);
+  const candidate = await buildCandidate(
+    parser,
+    state,
+    subject,
+    await parser.parse(state, subject, content),
+    normalize,
+  );
+  const match = await findMatchingVersion(
+    candidate,
+    versionsToSearch,
+    parser,
+    state,
+    mismatchCache,
+  );
   if (match === undefined || (id !== undefined && id !== match.id)) return undefined;
   if (version <= 0 || version === match.version) return match;
   return liveVersions.find(
     (existingVersion) =>
-      existingVersion.version === version && existingVersion.id === match.id && existingVersion.guid === match.guid,
+      existingVersion.version === version &&
+      existingVersion.id === match.id &&
+      existingVersion.guid === match.guid,
   );
 }
 
@@ -74,23 +112,55 @@ export async function planRegistration(
     : completeContent(registration, liveVersions.at(-1), config, nextVersion);
   if (content.schema.trim() === '') throw invalidSchemaError('Empty schema');
   const isNew = registration.id === undefined && shouldValidateNewSchemas(config);
-  const parsedSchema = await parser.parse(state, subject, content, { isNew, isRegistered: isImporting(mode) });
-  const candidate = await buildCandidate(parser, state, subject, parsedSchema, normalize && !isImporting(mode));
+  const parsedSchema = await parser.parse(state, subject, content, {
+    isNew,
+    isRegistered: isImporting(mode),
+  });
+  const candidate = await buildCandidate(
+    parser,
+    state,
+    subject,
+    parsedSchema,
+    normalize && !isImporting(mode),
+  );
   const existingId = findExistingId(state, subject, candidate);
   if (registration.version === 0) {
-    const match = await findMatchingVersion(candidate, liveVersions.toReversed(), parser, state, mismatchCache);
-    if (match !== undefined && (registration.id === undefined || registration.id === match.id))
+    const match = await findMatchingVersion(
+      candidate,
+      liveVersions.toReversed(),
+      parser,
+      state,
+      mismatchCache,
+    );
+    if (match !== undefined && (registration.id === undefined || registration.id === match.id)) {
       return { records: [], result: match };
+    }
   }
   if (!isImporting(mode) && !registration.force) {
-    const messages = await findSubjectIncompatibilities({ candidate, config, versions: liveVersions, parser, state });
+    const messages = await findSubjectIncompatibilities({
+      candidate,
+      config,
+      versions: liveVersions,
+      parser,
+      state,
+    });
     if (messages.length > 0) throw incompatibleSchemaError(subject, messages);
   }
   const version = registration.version <= 0 ? nextVersion : registration.version;
-  if (version !== nextVersion && !isImporting(mode)) throw invalidSchemaError('Version is not one more than previous version');
-  const id = registration.id ?? existingId ?? state.getIds(getSubjectContext(subject)).highestId + 1;
+  if (version !== nextVersion && !isImporting(mode)) {
+    throw invalidSchemaError('Version is not one more than previous version');
+  }
+  const id =
+    registration.id ?? existingId ?? state.getIds(getSubjectContext(subject)).highestId + 1;
   requireSameContent(state, subject, id, candidate);
-  const newVersion = { subject, version, id, guid: candidate.guid, ...candidate.content, isDeleted: false };
+  const newVersion = {
+    subject,
+    version,
+    id,
+    guid: candidate.guid,
+    ...candidate.content,
+    isDeleted: false,
+  };
   const replacedVersions = allVersions.filter(
     (existingVersion) =>
       existingVersion.isDeleted &&
@@ -101,7 +171,9 @@ export async function planRegistration(
   return {
     records: [
       ...buildContextRecords(state, subject),
-      ...replacedVersions.flatMap((existingVersion) => buildVersionTombstones(state, existingVersion)),
+      ...replacedVersions.flatMap((existingVersion) =>
+        buildVersionTombstones(state, existingVersion),
+      ),
       buildSchemaRecord(newVersion),
     ],
     result: newVersion,
@@ -129,13 +201,19 @@ function completeContent(
 }
 
 /** An id identifies only one schema. */
-function requireSameContent(state: RegistryState, subject: string, id: number, { guid }: CandidateSchema): void {
+function requireSameContent(
+  state: RegistryState,
+  subject: string,
+  id: number,
+  { guid }: CandidateSchema,
+): void {
   const context = getSubjectContext(subject);
   const existingSchema = state.getIds(context).getFirstVersion(id);
-  if (existingSchema !== undefined && existingSchema.guid !== guid)
+  if (existingSchema !== undefined && existingSchema.guid !== guid) {
     throw operationNotPermittedError(
       `Overwrite new schema with id ${id} in context ${toContextPrefix(context)} is not permitted.`,
     );
+  }
 }
 
 /** The first subject of a context adds the context to the list of contexts. */
@@ -143,16 +221,29 @@ export function buildContextRecords(state: RegistryState, subject: string): read
   const context = getSubjectContext(subject);
   if (state.hasContext(context)) return [];
   const value = JSON.stringify({ tenant: 'default', context });
-  return context === DEFAULT_CONTEXT ? [] : [{ key: serializeRecordKey({ keytype: 'CONTEXT', context }), value }];
+  return context === DEFAULT_CONTEXT
+    ? []
+    : [{ key: serializeRecordKey({ keytype: 'CONTEXT', context }), value }];
 }
 
-export const buildSchemaRecord = (version: Omit<SchemaVersion, 'guid' | 'timestamp'>): NewRecord => ({
-  key: serializeRecordKey({ keytype: 'SCHEMA', subject: version.subject, version: version.version }),
+export const buildSchemaRecord = (
+  version: Omit<SchemaVersion, 'guid' | 'timestamp'>,
+): NewRecord => ({
+  key: serializeRecordKey({
+    keytype: 'SCHEMA',
+    subject: version.subject,
+    version: version.version,
+  }),
   value: serializeSchemaValue(version),
 });
 
-/** A tombstone for each spelling of the key, so that the schema does not return after compaction. */
+/**
+ * A tombstone for each spelling of the key, so that the schema does not return after compaction.
+ */
 export const buildVersionTombstones = (
   state: RegistryState,
   { subject, version }: Pick<SchemaVersion, 'subject' | 'version'>,
-): readonly NewRecord[] => state.listKeySpellings({ keytype: 'SCHEMA', subject, version }).map((key) => ({ key, value: null }));
+): readonly NewRecord[] =>
+  state
+    .listKeySpellings({ keytype: 'SCHEMA', subject, version })
+    .map((key) => ({ key, value: null }));

@@ -1,6 +1,7 @@
 /**
- * Parses and compares schemas, on the event loop or in a worker thread. Caches the most recently used schemas, because a
- * registration needs the parsed schema several times, and the next registration compares its schema with this one.
+ * Parses and compares schemas, on the event loop or in a worker thread. Caches the most recently
+ * used schemas, because a registration needs the parsed schema several times, and the next
+ * registration compares its schema with this one.
  */
 import { getErrorMessage } from '../../basics/thrown.ts';
 import {
@@ -44,7 +45,9 @@ export interface SchemaWorkResults {
   readonly compare: readonly string[];
 }
 
-/** `invalid` describes the error in the schema, `failure` an unexpected error in a worker thread. */
+/**
+ * `invalid` describes the error in the schema, `failure` an unexpected error in a worker thread.
+ */
 export type SchemaOutcome =
   | { readonly result: SchemaWorkResults[SchemaWork['kind']] }
   | { readonly invalid: string }
@@ -102,7 +105,10 @@ export class SchemaWorker {
       case 'formatted':
         return this.#parseCached(work.schema).toFormat(work.format);
       case 'areSame':
-        return this.#parseCached(work.schema).toIdentityKey() === this.#parseCached(work.otherSchema).toIdentityKey();
+        return (
+          this.#parseCached(work.schema).toIdentityKey() ===
+          this.#parseCached(work.otherSchema).toIdentityKey()
+        );
       case 'compare': {
         const { reader, writer, options } = work;
         return this.#requireFormat(reader.type).findIncompatibilities(

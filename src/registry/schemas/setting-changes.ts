@@ -10,7 +10,12 @@ import {
 } from '../errors.ts';
 import { omitUndefined, type JsonRecord } from '../json.ts';
 import { serializeRecordKey } from '../state/record-key.ts';
-import { CONFIG_FIELD_PARSERS, parseConfig, parseCompatibilityLevel, parseMode } from '../state/record-value.ts';
+import {
+  CONFIG_FIELD_PARSERS,
+  parseConfig,
+  parseCompatibilityLevel,
+  parseMode,
+} from '../state/record-value.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import { GLOBAL_PREFIX, isContext, isSubjectInScope } from '../subject.ts';
 import type { NewRecord } from '../topic/schemas-topic.ts';
@@ -18,31 +23,47 @@ import { buildKeyTombstones, buildRemovalRecords } from './deletion.ts';
 import type { RegistryChange } from './registration.ts';
 import { DEFAULT_MODE, getEffectiveMode, getExplicitConfig, requireWritable } from './settings.ts';
 
-/** The name of a level in requests to change it. All other messages call it `compatibilityLevel`. */
+/**
+ * The name of a level in requests to change it. All other messages call it `compatibilityLevel`.
+ */
 const LEVEL_FIELD = 'compatibility';
 
-/** Without a subject, the settings of the default context change. Fields that the request leaves out stay unchanged. */
+/**
+ * Without a subject, the settings of the default context change. Fields that the request leaves out
+ * stay unchanged.
+ */
 export function changeConfig(
   state: RegistryState,
   subject: string | undefined,
   request: JsonRecord,
 ): RegistryChange<RegistryConfig> {
   const level = request[LEVEL_FIELD];
-  if (level !== undefined && level !== null && parseCompatibilityLevel(level) === undefined)
+  if (level !== undefined && level !== null && parseCompatibilityLevel(level) === undefined) {
     throw invalidCompatibilityLevelError();
+  }
   requireWritable(state, subject ?? '');
   const requestedFields: JsonRecord = { ...request, compatibilityLevel: level };
-  const changedNames = Object.keys(CONFIG_FIELD_PARSERS).filter((name) => requestedFields[name] !== undefined);
+  const changedNames = Object.keys(CONFIG_FIELD_PARSERS).filter(
+    (name) => requestedFields[name] !== undefined,
+  );
   const requestedConfig = parseConfig(requestedFields);
   validateRuleSet(requestedConfig.defaultRuleSet);
   validateRuleSet(requestedConfig.overrideRuleSet);
-  const unchangedEntries = Object.entries(state.getConfig(subject) ?? {}).filter(([name]) => !changedNames.includes(name));
+  const unchangedEntries = Object.entries(state.getConfig(subject) ?? {}).filter(
+    ([name]) => !changedNames.includes(name),
+  );
   const config = parseConfig({ ...Object.fromEntries(unchangedEntries), ...requestedConfig });
   const value = JSON.stringify(omitUndefined({ subject, ...config }));
-  return { records: [{ key: serializeRecordKey({ keytype: 'CONFIG', subject }), value }], result: config };
+  return {
+    records: [{ key: serializeRecordKey({ keytype: 'CONFIG', subject }), value }],
+    result: config,
+  };
 }
 
-export function deleteConfig(state: RegistryState, subject: string | undefined): RegistryChange<RegistryConfig> {
+export function deleteConfig(
+  state: RegistryState,
+  subject: string | undefined,
+): RegistryChange<RegistryConfig> {
   const config = getExplicitConfig(state, subject);
   if (config === undefined) throw subjectNotFoundError(subject ?? '');
   requireWritable(state, subject ?? '');
@@ -57,22 +78,36 @@ export function changeMode(
 ): RegistryChange<RegistryMode | null> {
   const mode = requestedMode === null ? null : parseMode(requestedMode);
   if (mode === undefined) throw invalidModeError();
-  if (mode === 'FORWARD' && subject !== GLOBAL_PREFIX) throw invalidModeError('Forward mode only supported on global level');
-  const mustClearScope = mode === 'IMPORT' && getEffectiveMode(state, subject) !== 'IMPORT' && !isForced;
+  if (mode === 'FORWARD' && subject !== GLOBAL_PREFIX) {
+    throw invalidModeError('Forward mode only supported on global level');
+  }
+  const mustClearScope =
+    mode === 'IMPORT' && getEffectiveMode(state, subject) !== 'IMPORT' && !isForced;
   const value = mode === null ? null : JSON.stringify(omitUndefined({ subject, mode }));
   const change = { key: serializeRecordKey({ keytype: 'MODE', subject }), value };
-  return { records: [...(mustClearScope ? buildClearRecords(state, subject ?? '') : []), change], result: mode };
+  return {
+    records: [...(mustClearScope ? buildClearRecords(state, subject ?? '') : []), change],
+    result: mode,
+  };
 }
 
-/** Imported schemas keep their ids, so the scope must contain no other schemas. Permanently deletes its soft-deleted versions. */
+/**
+ * Imported schemas keep their ids, so the scope must contain no other schemas. Permanently deletes
+ * its soft-deleted versions.
+ */
 function buildClearRecords(state: RegistryState, scope: string): readonly NewRecord[] {
   const subjects = state.listSubjectsInScope(scope);
   const versions = subjects.flatMap((subject) => state.getVersions(subject));
-  if (versions.some(({ isDeleted }) => !isDeleted))
+  if (versions.some(({ isDeleted }) => !isDeleted)) {
     throw operationNotPermittedError('Cannot import since found existing subjects');
-  for (const { subject, version } of versions)
-    if (state.listReferrers(subject, version).some((referrer) => !subjects.includes(referrer.subject)))
+  }
+  for (const { subject, version } of versions) {
+    if (
+      state.listReferrers(subject, version).some((referrer) => !subjects.includes(referrer.subject))
+    ) {
       throw referenceExistsError(subject, version);
+    }
+  }
   return versions.length === 0 ? [] : buildRemovalRecords(state, scope, versions, false);
 }
 
@@ -87,7 +122,11 @@ export function deleteMode(
   const scope = subject ?? '';
   const nestedSubjects =
     isRecursive && isContext(scope)
-      ? state.listSubjectsWithMode().filter((targetSubject) => targetSubject !== scope && isSubjectInScope(scope, targetSubject))
+      ? state
+          .listSubjectsWithMode()
+          .filter(
+            (targetSubject) => targetSubject !== scope && isSubjectInScope(scope, targetSubject),
+          )
       : [];
   const records = [subject, ...nestedSubjects].flatMap((targetSubject) =>
     buildKeyTombstones(state, { keytype: 'MODE', subject: targetSubject }),

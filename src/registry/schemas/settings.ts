@@ -16,13 +16,19 @@ const INHERITED_FIELDS = new Set<string>([
 ] satisfies (keyof RegistryConfig)[]);
 
 /**
- * The config of a subject inherits the switches, the policy and the group from the default context, but no metadata, rules or
- * level. A subject without a config has the config of the next wider scope.
+ * The config of a subject inherits the switches, the policy and the group from the default context,
+ * but no metadata, rules or level. A subject without a config has the config of the next wider
+ * scope.
  */
-export function getEffectiveConfig(state: RegistryState, subject: string | undefined): RegistryConfig {
+export function getEffectiveConfig(
+  state: RegistryState,
+  subject: string | undefined,
+): RegistryConfig {
   const subjectConfig = subject === undefined ? undefined : state.getConfig(subject);
   if (subjectConfig !== undefined) {
-    const inheritedEntries = Object.entries(state.getConfig(undefined) ?? {}).filter(([name]) => INHERITED_FIELDS.has(name));
+    const inheritedEntries = Object.entries(state.getConfig(undefined) ?? {}).filter(([name]) =>
+      INHERITED_FIELDS.has(name),
+    );
     return { ...Object.fromEntries(inheritedEntries), ...state.defaults, ...subjectConfig };
   }
   for (const scope of listSettingScopes(subject)) {
@@ -33,13 +39,19 @@ export function getEffectiveConfig(state: RegistryState, subject: string | undef
 }
 
 /** The config that is set for this scope itself. The default context always has one. */
-export function getExplicitConfig(state: RegistryState, subject: string | undefined): RegistryConfig | undefined {
+export function getExplicitConfig(
+  state: RegistryState,
+  subject: string | undefined,
+): RegistryConfig | undefined {
   const config = state.getConfig(subject);
-  return config === undefined && subject !== undefined ? undefined : { ...state.defaults, ...config };
+  return config === undefined && subject !== undefined
+    ? undefined
+    : { ...state.defaults, ...config };
 }
 
 /** Whether new schemas need valid defaults, and references to schemas that are not deleted. */
-export const shouldValidateNewSchemas = ({ validateNewSchemas = true }: RegistryConfig): boolean => validateNewSchemas;
+export const shouldValidateNewSchemas = ({ validateNewSchemas = true }: RegistryConfig): boolean =>
+  validateNewSchemas;
 
 export function getEffectiveMode(state: RegistryState, subject: string | undefined): RegistryMode {
   for (const scope of listSettingScopes(subject)) {
@@ -57,14 +69,23 @@ const describeSubject = (subject: string): string =>
 
 export function requireWritable(state: RegistryState, subject: string): RegistryMode {
   const mode = getEffectiveMode(state, subject);
-  if (mode === 'READONLY' || mode === 'READONLY_OVERRIDE')
+  if (mode === 'READONLY' || mode === 'READONLY_OVERRIDE') {
     throw operationNotPermittedError(`${describeSubject(subject)} is in read-only mode`);
+  }
   return mode;
 }
 
-export function requireRegistrable(state: RegistryState, subject: string, hasId: boolean): RegistryMode {
+export function requireRegistrable(
+  state: RegistryState,
+  subject: string,
+  hasId: boolean,
+): RegistryMode {
   const mode = requireWritable(state, subject);
-  if (hasId && !isImporting(mode)) throw operationNotPermittedError(`${describeSubject(subject)} is not in import mode`);
-  if (!hasId && mode !== 'READWRITE') throw operationNotPermittedError(`${describeSubject(subject)} is not in read-write mode`);
+  if (hasId && !isImporting(mode)) {
+    throw operationNotPermittedError(`${describeSubject(subject)} is not in import mode`);
+  }
+  if (!hasId && mode !== 'READWRITE') {
+    throw operationNotPermittedError(`${describeSubject(subject)} is not in read-write mode`);
+  }
   return mode;
 }

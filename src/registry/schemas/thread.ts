@@ -6,7 +6,10 @@ import type { SchemaOutcome, SchemaWork, SchemaWorker } from './schema-work.ts';
 /** The kind of messages to a worker thread that contain schemas. */
 export const SCHEMA_WORK = 'schemaWork';
 
-/** The first schema loads the formats. An error does not end the thread, because other clients may wait for their schemas. */
+/**
+ * The first schema loads the formats. An error does not end the thread, because other clients may
+ * wait for their schemas.
+ */
 export function serveSchemaWork(port: Port): void {
   let worker: Promise<SchemaWorker> | undefined;
   serveWork(port, SCHEMA_WORK, async (work: SchemaWork): Promise<SchemaOutcome> => {
@@ -20,6 +23,9 @@ export function serveSchemaWork(port: Port): void {
 }
 
 async function loadWorker(): Promise<SchemaWorker> {
-  const [{ SCHEMA_FORMATS }, workModule] = await Promise.all([import('../formats/formats.ts'), import('./schema-work.ts')]);
+  const [{ SCHEMA_FORMATS }, workModule] = await Promise.all([
+    import('../formats/formats.ts'),
+    import('./schema-work.ts'),
+  ]);
   return new workModule.SchemaWorker(SCHEMA_FORMATS);
 }

@@ -1,4 +1,6 @@
-/** The ids of one context: which versions have which id, and the highest id that was ever assigned. */
+/**
+ * The ids of one context: which versions have which id, and the highest id that was ever assigned.
+ */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaVersion } from '../entities.ts';
 

@@ -1,6 +1,7 @@
 /**
- * The keys of records in the topic `_schemas`. Compaction compares keys byte for byte, so all registries have to write the same
- * text. Other registries and older releases have written the fields in another order, or with spaces.
+ * The keys of records in the topic `_schemas`. Compaction compares keys byte for byte, so all
+ * registries have to write the same text. Other registries and older releases have written the
+ * fields in another order, or with spaces.
  */
 import { omitUndefined, asInteger, isObject, asString } from '../json.ts';
 
@@ -16,25 +17,45 @@ export type RecordKey =
 const TENANT = 'default';
 
 /**
- * The key of the highest ids. Registries ignore the value of a NOOP. The space makes this key differ from the one of other NOOPs,
- * so that compaction keeps this record.
+ * The key of the highest ids. Registries ignore the value of a NOOP. The space makes this key
+ * differ from the one of other NOOPs, so that compaction keeps this record.
  */
 export const HIGHEST_IDS_KEY = '{"keytype":"NOOP", "magic":0}';
 
-/** The key of a schema from before a reset or a restore. It is a NOOP, so other registries ignore the record. */
-export const serializePreResetKey = ({ subject, id }: { readonly subject: string; readonly id: number }): string =>
-  JSON.stringify({ keytype: 'NOOP', subject, magic: 0, formerId: id });
+/**
+ * The key of a schema from before a reset or a restore. It is a NOOP, so other registries ignore
+ * the record.
+ */
+export const serializePreResetKey = ({
+  subject,
+  id,
+}: {
+  readonly subject: string;
+  readonly id: number;
+}): string => JSON.stringify({ keytype: 'NOOP', subject, magic: 0, formerId: id });
 
 export function serializeRecordKey(key: RecordKey): string {
   switch (key.keytype) {
     case 'SCHEMA':
-      return JSON.stringify({ keytype: key.keytype, subject: key.subject, version: key.version, magic: 1 });
+      return JSON.stringify({
+        keytype: key.keytype,
+        subject: key.subject,
+        version: key.version,
+        magic: 1,
+      });
     case 'CONTEXT':
-      return JSON.stringify({ keytype: key.keytype, tenant: TENANT, context: key.context, magic: 0 });
+      return JSON.stringify({
+        keytype: key.keytype,
+        tenant: TENANT,
+        context: key.context,
+        magic: 0,
+      });
     case 'NOOP':
       return JSON.stringify({ keytype: key.keytype, magic: 0 });
     default:
-      return JSON.stringify(omitUndefined({ keytype: key.keytype, subject: key.subject, magic: 0 }));
+      return JSON.stringify(
+        omitUndefined({ keytype: key.keytype, subject: key.subject, magic: 0 }),
+      );
   }
 }
 
@@ -46,7 +67,9 @@ export function parseRecordKey(value: unknown): RecordKey | undefined {
   switch (keytype) {
     case 'SCHEMA': {
       const version = asInteger(value['version']);
-      return subject === undefined || version === undefined ? undefined : { keytype, subject, version };
+      return subject === undefined || version === undefined
+        ? undefined
+        : { keytype, subject, version };
     }
     case 'CONFIG':
     case 'MODE':

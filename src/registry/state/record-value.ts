@@ -1,4 +1,7 @@
-/** The values of records in the topic `_schemas`, with their fields in the order of Confluent's registry. */
+/**
+ * The values of records in the topic `_schemas`, with their fields in the order of Confluent's
+ * registry.
+ */
 import { parseMetadata, parseRuleSet } from '../contracts.ts';
 import {
   type RegistryConfig,
@@ -11,12 +14,23 @@ import {
 } from '../entities.ts';
 import type { SchemaType } from '../formats/format.ts';
 import { formatGuid, hashSchemaContent } from '../guid.ts';
-import { asBoolean, omitUndefined, asInteger, isObject, type JsonRecord, asArray, asString } from '../json.ts';
+import {
+  asBoolean,
+  omitUndefined,
+  asInteger,
+  isObject,
+  type JsonRecord,
+  asArray,
+  asString,
+} from '../json.ts';
 
 const HASH_BYTES = 16;
 
-export function serializeSchemaValue(schemaVersion: Omit<SchemaVersion, 'guid' | 'timestamp'>): string {
-  const { subject, version, id, schemaType, references, metadata, ruleSet, schema, isDeleted } = schemaVersion;
+export function serializeSchemaValue(
+  schemaVersion: Omit<SchemaVersion, 'guid' | 'timestamp'>,
+): string {
+  const { subject, version, id, schemaType, references, metadata, ruleSet, schema, isDeleted } =
+    schemaVersion;
   return JSON.stringify({
     subject,
     version,
@@ -34,12 +48,20 @@ export function serializeSchemaValue(schemaVersion: Omit<SchemaVersion, 'guid' |
 export function parseReferences(value: unknown): readonly SchemaReference[] {
   return asArray(value).map((rawReference) => {
     const { name, subject, version }: JsonRecord = isObject(rawReference) ? rawReference : {};
-    return { name: asString(name) ?? '', subject: asString(subject) ?? '', version: asInteger(version) ?? 0 };
+    return {
+      name: asString(name) ?? '',
+      subject: asString(subject) ?? '',
+      version: asInteger(version) ?? 0,
+    };
   });
 }
 
 /** Returns undefined if the value is not a schema. */
-export function parseSchemaValue(key: { readonly subject: string; readonly version: number }, value: unknown, timestamp: number) {
+export function parseSchemaValue(
+  key: { readonly subject: string; readonly version: number },
+  value: unknown,
+  timestamp: number,
+) {
   if (!isObject(value)) return undefined;
   const id = asInteger(value['id']);
   const schema = asString(value['schema']);
@@ -52,13 +74,27 @@ export function parseSchemaValue(key: { readonly subject: string; readonly versi
     schema,
   };
   const storedHash = Buffer.from(asString(value['md5']) ?? '', 'base64');
-  const guid = formatGuid(storedHash.length === HASH_BYTES ? storedHash : hashSchemaContent(content));
+  const guid = formatGuid(
+    storedHash.length === HASH_BYTES ? storedHash : hashSchemaContent(content),
+  );
   const { subject, version } = key;
-  return { subject, version, id, guid, ...content, timestamp, isDeleted: value['deleted'] === true } satisfies SchemaVersion;
+  return {
+    subject,
+    version,
+    id,
+    guid,
+    ...content,
+    timestamp,
+    isDeleted: value['deleted'] === true,
+  } satisfies SchemaVersion;
 }
 
 /** The GUID is stored, because the references are no longer those from which it was computed. */
-export function serializePreResetValue({ timestamp: _timestamp, isDeleted, ...schemaVersion }: SchemaVersion): string {
+export function serializePreResetValue({
+  timestamp: _timestamp,
+  isDeleted,
+  ...schemaVersion
+}: SchemaVersion): string {
   return JSON.stringify({ former: { ...schemaVersion, deleted: isDeleted } });
 }
 
@@ -67,11 +103,16 @@ export function parsePreResetValue(value: unknown, timestamp: number): SchemaVer
   const rawVersion = isObject(value) ? value['former'] : undefined;
   if (!isObject(rawVersion)) return undefined;
   const schemaVersion = parseSchemaValue(
-    { subject: asString(rawVersion['subject']) ?? '', version: asInteger(rawVersion['version']) ?? 1 },
+    {
+      subject: asString(rawVersion['subject']) ?? '',
+      version: asInteger(rawVersion['version']) ?? 1,
+    },
     rawVersion,
     timestamp,
   );
-  return schemaVersion && { ...schemaVersion, guid: asString(rawVersion['guid']) ?? schemaVersion.guid };
+  return (
+    schemaVersion && { ...schemaVersion, guid: asString(rawVersion['guid']) ?? schemaVersion.guid }
+  );
 }
 
 const parseEnum = <T extends string>(values: readonly T[], value: unknown): T | undefined => {
@@ -81,28 +122,36 @@ const parseEnum = <T extends string>(values: readonly T[], value: unknown): T | 
 
 export const parseCompatibilityLevel = (value: unknown): RegistryConfig['compatibilityLevel'] =>
   parseEnum(COMPATIBILITY_LEVELS, value);
-export const parseMode = (value: unknown): RegistryMode | undefined => parseEnum(REGISTRY_MODES, value);
+
+export const parseMode = (value: unknown): RegistryMode | undefined =>
+  parseEnum(REGISTRY_MODES, value);
 
 /** How each field of a config is read. The order is the one in records and responses. */
-export const CONFIG_FIELD_PARSERS: { readonly [K in keyof RegistryConfig]-?: (value: unknown) => RegistryConfig[K] | undefined } =
-  {
-    alias: asString,
-    aliasForDeks: asString,
-    normalize: asBoolean,
-    validateFields: asBoolean,
-    validateNewSchemas: asBoolean,
-    validateRules: asBoolean,
-    compatibilityLevel: parseCompatibilityLevel,
-    compatibilityPolicy: (value) => parseEnum(COMPATIBILITY_POLICIES, value),
-    compatibilityGroup: asString,
-    defaultMetadata: parseMetadata,
-    overrideMetadata: parseMetadata,
-    defaultRuleSet: parseRuleSet,
-    overrideRuleSet: parseRuleSet,
-  };
+export const CONFIG_FIELD_PARSERS: {
+  readonly [K in keyof RegistryConfig]-?: (value: unknown) => RegistryConfig[K] | undefined;
+} = {
+  alias: asString,
+  aliasForDeks: asString,
+  normalize: asBoolean,
+  validateFields: asBoolean,
+  validateNewSchemas: asBoolean,
+  validateRules: asBoolean,
+  compatibilityLevel: parseCompatibilityLevel,
+  compatibilityPolicy: (value) => parseEnum(COMPATIBILITY_POLICIES, value),
+  compatibilityGroup: asString,
+  defaultMetadata: parseMetadata,
+  overrideMetadata: parseMetadata,
+  defaultRuleSet: parseRuleSet,
+  overrideRuleSet: parseRuleSet,
+};
 
 export function parseConfig(value: JsonRecord): RegistryConfig {
   return omitUndefined(
-    Object.fromEntries(Object.entries(CONFIG_FIELD_PARSERS).map(([name, parseField]) => [name, parseField(value[name])])),
+    Object.fromEntries(
+      Object.entries(CONFIG_FIELD_PARSERS).map(([name, parseField]) => [
+        name,
+        parseField(value[name]),
+      ]),
+    ),
   ) as RegistryConfig;
 }

@@ -1,12 +1,19 @@
 /**
- * The state of the registry, computed from the records of the topic `_schemas` in order. Nothing else affects it, so every
- * registry computes the same state from the same records.
+ * The state of the registry, computed from the records of the topic `_schemas` in order. Nothing
+ * else affects it, so every registry computes the same state from the same records.
  *
- * Invariants: of two different schemas with one id, the first wins. An id stays reserved after its schema is deleted.
+ * Invariants: of two different schemas with one id, the first wins. An id stays reserved after its
+ * schema is deleted.
  */
 import { tryParseJson } from '../../basics/json.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
-import type { RegistryConfig, CompatibilityLevel, RegistryMode, SchemaReference, SchemaVersion } from '../entities.ts';
+import type {
+  RegistryConfig,
+  CompatibilityLevel,
+  RegistryMode,
+  SchemaReference,
+  SchemaVersion,
+} from '../entities.ts';
 import { asInteger, isObject, asString } from '../json.ts';
 import {
   getSubjectContext,
@@ -69,8 +76,11 @@ export class RegistryState {
       case 'SCHEMA':
         return this.#applySchema(key, value, timestamp);
       case 'CONFIG':
-        if (isObject(value)) this.#configByScope.set(key.subject ?? DEFAULT_CONTEXT_KEY, parseConfig(value));
-        else this.#configByScope.delete(key.subject ?? DEFAULT_CONTEXT_KEY);
+        if (isObject(value)) {
+          this.#configByScope.set(key.subject ?? DEFAULT_CONTEXT_KEY, parseConfig(value));
+        } else {
+          this.#configByScope.delete(key.subject ?? DEFAULT_CONTEXT_KEY);
+        }
         return;
       case 'MODE': {
         const mode = isObject(value) ? parseMode(value['mode']) : undefined;
@@ -79,8 +89,12 @@ export class RegistryState {
         return;
       }
       case 'DELETE_SUBJECT':
-        if (isObject(value))
-          this.#softDeleteVersions(asString(value['subject']) ?? key.subject, asInteger(value['version']) ?? 0);
+        if (isObject(value)) {
+          this.#softDeleteVersions(
+            asString(value['subject']) ?? key.subject,
+            asInteger(value['version']) ?? 0,
+          );
+        }
         return;
       case 'CLEAR_SUBJECT':
         if (isObject(value)) this.#purgeSoftDeleted(asString(value['subject']) ?? key.subject);
@@ -91,10 +105,17 @@ export class RegistryState {
         return;
       case 'NOOP': {
         const preResetVersion = parsePreResetValue(value, timestamp);
-        if (preResetVersion !== undefined)
-          this.#getOrCreateIds(getSubjectContext(preResetVersion.subject)).addPreResetVersion(preResetVersion);
-        for (const [context, id] of parseHighestIds(value))
-          this.#getOrCreateIds(context).highestId = Math.max(this.#getOrCreateIds(context).highestId, id);
+        if (preResetVersion !== undefined) {
+          this.#getOrCreateIds(getSubjectContext(preResetVersion.subject)).addPreResetVersion(
+            preResetVersion,
+          );
+        }
+        for (const [context, id] of parseHighestIds(value)) {
+          this.#getOrCreateIds(context).highestId = Math.max(
+            this.#getOrCreateIds(context).highestId,
+            id,
+          );
+        }
       }
     }
   }
@@ -105,7 +126,11 @@ export class RegistryState {
     getOrAdd(this.#spellingsByCanonicalKey, canonicalKey, () => new Set()).add(keyText);
   }
 
-  #applySchema(key: { readonly subject: string; readonly version: number }, value: unknown, timestamp: number): void {
+  #applySchema(
+    key: { readonly subject: string; readonly version: number },
+    value: unknown,
+    timestamp: number,
+  ): void {
     const ids = this.#getOrCreateIds(getSubjectContext(key.subject));
     const version = parseSchemaValue(key, value, timestamp);
     if (version === undefined && value !== undefined) return;
@@ -166,8 +191,11 @@ export class RegistryState {
   }
 
   #purgeSoftDeleted(scope: string): void {
-    for (const subject of this.listSubjectsInScope(scope))
-      for (const version of this.getVersions(subject)) if (version.isDeleted) this.#remove(version, true);
+    for (const subject of this.listSubjectsInScope(scope)) {
+      for (const version of this.getVersions(subject)) {
+        if (version.isDeleted) this.#remove(version, true);
+      }
+    }
   }
 
   #getOrCreateIds(context: string): SchemaIdIndex {
@@ -183,7 +211,10 @@ export class RegistryState {
     const versions = this.#versionsBySubject.get(subject);
     if (versions !== undefined) return versions.get(version);
     const id = parseIdSubject(subject);
-    const schemaVersion = id === undefined || version !== 1 ? undefined : this.getIds(getSubjectContext(subject)).resolve(id);
+    const schemaVersion =
+      id === undefined || version !== 1
+        ? undefined
+        : this.getIds(getSubjectContext(subject)).resolve(id);
     return schemaVersion && { ...schemaVersion, subject, version, isDeleted: false };
   }
 
@@ -211,11 +242,17 @@ export class RegistryState {
     return [...this.#idsByContext.values()].flatMap((ids) => ids.listPreResetVersions());
   }
 
-  /** The value of the record that reserves all ids, also those of deleted schemas, and those that the value `otherValue` reserves. */
+  /**
+   * The value of the record that reserves all ids, also those of deleted schemas, and those that
+   * the value `otherValue` reserves.
+   */
   serializeHighestIds(otherValue?: unknown): string {
-    const highestIdByContext = new Map([...this.#idsByContext].map(([context, { highestId }]) => [context, highestId]));
-    for (const [context, id] of parseHighestIds(otherValue))
+    const highestIdByContext = new Map(
+      [...this.#idsByContext].map(([context, { highestId }]) => [context, highestId]),
+    );
+    for (const [context, id] of parseHighestIds(otherValue)) {
       highestIdByContext.set(context, Math.max(highestIdByContext.get(context) ?? 0, id));
+    }
     return JSON.stringify({ highestIds: Object.fromEntries(highestIdByContext) });
   }
 
@@ -259,13 +296,18 @@ export class RegistryState {
 
 function parseHighestIds(value: unknown): readonly (readonly [context: string, id: number])[] {
   const ids = isObject(value) ? value['highestIds'] : undefined;
-  return isObject(ids) ? Object.entries(ids).map(([context, id]) => [context, asInteger(id) ?? 0]) : [];
+  return isObject(ids)
+    ? Object.entries(ids).map(([context, id]) => [context, asInteger(id) ?? 0])
+    : [];
 }
 
 const toVersionKey = (subject: string, reference: SchemaReference): string =>
   `${resolveRelativeSubject(subject, reference.subject)}\n${reference.version}`;
 
-/** The scopes whose settings can apply to a subject, from narrow to wide: the subject, its context, all contexts. */
+/**
+ * The scopes whose settings can apply to a subject, from narrow to wide: the subject, its context,
+ * all contexts.
+ */
 export function listSettingScopes(subject: string | undefined): readonly (string | undefined)[] {
   if (subject === undefined) return [undefined, GLOBAL_PREFIX];
   const context = toContextPrefix(getSubjectContext(subject));

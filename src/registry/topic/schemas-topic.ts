@@ -1,6 +1,7 @@
 /**
- * The topic that stores the registry's records, usually `_schemas`. Reading it up to the end before each answer makes the
- * registry see what other programs write, and whether the topic was deleted, emptied or restored in the meantime.
+ * The topic that stores the registry's records, usually `_schemas`. Reading it up to the end before
+ * each answer makes the registry see what other programs write, and whether the topic was deleted,
+ * emptied or restored in the meantime.
  */
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import { describeConfigs } from '../../admin/configs.ts';
@@ -67,6 +68,7 @@ const FENCED_ERROR_CODES: readonly number[] = [
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,
 ];
+
 /** How often a registry tries to write while others take over, and how long it waits in between. */
 const MAX_ATTEMPTS = 30;
 const FIRST_DELAY_MS = 5;
@@ -113,18 +115,23 @@ export class SchemasTopic {
   get isCurrent(): boolean {
     const end = this.#options.getTopicEnd?.(this.#options.name);
     return (
-      end !== undefined && end.log === this.#log && end.startOffset === this.#startOffset && end.endOffset === this.#nextOffset
+      end !== undefined &&
+      end.log === this.#log &&
+      end.startOffset === this.#startOffset &&
+      end.endOffset === this.#nextOffset
     );
   }
 
-  /** Whether a registry of another vendor writes to the topic, as far as its records are applied. */
+  /**
+   * Whether a registry of another vendor writes to the topic, as far as its records are applied.
+   */
   get hasForeignWriter(): boolean {
     return this.#nextOffset > this.#startOffset && !this.#writer.hasKnownWriter;
   }
 
   /**
-   * Prepares the topic for writing: creates it, or checks that it keeps its records, and makes this registry its only writer. All
-   * earlier records are then applied.
+   * Prepares the topic for writing: creates it, or checks that it keeps its records, and makes this
+   * registry its only writer. All earlier records are then applied.
    */
   async open(): Promise<void> {
     await this.catchUp();
@@ -134,9 +141,15 @@ export class SchemasTopic {
 
   async #takeOver(): Promise<void> {
     const { yieldsToForeignWriter = false, kafka, name } = this.#options;
-    if (yieldsToForeignWriter && this.hasForeignWriter)
-      throw new RegistryError(409, `another registry writes to topic ${name}; name it with --schema-registry URL`);
-    await this.#withTimeout(this.#topicId === undefined ? createSchemasTopic(kafka, name) : this.#checkCleanupPolicy());
+    if (yieldsToForeignWriter && this.hasForeignWriter) {
+      throw new RegistryError(
+        409,
+        `another registry writes to topic ${name}; name it with --schema-registry URL`,
+      );
+    }
+    await this.#withTimeout(
+      this.#topicId === undefined ? createSchemasTopic(kafka, name) : this.#checkCleanupPolicy(),
+    );
     for (let attempt = 1; ; attempt++) {
       const { record, state } = this.#writer.takeOver();
       await this.#produce([record], state);
@@ -145,17 +158,23 @@ export class SchemasTopic {
     }
   }
 
-  /** Waits for a random time, so that one of several registries can finish its write. Throws if this has happened too often. */
+  /**
+   * Waits for a random time, so that one of several registries can finish its write. Throws if this
+   * has happened too often.
+   */
   async backOff(attempt: number): Promise<void> {
-    if (attempt > MAX_ATTEMPTS) throw storeFailedError(`Too many registries write to topic ${this.#options.name}; try again`);
+    if (attempt > MAX_ATTEMPTS) {
+      throw storeFailedError(`Too many registries write to topic ${this.#options.name}; try again`);
+    }
     const { clock, random } = this.#options.kafka;
-    const delayMs = (random.bytes(1).readUInt8() / 255) * computeBackoffMs(FIRST_DELAY_MS, attempt, MAX_DELAY_MS);
+    const delayMs =
+      (random.bytes(1).readUInt8() / 255) * computeBackoffMs(FIRST_DELAY_MS, attempt, MAX_DELAY_MS);
     await sleep(clock, delayMs);
   }
 
   /**
-   * Writes all records or none, and resolves when they are applied. Returns false if the topic has changed since `open`: another
-   * registry has written to it, or it was deleted or restored.
+   * Writes all records or none, and resolves when they are applied. Returns false if the topic has
+   * changed since `open`: another registry has written to it, or it was deleted or restored.
    */
   async write(records: readonly NewRecord[]): Promise<boolean> {
     await this.catchUp();
@@ -173,7 +192,9 @@ export class SchemasTopic {
     try {
       await this.#withRetries(async () => {
         if (this.#leader < 0) this.#leader = (await this.#findTopic())?.leader ?? -1;
-        return this.#withTimeout(produceBatch({ topic, partition: 0, leader: this.#leader }, encodedRecords, kafka, state));
+        return this.#withTimeout(
+          produceBatch({ topic, partition: 0, leader: this.#leader }, encodedRecords, kafka, state),
+        );
       });
     } catch (error) {
       this.#writer.resign();
@@ -188,12 +209,15 @@ export class SchemasTopic {
   /** A topic that deletes old records would lose schemas. */
   async #checkCleanupPolicy(): Promise<void> {
     const { kafka, name } = this.#options;
-    const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, kafka, ['cleanup.policy']);
+    const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, kafka, [
+      'cleanup.policy',
+    ]);
     const policy = configs.find((config) => config.name === 'cleanup.policy')?.value;
-    if (policy !== undefined && policy !== 'compact')
+    if (policy !== undefined && policy !== 'compact') {
       throw storeFailedError(
         `Topic ${name} has cleanup.policy=${policy}, which would delete schemas; set it to compact: blumfeld config set topic ${name} cleanup.policy=compact`,
       );
+    }
   }
 
   /** Returns undefined if the topic does not exist. */
@@ -203,11 +227,16 @@ export class SchemasTopic {
       kafka.sendToAnyBroker('metadata', { topics: [{ name }], allowAutoTopicCreation: false }),
     );
     const [topic] = topics;
-    if (topic === undefined || topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return undefined;
+    if (topic === undefined || topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
+      return undefined;
+    }
     throwOnErrorCode(`topic ${name}`, 'cannot be read', topic.errorCode);
     const [partition, ...otherPartitions] = topic.partitions;
-    if (otherPartitions.length > 0)
-      throw storeFailedError(`Topic ${name} has ${topic.partitions.length} partitions, but a registry needs exactly one`);
+    if (otherPartitions.length > 0) {
+      throw storeFailedError(
+        `Topic ${name} has ${topic.partitions.length} partitions, but a registry needs exactly one`,
+      );
+    }
     return { topicId: topic.topicId, leader: partition?.leaderId ?? -1 };
   }
 
@@ -220,14 +249,20 @@ export class SchemasTopic {
     this.#leader = location?.leader ?? -1;
     this.#log = log;
     if (location === undefined) return;
-    // The log of another broker may have been restored. Then it no longer has the last batch that was read.
+    // The log of another broker may have been restored. Then it no longer has the last batch that
+    // was read.
     let expectedBatch = log === undefined ? this.#lastBatch : undefined;
     for (let isAtEnd = false; !isAtEnd; expectedBatch = undefined) {
       const data = await this.#fetch(expectedBatch?.baseOffset ?? this.#nextOffset);
-      if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#restart(await this.#fetchStartOffset());
-      else if (data.logStartOffset > this.#startOffset) this.#restart(data.logStartOffset);
-      else if (expectedBatch !== undefined && !beginsWith(data, expectedBatch)) this.#restart(this.#startOffset);
-      else isAtEnd = (await this.#apply(data)) === 0 || this.#nextOffset >= data.highWatermark;
+      if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
+        this.#restart(await this.#fetchStartOffset());
+      } else if (data.logStartOffset > this.#startOffset) {
+        this.#restart(data.logStartOffset);
+      } else if (expectedBatch !== undefined && !beginsWith(data, expectedBatch)) {
+        this.#restart(this.#startOffset);
+      } else {
+        isAtEnd = (await this.#apply(data)) === 0 || this.#nextOffset >= data.highWatermark;
+      }
     }
   }
 
@@ -243,7 +278,11 @@ export class SchemasTopic {
     const { kafka, name: topic } = this.#options;
     const options = { isolationLevel: READ_UNCOMMITTED, timeoutMs: 0 };
     return (
-      (await this.#withTimeout(fetchOffsetsForTime(kafka, { topic, partitions: [0] }, EARLIEST_TIMESTAMP, options))).get(0) ?? 0
+      (
+        await this.#withTimeout(
+          fetchOffsetsForTime(kafka, { topic, partitions: [0] }, EARLIEST_TIMESTAMP, options),
+        )
+      ).get(0) ?? 0
     );
   }
 
@@ -252,7 +291,10 @@ export class SchemasTopic {
     const position = { topic, partition: 0, fetchOffset };
     if (this.#leader < 0) throw createReadError(position, ErrorCode.LEADER_NOT_AVAILABLE);
     return this.#withTimeout(
-      fetchOnce(kafka, this.#leader, position, { maxBytes: FETCH_MAX_BYTES, partitionMaxBytes: FETCH_MAX_BYTES }),
+      fetchOnce(kafka, this.#leader, position, {
+        maxBytes: FETCH_MAX_BYTES,
+        partitionMaxBytes: FETCH_MAX_BYTES,
+      }),
     );
   }
 
@@ -261,7 +303,9 @@ export class SchemasTopic {
     const { clock } = this.#options.kafka;
     const pacer = new ClockTimeSlicer(clock, { areItemsLarge: true });
     for (const batch of batches) {
-      for (const { offset, key, value, timestamp } of batch.isControl ? [] : decodeBatchRecords(batch)) {
+      for (const { offset, key, value, timestamp } of batch.isControl
+        ? []
+        : decodeBatchRecords(batch)) {
         if (key === null || offset < this.#nextOffset) continue;
         const record = { key: key.toString(), value: value?.toString() ?? null, timestamp };
         this.#writer.observe(record.key, record.value);
@@ -299,10 +343,16 @@ export class SchemasTopic {
 
 /** Does nothing if the topic exists. */
 export async function createSchemasTopic(kafka: Kafka, name: string): Promise<void> {
-  const { brokers } = await kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
+  const { brokers } = await kafka.sendToAnyBroker('metadata', {
+    topics: [],
+    allowAutoTopicCreation: false,
+  });
   const replicationFactor = Math.max(1, Math.min(MAX_REPLICATION_FACTOR, brokers.length));
   try {
-    await createTopic({ name, partitions: 1, replicationFactor, configs: { 'cleanup.policy': 'compact' } }, kafka);
+    await createTopic(
+      { name, partitions: 1, replicationFactor, configs: { 'cleanup.policy': 'compact' } },
+      kafka,
+    );
   } catch (error) {
     if (errorCodeOf(error) !== ErrorCode.TOPIC_ALREADY_EXISTS) throw error;
   }
@@ -312,5 +362,7 @@ function beginsWith(
   { batches: [firstBatch] }: FetchedPartition,
   expectedBatch: Pick<RecordBatch, 'baseOffset' | 'crc'>,
 ): boolean {
-  return firstBatch?.baseOffset === expectedBatch.baseOffset && firstBatch.crc === expectedBatch.crc;
+  return (
+    firstBatch?.baseOffset === expectedBatch.baseOffset && firstBatch.crc === expectedBatch.crc
+  );
 }

@@ -1,7 +1,8 @@
 /**
- * Makes sure that only one registry writes to the topic at a time, so that no id or version is assigned twice. A registry takes
- * over by writing a record with its name under the next epoch of a producer id that all registries share. The leader of the
- * partition then rejects records of the previous writer, as it rejects an outdated producer.
+ * Makes sure that only one registry writes to the topic at a time, so that no id or version is
+ * assigned twice. A registry takes over by writing a record with its name under the next epoch of a
+ * producer id that all registries share. The leader of the partition then rejects records of the
+ * previous writer, as it rejects an outdated producer.
  *
  * Other vendors' registries do not follow this protocol.
  */
@@ -10,7 +11,10 @@ import type { ProducerState } from '../../client/writer/produce-request.ts';
 import { asInteger, isObject, asString } from '../json.ts';
 import { MAX_PRODUCER_EPOCH } from '../../wire/special-values.ts';
 
-/** Registries ignore the value of a NOOP. The space makes this key differ from those of other NOOPs for compaction. */
+/**
+ * Registries ignore the value of a NOOP. The space makes this key differ from those of other NOOPs
+ * for compaction.
+ */
 const WRITER_RECORD_KEY = '{"keytype":"NOOP","magic": 0}';
 
 /** Brokers assign producer ids from 0 upwards, and never reach this one. */
@@ -24,7 +28,10 @@ interface Writer {
 
 export class TopicWriter {
   readonly #generateName: () => string;
-  /** The name under which this registry has taken over. A restored topic may contain its earlier names. */
+  /**
+   * The name under which this registry has taken over. A restored topic may contain its earlier
+   * names.
+   */
   #name: string | undefined;
   /** The last registry that has taken over, according to the topic. */
   #currentWriter: Writer | undefined;
@@ -69,22 +76,37 @@ export class TopicWriter {
     return this.#name !== undefined && this.#currentWriter?.name === this.#name;
   }
 
-  /** Returns the record that makes this registry the writer. It is the writer if it then observes this record as the last one. */
-  takeOver(): { readonly record: { readonly key: string; readonly value: string }; readonly state: ProducerState } {
+  /**
+   * Returns the record that makes this registry the writer. It is the writer if it then observes
+   * this record as the last one.
+   */
+  takeOver(): {
+    readonly record: { readonly key: string; readonly value: string };
+    readonly state: ProducerState;
+  } {
     const { producerId = FIRST_PRODUCER_ID, producerEpoch = -1 } = this.#currentWriter ?? {};
-    // If no other registry has taken over, the epoch was too low: the topic may have lost a record with a higher epoch.
-    const wasEpochTooLow = this.#lastAttempt !== undefined && this.#lastAttempt.previousWriter === this.#currentWriter;
+    // If no other registry has taken over, the epoch was too low: the topic may have lost a record
+    // with a higher epoch.
+    const wasEpochTooLow =
+      this.#lastAttempt !== undefined && this.#lastAttempt.previousWriter === this.#currentWriter;
     const epoch = wasEpochTooLow ? 2 * (this.#lastAttempt?.epoch ?? 0) + 1 : producerEpoch + 1;
     const nextProducer =
-      epoch > MAX_PRODUCER_EPOCH ? { producerId: producerId + 1, producerEpoch: 0 } : { producerId, producerEpoch: epoch };
+      epoch > MAX_PRODUCER_EPOCH
+        ? { producerId: producerId + 1, producerEpoch: 0 }
+        : { producerId, producerEpoch: epoch };
     this.#lastAttempt = { epoch: nextProducer.producerEpoch, previousWriter: this.#currentWriter };
     this.#nextSequence = 1;
     this.#name = this.#generateName();
     const value = JSON.stringify({ writer: this.#name, ...nextProducer });
-    return { record: { key: WRITER_RECORD_KEY, value }, state: { ...nextProducer, baseSequence: 0 } };
+    return {
+      record: { key: WRITER_RECORD_KEY, value },
+      state: { ...nextProducer, baseSequence: 0 },
+    };
   }
 
-  /** Returns the producer state for the next batch; undefined if another registry has taken over. */
+  /**
+   * Returns the producer state for the next batch; undefined if another registry has taken over.
+   */
   reserveSequences(recordCount: number): ProducerState | undefined {
     if (!this.isCurrent || this.#currentWriter === undefined) return undefined;
     const { producerId, producerEpoch } = this.#currentWriter;

@@ -1,11 +1,18 @@
 /**
  * Creates X.509 certificates and their keys, for `--tls auto` and for tests.
  *
- * Node.js can read certificates, but not create them. Serial numbers are derived from the keys, so the keys are the only random
- * part.
+ * Node.js can read certificates, but not create them. Serial numbers are derived from the keys, so
+ * the keys are the only random part.
  */
 import type { KeyObject } from 'node:crypto';
-import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
+import {
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  sign,
+  X509Certificate,
+} from 'node:crypto';
 import { createRequire } from 'node:module';
 import type { asn1 as Asn1 } from 'node-forge';
 import { DISPLAY_KEYWORD_BY_OID } from '../distinguished-name.ts';
@@ -15,7 +22,13 @@ type Asn1Node = Asn1.Asn1;
 /** Loads only this part of node-forge, because the whole library takes ten times as long. */
 const asn1 = createRequire(import.meta.url)('node-forge/lib/asn1.js') as typeof Asn1;
 const { Class, Type } = asn1;
-const createNode: (tagClass: number, tag: number, isConstructed: boolean, value: string | Asn1Node[]) => Asn1Node = asn1.create;
+
+const createNode: (
+  tagClass: number,
+  tag: number,
+  isConstructed: boolean,
+  value: string | Asn1Node[],
+) => Asn1Node = asn1.create;
 
 /** A certificate and its private key, both as PEM text. The key is PKCS#8 without a password. */
 export interface CertificateWithKey {
@@ -25,8 +38,9 @@ export interface CertificateWithKey {
 
 export interface CertificateOptions {
   /**
-   * Relative distinguished names in the order of the certificate: `[{ O: 'Example' }, { CN: 'alice' }]`. An object with several
-   * attributes is a multi-valued name. The key of an attribute is a keyword of Java or an object identifier.
+   * Relative distinguished names in the order of the certificate:
+   * `[{ O: 'Example' }, { CN: 'alice' }]`. An object with several attributes is a multi-valued
+   * name. The key of an attribute is a keyword of Java or an object identifier.
    */
   readonly subject: readonly Readonly<Record<string, string>>[];
   readonly notBeforeMs: number;
@@ -39,7 +53,10 @@ export interface CertificateOptions {
   readonly keyType?: 'ec' | 'rsa';
 }
 
-const OID_BY_KEYWORD = new Map(Object.entries(DISPLAY_KEYWORD_BY_OID).map(([oid, keyword]) => [keyword, oid]));
+const OID_BY_KEYWORD = new Map(
+  Object.entries(DISPLAY_KEYWORD_BY_OID).map(([oid, keyword]) => [keyword, oid]),
+);
+
 /** ASN.1 types of attribute values. All other attributes are UTF8String. */
 const STRING_TYPE_BY_KEYWORD: Readonly<Record<string, Asn1.Type>> = {
   C: Type.PRINTABLESTRING,
@@ -63,7 +80,10 @@ const SIGNATURE_AND_ENCIPHERMENT_KEY_USAGE = '\x05\xa0';
 
 const DNS_NAME_TAG = 2;
 const IP_ADDRESS_TAG = 7;
-/** Index of the subject in a certificate's content. Version, serial number, algorithm, issuer and validity precede it. */
+/**
+ * Index of the subject in a certificate's content. Version, serial number, algorithm, issuer and
+ * validity precede it.
+ */
 const SUBJECT_FIELD_INDEX = 5;
 /** Dates from this time on need GeneralizedTime, whose years have four digits. */
 const UTC_TIME_LIMIT_MS = Date.UTC(2050, 0, 1);
@@ -89,28 +109,62 @@ export function createCertificate(options: CertificateOptions): CertificateWithK
     encodeSequence(encodeTime(options.notBeforeMs), encodeTime(options.notAfterMs)),
     subject,
     asn1.fromDer(exportSpki(publicKey).toString('latin1')),
-    encodeTagged(3, [encodeSequence(...buildExtensions(options, publicKey, createPublicKey(signerKey)))]),
+    encodeTagged(3, [
+      encodeSequence(...buildExtensions(options, publicKey, createPublicKey(signerKey))),
+    ]),
   );
   const signature = sign('sha256', toDer(content), signerKey).toString('latin1');
-  const certificate = encodeSequence(content, algorithm, encodePrimitive(Type.BITSTRING, `\0${signature}`));
+  const certificate = encodeSequence(
+    content,
+    algorithm,
+    encodePrimitive(Type.BITSTRING, `\0${signature}`),
+  );
   return {
     certificate: new X509Certificate(toDer(certificate)).toString(),
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
   };
 }
 
-function buildExtensions(options: CertificateOptions, subjectKey: KeyObject, signerKey: KeyObject): Asn1Node[] {
+function buildExtensions(
+  options: CertificateOptions,
+  subjectKey: KeyObject,
+  signerKey: KeyObject,
+): Asn1Node[] {
   const { isAuthority = false, hosts = [] } = options;
-  const usage = subjectKey.asymmetricKeyType === 'rsa' ? SIGNATURE_AND_ENCIPHERMENT_KEY_USAGE : SIGNATURE_KEY_USAGE;
+  const usage =
+    subjectKey.asymmetricKeyType === 'rsa'
+      ? SIGNATURE_AND_ENCIPHERMENT_KEY_USAGE
+      : SIGNATURE_KEY_USAGE;
   const extensions = [
-    encodeExtension(BASIC_CONSTRAINTS_OID, encodeSequence(...(isAuthority ? [encodePrimitive(Type.BOOLEAN, '\xff')] : [])), true),
-    encodeExtension(KEY_USAGE_OID, encodePrimitive(Type.BITSTRING, isAuthority ? CA_KEY_USAGE : usage), true),
-    encodeExtension(SUBJECT_KEY_ID_OID, encodePrimitive(Type.OCTETSTRING, computeKeyId(subjectKey))),
+    encodeExtension(
+      BASIC_CONSTRAINTS_OID,
+      encodeSequence(...(isAuthority ? [encodePrimitive(Type.BOOLEAN, '\xff')] : [])),
+      true,
+    ),
+    encodeExtension(
+      KEY_USAGE_OID,
+      encodePrimitive(Type.BITSTRING, isAuthority ? CA_KEY_USAGE : usage),
+      true,
+    ),
+    encodeExtension(
+      SUBJECT_KEY_ID_OID,
+      encodePrimitive(Type.OCTETSTRING, computeKeyId(subjectKey)),
+    ),
     encodeExtension(AUTHORITY_KEY_ID_OID, encodeSequence(encodeTagged(0, computeKeyId(signerKey)))),
   ];
-  if (!isAuthority)
-    extensions.push(encodeExtension(EXTENDED_KEY_USAGE_OID, encodeSequence(...SERVER_AND_CLIENT_AUTH_OIDS.map(encodeOid))));
-  if (hosts.length > 0) extensions.push(encodeExtension(SUBJECT_ALT_NAME_OID, encodeSequence(...hosts.map(encodeHost))));
+  if (!isAuthority) {
+    extensions.push(
+      encodeExtension(
+        EXTENDED_KEY_USAGE_OID,
+        encodeSequence(...SERVER_AND_CLIENT_AUTH_OIDS.map(encodeOid)),
+      ),
+    );
+  }
+  if (hosts.length > 0) {
+    extensions.push(
+      encodeExtension(SUBJECT_ALT_NAME_OID, encodeSequence(...hosts.map(encodeHost))),
+    );
+  }
   return extensions;
 }
 
@@ -123,14 +177,18 @@ const encodeExtension = (type: string, value: Asn1Node, isCritical = false): Asn
 
 function encodeHost(host: string): Asn1Node {
   const address = parseIpAddress(host);
-  return address === undefined ? encodeTagged(DNS_NAME_TAG, host) : encodeTagged(IP_ADDRESS_TAG, String.fromCharCode(...address));
+  return address === undefined
+    ? encodeTagged(DNS_NAME_TAG, host)
+    : encodeTagged(IP_ADDRESS_TAG, String.fromCharCode(...address));
 }
 
 /** The 4 or 16 bytes of an IP address; undefined for a name. */
 function parseIpAddress(host: string): number[] | undefined {
   if (/^\d+(?:\.\d+){3}$/.test(host)) return host.split('.').map(Number);
   if (!host.includes(':')) return undefined;
-  const [leadingGroups = [], trailingGroups = []] = host.split('::').map((half) => half.split(':').filter(Boolean));
+  const [leadingGroups = [], trailingGroups = []] = host
+    .split('::')
+    .map((half) => half.split(':').filter(Boolean));
   const zeros = new Array<string>(8 - leadingGroups.length - trailingGroups.length).fill('0');
   return [...leadingGroups, ...zeros, ...trailingGroups].flatMap((group) => [
     Number.parseInt(group, 16) >> 8,
@@ -142,15 +200,22 @@ function encodeName(subject: CertificateOptions['subject']): Asn1Node {
   const encodeAttribute = ([name, text]: readonly [string, string]): Asn1Node =>
     encodeSequence(
       encodeOid(OID_BY_KEYWORD.get(name) ?? name),
-      encodePrimitive(STRING_TYPE_BY_KEYWORD[name] ?? Type.UTF8, Buffer.from(text).toString('latin1')),
+      encodePrimitive(
+        STRING_TYPE_BY_KEYWORD[name] ?? Type.UTF8,
+        Buffer.from(text).toString('latin1'),
+      ),
     );
   return encodeSequence(
-    ...subject.map((attributes) => createNode(Class.UNIVERSAL, Type.SET, true, Object.entries(attributes).map(encodeAttribute))),
+    ...subject.map((attributes) =>
+      createNode(Class.UNIVERSAL, Type.SET, true, Object.entries(attributes).map(encodeAttribute)),
+    ),
   );
 }
 
 function readSubject({ certificate }: CertificateWithKey): Asn1Node {
-  const [content] = asn1.fromDer(new X509Certificate(certificate).raw.toString('latin1')).value as [Asn1Node];
+  const [content] = asn1.fromDer(new X509Certificate(certificate).raw.toString('latin1')).value as [
+    Asn1Node,
+  ];
   return (content.value as Asn1Node[])[SUBJECT_FIELD_INDEX] as Asn1Node;
 }
 
@@ -168,17 +233,21 @@ function deriveSerialNumber(key: KeyObject): string {
   return number.toString('latin1');
 }
 
-const computeKeyId = (key: KeyObject): string => createHash('sha1').update(exportSpki(key)).digest().toString('latin1');
+const computeKeyId = (key: KeyObject): string =>
+  createHash('sha1').update(exportSpki(key)).digest().toString('latin1');
 
 const exportSpki = (key: KeyObject): Buffer => key.export({ type: 'spki', format: 'der' });
 
 const toDer = (node: Asn1Node): Buffer => Buffer.from(asn1.toDer(node).getBytes(), 'latin1');
 
-const encodeSequence = (...parts: Asn1Node[]): Asn1Node => createNode(Class.UNIVERSAL, Type.SEQUENCE, true, parts);
+const encodeSequence = (...parts: Asn1Node[]): Asn1Node =>
+  createNode(Class.UNIVERSAL, Type.SEQUENCE, true, parts);
 
-const encodePrimitive = (type: Asn1.Type, bytes: string): Asn1Node => createNode(Class.UNIVERSAL, type, false, bytes);
+const encodePrimitive = (type: Asn1.Type, bytes: string): Asn1Node =>
+  createNode(Class.UNIVERSAL, type, false, bytes);
 
-const encodeOid = (oid: string): Asn1Node => encodePrimitive(Type.OID, asn1.oidToDer(oid).getBytes());
+const encodeOid = (oid: string): Asn1Node =>
+  encodePrimitive(Type.OID, asn1.oidToDer(oid).getBytes());
 
 const encodeTagged = (tag: number, value: string | Asn1Node[]): Asn1Node =>
   createNode(Class.CONTEXT_SPECIFIC, tag, typeof value !== 'string', value);

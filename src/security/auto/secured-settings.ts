@@ -1,4 +1,6 @@
-/** Converts `--tls auto` and `--user` to Apache Kafka's own configs, for listeners without security. */
+/**
+ * Converts `--tls auto` and `--user` to Apache Kafka's own configs, for listeners without security.
+ */
 import { splitCommaList } from '../../config/list.ts';
 import { parseSecurityProtocolMap } from '../../config/listener-protocols.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -10,7 +12,10 @@ export interface AutoSecurityOptions {
   readonly users: ReadonlyMap<string, string>;
 }
 
-/** All users can authenticate with each of these mechanisms, because the broker knows their passwords. */
+/**
+ * All users can authenticate with each of these mechanisms, because the broker knows their
+ * passwords.
+ */
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 
 const ENABLED_MECHANISMS_CONFIG = 'sasl.enabled.mechanisms';
@@ -25,7 +30,9 @@ export function buildSecurityOverrides(
   const overrides = new Map<string, string>();
   const protocolByListener = parseSecurityProtocolMap(settings);
   const controllerListeners = new Set(
-    splitCommaList(settings.get('controller.listener.names') ?? 'CONTROLLER').map((name) => name.toUpperCase()),
+    splitCommaList(settings.get('controller.listener.names') ?? 'CONTROLLER').map((name) =>
+      name.toUpperCase(),
+    ),
   );
   const newNameByOldName = new Map<string, string>();
   for (const listener of splitCommaList(settings.get('listeners') ?? '')) {
@@ -34,51 +41,92 @@ export function buildSecurityOverrides(
     const protocol = protocolByListener.get(name) ?? name;
     // Unknown protocols are rejected later, together with other invalid settings.
     if (!PROTOCOLS.has(protocol)) continue;
-    const securedProtocol = upgradeProtocol(name, protocol, certificates !== undefined, users.size > 0);
+    const securedProtocol = upgradeProtocol(
+      name,
+      protocol,
+      certificates !== undefined,
+      users.size > 0,
+    );
     // If the listener's name is its protocol, the name changes together with the protocol.
     const newName = name === protocol ? securedProtocol : name;
     newNameByOldName.set(name, newName);
     protocolByListener.set(newName, securedProtocol);
     const usesIam = isIamEnabled(settings, [name, newName]);
-    for (const [setting, value] of buildListenerSettings(newName, { certificates, users }, usesIam))
+    for (const [setting, value] of buildListenerSettings(
+      newName,
+      { certificates, users },
+      usesIam,
+    )) {
       overrides.set(setting, value);
+    }
   }
   for (const [setting, value] of settings) {
     const [, name = '', suffix = ''] = /^listener\.name\.([^.]+)(\..+)$/.exec(setting) ?? [];
     const newName = newNameByOldName.get(name.toUpperCase())?.toLowerCase();
-    if (newName !== undefined && newName !== name) overrides.set(`listener.name.${newName}${suffix}`, value);
+    if (newName !== undefined && newName !== name) {
+      overrides.set(`listener.name.${newName}${suffix}`, value);
+    }
   }
-  for (const setting of ['listeners', 'advertised.listeners', 'inter.broker.listener.name', 'security.inter.broker.protocol'])
-    if (settings.has(setting)) overrides.set(setting, renameListeners(settings.get(setting) ?? '', newNameByOldName));
-  if (settings.has(PROTOCOL_MAP_CONFIG))
-    overrides.set(PROTOCOL_MAP_CONFIG, [...protocolByListener].map(([name, protocol]) => `${name}:${protocol}`).join(','));
+  for (const setting of [
+    'listeners',
+    'advertised.listeners',
+    'inter.broker.listener.name',
+    'security.inter.broker.protocol',
+  ]) {
+    if (settings.has(setting)) {
+      overrides.set(setting, renameListeners(settings.get(setting) ?? '', newNameByOldName));
+    }
+  }
+  if (settings.has(PROTOCOL_MAP_CONFIG)) {
+    overrides.set(
+      PROTOCOL_MAP_CONFIG,
+      [...protocolByListener].map(([name, protocol]) => `${name}:${protocol}`).join(','),
+    );
+  }
   if (users.size > 0 && !settings.has('authorizer.class.name')) {
-    overrides.set('authorizer.class.name', 'org.apache.kafka.metadata.authorizer.StandardAuthorizer');
-    if (!settings.has('allow.everyone.if.no.acl.found')) overrides.set('allow.everyone.if.no.acl.found', 'true');
+    overrides.set(
+      'authorizer.class.name',
+      'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    );
+    if (!settings.has('allow.everyone.if.no.acl.found')) {
+      overrides.set('allow.everyone.if.no.acl.found', 'true');
+    }
   }
   return overrides;
 }
 
-function upgradeProtocol(name: string, protocol: string, addsTls: boolean, addsUsers: boolean): string {
+function upgradeProtocol(
+  name: string,
+  protocol: string,
+  addsTls: boolean,
+  addsUsers: boolean,
+): string {
   const hadTls = protocol.endsWith('SSL');
   const hadUsers = protocol.startsWith('SASL');
-  if (addsTls && hadTls)
+  if (addsTls && hadTls) {
     throw new SettingsError(
       `--tls auto makes certificates, and listener ${name} (${protocol}) has its own; leave out --tls auto`,
     );
-  if (addsUsers && hadUsers)
+  }
+  if (addsUsers && hadUsers) {
     throw new SettingsError(
       `--user names users, and listener ${name} (${protocol}) has its own; leave out --user, or add them there`,
     );
+  }
   const transport = addsTls || hadTls ? 'SSL' : 'PLAINTEXT';
   return addsUsers || hadUsers ? `SASL_${transport}` : transport;
 }
 
-function isIamEnabled(settings: ReadonlyMap<string, string>, listenerNames: readonly string[]): boolean {
+function isIamEnabled(
+  settings: ReadonlyMap<string, string>,
+  listenerNames: readonly string[],
+): boolean {
   const listenerMechanisms = listenerNames
     .map((name) => settings.get(`listener.name.${name.toLowerCase()}.${ENABLED_MECHANISMS_CONFIG}`))
     .find(Boolean);
-  return splitCommaList(listenerMechanisms ?? settings.get(ENABLED_MECHANISMS_CONFIG) ?? '').includes(IAM_MECHANISM);
+  return splitCommaList(
+    listenerMechanisms ?? settings.get(ENABLED_MECHANISMS_CONFIG) ?? '',
+  ).includes(IAM_MECHANISM);
 }
 
 function* buildListenerSettings(
@@ -105,6 +153,9 @@ function* buildListenerSettings(
 
 /** Renames listeners in a config value: a name, `name://...`, or a list of these. */
 const renameListeners = (text: string, newNameByOldName: ReadonlyMap<string, string>): string =>
-  text.replaceAll(/(^|,)(\s*)([\w-]+)(?=\s*(?:$|,|:))/g, (_match, separator: string, whitespace: string, name: string) => {
-    return `${separator}${whitespace}${newNameByOldName.get(name.toUpperCase()) ?? name}`;
-  });
+  text.replaceAll(
+    /(^|,)(\s*)([\w-]+)(?=\s*(?:$|,|:))/g,
+    (_match, separator: string, whitespace: string, name: string) => {
+      return `${separator}${whitespace}${newNameByOldName.get(name.toUpperCase()) ?? name}`;
+    },
+  );

@@ -1,4 +1,7 @@
-/** The certificates of `--tls auto`, as files that later startups reuse, and that users can replace with their own CA. */
+/**
+ * The certificates of `--tls auto`, as files that later startups reuse, and that users can replace
+ * with their own CA.
+ */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { SettingsError } from '../../config/settings-error.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -12,7 +15,10 @@ const CA_KEY_FILE = 'tls-ca.key';
 const SERVER_FILE = 'tls-server.pem';
 
 const CERTIFICATE_PATTERN = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
-const PRIVATE_KEY_PATTERN = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^-]+-----END [A-Z ]*PRIVATE KEY-----\n?/;
+
+const PRIVATE_KEY_PATTERN =
+  /-----BEGIN [A-Z ]*PRIVATE KEY-----[^-]+-----END [A-Z ]*PRIVATE KEY-----\n?/;
+
 const IP_ADDRESS_PATTERN = /^[\d.]+$|:/;
 
 /** The clocks of containers and virtual machines may be slow. */
@@ -20,7 +26,10 @@ const BACKDATE_MS = DAY_MS;
 const CA_VALIDITY_DAYS = 3650;
 /** Some systems reject server certificates that are valid for more than 825 days. */
 const SERVER_VALIDITY_DAYS = 800;
-/** On startup, a certificate that is valid for fewer days is replaced, because the process may run for a long time. */
+/**
+ * On startup, a certificate that is valid for fewer days is replaced, because the process may run
+ * for a long time.
+ */
 const MIN_REMAINING_DAYS = 400;
 
 export interface StoredCertificates {
@@ -30,7 +39,10 @@ export interface StoredCertificates {
   readonly server: CertificateWithKey;
 }
 
-/** `hosts`: the host names and addresses that clients use to connect to the broker. Throws SettingsError. */
+/**
+ * `hosts`: the host names and addresses that clients use to connect to the broker. Throws
+ * SettingsError.
+ */
 export async function loadOrCreateCertificates(
   files: Files,
   folder: string,
@@ -39,7 +51,8 @@ export async function loadOrCreateCertificates(
 ): Promise<StoredCertificates> {
   files.makeDirectory(folder);
   const caFile = `${folder}/${CA_FILE}`;
-  const write = (name: string, text: string): Promise<void> => files.replaceFile(`${folder}/${name}`, text, 'owner');
+  const write = (name: string, text: string): Promise<void> =>
+    files.replaceFile(`${folder}/${name}`, text, 'owner');
   let ca = readIdentity(files, caFile, `${folder}/${CA_KEY_FILE}`);
   if (ca === undefined || readExpiryMs(ca) < nowMs + DAY_MS) {
     ca = createCertificate({
@@ -66,27 +79,47 @@ export async function loadOrCreateCertificates(
   return { ca: ca.certificate, caFile, server };
 }
 
-function isReusable(server: CertificateWithKey, ca: CertificateWithKey, hosts: readonly string[], nowMs: number): boolean {
+function isReusable(
+  server: CertificateWithKey,
+  ca: CertificateWithKey,
+  hosts: readonly string[],
+  nowMs: number,
+): boolean {
   const certificate = new X509Certificate(server.certificate);
   const minExpiryMs = Math.min(nowMs + MIN_REMAINING_DAYS * DAY_MS, readExpiryMs(ca));
   return (
     Date.parse(certificate.validTo) >= minExpiryMs &&
     certificate.verify(new X509Certificate(ca.certificate).publicKey) &&
-    hosts.every((host) => (IP_ADDRESS_PATTERN.test(host) ? certificate.checkIP(host) : certificate.checkHost(host)) !== undefined)
+    hosts.every(
+      (host) =>
+        (IP_ADDRESS_PATTERN.test(host)
+          ? certificate.checkIP(host)
+          : certificate.checkHost(host)) !== undefined,
+    )
   );
 }
 
-const readExpiryMs = ({ certificate }: CertificateWithKey): number => Date.parse(new X509Certificate(certificate).validTo);
+const readExpiryMs = ({ certificate }: CertificateWithKey): number =>
+  Date.parse(new X509Certificate(certificate).validTo);
 
 /** Returns undefined if neither file exists. */
-function readIdentity(files: Files, certificateFile: string, keyFile: string): CertificateWithKey | undefined {
-  const [missingFile, ...otherMissingFiles] = [certificateFile, keyFile].filter((file) => files.stat(file) === undefined);
+function readIdentity(
+  files: Files,
+  certificateFile: string,
+  keyFile: string,
+): CertificateWithKey | undefined {
+  const [missingFile, ...otherMissingFiles] = [certificateFile, keyFile].filter(
+    (file) => files.stat(file) === undefined,
+  );
   if (otherMissingFiles.length > 0) return undefined;
-  if (missingFile !== undefined)
+  if (missingFile !== undefined) {
     throw new SettingsError(
       `${missingFile} is missing: put it back, or remove ${missingFile === keyFile ? certificateFile : keyFile} to get a new CA`,
     );
-  const certificate = (files.readFile(certificateFile).toString().match(CERTIFICATE_PATTERN) ?? []).join('');
+  }
+  const certificate = (
+    files.readFile(certificateFile).toString().match(CERTIFICATE_PATTERN) ?? []
+  ).join('');
   const [key = ''] = PRIVATE_KEY_PATTERN.exec(files.readFile(keyFile).toString()) ?? [];
   try {
     const isPair = new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));

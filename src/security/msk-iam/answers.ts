@@ -1,16 +1,33 @@
 /** The client side of Amazon MSK's IAM login. */
 import { type SaslResponder, createBearerResponder } from '../sasl-client.ts';
-import { getTokenHost, encodeIamJson, parseIamJsonMembers, encodeIamToken, IAM_PAYLOAD_VERSION } from './messages.ts';
+import {
+  getTokenHost,
+  encodeIamJson,
+  parseIamJsonMembers,
+  encodeIamToken,
+  IAM_PAYLOAD_VERSION,
+} from './messages.ts';
 import { type AwsKeys, signRequest } from './signature.ts';
 
 /** `host`: the broker's name, without its port. */
-export function createIamResponder(mechanism: string, keys: AwsKeys, host: string, region: string, nowMs: number): SaslResponder {
-  if (mechanism === 'OAUTHBEARER')
-    return createBearerResponder(encodeIamToken(signRequest(keys, getTokenHost(region), region, nowMs)), []);
+export function createIamResponder(
+  mechanism: string,
+  keys: AwsKeys,
+  host: string,
+  region: string,
+  nowMs: number,
+): SaslResponder {
+  if (mechanism === 'OAUTHBEARER') {
+    return createBearerResponder(
+      encodeIamToken(signRequest(keys, getTokenHost(region), region, nowMs)),
+      [],
+    );
+  }
   const messages = [encodeIamJson(signRequest(keys, host, region, nowMs))];
   return (challenge) => {
-    if (messages.length === 0 && parseIamJsonMembers(challenge) === undefined)
+    if (messages.length === 0 && parseIamJsonMembers(challenge) === undefined) {
       throw new Error(`its response to ${mechanism} is not JSON of version ${IAM_PAYLOAD_VERSION}`);
+    }
     return messages.shift();
   };
 }

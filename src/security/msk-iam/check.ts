@@ -1,6 +1,7 @@
 /**
- * Checks the message of an IAM login. A refusal repeats no text of the message, since a client may have found real keys on its
- * machine. The session outlasts the signature: otherwise, a test that advances the broker's time would lose its connections.
+ * Checks the message of an IAM login. A refusal repeats no text of the message, since a client may
+ * have found real keys on its machine. The session outlasts the signature: otherwise, a test that
+ * advances the broker's time would lose its connections.
  */
 import { timingSafeEqual } from 'node:crypto';
 import { randomCanonicalUuid } from '../../wire/uuid.ts';
@@ -30,55 +31,96 @@ interface IamCheckContext {
 const MAX_LIFETIME_SECONDS = 7 * 86_400;
 const MAX_CLOCK_SKEW_MS = 15 * 60_000;
 
-const denyAccess = (cause: string): SaslStep => ({ kind: 'refused', message: `Access denied: ${cause}` });
+const denyAccess = (cause: string): SaslStep => ({
+  kind: 'refused',
+  message: `Access denied: ${cause}`,
+});
 
 export function checkJson(message: Buffer, context: IamCheckContext): SaslStep {
   const request = decodeIamJson(message);
-  if (request === undefined)
-    return denyAccess(`the message is not a JSON object with a host and the version ${IAM_PAYLOAD_VERSION}`);
+  if (request === undefined) {
+    return denyAccess(
+      `the message is not a JSON object with a host and the version ${IAM_PAYLOAD_VERSION}`,
+    );
+  }
   const problem = findFormatProblem(request) ?? findSignatureProblem(request, context);
   if (problem !== undefined) return denyAccess(problem);
-  const token = Buffer.from(JSON.stringify({ version: IAM_PAYLOAD_VERSION, 'request-id': randomCanonicalUuid(context.random) }));
-  return { kind: 'done', token, principal: { type: 'User', name: parseCredential(request).accessKeyId } };
+  const token = Buffer.from(
+    JSON.stringify({
+      version: IAM_PAYLOAD_VERSION,
+      'request-id': randomCanonicalUuid(context.random),
+    }),
+  );
+  return {
+    kind: 'done',
+    token,
+    principal: { type: 'User', name: parseCredential(request).accessKeyId },
+  };
 }
 
 export function checkBearer(message: Buffer, context: IamCheckContext): SaslStep {
   const { token = '', authorizationId = '' } = readClientMessage(message) ?? {};
   const request = decodeIamToken(token);
-  if (request === undefined) return denyAccess("the token is not a signed URL in base64url; create it with AWS's signer for MSK");
+  if (request === undefined) {
+    return denyAccess(
+      "the token is not a signed URL in base64url; create it with AWS's signer for MSK",
+    );
+  }
   const problem = findFormatProblem(request) ?? findSignatureProblem(request, context);
   if (problem !== undefined) return denyAccess(problem);
   const { accessKeyId, region } = parseCredential(request);
-  if (request.host !== getTokenHost(region)) return denyAccess(`the host of the token is not ${getTokenHost('REGION')}`);
-  return acceptBearerToken({ name: accessKeyId, expiresAtMs: Number.POSITIVE_INFINITY }, authorizationId);
+  if (request.host !== getTokenHost(region)) {
+    return denyAccess(`the host of the token is not ${getTokenHost('REGION')}`);
+  }
+  return acceptBearerToken(
+    { name: accessKeyId, expiresAtMs: Number.POSITIVE_INFINITY },
+    authorizationId,
+  );
 }
 
 /** Counts from the end, because the name of a user may contain slashes. */
-function parseCredential({ query }: SignedRequest): { readonly accessKeyId: string; readonly region: string } {
+function parseCredential({ query }: SignedRequest): {
+  readonly accessKeyId: string;
+  readonly region: string;
+} {
   const parts = (query.get(CREDENTIAL_PARAMETER) ?? '').split('/');
   return { accessKeyId: parts.slice(0, -4).join('/'), region: parts.at(-3) ?? '' };
 }
 
-const parseAmzDate = (date = ''): number => Date.parse(date.replace(/^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)/, '$1-$2-$3:$4:'));
+const parseAmzDate = (date = ''): number =>
+  Date.parse(date.replace(/^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)/, '$1-$2-$3:$4:'));
 
 function findFormatProblem(request: SignedRequest): string | undefined {
   const { query, signature } = request;
-  for (const [name, value] of FIXED_PARAMETERS) if (query.get(name) !== value) return `${name} is not ${value}`;
+  for (const [name, value] of FIXED_PARAMETERS) {
+    if (query.get(name) !== value) return `${name} is not ${value}`;
+  }
   const date = query.get(DATE_PARAMETER) ?? '';
   const timeMs = parseAmzDate(date);
-  if (!/^\d{8}T/.test(date) || Number.isNaN(timeMs) || formatAmzDate(timeMs) !== date)
+  if (!/^\d{8}T/.test(date) || Number.isNaN(timeMs) || formatAmzDate(timeMs) !== date) {
     return `${DATE_PARAMETER} is not a time such as 20301231T235959Z`;
+  }
   const { accessKeyId, region } = parseCredential(request);
-  if (region === '' || query.get(CREDENTIAL_PARAMETER) !== `${accessKeyId}/${buildCredentialScope(date, region)}`)
+  if (
+    region === '' ||
+    query.get(CREDENTIAL_PARAMETER) !== `${accessKeyId}/${buildCredentialScope(date, region)}`
+  ) {
     return `${CREDENTIAL_PARAMETER} is not KEY/${buildCredentialScope('DAY', 'REGION')}, with the day of ${DATE_PARAMETER}`;
+  }
   // A signer may send the remaining lifetime of its keys, with a fraction.
   const seconds = query.get(EXPIRES_PARAMETER) ?? '';
-  if (!/^\d+(?:\.\d+)?$/.test(seconds) || Number(seconds) > MAX_LIFETIME_SECONDS)
+  if (!/^\d+(?:\.\d+)?$/.test(seconds) || Number(seconds) > MAX_LIFETIME_SECONDS) {
     return `${EXPIRES_PARAMETER} is not a number of seconds from 0 to ${MAX_LIFETIME_SECONDS}`;
-  return /^[\da-f]{64}$/.test(signature) ? undefined : 'the signature does not consist of 64 hexadecimal digits';
+  }
+  return /^[\da-f]{64}$/.test(signature)
+    ? undefined
+    : 'the signature does not consist of 64 hexadecimal digits';
 }
 
-function findSignatureProblem(request: SignedRequest, { secrets, nowMs }: IamCheckContext): string | undefined {
+function findSignatureProblem(
+  request: SignedRequest,
+  { secrets, nowMs }: IamCheckContext,
+): string | undefined {
   const { accessKeyId, region } = parseCredential(request);
   const secret = secrets.get(accessKeyId);
   // An unknown user takes as long as a known one.
@@ -86,14 +128,17 @@ function findSignatureProblem(request: SignedRequest, { secrets, nowMs }: IamChe
     Buffer.from(computeSignature(request, region, secret ?? '')),
     Buffer.from(request.signature),
   );
-  if (!isSignatureValid || secret === undefined)
+  if (!isSignatureValid || secret === undefined) {
     return "the keys are wrong; use a user's name as the access key id, and its password as the secret key";
+  }
   const signedAtMs = parseAmzDate(request.query.get(DATE_PARAMETER));
   const expiresAtMs = signedAtMs + 1000 * Number(request.query.get(EXPIRES_PARAMETER));
   const currentTimeNote = `and it is ${formatAmzDate(nowMs)} on the broker's machine`;
-  if (nowMs > expiresAtMs)
+  if (nowMs > expiresAtMs) {
     return `the signature expired at ${formatAmzDate(expiresAtMs)}, ${currentTimeNote}; sign each login anew`;
-  if (signedAtMs > nowMs + MAX_CLOCK_SKEW_MS)
+  }
+  if (signedAtMs > nowMs + MAX_CLOCK_SKEW_MS) {
     return `the signature is from ${formatAmzDate(signedAtMs)}, ${currentTimeNote}; check the client's clock`;
+  }
   return undefined;
 }

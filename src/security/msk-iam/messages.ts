@@ -1,6 +1,6 @@
 /**
- * The two forms of a signed request: JSON for the mechanism AWS_MSK_IAM, and a URL in base64url as the token of OAUTHBEARER.
- * Source: AWS's library aws-msk-iam-auth.
+ * The two forms of a signed request: JSON for the mechanism AWS_MSK_IAM, and a URL in base64url as
+ * the token of OAUTHBEARER. Source: AWS's library aws-msk-iam-auth.
  */
 import { tryParseJson } from '../../basics/json.ts';
 import {
@@ -16,6 +16,7 @@ import {
 export const IAM_PAYLOAD_VERSION = '2020_10_22';
 const SIGNATURE_PARAMETER = 'X-Amz-Signature';
 const USER_AGENT_PARAMETER = 'User-Agent';
+
 const SIGNED_PARAMETERS = [
   ...FIXED_PARAMETERS.keys(),
   CREDENTIAL_PARAMETER,
@@ -32,19 +33,38 @@ const buildParameters = ({ query, signature }: SignedRequest): ReadonlyMap<strin
 
 export function encodeIamJson(request: SignedRequest): Buffer {
   const members = [...buildParameters(request)].map(([name, value]) => [name.toLowerCase(), value]);
-  return Buffer.from(JSON.stringify({ version: IAM_PAYLOAD_VERSION, host: request.host, ...Object.fromEntries(members) }));
+  return Buffer.from(
+    JSON.stringify({
+      version: IAM_PAYLOAD_VERSION,
+      host: request.host,
+      ...Object.fromEntries(members),
+    }),
+  );
 }
 
 export const encodeIamToken = (request: SignedRequest): string =>
-  Buffer.from(`https://${request.host}/?${formatCanonicalQuery(buildParameters(request))}`).toString('base64url');
+  Buffer.from(
+    `https://${request.host}/?${formatCanonicalQuery(buildParameters(request))}`,
+  ).toString('base64url');
 
-/** Returns the members that have a text, or undefined if the message is no JSON object of the known version. */
+/**
+ * Returns the members that have a text, or undefined if the message is no JSON object of the known
+ * version.
+ */
 export function parseIamJsonMembers(message: Buffer): ReadonlyMap<string, string> | undefined {
   const value = tryParseJson(message.toString());
-  if (typeof value !== 'object' || value === null || !('version' in value) || value.version !== IAM_PAYLOAD_VERSION)
+  if (
+    typeof value !== 'object' ||
+    value === null ||
+    !('version' in value) ||
+    value.version !== IAM_PAYLOAD_VERSION
+  ) {
     return undefined;
+  }
   return new Map(
-    Object.entries(value).flatMap(([name, text]) => (typeof text === 'string' && text !== '' ? [[name, text]] : [])),
+    Object.entries(value).flatMap(([name, text]) =>
+      typeof text === 'string' && text !== '' ? [[name, text]] : [],
+    ),
   );
 }
 
@@ -61,7 +81,8 @@ export function decodeIamJson(message: Buffer): SignedRequest | undefined {
 }
 
 export function decodeIamToken(token: string): SignedRequest | undefined {
-  const [, host, text] = /^https:\/\/([^/?]+)\/?\?(.*)$/.exec(Buffer.from(token, 'base64url').toString()) ?? [];
+  const [, host, text] =
+    /^https:\/\/([^/?]+)\/?\?(.*)$/.exec(Buffer.from(token, 'base64url').toString()) ?? [];
   const parameters = new URLSearchParams(text);
   const query = new Map(parameters);
   if (host === undefined || query.size < parameters.size) return undefined;

@@ -1,4 +1,7 @@
-/** AWS Signature Version 4 for Amazon MSK's IAM login: a GET on `/`, of which only the host header is signed. */
+/**
+ * AWS Signature Version 4 for Amazon MSK's IAM login: a GET on `/`, of which only the host header
+ * is signed.
+ */
 import { createHash, createHmac } from 'node:crypto';
 
 export interface AwsKeys {
@@ -22,25 +25,36 @@ export const FIXED_PARAMETERS: ReadonlyMap<string, string> = new Map([
   ['X-Amz-Algorithm', ALGORITHM],
   ['X-Amz-SignedHeaders', 'host'],
 ]);
+
 export const CREDENTIAL_PARAMETER = 'X-Amz-Credential';
 export const DATE_PARAMETER = 'X-Amz-Date';
 export const EXPIRES_PARAMETER = 'X-Amz-Expires';
 export const SESSION_TOKEN_PARAMETER = 'X-Amz-Security-Token';
 
 /** Formats a time as in 20301231T235959Z. */
-export const formatAmzDate = (timeMs: number): string => new Date(timeMs).toISOString().replaceAll(/[-:]|\.\d+/g, '');
+export const formatAmzDate = (timeMs: number): string =>
+  new Date(timeMs).toISOString().replaceAll(/[-:]|\.\d+/g, '');
 
 export const buildCredentialScope = (date: string, region: string): string =>
   `${date.slice(0, 8)}/${region}/kafka-cluster/aws4_request`;
 
-export function signRequest(keys: AwsKeys, host: string, region: string, nowMs: number): SignedRequest {
+export function signRequest(
+  keys: AwsKeys,
+  host: string,
+  region: string,
+  nowMs: number,
+): SignedRequest {
   const date = formatAmzDate(nowMs);
   const query = new Map(FIXED_PARAMETERS)
     .set(CREDENTIAL_PARAMETER, `${keys.accessKeyId}/${buildCredentialScope(date, region)}`)
     .set(DATE_PARAMETER, date)
     .set(EXPIRES_PARAMETER, String(LIFETIME_SECONDS));
   if (keys.sessionToken !== undefined) query.set(SESSION_TOKEN_PARAMETER, keys.sessionToken);
-  return { host, query, signature: computeSignature({ host, query }, region, keys.secretAccessKey) };
+  return {
+    host,
+    query,
+    signature: computeSignature({ host, query }, region, keys.secretAccessKey),
+  };
 }
 
 export function computeSignature(
@@ -50,7 +64,15 @@ export function computeSignature(
 ): string {
   const date = query.get(DATE_PARAMETER) ?? '';
   const scope = buildCredentialScope(date, region);
-  const canonicalRequest = ['GET', '/', formatCanonicalQuery(query), `host:${host}`, '', 'host', sha256('')].join('\n');
+  const canonicalRequest = [
+    'GET',
+    '/',
+    formatCanonicalQuery(query),
+    `host:${host}`,
+    '',
+    'host',
+    sha256(''),
+  ].join('\n');
   let key: Buffer = Buffer.from(`AWS4${secretAccessKey}`);
   for (const part of scope.split('/')) key = hmac(key, part);
   return hmac(key, [ALGORITHM, date, scope, sha256(canonicalRequest)].join('\n')).toString('hex');
@@ -64,7 +86,9 @@ export const formatCanonicalQuery = (query: ReadonlyMap<string, string>): string
 
 /** `encodeURIComponent` escapes too few characters, and throws for half of a surrogate pair. */
 const percentEncode = (text: string): string =>
-  text.replaceAll(/[^\w.~-]+/g, (characters) => Buffer.from(characters).toString('hex').toUpperCase().replaceAll(/../g, '%$&'));
+  text.replaceAll(/[^\w.~-]+/g, (characters) =>
+    Buffer.from(characters).toString('hex').toUpperCase().replaceAll(/../g, '%$&'),
+  );
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
 const hmac = (key: Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest();

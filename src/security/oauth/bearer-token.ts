@@ -1,4 +1,6 @@
-/** The result of checking a token: the contents of a valid token, or the reason why it is rejected. */
+/**
+ * The result of checking a token: the contents of a valid token, or the reason why it is rejected.
+ */
 
 export interface BearerToken {
   readonly name: string;

@@ -1,4 +1,7 @@
-/** The public keys of a token server (JWKS, RFC 7517), requested again when they are old or a key id is unknown. */
+/**
+ * The public keys of a token server (JWKS, RFC 7517), requested again when they are old or a key id
+ * is unknown.
+ */
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import type { JWK } from 'jose';
 import { sleep } from '../../basics/sleep.ts';
@@ -18,7 +21,9 @@ export interface KeySetOptions {
   readonly retryBackoffMaxMs: number;
 }
 
-/** Older keys may have been revoked long ago. They are used only if the token server is unavailable. */
+/**
+ * Older keys may have been revoked long ago. They are used only if the token server is unavailable.
+ */
 const MIN_STALE_MS = 60_000;
 /** Clients with invented key ids must not cause constant requests. */
 const MISSING_KEY_RETRY_MS = 60_000;
@@ -40,7 +45,10 @@ export class KeySet {
     this.#options = options;
   }
 
-  /** Waits for new keys only if there are none, or if they are stale and the last request was over a minute ago. */
+  /**
+   * Waits for new keys only if there are none, or if they are stale and the last request was over a
+   * minute ago.
+   */
   async keys(): Promise<readonly JWK[]> {
     const { clock, refreshMs } = this.#options;
     const nowMs = clock.monotonic();
@@ -48,7 +56,9 @@ export class KeySet {
     if (this.#keys.length > 0 && sinceLastAttemptMs <= refreshMs) return this.#keys;
     const pendingRefresh = this.refresh();
     const areStale = nowMs - this.#lastSuccessMs > Math.max(2 * refreshMs, MIN_STALE_MS);
-    if (this.#keys.length === 0 || (areStale && sinceLastAttemptMs > MIN_STALE_MS)) await pendingRefresh;
+    if (this.#keys.length === 0 || (areStale && sinceLastAttemptMs > MIN_STALE_MS)) {
+      await pendingRefresh;
+    }
     return this.#keys;
   }
 
@@ -58,15 +68,23 @@ export class KeySet {
     return this.#keys;
   }
 
-  /** Requests the keys again in the background. The next token with this key id can then be checked. */
+  /**
+   * Requests the keys again in the background. The next token with this key id can then be checked.
+   */
   reportMissing(keyId: string): void {
     const nowMs = this.#options.clock.monotonic();
-    if (keyId.length > MAX_KEY_ID_LENGTH || (this.#retryTimeByMissingKeyId.get(keyId) ?? 0) > nowMs) return;
+    if (
+      keyId.length > MAX_KEY_ID_LENGTH ||
+      (this.#retryTimeByMissingKeyId.get(keyId) ?? 0) > nowMs
+    ) {
+      return;
+    }
     this.#retryTimeByMissingKeyId.delete(keyId);
     this.#retryTimeByMissingKeyId.set(keyId, nowMs + MISSING_KEY_RETRY_MS);
     const [oldestKeyId] = this.#retryTimeByMissingKeyId.keys();
-    if (this.#retryTimeByMissingKeyId.size > MAX_MISSING_KEYS && oldestKeyId !== undefined)
+    if (this.#retryTimeByMissingKeyId.size > MAX_MISSING_KEYS && oldestKeyId !== undefined) {
       this.#retryTimeByMissingKeyId.delete(oldestKeyId);
+    }
     void this.refresh();
   }
 
@@ -92,7 +110,10 @@ export class KeySet {
         const remainingMs = deadlineMs - clock.monotonic();
         this.problem = `the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: ${getErrorMessage(error)}`;
         if (remainingMs <= 0) return;
-        await sleep(clock, Math.min(Math.max(computeBackoffMs(retryBackoffMs, retry), 1), remainingMs));
+        await sleep(
+          clock,
+          Math.min(Math.max(computeBackoffMs(retryBackoffMs, retry), 1), remainingMs),
+        );
       }
     }
   }

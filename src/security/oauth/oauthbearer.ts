@@ -1,23 +1,33 @@
 /**
  * OAUTHBEARER (RFC 7628, KIP-255, KIP-768): clients authenticate with a bearer token.
  *
- * As in Apache Kafka, only unsecured tokens are accepted if `sasl.server.callback.handler.class` is not set. Such tokens are
- * meant for development.
+ * As in Apache Kafka, only unsecured tokens are accepted if `sasl.server.callback.handler.class` is
+ * not set. Such tokens are meant for development.
  */
 import { SettingsError } from '../../config/settings-error.ts';
 import type { Clock } from '../../world/clock.ts';
-import type { SaslExchange, MechanismSettings, MechanismSetup, SaslStep } from '../sasl/mechanism.ts';
+import type {
+  SaslExchange,
+  MechanismSettings,
+  MechanismSetup,
+  SaslStep,
+} from '../sasl/mechanism.ts';
 import { type BearerToken, type TokenCheck, TokenRefused } from './bearer-token.ts';
 import { KeySet } from './key-set.ts';
 import { readKeySetSettings, readSignedTokenSettings } from './signed-token-settings.ts';
 import { createUnsecuredTokenCheck } from './unsecured-tokens.ts';
 
 const HANDLER_CLASS_CONFIG = 'sasl.server.callback.handler.class';
+
 const SIGNED_HANDLER_PATTERN =
   /^org\.apache\.kafka\.common\.security\.oauthbearer\.(?:secured\.)?OAuthBearerValidatorCallbackHandler$/;
+
 const UNSECURED_HANDLER_PATTERN = /\.OAuthBearerUnsecuredValidatorCallbackHandler$/;
 
-/** The client's response to an error message about its token (RFC 7628). The authentication fails only after this response. */
+/**
+ * The client's response to an error message about its token (RFC 7628). The authentication fails
+ * only after this response.
+ */
 const ERROR_ACKNOWLEDGEMENT = '\x01';
 
 /** The first message of a client. KIP-342 adds extensions. */
@@ -30,7 +40,11 @@ interface ClientMessage {
 const KEY_PATTERN = '[A-Za-z]+';
 const VALUE_PATTERN = '[\\x21-\\x7E \\t\\r\\n]+';
 const NAME_PATTERN = '(?:[\\x01-\\x2B\\x2D-\\x3C\\x3E-\\x7F]|=2C|=3D)+';
-const MESSAGE_PATTERN = new RegExp(`^n,(?:a=(${NAME_PATTERN}))?,\\x01((?:${KEY_PATTERN}=${VALUE_PATTERN}\\x01)*)\\x01$`);
+
+const MESSAGE_PATTERN = new RegExp(
+  `^n,(?:a=(${NAME_PATTERN}))?,\\x01((?:${KEY_PATTERN}=${VALUE_PATTERN}\\x01)*)\\x01$`,
+);
+
 const BEARER_PATTERN = /^bearer +([-_~+/.a-zA-Z0-9]+=*)$/i;
 
 /** Returns undefined if the message is invalid. */
@@ -61,7 +75,9 @@ function selectTokenCheckFactory(settings: MechanismSettings): (clock: Clock) =>
     return () => checkToken;
   }
   if (SIGNED_HANDLER_PATTERN.test(handler)) return createSignedTokenCheckFactory(settings);
-  throw new SettingsError(`${prefix}${HANDLER_CLASS_CONFIG} is ${handler}, which is not supported; remove it`);
+  throw new SettingsError(
+    `${prefix}${HANDLER_CLASS_CONFIG} is ${handler}, which is not supported; remove it`,
+  );
 }
 
 /** All clients share one key set. The JWT library is loaded when the first client authenticates. */
@@ -88,7 +104,9 @@ function createExchange(checkToken: TokenCheck, now: () => number): SaslExchange
     const { missingScope } = error;
     reason = `its token is refused: ${error.message}`;
     sentError =
-      missingScope === undefined ? '{"status":"invalid_token"}' : `{"status":"insufficient_scope", "scope":"${missingScope}"}`;
+      missingScope === undefined
+        ? '{"status":"invalid_token"}'
+        : `{"status":"insufficient_scope", "scope":"${missingScope}"}`;
     return { kind: 'challenge', token: Buffer.from(sentError) };
   };
   return {
@@ -98,7 +116,8 @@ function createExchange(checkToken: TokenCheck, now: () => number): SaslExchange
       }
       const message = readClientMessage(bytes);
       if (message === undefined) return { kind: 'refused' };
-      const accept = (token: BearerToken): SaslStep => acceptBearerToken(token, message.authorizationId);
+      const accept = (token: BearerToken): SaslStep =>
+        acceptBearerToken(token, message.authorizationId);
       try {
         const token = checkToken(message.token, now());
         return token instanceof Promise ? token.then(accept).catch(refuse) : accept(token);
@@ -109,7 +128,10 @@ function createExchange(checkToken: TokenCheck, now: () => number): SaslExchange
   };
 }
 
-export function acceptBearerToken({ name, expiresAtMs }: BearerToken, authorizationId: string): SaslStep {
+export function acceptBearerToken(
+  { name, expiresAtMs }: BearerToken,
+  authorizationId: string,
+): SaslStep {
   if (authorizationId !== '' && authorizationId !== name) {
     const message =
       `Authentication failed: Client requested an authorization id (${authorizationId}) ` +

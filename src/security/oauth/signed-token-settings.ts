@@ -1,6 +1,7 @@
 /**
- * The settings for signed tokens. As in Apache Kafka 4.4, keys are read only from URLs that a Java system property allows.
- * Otherwise, users who may change configs could make the broker read arbitrary files or servers.
+ * The settings for signed tokens. As in Apache Kafka 4.4, keys are read only from URLs that a Java
+ * system property allows. Otherwise, users who may change configs could make the broker read
+ * arbitrary files or servers.
  */
 import { splitCommaList } from '../../config/list.ts';
 import { createListenerConfigReader } from '../../config/listener-configs.ts';
@@ -11,7 +12,10 @@ import { loadTlsOptions } from '../tls-configs.ts';
 import type { KeySetOptions } from './key-set.ts';
 import type { SignedTokenSettings } from './signed-tokens.ts';
 
-export type KeySettings = Pick<KeySetOptions, 'url' | 'tls' | 'refreshMs' | 'retryBackoffMs' | 'retryBackoffMaxMs'>;
+export type KeySettings = Pick<
+  KeySetOptions,
+  'url' | 'tls' | 'refreshMs' | 'retryBackoffMs' | 'retryBackoffMaxMs'
+>;
 
 const URL_CONFIG = 'sasl.oauthbearer.jwks.endpoint.url';
 const ISSUER_CONFIG = 'sasl.oauthbearer.expected.issuer';
@@ -56,12 +60,21 @@ export function readSignedTokenSettings(settings: MechanismSettings): SignedToke
 /** Throws SettingsError. */
 export function readKeySetSettings(settings: MechanismSettings): KeySettings {
   const url = readString(settings, URL_CONFIG);
-  if (url === '') fail(settings, `the address of the token server's keys is not set; set ${URL_CONFIG}`);
+  if (url === '') {
+    fail(settings, `the address of the token server's keys is not set; set ${URL_CONFIG}`);
+  }
   if (!/^(?:https?|file):/i.test(url) || !URL.canParse(url)) {
     fail(settings, `${URL_CONFIG} is ${url}, which is not an http, https or file URL`);
   }
-  if (!(settings.getSystemProperty(ALLOWED_URLS_PROPERTY) ?? '').split(',').some((allowedUrl) => allowedUrl.trim() === url)) {
-    fail(settings, `${URL_CONFIG} is ${url}, which is not allowed; add -D${ALLOWED_URLS_PROPERTY}=${url} to KAFKA_OPTS`);
+  if (
+    !(settings.getSystemProperty(ALLOWED_URLS_PROPERTY) ?? '')
+      .split(',')
+      .some((allowedUrl) => allowedUrl.trim() === url)
+  ) {
+    fail(
+      settings,
+      `${URL_CONFIG} is ${url}, which is not allowed; add -D${ALLOWED_URLS_PROPERTY}=${url} to KAFKA_OPTS`,
+    );
   }
   return {
     url,
@@ -72,23 +85,32 @@ export function readKeySetSettings(settings: MechanismSettings): KeySettings {
   };
 }
 
-/** As in Apache Kafka, these options configure TLS for the token server, not the stores of the listeners. */
+/**
+ * As in Apache Kafka, these options configure TLS for the token server, not the stores of the
+ * listeners.
+ */
 function readTlsFromJaas(settings: MechanismSettings): TlsTerms | undefined {
   const options = settings.module?.options ?? new Map<string, string>();
   if (![...options.keys()].some((name) => name.startsWith('ssl.'))) return undefined;
   try {
-    return loadTlsOptions(createListenerConfigReader({ explicit: () => options }, settings.listenerName), settings.files);
+    return loadTlsOptions(
+      createListenerConfigReader({ explicit: () => options }, settings.listenerName),
+      settings.files,
+    );
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
     return fail(settings, `the options of its login module cannot be used: ${error.message}`);
   }
 }
 
-const readString = (settings: MechanismSettings, name: string): string => settings.getConfig(name)?.trim() ?? '';
+const readString = (settings: MechanismSettings, name: string): string =>
+  settings.getConfig(name)?.trim() ?? '';
 
 function readNumber(settings: MechanismSettings, name: string): number {
   const text = readString(settings, name);
-  if (!/^\+?\d+$/.test(text)) fail(settings, `${name} is "${text}", which is not a number of at least 0`);
+  if (!/^\+?\d+$/.test(text)) {
+    fail(settings, `${name} is "${text}", which is not a number of at least 0`);
+  }
   return Number(text);
 }
 

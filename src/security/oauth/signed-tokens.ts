@@ -1,4 +1,7 @@
-/** Checks tokens that a token server has signed (KIP-768). Source: Apache Kafka 4.4's BrokerJwtValidator. */
+/**
+ * Checks tokens that a token server has signed (KIP-768). Source: Apache Kafka 4.4's
+ * BrokerJwtValidator.
+ */
 import { type JWK, type JWTHeaderParameters, type JWTPayload, jwtVerify } from 'jose';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { type BearerToken, TokenRefused } from './bearer-token.ts';
@@ -7,7 +10,10 @@ import type { KeySet } from './key-set.ts';
 export interface SignedTokenSettings {
   /** If undefined, any issuer is accepted, and also tokens without an issuer. */
   readonly issuer: string | undefined;
-  /** The token's audience must include at least one of these. If the list is empty, any audience is accepted. */
+  /**
+   * The token's audience must include at least one of these. If the list is empty, any audience is
+   * accepted.
+   */
   readonly audience: readonly string[];
   readonly clockSkewSeconds: number;
   readonly scopeClaim: string;
@@ -29,7 +35,9 @@ export async function checkSignedToken(
     const key = findKey(header, keys) ?? findKey(header, await keySet.getKeysAfterRefresh());
     if (key !== undefined) return key;
     keySet.reportMissing(header.kid ?? '');
-    throw new TokenRefused(keySet.problem ?? `the token server has no key ${header.kid ?? 'for it'} (${header.alg})`);
+    throw new TokenRefused(
+      keySet.problem ?? `the token server has no key ${header.kid ?? 'for it'} (${header.alg})`,
+    );
   };
   let claims: JWTPayload;
   try {
@@ -48,17 +56,28 @@ export async function checkSignedToken(
   if (exp < iat || exp < nbf) throw new TokenRefused('it expires before it is valid');
   checkScope(claims[settings.scopeClaim], settings.scopeClaim);
   const name = claims[settings.subClaim];
-  if (typeof name !== 'string' || name.trim() === '') throw new TokenRefused(`its claim ${settings.subClaim} has no user name`);
+  if (typeof name !== 'string' || name.trim() === '') {
+    throw new TokenRefused(`its claim ${settings.subClaim} has no user name`);
+  }
   return { name: name.trim(), expiresAtMs: Math.trunc(claims.exp ?? 0) * MS_PER_SECOND };
 }
 
-/** Returns the key with the token's key id. If the token has no key id, returns the first key of the right type. */
+/**
+ * Returns the key with the token's key id. If the token has no key id, returns the first key of the
+ * right type.
+ */
 function findKey({ kid, alg }: JWTHeaderParameters, keys: readonly JWK[]): JWK | undefined {
   const type = keyTypeOf(alg);
   const matchingKeys = keys.filter((key) => {
-    return key.kty === type && (kid === undefined || key.kid === kid) && (key.use === undefined || key.use === 'sig');
+    return (
+      key.kty === type &&
+      (kid === undefined || key.kid === kid) &&
+      (key.use === undefined || key.use === 'sig')
+    );
   });
-  return matchingKeys.length > 1 ? matchingKeys.find((key) => key.alg === undefined || key.alg === alg) : matchingKeys[0];
+  return matchingKeys.length > 1
+    ? matchingKeys.find((key) => key.alg === undefined || key.alg === alg)
+    : matchingKeys[0];
 }
 
 function keyTypeOf(alg: string): string {
@@ -69,8 +88,11 @@ function keyTypeOf(alg: string): string {
 
 /** Rejects tokens with invalid scopes. Valid scopes have no effect. */
 function checkScope(scope: unknown, claim: string): void {
-  const scopes: readonly unknown[] = typeof scope === 'string' ? [scope] : Array.isArray(scope) ? scope : [];
+  const scopes: readonly unknown[] =
+    typeof scope === 'string' ? [scope] : Array.isArray(scope) ? scope : [];
   const names = scopes.map((name) => (typeof name === 'string' ? name.trim() : ''));
   if (names.includes('')) throw new TokenRefused(`its claim ${claim} has an empty scope`);
-  if (new Set(names).size < names.length) throw new TokenRefused(`its claim ${claim} has a scope twice`);
+  if (new Set(names).size < names.length) {
+    throw new TokenRefused(`its claim ${claim} has a scope twice`);
+  }
 }

@@ -1,8 +1,14 @@
-/** Checks tokens without a signature (KIP-255), which are meant for development: everyone can create them. */
+/**
+ * Checks tokens without a signature (KIP-255), which are meant for development: everyone can create
+ * them.
+ */
 import { SettingsError } from '../../config/settings-error.ts';
 import { type BearerToken, type TokenCheck, TokenRefused } from './bearer-token.ts';
 
-/** Claims with the types that Apache Kafka gives them: numbers, lists of strings, and strings for everything else. */
+/**
+ * Claims with the types that Apache Kafka gives them: numbers, lists of strings, and strings for
+ * everything else.
+ */
 type Claims = ReadonlyMap<string, number | string | readonly string[]>;
 
 const OPTION_PREFIX = 'unsecuredValidator';
@@ -10,25 +16,34 @@ const SCOPE_ITEM_PATTERN = /^[\x21\x23-\x5B\x5D-\x7E]+$/;
 const MS_PER_SECOND = 1000;
 
 /** Throws SettingsError. Error messages start with `origin`. */
-export function createUnsecuredTokenCheck(options: ReadonlyMap<string, string>, origin: string): TokenCheck {
+export function createUnsecuredTokenCheck(
+  options: ReadonlyMap<string, string>,
+  origin: string,
+): TokenCheck {
   const readOption = (name: string): string => options.get(OPTION_PREFIX + name)?.trim() ?? '';
   const principalClaim = readOption('PrincipalClaimName') || 'sub';
   const scopeClaim = readOption('ScopeClaimName') || 'scope';
   const requiredScope = readOption('RequiredScope').split(' ').filter(Boolean);
   const skew = readOption('AllowableClockSkewMs') || '0';
-  if (!requiredScope.every((item) => SCOPE_ITEM_PATTERN.test(item)))
-    throw new SettingsError(`${origin}: ${OPTION_PREFIX}RequiredScope has an invalid scope; use names with spaces between them`);
-  if (!/^\+?\d{1,10}$/.test(skew))
+  if (!requiredScope.every((item) => SCOPE_ITEM_PATTERN.test(item))) {
+    throw new SettingsError(
+      `${origin}: ${OPTION_PREFIX}RequiredScope has an invalid scope; use names with spaces between them`,
+    );
+  }
+  if (!/^\+?\d{1,10}$/.test(skew)) {
     throw new SettingsError(
       `${origin}: ${OPTION_PREFIX}AllowableClockSkewMs is "${skew}", which is not a number of milliseconds`,
     );
+  }
   return (token, nowMs) => {
     const claims = parseClaims(token);
     const { name, expiresAtMs } = readPrincipal(claims, principalClaim);
     checkTimes(claims, nowMs, Number(skew));
     const scope = parseScope(claims.get(scopeClaim));
     const missingScope = requiredScope.find((item) => !scope.has(item));
-    if (missingScope !== undefined) throw new TokenRefused(`its scope lacks ${missingScope}`, `[${requiredScope.join(', ')}]`);
+    if (missingScope !== undefined) {
+      throw new TokenRefused(`its scope lacks ${missingScope}`, `[${requiredScope.join(', ')}]`);
+    }
     return { name, expiresAtMs };
   };
 }
@@ -37,9 +52,12 @@ function parseClaims(token: string): Claims {
   const parts = token.split('.');
   const [header = '', payload = '', signature] = parts;
   if (parts.length !== 3) throw new TokenRefused('it does not have three parts separated by dots');
-  if (decodeTokenPart(header).get('alg') !== 'none')
+  if (decodeTokenPart(header).get('alg') !== 'none') {
     throw new TokenRefused('its algorithm is not "none", and only unsecured tokens are accepted');
-  if (signature !== '') throw new TokenRefused('it has a signature, and only unsecured tokens are accepted');
+  }
+  if (signature !== '') {
+    throw new TokenRefused('it has a signature, and only unsecured tokens are accepted');
+  }
   return decodeTokenPart(payload);
 }
 
@@ -47,7 +65,9 @@ function decodeTokenPart(text: string): Claims {
   try {
     if (/^[\w-]+={0,2}$/.test(text)) {
       const value: unknown = JSON.parse(Buffer.from(text, 'base64url').toString('utf8'));
-      return new Map(Object.entries(value as object).map(([name, claim]) => [name, toClaim(claim)]));
+      return new Map(
+        Object.entries(value as object).map(([name, claim]) => [name, toClaim(claim)]),
+      );
     }
   } catch {
     // Invalid JSON is rejected below.
@@ -61,30 +81,38 @@ function toClaim(value: unknown): number | string | readonly string[] {
   return toClaimText(value);
 }
 
-const toClaimText = (value: unknown): string => (typeof value === 'object' && value !== null ? '' : String(value));
+const toClaimText = (value: unknown): string =>
+  typeof value === 'object' && value !== null ? '' : String(value);
 
 function readPrincipal(claims: Claims, claim: string): BearerToken {
   const name = claims.get(claim);
   const expiresAtSeconds = claims.get('exp');
   if (typeof expiresAtSeconds !== 'number') throw new TokenRefused('its claim exp is not a number');
-  if (typeof name !== 'string' || name.trim() === '') throw new TokenRefused(`its claim ${claim} has no user name`);
+  if (typeof name !== 'string' || name.trim() === '') {
+    throw new TokenRefused(`its claim ${claim} has no user name`);
+  }
   return { name, expiresAtMs: Math.round(expiresAtSeconds * MS_PER_SECOND) };
 }
 
 function checkTimes(claims: Claims, nowMs: number, skewMs: number): void {
   const expiresAtSeconds = Number(claims.get('exp'));
   const issuedAtSeconds = claims.get('iat');
-  if (issuedAtSeconds !== undefined && typeof issuedAtSeconds !== 'number')
+  if (issuedAtSeconds !== undefined && typeof issuedAtSeconds !== 'number') {
     throw new TokenRefused('its claim iat is not a number');
-  if (issuedAtSeconds !== undefined && issuedAtSeconds * MS_PER_SECOND > nowMs + skewMs)
+  }
+  if (issuedAtSeconds !== undefined && issuedAtSeconds * MS_PER_SECOND > nowMs + skewMs) {
     throw new TokenRefused('it is issued in the future');
+  }
   if (nowMs - skewMs >= expiresAtSeconds * MS_PER_SECOND) throw new TokenRefused('it has expired');
-  if (issuedAtSeconds !== undefined && expiresAtSeconds <= issuedAtSeconds)
+  if (issuedAtSeconds !== undefined && expiresAtSeconds <= issuedAtSeconds) {
     throw new TokenRefused('it expires before it is issued');
+  }
 }
 
 /** A string is one scope, even if it contains spaces. */
 function parseScope(claim: ReturnType<typeof toClaim> = []): ReadonlySet<string> {
   if (typeof claim === 'number') throw new TokenRefused('its scope is a number');
-  return new Set((typeof claim === 'string' ? [claim] : claim).map((item) => item.trim()).filter(Boolean));
+  return new Set(
+    (typeof claim === 'string' ? [claim] : claim).map((item) => item.trim()).filter(Boolean),
+  );
 }

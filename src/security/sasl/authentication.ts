@@ -1,9 +1,23 @@
-/** SaslHandshake, SaslAuthenticate and the session's lifetime (KIP-368), as in Apache Kafka 4.4's SaslServerAuthenticator. */
+/**
+ * SaslHandshake, SaslAuthenticate and the session's lifetime (KIP-368), as in Apache Kafka 4.4's
+ * SaslServerAuthenticator.
+ */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { SaslAuthenticateRequest, SaslAuthenticateResponseDraft } from '../../wire/generated/sasl-authenticate.ts';
-import type { SaslHandshakeRequest, SaslHandshakeResponseDraft } from '../../wire/generated/sasl-handshake.ts';
+import type {
+  SaslAuthenticateRequest,
+  SaslAuthenticateResponseDraft,
+} from '../../wire/generated/sasl-authenticate.ts';
+import type {
+  SaslHandshakeRequest,
+  SaslHandshakeResponseDraft,
+} from '../../wire/generated/sasl-handshake.ts';
 import type { Principal } from '../../wire/requester.ts';
-import type { SaslExchange, SaslExchangeFactory, SaslStep, AuthenticationServices } from './mechanism.ts';
+import type {
+  SaslExchange,
+  SaslExchangeFactory,
+  SaslStep,
+  AuthenticationServices,
+} from './mechanism.ts';
 
 export interface OfferedMechanism {
   readonly beginExchange: SaslExchangeFactory;
@@ -14,7 +28,9 @@ export interface OfferedMechanism {
 export interface SaslIdentity {
   readonly mechanism: string;
   readonly principal: Principal;
-  /** When the session expires, as a time of `clock.monotonic()`; undefined if it does not expire. */
+  /**
+   * When the session expires, as a time of `clock.monotonic()`; undefined if it does not expire.
+   */
   readonly endsAtMs: number | undefined;
 }
 
@@ -29,7 +45,10 @@ export class Authentication {
   identity: SaslIdentity | undefined;
   /** Whether tokens are wrapped in SaslAuthenticate requests (KIP-152). */
   usesSaslAuthenticate = false;
-  /** `reported`: an error after a delay. `silent`: the connection closes after a delay. `abrupt`: it closes immediately. */
+  /**
+   * `reported`: an error after a delay. `silent`: the connection closes after a delay. `abrupt`: it
+   * closes immediately.
+   */
   failure: 'reported' | 'silent' | 'abrupt' | undefined;
   /** Why the authentication failed. Only logged. */
   reason = '';
@@ -58,8 +77,9 @@ export class Authentication {
       return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms };
     }
     this.#mechanism = mechanism;
-    if (this.#previousIdentity === undefined || this.#previousIdentity.mechanism === mechanism)
+    if (this.#previousIdentity === undefined || this.#previousIdentity.mechanism === mechanism) {
       this.#exchange = selectedMechanism.beginExchange(context);
+    }
     return { errorCode: ErrorCode.NONE, mechanisms };
   }
 
@@ -67,7 +87,8 @@ export class Authentication {
     { authBytes }: SaslAuthenticateRequest,
     context: AuthenticationServices,
   ): SaslAuthenticateResponseDraft | Promise<SaslAuthenticateResponseDraft> {
-    // There is no exchange if the client has not selected a mechanism, or has selected one that it must not use.
+    // There is no exchange if the client has not selected a mechanism, or has selected one that it
+    // must not use.
     if (this.#exchange === undefined) return this.#refuse('silent', undefined);
     const step = this.#exchange.step(authBytes);
     return step instanceof Promise
@@ -84,7 +105,9 @@ export class Authentication {
         step.reason,
       );
     }
-    if (step.kind === 'challenge') return { errorCode: ErrorCode.NONE, errorMessage: '', authBytes: step.token };
+    if (step.kind === 'challenge') {
+      return { errorCode: ErrorCode.NONE, errorMessage: '', authBytes: step.token };
+    }
     const { principal, token: authBytes } = step;
     const previousPrincipal = this.#previousIdentity?.principal;
     if (
@@ -97,14 +120,31 @@ export class Authentication {
       );
     }
     const maxReauthMs = this.#offeredMechanisms.get(this.#mechanism)?.maxReauthMs ?? 0;
-    const credentialLifetimeMs = step.expiresAtMs === undefined ? Number.POSITIVE_INFINITY : step.expiresAtMs - clock.now();
-    const lifetimeMs = Math.max(0, Math.min(credentialLifetimeMs, maxReauthMs > 0 ? maxReauthMs : Number.POSITIVE_INFINITY));
+    const credentialLifetimeMs =
+      step.expiresAtMs === undefined ? Number.POSITIVE_INFINITY : step.expiresAtMs - clock.now();
+    const lifetimeMs = Math.max(
+      0,
+      Math.min(credentialLifetimeMs, maxReauthMs > 0 ? maxReauthMs : Number.POSITIVE_INFINITY),
+    );
     const isLimited = lifetimeMs < Number.POSITIVE_INFINITY;
-    this.identity = { mechanism: this.#mechanism, principal, endsAtMs: isLimited ? clock.monotonic() + lifetimeMs : undefined };
-    return { errorCode: ErrorCode.NONE, errorMessage: '', authBytes, sessionLifetimeMs: isLimited ? lifetimeMs : 0 };
+    this.identity = {
+      mechanism: this.#mechanism,
+      principal,
+      endsAtMs: isLimited ? clock.monotonic() + lifetimeMs : undefined,
+    };
+    return {
+      errorCode: ErrorCode.NONE,
+      errorMessage: '',
+      authBytes,
+      sessionLifetimeMs: isLimited ? lifetimeMs : 0,
+    };
   }
 
-  #refuse(failure: Authentication['failure'], message: string | undefined, reason = message): SaslAuthenticateResponseDraft {
+  #refuse(
+    failure: Authentication['failure'],
+    message: string | undefined,
+    reason = message,
+  ): SaslAuthenticateResponseDraft {
     this.failure = failure;
     const phase = this.#previousIdentity === undefined ? 'authentication' : 're-authentication';
     const defaultMessage = `Authentication failed during ${phase} due to invalid credentials with SASL mechanism ${this.#mechanism}`;

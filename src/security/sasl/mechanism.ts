@@ -1,4 +1,7 @@
-/** Each step of a SASL mechanism receives a token, and returns a challenge, the client's principal, or a rejection. */
+/**
+ * Each step of a SASL mechanism receives a token, and returns a challenge, the client's principal,
+ * or a rejection.
+ */
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Principal } from '../../wire/requester.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -21,11 +24,19 @@ export interface MechanismSettings extends SaslResources {
   readonly listenerName: string;
   /** In Kafka's spelling, such as SCRAM-SHA-256. */
   readonly mechanism: string;
-  /** The login module for this listener and mechanism; undefined if `sasl.jaas.config` is not set. */
+  /**
+   * The login module for this listener and mechanism; undefined if `sasl.jaas.config` is not set.
+   */
   readonly module: JaasModule | undefined;
-  /** The value for this listener and mechanism, or else for this listener, or else the broker-wide value or default. */
+  /**
+   * The value for this listener and mechanism, or else for this listener, or else the broker-wide
+   * value or default.
+   */
   getConfig(name: string): string | undefined;
-  /** Returns the value of a Java system property in KAFKA_OPTS, or else the value of the setting with the same name. */
+  /**
+   * Returns the value of a Java system property in KAFKA_OPTS, or else the value of the setting
+   * with the same name.
+   */
   getSystemProperty(name: string): string | undefined;
 }
 
@@ -44,15 +55,22 @@ export type SaslStep =
       /** The last message to the client. It is often empty. */
       readonly token: Buffer;
       readonly principal: Principal;
-      /** When the client's credentials expire, as a time of `clock.now()`; undefined if they do not expire. */
+      /**
+       * When the client's credentials expire, as a time of `clock.now()`; undefined if they do not
+       * expire.
+       */
       readonly expiresAtMs?: number | undefined;
     }
   /**
-   * If `message` is set, the client receives it (as with Kafka's SaslAuthenticationException). Otherwise, the client learns only
-   * that its credentials are invalid (as with Java's SaslException). The message must not reveal whether a user exists. `reason`
-   * is only logged.
+   * If `message` is set, the client receives it (as with Kafka's SaslAuthenticationException).
+   * Otherwise, the client learns only that its credentials are invalid (as with Java's
+   * SaslException). The message must not reveal whether a user exists. `reason` is only logged.
    */
-  | { readonly kind: 'refused'; readonly message?: string | undefined; readonly reason?: string | undefined };
+  | {
+      readonly kind: 'refused';
+      readonly message?: string | undefined;
+      readonly reason?: string | undefined;
+    };
 
 export interface SaslExchange {
   /** Returns a promise only if the step has to wait. */

@@ -1,4 +1,7 @@
-/** Amazon MSK's IAM login, as AWS_MSK_IAM and as OAUTHBEARER. The first client that uses it loads the check. */
+/**
+ * Amazon MSK's IAM login, as AWS_MSK_IAM and as OAUTHBEARER. The first client that uses it loads
+ * the check.
+ */
 import { IAM_MECHANISM, requireModuleUsers } from '../login-modules.ts';
 import type { MechanismSetup } from './mechanism.ts';
 

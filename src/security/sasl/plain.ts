@@ -1,4 +1,7 @@
-/** PLAIN (RFC 4616). The options `user_<name>` of the login module define the users. Source: Kafka's PlainSaslServer. */
+/**
+ * PLAIN (RFC 4616). The options `user_<name>` of the login module define the users. Source: Kafka's
+ * PlainSaslServer.
+ */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { requireModuleUsers } from '../login-modules.ts';
 import type { SaslExchange, MechanismSetup, SaslStep } from './mechanism.ts';
@@ -7,11 +10,16 @@ const refuse = (message: string): SaslStep => ({ kind: 'refused', message });
 
 export const setUpPlain: MechanismSetup = ({ listenerName, module }) => {
   const users = requireModuleUsers(module, 'PLAIN', listenerName);
-  const passwordDigestByUser = new Map([...users].map(([user, password]) => [user, digest(password)]));
+  const passwordDigestByUser = new Map(
+    [...users].map(([user, password]) => [user, digest(password)]),
+  );
   return () => createExchange(passwordDigestByUser);
 };
 
-/** All digests have the same length, so that the comparison does not reveal the length of the password. */
+/**
+ * All digests have the same length, so that the comparison does not reveal the length of the
+ * password.
+ */
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
 
 const DUMMY_DIGEST = digest('');
@@ -21,16 +29,28 @@ function createExchange(passwordDigestByUser: ReadonlyMap<string, Buffer>): Sasl
     step: (token) => {
       const parts = token.toString('utf8').split('\0');
       const [authorizationId, user, password] = parts;
-      if (authorizationId === undefined || user === undefined || password === undefined || parts.length > 3)
-        return refuse(`Invalid SASL/PLAIN response: expected 3 tokens, got ${Math.min(parts.length, 4)}`);
+      if (
+        authorizationId === undefined ||
+        user === undefined ||
+        password === undefined ||
+        parts.length > 3
+      ) {
+        return refuse(
+          `Invalid SASL/PLAIN response: expected 3 tokens, got ${Math.min(parts.length, 4)}`,
+        );
+      }
       if (user === '') return refuse('Authentication failed: username not specified');
       if (password === '') return refuse('Authentication failed: password not specified');
       const expectedDigest = passwordDigestByUser.get(user);
       const isPasswordCorrect = timingSafeEqual(digest(password), expectedDigest ?? DUMMY_DIGEST);
-      if (!isPasswordCorrect || expectedDigest === undefined)
+      if (!isPasswordCorrect || expectedDigest === undefined) {
         return refuse('Authentication failed: Invalid username or password');
-      if (authorizationId !== '' && authorizationId !== user)
-        return refuse('Authentication failed: Client requested an authorization id that is different from username');
+      }
+      if (authorizationId !== '' && authorizationId !== user) {
+        return refuse(
+          'Authentication failed: Client requested an authorization id that is different from username',
+        );
+      }
       return { kind: 'done', token: Buffer.alloc(0), principal: { type: 'User', name: user } };
     },
   };

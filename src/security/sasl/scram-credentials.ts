@@ -1,6 +1,7 @@
 /**
- * Finds credentials for SCRAM. They belong to users in the login module, to users in the metadata (KIP-554), or to delegation
- * tokens (KIP-48). A client authenticates with a token's id as its user name, and the token's HMAC in base64 as its password.
+ * Finds credentials for SCRAM. They belong to users in the login module, to users in the metadata
+ * (KIP-554), or to delegation tokens (KIP-48). A client authenticates with a token's id as its user
+ * name, and the token's HMAC in base64 as its password.
  */
 import { pbkdf2 } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -40,18 +41,28 @@ export type ScramCredentialLookup = (
   services: Pick<AuthenticationServices, 'image' | 'random'>,
 ) => ScramCredential | undefined | Promise<ScramCredential>;
 
-/** `passwords`: the passwords of the users in the login module. `tokenSecret`: the key that signs delegation tokens. */
+/**
+ * `passwords`: the passwords of the users in the login module. `tokenSecret`: the key that signs
+ * delegation tokens.
+ */
 export function createScramCredentialLookup(
   hash: ScramHash,
   passwords: ReadonlyMap<string, string>,
   tokenSecret: string | undefined,
 ): ScramCredentialLookup {
-  // Derivation takes milliseconds, so it is done only when a user or token authenticates for the first time.
+  // Derivation takes milliseconds, so it is done only when a user or token authenticates for the
+  // first time.
   const credentialByUser = new Map<string, Promise<ScramCredential>>();
   const credentialByToken = new WeakMap<object, Promise<ScramCredential>>();
   const deriveCredential = async (password: string, random: Random): Promise<ScramCredential> => {
     const salt = random.bytes(SALT_BYTES);
-    const saltedPassword = await pbkdf2Async(password, salt, ITERATIONS, hash.sizeInBytes, hash.name);
+    const saltedPassword = await pbkdf2Async(
+      password,
+      salt,
+      ITERATIONS,
+      hash.sizeInBytes,
+      hash.name,
+    );
     return { salt, iterations: ITERATIONS, ...deriveScramKeys(hash.name, saltedPassword) };
   };
   return ({ user, isToken }, { image, random }) => {
@@ -66,6 +77,10 @@ export function createScramCredentialLookup(
       deriveCredential(computeTokenHmac(token, tokenSecret).toString('base64'), random),
     );
     const owner = parsePrincipal(token.owner)?.name ?? token.owner;
-    return tokenCredential.then((keys) => ({ ...keys, owner, expiresAtMs: Number(token.expirationTimestamp) }));
+    return tokenCredential.then((keys) => ({
+      ...keys,
+      owner,
+      expiresAtMs: Number(token.expirationTimestamp),
+    }));
   };
 }

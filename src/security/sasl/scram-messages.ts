@@ -1,4 +1,7 @@
-/** The messages of SCRAM (RFC 5802). The grammar is that of Apache Kafka's ScramMessages: only ASCII, and no channel binding. */
+/**
+ * The messages of SCRAM (RFC 5802). The grammar is that of Apache Kafka's ScramMessages: only
+ * ASCII, and no channel binding.
+ */
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 
 export interface ClientFirstMessage {
@@ -27,6 +30,7 @@ const EXTENSIONS_PATTERN = `(?:,[A-Za-z]+=${VALUE_PATTERN})*`;
 const CLIENT_FIRST_PATTERN = new RegExp(
   `^n,(?:a=(${NAME_PATTERN}))?,((?:m=${VALUE_PATTERN},)?n=(${NAME_PATTERN}),r=(${NONCE_PATTERN})(${EXTENSIONS_PATTERN}))$`,
 );
+
 const CLIENT_FINAL_PATTERN = new RegExp(
   `^(c=${BASE64_PATTERN},r=(${NONCE_PATTERN})${EXTENSIONS_PATTERN}),p=(${BASE64_PATTERN})$`,
 );
@@ -48,9 +52,13 @@ export function parseClientFinal(token: Buffer): ClientFinalMessage | undefined 
   return { nonce, proof: Buffer.from(proof, 'base64'), withoutProof };
 }
 
-/** Throws if the proof has the wrong length. The connection then closes without a response, as in Apache Kafka. */
+/**
+ * Throws if the proof has the wrong length. The connection then closes without a response, as in
+ * Apache Kafka.
+ */
 export function xor(signature: Buffer, proof: Buffer): Buffer {
-  if (signature.length !== proof.length)
+  if (signature.length !== proof.length) {
     throw new ProtocolViolation(`a SCRAM proof of ${proof.length} bytes, not ${signature.length}`);
+  }
   return Buffer.from(signature.map((byte, index) => byte ^ (proof[index] ?? 0)));
 }

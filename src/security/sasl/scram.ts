@@ -1,20 +1,32 @@
 /**
- * SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802, KIP-84): the client and the server prove to each other that they know the password,
- * without sending it.
+ * SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802, KIP-84): the client and the server prove to each other
+ * that they know the password, without sending it.
  *
- * Source: Apache Kafka 4.4's ScramSaslServer. Unknown users are rejected immediately, without a challenge.
+ * Source: Apache Kafka 4.4's ScramSaslServer. Unknown users are rejected immediately, without a
+ * challenge.
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import type { Random } from '../../world/random.ts';
 import { readModuleUsers } from '../login-modules.ts';
-import type { SaslExchange, MechanismSetup, SaslStep, AuthenticationServices } from './mechanism.ts';
+import type {
+  SaslExchange,
+  MechanismSetup,
+  SaslStep,
+  AuthenticationServices,
+} from './mechanism.ts';
 import {
   type ScramCredential,
   type ScramCredentialLookup,
   createScramCredentialLookup,
   type ScramHash,
 } from './scram-credentials.ts';
-import { type ClientFinalMessage, type ClientFirstMessage, parseClientFinal, parseClientFirst, xor } from './scram-messages.ts';
+import {
+  type ClientFinalMessage,
+  type ClientFirstMessage,
+  parseClientFinal,
+  parseClientFirst,
+  xor,
+} from './scram-messages.ts';
 import { MIN_SCRAM_ITERATIONS } from '../../wire/special-values.ts';
 
 const REFUSED_STEP: SaslStep = { kind: 'refused' };
@@ -27,7 +39,10 @@ interface Challenge {
   readonly text: string;
 }
 
-/** The users that the login module defines (`user_<name>`) take precedence over users in the metadata. */
+/**
+ * The users that the login module defines (`user_<name>`) take precedence over users in the
+ * metadata.
+ */
 export const createScramSetup =
   (hash: ScramHash): MechanismSetup =>
   ({ module, getConfig }) => {
@@ -39,13 +54,21 @@ export const createScramSetup =
     return (services) => createExchange(hash.name, findCredential, services);
   };
 
-function createExchange(hash: string, findCredential: ScramCredentialLookup, services: AuthenticationServices): SaslExchange {
+function createExchange(
+  hash: string,
+  findCredential: ScramCredentialLookup,
+  services: AuthenticationServices,
+): SaslExchange {
   let challenge: Challenge | undefined;
-  const issueChallenge = (firstMessage: ClientFirstMessage, credential: ScramCredential | undefined): SaslStep => {
+  const issueChallenge = (
+    firstMessage: ClientFirstMessage,
+    credential: ScramCredential | undefined,
+  ): SaslStep => {
     if (credential === undefined) return REFUSED_STEP;
     const { user, authorizationId } = firstMessage;
     if (authorizationId !== '' && authorizationId !== user) {
-      const message = 'Authentication failed: Client requested an authorization id that is different from username';
+      const message =
+        'Authentication failed: Client requested an authorization id that is different from username';
       return { kind: 'refused', message };
     }
     if (credential.iterations < MIN_SCRAM_ITERATIONS) return REFUSED_STEP;
@@ -80,7 +103,11 @@ function verifyProof(
   const isProofValid = timingSafeEqual(createHash(hash).update(clientKey).digest(), storedKey);
   if (!isProofValid) return REFUSED_STEP;
   const token = Buffer.from(`v=${sign(serverKey).toString('base64')}`);
-  const principal = { type: 'User', name: owner ?? firstMessage.user, tokenAuthenticated: firstMessage.isToken };
+  const principal = {
+    type: 'User',
+    name: owner ?? firstMessage.user,
+    tokenAuthenticated: firstMessage.isToken,
+  };
   return { kind: 'done', token, principal, expiresAtMs };
 }
 

@@ -8,10 +8,15 @@ import { type JaasModule, parseJaasModule } from '../jaas.ts';
 import { selectLoginModule } from '../login-modules.ts';
 import type { MechanismSettings, SaslResources } from './mechanism.ts';
 
-const toListenerPrefix = (listenerName: string): string => `listener.name.${listenerName.toLowerCase()}.`;
+const toListenerPrefix = (listenerName: string): string =>
+  `listener.name.${listenerName.toLowerCase()}.`;
 
 /** Returns the value of a config for a listener, or undefined if it has none. */
-export function getListenerConfig(settings: BrokerConfigs, listenerName: string, name: string): string | undefined {
+export function getListenerConfig(
+  settings: BrokerConfigs,
+  listenerName: string,
+  name: string,
+): string | undefined {
   const explicitConfigs = settings.explicit();
   return (
     explicitConfigs.get(toListenerPrefix(listenerName) + name) ??
@@ -33,14 +38,21 @@ export function readMechanismSettings(
     listenerName,
     mechanism,
     module: readLoginModule(settings, listenerName, mechanism),
-    getConfig: (name) => settings.explicit().get(mechanismPrefix + name) ?? getListenerConfig(settings, listenerName, name),
-    getSystemProperty: (name) => settings.systemProperties?.get(name) ?? settings.explicit().get(name),
+    getConfig: (name) =>
+      settings.explicit().get(mechanismPrefix + name) ??
+      getListenerConfig(settings, listenerName, name),
+    getSystemProperty: (name) =>
+      settings.systemProperties?.get(name) ?? settings.explicit().get(name),
     ...resources,
   };
 }
 
 /** Throws SettingsError if the JAAS text is invalid or the login module is unknown. */
-export function readLoginModule(settings: BrokerConfigs, listenerName: string, mechanism: string): JaasModule | undefined {
+export function readLoginModule(
+  settings: BrokerConfigs,
+  listenerName: string,
+  mechanism: string,
+): JaasModule | undefined {
   const name = `${toListenerPrefix(listenerName)}${mechanism.toLowerCase()}.sasl.jaas.config`;
   const text = settings.explicit().get(name);
   if (text === undefined) return undefined;

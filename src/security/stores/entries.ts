@@ -10,7 +10,10 @@ export interface KeyEntry {
   readonly chain: readonly Buffer[];
 }
 
-/** The certificate that Java returns for an alias. It belongs to a private key, or is a trusted certificate. */
+/**
+ * The certificate that Java returns for an alias. It belongs to a private key, or is a trusted
+ * certificate.
+ */
 export interface StoreEntry {
   /** The alias in lower case. */
   readonly alias: string;
@@ -32,7 +35,9 @@ export interface StorePasswords {
   readonly keyPassword: string | undefined;
 }
 
-/** The message ends a sentence that starts with the name of the store. It never contains a secret. */
+/**
+ * The message ends a sentence that starts with the name of the store. It never contains a secret.
+ */
 export class StoreProblem extends Error {
   override readonly name = 'StoreProblem';
   /** Which password is wrong or missing; undefined if there is another reason. */

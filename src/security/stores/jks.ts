@@ -1,8 +1,17 @@
-/** Reads JKS, Java's own format. Its private keys are encrypted by XOR with a chain of SHA-1 digests of the password. */
+/**
+ * Reads JKS, Java's own format. Its private keys are encrypted by XOR with a chain of SHA-1 digests
+ * of the password.
+ */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { readNodeBytes, parseAsn1, getChildNodes } from '../asn1-nodes.ts';
 import { parseCertificate, parsePrivateKey } from './key-entries.ts';
-import { type KeyEntry, type KeyStoreContents, type StoreEntry, StoreProblem, type StorePasswords } from './entries.ts';
+import {
+  type KeyEntry,
+  type KeyStoreContents,
+  type StoreEntry,
+  StoreProblem,
+  type StorePasswords,
+} from './entries.ts';
 
 const JKS_MAGIC = 0xfeedfeed;
 const JCEKS_MAGIC = 0xcececece;
@@ -12,7 +21,8 @@ const DIGEST_BYTES = 20;
 /** A constant of the format, which is part of the input for each store's digest. */
 const SALT = 'Mighty Aphrodite';
 
-export const isJks = (bytes: Buffer): boolean => bytes.length > 12 && [JKS_MAGIC, JCEKS_MAGIC].includes(bytes.readUInt32BE(0));
+export const isJks = (bytes: Buffer): boolean =>
+  bytes.length > 12 && [JKS_MAGIC, JCEKS_MAGIC].includes(bytes.readUInt32BE(0));
 
 /** Throws StoreProblem, or RangeError if the bytes are damaged. */
 export function readJks(
@@ -20,8 +30,11 @@ export function readJks(
   { storePassword, keyPassword = storePassword }: StorePasswords,
   shouldReadKeys: boolean,
 ): KeyStoreContents {
-  if (bytes.readUInt32BE(0) === JCEKS_MAGIC)
-    throw new StoreProblem('is of the type JCEKS; convert it with keytool -importkeystore -deststoretype PKCS12');
+  if (bytes.readUInt32BE(0) === JCEKS_MAGIC) {
+    throw new StoreProblem(
+      'is of the type JCEKS; convert it with keytool -importkeystore -deststoretype PKCS12',
+    );
+  }
   if (storePassword !== undefined) verifyDigest(bytes, storePassword);
   return readEntries(new JksReader(bytes), shouldReadKeys ? (keyPassword ?? '') : undefined);
 }
@@ -34,7 +47,9 @@ const sha1 = (...parts: readonly Buffer[]): Buffer =>
 function verifyDigest(bytes: Buffer, password: string): void {
   const end = bytes.length - DIGEST_BYTES;
   const digest = sha1(encodeUtf16(password), Buffer.from(SALT), bytes.subarray(0, end));
-  if (!timingSafeEqual(digest, bytes.subarray(end))) throw new StoreProblem('is damaged, or its password is wrong', 'store');
+  if (!timingSafeEqual(digest, bytes.subarray(end))) {
+    throw new StoreProblem('is damaged, or its password is wrong', 'store');
+  }
 }
 
 class JksReader {
@@ -75,16 +90,29 @@ function readEntries(reader: JksReader, keyPassword: string | undefined): KeySto
     const kind = reader.readInt();
     const alias = reader.readString().toLowerCase();
     reader.readBytes(8);
-    if (kind === CERTIFICATE_ENTRY_TAG) entries.push({ alias, certificate: readCertificate() });
-    else if (kind === KEY_ENTRY_TAG) {
+    if (kind === CERTIFICATE_ENTRY_TAG) {
+      entries.push({ alias, certificate: readCertificate() });
+    } else if (kind === KEY_ENTRY_TAG) {
       const protectedKey = reader.readBytes(reader.readInt());
       const chain: Buffer[] = [];
-      for (let remainingCount = reader.readInt(); remainingCount > 0; remainingCount--) chain.push(readCertificate());
-      entries.push(...chain.slice(0, 1).map((leafCertificate) => ({ alias, certificate: leafCertificate })));
-      if (keyPassword !== undefined) keys.push({ alias, key: parsePrivateKey(decryptKey(protectedKey, keyPassword)), chain });
-    } else throw new RangeError();
+      for (let remainingCount = reader.readInt(); remainingCount > 0; remainingCount--) {
+        chain.push(readCertificate());
+      }
+      entries.push(
+        ...chain.slice(0, 1).map((leafCertificate) => ({ alias, certificate: leafCertificate })),
+      );
+      if (keyPassword !== undefined) {
+        keys.push({ alias, key: parsePrivateKey(decryptKey(protectedKey, keyPassword)), chain });
+      }
+    } else {
+      throw new RangeError();
+    }
   }
-  return { keys, entries, trustedCertificates: entries.map(({ certificate: leafCertificate }) => leafCertificate) };
+  return {
+    keys,
+    entries,
+    trustedCertificates: entries.map(({ certificate: leafCertificate }) => leafCertificate),
+  };
 }
 
 /** Decrypts an EncryptedPrivateKeyInfo and returns the key in PKCS#8. */
@@ -98,7 +126,8 @@ function decryptKey(protectedKey: Buffer, password: string): Buffer {
     if (i % DIGEST_BYTES === 0) digest = sha1(secret, digest);
     key[i] = (key[i] ?? 0) ^ (digest[i % DIGEST_BYTES] ?? 0);
   }
-  if (!timingSafeEqual(sha1(secret, key), data.subarray(-DIGEST_BYTES)))
+  if (!timingSafeEqual(sha1(secret, key), data.subarray(-DIGEST_BYTES))) {
     throw new StoreProblem('has a private key with another password', 'key');
+  }
   return key;
 }

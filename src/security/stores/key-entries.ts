@@ -20,19 +20,31 @@ export function parsePrivateKey(pkcs8: Buffer): KeyObject {
   }
 }
 
-/** Adds the certificates of the key and its issuers. Throws StoreProblem if the key has no certificate. */
-export function buildKeyEntry(alias: string, key: KeyObject, certificates: readonly Buffer[]): KeyEntry {
+/**
+ * Adds the certificates of the key and its issuers. Throws StoreProblem if the key has no
+ * certificate.
+ */
+export function buildKeyEntry(
+  alias: string,
+  key: KeyObject,
+  certificates: readonly Buffer[],
+): KeyEntry {
   const parsedCertificates = certificates.map(parseCertificate);
-  const leafCertificate = parsedCertificates.find((certificate) => certificate.checkPrivateKey(key));
-  if (leafCertificate === undefined)
+  const leafCertificate = parsedCertificates.find((certificate) =>
+    certificate.checkPrivateKey(key),
+  );
+  if (leafCertificate === undefined) {
     throw new StoreProblem(
       parsedCertificates.length === 0
         ? 'has no certificate for its private key'
         : 'has a private key that matches none of its certificates',
     );
+  }
   const chain = [leafCertificate];
   for (let lastInChain = leafCertificate; ; ) {
-    const issuer = parsedCertificates.find((certificate) => !chain.includes(certificate) && lastInChain.checkIssued(certificate));
+    const issuer = parsedCertificates.find(
+      (certificate) => !chain.includes(certificate) && lastInChain.checkIssued(certificate),
+    );
     if (issuer === undefined) return { alias, key, chain: chain.map(({ raw }) => raw) };
     chain.push(issuer);
     lastInChain = issuer;
@@ -40,7 +52,9 @@ export function buildKeyEntry(alias: string, key: KeyObject, certificates: reado
 }
 
 export const listLeafCertificates = (keys: readonly KeyEntry[]): StoreEntry[] =>
-  keys.flatMap(({ alias, chain }) => chain.slice(0, 1).map((certificate) => ({ alias, certificate })));
+  keys.flatMap(({ alias, chain }) =>
+    chain.slice(0, 1).map((certificate) => ({ alias, certificate })),
+  );
 
 export function toPem(der: Buffer): string {
   const lines = der.toString('base64').match(/.{1,64}/g) ?? [];

@@ -1,12 +1,19 @@
 /**
- * Decrypts the password-protected parts of PKCS#12. Supports current ciphers (PBES2) and the ciphers of older tools. One of these
- * is RC2, which older versions of keytool and openssl use for certificates, and which Node.js does not support.
+ * Decrypts the password-protected parts of PKCS#12. Supports current ciphers (PBES2) and the
+ * ciphers of older tools. One of these is RC2, which older versions of keytool and openssl use for
+ * certificates, and which Node.js does not support.
  */
 import { createDecipheriv } from 'node:crypto';
 import { createRequire } from 'node:module';
 import type { rc2 as Rc2, util as Util } from 'node-forge';
 import { readNodeBytes, readOid, type Asn1Node, getChildNodes } from '../asn1-nodes.ts';
-import { derivePbkdf2Key, PURPOSE_IV, readIterations, PURPOSE_KEY, derivePkcs12Key } from './pkcs12-keys.ts';
+import {
+  derivePbkdf2Key,
+  PURPOSE_IV,
+  readIterations,
+  PURPOSE_KEY,
+  derivePkcs12Key,
+} from './pkcs12-keys.ts';
 
 const PBES2_OID = '1.2.840.113549.1.5.13';
 
@@ -19,16 +26,23 @@ const CIPHER_BY_OID: Readonly<Record<string, readonly [name: string, keyBytes: n
 };
 
 /** Ciphers with the object identifier 1.2.840.113549.1.12.1.x, by its last part x. */
-const LEGACY_CIPHERS: Readonly<Record<string, readonly [cipher: 'des-ede3-cbc' | 'rc2', keyBytes: number]>> = {
+const LEGACY_CIPHERS: Readonly<
+  Record<string, readonly [cipher: 'des-ede3-cbc' | 'rc2', keyBytes: number]>
+> = {
   3: ['des-ede3-cbc', 24],
   4: ['des-ede3-cbc', 16],
   5: ['rc2', 16],
   6: ['rc2', 5],
 };
+
 const IV_BYTES = 8;
 
 /** Returns undefined if the password is wrong or the cipher is unknown. */
-export function decryptPkcs12Data([type, parameters]: readonly Asn1Node[], data: Buffer, password: string): Buffer | undefined {
+export function decryptPkcs12Data(
+  [type, parameters]: readonly Asn1Node[],
+  data: Buffer,
+  password: string,
+): Buffer | undefined {
   try {
     return readOid(type) === PBES2_OID
       ? decryptPbes2(getChildNodes(parameters), data, password)
@@ -39,7 +53,11 @@ export function decryptPkcs12Data([type, parameters]: readonly Asn1Node[], data:
   }
 }
 
-function decryptPbes2([derivation, scheme]: readonly Asn1Node[], data: Buffer, password: string): Buffer | undefined {
+function decryptPbes2(
+  [derivation, scheme]: readonly Asn1Node[],
+  data: Buffer,
+  password: string,
+): Buffer | undefined {
   const [type, iv] = getChildNodes(scheme);
   const cipher = CIPHER_BY_OID[readOid(type)];
   const key = cipher && derivePbkdf2Key(derivation, password, cipher[1]);
@@ -51,7 +69,12 @@ function decipher(cipher: string, key: Buffer, iv: Buffer, data: Buffer): Buffer
   return Buffer.concat([stream.update(data), stream.final()]);
 }
 
-function decryptLegacy(oid: string, [salt, rounds]: readonly Asn1Node[], data: Buffer, password: string): Buffer | undefined {
+function decryptLegacy(
+  oid: string,
+  [salt, rounds]: readonly Asn1Node[],
+  data: Buffer,
+  password: string,
+): Buffer | undefined {
   const cipher = LEGACY_CIPHERS[/^1\.2\.840\.113549\.1\.12\.1\.(\d)$/.exec(oid)?.[1] ?? ''];
   if (cipher === undefined) return undefined;
   const [name, keyBytes] = cipher;
@@ -68,7 +91,8 @@ function decryptRc2(key: Buffer, iv: Buffer, data: Buffer): Buffer | undefined {
   const loadModule = createRequire(import.meta.url);
   const rc2 = loadModule('node-forge/lib/rc2.js') as typeof Rc2;
   const util = loadModule('node-forge/lib/util.js') as typeof Util;
-  const toForgeBuffer = (bytes: Buffer): Util.ByteStringBuffer => util.createBuffer(bytes.toString('latin1'));
+  const toForgeBuffer = (bytes: Buffer): Util.ByteStringBuffer =>
+    util.createBuffer(bytes.toString('latin1'));
   const stream = rc2.createDecryptionCipher(toForgeBuffer(key), key.length * 8);
   stream.start(iv.toString('latin1'));
   stream.update(toForgeBuffer(data));

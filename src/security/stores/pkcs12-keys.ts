@@ -1,6 +1,15 @@
-/** Derives keys from passwords as defined by PKCS#12 (RFC 7292, appendix B), and checks the MAC of a store. */
+/**
+ * Derives keys from passwords as defined by PKCS#12 (RFC 7292, appendix B), and checks the MAC of a
+ * store.
+ */
 import { createHmac, hash, pbkdf2Sync, timingSafeEqual } from 'node:crypto';
-import { readNodeBytes, readOid, readSmallInteger, type Asn1Node, getChildNodes } from '../asn1-nodes.ts';
+import {
+  readNodeBytes,
+  readOid,
+  readSmallInteger,
+  type Asn1Node,
+  getChildNodes,
+} from '../asn1-nodes.ts';
 
 /** The purposes of derived keys, with their ids in the RFC. */
 export const PURPOSE_KEY = 1;
@@ -17,6 +26,7 @@ const DIGEST_BY_OID: Readonly<Record<string, readonly [name: string, blockBytes:
 
 const PBKDF2_OID = '1.2.840.113549.1.5.12';
 const PBMAC1_OID = '1.2.840.113549.1.5.14';
+
 const HMAC_DIGEST_BY_OID: Readonly<Record<string, string>> = {
   '1.2.840.113549.2.7': 'sha1',
   '1.2.840.113549.2.8': 'sha224',
@@ -39,7 +49,8 @@ const repeatToBlockSize = (bytes: Buffer, blockBytes: number): Buffer =>
   Buffer.alloc(Math.ceil(bytes.length / blockBytes) * blockBytes, bytes);
 
 /** The password in UTF-16, followed by a terminating zero. */
-const encodePassword = (password: string): Buffer => Buffer.from(`${password}\0`, 'utf16le').swap16();
+const encodePassword = (password: string): Buffer =>
+  Buffer.from(`${password}\0`, 'utf16le').swap16();
 
 export function derivePkcs12Key(
   password: string,
@@ -49,7 +60,10 @@ export function derivePkcs12Key(
   size: number,
   [digest, blockBytes]: readonly [string, number] = ['sha1', 64],
 ): Buffer {
-  const input = Buffer.concat([repeatToBlockSize(salt, blockBytes), repeatToBlockSize(encodePassword(password), blockBytes)]);
+  const input = Buffer.concat([
+    repeatToBlockSize(salt, blockBytes),
+    repeatToBlockSize(encodePassword(password), blockBytes),
+  ]);
   const purposeBlock = Buffer.alloc(blockBytes, purpose);
   const outputBlocks: Buffer[] = [];
   for (let length = 0; length < size; ) {
@@ -75,18 +89,30 @@ function addToBlocks(input: Buffer, addend: Buffer): void {
   }
 }
 
-/** Derives a key with PBKDF2. Its AlgorithmIdentifier contains the parameters, and may also contain the key size. */
-export function derivePbkdf2Key(algorithm: Asn1Node | undefined, password: string, size: number): Buffer | undefined {
+/**
+ * Derives a key with PBKDF2. Its AlgorithmIdentifier contains the parameters, and may also contain
+ * the key size.
+ */
+export function derivePbkdf2Key(
+  algorithm: Asn1Node | undefined,
+  password: string,
+  size: number,
+): Buffer | undefined {
   const [type, parameters] = getChildNodes(algorithm);
   if (readOid(type) !== PBKDF2_OID) return undefined;
   const [salt, iterations, ...optionalParameters] = getChildNodes(parameters);
   const hmacAlgorithm = optionalParameters.find((parameter) => getChildNodes(parameter).length > 0);
-  const digest = hmacAlgorithm === undefined ? 'sha1' : HMAC_DIGEST_BY_OID[readOid(getChildNodes(hmacAlgorithm)[0])];
+  const digest =
+    hmacAlgorithm === undefined
+      ? 'sha1'
+      : HMAC_DIGEST_BY_OID[readOid(getChildNodes(hmacAlgorithm)[0])];
   if (digest === undefined) return undefined;
   return pbkdf2Sync(password, readNodeBytes(salt), readIterations(iterations), size, digest);
 }
 
-/** Whether the store's MAC matches `content` and `password`. A MAC of an unknown type is accepted. */
+/**
+ * Whether the store's MAC matches `content` and `password`. A MAC of an unknown type is accepted.
+ */
 export function isMacValid(content: Buffer, mac: Asn1Node, password: string): boolean {
   const [info, salt, iterations] = getChildNodes(mac);
   const [algorithm, macNode] = getChildNodes(info);
@@ -106,5 +132,8 @@ export function isMacValid(content: Buffer, mac: Asn1Node, password: string): bo
   const digest = DIGEST_BY_OID[readOid(type)];
   if (digest === undefined) return true;
   const rounds = iterations === undefined ? 1 : readIterations(iterations);
-  return matchesMac(digest[0], derivePkcs12Key(password, readNodeBytes(salt), rounds, PURPOSE_MAC, size, digest));
+  return matchesMac(
+    digest[0],
+    derivePkcs12Key(password, readNodeBytes(salt), rounds, PURPOSE_MAC, size, digest),
+  );
 }

@@ -1,10 +1,30 @@
-/** Reads PKCS#12. Node.js itself reads only the first key, and cannot read keys that older tools have encrypted. */
+/**
+ * Reads PKCS#12. Node.js itself reads only the first key, and cannot read keys that older tools
+ * have encrypted.
+ */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
-import { readNodeBytes, toDer, readOid, type Asn1Node, parseAsn1, getChildNodes } from '../asn1-nodes.ts';
-import { parseCertificate, buildKeyEntry, parsePrivateKey, listLeafCertificates } from './key-entries.ts';
+import {
+  readNodeBytes,
+  toDer,
+  readOid,
+  type Asn1Node,
+  parseAsn1,
+  getChildNodes,
+} from '../asn1-nodes.ts';
+import {
+  parseCertificate,
+  buildKeyEntry,
+  parsePrivateKey,
+  listLeafCertificates,
+} from './key-entries.ts';
 import { decryptPkcs12Data } from './pkcs12-ciphers.ts';
 import { isMacValid } from './pkcs12-keys.ts';
-import { type KeyEntry, type KeyStoreContents, StoreProblem, type StorePasswords } from './entries.ts';
+import {
+  type KeyEntry,
+  type KeyStoreContents,
+  StoreProblem,
+  type StorePasswords,
+} from './entries.ts';
 
 const DATA_OID = '1.2.840.113549.1.7.1';
 const ENCRYPTED_DATA_OID = '1.2.840.113549.1.7.6';
@@ -35,31 +55,39 @@ export function readPkcs12(
   if (readOid(type) !== DATA_OID) throw new StoreProblem('is neither PEM nor PKCS#12 nor JKS');
   const authenticatedSafe = readNodeBytes(getChildNodes(wrapper)[0]);
   const contentInfos = getChildNodes(parseAsn1(authenticatedSafe));
-  // Encrypted parts already prove that the password is right. The MAC is checked only if there are none, because it is slow to
-  // compute.
+  // Encrypted parts already prove that the password is right. The MAC is checked only if there are
+  // none, because it is slow to compute.
   const hasEncryptedContent = contentInfos.some(isEncrypted);
   if (
     !hasEncryptedContent &&
     mac !== undefined &&
     storePassword !== undefined &&
     !isMacValid(authenticatedSafe, mac, storePassword)
-  )
+  ) {
     throw new StoreProblem('is damaged, or its password is wrong', 'store');
+  }
   const bags = contentInfos.flatMap((contentInfo) => readBags(contentInfo, storePassword));
   const certificateBags = bags.filter((bag) => bag.type === CERTIFICATE_BAG_OID);
   const readCertificate = ({ value }: SafeBag): Buffer =>
     parseCertificate(readNodeBytes(getChildNodes(getChildNodes(value)[1])[0])).raw;
-  const keyBags = bags.filter((bag) => bag.type === ENCRYPTED_KEY_BAG_OID || bag.type === KEY_BAG_OID);
+  const keyBags = bags.filter(
+    (bag) => bag.type === ENCRYPTED_KEY_BAG_OID || bag.type === KEY_BAG_OID,
+  );
   const allCertificates = certificateBags.map(readCertificate);
   const keys: KeyEntry[] = !shouldReadKeys
     ? []
-    : keyBags.map((bag, index) => buildKeyEntry(aliasOf(bag, index), readPrivateKey(bag, keyPassword), allCertificates));
+    : keyBags.map((bag, index) =>
+        buildKeyEntry(aliasOf(bag, index), readPrivateKey(bag, keyPassword), allCertificates),
+      );
   const keyIds = new Set(keyBags.map(({ keyId }) => keyId));
   // As in Java, the issuers in a key's certificate chain are not trusted certificates.
   const isTrusted = (bag: SafeBag): boolean =>
     keyBags.length === 0 || bag.isTrusted || (bag.keyId !== undefined && keyIds.has(bag.keyId));
   const trustedBags = certificateBags.filter((bag) => bag.isTrusted);
-  const trustedEntries = trustedBags.map((bag) => ({ alias: aliasOf(bag, keyBags.length), certificate: readCertificate(bag) }));
+  const trustedEntries = trustedBags.map((bag) => ({
+    alias: aliasOf(bag, keyBags.length),
+    certificate: readCertificate(bag),
+  }));
   return {
     keys,
     entries: [...listLeafCertificates(keys), ...trustedEntries],
@@ -67,7 +95,8 @@ export function readPkcs12(
   };
 }
 
-const aliasOf = ({ name }: SafeBag, index: number): string => (name ?? String(index + 1)).toLowerCase();
+const aliasOf = ({ name }: SafeBag, index: number): string =>
+  (name ?? String(index + 1)).toLowerCase();
 
 function parseRoot(bytes: Buffer): Asn1Node {
   try {
@@ -77,12 +106,15 @@ function parseRoot(bytes: Buffer): Asn1Node {
   }
 }
 
-const isEncrypted = (contentInfo: Asn1Node): boolean => readOid(getChildNodes(contentInfo)[0]) === ENCRYPTED_DATA_OID;
+const isEncrypted = (contentInfo: Asn1Node): boolean =>
+  readOid(getChildNodes(contentInfo)[0]) === ENCRYPTED_DATA_OID;
 
 function readBags(contentInfo: Asn1Node, password: string | undefined): SafeBag[] {
   const [type, wrapper] = getChildNodes(contentInfo);
   const [content] = getChildNodes(wrapper);
-  if (readOid(type) === DATA_OID) return getChildNodes(parseAsn1(readNodeBytes(content))).map(parseBag);
+  if (readOid(type) === DATA_OID) {
+    return getChildNodes(parseAsn1(readNodeBytes(content))).map(parseBag);
+  }
   if (!isEncrypted(contentInfo)) return [];
   if (password === undefined) throw new StoreProblem('is encrypted', 'store');
   const [, encryptedContent] = getChildNodes(content);
@@ -114,7 +146,12 @@ function readPrivateKey({ type, value }: SafeBag, password: string | undefined):
   if (type === KEY_BAG_OID) return parsePrivateKey(toDer(value));
   if (password === undefined) throw new StoreProblem('has an encrypted private key', 'key');
   try {
-    return createPrivateKey({ key: toDer(value), format: 'der', type: 'pkcs8', passphrase: password });
+    return createPrivateKey({
+      key: toDer(value),
+      format: 'der',
+      type: 'pkcs8',
+      passphrase: password,
+    });
   } catch {
     // OpenSSL does not support all ciphers that PKCS#12 allows.
     const [algorithm, data] = getChildNodes(value);
@@ -122,7 +159,9 @@ function readPrivateKey({ type, value }: SafeBag, password: string | undefined):
   }
 }
 
-/** Decrypts the data and parses it. If the password is wrong, the result is usually not valid ASN.1. */
+/**
+ * Decrypts the data and parses it. If the password is wrong, the result is usually not valid ASN.1.
+ */
 function decryptNode(
   algorithm: Asn1Node | undefined,
   data: Asn1Node | undefined,
@@ -136,7 +175,9 @@ function decryptNode(
     // The error is thrown below, as for invalid padding.
   }
   throw new StoreProblem(
-    passwordKind === 'key' ? 'has a private key with another password' : 'is damaged, or its password is wrong',
+    passwordKind === 'key'
+      ? 'has a private key with another password'
+      : 'is damaged, or its password is wrong',
     passwordKind,
   );
 }

@@ -1,14 +1,30 @@
-/** Detects the format from the bytes, since the configured type is unreliable: Java opens PKCS#12 stores as JKS, too. */
+/**
+ * Detects the format from the bytes, since the configured type is unreliable: Java opens PKCS#12
+ * stores as JKS, too.
+ */
 import { isJks, readJks } from './jks.ts';
 import { isPem, readPem } from './pem.ts';
 import { readPkcs12 } from './pkcs12.ts';
 import { type KeyStoreContents, StoreProblem, type StorePasswords } from './entries.ts';
 
-/** Throws StoreProblem. `shouldReadKeys`: false for a trust store, because its keys need not be decrypted. */
-export function readStore(bytes: Buffer, passwords: StorePasswords, shouldReadKeys: boolean): KeyStoreContents {
+/**
+ * Throws StoreProblem. `shouldReadKeys`: false for a trust store, because its keys need not be
+ * decrypted.
+ */
+export function readStore(
+  bytes: Buffer,
+  passwords: StorePasswords,
+  shouldReadKeys: boolean,
+): KeyStoreContents {
   try {
     if (isJks(bytes)) return readJks(bytes, passwords, shouldReadKeys);
-    if (isPem(bytes)) return readPem(bytes.toString('latin1'), passwords.keyPassword ?? passwords.storePassword, shouldReadKeys);
+    if (isPem(bytes)) {
+      return readPem(
+        bytes.toString('latin1'),
+        passwords.keyPassword ?? passwords.storePassword,
+        shouldReadKeys,
+      );
+    }
     return readPkcs12(bytes, passwords, shouldReadKeys);
   } catch (error) {
     if (error instanceof StoreProblem) throw error;

@@ -1,8 +1,8 @@
 /**
  * Decompressors for blocks, compiled to WebAssembly (*.as.ts), and their memory.
  *
- * Invariants: a transient result is valid until the next call for the same codec. WebAssembly memory never shrinks, so an
- * instance whose memory has grown large is dropped.
+ * Invariants: a transient result is valid until the next call for the same codec. WebAssembly
+ * memory never shrinks, so an instance whose memory has grown large is dropped.
  */
 export interface WasmDecoder {
   readonly memory: { readonly buffer: ArrayBuffer; grow(pages: number): number };
@@ -18,12 +18,18 @@ declare const WebAssembly: {
 const PAGE_BYTES = 64 * 1024;
 /** Enough for a megabyte of records in lz4 blocks of 4 MiB. */
 const MAX_CACHED_MEMORY_BYTES = 8 * 1024 * 1024;
-/** Each step costs at least one garbage collection, while pages that are never written take no memory. */
+/**
+ * Each step costs at least one garbage collection, while pages that are never written take no
+ * memory.
+ */
 const MAX_GROWTH_BYTES = 256 * 1024 * 1024;
 /** Blocks are read and written in steps of eight bytes, which may go past their end. */
 export const SLACK_BYTES = 16;
 
-/** `code`: a WebAssembly module. The result is a view into its memory, and is copied unless it is transient. */
+/**
+ * `code`: a WebAssembly module. The result is a view into its memory, and is copied unless it is
+ * transient.
+ */
 export function createWasmDecoderRunner<T extends WasmDecoder>(
   wasmBytes: Buffer,
 ): (decompress: (decoder: T) => Buffer, isTransient: boolean) => Buffer {
@@ -36,7 +42,8 @@ export function createWasmDecoderRunner<T extends WasmDecoder>(
       const decompressed = decompress(decoder);
       return isTransient ? decompressed : Buffer.from(decompressed);
     } finally {
-      cachedDecoder = decoder.memory.buffer.byteLength > MAX_CACHED_MEMORY_BYTES ? undefined : decoder;
+      cachedDecoder =
+        decoder.memory.buffer.byteLength > MAX_CACHED_MEMORY_BYTES ? undefined : decoder;
     }
   };
 }
@@ -46,18 +53,26 @@ function instantiateDecoder(wasmModule: object): WasmDecoder {
     return new WebAssembly.Instance(wasmModule).exports;
   } catch (cause) {
     const hint = 'raise the limit of ulimit -v, or start Node.js with --disable-wasm-trap-handler';
-    throw new Error(`lz4 and zstd batches cannot be decompressed, because WebAssembly needs 10 GB of address space: ${hint}`, {
-      cause,
-    });
+    throw new Error(
+      `lz4 and zstd batches cannot be decompressed, because WebAssembly needs 10 GB of address space: ${hint}`,
+      {
+        cause,
+      },
+    );
   }
 }
 
-/** The instance's memory, grown to at least `bytes` plus slack. Growing it invalidates earlier views. */
+/**
+ * The instance's memory, grown to at least `bytes` plus slack. Growing it invalidates earlier
+ * views.
+ */
 export function ensureDecoderMemory({ memory }: WasmDecoder, minBytes: number): Buffer {
   const { byteLength } = memory.buffer;
   const missingBytes = minBytes + SLACK_BYTES - byteLength;
   const growthBytes =
-    byteLength < MAX_CACHED_MEMORY_BYTES ? missingBytes : Math.max(missingBytes, Math.min(byteLength, MAX_GROWTH_BYTES));
+    byteLength < MAX_CACHED_MEMORY_BYTES
+      ? missingBytes
+      : Math.max(missingBytes, Math.min(byteLength, MAX_GROWTH_BYTES));
   if (missingBytes > 0) memory.grow(Math.ceil(growthBytes / PAGE_BYTES));
   return Buffer.from(memory.buffer);
 }

@@ -1,9 +1,10 @@
 /**
- * The five codecs of record batches. `compress` and `decompress` are synchronous, because validation is part of an append.
+ * The five codecs of record batches. `compress` and `decompress` are synchronous, because
+ * validation is part of an append.
  *
- * Invariants: `decompress` throws no error other than DecodeError for any input. It allocates at most `maxBytes` plus a small
- * constant, even if the input declares a larger size. Native modules are loaded when their codec is first used, not with this
- * module.
+ * Invariants: `decompress` throws no error other than DecodeError for any input. It allocates at
+ * most `maxBytes` plus a small constant, even if the input declares a larger size. Native modules
+ * are loaded when their codec is first used, not with this module.
  */
 import { DecodeError } from '../decode-error.ts';
 import { gunzip, gzip } from './gzip.ts';
@@ -25,19 +26,26 @@ export const ZSTD = 4;
 export const CODEC_NAMES = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
 
 export interface DecompressOptions {
-  /** Accepts lz4 frames with a wrong header checksum, because old clients computed it wrongly for magic 0. */
+  /**
+   * Accepts lz4 frames with a wrong header checksum, because old clients computed it wrongly for
+   * magic 0.
+   */
   readonly ignoreHeaderChecksum?: boolean;
   /** If set, the next call of `decompress` may overwrite the result. */
   readonly canReuseOutputBuffer?: boolean;
 }
 
-/** Must complete before `compress` is called with this codec. Otherwise zstd does not compress on Node before 22.15. */
+/**
+ * Must complete before `compress` is called with this codec. Otherwise zstd does not compress on
+ * Node before 22.15.
+ */
 export async function prepareToCompress(codec: CompressionCodec): Promise<void> {
   if (codec === ZSTD) await loadZstd();
 }
 
 /**
- * Levels: gzip 1 to 9, or -1 for its default; lz4 1 to 17, of which 9 is the fastest; zstd -131072 to 22, or 0 for its default.
+ * Levels: gzip 1 to 9, or -1 for its default; lz4 1 to 17, of which 9 is the fastest; zstd -131072
+ * to 22, or 0 for its default.
  */
 export function compress(codec: CompressionCodec, data: Buffer, level?: number): Buffer {
   switch (codec) {
@@ -54,18 +62,33 @@ export function compress(codec: CompressionCodec, data: Buffer, level?: number):
   }
 }
 
-/** Throws DecodeError when `data` is malformed, decompresses to more than `maxBytes`, or `codec` is unknown. */
-export function decompress(codec: number, data: Buffer, maxBytes: number, options: DecompressOptions = {}): Buffer {
+/**
+ * Throws DecodeError when `data` is malformed, decompresses to more than `maxBytes`, or `codec` is
+ * unknown.
+ */
+export function decompress(
+  codec: number,
+  data: Buffer,
+  maxBytes: number,
+  options: DecompressOptions = {},
+): Buffer {
   switch (codec) {
     case NO_COMPRESSION:
-      if (data.length > maxBytes) throw new DecodeError(`${data.length} bytes, more than ${maxBytes}`, 0);
+      if (data.length > maxBytes) {
+        throw new DecodeError(`${data.length} bytes, more than ${maxBytes}`, 0);
+      }
       return data;
     case GZIP:
       return gunzip(data, maxBytes);
     case SNAPPY:
       return decompressSnappy(data, maxBytes);
     case LZ4:
-      return decompressLz4(data, maxBytes, options.ignoreHeaderChecksum === true, options.canReuseOutputBuffer === true);
+      return decompressLz4(
+        data,
+        maxBytes,
+        options.ignoreHeaderChecksum === true,
+        options.canReuseOutputBuffer === true,
+      );
     case ZSTD:
       return decompressZstd(data, maxBytes, options.canReuseOutputBuffer === true);
     default:

@@ -1,24 +1,31 @@
 /**
- * Decompresses one lz4 block. AssemblyScript: `npm run wasm` compiles it to the WebAssembly that src/wire/compression/lz4.ts
- * runs. It is five to ten times as fast as the same code in JavaScript.
+ * Decompresses one lz4 block. AssemblyScript: `npm run wasm` compiles it to the WebAssembly that
+ * src/wire/compression/lz4.ts runs. It is five to ten times as fast as the same code in JavaScript.
  *
- * It accepts the same blocks as the reference's safe decoder, which Apache Kafka uses. The last literals must end with the block.
- * Apart from a few exceptions, no other literals may end within eight bytes of the block's end or twelve bytes of `outputLimit`. Like
- * the reference, it reads an offset of zero as a run of zeros.
+ * It accepts the same blocks as the reference's safe decoder, which Apache Kafka uses. The last
+ * literals must end with the block. Apart from a few exceptions, no other literals may end within
+ * eight bytes of the block's end or twelve bytes of `outputLimit`. Like the reference, it reads an
+ * offset of zero as a run of zeros.
  *
- * Invariants: before `outputStart` it reads only the block. It may read up to SLACK_BYTES after block and output, and write that much
- * after `outputLimit`.
+ * Invariants: before `outputStart` it reads only the block. It may read up to SLACK_BYTES after
+ * block and output, and write that much after `outputLimit`.
  *
  * Source: LZ4 block format.
  */
 import { copyMatch } from './match.as';
 
-/** Bytes that must remain of the block and of the output after a match, and after literals that are not the last. */
+/**
+ * Bytes that must remain of the block and of the output after a match, and after literals that are
+ * not the last.
+ */
 const MIN_INPUT_AFTER_LITERALS: usize = 8;
 const MIN_OUTPUT_AFTER_LITERALS: usize = 12;
 const MIN_INPUT_AFTER_MATCH: usize = 4;
 const MIN_OUTPUT_AFTER_MATCH: usize = 5;
-/** If at least this many bytes remain, short literals are copied without checking how many bytes remain after them. */
+/**
+ * If at least this many bytes remain, short literals are copied without checking how many bytes
+ * remain after them.
+ */
 const FAST_PATH_MIN_INPUT: usize = 17;
 const FAST_PATH_MIN_OUTPUT: usize = 32;
 
@@ -31,10 +38,15 @@ function failAt(inputPosition: usize): usize {
 }
 
 /**
- * Decompresses the block at [start, end) to `outputStart`; `outputLimit` is the end of its largest possible output. Returns the end of the
- * output, or 0 for a damaged block.
+ * Decompresses the block at [start, end) to `outputStart`; `outputLimit` is the end of its largest
+ * possible output. Returns the end of the output, or 0 for a damaged block.
  */
-export function unpackBlock(start: usize, end: usize, outputStart: usize, outputLimit: usize): usize {
+export function unpackBlock(
+  start: usize,
+  end: usize,
+  outputStart: usize,
+  outputLimit: usize,
+): usize {
   let inputPosition = start;
   let outputPosition = outputStart;
   while (true) {
@@ -59,7 +71,9 @@ export function unpackBlock(start: usize, end: usize, outputStart: usize, output
           literalLength += byte;
         } while (byte == 255);
       }
-      if (literalLength > end - inputPosition || literalLength > outputLimit - outputPosition) return failAt(inputPosition);
+      if (literalLength > end - inputPosition || literalLength > outputLimit - outputPosition) {
+        return failAt(inputPosition);
+      }
       const isLast =
         inputPosition + literalLength + MIN_INPUT_AFTER_LITERALS > end ||
         outputPosition + literalLength + MIN_OUTPUT_AFTER_LITERALS > outputLimit;
@@ -81,7 +95,9 @@ export function unpackBlock(start: usize, end: usize, outputStart: usize, output
         matchLength += byte;
       } while (byte == 255);
     }
-    if (matchLength + MIN_OUTPUT_AFTER_MATCH > outputLimit - outputPosition) return failAt(inputPosition);
+    if (matchLength + MIN_OUTPUT_AFTER_MATCH > outputLimit - outputPosition) {
+      return failAt(inputPosition);
+    }
     if (offset == 0) memory.fill(outputPosition, 0, matchLength);
     else copyMatch(outputPosition, offset, matchLength);
     outputPosition += matchLength;

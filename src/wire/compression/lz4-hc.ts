@@ -1,15 +1,18 @@
 /**
- * Compresses lz4 blocks more tightly than the native library, for topics that set an lz4 level. Higher levels are slower.
+ * Compresses lz4 blocks more tightly than the native library, for topics that set an lz4 level.
+ * Higher levels are slower.
  *
- * It makes three passes over a block. First, every position is chained to the previous one with the same four bytes. Second, for
- * every position it searches the longest earlier match among `2^(level - 1)` candidates, at most 512. Third, from the end of the
- * block to its start, it chooses the cheapest encoding of the rest of the block. The cost of a match does not depend on its
- * distance, so only the longest match counts.
+ * It makes three passes over a block. First, every position is chained to the previous one with the
+ * same four bytes. Second, for every position it searches the longest earlier match among
+ * `2^(level - 1)` candidates, at most 512. Third, from the end of the block to its start, it
+ * chooses the cheapest encoding of the rest of the block. The cost of a match does not depend on
+ * its distance, so only the longest match counts.
  *
- * Invariants: a block has at most 64 KiB, so that distances fit in 16 bits. The output follows the format's rules for the end of
- * a block, which native decoders rely on: the last five bytes are literals, and no match begins within the last twelve. The
- * workspace of 0.8 MiB is allocated once. The work per block is limited for any input: in random data with few distinct bytes,
- * where every candidate matches a little, positions check fewer candidates.
+ * Invariants: a block has at most 64 KiB, so that distances fit in 16 bits. The output follows the
+ * format's rules for the end of a block, which native decoders rely on: the last five bytes are
+ * literals, and no match begins within the last twelve. The workspace of 0.8 MiB is allocated once.
+ * The work per block is limited for any input: in random data with few distinct bytes, where every
+ * candidate matches a little, positions check fewer candidates.
  *
  * Source: LZ4 block format; Lz4BlockOutputStream for the levels.
  */
@@ -23,14 +26,22 @@ const LAST_LITERALS = 5;
 const NO_MATCH_TAIL_BYTES = 12;
 /** A match of this length ends the search. Positions within it reuse its remainder. */
 const SUFFICIENT_MATCH_LENGTH = 64;
-/** Levels above the tenth check no more candidates, since the tenth already finds the longest matches in nearly all data. */
+/**
+ * Levels above the tenth check no more candidates, since the tenth already finds the longest
+ * matches in nearly all data.
+ */
 const MAX_CANDIDATES = 512;
-/** Average budget per position. A candidate costs 1, plus 1 for every few compared bytes. Most data stays far below it. */
+/**
+ * Average budget per position. A candidate costs 1, plus 1 for every few compared bytes. Most data
+ * stays far below it.
+ */
 const WORK_BUDGET_PER_POSITION = 64;
 const COMPARED_BYTES_PER_WORK_UNIT = 4;
 /** This many candidates are checked even when the budget is used up. */
 const MIN_CANDIDATES = 4;
-/** The rarest four bytes of a match are searched only among its first bytes, up to this position. */
+/**
+ * The rarest four bytes of a match are searched only among its first bytes, up to this position.
+ */
 const RAREST_SEQUENCE_SEARCH_BYTES = 32;
 const HASH_BITS = 15;
 const HASH_FACTOR = 0x9e37_79b1;
@@ -38,9 +49,14 @@ const HASH_FACTOR = 0x9e37_79b1;
 const createWorkspace = () => ({
   /** For each hash of four bytes, the last position with this hash; -1 if there is none. */
   latest: new Int32Array(1 << HASH_BITS),
-  /** For each position, the distance to the previous position with the same hash; 0 if there is none. */
+  /**
+   * For each position, the distance to the previous position with the same hash; 0 if there is
+   * none.
+   */
   back: new Uint16Array(HC_BLOCK_BYTES),
-  /** For each position, the length of the longest match, later of the chosen match; 0 for a literal. */
+  /**
+   * For each position, the length of the longest match, later of the chosen match; 0 for a literal.
+   */
   lengths: new Uint16Array(HC_BLOCK_BYTES),
   distances: new Uint16Array(HC_BLOCK_BYTES),
   /** For each position, the compressed size of the rest of the block. */
@@ -57,7 +73,9 @@ let sharedWorkspace: Workspace | undefined;
 
 /** The compressed block, which may be larger than `data`. `level` starts at 1. */
 export function compressBlockHc(data: Buffer, level: number): Buffer {
-  if (data.length > HC_BLOCK_BYTES) throw new Error(`lz4: a block of ${data.length} bytes, more than ${HC_BLOCK_BYTES}`);
+  if (data.length > HC_BLOCK_BYTES) {
+    throw new Error(`lz4: a block of ${data.length} bytes, more than ${HC_BLOCK_BYTES}`);
+  }
   sharedWorkspace ??= createWorkspace();
   buildHashChains(data, sharedWorkspace);
   findMatches(data, sharedWorkspace, Math.min(MAX_CANDIDATES, 2 ** (level - 1)));
@@ -65,7 +83,10 @@ export function compressBlockHc(data: Buffer, level: number): Buffer {
   return Buffer.from(sharedWorkspace.compressed.subarray(0, writeBlock(data, sharedWorkspace)));
 }
 
-function buildHashChains(data: Buffer, { latest: lastPositionByHash, back: chainDistances }: Workspace): void {
+function buildHashChains(
+  data: Buffer,
+  { latest: lastPositionByHash, back: chainDistances }: Workspace,
+): void {
   lastPositionByHash.fill(-1);
   for (let position = 0; position <= data.length - MIN_MATCH; position++) {
     const hash = Math.imul(data.readInt32LE(position), HASH_FACTOR) >>> (32 - HASH_BITS);
@@ -89,7 +110,14 @@ function findMatches(data: Buffer, workspace: Workspace, maxCandidates: number):
     if (length > 0) length--;
     if (length < SUFFICIENT_MATCH_LENGTH) {
       const candidateBudget = Math.max(MIN_CANDIDATES, Math.min(maxCandidates, workspace.workLeft));
-      const matchPosition = findLongestMatch(data, workspace, position, end, Math.max(length, MIN_MATCH - 1), candidateBudget);
+      const matchPosition = findLongestMatch(
+        data,
+        workspace,
+        position,
+        end,
+        Math.max(length, MIN_MATCH - 1),
+        candidateBudget,
+      );
       if (matchPosition >= 0) {
         distance = position - matchPosition;
         length = measureMatchLength(data, matchPosition, position, end);
@@ -101,16 +129,24 @@ function findMatches(data: Buffer, workspace: Workspace, maxCandidates: number):
   }
 }
 
-function measureMatchLength(data: Buffer, matchPosition: number, position: number, end: number): number {
+function measureMatchLength(
+  data: Buffer,
+  matchPosition: number,
+  position: number,
+  end: number,
+): number {
   let length = 0;
-  while (position + length < end && data[matchPosition + length] === data[position + length]) length++;
+  while (position + length < end && data[matchPosition + length] === data[position + length]) {
+    length++;
+  }
   return length;
 }
 
 /**
- * The earlier position with the longest match for the bytes at `at`; -1 when no match is longer than `lengthToBeat`. A match that
- * is longer than `bestLength` contains every group of four bytes within that length. So the search follows the chain of the rarest
- * group, which begins `chainOffset` bytes after the start of the match.
+ * The earlier position with the longest match for the bytes at `at`; -1 when no match is longer
+ * than `lengthToBeat`. A match that is longer than `bestLength` contains every group of four bytes
+ * within that length. So the search follows the chain of the rarest group, which begins
+ * `chainOffset` bytes after the start of the match.
  */
 function findLongestMatch(
   data: Buffer,
@@ -131,7 +167,12 @@ function findLongestMatch(
     const step = chainDistances[candidate + chainOffset] as number;
     candidate -= step;
     if (step === 0 || candidate < 0) break;
-    if (data[candidate + bestLength] !== data[position + bestLength] || data[candidate] !== data[position]) continue;
+    if (
+      data[candidate + bestLength] !== data[position + bestLength] ||
+      data[candidate] !== data[position]
+    ) {
+      continue;
+    }
     const length = measureMatchLength(data, candidate, position, position + sufficientLength);
     remainingBudget -= Math.floor(length / COMPARED_BYTES_PER_WORK_UNIT);
     if (length <= bestLength) continue;
@@ -144,9 +185,14 @@ function findLongestMatch(
 }
 
 /**
- * Finds the four bytes whose previous occurrence is farthest back. Returns their distance from `from`, which is at most `maxOffset`.
+ * Finds the four bytes whose previous occurrence is farthest back. Returns their distance from
+ * `from`, which is at most `maxOffset`.
  */
-function findRarestSequenceOffset(chainDistances: Uint16Array, start: number, maxOffset: number): number {
+function findRarestSequenceOffset(
+  chainDistances: Uint16Array,
+  start: number,
+  maxOffset: number,
+): number {
   const searchLimit = Math.min(maxOffset, RAREST_SEQUENCE_SEARCH_BYTES);
   let maxDistance = chainDistances[start] as number;
   let chainOffset = 0;
@@ -161,28 +207,37 @@ function findRarestSequenceOffset(chainDistances: Uint16Array, start: number, ma
 }
 
 /** Number of extra bytes for a length that does not fit in its half of the token. */
-const countExtraLengthBytes = (length: number): number => (length < 15 ? 0 : 1 + Math.floor((length - 15) / 255));
+const countExtraLengthBytes = (length: number): number =>
+  length < 15 ? 0 : 1 + Math.floor((length - 15) / 255);
 
 /** Size of an encoded match: token, distance, and extra bytes for the length. */
 const computeMatchCost = (length: number): number => 3 + countExtraLengthBytes(length - MIN_MATCH);
 
-/** Chooses which matches to write. Shortens a match so that its length fits in the token, if that is cheaper. */
+/**
+ * Chooses which matches to write. Shortens a match so that its length fits in the token, if that is
+ * cheaper.
+ */
 function chooseCheapestMatches(size: number, { lengths, costs }: Workspace): void {
   let literalCount = 0;
   costs[size] = 0;
   for (let position = size - 1; position >= 0; position--) {
     const longestLength = lengths[position] as number;
     let cost =
-      (costs[position + 1] as number) + 1 + countExtraLengthBytes(literalCount + 1) - countExtraLengthBytes(literalCount);
+      (costs[position + 1] as number) +
+      1 +
+      countExtraLengthBytes(literalCount + 1) -
+      countExtraLengthBytes(literalCount);
     let chosenLength = 0;
     if (longestLength > 0) {
-      const fullMatchCost = (costs[position + longestLength] as number) + computeMatchCost(longestLength);
+      const fullMatchCost =
+        (costs[position + longestLength] as number) + computeMatchCost(longestLength);
       if (fullMatchCost <= cost) {
         cost = fullMatchCost;
         chosenLength = longestLength;
       }
       const shortenedLength = Math.min(longestLength, MAX_MATCH_LENGTH_IN_TOKEN);
-      const shortenedCost = (costs[position + shortenedLength] as number) + computeMatchCost(shortenedLength);
+      const shortenedCost =
+        (costs[position + shortenedLength] as number) + computeMatchCost(shortenedLength);
       if (shortenedCost < cost) {
         cost = shortenedCost;
         chosenLength = shortenedLength;
@@ -203,7 +258,14 @@ function writeBlock(data: Buffer, { lengths, distances, compressed }: Workspace)
       position++;
       continue;
     }
-    size = writeLiterals(compressed, size, data, literalsStart, position, Math.min(length - MIN_MATCH, 15));
+    size = writeLiterals(
+      compressed,
+      size,
+      data,
+      literalsStart,
+      position,
+      Math.min(length - MIN_MATCH, 15),
+    );
     size = compressed.writeUInt16LE(distances[position] as number, size);
     size = writeExtraLengthBytes(compressed, size, length - MIN_MATCH);
     position += length;

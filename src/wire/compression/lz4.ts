@@ -1,18 +1,24 @@
 /**
- * lz4 frames for record batches. Decoding follows Kafka's rules: version 1, independent blocks, and valid header and block
- * checksums. The content checksum and anything after the frame are ignored. Old clients computed the header checksum wrongly for
- * magic 0, so it can be ignored.
+ * lz4 frames for record batches. Decoding follows Kafka's rules: version 1, independent blocks, and
+ * valid header and block checksums. The content checksum and anything after the frame are ignored.
+ * Old clients computed the header checksum wrongly for magic 0, so it can be ignored.
  *
- * This project has its own decoder for frames and blocks (lz4-block.as.ts), because available packages decompress without a size
- * limit. Frames are written as in the Java client: independent blocks of 64 KiB, and only the header checksum. The default level
- * compresses as fast as possible, with native code, also as in the Java client. All other levels use our own, tighter compressor
+ * This project has its own decoder for frames and blocks (lz4-block.as.ts), because available
+ * packages decompress without a size limit. Frames are written as in the Java client: independent
+ * blocks of 64 KiB, and only the header checksum. The default level compresses as fast as possible,
+ * with native code, also as in the Java client. All other levels use our own, tighter compressor
  * (lz4-hc.ts).
  *
  * Source: LZ4 frame format 1.6.
  */
 import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { LZ4_BLOCK } from '../generated/lz4-block.ts';
-import { type WasmDecoder, ensureDecoderMemory, createWasmDecoderRunner, SLACK_BYTES } from './block-reader.ts';
+import {
+  type WasmDecoder,
+  ensureDecoderMemory,
+  createWasmDecoderRunner,
+  SLACK_BYTES,
+} from './block-reader.ts';
 import { compressBlockHc, HC_BLOCK_BYTES } from './lz4-hc.ts';
 import { createNativeModuleLoader } from './native-module.ts';
 import { xxhash32 } from './xxhash32.ts';
@@ -26,7 +32,10 @@ const MAGIC = 0x184d2204;
 const UNCOMPRESSED_BLOCK_FLAG = 0x8000_0000;
 const SIZE_PREFIX_BYTES = 4;
 
-/** Magic, flags (version 1, independent blocks), block size (64 KiB), and the checksum of flags and block size. */
+/**
+ * Magic, flags (version 1, independent blocks), block size (64 KiB), and the checksum of flags and
+ * block size.
+ */
 const FRAME_HEADER = Buffer.from('04224d18604082', 'hex');
 const BLOCK_BYTES = HC_BLOCK_BYTES;
 /** This level selects the fast compressor, although it is not the lowest level. */
@@ -36,19 +45,24 @@ const DEFAULT_LEVEL = 9;
 const FALLBACK_LEVEL = 1;
 
 const loadNativeLz4 = createNativeModuleLoader<NativeLz4>('lz4-napi', () => ({
-  compressSync: (block) => Buffer.concat([Buffer.alloc(SIZE_PREFIX_BYTES), compressBlockHc(block, FALLBACK_LEVEL)]),
+  compressSync: (block) =>
+    Buffer.concat([Buffer.alloc(SIZE_PREFIX_BYTES), compressBlockHc(block, FALLBACK_LEVEL)]),
 }));
 
-const compressBlockFast = (block: Buffer): Buffer => loadNativeLz4().compressSync(block).subarray(SIZE_PREFIX_BYTES);
+const compressBlockFast = (block: Buffer): Buffer =>
+  loadNativeLz4().compressSync(block).subarray(SIZE_PREFIX_BYTES);
 
 export function compressLz4(data: Buffer, level = DEFAULT_LEVEL): Buffer {
   const chunks: Buffer[] = [FRAME_HEADER];
   for (let position = 0; position < data.length; position += BLOCK_BYTES) {
     const block = data.subarray(position, position + BLOCK_BYTES);
-    const compressed = level === DEFAULT_LEVEL ? compressBlockFast(block) : compressBlockHc(block, level);
+    const compressed =
+      level === DEFAULT_LEVEL ? compressBlockFast(block) : compressBlockHc(block, level);
     const sizeField = Buffer.allocUnsafe(4);
     const isUncompressed = compressed.length >= block.length;
-    sizeField.writeUInt32LE(isUncompressed ? (block.length | UNCOMPRESSED_BLOCK_FLAG) >>> 0 : compressed.length);
+    sizeField.writeUInt32LE(
+      isUncompressed ? (block.length | UNCOMPRESSED_BLOCK_FLAG) >>> 0 : compressed.length,
+    );
     chunks.push(sizeField, isUncompressed ? block : compressed);
   }
   chunks.push(Buffer.alloc(4));
@@ -65,13 +79,19 @@ function readFrameHeader(data: Buffer, ignoreChecksum: boolean) {
   const flags = data.readUInt8(4);
   const descriptor = data.readUInt8(5);
   if (flags >>> 6 !== 1) throwDecodeError(`frame version ${flags >>> 6} is unknown`, 4);
-  if ((flags & 0x20) === 0) throwDecodeError('blocks depend on each other, which Kafka does not allow', 4);
+  if ((flags & 0x20) === 0) {
+    throwDecodeError('blocks depend on each other, which Kafka does not allow', 4);
+  }
   if ((flags & 0x03) !== 0) throwDecodeError(`reserved bits of the flags ${flags} are set`, 4);
   const blockSizeCode = (descriptor >>> 4) & 7;
-  if (blockSizeCode < 4 || (descriptor & 0x8f) !== 0) throwDecodeError(`block descriptor ${descriptor} is invalid`, 5);
+  if (blockSizeCode < 4 || (descriptor & 0x8f) !== 0) {
+    throwDecodeError(`block descriptor ${descriptor} is invalid`, 5);
+  }
   const end = 6 + ((flags & 0x08) === 0 ? 0 : 8);
   if (data.length <= end) throwDecodeError('ends within the frame header', end);
-  if (!ignoreChecksum && data[end] !== ((xxhash32(data, 4, end) >>> 8) & 0xff)) throwDecodeError('header checksum is wrong', end);
+  if (!ignoreChecksum && data[end] !== ((xxhash32(data, 4, end) >>> 8) & 0xff)) {
+    throwDecodeError('header checksum is wrong', end);
+  }
   return {
     maxBlockBytes: 1 << (2 * blockSizeCode + 8),
     blockChecksums: (flags & 0x10) !== 0,
@@ -94,7 +114,10 @@ export function decompressLz4(
   canReuseOutputBuffer = false,
 ): Buffer {
   const frame = readFrameHeader(data, ignoreHeaderChecksum);
-  return withDecoder((decoder) => decompressBlocks(decoder, frame, data, maxBytes), canReuseOutputBuffer);
+  return withDecoder(
+    (decoder) => decompressBlocks(decoder, frame, data, maxBytes),
+    canReuseOutputBuffer,
+  );
 }
 
 /** The memory of the instance contains the current block, then the output of all blocks. */
@@ -104,7 +127,11 @@ function decompressBlocks(
   data: Buffer,
   maxBytes: number,
 ): Buffer {
-  const { maxBlockBytes, blockChecksums: hasBlockChecksums, contentChecksum: hasContentChecksum } = frame;
+  const {
+    maxBlockBytes,
+    blockChecksums: hasBlockChecksums,
+    contentChecksum: hasContentChecksum,
+  } = frame;
   const outputStart = Math.min(maxBlockBytes, data.length) + SLACK_BYTES;
   let memory = ensureDecoderMemory(decoder, outputStart);
   let outputPosition = outputStart;
@@ -115,8 +142,12 @@ function decompressBlocks(
     const length = blockHeader & ~UNCOMPRESSED_BLOCK_FLAG;
     position += 4;
     if (length === 0) break;
-    if (length > maxBlockBytes) throwDecodeError(`block of ${length} bytes, more than ${maxBlockBytes}`, position);
-    if (length > data.length - position) throwDecodeError(`block of ${length} bytes, ${data.length - position} left`, position);
+    if (length > maxBlockBytes) {
+      throwDecodeError(`block of ${length} bytes, more than ${maxBlockBytes}`, position);
+    }
+    if (length > data.length - position) {
+      throwDecodeError(`block of ${length} bytes, ${data.length - position} left`, position);
+    }
     const end = position + length;
     const outputLimit = outputPosition + maxBlockBytes;
     memory = ensureDecoderMemory(decoder, outputLimit);
@@ -125,18 +156,25 @@ function decompressBlocks(
     } else {
       data.copy(memory, 0, position, end);
       outputPosition = decoder.unpackBlock(0, length, outputPosition, outputLimit);
-      if (outputPosition === 0) throwDecodeError('block is damaged', position + decoder.position.value);
+      if (outputPosition === 0) {
+        throwDecodeError('block is damaged', position + decoder.position.value);
+      }
     }
-    if (outputPosition - outputStart > maxBytes)
+    if (outputPosition - outputStart > maxBytes) {
       throw new ExpansionError(`lz4: unpacks to more than ${maxBytes} bytes`, position);
+    }
     if (hasBlockChecksums) verifyBlockChecksum(data, position, end);
     position = end + (hasBlockChecksums ? 4 : 0);
   }
-  if (hasContentChecksum && data.length - position < 4) throwDecodeError('ends within the content checksum', position);
+  if (hasContentChecksum && data.length - position < 4) {
+    throwDecodeError('ends within the content checksum', position);
+  }
   return memory.subarray(outputStart, outputPosition);
 }
 
 function verifyBlockChecksum(data: Buffer, start: number, end: number): void {
   if (data.length - end < 4) throwDecodeError('ends within a block checksum', end);
-  if (data.readUInt32LE(end) !== xxhash32(data, start, end)) throwDecodeError('block checksum is wrong', end);
+  if (data.readUInt32LE(end) !== xxhash32(data, start, end)) {
+    throwDecodeError('block checksum is wrong', end);
+  }
 }

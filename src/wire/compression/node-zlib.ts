@@ -1,4 +1,7 @@
-/** node:zlib, loaded on first use. Brokers start without it, and only gzip, zstd and old message sets need it. */
+/**
+ * node:zlib, loaded on first use. Brokers start without it, and only gzip, zstd and old message
+ * sets need it.
+ */
 import { createRequire } from 'node:module';
 import type * as Zlib from 'node:zlib';
 

@@ -1,9 +1,10 @@
 /**
- * snappy for record batches. Java clients write xerial's framing: a magic header, two version numbers, then blocks with an int32
- * length each. Other clients write one bare block. Both formats can be read. Data is written with framing, as in Java.
+ * snappy for record batches. Java clients write xerial's framing: a magic header, two version
+ * numbers, then blocks with an int32 length each. Other clients write one bare block. Both formats
+ * can be read. Data is written with framing, as in Java.
  *
- * Invariants: a block's declared size is checked against the limit, and against the largest size that its bytes can decompress
- * to, before native code allocates it.
+ * Invariants: a block's declared size is checked against the limit, and against the largest size
+ * that its bytes can decompress to, before native code allocates it.
  */
 import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -15,7 +16,10 @@ interface NativeSnappy {
 }
 
 const loadNativeSnappy = createNativeModuleLoader<NativeSnappy>('snappy', (require) => {
-  const { compress, uncompress } = require('snappyjs') as Record<'compress' | 'uncompress', (input: Buffer) => Buffer>;
+  const { compress, uncompress } = require('snappyjs') as Record<
+    'compress' | 'uncompress',
+    (input: Buffer) => Buffer
+  >;
   return { compressSync: compress, uncompressSync: (input) => uncompress(input) };
 });
 
@@ -38,17 +42,24 @@ export function compressSnappy(data: Buffer): Buffer {
 }
 
 export function decompressSnappy(data: Buffer, maxBytes: number): Buffer {
-  const isFramed = data.length >= FRAME_HEADER.length && data.subarray(0, MAGIC.length).equals(MAGIC);
+  const isFramed =
+    data.length >= FRAME_HEADER.length && data.subarray(0, MAGIC.length).equals(MAGIC);
   if (!isFramed) return decompressBlock(data, maxBytes);
   const blocks: Buffer[] = [];
   let remainingBytes = maxBytes;
   let position = FRAME_HEADER.length;
   while (position < data.length) {
-    if (data.length - position < 4) throw new DecodeError('snappy: ends within a block length', position);
+    if (data.length - position < 4) {
+      throw new DecodeError('snappy: ends within a block length', position);
+    }
     const length = data.readInt32BE(position);
     position += 4;
-    if (length < 0 || length > data.length - position)
-      throw new DecodeError(`snappy: block of ${length} bytes, ${data.length - position} left`, position);
+    if (length < 0 || length > data.length - position) {
+      throw new DecodeError(
+        `snappy: block of ${length} bytes, ${data.length - position} left`,
+        position,
+      );
+    }
     const block = decompressBlock(data.subarray(position, position + length), remainingBytes);
     blocks.push(block);
     remainingBytes -= block.length;
@@ -59,9 +70,12 @@ export function decompressSnappy(data: Buffer, maxBytes: number): Buffer {
 
 function decompressBlock(block: Buffer, maxBytes: number): Buffer {
   const size = readDeclaredSize(block);
-  if (size > block.length * MAX_COMPRESSION_RATIO)
+  if (size > block.length * MAX_COMPRESSION_RATIO) {
     throw new DecodeError(`snappy: ${block.length} bytes cannot unpack to ${size}`, 0);
-  if (size > maxBytes) throw new ExpansionError(`snappy: unpacks to ${size} bytes, more than ${maxBytes}`, 0);
+  }
+  if (size > maxBytes) {
+    throw new ExpansionError(`snappy: unpacks to ${size} bytes, more than ${maxBytes}`, 0);
+  }
   try {
     return loadNativeSnappy().uncompressSync(block, { asBuffer: true });
   } catch (cause) {

@@ -5,7 +5,9 @@ const PRIME_3 = 0xc2b2ae3d;
 const PRIME_4 = 0x27d4eb2f;
 const PRIME_5 = 0x165667b1;
 
-const rotateLeft = (value: number, bits: number): number => (value << bits) | (value >>> (32 - bits));
+const rotateLeft = (value: number, bits: number): number =>
+  (value << bits) | (value >>> (32 - bits));
+
 const mixLane = (lane: number, input: number): number =>
   Math.imul(rotateLeft((lane + Math.imul(input, PRIME_2)) | 0, 13), PRIME_1);
 
@@ -24,13 +26,22 @@ export function xxhash32(bytes: Buffer, start: number, end: number): number {
       lane3 = mixLane(lane3, bytes.readInt32LE(position + 8));
       lane4 = mixLane(lane4, bytes.readInt32LE(position + 12));
     }
-    hash = rotateLeft(lane1, 1) + rotateLeft(lane2, 7) + rotateLeft(lane3, 12) + rotateLeft(lane4, 18);
+    hash =
+      rotateLeft(lane1, 1) + rotateLeft(lane2, 7) + rotateLeft(lane3, 12) + rotateLeft(lane4, 18);
   }
   hash = (hash + end - start) | 0;
-  for (; position + 4 <= end; position += 4)
-    hash = Math.imul(rotateLeft((hash + Math.imul(bytes.readInt32LE(position), PRIME_3)) | 0, 17), PRIME_4);
-  for (; position < end; position++)
-    hash = Math.imul(rotateLeft((hash + Math.imul(bytes[position] as number, PRIME_5)) | 0, 11), PRIME_1);
+  for (; position + 4 <= end; position += 4) {
+    hash = Math.imul(
+      rotateLeft((hash + Math.imul(bytes.readInt32LE(position), PRIME_3)) | 0, 17),
+      PRIME_4,
+    );
+  }
+  for (; position < end; position++) {
+    hash = Math.imul(
+      rotateLeft((hash + Math.imul(bytes[position] as number, PRIME_5)) | 0, 11),
+      PRIME_1,
+    );
+  }
   hash = Math.imul(hash ^ (hash >>> 15), PRIME_2);
   hash = Math.imul(hash ^ (hash >>> 13), PRIME_3);
   return (hash ^ (hash >>> 16)) >>> 0;

@@ -1,14 +1,15 @@
 /**
- * Decompresses one zstd block, and computes the checksum of a frame's content. AssemblyScript: `npm run wasm` compiles it to the
- * WebAssembly that src/wire/compression/zstd-frames.ts runs.
+ * Decompresses one zstd block, and computes the checksum of a frame's content. AssemblyScript:
+ * `npm run wasm` compiles it to the WebAssembly that src/wire/compression/zstd-frames.ts runs.
  *
- * Node.js has zstd from 22.15 on, but ignores everything after the first frame in version 22. Packages that work in every release
- * decompress without a limit, or never return on some damaged blocks. This decoder accepts the same blocks as the reference
- * decoder, which Apache Kafka uses, with one difference: streams of literals must be consumed to the last bit, which the
- * reference's fast path does not check.
+ * Node.js has zstd from 22.15 on, but ignores everything after the first frame in version 22.
+ * Packages that work in every release decompress without a limit, or never return on some damaged
+ * blocks. This decoder accepts the same blocks as the reference decoder, which Apache Kafka uses,
+ * with one difference: streams of literals must be consumed to the last bit, which the reference's
+ * fast path does not check.
  *
- * Invariants: the blocks of a frame are decompressed in order, one after the other, after `beginFrame`. Up to SLACK_BYTES may be
- * read after a block, and written after `limit`.
+ * Invariants: the blocks of a frame are decompressed in order, one after the other, after
+ * `beginFrame`. Up to SLACK_BYTES may be read after a block, and written after `limit`.
  *
  * Source: RFC 8878, XXH64.
  */
@@ -18,8 +19,9 @@ const MAX_BLOCK_BYTES: usize = 128 * 1024;
 const SLACK_BYTES: usize = 16;
 
 /**
- * Finite state entropy (FSE) codes. A state has eight bytes: the symbol's base value (uint32), the base of the next state
- * (uint16), the number of bits to add to that base, and the number of bits to add to the value.
+ * Finite state entropy (FSE) codes. A state has eight bytes: the symbol's base value (uint32), the
+ * base of the next state (uint16), the number of bits to add to that base, and the number of bits
+ * to add to the value.
  */
 const NEXT_STATE_FIELD: usize = 4;
 const NEXT_STATE_BITS_FIELD: usize = 6;
@@ -39,7 +41,10 @@ class FseTable {
 
   maxAccuracyLog: u32;
   symbolCount: u32;
-  /** Base value of symbol 0. The values of each symbol begin after the values of the previous symbol. */
+  /**
+   * Base value of symbol 0. The values of each symbol begin after the values of the previous
+   * symbol.
+   */
   firstValue: u32;
   valueBits: usize;
 }
@@ -50,14 +55,18 @@ const offsetTable = changetype<FseTable>(memory.data(offsetof<FseTable>()));
 const weightTable = changetype<FseTable>(memory.data(offsetof<FseTable>()));
 
 /**
- * For each symbol: its number of states (-1 for one state at the end of the table), the next of these states, and its base value.
+ * For each symbol: its number of states (-1 for one state at the end of the table), the next of
+ * these states, and its base value.
  */
 const stateCountBySymbol = memory.data(MAX_SYMBOLS * 2);
 const nextStateBySymbol = memory.data(MAX_SYMBOLS * 2);
 const baseValueBySymbol = memory.data(MAX_SYMBOLS * 4);
 
 const MAX_HUFFMAN_LOG: u32 = 12;
-/** The index is the next `huffmanLog` bits. An entry has the decoded byte and the length of its code in bits. */
+/**
+ * The index is the next `huffmanLog` bits. An entry has the decoded byte and the length of its code
+ * in bits.
+ */
 const huffmanTable = memory.data(2 << MAX_HUFFMAN_LOG);
 const weightBySymbol = memory.data(MAX_SYMBOLS + 1);
 const literalsBuffer = memory.data(MAX_BLOCK_BYTES + SLACK_BYTES);
@@ -93,10 +102,16 @@ export function beginFrame(): void {
 }
 
 /**
- * Decompresses the block at [start, end) to `output`, right after the frame's earlier output. Matches may reach back to `windowStart`.
- * Returns the end of the output, or 0 for a damaged block.
+ * Decompresses the block at [start, end) to `output`, right after the frame's earlier output.
+ * Matches may reach back to `windowStart`. Returns the end of the output, or 0 for a damaged block.
  */
-export function unpackBlock(start: usize, end: usize, windowStart: usize, output: usize, limit: usize): usize {
+export function unpackBlock(
+  start: usize,
+  end: usize,
+  windowStart: usize,
+  output: usize,
+  limit: usize,
+): usize {
   const cursor = readLiterals(start, end, limit - output);
   if (cursor == 0) return 0;
   if (cursor >= end) return failAt(cursor);
@@ -112,7 +127,12 @@ function readLiterals(start: usize, end: usize, maxBytes: usize): usize {
   const format = (header >> 2) & 3;
   if (kind >= 2) return readCompressedLiterals(start, end, maxBytes, format, kind == 3);
   const headerBytes: usize = format == 1 ? 2 : format == 3 ? 3 : 1;
-  const size = format == 1 ? (header >> 4) & 0xfff : format == 3 ? (header >> 4) & 0xfffff : (header >> 3) & 0x1f;
+  const size =
+    format == 1
+      ? (header >> 4) & 0xfff
+      : format == 3
+        ? (header >> 4) & 0xfffff
+        : (header >> 3) & 0x1f;
   const cursor = start + headerBytes;
   if (size > maxBytes || size > MAX_BLOCK_BYTES) return failAt(start);
   if (kind == 0) {
@@ -128,7 +148,13 @@ function readLiterals(start: usize, end: usize, maxBytes: usize): usize {
   return cursor + 1;
 }
 
-function readCompressedLiterals(start: usize, end: usize, maxBytes: usize, format: usize, isTreeless: bool): usize {
+function readCompressedLiterals(
+  start: usize,
+  end: usize,
+  maxBytes: usize,
+  format: usize,
+  isTreeless: bool,
+): usize {
   if (end - start < 5) return failAt(start);
   const header = load<u64>(start);
   const sizeBits: u64 = format < 2 ? 10 : format == 2 ? 14 : 18;
@@ -138,7 +164,14 @@ function readCompressedLiterals(start: usize, end: usize, maxBytes: usize, forma
   let cursor = start + (format < 2 ? 3 : format == 2 ? 4 : 5);
   const hasFourStreams = format != 0;
   const minBytes: usize = hasFourStreams ? 6 : 1;
-  if (size < minBytes || size > maxBytes || size > MAX_BLOCK_BYTES || compressedSize > end - cursor) return failAt(start);
+  if (
+    size < minBytes ||
+    size > maxBytes ||
+    size > MAX_BLOCK_BYTES ||
+    compressedSize > end - cursor
+  ) {
+    return failAt(start);
+  }
   const compressedEnd = cursor + compressedSize;
   if (!isTreeless) cursor = readHuffman(cursor, compressedEnd);
   else if (huffmanLog == 0) return failAt(start);
@@ -160,21 +193,31 @@ function decodeFourStreams(start: usize, end: usize, size: usize): bool {
   let output = literalsPosition;
   for (let i: usize = 0; i < 3; i++) {
     const length: usize = load<u16>(start + 2 * i);
-    if (length > end - cursor || !decodeStream(cursor, cursor + length, output, output + quarterSize)) return false;
+    if (
+      length > end - cursor ||
+      !decodeStream(cursor, cursor + length, output, output + quarterSize)
+    ) {
+      return false;
+    }
     cursor += length;
     output += quarterSize;
   }
   return decodeStream(cursor, end, output, literalsEnd);
 }
 
-/** Number of bits in a stream, which is read from its end. The highest bit that is set marks the end. -1 when none is set. */
+/**
+ * Number of bits in a stream, which is read from its end. The highest bit that is set marks the
+ * end. -1 when none is set.
+ */
 function countStreamBits(start: usize, end: usize): isize {
   if (start >= end) return -1;
   const lastByte: u32 = load<u8>(end - 1);
   return lastByte == 0 ? -1 : <isize>(((end - start) << 3) - 8 + (31 - clz(lastByte)));
 }
 
-/** May read before the start of the stream. The caller notices from the number of remaining bits. */
+/**
+ * May read before the start of the stream. The caller notices from the number of remaining bits.
+ */
 function peekBits(stream: usize, bitPosition: isize): u64 {
   return load<u64>(stream + (bitPosition >> 3)) >> (bitPosition & 7);
 }
@@ -196,12 +239,17 @@ function decodeStream(start: usize, end: usize, output: usize, outEnd: usize): b
     const entry3: u32 = load<u16>(huffmanTable + ((<usize>(bits >> indexShift)) << 1));
     bits <<= entry3 >> 8;
     const entry4: u32 = load<u16>(huffmanTable + ((<usize>(bits >> indexShift)) << 1));
-    store<u32>(output, (entry1 & 0xff) | ((entry2 & 0xff) << 8) | ((entry3 & 0xff) << 16) | ((entry4 & 0xff) << 24));
+    store<u32>(
+      output,
+      (entry1 & 0xff) | ((entry2 & 0xff) << 8) | ((entry3 & 0xff) << 16) | ((entry4 & 0xff) << 24),
+    );
     bitsLeft -= (entry1 >> 8) + (entry2 >> 8) + (entry3 >> 8) + (entry4 >> 8);
     output += 4;
   }
   for (; output < outEnd; output++) {
-    const state: u32 = load<u16>(huffmanTable + (readBits(start, bitsLeft - huffmanLog, huffmanLog) << 1));
+    const state: u32 = load<u16>(
+      huffmanTable + (readBits(start, bitsLeft - huffmanLog, huffmanLog) << 1),
+    );
     store<u8>(output, <u8>state);
     bitsLeft -= state >> 8;
     if (bitsLeft < 0) return false;
@@ -233,7 +281,10 @@ function readHuffman(start: usize, end: usize): usize {
   return buildHuffman(count) ? cursor + size : failAt(cursor);
 }
 
-/** Two states alternate until all bits are used. Returns the number of weights, or 0 when they are damaged. */
+/**
+ * Two states alternate until all bits are used. Returns the number of weights, or 0 when they are
+ * damaged.
+ */
 function decodeWeights(start: usize, end: usize): usize {
   const cursor = readCounts(start, end, weightTable);
   if (cursor == 0) return 0;
@@ -251,7 +302,10 @@ function decodeWeights(start: usize, end: usize): usize {
       store<u8>(weightBySymbol + count++, load<u8>(otherState));
       return count;
     }
-    const nextState = getState(weightTable, load<u16>(state, NEXT_STATE_FIELD) + readBits(cursor, bitsLeft, bits));
+    const nextState = getState(
+      weightTable,
+      load<u16>(state, NEXT_STATE_FIELD) + readBits(cursor, bitsLeft, bits),
+    );
     state = otherState;
     otherState = nextState;
   }
@@ -276,7 +330,9 @@ function buildHuffman(count: usize): bool {
     const bits = tableLog + 1 - weight;
     for (let i: usize = 0; i < count; i++) {
       if (load<u8>(weightBySymbol + i) != weight) continue;
-      for (let end = cursor + (1 << weight); cursor < end; cursor += 2) store<u16>(cursor, i | (bits << 8));
+      for (let end = cursor + (1 << weight); cursor < end; cursor += 2) {
+        store<u16>(cursor, i | (bits << 8));
+      }
     }
     // There is an even number of symbols with the longest code.
     const longestCodeCount = (cursor - huffmanTable) >> 1;
@@ -292,7 +348,10 @@ function getState(table: FseTable, index: usize): usize {
   return table.states + (index << 3);
 }
 
-/** Reads the number of states per symbol. Returns the end of the description, or 0 when it is damaged. */
+/**
+ * Reads the number of states per symbol. Returns the end of the description, or 0 when it is
+ * damaged.
+ */
 function readCounts(start: usize, end: usize, table: FseTable): usize {
   if (start >= end) return failAt(start);
   const tableLog: u32 = (load<u8>(start) & 15) + 5;
@@ -312,11 +371,18 @@ function readCounts(start: usize, end: usize, table: FseTable): usize {
     if ((value & (halfRange - 1)) < shortValueLimit) {
       value &= halfRange - 1;
       bitPosition--;
-    } else if (value >= halfRange) value -= shortValueLimit;
+    } else if (value >= halfRange) {
+      value -= shortValueLimit;
+    }
     store<i16>(stateCountBySymbol + 2 * symbol, value - 1);
     statesLeft -= value == 0 ? 1 : value - 1;
-    // After a symbol that does not occur, two bits tell how many of the next symbols do not occur either.
-    for (let zeroRunLength: u32 = value == 1 ? 3 : 0; zeroRunLength == 3 && bitPosition <= totalBits; bitPosition += 2) {
+    // After a symbol that does not occur, two bits tell how many of the next symbols do not occur
+    // either.
+    for (
+      let zeroRunLength: u32 = value == 1 ? 3 : 0;
+      zeroRunLength == 3 && bitPosition <= totalBits;
+      bitPosition += 2
+    ) {
       zeroRunLength = <u32>peekBits(start, bitPosition) & 3;
       symbol += zeroRunLength;
     }
@@ -359,8 +425,8 @@ function buildStates(table: FseTable, states: usize, tableLog: u32): void {
 }
 
 /**
- * Selects the predefined code, a single symbol, a code that is described at `at`, or the previous code. Returns the end of the
- * description.
+ * Selects the predefined code, a single symbol, a code that is described at `at`, or the previous
+ * code. Returns the end of the description.
  */
 function selectTable(table: FseTable, mode: u32, cursor: usize, end: usize): usize {
   if (mode == 3) return hasPreviousTables ? cursor : failAt(cursor);
@@ -381,14 +447,22 @@ function selectTable(table: FseTable, mode: u32, cursor: usize, end: usize): usi
 
 // Sequences: some literals, then a match
 
-function readSequences(start: usize, end: usize, windowStart: usize, output: usize, limit: usize): usize {
+function readSequences(
+  start: usize,
+  end: usize,
+  windowStart: usize,
+  output: usize,
+  limit: usize,
+): usize {
   let cursor = start + 1;
   let count: u32 = load<u8>(start);
   if (count == 0) return cursor == end ? copyLastLiterals(output, limit) : failAt(cursor);
   if (count == 255) {
     count = load<u16>(cursor) + 0x7f00;
     cursor += 2;
-  } else if (count > 127) count = ((count - 128) << 8) + load<u8>(cursor++);
+  } else if (count > 127) {
+    count = ((count - 128) << 8) + load<u8>(cursor++);
+  }
   if (cursor >= end) return failAt(cursor);
   const modes = load<u8>(cursor++);
   if ((modes & 3) != 0) return failAt(cursor);
@@ -409,14 +483,24 @@ function copyLastLiterals(output: usize, limit: usize): usize {
 }
 
 /**
- * The bits of the offset come first, then those of match length and literal length. The bits for the next states follow in
- * reverse order.
+ * The bits of the offset come first, then those of match length and literal length. The bits for
+ * the next states follow in reverse order.
  */
-function decodeSequences(start: usize, end: usize, count: u32, windowStart: usize, output: usize, limit: usize): usize {
+function decodeSequences(
+  start: usize,
+  end: usize,
+  count: u32,
+  windowStart: usize,
+  output: usize,
+  limit: usize,
+): usize {
   let bitsLeft = countStreamBits(start, end);
   if (bitsLeft < 0) return 0;
   bitsLeft -= literalLengthTable.log;
-  let literalState = getState(literalLengthTable, readBits(start, bitsLeft, literalLengthTable.log));
+  let literalState = getState(
+    literalLengthTable,
+    readBits(start, bitsLeft, literalLengthTable.log),
+  );
   bitsLeft -= offsetTable.log;
   let offsetState = getState(offsetTable, readBits(start, bitsLeft, offsetTable.log));
   bitsLeft -= matchLengthTable.log;
@@ -436,8 +520,9 @@ function decodeSequences(start: usize, end: usize, count: u32, windowStart: usiz
       literalLength > literalsEnd - literalsPosition ||
       literalLength > limit - output ||
       length > limit - output - literalLength
-    )
+    ) {
       return 0;
+    }
     copyLiterals(output, literalLength);
     output += literalLength;
     const offset = resolveOffset(offsetValue, literalLength == 0);
@@ -448,13 +533,22 @@ function decodeSequences(start: usize, end: usize, count: u32, windowStart: usiz
 
     bits = load<u8>(literalState, NEXT_STATE_BITS_FIELD);
     bitsLeft -= bits;
-    literalState = getState(literalLengthTable, load<u16>(literalState, NEXT_STATE_FIELD) + readBits(start, bitsLeft, bits));
+    literalState = getState(
+      literalLengthTable,
+      load<u16>(literalState, NEXT_STATE_FIELD) + readBits(start, bitsLeft, bits),
+    );
     bits = load<u8>(matchState, NEXT_STATE_BITS_FIELD);
     bitsLeft -= bits;
-    matchState = getState(matchLengthTable, load<u16>(matchState, NEXT_STATE_FIELD) + readBits(start, bitsLeft, bits));
+    matchState = getState(
+      matchLengthTable,
+      load<u16>(matchState, NEXT_STATE_FIELD) + readBits(start, bitsLeft, bits),
+    );
     bits = load<u8>(offsetState, NEXT_STATE_BITS_FIELD);
     bitsLeft -= bits;
-    offsetState = getState(offsetTable, load<u16>(offsetState, NEXT_STATE_FIELD) + readBits(start, bitsLeft, bits));
+    offsetState = getState(
+      offsetTable,
+      load<u16>(offsetState, NEXT_STATE_FIELD) + readBits(start, bitsLeft, bits),
+    );
   }
   return 0;
 }
@@ -468,8 +562,8 @@ function copyLiterals(output: usize, count: usize): void {
 }
 
 /**
- * Values 1 to 3 repeat one of the last three offsets. If there are no literals since the last match, the values are shifted by
- * one, and 3 means the last offset minus one.
+ * Values 1 to 3 repeat one of the last three offsets. If there are no literals since the last
+ * match, the values are shifted by one, and 3 means the last offset minus one.
  */
 function resolveOffset(offsetValue: usize, hasNoLiterals: bool): usize {
   if (offsetValue > 3) {
@@ -480,7 +574,8 @@ function resolveOffset(offsetValue: usize, hasNoLiterals: bool): usize {
   }
   const repeatIndex = offsetValue + (hasNoLiterals ? 1 : 0);
   if (repeatIndex == 1) return repeatOffset1;
-  const offset = repeatIndex == 2 ? repeatOffset2 : repeatIndex == 3 ? repeatOffset3 : repeatOffset1 - 1;
+  const offset =
+    repeatIndex == 2 ? repeatOffset2 : repeatIndex == 3 ? repeatOffset3 : repeatOffset1 - 1;
   if (repeatIndex > 2) repeatOffset3 = repeatOffset2;
   repeatOffset2 = repeatOffset1;
   repeatOffset1 = offset;
@@ -504,7 +599,9 @@ function initializeTable(
   table.firstValue = firstValue;
   table.valueBits = valueBits;
   memory.fill(stateCountBySymbol, 0, MAX_SYMBOLS * 2);
-  for (let i: usize = 0; i < symbolCount; i++) store<i16>(stateCountBySymbol + 2 * i, load<i8>(predefinedCounts + i));
+  for (let i: usize = 0; i < symbolCount; i++) {
+    store<i16>(stateCountBySymbol + 2 * i, load<i8>(predefinedCounts + i));
+  }
   buildStates(table, table.predefinedStates, predefinedAccuracyLog);
 }
 
@@ -518,36 +615,41 @@ function initializeTables(): void {
   initializeTable(
     literalLengthTable,
     memory.data<i8>([
-      4, 3, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3, 2, 1, 1, 1, 1, 1, -1, -1, -1, -1,
+      4, 3, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3, 2, 1, 1, 1, 1,
+      1, -1, -1, -1, -1,
     ]),
     36,
     6,
     9,
     0,
     memory.data<u8>([
-      0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 1, 1, 2, 2, 3, 3, 4, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16,
+      0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 1, 1, 2, 2, 3, 3, 4, 6, 7, 8, 9, 10, 11,
+      12, 13, 14, 15, 16,
     ]),
   );
   initializeTable(
     matchLengthTable,
     memory.data<i8>([
-      1, 4, 3, 2, 2, 2, 2, 2, 2, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1,
-      1, 1, 1, 1, 1, -1, -1, -1, -1, -1, -1, -1,
+      1, 4, 3, 2, 2, 2, 2, 2, 2, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1,
+      1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, -1, -1, -1, -1, -1, -1, -1,
     ]),
     53,
     6,
     9,
     3,
     memory.data<u8>([
-      0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 1, 1, 2, 2, 3, 3, 4,
-      4, 5, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16,
+      0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
+      0, 1, 1, 1, 1, 2, 2, 3, 3, 4, 4, 5, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16,
     ]),
   );
   const offsetBits = memory.data(32);
   for (let i: usize = 0; i < 32; i++) store<u8>(offsetBits + i, i);
   initializeTable(
     offsetTable,
-    memory.data<i8>([1, 1, 1, 1, 1, 1, 2, 2, 2, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, -1, -1, -1, -1, -1, 0, 0, 0]),
+    memory.data<i8>([
+      1, 1, 1, 1, 1, 1, 2, 2, 2, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, -1, -1, -1, -1, -1, 0,
+      0, 0,
+    ]),
     32,
     5,
     8,
@@ -595,12 +697,16 @@ export function checksum(start: usize, end: usize): u32 {
     hash = mergeLane(mergeLane(mergeLane(mergeLane(hash, lane1), lane2), lane3), lane4);
   }
   hash += end - start;
-  for (; cursor + 8 <= end; cursor += 8) hash = rotl(hash ^ mixLane(0, load<u64>(cursor)), 27) * PRIME_1 + PRIME_4;
+  for (; cursor + 8 <= end; cursor += 8) {
+    hash = rotl(hash ^ mixLane(0, load<u64>(cursor)), 27) * PRIME_1 + PRIME_4;
+  }
   if (cursor + 4 <= end) {
     hash = rotl(hash ^ (<u64>load<u32>(cursor) * PRIME_1), 23) * PRIME_2 + PRIME_3;
     cursor += 4;
   }
-  for (; cursor < end; cursor++) hash = rotl(hash ^ (<u64>load<u8>(cursor) * PRIME_5), 11) * PRIME_1;
+  for (; cursor < end; cursor++) {
+    hash = rotl(hash ^ (<u64>load<u8>(cursor) * PRIME_5), 11) * PRIME_1;
+  }
   hash = (hash ^ (hash >> 33)) * PRIME_2;
   hash = (hash ^ (hash >> 29)) * PRIME_3;
   return <u32>(hash ^ (hash >> 32));

@@ -1,15 +1,22 @@
 /**
- * Decodes zstd frames by the rules of the reference's streaming decoder, which Kafka uses. WebAssembly decompresses their blocks
- * (zstd-block.as.ts), with the same code in every release of Node.js. node:zlib does not check the bytes after the last frame,
- * and in Node.js 22 it reads only the first frame and accepts a truncated one.
+ * Decodes zstd frames by the rules of the reference's streaming decoder, which Kafka uses.
+ * WebAssembly decompresses their blocks (zstd-block.as.ts), with the same code in every release of
+ * Node.js. node:zlib does not check the bytes after the last frame, and in Node.js 22 it reads only
+ * the first frame and accepts a truncated one.
  *
- * Invariants: memory grows block by block, so a frame that only declares a large size allocates little.
+ * Invariants: memory grows block by block, so a frame that only declares a large size allocates
+ * little.
  *
  * Source: RFC 8878.
  */
 import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { ZSTD_BLOCK } from '../generated/zstd-block.ts';
-import { type WasmDecoder, ensureDecoderMemory, createWasmDecoderRunner, SLACK_BYTES } from './block-reader.ts';
+import {
+  type WasmDecoder,
+  ensureDecoderMemory,
+  createWasmDecoderRunner,
+  SLACK_BYTES,
+} from './block-reader.ts';
 
 export const FRAME_MAGIC = 0xfd2fb528;
 const SKIPPABLE_MAGIC = 0x184d2a50;
@@ -25,7 +32,13 @@ interface ZstdDecoder extends WasmDecoder {
   /** Memory from here on is free for the caller. */
   readonly input: { readonly value: number };
   beginFrame(): void;
-  unpackBlock(start: number, end: number, windowStart: number, outputStart: number, outputLimit: number): number;
+  unpackBlock(
+    start: number,
+    end: number,
+    windowStart: number,
+    outputStart: number,
+    outputLimit: number,
+  ): number;
   checksum(start: number, end: number): number;
 }
 
@@ -36,7 +49,11 @@ function throwDecodeError(message: string, position: number): never {
 }
 
 /** `canReuseOutputBuffer`: the result is valid only until the next call, which saves a copy. */
-export const decompressZstd = (data: Buffer, maxBytes: number, canReuseOutputBuffer = false): Buffer =>
+export const decompressZstd = (
+  data: Buffer,
+  maxBytes: number,
+  canReuseOutputBuffer = false,
+): Buffer =>
   withDecoder((decoder) => decompressFrames(decoder, data, maxBytes), canReuseOutputBuffer);
 
 /** The memory of the instance contains the compressed data, then the output. */
@@ -47,7 +64,9 @@ function decompressFrames(decoder: ZstdDecoder, data: Buffer, maxBytes: number):
   let outputPosition = outputStart;
   let inputPosition = 0;
   while (inputPosition < data.length) {
-    if (data.length - inputPosition < 8) throwDecodeError('ends within a frame header', inputPosition);
+    if (data.length - inputPosition < 8) {
+      throwDecodeError('ends within a frame header', inputPosition);
+    }
     const magic = data.readUInt32LE(inputPosition);
     if ((magic & 0xffff_fff0) >>> 0 === SKIPPABLE_MAGIC) {
       inputPosition += 8 + data.readUInt32LE(inputPosition + 4);
@@ -56,18 +75,35 @@ function decompressFrames(decoder: ZstdDecoder, data: Buffer, maxBytes: number):
       const header = readHeader(data, inputPosition);
       const remainingBytes = maxBytes - (outputPosition - outputStart);
       // The smallest block that has contents takes four bytes.
-      if ((header.contentBytes ?? 0) > Math.max(remainingBytes, (data.length / 4) * MAX_BLOCK_BYTES))
-        throwDecodeError(`${data.length} bytes cannot unpack to ${header.contentBytes}`, inputPosition);
-      if ((header.contentBytes ?? 0) > remainingBytes)
+      if (
+        (header.contentBytes ?? 0) > Math.max(remainingBytes, (data.length / 4) * MAX_BLOCK_BYTES)
+      ) {
+        throwDecodeError(
+          `${data.length} bytes cannot unpack to ${header.contentBytes}`,
+          inputPosition,
+        );
+      }
+      if ((header.contentBytes ?? 0) > remainingBytes) {
         throw new ExpansionError(`zstd: unpacks to more than ${maxBytes} bytes`, inputPosition);
+      }
       const frameEnd = decompressBlocks(decoder, header, data, outputPosition, remainingBytes);
-      if (header.contentBytes !== undefined && frameEnd.outputPosition - outputPosition !== header.contentBytes)
+      if (
+        header.contentBytes !== undefined &&
+        frameEnd.outputPosition - outputPosition !== header.contentBytes
+      ) {
         throwDecodeError(
           `declares ${header.contentBytes} bytes, unpacks to ${frameEnd.outputPosition - outputPosition}`,
           inputPosition,
         );
+      }
       inputPosition = header.hasChecksum
-        ? verifyContentChecksum(decoder, data, frameEnd.inputPosition, outputPosition, frameEnd.outputPosition)
+        ? verifyContentChecksum(
+            decoder,
+            data,
+            frameEnd.inputPosition,
+            outputPosition,
+            frameEnd.outputPosition,
+          )
         : frameEnd.inputPosition;
       outputPosition = frameEnd.outputPosition;
     }
@@ -80,7 +116,9 @@ type FrameHeader = ReturnType<typeof readHeader>;
 
 function readHeader(data: Buffer, start: number) {
   const flags = data.readUInt8(start + 4);
-  if ((flags & 0x08) !== 0) throwDecodeError(`reserved bit of the flags ${flags} is set`, start + 4);
+  if ((flags & 0x08) !== 0) {
+    throwDecodeError(`reserved bit of the flags ${flags} is set`, start + 4);
+  }
   const isSingleSegment = (flags & 0x20) !== 0;
   const dictionaryBytes = [0, 1, 2, 4][flags & 3] as number;
   const sizeBytes = flags >>> 6 === 0 ? (isSingleSegment ? 1 : 0) : 1 << (flags >>> 6);
@@ -88,8 +126,9 @@ function readHeader(data: Buffer, start: number) {
   const contentSizePosition = dictionaryIdPosition + dictionaryBytes;
   const position = contentSizePosition + sizeBytes;
   if (position > data.length) throwDecodeError('ends within a frame header', start);
-  if (dictionaryBytes > 0 && data.readUIntLE(dictionaryIdPosition, dictionaryBytes) !== 0)
+  if (dictionaryBytes > 0 && data.readUIntLE(dictionaryIdPosition, dictionaryBytes) !== 0) {
     throwDecodeError('needs a dictionary', start);
+  }
   const contentBytes = readDeclaredSize(data, contentSizePosition, sizeBytes);
   const windowDescriptor = data.readUInt8(start + 5);
   /** How far back matches may reach. */
@@ -100,13 +139,20 @@ function readHeader(data: Buffer, start: number) {
   return { contentBytes, windowBytes, hasChecksum: (flags & 4) !== 0, position };
 }
 
-function readDeclaredSize(data: Buffer, inputPosition: number, fieldBytes: number): number | undefined {
+function readDeclaredSize(
+  data: Buffer,
+  inputPosition: number,
+  fieldBytes: number,
+): number | undefined {
   if (fieldBytes === 0) return undefined;
   if (fieldBytes === 8) return Number(data.readBigUInt64LE(inputPosition));
   return data.readUIntLE(inputPosition, fieldBytes) + (fieldBytes === 2 ? 256 : 0);
 }
 
-/** Decompresses to position `frameOutputStart`, at most `maxBytes`. Returns the end positions of the input and the output. */
+/**
+ * Decompresses to position `frameOutputStart`, at most `maxBytes`. Returns the end positions of the
+ * input and the output.
+ */
 function decompressBlocks(
   decoder: ZstdDecoder,
   header: FrameHeader,
@@ -120,14 +166,17 @@ function decompressBlocks(
   let outputPosition = frameOutputStart;
   decoder.beginFrame();
   for (;;) {
-    if (data.length - inputPosition < 3) throwDecodeError('ends within a block header', inputPosition);
+    if (data.length - inputPosition < 3) {
+      throwDecodeError('ends within a block header', inputPosition);
+    }
     const blockHeader = data.readUIntLE(inputPosition, 3);
     const blockType = (blockHeader >>> 1) & 3;
     const size = blockHeader >>> 3;
     inputPosition += 3;
     const end = inputPosition + (blockType === RLE_BLOCK ? 1 : size);
-    if (blockType > COMPRESSED_BLOCK || size > maxBlockBytes)
+    if (blockType > COMPRESSED_BLOCK || size > maxBlockBytes) {
       throwDecodeError(`block of type ${blockType} and ${size} bytes`, inputPosition);
+    }
     if (end > data.length) throwDecodeError('ends within a block', inputPosition);
     const outputLimit = outputPosition + maxBlockBytes;
     const memory = ensureDecoderMemory(decoder, outputLimit);
@@ -139,23 +188,38 @@ function decompressBlocks(
         outputPosition,
         outputLimit,
       );
-      if (outputPosition === 0) throwDecodeError('block is damaged', decoder.position.value - inputStart);
+      if (outputPosition === 0) {
+        throwDecodeError('block is damaged', decoder.position.value - inputStart);
+      }
     } else {
-      if (blockType === RLE_BLOCK) memory.fill(data.readUInt8(inputPosition), outputPosition, outputPosition + size);
-      else data.copy(memory, outputPosition, inputPosition, end);
+      if (blockType === RLE_BLOCK) {
+        memory.fill(data.readUInt8(inputPosition), outputPosition, outputPosition + size);
+      } else {
+        data.copy(memory, outputPosition, inputPosition, end);
+      }
       outputPosition += size;
     }
-    if (outputPosition - frameOutputStart > maxBytes)
+    if (outputPosition - frameOutputStart > maxBytes) {
       throw new ExpansionError('zstd: unpacks to more bytes than it may', inputPosition);
+    }
     inputPosition = end;
     if ((blockHeader & 1) === 1) return { inputPosition, outputPosition };
   }
 }
 
 /** Returns the end of the frame. */
-function verifyContentChecksum(decoder: ZstdDecoder, data: Buffer, inputPosition: number, start: number, end: number): number {
-  if (data.length - inputPosition < 4) throwDecodeError('ends within a content checksum', inputPosition);
-  if (data.readUInt32LE(inputPosition) !== decoder.checksum(start, end) >>> 0)
+function verifyContentChecksum(
+  decoder: ZstdDecoder,
+  data: Buffer,
+  inputPosition: number,
+  start: number,
+  end: number,
+): number {
+  if (data.length - inputPosition < 4) {
+    throwDecodeError('ends within a content checksum', inputPosition);
+  }
+  if (data.readUInt32LE(inputPosition) !== decoder.checksum(start, end) >>> 0) {
     throwDecodeError('content checksum is wrong', inputPosition);
+  }
   return inputPosition + 4;
 }

@@ -1,7 +1,7 @@
 /**
- * Compresses record batches with zstd. Node 22.15 and later have it built in. Earlier versions use the reference implementation
- * in WebAssembly, after `loadZstd` has completed. Before that, blocks are written uncompressed or as a run of one byte, which
- * every zstd decoder reads.
+ * Compresses record batches with zstd. Node 22.15 and later have it built in. Earlier versions use
+ * the reference implementation in WebAssembly, after `loadZstd` has completed. Before that, blocks
+ * are written uncompressed or as a run of one byte, which every zstd decoder reads.
  */
 import { createRequire } from 'node:module';
 import { isError } from '../../basics/thrown.ts';
@@ -28,21 +28,31 @@ interface CompressorPackage {
 
 let compressor: Compressor | undefined;
 
-/** Loads a compressor if Node has none. The first call takes about ten milliseconds and a few megabytes. */
+/**
+ * Loads a compressor if Node has none. The first call takes about ten milliseconds and a few
+ * megabytes.
+ */
 export async function loadZstd(): Promise<void> {
   if (getNodeZstd().zstdCompressSync !== undefined || compressor !== undefined) return;
   const { Zstd } = tryRequireCompressorPackage() ?? {};
   compressor = await Zstd?.load();
 }
 
-/** Undefined in test runners that cannot load ES modules, such as Jest on Node 20. Blocks then stay uncompressed. */
+/**
+ * Undefined in test runners that cannot load ES modules, such as Jest on Node 20. Blocks then stay
+ * uncompressed.
+ */
 function tryRequireCompressorPackage(): CompressorPackage | undefined {
   try {
     // Do not use `import()`: it is not available when the command runs from its compile cache.
     return createRequire(import.meta.url)('@hpcc-js/wasm-zstd') as CompressorPackage;
   } catch (error) {
-    if (isError(error) && (error.name === 'SyntaxError' || ('code' in error && error.code === 'ERR_REQUIRE_ESM')))
+    if (
+      isError(error) &&
+      (error.name === 'SyntaxError' || ('code' in error && error.code === 'ERR_REQUIRE_ESM'))
+    ) {
       return undefined;
+    }
     throw error;
   }
 }
@@ -51,7 +61,8 @@ export function compressZstd(data: Buffer, level = DEFAULT_LEVEL): Buffer {
   const { zstdCompressSync } = getNodeZstd();
   if (zstdCompressSync) return zstdCompressSync(data, { params: buildNodeZstdParameters(level) });
   if (compressor === undefined) {
-    // `loadZstd` was not called before. Load the compressor now, so that later batches are compressed.
+    // `loadZstd` was not called before. Load the compressor now, so that later batches are
+    // compressed.
     loadZstd().catch(() => undefined);
     return encodeUncompressedFrame(data);
   }
@@ -60,11 +71,13 @@ export function compressZstd(data: Buffer, level = DEFAULT_LEVEL): Buffer {
 }
 
 /**
- * Node treats a parameter of -1 as not set. Negative levels differ only in the target length, which is minus the level. So level
- * -1 is passed as level -2 with a target length of 1.
+ * Node treats a parameter of -1 as not set. Negative levels differ only in the target length, which
+ * is minus the level. So level -1 is passed as level -2 with a target length of 1.
  */
 const buildNodeZstdParameters = (level: number): { [parameter: number]: number } =>
-  level === -1 ? { [LEVEL_PARAMETER]: -2, [TARGET_LENGTH_PARAMETER]: 1 } : { [LEVEL_PARAMETER]: level };
+  level === -1
+    ? { [LEVEL_PARAMETER]: -2, [TARGET_LENGTH_PARAMETER]: 1 }
+    : { [LEVEL_PARAMETER]: level };
 
 /** Window descriptor of a frame header: the exponent above 1 KiB, shifted left by three bits. */
 const WINDOW_128_KIB = 7 << 3;

@@ -10,13 +10,21 @@ export interface ConversionResult {
 
 /** What differs between the older releases. */
 export interface ConversionRules {
-  /** Whether a message set may have messages of both formats, or a compressed message besides others. */
+  /**
+   * Whether a message set may have messages of both formats, or a compressed message besides
+   * others.
+   */
   readonly allowsMixedSets: boolean;
-  /** Whether a client may set the timestamp type LogAppendTime, although the topic uses CreateTime. */
+  /**
+   * Whether a client may set the timestamp type LogAppendTime, although the topic uses CreateTime.
+   */
   readonly allowsAppendTime: boolean;
   /** Whether the release has the codec zstd (KIP-110). */
   readonly knowsZstd: boolean;
-  /** Whether fetched records keep their size: they are torn or filled up after the conversion (KIP-283). */
+  /**
+   * Whether fetched records keep their size: they are torn or filled up after the conversion
+   * (KIP-283).
+   */
   readonly keepsSize: boolean;
 }
 

@@ -1,14 +1,16 @@
 /**
- * Converts records to magic 0 or 1, for the responses of Fetch 0 to 3. Loaded only by brokers that act as an older release.
+ * Converts records to magic 0 or 1, for the responses of Fetch 0 to 3. Loaded only by brokers that
+ * act as an older release.
  *
- * - Headers are lost, and control batches are left out. Batches compressed with zstd cannot be converted.
+ * - Headers are lost, and control batches are left out. Batches compressed with zstd cannot be
+ *   converted.
  * - Plain records before the fetch offset are left out. Compressed batches are converted whole.
- * - From 2.0 on, the result has the size of the records before the conversion, or of the first converted batch if that is larger.
- *   Its last message may be torn. If the converted records are smaller, a message that is longer than the rest fills it up.
- *   Clients ignore both.
+ * - From 2.0 on, the result has the size of the records before the conversion, or of the first
+ *   converted batch if that is larger. Its last message may be torn. If the converted records are
+ *   smaller, a message that is longer than the rest fills it up. Clients ignore both.
  *
- * Invariant: the input is not changed. Source: Apache Kafka 3.9's RecordsUtil.downConvert, LazyDownConversionRecords and
- * LazyDownConversionRecordsSend.
+ * Invariant: the input is not changed. Source: Apache Kafka 3.9's RecordsUtil.downConvert,
+ * LazyDownConversionRecords and LazyDownConversionRecordsSend.
  */
 import { type CompressionCodec, ZSTD } from '../compression/codec.ts';
 import { ErrorCode } from '../generated/errors.ts';
@@ -31,10 +33,16 @@ import {
 } from './conversion.ts';
 import { buildMessageSet } from './message-set-builder.ts';
 
-/** Batches after the first are converted in groups of this size. If one cannot be converted, its whole group is left out. */
+/**
+ * Batches after the first are converted in groups of this size. If one cannot be converted, its
+ * whole group is left out.
+ */
 const CONVERSION_GROUP_BYTES = 128 * 1024;
 
-/** `records` are the records of one partition, read from `fetchOffset` on. The last batch may be torn. */
+/**
+ * `records` are the records of one partition, read from `fetchOffset` on. The last batch may be
+ * torn.
+ */
 export function downConvertRecords(
   records: Buffer,
   magic: 0 | 1,
@@ -46,13 +54,16 @@ export function downConvertRecords(
       Buffer.concat(batches.map((batch) => downConvertBatch(batch, magic, fetchOffset))),
     );
   return runConversion(() => {
-    const batches = decodeOrRefuse(ErrorCode.CORRUPT_MESSAGE, () => parseBatches(trimIncompleteBatch(records)));
+    const batches = decodeOrRefuse(ErrorCode.CORRUPT_MESSAGE, () =>
+      parseBatches(trimIncompleteBatch(records)),
+    );
     if (batches.length === 0) return NO_RECORDS;
     if (!rules.keepsSize) return convert(batches);
     let batchIndex = 0;
     let firstConvertedBatch = NO_RECORDS;
-    while (batchIndex < batches.length && firstConvertedBatch.length === 0)
+    while (batchIndex < batches.length && firstConvertedBatch.length === 0) {
       firstConvertedBatch = convert(batches.slice(batchIndex, ++batchIndex));
+    }
     if (firstConvertedBatch.length === 0) return buildPaddingMessage(LOG_OVERHEAD);
     const chunks = [firstConvertedBatch];
     let remainingBytes = Math.max(0, records.length - firstConvertedBatch.length);
@@ -88,9 +99,15 @@ function downConvertBatch(batch: RecordBatch, magic: 0 | 1, fetchOffset: number)
   if (batch.codec === ZSTD) throw new Refused(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE);
   if (batch.magic <= magic) return batch.bytes;
   const records = decodeBatchRecords(batch);
-  const messages = batch.codec === 0 ? records.filter(({ offset }) => offset >= fetchOffset) : records;
+  const messages =
+    batch.codec === 0 ? records.filter(({ offset }) => offset >= fetchOffset) : records;
   if (messages.length === 0) return NO_RECORDS;
-  return buildMessageSet({ magic, codec: batch.codec as CompressionCodec, timestampType: batch.timestampType, messages });
+  return buildMessageSet({
+    magic,
+    codec: batch.codec as CompressionCodec,
+    timestampType: batch.timestampType,
+    messages,
+  });
 }
 
 /** The first `size` bytes of a message that is longer. Its header is repeated in each group. */

@@ -1,9 +1,10 @@
 /**
- * Writes message sets of magic 0 and 1: plain messages, or one compressed message that contains them. Loaded only by brokers that
- * act as an older release.
+ * Writes message sets of magic 0 and 1: plain messages, or one compressed message that contains
+ * them. Loaded only by brokers that act as an older release.
  *
- * A compressed message has the offset of its last record. Magic 0 has absolute offsets inside, and magic 1 offsets from the first
- * record on. Magic 0 has no timestamps. With lz4, it has a wrong header checksum, which clients of that time expect.
+ * A compressed message has the offset of its last record. Magic 0 has absolute offsets inside, and
+ * magic 1 offsets from the first record on. Magic 0 has no timestamps. With lz4, it has a wrong
+ * header checksum, which clients of that time expect.
  */
 import { type CompressionCodec, compress, LZ4, NO_COMPRESSION } from '../compression/codec.ts';
 import { toWritableInt64, writeInt64 } from '../int64.ts';
@@ -42,17 +43,34 @@ const LZ4_HEADER_CHECKSUM_POSITION = 6;
 /** The checksum of the frame's magic, flags and block size, instead of flags and block size. */
 const WRONG_LZ4_HEADER_CHECKSUM = 0x1a;
 
-export function buildMessageSet({ magic, codec, timestampType, messages }: MessageSetDraft): Buffer {
-  const timestampTypeBit = magic === 1 && timestampType === 'LogAppendTime' ? TIMESTAMP_TYPE_BIT : 0;
+export function buildMessageSet({
+  magic,
+  codec,
+  timestampType,
+  messages,
+}: MessageSetDraft): Buffer {
+  const timestampTypeBit =
+    magic === 1 && timestampType === 'LogAppendTime' ? TIMESTAMP_TYPE_BIT : 0;
   const firstMessage = messages[0];
   const lastMessage = messages.at(-1);
-  if (firstMessage === undefined || lastMessage === undefined) throw new Error('a message set needs at least one message');
+  if (firstMessage === undefined || lastMessage === undefined) {
+    throw new Error('a message set needs at least one message');
+  }
   const offsetShift = codec !== NO_COMPRESSION && magic === 1 ? firstMessage.offset : 0;
-  const uncompressedSet = Buffer.allocUnsafe(messages.reduce((bytes, message) => bytes + sizeOfMessage(message, magic), 0));
+  const uncompressedSet = Buffer.allocUnsafe(
+    messages.reduce((bytes, message) => bytes + sizeOfMessage(message, magic), 0),
+  );
   let position = 0;
   let timestamp = NO_TIMESTAMP;
   for (const message of messages) {
-    position = writeMessage(uncompressedSet, position, message, message.offset - offsetShift, magic, timestampTypeBit);
+    position = writeMessage(
+      uncompressedSet,
+      position,
+      message,
+      message.offset - offsetShift,
+      magic,
+      timestampTypeBit,
+    );
     if (message.timestamp > timestamp) timestamp = message.timestamp;
   }
   if (codec === NO_COMPRESSION) return uncompressedSet;

@@ -1,17 +1,23 @@
 /**
- * Converts the message sets of Produce 0 to 2 (magic 0 and 1) to a record batch of magic 2. Loaded only by brokers that act as an
- * older release.
+ * Converts the message sets of Produce 0 to 2 (magic 0 and 1) to a record batch of magic 2. Loaded
+ * only by brokers that act as an older release.
  *
- * - Adjacent plain messages become one batch. A compressed message keeps its codec, unless the topic sets another one. Offsets
- *   that the client has set are ignored. Records of magic 0 have no timestamp.
+ * - Adjacent plain messages become one batch. A compressed message keeps its codec, unless the
+ *   topic sets another one. Offsets that the client has set are ignored. Records of magic 0 have no
+ *   timestamp.
  * - A torn message at the end is ignored.
  *
- * Invariants: the input is not changed, and no input throws. The checks and their errors are those of Apache Kafka 3.9's
- * UnifiedLog.analyzeAndValidateRecords, LogValidator and DeepRecordsIterator. Checks that exist for every batch, such as missing
- * keys in compacted topics, are left to the append.
+ * Invariants: the input is not changed, and no input throws. The checks and their errors are those
+ * of Apache Kafka 3.9's UnifiedLog.analyzeAndValidateRecords, LogValidator and DeepRecordsIterator.
+ * Checks that exist for every batch, such as missing keys in compacted topics, are left to the
+ * append.
  */
 import { type CompressionCodec, decompress, LZ4, ZSTD } from '../compression/codec.ts';
-import { compressionLevelOf, resolveTargetCodec, type TopicCompression } from '../compression/topic-compression.ts';
+import {
+  compressionLevelOf,
+  resolveTargetCodec,
+  type TopicCompression,
+} from '../compression/topic-compression.ts';
 import { ErrorCode } from '../generated/errors.ts';
 import { readLegacyKeyAndValue } from '../legacy-message-set.ts';
 import {
@@ -41,36 +47,60 @@ export interface UpConversionTopicConfig extends TopicCompression {
   readonly messageTimestampType: TimestampType;
 }
 
-/** Batches that already have magic 2 are returned unchanged. A set without a complete message becomes an empty buffer. */
+/**
+ * Batches that already have magic 2 are returned unchanged. A set without a complete message
+ * becomes an empty buffer.
+ */
 export function upConvertMessageSet(
   messageSet: Buffer,
   topic: UpConversionTopicConfig,
   rules = LATEST_CONVERSION_RULES,
 ): ConversionResult {
   return runConversion(() => {
-    const messages = parseOuterMessages(messageSet, topic.maxMessageBytes, rules.knowsZstd ? ZSTD : LZ4);
+    const messages = parseOuterMessages(
+      messageSet,
+      topic.maxMessageBytes,
+      rules.knowsZstd ? ZSTD : LZ4,
+    );
     const [firstMessage] = messages;
     if (firstMessage === undefined) return NO_RECORDS;
     if (firstMessage.magic >= 2) return messageSet;
     const sourceCodec = messages.findLast(({ codec }) => codec !== 0)?.codec ?? 0;
-    const isMixed = messages.some(({ magic }) => magic !== firstMessage.magic) || (sourceCodec !== 0 && messages.length > 1);
-    if (isMixed && (!rules.allowsMixedSets || messages.some(({ magic }) => magic >= 2)))
+    const isMixed =
+      messages.some(({ magic }) => magic !== firstMessage.magic) ||
+      (sourceCodec !== 0 && messages.length > 1);
+    if (isMixed && (!rules.allowsMixedSets || messages.some(({ magic }) => magic >= 2))) {
       throw new Refused(ErrorCode.INVALID_RECORD);
+    }
     const records = messages.flatMap((message) =>
-      message.codec === 0 ? toRecordDraft(message, message, topic, rules) : decodeCompressedMessage(message, topic, rules),
+      message.codec === 0
+        ? toRecordDraft(message, message, topic, rules)
+        : decodeCompressedMessage(message, topic, rules),
     );
     const codec = resolveTargetCodec(topic, sourceCodec) as CompressionCodec;
     const level = compressionLevelOf(topic);
-    return buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records, codec, ...(level !== undefined && { level }) });
+    return buildBatch({
+      baseOffset: 0,
+      partitionLeaderEpoch: -1,
+      records,
+      codec,
+      ...(level !== undefined && { level }),
+    });
   });
 }
 
 /** The outer messages, with valid sizes and checksums. */
-function parseOuterMessages(messageSet: Buffer, maxMessageBytes: number, maxCodec: CompressionCodec): RecordBatch[] {
+function parseOuterMessages(
+  messageSet: Buffer,
+  maxMessageBytes: number,
+  maxCodec: CompressionCodec,
+): RecordBatch[] {
   const messages: RecordBatch[] = [];
   for (let position = 0; ; ) {
     const messageStart = position;
-    const size = decodeOrRefuse(ErrorCode.CORRUPT_MESSAGE, () => readCompleteBatchSize(messageSet, messageStart));
+    const size = decodeOrRefuse(ErrorCode.CORRUPT_MESSAGE, () =>
+      readCompleteBatchSize(messageSet, messageStart),
+    );
     if (size === undefined) return messages;
     const message = new RecordBatch(messageSet, position);
     if (size > maxMessageBytes) throw new Refused(ErrorCode.MESSAGE_TOO_LARGE);
@@ -89,12 +119,18 @@ function toRecordDraft(
   rules: ConversionRules,
 ): RecordDraft {
   if (message.magic !== outerMessage.magic) throw new Refused(ErrorCode.INVALID_RECORD);
-  const { key, value } = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () => readLegacyKeyAndValue(message));
+  const { key, value } = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
+    readLegacyKeyAndValue(message),
+  );
   const isAppendTime = outerMessage.magic === 1 && outerMessage.timestampType === 'LogAppendTime';
   const timestamp = isAppendTime ? outerMessage.maxTimestamp : message.maxTimestamp;
   const isClientTimestampIgnored = topic.messageTimestampType === 'LogAppendTime';
-  if (isAppendTime && (isClientTimestampIgnored || timestamp === NO_TIMESTAMP || !rules.allowsAppendTime))
+  if (
+    isAppendTime &&
+    (isClientTimestampIgnored || timestamp === NO_TIMESTAMP || !rules.allowsAppendTime)
+  ) {
     throw new Refused(ErrorCode.INVALID_TIMESTAMP);
+  }
   if (timestamp < NO_TIMESTAMP) throw new Refused(ErrorCode.UNKNOWN_SERVER_ERROR);
   if (Number.isSafeInteger(timestamp)) return { key, value, timestamp };
   // The log cannot store a timestamp beyond 2^53.
@@ -103,12 +139,20 @@ function toRecordDraft(
 }
 
 /** The records in a compressed message. */
-function decodeCompressedMessage(wrapper: RecordBatch, topic: UpConversionTopicConfig, rules: ConversionRules): RecordDraft[] {
-  const { value } = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () => readLegacyKeyAndValue(wrapper));
+function decodeCompressedMessage(
+  wrapper: RecordBatch,
+  topic: UpConversionTopicConfig,
+  rules: ConversionRules,
+): RecordDraft[] {
+  const { value } = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
+    readLegacyKeyAndValue(wrapper),
+  );
   if (wrapper.codec === ZSTD || value === null) throw new Refused(ErrorCode.INVALID_RECORD);
   const ignoreHeaderChecksum = wrapper.codec === LZ4 && wrapper.magic === 0;
   const innerMessages = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
-    parseInnerMessages(decompress(wrapper.codec, value, DEFAULT_MAX_DECOMPRESSED_BYTES, { ignoreHeaderChecksum })),
+    parseInnerMessages(
+      decompress(wrapper.codec, value, DEFAULT_MAX_DECOMPRESSED_BYTES, { ignoreHeaderChecksum }),
+    ),
   );
   const lastMessage = innerMessages.at(-1);
   if (lastMessage === undefined) throw new Refused(ErrorCode.INVALID_RECORD);
@@ -117,7 +161,9 @@ function decodeCompressedMessage(wrapper: RecordBatch, topic: UpConversionTopicC
   if (wrapper.magic === 1 && hasInvalidOffset) throw new Refused(ErrorCode.INVALID_RECORD);
   return innerMessages.map((message) => {
     if (message.codec !== 0) throw new Refused(ErrorCode.INVALID_RECORD);
-    if (message.magic === wrapper.magic && !message.isValid) throw new Refused(ErrorCode.CORRUPT_MESSAGE);
+    if (message.magic === wrapper.magic && !message.isValid) {
+      throw new Refused(ErrorCode.CORRUPT_MESSAGE);
+    }
     return toRecordDraft(message, wrapper, topic, rules);
   });
 }

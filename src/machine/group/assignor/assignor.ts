@@ -1,4 +1,6 @@
-/** Input and output of the server-side assignors of consumer groups. An assignor is a pure function. */
+/**
+ * Input and output of the server-side assignors of consumer groups. An assignor is a pure function.
+ */
 
 /** Partition indexes by topic id. */
 export type Assignment = ReadonlyMap<string, ReadonlySet<number>>;
@@ -12,7 +14,9 @@ export function isSameAssignment(a: Assignment, b: Assignment): boolean {
     const otherPartitions = b.get(topicId);
     if (otherPartitions === partitions) continue;
     if (otherPartitions?.size !== partitions.size) return false;
-    for (const partition of partitions) if (!otherPartitions.has(partition)) return false;
+    for (const partition of partitions) {
+      if (!otherPartitions.has(partition)) return false;
+    }
   }
   return true;
 }
@@ -34,7 +38,8 @@ export interface AssignorGroup {
 }
 
 /**
- * Returns the new assignment of each member; members without partitions may be missing. If a member's assignment does not change,
- * the same object is returned. Several topics and members may share one set of partitions.
+ * Returns the new assignment of each member; members without partitions may be missing. If a
+ * member's assignment does not change, the same object is returned. Several topics and members may
+ * share one set of partitions.
  */
 export type Assignor = (group: AssignorGroup) => ReadonlyMap<string, Assignment>;

@@ -1,6 +1,7 @@
 /**
- * An assignment that another thread computes. The group is encoded as numbers and a few strings, which are fast to copy to the
- * other thread. The result contains only the members whose assignment changes.
+ * An assignment that another thread computes. The group is encoded as numbers and a few strings,
+ * which are fast to copy to the other thread. The result contains only the members whose assignment
+ * changes.
  */
 import type { TopicLookup } from '../../topics.ts';
 import type { Subscriber } from '../subscriptions.ts';
@@ -16,13 +17,22 @@ export interface AssignmentJob {
   readonly topicIds: string;
   /** Number of partitions of each topic. */
   readonly partitions: Int32Array;
-  /** For each member: the number of topics, then the index of each topic. A homogeneous group has one entry for all members. */
+  /**
+   * For each member: the number of topics, then the index of each topic. A homogeneous group has
+   * one entry for all members.
+   */
   readonly subscriptions: Int32Array;
-  /** For each member: the number of topics, then for each topic its index, the number of partitions and the partitions. */
+  /**
+   * For each member: the number of topics, then for each topic its index, the number of partitions
+   * and the partitions.
+   */
   readonly assignments: Int32Array;
 }
 
-/** For each member whose assignment changes: the member's index, then the assignment, encoded as in `AssignmentJob`. */
+/**
+ * For each member whose assignment changes: the member's index, then the assignment, encoded as in
+ * `AssignmentJob`.
+ */
 export type ChangedAssignments = Int32Array;
 
 export interface AssignmentJobResult {
@@ -36,7 +46,10 @@ export interface ChangedAssignment {
   readonly topicPartitions: { readonly topicId: string; readonly partitions: number[] }[];
 }
 
-/** A group that needs an assignment. Its contents never change, so reading can pause and continue later. */
+/**
+ * A group that needs an assignment. Its contents never change, so reading can pause and continue
+ * later.
+ */
 export interface GroupToAssign {
   readonly assignor: string;
   readonly isHomogeneous: boolean;
@@ -61,7 +74,10 @@ export function* encodeAssignmentJob(
   for (const [memberId, member] of members) {
     if (!group.isHomogeneous || subscriptions.length === 0) {
       const subscribedTopicIndexes = new Set<number>();
-      for (const names of [member.topicNames, resolvedRegexes.get(member.topicRegex ?? '')?.topics ?? []]) {
+      for (const names of [
+        member.topicNames,
+        resolvedRegexes.get(member.topicRegex ?? '')?.topics ?? [],
+      ]) {
         for (const name of names) {
           const topicIndex = topicIndexer.getIndexByName(name);
           if (topicIndex !== undefined) subscribedTopicIndexes.add(topicIndex);
@@ -120,7 +136,11 @@ class TopicIndexer {
   }
 }
 
-function encodeAssignment(output: number[], assignment: Assignment, getTopicIndex: (topicId: string) => number): void {
+function encodeAssignment(
+  output: number[],
+  assignment: Assignment,
+  getTopicIndex: (topicId: string) => number,
+): void {
   output.push(assignment.size);
   for (const [topicId, partitions] of assignment) {
     output.push(getTopicIndex(topicId), partitions.size);
@@ -154,7 +174,10 @@ export function runAssignmentJob(job: AssignmentJob): ChangedAssignments {
 
 const EMPTY_ASSIGNMENT: Assignment = new Map();
 
-function decodeMembers(job: AssignmentJob, topicIds: readonly string[]): ReadonlyMap<string, AssignorMember> {
+function decodeMembers(
+  job: AssignmentJob,
+  topicIds: readonly string[],
+): ReadonlyMap<string, AssignorMember> {
   const { memberIds, instanceIds, subscriptions, assignments, isHomogeneous } = job;
   const subscriptionReader = new Int32Reader(subscriptions);
   const assignmentReader = new Int32Reader(assignments);
@@ -169,12 +192,20 @@ function decodeMembers(job: AssignmentJob, topicIds: readonly string[]): Readonl
       assignment.set(topicId, new Set(assignmentReader.readList()));
     }
     const instanceId = instanceIds[memberIndex] ?? null;
-    members.set(memberId, { instanceId, rackId: null, topicIds: sharedTopicIds ?? readTopicIds(), assignment });
+    members.set(memberId, {
+      instanceId,
+      rackId: null,
+      topicIds: sharedTopicIds ?? readTopicIds(),
+      assignment,
+    });
   }
   return members;
 }
 
-export function* decodeChangedAssignments(job: AssignmentJob, changes: ChangedAssignments): Iterable<ChangedAssignment> {
+export function* decodeChangedAssignments(
+  job: AssignmentJob,
+  changes: ChangedAssignments,
+): Iterable<ChangedAssignment> {
   const reader = new Int32Reader(changes);
   const topicIds = job.topicIds.split('\n');
   while (!reader.isAtEnd) {
@@ -184,7 +215,11 @@ export function* decodeChangedAssignments(job: AssignmentJob, changes: ChangedAs
       const topicId = topicIds[reader.readInt()] ?? '';
       topicPartitions.push({ topicId, partitions: reader.readList() });
     }
-    yield { memberId: job.memberIds[memberIndex] ?? '', instanceId: job.instanceIds[memberIndex] ?? null, topicPartitions };
+    yield {
+      memberId: job.memberIds[memberIndex] ?? '',
+      instanceId: job.instanceIds[memberIndex] ?? null,
+      topicPartitions,
+    };
   }
 }
 

@@ -1,7 +1,8 @@
 /**
- * Iterates over members from both ends: the member with the fewest partitions is the next to receive one, and the member with the
- * most partitions is the next to give one away. The caller keeps the sizes up to date. All members with the same size have a turn
- * before the next size begins.
+ * Iterates over members from both ends: the member with the fewest partitions is the next to
+ * receive one, and the member with the most partitions is the next to give one away. The caller
+ * keeps the sizes up to date. All members with the same size have a turn before the next size
+ * begins.
  */
 import { appendToMultiMap } from '../../../basics/map-entries.ts';
 
@@ -36,7 +37,9 @@ export class MemberLoadBalancer {
     this.#nextMostLoadedIndex = length - 1;
   }
 
-  /** Members have only a few different sizes, so grouping by size is faster than comparing members. */
+  /**
+   * Members have only a few different sizes, so grouping by size is faster than comparing members.
+   */
   #sortByPartitionCount(members: readonly number[]): number[] {
     const membersByPartitionCount = new Map<number, number[]>();
     for (const member of members) {
@@ -44,8 +47,9 @@ export class MemberLoadBalancer {
       appendToMultiMap(membersByPartitionCount, partitionCount, member);
     }
     const sortedMembers: number[] = [];
-    for (const [, equallyLoadedMembers] of [...membersByPartitionCount].sort(([a], [b]) => a - b))
+    for (const [, equallyLoadedMembers] of [...membersByPartitionCount].sort(([a], [b]) => a - b)) {
       for (const member of equallyLoadedMembers) sortedMembers.push(member);
+    }
     return sortedMembers;
   }
 
@@ -59,8 +63,9 @@ export class MemberLoadBalancer {
       while (
         this.#leastLoadedRangeEnd < this.#sortedMembers.length &&
         this.#getPartitionCountAt(this.#leastLoadedRangeEnd) === this.#leastLoadedPartitionCount
-      )
+      ) {
         this.#leastLoadedRangeEnd++;
+      }
       this.#nextLeastLoadedIndex = 0;
     }
     return this.#sortedMembers[this.#nextLeastLoadedIndex++] ?? -1;
@@ -69,21 +74,28 @@ export class MemberLoadBalancer {
   /** Undefined when all members are excluded. */
   nextMostLoadedMember(): number | undefined {
     if (this.#nextMostLoadedIndex < this.#mostLoadedRangeStart) {
-      const isExhausted = this.#mostLoadedRangeEnd <= this.#mostLoadedRangeStart && this.#mostLoadedRangeStart > 0;
+      const isExhausted =
+        this.#mostLoadedRangeEnd <= this.#mostLoadedRangeStart && this.#mostLoadedRangeStart > 0;
       this.#mostLoadedPartitionCount = isExhausted
         ? this.#getPartitionCountAt(this.#mostLoadedRangeStart - 1)
         : this.#mostLoadedPartitionCount - 1;
       while (
         this.#mostLoadedRangeStart > 0 &&
         this.#getPartitionCountAt(this.#mostLoadedRangeStart - 1) === this.#mostLoadedPartitionCount
-      )
+      ) {
         this.#mostLoadedRangeStart--;
+      }
       this.#nextMostLoadedIndex = this.#mostLoadedRangeEnd - 1;
     }
-    return this.#nextMostLoadedIndex < 0 ? undefined : this.#sortedMembers[this.#nextMostLoadedIndex--];
+    return this.#nextMostLoadedIndex < 0
+      ? undefined
+      : this.#sortedMembers[this.#nextMostLoadedIndex--];
   }
 
-  /** Excludes the member that `nextMostLoadedMember` has just returned, since this member cannot give a partition away. */
+  /**
+   * Excludes the member that `nextMostLoadedMember` has just returned, since this member cannot
+   * give a partition away.
+   */
   excludeMostLoadedMember(): void {
     const sortedIndex = this.#nextMostLoadedIndex + 1;
     const lastIndex = this.#mostLoadedRangeEnd - 1;

@@ -1,7 +1,8 @@
 /**
- * The range assignor. It divides the partitions of each topic into one range per subscriber, in the order of instance ids and
- * member ids. If the partitions do not divide evenly, the first ranges are longer by one. Topics with the same number of
- * partitions are assigned in the same way, as joins of co-partitioned topics require.
+ * The range assignor. It divides the partitions of each topic into one range per subscriber, in the
+ * order of instance ids and member ids. If the partitions do not divide evenly, the first ranges
+ * are longer by one. Topics with the same number of partitions are assigned in the same way, as
+ * joins of co-partitioned topics require.
  */
 import { compareStrings } from '../../../basics/compare-texts.ts';
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
@@ -25,11 +26,16 @@ export function assignRanges(group: AssignorGroup): ReadonlyMap<string, Assignme
   const assignments = new Map<string, Assignment>();
   let topicsToAssign = [...topics.values()];
   for (const [memberId, { topicIds, assignment }] of members) {
-    if (!group.isHomogeneous) topicsToAssign = [...topicIds].flatMap((topicId) => topics.get(topicId) ?? []);
-    else if (topicsToAssign.some(isFullyAssigned)) topicsToAssign = topicsToAssign.filter((topic) => !isFullyAssigned(topic));
+    if (!group.isHomogeneous) {
+      topicsToAssign = [...topicIds].flatMap((topicId) => topics.get(topicId) ?? []);
+    } else if (topicsToAssign.some(isFullyAssigned)) {
+      topicsToAssign = topicsToAssign.filter((topic) => !isFullyAssigned(topic));
+    }
     assignments.set(
       memberId,
-      isAssignmentUnchanged(assignment, topicsToAssign) ? assignment : buildNextRangeAssignment(topicsToAssign, rangeCache),
+      isAssignmentUnchanged(assignment, topicsToAssign)
+        ? assignment
+        : buildNextRangeAssignment(topicsToAssign, rangeCache),
     );
     for (const topic of topicsToAssign) {
       topic.nextRangeStart = computeNextRangeEnd(topic);
@@ -44,8 +50,9 @@ function compareByInstanceIdThenMemberId(
   [id, member]: [string, AssignorMember],
   [otherId, otherMember]: [string, AssignorMember],
 ): number {
-  if (member.instanceId !== null && otherMember.instanceId !== null)
+  if (member.instanceId !== null && otherMember.instanceId !== null) {
     return compareStrings(member.instanceId, otherMember.instanceId);
+  }
   if (member.instanceId !== null) return -1;
   return otherMember.instanceId === null ? compareStrings(id, otherId) : 1;
 }
@@ -58,8 +65,9 @@ function collectSubscribedTopics(
   for (const [, { topicIds }] of members) {
     for (const topicId of topicIds) {
       const topic = topics.get(topicId);
-      if (topic !== undefined) topic.subscriberCount++;
-      else
+      if (topic !== undefined) {
+        topic.subscriberCount++;
+      } else {
         topics.set(topicId, {
           topicId,
           partitionCount: group.getPartitionCount(topicId),
@@ -67,14 +75,18 @@ function collectSubscribedTopics(
           nextRangeStart: 0,
           assignedSubscriberCount: 0,
         });
+      }
     }
     if (group.isHomogeneous) break;
   }
-  if (group.isHomogeneous) for (const topic of topics.values()) topic.subscriberCount = members.length;
+  if (group.isHomogeneous) {
+    for (const topic of topics.values()) topic.subscriberCount = members.length;
+  }
   return topics;
 }
 
-const isFullyAssigned = (topic: TopicRangeState): boolean => topic.nextRangeStart === topic.partitionCount;
+const isFullyAssigned = (topic: TopicRangeState): boolean =>
+  topic.nextRangeStart === topic.partitionCount;
 
 function computeNextRangeEnd({
   partitionCount,
@@ -89,22 +101,32 @@ function computeNextRangeEnd({
   );
 }
 
-function isAssignmentUnchanged(assignment: Assignment, topics: readonly TopicRangeState[]): boolean {
+function isAssignmentUnchanged(
+  assignment: Assignment,
+  topics: readonly TopicRangeState[],
+): boolean {
   let unchangedTopicCount = 0;
   for (const topic of topics) {
     const rangeEnd = computeNextRangeEnd(topic);
     if (rangeEnd === topic.nextRangeStart) continue;
-    if (!isPartitionRange(assignment.get(topic.topicId), topic.nextRangeStart, rangeEnd)) return false;
+    if (!isPartitionRange(assignment.get(topic.topicId), topic.nextRangeStart, rangeEnd)) {
+      return false;
+    }
     unchangedTopicCount++;
   }
   return unchangedTopicCount === assignment.size;
 }
 
-function buildNextRangeAssignment(topics: readonly TopicRangeState[], rangeCache: PartitionRangeCache): Assignment {
+function buildNextRangeAssignment(
+  topics: readonly TopicRangeState[],
+  rangeCache: PartitionRangeCache,
+): Assignment {
   const assignment = new Map<string, ReadonlySet<number>>();
   for (const topic of topics) {
     const rangeEnd = computeNextRangeEnd(topic);
-    if (rangeEnd > topic.nextRangeStart) assignment.set(topic.topicId, rangeCache.getRange(topic.nextRangeStart, rangeEnd));
+    if (rangeEnd > topic.nextRangeStart) {
+      assignment.set(topic.topicId, rangeCache.getRange(topic.nextRangeStart, rangeEnd));
+    }
   }
   return assignment;
 }

@@ -4,9 +4,15 @@ import type { Assignment, AssignorGroup } from './assignor.ts';
 /** Larger than the number of partitions of any topic. */
 const PARTITION_COUNT_UPPER_BOUND = 2 ** 26;
 
-export function isPartitionRange(partitions: ReadonlySet<number> | undefined, start: number, end: number): boolean {
+export function isPartitionRange(
+  partitions: ReadonlySet<number> | undefined,
+  start: number,
+  end: number,
+): boolean {
   if (partitions === undefined || partitions.size !== end - start) return false;
-  for (let partition = start; partition < end; partition++) if (!partitions.has(partition)) return false;
+  for (let partition = start; partition < end; partition++) {
+    if (!partitions.has(partition)) return false;
+  }
   return true;
 }
 
@@ -32,11 +38,14 @@ export function assignAllToSingleMember(group: AssignorGroup): ReadonlyMap<strin
   for (const [memberId, { topicIds, assignment }] of group.members) {
     const hasAllPartitions = (topicId: string): boolean =>
       isPartitionRange(assignment.get(topicId), 0, group.getPartitionCount(topicId));
-    if (assignment.size === topicIds.size && [...topicIds].every(hasAllPartitions)) assignments.set(memberId, assignment);
-    else {
+    if (assignment.size === topicIds.size && [...topicIds].every(hasAllPartitions)) {
+      assignments.set(memberId, assignment);
+    } else {
       const rangeCache = new PartitionRangeCache();
       const newAssignment = new Map<string, ReadonlySet<number>>();
-      for (const topicId of topicIds) newAssignment.set(topicId, rangeCache.getRange(0, group.getPartitionCount(topicId)));
+      for (const topicId of topicIds) {
+        newAssignment.set(topicId, rangeCache.getRange(0, group.getPartitionCount(topicId)));
+      }
       assignments.set(memberId, newAssignment);
     }
   }

@@ -1,7 +1,7 @@
 /**
- * The simple assignor of share groups. The members assigned to a partition share its records. Every partition has at least one
- * member, and several members if there are more members than partitions. Members keep their partitions as far as their share
- * allows.
+ * The simple assignor of share groups. The members assigned to a partition share its records. Every
+ * partition has at least one member, and several members if there are more members than partitions.
+ * Members keep their partitions as far as their share allows.
  */
 import { appendToMultiMap, getOrAdd } from '../../../basics/map-entries.ts';
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
@@ -24,18 +24,26 @@ export function assignShareGroupPartitions({
   isHomogeneous,
   getPartitionCount,
 }: ShareAssignorGroup): ReadonlyMap<string, Assignment> {
-  const assignments = new Map([...members.keys()].map((memberId) => [memberId, new Map<string, Set<number>>()]));
+  const assignments = new Map(
+    [...members.keys()].map((memberId) => [memberId, new Map<string, Set<number>>()]),
+  );
   const assignTopics = (topicIds: Iterable<string>, memberIds: readonly string[]): void => {
     const topicPartitions = [...topicIds].flatMap((topicId) =>
       getPartitionCount(topicId).map((partition): TopicIdPartition => ({ topicId, partition })),
     );
     const wasAssignedByMember = memberIds.map((memberId) => {
       const previousAssignment = members.get(memberId)?.assignment;
-      return (partitionIndex: number) => isAssigned(previousAssignment, topicPartitions[partitionIndex]);
+      return (partitionIndex: number) =>
+        isAssigned(previousAssignment, topicPartitions[partitionIndex]);
     });
-    for (const [memberIndex, partitionIndexes] of distributePartitions(topicPartitions.length, wasAssignedByMember).entries()) {
+    for (const [memberIndex, partitionIndexes] of distributePartitions(
+      topicPartitions.length,
+      wasAssignedByMember,
+    ).entries()) {
       const assignment = assignments.get(memberIds[memberIndex] ?? '');
-      for (const partitionIndex of partitionIndexes) addToAssignment(assignment, topicPartitions[partitionIndex]);
+      for (const partitionIndex of partitionIndexes) {
+        addToAssignment(assignment, topicPartitions[partitionIndex]);
+      }
     }
   };
   if (isHomogeneous) {
@@ -51,16 +59,28 @@ export function assignShareGroupPartitions({
   return assignments;
 }
 
-function isAssigned(assignment: Assignment | undefined, topicPartition: TopicIdPartition | undefined): boolean {
-  return topicPartition !== undefined && assignment?.get(topicPartition.topicId)?.has(topicPartition.partition) === true;
+function isAssigned(
+  assignment: Assignment | undefined,
+  topicPartition: TopicIdPartition | undefined,
+): boolean {
+  return (
+    topicPartition !== undefined &&
+    assignment?.get(topicPartition.topicId)?.has(topicPartition.partition) === true
+  );
 }
 
-function addToAssignment(assignment: Map<string, Set<number>> | undefined, topicPartition: TopicIdPartition | undefined): void {
+function addToAssignment(
+  assignment: Map<string, Set<number>> | undefined,
+  topicPartition: TopicIdPartition | undefined,
+): void {
   if (assignment === undefined || topicPartition === undefined) return;
   getOrAdd(assignment, topicPartition.topicId, () => new Set()).add(topicPartition.partition);
 }
 
-/** The partitions that each member gets out of `partitionCount` partitions. `wasAssignedByMember` tells whether a member had a partition before. */
+/**
+ * The partitions that each member gets out of `partitionCount` partitions. `wasAssignedByMember`
+ * tells whether a member had a partition before.
+ */
 function distributePartitions(
   partitionCount: number,
   wasAssignedByMember: readonly ((partitionIndex: number) => boolean)[],
@@ -73,15 +93,21 @@ function distributePartitions(
     Math.ceil((totalAssignmentCount * (memberIndex + 1)) / wasAssignedByMember.length) -
     Math.ceil((totalAssignmentCount * memberIndex) / wasAssignedByMember.length);
   const memberCountByPartition = new Int32Array(partitionCount);
-  const unfilledMembers: { readonly assignedPartitions: Set<number>; readonly quota: number }[] = [];
+  const unfilledMembers: { readonly assignedPartitions: Set<number>; readonly quota: number }[] =
+    [];
   for (const [memberIndex, assignedPartitions] of partitionsByMember.entries()) {
     const quota = computeQuota(memberIndex);
-    for (let partitionIndex = 0; partitionIndex < partitionCount && assignedPartitions.size < quota; partitionIndex++) {
+    for (
+      let partitionIndex = 0;
+      partitionIndex < partitionCount && assignedPartitions.size < quota;
+      partitionIndex++
+    ) {
       if (
         (memberCountByPartition[partitionIndex] ?? 0) >= membersPerPartition ||
         wasAssignedByMember[memberIndex]?.(partitionIndex) !== true
-      )
+      ) {
         continue;
+      }
       assignedPartitions.add(partitionIndex);
       memberCountByPartition[partitionIndex] = (memberCountByPartition[partitionIndex] ?? 0) + 1;
     }

@@ -1,7 +1,8 @@
 /**
- * The uniform assignor for members that subscribe to different topics. Members keep their partitions, and free partitions go to
- * the subscribers with the fewest partitions. Then partitions move from subscribers with many partitions to subscribers with few,
- * topic by topic, until no move makes the distribution more even. This is Apache Kafka's heuristic: topics with the most
+ * The uniform assignor for members that subscribe to different topics. Members keep their
+ * partitions, and free partitions go to the subscribers with the fewest partitions. Then partitions
+ * move from subscribers with many partitions to subscribers with few, topic by topic, until no move
+ * makes the distribution more even. This is Apache Kafka's heuristic: topics with the most
  * partitions per subscriber come first.
  */
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
@@ -25,21 +26,31 @@ export function assignHeterogeneousGroup(group: AssignorGroup): ReadonlyMap<stri
   const partitionCounts = new Int32Array(members.length);
   retainCurrentAssignments(members, topics, partitionCounts);
   const balancer = new MemberLoadBalancer(partitionCounts);
-  for (const topic of sortTopicsForAssignment([...topics.values()].filter(hasUnassignedPartitions)))
+  for (const topic of sortTopicsForAssignment(
+    [...topics.values()].filter(hasUnassignedPartitions),
+  )) {
     assignUnassignedPartitions(topic, partitionCounts, balancer);
-  const multiSubscriberTopics = [...topics.values()].filter(({ subscribers }) => subscribers.length > 1);
-  if (!multiSubscriberTopics.every(({ subscribers }) => isBalanced(subscribers, partitionCounts)))
+  }
+  const multiSubscriberTopics = [...topics.values()].filter(
+    ({ subscribers }) => subscribers.length > 1,
+  );
+  if (!multiSubscriberTopics.every(({ subscribers }) => isBalanced(subscribers, partitionCounts))) {
     balanceTopics(sortTopicsForAssignment(multiSubscriberTopics), partitionCounts, balancer);
+  }
   return buildAssignments(group, members, topics, partitionCounts);
 }
 
-function collectSubscribedTopics(group: AssignorGroup, members: readonly AssignorMember[]): Map<string, TopicAssignmentState> {
+function collectSubscribedTopics(
+  group: AssignorGroup,
+  members: readonly AssignorMember[],
+): Map<string, TopicAssignmentState> {
   const topics = new Map<string, TopicAssignmentState>();
   for (const [memberIndex, { topicIds }] of members.entries()) {
     for (const topicId of topicIds) {
       const topic = topics.get(topicId);
-      if (topic !== undefined) topic.subscribers.push(memberIndex);
-      else {
+      if (topic !== undefined) {
+        topic.subscribers.push(memberIndex);
+      } else {
         const ownerByPartition = new Int32Array(group.getPartitionCount(topicId)).fill(NO_INDEX);
         topics.set(topicId, { topicId, ownerByPartition, subscribers: [memberIndex] });
       }
@@ -56,7 +67,9 @@ function retainCurrentAssignments(
   for (const [memberIndex, { topicIds, assignment }] of members.entries()) {
     let partitionCount = 0;
     for (const [topicId, partitions] of assignment) {
-      const ownerByPartition = topicIds.has(topicId) ? topics.get(topicId)?.ownerByPartition : undefined;
+      const ownerByPartition = topicIds.has(topicId)
+        ? topics.get(topicId)?.ownerByPartition
+        : undefined;
       if (ownerByPartition === undefined) continue;
       for (const partition of partitions) {
         if (ownerByPartition[partition] !== NO_INDEX) continue;
@@ -68,10 +81,16 @@ function retainCurrentAssignments(
   }
 }
 
-const hasUnassignedPartitions = ({ ownerByPartition }: TopicAssignmentState): boolean => ownerByPartition.includes(NO_INDEX);
+const hasUnassignedPartitions = ({ ownerByPartition }: TopicAssignmentState): boolean =>
+  ownerByPartition.includes(NO_INDEX);
 
-/** Topics with the most partitions for each subscriber come first, then those with the fewest subscribers. */
-function sortTopicsForAssignment(topics: readonly TopicAssignmentState[]): readonly TopicAssignmentState[] {
+/**
+ * Topics with the most partitions for each subscriber come first, then those with the fewest
+ * subscribers.
+ */
+function sortTopicsForAssignment(
+  topics: readonly TopicAssignmentState[],
+): readonly TopicAssignmentState[] {
   return topics
     .map((topic) => ({
       topic,
@@ -80,7 +99,9 @@ function sortTopicsForAssignment(topics: readonly TopicAssignmentState[]): reado
     }))
     .sort(
       (a, b) =>
-        b.share - a.share || a.topic.subscribers.length - b.topic.subscribers.length || (a.idInOrder < b.idInOrder ? -1 : 1),
+        b.share - a.share ||
+        a.topic.subscribers.length - b.topic.subscribers.length ||
+        (a.idInOrder < b.idInOrder ? -1 : 1),
     )
     .map(({ topic }) => topic);
 }
@@ -88,7 +109,9 @@ function sortTopicsForAssignment(topics: readonly TopicAssignmentState[]): reado
 /** A string that sorts like Kafka's topic ids, which are compared as two signed numbers. */
 function toSortableTopicId(topicId: string): string {
   const bytes = Buffer.from(topicId, 'base64url');
-  for (const signBytePosition of [0, 8]) bytes[signBytePosition] = (bytes[signBytePosition] ?? 0) ^ 0x80;
+  for (const signBytePosition of [0, 8]) {
+    bytes[signBytePosition] = (bytes[signBytePosition] ?? 0) ^ 0x80;
+  }
   return bytes.toString('latin1');
 }
 
@@ -107,11 +130,17 @@ function assignUnassignedPartitions(
 }
 
 /** Stops when no partition has moved during a whole round. */
-function balanceTopics(topics: readonly TopicAssignmentState[], partitionCounts: Int32Array, balancer: MemberLoadBalancer): void {
+function balanceTopics(
+  topics: readonly TopicAssignmentState[],
+  partitionCounts: Int32Array,
+  balancer: MemberLoadBalancer,
+): void {
   let consecutiveBalancedTopics = 0;
   for (let round = 0; round < MAX_BALANCING_ROUNDS; round++) {
     for (const topic of topics) {
-      consecutiveBalancedTopics = balanceTopic(topic, partitionCounts, balancer) ? 1 : consecutiveBalancedTopics + 1;
+      consecutiveBalancedTopics = balanceTopic(topic, partitionCounts, balancer)
+        ? 1
+        : consecutiveBalancedTopics + 1;
       if (consecutiveBalancedTopics >= topics.length) return;
     }
   }
@@ -125,8 +154,8 @@ function balanceTopic(
 ): boolean {
   if (isBalanced(subscribers, partitionCounts)) return false;
   /**
-   * For each member, `highest` is the highest partition that it can still give away. For each partition, `nextLowerPartition` is the next
-   * lower partition with the same owner.
+   * For each member, `highest` is the highest partition that it can still give away. For each
+   * partition, `nextLowerPartition` is the next lower partition with the same owner.
    */
   const highestPartitionByMember = new Int32Array(partitionCounts.length).fill(NO_INDEX);
   const nextLowerPartition = new Int32Array(ownerByPartition.length);
@@ -186,16 +215,21 @@ function buildAssignments(
         const newAssignment = changedAssignments[ownerByPartition[partition] ?? NO_INDEX];
         if (newAssignment === undefined) continue;
         const partitions = newAssignment.get(topicId);
-        if (partitions === undefined) newAssignment.set(topicId, (singletonSets[partition] ??= new Set([partition])));
-        else if (partitions.size === 1) newAssignment.set(topicId, new Set([...partitions, partition]));
-        else partitions.add(partition);
+        if (partitions === undefined) {
+          newAssignment.set(topicId, (singletonSets[partition] ??= new Set([partition])));
+        } else if (partitions.size === 1) {
+          newAssignment.set(topicId, new Set([...partitions, partition]));
+        } else {
+          partitions.add(partition);
+        }
       }
     }
   }
   const assignments = new Map<string, Assignment>();
   let memberIndex = 0;
-  for (const [memberId, { assignment }] of group.members)
+  for (const [memberId, { assignment }] of group.members) {
     assignments.set(memberId, changedAssignments[memberIndex++] ?? assignment);
+  }
   return assignments;
 }
 
@@ -208,7 +242,9 @@ function isAssignmentUnchanged(
   let count = 0;
   for (const [topicId, partitions] of assignment) {
     const ownerByPartition = topics.get(topicId)?.ownerByPartition;
-    for (const partition of partitions) if (ownerByPartition?.[partition] !== member) return false;
+    for (const partition of partitions) {
+      if (ownerByPartition?.[partition] !== member) return false;
+    }
     count += partitions.size;
   }
   return count === partitionCount;

@@ -1,6 +1,6 @@
 /**
- * The uniform assignor. The members' numbers of partitions differ by at most one. Each member keeps its partitions as far as its
- * share allows, so that as few partitions as possible move.
+ * The uniform assignor. The members' numbers of partitions differ by at most one. Each member keeps
+ * its partitions as far as its share allows, so that as few partitions as possible move.
  */
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
 import { assignAllToSingleMember, PartitionRangeCache } from './ranges.ts';
@@ -9,7 +9,10 @@ import { assignHeterogeneousGroup } from './uniform-mixed.ts';
 interface NumberedTopic {
   readonly topicId: string;
   readonly partitionCount: number;
-  /** The partitions of all topics are numbered consecutively. `firstGlobalIndex` is the number of this topic's first partition. */
+  /**
+   * The partitions of all topics are numbered consecutively. `firstGlobalIndex` is the number of
+   * this topic's first partition.
+   */
   readonly firstGlobalIndex: number;
 }
 
@@ -74,14 +77,21 @@ function retainPartitionsUpToQuota(
         ) {
           ownerByPartition[topic.firstGlobalIndex + partition] = index + 1;
           retainedCount++;
-        } else keepsAllPartitions = false;
+        } else {
+          keepsAllPartitions = false;
+        }
       }
     }
-    // A member gets a larger share if it already has as many partitions, or if all remaining members must get a larger share.
+    // A member gets a larger share if it already has as many partitions, or if all remaining
+    // members must get a larger share.
     const getsExtraPartition =
-      remainingExtraPartitions > 0 && (retainedCount === maxCount || members.length - index <= remainingExtraPartitions);
+      remainingExtraPartitions > 0 &&
+      (retainedCount === maxCount || members.length - index <= remainingExtraPartitions);
     if (getsExtraPartition) remainingExtraPartitions--;
-    return { missingPartitionCount: minQuota + (getsExtraPartition ? 1 : 0) - retainedCount, keepsAllPartitions };
+    return {
+      missingPartitionCount: minQuota + (getsExtraPartition ? 1 : 0) - retainedCount,
+      keepsAllPartitions,
+    };
   });
 }
 
@@ -96,9 +106,14 @@ function buildRetainedAssignment(
   for (const [topicId, partitions] of assignment) {
     const firstGlobalIndex = topics.get(topicId)?.firstGlobalIndex;
     if (firstGlobalIndex === undefined) continue;
-    const retainedPartitions = [...partitions].filter((partition) => ownerByPartition[firstGlobalIndex + partition] === owner);
-    if (retainedPartitions.length === partitions.size) retainedAssignment.set(topicId, partitions);
-    else if (retainedPartitions.length > 0) retainedAssignment.set(topicId, new Set(retainedPartitions));
+    const retainedPartitions = [...partitions].filter(
+      (partition) => ownerByPartition[firstGlobalIndex + partition] === owner,
+    );
+    if (retainedPartitions.length === partitions.size) {
+      retainedAssignment.set(topicId, partitions);
+    } else if (retainedPartitions.length > 0) {
+      retainedAssignment.set(topicId, new Set(retainedPartitions));
+    }
   }
   return retainedAssignment;
 }
@@ -122,23 +137,33 @@ class UnassignedPartitions {
       const { topicId, partitionCount } = this.#currentTopic;
       const newPartitions = this.#takePartitions(this.#currentTopic, count);
       count -= newPartitions.length;
-      if (newPartitions.length > 0) assignment.set(topicId, this.#mergePartitions(assignment.get(topicId), newPartitions));
+      if (newPartitions.length > 0) {
+        assignment.set(topicId, this.#mergePartitions(assignment.get(topicId), newPartitions));
+      }
       if (this.#nextPartition < partitionCount) continue;
       this.#currentTopic = this.#topics.next().value;
       this.#nextPartition = 0;
     }
   }
 
-  #takePartitions({ firstGlobalIndex, partitionCount }: NumberedTopic, maxCount: number): readonly number[] {
+  #takePartitions(
+    { firstGlobalIndex, partitionCount }: NumberedTopic,
+    maxCount: number,
+  ): readonly number[] {
     const newPartitions: number[] = [];
     while (newPartitions.length < maxCount && this.#nextPartition < partitionCount) {
-      if (this.#ownerByPartition[firstGlobalIndex + this.#nextPartition] === 0) newPartitions.push(this.#nextPartition);
+      if (this.#ownerByPartition[firstGlobalIndex + this.#nextPartition] === 0) {
+        newPartitions.push(this.#nextPartition);
+      }
       this.#nextPartition++;
     }
     return newPartitions;
   }
 
-  #mergePartitions(retainedPartitions: ReadonlySet<number> | undefined, newPartitions: readonly number[]): ReadonlySet<number> {
+  #mergePartitions(
+    retainedPartitions: ReadonlySet<number> | undefined,
+    newPartitions: readonly number[],
+  ): ReadonlySet<number> {
     if (retainedPartitions !== undefined) return new Set([...retainedPartitions, ...newPartitions]);
     const [firstPartition = 0, lastPartition = 0] = [newPartitions[0], newPartitions.at(-1)];
     return lastPartition - firstPartition === newPartitions.length - 1

@@ -1,13 +1,23 @@
 /**
- * Members of a consumer group that still use the classic protocol. The coordinator also computes their assignment. Their
- * generation is their member epoch, and REBALANCE_IN_PROGRESS makes them rejoin for the next generation.
+ * Members of a consumer group that still use the classic protocol. The coordinator also computes
+ * their assignment. Their generation is their member epoch, and REBALANCE_IN_PROGRESS makes them
+ * rejoin for the next generation.
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
-import { CONSUMER_PROTOCOL_TYPE, encodeAssignment, decodeSubscription } from '../../../wire/consumer-protocol.ts';
+import {
+  CONSUMER_PROTOCOL_TYPE,
+  encodeAssignment,
+  decodeSubscription,
+} from '../../../wire/consumer-protocol.ts';
 import { NO_PARTITIONS } from '../assignor/assignor.ts';
 import { MemberState, findStaticMember, withChanges } from '../epoch-group.ts';
-import { getOrCreateMember, getMemberOrError, checkGroupCapacity, buildUnknownMemberError } from '../epochs/members.ts';
+import {
+  getOrCreateMember,
+  getMemberOrError,
+  checkGroupCapacity,
+  buildUnknownMemberError,
+} from '../epochs/members.ts';
 import type { GroupInput } from '../input.ts';
 import {
   type GroupStepContext,
@@ -33,18 +43,30 @@ import { updateMemberSubscription, updateSubscriptionMetadata } from './subscrib
 import { getOrComputeTargetAssignment } from './target.ts';
 import { rollBackStep } from './undo.ts';
 
-/** From this version on, a client that joins without a member id first gets an id, and then has to join again with this id. */
+/**
+ * From this version on, a client that joins without a member id first gets an id, and then has to
+ * join again with this id.
+ */
 export const MEMBER_ID_REQUIRED_FROM_VERSION = 4;
 
 type JoinInput = Extract<GroupInput, { kind: 'join' }>;
 
-export function joinConsumerGroup(context: GroupStepContext, requestId: number, group: ConsumerGroup, input: JoinInput): void {
+export function joinConsumerGroup(
+  context: GroupStepContext,
+  requestId: number,
+  group: ConsumerGroup,
+  input: JoinInput,
+): void {
   const { request, client } = input;
   const { groupInstanceId: instanceId, protocols } = request;
   const memberId = request.memberId === '' ? input.newMemberUuid : request.memberId;
   const joinError = validateJoin(context, group, memberId, input);
   if (joinError !== undefined) return replyWithError(context, requestId, joinError.error);
-  if (request.memberId === '' && instanceId === null && client.apiVersion >= MEMBER_ID_REQUIRED_FROM_VERSION) {
+  if (
+    request.memberId === '' &&
+    instanceId === null &&
+    client.apiVersion >= MEMBER_ID_REQUIRED_FROM_VERSION
+  ) {
     return replyJoin(context, requestId, buildJoinResponse(memberId, ErrorCode.MEMBER_ID_REQUIRED));
   }
   const joinedMember = joinClassicMember(context, group, memberId, input);
@@ -64,14 +86,26 @@ function validateJoin(
   memberId: string,
   { request }: JoinInput,
 ): GroupRequestError | undefined {
-  const inconsistentProtocolError: GroupRequestError = { error: ErrorCode.INCONSISTENT_GROUP_PROTOCOL, message: null };
-  if (!context.config.consumer.canUpgrade && !context.config.consumer.canDowngrade) return inconsistentProtocolError;
-  const groupFullError = checkGroupCapacity(group, memberId, request.groupInstanceId, context.config.consumer.maxSize);
+  const inconsistentProtocolError: GroupRequestError = {
+    error: ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
+    message: null,
+  };
+  if (!context.config.consumer.canUpgrade && !context.config.consumer.canDowngrade) {
+    return inconsistentProtocolError;
+  }
+  const groupFullError = checkGroupCapacity(
+    group,
+    memberId,
+    request.groupInstanceId,
+    context.config.consumer.maxSize,
+  );
   if (groupFullError !== undefined) return groupFullError;
   const hasCommonProtocol = request.protocols.some(
     ({ name }) => (group.memberCountByClassicProtocol.get(name) ?? 0) === group.classicMemberCount,
   );
-  return request.protocolType === CONSUMER_PROTOCOL_TYPE && hasCommonProtocol ? undefined : inconsistentProtocolError;
+  return request.protocolType === CONSUMER_PROTOCOL_TYPE && hasCommonProtocol
+    ? undefined
+    : inconsistentProtocolError;
 }
 
 function joinClassicMember(
@@ -89,25 +123,42 @@ function joinClassicMember(
   if (isGroupRequestError(oldMember)) return oldMember;
   const existingStaticMember = findStaticMember(group, instanceId);
   const shouldDowngrade =
-    existingStaticMember !== undefined && shouldDowngradeAfterReplacement(context, group, existingStaticMember);
+    existingStaticMember !== undefined &&
+    shouldDowngradeAfterReplacement(context, group, existingStaticMember);
   // Copies, so that a member does not keep its request's frame in memory.
-  const supportedProtocols = request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) }));
+  const supportedProtocols = request.protocols.map(({ name, metadata }) => ({
+    name,
+    metadata: Buffer.from(metadata),
+  }));
   const subscription = decodeSubscription(supportedProtocols[0]?.metadata ?? Buffer.alloc(0));
   if (subscription === null) return { error: ErrorCode.INCONSISTENT_GROUP_PROTOCOL, message: null };
   const updatedMember = withChanges(oldMember, {
     instanceId: instanceId ?? oldMember.instanceId,
     rackId: subscription.rackId || oldMember.rackId,
-    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? oldMember.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    rebalanceTimeoutMs:
+      rebalanceTimeoutMs === -1 ? oldMember.rebalanceTimeoutMs : rebalanceTimeoutMs,
     topicNames: new Set(subscription.topics),
     topicRegex: '',
     clientId: client.clientId,
     clientHost: `/${client.host}`,
     classic: { sessionTimeoutMs, supportedProtocols },
   });
-  const subscriptionChange = updateMemberSubscription(context, group, oldMember, updatedMember, client);
+  const subscriptionChange = updateMemberSubscription(
+    context,
+    group,
+    oldMember,
+    updatedMember,
+    client,
+  );
   if (isGroupRequestError(subscriptionChange)) return subscriptionChange;
   const bumpsEpoch = subscriptionChange.names || subscriptionChange.expression !== 'none';
-  const pendingGroupState = updateSubscriptionMetadata(context, group, bumpsEpoch, oldMember, updatedMember);
+  const pendingGroupState = updateSubscriptionMetadata(
+    context,
+    group,
+    bumpsEpoch,
+    oldMember,
+    updatedMember,
+  );
   const ownedPartitions = toOwnedTopicPartitions(context, subscription.ownedPartitions);
   if (existingStaticMember !== undefined && shouldDowngrade) {
     const shouldRebalance = group.assignmentEpoch < pendingGroupState.epoch;
@@ -140,7 +191,10 @@ function joinClassicMember(
   return member;
 }
 
-/** Starts the deadline for a classic member to rejoin. Asking the member again does not extend the deadline. */
+/**
+ * Starts the deadline for a classic member to rejoin. Asking the member again does not extend the
+ * deadline.
+ */
 function scheduleRejoinTimeout(
   context: GroupStepContext,
   groupId: string,
@@ -168,7 +222,9 @@ function validateClassicMember(
   const member = getMemberOrError(group, request.memberId, request.groupInstanceId);
   if (isGroupRequestError(member)) return member;
   if (member.classic === null) return buildUnknownMemberError(group.groupId, request.memberId);
-  return member.epoch === request.generationId ? member : { error: ErrorCode.ILLEGAL_GENERATION, message: null };
+  return member.epoch === request.generationId
+    ? member
+    : { error: ErrorCode.ILLEGAL_GENERATION, message: null };
 }
 
 export function handleClassicMemberSync(
@@ -201,7 +257,11 @@ export function handleClassicMemberSync(
   });
   const version = decodeSubscription(protocol?.metadata ?? Buffer.alloc(0))?.version ?? 0;
   const assignment = encodeAssignment(topics, version);
-  replySync(context, requestId, buildSyncResponse(ErrorCode.NONE, { protocolType, protocolName, assignment }));
+  replySync(
+    context,
+    requestId,
+    buildSyncResponse(ErrorCode.NONE, { protocolType, protocolName, assignment }),
+  );
 }
 
 export function handleClassicMemberHeartbeat(
@@ -214,20 +274,28 @@ export function handleClassicMemberHeartbeat(
   const member = validateClassicMember(group, request);
   if (isGroupRequestError(member)) return replyWithError(context, requestId, member.error);
   renewSession(context, groupId, member.memberId, member.classic?.sessionTimeoutMs ?? 0);
-  const mustRejoin = member.epoch < group.assignmentEpoch || canAdvanceReconciliation(group, member);
+  const mustRejoin =
+    member.epoch < group.assignmentEpoch || canAdvanceReconciliation(group, member);
   if (mustRejoin) scheduleRejoinTimeout(context, groupId, member);
   const errorCode = mustRejoin ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
   queueReply(context, requestId, { kind: 'heartbeat', response: { errorCode } });
 }
 
-/** Whether the member has partitions to revoke, or all partitions that it has been waiting for are free now. */
+/**
+ * Whether the member has partitions to revoke, or all partitions that it has been waiting for are
+ * free now.
+ */
 function canAdvanceReconciliation(group: ConsumerGroup, member: ConsumerMember): boolean {
   if (member.state === MemberState.UNREVOKED) return true;
   if (member.state !== MemberState.UNRELEASED) return false;
   for (const [topicId, partitions] of group.targets.get(member.memberId) ?? []) {
     for (const partition of partitions) {
-      if (!member.assigned.get(topicId)?.has(partition) && group.partitionEpochsByTopicId.get(topicId)?.has(partition))
+      if (
+        !member.assigned.get(topicId)?.has(partition) &&
+        group.partitionEpochsByTopicId.get(topicId)?.has(partition)
+      ) {
         return false;
+      }
     }
   }
   return true;
@@ -241,12 +309,16 @@ export function leaveConsumerGroup(
 ): void {
   const leavingMembers = new Set<ConsumerMember>();
   const members = request.members.map(({ memberId, groupInstanceId }) => {
-    const existingStaticMember = memberId === '' ? findStaticMember(group, groupInstanceId) : undefined;
+    const existingStaticMember =
+      memberId === '' ? findStaticMember(group, groupInstanceId) : undefined;
     const member = existingStaticMember ?? getMemberOrError(group, memberId, groupInstanceId);
     if (isGroupRequestError(member)) return { memberId, groupInstanceId, errorCode: member.error };
     leavingMembers.add(member);
     return { memberId, groupInstanceId, errorCode: ErrorCode.NONE };
   });
   fenceConsumerMembers(context, group, leavingMembers);
-  queueReply(context, requestId, { kind: 'leave', response: { errorCode: ErrorCode.NONE, members } });
+  queueReply(context, requestId, {
+    kind: 'leave',
+    response: { errorCode: ErrorCode.NONE, members },
+  });
 }

@@ -1,6 +1,6 @@
 /**
- * State of a consumer group (KIP-848) in addition to its members and target assignments: resolved regular expressions, and counts
- * over its members. Only the group's records change this state.
+ * State of a consumer group (KIP-848) in addition to its members and target assignments: resolved
+ * regular expressions, and counts over its members. Only the group's records change this state.
  */
 import type { Assignment } from '../assignor/assignor.ts';
 import { NO_PARTITIONS } from '../assignor/assignor.ts';
@@ -21,14 +21,20 @@ export interface ConsumerGroup extends EpochGroup<ConsumerMember, Assignment> {
   readonly type: 'consumer';
   readonly subscriptions: Subscriptions;
   readonly resolvedRegexes: Map<string, ResolvedRegex>;
-  /** By topic id and partition index, the epoch of the member that owns the partition or still has to revoke it. */
+  /**
+   * By topic id and partition index, the epoch of the member that owns the partition or still has
+   * to revoke it.
+   */
   readonly partitionEpochsByTopicId: Map<string, Map<number, number>>;
   /** Number of members that prefer each assignor. */
   readonly memberCountByAssignor: Map<string, number>;
   /** Number of classic members that support each protocol. */
   readonly memberCountByClassicProtocol: Map<string, number>;
   classicMemberCount: number;
-  /** The log contains a record with the group's topics, as Kafka wrote before 4.1. This record has to be removed. */
+  /**
+   * The log contains a record with the group's topics, as Kafka wrote before 4.1. This record has
+   * to be removed.
+   */
   hasPartitionMetadata: boolean;
 }
 
@@ -45,19 +51,32 @@ export function newConsumerGroup(groupId: string): ConsumerGroup {
   };
 }
 
-/** The target assignment of a member. A static member takes over the target of the previous member with its instance id. */
-export function getTargetAssignment(group: ConsumerGroup, { memberId, instanceId }: ConsumerMember): Assignment {
+/**
+ * The target assignment of a member. A static member takes over the target of the previous member
+ * with its instance id.
+ */
+export function getTargetAssignment(
+  group: ConsumerGroup,
+  { memberId, instanceId }: ConsumerMember,
+): Assignment {
   const targetMemberId = instanceId === null ? memberId : group.staticMembers.get(instanceId);
-  return (targetMemberId === undefined ? undefined : group.targets.get(targetMemberId)) ?? NO_PARTITIONS;
+  return (
+    (targetMemberId === undefined ? undefined : group.targets.get(targetMemberId)) ?? NO_PARTITIONS
+  );
 }
 
 /** Applies a record that only consumer groups have. */
-export function applyToConsumerGroup(group: ConsumerGroup, { kind, key, value }: GroupRecord): void {
+export function applyToConsumerGroup(
+  group: ConsumerGroup,
+  { kind, key, value }: GroupRecord,
+): void {
   if (kind === 'ConsumerGroupPartitionMetadata') group.hasPartitionMetadata = value !== null;
   if (kind !== 'ConsumerGroupRegularExpression') return;
   const { regularExpression } = key;
   const oldResolvedRegex = group.resolvedRegexes.get(regularExpression);
-  if (oldResolvedRegex !== undefined) adjustRegexMatchCounts(group.subscriptions, oldResolvedRegex.topics, -1);
+  if (oldResolvedRegex !== undefined) {
+    adjustRegexMatchCounts(group.subscriptions, oldResolvedRegex.topics, -1);
+  }
   group.resolvedRegexes.delete(regularExpression);
   if (value === null) return;
   const newResolvedRegex = {
@@ -76,37 +95,55 @@ export function updateConsumerMemberCounts(
 ): void {
   // An unchanged subscription is not counted again, since it may contain a hundred thousand names.
   const isSubscriptionUnchanged =
-    oldMember?.topicNames === newMember?.topicNames && oldMember?.topicRegex === newMember?.topicRegex;
+    oldMember?.topicNames === newMember?.topicNames &&
+    oldMember?.topicRegex === newMember?.topicRegex;
   for (const [member, delta] of [[oldMember, -1] as const, [newMember, 1] as const]) {
     if (member === undefined) continue;
     if (!isSubscriptionUnchanged) adjustSubscriberCounts(group.subscriptions, member, delta);
     if (member.assignor !== null) adjustCount(group.memberCountByAssignor, member.assignor, delta);
-    for (const { name } of member.classic?.supportedProtocols ?? []) adjustCount(group.memberCountByClassicProtocol, name, delta);
+    for (const { name } of member.classic?.supportedProtocols ?? []) {
+      adjustCount(group.memberCountByClassicProtocol, name, delta);
+    }
     if (member.classic !== null) group.classicMemberCount += delta;
-    for (const ownedPartitions of [member.assigned, member.revoking])
-      (delta > 0 ? addPartitionEpochs : removePartitionEpochs)(group, ownedPartitions, member.epoch);
+    for (const ownedPartitions of [member.assigned, member.revoking]) {
+      (delta > 0 ? addPartitionEpochs : removePartitionEpochs)(
+        group,
+        ownedPartitions,
+        member.epoch,
+      );
+    }
   }
 }
 
-function addPartitionEpochs(group: ConsumerGroup, partitions: OwnedPartitionEpochs, epoch: number): void {
+function addPartitionEpochs(
+  group: ConsumerGroup,
+  partitions: OwnedPartitionEpochs,
+  epoch: number,
+): void {
   for (const [topicId, topicPartitions] of partitions) {
     let epochByPartition = group.partitionEpochsByTopicId.get(topicId);
-    if (epochByPartition === undefined)
+    if (epochByPartition === undefined) {
       group.partitionEpochsByTopicId.set(topicId, (epochByPartition = new Map<number, number>()));
+    }
     for (const partition of topicPartitions.keys()) epochByPartition.set(partition, epoch);
   }
 }
 
 /**
- * After compaction, the record with which a member gives up a partition may follow the next owner's record. The next owner's
- * epoch is kept then.
+ * After compaction, the record with which a member gives up a partition may follow the next owner's
+ * record. The next owner's epoch is kept then.
  */
-function removePartitionEpochs(group: ConsumerGroup, partitions: OwnedPartitionEpochs, epoch: number): void {
+function removePartitionEpochs(
+  group: ConsumerGroup,
+  partitions: OwnedPartitionEpochs,
+  epoch: number,
+): void {
   for (const [topicId, topicPartitions] of partitions) {
     const epochByPartition = group.partitionEpochsByTopicId.get(topicId);
     if (epochByPartition === undefined) continue;
-    for (const partition of topicPartitions.keys())
+    for (const partition of topicPartitions.keys()) {
       if (epochByPartition.get(partition) === epoch) epochByPartition.delete(partition);
+    }
     if (epochByPartition.size === 0) group.partitionEpochsByTopicId.delete(topicId);
   }
 }

@@ -3,7 +3,11 @@ import type { Response } from '../../../wire/message-types.ts';
 import { NO_PARTITIONS } from '../assignor/assignor.ts';
 import { computeEpochGroupState, listMembersInKafkaOrder } from '../epoch-group.ts';
 import { EpochGroupAdapter } from '../epochs/epoch-kind.ts';
-import { describeCommonGroupFields, describeCommonMemberFields, toNamedTopicPartitions } from '../epochs/members.ts';
+import {
+  describeCommonGroupFields,
+  describeCommonMemberFields,
+  toNamedTopicPartitions,
+} from '../epochs/members.ts';
 import type { GroupRecord } from '../record.ts';
 import { isSubscribed } from '../subscriptions.ts';
 import type { GroupStepContext } from '../turn.ts';
@@ -13,7 +17,10 @@ import { buildConsumerGroupTombstones } from './records.ts';
 import { selectPreferredAssignor } from './target.ts';
 
 export class ConsumerGroupAdapter extends EpochGroupAdapter<ConsumerGroup, ConsumerMember> {
-  /** Members that use the classic protocol can join a consumer group. An empty consumer group then becomes a classic group. */
+  /**
+   * Members that use the classic protocol can join a consumer group. An empty consumer group then
+   * becomes a classic group.
+   */
   override get admitsClassicMembers(): boolean {
     return true;
   }
@@ -22,7 +29,11 @@ export class ConsumerGroupAdapter extends EpochGroupAdapter<ConsumerGroup, Consu
     return isSubscribed(this.group.subscriptions, topic);
   }
 
-  protected getAssignmentEpoch({ assigned, revoking }: ConsumerMember, topicId: string, partition: number): number | undefined {
+  protected getAssignmentEpoch(
+    { assigned, revoking }: ConsumerMember,
+    topicId: string,
+    partition: number,
+  ): number | undefined {
     return assigned.get(topicId)?.get(partition) ?? revoking.get(topicId)?.get(partition);
   }
 
@@ -47,8 +58,15 @@ export function describeConsumerGroup(
       instanceId: member.instanceId,
       subscribedTopicNames: [...member.topicNames],
       subscribedTopicRegex: member.topicRegex,
-      assignment: { topicPartitions: toNamedTopicPartitions(context, member.assigned, member.revoking) },
-      targetAssignment: { topicPartitions: toNamedTopicPartitions(context, group.targets.get(member.memberId) ?? NO_PARTITIONS) },
+      assignment: {
+        topicPartitions: toNamedTopicPartitions(context, member.assigned, member.revoking),
+      },
+      targetAssignment: {
+        topicPartitions: toNamedTopicPartitions(
+          context,
+          group.targets.get(member.memberId) ?? NO_PARTITIONS,
+        ),
+      },
       memberType: member.classic === null ? MEMBER_TYPE_CONSUMER : MEMBER_TYPE_CLASSIC,
     })),
   };

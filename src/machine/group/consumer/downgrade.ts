@@ -1,6 +1,6 @@
 /**
- * A consumer group becomes a classic group when the last member that uses the new protocol leaves, or when a classic member
- * replaces it.
+ * A consumer group becomes a classic group when the last member that uses the new protocol leaves,
+ * or when a classic member replaces it.
  */
 import {
   type ClassicMember,
@@ -12,10 +12,19 @@ import {
   selectProtocol,
   buildClassicGroupRecord,
 } from '../classic-group.ts';
-import { CONSUMER_PROTOCOL_TYPE, encodeAssignment, decodeSubscription } from '../../../wire/consumer-protocol.ts';
+import {
+  CONSUMER_PROTOCOL_TYPE,
+  encodeAssignment,
+  decodeSubscription,
+} from '../../../wire/consumer-protocol.ts';
 import { NO_PARTITIONS } from '../assignor/assignor.ts';
 import { prepareRebalance } from '../rebalance.ts';
-import { type GroupStepContext, cancelDeadline, cancelMemberDeadlines, renewSession } from '../turn.ts';
+import {
+  type GroupStepContext,
+  cancelDeadline,
+  cancelMemberDeadlines,
+  renewSession,
+} from '../turn.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerMember } from './member.ts';
 import { buildConsumerGroupTombstones } from './records.ts';
@@ -26,7 +35,9 @@ export function shouldDowngradeAfterLeave(
   leavingMembers: ReadonlySet<ConsumerMember>,
 ): boolean {
   const remainingMemberCount = group.members.size - leavingMembers.size;
-  const leavingClassicMemberCount = [...leavingMembers].filter((member) => member.classic !== null).length;
+  const leavingClassicMemberCount = [...leavingMembers].filter(
+    (member) => member.classic !== null,
+  ).length;
   return (
     group.classicMemberCount - leavingClassicMemberCount === remainingMemberCount &&
     remainingMemberCount > 0 &&
@@ -40,7 +51,11 @@ export function shouldDowngradeAfterReplacement(
   replacedMember: ConsumerMember,
 ): boolean {
   const { size } = group.members;
-  return replacedMember.classic === null && group.classicMemberCount === size - 1 && canDowngrade(context, size);
+  return (
+    replacedMember.classic === null &&
+    group.classicMemberCount === size - 1 &&
+    canDowngrade(context, size)
+  );
 }
 
 function canDowngrade({ config }: GroupStepContext, memberCount: number): boolean {
@@ -50,7 +65,10 @@ function canDowngrade({ config }: GroupStepContext, memberCount: number): boolea
 export interface DowngradeOptions {
   readonly leavingMembers?: ReadonlySet<ConsumerMember>;
   /** The joining classic member, and the static member that it replaces. */
-  readonly staticReplacement?: { readonly member: ConsumerMember; readonly replacedMember: ConsumerMember };
+  readonly staticReplacement?: {
+    readonly member: ConsumerMember;
+    readonly replacedMember: ConsumerMember;
+  };
   /** The members' assignments are out of date. */
   readonly shouldRebalance: boolean;
 }
@@ -68,24 +86,31 @@ export function downgradeToClassicGroup(
   const memberIds = new Set(group.members.keys());
   for (const member of group.members.values()) {
     cancelMemberDeadlines(context, groupId, member.memberId);
-    if (leavingMembers?.has(member) !== true && member !== staticReplacement?.replacedMember)
+    if (leavingMembers?.has(member) !== true && member !== staticReplacement?.replacedMember) {
       addMember(classicGroup, toClassicMember(member));
+    }
   }
   if (staticReplacement !== undefined) {
     const { member, replacedMember } = staticReplacement;
     addMember(classicGroup, toClassicMember(member));
-    targetAssignments.set(member.memberId, group.targets.get(replacedMember.memberId) ?? NO_PARTITIONS);
+    targetAssignments.set(
+      member.memberId,
+      group.targets.get(replacedMember.memberId) ?? NO_PARTITIONS,
+    );
     memberIds.delete(replacedMember.memberId);
     memberIds.add(member.memberId);
   }
   classicGroup.protocol = selectProtocol(classicGroup);
   updateSubscribedTopics(classicGroup);
   for (const member of classicGroup.members.values()) {
-    const version = decodeSubscription(getProtocolMetadata(member, classicGroup.protocol))?.version ?? 0;
-    const topics = [...(targetAssignments.get(member.memberId) ?? NO_PARTITIONS)].flatMap(([topicId, partitions]) => {
-      const topic = context.topics.getById(topicId)?.name;
-      return topic === undefined ? [] : { topic, partitions: [...partitions] };
-    });
+    const version =
+      decodeSubscription(getProtocolMetadata(member, classicGroup.protocol))?.version ?? 0;
+    const topics = [...(targetAssignments.get(member.memberId) ?? NO_PARTITIONS)].flatMap(
+      ([topicId, partitions]) => {
+        const topic = context.topics.getById(topicId)?.name;
+        return topic === undefined ? [] : { topic, partitions: [...partitions] };
+      },
+    );
     member.assignment = encodeAssignment(topics, version);
   }
   context.records.push(
@@ -94,8 +119,9 @@ export function downgradeToClassicGroup(
   );
   context.followUps.push({ kind: 'downgrade', groupId });
   context.volatile.groups.set(groupId, classicGroup);
-  for (const { memberId, sessionTimeoutMs } of classicGroup.members.values())
+  for (const { memberId, sessionTimeoutMs } of classicGroup.members.values()) {
     renewSession(context, groupId, memberId, sessionTimeoutMs);
+  }
   if (shouldRebalance) prepareRebalance(context, classicGroup);
 }
 

@@ -1,7 +1,8 @@
 /**
- * Subscriptions by regular expression. The effect `resolveExpressions` requests the matching topics for all expressions of a
- * group at once, and the result comes back as input. The effect names the client whose heartbeat caused it, and only topics that
- * this client may describe can match. Until the result arrives, a new expression matches no topics.
+ * Subscriptions by regular expression. The effect `resolveExpressions` requests the matching topics
+ * for all expressions of a group at once, and the result comes back as input. The effect names the
+ * client whose heartbeat caused it, and only topics that this client may describe can match. Until
+ * the result arrives, a new expression matches no topics.
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { findPatternError } from '../../../wire/re2-pattern.ts';
@@ -37,26 +38,35 @@ export function updateRegexSubscription(
   let isNewRegexUnresolved = false;
   if (oldMember.topicRegex !== updatedMember.topicRegex) {
     change = 'changed';
-    if (oldRegex !== '' && subscriptions.memberCountByRegex.get(oldRegex) === 1)
+    if (oldRegex !== '' && subscriptions.memberCountByRegex.get(oldRegex) === 1) {
       context.records.push(buildRegexTombstone(groupId, oldRegex));
+    }
     if (newRegex === '') {
       if (oldRegex !== '') change = 'resolved';
     } else if (!subscriptions.memberCountByRegex.has(newRegex)) {
       const syntaxError =
-        client.regexValidation === undefined ? (findPatternError(newRegex) ?? null) : client.regexValidation.error;
+        client.regexValidation === undefined
+          ? (findPatternError(newRegex) ?? null)
+          : client.regexValidation.error;
       if (syntaxError !== null) {
         const message = `SubscribedTopicRegex \`${newRegex}\` is not a valid regular expression: ${syntaxError}.`;
         return { error: ErrorCode.INVALID_REGULAR_EXPRESSION, message };
       }
       isNewRegexUnresolved = true;
-    } else if (group.resolvedRegexes.has(newRegex)) change = 'resolved';
+    } else if (group.resolvedRegexes.has(newRegex)) {
+      change = 'resolved';
+    }
   }
-  if (isNewRegexUnresolved || subscriptions.memberCountByRegex.size > 0)
+  if (isNewRegexUnresolved || subscriptions.memberCountByRegex.size > 0) {
     maybeRequestRegexResolution(context, group, oldRegex, newRegex, isNewRegexUnresolved, client);
+  }
   return change;
 }
 
-/** Requests the matching topics for all expressions of the group if any of them are unknown or outdated. */
+/**
+ * Requests the matching topics for all expressions of the group if any of them are unknown or
+ * outdated.
+ */
 function maybeRequestRegexResolution(
   context: GroupStepContext,
   group: ConsumerGroup,
@@ -70,7 +80,12 @@ function maybeRequestRegexResolution(
   if (topics.groupsResolvingRegexes.has(groupId)) return;
   const [lastResolution] = resolvedRegexes.values();
   const { timeMs } = context.now;
-  if (lastResolution !== undefined && timeMs <= lastResolution.timestampMs + MIN_REFRESH_INTERVAL_MS) return;
+  if (
+    lastResolution !== undefined &&
+    timeMs <= lastResolution.timestampMs + MIN_REFRESH_INTERVAL_MS
+  ) {
+    return;
+  }
   const subscriberCountByRegex = new Map(group.subscriptions.memberCountByRegex);
   if (oldRegex !== '') adjustCount(subscriberCountByRegex, oldRegex, -1);
   if (newRegex !== '') adjustCount(subscriberCountByRegex, newRegex, 1);
@@ -78,10 +93,16 @@ function maybeRequestRegexResolution(
     isNewRegexUnresolved ||
     subscriberCountByRegex.size !== resolvedRegexes.size ||
     (lastResolution?.version ?? 0) < topics.lastTopicCreationVersion ||
-    (lastResolution !== undefined && timeMs > lastResolution.timestampMs + context.config.consumer.regexRefreshIntervalMs);
+    (lastResolution !== undefined &&
+      timeMs > lastResolution.timestampMs + context.config.consumer.regexRefreshIntervalMs);
   if (!isOutdated || subscriberCountByRegex.size === 0) return;
   topics.groupsResolvingRegexes.add(groupId);
-  context.effects.push({ kind: 'resolveExpressions', groupId, expressions: [...subscriberCountByRegex.keys()], client });
+  context.effects.push({
+    kind: 'resolveExpressions',
+    groupId,
+    expressions: [...subscriberCountByRegex.keys()],
+    client,
+  });
   context.followUps.push({ kind: 'expressions', groupId });
 }
 
@@ -101,7 +122,10 @@ export function handleRegexesResolved(
   for (const [regex, resolvedRegex] of resolvedRegexes) {
     if (!subscriptions.memberCountByRegex.has(regex)) continue;
     const oldTopics = group.resolvedRegexes.get(regex)?.topics ?? NO_TOPICS;
-    if (oldTopics.size !== resolvedRegex.topics.size || [...resolvedRegex.topics].some((topic) => !oldTopics.has(topic))) {
+    if (
+      oldTopics.size !== resolvedRegex.topics.size ||
+      [...resolvedRegex.topics].some((topic) => !oldTopics.has(topic))
+    ) {
       bumpsEpoch = true;
       adjustRegexMatchCounts(subscriptions, oldTopics, -1);
       adjustRegexMatchCounts(subscriptions, resolvedRegex.topics, 1);
@@ -110,7 +134,9 @@ export function handleRegexesResolved(
   }
   const metadataHash = computeMetadataHash(context, subscriptions);
   if (!bumpsEpoch && metadataHash === group.metadataHash) return;
-  context.records.push(buildGroupEpochRecord('consumer', groupId, group.epoch + 1, { metadataHash }));
+  context.records.push(
+    buildGroupEpochRecord('consumer', groupId, group.epoch + 1, { metadataHash }),
+  );
   context.volatile.topics.refreshEpochByGroupId.set(groupId, group.epoch + 1);
 }
 

@@ -2,7 +2,11 @@
 import { removeMembers } from '../epochs/deadlines.ts';
 import { buildGroupEpochRecord } from '../epochs/records.ts';
 import { computeMetadataHash } from '../seen-topics.ts';
-import { cloneSubscriptions, adjustRegexMatchCounts, adjustSubscriberCounts } from '../subscriptions.ts';
+import {
+  cloneSubscriptions,
+  adjustRegexMatchCounts,
+  adjustSubscriberCounts,
+} from '../subscriptions.ts';
 import { type GroupStepContext, cancelMemberDeadlines } from '../turn.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import { shouldDowngradeAfterLeave, downgradeToClassicGroup } from './downgrade.ts';
@@ -18,8 +22,12 @@ export function fenceConsumerMembers(
   if (members.size === 0) return;
   const { groupId } = group;
   for (const { memberId } of members) cancelMemberDeadlines(context, groupId, memberId);
-  if (shouldDowngradeAfterLeave(context, group, members))
-    return downgradeToClassicGroup(context, group, { leavingMembers: members, shouldRebalance: true });
+  if (shouldDowngradeAfterLeave(context, group, members)) {
+    return downgradeToClassicGroup(context, group, {
+      leavingMembers: members,
+      shouldRebalance: true,
+    });
+  }
   removeMembers(context, group, members, (epoch) => {
     const subscriptions = cloneSubscriptions(group.subscriptions);
     for (const member of members) adjustSubscriberCounts(subscriptions, member, -1);

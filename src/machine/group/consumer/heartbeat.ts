@@ -1,7 +1,9 @@
 /**
- * ConsumerGroupHeartbeat: a member joins, reports its subscription and its partitions, receives its assignment, and leaves.
+ * ConsumerGroupHeartbeat: a member joins, reports its subscription and its partitions, receives its
+ * assignment, and leaves.
  *
- * Source: KIP-848, KIP-1082 (since version 1, the client generates the member id), KIP-1263 (assignment interval).
+ * Source: KIP-848, KIP-1082 (since version 1, the client generates the member id), KIP-1263
+ * (assignment interval).
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Request, Response } from '../../../wire/message-types.ts';
@@ -27,7 +29,11 @@ import type { ConsumerMember } from './member.ts';
 import { reconcileConsumerMember, ownsOnlyAssignedPartitions } from './reconcile.ts';
 import { CONSUMER_RECORD_CODEC, buildCurrentAssignmentRecord } from './records.ts';
 import { updateMemberSubscription, updateSubscriptionMetadata } from './subscribe.ts';
-import { getOrComputeTargetAssignment, selectPreferredAssignor, checkAssignmentStorable } from './target.ts';
+import {
+  getOrComputeTargetAssignment,
+  selectPreferredAssignor,
+  checkAssignmentStorable,
+} from './target.ts';
 import { rollBackStep } from './undo.ts';
 import { upgradeToConsumerGroup } from './upgrade.ts';
 import {
@@ -39,17 +45,34 @@ import {
 type HeartbeatInput = Extract<GroupInput, { kind: 'consumerHeartbeat' }>;
 type HeartbeatResponse = Response<'consumerGroupHeartbeat'>;
 
-export function handleConsumerGroupHeartbeat(context: GroupStepContext, requestId: number, input: HeartbeatInput): void {
+export function handleConsumerGroupHeartbeat(
+  context: GroupStepContext,
+  requestId: number,
+  input: HeartbeatInput,
+): void {
   const { request } = input;
-  const isLeaving = request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || request.memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
+  const isLeaving =
+    request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH ||
+    request.memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
   const result = isLeaving ? processLeave(context, request) : processHeartbeat(context, input);
-  const response = isGroupRequestError(result) ? rollBackAndBuildErrorResponse(context, result) : result;
+  const response = isGroupRequestError(result)
+    ? rollBackAndBuildErrorResponse(context, result)
+    : result;
   queueReply(context, requestId, { kind: 'consumerHeartbeat', response });
 }
 
-function rollBackAndBuildErrorResponse(context: GroupStepContext, { error, message }: GroupRequestError): HeartbeatResponse {
+function rollBackAndBuildErrorResponse(
+  context: GroupStepContext,
+  { error, message }: GroupRequestError,
+): HeartbeatResponse {
   rollBackStep(context);
-  return { throttleTimeMs: 0, errorCode: error, errorMessage: message, memberEpoch: 0, heartbeatIntervalMs: 0 };
+  return {
+    throttleTimeMs: 0,
+    errorCode: error,
+    errorMessage: message,
+    memberEpoch: 0,
+    heartbeatIntervalMs: 0,
+  };
 }
 
 function processHeartbeat(
@@ -64,7 +87,12 @@ function processHeartbeat(
       )
     : getGroupOrError<ConsumerGroup>(context, 'consumer', groupId, 'Consumer group');
   if (isGroupRequestError(group)) return group;
-  const groupFullError = checkGroupCapacity(group, request.memberId, instanceId, context.config.consumer.maxSize);
+  const groupFullError = checkGroupCapacity(
+    group,
+    request.memberId,
+    instanceId,
+    context.config.consumer.maxSize,
+  );
   if (groupFullError !== undefined) return groupFullError;
   const memberId = request.memberId === '' ? newMemberUuid : request.memberId;
   const oldMember = isJoining
@@ -80,7 +108,8 @@ function processHeartbeat(
   const updatedMember = withChanges(oldMember, {
     instanceId: instanceId ?? oldMember.instanceId,
     rackId: request.rackId ?? oldMember.rackId,
-    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? oldMember.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    rebalanceTimeoutMs:
+      rebalanceTimeoutMs === -1 ? oldMember.rebalanceTimeoutMs : rebalanceTimeoutMs,
     assignor: request.serverAssignor ?? oldMember.assignor,
     topicNames:
       subscribedTopicNames === null
@@ -91,18 +120,38 @@ function processHeartbeat(
     clientHost: `/${client.host}`,
     classic: null,
   });
-  const subscriptionChange = updateMemberSubscription(context, group, oldMember, updatedMember, client);
+  const subscriptionChange = updateMemberSubscription(
+    context,
+    group,
+    oldMember,
+    updatedMember,
+    client,
+  );
   if (isGroupRequestError(subscriptionChange)) return subscriptionChange;
   const bumpsEpoch =
     subscriptionChange.names ||
     subscriptionChange.expression === 'resolved' ||
     (oldMember.assignor !== updatedMember.assignor &&
-      selectPreferredAssignor(context, group) !== selectPreferredAssignor(context, group, oldMember, updatedMember));
-  const pendingGroupState = updateSubscriptionMetadata(context, group, bumpsEpoch, oldMember, updatedMember);
+      selectPreferredAssignor(context, group) !==
+        selectPreferredAssignor(context, group, oldMember, updatedMember));
+  const pendingGroupState = updateSubscriptionMetadata(
+    context,
+    group,
+    bumpsEpoch,
+    oldMember,
+    updatedMember,
+  );
   const assignmentStorageError = checkAssignmentStorable(context, groupId, pendingGroupState);
   if (assignmentStorageError !== undefined) return assignmentStorageError;
-  const target = getOrComputeTargetAssignment(context, group, pendingGroupState, oldMember, updatedMember);
-  const hasSubscriptionChanged = subscriptionChange.names || subscriptionChange.expression !== 'none';
+  const target = getOrComputeTargetAssignment(
+    context,
+    group,
+    pendingGroupState,
+    oldMember,
+    updatedMember,
+  );
+  const hasSubscriptionChanged =
+    subscriptionChange.names || subscriptionChange.expression !== 'none';
   const reconciledMember = reconcileConsumerMember(
     context,
     group,
@@ -113,7 +162,8 @@ function processHeartbeat(
   );
   if (isGroupRequestError(reconciledMember)) return reconciledMember;
 
-  const { sessionTimeoutMs, heartbeatIntervalMs } = context.config.consumer.getGroupSettings(groupId);
+  const { sessionTimeoutMs, heartbeatIntervalMs } =
+    context.config.consumer.getGroupSettings(groupId);
   renewSession(context, groupId, memberId, sessionTimeoutMs);
   const response = {
     throttleTimeMs: 0,
@@ -123,19 +173,30 @@ function processHeartbeat(
     heartbeatIntervalMs,
   };
   const hasAllFields = isFullRequest(request);
-  return isJoining || hasAllFields || !isDeepStrictEqual(oldMember.assigned, reconciledMember.assigned)
+  return isJoining ||
+    hasAllFields ||
+    !isDeepStrictEqual(oldMember.assigned, reconciledMember.assigned)
     ? { ...response, assignment: buildResponseAssignment(reconciledMember) }
     : response;
 }
 
-/** Whether the request contains all fields. Then the response contains the assignment even if it has not changed. */
+/**
+ * Whether the request contains all fields. Then the response contains the assignment even if it has
+ * not changed.
+ */
 function isFullRequest(request: Request<'consumerGroupHeartbeat'>): boolean {
-  const hasSubscription = request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null;
+  const hasSubscription =
+    request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null;
   return request.rebalanceTimeoutMs !== -1 && hasSubscription && request.topicPartitions !== null;
 }
 
 function buildResponseAssignment({ assigned }: ConsumerMember) {
-  return { topicPartitions: [...assigned].map(([topicId, partitions]) => ({ topicId, partitions: [...partitions.keys()] })) };
+  return {
+    topicPartitions: [...assigned].map(([topicId, partitions]) => ({
+      topicId,
+      partitions: [...partitions.keys()],
+    })),
+  };
 }
 
 function processLeave(
@@ -153,7 +214,17 @@ function processLeave(
       revoking: NO_OWNED_PARTITIONS,
       assigned: resetAssignmentEpochs(member.assigned),
     };
-    context.records.push(buildCurrentAssignmentRecord(groupId, { ...member, ...staticLeaveFields }));
-  } else fenceConsumerMembers(context, group, new Set([member]));
-  return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 };
+    context.records.push(
+      buildCurrentAssignmentRecord(groupId, { ...member, ...staticLeaveFields }),
+    );
+  } else {
+    fenceConsumerMembers(context, group, new Set([member]));
+  }
+  return {
+    throttleTimeMs: 0,
+    errorCode: ErrorCode.NONE,
+    memberId,
+    memberEpoch,
+    heartbeatIntervalMs: 0,
+  };
 }

@@ -12,13 +12,22 @@ export const CONSUMER_PROTOCOL: EpochGroupProtocol<ConsumerGroup> = {
   create: CONSUMER_RECORD_CODEC.create,
   apply: CONSUMER_RECORD_CODEC.apply,
   createAdapter: (group) => new ConsumerGroupAdapter(group),
-  buildEpochRecord: ({ groupId, metadataHash }, epoch) => buildGroupEpochRecord('consumer', groupId, epoch, { metadataHash }),
+  buildEpochRecord: ({ groupId, metadataHash }, epoch) =>
+    buildGroupEpochRecord('consumer', groupId, epoch, { metadataHash }),
   restoreDeadlines(context, group) {
-    restoreDeadlines(context, group, context.config.consumer.getGroupSettings(group.groupId).sessionTimeoutMs);
+    restoreDeadlines(
+      context,
+      group,
+      context.config.consumer.getGroupSettings(group.groupId).sessionTimeoutMs,
+    );
   },
   onAlarms(context, alarms) {
-    for (const [group, members] of collectTimedOutMembers<ConsumerGroup, ConsumerMember>(context, alarms))
+    for (const [group, members] of collectTimedOutMembers<ConsumerGroup, ConsumerMember>(
+      context,
+      alarms,
+    )) {
       fenceConsumerMembers(context, group, members);
+    }
   },
   onGroupRemoved({ pendingAssignments }, groupId) {
     pendingAssignments.delete(groupId);

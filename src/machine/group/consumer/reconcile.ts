@@ -1,6 +1,7 @@
 /**
- * Moves a member from its current assignment towards its target assignment. The member first revokes the partitions that it may
- * not keep. It gets a new partition only when no other member owns that partition, so no partition ever has two owners.
+ * Moves a member from its current assignment towards its target assignment. The member first
+ * revokes the partitions that it may not keep. It gets a new partition only when no other member
+ * owns that partition, so no partition ever has two owners.
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
@@ -35,7 +36,13 @@ export function reconcileConsumerMember(
 ): ConsumerMember | GroupRequestError {
   if (!hasSubscriptionChanged && isReconciled(member, target.epoch)) return member;
   const topicIds = new SubscribedTopicIds(context.topics, member, group.resolvedRegexes);
-  const reconciledMember = computeNextMemberState(member, { group, target, topicIds, hasSubscriptionChanged, ownedPartitions });
+  const reconciledMember = computeNextMemberState(member, {
+    group,
+    target,
+    topicIds,
+    hasSubscriptionChanged,
+    ownedPartitions,
+  });
   if (isGroupRequestError(reconciledMember) || reconciledMember === member) return reconciledMember;
   return recordReconciledMember(
     context,
@@ -46,73 +53,133 @@ export function reconcileConsumerMember(
   );
 }
 
-function computeNextMemberState(member: ConsumerMember, input: ReconciliationInput): ConsumerMember | GroupRequestError {
+function computeNextMemberState(
+  member: ConsumerMember,
+  input: ReconciliationInput,
+): ConsumerMember | GroupRequestError {
   switch (member.state) {
     case MemberState.STABLE:
-      if (member.epoch !== input.target.epoch) return computeNextAssignment(member, member.epoch, input);
+      if (member.epoch !== input.target.epoch) {
+        return computeNextAssignment(member, member.epoch, input);
+      }
       return input.hasSubscriptionChanged ? revokeUnsubscribedTopics(member, input) : member;
     case MemberState.UNREVOKED:
-      if (!mayOwnAnyPartition(input.ownedPartitions, member.revoking)) return computeNextAssignment(member, member.epoch, input);
+      if (!mayOwnAnyPartition(input.ownedPartitions, member.revoking)) {
+        return computeNextAssignment(member, member.epoch, input);
+      }
       return input.hasSubscriptionChanged ? revokeUnsubscribedTopics(member, input) : member;
     case MemberState.UNRELEASED:
       return computeNextAssignment(member, member.epoch, input);
     case MemberState.UNKNOWN:
-      if (input.ownedPartitions?.length === 0) return computeNextAssignment(member, input.target.epoch, input);
+      if (input.ownedPartitions?.length === 0) {
+        return computeNextAssignment(member, input.target.epoch, input);
+      }
       return {
         error: ErrorCode.FENCED_MEMBER_EPOCH,
-        message: 'The consumer group member is in a unknown state. The member must abandon all its partitions and rejoin.',
+        message:
+          'The consumer group member is in a unknown state. The member must abandon all its partitions and rejoin.',
       };
   }
 }
 
-/** Whether the member may still own any of these partitions. It may own all of them if the request lists none. */
-function mayOwnAnyPartition(ownedPartitions: ReportedOwnedPartitions, partitions: OwnedPartitionEpochs): boolean {
+/**
+ * Whether the member may still own any of these partitions. It may own all of them if the request
+ * lists none.
+ */
+function mayOwnAnyPartition(
+  ownedPartitions: ReportedOwnedPartitions,
+  partitions: OwnedPartitionEpochs,
+): boolean {
   if (ownedPartitions === null) return true;
   return ownedPartitions.some(({ topicId, partitions: partitionIndexes }) => {
     const epochByPartition = partitions.get(topicId);
-    return epochByPartition !== undefined && partitionIndexes.some((partition) => epochByPartition.has(partition));
+    return (
+      epochByPartition !== undefined &&
+      partitionIndexes.some((partition) => epochByPartition.has(partition))
+    );
   });
 }
 
-export function ownsOnlyAssignedPartitions({ assigned }: ConsumerMember, ownedPartitions: ReportedOwnedPartitions): boolean {
+export function ownsOnlyAssignedPartitions(
+  { assigned }: ConsumerMember,
+  ownedPartitions: ReportedOwnedPartitions,
+): boolean {
   if (ownedPartitions === null) return false;
   return ownedPartitions.every(({ topicId, partitions }) => {
     const epochByPartition = assigned.get(topicId);
-    return epochByPartition !== undefined && partitions.every((partition) => epochByPartition.has(partition));
+    return (
+      epochByPartition !== undefined &&
+      partitions.every((partition) => epochByPartition.has(partition))
+    );
   });
 }
 
-/** Revokes topics that the member no longer subscribes to, without waiting for the next assignment. */
-function revokeUnsubscribedTopics(member: ConsumerMember, input: ReconciliationInput): ConsumerMember {
+/**
+ * Revokes topics that the member no longer subscribes to, without waiting for the next assignment.
+ */
+function revokeUnsubscribedTopics(
+  member: ConsumerMember,
+  input: ReconciliationInput,
+): ConsumerMember {
   const { topicIds } = input;
   const unsubscribedTopics = [...member.assigned].filter(([topicId]) => !topicIds.has(topicId));
   const subscribesToNothing = topicIds.size === 0 && member.revoking.size === 0;
   if (unsubscribedTopics.length === 0 && !subscribesToNothing) return member;
-  const assignedPartitions = new Map([...member.assigned].filter(([topicId]) => topicIds.has(topicId)));
+  const assignedPartitions = new Map(
+    [...member.assigned].filter(([topicId]) => topicIds.has(topicId)),
+  );
   const partitionsPendingRevocation = new Map(member.revoking);
-  for (const [topicId, partitions] of unsubscribedTopics)
-    partitionsPendingRevocation.set(topicId, new Map([...(partitionsPendingRevocation.get(topicId) ?? []), ...partitions]));
-  const changes = { epoch: member.epoch, previousEpoch: member.epoch, assigned: assignedPartitions };
-  if (partitionsPendingRevocation.size === 0 || !mayOwnAnyPartition(input.ownedPartitions, partitionsPendingRevocation))
+  for (const [topicId, partitions] of unsubscribedTopics) {
+    partitionsPendingRevocation.set(
+      topicId,
+      new Map([...(partitionsPendingRevocation.get(topicId) ?? []), ...partitions]),
+    );
+  }
+  const changes = {
+    epoch: member.epoch,
+    previousEpoch: member.epoch,
+    assigned: assignedPartitions,
+  };
+  if (
+    partitionsPendingRevocation.size === 0 ||
+    !mayOwnAnyPartition(input.ownedPartitions, partitionsPendingRevocation)
+  ) {
     return withChanges(member, changes);
-  return withChanges(member, { ...changes, state: MemberState.UNREVOKED, revoking: partitionsPendingRevocation });
+  }
+  return withChanges(member, {
+    ...changes,
+    state: MemberState.UNREVOKED,
+    revoking: partitionsPendingRevocation,
+  });
 }
 
-function computeNextAssignment(member: ConsumerMember, epoch: number, input: ReconciliationInput): ConsumerMember {
+function computeNextAssignment(
+  member: ConsumerMember,
+  epoch: number,
+  input: ReconciliationInput,
+): ConsumerMember {
   const { topicIds } = input;
   const assignedPartitions = new Map<string, Map<number, number>>();
   const partitionsPendingRevocation = new Map<string, Map<number, number>>();
   for (const [topicId, partitions] of member.assigned) {
-    const targetPartitions = topicIds.has(topicId) ? input.target.assignment.get(topicId) : undefined;
-    for (const [partition, assignmentEpoch] of partitions)
+    const targetPartitions = topicIds.has(topicId)
+      ? input.target.assignment.get(topicId)
+      : undefined;
+    for (const [partition, assignmentEpoch] of partitions) {
       setPartitionEpoch(
-        targetPartitions?.has(partition) === true ? assignedPartitions : partitionsPendingRevocation,
+        targetPartitions?.has(partition) === true
+          ? assignedPartitions
+          : partitionsPendingRevocation,
         topicId,
         partition,
         assignmentEpoch,
       );
+    }
   }
-  if (mayOwnAnyPartition(input.ownedPartitions, partitionsPendingRevocation) && partitionsPendingRevocation.size > 0) {
+  if (
+    mayOwnAnyPartition(input.ownedPartitions, partitionsPendingRevocation) &&
+    partitionsPendingRevocation.size > 0
+  ) {
     const state = MemberState.UNREVOKED;
     return withChanges(member, {
       state,
@@ -150,5 +217,8 @@ function setPartitionEpoch(
   partition: number,
   epoch: number,
 ): void {
-  partitions.set(topicId, (partitions.get(topicId) ?? new Map<number, number>()).set(partition, epoch));
+  partitions.set(
+    topicId,
+    (partitions.get(topicId) ?? new Map<number, number>()).set(partition, epoch),
+  );
 }

@@ -1,7 +1,11 @@
 /** The records of a consumer group, as Apache Kafka 4.4 writes them. */
 import { NO_PARTITIONS } from '../assignor/assignor.ts';
 import { MEMBER_STATES, MemberState } from '../epoch-group.ts';
-import { NO_OWNED_PARTITIONS, type OwnedPartitionEpochs, toOwnedPartitionEpochs } from '../epochs/owned.ts';
+import {
+  NO_OWNED_PARTITIONS,
+  type OwnedPartitionEpochs,
+  toOwnedPartitionEpochs,
+} from '../epochs/owned.ts';
 import {
   fromTopicPartitionList,
   buildAssignmentEpochRecord,
@@ -14,7 +18,12 @@ import {
 import type { ResolvedRegex } from '../input.ts';
 import type { GroupRecord } from '../record.ts';
 import { toTopicNameSet, toSortedTopicNames } from '../topic-names.ts';
-import { type ConsumerGroup, applyToConsumerGroup, updateConsumerMemberCounts, newConsumerGroup } from './consumer-group.ts';
+import {
+  type ConsumerGroup,
+  applyToConsumerGroup,
+  updateConsumerMemberCounts,
+  newConsumerGroup,
+} from './consumer-group.ts';
 import { newConsumerMember } from './member.ts';
 
 export const CONSUMER_RECORD_CODEC = createGroupRecordCodec({
@@ -40,10 +49,22 @@ export const CONSUMER_RECORD_CODEC = createGroupRecordCodec({
   withCurrentAssignment: (member, value) => ({
     ...member,
     state: MEMBER_STATES.find((state) => state === value.state) ?? MemberState.UNKNOWN,
-    assigned: toOwnedPartitionEpochs(value.assignedPartitions, ({ topicId }) => topicId, Math.max(value.memberEpoch, 0)),
-    revoking: toOwnedPartitionEpochs(value.partitionsPendingRevocation, ({ topicId }) => topicId, Math.max(value.memberEpoch, 0)),
+    assigned: toOwnedPartitionEpochs(
+      value.assignedPartitions,
+      ({ topicId }) => topicId,
+      Math.max(value.memberEpoch, 0),
+    ),
+    revoking: toOwnedPartitionEpochs(
+      value.partitionsPendingRevocation,
+      ({ topicId }) => topicId,
+      Math.max(value.memberEpoch, 0),
+    ),
   }),
-  withoutCurrentAssignment: (member) => ({ ...member, assigned: NO_OWNED_PARTITIONS, revoking: NO_OWNED_PARTITIONS }),
+  withoutCurrentAssignment: (member) => ({
+    ...member,
+    assigned: NO_OWNED_PARTITIONS,
+    revoking: NO_OWNED_PARTITIONS,
+  }),
   toCurrentAssignmentValue: ({ state, assigned, revoking }) => ({
     state,
     assignedPartitions: toTopicPartitionsWithEpochs(assigned),
@@ -69,7 +90,11 @@ function toTopicPartitionsWithEpochs(ownedPartitions: OwnedPartitionEpochs) {
   }));
 }
 
-export function buildRegexRecord(groupId: string, regularExpression: string, resolvedRegex: ResolvedRegex): GroupRecord {
+export function buildRegexRecord(
+  groupId: string,
+  regularExpression: string,
+  resolvedRegex: ResolvedRegex,
+): GroupRecord {
   return {
     kind: 'ConsumerGroupRegularExpression',
     key: { groupId, regularExpression },
@@ -82,7 +107,11 @@ export function buildRegexRecord(groupId: string, regularExpression: string, res
 }
 
 export function buildRegexTombstone(groupId: string, regularExpression: string): GroupRecord {
-  return { kind: 'ConsumerGroupRegularExpression', key: { groupId, regularExpression }, value: null };
+  return {
+    kind: 'ConsumerGroupRegularExpression',
+    key: { groupId, regularExpression },
+    value: null,
+  };
 }
 
 export function buildPartitionMetadataTombstone(groupId: string): GroupRecord {
@@ -95,7 +124,9 @@ export function buildConsumerGroupTombstones(
   memberIds: Iterable<string> = group.members.keys(),
 ): GroupRecord[] {
   const { groupId } = group;
-  const tombstonesPerMember = [...memberIds].map((memberId) => buildMemberTombstones('consumer', groupId, memberId));
+  const tombstonesPerMember = [...memberIds].map((memberId) =>
+    buildMemberTombstones('consumer', groupId, memberId),
+  );
   const selectTombstonesOfKind = (kindIndex: number): GroupRecord[] =>
     tombstonesPerMember.flatMap((tombstones) => tombstones[kindIndex] ?? []);
   return [
@@ -116,8 +147,15 @@ export function buildConsumerGroupRecords(group: ConsumerGroup): GroupRecord[] {
   return [
     ...members.map((member) => buildSubscriptionRecord(groupId, member)),
     buildGroupEpochRecord('consumer', groupId, group.epoch, { metadataHash: group.metadataHash }),
-    ...[...group.targets].map(([memberId, target]) => buildTargetAssignmentRecord(groupId, memberId, target)),
-    buildAssignmentEpochRecord('consumer', groupId, group.assignmentEpoch, group.assignmentTimestampMs),
+    ...[...group.targets].map(([memberId, target]) =>
+      buildTargetAssignmentRecord(groupId, memberId, target),
+    ),
+    buildAssignmentEpochRecord(
+      'consumer',
+      groupId,
+      group.assignmentEpoch,
+      group.assignmentTimestampMs,
+    ),
     ...members.map((member) => buildCurrentAssignmentRecord(groupId, member)),
   ];
 }

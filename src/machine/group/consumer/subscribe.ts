@@ -1,6 +1,6 @@
 /**
- * Applies a member's subscription to its group: writes the records of the subscription, and raises the group epoch if the group
- * needs a new assignment.
+ * Applies a member's subscription to its group: writes the records of the subscription, and raises
+ * the group epoch if the group needs a new assignment.
  */
 import { buildGroupEpochRecord } from '../epochs/records.ts';
 import type { GroupClient } from '../group-client.ts';
@@ -20,7 +20,10 @@ import { buildPartitionMetadataTombstone, buildSubscriptionRecord } from './reco
 import type { GroupRequestError } from '../refusal.ts';
 import { isTopicMetadataFresh, computeMetadataHash } from '../seen-topics.ts';
 
-/** Replaces `oldMember` with `updatedMember`. `oldMember` is already in the group, unless the member is new. */
+/**
+ * Replaces `oldMember` with `updatedMember`. `oldMember` is already in the group, unless the member
+ * is new.
+ */
 export function updateMemberSubscription(
   context: GroupStepContext,
   group: ConsumerGroup,
@@ -28,10 +31,15 @@ export function updateMemberSubscription(
   updatedMember: ConsumerMember,
   client: GroupClient,
 ): { readonly names: boolean; readonly expression: RegexSubscriptionChange } | GroupRequestError {
-  if (updatedMember !== oldMember) context.records.push(buildSubscriptionRecord(group.groupId, updatedMember));
+  if (updatedMember !== oldMember) {
+    context.records.push(buildSubscriptionRecord(group.groupId, updatedMember));
+  }
   const regexChange = updateRegexSubscription(context, group, oldMember, updatedMember, client);
   if (typeof regexChange !== 'string') return regexChange;
-  return { names: !areTopicNamesEqual(oldMember.topicNames, updatedMember.topicNames), expression: regexChange };
+  return {
+    names: !areTopicNamesEqual(oldMember.topicNames, updatedMember.topicNames),
+    expression: regexChange,
+  };
 }
 
 /** The group's state once the records of this step are applied. */
@@ -41,7 +49,10 @@ export interface PendingGroupState {
   readonly memberCount: number;
 }
 
-/** Checks the group's topics. Raises the group epoch if `bumpsEpoch` is true or if the topics have changed. */
+/**
+ * Checks the group's topics. Raises the group epoch if `bumpsEpoch` is true or if the topics have
+ * changed.
+ */
 export function updateSubscriptionMetadata(
   context: GroupStepContext,
   group: ConsumerGroup,
@@ -54,12 +65,19 @@ export function updateSubscriptionMetadata(
     !group.members.has(updatedMember.memberId) &&
     (updatedMember.instanceId === null || !group.staticMembers.has(updatedMember.instanceId));
   const memberCount = group.members.size + (isNewMember ? 1 : 0);
-  if (!bumpsEpoch && isTopicMetadataFresh(context, group))
+  if (!bumpsEpoch && isTopicMetadataFresh(context, group)) {
     return { epoch: group.epoch, subscriptions: group.subscriptions, memberCount };
+  }
   let cachedSubscriptions: Subscriptions | undefined;
   const getSubscriptions = (): Subscriptions =>
     (cachedSubscriptions ??= computeUpdatedSubscriptions(group, oldMember, updatedMember));
-  const metadataHash = computeUpdatedMetadataHash(context, group, oldMember, updatedMember, getSubscriptions);
+  const metadataHash = computeUpdatedMetadataHash(
+    context,
+    group,
+    oldMember,
+    updatedMember,
+    getSubscriptions,
+  );
   let { epoch } = group;
   if (bumpsEpoch || metadataHash !== group.metadataHash) {
     epoch++;
@@ -84,16 +102,22 @@ function computeUpdatedMetadataHash(
   updatedMember: ConsumerMember,
   getSubscriptions: () => Subscriptions,
 ): bigint {
-  if (isTopicMetadataFresh(context, group) && areGroupTopicsUnchanged(group, oldMember, updatedMember)) return group.metadataHash;
-  const isOnlyAddingTopics = oldMember.topicNames.size === 0 && oldMember.topicRegex === updatedMember.topicRegex;
+  if (
+    isTopicMetadataFresh(context, group) &&
+    areGroupTopicsUnchanged(group, oldMember, updatedMember)
+  ) {
+    return group.metadataHash;
+  }
+  const isOnlyAddingTopics =
+    oldMember.topicNames.size === 0 && oldMember.topicRegex === updatedMember.topicRegex;
   return isOnlyAddingTopics
     ? computeMetadataHash(context, group.subscriptions, updatedMember.topicNames)
     : computeMetadataHash(context, getSubscriptions());
 }
 
 /**
- * Whether the group's topics stay the same. They usually do, since most members subscribe to topics that others already subscribe
- * to.
+ * Whether the group's topics stay the same. They usually do, since most members subscribe to topics
+ * that others already subscribe to.
  */
 function areGroupTopicsUnchanged(
   { subscriptions }: ConsumerGroup,
@@ -101,9 +125,13 @@ function areGroupTopicsUnchanged(
   updatedMember: ConsumerMember,
 ): boolean {
   if (oldMember.topicRegex !== updatedMember.topicRegex) return false;
-  if (oldMember.topicNames.size > 0) return areTopicNamesEqual(oldMember.topicNames, updatedMember.topicNames);
+  if (oldMember.topicNames.size > 0) {
+    return areTopicNamesEqual(oldMember.topicNames, updatedMember.topicNames);
+  }
   if (subscriptions.memberCountByLargeSet.has(updatedMember.topicNames)) return true;
-  for (const name of updatedMember.topicNames) if (!isSubscribed(subscriptions, name)) return false;
+  for (const name of updatedMember.topicNames) {
+    if (!isSubscribed(subscriptions, name)) return false;
+  }
   return true;
 }
 
@@ -112,15 +140,21 @@ function computeUpdatedSubscriptions(
   oldMember: ConsumerMember,
   updatedMember: ConsumerMember,
 ): Subscriptions {
-  if (oldMember.topicNames === updatedMember.topicNames && oldMember.topicRegex === updatedMember.topicRegex)
+  if (
+    oldMember.topicNames === updatedMember.topicNames &&
+    oldMember.topicRegex === updatedMember.topicRegex
+  ) {
     return group.subscriptions;
+  }
   const subscriptions = cloneSubscriptions(group.subscriptions);
   const { topicRegex } = oldMember;
   const isLastRegexSubscriber =
     topicRegex !== null &&
     topicRegex !== updatedMember.topicRegex &&
     group.subscriptions.memberCountByRegex.get(topicRegex) === 1;
-  if (isLastRegexSubscriber) adjustRegexMatchCounts(subscriptions, group.resolvedRegexes.get(topicRegex)?.topics ?? [], -1);
+  if (isLastRegexSubscriber) {
+    adjustRegexMatchCounts(subscriptions, group.resolvedRegexes.get(topicRegex)?.topics ?? [], -1);
+  }
   adjustSubscriberCounts(subscriptions, oldMember, -1);
   adjustSubscriberCounts(subscriptions, updatedMember, 1);
   return subscriptions;

@@ -1,17 +1,27 @@
 /**
- * The target assignment of a group. The assignor that most members prefer computes it, at most once per assignment interval. For
- * a large group, the effect `assign` computes it in another thread. The result comes back as input, and the last assignment stays
- * valid until then.
+ * The target assignment of a group. The assignor that most members prefer computes it, at most once
+ * per assignment interval. For a large group, the effect `assign` computes it in another thread.
+ * The result comes back as input, and the last assignment stays valid until then.
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
-import { type AssignorMember, type Assignment, NO_PARTITIONS, isSameAssignment } from '../assignor/assignor.ts';
+import {
+  type AssignorMember,
+  type Assignment,
+  NO_PARTITIONS,
+  isSameAssignment,
+} from '../assignor/assignor.ts';
 import { decodeChangedAssignments } from '../assignor/job.ts';
 import { findAssignor } from '../assignor/table.ts';
 import { hasAssignmentIntervalElapsed, findStaticMember } from '../epoch-group.ts';
 import { findGroupOfType } from '../epochs/members.ts';
 import { buildAssignmentEpochRecord } from '../epochs/records.ts';
 import type { GroupInput } from '../input.ts';
-import { areSubscriptionsHomogeneous, adjustCount, countSubscriptionsByName, iterateSubscribedTopics } from '../subscriptions.ts';
+import {
+  areSubscriptionsHomogeneous,
+  adjustCount,
+  countSubscriptionsByName,
+  iterateSubscribedTopics,
+} from '../subscriptions.ts';
 import { type TopicNames, resolveTopicIds } from '../topic-names.ts';
 import { type GroupStepContext, queueReply } from '../turn.ts';
 import type { TopicLookup } from '../../topics.ts';
@@ -26,10 +36,16 @@ export interface MemberTargetAssignment {
   readonly assignment: Assignment;
 }
 
-/** If an assignment could not be stored, it is computed again after this time, or earlier if the group changes. */
+/**
+ * If an assignment could not be stored, it is computed again after this time, or earlier if the
+ * group changes.
+ */
 const ASSIGNMENT_RETRY_DELAY_MS = 10_000;
 
-/** The target assignment of `after`, which replaces `oldMember`. `oldMember` is already in the group, unless the member is new. */
+/**
+ * The target assignment of `after`, which replaces `oldMember`. `oldMember` is already in the
+ * group, unless the member is new.
+ */
 export function getOrComputeTargetAssignment(
   context: GroupStepContext,
   group: ConsumerGroup,
@@ -51,7 +67,10 @@ export function getOrComputeTargetAssignment(
   const members = new Map(group.members);
   if (replacedMember.memberId !== updatedMember.memberId) members.delete(replacedMember.memberId);
   members.set(updatedMember.memberId, updatedMember);
-  const isHomogeneous = areSubscriptionsHomogeneous(pendingGroupState.subscriptions, pendingGroupState.memberCount);
+  const isHomogeneous = areSubscriptionsHomogeneous(
+    pendingGroupState.subscriptions,
+    pendingGroupState.memberCount,
+  );
   if (shouldAssignInWorker(context, groupId, pendingGroupState, isHomogeneous)) {
     const targetAssignments = new Map(group.targets);
     targetAssignments.set(updatedMember.memberId, getTargetAssignment(group, updatedMember));
@@ -76,9 +95,16 @@ export function getOrComputeTargetAssignment(
   const getMemberTopicIds = createTopicIdResolver(context, group, isHomogeneous);
   const memberSpecs = new Map<string, AssignorMember>();
   for (const [memberId, member] of members) {
-    const assignment = group.targets.get(memberId === updatedMember.memberId ? replacedMember.memberId : memberId) ?? NO_TARGET;
+    const assignment =
+      group.targets.get(memberId === updatedMember.memberId ? replacedMember.memberId : memberId) ??
+      NO_TARGET;
     const { instanceId, rackId } = member;
-    memberSpecs.set(memberId, { instanceId, rackId, topicIds: getMemberTopicIds(member), assignment });
+    memberSpecs.set(memberId, {
+      instanceId,
+      rackId,
+      topicIds: getMemberTopicIds(member),
+      assignment,
+    });
   }
   const assignments = assign({
     members: memberSpecs,
@@ -91,8 +117,13 @@ export function getOrComputeTargetAssignment(
       context.records.push(buildTargetAssignmentRecord(groupId, memberId, assignment));
     }
   }
-  context.records.push(buildAssignmentEpochRecord('consumer', groupId, pendingGroupState.epoch, context.now.timeMs));
-  return { epoch: pendingGroupState.epoch, assignment: assignments.get(updatedMember.memberId) ?? NO_PARTITIONS };
+  context.records.push(
+    buildAssignmentEpochRecord('consumer', groupId, pendingGroupState.epoch, context.now.timeMs),
+  );
+  return {
+    epoch: pendingGroupState.epoch,
+    assignment: assignments.get(updatedMember.memberId) ?? NO_PARTITIONS,
+  };
 }
 
 /** Marks a member that has no target assignment yet. */
@@ -121,7 +152,8 @@ function isAssignmentInProgress({ volatile }: GroupStepContext, groupId: string)
 }
 
 /**
- * The error to return while the assignment of the current group epoch cannot be stored, because it is too large for one batch.
+ * The error to return while the assignment of the current group epoch cannot be stored, because it
+ * is too large for one batch.
  */
 export function checkAssignmentStorable(
   { volatile, now }: GroupStepContext,
@@ -130,8 +162,9 @@ export function checkAssignmentStorable(
 ): GroupRequestError | undefined {
   const lastAttempt = volatile.pendingAssignments.get(groupId);
   if (lastAttempt === undefined || lastAttempt.group !== undefined) return undefined;
-  if (lastAttempt.epoch === epoch && now.monotonicMs < lastAttempt.retryAtMs)
+  if (lastAttempt.epoch === epoch && now.monotonicMs < lastAttempt.retryAtMs) {
     return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
+  }
   volatile.pendingAssignments.delete(groupId);
   return undefined;
 }
@@ -139,9 +172,9 @@ export function checkAssignmentStorable(
 type AssignmentComputedInput = Extract<GroupInput, { kind: 'assigned' }>;
 
 /**
- * Stores an assignment that another thread has computed. The group may have changed meanwhile: new members get no partitions yet,
- * and a member that replaced a static member gets the static member's partitions. The next heartbeat requests the next
- * assignment.
+ * Stores an assignment that another thread has computed. The group may have changed meanwhile: new
+ * members get no partitions yet, and a member that replaced a static member gets the static
+ * member's partitions. The next heartbeat requests the next assignment.
  */
 export function handleAssignmentComputed(
   context: GroupStepContext,
@@ -154,52 +187,91 @@ export function handleAssignmentComputed(
   if (pendingAssignment?.group !== assignedGroup) return;
   context.volatile.pendingAssignments.delete(groupId);
   const group = findGroupOfType<ConsumerGroup>(context, 'consumer', groupId);
-  if (group === undefined || group.assignmentEpoch >= pendingAssignment.epoch || outcome === undefined) return;
+  if (
+    group === undefined ||
+    group.assignmentEpoch >= pendingAssignment.epoch ||
+    outcome === undefined
+  ) {
+    return;
+  }
   const membersWithoutTarget = new Set<string>();
-  for (const memberId of group.members.keys()) if (!group.targets.has(memberId)) membersWithoutTarget.add(memberId);
-  for (const { memberId, instanceId, topicPartitions } of decodeChangedAssignments(outcome.job, outcome.changes)) {
+  for (const memberId of group.members.keys()) {
+    if (!group.targets.has(memberId)) membersWithoutTarget.add(memberId);
+  }
+  for (const { memberId, instanceId, topicPartitions } of decodeChangedAssignments(
+    outcome.job,
+    outcome.changes,
+  )) {
     const currentMemberId = instanceId === null ? memberId : group.staticMembers.get(instanceId);
     if (currentMemberId === undefined || !group.members.has(currentMemberId)) continue;
     membersWithoutTarget.delete(currentMemberId);
     const key = { groupId, memberId: currentMemberId };
-    context.records.push({ kind: 'ConsumerGroupTargetAssignmentMember', key, value: { topicPartitions } });
+    context.records.push({
+      kind: 'ConsumerGroupTargetAssignmentMember',
+      key,
+      value: { topicPartitions },
+    });
   }
-  for (const memberId of membersWithoutTarget)
+  for (const memberId of membersWithoutTarget) {
     context.records.push(buildTargetAssignmentRecord(groupId, memberId, NO_PARTITIONS));
-  context.records.push(buildAssignmentEpochRecord('consumer', groupId, pendingAssignment.epoch, context.now.timeMs));
+  }
+  context.records.push(
+    buildAssignmentEpochRecord('consumer', groupId, pendingAssignment.epoch, context.now.timeMs),
+  );
   context.followUps.push({ kind: 'assigned', groupId, epoch: pendingAssignment.epoch });
 }
 
-export function onComputedAssignmentNotStored({ volatile, now }: GroupStepContext, groupId: string, epoch: number): void {
-  volatile.pendingAssignments.set(groupId, { epoch, group: undefined, retryAtMs: now.monotonicMs + ASSIGNMENT_RETRY_DELAY_MS });
+export function onComputedAssignmentNotStored(
+  { volatile, now }: GroupStepContext,
+  groupId: string,
+  epoch: number,
+): void {
+  volatile.pendingAssignments.set(groupId, {
+    epoch,
+    group: undefined,
+    retryAtMs: now.monotonicMs + ASSIGNMENT_RETRY_DELAY_MS,
+  });
 }
 
 /** In a homogeneous group, all members share one set of topic ids. */
-function createTopicIdResolver({ topics }: GroupStepContext, { resolvedRegexes }: ConsumerGroup, isHomogeneous: boolean) {
+function createTopicIdResolver(
+  { topics }: GroupStepContext,
+  { resolvedRegexes }: ConsumerGroup,
+  isHomogeneous: boolean,
+) {
   const resolveMemberTopicIds = (member: ConsumerMember) =>
     resolveTopicIds(topics, ...getSubscribedNameSets(member, resolvedRegexes));
   let sharedTopicIds: ReadonlySet<string> | undefined;
   return (member: ConsumerMember): ReadonlySet<string> =>
-    isHomogeneous ? (sharedTopicIds ??= resolveMemberTopicIds(member)) : resolveMemberTopicIds(member);
+    isHomogeneous
+      ? (sharedTopicIds ??= resolveMemberTopicIds(member))
+      : resolveMemberTopicIds(member);
 }
 
 /** The topics that the member names, and those that its expression matches. */
 const getSubscribedNameSets = (
   { topicNames, topicRegex }: ConsumerMember,
   resolvedRegexes: ConsumerGroup['resolvedRegexes'],
-): readonly TopicNames[] => [topicNames, resolvedRegexes.get(topicRegex ?? '')?.topics ?? NO_TOPIC_NAMES];
+): readonly TopicNames[] => [
+  topicNames,
+  resolvedRegexes.get(topicRegex ?? '')?.topics ?? NO_TOPIC_NAMES,
+];
 
 const NO_TOPIC_NAMES: TopicNames = new Set();
 
 /**
- * Ids of the existing topics that the member subscribes to. Topics are looked up one by one, since the member may subscribe to
- * many topics and few of them are needed.
+ * Ids of the existing topics that the member subscribes to. Topics are looked up one by one, since
+ * the member may subscribe to many topics and few of them are needed.
  */
 export class SubscribedTopicIds {
   readonly #topics: TopicLookup;
   readonly #topicNameSets: readonly TopicNames[];
 
-  constructor(topics: TopicLookup, member: ConsumerMember, resolvedRegexes: ConsumerGroup['resolvedRegexes']) {
+  constructor(
+    topics: TopicLookup,
+    member: ConsumerMember,
+    resolvedRegexes: ConsumerGroup['resolvedRegexes'],
+  ) {
     this.#topics = topics;
     this.#topicNameSets = getSubscribedNameSets(member, resolvedRegexes);
   }
@@ -211,14 +283,18 @@ export class SubscribedTopicIds {
 
   /** 1 if the member subscribes to any existing topic, otherwise 0. */
   get size(): number {
-    for (const names of this.#topicNameSets) for (const name of names) if (this.#topics.getByName(name) !== undefined) return 1;
+    for (const names of this.#topicNameSets) {
+      for (const name of names) {
+        if (this.#topics.getByName(name) !== undefined) return 1;
+      }
+    }
     return 0;
   }
 }
 
 /**
- * The assignor that most members prefer after `after` has replaced `oldMember`; the first configured assignor if no member prefers
- * any.
+ * The assignor that most members prefer after `after` has replaced `oldMember`; the first
+ * configured assignor if no member prefers any.
  */
 export function selectPreferredAssignor(
   { config }: GroupStepContext,
@@ -229,8 +305,12 @@ export function selectPreferredAssignor(
   let memberCountByAssignor: ReadonlyMap<string, number> = group.memberCountByAssignor;
   if (oldMember?.assignor !== updatedMember?.assignor) {
     const updatedCounts = new Map(group.memberCountByAssignor);
-    if (oldMember !== undefined && oldMember.assignor !== null) adjustCount(updatedCounts, oldMember.assignor, -1);
-    if (updatedMember !== undefined && updatedMember.assignor !== null) adjustCount(updatedCounts, updatedMember.assignor, 1);
+    if (oldMember !== undefined && oldMember.assignor !== null) {
+      adjustCount(updatedCounts, oldMember.assignor, -1);
+    }
+    if (updatedMember !== undefined && updatedMember.assignor !== null) {
+      adjustCount(updatedCounts, updatedMember.assignor, 1);
+    }
     memberCountByAssignor = updatedCounts;
   }
   const { assignors } = config.consumer;

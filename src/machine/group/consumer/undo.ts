@@ -1,4 +1,7 @@
-/** Reverts what a step has changed in memory, because its records are dropped or could not be stored. */
+/**
+ * Reverts what a step has changed in memory, because its records are dropped or could not be
+ * stored.
+ */
 import type { GroupFollowUp } from '../input.ts';
 import type { GroupStepContext } from '../turn.ts';
 import { revertUpgrade } from './upgrade.ts';
@@ -12,7 +15,11 @@ export function rollBackStep(context: GroupStepContext): void {
 
 /** If the step has requested an effect, the next heartbeat requests it again. */
 export function rollBackFollowUp(context: GroupStepContext, followUp: GroupFollowUp): void {
-  if (followUp.kind === 'upgrade') revertUpgrade(context, followUp.group);
-  else if (followUp.kind === 'expressions') context.volatile.topics.groupsResolvingRegexes.delete(followUp.groupId);
-  else if (followUp.kind === 'assigning') context.volatile.pendingAssignments.delete(followUp.groupId);
+  if (followUp.kind === 'upgrade') {
+    revertUpgrade(context, followUp.group);
+  } else if (followUp.kind === 'expressions') {
+    context.volatile.topics.groupsResolvingRegexes.delete(followUp.groupId);
+  } else if (followUp.kind === 'assigning') {
+    context.volatile.pendingAssignments.delete(followUp.groupId);
+  }
 }

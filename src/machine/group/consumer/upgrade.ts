@@ -1,8 +1,15 @@
-/** A classic group of consumers becomes a consumer group when the first member that uses the new protocol joins it. */
+/**
+ * A classic group of consumers becomes a consumer group when the first member that uses the new
+ * protocol joins it.
+ */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { type Assignment, NO_PARTITIONS } from '../assignor/assignor.ts';
 import { type ClassicGroup, type ClassicMember, getProtocolMetadata } from '../classic-group.ts';
-import { CONSUMER_PROTOCOL_TYPE, decodeAssignment, decodeSubscription } from '../../../wire/consumer-protocol.ts';
+import {
+  CONSUMER_PROTOCOL_TYPE,
+  decodeAssignment,
+  decodeSubscription,
+} from '../../../wire/consumer-protocol.ts';
 import { buildAssignmentEpochRecord, buildGroupEpochRecord } from '../epochs/records.ts';
 import { resumeRebalance } from '../rebalance.ts';
 import { buildGroupMetadataRecord } from '../record.ts';
@@ -21,33 +28,49 @@ import { CONSUMER_RECORD_CODEC, buildConsumerGroupRecords } from './records.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
 import { computeMetadataHash } from '../seen-topics.ts';
 
-/** Converts a classic group to a consumer group. The records of this step store the consumer group. */
-export function upgradeToConsumerGroup(context: GroupStepContext, classicGroup: ClassicGroup): ConsumerGroup | GroupRequestError {
+/**
+ * Converts a classic group to a consumer group. The records of this step store the consumer group.
+ */
+export function upgradeToConsumerGroup(
+  context: GroupStepContext,
+  classicGroup: ClassicGroup,
+): ConsumerGroup | GroupRequestError {
   const consumerGroup = convertClassicGroup(context, classicGroup);
   if (isGroupRequestError(consumerGroup)) return consumerGroup;
   const { groupId } = classicGroup;
-  context.records.push(buildGroupMetadataRecord(groupId, null), ...buildConsumerGroupRecords(consumerGroup));
+  context.records.push(
+    buildGroupMetadataRecord(groupId, null),
+    ...buildConsumerGroupRecords(consumerGroup),
+  );
   context.followUps.push({ kind: 'upgrade', group: classicGroup });
   context.volatile.groups.delete(groupId);
   cancelDeadline(context, 'join', groupId);
   cancelDeadline(context, 'sync', groupId);
   for (const member of classicGroup.members.values()) {
-    completePendingJoin(context, member, buildJoinResponse(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS));
+    completePendingJoin(
+      context,
+      member,
+      buildJoinResponse(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS),
+    );
     completePendingSync(context, member, buildSyncResponse(ErrorCode.REBALANCE_IN_PROGRESS));
     renewSession(context, groupId, member.memberId, member.sessionTimeoutMs);
   }
   return consumerGroup;
 }
 
-function convertClassicGroup(context: GroupStepContext, classicGroup: ClassicGroup): ConsumerGroup | GroupRequestError {
+function convertClassicGroup(
+  context: GroupStepContext,
+  classicGroup: ClassicGroup,
+): ConsumerGroup | GroupRequestError {
   const { groupId, generation, protocol } = classicGroup;
   const buildUpgradeError = (reason: string): GroupRequestError => ({
     error: ErrorCode.GROUP_ID_NOT_FOUND,
     message: `Cannot upgrade classic group ${groupId} to consumer group because ${reason}.`,
   });
   if (!context.config.consumer.canUpgrade) return buildUpgradeError('online upgrade is disabled');
-  if (classicGroup.protocolType !== CONSUMER_PROTOCOL_TYPE)
+  if (classicGroup.protocolType !== CONSUMER_PROTOCOL_TYPE) {
     return buildUpgradeError('the group does not use the consumer embedded protocol');
+  }
   if (classicGroup.members.size > context.config.consumer.maxSize) {
     return buildUpgradeError('the group size exceeds the consumer group maximum size');
   }
@@ -63,16 +86,26 @@ function convertClassicGroup(context: GroupStepContext, classicGroup: ClassicGro
   for (const classicMember of classicGroup.members.values()) {
     const subscription = decodeSubscription(getProtocolMetadata(classicMember, protocol));
     const target = decodeTargetAssignment(context, classicMember.assignment);
-    if (subscription === null || target === 'malformed') return buildUpgradeError('the embedded consumer protocol is malformed');
+    if (subscription === null || target === 'malformed') {
+      return buildUpgradeError('the embedded consumer protocol is malformed');
+    }
     if (target === 'custom') return buildUpgradeError(CUSTOM_ASSIGNOR_MESSAGE);
-    const member = convertClassicMember(classicMember, new Set(subscription.topics), subscription.rackId, generation, target);
+    const member = convertClassicMember(
+      classicMember,
+      new Set(subscription.topics),
+      subscription.rackId,
+      generation,
+      target,
+    );
     apply(group, buildSubscriptionRecord(groupId, member));
     apply(group, buildTargetAssignmentRecord(groupId, classicMember.memberId, target));
     apply(group, buildCurrentAssignmentRecord(groupId, member));
   }
   apply(
     group,
-    buildGroupEpochRecord('consumer', groupId, generation, { metadataHash: computeMetadataHash(context, group.subscriptions) }),
+    buildGroupEpochRecord('consumer', groupId, generation, {
+      metadataHash: computeMetadataHash(context, group.subscriptions),
+    }),
   );
   apply(group, buildAssignmentEpochRecord('consumer', groupId, generation, 0));
   return group;
@@ -82,8 +115,14 @@ const CUSTOM_ASSIGNOR_MESSAGE =
   'an unsupported custom assignor is in use. Please refer to the documentation or switch to a default assignor before ' +
   're-attempting the upgrade';
 
-/** The assignment as topic ids. Assignments of a custom assignor are rejected, since their user data would be lost. */
-function decodeTargetAssignment({ topics }: GroupStepContext, assignment: Buffer): Assignment | 'custom' | 'malformed' {
+/**
+ * The assignment as topic ids. Assignments of a custom assignor are rejected, since their user data
+ * would be lost.
+ */
+function decodeTargetAssignment(
+  { topics }: GroupStepContext,
+  assignment: Buffer,
+): Assignment | 'custom' | 'malformed' {
   if (assignment.length === 0) return NO_PARTITIONS;
   const decodedAssignment = decodeAssignment(assignment);
   if (decodedAssignment === null) return 'malformed';
@@ -113,7 +152,12 @@ function convertClassicMember(
     clientId: classicMember.clientId,
     clientHost: classicMember.clientHost,
     topicNames,
-    assigned: new Map([...target].map(([id, partitions]) => [id, new Map([...partitions].map((index) => [index, epoch]))])),
+    assigned: new Map(
+      [...target].map(([id, partitions]) => [
+        id,
+        new Map([...partitions].map((index) => [index, epoch])),
+      ]),
+    ),
     classic: {
       sessionTimeoutMs: classicMember.sessionTimeoutMs,
       supportedProtocols: classicMember.protocols.map(({ name, metadata }) => ({ name, metadata })),
@@ -122,8 +166,8 @@ function convertClassicMember(
 }
 
 /**
- * The consumer group could not be stored, so the group stays a classic group. Members whose requests were answered meanwhile send
- * them again.
+ * The consumer group could not be stored, so the group stays a classic group. Members whose
+ * requests were answered meanwhile send them again.
  */
 export function revertUpgrade(context: GroupStepContext, group: ClassicGroup): void {
   context.volatile.groups.set(group.groupId, group);

@@ -1,6 +1,6 @@
 /**
- * Deadlines of members: for the next heartbeat, and for revoking partitions or tasks. A member that misses a deadline is removed
- * from the group.
+ * Deadlines of members: for the next heartbeat, and for revoking partitions or tasks. A member that
+ * misses a deadline is removed from the group.
  */
 import { type EpochGroup, type EpochMember, MemberState } from '../epoch-group.ts';
 import type { MemberAlarm } from '../input.ts';
@@ -25,15 +25,23 @@ function scheduleRevocationTimeout(
 }
 
 /**
- * Sets missing deadlines. After loading, all deadlines are missing; otherwise, only those of members whose removal could not be
- * stored.
+ * Sets missing deadlines. After loading, all deadlines are missing; otherwise, only those of
+ * members whose removal could not be stored.
  */
-export function restoreDeadlines(context: GroupStepContext, { groupId, members }: EpochGroup, sessionTimeoutMs: number): void {
+export function restoreDeadlines(
+  context: GroupStepContext,
+  { groupId, members }: EpochGroup,
+  sessionTimeoutMs: number,
+): void {
   for (const member of members.values()) {
     const { memberId, state, classic: classicMetadata } = member;
-    if (!hasDeadline(context, 'session', groupId, memberId)) renewSession(context, groupId, memberId, sessionTimeoutMs);
+    if (!hasDeadline(context, 'session', groupId, memberId)) {
+      renewSession(context, groupId, memberId, sessionTimeoutMs);
+    }
     const isRevoking = state === MemberState.UNREVOKED && !classicMetadata;
-    if (isRevoking && !hasDeadline(context, 'revocation', groupId, memberId)) scheduleRevocationTimeout(context, groupId, member);
+    if (isRevoking && !hasDeadline(context, 'revocation', groupId, memberId)) {
+      scheduleRevocationTimeout(context, groupId, member);
+    }
   }
 }
 
@@ -47,15 +55,19 @@ export function recordReconciledMember<Member extends EpochMember>(
 ) {
   context.records.push(record);
   if (reconciledMember.classic) return reconciledMember;
-  if (reconciledMember.state === MemberState.UNREVOKED) scheduleRevocationTimeout(context, groupId, reconciledMember);
-  else if (oldMember.state === MemberState.UNREVOKED) {
+  if (reconciledMember.state === MemberState.UNREVOKED) {
+    scheduleRevocationTimeout(context, groupId, reconciledMember);
+  } else if (oldMember.state === MemberState.UNREVOKED) {
     cancelDeadline(context, 'revocation', groupId, reconciledMember.memberId);
     context.followUps.push({ kind: 'deadlines', groupId });
   }
   return reconciledMember;
 }
 
-/** Removes members. `writeGroupEpoch` writes the next group epoch, whose assignment gives the members' partitions to others. */
+/**
+ * Removes members. `writeGroupEpoch` writes the next group epoch, whose assignment gives the
+ * members' partitions to others.
+ */
 export function removeMembers<Member extends EpochMember>(
   context: GroupStepContext,
   group: EpochGroup<Member>,
@@ -70,11 +82,19 @@ export function removeMembers<Member extends EpochMember>(
   context.followUps.push({ kind: 'deadlines', groupId });
   const epoch = group.epoch + 1;
   writeGroupEpoch(epoch);
-  if (members.size === group.members.size) context.records.push(buildAssignmentEpochRecord(type, groupId, epoch, 0));
+  if (members.size === group.members.size) {
+    context.records.push(buildAssignmentEpochRecord(type, groupId, epoch, 0));
+  }
 }
 
-/** Members that have missed a deadline, by group, so that the members of one group are removed together. */
-export function collectTimedOutMembers<Group extends EpochGroup<Member>, Member extends EpochMember>(
+/**
+ * Members that have missed a deadline, by group, so that the members of one group are removed
+ * together.
+ */
+export function collectTimedOutMembers<
+  Group extends EpochGroup<Member>,
+  Member extends EpochMember,
+>(
   context: GroupStepContext,
   alarms: readonly MemberAlarm[],
 ): ReadonlyMap<Group, ReadonlySet<Member>> {

@@ -1,4 +1,7 @@
-/** Groups with epochs, as the rest of the coordinator sees them. Offset requests are checked against the member's epoch. */
+/**
+ * Groups with epochs, as the rest of the coordinator sees them. Offset requests are checked against
+ * the member's epoch.
+ */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
 import {
@@ -10,7 +13,11 @@ import { type EpochGroup, type EpochMember, computeEpochGroupState } from '../ep
 import type { CommittingMember, Group, RetentionStartResolver } from '../group.ts';
 import type { EpochGroupType, GroupRecord } from '../record.ts';
 
-export abstract class EpochGroupAdapter<TGroup extends EpochGroup<Member>, Member extends EpochMember> implements Group {
+export abstract class EpochGroupAdapter<
+  TGroup extends EpochGroup<Member>,
+  Member extends EpochMember,
+> implements Group
+{
   readonly group: TGroup;
   readonly canExpire: boolean = true;
   readonly classicGroup = undefined;
@@ -41,26 +48,46 @@ export abstract class EpochGroupAdapter<TGroup extends EpochGroup<Member>, Membe
   }
 
   abstract isSubscribedTo(topic: string): boolean;
-  /** The epoch at which the member got the partition; undefined if the member does not own the partition. */
-  protected abstract getAssignmentEpoch(member: Member, topicId: string, partition: number, topic: string): number | undefined;
+  /**
+   * The epoch at which the member got the partition; undefined if the member does not own the
+   * partition.
+   */
+  protected abstract getAssignmentEpoch(
+    member: Member,
+    topicId: string,
+    partition: number,
+    topic: string,
+  ): number | undefined;
 
-  checkCommit({ memberId, generationIdOrMemberEpoch: epoch }: Request<'offsetCommit'>, apiVersion: number): ErrorCode {
+  checkCommit(
+    { memberId, generationIdOrMemberEpoch: epoch }: Request<'offsetCommit'>,
+    apiVersion: number,
+  ): ErrorCode {
     if (epoch < 0 && this.isEmpty) return ErrorCode.NONE;
     const member = this.group.members.get(memberId);
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
-    if (!member.classic && apiVersion < OFFSET_COMMIT_KIP_848_MIN_VERSION) return ErrorCode.UNSUPPORTED_VERSION;
+    if (!member.classic && apiVersion < OFFSET_COMMIT_KIP_848_MIN_VERSION) {
+      return ErrorCode.UNSUPPORTED_VERSION;
+    }
     return epoch > member.epoch ? getStaleEpochError(member) : ErrorCode.NONE;
   }
 
   checkCommitInTransaction(request: Request<'txnOffsetCommit'>, apiVersion: number): ErrorCode {
-    if ((request.generationIdOrMemberEpoch < 0 && this.isEmpty) || isCommitWithoutMember(request)) return ErrorCode.NONE;
+    if ((request.generationIdOrMemberEpoch < 0 && this.isEmpty) || isCommitWithoutMember(request)) {
+      return ErrorCode.NONE;
+    }
     const member = this.group.members.get(request.memberId);
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
     if (request.generationIdOrMemberEpoch <= member.epoch) return ErrorCode.NONE;
-    return apiVersion >= TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION ? getStaleEpochError(member) : ErrorCode.ILLEGAL_GENERATION;
+    return apiVersion >= TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION
+      ? getStaleEpochError(member)
+      : ErrorCode.ILLEGAL_GENERATION;
   }
 
-  /** The epoch of a commit must not be lower than the epoch at which the member got the partition (KIP-1251). */
+  /**
+   * The epoch of a commit must not be lower than the epoch at which the member got the partition
+   * (KIP-1251).
+   */
   checkPartition(
     { memberId, generationIdOrMemberEpoch: epoch }: CommittingMember,
     topicId: string,
@@ -70,7 +97,9 @@ export abstract class EpochGroupAdapter<TGroup extends EpochGroup<Member>, Membe
     const member = this.group.members.get(memberId);
     if (member === undefined || epoch === member.epoch) return ErrorCode.NONE;
     const assignmentEpoch = this.getAssignmentEpoch(member, topicId, partition, topic);
-    return assignmentEpoch === undefined || epoch < assignmentEpoch ? getStaleEpochError(member) : ErrorCode.NONE;
+    return assignmentEpoch === undefined || epoch < assignmentEpoch
+      ? getStaleEpochError(member)
+      : ErrorCode.NONE;
   }
 
   /** Group members send their id and epoch; admin tools send neither. */

@@ -6,7 +6,10 @@ import type { EpochGroupType, GroupRecord } from '../record.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
 import type { GroupStepContext } from '../turn.ts';
 import { buildMemberTombstones } from './records.ts';
-import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../../../wire/special-values.ts';
+import {
+  JOIN_GROUP_MEMBER_EPOCH,
+  LEAVE_GROUP_STATIC_MEMBER_EPOCH,
+} from '../../../wire/special-values.ts';
 
 /** The group as stored in the log, if it has this type. */
 export function findGroupOfType<Group extends EpochGroup>(
@@ -28,7 +31,9 @@ export function getGroupOrError<Group extends EpochGroup>(
   const group = findGroupOfType<Group>(context, type, groupId);
   if (group !== undefined) return group;
   const existsWithOtherType = context.findGroup(groupId) !== undefined;
-  const message = existsWithOtherType ? `Group ${groupId} is not a ${type} group.` : `${groupLabel} ${groupId} not found.`;
+  const message = existsWithOtherType
+    ? `Group ${groupId} is not a ${type} group.`
+    : `${groupLabel} ${groupId} not found.`;
   return { error: ErrorCode.GROUP_ID_NOT_FOUND, message };
 }
 
@@ -45,7 +50,10 @@ export function checkGroupCapacity(
 }
 
 export function buildUnknownMemberError(groupId: string, memberId: string): GroupRequestError {
-  return { error: ErrorCode.UNKNOWN_MEMBER_ID, message: `Member ${memberId} is not a member of group ${groupId}.` };
+  return {
+    error: ErrorCode.UNKNOWN_MEMBER_ID,
+    message: `Member ${memberId} is not a member of group ${groupId}.`,
+  };
 }
 
 export function getMemberOrError<Member extends EpochMember>(
@@ -53,10 +61,13 @@ export function getMemberOrError<Member extends EpochMember>(
   memberId: string,
   instanceId: string | null,
 ): Member | GroupRequestError {
-  if (instanceId === null) return group.members.get(memberId) ?? buildUnknownMemberError(group.groupId, memberId);
+  if (instanceId === null) {
+    return group.members.get(memberId) ?? buildUnknownMemberError(group.groupId, memberId);
+  }
   const instanceOwner = findStaticMember(group, instanceId);
-  if (instanceOwner === undefined)
+  if (instanceOwner === undefined) {
     return { error: ErrorCode.UNKNOWN_MEMBER_ID, message: `Instance id ${instanceId} is unknown.` };
+  }
   if (instanceOwner.memberId === memberId) return instanceOwner;
   const message = `Static member ${memberId} with instance id ${instanceId} was fenced by member ${instanceOwner.memberId}.`;
   return { error: ErrorCode.FENCED_INSTANCE_ID, message };
@@ -71,7 +82,8 @@ interface MemberRecordCodec<Member, Target> {
 }
 
 /**
- * The member with this id, which may be new. A static member takes over the subscription and the assignment of its instance id.
+ * The member with this id, which may be new. A static member takes over the subscription and the
+ * assignment of its instance id.
  */
 export function getOrCreateMember<Member extends EpochMember, Target>(
   context: GroupStepContext,
@@ -83,26 +95,39 @@ export function getOrCreateMember<Member extends EpochMember, Target>(
 ): Member | GroupRequestError {
   const instanceOwner = findStaticMember(group, instanceId);
   if (instanceOwner === undefined) return group.members.get(memberId) ?? codec.newMember(memberId);
-  if (!isClassic && !instanceOwner.classic && instanceOwner.epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
+  if (
+    !isClassic &&
+    !instanceOwner.classic &&
+    instanceOwner.epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH
+  ) {
     const message =
       `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is owned by ` +
       `${instanceOwner.memberId} member.`;
     return { error: ErrorCode.UNRELEASED_INSTANCE_ID, message };
   }
-  const member = { ...instanceOwner, memberId, epoch: JOIN_GROUP_MEMBER_EPOCH, previousEpoch: JOIN_GROUP_MEMBER_EPOCH };
+  const member = {
+    ...instanceOwner,
+    memberId,
+    epoch: JOIN_GROUP_MEMBER_EPOCH,
+    previousEpoch: JOIN_GROUP_MEMBER_EPOCH,
+  };
   const { groupId, type } = group;
   context.records.push(
     ...buildMemberTombstones(type, groupId, instanceOwner.memberId),
     codec.subscriptionRecord(groupId, member),
-    codec.targetRecord(groupId, memberId, group.targets.get(instanceOwner.memberId) ?? codec.emptyTarget),
+    codec.targetRecord(
+      groupId,
+      memberId,
+      group.targets.get(instanceOwner.memberId) ?? codec.emptyTarget,
+    ),
     codec.currentAssignmentRecord(groupId, member),
   );
   return member;
 }
 
 /**
- * Rejects a wrong member epoch. The previous epoch is accepted if `hasOnlyAssigned` returns true: the member has missed the last
- * response.
+ * Rejects a wrong member epoch. The previous epoch is accepted if `hasOnlyAssigned` returns true:
+ * the member has missed the last response.
  */
 export function validateMemberEpoch(
   type: EpochGroupType,
@@ -114,14 +139,19 @@ export function validateMemberEpoch(
   const isAhead = epoch > currentEpoch;
   if (!isAhead && epoch === previousEpoch && hasOnlyAssigned()) return undefined;
   const messageSuffix =
-    type === 'share' && !isAhead ? `, and it does not match the previous member epoch (${previousEpoch})` : '';
+    type === 'share' && !isAhead
+      ? `, and it does not match the previous member epoch (${previousEpoch})`
+      : '';
   const message =
     `The ${type} group member has a ${isAhead ? 'greater' : 'smaller'} member epoch (${epoch}) than the one known by the group ` +
     `coordinator (${currentEpoch})${messageSuffix}. The member must abandon all its partitions and rejoin.`;
   return { error: ErrorCode.FENCED_MEMBER_EPOCH, message };
 }
 
-/** The group that a new member joins. If an empty classic group has this id, the new group replaces it. */
+/**
+ * The group that a new member joins. If an empty classic group has this id, the new group replaces
+ * it.
+ */
 export function getOrCreateGroup<Group extends EpochGroup>(
   context: GroupStepContext,
   type: Group['type'],
@@ -140,11 +170,21 @@ export function getOrCreateGroup<Group extends EpochGroup>(
 }
 
 /** The fields that the descriptions of all types of groups have. */
-export function describeCommonGroupFields({ groupId, epoch: groupEpoch, assignmentEpoch }: EpochGroup) {
+export function describeCommonGroupFields({
+  groupId,
+  epoch: groupEpoch,
+  assignmentEpoch,
+}: EpochGroup) {
   return { errorCode: ErrorCode.NONE, groupId, groupEpoch, assignmentEpoch };
 }
 
-export function describeCommonMemberFields({ memberId, rackId, epoch: memberEpoch, clientId, clientHost }: EpochMember) {
+export function describeCommonMemberFields({
+  memberId,
+  rackId,
+  epoch: memberEpoch,
+  clientId,
+  clientHost,
+}: EpochMember) {
   return { memberId, rackId, memberEpoch, clientId, clientHost };
 }
 
@@ -155,8 +195,12 @@ export function toNamedTopicPartitions(
 ) {
   const partitionsByTopicId = new Map<string, number[]>();
   for (const assignment of assignments) {
-    for (const [topicId, partitionIndexes] of assignment)
-      partitionsByTopicId.set(topicId, [...(partitionsByTopicId.get(topicId) ?? []), ...partitionIndexes.keys()]);
+    for (const [topicId, partitionIndexes] of assignment) {
+      partitionsByTopicId.set(topicId, [
+        ...(partitionsByTopicId.get(topicId) ?? []),
+        ...partitionIndexes.keys(),
+      ]);
+    }
   }
   return [...partitionsByTopicId].flatMap(([topicId, partitionIndexes]) => {
     const topicName = topics.getById(topicId)?.name;
@@ -165,9 +209,19 @@ export function toNamedTopicPartitions(
 }
 
 /** Response fields for a group that does not exist. */
-export const EMPTY_GROUP_DESCRIPTION = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] };
+export const EMPTY_GROUP_DESCRIPTION = {
+  groupState: '',
+  groupEpoch: 0,
+  assignmentEpoch: 0,
+  assignorName: '',
+  members: [],
+};
 
-export function describeGroupsOfType<Group extends EpochGroup, Description, EmptyDescription extends object>(
+export function describeGroupsOfType<
+  Group extends EpochGroup,
+  Description,
+  EmptyDescription extends object,
+>(
   context: GroupStepContext,
   type: Group['type'],
   groupIds: readonly string[],

@@ -1,4 +1,6 @@
-/** Partitions or active tasks that a member owns, each with the epoch at which the member got it. */
+/**
+ * Partitions or active tasks that a member owns, each with the epoch at which the member got it.
+ */
 import { JOIN_GROUP_MEMBER_EPOCH } from '../../../wire/special-values.ts';
 
 /** Epochs by topic id or subtopology id, then by partition index. */
@@ -11,7 +13,10 @@ interface RecordedPartitions {
   readonly assignmentEpochs: readonly number[] | null;
 }
 
-/** Records of earlier releases contain no epochs for single partitions, so `memberEpoch` is used for them. */
+/**
+ * Records of earlier releases contain no epochs for single partitions, so `memberEpoch` is used for
+ * them.
+ */
 export function toOwnedPartitionEpochs<T extends RecordedPartitions>(
   entries: readonly T[],
   getId: (entry: T) => string,
@@ -20,21 +25,34 @@ export function toOwnedPartitionEpochs<T extends RecordedPartitions>(
   if (entries.length === 0) return NO_OWNED_PARTITIONS;
   return new Map(
     entries.map((entry) => {
-      const epochs = entry.assignmentEpochs?.length === entry.partitions.length ? entry.assignmentEpochs : undefined;
+      const epochs =
+        entry.assignmentEpochs?.length === entry.partitions.length
+          ? entry.assignmentEpochs
+          : undefined;
       return [
         getId(entry),
-        new Map(entry.partitions.map((partition, arrayIndex) => [partition, epochs?.[arrayIndex] ?? memberEpoch])),
+        new Map(
+          entry.partitions.map((partition, arrayIndex) => [
+            partition,
+            epochs?.[arrayIndex] ?? memberEpoch,
+          ]),
+        ),
       ];
     }),
   );
 }
 
-/** When a static member returns, its epochs start again. The partitions that it still owns accept commits from any epoch. */
+/**
+ * When a static member returns, its epochs start again. The partitions that it still owns accept
+ * commits from any epoch.
+ */
 export function resetAssignmentEpochs(ownedPartitions: OwnedPartitionEpochs): OwnedPartitionEpochs {
   return new Map(
     [...ownedPartitions].map(([id, epochByPartition]) => [
       id,
-      new Map([...epochByPartition.keys()].map((partition) => [partition, JOIN_GROUP_MEMBER_EPOCH])),
+      new Map(
+        [...epochByPartition.keys()].map((partition) => [partition, JOIN_GROUP_MEMBER_EPOCH]),
+      ),
     ]),
   );
 }

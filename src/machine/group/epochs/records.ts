@@ -1,6 +1,7 @@
 /**
- * Records of groups with epochs, as Apache Kafka 4.4 writes them. Consumer, share and streams groups have the same five kinds of
- * records, with different names and values. Each type's folder contains the records that only this type has.
+ * Records of groups with epochs, as Apache Kafka 4.4 writes them. Consumer, share and streams
+ * groups have the same five kinds of records, with different names and values. Each type's folder
+ * contains the records that only this type has.
  */
 import { type Assignment, NO_PARTITIONS } from '../assignor/assignor.ts';
 import type { EpochGroup, EpochMember } from '../epoch-group.ts';
@@ -33,7 +34,10 @@ export interface GroupRecordConverters<Type extends EpochGroupType, Group, Membe
   newMember(memberId: string): Member;
   withMetadata(member: Member, value: RecordValue<RecordKinds<Type>['member']>): Member;
   toMetadataValue(member: Member): RecordValue<RecordKinds<Type>['member']>;
-  /** The member with the current assignment of this record. The caller sets the epochs, which all types store in the same way. */
+  /**
+   * The member with the current assignment of this record. The caller sets the epochs, which all
+   * types store in the same way.
+   */
   withCurrentAssignment(member: Member, value: RecordValue<RecordKinds<Type>['current']>): Member;
   withoutCurrentAssignment(member: Member): Member;
   toCurrentAssignmentValue(
@@ -41,8 +45,15 @@ export interface GroupRecordConverters<Type extends EpochGroupType, Group, Membe
   ): Omit<RecordValue<RecordKinds<Type>['current']>, 'memberEpoch' | 'previousMemberEpoch'>;
   fromTargetValue(value: RecordValue<RecordKinds<Type>['target']>): Target;
   toTargetValue(target: Target): RecordValue<RecordKinds<Type>['target']>;
-  onMemberChanged?(group: Group, oldMember: Member | undefined, updatedMember: Member | undefined): void;
-  /** Applies a record that only this type has, or the fields of the group record that only this type has. */
+  onMemberChanged?(
+    group: Group,
+    oldMember: Member | undefined,
+    updatedMember: Member | undefined,
+  ): void;
+  /**
+   * Applies a record that only this type has, or the fields of the group record that only this type
+   * has.
+   */
   applyTypeSpecificRecord(group: Group, record: GroupRecord): void;
 }
 
@@ -53,7 +64,8 @@ export function createGroupRecordCodec<
   Target,
 >(converters: GroupRecordConverters<Type, Group, Member, Target>) {
   const kinds = RECORD_KINDS_BY_GROUP_TYPE[converters.type];
-  const buildRecord = (kind: string, key: object, value: object | null) => ({ kind, key, value }) as GroupRecord;
+  const buildRecord = (kind: string, key: object, value: object | null) =>
+    ({ kind, key, value }) as GroupRecord;
 
   function putMember(group: Group, updatedMember: Member): void {
     const { memberId, instanceId } = updatedMember;
@@ -68,14 +80,22 @@ export function createGroupRecordCodec<
   return {
     ...converters,
     subscriptionRecord: (groupId: string, member: Member) =>
-      buildRecord(kinds.member, { groupId, memberId: member.memberId }, converters.toMetadataValue(member)),
+      buildRecord(
+        kinds.member,
+        { groupId, memberId: member.memberId },
+        converters.toMetadataValue(member),
+      ),
     targetRecord: (groupId: string, memberId: string, target: Target) =>
       buildRecord(kinds.target, { groupId, memberId }, converters.toTargetValue(target)),
     currentAssignmentRecord: (groupId: string, member: Member) =>
       buildRecord(
         kinds.current,
         { groupId, memberId: member.memberId },
-        { memberEpoch: member.epoch, previousMemberEpoch: member.previousEpoch, ...converters.toCurrentAssignmentValue(member) },
+        {
+          memberEpoch: member.epoch,
+          previousMemberEpoch: member.previousEpoch,
+          ...converters.toCurrentAssignmentValue(member),
+        },
       ),
 
     /** Applies a record to its group. The caller handles the tombstone that removes the group. */
@@ -86,14 +106,20 @@ export function createGroupRecordCodec<
       switch (kind) {
         case kinds.group: {
           if (value === null) return;
-          const { epoch, metadataHash } = value as RecordValue<RecordKinds<EpochGroupType>['group']>;
+          const { epoch, metadataHash } = value as RecordValue<
+            RecordKinds<EpochGroupType>['group']
+          >;
           group.epoch = epoch;
           group.metadataHash = metadataHash;
           return converters.applyTypeSpecificRecord(group, groupRecord);
         }
         case kinds.member:
-          if (value !== null)
-            return putMember(group, converters.withMetadata(member ?? converters.newMember(memberId), value as never));
+          if (value !== null) {
+            return putMember(
+              group,
+              converters.withMetadata(member ?? converters.newMember(memberId), value as never),
+            );
+          }
           if (member === undefined) return;
           removeStaticMember(group, member);
           group.members.delete(memberId);
@@ -103,11 +129,19 @@ export function createGroupRecordCodec<
             const { memberEpoch: epoch, previousMemberEpoch: previousEpoch } = value as RecordValue<
               RecordKinds<EpochGroupType>['current']
             >;
-            const assignedMember = converters.withCurrentAssignment(member ?? converters.newMember(memberId), value as never);
+            const assignedMember = converters.withCurrentAssignment(
+              member ?? converters.newMember(memberId),
+              value as never,
+            );
             return putMember(group, { ...assignedMember, epoch, previousEpoch });
           }
-          if (member !== undefined)
-            putMember(group, { ...converters.withoutCurrentAssignment(member), epoch: -1, previousEpoch: -1 });
+          if (member !== undefined) {
+            putMember(group, {
+              ...converters.withoutCurrentAssignment(member),
+              epoch: -1,
+              previousEpoch: -1,
+            });
+          }
           return;
         case kinds.target:
           if (value === null) group.targets.delete(memberId);
@@ -126,10 +160,15 @@ export function createGroupRecordCodec<
 
 function removeStaticMember({ staticMembers }: EpochGroup, member: EpochMember | undefined): void {
   const instanceId = member?.instanceId ?? null;
-  if (instanceId !== null && staticMembers.get(instanceId) === member?.memberId) staticMembers.delete(instanceId);
+  if (instanceId !== null && staticMembers.get(instanceId) === member?.memberId) {
+    staticMembers.delete(instanceId);
+  }
 }
 
-type CommonMemberMetadata = Pick<EpochMember, 'instanceId' | 'rackId' | 'clientId' | 'clientHost' | 'rebalanceTimeoutMs'>;
+type CommonMemberMetadata = Pick<
+  EpochMember,
+  'instanceId' | 'rackId' | 'clientId' | 'clientHost' | 'rebalanceTimeoutMs'
+>;
 
 /** Member fields that the records of consumer and streams groups have in common. */
 export function pickCommonMemberMetadata({
@@ -143,14 +182,18 @@ export function pickCommonMemberMetadata({
 }
 
 /** The assignment in the form that records and responses use. */
-export function toTopicPartitionList(assignment: Assignment): { topicId: string; partitions: number[] }[] {
+export function toTopicPartitionList(
+  assignment: Assignment,
+): { topicId: string; partitions: number[] }[] {
   return [...assignment].map(([topicId, partitions]) => ({ topicId, partitions: [...partitions] }));
 }
 
 export function fromTopicPartitionList(
   topics: readonly { readonly topicId: string; readonly partitions: readonly number[] }[],
 ): Assignment {
-  return topics.length === 0 ? NO_PARTITIONS : new Map(topics.map(({ topicId, partitions }) => [topicId, new Set(partitions)]));
+  return topics.length === 0
+    ? NO_PARTITIONS
+    : new Map(topics.map(({ topicId, partitions }) => [topicId, new Set(partitions)]));
 }
 
 /** `extraFields`: the fields of this type's record other than the epoch. */
@@ -160,7 +203,11 @@ export function buildGroupEpochRecord<ExtraFields extends { readonly metadataHas
   epoch: number,
   extraFields: ExtraFields,
 ) {
-  return { kind: RECORD_KINDS_BY_GROUP_TYPE[type].group, key: { groupId }, value: { epoch, ...extraFields } } as GroupRecord;
+  return {
+    kind: RECORD_KINDS_BY_GROUP_TYPE[type].group,
+    key: { groupId },
+    value: { epoch, ...extraFields },
+  } as GroupRecord;
 }
 
 export function buildAssignmentEpochRecord(
@@ -173,7 +220,13 @@ export function buildAssignmentEpochRecord(
   return { kind: RECORD_KINDS_BY_GROUP_TYPE[type].assignment, key: { groupId }, value };
 }
 
-export function buildMemberTombstones(type: EpochGroupType, groupId: string, memberId: string): GroupRecord[] {
+export function buildMemberTombstones(
+  type: EpochGroupType,
+  groupId: string,
+  memberId: string,
+): GroupRecord[] {
   const { current, target, member } = RECORD_KINDS_BY_GROUP_TYPE[type];
-  return [current, target, member].map((kind): GroupRecord => ({ kind, key: { groupId, memberId }, value: null }));
+  return [current, target, member].map(
+    (kind): GroupRecord => ({ kind, key: { groupId, memberId }, value: null }),
+  );
 }

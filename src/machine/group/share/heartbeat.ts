@@ -1,10 +1,18 @@
-/** ShareGroupHeartbeat: a member joins, reports its subscription, receives its assignment, and leaves. */
+/**
+ * ShareGroupHeartbeat: a member joins, reports its subscription, receives its assignment, and
+ * leaves.
+ */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request, Response } from '../../../wire/message-types.ts';
 import { isSameAssignment } from '../assignor/assignor.ts';
 import { MemberState, isReconciled, withChanges } from '../epoch-group.ts';
 import { removeMembers } from '../epochs/deadlines.ts';
-import { getGroupOrError, getMemberOrError, validateMemberEpoch, checkGroupCapacity } from '../epochs/members.ts';
+import {
+  getGroupOrError,
+  getMemberOrError,
+  validateMemberEpoch,
+  checkGroupCapacity,
+} from '../epochs/members.ts';
 import { buildGroupEpochRecord, toTopicPartitionList } from '../epochs/records.ts';
 import type { GroupClient } from '../group-client.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
@@ -15,7 +23,11 @@ import { resolveTopicIds } from '../topic-names.ts';
 import { type GroupStepContext, renewSession, queueReply } from '../turn.ts';
 import { initializeMissingPartitions } from './initialization.ts';
 import { type ShareGroup, type ShareMember, SHARE_RECORD_CODEC } from './share-group.ts';
-import { type ShareTargetAssignment, getOrComputeShareTarget, isAssignmentPending } from './target.ts';
+import {
+  type ShareTargetAssignment,
+  getOrComputeShareTarget,
+  isAssignmentPending,
+} from './target.ts';
 import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_MEMBER_EPOCH } from '../../../wire/special-values.ts';
 
 type HeartbeatInput = Extract<ShareInput, { kind: 'heartbeat' }>;
@@ -38,7 +50,13 @@ export function handleShareGroupHeartbeat(
 }
 
 function buildErrorResponse({ error, message }: GroupRequestError): HeartbeatResponse {
-  return { throttleTimeMs: 0, errorCode: error, errorMessage: message, memberEpoch: 0, heartbeatIntervalMs: 0 };
+  return {
+    throttleTimeMs: 0,
+    errorCode: error,
+    errorMessage: message,
+    memberEpoch: 0,
+    heartbeatIntervalMs: 0,
+  };
 }
 
 function processLeave(
@@ -50,7 +68,13 @@ function processLeave(
   const member = getMemberOrError(group, memberId, null);
   if (isGroupRequestError(member)) return member;
   fenceShareMembers(context, group, new Set([member]));
-  return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 };
+  return {
+    throttleTimeMs: 0,
+    errorCode: ErrorCode.NONE,
+    memberId,
+    memberEpoch,
+    heartbeatIntervalMs: 0,
+  };
 }
 
 function processHeartbeat(
@@ -67,7 +91,9 @@ function processHeartbeat(
   if (isGroupRequestError(group)) return group;
   const groupFullError = checkGroupCapacity(group, memberId, null, config.maxSize);
   if (groupFullError !== undefined) return groupFullError;
-  const joiningMember = isJoining ? (group.members.get(memberId) ?? SHARE_RECORD_CODEC.newMember(memberId)) : undefined;
+  const joiningMember = isJoining
+    ? (group.members.get(memberId) ?? SHARE_RECORD_CODEC.newMember(memberId))
+    : undefined;
   const oldMember = joiningMember ?? getMemberOrError(group, memberId, null);
   if (isGroupRequestError(oldMember)) return oldMember;
   const epochError = validateMemberEpoch('share', oldMember, memberEpoch, () => true);
@@ -80,13 +106,27 @@ function processHeartbeat(
     clientId: client.clientId,
     clientHost: `/${client.host}`,
   });
-  if (updatedMember !== oldMember) context.records.push(SHARE_RECORD_CODEC.subscriptionRecord(groupId, updatedMember));
+  if (updatedMember !== oldMember) {
+    context.records.push(SHARE_RECORD_CODEC.subscriptionRecord(groupId, updatedMember));
+  }
   const settings = config.getGroupSettings(groupId);
-  const { epoch, subscriptions, rises: bumpsEpoch } = updateSubscriptionMetadata(context, group, oldMember, updatedMember);
-  const target = getOrComputeShareTarget(context, group, updatedMember, epoch, subscriptions, settings);
+  const {
+    epoch,
+    subscriptions,
+    rises: bumpsEpoch,
+  } = updateSubscriptionMetadata(context, group, oldMember, updatedMember);
+  const target = getOrComputeShareTarget(
+    context,
+    group,
+    updatedMember,
+    epoch,
+    subscriptions,
+    settings,
+  );
   const reconciledMember = reconcileMember(context, updatedMember, target, bumpsEpoch);
-  if (reconciledMember !== updatedMember)
+  if (reconciledMember !== updatedMember) {
     context.records.push(SHARE_RECORD_CODEC.currentAssignmentRecord(groupId, reconciledMember));
+  }
   renewSession(context, groupId, memberId, settings.sessionTimeoutMs);
   initializeMissingPartitions(context, group, epoch, subscriptions, config);
 
@@ -99,13 +139,21 @@ function processHeartbeat(
     heartbeatIntervalMs,
   };
   const shouldSendAssignment =
-    isJoining || topicNames !== null || !isSameAssignment(oldMember.assigned, reconciledMember.assigned);
+    isJoining ||
+    topicNames !== null ||
+    !isSameAssignment(oldMember.assigned, reconciledMember.assigned);
   return shouldSendAssignment
-    ? { ...response, assignment: { topicPartitions: toTopicPartitionList(reconciledMember.assigned) } }
+    ? {
+        ...response,
+        assignment: { topicPartitions: toTopicPartitionList(reconciledMember.assigned) },
+      }
     : response;
 }
 
-/** The group after this heartbeat. Its epoch rises if its subscriptions, topics or initialized partitions have changed. */
+/**
+ * The group after this heartbeat. Its epoch rises if its subscriptions, topics or initialized
+ * partitions have changed.
+ */
 function updateSubscriptionMetadata(
   context: GroupStepContext,
   group: ShareGroup,
@@ -115,10 +163,14 @@ function updateSubscriptionMetadata(
   const { groupId, epoch } = group;
   const hasSubscriptionChanged = oldMember.topicNames !== updatedMember.topicNames;
   const needsNewAssignment =
-    hasSubscriptionChanged || (group.assignmentEpoch >= epoch && group.members.size > 0 && isAssignmentPending(group));
-  if (!needsNewAssignment && isTopicMetadataFresh(context, group))
+    hasSubscriptionChanged ||
+    (group.assignmentEpoch >= epoch && group.members.size > 0 && isAssignmentPending(group));
+  if (!needsNewAssignment && isTopicMetadataFresh(context, group)) {
     return { epoch, subscriptions: group.subscriptions, rises: false };
-  const subscriptions = hasSubscriptionChanged ? cloneSubscriptions(group.subscriptions) : group.subscriptions;
+  }
+  const subscriptions = hasSubscriptionChanged
+    ? cloneSubscriptions(group.subscriptions)
+    : group.subscriptions;
   if (hasSubscriptionChanged) {
     adjustSubscriberCounts(subscriptions, oldMember, -1);
     adjustSubscriberCounts(subscriptions, updatedMember, 1);
@@ -126,7 +178,9 @@ function updateSubscriptionMetadata(
   const metadataHash = computeMetadataHash(context, subscriptions);
   const bumpsEpoch = needsNewAssignment || metadataHash !== group.metadataHash;
   const nextEpoch = bumpsEpoch ? epoch + 1 : epoch;
-  if (bumpsEpoch) context.records.push(buildGroupEpochRecord('share', groupId, nextEpoch, { metadataHash }));
+  if (bumpsEpoch) {
+    context.records.push(buildGroupEpochRecord('share', groupId, nextEpoch, { metadataHash }));
+  }
   context.volatile.topics.refreshEpochByGroupId.set(groupId, nextEpoch);
   return { epoch: nextEpoch, subscriptions, rises: bumpsEpoch };
 }
@@ -140,23 +194,40 @@ function reconcileMember(
 ): ShareMember {
   if (!hasGroupChanged && isReconciled(member, target.epoch)) return member;
   const topicIds = resolveTopicIds(context.topics, member.topicNames);
-  const assignedPartitions = new Map([...target.assignment].filter(([topicId]) => topicIds.has(topicId)));
+  const assignedPartitions = new Map(
+    [...target.assignment].filter(([topicId]) => topicIds.has(topicId)),
+  );
   if (target.epoch === member.epoch) return withChanges(member, { assigned: assignedPartitions });
-  return { ...member, state: MemberState.STABLE, epoch: target.epoch, previousEpoch: member.epoch, assigned: assignedPartitions };
+  return {
+    ...member,
+    state: MemberState.STABLE,
+    epoch: target.epoch,
+    previousEpoch: member.epoch,
+    assigned: assignedPartitions,
+  };
 }
 
-export function getOrCreateShareGroup(context: GroupStepContext, groupId: string): ShareGroup | GroupRequestError {
+export function getOrCreateShareGroup(
+  context: GroupStepContext,
+  groupId: string,
+): ShareGroup | GroupRequestError {
   return context.findGroup(groupId) === undefined
     ? SHARE_RECORD_CODEC.create(groupId)
     : getGroupOrError<ShareGroup>(context, 'share', groupId);
 }
 
-export function fenceShareMembers(context: GroupStepContext, group: ShareGroup, members: ReadonlySet<ShareMember>): void {
+export function fenceShareMembers(
+  context: GroupStepContext,
+  group: ShareGroup,
+  members: ReadonlySet<ShareMember>,
+): void {
   removeMembers(context, group, members, (epoch) => {
     const subscriptions = cloneSubscriptions(group.subscriptions);
     for (const member of members) adjustSubscriberCounts(subscriptions, member, -1);
     context.records.push(
-      buildGroupEpochRecord('share', group.groupId, epoch, { metadataHash: computeMetadataHash(context, subscriptions) }),
+      buildGroupEpochRecord('share', group.groupId, epoch, {
+        metadataHash: computeMetadataHash(context, subscriptions),
+      }),
     );
   });
 }

@@ -1,6 +1,7 @@
 /**
- * Asks the share coordinator to initialize the state of partitions that a group subscribes to. The group's record lists the
- * partitions that are being initialized. A partition is assigned only after its initialization has succeeded.
+ * Asks the share coordinator to initialize the state of partitions that a group subscribes to. The
+ * group's record lists the partitions that are being initialized. A partition is assigned only
+ * after its initialization has succeeded.
  */
 import type { RequestDraft } from '../../../wire/message-types.ts';
 import { findGroupOfType } from '../epochs/members.ts';
@@ -30,15 +31,31 @@ export function initializeMissingPartitions(
   config: ShareGroupConfig,
 ): void {
   const { groupId, states = EMPTY_PARTITION_STATES } = group;
-  const uninitializedPartitions = findUninitializedPartitions(context, group, subscriptions, config);
+  const uninitializedPartitions = findUninitializedPartitions(
+    context,
+    group,
+    subscriptions,
+    config,
+  );
   if (uninitializedPartitions.size === 0) return;
   const topics = [...uninitializedPartitions].map(([topicId, partitions]) => {
     const isKnownTopic = states.initialized.has(topicId) || states.initializing.has(topicId);
     const startOffset = isKnownTopic ? FIRST_OFFSET : UNINITIALIZED_START_OFFSET;
-    return { topicId, partitions: [...partitions].map((partition) => ({ partition, stateEpoch: epoch, startOffset })) };
+    return {
+      topicId,
+      partitions: [...partitions].map((partition) => ({
+        partition,
+        stateEpoch: epoch,
+        startOffset,
+      })),
+    };
   });
   const request: RequestDraft<'initializeShareGroupState'> = { groupId, topics };
-  writePartitionStates(context, groupId, withInitializingPartitions(context.topics, states, uninitializedPartitions));
+  writePartitionStates(
+    context,
+    groupId,
+    withInitializingPartitions(context.topics, states, uninitializedPartitions),
+  );
   context.effects.push({ kind: 'share', effect: { kind: 'initialize', request } });
 }
 
@@ -49,7 +66,8 @@ function findUninitializedPartitions(
   { initializeRetryIntervalMs }: ShareGroupConfig,
 ): PartitionsByTopicId {
   const requestedAtMs = volatile.shareStateWriteTimesMs.get(groupId);
-  const isInitializationPending = requestedAtMs !== undefined && now.monotonicMs - requestedAtMs < initializeRetryIntervalMs;
+  const isInitializationPending =
+    requestedAtMs !== undefined && now.monotonicMs - requestedAtMs < initializeRetryIntervalMs;
   const uninitializedPartitions = new Map<string, Set<number>>();
   for (const name of iterateSubscribedTopics(subscriptions)) {
     const topic = topics.getByName(name);
@@ -60,7 +78,9 @@ function findUninitializedPartitions(
     ];
     const partitionIndexes = new Set<number>();
     for (let index = 0; index < topic.partitions; index++) {
-      if (!knownTopicStates.some((state) => state?.partitions.has(index) === true)) partitionIndexes.add(index);
+      if (!knownTopicStates.some((state) => state?.partitions.has(index) === true)) {
+        partitionIndexes.add(index);
+      }
     }
     if (partitionIndexes.size > 0) uninitializedPartitions.set(topic.id, partitionIndexes);
   }
@@ -82,11 +102,23 @@ export function handleShareStateInitialized(
   for (const [topicId, partitionIndexes] of partitions) {
     // The topic, or the group's state for the topic, may have been deleted meanwhile.
     const initializingPartitions = states.initializing.get(topicId)?.partitions;
-    const pendingPartitions = new Set([...partitionIndexes].filter((index) => initializingPartitions?.has(index) === true));
+    const pendingPartitions = new Set(
+      [...partitionIndexes].filter((index) => initializingPartitions?.has(index) === true),
+    );
     if (pendingPartitions.size > 0) pendingPartitionsByTopicId.set(topicId, pendingPartitions);
   }
   if (pendingPartitionsByTopicId.size === 0) return;
-  if (isDone)
-    writePartitionStates(context, groupId, withInitializedPartitions(context.topics, states, pendingPartitionsByTopicId));
-  else writePartitionStates(context, groupId, withoutInitializingPartitions(states, pendingPartitionsByTopicId));
+  if (isDone) {
+    writePartitionStates(
+      context,
+      groupId,
+      withInitializedPartitions(context.topics, states, pendingPartitionsByTopicId),
+    );
+  } else {
+    writePartitionStates(
+      context,
+      groupId,
+      withoutInitializingPartitions(states, pendingPartitionsByTopicId),
+    );
+  }
 }

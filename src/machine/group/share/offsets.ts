@@ -1,6 +1,6 @@
 /**
- * Offsets of share groups. The share coordinator stores the offsets, and the group tracks which partitions have an offset.
- * Offsets can be changed only while the group has no members.
+ * Offsets of share groups. The share coordinator stores the offsets, and the group tracks which
+ * partitions have an offset. Offsets can be changed only while the group has no members.
  */
 import type { Request, RequestDraft, Response } from '../../../wire/message-types.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
@@ -12,19 +12,33 @@ import type { DeleteOffsetsTopicResponse, PartitionsByTopicId } from '../share-i
 import { type GroupStepContext, queueReply } from '../turn.ts';
 import { getOrCreateShareGroup } from './heartbeat.ts';
 import type { ShareGroup } from './share-group.ts';
-import { EMPTY_PARTITION_STATES, writePartitionStates, toPartitionsByTopicId, withInitializingPartitions } from './states.ts';
+import {
+  EMPTY_PARTITION_STATES,
+  writePartitionStates,
+  toPartitionsByTopicId,
+  withInitializingPartitions,
+} from './states.ts';
 
 const UNKNOWN_TOPIC_MESSAGE = RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION;
 
 /** A group that does not exist has no offsets. */
-export function handleFindShareOffsets(context: GroupStepContext, requestId: number, groupId: string): void {
+export function handleFindShareOffsets(
+  context: GroupStepContext,
+  requestId: number,
+  groupId: string,
+): void {
   const { initialized: initializedTopics } =
     findGroupOfType<ShareGroup>(context, 'share', groupId)?.states ?? EMPTY_PARTITION_STATES;
-  queueReply(context, requestId, { kind: 'shareOffsets', partitions: toPartitionsByTopicId(initializedTopics) });
+  queueReply(context, requestId, {
+    kind: 'shareOffsets',
+    partitions: toPartitionsByTopicId(initializedTopics),
+  });
 }
 
 function checkGroupIsEmpty({ members }: ShareGroup): GroupRequestError | undefined {
-  return members.size === 0 ? undefined : { error: ErrorCode.NON_EMPTY_GROUP, message: RESPONSE_TEXTS.NON_EMPTY_GROUP };
+  return members.size === 0
+    ? undefined
+    : { error: ErrorCode.NON_EMPTY_GROUP, message: RESPONSE_TEXTS.NON_EMPTY_GROUP };
 }
 
 function getEmptyGroupOrError(
@@ -44,40 +58,66 @@ export function handleAlterShareOffsets(
   { groupId, topics }: Request<'alterShareGroupOffsets'>,
 ): void {
   const group = getEmptyGroupOrError(context, groupId, getOrCreateShareGroup(context, groupId));
-  if (isGroupRequestError(group)) return queueReply(context, requestId, { kind: 'alterShareOffsets', outcome: group });
+  if (isGroupRequestError(group)) {
+    return queueReply(context, requestId, { kind: 'alterShareOffsets', outcome: group });
+  }
   const responses: Response<'alterShareGroupOffsets'>['responses'][number][] = [];
   const states: TopicStateToInitialize[] = [];
   const alteredPartitions = new Map<string, ReadonlySet<number>>();
   for (const { topicName, partitions } of topics) {
     const topic = context.topics.getByName(topicName);
-    // Apache Kafka returns an error for each partition of a missing topic, so a missing topic without partitions is not in the
-    // response.
+    // Apache Kafka returns an error for each partition of a missing topic, so a missing topic
+    // without partitions is not in the response.
     if (topic === undefined && partitions.length === 0) continue;
-    const existingPartitions = partitions.filter(({ partitionIndex }) => partitionIndex < (topic?.partitions ?? 0));
+    const existingPartitions = partitions.filter(
+      ({ partitionIndex }) => partitionIndex < (topic?.partitions ?? 0),
+    );
     responses.push({
       topicName,
       topicId: topic?.id ?? ZERO_UUID,
       partitions: partitions.map((partition) => {
         const { partitionIndex } = partition;
-        if (existingPartitions.includes(partition)) return { partitionIndex, errorCode: ErrorCode.NONE };
-        return { partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: UNKNOWN_TOPIC_MESSAGE };
+        if (existingPartitions.includes(partition)) {
+          return { partitionIndex, errorCode: ErrorCode.NONE };
+        }
+        return {
+          partitionIndex,
+          errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          errorMessage: UNKNOWN_TOPIC_MESSAGE,
+        };
       }),
     });
     if (topic === undefined) continue;
-    alteredPartitions.set(topic.id, new Set(existingPartitions.map(({ partitionIndex }) => partitionIndex)));
-    const toPartitionState = ({ partitionIndex, startOffset }: (typeof existingPartitions)[number]) => {
+    alteredPartitions.set(
+      topic.id,
+      new Set(existingPartitions.map(({ partitionIndex }) => partitionIndex)),
+    );
+    const toPartitionState = ({
+      partitionIndex,
+      startOffset,
+    }: (typeof existingPartitions)[number]) => {
       return { partition: partitionIndex, stateEpoch: group.epoch, startOffset };
     };
-    if (existingPartitions.length > 0) states.push({ topicId: topic.id, partitions: existingPartitions.map(toPartitionState) });
+    if (existingPartitions.length > 0) {
+      states.push({ topicId: topic.id, partitions: existingPartitions.map(toPartitionState) });
+    }
   }
-  if (alteredPartitions.size > 0)
+  if (alteredPartitions.size > 0) {
     writePartitionStates(
       context,
       groupId,
-      withInitializingPartitions(context.topics, group.states ?? EMPTY_PARTITION_STATES, alteredPartitions),
+      withInitializingPartitions(
+        context.topics,
+        group.states ?? EMPTY_PARTITION_STATES,
+        alteredPartitions,
+      ),
     );
+  }
   const response = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, responses };
-  queueReply(context, requestId, { kind: 'alterShareOffsets', outcome: { response, initialize: { groupId, topics: states } } });
+  queueReply(context, requestId, {
+    kind: 'alterShareOffsets',
+    outcome: { response, initialize: { groupId, topics: states } },
+  });
 }
 
 export function handleDeleteShareOffsets(
@@ -87,7 +127,9 @@ export function handleDeleteShareOffsets(
   topicNames: readonly string[],
 ): void {
   const group = getEmptyGroupOrError(context, groupId);
-  if (isGroupRequestError(group)) return queueReply(context, requestId, { kind: 'deleteShareOffsets', outcome: group });
+  if (isGroupRequestError(group)) {
+    return queueReply(context, requestId, { kind: 'deleteShareOffsets', outcome: group });
+  }
   const failedTopics: DeleteOffsetsTopicResponse[] = [];
   const partitionsToDelete = new Map<string, ReadonlySet<number>>();
   const { states } = group;
@@ -95,14 +137,25 @@ export function handleDeleteShareOffsets(
     for (const topicName of topicNames) {
       const topic = context.topics.getByName(topicName);
       const partitions =
-        topic && (states.initialized.get(topic.id)?.partitions ?? listPartitionsIfDeleting(topic, states.deleting));
-      if (topic !== undefined && partitions !== undefined) partitionsToDelete.set(topic.id, partitions);
-      else {
-        const errorMessage = topic === undefined ? UNKNOWN_TOPIC_MESSAGE : 'There is no offset information to delete.';
-        failedTopics.push({ topicName, topicId: ZERO_UUID, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, errorMessage });
+        topic &&
+        (states.initialized.get(topic.id)?.partitions ??
+          listPartitionsIfDeleting(topic, states.deleting));
+      if (topic !== undefined && partitions !== undefined) {
+        partitionsToDelete.set(topic.id, partitions);
+      } else {
+        const errorMessage =
+          topic === undefined ? UNKNOWN_TOPIC_MESSAGE : 'There is no offset information to delete.';
+        failedTopics.push({
+          topicName,
+          topicId: ZERO_UUID,
+          errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          errorMessage,
+        });
       }
     }
-    const initializedTopics = new Map([...states.initialized].filter(([topicId]) => !partitionsToDelete.has(topicId)));
+    const initializedTopics = new Map(
+      [...states.initialized].filter(([topicId]) => !partitionsToDelete.has(topicId)),
+    );
     writePartitionStates(context, groupId, {
       ...states,
       initialized: initializedTopics,
@@ -111,7 +164,10 @@ export function handleDeleteShareOffsets(
   }
   queueReply(context, requestId, {
     kind: 'deleteShareOffsets',
-    outcome: { refused: failedTopics, deletion: buildDeleteStateRequest(groupId, partitionsToDelete) },
+    outcome: {
+      refused: failedTopics,
+      deletion: buildDeleteStateRequest(groupId, partitionsToDelete),
+    },
   });
 }
 
@@ -120,10 +176,15 @@ function listPartitionsIfDeleting(
   topic: { readonly id: string; readonly partitions: number },
   deletingTopicIds: ReadonlySet<string>,
 ) {
-  return deletingTopicIds.has(topic.id) ? new Set(Array.from({ length: topic.partitions }, (_, index) => index)) : undefined;
+  return deletingTopicIds.has(topic.id)
+    ? new Set(Array.from({ length: topic.partitions }, (_, index) => index))
+    : undefined;
 }
 
-function buildDeleteStateRequest(groupId: string, partitions: PartitionsByTopicId): RequestDraft<'deleteShareGroupState'> {
+function buildDeleteStateRequest(
+  groupId: string,
+  partitions: PartitionsByTopicId,
+): RequestDraft<'deleteShareGroupState'> {
   const topics = [...partitions].map(([topicId, indexes]) => ({
     topicId,
     partitions: [...indexes].map((partition) => ({ partition })),
@@ -139,14 +200,20 @@ export function handleShareOffsetsDeleted(
 ): void {
   const states = findGroupOfType<ShareGroup>(context, 'share', groupId)?.states;
   if (states !== undefined) {
-    const deletingTopicIds = new Set([...states.deleting].filter((topicId) => !topicIds.includes(topicId)));
+    const deletingTopicIds = new Set(
+      [...states.deleting].filter((topicId) => !topicIds.includes(topicId)),
+    );
     writePartitionStates(context, groupId, { ...states, deleting: deletingTopicIds });
   }
   queueReply(context, requestId, { kind: 'shareOffsetsDeleted' });
 }
 
 /** Deletes the state of all partitions of a group before the group itself is deleted. */
-export function handleDeleteShareStates(context: GroupStepContext, requestId: number, groupIds: readonly string[]): void {
+export function handleDeleteShareStates(
+  context: GroupStepContext,
+  requestId: number,
+  groupIds: readonly string[],
+): void {
   const groups = new Map<string, GroupRequestError | RequestDraft<'deleteShareGroupState'>>();
   for (const groupId of groupIds) {
     const group = findGroupOfType<ShareGroup>(context, 'share', groupId);
@@ -154,17 +221,34 @@ export function handleDeleteShareStates(context: GroupStepContext, requestId: nu
     const notEmptyError = checkGroupIsEmpty(group);
     if (notEmptyError !== undefined) groups.set(groupId, notEmptyError);
     if (notEmptyError !== undefined || group.states === undefined) continue;
-    const { initializing, initialized: initializedTopics, deleting: deletingTopicIds } = group.states;
+    const {
+      initializing,
+      initialized: initializedTopics,
+      deleting: deletingTopicIds,
+    } = group.states;
     const partitionsToDelete = new Map<string, ReadonlySet<number>>();
     for (const [topicId, { partitions }] of [...initializedTopics, ...initializing]) {
-      partitionsToDelete.set(topicId, new Set([...(partitionsToDelete.get(topicId) ?? []), ...partitions]));
+      partitionsToDelete.set(
+        topicId,
+        new Set([...(partitionsToDelete.get(topicId) ?? []), ...partitions]),
+      );
     }
     for (const topicId of deletingTopicIds) {
       const topic = context.topics.getById(topicId);
-      if (topic !== undefined) partitionsToDelete.set(topicId, listPartitionsIfDeleting(topic, deletingTopicIds) ?? new Set());
+      if (topic !== undefined) {
+        partitionsToDelete.set(
+          topicId,
+          listPartitionsIfDeleting(topic, deletingTopicIds) ?? new Set(),
+        );
+      }
     }
-    writePartitionStates(context, groupId, { ...EMPTY_PARTITION_STATES, deleting: new Set(partitionsToDelete.keys()) });
-    if (partitionsToDelete.size > 0) groups.set(groupId, buildDeleteStateRequest(groupId, partitionsToDelete));
+    writePartitionStates(context, groupId, {
+      ...EMPTY_PARTITION_STATES,
+      deleting: new Set(partitionsToDelete.keys()),
+    });
+    if (partitionsToDelete.size > 0) {
+      groups.set(groupId, buildDeleteStateRequest(groupId, partitionsToDelete));
+    }
   }
   queueReply(context, requestId, { kind: 'deleteShareStates', groups });
 }

@@ -1,4 +1,7 @@
-/** The protocol of share groups (KIP-932) for the group machine. SPEC.md contains its rules and invariants. */
+/**
+ * The protocol of share groups (KIP-932) for the group machine. SPEC.md contains its rules and
+ * invariants.
+ */
 import type { TopicsChange } from '../../machine.ts';
 import { collectTimedOutMembers, restoreDeadlines } from '../epochs/deadlines.ts';
 import { findGroupOfType } from '../epochs/members.ts';
@@ -29,7 +32,8 @@ export function createShareProtocol(config: ShareGroupConfig): ShareProtocol {
     onLoaded(context, { groupId, states }) {
       if (states !== undefined) markPartitionStatesChanged(context, groupId);
     },
-    buildEpochRecord: ({ groupId, metadataHash }, epoch) => buildGroupEpochRecord('share', groupId, epoch, { metadataHash }),
+    buildEpochRecord: ({ groupId, metadataHash }, epoch) =>
+      buildGroupEpochRecord('share', groupId, epoch, { metadataHash }),
     restoreDeadlines(context, group) {
       restoreDeadlines(context, group, config.getGroupSettings(group.groupId).sessionTimeoutMs);
     },
@@ -37,8 +41,12 @@ export function createShareProtocol(config: ShareGroupConfig): ShareProtocol {
       dispatchShareInput(context, requestId, input, config);
     },
     onAlarms(context, alarms) {
-      for (const [group, members] of collectTimedOutMembers<ShareGroup, ShareMember>(context, alarms))
+      for (const [group, members] of collectTimedOutMembers<ShareGroup, ShareMember>(
+        context,
+        alarms,
+      )) {
         fenceShareMembers(context, group, members);
+      }
     },
     onTopicsChanged: removeDeletedTopics,
     onGroupRemoved({ shareStateWriteTimesMs }, groupId) {
@@ -47,7 +55,12 @@ export function createShareProtocol(config: ShareGroupConfig): ShareProtocol {
   };
 }
 
-function dispatchShareInput(context: GroupStepContext, requestId: number, input: ShareInput, config: ShareGroupConfig): void {
+function dispatchShareInput(
+  context: GroupStepContext,
+  requestId: number,
+  input: ShareInput,
+  config: ShareGroupConfig,
+): void {
   switch (input.kind) {
     case 'heartbeat':
       return handleShareGroupHeartbeat(context, requestId, input, config);
@@ -68,13 +81,18 @@ function dispatchShareInput(context: GroupStepContext, requestId: number, input:
   }
 }
 
-/** Removes deleted topics from the groups. The share coordinator deletes the state of these topics by itself. */
+/**
+ * Removes deleted topics from the groups. The share coordinator deletes the state of these topics
+ * by itself.
+ */
 function removeDeletedTopics(context: GroupStepContext, { deletedTopics }: TopicsChange): void {
   if (deletedTopics.length === 0) return;
   const topicIds = new Set(deletedTopics.map(({ id }) => id));
   for (const groupId of context.durable.groups.keys()) {
     const previousStates = findGroupOfType<ShareGroup>(context, 'share', groupId)?.states;
     const states = previousStates && withoutTopics(previousStates, topicIds);
-    if (states !== undefined && states !== previousStates) writePartitionStates(context, groupId, states);
+    if (states !== undefined && states !== previousStates) {
+      writePartitionStates(context, groupId, states);
+    }
   }
 }

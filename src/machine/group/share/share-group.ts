@@ -1,9 +1,27 @@
-/** A share group (KIP-932). In addition to the fields of all groups with epochs, it tracks the partitions that have state. */
+/**
+ * A share group (KIP-932). In addition to the fields of all groups with epochs, it tracks the
+ * partitions that have state.
+ */
 import { type Assignment, NO_PARTITIONS } from '../assignor/assignor.ts';
-import { type EpochGroup, type EpochMember, MemberState, newEpochGroup, newEpochMember } from '../epoch-group.ts';
-import { fromTopicPartitionList, toTopicPartitionList, createGroupRecordCodec } from '../epochs/records.ts';
+import {
+  type EpochGroup,
+  type EpochMember,
+  MemberState,
+  newEpochGroup,
+  newEpochMember,
+} from '../epoch-group.ts';
+import {
+  fromTopicPartitionList,
+  toTopicPartitionList,
+  createGroupRecordCodec,
+} from '../epochs/records.ts';
 import type { GroupRecord } from '../record.ts';
-import { type Subscriber, type Subscriptions, adjustSubscriberCounts, createEmptySubscriptions } from '../subscriptions.ts';
+import {
+  type Subscriber,
+  type Subscriptions,
+  adjustSubscriberCounts,
+  createEmptySubscriptions,
+} from '../subscriptions.ts';
 import { toSortedTopicNames } from '../topic-names.ts';
 import { type SharePartitionStates, toSharePartitionStates } from './states.ts';
 
@@ -26,7 +44,12 @@ export const SHARE_RECORD_CODEC = createGroupRecordCodec({
     states: undefined,
   }),
   newMember: (memberId): ShareMember => {
-    return { ...newEpochMember(memberId), topicNames: new Set(), topicRegex: null, assigned: NO_PARTITIONS };
+    return {
+      ...newEpochMember(memberId),
+      topicNames: new Set(),
+      topicRegex: null,
+      assigned: NO_PARTITIONS,
+    };
   },
   emptyTarget: NO_PARTITIONS,
   withMetadata: (member, { rackId, clientId, clientHost, subscribedTopicNames }) => {
@@ -42,7 +65,10 @@ export const SHARE_RECORD_CODEC = createGroupRecordCodec({
     assigned: fromTopicPartitionList(assignedPartitions),
   }),
   withoutCurrentAssignment: (member) => ({ ...member, assigned: NO_PARTITIONS }),
-  toCurrentAssignmentValue: ({ state, assigned }) => ({ state, assignedPartitions: toTopicPartitionList(assigned) }),
+  toCurrentAssignmentValue: ({ state, assigned }) => ({
+    state,
+    assignedPartitions: toTopicPartitionList(assigned),
+  }),
   fromTargetValue: ({ topicPartitions }) => fromTopicPartitionList(topicPartitions),
   toTargetValue: (target) => ({ topicPartitions: toTopicPartitionList(target) }),
   onMemberChanged({ subscriptions }, oldMember, updatedMember) {
@@ -51,6 +77,8 @@ export const SHARE_RECORD_CODEC = createGroupRecordCodec({
     if (updatedMember !== undefined) adjustSubscriberCounts(subscriptions, updatedMember, 1);
   },
   applyTypeSpecificRecord(group, { kind, value }: GroupRecord) {
-    if (kind === 'ShareGroupStatePartitionMetadata') group.states = value === null ? undefined : toSharePartitionStates(value);
+    if (kind === 'ShareGroupStatePartitionMetadata') {
+      group.states = value === null ? undefined : toSharePartitionStates(value);
+    }
   },
 });

@@ -1,4 +1,7 @@
-/** Share groups (KIP-932), as the rest of the coordinator sees them. They have no offsets in `__consumer_offsets`. */
+/**
+ * Share groups (KIP-932), as the rest of the coordinator sees them. They have no offsets in
+ * `__consumer_offsets`.
+ */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request, Response } from '../../../wire/message-types.ts';
 import { TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION } from '../commit-errors.ts';
@@ -40,8 +43,13 @@ export class ShareGroupAdapter extends EpochGroupAdapter<ShareGroup, ShareMember
     return ErrorCode.GROUP_ID_NOT_FOUND;
   }
 
-  override checkCommitInTransaction(_request: Request<'txnOffsetCommit'>, apiVersion: number): ErrorCode {
-    return apiVersion >= TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
+  override checkCommitInTransaction(
+    _request: Request<'txnOffsetCommit'>,
+    apiVersion: number,
+  ): ErrorCode {
+    return apiVersion >= TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION
+      ? ErrorCode.GROUP_ID_NOT_FOUND
+      : ErrorCode.ILLEGAL_GENERATION;
   }
 
   /** OffsetFetch succeeds, but returns no offsets. */
@@ -71,14 +79,25 @@ function getShareGroupState({ members }: ShareGroup): 'Empty' | 'Stable' {
   return members.size === 0 ? 'Empty' : 'Stable';
 }
 
-export function handleShareGroupDescribe(context: GroupStepContext, requestId: number, groupIds: readonly string[]): void {
-  const groups = describeGroupsOfType(context, 'share', groupIds, EMPTY_GROUP_DESCRIPTION, (group: ShareGroup) =>
-    describeShareGroup(context, group),
+export function handleShareGroupDescribe(
+  context: GroupStepContext,
+  requestId: number,
+  groupIds: readonly string[],
+): void {
+  const groups = describeGroupsOfType(
+    context,
+    'share',
+    groupIds,
+    EMPTY_GROUP_DESCRIPTION,
+    (group: ShareGroup) => describeShareGroup(context, group),
   );
   queueReply(context, requestId, { kind: 'describeShares', groups });
 }
 
-function describeShareGroup(context: GroupStepContext, group: ShareGroup): Response<'shareGroupDescribe'>['groups'][number] {
+function describeShareGroup(
+  context: GroupStepContext,
+  group: ShareGroup,
+): Response<'shareGroupDescribe'>['groups'][number] {
   return {
     ...describeCommonGroupFields(group),
     groupState: getShareGroupState(group),

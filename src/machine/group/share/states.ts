@@ -1,6 +1,6 @@
 /**
- * The partitions of a share group that have state in the share coordinator, as the group's record lists them. A partition can be
- * assigned once its state is initialized.
+ * The partitions of a share group that have state in the share coordinator, as the group's record
+ * lists them. A partition can be assigned once its state is initialized.
  */
 import type { ShareGroupStatePartitionMetadataValue } from '../../../wire/generated/records/share-group-state-partition-metadata.ts';
 import type { TopicLookup } from '../../topics.ts';
@@ -32,7 +32,9 @@ export const EMPTY_PARTITION_STATES: SharePartitionStates = {
 /** Stands for the name of a topic that no longer exists. */
 const UNKNOWN_TOPIC_NAME = '<UNKNOWN>';
 
-export function toSharePartitionStates(value: ShareGroupStatePartitionMetadataValue): SharePartitionStates {
+export function toSharePartitionStates(
+  value: ShareGroupStatePartitionMetadataValue,
+): SharePartitionStates {
   return {
     initializing: indexByTopicId(value.initializingTopics),
     initialized: indexByTopicId(value.initializedTopics),
@@ -41,32 +43,58 @@ export function toSharePartitionStates(value: ShareGroupStatePartitionMetadataVa
 }
 
 function indexByTopicId(
-  topics: readonly { readonly topicId: string; readonly topicName: string; readonly partitions: readonly number[] }[],
+  topics: readonly {
+    readonly topicId: string;
+    readonly topicName: string;
+    readonly partitions: readonly number[];
+  }[],
 ): TopicStatesById {
-  return new Map(topics.map(({ topicId, topicName: name, partitions }) => [topicId, { name, partitions: new Set(partitions) }]));
+  return new Map(
+    topics.map(({ topicId, topicName: name, partitions }) => [
+      topicId,
+      { name, partitions: new Set(partitions) },
+    ]),
+  );
 }
 
-function toStateMetadataValue(topics: TopicLookup, states: SharePartitionStates): ShareGroupStatePartitionMetadataValue {
+function toStateMetadataValue(
+  topics: TopicLookup,
+  states: SharePartitionStates,
+): ShareGroupStatePartitionMetadataValue {
   return {
     initializingTopics: toTopicList(states.initializing),
     initializedTopics: toTopicList(states.initialized),
-    deletingTopics: [...states.deleting].map((topicId) => ({ topicId, topicName: getTopicName(topics, topicId) })),
+    deletingTopics: [...states.deleting].map((topicId) => ({
+      topicId,
+      topicName: getTopicName(topics, topicId),
+    })),
   };
 }
 
 /** Writes the record that lists the partitions with state. */
-export function writePartitionStates(context: GroupStepContext, groupId: string, states: SharePartitionStates): void {
+export function writePartitionStates(
+  context: GroupStepContext,
+  groupId: string,
+  states: SharePartitionStates,
+): void {
   const value = toStateMetadataValue(context.topics, states);
   context.records.push({ kind: 'ShareGroupStatePartitionMetadata', key: { groupId }, value });
   markPartitionStatesChanged(context, groupId);
 }
 
-export function markPartitionStatesChanged({ volatile, now }: GroupStepContext, groupId: string): void {
+export function markPartitionStatesChanged(
+  { volatile, now }: GroupStepContext,
+  groupId: string,
+): void {
   volatile.shareStateWriteTimesMs.set(groupId, now.monotonicMs);
 }
 
 function toTopicList(topics: TopicStatesById) {
-  return [...topics].map(([topicId, { name, partitions }]) => ({ topicId, topicName: name, partitions: [...partitions] }));
+  return [...topics].map(([topicId, { name, partitions }]) => ({
+    topicId,
+    topicName: name,
+    partitions: [...partitions],
+  }));
 }
 
 function getTopicName(topics: TopicLookup, topicId: string): string {
@@ -92,7 +120,11 @@ export function withInitializedPartitions(
   partitions: PartitionsByTopicId,
 ): SharePartitionStates {
   const initializedTopics = addPartitions(topics, states.initialized, partitions);
-  return { ...states, initialized: initializedTopics, initializing: removePartitions(states.initializing, partitions) };
+  return {
+    ...states,
+    initialized: initializedTopics,
+    initializing: removePartitions(states.initializing, partitions),
+  };
 }
 
 /** The states after the initialization of these partitions has failed. */
@@ -103,7 +135,11 @@ export function withoutInitializingPartitions(
   return { ...states, initializing: removePartitions(states.initializing, partitions) };
 }
 
-function addPartitions(topics: TopicLookup, states: TopicStatesById, partitions: PartitionsByTopicId): TopicStatesById {
+function addPartitions(
+  topics: TopicLookup,
+  states: TopicStatesById,
+  partitions: PartitionsByTopicId,
+): TopicStatesById {
   const mergedStates = new Map(states);
   for (const [topicId, indexes] of partitions) {
     const existingState = states.get(topicId);
@@ -115,12 +151,17 @@ function addPartitions(topics: TopicLookup, states: TopicStatesById, partitions:
   return mergedStates;
 }
 
-function removePartitions(states: TopicStatesById, partitions: PartitionsByTopicId): TopicStatesById {
+function removePartitions(
+  states: TopicStatesById,
+  partitions: PartitionsByTopicId,
+): TopicStatesById {
   const remainingStates = new Map(states);
   for (const [topicId, indexes] of partitions) {
     const existingState = states.get(topicId);
     if (existingState === undefined) continue;
-    const remainingPartitions = new Set([...existingState.partitions].filter((index) => !indexes.has(index)));
+    const remainingPartitions = new Set(
+      [...existingState.partitions].filter((index) => !indexes.has(index)),
+    );
     if (remainingPartitions.size === 0) remainingStates.delete(topicId);
     else remainingStates.set(topicId, { ...existingState, partitions: remainingPartitions });
   }
@@ -128,7 +169,10 @@ function removePartitions(states: TopicStatesById, partitions: PartitionsByTopic
 }
 
 /** The states without deleted topics; the same object if none of these topics has state. */
-export function withoutTopics(states: SharePartitionStates, topicIds: ReadonlySet<string>): SharePartitionStates {
+export function withoutTopics(
+  states: SharePartitionStates,
+  topicIds: ReadonlySet<string>,
+): SharePartitionStates {
   const { initializing, initialized, deleting } = states;
   const dropDeletedTopics = (topicStates: TopicStatesById): TopicStatesById =>
     new Map([...topicStates].filter(([topicId]) => !topicIds.has(topicId)));

@@ -1,6 +1,6 @@
 /**
- * The target assignment of a share group. It contains only partitions whose state is initialized, and is computed at most once
- * per assignment interval.
+ * The target assignment of a share group. It contains only partitions whose state is initialized,
+ * and is computed at most once per assignment interval.
  */
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { type Assignment, NO_PARTITIONS, isSameAssignment } from '../assignor/assignor.ts';
@@ -32,15 +32,19 @@ export function isAssignmentPending({ subscriptions, targets, states }: ShareGro
   for (const [topicId, { name, partitions }] of states.initialized) {
     if (!isSubscribed(subscriptions, name)) continue;
     const assignedPartitions = assignedPartitionsByTopicId.get(topicId);
-    if (assignedPartitions === undefined || assignedPartitions.size !== partitions.size) return true;
-    for (const index of partitions) if (!assignedPartitions.has(index)) return true;
+    if (assignedPartitions === undefined || assignedPartitions.size !== partitions.size) {
+      return true;
+    }
+    for (const index of partitions) {
+      if (!assignedPartitions.has(index)) return true;
+    }
   }
   return false;
 }
 
 /**
- * The target assignment of `member`. `epoch` and `subscriptions` are the group's values once the records of this step are
- * applied.
+ * The target assignment of `member`. `epoch` and `subscriptions` are the group's values once the
+ * records of this step are applied.
  */
 export function getOrComputeShareTarget(
   context: GroupStepContext,
@@ -51,11 +55,19 @@ export function getOrComputeShareTarget(
   settings: EpochGroupSettings,
 ): ShareTargetAssignment {
   const { groupId } = group;
-  if (group.assignmentEpoch >= epoch || !hasAssignmentIntervalElapsed(group, context.now, settings)) {
-    return { epoch: group.assignmentEpoch, assignment: group.targets.get(member.memberId) ?? NO_PARTITIONS };
+  if (
+    group.assignmentEpoch >= epoch ||
+    !hasAssignmentIntervalElapsed(group, context.now, settings)
+  ) {
+    return {
+      epoch: group.assignmentEpoch,
+      assignment: group.targets.get(member.memberId) ?? NO_PARTITIONS,
+    };
   }
   const members = new Map<string, ShareAssignorMember>();
-  for (const { memberId, topicNames } of new Map(group.members).set(member.memberId, member).values()) {
+  for (const { memberId, topicNames } of new Map(group.members)
+    .set(member.memberId, member)
+    .values()) {
     const assignment = group.targets.get(memberId) ?? NO_PARTITIONS;
     members.set(memberId, { topicIds: resolveTopicIds(context.topics, topicNames), assignment });
   }
@@ -64,14 +76,17 @@ export function getOrComputeShareTarget(
     isHomogeneous: areSubscriptionsHomogeneous(subscriptions, members.size),
     getPartitionCount: (topicId) => {
       const partitionCount = context.topics.getById(topicId)?.partitions ?? 0;
-      return [...(group.states?.initialized.get(topicId)?.partitions ?? [])].filter((index) => index < partitionCount);
+      return [...(group.states?.initialized.get(topicId)?.partitions ?? [])].filter(
+        (index) => index < partitionCount,
+      );
     },
   });
   for (const memberId of members.keys()) {
     const oldAssignment = group.targets.get(memberId);
     const newAssignment = assignments.get(memberId) ?? NO_PARTITIONS;
-    if (oldAssignment === undefined || !isSameAssignment(oldAssignment, newAssignment))
+    if (oldAssignment === undefined || !isSameAssignment(oldAssignment, newAssignment)) {
       context.records.push(SHARE_RECORD_CODEC.targetRecord(groupId, memberId, newAssignment));
+    }
   }
   context.records.push(buildAssignmentEpochRecord('share', groupId, epoch, context.now.timeMs));
   return { epoch, assignment: assignments.get(member.memberId) ?? NO_PARTITIONS };

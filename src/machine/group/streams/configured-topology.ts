@@ -1,6 +1,7 @@
 /**
- * A topology combined with the existing topics: the number of tasks of each subtopology, and the internal topics that have to be
- * created. There are no tasks until all topics exist with the right numbers of partitions.
+ * A topology combined with the existing topics: the number of tasks of each subtopology, and the
+ * internal topics that have to be created. There are no tasks until all topics exist with the right
+ * numbers of partitions.
  */
 import { formatTruncatedList } from '../../../basics/shortened.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
@@ -10,7 +11,12 @@ import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
 import type { InternalTopic } from '../streams-input.ts';
 import { computeInternalTopicPartitionCounts } from './partition-counts.ts';
 import { type MemberStatus, StreamsStatusCode } from './status.ts';
-import { type Subtopology, type Topology, collectRequiredTopics, listSourceTopics } from './topology.ts';
+import {
+  type Subtopology,
+  type Topology,
+  collectRequiredTopics,
+  listSourceTopics,
+} from './topology.ts';
 
 export interface ConfiguredSubtopology extends Subtopology {
   readonly tasks: number;
@@ -18,7 +24,10 @@ export interface ConfiguredSubtopology extends Subtopology {
 
 export interface ConfiguredTopology {
   readonly epoch: number;
-  /** Subtopologies by id, sorted. Undefined while source topics are missing or numbers of partitions do not match. */
+  /**
+   * Subtopologies by id, sorted. Undefined while source topics are missing or numbers of partitions
+   * do not match.
+   */
   readonly subtopologies: ReadonlyMap<string, ConfiguredSubtopology> | undefined;
   readonly toCreate: readonly InternalTopic[];
   /** Why there are no tasks yet; undefined if there are tasks. */
@@ -26,9 +35,15 @@ export interface ConfiguredTopology {
 }
 
 /** The error for topologies that Apache Kafka fails to handle. */
-const UNHANDLED_TOPOLOGY_ERROR: GroupRequestError = { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
+const UNHANDLED_TOPOLOGY_ERROR: GroupRequestError = {
+  error: ErrorCode.UNKNOWN_SERVER_ERROR,
+  message: null,
+};
 
-export function configureTopology(topology: Topology, topics: TopicLookup): ConfiguredTopology | GroupRequestError {
+export function configureTopology(
+  topology: Topology,
+  topics: TopicLookup,
+): ConfiguredTopology | GroupRequestError {
   const { epoch } = topology;
   const allSubtopologies = [...topology.subtopologies.values()];
   if (allSubtopologies.some(hasUnknownCopartitionTopic)) return UNHANDLED_TOPOLOGY_ERROR;
@@ -39,21 +54,29 @@ export function configureTopology(topology: Topology, topics: TopicLookup): Conf
     problem: notReadyStatus,
   });
   const missingTopics = new Set(
-    allSubtopologies.flatMap(({ sourceTopics }) => sourceTopics).filter((name) => topics.getByName(name) === undefined),
+    allSubtopologies
+      .flatMap(({ sourceTopics }) => sourceTopics)
+      .filter((name) => topics.getByName(name) === undefined),
   );
   if (missingTopics.size > 0) {
     const statusDetail = `Source topics ${summarizeTopicNames([...missingTopics].sort())} are missing.`;
-    return buildNotReadyTopology({ statusCode: StreamsStatusCode.MISSING_SOURCE_TOPICS, statusDetail });
+    return buildNotReadyTopology({
+      statusCode: StreamsStatusCode.MISSING_SOURCE_TOPICS,
+      statusDetail,
+    });
   }
   const partitionCountByTopic = computeInternalTopicPartitionCounts(topology, topics);
   if ('statusCode' in partitionCountByTopic) return buildNotReadyTopology(partitionCountByTopic);
   if (isGroupRequestError(partitionCountByTopic)) return partitionCountByTopic;
   const withPartitionCount = (topic: InternalTopic): InternalTopic => ({
     ...topic,
-    partitions: topic.partitions === 0 ? (partitionCountByTopic.get(topic.name) ?? 0) : topic.partitions,
+    partitions:
+      topic.partitions === 0 ? (partitionCountByTopic.get(topic.name) ?? 0) : topic.partitions,
   });
   const subtopologies = new Map<string, ConfiguredSubtopology>();
-  for (const subtopology of allSubtopologies.sort((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1))) {
+  for (const subtopology of allSubtopologies.sort((a, b) =>
+    a.subtopologyId < b.subtopologyId ? -1 : 1,
+  )) {
     subtopologies.set(subtopology.subtopologyId, {
       ...subtopology,
       tasks: Math.max(
@@ -70,12 +93,15 @@ export function configureTopology(topology: Topology, topics: TopicLookup): Conf
     ...subtopology.stateChangelogTopics,
   ]);
   const internalTopicsByName = new Map(internalTopics.map((topic) => [topic.name, topic]));
-  for (const { partitions } of internalTopicsByName.values()) if (partitions < 1) return UNHANDLED_TOPOLOGY_ERROR;
+  for (const { partitions } of internalTopicsByName.values()) {
+    if (partitions < 1) return UNHANDLED_TOPOLOGY_ERROR;
+  }
   const mismatch = findPartitionCountMismatch(topology, internalTopicsByName, topics);
   if (mismatch !== undefined) return buildNotReadyTopology(mismatch);
-  const topicsToCreate = sortLikeJavaHashMap([...internalTopicsByName.values()], ({ name }) => name).filter(
-    ({ name }) => topics.getByName(name) === undefined,
-  );
+  const topicsToCreate = sortLikeJavaHashMap(
+    [...internalTopicsByName.values()],
+    ({ name }) => name,
+  ).filter(({ name }) => topics.getByName(name) === undefined);
   const notReadyStatus: MemberStatus | undefined =
     topicsToCreate.length === 0
       ? undefined
@@ -86,11 +112,17 @@ export function configureTopology(topology: Topology, topics: TopicLookup): Conf
   return { epoch, subtopologies, toCreate: topicsToCreate, problem: notReadyStatus };
 }
 
-function hasUnknownCopartitionTopic({ copartitionGroups, sourceTopics, repartitionSourceTopics }: Subtopology): boolean {
+function hasUnknownCopartitionTopic({
+  copartitionGroups,
+  sourceTopics,
+  repartitionSourceTopics,
+}: Subtopology): boolean {
   return copartitionGroups.some(
     (group) =>
       group.sourceTopics.some((topicIndex) => sourceTopics[topicIndex] === undefined) ||
-      group.repartitionSourceTopics.some((topicIndex) => repartitionSourceTopics[topicIndex] === undefined),
+      group.repartitionSourceTopics.some(
+        (topicIndex) => repartitionSourceTopics[topicIndex] === undefined,
+      ),
   );
 }
 
@@ -102,7 +134,9 @@ function findPartitionCountMismatch(
   for (const name of sortLikeJavaHashMap([...collectRequiredTopics(topology)], (topic) => topic)) {
     const expectedCount = internalTopicsByName.get(name)?.partitions;
     const actualCount = topics.getByName(name)?.partitions;
-    if (expectedCount === undefined || actualCount === undefined || expectedCount === actualCount) continue;
+    if (expectedCount === undefined || actualCount === undefined || expectedCount === actualCount) {
+      continue;
+    }
     const statusDetail = `Existing topic ${name} has different number of partitions: expected ${expectedCount}, found ${actualCount}`;
     return { statusCode: StreamsStatusCode.INCORRECTLY_PARTITIONED_TOPICS, statusDetail };
   }

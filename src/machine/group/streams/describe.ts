@@ -21,23 +21,38 @@ type DescribedTopology = Response<'streamsGroupDescribe'>['groups'][number]['top
 const ASSIGNOR_NAME = 'sticky';
 export const EMPTY_STREAMS_GROUP_DESCRIPTION = { ...EMPTY_GROUP_DESCRIPTION, assignorName: null };
 
-export function handleStreamsGroupDescribe(context: GroupStepContext, requestId: number, groupIds: readonly string[]): void {
-  const groups = describeGroupsOfType(context, 'streams', groupIds, EMPTY_STREAMS_GROUP_DESCRIPTION, (group: StreamsGroup) =>
-    describeStreamsGroup(context, group),
+export function handleStreamsGroupDescribe(
+  context: GroupStepContext,
+  requestId: number,
+  groupIds: readonly string[],
+): void {
+  const groups = describeGroupsOfType(
+    context,
+    'streams',
+    groupIds,
+    EMPTY_STREAMS_GROUP_DESCRIPTION,
+    (group: StreamsGroup) => describeStreamsGroup(context, group),
   );
   queueReply(context, requestId, { kind: 'describeStreams', groups });
 }
 
-function describeStreamsGroup({ volatile }: GroupStepContext, group: StreamsGroup): StreamsGroupDescription {
+function describeStreamsGroup(
+  { volatile }: GroupStepContext,
+  group: StreamsGroup,
+): StreamsGroupDescription {
   const { groupId, topology, targets } = group;
   const liveState = getStreamsLiveStates(volatile).get(groupId);
   const configuredTopology = liveState?.configuredTopology;
-  const readySubtopologies = configuredTopology?.problem === undefined ? configuredTopology?.subtopologies : undefined;
+  const readySubtopologies =
+    configuredTopology?.problem === undefined ? configuredTopology?.subtopologies : undefined;
   return {
     ...describeCommonGroupFields(group),
     groupState: computeStreamsGroupState(group),
     assignorName: ASSIGNOR_NAME,
-    topology: topology === undefined ? null : describeTopology(topology.epoch, readySubtopologies ?? topology.subtopologies),
+    topology:
+      topology === undefined
+        ? null
+        : describeTopology(topology.epoch, readySubtopologies ?? topology.subtopologies),
     members: listMembersInKafkaOrder(group).map((member) => {
       const { currentOffsets, endOffsets } = getMemberTaskOffsets(liveState, member.memberId);
       return {
@@ -73,8 +88,13 @@ function toTaskOffsetList(offsets: TaskOffsets) {
 const compareByName = (a: InternalTopic, b: InternalTopic): number => (a.name < b.name ? -1 : 1);
 
 /** The configured topology or, until it is ready, the topology as the application sent it. */
-function describeTopology(epoch: number, subtopologies: ReadonlyMap<string, Subtopology>): DescribedTopology {
-  const sortedSubtopologies = [...subtopologies.values()].sort((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1));
+function describeTopology(
+  epoch: number,
+  subtopologies: ReadonlyMap<string, Subtopology>,
+): DescribedTopology {
+  const sortedSubtopologies = [...subtopologies.values()].sort((a, b) =>
+    a.subtopologyId < b.subtopologyId ? -1 : 1,
+  );
   return {
     epoch,
     subtopologies: sortedSubtopologies.map((subtopology) => ({

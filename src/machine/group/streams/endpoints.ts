@@ -1,6 +1,6 @@
 /**
- * Partitions by endpoint, so that the application can route queries for the state of its tasks. Covers the members that report an
- * endpoint.
+ * Partitions by endpoint, so that the application can route queries for the state of its tasks.
+ * Covers the members that report an endpoint.
  */
 import type { Response } from '../../../wire/message-types.ts';
 import type { TopicLookup } from '../../topics.ts';
@@ -28,7 +28,10 @@ export function listPartitionsByEndpoint(
   });
 }
 
-/** The partitions that these tasks read. A topic may have fewer partitions than its subtopology has tasks. */
+/**
+ * The partitions that these tasks read. A topic may have fewer partitions than its subtopology has
+ * tasks.
+ */
 function listSourcePartitions(
   tasks: readonly TaskNumbersBySubtopology[],
   { subtopologies }: ConfiguredTopology,
@@ -37,10 +40,14 @@ function listSourcePartitions(
   return [...new Set(tasks.flatMap((taskSet) => [...taskSet.keys()]))].flatMap((subtopologyId) => {
     const subtopology = subtopologies?.get(subtopologyId);
     if (subtopology === undefined) return [];
-    const taskNumbers = new Set(tasks.flatMap((taskSet) => [...(taskSet.get(subtopologyId)?.keys() ?? [])]));
+    const taskNumbers = new Set(
+      tasks.flatMap((taskSet) => [...(taskSet.get(subtopologyId)?.keys() ?? [])]),
+    );
     return listSourceTopics(subtopology).flatMap((topic) => {
       const partitionCount = topics.getByName(topic)?.partitions ?? 0;
-      const partitions = [...taskNumbers].filter((taskNumber) => taskNumber < partitionCount).sort((a, b) => a - b);
+      const partitions = [...taskNumbers]
+        .filter((taskNumber) => taskNumber < partitionCount)
+        .sort((a, b) => a - b);
       return partitions.length === 0 ? [] : { topic, partitions };
     });
   });

@@ -1,6 +1,6 @@
 /**
- * StreamsGroupHeartbeat: a member joins with the topology of its application, reports its tasks, receives its assignment, and
- * leaves.
+ * StreamsGroupHeartbeat: a member joins with the topology of its application, reports its tasks,
+ * receives its assignment, and leaves.
  *
  * Source: KIP-1071.
  */
@@ -21,7 +21,13 @@ import { resetAssignmentEpochs } from '../epochs/owned.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
 import type { GroupClient } from '../group-client.ts';
 import type { InternalTopic, StreamsInput } from '../streams-input.ts';
-import { type GroupStepContext, hasDeadline, renewSession, queueReply, scheduleDeadline } from '../turn.ts';
+import {
+  type GroupStepContext,
+  hasDeadline,
+  renewSession,
+  queueReply,
+  scheduleDeadline,
+} from '../turn.ts';
 import { listPartitionsByEndpoint } from './endpoints.ts';
 import {
   type StreamsGroupLiveState,
@@ -69,8 +75,12 @@ export function handleStreamsGroupHeartbeat(
   requestId: number,
   { request, client }: Extract<StreamsInput, { kind: 'heartbeat' }>,
 ): void {
-  const isLeaving = request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || request.memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-  const result = isLeaving ? processLeave(context, request) : processHeartbeat(context, request, client);
+  const isLeaving =
+    request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH ||
+    request.memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
+  const result = isLeaving
+    ? processLeave(context, request)
+    : processHeartbeat(context, request, client);
   queueReply(context, requestId, {
     kind: 'streamsHeartbeat',
     ...(isGroupRequestError(result) ? rollBackAndBuildErrorResult(context, result) : result),
@@ -78,15 +88,26 @@ export function handleStreamsGroupHeartbeat(
 }
 
 /** Returns the error, and drops the records of this step. */
-function rollBackAndBuildErrorResult(context: StreamsStepContext, { error, message }: GroupRequestError): HeartbeatResult {
+function rollBackAndBuildErrorResult(
+  context: StreamsStepContext,
+  { error, message }: GroupRequestError,
+): HeartbeatResult {
   context.records.length = 0;
   context.followUps.length = 0;
-  return { response: { ...buildBaseResponse('', 0), errorCode: error, errorMessage: message }, toCreate: [] };
+  return {
+    response: { ...buildBaseResponse('', 0), errorCode: error, errorMessage: message },
+    toCreate: [],
+  };
 }
 
 function buildBaseResponse(memberId: string, memberEpoch: number): HeartbeatResponse {
   const errorCode = ErrorCode.NONE;
-  const defaultFields = { heartbeatIntervalMs: 0, taskOffsetIntervalMs: 0, endpointInformationEpoch: 0, status: [] };
+  const defaultFields = {
+    heartbeatIntervalMs: 0,
+    taskOffsetIntervalMs: 0,
+    endpointInformationEpoch: 0,
+    status: [],
+  };
   return { throttleTimeMs: 0, errorCode, memberId, memberEpoch, ...defaultFields };
 }
 
@@ -101,7 +122,9 @@ function processHeartbeat(
     ? getOrCreateGroup(context, 'streams', groupId, STREAMS_RECORD_CODEC.create)
     : getGroupOrError<StreamsGroup>(context, 'streams', groupId, 'Streams group');
   if (isGroupRequestError(group)) return group;
-  const groupFullError = isJoining ? checkGroupCapacity(group, memberId, instanceId, context.streamsConfig.maxSize) : undefined;
+  const groupFullError = isJoining
+    ? checkGroupCapacity(group, memberId, instanceId, context.streamsConfig.maxSize)
+    : undefined;
   if (groupFullError !== undefined) return groupFullError;
   const replacedMember = findStaticMember(group, instanceId);
   const oldMember = isJoining
@@ -114,15 +137,19 @@ function processHeartbeat(
   if (epochError !== undefined) return epochError;
 
   const updatedMember = applyHeartbeatToMember(oldMember, request, client);
-  if (updatedMember !== oldMember) context.records.push(buildSubscriptionRecord(groupId, updatedMember));
+  if (updatedMember !== oldMember) {
+    context.records.push(buildSubscriptionRecord(groupId, updatedMember));
+  }
   const liveState = getOrCreateStreamsLiveState(context, group);
   if (group.members.size === 0) liveState.shutdownRequesterId = undefined;
-  if (replacedMember !== undefined && replacedMember.memberId !== memberId)
+  if (replacedMember !== undefined && replacedMember.memberId !== memberId) {
     liveState.offsetsByMemberId.delete(replacedMember.memberId);
+  }
   const topology = refreshTopology(context, group, liveState, request);
   if (isGroupRequestError(topology)) return topology;
   const { configured } = topology;
-  const taskError = validateReportedTasks(configured, request) ?? storeTaskOffsets(liveState, request);
+  const taskError =
+    validateReportedTasks(configured, request) ?? storeTaskOffsets(liveState, request);
   if (taskError !== undefined) return taskError;
 
   const settings = context.streamsConfig.getGroupSettings(groupId);
@@ -136,30 +163,45 @@ function processHeartbeat(
   const epoch = bumpsEpoch ? group.epoch + 1 : group.epoch;
   if (bumpsEpoch) {
     const { descriptionEpochs } = group;
-    const details = { metadataHash: topology.metadataHash, validatedTopologyEpoch, assignmentConfigs, descriptionEpochs };
+    const details = {
+      metadataHash: topology.metadataHash,
+      validatedTopologyEpoch,
+      assignmentConfigs,
+      descriptionEpochs,
+    };
     context.records.push(buildStreamsEpochRecord(groupId, epoch, details));
   }
   liveState.metadataRefreshEpoch = epoch;
   const delayMs = group.members.size === 0 ? settings.initialRebalanceDelayMs : 0;
   // Members that start together get their first tasks together.
-  if (delayMs > 0 && !hasDeadline(context, 'firstAssignment', groupId))
+  if (delayMs > 0 && !hasDeadline(context, 'firstAssignment', groupId)) {
     scheduleDeadline(context, delayMs, { kind: 'firstAssignment', groupId });
+  }
   const target = getOrComputeStreamsTarget(context, group, epoch, updatedMember, configured);
   const reportedTasks = getReportedTasks(request);
-  const reconciledMember = reconcileStreamsMember(context, group, updatedMember, target, reportedTasks);
+  const reconciledMember = reconcileStreamsMember(
+    context,
+    group,
+    updatedMember,
+    target,
+    reportedTasks,
+  );
   if (isGroupRequestError(reconciledMember)) return reconciledMember;
   renewSession(context, groupId, memberId, settings.sessionTimeoutMs);
   if (request.shutdownApplication) liveState.shutdownRequesterId ??= memberId;
 
   const hasNewTasks = !isDeepStrictEqual(oldMember.assigned, reconciledMember.assigned);
   // The member does not report its latest tasks, so it has missed a response.
-  const hasMissedResponse = reportedTasks !== null && !matchesOwnedTasks(reportedTasks, reconciledMember.assigned);
+  const hasMissedResponse =
+    reportedTasks !== null && !matchesOwnedTasks(reportedTasks, reconciledMember.assigned);
   const status = [
     getStaleTopologyStatus(group, updatedMember),
     target.delayStatus,
     configured.problem,
     getShutdownStatus(liveState),
-    client.apiVersion >= TAGS_FROM_VERSION ? getMissingTagsStatus(settings, updatedMember) : undefined,
+    client.apiVersion >= TAGS_FROM_VERSION
+      ? getMissingTagsStatus(settings, updatedMember)
+      : undefined,
   ].filter((memberStatus) => memberStatus !== undefined);
   const response: HeartbeatResponse = {
     ...buildBaseResponse(memberId, reconciledMember.epoch),
@@ -167,41 +209,78 @@ function processHeartbeat(
     taskOffsetIntervalMs: settings.taskOffsetIntervalMs,
     acceptableRecoveryLag: settings.acceptableRecoveryLag,
     status,
-    ...(isJoining || hasNewTasks || hasMissedResponse ? toTaskIdLists(reconciledMember.assigned) : {}),
+    ...(isJoining || hasNewTasks || hasMissedResponse
+      ? toTaskIdLists(reconciledMember.assigned)
+      : {}),
   };
   const { userEndpoint } = reconciledMember;
-  if (!isDeepStrictEqual(oldMember.userEndpoint, userEndpoint) || (hasNewTasks && userEndpoint !== null))
+  if (
+    !isDeepStrictEqual(oldMember.userEndpoint, userEndpoint) ||
+    (hasNewTasks && userEndpoint !== null)
+  ) {
     liveState.endpointEpoch++;
-  const otherMembers = [...group.members.values()].filter((member) => member.memberId !== memberId && member !== replacedMember);
+  }
+  const otherMembers = [...group.members.values()].filter(
+    (member) => member.memberId !== memberId && member !== replacedMember,
+  );
   const endpoints =
     liveState.endpointEpoch === request.endpointInformationEpoch
       ? {}
-      : { partitionsByUserEndpoint: listPartitionsByEndpoint([...otherMembers, reconciledMember], configured, context.topics) };
+      : {
+          partitionsByUserEndpoint: listPartitionsByEndpoint(
+            [...otherMembers, reconciledMember],
+            configured,
+            context.topics,
+          ),
+        };
   // A new group starts to count endpoint epochs with the next heartbeat.
-  const endpointInformationEpoch = context.durable.groups.has(groupId) ? liveState.endpointEpoch : 0;
-  return { response: { ...response, ...endpoints, endpointInformationEpoch }, toCreate: configured.toCreate };
+  const endpointInformationEpoch = context.durable.groups.has(groupId)
+    ? liveState.endpointEpoch
+    : 0;
+  return {
+    response: { ...response, ...endpoints, endpointInformationEpoch },
+    toCreate: configured.toCreate,
+  };
 }
 
 const TAGS_FROM_VERSION = 1;
 
-function applyHeartbeatToMember(oldMember: StreamsMember, request: HeartbeatRequest, client: GroupClient): StreamsMember {
+function applyHeartbeatToMember(
+  oldMember: StreamsMember,
+  request: HeartbeatRequest,
+  client: GroupClient,
+): StreamsMember {
   const { rebalanceTimeoutMs, userEndpoint, clientTags } = request;
   const endpoint = userEndpoint && { host: userEndpoint.host, port: userEndpoint.port };
   return withChanges(oldMember, {
     instanceId: request.instanceId ?? oldMember.instanceId,
     rackId: request.rackId ?? oldMember.rackId,
-    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? oldMember.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    rebalanceTimeoutMs:
+      rebalanceTimeoutMs === -1 ? oldMember.rebalanceTimeoutMs : rebalanceTimeoutMs,
     topologyEpoch: request.topology?.epoch ?? oldMember.topologyEpoch,
     processId: request.processId ?? oldMember.processId,
-    userEndpoint: request.memberEpoch === JOIN_GROUP_MEMBER_EPOCH ? endpoint : (endpoint ?? oldMember.userEndpoint),
-    clientTags: clientTags === null ? oldMember.clientTags : new Map(clientTags.map(({ key, value }) => [key, value])),
+    userEndpoint:
+      request.memberEpoch === JOIN_GROUP_MEMBER_EPOCH
+        ? endpoint
+        : (endpoint ?? oldMember.userEndpoint),
+    clientTags:
+      clientTags === null
+        ? oldMember.clientTags
+        : new Map(clientTags.map(({ key, value }) => [key, value])),
     clientId: client.clientId,
     clientHost: `/${client.host}`,
   });
 }
 
-/** Whether the changed member needs a new assignment. A static member that returns with another address keeps its tasks. */
-function needsNewTasks(oldMember: StreamsMember, updatedMember: StreamsMember, instanceId: string | null): boolean {
+/**
+ * Whether the changed member needs a new assignment. A static member that returns with another
+ * address keeps its tasks.
+ */
+function needsNewTasks(
+  oldMember: StreamsMember,
+  updatedMember: StreamsMember,
+  instanceId: string | null,
+): boolean {
   if (updatedMember === oldMember) return false;
   return (
     instanceId === null ||
@@ -213,33 +292,49 @@ function needsNewTasks(oldMember: StreamsMember, updatedMember: StreamsMember, i
 }
 
 /** The assignor's configs, under the names that Apache Kafka stores. */
-function buildAssignmentConfigs({ standbyReplicas, rackAwareTags }: StreamsGroupSettings): ReadonlyMap<string, string> {
+function buildAssignmentConfigs({
+  standbyReplicas,
+  rackAwareTags,
+}: StreamsGroupSettings): ReadonlyMap<string, string> {
   const configs = new Map([['num.standby.replicas', String(standbyReplicas)]]);
   if (rackAwareTags.length > 0) configs.set('rack.aware.assignment.tags', rackAwareTags.join(','));
   return configs;
 }
 
-function getReportedTasks({ activeTasks, standbyTasks, warmupTasks }: HeartbeatRequest): TasksByRole | null {
+function getReportedTasks({
+  activeTasks,
+  standbyTasks,
+  warmupTasks,
+}: HeartbeatRequest): TasksByRole | null {
   if (activeTasks === null || standbyTasks === null || warmupTasks === null) return null;
   return fromTaskIdLists({ activeTasks, standbyTasks, warmupTasks });
 }
 
-function getStaleTopologyStatus({ topology }: StreamsGroup, { topologyEpoch }: StreamsMember): MemberStatus | undefined {
+function getStaleTopologyStatus(
+  { topology }: StreamsGroup,
+  { topologyEpoch }: StreamsMember,
+): MemberStatus | undefined {
   if (topology === undefined || topologyEpoch >= topology.epoch) return undefined;
   const statusDetail = `The member's topology epoch ${topologyEpoch} is behind the group's topology epoch ${topology.epoch}.`;
   return { statusCode: StreamsStatusCode.STALE_TOPOLOGY, statusDetail };
 }
 
-function getShutdownStatus({ shutdownRequesterId }: StreamsGroupLiveState): MemberStatus | undefined {
+function getShutdownStatus({
+  shutdownRequesterId,
+}: StreamsGroupLiveState): MemberStatus | undefined {
   if (shutdownRequesterId === undefined) return undefined;
-  const description = 'encountered a fatal error and requested a shutdown for the entire application';
+  const description =
+    'encountered a fatal error and requested a shutdown for the entire application';
   return {
     statusCode: StreamsStatusCode.SHUTDOWN_APPLICATION,
     statusDetail: `Streams group member ${shutdownRequesterId} ${description}.`,
   };
 }
 
-function getMissingTagsStatus({ rackAwareTags }: StreamsGroupSettings, { clientTags }: StreamsMember): MemberStatus | undefined {
+function getMissingTagsStatus(
+  { rackAwareTags }: StreamsGroupSettings,
+  { clientTags }: StreamsMember,
+): MemberStatus | undefined {
   const missingTagNames = rackAwareTags.filter((tag) => !clientTags.has(tag));
   if (missingTagNames.length === 0) return undefined;
   const description = `Missing required client tags for rack-aware standby assignment: [${missingTagNames.join(', ')}]`;
@@ -249,24 +344,48 @@ function getMissingTagsStatus({ rackAwareTags }: StreamsGroupSettings, { clientT
   };
 }
 
-function processLeave(context: StreamsStepContext, request: HeartbeatRequest): HeartbeatResult | GroupRequestError {
+function processLeave(
+  context: StreamsStepContext,
+  request: HeartbeatRequest,
+): HeartbeatResult | GroupRequestError {
   const { groupId, memberId, memberEpoch, instanceId, shutdownApplication } = request;
   const group = getGroupOrError<StreamsGroup>(context, 'streams', groupId);
   if (isGroupRequestError(group)) return group;
-  if (shutdownApplication) getOrCreateStreamsLiveState(context, group).shutdownRequesterId ??= memberId;
+  if (shutdownApplication) {
+    getOrCreateStreamsLiveState(context, group).shutdownRequesterId ??= memberId;
+  }
   const member = getMemberOrError(group, memberId, instanceId);
   if (isGroupRequestError(member)) return member;
   if (instanceId !== null && memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
     // The member keeps its tasks until its session expires.
-    const assignedTasks = { ...member.assigned, active: resetAssignmentEpochs(member.assigned.active) };
-    const staticLeaveFields = { epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH, revoking: NO_OWNED_TASKS, assigned: assignedTasks };
-    context.records.push(buildCurrentAssignmentRecord(groupId, { ...member, ...staticLeaveFields }));
-  } else fenceStreamsMembers(context, group, new Set([member]));
+    const assignedTasks = {
+      ...member.assigned,
+      active: resetAssignmentEpochs(member.assigned.active),
+    };
+    const staticLeaveFields = {
+      epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH,
+      revoking: NO_OWNED_TASKS,
+      assigned: assignedTasks,
+    };
+    context.records.push(
+      buildCurrentAssignmentRecord(groupId, { ...member, ...staticLeaveFields }),
+    );
+  } else {
+    fenceStreamsMembers(context, group, new Set([member]));
+  }
   return { response: buildBaseResponse(memberId, memberEpoch), toCreate: [] };
 }
 
-export function fenceStreamsMembers(context: GroupStepContext, group: StreamsGroup, members: ReadonlySet<StreamsMember>): void {
+export function fenceStreamsMembers(
+  context: GroupStepContext,
+  group: StreamsGroup,
+  members: ReadonlySet<StreamsMember>,
+): void {
   const { groupId } = group;
-  for (const { memberId } of members) getStreamsLiveStates(context.volatile).get(groupId)?.offsetsByMemberId.delete(memberId);
-  removeMembers(context, group, members, (epoch) => context.records.push(buildStreamsEpochRecord(groupId, epoch, group)));
+  for (const { memberId } of members) {
+    getStreamsLiveStates(context.volatile).get(groupId)?.offsetsByMemberId.delete(memberId);
+  }
+  removeMembers(context, group, members, (epoch) =>
+    context.records.push(buildStreamsEpochRecord(groupId, epoch, group)),
+  );
 }

@@ -1,4 +1,7 @@
-/** State of a streams group that its records do not contain. It comes from heartbeats and is lost on restart. */
+/**
+ * State of a streams group that its records do not contain. It comes from heartbeats and is lost on
+ * restart.
+ */
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
@@ -10,7 +13,10 @@ import type { StreamsGroup } from './streams-group.ts';
 export interface StreamsGroupLiveState {
   /** Undefined before the first heartbeat that finds the group in the log. */
   configuredTopology: ConfiguredTopology | undefined;
-  /** The group epoch when the group last checked its topics; undefined if the topics may have changed since then. */
+  /**
+   * The group epoch when the group last checked its topics; undefined if the topics may have
+   * changed since then.
+   */
   metadataRefreshEpoch: number | undefined;
   readonly offsetsByMemberId: Map<string, MemberOffsets>;
   /** The member that has requested a shutdown of the whole application. */
@@ -22,7 +28,10 @@ export interface StreamsGroupLiveState {
 /** Offsets by subtopology id and task number. */
 export type TaskOffsets = ReadonlyMap<string, ReadonlyMap<number, bigint>>;
 
-/** The offsets that a member has reached in the changelogs of its tasks, and the end offsets of these changelogs. */
+/**
+ * The offsets that a member has reached in the changelogs of its tasks, and the end offsets of
+ * these changelogs.
+ */
 interface MemberOffsets {
   readonly currentOffsets: TaskOffsets;
   readonly endOffsets: TaskOffsets;
@@ -31,14 +40,22 @@ interface MemberOffsets {
 /** For each group machine, the live state by group id. */
 const liveStatesByMachine = new WeakMap<GroupVolatileState, Map<string, StreamsGroupLiveState>>();
 
-export function getStreamsLiveStates(volatile: GroupVolatileState): Map<string, StreamsGroupLiveState> {
+export function getStreamsLiveStates(
+  volatile: GroupVolatileState,
+): Map<string, StreamsGroupLiveState> {
   return getOrAdd(liveStatesByMachine, volatile, () => new Map());
 }
 
 const NO_OFFSETS: MemberOffsets = { currentOffsets: new Map(), endOffsets: new Map() };
 
-/** The live state of a group. For a group that is not in the log yet, the state is new and is not kept. */
-export function getOrCreateStreamsLiveState({ durable, volatile }: GroupStepContext, group: StreamsGroup): StreamsGroupLiveState {
+/**
+ * The live state of a group. For a group that is not in the log yet, the state is new and is not
+ * kept.
+ */
+export function getOrCreateStreamsLiveState(
+  { durable, volatile }: GroupStepContext,
+  group: StreamsGroup,
+): StreamsGroupLiveState {
   const { groupId } = group;
   const liveStatesByGroupId = getStreamsLiveStates(volatile);
   const existingState = liveStatesByGroupId.get(groupId);
@@ -54,26 +71,36 @@ export function getOrCreateStreamsLiveState({ durable, volatile }: GroupStepCont
   return liveState;
 }
 
-export function getMemberTaskOffsets(liveState: StreamsGroupLiveState | undefined, memberId: string): MemberOffsets {
+export function getMemberTaskOffsets(
+  liveState: StreamsGroupLiveState | undefined,
+  memberId: string,
+): MemberOffsets {
   return liveState?.offsetsByMemberId.get(memberId) ?? NO_OFFSETS;
 }
 
-/** Stores the offsets that a heartbeat reports. A heartbeat may contain one of the two lists, both or none. */
+/**
+ * Stores the offsets that a heartbeat reports. A heartbeat may contain one of the two lists, both
+ * or none.
+ */
 export function storeTaskOffsets(
   liveState: StreamsGroupLiveState,
   { memberId, taskOffsets, taskEndOffsets }: Request<'streamsGroupHeartbeat'>,
 ): GroupRequestError | undefined {
   if (taskOffsets === null && taskEndOffsets === null) return undefined;
   const previousOffsets = getMemberTaskOffsets(liveState, memberId);
-  const currentOffsets = taskOffsets === null ? previousOffsets.currentOffsets : indexOffsetsByTask(taskOffsets);
+  const currentOffsets =
+    taskOffsets === null ? previousOffsets.currentOffsets : indexOffsetsByTask(taskOffsets);
   if ('error' in currentOffsets) return currentOffsets;
-  const endOffsets = taskEndOffsets === null ? previousOffsets.endOffsets : indexOffsetsByTask(taskEndOffsets);
+  const endOffsets =
+    taskEndOffsets === null ? previousOffsets.endOffsets : indexOffsetsByTask(taskEndOffsets);
   if ('error' in endOffsets) return endOffsets;
   liveState.offsetsByMemberId.set(memberId, { currentOffsets, endOffsets });
   return undefined;
 }
 
-function indexOffsetsByTask(offsets: Request<'streamsGroupHeartbeat'>['taskOffsets'] & {}): TaskOffsets | GroupRequestError {
+function indexOffsetsByTask(
+  offsets: Request<'streamsGroupHeartbeat'>['taskOffsets'] & {},
+): TaskOffsets | GroupRequestError {
   const offsetsBySubtopology = new Map<string, Map<number, bigint>>();
   for (const { subtopologyId, partition, offset } of offsets) {
     const offsetByPartition = getOrAdd(offsetsBySubtopology, subtopologyId, () => new Map());

@@ -10,7 +10,10 @@ interface UserEndpoint {
 
 export interface StreamsMember extends EpochMember {
   readonly topologyEpoch: number;
-  /** The application process in which the member runs. Members of one process never have the same task. */
+  /**
+   * The application process in which the member runs. Members of one process never have the same
+   * task.
+   */
   readonly processId: string;
   readonly userEndpoint: UserEndpoint | null;
   readonly clientTags: ReadonlyMap<string, string>;

@@ -1,7 +1,7 @@
 /**
- * Numbers of partitions of a topology's internal topics. If the application does not set the number for a repartition topic, the
- * topic has as many partitions as the largest topic that its writers read. Topics that are joined need the same number. A
- * changelog has one partition per task.
+ * Numbers of partitions of a topology's internal topics. If the application does not set the number
+ * for a repartition topic, the topic has as many partitions as the largest topic that its writers
+ * read. Topics that are joined need the same number. A changelog has one partition per task.
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { sortLikeJavaHashMap } from '../../../wire/java-hash.ts';
@@ -11,7 +11,8 @@ import { type MemberStatus, StreamsStatusCode } from './status.ts';
 import { type Subtopology, type Topology, listSourceTopics } from './topology.ts';
 
 /**
- * A status means that the group has no tasks until its topics change. A refusal means that this topology can never have tasks.
+ * A status means that the group has no tasks until its topics change. A refusal means that this
+ * topology can never have tasks.
  */
 export type TopologyProblem = MemberStatus | GroupRequestError;
 
@@ -25,16 +26,22 @@ export function computeInternalTopicPartitionCounts(
   const allSubtopologies = [...subtopologies.values()];
   const counts = computeRepartitionTopicCounts(allSubtopologies, topics);
   if (!(counts instanceof Map)) return counts;
-  const getPartitionCount: PartitionCountLookup = (topic) => topics.getByName(topic)?.partitions ?? counts.get(topic) ?? 0;
+  const getPartitionCount: PartitionCountLookup = (topic) =>
+    topics.getByName(topic)?.partitions ?? counts.get(topic) ?? 0;
   const problem = enforceCopartitioning(allSubtopologies, counts, getPartitionCount);
   if (problem !== undefined) return problem;
   const changelogs: [string, number][] = [];
   for (const subtopology of allSubtopologies) {
     const sources = listSourceTopics(subtopology);
-    if (sources.length === 0)
-      return buildInvalidTopologyError(`No source topics found for subtopology ${subtopology.subtopologyId}`);
+    if (sources.length === 0) {
+      return buildInvalidTopologyError(
+        `No source topics found for subtopology ${subtopology.subtopologyId}`,
+      );
+    }
     const maxPartitionCount = Math.max(...sources.map(getPartitionCount));
-    for (const { name } of subtopology.stateChangelogTopics) changelogs.push([name, maxPartitionCount]);
+    for (const { name } of subtopology.stateChangelogTopics) {
+      changelogs.push([name, maxPartitionCount]);
+    }
   }
   for (const [name, count] of changelogs) counts.set(name, count);
   return counts;
@@ -44,12 +51,14 @@ const buildInvalidTopologyError = (message: string): GroupRequestError => ({
   error: ErrorCode.STREAMS_INVALID_TOPOLOGY,
   message,
 });
+
 const buildIncorrectPartitioningStatus = (statusDetail: string): MemberStatus => ({
   statusCode: StreamsStatusCode.INCORRECTLY_PARTITIONED_TOPICS,
   statusDetail,
 });
 
-const COMPUTATION_FAILED_MESSAGE = 'Failed to compute number of partitions for all repartition topics';
+const COMPUTATION_FAILED_MESSAGE =
+  'Failed to compute number of partitions for all repartition topics';
 
 function computeRepartitionTopicCounts(
   allSubtopologies: readonly Subtopology[],
@@ -57,9 +66,12 @@ function computeRepartitionTopicCounts(
 ): PartitionCountByTopic | GroupRequestError {
   const counts: PartitionCountByTopic = new Map();
   for (const { repartitionSourceTopics } of allSubtopologies) {
-    for (const { name, partitions } of repartitionSourceTopics) if (partitions !== 0) counts.set(name, partitions);
+    for (const { name, partitions } of repartitionSourceTopics) {
+      if (partitions !== 0) counts.set(name, partitions);
+    }
   }
-  // The number of one topic may depend on another number that is not known yet, so this repeats until all are known.
+  // The number of one topic may depend on another number that is not known yet, so this repeats
+  // until all are known.
   for (let isDone = false; !isDone; ) {
     isDone = true;
     let hasProgressed = false;
@@ -70,8 +82,9 @@ function computeRepartitionTopicCounts(
           ...subtopology.repartitionSourceTopics.map(({ name }) => counts.get(name)),
           ...subtopology.sourceTopics.map((name) => topics.getByName(name)?.partitions),
         ].filter((count) => count !== undefined);
-        if (knownCounts.length === 0) isDone = false;
-        else {
+        if (knownCounts.length === 0) {
+          isDone = false;
+        } else {
           counts.set(sink, Math.max(...knownCounts));
           hasProgressed = true;
         }
@@ -83,7 +96,11 @@ function computeRepartitionTopicCounts(
       );
     }
   }
-  if (allSubtopologies.some(({ repartitionSourceTopics }) => repartitionSourceTopics.some(({ name }) => !counts.has(name)))) {
+  if (
+    allSubtopologies.some(({ repartitionSourceTopics }) =>
+      repartitionSourceTopics.some(({ name }) => !counts.has(name)),
+    )
+  ) {
     return buildInvalidTopologyError(
       `${COMPUTATION_FAILED_MESSAGE}, because a repartition source topic is never used as a sink topic.`,
     );
@@ -96,9 +113,13 @@ function enforceCopartitioning(
   counts: PartitionCountByTopic,
   getPartitionCount: PartitionCountLookup,
 ): TopologyProblem | undefined {
-  const repartitionTopics = allSubtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics);
+  const repartitionTopics = allSubtopologies.flatMap(
+    ({ repartitionSourceTopics }) => repartitionSourceTopics,
+  );
   const internalTopicNames = new Set(repartitionTopics.map(({ name }) => name));
-  const fixedCountTopics = new Set(repartitionTopics.filter(({ partitions }) => partitions !== 0).map(({ name }) => name));
+  const fixedCountTopics = new Set(
+    repartitionTopics.filter(({ partitions }) => partitions !== 0).map(({ name }) => name),
+  );
   for (const subtopology of allSubtopologies) {
     for (const names of resolveCopartitionGroups(subtopology)) {
       if (names.size === 0) continue;
@@ -107,9 +128,16 @@ function enforceCopartitioning(
         (name) => name,
       );
       const externalTopics = [...names].filter((name) => !internalTopicNames.has(name));
-      const count = computeCommonPartitionCount(externalTopics, adjustableTopics, fixedCountTopics, getPartitionCount);
+      const count = computeCommonPartitionCount(
+        externalTopics,
+        adjustableTopics,
+        fixedCountTopics,
+        getPartitionCount,
+      );
       if (typeof count !== 'number') return count;
-      const previousCounts = new Map(adjustableTopics.map((name) => [name, getPartitionCount(name)]));
+      const previousCounts = new Map(
+        adjustableTopics.map((name) => [name, getPartitionCount(name)]),
+      );
       for (const [name, previousCount] of previousCounts) {
         counts.set(name, count);
         if (fixedCountTopics.has(name) && previousCount !== count) {
@@ -127,15 +155,17 @@ function resolveCopartitionGroups(subtopology: Subtopology): ReadonlySet<string>
   return subtopology.copartitionGroups.map((group) => {
     const names = [
       ...group.sourceTopics.map((topicIndex) => subtopology.sourceTopics[topicIndex]),
-      ...group.repartitionSourceTopics.map((topicIndex) => subtopology.repartitionSourceTopics[topicIndex]?.name),
+      ...group.repartitionSourceTopics.map(
+        (topicIndex) => subtopology.repartitionSourceTopics[topicIndex]?.name,
+      ),
     ];
     return new Set(names.filter((name) => name !== undefined));
   });
 }
 
 /**
- * The number of partitions that joined topics must have. The application's own topics decide, then repartition topics whose
- * number the application sets, then the largest topic.
+ * The number of partitions that joined topics must have. The application's own topics decide, then
+ * repartition topics whose number the application sets, then the largest topic.
  */
 function computeCommonPartitionCount(
   externalTopics: readonly string[],

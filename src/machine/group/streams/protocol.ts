@@ -18,34 +18,62 @@ import { collectRequiredTopics } from './topology.ts';
 export type StreamsProtocol = GroupProtocol<StreamsGroup, StreamsInput>;
 
 export function createStreamsProtocol(streamsConfig: StreamsGroupConfig): StreamsProtocol {
-  const toStreamsContext = (context: GroupStepContext): StreamsStepContext => ({ ...context, streamsConfig });
+  const toStreamsContext = (context: GroupStepContext): StreamsStepContext => ({
+    ...context,
+    streamsConfig,
+  });
   return {
     create: STREAMS_RECORD_CODEC.create,
     apply: STREAMS_RECORD_CODEC.apply,
     createAdapter: (group) => new StreamsGroupAdapter(group),
     buildEpochRecord: (group, epoch) => buildStreamsEpochRecord(group.groupId, epoch, group),
     restoreDeadlines: (context, group) =>
-      restoreDeadlines(context, group, streamsConfig.getGroupSettings(group.groupId).sessionTimeoutMs),
+      restoreDeadlines(
+        context,
+        group,
+        streamsConfig.getGroupSettings(group.groupId).sessionTimeoutMs,
+      ),
     handleInput: (context, requestId, input) => {
-      if (input.kind === 'heartbeat') handleStreamsGroupHeartbeat(toStreamsContext(context), requestId, input);
-      else handleStreamsGroupDescribe(context, requestId, input.groupIds);
+      if (input.kind === 'heartbeat') {
+        handleStreamsGroupHeartbeat(toStreamsContext(context), requestId, input);
+      } else {
+        handleStreamsGroupDescribe(context, requestId, input.groupIds);
+      }
     },
     onAlarms: (context, alarms, dueGroupIds) => {
-      const timedOutMembersByGroup = collectTimedOutMembers<StreamsGroup, StreamsMember>(context, alarms);
-      for (const [group, members] of timedOutMembersByGroup) fenceStreamsMembers(context, group, members);
+      const timedOutMembersByGroup = collectTimedOutMembers<StreamsGroup, StreamsMember>(
+        context,
+        alarms,
+      );
+      for (const [group, members] of timedOutMembersByGroup) {
+        fenceStreamsMembers(context, group, members);
+      }
       for (const groupId of dueGroupIds) {
         const group = findGroupOfType<StreamsGroup>(context, 'streams', groupId);
         // If members have just been removed, the next heartbeat computes the assignment instead.
-        if (group !== undefined && !timedOutMembersByGroup.has(group)) computeFirstAssignment(toStreamsContext(context), group);
+        if (group !== undefined && !timedOutMembersByGroup.has(group)) {
+          computeFirstAssignment(toStreamsContext(context), group);
+        }
       }
     },
-    onTopicsChanged: (context, { deletedTopics, createdOrExpandedTopics, reassignedTopics = [] }) => {
-      const changedTopicNames = [...deletedTopics, ...createdOrExpandedTopics, ...reassignedTopics].map(({ name }) => name);
+    onTopicsChanged: (
+      context,
+      { deletedTopics, createdOrExpandedTopics, reassignedTopics = [] },
+    ) => {
+      const changedTopicNames = [
+        ...deletedTopics,
+        ...createdOrExpandedTopics,
+        ...reassignedTopics,
+      ].map(({ name }) => name);
       for (const [groupId, liveState] of getStreamsLiveStates(context.volatile)) {
         const topology = findGroupOfType<StreamsGroup>(context, 'streams', groupId)?.topology;
         const requiredTopicNames = topology && collectRequiredTopics(topology);
-        if (requiredTopicNames === undefined || changedTopicNames.some((name) => requiredTopicNames.has(name)))
+        if (
+          requiredTopicNames === undefined ||
+          changedTopicNames.some((name) => requiredTopicNames.has(name))
+        ) {
           liveState.metadataRefreshEpoch = undefined;
+        }
       }
     },
     onGroupRemoved: (volatile, groupId) => {

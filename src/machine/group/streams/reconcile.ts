@@ -1,7 +1,8 @@
 /**
- * Moves a member from its current assignment towards its target assignment. The member first revokes the tasks that it may not
- * keep. It gets a new task only when no other member owns that task, so no task ever has two owners. If only the role of a task
- * changes, the copy of its state stays with the member.
+ * Moves a member from its current assignment towards its target assignment. The member first
+ * revokes the tasks that it may not keep. It gets a new task only when no other member owns that
+ * task, so no task ever has two owners. If only the role of a task changes, the copy of its state
+ * stays with the member.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
@@ -30,8 +31,14 @@ export function reconcileStreamsMember(
   reportedTasks: TasksByRole | null,
 ): StreamsMember | GroupRequestError {
   if (isReconciled(member, target.epoch)) return member;
-  const reconciledMember = computeNextStreamsMemberState(member, { target, reportedTasks, members: [...group.members.values()] });
-  if (isGroupRequestError(reconciledMember) || isDeepStrictEqual(member, reconciledMember)) return reconciledMember;
+  const reconciledMember = computeNextStreamsMemberState(member, {
+    target,
+    reportedTasks,
+    members: [...group.members.values()],
+  });
+  if (isGroupRequestError(reconciledMember) || isDeepStrictEqual(member, reconciledMember)) {
+    return reconciledMember;
+  }
   return recordReconciledMember(
     context,
     group.groupId,
@@ -47,7 +54,9 @@ export function computeNextStreamsMemberState(
 ): StreamsMember | GroupRequestError {
   switch (member.state) {
     case MemberState.STABLE:
-      return member.epoch === input.target.epoch ? member : computeNextAssignment(member, member.epoch, input);
+      return member.epoch === input.target.epoch
+        ? member
+        : computeNextAssignment(member, member.epoch, input);
     case MemberState.UNREVOKED:
       return mayOwnAnyTask(input.reportedTasks, member.revoking)
         ? member
@@ -55,11 +64,13 @@ export function computeNextStreamsMemberState(
     case MemberState.UNRELEASED:
       return computeNextAssignment(member, member.epoch, input);
     case MemberState.UNKNOWN:
-      if (input.reportedTasks !== null && hasNoTasks(input.reportedTasks))
+      if (input.reportedTasks !== null && hasNoTasks(input.reportedTasks)) {
         return computeNextAssignment(member, input.target.epoch, input);
+      }
       return {
         error: ErrorCode.FENCED_MEMBER_EPOCH,
-        message: 'The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.',
+        message:
+          'The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.',
       };
   }
 }
@@ -68,24 +79,29 @@ const ROLES = ['active', 'standby', 'warmup'] as const;
 type Role = (typeof ROLES)[number];
 
 /**
- * Whether the member may still own any of these tasks. If the request omits the owned tasks (null), it may still own all of
- * them.
+ * Whether the member may still own any of these tasks. If the request omits the owned tasks (null),
+ * it may still own all of them.
  */
 function mayOwnAnyTask(reportedTasks: TasksByRole | null, tasks: OwnedTasks): boolean {
   if (reportedTasks === null) return true;
   return ROLES.some((role) => {
     for (const [subtopologyId, taskNumbers] of reportedTasks[role]) {
       const ownedTaskNumbers = tasks[role].get(subtopologyId);
-      if (ownedTaskNumbers !== undefined) for (const taskNumber of taskNumbers) if (ownedTaskNumbers.has(taskNumber)) return true;
+      if (ownedTaskNumbers !== undefined) {
+        for (const taskNumber of taskNumbers) {
+          if (ownedTaskNumbers.has(taskNumber)) return true;
+        }
+      }
     }
     return false;
   });
 }
 
 /**
- * Whether the member may get the task in this role: no member has the active task, and no member of the process has a copy in the
- * same role. A process has only one state directory per task, so the task must not have another role in the process, either,
- * unless the member itself changes the role. An active task never becomes a warm-up task.
+ * Whether the member may get the task in this role: no member has the active task, and no member of
+ * the process has a copy in the same role. A process has only one state directory per task, so the
+ * task must not have another role in the process, either, unless the member itself changes the
+ * role. An active task never becomes a warm-up task.
  */
 function canTakeTask(
   member: StreamsMember,
@@ -105,7 +121,8 @@ function canTakeTask(
   return ROLES.every((ownedRole) => {
     if (ownedRole === role) return !isOwnedInRole(ownedRole, ownedRole === 'active');
     const changesRole =
-      member.assigned[ownedRole].get(subtopologyId)?.has(taskNumber) === true && !(role === 'warmup' && ownedRole === 'active');
+      member.assigned[ownedRole].get(subtopologyId)?.has(taskNumber) === true &&
+      !(role === 'warmup' && ownedRole === 'active');
     return changesRole || !isOwnedInRole(ownedRole);
   });
 }
@@ -121,9 +138,17 @@ function addTask(
   { role, subtopologyId, taskNumber }: TaskWithRole,
   epoch: number,
 ): void {
-  if (role === 'active')
-    tasks.active.set(subtopologyId, (tasks.active.get(subtopologyId) ?? new Map<number, number>()).set(taskNumber, epoch));
-  else tasks[role].set(subtopologyId, (tasks[role].get(subtopologyId) ?? new Set<number>()).add(taskNumber));
+  if (role === 'active') {
+    tasks.active.set(
+      subtopologyId,
+      (tasks.active.get(subtopologyId) ?? new Map<number, number>()).set(taskNumber, epoch),
+    );
+  } else {
+    tasks[role].set(
+      subtopologyId,
+      (tasks[role].get(subtopologyId) ?? new Set<number>()).add(taskNumber),
+    );
+  }
 }
 
 interface TaskWithRole {
@@ -132,7 +157,11 @@ interface TaskWithRole {
   readonly taskNumber: number;
 }
 
-function computeNextAssignment(member: StreamsMember, epoch: number, input: ReconciliationInput): StreamsMember {
+function computeNextAssignment(
+  member: StreamsMember,
+  epoch: number,
+  input: ReconciliationInput,
+): StreamsMember {
   const { assigned: currentTasks } = member;
   const { tasks: target, epoch: targetEpoch } = input.target;
   const nextTasks = createEmptyTasks();
@@ -142,7 +171,9 @@ function computeNextAssignment(member: StreamsMember, epoch: number, input: Reco
   for (const [subtopologyId, taskNumbers] of currentTasks.active) {
     for (const [taskNumber, assignmentEpoch] of taskNumbers) {
       addTask(
-        target.active.get(subtopologyId)?.has(taskNumber) === true ? nextTasks : tasksPendingRevocation,
+        target.active.get(subtopologyId)?.has(taskNumber) === true
+          ? nextTasks
+          : tasksPendingRevocation,
         { role: 'active', subtopologyId, taskNumber },
         assignmentEpoch,
       );
@@ -152,9 +183,11 @@ function computeNextAssignment(member: StreamsMember, epoch: number, input: Reco
     for (const [subtopologyId, taskNumbers] of currentTasks[role]) {
       for (const taskNumber of taskNumbers) {
         const task = { role, subtopologyId, taskNumber };
-        if (target[role].get(subtopologyId)?.has(taskNumber) === true) addTask(nextTasks, task, targetEpoch);
-        else if (target.active.get(subtopologyId)?.has(taskNumber) === true) promotedTasks.push(task);
-        else if (
+        if (target[role].get(subtopologyId)?.has(taskNumber) === true) {
+          addTask(nextTasks, task, targetEpoch);
+        } else if (target.active.get(subtopologyId)?.has(taskNumber) === true) {
+          promotedTasks.push(task);
+        } else if (
           target[otherRole].get(subtopologyId)?.has(taskNumber) !== true ||
           !canTakeTask(member, input, otherRole, subtopologyId, taskNumber)
         ) {
@@ -180,9 +213,12 @@ function computeNextAssignment(member: StreamsMember, epoch: number, input: Reco
     }
   }
 
-  const hasToRevoke = !hasNoTasks(tasksPendingRevocation) && mayOwnAnyTask(input.reportedTasks, tasksPendingRevocation);
+  const hasToRevoke =
+    !hasNoTasks(tasksPendingRevocation) &&
+    mayOwnAnyTask(input.reportedTasks, tasksPendingRevocation);
   for (const task of promotedTasks) {
-    const isGranted = !hasToRevoke && canTakeTask(member, input, 'active', task.subtopologyId, task.taskNumber);
+    const isGranted =
+      !hasToRevoke && canTakeTask(member, input, 'active', task.subtopologyId, task.taskNumber);
     if (!isGranted) addTask(nextTasks, task, targetEpoch);
   }
   if (hasToRevoke) {
@@ -211,7 +247,10 @@ const REPLICA_ROLE_PAIRS = [
   ['warmup', 'standby'],
 ] as const;
 
-/** The roles in which a member already has the state that it needs for another role, so that it can change the role at once. */
+/**
+ * The roles in which a member already has the state that it needs for another role, so that it can
+ * change the role at once.
+ */
 const STATE_SOURCE_ROLES: Readonly<Record<Role, readonly Role[]>> = {
   active: [],
   standby: ['active', 'warmup'],

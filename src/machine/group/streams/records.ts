@@ -3,11 +3,23 @@ import type { StreamsGroupCurrentMemberAssignmentValue } from '../../../wire/gen
 import type { StreamsGroupTopologyValue } from '../../../wire/generated/records/streams-group-topology.ts';
 import { MEMBER_STATES, MemberState } from '../epoch-group.ts';
 import { type OwnedPartitionEpochs, toOwnedPartitionEpochs } from '../epochs/owned.ts';
-import { buildGroupEpochRecord, createGroupRecordCodec, pickCommonMemberMetadata } from '../epochs/records.ts';
+import {
+  buildGroupEpochRecord,
+  createGroupRecordCodec,
+  pickCommonMemberMetadata,
+} from '../epochs/records.ts';
 import type { GroupRecord } from '../record.ts';
 import { newStreamsMember } from './member.ts';
 import { type StreamsGroup, applyToStreamsGroup, newStreamsGroup } from './streams-group.ts';
-import { NO_OWNED_TASKS, NO_TASKS, type TaskIds, toSortedTaskIds, toTaskSet, fromTaskIdLists, toTaskIdLists } from './tasks.ts';
+import {
+  NO_OWNED_TASKS,
+  NO_TASKS,
+  type TaskIds,
+  toSortedTaskIds,
+  toTaskSet,
+  fromTaskIdLists,
+  toTaskIdLists,
+} from './tasks.ts';
 
 export const STREAMS_RECORD_CODEC = createGroupRecordCodec({
   type: 'streams',
@@ -31,19 +43,29 @@ export const STREAMS_RECORD_CODEC = createGroupRecordCodec({
   }),
   withCurrentAssignment: (member, value) => ({
     ...member,
-    state: MEMBER_STATES.find((state) => encodeMemberState(state) === value.state) ?? MemberState.UNKNOWN,
+    state:
+      MEMBER_STATES.find((state) => encodeMemberState(state) === value.state) ??
+      MemberState.UNKNOWN,
     assigned: {
       active: toOwnedPartitionEpochs(value.activeTasks, getSubtopologyId, value.memberEpoch),
       standby: toTaskSet(value.standbyTasks),
       warmup: toTaskSet(value.warmupTasks),
     },
     revoking: {
-      active: toOwnedPartitionEpochs(value.activeTasksPendingRevocation, getSubtopologyId, value.memberEpoch),
+      active: toOwnedPartitionEpochs(
+        value.activeTasksPendingRevocation,
+        getSubtopologyId,
+        value.memberEpoch,
+      ),
       standby: toTaskSet(value.standbyTasksPendingRevocation),
       warmup: toTaskSet(value.warmupTasksPendingRevocation),
     },
   }),
-  withoutCurrentAssignment: (member) => ({ ...member, assigned: NO_OWNED_TASKS, revoking: NO_OWNED_TASKS }),
+  withoutCurrentAssignment: (member) => ({
+    ...member,
+    assigned: NO_OWNED_TASKS,
+    revoking: NO_OWNED_TASKS,
+  }),
   toCurrentAssignmentValue: ({ state, assigned, revoking }) => ({
     state: encodeMemberState(state),
     activeTasks: toTaskIdsWithEpochs(assigned.active),
@@ -77,7 +99,11 @@ type GroupEpochDetails = Pick<
   'metadataHash' | 'validatedTopologyEpoch' | 'assignmentConfigs' | 'descriptionEpochs'
 >;
 
-export function buildStreamsEpochRecord(groupId: string, epoch: number, details: GroupEpochDetails): GroupRecord {
+export function buildStreamsEpochRecord(
+  groupId: string,
+  epoch: number,
+  details: GroupEpochDetails,
+): GroupRecord {
   return buildGroupEpochRecord('streams', groupId, epoch, {
     metadataHash: details.metadataHash,
     validatedTopologyEpoch: details.validatedTopologyEpoch,
@@ -87,11 +113,16 @@ export function buildStreamsEpochRecord(groupId: string, epoch: number, details:
   });
 }
 
-function toSortedKeyValues(pairs: ReadonlyMap<string, string>): { readonly key: string; readonly value: string }[] {
+function toSortedKeyValues(
+  pairs: ReadonlyMap<string, string>,
+): { readonly key: string; readonly value: string }[] {
   return [...pairs.keys()].sort().map((key) => ({ key, value: pairs.get(key) ?? '' }));
 }
 
-export function buildTopologyRecord(groupId: string, value: StreamsGroupTopologyValue): GroupRecord {
+export function buildTopologyRecord(
+  groupId: string,
+  value: StreamsGroupTopologyValue,
+): GroupRecord {
   return { kind: 'StreamsGroupTopology', key: { groupId }, value };
 }
 
@@ -100,7 +131,11 @@ type RecordedTasks = StreamsGroupCurrentMemberAssignmentValue['activeTasks'];
 function toTaskIdsWithEpochs(activeTasks: OwnedPartitionEpochs): RecordedTasks {
   return toSortedTaskIds(activeTasks).map(({ subtopologyId, partitions }) => {
     const epochs = activeTasks.get(subtopologyId);
-    return { subtopologyId, partitions, assignmentEpochs: partitions.map((taskNumber) => epochs?.get(taskNumber) ?? 0) };
+    return {
+      subtopologyId,
+      partitions,
+      assignmentEpochs: partitions.map((taskNumber) => epochs?.get(taskNumber) ?? 0),
+    };
   });
 }
 

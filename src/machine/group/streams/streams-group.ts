@@ -1,4 +1,7 @@
-/** A streams group (KIP-1071). In addition to the fields of all groups with epochs, it has a topology. */
+/**
+ * A streams group (KIP-1071). In addition to the fields of all groups with epochs, it has a
+ * topology.
+ */
 import { type EpochGroup, computeEpochGroupState, newEpochGroup } from '../epoch-group.ts';
 import type { GroupRecord } from '../record.ts';
 import type { StreamsMember } from './member.ts';
@@ -12,7 +15,8 @@ export interface StreamsGroup extends EpochGroup<StreamsMember, TasksByRole> {
   /** The topology's epoch once all of its topics exist; -1 before that. */
   validatedTopologyEpoch: number;
   /**
-   * Epochs of the topology description that an Apache Kafka plug-in stores. Blumfeld has no such plug-in, but keeps the values.
+   * Epochs of the topology description that an Apache Kafka plug-in stores. Blumfeld has no such
+   * plug-in, but keeps the values.
    */
   descriptionEpochs: DescriptionEpochs;
   /** Configs of the assignor with which the last assignment was computed. */
@@ -38,12 +42,18 @@ export function newStreamsGroup(groupId: string): StreamsGroup {
 
 /** Applies the records and fields that only streams groups have. */
 export function applyToStreamsGroup(group: StreamsGroup, { kind, value }: GroupRecord): void {
-  if (kind === 'StreamsGroupTopology')
+  if (kind === 'StreamsGroupTopology') {
     group.topology = value === null ? undefined : fromTopologyValue(normalizeTopologyValue(value));
+  }
   if (kind !== 'StreamsGroupMetadata' || value === null) return;
   group.validatedTopologyEpoch = value.validatedTopologyEpoch;
-  group.assignmentConfigs = new Map((value.lastAssignmentConfigs ?? []).map(({ key, value: text }) => [key, text]));
-  group.descriptionEpochs = { stored: value.storedDescriptionTopologyEpoch, failed: value.failedDescriptionTopologyEpoch };
+  group.assignmentConfigs = new Map(
+    (value.lastAssignmentConfigs ?? []).map(({ key, value: text }) => [key, text]),
+  );
+  group.descriptionEpochs = {
+    stored: value.storedDescriptionTopologyEpoch,
+    failed: value.failedDescriptionTopologyEpoch,
+  };
 }
 
 /** The state under its name in Apache Kafka. */
@@ -51,5 +61,7 @@ export type StreamsGroupState = 'NotReady' | ReturnType<typeof computeEpochGroup
 
 export function computeStreamsGroupState(group: StreamsGroup): StreamsGroupState {
   const { members, topology, validatedTopologyEpoch } = group;
-  return members.size > 0 && topology?.epoch !== validatedTopologyEpoch ? 'NotReady' : computeEpochGroupState(group);
+  return members.size > 0 && topology?.epoch !== validatedTopologyEpoch
+    ? 'NotReady'
+    : computeEpochGroupState(group);
 }

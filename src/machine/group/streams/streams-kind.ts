@@ -12,7 +12,11 @@ export class StreamsGroupAdapter extends EpochGroupAdapter<StreamsGroup, Streams
 
   isSubscribedTo(topic: string): boolean {
     const { topology } = this.group;
-    return !this.isEmpty && topology !== undefined && findSubtopologyBySourceTopic(topology, topic) !== undefined;
+    return (
+      !this.isEmpty &&
+      topology !== undefined &&
+      findSubtopologyBySourceTopic(topology, topic) !== undefined
+    );
   }
 
   /** The epoch at which the member got the task that reads the partition. */
@@ -23,8 +27,12 @@ export class StreamsGroupAdapter extends EpochGroupAdapter<StreamsGroup, Streams
     topic: string,
   ): number | undefined {
     const { topology } = this.group;
-    const subtopologyId = (topology && findSubtopologyBySourceTopic(topology, topic)?.subtopologyId) ?? '';
-    return assigned.active.get(subtopologyId)?.get(partition) ?? revoking.active.get(subtopologyId)?.get(partition);
+    const subtopologyId =
+      (topology && findSubtopologyBySourceTopic(topology, topic)?.subtopologyId) ?? '';
+    return (
+      assigned.active.get(subtopologyId)?.get(partition) ??
+      revoking.active.get(subtopologyId)?.get(partition)
+    );
   }
 
   buildTombstones(): readonly GroupRecord[] {

@@ -4,7 +4,11 @@ import { sortLikeJavaHashMap } from '../../../wire/java-hash.ts';
 import { hasAssignmentIntervalElapsed, findStaticMember } from '../epoch-group.ts';
 import { buildAssignmentEpochRecord } from '../epochs/records.ts';
 import { hasDeadline } from '../turn.ts';
-import { type AssignedTasks, type StreamsAssignorMember, assignTasksSticky } from './assignor/sticky.ts';
+import {
+  type AssignedTasks,
+  type StreamsAssignorMember,
+  assignTasksSticky,
+} from './assignor/sticky.ts';
 import type { ConfiguredTopology } from './configured-topology.ts';
 import { getStreamsLiveStates, getMemberTaskOffsets } from './live-streams.ts';
 import type { StreamsMember } from './member.ts';
@@ -26,7 +30,10 @@ const buildDelayStatus = (reason: string): MemberStatus => ({
   statusDetail: `Assignment delayed due to the configured ${reason}.`,
 });
 
-/** The target assignment of `updatedMember`. `epoch` is the group epoch once the records of this step are applied. */
+/**
+ * The target assignment of `updatedMember`. `epoch` is the group epoch once the records of this
+ * step are applied.
+ */
 export function getOrComputeStreamsTarget(
   context: StreamsStepContext,
   group: StreamsGroup,
@@ -36,13 +43,27 @@ export function getOrComputeStreamsTarget(
 ): StreamsTargetAssignment {
   const { groupId, assignmentEpoch } = group;
   if (hasDeadline(context, 'firstAssignment', groupId)) {
-    return { epoch: assignmentEpoch, tasks: NO_TASKS, delayStatus: buildDelayStatus('initial rebalance delay') };
+    return {
+      epoch: assignmentEpoch,
+      tasks: NO_TASKS,
+      delayStatus: buildDelayStatus('initial rebalance delay'),
+    };
   }
   const replacedMember = findStaticMember(group, updatedMember.instanceId) ?? updatedMember;
-  const previousTarget = { epoch: assignmentEpoch, tasks: group.targets.get(replacedMember.memberId) ?? NO_TASKS };
+  const previousTarget = {
+    epoch: assignmentEpoch,
+    tasks: group.targets.get(replacedMember.memberId) ?? NO_TASKS,
+  };
   if (assignmentEpoch >= epoch) return previousTarget;
-  if (!hasAssignmentIntervalElapsed(group, context.now, context.streamsConfig.getGroupSettings(groupId)))
+  if (
+    !hasAssignmentIntervalElapsed(
+      group,
+      context.now,
+      context.streamsConfig.getGroupSettings(groupId),
+    )
+  ) {
     return { ...previousTarget, delayStatus: buildDelayStatus('assignment interval') };
+  }
   const members = new Map(group.members);
   const targetAssignments = new Map(group.targets);
   members.set(updatedMember.memberId, updatedMember);
@@ -51,7 +72,14 @@ export function getOrComputeStreamsTarget(
     targetAssignments.delete(replacedMember.memberId);
     targetAssignments.set(updatedMember.memberId, previousTarget.tasks);
   }
-  const tasksByMemberId = computeAndWriteAssignment(context, groupId, epoch, members, targetAssignments, topology);
+  const tasksByMemberId = computeAndWriteAssignment(
+    context,
+    groupId,
+    epoch,
+    members,
+    targetAssignments,
+    topology,
+  );
   return { epoch, tasks: tasksByMemberId.get(updatedMember.memberId) ?? NO_TASKS };
 }
 
@@ -60,7 +88,15 @@ export function computeFirstAssignment(context: StreamsStepContext, group: Strea
   const { groupId, epoch, members, targets: targetAssignments } = group;
   const topology = getStreamsLiveStates(context.volatile).get(groupId)?.configuredTopology;
   if (members.size === 0 || epoch <= group.assignmentEpoch || topology === undefined) return;
-  if (!hasAssignmentIntervalElapsed(group, context.now, context.streamsConfig.getGroupSettings(groupId))) return;
+  if (
+    !hasAssignmentIntervalElapsed(
+      group,
+      context.now,
+      context.streamsConfig.getGroupSettings(groupId),
+    )
+  ) {
+    return;
+  }
   computeAndWriteAssignment(context, groupId, epoch, members, targetAssignments, topology);
 }
 
@@ -78,8 +114,9 @@ function computeAndWriteAssignment(
     const tasks: TasksByRole = { ...NO_TASKS, ...tasksByMemberId.get(memberId) };
     const previousTasks = targetAssignments.get(memberId);
     newTargets.set(memberId, tasks);
-    if (previousTasks === undefined || !isDeepStrictEqual(previousTasks, tasks))
+    if (previousTasks === undefined || !isDeepStrictEqual(previousTasks, tasks)) {
       context.records.push(buildTargetAssignmentRecord(groupId, memberId, tasks));
+    }
   }
   context.records.push(buildAssignmentEpochRecord('streams', groupId, epoch, context.now.timeMs));
   return newTargets;
@@ -95,9 +132,16 @@ function runAssignor(
   const liveState = getStreamsLiveStates(volatile).get(groupId);
   const memberSpecs = new Map<string, StreamsAssignorMember>();
   for (const [memberId, { processId, assigned }] of members) {
-    const activeTasks = new Map([...assigned.active].map(([id, epochByTask]) => [id, new Set(epochByTask.keys())]));
+    const activeTasks = new Map(
+      [...assigned.active].map(([id, epochByTask]) => [id, new Set(epochByTask.keys())]),
+    );
     const { currentOffsets: offsets } = getMemberTaskOffsets(liveState, memberId);
-    memberSpecs.set(memberId, { processId, active: activeTasks, standby: assigned.standby, offsets });
+    memberSpecs.set(memberId, {
+      processId,
+      active: activeTasks,
+      standby: assigned.standby,
+      offsets,
+    });
   }
   return assignTasksSticky({
     members: memberSpecs,

@@ -1,6 +1,7 @@
 /**
- * The tasks of a topology. Task N of a subtopology reads partition N of each of its source topics. A member runs active tasks. It
- * also keeps copies of the state of other tasks: as standby tasks, or as warm-up tasks until it can take over the active task.
+ * The tasks of a topology. Task N of a subtopology reads partition N of each of its source topics.
+ * A member runs active tasks. It also keeps copies of the state of other tasks: as standby tasks,
+ * or as warm-up tasks until it can take over the active task.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Assignment } from '../assignor/assignor.ts';
@@ -23,12 +24,27 @@ export interface OwnedTasks {
 }
 
 const EMPTY_TASK_SET: TaskSet = new Map();
-export const NO_TASKS: TasksByRole = { active: EMPTY_TASK_SET, standby: EMPTY_TASK_SET, warmup: EMPTY_TASK_SET };
-export const NO_OWNED_TASKS: OwnedTasks = { active: new Map(), standby: EMPTY_TASK_SET, warmup: EMPTY_TASK_SET };
+
+export const NO_TASKS: TasksByRole = {
+  active: EMPTY_TASK_SET,
+  standby: EMPTY_TASK_SET,
+  warmup: EMPTY_TASK_SET,
+};
+
+export const NO_OWNED_TASKS: OwnedTasks = {
+  active: new Map(),
+  standby: EMPTY_TASK_SET,
+  warmup: EMPTY_TASK_SET,
+};
 
 /** Whether the member owns exactly these tasks, regardless of their epochs. */
-export function matchesOwnedTasks({ active, standby, warmup }: TasksByRole, ownedTasks: OwnedTasks): boolean {
-  const activeTaskSet = new Map([...ownedTasks.active].map(([id, epochs]) => [id, new Set(epochs.keys())]));
+export function matchesOwnedTasks(
+  { active, standby, warmup }: TasksByRole,
+  ownedTasks: OwnedTasks,
+): boolean {
+  const activeTaskSet = new Map(
+    [...ownedTasks.active].map(([id, epochs]) => [id, new Set(epochs.keys())]),
+  );
   return isDeepStrictEqual(
     { active, standby, warmup },
     { active: activeTaskSet, standby: ownedTasks.standby, warmup: ownedTasks.warmup },
@@ -46,7 +62,9 @@ export interface TaskIds {
 }
 
 /** The tasks, sorted by subtopology id and task number. */
-export function toSortedTaskIds(tasks: ReadonlyMap<string, { keys(): Iterable<number> }>): TaskIds[] {
+export function toSortedTaskIds(
+  tasks: ReadonlyMap<string, { keys(): Iterable<number> }>,
+): TaskIds[] {
   return [...tasks.keys()].sort().map((subtopologyId) => ({
     subtopologyId,
     partitions: [...(tasks.get(subtopologyId)?.keys() ?? [])].sort((a, b) => a - b),
@@ -54,7 +72,11 @@ export function toSortedTaskIds(tasks: ReadonlyMap<string, { keys(): Iterable<nu
 }
 
 export function toTaskIdLists({ active, standby, warmup }: TasksByRole | OwnedTasks) {
-  return { activeTasks: toSortedTaskIds(active), standbyTasks: toSortedTaskIds(standby), warmupTasks: toSortedTaskIds(warmup) };
+  return {
+    activeTasks: toSortedTaskIds(active),
+    standbyTasks: toSortedTaskIds(standby),
+    warmupTasks: toSortedTaskIds(warmup),
+  };
 }
 
 export function fromTaskIdLists({
@@ -62,7 +84,11 @@ export function fromTaskIdLists({
   standbyTasks,
   warmupTasks,
 }: Readonly<Record<keyof ReturnType<typeof toTaskIdLists>, readonly TaskIds[]>>): TasksByRole {
-  return { active: toTaskSet(activeTasks), standby: toTaskSet(standbyTasks), warmup: toTaskSet(warmupTasks) };
+  return {
+    active: toTaskSet(activeTasks),
+    standby: toTaskSet(standbyTasks),
+    warmup: toTaskSet(warmupTasks),
+  };
 }
 
 export function toTaskSet(ids: readonly TaskIds[]): TaskSet {
@@ -71,7 +97,9 @@ export function toTaskSet(ids: readonly TaskIds[]): TaskSet {
     : new Map(ids.map(({ subtopologyId, partitions }) => [subtopologyId, new Set(partitions)]));
 }
 
-type ReportedTasks = { readonly [kind in 'activeTasks' | 'standbyTasks' | 'warmupTasks']: readonly TaskIds[] | null };
+type ReportedTasks = {
+  readonly [kind in 'activeTasks' | 'standbyTasks' | 'warmupTasks']: readonly TaskIds[] | null;
+};
 
 /** Whether the member lists its tasks, and all of them are assigned to it. */
 export function ownsOnlyAssignedTasks(
@@ -79,7 +107,11 @@ export function ownsOnlyAssignedTasks(
   assignedTasks: OwnedTasks,
 ): boolean {
   const { active, standby, warmup } = assignedTasks;
-  return areAllAssigned(activeTasks, active) && areAllAssigned(standbyTasks, standby) && areAllAssigned(warmupTasks, warmup);
+  return (
+    areAllAssigned(activeTasks, active) &&
+    areAllAssigned(standbyTasks, standby) &&
+    areAllAssigned(warmupTasks, warmup)
+  );
 }
 
 function areAllAssigned(
@@ -89,6 +121,9 @@ function areAllAssigned(
   if (reportedTasks === null) return false;
   return reportedTasks.every(({ subtopologyId, partitions }) => {
     const assignedTaskNumbers = assignedTasks.get(subtopologyId);
-    return assignedTaskNumbers !== undefined && partitions.every((taskNumber) => assignedTaskNumbers.has(taskNumber));
+    return (
+      assignedTaskNumbers !== undefined &&
+      partitions.every((taskNumber) => assignedTaskNumbers.has(taskNumber))
+    );
   });
 }

@@ -11,7 +11,12 @@ import type { StreamsGroupLiveState } from './live-streams.ts';
 import { buildTopologyRecord } from './records.ts';
 import type { StreamsGroup } from './streams-group.ts';
 import type { TaskIds } from './tasks.ts';
-import { type Topology, normalizeTopologyValue, collectRequiredTopics, fromTopologyValue } from './topology.ts';
+import {
+  type Topology,
+  normalizeTopologyValue,
+  collectRequiredTopics,
+  fromTopologyValue,
+} from './topology.ts';
 
 type HeartbeatRequest = Request<'streamsGroupHeartbeat'>;
 
@@ -33,22 +38,35 @@ export function refreshTopology(
   if (isGroupRequestError(topology)) return topology;
   const { epoch } = topology;
   const cachedTopology = group.topology === undefined ? undefined : liveState.configuredTopology;
-  const isFresh = liveState.metadataRefreshEpoch !== undefined && group.epoch >= liveState.metadataRefreshEpoch;
+  const isFresh =
+    liveState.metadataRefreshEpoch !== undefined && group.epoch >= liveState.metadataRefreshEpoch;
   if (cachedTopology !== undefined && isFresh) {
-    return { epoch, configured: cachedTopology, metadataHash: group.metadataHash, hasChanged: false };
+    return {
+      epoch,
+      configured: cachedTopology,
+      metadataHash: group.metadataHash,
+      hasChanged: false,
+    };
   }
-  const metadataHash = computeMetadataHash(context, createEmptySubscriptions(), collectRequiredTopics(topology));
+  const metadataHash = computeMetadataHash(
+    context,
+    createEmptySubscriptions(),
+    collectRequiredTopics(topology),
+  );
   const hasChanged = metadataHash !== group.metadataHash;
   const configuredTopology =
-    cachedTopology !== undefined && !hasChanged ? cachedTopology : configureTopology(topology, context.topics);
+    cachedTopology !== undefined && !hasChanged
+      ? cachedTopology
+      : configureTopology(topology, context.topics);
   if (isGroupRequestError(configuredTopology)) return configuredTopology;
   liveState.configuredTopology = configuredTopology;
   return { epoch, configured: configuredTopology, metadataHash, hasChanged };
 }
 
 /**
- * The first member sets the topology. Members that join later must have the same topology or an older one. The order of the
- * subtopologies does not matter, but the order of the topics within each subtopology does.
+ * The first member sets the topology. Members that join later must have the same topology or an
+ * older one. The order of the subtopologies does not matter, but the order of the topics within
+ * each subtopology does.
  */
 function resolveTopology(
   context: GroupStepContext,
@@ -56,17 +74,22 @@ function resolveTopology(
   { topology: requestTopology }: HeartbeatRequest,
 ): Topology | GroupRequestError {
   const { groupId, topology } = group;
-  if (requestTopology === null) return topology ?? { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
+  if (requestTopology === null) {
+    return topology ?? { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
+  }
   const ids = new Set(requestTopology.subtopologies.map(({ subtopologyId }) => subtopologyId));
-  if (ids.size < requestTopology.subtopologies.length || requestTopology.epoch < 0)
+  if (ids.size < requestTopology.subtopologies.length || requestTopology.epoch < 0) {
     return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
+  }
   const topologyValue = normalizeTopologyValue(requestTopology);
   const requestedTopology = fromTopologyValue(topologyValue);
   if (topology === undefined) {
     context.records.push(buildTopologyRecord(groupId, topologyValue));
     return requestedTopology;
   }
-  if (topology.epoch > requestedTopology.epoch || isDeepStrictEqual(topology, requestedTopology)) return topology;
+  if (topology.epoch > requestedTopology.epoch || isDeepStrictEqual(topology, requestedTopology)) {
+    return topology;
+  }
   return { error: ErrorCode.INVALID_REQUEST, message: 'Topology updates are not supported yet.' };
 }
 
@@ -76,13 +99,20 @@ export function validateReportedTasks(
   { activeTasks, standbyTasks, warmupTasks }: HeartbeatRequest,
 ): GroupRequestError | undefined {
   if (subtopologies === undefined || problem !== undefined) return undefined;
-  const reportedTasks: TaskIds[] = [activeTasks, standbyTasks, warmupTasks].flatMap((tasks) => tasks ?? []);
+  const reportedTasks: TaskIds[] = [activeTasks, standbyTasks, warmupTasks].flatMap(
+    (tasks) => tasks ?? [],
+  );
   for (const { subtopologyId, partitions } of reportedTasks) {
     const taskCount = subtopologies.get(subtopologyId)?.tasks;
     if (taskCount === undefined) {
-      return { error: ErrorCode.INVALID_REQUEST, message: `Subtopology ${subtopologyId} does not exist in the topology.` };
+      return {
+        error: ErrorCode.INVALID_REQUEST,
+        message: `Subtopology ${subtopologyId} does not exist in the topology.`,
+      };
     }
-    const invalidTaskNumber = partitions.find((taskNumber) => taskNumber < 0 || taskNumber >= taskCount);
+    const invalidTaskNumber = partitions.find(
+      (taskNumber) => taskNumber < 0 || taskNumber >= taskCount,
+    );
     if (invalidTaskNumber === undefined) continue;
     const message = `Task ${invalidTaskNumber} for subtopology ${subtopologyId} is invalid. Number of tasks for this subtopology: ${taskCount}`;
     return { error: ErrorCode.INVALID_REQUEST, message };

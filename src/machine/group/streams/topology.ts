@@ -1,6 +1,7 @@
 /**
- * The topology of a streams application, as its first member sends it: subtopologies with the topics that they read and write.
- * Repartition topics connect subtopologies, and changelog topics store their state. The group creates both kinds of topics.
+ * The topology of a streams application, as its first member sends it: subtopologies with the
+ * topics that they read and write. Repartition topics connect subtopologies, and changelog topics
+ * store their state. The group creates both kinds of topics.
  */
 import type {
   StreamsGroupTopologyValue,
@@ -14,18 +15,37 @@ export type TopicInfo = StreamsGroupTopologyValueTopicInfo;
 
 export interface Topology {
   readonly epoch: number;
-  /** Subtopologies by id, in the iteration order of Apache Kafka's hash table. The order may affect numbers of partitions. */
+  /**
+   * Subtopologies by id, in the iteration order of Apache Kafka's hash table. The order may affect
+   * numbers of partitions.
+   */
   readonly subtopologies: ReadonlyMap<string, Subtopology>;
 }
 
 export function fromTopologyValue({ epoch, subtopologies }: StreamsGroupTopologyValue): Topology {
-  const orderedSubtopologies = sortLikeJavaHashMap(subtopologies, ({ subtopologyId }) => subtopologyId);
-  return { epoch, subtopologies: new Map(orderedSubtopologies.map((subtopology) => [subtopology.subtopologyId, subtopology])) };
+  const orderedSubtopologies = sortLikeJavaHashMap(
+    subtopologies,
+    ({ subtopologyId }) => subtopologyId,
+  );
+  return {
+    epoch,
+    subtopologies: new Map(
+      orderedSubtopologies.map((subtopology) => [subtopology.subtopologyId, subtopology]),
+    ),
+  };
 }
 
 /** The topology as the log stores it, without unknown fields. */
-export function normalizeTopologyValue({ epoch, subtopologies }: StreamsGroupTopologyValue): StreamsGroupTopologyValue {
-  const copyKnownFields = ({ name, partitions, replicationFactor, topicConfigs }: TopicInfo): TopicInfo => ({
+export function normalizeTopologyValue({
+  epoch,
+  subtopologies,
+}: StreamsGroupTopologyValue): StreamsGroupTopologyValue {
+  const copyKnownFields = ({
+    name,
+    partitions,
+    replicationFactor,
+    topicConfigs,
+  }: TopicInfo): TopicInfo => ({
     name,
     partitions,
     replicationFactor,
@@ -40,11 +60,13 @@ export function normalizeTopologyValue({ epoch, subtopologies }: StreamsGroupTop
       stateChangelogTopics: subtopology.stateChangelogTopics.map(copyKnownFields),
       repartitionSinkTopics: subtopology.repartitionSinkTopics,
       repartitionSourceTopics: subtopology.repartitionSourceTopics.map(copyKnownFields),
-      copartitionGroups: subtopology.copartitionGroups.map(({ sourceTopics, sourceTopicRegex, repartitionSourceTopics }) => ({
-        sourceTopics,
-        sourceTopicRegex,
-        repartitionSourceTopics,
-      })),
+      copartitionGroups: subtopology.copartitionGroups.map(
+        ({ sourceTopics, sourceTopicRegex, repartitionSourceTopics }) => ({
+          sourceTopics,
+          sourceTopicRegex,
+          repartitionSourceTopics,
+        }),
+      ),
     })),
   };
 }
@@ -52,7 +74,10 @@ export function normalizeTopologyValue({ epoch, subtopologies }: StreamsGroupTop
 const getTopicName = ({ name }: TopicInfo): string => name;
 
 /** Topics that the subtopology reads. */
-export function listSourceTopics({ sourceTopics, repartitionSourceTopics }: Subtopology): readonly string[] {
+export function listSourceTopics({
+  sourceTopics,
+  repartitionSourceTopics,
+}: Subtopology): readonly string[] {
   return [...sourceTopics, ...repartitionSourceTopics.map(getTopicName)];
 }
 
@@ -60,15 +85,23 @@ export function listSourceTopics({ sourceTopics, repartitionSourceTopics }: Subt
 export function collectRequiredTopics({ subtopologies }: Topology): ReadonlySet<string> {
   const topicNames = new Set<string>();
   for (const subtopology of subtopologies.values()) {
-    for (const name of [...listSourceTopics(subtopology), ...subtopology.stateChangelogTopics.map(getTopicName)])
+    for (const name of [
+      ...listSourceTopics(subtopology),
+      ...subtopology.stateChangelogTopics.map(getTopicName),
+    ]) {
       topicNames.add(name);
+    }
   }
   return topicNames;
 }
 
-export function findSubtopologyBySourceTopic({ subtopologies }: Topology, topic: string): Subtopology | undefined {
+export function findSubtopologyBySourceTopic(
+  { subtopologies }: Topology,
+  topic: string,
+): Subtopology | undefined {
   let matchingSubtopology: Subtopology | undefined;
-  for (const subtopology of subtopologies.values())
+  for (const subtopology of subtopologies.values()) {
     if (listSourceTopics(subtopology).includes(topic)) matchingSubtopology = subtopology;
+  }
   return matchingSubtopology;
 }

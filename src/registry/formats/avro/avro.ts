@@ -1,6 +1,12 @@
 /** Avro schemas as Confluent's registry stores and compares them. */
 import { getErrorMessage } from '../../../basics/thrown.ts';
-import { type ComparisonOptions, LongComparison, type ParsedSchema, type ParseOptions, type SchemaFormat } from '../format.ts';
+import {
+  type ComparisonOptions,
+  LongComparison,
+  type ParsedSchema,
+  type ParseOptions,
+  type SchemaFormat,
+} from '../format.ts';
 import { type AvroDifference, findAvroDifferences } from './compatibility.ts';
 import { NORMALIZED_PRINT_STYLE } from './normalize.ts';
 import { type AvroParseResult, parseAvroSchema } from './parse.ts';
@@ -14,7 +20,8 @@ export const avroFormat: SchemaFormat = {
   findIncompatibilities,
 };
 
-const shouldValidate = ({ isNew = false, isRegistered = false }: ParseOptions): boolean => isNew && !isRegistered;
+const shouldValidate = ({ isNew = false, isRegistered = false }: ParseOptions): boolean =>
+  isNew && !isRegistered;
 
 class AvroSchema implements ParsedSchema {
   readonly text: string;
@@ -49,16 +56,21 @@ function findIncompatibilities(
   hasWorkLimit = false,
 ): readonly string[] {
   try {
-    return findAvroDifferences((reader as AvroSchema).type, (writer as AvroSchema).type, hasWorkLimit).map((difference) =>
-      formatDifference(difference, roleLabels),
-    );
+    return findAvroDifferences(
+      (reader as AvroSchema).type,
+      (writer as AvroSchema).type,
+      hasWorkLimit,
+    ).map((difference) => formatDifference(difference, roleLabels));
   } catch (error) {
     if (error instanceof LongComparison) throw error;
     return [`Unexpected exception during compatibility check: ${getErrorMessage(error)}`];
   }
 }
 
-function formatDifference({ type, path, detail }: AvroDifference, { reader, writer }: ComparisonOptions): string {
+function formatDifference(
+  { type, path, detail }: AvroDifference,
+  { reader, writer }: ComparisonOptions,
+): string {
   const descriptions: Readonly<Record<AvroDifference['type'], string>> = {
     FIXED_SIZE_MISMATCH: `The size of FIXED type field at path '${path}' in the ${reader} schema does not match with the ${writer} schema`,
     MISSING_ENUM_SYMBOLS: `The ${reader} schema is missing enum symbols '${detail}' at path '${path}' in the ${writer} schema`,

@@ -1,4 +1,7 @@
-/** Whether a reader with one schema can read data written with another, by the rules of Avro for Java. */
+/**
+ * Whether a reader with one schema can read data written with another, by the rules of Avro for
+ * Java.
+ */
 import { appendToMultiMap, getOrAdd } from '../../../basics/map-entries.ts';
 import { LongComparison } from '../format.ts';
 import { printSchema } from './print.ts';
@@ -28,7 +31,11 @@ export interface AvroDifference {
   readonly detail: string;
 }
 
-export function findAvroDifferences(reader: AvroType, writer: AvroType, hasWorkLimit = false): readonly AvroDifference[] {
+export function findAvroDifferences(
+  reader: AvroType,
+  writer: AvroType,
+  hasWorkLimit = false,
+): readonly AvroDifference[] {
   return new Comparison(hasWorkLimit).compare(reader, writer, undefined);
 }
 
@@ -46,7 +53,10 @@ const MAX_NESTED_PAIRS = 500;
 /** The same difference may appear once for each path to it. Their number can grow exponentially. */
 const MAX_DIFFERENCES = 1000;
 
-/** Above this number of branches, records, enums and fixed types are compared only if their names match. */
+/**
+ * Above this number of branches, records, enums and fixed types are compared only if their names
+ * match.
+ */
 const LARGE_UNION_THRESHOLD = 100;
 
 class Comparison {
@@ -60,13 +70,19 @@ class Comparison {
     this.#hasWorkLimit = hasWorkLimit;
   }
 
-  compare(reader: AvroType, writer: AvroType, location: SchemaLocation | undefined): readonly AvroDifference[] {
-    const resultsByWriter = this.#resultsByReader.get(reader) ?? new Map<AvroType, readonly AvroDifference[]>();
+  compare(
+    reader: AvroType,
+    writer: AvroType,
+    location: SchemaLocation | undefined,
+  ): readonly AvroDifference[] {
+    const resultsByWriter =
+      this.#resultsByReader.get(reader) ?? new Map<AvroType, readonly AvroDifference[]>();
     const cachedDifferences = resultsByWriter.get(writer);
     if (cachedDifferences !== undefined) return cachedDifferences;
     if (this.#hasWorkLimit && this.#pairCount > WORK_LIMIT_PAIRS) throw new LongComparison();
-    if (++this.#pairCount > MAX_PAIRS || this.#depth > MAX_NESTED_PAIRS)
+    if (++this.#pairCount > MAX_PAIRS || this.#depth > MAX_NESTED_PAIRS) {
       throw new Error('the schemas are too complex to be compared');
+    }
     this.#resultsByReader.set(reader, resultsByWriter);
     // In a recursive schema, a pair is compatible unless a difference is found elsewhere.
     resultsByWriter.set(writer, []);
@@ -77,10 +93,16 @@ class Comparison {
     return differences;
   }
 
-  #findDifferences(reader: AvroType, writer: AvroType, location: SchemaLocation | undefined): readonly AvroDifference[] {
+  #findDifferences(
+    reader: AvroType,
+    writer: AvroType,
+    location: SchemaLocation | undefined,
+  ): readonly AvroDifference[] {
     if (reader.kind === 'union' && writer.kind === 'union') {
       return writer.branches.flatMap((branch, index) =>
-        this.#canRead(reader, branch) ? [] : [createMissingBranchDifference(branch, toChildLocation(location, String(index)))],
+        this.#canRead(reader, branch)
+          ? []
+          : [createMissingBranchDifference(branch, toChildLocation(location, String(index)))],
       );
     }
     if (writer.kind === 'union') {
@@ -89,14 +111,18 @@ class Comparison {
       );
     }
     if (reader.kind === 'union') {
-      return this.#findCandidateBranches(reader, writer).some((branch) => this.#canRead(branch, writer))
+      return this.#findCandidateBranches(reader, writer).some((branch) =>
+        this.#canRead(branch, writer),
+      )
         ? []
         : [createMissingBranchDifference(writer, location)];
     }
-    if (reader.kind === 'array' && writer.kind === 'array')
+    if (reader.kind === 'array' && writer.kind === 'array') {
       return this.compare(reader.items, writer.items, toChildLocation(location, 'items'));
-    if (reader.kind === 'map' && writer.kind === 'map')
+    }
+    if (reader.kind === 'map' && writer.kind === 'map') {
       return this.compare(reader.values, writer.values, toChildLocation(location, 'values'));
+    }
     if (reader.kind === 'record' && writer.kind === 'record') {
       return [
         ...findNameMismatch(reader, writer, location),
@@ -112,7 +138,9 @@ class Comparison {
     if (reader.kind === 'fixed' && writer.kind === 'fixed') {
       const detail = `expected: ${writer.size}, found: ${reader.size}`;
       const sizeDifferences =
-        reader.size === writer.size ? [] : [createDifference('FIXED_SIZE_MISMATCH', toChildLocation(location, 'size'), detail)];
+        reader.size === writer.size
+          ? []
+          : [createDifference('FIXED_SIZE_MISMATCH', toChildLocation(location, 'size'), detail)];
       return [...findNameMismatch(reader, writer, location), ...sizeDifferences];
     }
     if (reader.kind === writer.kind || PROMOTIONS[reader.kind]?.includes(writer.kind)) return [];
@@ -122,9 +150,14 @@ class Comparison {
 
   #findCandidateBranches(reader: UnionType, writer: AvroType): readonly AvroType[] {
     if (reader.branches.length <= LARGE_UNION_THRESHOLD) return reader.branches;
-    const branchesByName = getOrAdd(this.#branchIndexByUnion, reader, () => indexBranchesByName(reader));
+    const branchesByName = getOrAdd(this.#branchIndexByUnion, reader, () =>
+      indexBranchesByName(reader),
+    );
     if (!isNamed(writer)) return reader.branches.filter((branch) => !isNamed(branch));
-    return [...(branchesByName.get(writer.name.simpleName) ?? []), ...(branchesByName.get(toAliasKey(writer.name)) ?? [])];
+    return [
+      ...(branchesByName.get(writer.name.simpleName) ?? []),
+      ...(branchesByName.get(toAliasKey(writer.name)) ?? []),
+    ];
   }
 
   /** Differences within a branch have no place in the whole schema. */
@@ -132,21 +165,32 @@ class Comparison {
     return this.compare(reader, writer, undefined).length === 0;
   }
 
-  #compareFields(reader: RecordType, writer: RecordType, location: SchemaLocation): readonly AvroDifference[] {
+  #compareFields(
+    reader: RecordType,
+    writer: RecordType,
+    location: SchemaLocation,
+  ): readonly AvroDifference[] {
     const writerFieldsByName = new Map(writer.fields.map((field) => [field.name, field]));
     return this.#collectDifferences(reader.fields, (field, index) => {
       const fieldLocation = toChildLocation(location, String(index));
-      const writerFields = [field.name, ...field.aliases].flatMap((name) => writerFieldsByName.get(name) ?? []);
+      const writerFields = [field.name, ...field.aliases].flatMap(
+        (name) => writerFieldsByName.get(name) ?? [],
+      );
       if (writerFields.length > 1) {
         const name = `${field.name} type:${formatKind(field.type)} pos:${index}`;
-        throw new Error(`Reader record field ${name} matches multiple fields in writer record schema ${printSchema(writer)}`);
+        throw new Error(
+          `Reader record field ${name} matches multiple fields in writer record schema ${printSchema(writer)}`,
+        );
       }
       const [writerField] = writerFields;
-      if (writerField !== undefined) return this.compare(field.type, writerField.type, toChildLocation(fieldLocation, 'type'));
+      if (writerField !== undefined) {
+        return this.compare(field.type, writerField.type, toChildLocation(fieldLocation, 'type'));
+      }
       if (field.default !== undefined) return [];
       // Avro compares the enum with the whole record here, which never fits.
-      if (field.type.kind === 'enum' && field.type.default !== undefined)
+      if (field.type.kind === 'enum' && field.type.default !== undefined) {
         return this.compare(field.type, writer, toChildLocation(fieldLocation, 'type'));
+      }
       return [createDifference('READER_FIELD_MISSING_DEFAULT_VALUE', fieldLocation, field.name)];
     });
   }
@@ -182,34 +226,72 @@ const toAliasKey = (alias: AvroName): string => `alias ${toFullName(alias)}`;
 function indexBranchesByName(union: UnionType): ReadonlyMap<string, readonly AvroType[]> {
   const branches = new Map<string, AvroType[]>();
   for (const branch of union.branches.filter(isNamed)) {
-    for (const key of [branch.name.simpleName, ...branch.aliases.map(toAliasKey)]) appendToMultiMap(branches, key, branch);
+    for (const key of [branch.name.simpleName, ...branch.aliases.map(toAliasKey)]) {
+      appendToMultiMap(branches, key, branch);
+    }
   }
   return branches;
 }
 
-function findNameMismatch(reader: NamedType, writer: NamedType, location: SchemaLocation | undefined): readonly AvroDifference[] {
+function findNameMismatch(
+  reader: NamedType,
+  writer: NamedType,
+  location: SchemaLocation | undefined,
+): readonly AvroDifference[] {
   if (namesMatch(reader, writer)) return [];
-  return [createDifference('NAME_MISMATCH', toChildLocation(location, 'name'), `expected: ${toFullName(writer.name)}`)];
+  return [
+    createDifference(
+      'NAME_MISMATCH',
+      toChildLocation(location, 'name'),
+      `expected: ${toFullName(writer.name)}`,
+    ),
+  ];
 }
 
-function findMissingSymbols(reader: EnumType, writer: EnumType, location: SchemaLocation): readonly AvroDifference[] {
+function findMissingSymbols(
+  reader: EnumType,
+  writer: EnumType,
+  location: SchemaLocation,
+): readonly AvroDifference[] {
   if (reader.default !== undefined) return [];
   const readerSymbols = new Set(reader.symbols);
   const missingSymbols = writer.symbols.filter((symbol) => !readerSymbols.has(symbol));
   return missingSymbols.length === 0
     ? []
-    : [createDifference('MISSING_ENUM_SYMBOLS', location, `[${missingSymbols.toSorted().join(', ')}]`)];
+    : [
+        createDifference(
+          'MISSING_ENUM_SYMBOLS',
+          location,
+          `[${missingSymbols.toSorted().join(', ')}]`,
+        ),
+      ];
 }
 
-const createMissingBranchDifference = (writer: AvroType, location: SchemaLocation | undefined): AvroDifference =>
-  createDifference('MISSING_UNION_BRANCH', location, `reader union lacking writer type: ${formatKind(writer)}`);
+const createMissingBranchDifference = (
+  writer: AvroType,
+  location: SchemaLocation | undefined,
+): AvroDifference =>
+  createDifference(
+    'MISSING_UNION_BRANCH',
+    location,
+    `reader union lacking writer type: ${formatKind(writer)}`,
+  );
 
 const formatKind = ({ kind }: AvroType): string => kind.toUpperCase();
 
-const toChildLocation = (parent: SchemaLocation | undefined, name: string): SchemaLocation => ({ parent, name });
+const toChildLocation = (parent: SchemaLocation | undefined, name: string): SchemaLocation => ({
+  parent,
+  name,
+});
 
-function createDifference(type: DifferenceType, location: SchemaLocation | undefined, detail: string): AvroDifference {
+function createDifference(
+  type: DifferenceType,
+  location: SchemaLocation | undefined,
+  detail: string,
+): AvroDifference {
   const names: string[] = [];
-  for (let current = location; current !== undefined; current = current.parent) names.unshift(current.name);
+  for (let current = location; current !== undefined; current = current.parent) {
+    names.unshift(current.name);
+  }
   return { type, path: `/${names.join('/')}`, detail };
 }

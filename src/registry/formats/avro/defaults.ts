@@ -1,4 +1,7 @@
-/** Checks the default values of new schemas. Schemas that are already registered may have wrong ones. */
+/**
+ * Checks the default values of new schemas. Schemas that are already registered may have wrong
+ * ones.
+ */
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';
 import { isArray, isObject, type Json, JsonNumber, printJson } from '../json-text.ts';
@@ -9,7 +12,9 @@ export function checkDefaults(fields: readonly AvroField[]): void {
   const validator = new DefaultValueValidator();
   for (const { name, type, default: value } of fields) {
     if (value === undefined || validator.isValid(type, value)) continue;
-    throw new InvalidSchema(`Invalid default for field ${name}: ${printJson(value)} not a ${printSchema(type)}`);
+    throw new InvalidSchema(
+      `Invalid default for field ${name}: ${printJson(value)} not a ${printSchema(type)}`,
+    );
   }
 }
 
@@ -20,7 +25,9 @@ class DefaultValueValidator {
   readonly #fieldsInProgress = new Set<AvroField>();
 
   isValid(type: AvroType, value: Json): boolean {
-    if (typeof value !== 'object' || value === null || value instanceof JsonNumber) return this.#matchesType(type, value);
+    if (typeof value !== 'object' || value === null || value instanceof JsonNumber) {
+      return this.#matchesType(type, value);
+    }
     const resultByType = getOrAdd(this.#resultsByValue, value, () => new Map());
     const cachedResult = resultByType.get(type);
     if (cachedResult !== undefined) return cachedResult;
@@ -50,7 +57,9 @@ class DefaultValueValidator {
       case 'array':
         return isArray(value) && value.every((item) => this.isValid(type.items, item));
       case 'map':
-        return isObject(value) && [...value.values()].every((item) => this.isValid(type.values, item));
+        return (
+          isObject(value) && [...value.values()].every((item) => this.isValid(type.values, item))
+        );
       case 'union':
         return type.branches.some((branch) => this.isValid(branch, value));
       case 'record':
@@ -62,8 +71,11 @@ class DefaultValueValidator {
     const value = record.get(field.name);
     if (value !== undefined) return this.isValid(field.type, value);
     if (field.default === undefined) return false;
-    if (this.#fieldsInProgress.has(field))
-      throw new InvalidSchema(`Invalid default for field ${field.name}: ${printJson(field.default)} contains itself`);
+    if (this.#fieldsInProgress.has(field)) {
+      throw new InvalidSchema(
+        `Invalid default for field ${field.name}: ${printJson(field.default)} contains itself`,
+      );
+    }
     this.#fieldsInProgress.add(field);
     const isValid = this.isValid(field.type, field.default);
     this.#fieldsInProgress.delete(field);

@@ -1,4 +1,7 @@
-/** The form of a schema with `normalize=true`: the order of attributes and the notation of default values make no difference. */
+/**
+ * The form of a schema with `normalize=true`: the order of attributes and the notation of default
+ * values make no difference.
+ */
 import { isArray, isObject, type Json, JsonNumber, type JsonObject } from '../json-text.ts';
 import { printDouble, type AvroPrintStyle } from './print.ts';
 import type { AvroType, AvroField } from './types.ts';
@@ -15,14 +18,21 @@ function normalizeProps(props: JsonObject, owner: AvroType | AvroField): JsonObj
   const logicalType = 'kind' in owner ? findValidLogicalType(props, owner) : undefined;
   const sortsFirst = (name: string): boolean =>
     name === 'logicalType' ||
-    (logicalType === 'decimal' && (name === 'precision' || (name === 'scale' && !isZero(props.get(name)))));
-  const getSortRank = (name: string): number => (logicalType !== undefined && sortsFirst(name) ? 0 : 1);
-  return new Map([...props].sort(([a], [b]) => getSortRank(a) - getSortRank(b) || (a < b ? -1 : 1)));
+    (logicalType === 'decimal' &&
+      (name === 'precision' || (name === 'scale' && !isZero(props.get(name)))));
+  const getSortRank = (name: string): number =>
+    logicalType !== undefined && sortsFirst(name) ? 0 : 1;
+  return new Map(
+    [...props].sort(([a], [b]) => getSortRank(a) - getSortRank(b) || (a < b ? -1 : 1)),
+  );
 }
 
-const isZero = (value: Json | undefined): boolean => value instanceof JsonNumber && Number(value.text) === 0;
+const isZero = (value: Json | undefined): boolean =>
+  value instanceof JsonNumber && Number(value.text) === 0;
 
-const LOGICAL_TYPE_VALIDATORS: Readonly<Record<string, (type: AvroType, props: JsonObject) => boolean>> = {
+const LOGICAL_TYPE_VALIDATORS: Readonly<
+  Record<string, (type: AvroType, props: JsonObject) => boolean>
+> = {
   'big-decimal': ({ kind }) => kind === 'bytes',
   date: ({ kind }) => kind === 'int',
   decimal: isDecimal,
@@ -50,7 +60,15 @@ function findValidLogicalType(props: JsonObject, type: AvroType): string | undef
 function isDecimal(type: AvroType, props: JsonObject): boolean {
   const precision = toInteger(props.get('precision'));
   const scale = props.has('scale') ? toInteger(props.get('scale')) : 0;
-  if (precision === undefined || scale === undefined || precision <= 0 || scale < 0 || scale > precision) return false;
+  if (
+    precision === undefined ||
+    scale === undefined ||
+    precision <= 0 ||
+    scale < 0 ||
+    scale > precision
+  ) {
+    return false;
+  }
   if (type.kind === 'bytes') return true;
   return type.kind === 'fixed' && precision <= Math.floor(Math.log10(2) * (8 * type.size - 1));
 }
@@ -63,18 +81,31 @@ function normalizeDefaultValue(value: Json, type: AvroType): Json | undefined {
   if (value === null || typeof value === 'boolean') return value;
   if (type.kind === 'union') {
     for (const branch of type.branches) {
-      const normalizedValue = branch.kind === 'null' ? undefined : normalizeDefaultValue(value, branch);
+      const normalizedValue =
+        branch.kind === 'null' ? undefined : normalizeDefaultValue(value, branch);
       if (normalizedValue !== undefined) return normalizedValue;
     }
     return undefined;
   }
   if (value instanceof JsonNumber) return normalizeNumber(value, type);
-  if (typeof value === 'string') return ['string', 'enum', 'bytes', 'fixed'].includes(type.kind) ? value : undefined;
-  if (isArray(value)) return type.kind === 'array' ? value.map((item) => normalizeDefaultValue(item, type.items) ?? item) : value;
+  if (typeof value === 'string') {
+    return ['string', 'enum', 'bytes', 'fixed'].includes(type.kind) ? value : undefined;
+  }
+  if (isArray(value)) {
+    return type.kind === 'array'
+      ? value.map((item) => normalizeDefaultValue(item, type.items) ?? item)
+      : value;
+  }
   if (!isObject(value)) return value;
-  const typeByFieldName = type.kind === 'record' ? new Map(type.fields.map((field) => [field.name, field.type])) : undefined;
-  const typeOf = (name: string): AvroType | undefined => (type.kind === 'map' ? type.values : typeByFieldName?.get(name));
-  return new Map([...value].map(([name, member]) => [name, normalizeMemberValue(member, typeOf(name))]));
+  const typeByFieldName =
+    type.kind === 'record'
+      ? new Map(type.fields.map((field) => [field.name, field.type]))
+      : undefined;
+  const typeOf = (name: string): AvroType | undefined =>
+    type.kind === 'map' ? type.values : typeByFieldName?.get(name);
+  return new Map(
+    [...value].map(([name, member]) => [name, normalizeMemberValue(member, typeOf(name))]),
+  );
 }
 
 const normalizeMemberValue = (value: Json, type: AvroType | undefined): Json =>

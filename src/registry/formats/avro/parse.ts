@@ -1,7 +1,18 @@
-/** Parses Avro schemas with the rules and the error messages of Avro for Java, which Confluent's registry uses. */
+/**
+ * Parses Avro schemas with the rules and the error messages of Avro for Java, which Confluent's
+ * registry uses.
+ */
 import { truncateText } from '../../../basics/shortened.ts';
 import { InvalidSchema, type ReferencedSchemas } from '../format.ts';
-import { isArray, isObject, type Json, JsonNumber, type JsonObject, parseJson, printJson } from '../json-text.ts';
+import {
+  isArray,
+  isObject,
+  type Json,
+  JsonNumber,
+  type JsonObject,
+  parseJson,
+  printJson,
+} from '../json-text.ts';
 import { checkDefaults } from './defaults.ts';
 import { printDefinition, printDouble, printSchema } from './print.ts';
 import {
@@ -20,18 +31,34 @@ import {
 
 export interface AvroParseResult {
   readonly type: AvroType;
-  /** The names of the types that references define. The canonical text does not repeat their definitions. */
+  /**
+   * The names of the types that references define. The canonical text does not repeat their
+   * definitions.
+   */
   readonly referencedNames: readonly string[];
 }
 
-/** Without `shouldValidate`, a schema may have any defaults and names, such as the hyphens that Debezium writes in namespaces. */
-export function parseAvroSchema(text: string, referencedSchemas: ReferencedSchemas, shouldValidate: boolean): AvroParseResult {
+/**
+ * Without `shouldValidate`, a schema may have any defaults and names, such as the hyphens that
+ * Debezium writes in namespaces.
+ */
+export function parseAvroSchema(
+  text: string,
+  referencedSchemas: ReferencedSchemas,
+  shouldValidate: boolean,
+): AvroParseResult {
   const parser = new Parser(shouldValidate);
   const references = [...referencedSchemas.values()].map((reference) => parser.parse(reference));
-  return { type: parser.parse(text), referencedNames: references.filter(isNamed).map(({ name }) => toFullName(name)) };
+  return {
+    type: parser.parse(text),
+    referencedNames: references.filter(isNamed).map(({ name }) => toFullName(name)),
+  };
 }
 
-/** The names of the types that a schema uses but does not define, as it writes them. An invalid schema has none. */
+/**
+ * The names of the types that a schema uses but does not define, as it writes them. An invalid
+ * schema has none.
+ */
 export function findUndefinedNames(text: string): readonly string[] {
   try {
     return new Parser(false).findUndefinedNames(text);
@@ -41,13 +68,28 @@ export function findUndefinedNames(text: string): readonly string[] {
   }
 }
 
-const RESERVED_ATTRIBUTES = ['doc', 'fields', 'items', 'name', 'namespace', 'size', 'symbols', 'values', 'type', 'aliases'];
+const RESERVED_ATTRIBUTES = [
+  'doc',
+  'fields',
+  'items',
+  'name',
+  'namespace',
+  'size',
+  'symbols',
+  'values',
+  'type',
+  'aliases',
+];
+
 const RESERVED_IN_ENUMS = new Set([...RESERVED_ATTRIBUTES, 'default']);
 const RESERVED_IN_SCHEMAS = new Set(RESERVED_ATTRIBUTES);
 const RESERVED_IN_FIELDS = new Set(['default', 'doc', 'name', 'order', 'type', 'aliases']);
 const MAX_FIXED_SIZE = 2 ** 31 - 1;
 
-/** Replaces a type in one place: a field, a branch of a union, the items of an array or the values of a map. */
+/**
+ * Replaces a type in one place: a field, a branch of a union, the items of an array or the values
+ * of a map.
+ */
 type TypeReplacer = (type: AvroType) => void;
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -99,10 +141,16 @@ class Parser {
     throw new InvalidSchema(`Schema not yet supported: ${formatJsonExcerpt(json)}`);
   }
 
-  #resolveReference(name: string, namespace: string | undefined, replace: TypeReplacer, problem?: string): AvroType {
+  #resolveReference(
+    name: string,
+    namespace: string | undefined,
+    replace: TypeReplacer,
+    problem?: string,
+  ): AvroType {
     const kind = findPrimitiveKind(name);
     if (kind !== undefined) return { kind, props: NO_PROPS };
-    const qualifiedName = namespace === undefined || name.includes('.') ? name : `${namespace}.${name}`;
+    const qualifiedName =
+      namespace === undefined || name.includes('.') ? name : `${namespace}.${name}`;
     const type = this.#typesByName.get(qualifiedName) ?? this.#typesByName.get(name);
     if (type !== undefined) return type;
     this.#unresolvedReferences.push({
@@ -111,7 +159,14 @@ class Parser {
       replace,
       problem: problem ?? `Undefined schema: ${qualifiedName}`,
     });
-    return { kind: 'fixed', name: parseName(qualifiedName, undefined), doc: undefined, aliases: [], size: 0, props: NO_PROPS };
+    return {
+      kind: 'fixed',
+      name: parseName(qualifiedName, undefined),
+      doc: undefined,
+      aliases: [],
+      size: 0,
+      props: NO_PROPS,
+    };
   }
 
   #parseUnion(json: readonly Json[], namespace: string | undefined): UnionType {
@@ -125,7 +180,11 @@ class Parser {
     return union;
   }
 
-  #parseComplexType(json: JsonObject, namespace: string | undefined, replaceSelf: TypeReplacer): AvroType {
+  #parseComplexType(
+    json: JsonObject,
+    namespace: string | undefined,
+    replaceSelf: TypeReplacer,
+  ): AvroType {
     const type = readRequiredString(json, 'type', 'No type');
     const kind = findPrimitiveKind(type);
     if (kind !== undefined) return { kind, props: extractProps(json, RESERVED_IN_SCHEMAS) };
@@ -139,7 +198,9 @@ class Parser {
         return this.#parseFixed(json, namespace);
       case 'array': {
         const items = json.get('items');
-        if (items === undefined) throw new InvalidSchema(`Array has no items type: ${formatJsonExcerpt(json)}`);
+        if (items === undefined) {
+          throw new InvalidSchema(`Array has no items type: ${formatJsonExcerpt(json)}`);
+        }
         const replace: TypeReplacer = (resolvedType) => {
           array.items = resolvedType;
         };
@@ -152,7 +213,9 @@ class Parser {
       }
       case 'map': {
         const values = json.get('values');
-        if (values === undefined) throw new InvalidSchema(`Map has no values type: ${formatJsonExcerpt(json)}`);
+        if (values === undefined) {
+          throw new InvalidSchema(`Map has no values type: ${formatJsonExcerpt(json)}`);
+        }
         const replace: TypeReplacer = (resolvedType) => {
           map.values = resolvedType;
         };
@@ -171,14 +234,24 @@ class Parser {
   #parseRecord(json: JsonObject, namespace: string | undefined, isError: boolean): NamedType {
     const naming = this.#parseNameAndDoc(json, namespace);
     const rawFields = json.get('fields');
-    if (!isArray(rawFields)) throw new InvalidSchema(`Record has no fields: ${formatJsonExcerpt(json)}`);
+    if (!isArray(rawFields)) {
+      throw new InvalidSchema(`Record has no fields: ${formatJsonExcerpt(json)}`);
+    }
     const fields = rawFields.map((rawField) => this.#parseField(rawField, naming.name.namespace));
     const seenNames = new Set<string>();
     for (const { name } of fields) {
-      if (seenNames.has(name)) throw new InvalidSchema(`Duplicate field ${name} in record ${toFullName(naming.name)}`);
+      if (seenNames.has(name)) {
+        throw new InvalidSchema(`Duplicate field ${name} in record ${toFullName(naming.name)}`);
+      }
       seenNames.add(name);
     }
-    return this.#defineType({ kind: 'record', ...naming, isError, fields, props: extractProps(json, RESERVED_IN_SCHEMAS) });
+    return this.#defineType({
+      kind: 'record',
+      ...naming,
+      isError,
+      fields,
+      props: extractProps(json, RESERVED_IN_SCHEMAS),
+    });
   }
 
   #parseField(json: Json, namespace: string | undefined): AvroField {
@@ -197,7 +270,10 @@ class Parser {
       name,
       type,
       doc: readOptionalString(json, 'doc'),
-      default: typeof defaultValue === 'string' && isFloatingPoint ? parseFloatDefault(defaultValue) : defaultValue,
+      default:
+        typeof defaultValue === 'string' && isFloatingPoint
+          ? parseFloatDefault(defaultValue)
+          : defaultValue,
       order: parseOrder(json),
       aliases: parseAliases(json),
       props: extractProps(json, RESERVED_IN_FIELDS),
@@ -209,7 +285,9 @@ class Parser {
   #parseEnum(json: JsonObject, namespace: string | undefined): NamedType {
     const naming = this.#parseNameAndDoc(json, namespace);
     const symbols = json.get('symbols');
-    if (!isArray(symbols)) throw new InvalidSchema(`Enum has no symbols: ${formatJsonExcerpt(json)}`);
+    if (!isArray(symbols)) {
+      throw new InvalidSchema(`Enum has no symbols: ${formatJsonExcerpt(json)}`);
+    }
     const seenNames = new Set<string>();
     for (const symbol of symbols) {
       if (typeof symbol !== 'string') throw new InvalidSchema('Null name');
@@ -219,7 +297,9 @@ class Parser {
     }
     const defaultValue = readOptionalString(json, 'default');
     if (defaultValue !== undefined && !seenNames.has(defaultValue)) {
-      throw new InvalidSchema(`The Enum Default: ${defaultValue} is not in the enum symbol set: [${[...seenNames].join(', ')}]`);
+      throw new InvalidSchema(
+        `The Enum Default: ${defaultValue} is not in the enum symbol set: [${[...seenNames].join(', ')}]`,
+      );
     }
     return this.#defineType({
       kind: 'enum',
@@ -234,11 +314,21 @@ class Parser {
     const naming = this.#parseNameAndDoc(json, namespace);
     const size = json.get('size');
     const sizeBytes = size instanceof JsonNumber && size.isInteger ? Number(size.text) : -1;
-    if (sizeBytes < 0 || sizeBytes > MAX_FIXED_SIZE) throw new InvalidSchema(`Invalid or no size: ${formatJsonExcerpt(json)}`);
-    return this.#defineType({ kind: 'fixed', ...naming, size: sizeBytes, props: extractProps(json, RESERVED_IN_SCHEMAS) });
+    if (sizeBytes < 0 || sizeBytes > MAX_FIXED_SIZE) {
+      throw new InvalidSchema(`Invalid or no size: ${formatJsonExcerpt(json)}`);
+    }
+    return this.#defineType({
+      kind: 'fixed',
+      ...naming,
+      size: sizeBytes,
+      props: extractProps(json, RESERVED_IN_SCHEMAS),
+    });
   }
 
-  #parseNameAndDoc(json: JsonObject, namespace: string | undefined): Pick<NamedType, 'name' | 'doc' | 'aliases'> {
+  #parseNameAndDoc(
+    json: JsonObject,
+    namespace: string | undefined,
+  ): Pick<NamedType, 'name' | 'doc' | 'aliases'> {
     const name = parseName(
       readRequiredString(json, 'name', 'No name in schema'),
       readOptionalString(json, 'namespace') ?? namespace,
@@ -251,7 +341,9 @@ class Parser {
     if (this.#shouldValidate) {
       for (const part of name.namespace?.split('.') ?? []) {
         const problem = findNameProblem(part);
-        if (problem !== undefined) throw new InvalidSchema(`Namespace part "${part}" is invalid: ${problem}`);
+        if (problem !== undefined) {
+          throw new InvalidSchema(`Namespace part "${part}" is invalid: ${problem}`);
+        }
       }
     }
     return {
@@ -270,13 +362,17 @@ class Parser {
   #defineType(type: NamedType): NamedType {
     const name = toFullName(type.name);
     const existingType = this.#typesByName.get(name);
-    if (existingType === undefined) this.#typesByName.set(name, type);
-    else if (printDefinition(existingType) !== printDefinition(type)) throw new InvalidSchema(`Can't redefine: ${name}`);
+    if (existingType === undefined) {
+      this.#typesByName.set(name, type);
+    } else if (printDefinition(existingType) !== printDefinition(type)) {
+      throw new InvalidSchema(`Can't redefine: ${name}`);
+    }
     return existingType ?? type;
   }
 }
 
-const findPrimitiveKind = (name: string): (typeof PRIMITIVES)[number] | undefined => PRIMITIVES.find((kind) => kind === name);
+const findPrimitiveKind = (name: string): (typeof PRIMITIVES)[number] | undefined =>
+  PRIMITIVES.find((kind) => kind === name);
 
 function findNameProblem(name: string): string | undefined {
   if (name === '') return 'Empty name';
@@ -287,13 +383,18 @@ function findNameProblem(name: string): string | undefined {
 function parseName(name: string, namespace: string | undefined): AvroName {
   const lastDotIndex = name.lastIndexOf('.');
   const effectiveNamespace = lastDotIndex < 0 ? namespace : name.slice(0, lastDotIndex);
-  return { simpleName: name.slice(lastDotIndex + 1), namespace: effectiveNamespace === '' ? undefined : effectiveNamespace };
+  return {
+    simpleName: name.slice(lastDotIndex + 1),
+    namespace: effectiveNamespace === '' ? undefined : effectiveNamespace,
+  };
 }
 
 function checkBranches(union: UnionType): void {
   const seenNames = new Set<string>();
   for (const branch of union.branches) {
-    if (branch.kind === 'union') throw new InvalidSchema(`Nested union: ${toExcerpt(printSchema(union))}`);
+    if (branch.kind === 'union') {
+      throw new InvalidSchema(`Nested union: ${toExcerpt(printSchema(union))}`);
+    }
     const key = toBranchKey(branch);
     if (seenNames.has(key)) throw new InvalidSchema(`Duplicate in union:${key}`);
     seenNames.add(key);
@@ -313,7 +414,9 @@ function parseOrder(json: JsonObject): AvroField['order'] {
   const order = (['ascending', 'descending', 'ignore'] as const).find(
     (name) => typeof rawOrder === 'string' && name === rawOrder.toLowerCase(),
   );
-  if (order === undefined) throw new InvalidSchema(`Invalid order of a field: ${formatJsonExcerpt(rawOrder)}`);
+  if (order === undefined) {
+    throw new InvalidSchema(`Invalid order of a field: ${formatJsonExcerpt(rawOrder)}`);
+  }
   return order;
 }
 
@@ -322,14 +425,18 @@ function parseAliases(json: JsonObject): readonly string[] {
   if (names === undefined) return [];
   if (!isArray(names)) throw new InvalidSchema(`aliases not an array: ${formatJsonExcerpt(json)}`);
   const invalidAlias = names.find((name) => typeof name !== 'string');
-  if (invalidAlias !== undefined) throw new InvalidSchema(`alias not a string: ${formatJsonExcerpt(invalidAlias)}`);
+  if (invalidAlias !== undefined) {
+    throw new InvalidSchema(`alias not a string: ${formatJsonExcerpt(invalidAlias)}`);
+  }
   return [...new Set(names as readonly string[])];
 }
 
 /** Avro accepts the default of a float as a string, too. */
 function parseFloatDefault(text: string): JsonNumber {
   const value = text.trim() === '' ? Number.NaN : Number(text);
-  if (Number.isNaN(value) && text !== 'NaN') throw new InvalidSchema(`For input string: ${formatJsonExcerpt(text)}`);
+  if (Number.isNaN(value) && text !== 'NaN') {
+    throw new InvalidSchema(`For input string: ${formatJsonExcerpt(text)}`);
+  }
   return new JsonNumber(printDouble(value));
 }
 

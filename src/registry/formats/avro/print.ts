@@ -1,8 +1,24 @@
-/** Prints Avro schemas as Avro for Java does: with documentation and custom attributes, without inherited namespaces. */
+/**
+ * Prints Avro schemas as Avro for Java does: with documentation and custom attributes, without
+ * inherited namespaces.
+ */
 import { formatJavaDouble } from '../../../basics/java-double.ts';
 import { InvalidSchema } from '../format.ts';
-import { type Json, type JsonNumber, type JsonObject, MAX_DEPTH, printJson, printString } from '../json-text.ts';
-import { type AvroType, type AvroField, toFullName, type AvroName, type NamedType } from './types.ts';
+import {
+  type Json,
+  type JsonNumber,
+  type JsonObject,
+  MAX_DEPTH,
+  printJson,
+  printString,
+} from '../json-text.ts';
+import {
+  type AvroType,
+  type AvroField,
+  toFullName,
+  type AvroName,
+  type NamedType,
+} from './types.ts';
 
 /** How to print the parts of a schema that can be written in several equivalent ways. */
 export interface AvroPrintStyle {
@@ -21,9 +37,19 @@ const AS_WRITTEN_STYLE: AvroPrintStyle = {
   getRecordKeyword: (isError) => (isError ? 'error' : 'record'),
 };
 
-/** Prints the definition of each type where it first appears, except for those in `definedNames`. */
-export function printSchema(type: AvroType, definedNames: Iterable<string> = [], style: Partial<AvroPrintStyle> = {}): string {
-  return new Printer(new Set(definedNames), { ...AS_WRITTEN_STYLE, ...style }).printType(type, undefined, 0);
+/**
+ * Prints the definition of each type where it first appears, except for those in `definedNames`.
+ */
+export function printSchema(
+  type: AvroType,
+  definedNames: Iterable<string> = [],
+  style: Partial<AvroPrintStyle> = {},
+): string {
+  return new Printer(new Set(definedNames), { ...AS_WRITTEN_STYLE, ...style }).printType(
+    type,
+    undefined,
+    0,
+  );
 }
 
 /** The definition of one type. It contains the names of other types, not their definitions. */
@@ -31,11 +57,11 @@ export function printDefinition(type: NamedType): string {
   const name = toFullName(type.name);
   const allOtherNames: NameSet = { has: (otherName) => otherName !== name, add: () => undefined };
   const typeWithoutAliases = { ...type, aliases: [] };
-  return new Printer(allOtherNames, { ...AS_WRITTEN_STYLE, isSorted: true, mapDoc: () => undefined }).printType(
-    typeWithoutAliases,
-    undefined,
-    0,
-  );
+  return new Printer(allOtherNames, {
+    ...AS_WRITTEN_STYLE,
+    isSorted: true,
+    mapDoc: () => undefined,
+  }).printType(typeWithoutAliases, undefined, 0);
 }
 
 interface NameSet {
@@ -53,8 +79,11 @@ class Printer {
   }
 
   printType(type: AvroType, namespace: string | undefined, depth: number): string {
-    if (depth >= MAX_DEPTH)
-      throw new InvalidSchema(`The types of the schema contain each other more than ${MAX_DEPTH} levels deep`);
+    if (depth >= MAX_DEPTH) {
+      throw new InvalidSchema(
+        `The types of the schema contain each other more than ${MAX_DEPTH} levels deep`,
+      );
+    }
     switch (type.kind) {
       case 'record':
       case 'enum':
@@ -67,18 +96,23 @@ class Printer {
       case 'map':
         return `{"type":"map","values":${this.printType(type.values, namespace, depth + 1)}${this.#printProps(type)}}`;
       default:
-        return type.props.size === 0 ? `"${type.kind}"` : `{"type":"${type.kind}"${this.#printProps(type)}}`;
+        return type.props.size === 0
+          ? `"${type.kind}"`
+          : `{"type":"${type.kind}"${this.#printProps(type)}}`;
     }
   }
 
   #printNamedType(type: NamedType, namespace: string | undefined, depth: number): string {
     const qualifiedName = toFullName(type.name);
-    if (this.#definedNames.has(qualifiedName)) return printString(toRelativeName(type.name, namespace));
+    if (this.#definedNames.has(qualifiedName)) {
+      return printString(toRelativeName(type.name, namespace));
+    }
     this.#definedNames.add(qualifiedName);
     const typeNamespace = type.name.namespace;
     const aliases = this.#style.isSorted ? type.aliases.toSorted(compareByFullName) : type.aliases;
     const kind = type.kind === 'record' ? this.#style.getRecordKeyword(type.isError) : type.kind;
-    const namespaceMember = typeNamespace === namespace ? '' : `,"namespace":${printString(typeNamespace ?? '')}`;
+    const namespaceMember =
+      typeNamespace === namespace ? '' : `,"namespace":${printString(typeNamespace ?? '')}`;
     const doc = printStringMember('doc', this.#style.mapDoc(type.doc, type));
     const definition = this.#printTypeBody(type, depth);
     const propsAndAliases = `${this.#printProps(type)}${printAliases(aliases.map((alias) => toRelativeName(alias, typeNamespace)))}`;
@@ -97,7 +131,10 @@ class Printer {
   }
 
   #printField(field: AvroField, namespace: string | undefined, depth: number): string {
-    const value = field.default === undefined ? undefined : this.#style.mapDefaultValue(field.default, field.type);
+    const value =
+      field.default === undefined
+        ? undefined
+        : this.#style.mapDefaultValue(field.default, field.type);
     const definition = `"name":${printString(field.name)},"type":${this.printType(field.type, namespace, depth)}`;
     const defaultMember = value === undefined ? '' : `,"default":${this.#printJson(value)}`;
     const order = field.order === 'ascending' ? '' : `,"order":"${field.order}"`;
@@ -124,7 +161,8 @@ const printStringMember = (member: string, text: string | undefined): string =>
 const printAliases = (aliases: readonly string[]): string =>
   aliases.length === 0 ? '' : `,"aliases":[${aliases.map(printString).join(',')}]`;
 
-const compareByFullName = (a: AvroName, b: AvroName): number => (toFullName(a) < toFullName(b) ? -1 : 1);
+const compareByFullName = (a: AvroName, b: AvroName): number =>
+  toFullName(a) < toFullName(b) ? -1 : 1;
 
 const TYPE_KEYWORDS = new Set([
   'record',
@@ -145,13 +183,19 @@ const TYPE_KEYWORDS = new Set([
 
 /** The name as a schema in that namespace refers to it. */
 function toRelativeName(name: AvroName, namespace: string | undefined): string {
-  const canOmitNamespace = name.namespace !== undefined && name.namespace === namespace && !TYPE_KEYWORDS.has(name.simpleName);
+  const canOmitNamespace =
+    name.namespace !== undefined &&
+    name.namespace === namespace &&
+    !TYPE_KEYWORDS.has(name.simpleName);
   return canOmitNamespace ? name.simpleName : toFullName(name);
 }
 
-const printNumber = (number: JsonNumber): string => (number.isInteger ? number.text : printDouble(Number(number.text)));
+const printNumber = (number: JsonNumber): string =>
+  number.isInteger ? number.text : printDouble(Number(number.text));
 
-/** As Java prints a double: `1.0`, `1.0E10`. JSON has no infinite numbers, so they become strings. */
+/**
+ * As Java prints a double: `1.0`, `1.0E10`. JSON has no infinite numbers, so they become strings.
+ */
 export function printDouble(value: number): string {
   if (!Number.isFinite(value)) return `"${value}"`;
   return Object.is(value, -0) ? '-0.0' : formatJavaDouble(value);

@@ -1,7 +1,16 @@
 /** An Avro schema as a graph of types. Recursive schemas have cycles. */
 import type { Json, JsonObject } from '../json-text.ts';
 
-export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const;
+export const PRIMITIVES = [
+  'null',
+  'boolean',
+  'int',
+  'long',
+  'float',
+  'double',
+  'bytes',
+  'string',
+] as const;
 
 export interface AvroName {
   readonly simpleName: string;
@@ -74,4 +83,5 @@ export type AvroType = PrimitiveType | ArrayType | MapType | UnionType | NamedTy
 export const isNamed = (type: AvroType): type is NamedType => 'name' in type;
 
 /** A union cannot contain two types with the same key. */
-export const toBranchKey = (type: AvroType): string => (isNamed(type) ? toFullName(type.name) : type.kind);
+export const toBranchKey = (type: AvroType): string =>
+  isNamed(type) ? toFullName(type.name) : type.kind;

@@ -1,15 +1,27 @@
 /**
- * Whether each value that is valid for one schema is valid for another, by the rules of Confluent's registry. These rules compare
- * keywords, so they also refuse some changes that make no value invalid.
+ * Whether each value that is valid for one schema is valid for another, by the rules of Confluent's
+ * registry. These rules compare keywords, so they also refuse some changes that make no value
+ * invalid.
  */
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { isLargePattern, type Re2Pattern, compileRe2Pattern } from '../../../wire/re2-pattern.ts';
 import { type ComparisonOptions, LongComparison } from '../format.ts';
 import { mapOrder, sortLikeJavaHashSet } from '../set-order.ts';
-import { type Difference, createDifference, type DifferenceType, PERMITTED_IF_LENIENT } from './differences.ts';
+import {
+  type Difference,
+  createDifference,
+  type DifferenceType,
+  PERMITTED_IF_LENIENT,
+} from './differences.ts';
 import { compareMaximum, compareMinimum, compareNumbers, compareStrings } from './limits.ts';
 import { countMaximumMatching } from './matching.ts';
-import type { ArraySchema, CombinedSchema, ContentModel, JsonSchema, ObjectSchema } from './model.ts';
+import type {
+  ArraySchema,
+  CombinedSchema,
+  ContentModel,
+  JsonSchema,
+  ObjectSchema,
+} from './model.ts';
 
 type Differences = readonly Difference[];
 type DifferencesByPair = Map<JsonSchema, Map<JsonSchema, Differences>>;
@@ -28,13 +40,19 @@ export function findJsonSchemaDifferences(
   const permittedTypes = policy === 'LENIENT' ? PERMITTED_IF_LENIENT : new Set<DifferenceType>();
   const budget = { remainingSteps: hasWorkLimit ? WORK_LIMIT_STEPS : MAX_STEPS, hasWorkLimit };
   let incompatiblePairs: DifferencesByPair = new Map();
-  // In a recursive schema, a pair is assumed to be compatible while it is compared. If that was wrong, other results may be wrong
-  // too, and all pairs are compared again, with the incompatible pairs found so far.
+  // In a recursive schema, a pair is assumed to be compatible while it is compared. If that was
+  // wrong, other results may be wrong too, and all pairs are compared again, with the incompatible
+  // pairs found so far.
   for (;;) {
     const comparison = new Comparison(permittedTypes, incompatiblePairs, budget);
     const differences = comparison.compare(reader, writer);
     const nextPairs = comparison.collectIncompatiblePairs();
-    if (!comparison.hasAssumedCompatibility || countPairs(nextPairs) === countPairs(incompatiblePairs)) return differences;
+    if (
+      !comparison.hasAssumedCompatibility ||
+      countPairs(nextPairs) === countPairs(incompatiblePairs)
+    ) {
+      return differences;
+    }
     incompatiblePairs = nextPairs;
   }
 }
@@ -62,7 +80,11 @@ class Comparison {
   #depth = 0;
   hasAssumedCompatibility = false;
 
-  constructor(permittedTypes: ReadonlySet<DifferenceType>, incompatiblePairs: DifferencesByPair, budget: Budget) {
+  constructor(
+    permittedTypes: ReadonlySet<DifferenceType>,
+    incompatiblePairs: DifferencesByPair,
+    budget: Budget,
+  ) {
     this.#permittedTypes = permittedTypes;
     this.#incompatiblePairs = incompatiblePairs;
     this.#budget = budget;
@@ -72,7 +94,9 @@ class Comparison {
     const incompatiblePairs: DifferencesByPair = new Map();
     for (const [reader, results] of this.#resultsByPair) {
       const incompatibleEntries = [...results].filter(([, result]) => result.length > 0);
-      if (incompatibleEntries.length > 0) incompatiblePairs.set(reader, new Map(incompatibleEntries));
+      if (incompatibleEntries.length > 0) {
+        incompatiblePairs.set(reader, new Map(incompatibleEntries));
+      }
     }
     return incompatiblePairs;
   }
@@ -91,18 +115,24 @@ class Comparison {
     this.#spendSteps(STEPS_FOR_PAIR);
     writersInProgress.add(writer);
     this.#depth++;
-    const differences = this.#findDifferences(reader, writer).filter(({ type }) => !this.#permittedTypes.has(type));
+    const differences = this.#findDifferences(reader, writer).filter(
+      ({ type }) => !this.#permittedTypes.has(type),
+    );
     this.#depth--;
     writersInProgress.delete(writer);
-    getOrAdd(this.#resultsByPair, reader, () => new Map()).set(writer, differences.slice(0, MAX_DIFFERENCES));
+    getOrAdd(this.#resultsByPair, reader, () => new Map()).set(
+      writer,
+      differences.slice(0, MAX_DIFFERENCES),
+    );
     return differences.slice(0, MAX_DIFFERENCES);
   }
 
   #spendSteps(steps: number): void {
     this.#budget.remainingSteps -= steps;
     if (this.#budget.remainingSteps < 0 && this.#budget.hasWorkLimit) throw new LongComparison();
-    if (this.#budget.remainingSteps < 0 || this.#depth > MAX_NESTED_PAIRS)
+    if (this.#budget.remainingSteps < 0 || this.#depth > MAX_NESTED_PAIRS) {
       throw new Error('the schemas are too complex to be compared');
+    }
   }
 
   #canRead(reader: JsonSchema, writer: JsonSchema): boolean {
@@ -112,24 +142,41 @@ class Comparison {
   #findDifferences(reader: JsonSchema, writer: JsonSchema): Differences {
     if (reader.kind === 'combined' && writer.kind !== 'combined') {
       const isOneMatchEnough = reader.schemas.length === 1 || reader.criterion !== 'allOf';
-      if (isOneMatchEnough && reader.schemas.some((schema) => this.#canRead(schema, writer))) return [];
+      if (isOneMatchEnough && reader.schemas.some((schema) => this.#canRead(schema, writer))) {
+        return [];
+      }
     }
     if (writer.kind === 'combined' && reader.kind !== 'combined') {
       const isOneMatchEnough = writer.schemas.length === 1 || writer.criterion === 'allOf';
-      if (isOneMatchEnough && writer.schemas.some((schema) => this.#canRead(reader, schema))) return [];
+      if (isOneMatchEnough && writer.schemas.some((schema) => this.#canRead(reader, schema))) {
+        return [];
+      }
     }
     if (reader.kind === 'string' && writer.kind === 'string') return compareStrings(reader, writer);
     if (reader.kind === 'number' && writer.kind === 'number') return compareNumbers(reader, writer);
-    if (reader.kind === 'object' && writer.kind === 'object') return this.#compareObjects(reader, writer);
-    if (reader.kind === 'array' && writer.kind === 'array') return this.#compareArrays(reader, writer);
-    if (reader.kind === 'combined' && writer.kind === 'combined') return this.#compareCombined(reader, writer);
-    if (reader.kind === 'not' && writer.kind === 'not') {
-      return this.#canRead(writer.schema, reader.schema) ? [] : [createDifference('NOT_TYPE_EXTENDED', 'not')];
+    if (reader.kind === 'object' && writer.kind === 'object') {
+      return this.#compareObjects(reader, writer);
     }
-    if ((reader.kind === 'enum' && writer.kind === 'enum') || (reader.kind === 'const' && writer.kind === 'const')) {
+    if (reader.kind === 'array' && writer.kind === 'array') {
+      return this.#compareArrays(reader, writer);
+    }
+    if (reader.kind === 'combined' && writer.kind === 'combined') {
+      return this.#compareCombined(reader, writer);
+    }
+    if (reader.kind === 'not' && writer.kind === 'not') {
+      return this.#canRead(writer.schema, reader.schema)
+        ? []
+        : [createDifference('NOT_TYPE_EXTENDED', 'not')];
+    }
+    if (
+      (reader.kind === 'enum' && writer.kind === 'enum') ||
+      (reader.kind === 'const' && writer.kind === 'const')
+    ) {
       if (isSubset(writer.values, reader.values)) return [];
       const isNarrowed = reader.kind === 'enum' && isSubset(reader.values, writer.values);
-      return [createDifference(isNarrowed ? 'ENUM_ARRAY_NARROWED' : 'ENUM_ARRAY_CHANGED', reader.kind)];
+      return [
+        createDifference(isNarrowed ? 'ENUM_ARRAY_NARROWED' : 'ENUM_ARRAY_CHANGED', reader.kind),
+      ];
     }
     if (reader.kind === writer.kind || reader.kind === 'any' || writer.kind === 'none') return [];
     // Decimals of Kafka Connect may be written as strings or numbers.
@@ -143,22 +190,34 @@ class Comparison {
       reader.criterion === 'anyOf' ||
       (isSingle[0] && (isSingle[1] || writer.criterion === 'allOf')) ||
       (isSingle[1] && reader.criterion === 'oneOf');
-    if (reader.criterion !== writer.criterion && !isExtended) return [createDifference('COMBINED_TYPE_CHANGED')];
+    if (reader.criterion !== writer.criterion && !isExtended) {
+      return [createDifference('COMBINED_TYPE_CHANGED')];
+    }
     const readerSchemas = dedupeSchemas(reader.schemas);
     const writerSchemas = dedupeSchemas(writer.schemas);
     const differences: Difference[] = [];
-    if (writerSchemas.length < readerSchemas.length && reader.criterion === 'allOf')
+    if (writerSchemas.length < readerSchemas.length && reader.criterion === 'allOf') {
       differences.push(createDifference('PRODUCT_TYPE_EXTENDED'));
-    if (writerSchemas.length > readerSchemas.length && writer.criterion !== 'allOf')
+    }
+    if (writerSchemas.length > readerSchemas.length && writer.criterion !== 'allOf') {
       differences.push(createDifference('SUM_TYPE_NARROWED'));
+    }
     const [shorterList, longerList] =
-      readerSchemas.length <= writerSchemas.length ? [readerSchemas, writerSchemas] : [writerSchemas, readerSchemas];
+      readerSchemas.length <= writerSchemas.length
+        ? [readerSchemas, writerSchemas]
+        : [writerSchemas, readerSchemas];
     const canPair = (item: JsonSchema, partner: JsonSchema): boolean => {
       this.#spendSteps(1);
-      return shorterList === readerSchemas ? this.#canRead(item, partner) : this.#canRead(partner, item);
+      return shorterList === readerSchemas
+        ? this.#canRead(item, partner)
+        : this.#canRead(partner, item);
     };
-    if (countMaximumMatching(shorterList, longerList, { getKey: toSchemaKey, canPair }) < shorterList.length)
+    if (
+      countMaximumMatching(shorterList, longerList, { getKey: toSchemaKey, canPair }) <
+      shorterList.length
+    ) {
       differences.push(createDifference('COMBINED_TYPE_SUBSCHEMAS_CHANGED'));
+    }
     return differences;
   }
 
@@ -166,52 +225,87 @@ class Comparison {
     const writerNames = [...writer.properties.keys()];
     const newlyRequiredNames = mapOrder(writerNames).filter((name) => {
       const property = reader.properties.get(name);
-      return property !== undefined && !property.hasDefault && reader.required.has(name) && !writer.required.has(name);
+      return (
+        property !== undefined &&
+        !property.hasDefault &&
+        reader.required.has(name) &&
+        !writer.required.has(name)
+      );
     });
     return [
-      ...newlyRequiredNames.map((name) => createDifference('REQUIRED_ATTRIBUTE_ADDED', `required/${name}`)),
-      ...collectDifferences(sortLikeJavaHashSet(writerNames, [...reader.properties.keys()]), (name) =>
-        prefixPaths(`properties/${name}`, this.#compareProperty(name, reader, writer)),
+      ...newlyRequiredNames.map((name) =>
+        createDifference('REQUIRED_ATTRIBUTE_ADDED', `required/${name}`),
+      ),
+      ...collectDifferences(
+        sortLikeJavaHashSet(writerNames, [...reader.properties.keys()]),
+        (name) => prefixPaths(`properties/${name}`, this.#compareProperty(name, reader, writer)),
       ),
       ...this.#compareDependencies(reader, writer),
       ...prefixPaths('additionalProperties', this.#compareAdditional(reader, writer, 'PROPERTIES')),
-      ...prefixPaths('unevaluatedProperties', this.#compareUnevaluated(reader, writer, 'PROPERTIES')),
-      ...compareMaximum(reader.maxProperties, writer.maxProperties, 'MAX_PROPERTIES', 'maxProperties'),
-      ...compareMinimum(reader.minProperties, writer.minProperties, 'MIN_PROPERTIES', 'minProperties'),
+      ...prefixPaths(
+        'unevaluatedProperties',
+        this.#compareUnevaluated(reader, writer, 'PROPERTIES'),
+      ),
+      ...compareMaximum(
+        reader.maxProperties,
+        writer.maxProperties,
+        'MAX_PROPERTIES',
+        'maxProperties',
+      ),
+      ...compareMinimum(
+        reader.minProperties,
+        writer.minProperties,
+        'MIN_PROPERTIES',
+        'minProperties',
+      ),
     ];
   }
 
   #compareProperty(name: string, reader: ObjectSchema, writer: ObjectSchema): Differences {
     const readerSchema = reader.properties.get(name);
     const writerSchema = writer.properties.get(name);
-    if (readerSchema !== undefined && writerSchema !== undefined) return this.compare(readerSchema, writerSchema);
+    if (readerSchema !== undefined && writerSchema !== undefined) {
+      return this.compare(readerSchema, writerSchema);
+    }
     if (writerSchema !== undefined) {
       if (hasOpenContentModel(reader)) return [];
       const additionalSchema = this.#findUnlistedPropertySchema(name, reader);
-      if (additionalSchema !== undefined)
+      if (additionalSchema !== undefined) {
         return this.#checkCoverage(
           additionalSchema,
           writerSchema,
           'PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL',
         );
-      return writerSchema.kind === 'none' ? [] : [createDifference('PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL')];
+      }
+      return writerSchema.kind === 'none'
+        ? []
+        : [createDifference('PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL')];
     }
     if (readerSchema === undefined) return [];
     const isRequired = reader.required.has(name);
     if (hasOpenContentModel(writer)) {
       if (readerSchema.kind === 'any') return [];
       if (!isRequired) return [createDifference('OPTIONAL_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL')];
-      if (readerSchema.hasDefault) return [createDifference('REQUIRED_PROPERTY_WITH_DEFAULT_ADDED_TO_OPEN_CONTENT_MODEL')];
+      if (readerSchema.hasDefault) {
+        return [createDifference('REQUIRED_PROPERTY_WITH_DEFAULT_ADDED_TO_OPEN_CONTENT_MODEL')];
+      }
       return [createDifference('REQUIRED_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL')];
     }
     const additionalSchema = this.#findUnlistedPropertySchema(name, writer);
     const coverageDifferences =
       additionalSchema === undefined
         ? []
-        : this.#checkCoverage(readerSchema, additionalSchema, 'PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL');
+        : this.#checkCoverage(
+            readerSchema,
+            additionalSchema,
+            'PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL',
+          );
     const isMissing = isRequired && !readerSchema.hasDefault;
     return isMissing
-      ? [...coverageDifferences, createDifference('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL')]
+      ? [
+          ...coverageDifferences,
+          createDifference('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL'),
+        ]
       : coverageDifferences;
   }
 
@@ -234,32 +328,47 @@ class Comparison {
     for (const [name, readerNames] of reader.dependentRequired) {
       const writerNames = writer.dependentRequired.get(name);
       const path = `dependencies/${name}`;
-      if (writerNames === undefined) differences.push(createDifference('DEPENDENCY_ARRAY_ADDED', path));
-      else if (!isSubset(readerNames, writerNames)) {
+      if (writerNames === undefined) {
+        differences.push(createDifference('DEPENDENCY_ARRAY_ADDED', path));
+      } else if (!isSubset(readerNames, writerNames)) {
         differences.push(
-          createDifference(isSubset(writerNames, readerNames) ? 'DEPENDENCY_ARRAY_EXTENDED' : 'DEPENDENCY_ARRAY_CHANGED', path),
+          createDifference(
+            isSubset(writerNames, readerNames)
+              ? 'DEPENDENCY_ARRAY_EXTENDED'
+              : 'DEPENDENCY_ARRAY_CHANGED',
+            path,
+          ),
         );
       }
     }
     for (const [name, readerSchema] of reader.dependentSchemas) {
       const writerSchema = writer.dependentSchemas.get(name);
       const schemaDifferences =
-        writerSchema === undefined ? [createDifference('DEPENDENCY_SCHEMA_ADDED')] : this.compare(readerSchema, writerSchema);
+        writerSchema === undefined
+          ? [createDifference('DEPENDENCY_SCHEMA_ADDED')]
+          : this.compare(readerSchema, writerSchema);
       differences.push(...prefixPaths(`dependencies/${name}`, schemaDifferences));
     }
     return differences;
   }
 
   #compareArrays(reader: ArraySchema, writer: ArraySchema): Differences {
-    const indexes = Array.from({ length: Math.max(reader.items.length, writer.items.length) }, (_, index) => index);
+    const indexes = Array.from(
+      { length: Math.max(reader.items.length, writer.items.length) },
+      (_, index) => index,
+    );
     return [
       ...prefixPaths('items', this.#compareOptional(reader.allItemsSchema, writer.allItemsSchema)),
-      ...collectDifferences(indexes, (index) => prefixPaths(`items/${index}`, this.#compareItem(index, reader, writer))),
+      ...collectDifferences(indexes, (index) =>
+        prefixPaths(`items/${index}`, this.#compareItem(index, reader, writer)),
+      ),
       ...prefixPaths('additionalItems', this.#compareAdditional(reader, writer, 'ITEMS')),
       ...prefixPaths('unevaluatedItems', this.#compareUnevaluated(reader, writer, 'ITEMS')),
       ...compareMaximum(reader.maxItems, writer.maxItems, 'MAX_ITEMS', 'maxItems'),
       ...compareMinimum(reader.minItems, writer.minItems, 'MIN_ITEMS', 'minItems'),
-      ...(reader.hasUniqueItems && !writer.hasUniqueItems ? [createDifference('UNIQUE_ITEMS_ADDED', 'uniqueItems')] : []),
+      ...(reader.hasUniqueItems && !writer.hasUniqueItems
+        ? [createDifference('UNIQUE_ITEMS_ADDED', 'uniqueItems')]
+        : []),
       ...compareMaximum(reader.maxContains, writer.maxContains, 'MAX_CONTAINS', 'maxContains'),
       ...compareMinimum(reader.minContains, writer.minContains, 'MIN_CONTAINS', 'minContains'),
     ];
@@ -268,21 +377,37 @@ class Comparison {
   #compareItem(index: number, reader: ArraySchema, writer: ArraySchema): Differences {
     const readerSchema = reader.items[index];
     const writerSchema = writer.items[index];
-    if (readerSchema !== undefined && writerSchema !== undefined) return this.compare(readerSchema, writerSchema);
+    if (readerSchema !== undefined && writerSchema !== undefined) {
+      return this.compare(readerSchema, writerSchema);
+    }
     if (writerSchema !== undefined) {
       if (hasOpenContentModel(reader)) return [];
       const additionalSchema = findAdditionalSchema(reader);
-      if (additionalSchema !== undefined)
-        return this.#checkCoverage(additionalSchema, writerSchema, 'ITEM_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL');
-      return writerSchema.kind === 'none' ? [] : [createDifference('ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL')];
+      if (additionalSchema !== undefined) {
+        return this.#checkCoverage(
+          additionalSchema,
+          writerSchema,
+          'ITEM_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL',
+        );
+      }
+      return writerSchema.kind === 'none'
+        ? []
+        : [createDifference('ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL')];
     }
     if (readerSchema === undefined) return [];
-    if (hasOpenContentModel(writer))
-      return readerSchema.kind === 'any' ? [] : [createDifference('ITEM_ADDED_TO_OPEN_CONTENT_MODEL')];
+    if (hasOpenContentModel(writer)) {
+      return readerSchema.kind === 'any'
+        ? []
+        : [createDifference('ITEM_ADDED_TO_OPEN_CONTENT_MODEL')];
+    }
     const additionalSchema = findAdditionalSchema(writer);
     return additionalSchema === undefined
       ? []
-      : this.#checkCoverage(readerSchema, additionalSchema, 'ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL');
+      : this.#checkCoverage(
+          readerSchema,
+          additionalSchema,
+          'ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL',
+        );
   }
 
   #compareOptional(reader: JsonSchema | undefined, writer: JsonSchema | undefined): Differences {
@@ -290,20 +415,33 @@ class Comparison {
     return writer === undefined ? [createDifference('SCHEMA_ADDED')] : this.compare(reader, writer);
   }
 
-  #compareAdditional(reader: ContentModel, writer: ContentModel, memberKind: 'ITEMS' | 'PROPERTIES'): Differences {
-    if (reader.additional === false)
-      return writer.additional === false ? [] : [createDifference(`ADDITIONAL_${memberKind}_REMOVED`)];
+  #compareAdditional(
+    reader: ContentModel,
+    writer: ContentModel,
+    memberKind: 'ITEMS' | 'PROPERTIES',
+  ): Differences {
+    if (reader.additional === false) {
+      return writer.additional === false
+        ? []
+        : [createDifference(`ADDITIONAL_${memberKind}_REMOVED`)];
+    }
     if (reader.additional === true || writer.additional === false) return [];
     return writer.additional === true
       ? [createDifference(`ADDITIONAL_${memberKind}_NARROWED`)]
       : this.compare(reader.additional, writer.additional);
   }
 
-  #compareUnevaluated(reader: ContentModel, writer: ContentModel, memberKind: 'ITEMS' | 'PROPERTIES'): Differences {
+  #compareUnevaluated(
+    reader: ContentModel,
+    writer: ContentModel,
+    memberKind: 'ITEMS' | 'PROPERTIES',
+  ): Differences {
     const readerSchema = reader.unevaluated;
     const writerSchema = writer.unevaluated;
     if (readerSchema === undefined || writerSchema?.kind === 'none') return [];
-    if (readerSchema.kind === 'none') return [createDifference(`UNEVALUATED_${memberKind}_REMOVED`)];
+    if (readerSchema.kind === 'none') {
+      return [createDifference(`UNEVALUATED_${memberKind}_REMOVED`)];
+    }
     if (writerSchema === undefined) return [createDifference(`UNEVALUATED_${memberKind}_NARROWED`)];
     if (readerSchema.kind === 'any') return [];
     return writerSchema.kind === 'any'
@@ -313,12 +451,16 @@ class Comparison {
 }
 
 /** If the target is a reference again, Confluent's registry does not follow it. */
-const dereference = (schema: JsonSchema): JsonSchema => (schema.kind === 'reference' ? schema.getTarget() : schema);
+const dereference = (schema: JsonSchema): JsonSchema =>
+  schema.kind === 'reference' ? schema.getTarget() : schema;
 
 const prefixPaths = (prefix: string, differences: Differences): Differences =>
   differences.map(({ type, path }) => ({ type, path: path === '' ? prefix : `${prefix}/${path}` }));
 
-function collectDifferences<T>(items: readonly T[], compare: (item: T) => Differences): Differences {
+function collectDifferences<T>(
+  items: readonly T[],
+  compare: (item: T) => Differences,
+): Differences {
   const differences: Difference[] = [];
   for (const item of items) {
     differences.push(...compare(item));
@@ -343,10 +485,14 @@ const hasOpenContentModel = (schema: ArraySchema | ObjectSchema): boolean =>
 
 function findAdditionalSchema({ additional, unevaluated }: ContentModel): JsonSchema | undefined {
   if (typeof additional !== 'boolean') return additional;
-  return additional && unevaluated?.kind !== 'none' && unevaluated?.kind !== 'any' ? unevaluated : undefined;
+  return additional && unevaluated?.kind !== 'none' && unevaluated?.kind !== 'any'
+    ? unevaluated
+    : undefined;
 }
 
-/** Patterns that RE2 does not support, or that are very large, match nothing. RE2 takes linear time. */
+/**
+ * Patterns that RE2 does not support, or that are very large, match nothing. RE2 takes linear time.
+ */
 class PatternCache {
   readonly #compiledByPattern = new Map<string, Re2Pattern | undefined>();
 

@@ -5,10 +5,15 @@ export function isMultiple(number: JsonNumber, divisor: JsonNumber): boolean {
   const dividendDecimal = parseDecimal(number);
   const divisorDecimal = parseDecimal(divisor);
   const exponent = Math.min(dividendDecimal.exponent, divisorDecimal.exponent);
-  if (Math.max(dividendDecimal.exponent, divisorDecimal.exponent) - exponent > MAX_EXPONENT) return false;
+  if (Math.max(dividendDecimal.exponent, divisorDecimal.exponent) - exponent > MAX_EXPONENT) {
+    return false;
+  }
   const toCommonScale = ({ digits, exponent: valueExponent }: Decimal): bigint =>
     digits * 10n ** BigInt(valueExponent - exponent);
-  return toCommonScale(divisorDecimal) !== 0n && toCommonScale(dividendDecimal) % toCommonScale(divisorDecimal) === 0n;
+  return (
+    toCommonScale(divisorDecimal) !== 0n &&
+    toCommonScale(dividendDecimal) % toCommonScale(divisorDecimal) === 0n
+  );
 }
 
 /** Returns -1, 0 or 1. */
@@ -17,10 +22,14 @@ export function compareNumbers(leftNumber: JsonNumber, rightNumber: JsonNumber):
   const b = parseDecimal(rightNumber);
   const sign = signOf(a.digits);
   if (sign === 0 || sign !== signOf(b.digits)) return Math.sign(sign - signOf(b.digits));
-  const magnitudeDifference = String(a.digits).length + a.exponent - (String(b.digits).length + b.exponent);
+  const magnitudeDifference =
+    String(a.digits).length + a.exponent - (String(b.digits).length + b.exponent);
   if (magnitudeDifference !== 0) return sign * Math.sign(magnitudeDifference);
   const exponent = Math.min(a.exponent, b.exponent);
-  return signOf(a.digits * 10n ** BigInt(a.exponent - exponent) - b.digits * 10n ** BigInt(b.exponent - exponent));
+  return signOf(
+    a.digits * 10n ** BigInt(a.exponent - exponent) -
+      b.digits * 10n ** BigInt(b.exponent - exponent),
+  );
 }
 
 const signOf = (value: bigint): number => Math.sign(Number(value));
@@ -34,10 +43,15 @@ export function toReducedDecimal(number: JsonNumber): Decimal {
   return { digits: BigInt(trimmedDigits), exponent: exponent + text.length - trimmedDigits.length };
 }
 
-/** The number times 10 to the power of `scale`, or undefined if that is no integer. Huge exponents are cut. */
+/**
+ * The number times 10 to the power of `scale`, or undefined if that is no integer. Huge exponents
+ * are cut.
+ */
 export function toUnscaledInteger(number: JsonNumber, scale: number): bigint | undefined {
   const { digits, exponent } = toReducedDecimal(number);
-  return exponent + scale < 0 ? undefined : digits * 10n ** BigInt(Math.min(exponent + scale, MAX_EXPONENT));
+  return exponent + scale < 0
+    ? undefined
+    : digits * 10n ** BigInt(Math.min(exponent + scale, MAX_EXPONENT));
 }
 
 /** Doubles have smaller exponents. */
@@ -65,5 +79,8 @@ interface Decimal {
 function parseDecimal({ text }: JsonNumber): Decimal {
   const [mantissa = '', exponent = '0'] = text.toLowerCase().split('e');
   const [integerPart = '', fraction = ''] = mantissa.split('.');
-  return { digits: BigInt(`${integerPart}${fraction}`), exponent: Number(exponent) - fraction.length };
+  return {
+    digits: BigInt(`${integerPart}${fraction}`),
+    exponent: Number(exponent) - fraction.length,
+  };
 }

@@ -5,28 +5,40 @@ type DifferenceDescriber = (path: string, reader: string, writer: string) => str
 
 const describeMissingKeyword: DifferenceDescriber = (path, reader, writer) =>
   `The keyword at path '${path}' in the ${reader} schema is not present in the ${writer} schema`;
+
 const describeLargerValue: DifferenceDescriber = (path, reader, writer) =>
   `The value at path '${path}' in the ${reader} schema is more than its value in the ${writer} schema`;
+
 const describeSmallerValue: DifferenceDescriber = (path, reader, writer) =>
   `The value at path '${path}' in the ${reader} schema is less than its value in the ${writer} schema`;
+
 const describeChangedValue: DifferenceDescriber = (path, reader, writer) =>
   `The value at path '${path}' is different between the ${reader} and ${writer} schema`;
+
 const describeFewerElements: DifferenceDescriber = (path, reader, writer) =>
   `An array or combined type at path '${path}' has fewer elements in the ${reader} schema than the ${writer} schema`;
+
 const describeMoreElements: DifferenceDescriber = (path, reader, writer) =>
   `An array or combined type at path '${path}' has more elements in the ${reader} schema than the ${writer} schema`;
+
 const describeChangedType: DifferenceDescriber = (path, reader, writer) =>
   `A type at path '${path}' is different between the ${reader} schema and the ${writer} schema`;
+
 const describeAddedToOpenModel: DifferenceDescriber = (path, reader, writer) =>
   `The ${reader} schema has an open content model and has a property or item at path '${path}' which is missing in the ${writer} schema`;
+
 const describeAddedToUnopenModel: DifferenceDescriber = (path, reader, writer) =>
   `The ${reader} schema has an unopen content model and has a required property at path '${path}' which is missing in the ${writer} schema`;
+
 const describeRemovedFromClosedModel: DifferenceDescriber = (path, reader, writer) =>
   `The ${reader} has a closed content model and is missing a property or item present at path '${path}' in the ${writer} schema`;
+
 const describeUncoveredRemoval: DifferenceDescriber = (path, reader, writer) =>
   `A property or item is missing in the ${reader} schema but present at path '${path}' in the ${writer} schema and is not covered by its partially open content model`;
+
 const describeUncoveredAddition: DifferenceDescriber = (path, reader, writer) =>
   `The ${reader} schema has a property or item at path '${path}' which is missing in the ${writer} schema and is not covered by its partially open content model`;
+
 const describeNothing: DifferenceDescriber = () => '';
 
 const DESCRIPTIONS = {
@@ -98,7 +110,10 @@ const DESCRIPTIONS = {
 
 export type DifferenceType = keyof typeof DESCRIPTIONS;
 
-/** Differences that LENIENT permits. It assumes that producers have not used the names of new properties for other values. */
+/**
+ * Differences that LENIENT permits. It assumes that producers have not used the names of new
+ * properties for other values.
+ */
 export const PERMITTED_IF_LENIENT: ReadonlySet<DifferenceType> = new Set<DifferenceType>([
   'ADDITIONAL_PROPERTIES_NARROWED',
   'ADDITIONAL_PROPERTIES_REMOVED',
@@ -120,5 +135,8 @@ export interface Difference {
 export const createDifference = (type: DifferenceType, path = ''): Difference => ({ type, path });
 
 /** The quotation marks do not match in Confluent's registry either. */
-export const describeDifference = ({ type, path }: Difference, { reader, writer }: ComparisonOptions): string =>
+export const describeDifference = (
+  { type, path }: Difference,
+  { reader, writer }: ComparisonOptions,
+): string =>
   `{errorType:"${type}", description:"${DESCRIPTIONS[type](`#/${path}`, reader, writer)}'}`;

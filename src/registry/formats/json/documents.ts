@@ -1,4 +1,7 @@
-/** Finds the targets of `$ref` in a schema and in the schemas that it references. Nothing is ever fetched. */
+/**
+ * Finds the targets of `$ref` in a schema and in the schemas that it references. Nothing is ever
+ * fetched.
+ */
 import { safeDecodeUriComponent } from '../../../basics/url-decoded.ts';
 import { InvalidSchema, type ReferencedSchemas } from '../format.ts';
 import { isArray, isObject, type Json, type JsonObject, parseJson } from '../json-text.ts';
@@ -12,12 +15,15 @@ const DRAFT_URI_PATTERNS: readonly (readonly [RegExp, JsonSchemaDraft])[] = [
   [/^https?:\/\/json-schema\.org\/draft\/2019-09\/schema#?$/, 2019],
   [/^https?:\/\/json-schema\.org\/draft\/2020-12\/schema#?$/, 2020],
 ];
+
 const META_SCHEMA_PATTERN = /^https?:\/\/json-schema\.org\/(?:draft|schema)/;
 
 /** The draft that a schema names. */
 export function detectDraft(json: Json): JsonSchemaDraft | undefined {
   const schemaUri = isObject(json) ? json.get('$schema') : undefined;
-  return DRAFT_URI_PATTERNS.find(([uriPattern]) => typeof schemaUri === 'string' && uriPattern.test(schemaUri))?.[1];
+  return DRAFT_URI_PATTERNS.find(
+    ([uriPattern]) => typeof schemaUri === 'string' && uriPattern.test(schemaUri),
+  )?.[1];
 }
 
 /** A part of a document with its own base URI. */
@@ -51,7 +57,9 @@ export class SchemaDocuments {
     this.#referencedSchemas = referencedSchemas;
     this.mainDocument = this.#addDocument(json, DEFAULT_BASE_URI, 7);
     for (const name of referencedSchemas.keys()) {
-      for (const spelling of [name, `./${name}`, this.#resolveLocation(name)]) this.#referenceNameBySpelling.set(spelling, name);
+      for (const spelling of [name, `./${name}`, this.#resolveLocation(name)]) {
+        this.#referenceNameBySpelling.set(spelling, name);
+      }
     }
   }
 
@@ -69,11 +77,19 @@ export class SchemaDocuments {
     if (indexedSchema !== undefined) return indexedSchema;
     const [location = '', fragment = ''] = splitFragment(reference);
     const document =
-      location === '' ? { json: scope.root, scope } : this.#findDocument(location, splitFragment(uri)[0] ?? '', scope);
+      location === ''
+        ? { json: scope.root, scope }
+        : this.#findDocument(location, splitFragment(uri)[0] ?? '', scope);
     if (document === undefined) {
       if (META_SCHEMA_PATTERN.test(reference)) return undefined;
-      if (/^https?:/i.test(uri)) throw new InvalidSchema(`Remote schema reference fetching over HTTP(S) is disabled: ${uri}`);
-      throw new InvalidSchema(`No schema reference has the name "${location}" of $ref "${reference}"`);
+      if (/^https?:/i.test(uri)) {
+        throw new InvalidSchema(
+          `Remote schema reference fetching over HTTP(S) is disabled: ${uri}`,
+        );
+      }
+      throw new InvalidSchema(
+        `No schema reference has the name "${location}" of $ref "${reference}"`,
+      );
     }
     return this.#resolveFragment(document, fragment, reference);
   }
@@ -81,11 +97,16 @@ export class SchemaDocuments {
   #findDocument(location: string, uri: string, scope: DocumentScope): ScopedSchema | undefined {
     const indexedSchema = this.#schemasByUri.get(uri);
     if (indexedSchema !== undefined) return indexedSchema;
-    const name = this.#referenceNameBySpelling.get(location) ?? this.#referenceNameBySpelling.get(uri);
+    const name =
+      this.#referenceNameBySpelling.get(location) ?? this.#referenceNameBySpelling.get(uri);
     if (name === undefined) return undefined;
     const document =
       this.#documentsByName.get(name) ??
-      this.#addDocument(parseJson(this.#referencedSchemas.get(name) ?? ''), this.#resolveLocation(name), scope.draft);
+      this.#addDocument(
+        parseJson(this.#referencedSchemas.get(name) ?? ''),
+        this.#resolveLocation(name),
+        scope.draft,
+      );
     this.#documentsByName.set(name, document);
     return document;
   }
@@ -103,8 +124,14 @@ export class SchemaDocuments {
     const [firstSegment, ...otherSegments] = segments;
     const target =
       followPointer(document, segments, this) ??
-      followPointer(document, [ALTERNATE_DEFINITIONS_KEYWORD[firstSegment ?? ''] ?? '', ...otherSegments], this);
-    if (!fragment.startsWith('/') || target === undefined) throw new InvalidSchema(`$ref "${reference}" points to nothing`);
+      followPointer(
+        document,
+        [ALTERNATE_DEFINITIONS_KEYWORD[firstSegment ?? ''] ?? '', ...otherSegments],
+        this,
+      );
+    if (!fragment.startsWith('/') || target === undefined) {
+      throw new InvalidSchema(`$ref "${reference}" points to nothing`);
+    }
     return target;
   }
 
@@ -117,21 +144,30 @@ export class SchemaDocuments {
   }
 
   #indexIds(json: Json, outerScope: DocumentScope): void {
-    if (isArray(json)) for (const item of json) this.#indexIds(item, outerScope);
+    if (isArray(json)) {
+      for (const item of json) this.#indexIds(item, outerScope);
+    }
     if (!isObject(json)) return;
     const scope = this.enterScope(json, outerScope);
     const scopedSchema = { json, scope };
     const id = readId(json, scope.draft);
     if (id !== undefined) this.#schemasByUri.set(resolveUri(id, outerScope.baseUri), scopedSchema);
     for (const anchor of [json.get('$anchor'), json.get('$dynamicAnchor')]) {
-      if (typeof anchor === 'string') this.#schemasByUri.set(resolveUri(`#${anchor}`, scope.baseUri), scopedSchema);
+      if (typeof anchor === 'string') {
+        this.#schemasByUri.set(resolveUri(`#${anchor}`, scope.baseUri), scopedSchema);
+      }
     }
-    for (const [name, value] of json) if (name !== 'enum' && name !== 'const' && name !== 'default') this.#indexIds(value, scope);
+    for (const [name, value] of json) {
+      if (name !== 'enum' && name !== 'const' && name !== 'default') this.#indexIds(value, scope);
+    }
   }
 }
 
 /** Both keywords for definitions are accepted, whichever the schema uses. */
-const ALTERNATE_DEFINITIONS_KEYWORD: Readonly<Record<string, string>> = { $defs: 'definitions', definitions: '$defs' };
+const ALTERNATE_DEFINITIONS_KEYWORD: Readonly<Record<string, string>> = {
+  $defs: 'definitions',
+  definitions: '$defs',
+};
 
 function followPointer(
   { json, scope }: ScopedSchema,

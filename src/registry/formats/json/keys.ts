@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { isArray, isObject, type Json, printJson } from '../json-text.ts';
 
 /**
- * Keys are short, and differ if the schemas differ. The key of a schema is computed from the keys of its parts, so each text is
- * read only once.
+ * Keys are short, and differ if the schemas differ. The key of a schema is computed from the keys
+ * of its parts, so each text is read only once.
  */
 export class SchemaKeyCache {
   readonly #keyByJson = new Map<Json, string>();

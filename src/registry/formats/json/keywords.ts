@@ -8,7 +8,10 @@ export interface RawSchema {
   readonly path: string;
 }
 
-/** Checks only the syntax, which is that of JavaScript, or of Java with flags at the start. Only RE2 runs the pattern. */
+/**
+ * Checks only the syntax, which is that of JavaScript, or of Java with flags at the start. Only RE2
+ * runs the pattern.
+ */
 export function checkPattern(pattern: string, { path }: RawSchema): void {
   const patternWithoutFlags = pattern.replace(/^\(\?[a-z]+\)/, '');
   if (isValidRegExp(patternWithoutFlags, 'u') || isValidRegExp(patternWithoutFlags, '')) return;
@@ -38,33 +41,52 @@ export function requireStringArray(value: Json | undefined, path: string): reado
 
 export function readStringKeyword({ json, path }: RawSchema, keyword: string): string | undefined {
   const value = json.get(keyword);
-  if (value !== undefined && typeof value !== 'string') throw createWrongTypeError(`${path}/${keyword}`, 'a string', value);
+  if (value !== undefined && typeof value !== 'string') {
+    throw createWrongTypeError(`${path}/${keyword}`, 'a string', value);
+  }
   return value;
 }
 
-export function readBooleanKeyword({ json, path }: RawSchema, keyword: string): boolean | undefined {
+export function readBooleanKeyword(
+  { json, path }: RawSchema,
+  keyword: string,
+): boolean | undefined {
   const value = json.get(keyword);
-  if (value !== undefined && typeof value !== 'boolean') throw createWrongTypeError(`${path}/${keyword}`, 'a boolean', value);
+  if (value !== undefined && typeof value !== 'boolean') {
+    throw createWrongTypeError(`${path}/${keyword}`, 'a boolean', value);
+  }
   return value;
 }
 
-export function readNumberKeyword({ json, path }: RawSchema, keyword: string): JsonNumber | undefined {
+export function readNumberKeyword(
+  { json, path }: RawSchema,
+  keyword: string,
+): JsonNumber | undefined {
   const value = json.get(keyword);
-  if (value !== undefined && !(value instanceof JsonNumber)) throw createWrongTypeError(`${path}/${keyword}`, 'a number', value);
+  if (value !== undefined && !(value instanceof JsonNumber)) {
+    throw createWrongTypeError(`${path}/${keyword}`, 'a number', value);
+  }
   return value;
 }
 
 export function readIntegerKeyword(source: RawSchema, keyword: string): number | undefined {
   const value = readNumberKeyword(source, keyword);
-  if (value !== undefined && !Number.isInteger(Number(value.text)))
+  if (value !== undefined && !Number.isInteger(Number(value.text))) {
     throw createWrongTypeError(`${source.path}/${keyword}`, 'an integer', value);
+  }
   return value === undefined ? undefined : Number(value.text);
 }
 
-export const createWrongTypeError = (path: string, expected: string, actualValue: Json): InvalidSchema =>
+export const createWrongTypeError = (
+  path: string,
+  expected: string,
+  actualValue: Json,
+): InvalidSchema =>
   new InvalidSchema(`${path}: expected ${expected}, found ${getJsonTypeName(actualValue)}`);
 
 export function getJsonTypeName(json: Json): string {
   if (json === null || isArray(json)) return json === null ? 'NULL' : 'ARRAY';
-  return json instanceof JsonNumber ? 'NUMBER' : (isObject(json) ? 'object' : typeof json).toUpperCase();
+  return json instanceof JsonNumber
+    ? 'NUMBER'
+    : (isObject(json) ? 'object' : typeof json).toUpperCase();
 }

@@ -33,7 +33,12 @@ export function compareStrings(reader: StringSchema, writer: StringSchema): read
     ...compareMaximum(reader.maxLength, writer.maxLength, 'MAX_LENGTH', 'maxLength'),
     ...compareMinimum(reader.minLength, writer.minLength, 'MIN_LENGTH', 'minLength'),
     ...(hasDifferentPattern
-      ? [createDifference(writer.pattern === undefined ? 'PATTERN_ADDED' : 'PATTERN_CHANGED', 'pattern')]
+      ? [
+          createDifference(
+            writer.pattern === undefined ? 'PATTERN_ADDED' : 'PATTERN_CHANGED',
+            'pattern',
+          ),
+        ]
       : []),
   ];
 }
@@ -42,8 +47,18 @@ export function compareNumbers(reader: NumberSchema, writer: NumberSchema): read
   return [
     ...compareMaximum(reader.maximum, writer.maximum, 'MAXIMUM', 'maximum'),
     ...compareMinimum(reader.minimum, writer.minimum, 'MINIMUM', 'minimum'),
-    ...compareMaximum(reader.exclusiveMaximum, writer.exclusiveMaximum, 'EXCLUSIVE_MAXIMUM', 'exclusiveMaximum'),
-    ...compareMinimum(reader.exclusiveMinimum, writer.exclusiveMinimum, 'EXCLUSIVE_MINIMUM', 'exclusiveMinimum'),
+    ...compareMaximum(
+      reader.exclusiveMaximum,
+      writer.exclusiveMaximum,
+      'EXCLUSIVE_MAXIMUM',
+      'exclusiveMaximum',
+    ),
+    ...compareMinimum(
+      reader.exclusiveMinimum,
+      writer.exclusiveMinimum,
+      'EXCLUSIVE_MINIMUM',
+      'exclusiveMinimum',
+    ),
     ...compareMultiples(reader, writer),
     ...(reader.isInteger && !writer.isInteger ? [createDifference('TYPE_NARROWED')] : []),
   ];
@@ -57,6 +72,9 @@ function compareMultiples(
   if (writerMultiple === undefined) return [createDifference('MULTIPLE_OF_ADDED', 'multipleOf')];
   if (isMultiple(writerMultiple, readerMultiple)) return [];
   return [
-    createDifference(isMultiple(readerMultiple, writerMultiple) ? 'MULTIPLE_OF_EXPANDED' : 'MULTIPLE_OF_CHANGED', 'multipleOf'),
+    createDifference(
+      isMultiple(readerMultiple, writerMultiple) ? 'MULTIPLE_OF_EXPANDED' : 'MULTIPLE_OF_CHANGED',
+      'multipleOf',
+    ),
   ];
 }

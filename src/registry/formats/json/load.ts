@@ -1,7 +1,12 @@
 /** Builds the model of a JSON schema from its text. */
 import { InvalidSchema, type ReferencedSchemas } from '../format.ts';
 import { isArray, isObject, type Json, printJson } from '../json-text.ts';
-import { SchemaDocuments, type JsonSchemaDraft, type ScopedSchema, type DocumentScope } from './documents.ts';
+import {
+  SchemaDocuments,
+  type JsonSchemaDraft,
+  type ScopedSchema,
+  type DocumentScope,
+} from './documents.ts';
 import { SchemaKeyCache } from './keys.ts';
 import {
   readBooleanKeyword,
@@ -15,11 +20,21 @@ import {
   type RawSchema,
   createWrongTypeError,
 } from './keywords.ts';
-import type { ArraySchema, CombinedSchema, JsonSchema, NumberSchema, ObjectSchema, PlainSchema, StringSchema } from './model.ts';
+import type {
+  ArraySchema,
+  CombinedSchema,
+  JsonSchema,
+  NumberSchema,
+  ObjectSchema,
+  PlainSchema,
+  StringSchema,
+} from './model.ts';
 
 export function loadSchema(json: Json, referencedSchemas: ReferencedSchemas): JsonSchema {
   if (!isObject(json) && typeof json !== 'boolean') {
-    throw new InvalidSchema(`Invalid JSON schema: expected an object or boolean at the root, found ${getJsonTypeName(json)}`);
+    throw new InvalidSchema(
+      `Invalid JSON schema: expected an object or boolean at the root, found ${getJsonTypeName(json)}`,
+    );
   }
   const documents = new SchemaDocuments(json, referencedSchemas);
   const loader = new Loader(documents);
@@ -29,20 +44,43 @@ export function loadSchema(json: Json, referencedSchemas: ReferencedSchemas): Js
 }
 
 const STRING_KEYWORDS = ['minLength', 'maxLength', 'pattern', 'format'];
-const NUMBER_KEYWORDS = ['minimum', 'maximum', 'exclusiveMinimum', 'exclusiveMaximum', 'multipleOf'];
+
+const NUMBER_KEYWORDS = [
+  'minimum',
+  'maximum',
+  'exclusiveMinimum',
+  'exclusiveMaximum',
+  'multipleOf',
+];
+
 const CONDITIONAL_KEYWORDS = ['if', 'then', 'else'];
 const COMBINING_KEYWORDS = ['allOf', 'anyOf', 'oneOf'] as const;
 
 function listArrayKeywords(draft: JsonSchemaDraft): readonly string[] {
   const keywords = ['items', 'additionalItems', 'minItems', 'maxItems', 'uniqueItems'];
   if (draft === 4) return keywords;
-  return draft < 2019 ? [...keywords, 'contains'] : [...keywords, 'contains', 'prefixItems', 'unevaluatedItems'];
+  return draft < 2019
+    ? [...keywords, 'contains']
+    : [...keywords, 'contains', 'prefixItems', 'unevaluatedItems'];
 }
 
 function listObjectKeywords(draft: JsonSchemaDraft): readonly string[] {
-  const keywords = ['properties', 'required', 'minProperties', 'maxProperties', 'patternProperties', 'additionalProperties'];
+  const keywords = [
+    'properties',
+    'required',
+    'minProperties',
+    'maxProperties',
+    'patternProperties',
+    'additionalProperties',
+  ];
   if (draft < 2019) return [...keywords, 'dependencies', ...(draft === 4 ? [] : ['propertyNames'])];
-  return [...keywords, 'propertyNames', 'dependentRequired', 'dependentSchemas', 'unevaluatedProperties'];
+  return [
+    ...keywords,
+    'propertyNames',
+    'dependentRequired',
+    'dependentSchemas',
+    'unevaluatedProperties',
+  ];
 }
 
 type TypeName = 'array' | 'boolean' | 'integer' | 'null' | 'number' | 'object' | 'string';
@@ -71,7 +109,11 @@ class Loader {
   }
 
   followReferences(): void {
-    for (let reference = this.#pendingReferences.pop(); reference !== undefined; reference = this.#pendingReferences.pop()) {
+    for (
+      let reference = this.#pendingReferences.pop();
+      reference !== undefined;
+      reference = this.#pendingReferences.pop()
+    ) {
       reference.resolve(this.#documents.resolveReference(reference.value, reference.scope));
     }
   }
@@ -79,8 +121,12 @@ class Loader {
   load(json: Json, outerScope: DocumentScope, path: string): JsonSchema {
     const cachedSchema = this.#schemaByJson.get(json);
     if (cachedSchema !== undefined && isObject(json)) return cachedSchema;
-    if (typeof json === 'boolean')
-      return createPlainSchema(json ? 'any' : 'none', { ...WITHOUT_ANNOTATIONS, getKey: () => String(json) });
+    if (typeof json === 'boolean') {
+      return createPlainSchema(json ? 'any' : 'none', {
+        ...WITHOUT_ANNOTATIONS,
+        getKey: () => String(json),
+      });
+    }
     if (!isObject(json)) throw createWrongTypeError(path, 'a schema', json);
     const getKey = (): string => this.#keys.getKey(json);
     const source: SchemaSource = {
@@ -90,7 +136,9 @@ class Loader {
       commonFields: { ...WITHOUT_ANNOTATIONS, getKey },
     };
     for (const name of ['title', 'description', '$id']) readStringKeyword(source, name);
-    if (source.scope.draft === 7) for (const name of ['readOnly', 'writeOnly']) readBooleanKeyword(source, name);
+    if (source.scope.draft === 7) {
+      for (const name of ['readOnly', 'writeOnly']) readBooleanKeyword(source, name);
+    }
     const parts = this.#loadParts(source);
     const [firstPart] = parts;
     const schema =
@@ -110,7 +158,9 @@ class Loader {
   #loadParts(source: SchemaSource): readonly JsonSchema[] {
     const { json, scope, commonFields } = source;
     const reference =
-      readStringKeyword(source, '$ref') ?? readStringKeyword(source, '$dynamicRef') ?? readStringKeyword(source, '$recursiveRef');
+      readStringKeyword(source, '$ref') ??
+      readStringKeyword(source, '$dynamicRef') ??
+      readStringKeyword(source, '$recursiveRef');
     const isModernDraft = scope.draft >= 2019;
     const references = reference === undefined ? [] : [this.#loadReference(reference, source)];
     if (references.length > 0 && !isModernDraft) return references;
@@ -119,20 +169,30 @@ class Loader {
     const combinations = COMBINING_KEYWORDS.filter((keyword) => json.has(keyword)).map((keyword) =>
       createCombinedSchema(
         keyword,
-        isModernDraft ? this.#loadSchemaList(source, keyword).flatMap(flattenImplied) : this.#loadSchemaList(source, keyword),
+        isModernDraft
+          ? this.#loadSchemaList(source, keyword).flatMap(flattenImplied)
+          : this.#loadSchemaList(source, keyword),
         commonFields,
       ),
     );
     const negation: readonly JsonSchema[] = json.has('not')
       ? [{ kind: 'not', schema: this.#loadChild(source, 'not'), ...commonFields }]
       : [];
-    return [...references, ...loadEnumAndConst(source), ...combinations, ...negation, ...this.#loadTypedSchemas(source)];
+    return [
+      ...references,
+      ...loadEnumAndConst(source),
+      ...combinations,
+      ...negation,
+      ...this.#loadTypedSchemas(source),
+    ];
   }
 
   #loadReference(value: string, { scope, path, commonFields }: SchemaSource): JsonSchema {
     let target: JsonSchema = createPlainSchema('any', commonFields);
     const resolve = (targetSchema: ScopedSchema | undefined): void => {
-      if (targetSchema !== undefined) target = this.load(targetSchema.json, targetSchema.scope, `${path}/$ref`);
+      if (targetSchema !== undefined) {
+        target = this.load(targetSchema.json, targetSchema.scope, `${path}/$ref`);
+      }
     };
     this.#pendingReferences.push({ value, scope, resolve });
     return { kind: 'reference', getTarget: () => target, ...commonFields };
@@ -145,21 +205,35 @@ class Loader {
     const names = isArray(rawType) ? rawType : rawType === undefined ? [] : [rawType];
     const types = names.map((name) => parseTypeName(name, source));
     const explicitSchemas = types.map((type) => this.#loadType(type, source));
-    const hasAnyKeyword = (keywords: readonly string[]): boolean => keywords.some((keyword) => json.has(keyword));
+    const hasAnyKeyword = (keywords: readonly string[]): boolean =>
+      keywords.some((keyword) => json.has(keyword));
     const implicitSchemas: JsonSchema[] = [];
-    if (!types.includes('array') && hasAnyKeyword(listArrayKeywords(scope.draft))) implicitSchemas.push(this.#loadArray(source));
-    if (!types.includes('object') && hasAnyKeyword(listObjectKeywords(scope.draft)))
+    if (!types.includes('array') && hasAnyKeyword(listArrayKeywords(scope.draft))) {
+      implicitSchemas.push(this.#loadArray(source));
+    }
+    if (!types.includes('object') && hasAnyKeyword(listObjectKeywords(scope.draft))) {
       implicitSchemas.push(this.#loadObject(source));
-    if (!types.includes('number') && !types.includes('integer') && hasAnyKeyword(NUMBER_KEYWORDS))
+    }
+    if (!types.includes('number') && !types.includes('integer') && hasAnyKeyword(NUMBER_KEYWORDS)) {
       implicitSchemas.push(loadNumberSchema(source, false));
-    if (!types.includes('string') && hasAnyKeyword(STRING_KEYWORDS)) implicitSchemas.push(loadStringSchema(source));
+    }
+    if (!types.includes('string') && hasAnyKeyword(STRING_KEYWORDS)) {
+      implicitSchemas.push(loadStringSchema(source));
+    }
     if (scope.draft >= 7 && hasAnyKeyword(CONDITIONAL_KEYWORDS)) {
-      for (const keyword of CONDITIONAL_KEYWORDS) if (json.has(keyword)) this.#loadChild(source, keyword);
+      for (const keyword of CONDITIONAL_KEYWORDS) {
+        if (json.has(keyword)) this.#loadChild(source, keyword);
+      }
       implicitSchemas.push(createPlainSchema('conditional', commonFields));
     }
     return [
       ...(isArray(rawType)
-        ? [{ ...createCombinedSchema('anyOf', explicitSchemas, commonFields), getKey: () => `type ${commonFields.getKey()}` }]
+        ? [
+            {
+              ...createCombinedSchema('anyOf', explicitSchemas, commonFields),
+              getKey: () => `type ${commonFields.getKey()}`,
+            },
+          ]
         : explicitSchemas),
       ...implicitSchemas,
     ];
@@ -187,19 +261,35 @@ class Loader {
     const isModernDraft = scope.draft >= 2019;
     const tupleKeyword = json.has('prefixItems') && isModernDraft ? 'prefixItems' : 'items';
     const isTuple = isArray(json.get(tupleKeyword));
-    const restKeyword = isTuple && tupleKeyword === 'items' ? 'additionalItems' : isModernDraft ? 'items' : 'additionalItems';
-    const allItemsSchema = !isTuple && json.has('items') ? this.#loadChild(source, 'items') : undefined;
+    const restKeyword =
+      isTuple && tupleKeyword === 'items'
+        ? 'additionalItems'
+        : isModernDraft
+          ? 'items'
+          : 'additionalItems';
+    const allItemsSchema =
+      !isTuple && json.has('items') ? this.#loadChild(source, 'items') : undefined;
     const isClosed = isModernDraft && allItemsSchema?.kind === 'none';
     if (json.has('contains') && scope.draft !== 4) this.#loadChild(source, 'contains');
     return {
       kind: 'array',
-      allItemsSchema: isModernDraft && (json.get('items') === true || isClosed) ? undefined : allItemsSchema,
+      allItemsSchema:
+        isModernDraft && (json.get('items') === true || isClosed) ? undefined : allItemsSchema,
       items: isTuple ? this.#loadSchemaList(source, tupleKeyword) : [],
-      additional: isClosed ? false : isTuple || !isModernDraft ? this.#loadAdditional(source, restKeyword) : true,
-      unevaluated: json.has('unevaluatedItems') && isModernDraft ? this.#loadChild(source, 'unevaluatedItems') : undefined,
+      additional: isClosed
+        ? false
+        : isTuple || !isModernDraft
+          ? this.#loadAdditional(source, restKeyword)
+          : true,
+      unevaluated:
+        json.has('unevaluatedItems') && isModernDraft
+          ? this.#loadChild(source, 'unevaluatedItems')
+          : undefined,
       minItems: readIntegerKeyword(source, 'minItems'),
       maxItems: readIntegerKeyword(source, 'maxItems'),
-      minContains: readIntegerKeyword(source, 'minContains') ?? (isModernDraft && json.has('contains') ? 1 : undefined),
+      minContains:
+        readIntegerKeyword(source, 'minContains') ??
+        (isModernDraft && json.has('contains') ? 1 : undefined),
       maxContains: readIntegerKeyword(source, 'maxContains'),
       hasUniqueItems: readBooleanKeyword(source, 'uniqueItems') ?? false,
       ...commonFields,
@@ -212,27 +302,43 @@ class Loader {
     const patternProperties = this.#loadSchemaMap(source, 'patternProperties');
     for (const pattern of patternProperties.keys()) checkPattern(pattern, source);
     if (json.has('propertyNames') && scope.draft !== 4) this.#loadChild(source, 'propertyNames');
-    const dependencies = [...readObjectKeyword(source, isModernDraft ? 'dependentRequired' : 'dependencies')];
+    const dependencies = [
+      ...readObjectKeyword(source, isModernDraft ? 'dependentRequired' : 'dependencies'),
+    ];
     const dependentSchemas = isModernDraft
       ? this.#loadSchemaMap(source, 'dependentSchemas')
       : new Map(
           dependencies
             .filter(([, value]) => !isArray(value))
-            .map(([name, value]) => [name, this.#loadNested(source, value, `dependencies/${name}`)]),
+            .map(([name, value]) => [
+              name,
+              this.#loadNested(source, value, `dependencies/${name}`),
+            ]),
         );
-    const dependentRequired = dependencies.filter(([, value]) => isArray(value) && value.length > 0);
+    const dependentRequired = dependencies.filter(
+      ([, value]) => isArray(value) && value.length > 0,
+    );
     return {
       kind: 'object',
       properties: this.#loadSchemaMap(source, 'properties'),
       patternProperties,
       additional: this.#loadAdditional(source, 'additionalProperties'),
       unevaluated:
-        json.has('unevaluatedProperties') && isModernDraft ? this.#loadChild(source, 'unevaluatedProperties') : undefined,
-      required: new Set(json.has('required') ? requireStringArray(json.get('required'), `${source.path}/required`) : []),
+        json.has('unevaluatedProperties') && isModernDraft
+          ? this.#loadChild(source, 'unevaluatedProperties')
+          : undefined,
+      required: new Set(
+        json.has('required')
+          ? requireStringArray(json.get('required'), `${source.path}/required`)
+          : [],
+      ),
       minProperties: readIntegerKeyword(source, 'minProperties'),
       maxProperties: readIntegerKeyword(source, 'maxProperties'),
       dependentRequired: new Map(
-        dependentRequired.map(([name, value]) => [name, new Set(requireStringArray(value, `${source.path}/${name}`))]),
+        dependentRequired.map(([name, value]) => [
+          name,
+          new Set(requireStringArray(value, `${source.path}/${name}`)),
+        ]),
       ),
       dependentSchemas,
       ...commonFields,
@@ -260,11 +366,16 @@ class Loader {
 
   #loadSchemaMap(source: SchemaSource, keyword: string): ReadonlyMap<string, JsonSchema> {
     const entries = [...readObjectKeyword(source, keyword)];
-    return new Map(entries.map(([name, value]) => [name, this.#loadNested(source, value, `${keyword}/${name}`)]));
+    return new Map(
+      entries.map(([name, value]) => [name, this.#loadNested(source, value, `${keyword}/${name}`)]),
+    );
   }
 }
 
-const createPlainSchema = (kind: PlainSchema['kind'], commonFields: CommonFields): JsonSchema => ({ kind, ...commonFields });
+const createPlainSchema = (kind: PlainSchema['kind'], commonFields: CommonFields): JsonSchema => ({
+  kind,
+  ...commonFields,
+});
 
 const createCombinedSchema = (
   criterion: CombinedSchema['criterion'],
@@ -279,11 +390,19 @@ const createCombinedSchema = (
   getKey: () => `${criterion} ${commonFields.getKey()}`,
 });
 
-/** For the latest drafts, Confluent's registry counts the parts of such a schema as separate schemas. */
+/**
+ * For the latest drafts, Confluent's registry counts the parts of such a schema as separate
+ * schemas.
+ */
 const flattenImplied = (schema: JsonSchema): readonly JsonSchema[] =>
   schema.kind === 'combined' && schema.isImplied ? schema.schemas : [schema];
 
-function loadEnumAndConst({ json, scope, path, commonFields }: SchemaSource): readonly JsonSchema[] {
+function loadEnumAndConst({
+  json,
+  scope,
+  path,
+  commonFields,
+}: SchemaSource): readonly JsonSchema[] {
   const schemas: JsonSchema[] = [];
   const enumValues = json.get('enum');
   if (enumValues !== undefined) {
@@ -296,7 +415,11 @@ function loadEnumAndConst({ json, scope, path, commonFields }: SchemaSource): re
   }
   const constant = json.get('const');
   if (constant !== undefined && scope.draft !== 4) {
-    schemas.push({ kind: 'const', values: new Set([printJson(constant, { sortsKeys: true })]), ...commonFields });
+    schemas.push({
+      kind: 'const',
+      values: new Set([printJson(constant, { sortsKeys: true })]),
+      ...commonFields,
+    });
   }
   return schemas;
 }
@@ -322,16 +445,24 @@ function loadNumberSchema(source: SchemaSource, isInteger: boolean): NumberSchem
   };
   // In draft 4 these are booleans that refer to the other limits.
   const readExclusiveLimit = (keyword: string): number | undefined =>
-    scope.draft === 4 && readBooleanKeyword(source, keyword) !== undefined ? undefined : readLimit(keyword);
+    scope.draft === 4 && readBooleanKeyword(source, keyword) !== undefined
+      ? undefined
+      : readLimit(keyword);
   const multipleOf = readNumberKeyword(source, 'multipleOf');
-  if (multipleOf !== undefined && Number(multipleOf.text) === 0) throw new InvalidSchema(`${path}: multipleOf should not be 0`);
+  if (multipleOf !== undefined && Number(multipleOf.text) === 0) {
+    throw new InvalidSchema(`${path}: multipleOf should not be 0`);
+  }
   return {
     kind: 'number',
     isInteger,
     minimum: readLimit('minimum'),
     maximum: readLimit('maximum'),
-    exclusiveMinimum: json.has('exclusiveMinimum') ? readExclusiveLimit('exclusiveMinimum') : undefined,
-    exclusiveMaximum: json.has('exclusiveMaximum') ? readExclusiveLimit('exclusiveMaximum') : undefined,
+    exclusiveMinimum: json.has('exclusiveMinimum')
+      ? readExclusiveLimit('exclusiveMinimum')
+      : undefined,
+    exclusiveMaximum: json.has('exclusiveMaximum')
+      ? readExclusiveLimit('exclusiveMaximum')
+      : undefined,
     multipleOf,
     ...commonFields,
   };

@@ -6,10 +6,15 @@ interface MatchingOptions<T> {
 }
 
 /**
- * The largest number of pairs in which each item has a different partner that fits. Pairs are checked only when needed, since
- * most schemas change little: the partner of an item usually has the same key, or is at the same position.
+ * The largest number of pairs in which each item has a different partner that fits. Pairs are
+ * checked only when needed, since most schemas change little: the partner of an item usually has
+ * the same key, or is at the same position.
  */
-export function countMaximumMatching<T>(items: readonly T[], partners: readonly T[], options: MatchingOptions<T>): number {
+export function countMaximumMatching<T>(
+  items: readonly T[],
+  partners: readonly T[],
+  options: MatchingOptions<T>,
+): number {
   const { getKey, canPair } = options;
   const itemByPartner = new Map<number, number>();
   const partnerIndexByKey = new Map(partners.map((partner, index) => [getKey(partner), index]));
@@ -17,9 +22,11 @@ export function countMaximumMatching<T>(items: readonly T[], partners: readonly 
   for (const [index, item] of items.entries()) {
     const partnerIndex = partnerIndexByKey.get(getKey(item)) ?? index;
     const partner = partners[partnerIndex];
-    if (partner !== undefined && !itemByPartner.has(partnerIndex) && canPair(item, partner))
+    if (partner !== undefined && !itemByPartner.has(partnerIndex) && canPair(item, partner)) {
       itemByPartner.set(partnerIndex, index);
-    else unmatchedIndexes.push(index);
+    } else {
+      unmatchedIndexes.push(index);
+    }
   }
   return items.length - unmatchedIndexes.filter((item) => !findPartner(item)).length;
 
@@ -39,7 +46,11 @@ export function countMaximumMatching<T>(items: readonly T[], partners: readonly 
     return false;
   }
 
-  function reassign(freePartner: number, claimantByPartner: ReadonlyMap<number, number>, startIndex: number): boolean {
+  function reassign(
+    freePartner: number,
+    claimantByPartner: ReadonlyMap<number, number>,
+    startIndex: number,
+  ): boolean {
     const partnerByItem = new Map([...itemByPartner].map(([partner, item]) => [item, partner]));
     for (let partner: number | undefined = freePartner; partner !== undefined; ) {
       const item = claimantByPartner.get(partner) as number;

@@ -1,4 +1,7 @@
-/** A JSON schema as Confluent's registry compares it: keywords for one type of value form a schema of that type. */
+/**
+ * A JSON schema as Confluent's registry compares it: keywords for one type of value form a schema
+ * of that type.
+ */
 import type { JsonNumber } from '../json-text.ts';
 
 interface SchemaBase {

@@ -1,4 +1,7 @@
-/** Compares schemas by the numbers of their fields. The rules, their order and the messages are those of Confluent's registry. */
+/**
+ * Compares schemas by the numbers of their fields. The rules, their order and the messages are
+ * those of Confluent's registry.
+ */
 import type { ComparisonOptions } from '../format.ts';
 import { sortLikeJavaHashSet } from '../set-order.ts';
 import { DIFFERENCE_MESSAGES, type DifferenceName } from './differences.ts';
@@ -42,7 +45,11 @@ export function findProtobufIncompatibilities(
   const comparison = new Comparison({ reader, writer });
   return comparison.findDifferences().map(({ name, path }) => {
     const description = DIFFERENCE_MESSAGES[name].replaceAll(/PATH|FIRST|SECOND/g, (placeholder) =>
-      placeholder === 'PATH' ? path : placeholder === 'FIRST' ? roleLabels.reader : roleLabels.writer,
+      placeholder === 'PATH'
+        ? path
+        : placeholder === 'FIRST'
+          ? roleLabels.reader
+          : roleLabels.writer,
     );
     return `{errorType:"${name}", description:"${description}"}`;
   });
@@ -69,9 +76,14 @@ class Comparison {
     return this.#differences;
   }
 
-  #addDifference(name: DifferenceName, { path }: SchemaLocation, ...subpath: readonly string[]): void {
-    if (this.#differences.length < MAX_DIFFERENCES)
+  #addDifference(
+    name: DifferenceName,
+    { path }: SchemaLocation,
+    ...subpath: readonly string[]
+  ): void {
+    if (this.#differences.length < MAX_DIFFERENCES) {
       this.#differences.push({ name, path: `#/${[...path, ...subpath].join('/')}` });
+    }
   }
 
   #compareMessageLists(
@@ -85,14 +97,24 @@ class Comparison {
     for (const name of sortLikeJavaHashSet([...writerByName.keys()], [...readerByName.keys()])) {
       const writerMessage = writerByName.get(name);
       const readerMessage = readerByName.get(name);
-      const innerLocation = { ...location, message: qualifyName(location.message, name), path: [...location.path, name] };
-      if (writerMessage !== undefined && readerMessage !== undefined)
+      const innerLocation = {
+        ...location,
+        message: qualifyName(location.message, name),
+        path: [...location.path, name],
+      };
+      if (writerMessage !== undefined && readerMessage !== undefined) {
         this.#compareMessages(writerMessage, readerMessage, innerLocation);
-      else if (writerMessage !== undefined && !isMapEntry(writerMessage)) this.#addDifference('MESSAGE_REMOVED', innerLocation);
+      } else if (writerMessage !== undefined && !isMapEntry(writerMessage)) {
+        this.#addDifference('MESSAGE_REMOVED', innerLocation);
+      }
     }
   }
 
-  #compareMessages(writerMessage: ProtoMessage, readerMessage: ProtoMessage, location: SchemaLocation): void {
+  #compareMessages(
+    writerMessage: ProtoMessage,
+    readerMessage: ProtoMessage,
+    location: SchemaLocation,
+  ): void {
     const isInProgress = this.#messagesInProgress.has(writerMessage);
     if (!isInProgress) {
       this.#messagesInProgress.add(writerMessage);
@@ -102,91 +124,142 @@ class Comparison {
     if (!isInProgress) this.#messagesInProgress.delete(writerMessage);
   }
 
-  #compareFields(writerMessage: ProtoMessage, readerMessage: ProtoMessage, location: SchemaLocation): void {
+  #compareFields(
+    writerMessage: ProtoMessage,
+    readerMessage: ProtoMessage,
+    location: SchemaLocation,
+  ): void {
     const writerFields = indexFieldsByNumber(writerMessage);
     const readerFields = indexFieldsByNumber(readerMessage);
     this.#compareOneofs(writerFields, readerMessage, location);
     const removedOneofNames = findRemovedOneofs(writerMessage, readerMessage, readerFields);
-    const numbers = [...new Set([...writerFields.keys(), ...readerFields.keys()])].sort((a, b) => a - b);
+    const numbers = [...new Set([...writerFields.keys(), ...readerFields.keys()])].sort(
+      (a, b) => a - b,
+    );
     for (const number of numbers) {
       const writerEntry = writerFields.get(number);
       const readerEntry = readerFields.get(number);
       if (writerEntry !== undefined && readerEntry !== undefined) {
-        const path = [...location.path, ...(readerEntry.oneof === undefined ? [] : [readerEntry.oneof]), String(number)];
+        const path = [
+          ...location.path,
+          ...(readerEntry.oneof === undefined ? [] : [readerEntry.oneof]),
+          String(number),
+        ];
         this.#compareTypes(writerEntry.field, readerEntry.field, { ...location, path });
       } else if (writerEntry?.oneof !== undefined) {
-        if (!removedOneofNames.has(writerEntry.oneof))
+        if (!removedOneofNames.has(writerEntry.oneof)) {
           this.#addDifference('ONEOF_FIELD_REMOVED', location, writerEntry.oneof, String(number));
-      } else if (writerEntry?.field.label === 'required') this.#addDifference('REQUIRED_FIELD_REMOVED', location, String(number));
-      else if (readerEntry?.oneof === undefined && readerEntry?.field.label === 'required')
+        }
+      } else if (writerEntry?.field.label === 'required') {
+        this.#addDifference('REQUIRED_FIELD_REMOVED', location, String(number));
+      } else if (readerEntry?.oneof === undefined && readerEntry?.field.label === 'required') {
         this.#addDifference('REQUIRED_FIELD_ADDED', location, String(number));
+      }
     }
   }
 
   /** Fields that a writer could set at the same time must not become alternatives. */
-  #compareOneofs(writerFields: FieldsByNumber, readerMessage: ProtoMessage, location: SchemaLocation): void {
+  #compareOneofs(
+    writerFields: FieldsByNumber,
+    readerMessage: ProtoMessage,
+    location: SchemaLocation,
+  ): void {
     for (const { name, fields } of readerMessage.oneofs) {
       const members = fields.flatMap(({ number }) => writerFields.get(number) ?? []);
       const movedCount = members.filter(({ oneof }) => oneof === undefined).length;
       const originCount = new Set(members.flatMap(({ oneof }) => oneof ?? [])).size + movedCount;
-      if (originCount > 1)
-        this.#addDifference(movedCount > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF', location, name);
+      if (originCount > 1) {
+        this.#addDifference(
+          movedCount > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF',
+          location,
+          name,
+        );
+      }
     }
   }
 
   #compareTypes(writerField: TypedField, readerField: TypedField, location: SchemaLocation): void {
     const writerType = this.#resolveType(writerField.type, 'writer', location);
     const readerType = this.#resolveType(readerField.type, 'reader', location);
-    if (writerType.kind !== readerType.kind) this.#addDifference('FIELD_KIND_CHANGED', location);
-    else if (writerType.kind === 'map' && readerType.kind === 'map') {
+    if (writerType.kind !== readerType.kind) {
+      this.#addDifference('FIELD_KIND_CHANGED', location);
+    } else if (writerType.kind === 'map' && readerType.kind === 'map') {
       this.#compareTypes({ type: writerType.key }, { type: readerType.key }, location);
       this.#compareTypes({ type: writerType.value }, { type: readerType.value }, location);
     } else if (writerType.kind === 'scalar' && readerType.kind === 'scalar') {
-      if (writerType.encoding !== readerType.encoding) this.#addDifference('FIELD_SCALAR_KIND_CHANGED', location);
-      else if (
+      if (writerType.encoding !== readerType.encoding) {
+        this.#addDifference('FIELD_SCALAR_KIND_CHANGED', location);
+      } else if (
         writerField.label !== readerField.label &&
         writerField.label !== undefined &&
         readerField.label !== undefined &&
         writerType.encoding !== 'text'
-      )
+      ) {
         this.#addDifference('FIELD_NUMERIC_LABEL_CHANGED', location);
-    } else if (writerType.kind === 'message' && readerType.kind === 'message')
+      }
+    } else if (writerType.kind === 'message' && readerType.kind === 'message') {
       this.#compareMessageTypes(writerType, readerType, location);
+    }
   }
 
-  #resolveType(typeName: string, side: keyof ReaderAndWriter<unknown>, { packages, message }: SchemaLocation): ResolvedType {
+  #resolveType(
+    typeName: string,
+    side: keyof ReaderAndWriter<unknown>,
+    { packages, message }: SchemaLocation,
+  ): ResolvedType {
     const isScalar = SCALAR_TYPE_PATTERN.test(typeName);
     const declaration = isScalar
       ? undefined
       : this.#schemas[side].types.resolveType(typeName, qualifyName(packages[side], message));
-    const map = parseMapType(typeName) ?? (declaration === undefined ? undefined : getMapEntryTypes(declaration));
+    const map =
+      parseMapType(typeName) ??
+      (declaration === undefined ? undefined : getMapEntryTypes(declaration));
     if (map !== undefined) return { kind: 'map', ...map };
-    if (isScalar || declaration?.enum !== undefined) return { kind: 'scalar', encoding: ENCODING_BY_TYPE[typeName] ?? 'varint' };
+    if (isScalar || declaration?.enum !== undefined) {
+      return { kind: 'scalar', encoding: ENCODING_BY_TYPE[typeName] ?? 'varint' };
+    }
     return { kind: 'message', typeName, declaration };
   }
 
-  #compareMessageTypes(writerType: MessageType, readerType: MessageType, location: SchemaLocation): void {
+  #compareMessageTypes(
+    writerType: MessageType,
+    readerType: MessageType,
+    location: SchemaLocation,
+  ): void {
     const writerDeclaration = writerType.declaration;
     const readerDeclaration = readerType.declaration;
     if (writerDeclaration?.message === undefined || readerDeclaration?.message === undefined) {
-      if (writerType.typeName !== readerType.typeName) this.#addDifference('FIELD_NAMED_TYPE_CHANGED', location);
+      if (writerType.typeName !== readerType.typeName) {
+        this.#addDifference('FIELD_NAMED_TYPE_CHANGED', location);
+      }
       return;
     }
     const name = toLocalName(writerDeclaration);
-    if (name !== toLocalName(readerDeclaration)) this.#addDifference('FIELD_NAMED_TYPE_CHANGED', location);
-    else if (!this.#isAlreadyCompared(writerDeclaration, readerDeclaration)) {
-      const packages = { writer: writerDeclaration.file.package ?? '', reader: readerDeclaration.file.package ?? '' };
-      const differences = this.#compareImportedMessages(writerDeclaration.message, readerDeclaration.message, {
-        packages,
-        message: name,
-        path: name.split('.'),
-      });
+    if (name !== toLocalName(readerDeclaration)) {
+      this.#addDifference('FIELD_NAMED_TYPE_CHANGED', location);
+    } else if (!this.#isAlreadyCompared(writerDeclaration, readerDeclaration)) {
+      const packages = {
+        writer: writerDeclaration.file.package ?? '',
+        reader: readerDeclaration.file.package ?? '',
+      };
+      const differences = this.#compareImportedMessages(
+        writerDeclaration.message,
+        readerDeclaration.message,
+        {
+          packages,
+          message: name,
+          path: name.split('.'),
+        },
+      );
       this.#differences.push(...differences.slice(0, MAX_DIFFERENCES - this.#differences.length));
       if (differences.length > 0) this.#addDifference('FIELD_NAMED_TYPE_CHANGED', location);
     }
   }
 
-  /** The messages of the schemas themselves are compared anyway, and a file has no differences from itself. */
+  /**
+   * The messages of the schemas themselves are compared anyway, and a file has no differences from
+   * itself.
+   */
   #isAlreadyCompared(writerDeclaration: DeclaredType, readerDeclaration: DeclaredType): boolean {
     const { writer, reader } = this.#schemas;
     return (
@@ -209,10 +282,9 @@ class Comparison {
     this.#differences = outerDifferences;
     this.#differencesByPair.set(
       writerMessage,
-      (this.#differencesByPair.get(writerMessage) ?? new Map<ProtoMessage, readonly Difference[]>()).set(
-        readerMessage,
-        differences,
-      ),
+      (
+        this.#differencesByPair.get(writerMessage) ?? new Map<ProtoMessage, readonly Difference[]>()
+      ).set(readerMessage, differences),
     );
     return differences;
   }
@@ -231,7 +303,9 @@ type ResolvedType =
   | { readonly kind: 'map'; readonly key: string; readonly value: string }
   | { readonly kind: 'scalar'; readonly encoding: string };
 
-/** Types with the same encoding can read each other's data. Other types, such as enums, are varints. */
+/**
+ * Types with the same encoding can read each other's data. Other types, such as enums, are varints.
+ */
 const ENCODING_BY_TYPE: Readonly<Record<string, string>> = {
   sint32: 'zigzag',
   sint64: 'zigzag',
@@ -249,8 +323,12 @@ type FieldsByNumber = ReadonlyMap<number, { readonly field: ProtoField; readonly
 
 /** The fields by number. Like Confluent's registry, leaves out groups. */
 function indexFieldsByNumber({ fields, oneofs }: ProtoMessage): FieldsByNumber {
-  const oneofEntries = oneofs.flatMap(({ name, fields }) => fields.map((field) => ({ field, oneof: name })));
-  const entries = [...fields.map((field) => ({ field })), ...oneofEntries].filter(({ field }) => field.group === undefined);
+  const oneofEntries = oneofs.flatMap(({ name, fields }) =>
+    fields.map((field) => ({ field, oneof: name })),
+  );
+  const entries = [...fields.map((field) => ({ field })), ...oneofEntries].filter(
+    ({ field }) => field.group === undefined,
+  );
   return new Map(entries.map((entry) => [entry.field.number, entry]));
 }
 
@@ -262,10 +340,13 @@ function findRemovedOneofs(
 ): ReadonlySet<string> {
   const readerOneofNames = new Set(readerMessage.oneofs.map(({ name }) => name));
   const droppedOneofs = writerMessage.oneofs.filter(
-    ({ name, fields }) => !readerOneofNames.has(name) && !fields.some(({ number }) => readerFields.has(number)),
+    ({ name, fields }) =>
+      !readerOneofNames.has(name) && !fields.some(({ number }) => readerFields.has(number)),
   );
   return new Set(droppedOneofs.map(({ name }) => name));
 }
 
 const toLocalName = ({ name, file }: DeclaredType): string =>
-  file.package !== undefined && name.startsWith(`${file.package}.`) ? name.slice(file.package.length + 1) : name;
+  file.package !== undefined && name.startsWith(`${file.package}.`)
+    ? name.slice(file.package.length + 1)
+    : name;

@@ -1,4 +1,7 @@
-/** More files that schemas can import without a reference. Their messages describe schemas, so records rarely contain them. */
+/**
+ * More files that schemas can import without a reference. Their messages describe schemas, so
+ * records rarely contain them.
+ */
 
 export const DESCRIPTOR_FILES: Readonly<Record<string, string>> = {
   'google/protobuf/api.proto': `

@@ -1,7 +1,11 @@
 /** The contents of a `.proto` file without its comments and layout. */
 
 /** `word`: a number, a constant of an enum, or true or false, as written. */
-export type ProtoValue = string | { readonly word: string } | readonly ProtoValue[] | ReadonlyMap<string, ProtoValue>;
+export type ProtoValue =
+  | string
+  | { readonly word: string }
+  | readonly ProtoValue[]
+  | ReadonlyMap<string, ProtoValue>;
 
 export interface OptionName {
   readonly name: string;
@@ -125,14 +129,21 @@ export const MAX_FIELD_NUMBER = 536_870_911;
 const MAP_TYPE_PATTERN = /^map<([^,]+), (.+)>$/;
 
 /** The types of the keys and values, or undefined if `type` is not a map. */
-export function parseMapType(type: string): { readonly key: string; readonly value: string } | undefined {
+export function parseMapType(
+  type: string,
+): { readonly key: string; readonly value: string } | undefined {
   const [, key, value] = MAP_TYPE_PATTERN.exec(type) ?? [];
   return key === undefined || value === undefined ? undefined : { key, value };
 }
 
-/** The text of an option that is not an extension, or undefined if the option is absent. The last one counts. */
+/**
+ * The text of an option that is not an extension, or undefined if the option is absent. The last
+ * one counts.
+ */
 export function findOptionText(options: readonly ProtoOption[], name: string): string | undefined {
-  const value = options.findLast(({ path }) => path.length === 1 && path[0].name === name && !path[0].isExtension)?.value;
+  const value = options.findLast(
+    ({ path }) => path.length === 1 && path[0].name === name && !path[0].isExtension,
+  )?.value;
   if (value === undefined || typeof value === 'string') return value;
   return 'word' in value ? value.word : undefined;
 }
@@ -140,7 +151,10 @@ export function findOptionText(options: readonly ProtoOption[], name: string): s
 const PSEUDO_OPTION_NAMES: ReadonlySet<string> = new Set(['default', 'json_name']);
 
 /** The options of a field: the default value and the JSON name follow all others. */
-export function orderFieldOptions(type: string, options: readonly ProtoOption[]): readonly ProtoOption[] {
+export function orderFieldOptions(
+  type: string,
+  options: readonly ProtoOption[],
+): readonly ProtoOption[] {
   if (!options.some(({ path }) => PSEUDO_OPTION_NAMES.has(path[0].name))) return options;
   const pseudoOptions = [...PSEUDO_OPTION_NAMES].flatMap((name): ProtoOption[] => {
     const text = findOptionText(options, name);
@@ -148,5 +162,8 @@ export function orderFieldOptions(type: string, options: readonly ProtoOption[])
     const isUnquoted = name === 'default' && type !== 'string' && /^[\w.+-]+$/.test(text);
     return [{ path: [{ name, isExtension: false }], value: isUnquoted ? { word: text } : text }];
   });
-  return [...options.filter(({ path }) => !PSEUDO_OPTION_NAMES.has(path[0].name)), ...pseudoOptions];
+  return [
+    ...options.filter(({ path }) => !PSEUDO_OPTION_NAMES.has(path[0].name)),
+    ...pseudoOptions,
+  ];
 }

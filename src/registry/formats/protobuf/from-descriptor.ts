@@ -1,4 +1,7 @@
-/** Reads a schema from a FileDescriptorProto, as the clients for Python send it. Confluent's registry gives the same schema. */
+/**
+ * Reads a schema from a FileDescriptorProto, as the clients for Python send it. Confluent's
+ * registry gives the same schema.
+ */
 import type { Buffer } from 'node:buffer';
 import { appendToMultiMap } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';
@@ -66,7 +69,9 @@ class DecodedDescriptor {
   }
 
   getNumbers(name: string): readonly number[] {
-    return this.getValues(name).flatMap((value) => (typeof value === 'object' && 'word' in value ? Number(value.word) : []));
+    return this.getValues(name).flatMap((value) =>
+      typeof value === 'object' && 'word' in value ? Number(value.word) : [],
+    );
   }
 
   mapChildren<T>(name: string, read: (descriptor: DecodedDescriptor) => T): T[] {
@@ -82,7 +87,10 @@ class DecodedDescriptor {
       const isExtension = name.startsWith('[');
       const path = [{ name: isExtension ? name.slice(1, -1) : name, isExtension }] as const;
       const values = Array.isArray(value) ? (value as readonly ProtoValue[]) : [value];
-      return values.map((item) => ({ path, value: isExtension ? reorderMetadataParams(item) : item }));
+      return values.map((item) => ({
+        path,
+        value: isExtension ? reorderMetadataParams(item) : item,
+      }));
     });
   }
 }
@@ -121,7 +129,9 @@ class DescriptorReader {
 
   readMessage(descriptor: DecodedDescriptor): ProtoMessage {
     const fields = descriptor.mapChildren('field', (field) => {
-      const index = field.getBoolean('proto3_optional') ? undefined : field.getOptionalString('oneof_index');
+      const index = field.getBoolean('proto3_optional')
+        ? undefined
+        : field.getOptionalString('oneof_index');
       return { index, field: this.#readField(field, index !== undefined) };
     });
     const oneofs = descriptor.mapChildren('oneof_decl', (oneof) => oneof);
@@ -134,7 +144,9 @@ class DescriptorReader {
         .map((oneof, oneofIndex) => ({
           name: oneof.getString('name'),
           options: oneof.options,
-          fields: fields.filter(({ index }) => index === String(oneofIndex)).map(({ field }) => field),
+          fields: fields
+            .filter(({ index }) => index === String(oneofIndex))
+            .map(({ field }) => field),
         }))
         .filter((oneof) => oneof.fields.length > 0),
       extensions: descriptor.mapChildren('extension_range', (range) => ({
@@ -142,7 +154,9 @@ class DescriptorReader {
         options: range.options,
       })),
       extends: this.readExtensions(descriptor),
-      messages: descriptor.mapChildren('nested_type', (nestedDescriptor) => this.readMessage(nestedDescriptor)),
+      messages: descriptor.mapChildren('nested_type', (nestedDescriptor) =>
+        this.readMessage(nestedDescriptor),
+      ),
       enums: descriptor.mapChildren('enum_type', readEnum),
     };
   }
@@ -159,13 +173,17 @@ class DescriptorReader {
   }
 
   #readField(descriptor: DecodedDescriptor, isInOneof: boolean): ProtoField {
-    const type = descriptor.getOptionalString('type_name') ?? descriptor.getString('type').replace('TYPE_', '').toLowerCase();
+    const type =
+      descriptor.getOptionalString('type_name') ??
+      descriptor.getString('type').replace('TYPE_', '').toLowerCase();
     const label = this.#readLabel(descriptor);
     const toPseudoOption = (name: string, value: string | undefined): ProtoOption[] =>
       value === undefined ? [] : [{ path: [{ name, isExtension: false }], value }];
     const rawDefault = this.#isProto3 ? undefined : descriptor.getOptionalString('default_value');
     const defaultValue =
-      rawDefault !== undefined && type === 'bytes' ? new ProtoScanner(`"${rawDefault}"`).readString() : rawDefault;
+      rawDefault !== undefined && type === 'bytes'
+        ? new ProtoScanner(`"${rawDefault}"`).readString()
+        : rawDefault;
     const options = [
       ...descriptor.options,
       ...toPseudoOption('default', defaultValue),
@@ -180,10 +198,15 @@ class DescriptorReader {
     };
   }
 
-  /** In proto3, only optional fields that track their presence have the label `getOptionalString`. */
+  /**
+   * In proto3, only optional fields that track their presence have the label `getOptionalString`.
+   */
   #readLabel(descriptor: DecodedDescriptor): FieldLabel | undefined {
-    const label = (descriptor.getString('label').replace('LABEL_', '').toLowerCase() || 'optional') as FieldLabel;
-    return this.#isProto3 && label !== 'repeated' && !descriptor.getBoolean('proto3_optional') ? undefined : label;
+    const label = (descriptor.getString('label').replace('LABEL_', '').toLowerCase() ||
+      'optional') as FieldLabel;
+    return this.#isProto3 && label !== 'repeated' && !descriptor.getBoolean('proto3_optional')
+      ? undefined
+      : label;
   }
 }
 
@@ -213,8 +236,13 @@ const readService = (descriptor: DecodedDescriptor): Service => ({
   })),
 });
 
-const readReserved = (descriptor: DecodedDescriptor, endAdjustment: number): ReservedStatement[] => [
-  ...descriptor.mapChildren('reserved_range', (range) => ({ values: [readRange(range, endAdjustment)] })),
+const readReserved = (
+  descriptor: DecodedDescriptor,
+  endAdjustment: number,
+): ReservedStatement[] => [
+  ...descriptor.mapChildren('reserved_range', (range) => ({
+    values: [readRange(range, endAdjustment)],
+  })),
   ...descriptor.getStrings('reserved_name').map((name) => ({ values: [name] })),
 ];
 
@@ -226,16 +254,21 @@ function readRange(range: DecodedDescriptor, endAdjustment: number): number | Nu
 }
 
 /**
- * The value of one of Confluent's own options. For decimals, Confluent's converters have always written the value of a parameter
- * before its key.
+ * The value of one of Confluent's own options. For decimals, Confluent's converters have always
+ * written the value of a parameter before its key.
  */
 function reorderMetadataParams(value: ProtoValue): ProtoValue {
   const params =
-    value instanceof Map ? ((value as MessageFields).get('params') as readonly MessageFields[] | undefined) : undefined;
+    value instanceof Map
+      ? ((value as MessageFields).get('params') as readonly MessageFields[] | undefined)
+      : undefined;
   if (params === undefined) return value;
-  const isReversed = (parameter: MessageFields): boolean => ['precision', 'scale'].includes(parameter.get('key') as string);
+  const isReversed = (parameter: MessageFields): boolean =>
+    ['precision', 'scale'].includes(parameter.get('key') as string);
   return new Map(value as MessageFields).set(
     'params',
-    params.map((parameter) => (isReversed(parameter) ? new Map([...parameter].reverse()) : parameter)),
+    params.map((parameter) =>
+      isReversed(parameter) ? new Map([...parameter].reverse()) : parameter,
+    ),
   );
 }

@@ -1,4 +1,7 @@
-/** Files that schemas can import without a reference, as in Confluent's registry. They contain no options for compilers. */
+/**
+ * Files that schemas can import without a reference, as in Confluent's registry. They contain no
+ * options for compilers.
+ */
 
 export const WELL_KNOWN_FILES: Readonly<Record<string, string>> = {
   'confluent/meta.proto': `

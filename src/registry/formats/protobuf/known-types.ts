@@ -7,6 +7,8 @@ import { TypeScope } from './scope.ts';
 let cachedScope: TypeScope | undefined;
 
 export function getWellKnownTypes(): TypeScope {
-  cachedScope ??= new TypeScope(Object.values({ ...DESCRIPTOR_FILES, ...WELL_KNOWN_FILES }).map(parseProtoFile));
+  cachedScope ??= new TypeScope(
+    Object.values({ ...DESCRIPTOR_FILES, ...WELL_KNOWN_FILES }).map(parseProtoFile),
+  );
   return cachedScope;
 }

@@ -1,4 +1,7 @@
-/** Encodes and decodes messages whose types are known from a schema. Messages are maps of their fields, as in options. */
+/**
+ * Encodes and decodes messages whose types are known from a schema. Messages are maps of their
+ * fields, as in options.
+ */
 import { Buffer } from 'node:buffer';
 import { appendToMultiMap } from '../../../basics/map-entries.ts';
 import { DecodeError } from '../../../wire/decode-error.ts';
@@ -42,14 +45,24 @@ const listAllFields = ({ fields, oneofs }: ProtoMessage): readonly ProtoField[] 
 ];
 
 /** Extensions have names in brackets. */
-export function findFieldByName(name: string, { name: scope, message }: NamedType, types: TypeScope): ScopedField | undefined {
+export function findFieldByName(
+  name: string,
+  { name: scope, message }: NamedType,
+  types: TypeScope,
+): ScopedField | undefined {
   if (name.startsWith('[')) return types.resolveExtension(name.slice(1, -1), scope);
-  const field = message === undefined ? undefined : listAllFields(message).find((candidate) => candidate.name === name);
+  const field =
+    message === undefined
+      ? undefined
+      : listAllFields(message).find((candidate) => candidate.name === name);
   return field === undefined ? undefined : { field, scope };
 }
 
 /** The type of a field, if it is a message. The entries of a map are messages, too. */
-export function resolveMessageType({ field, scope }: ScopedField, types: TypeScope): NamedType | undefined {
+export function resolveMessageType(
+  { field, scope }: ScopedField,
+  types: TypeScope,
+): NamedType | undefined {
   if (field.group !== undefined) return types.resolveType(field.group.name, scope);
   const map = parseMapType(field.type);
   if (map === undefined) return types.resolveType(field.type, scope);
@@ -74,17 +87,26 @@ export function resolveMessageType({ field, scope }: ScopedField, types: TypeSco
 function encodeField(value: ProtoValue, scopedField: ScopedField, types: TypeScope): Buffer[] {
   const { field } = scopedField;
   const encodeTag = (wireType: number): Buffer => encodeVarint(BigInt(field.number * 8 + wireType));
-  const encodeDelimited = (bytes: Buffer): Buffer[] => [encodeTag(LENGTH_DELIMITED), encodeVarint(BigInt(bytes.length)), bytes];
-  if (typeof value === 'string') return encodeDelimited(Buffer.from(value, field.type === 'bytes' ? 'latin1' : 'utf8'));
+  const encodeDelimited = (bytes: Buffer): Buffer[] => [
+    encodeTag(LENGTH_DELIMITED),
+    encodeVarint(BigInt(bytes.length)),
+    bytes,
+  ];
+  if (typeof value === 'string') {
+    return encodeDelimited(Buffer.from(value, field.type === 'bytes' ? 'latin1' : 'utf8'));
+  }
   const type = resolveMessageType(scopedField, types);
   if (!('word' in value)) {
     if (type?.message === undefined || Array.isArray(value)) return [];
     const bytes = encodeMessage(value as MessageFields, type, types);
-    return field.group === undefined ? encodeDelimited(bytes) : [encodeTag(GROUP_START), bytes, encodeTag(GROUP_END)];
+    return field.group === undefined
+      ? encodeDelimited(bytes)
+      : [encodeTag(GROUP_START), bytes, encodeTag(GROUP_END)];
   }
   const { word: literal } = value;
   if (type?.enum !== undefined) {
-    const number = type.enum.constants.find(({ name }) => name === literal)?.number ?? Number(literal);
+    const number =
+      type.enum.constants.find(({ name }) => name === literal)?.number ?? Number(literal);
     return Number.isInteger(number) ? [encodeTag(VARINT), encodeVarint(BigInt(number))] : [];
   }
   const [wireType, bytes] = encodeNumber(literal, field.type);
@@ -92,7 +114,9 @@ function encodeField(value: ProtoValue, scopedField: ScopedField, types: TypeSco
 }
 
 function encodeNumber(literal: string, type: string): readonly [wireType: number, bytes: Buffer] {
-  if (type === 'bool') return [VARINT, encodeVarint(literal === 'true' || literal === '1' ? 1n : 0n)];
+  if (type === 'bool') {
+    return [VARINT, encodeVarint(literal === 'true' || literal === '1' ? 1n : 0n)];
+  }
   if (type === 'double' || type === 'float') {
     const number = Number(literal.replace(/inf(?:inity)?$/i, 'Infinity').replace(/f$/i, ''));
     const bytes = Buffer.alloc(type === 'double' ? 8 : 4);
@@ -106,7 +130,10 @@ function encodeNumber(literal: string, type: string): readonly [wireType: number
     bytes.writeBigUInt64LE(BigInt.asUintN(64, number));
     return type.endsWith('32') ? [FIXED32, bytes.subarray(0, 4)] : [FIXED64, bytes];
   }
-  return [VARINT, encodeVarint(type.startsWith('sint') ? (number << 1n) ^ (number >> 63n) : number)];
+  return [
+    VARINT,
+    encodeVarint(type.startsWith('sint') ? (number << 1n) ^ (number >> 63n) : number),
+  ];
 }
 
 /** Integers can be decimal, hexadecimal or octal. */
@@ -119,19 +146,38 @@ export function parseIntegerLiteral(literal: string): bigint {
 function encodeVarint(value: bigint): Buffer {
   const bytes: number[] = [];
   let remainingBits = BigInt.asUintN(64, value);
-  for (; remainingBits > 0x7fn; remainingBits >>= 7n) bytes.push(Number(remainingBits & 0x7fn) | 0x80);
+  for (; remainingBits > 0x7fn; remainingBits >>= 7n) {
+    bytes.push(Number(remainingBits & 0x7fn) | 0x80);
+  }
   return Buffer.from([...bytes, Number(remainingBits)]);
 }
 
-/** Returns the fields in the order of their declaration. Leaves out fields that the type does not have. */
-export function decodeMessage(bytes: Buffer, type: NamedType, types: TypeScope, depth = 0): MessageFields {
-  if (depth > MAX_DEPTH) throw new DecodeError(`messages are nested more than ${MAX_DEPTH} levels deep`, 0);
+/**
+ * Returns the fields in the order of their declaration. Leaves out fields that the type does not
+ * have.
+ */
+export function decodeMessage(
+  bytes: Buffer,
+  type: NamedType,
+  types: TypeScope,
+  depth = 0,
+): MessageFields {
+  if (depth > MAX_DEPTH) {
+    throw new DecodeError(`messages are nested more than ${MAX_DEPTH} levels deep`, 0);
+  }
   const encodedByNumber = new Map<number, EncodedField[]>();
-  for (const field of readProtobufFields(bytes)) appendToMultiMap(encodedByNumber, field.number, field);
+  for (const field of readProtobufFields(bytes)) {
+    appendToMultiMap(encodedByNumber, field.number, field);
+  }
   const declaredFields = type.message === undefined ? [] : listAllFields(type.message);
   const namedFields = [
-    ...declaredFields.map((field): [string, ScopedField] => [field.name, { field, scope: type.name }]),
-    ...types.listExtensions(type.name).map((extension): [string, ScopedField] => [`[${extension.name}]`, extension]),
+    ...declaredFields.map((field): [string, ScopedField] => [
+      field.name,
+      { field, scope: type.name },
+    ]),
+    ...types
+      .listExtensions(type.name)
+      .map((extension): [string, ScopedField] => [`[${extension.name}]`, extension]),
   ];
   const message = new Map<string, ProtoValue>();
   for (const [name, scopedField] of namedFields) {
@@ -140,24 +186,34 @@ export function decodeMessage(bytes: Buffer, type: NamedType, types: TypeScope, 
         .get(scopedField.field.number)
         ?.flatMap((encodedField) => decodeField(encodedField, scopedField, types, depth)) ?? [];
     const lastValue = values.at(-1);
-    const isList = scopedField.field.label === 'repeated' || parseMapType(scopedField.field.type) !== undefined;
+    const isList =
+      scopedField.field.label === 'repeated' || parseMapType(scopedField.field.type) !== undefined;
     if (lastValue !== undefined) message.set(name, isList ? values : lastValue);
   }
   return message;
 }
 
 /** A field can contain several packed numbers. */
-function decodeField(encodedField: EncodedField, scopedField: ScopedField, types: TypeScope, depth: number): ProtoValue[] {
+function decodeField(
+  encodedField: EncodedField,
+  scopedField: ScopedField,
+  types: TypeScope,
+  depth: number,
+): ProtoValue[] {
   const { type: name } = scopedField.field;
   if (name === 'string') return [encodedField.text];
   if (name === 'bytes') return [encodedField.bytes.toString('latin1')];
   const type = resolveMessageType(scopedField, types);
-  if (type?.message !== undefined) return [decodeMessage(encodedField.bytes, type, types, depth + 1)];
+  if (type?.message !== undefined) {
+    return [decodeMessage(encodedField.bytes, type, types, depth + 1)];
+  }
   if (name === 'double') return [{ word: String(encodedField.double) }];
   return encodedField.varints.map((value) => {
     if (name === 'bool') return { word: String(value !== 0n) };
     const number = name.startsWith('uint') ? value : BigInt.asIntN(64, value);
-    const constant = type?.enum?.constants.find((candidate) => BigInt(candidate.number) === number)?.name;
+    const constant = type?.enum?.constants.find(
+      (candidate) => BigInt(candidate.number) === number,
+    )?.name;
     return { word: constant ?? String(number) };
   });
 }

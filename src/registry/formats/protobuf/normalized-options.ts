@@ -8,7 +8,10 @@ import type { DeclaredExtension, TypeScope } from './scope.ts';
 const isMap = (value: ProtoValue | undefined): value is MessageFields => value instanceof Map;
 const isList = (value: ProtoValue): value is readonly ProtoValue[] => Array.isArray(value);
 
-/** `isBytesField`: the options are those of a field of bytes, whose default value is not a number, even if it looks like one. */
+/**
+ * `isBytesField`: the options are those of a field of bytes, whose default value is not a number,
+ * even if it looks like one.
+ */
 export function normalizeOptions(
   options: readonly ProtoOption[],
   scopeName: string,
@@ -21,30 +24,44 @@ export function normalizeOptions(
   >();
   for (const option of options) {
     const [firstPart, ...otherParts] = option.path;
-    const extension = firstPart.isExtension ? types.resolveExtension(firstPart.name, scopeName) : undefined;
+    const extension = firstPart.isExtension
+      ? types.resolveExtension(firstPart.name, scopeName)
+      : undefined;
     const name = extension?.name ?? firstPart.name;
     const value = otherParts.reduceRight<ProtoValue>(
-      (innerValue, part) => new Map([[part.isExtension ? `[${part.name}]` : part.name, innerValue]]),
+      (innerValue, part) =>
+        new Map([[part.isExtension ? `[${part.name}]` : part.name, innerValue]]),
       option.value,
     );
     const group = getOrAdd(groupsByName, name, () => ({ extension, occurrences: [] }));
-    group.occurrences.push(extension === undefined ? option : { path: [{ name, isExtension: true }], value });
+    group.occurrences.push(
+      extension === undefined ? option : { path: [{ name, isExtension: true }], value },
+    );
   }
   const sortedGroups = [...groupsByName].sort(([a], [b]) => (a < b ? -1 : 1));
   return sortedGroups.flatMap(([name, { extension, occurrences }]) => {
     const shouldMerge = extension !== undefined && extension.field.label !== 'repeated';
-    return (shouldMerge ? mergeExtensionOptions(occurrences, extension, types) : occurrences).map(({ path, value }) => ({
-      path,
-      value: isBytesField && name === 'default' ? value : normalizeValue(value, scopeName, types),
-    }));
+    return (shouldMerge ? mergeExtensionOptions(occurrences, extension, types) : occurrences).map(
+      ({ path, value }) => ({
+        path,
+        value: isBytesField && name === 'default' ? value : normalizeValue(value, scopeName, types),
+      }),
+    );
   });
 }
 
-function mergeExtensionOptions(options: readonly ProtoOption[], extension: DeclaredExtension, types: TypeScope): ProtoOption[] {
+function mergeExtensionOptions(
+  options: readonly ProtoOption[],
+  extension: DeclaredExtension,
+  types: TypeScope,
+): ProtoOption[] {
   const values = options.map(({ value }) => value);
   const lastOptions = options.slice(-1);
   if (!values.every(isMap)) return lastOptions;
-  return lastOptions.map((option) => ({ ...option, value: mergeMessages(values, resolveMessageType(extension, types), types) }));
+  return lastOptions.map((option) => ({
+    ...option,
+    value: mergeMessages(values, resolveMessageType(extension, types), types),
+  }));
 }
 
 function normalizeValue(value: ProtoValue, scopeName: string, types: TypeScope): ProtoValue {
@@ -56,7 +73,9 @@ function normalizeValue(value: ProtoValue, scopeName: string, types: TypeScope):
 function normalizeNestedValue(value: ProtoValue, scopeName: string, types: TypeScope): ProtoValue {
   if (typeof value === 'string') return value;
   if (isList(value)) {
-    const [firstItem, ...otherItems] = value.map((item) => normalizeNestedValue(item, scopeName, types));
+    const [firstItem, ...otherItems] = value.map((item) =>
+      normalizeNestedValue(item, scopeName, types),
+    );
     return firstItem !== undefined && otherItems.length === 0
       ? firstItem
       : [...(firstItem === undefined ? [] : [firstItem]), ...otherItems];
@@ -65,21 +84,36 @@ function normalizeNestedValue(value: ProtoValue, scopeName: string, types: TypeS
   const entries = [...value]
     .filter(([, item]) => !isList(item) || item.length > 0)
     .map(([name, item]): [string, ProtoValue] => {
-      const extension = name.startsWith('[') ? types.resolveExtension(name.slice(1, -1), scopeName) : undefined;
-      return [extension === undefined ? name : `[${extension.name}]`, normalizeNestedValue(item, scopeName, types)];
+      const extension = name.startsWith('[')
+        ? types.resolveExtension(name.slice(1, -1), scopeName)
+        : undefined;
+      return [
+        extension === undefined ? name : `[${extension.name}]`,
+        normalizeNestedValue(item, scopeName, types),
+      ];
     });
   return new Map(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Writes numbers in decimal. Unlike Confluent's registry, does not round them to three digits after the point. */
+/**
+ * Writes numbers in decimal. Unlike Confluent's registry, does not round them to three digits after
+ * the point.
+ */
 function normalizeLiteral(literal: string): string {
   const [, sign, digits] = /^(-?)(0[0-7]+|0[xX][\da-fA-F]+|\d+)$/.exec(literal) ?? [];
-  if (digits !== undefined) return `${sign}${BigInt(/^0\d/.test(digits) ? `0o${digits.slice(1)}` : digits)}`;
-  return /^-?\d*\.?\d+(?:[eE][+-]?\d+)?$/.test(literal) ? expandExponent(String(Number(literal))) : literal;
+  if (digits !== undefined) {
+    return `${sign}${BigInt(/^0\d/.test(digits) ? `0o${digits.slice(1)}` : digits)}`;
+  }
+  return /^-?\d*\.?\d+(?:[eE][+-]?\d+)?$/.test(literal)
+    ? expandExponent(String(Number(literal)))
+    : literal;
 }
 
 /** JavaScript writes numbers from 10^21 on with an exponent. */
 function expandExponent(number: string): string {
-  const [, leadingDigit, fractionDigits = '', exponent] = /^(-?\d)(?:\.(\d+))?e\+(\d+)$/.exec(number) ?? [];
-  return leadingDigit === undefined ? number : `${leadingDigit}${fractionDigits.padEnd(Number(exponent), '0')}`;
+  const [, leadingDigit, fractionDigits = '', exponent] =
+    /^(-?\d)(?:\.(\d+))?e\+(\d+)$/.exec(number) ?? [];
+  return leadingDigit === undefined
+    ? number
+    : `${leadingDigit}${fractionDigits.padEnd(Number(exponent), '0')}`;
 }

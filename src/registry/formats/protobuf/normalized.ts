@@ -1,6 +1,6 @@
 /**
- * Rewrites schemas so that those with the same meaning have the same text. The order of messages stays, because records refer to
- * it.
+ * Rewrites schemas so that those with the same meaning have the same text. The order of messages
+ * stays, because records refer to it.
  */
 import { compareStrings } from '../../../basics/compare-texts.ts';
 import { getOrAdd } from '../../../basics/map-entries.ts';
@@ -22,7 +22,8 @@ import {
 import { normalizeOptions } from './normalized-options.ts';
 import { type DeclaredType, qualifyName, type TypeScope } from './scope.ts';
 
-export const SCALAR_TYPE_PATTERN = /^(?:bool|bytes|double|float|string|s?fixed(?:32|64)|[su]?int(?:32|64))$/;
+export const SCALAR_TYPE_PATTERN =
+  /^(?:bool|bytes|double|float|string|s?fixed(?:32|64)|[su]?int(?:32|64))$/;
 
 /** Throws if a type does not exist. */
 export function normalizeFile(file: ProtoFile, types: TypeScope): ProtoFile {
@@ -51,17 +52,27 @@ function normalizeDeclarations(
     messages: messages
       .filter((message) => !isMapEntry(message))
       .map((message) => normalizeMessage(message, qualifyName(scopeName, message.name), types)),
-    enums: enums.map((enumType) => normalizeEnum(enumType, qualifyName(scopeName, enumType.name), types)),
+    enums: enums.map((enumType) =>
+      normalizeEnum(enumType, qualifyName(scopeName, enumType.name), types),
+    ),
     extends: normalizeExtends(extensions, scopeName, types),
   };
 }
 
 /** Descriptors declare a message for the entries of each map. */
-export const isMapEntry = ({ options }: ProtoMessage): boolean => findOptionText(options, 'map_entry') === 'true';
+export const isMapEntry = ({ options }: ProtoMessage): boolean =>
+  findOptionText(options, 'map_entry') === 'true';
 
-function normalizeMessage(message: ProtoMessage, scopeName: string, types: TypeScope): ProtoMessage {
+function normalizeMessage(
+  message: ProtoMessage,
+  scopeName: string,
+  types: TypeScope,
+): ProtoMessage {
   const extensions = message.extensions.flatMap(({ values, options }) =>
-    values.map((value) => ({ values: [collapseRange(value)], options: normalizeOptions(options, scopeName, types) })),
+    values.map((value) => ({
+      values: [collapseRange(value)],
+      options: normalizeOptions(options, scopeName, types),
+    })),
   );
   return {
     ...message,
@@ -83,14 +94,25 @@ function normalizeMessage(message: ProtoMessage, scopeName: string, types: TypeS
   };
 }
 
-const normalizeFields = (fields: readonly ProtoField[], scopeName: string, types: TypeScope): ProtoField[] =>
-  fields.map((field) => normalizeField(field, scopeName, types)).sort((a, b) => a.number - b.number);
+const normalizeFields = (
+  fields: readonly ProtoField[],
+  scopeName: string,
+  types: TypeScope,
+): ProtoField[] =>
+  fields
+    .map((field) => normalizeField(field, scopeName, types))
+    .sort((a, b) => a.number - b.number);
 
 function normalizeField(field: ProtoField, scopeName: string, types: TypeScope): ProtoField {
   const { label, ...otherProperties } = field;
   const options = normalizeOptions(field.options, scopeName, types, field.type === 'bytes');
-  if (field.group !== undefined)
-    return { ...field, options, group: normalizeMessage(field.group, qualifyName(scopeName, field.group.name), types) };
+  if (field.group !== undefined) {
+    return {
+      ...field,
+      options,
+      group: normalizeMessage(field.group, qualifyName(scopeName, field.group.name), types),
+    };
+  }
   const type = normalizeTypeName(field.type, scopeName, types);
   return type.startsWith('map<') || label === undefined
     ? { ...otherProperties, type, options }
@@ -101,14 +123,20 @@ function normalizeTypeName(type: string, scopeName: string, types: TypeScope): s
   if (SCALAR_TYPE_PATTERN.test(type)) return type;
   const map = parseMapType(type) ?? getMapEntryTypes(resolveType(type, scopeName, types));
   if (map === undefined) return `.${resolveType(type, scopeName, types).name}`;
-  const value = SCALAR_TYPE_PATTERN.test(map.value) ? undefined : types.resolveType(map.value, scopeName);
+  const value = SCALAR_TYPE_PATTERN.test(map.value)
+    ? undefined
+    : types.resolveType(map.value, scopeName);
   return `map<${map.key}, ${value === undefined ? map.value : `.${value.name}`}>`;
 }
 
 /** The types of the keys and values, if a type stands for the entries of a map. */
-export function getMapEntryTypes({ message }: DeclaredType): { readonly key: string; readonly value: string } | undefined {
+export function getMapEntryTypes({
+  message,
+}: DeclaredType): { readonly key: string; readonly value: string } | undefined {
   if (message === undefined || !isMapEntry(message)) return undefined;
-  const [key, value] = ['key', 'value'].map((name) => message.fields.find((field) => field.name === name)?.type);
+  const [key, value] = ['key', 'value'].map(
+    (name) => message.fields.find((field) => field.name === name)?.type,
+  );
   return key === undefined || value === undefined ? undefined : { key, value };
 }
 
@@ -119,7 +147,11 @@ function resolveType(type: string, scopeName: string, types: TypeScope): Declare
 }
 
 /** One declaration for each extended message. */
-function normalizeExtends(extendBlocks: readonly ExtendBlock[], scopeName: string, types: TypeScope): ExtendBlock[] {
+function normalizeExtends(
+  extendBlocks: readonly ExtendBlock[],
+  scopeName: string,
+  types: TypeScope,
+): ExtendBlock[] {
   const fieldsByExtendee = new Map<string, ProtoField[]>();
   for (const { name, fields } of extendBlocks) {
     const fullName = `.${resolveType(name, scopeName, types).name}`;
@@ -133,7 +165,10 @@ function normalizeExtends(extendBlocks: readonly ExtendBlock[], scopeName: strin
 
 function normalizeEnum(enumType: ProtoEnum, scopeName: string, types: TypeScope): ProtoEnum {
   const constants = enumType.constants.map(
-    (constant): EnumConstant => ({ ...constant, options: normalizeOptions(constant.options, scopeName, types) }),
+    (constant): EnumConstant => ({
+      ...constant,
+      options: normalizeOptions(constant.options, scopeName, types),
+    }),
   );
   return {
     ...enumType,
@@ -146,7 +181,10 @@ function normalizeEnum(enumType: ProtoEnum, scopeName: string, types: TypeScope)
 /** One statement for each number, range and name. */
 function normalizeReserved(statements: ProtoMessage['reserved']): ProtoMessage['reserved'] {
   const singleValueStatements = statements.flatMap((statement) =>
-    statement.values.map((value) => ({ ...statement, value: typeof value === 'string' ? value : collapseRange(value) })),
+    statement.values.map((value) => ({
+      ...statement,
+      value: typeof value === 'string' ? value : collapseRange(value),
+    })),
   );
   const sortedStatements = singleValueStatements.sort(
     (a, b) =>

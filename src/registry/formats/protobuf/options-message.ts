@@ -7,7 +7,9 @@ import type { NamedType, TypeScope } from './scope.ts';
 
 const isMap = (value: ProtoValue): value is MessageFields => value instanceof Map;
 
-/** `type`: the message, such as google.protobuf.FieldOptions. Leaves out options that are not known. */
+/**
+ * `type`: the message, such as google.protobuf.FieldOptions. Leaves out options that are not known.
+ */
 export function buildOptionsMessage(
   options: readonly ProtoOption[],
   type: string,
@@ -18,7 +20,9 @@ export function buildOptionsMessage(
   if (optionsType === undefined || options.length === 0) return new Map();
   const messages = options.map(({ path, value }): ProtoValue => {
     const names = path.flatMap(({ name, isExtension }) =>
-      isExtension ? [`[${types.resolveExtension(name, scopeName)?.name ?? name}]`] : name.split('.'),
+      isExtension
+        ? [`[${types.resolveExtension(name, scopeName)?.name ?? name}]`]
+        : name.split('.'),
     );
     return names.reduceRight((innerValue, name) => new Map([[name, innerValue]]), value);
   });
@@ -28,11 +32,21 @@ export function buildOptionsMessage(
   return new Map(knownEntries);
 }
 
-/** Joins the values of repeated fields, and merges messages. Of other fields, the last value counts. */
-export function mergeMessages(messages: readonly MessageFields[], type: NamedType | undefined, types: TypeScope): MessageFields {
+/**
+ * Joins the values of repeated fields, and merges messages. Of other fields, the last value counts.
+ */
+export function mergeMessages(
+  messages: readonly MessageFields[],
+  type: NamedType | undefined,
+  types: TypeScope,
+): MessageFields {
   const valuesByName = new Map<string, ProtoValue[]>();
-  for (const message of messages) for (const [name, value] of message) appendToMultiMap(valuesByName, name, value);
-  return new Map([...valuesByName].map(([name, values]) => [name, mergeFieldValues(name, values, type, types)]));
+  for (const message of messages) {
+    for (const [name, value] of message) appendToMultiMap(valuesByName, name, value);
+  }
+  return new Map(
+    [...valuesByName].map(([name, values]) => [name, mergeFieldValues(name, values, type, types)]),
+  );
 }
 
 function mergeFieldValues(
@@ -44,12 +58,20 @@ function mergeFieldValues(
   const lastValue = values.at(-1) ?? '';
   if (values.length === 1) return lastValue;
   const scopedField = type === undefined ? undefined : findFieldByName(name, type, types);
-  if (scopedField === undefined || scopedField.field.label === 'repeated') return unionValues(values);
-  return values.every(isMap) ? mergeMessages(values, resolveMessageType(scopedField, types), types) : lastValue;
+  if (scopedField === undefined || scopedField.field.label === 'repeated') {
+    return unionValues(values);
+  }
+  return values.every(isMap)
+    ? mergeMessages(values, resolveMessageType(scopedField, types), types)
+    : lastValue;
 }
 
 /** Like Confluent's registry, leaves out repeated values. */
 function unionValues(values: readonly ProtoValue[]): ProtoValue {
-  const flatValues = values.flatMap((value) => (Array.isArray(value) ? (value as readonly ProtoValue[]) : [value]));
-  return [...new Map(flatValues.map((value) => [printValueLines(value).join('\n'), value])).values()];
+  const flatValues = values.flatMap((value) =>
+    Array.isArray(value) ? (value as readonly ProtoValue[]) : [value],
+  );
+  return [
+    ...new Map(flatValues.map((value) => [printValueLines(value).join('\n'), value])).values(),
+  ];
 }

@@ -2,7 +2,10 @@
 import type { ProtoOption, OptionName, ProtoValue } from './file.ts';
 import type { ProtoScanner } from './scanner.ts';
 
-/** A schema that nests messages or values deeper is refused. The Protobuf compiler allows 32 levels of messages. */
+/**
+ * A schema that nests messages or values deeper is refused. The Protobuf compiler allows 32 levels
+ * of messages.
+ */
 export const MAX_DEPTH = 100;
 
 /** Parses `[deprecated = true, …]` if it follows. */
@@ -26,14 +29,18 @@ function parseOption(scanner: ProtoScanner): ProtoOption {
   const path: [OptionName, ...OptionName[]] = [parseOptionName(scanner)];
   while (scanner.tryConsume('.')) {
     const { name, isExtension } = parseOptionName(scanner);
-    path.push(...(isExtension ? [name] : name.split('.')).map((part) => ({ name: part, isExtension })));
+    path.push(
+      ...(isExtension ? [name] : name.split('.')).map((part) => ({ name: part, isExtension })),
+    );
   }
   scanner.expect('=');
   return { path, value: parseValue(scanner, 0) };
 }
 
 function parseOptionName(scanner: ProtoScanner): OptionName {
-  if (!scanner.tryConsume('(')) return { name: scanner.readName('the name of an option'), isExtension: false };
+  if (!scanner.tryConsume('(')) {
+    return { name: scanner.readName('the name of an option'), isExtension: false };
+  }
   const name = scanner.readFullName('the name of an extension');
   scanner.expect(')');
   return { name, isExtension: true };
@@ -44,7 +51,9 @@ function parseValue(scanner: ProtoScanner, depth: number): ProtoValue {
   if (scanner.isAtString()) return scanner.readString();
   if (scanner.tryConsume('{')) return parseMessageLiteral('}', scanner, depth);
   if (scanner.tryConsume('<')) return parseMessageLiteral('>', scanner, depth);
-  return scanner.tryConsume('[') ? parseList(scanner, depth) : { word: scanner.readWord('a value') };
+  return scanner.tryConsume('[')
+    ? parseList(scanner, depth)
+    : { word: scanner.readWord('a value') };
 }
 
 function parseList(scanner: ProtoScanner, depth: number): ProtoValue {
@@ -57,7 +66,11 @@ function parseList(scanner: ProtoScanner, depth: number): ProtoValue {
 }
 
 /** A field that occurs several times has a list of values. */
-function parseMessageLiteral(closingToken: string, scanner: ProtoScanner, depth: number): ProtoValue {
+function parseMessageLiteral(
+  closingToken: string,
+  scanner: ProtoScanner,
+  depth: number,
+): ProtoValue {
   const entries = new Map<string, ProtoValue>();
   while (!scanner.tryConsume(closingToken)) {
     const name = parseFieldName(scanner);
@@ -68,7 +81,9 @@ function parseMessageLiteral(closingToken: string, scanner: ProtoScanner, depth:
       name,
       previousValue === undefined
         ? value
-        : [previousValue, value].flatMap((item) => (Array.isArray(item) ? (item as ProtoValue[]) : [item])),
+        : [previousValue, value].flatMap((item) =>
+            Array.isArray(item) ? (item as ProtoValue[]) : [item],
+          ),
     );
     if (!scanner.tryConsume(',')) scanner.tryConsume(';');
   }

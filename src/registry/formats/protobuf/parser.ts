@@ -21,7 +21,9 @@ import {
 import { parseBracketedOptions, MAX_DEPTH, parseOptionStatement } from './options.ts';
 import { ProtoScanner } from './scanner.ts';
 
-type Mutable<T> = { -readonly [K in keyof T]: T[K] extends readonly (infer Item)[] ? Item[] : T[K] };
+type Mutable<T> = {
+  -readonly [K in keyof T]: T[K] extends readonly (infer Item)[] ? Item[] : T[K];
+};
 
 const MAP_KEY_TYPE_PATTERN = /^(?:bool|string|s?fixed(?:32|64)|[su]?int(?:32|64))$/;
 const LABELS: ReadonlySet<string> = new Set<FieldLabel>(['optional', 'required', 'repeated']);
@@ -62,10 +64,15 @@ class Parser {
       } else if (keyword === 'package') {
         file.package = scanner.readFullName('the name of the package');
         scanner.expect(';');
-      } else if (keyword === 'import') this.#parseImport(file);
-      else if (keyword === 'option') file.options.push(parseOptionStatement(scanner));
-      else if (keyword === 'service') file.services.push(this.#parseService());
-      else if (!this.#tryParseDeclaration(keyword, file, 1)) scanner.fail(`unexpected '${keyword}'`);
+      } else if (keyword === 'import') {
+        this.#parseImport(file);
+      } else if (keyword === 'option') {
+        file.options.push(parseOptionStatement(scanner));
+      } else if (keyword === 'service') {
+        file.services.push(this.#parseService());
+      } else if (!this.#tryParseDeclaration(keyword, file, 1)) {
+        scanner.fail(`unexpected '${keyword}'`);
+      }
     }
     requireUnique(scanner, [...file.messages, ...file.enums]);
     requireUnique(scanner, file.services);
@@ -94,26 +101,43 @@ class Parser {
       ['option', file.optionImports],
       ['weak', []],
     ]);
-    const imports = importsByKind.get(kind) ?? this.#scanner.fail(`expected the name of a file but found '${kind}'`);
+    const imports =
+      importsByKind.get(kind) ??
+      this.#scanner.fail(`expected the name of a file but found '${kind}'`);
     imports.push(this.#scanner.readString());
     this.#scanner.expect(';');
   }
 
-  /** Parses what both files and messages can declare. Returns false if `keyword` is none of these. */
+  /**
+   * Parses what both files and messages can declare. Returns false if `keyword` is none of these.
+   */
   #tryParseDeclaration(keyword: string, parent: Mutable<Declarations>, depth: number): boolean {
     const visibility = keyword === 'export' || keyword === 'local' ? keyword : undefined;
     if (visibility !== undefined && this.#hasEdition) {
       const kind = this.#scanner.readWord("'message' or 'enum'");
-      if (kind === 'message')
-        parent.messages.push({ visibility, ...this.#parseMessage(this.#scanner.readWord('the name of a message'), depth) });
-      else if (kind === 'enum') parent.enums.push({ visibility, ...this.#parseEnum() });
-      else return false;
+      if (kind === 'message') {
+        parent.messages.push({
+          visibility,
+          ...this.#parseMessage(this.#scanner.readWord('the name of a message'), depth),
+        });
+      } else if (kind === 'enum') {
+        parent.enums.push({ visibility, ...this.#parseEnum() });
+      } else {
+        return false;
+      }
       return true;
     }
-    if (keyword === 'message') parent.messages.push(this.#parseMessage(this.#scanner.readWord('the name of a message'), depth));
-    else if (keyword === 'enum') parent.enums.push(this.#parseEnum());
-    else if (keyword === 'extend') parent.extends.push(this.#parseExtend(depth));
-    else return false;
+    if (keyword === 'message') {
+      parent.messages.push(
+        this.#parseMessage(this.#scanner.readWord('the name of a message'), depth),
+      );
+    } else if (keyword === 'enum') {
+      parent.enums.push(this.#parseEnum());
+    } else if (keyword === 'extend') {
+      parent.extends.push(this.#parseExtend(depth));
+    } else {
+      return false;
+    }
     return true;
   }
 
@@ -133,11 +157,17 @@ class Parser {
     };
     this.#parseBlock(() => {
       const keyword = scanner.readWord('a field');
-      if (keyword === 'option') message.options.push(parseOptionStatement(scanner));
-      else if (keyword === 'reserved') message.reserved.push(this.#parseReserved());
-      else if (keyword === 'oneof') message.oneofs.push(this.#parseOneof(depth));
-      else if (keyword === 'extensions') message.extensions.push(this.#parseExtensionRanges());
-      else if (!this.#tryParseDeclaration(keyword, message, depth + 1)) message.fields.push(this.#parseField(keyword, depth));
+      if (keyword === 'option') {
+        message.options.push(parseOptionStatement(scanner));
+      } else if (keyword === 'reserved') {
+        message.reserved.push(this.#parseReserved());
+      } else if (keyword === 'oneof') {
+        message.oneofs.push(this.#parseOneof(depth));
+      } else if (keyword === 'extensions') {
+        message.extensions.push(this.#parseExtensionRanges());
+      } else if (!this.#tryParseDeclaration(keyword, message, depth + 1)) {
+        message.fields.push(this.#parseField(keyword, depth));
+      }
     });
     return message;
   }
@@ -145,7 +175,9 @@ class Parser {
   /** Calls `parseStatement` for each statement between braces. */
   #parseBlock(parseStatement: () => void): void {
     this.#scanner.expect('{');
-    while (!this.#scanner.tryConsume('}')) if (!this.#scanner.tryConsume(';')) parseStatement();
+    while (!this.#scanner.tryConsume('}')) {
+      if (!this.#scanner.tryConsume(';')) parseStatement();
+    }
   }
 
   /** `firstWord`: the label, or the type if there is no label. */
@@ -157,10 +189,11 @@ class Parser {
       if (type.startsWith('map<')) scanner.fail('a map field cannot have a label');
       return { label: firstWord as FieldLabel, ...this.#parseFieldAfterType(type, depth) };
     }
-    if (this.#isProto2 && firstWord !== 'map')
+    if (this.#isProto2 && firstWord !== 'map') {
       scanner.fail(
         `expected 'optional', 'required' or 'repeated' but found '${firstWord}'; only proto3 has fields without a label`,
       );
+    }
     return this.#parseFieldAfterType(this.#parseType(firstWord), depth);
   }
 
@@ -171,7 +204,9 @@ class Parser {
     scanner.expect('=');
     const number = scanner.readInteger();
     const options = orderFieldOptions(type, parseBracketedOptions(scanner));
-    if (type === 'group') return { type, name, number, options, group: this.#parseMessage(name, depth + 1) };
+    if (type === 'group') {
+      return { type, name, number, options, group: this.#parseMessage(name, depth + 1) };
+    }
     scanner.expect(';');
     return { type, name, number, options };
   }
@@ -180,7 +215,9 @@ class Parser {
     const scanner = this.#scanner;
     if (firstWord !== 'map' || !scanner.tryConsume('<')) return scanner.readRestOfName(firstWord);
     const key = scanner.readWord('the type of the keys');
-    if (!MAP_KEY_TYPE_PATTERN.test(key)) scanner.fail(`the keys of a map cannot have the type '${key}'`);
+    if (!MAP_KEY_TYPE_PATTERN.test(key)) {
+      scanner.fail(`the keys of a map cannot have the type '${key}'`);
+    }
     scanner.expect(',');
     const value = scanner.readFullName('the type of the values');
     scanner.expect('>');
@@ -188,7 +225,11 @@ class Parser {
   }
 
   #parseOneof(depth: number): Oneof {
-    const oneof: Mutable<Oneof> = { name: this.#scanner.readWord('the name of the oneof'), options: [], fields: [] };
+    const oneof: Mutable<Oneof> = {
+      name: this.#scanner.readWord('the name of the oneof'),
+      options: [],
+      fields: [],
+    };
     this.#parseBlock(() => {
       const type = this.#scanner.readWord('a type');
       if (type === 'option') oneof.options.push(parseOptionStatement(this.#scanner));
@@ -198,8 +239,13 @@ class Parser {
   }
 
   #parseExtend(depth: number): ExtendBlock {
-    const extend: Mutable<ExtendBlock> = { name: this.#scanner.readFullName('the name of a message'), fields: [] };
-    this.#parseBlock(() => extend.fields.push(this.#parseField(this.#scanner.readWord('a field'), depth)));
+    const extend: Mutable<ExtendBlock> = {
+      name: this.#scanner.readFullName('the name of a message'),
+      fields: [],
+    };
+    this.#parseBlock(() =>
+      extend.fields.push(this.#parseField(this.#scanner.readWord('a field'), depth)),
+    );
     return extend;
   }
 
@@ -259,7 +305,11 @@ class Parser {
 
   #parseService(): Service {
     const scanner = this.#scanner;
-    const service: Mutable<Service> = { name: scanner.readWord('the name of a service'), options: [], methods: [] };
+    const service: Mutable<Service> = {
+      name: scanner.readWord('the name of a service'),
+      options: [],
+      methods: [],
+    };
     this.#parseBlock(() => {
       const keyword = scanner.readWord("'rpc' or 'option'");
       if (keyword === 'option') service.options.push(parseOptionStatement(scanner));
@@ -276,12 +326,14 @@ class Parser {
     if (scanner.readWord("'returns'") !== 'returns') scanner.fail("expected 'returns'");
     const output = this.#parseRpcType();
     const options: ProtoOption[] = [];
-    if (scanner.peek() !== '{') scanner.expect(';');
-    else
+    if (scanner.peek() !== '{') {
+      scanner.expect(';');
+    } else {
       this.#parseBlock(() => {
         if (scanner.readWord("'option'") !== 'option') scanner.fail("expected 'option'");
         options.push(parseOptionStatement(scanner));
       });
+    }
     return {
       name,
       options,
@@ -296,13 +348,18 @@ class Parser {
     this.#scanner.expect('(');
     const firstWord = this.#scanner.readWord('the type of a message');
     const isStream = firstWord === 'stream' && this.#scanner.peek() !== ')';
-    const type = isStream ? this.#scanner.readFullName('the type of a message') : this.#scanner.readRestOfName(firstWord);
+    const type = isStream
+      ? this.#scanner.readFullName('the type of a message')
+      : this.#scanner.readRestOfName(firstWord);
     this.#scanner.expect(')');
     return { type, isStream };
   }
 }
 
-function requireUnique(scanner: ProtoScanner, declarations: readonly { readonly name: string }[]): void {
+function requireUnique(
+  scanner: ProtoScanner,
+  declarations: readonly { readonly name: string }[],
+): void {
   const names = new Set<string>();
   for (const { name } of declarations) {
     if (names.has(name)) scanner.fail(`${name} is declared twice`);

@@ -1,4 +1,7 @@
-/** Prints schemas in the canonical layout of Confluent's registry, which stores and compares them in this form. */
+/**
+ * Prints schemas in the canonical layout of Confluent's registry, which stores and compares them in
+ * this form.
+ */
 import {
   type ProtoEnum,
   type ExtendBlock,
@@ -38,7 +41,11 @@ export function printProtoFile(file: ProtoFile): string {
     file.extends.flatMap(printExtend),
     file.services.flatMap(printService),
   ];
-  return [...header, ...sections.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])), ''].join('\n');
+  return [
+    ...header,
+    ...sections.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])),
+    '',
+  ].join('\n');
 }
 
 const indent = (lines: Lines): string[] => lines.map((line) => `  ${line}`);
@@ -47,7 +54,12 @@ const indent = (lines: Lines): string[] => lines.map((line) => `  ${line}`);
 function printBlock(header: string, sections: readonly Lines[]): string[] {
   const [firstSection, ...otherSections] = sections.filter((lines) => lines.length > 0);
   if (firstSection === undefined) return [`${header} {}`];
-  return [`${header} {`, ...indent(firstSection), ...otherSections.flatMap((lines) => ['', ...indent(lines)]), '}'];
+  return [
+    `${header} {`,
+    ...indent(firstSection),
+    ...otherSections.flatMap((lines) => ['', ...indent(lines)]),
+    '}',
+  ];
 }
 
 /** Puts text before the first line and after the last one. */
@@ -58,8 +70,11 @@ function wrapLines(prefix: string, lines: Lines, suffix: string): string[] {
   return wrappedLines;
 }
 
-const printVisibility = ({ visibility }: { readonly visibility?: Visibility | undefined }): string =>
-  visibility === undefined ? '' : `${visibility} `;
+const printVisibility = ({
+  visibility,
+}: {
+  readonly visibility?: Visibility | undefined;
+}): string => (visibility === undefined ? '' : `${visibility} `);
 
 const printMessage = (message: ProtoMessage): string[] =>
   printMessageBody(`${printVisibility(message)}message ${message.name}`, message);
@@ -84,7 +99,8 @@ const printOneof = ({ name, options, fields }: Oneof): string[] =>
     fields.filter(({ group }) => group !== undefined).flatMap(printField),
   ]);
 
-const printExtend = ({ name, fields }: ExtendBlock): string[] => printBlock(`extend ${name}`, [fields.flatMap(printField)]);
+const printExtend = ({ name, fields }: ExtendBlock): string[] =>
+  printBlock(`extend ${name}`, [fields.flatMap(printField)]);
 
 function printField({ label, type, name, number, options, group }: ProtoField): string[] {
   const header = `${label === undefined ? '' : `${label} `}${type} ${name} = ${number}`;
@@ -95,7 +111,9 @@ function printField({ label, type, name, number, options, group }: ProtoField): 
 }
 
 function printReserved({ values, areUnquoted = false }: ReservedStatement): string {
-  const texts = values.map((value) => (typeof value !== 'string' ? printRange(value) : areUnquoted ? value : quote(value)));
+  const texts = values.map((value) =>
+    typeof value !== 'string' ? printRange(value) : areUnquoted ? value : quote(value),
+  );
   return `reserved ${texts.join(', ')};`;
 }
 
@@ -103,7 +121,9 @@ const printExtensionRanges = ({ values, options }: ExtensionRanges): string[] =>
   wrapLines('', withOptions(`extensions ${values.map(printRange).join(', ')}`, options), ';');
 
 const printRange = (value: number | NumberRange): string =>
-  typeof value === 'number' ? String(value) : `${value.from} to ${value.to < MAX_FIELD_NUMBER ? value.to : 'max'}`;
+  typeof value === 'number'
+    ? String(value)
+    : `${value.from} to ${value.to < MAX_FIELD_NUMBER ? value.to : 'max'}`;
 
 const printEnum = ({ visibility, name, reserved, options, constants }: ProtoEnum): string[] =>
   printBlock(`${printVisibility({ visibility })}enum ${name}`, [
@@ -117,40 +137,68 @@ const printEnum = ({ visibility, name, reserved, options, constants }: ProtoEnum
   ]);
 
 const printService = ({ name, options, methods }: Service): string[] =>
-  printBlock(`service ${name}`, [options.flatMap(printOptionStatement), methods.flatMap(printMethod)]);
+  printBlock(`service ${name}`, [
+    options.flatMap(printOptionStatement),
+    methods.flatMap(printMethod),
+  ]);
 
-function printMethod({ name, input, output, isInputStreamed, isOutputStreamed, options }: Method): string[] {
-  const printRpcType = (name: string, isStreamed: boolean): string => `(${isStreamed ? 'stream ' : ''}${name})`;
+function printMethod({
+  name,
+  input,
+  output,
+  isInputStreamed,
+  isOutputStreamed,
+  options,
+}: Method): string[] {
+  const printRpcType = (name: string, isStreamed: boolean): string =>
+    `(${isStreamed ? 'stream ' : ''}${name})`;
   const header = `rpc ${name} ${printRpcType(input, isInputStreamed)} returns ${printRpcType(output, isOutputStreamed)}`;
-  return options.length === 0 ? [`${header};`] : wrapLines('', printBlock(header, [options.flatMap(printOptionStatement)]), ';');
+  return options.length === 0
+    ? [`${header};`]
+    : wrapLines('', printBlock(header, [options.flatMap(printOptionStatement)]), ';');
 }
 
-const printOptionStatement = (option: ProtoOption): string[] => wrapLines('option ', printOption(option), ';');
+const printOptionStatement = (option: ProtoOption): string[] =>
+  wrapLines('option ', printOption(option), ';');
 
 const withOptions = (header: string, options: readonly ProtoOption[]): string[] =>
-  options.length === 0 ? [header] : wrapLines(`${header} `, printList(options.map(printOption)), '');
+  options.length === 0
+    ? [header]
+    : wrapLines(`${header} `, printList(options.map(printOption)), '');
 
 function printOption({ path, value }: ProtoOption): string[] {
   const name = path.map((part) => (part.isExtension ? `(${part.name})` : part.name)).join('.');
-  return wrapLines(`${name} = `, Array.isArray(value) ? printList(value.map(printValueLines)) : printValueLines(value), '');
+  return wrapLines(
+    `${name} = `,
+    Array.isArray(value) ? printList(value.map(printValueLines)) : printValueLines(value),
+    '',
+  );
 }
 
 /** A single item stays on the line of its brackets. */
 function printList(items: readonly Lines[]): string[] {
-  return items.length === 1 ? wrapLines('[', items[0] ?? [], ']') : ['[', ...separateWithCommas(items), ']'];
+  return items.length === 1
+    ? wrapLines('[', items[0] ?? [], ']')
+    : ['[', ...separateWithCommas(items), ']'];
 }
 
 const separateWithCommas = (items: readonly Lines[]): string[] =>
-  indent(items.flatMap((lines, index) => (index < items.length - 1 ? wrapLines('', lines, ',') : lines)));
+  indent(
+    items.flatMap((lines, index) => (index < items.length - 1 ? wrapLines('', lines, ',') : lines)),
+  );
 
 export function printValueLines(value: ProtoValue): string[] {
   if (typeof value === 'string') return [quote(value)];
   if ('word' in value) return [value.word];
-  if (Array.isArray(value)) return ['[', ...separateWithCommas((value as readonly ProtoValue[]).map(printValueLines)), ']'];
+  if (Array.isArray(value)) {
+    return ['[', ...separateWithCommas((value as readonly ProtoValue[]).map(printValueLines)), ']'];
+  }
   const entries = [...(value as ReadonlyMap<string, ProtoValue>)];
   return [
     '{',
-    ...separateWithCommas(entries.map(([name, fieldValue]) => wrapLines(`${name}: `, printValueLines(fieldValue), ''))),
+    ...separateWithCommas(
+      entries.map(([name, fieldValue]) => wrapLines(`${name}: `, printValueLines(fieldValue), '')),
+    ),
     '}',
   ];
 }
@@ -168,4 +216,5 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '"': '\\"',
 };
 
-const quote = (text: string): string => `"${text.replaceAll(/['"\\]|\p{Cc}/gu, (character) => ESCAPES[character] ?? character)}"`;
+const quote = (text: string): string =>
+  `"${text.replaceAll(/['"\\]|\p{Cc}/gu, (character) => ESCAPES[character] ?? character)}"`;

@@ -29,7 +29,9 @@ class ProtobufSchema implements ParsedSchema {
   readonly #referencedSchemas: ReferencedSchemas;
 
   constructor(text: string, referencedSchemas: ReferencedSchemas) {
-    this.file = BASE64_PATTERN.test(text) ? decodeBase64Descriptor(text, getWellKnownTypes()) : parseProtoFile(text);
+    this.file = BASE64_PATTERN.test(text)
+      ? decodeBase64Descriptor(text, getWellKnownTypes())
+      : parseProtoFile(text);
     this.text = printProtoFile(this.file);
     this.#referencedSchemas = referencedSchemas;
     this.types = new TypeScope(
@@ -43,12 +45,17 @@ class ProtobufSchema implements ParsedSchema {
   }
 
   toIdentityKey(): string {
-    return JSON.stringify([this.text, [...this.#referencedSchemas].toSorted(([a], [b]) => (a < b ? -1 : 1))]);
+    return JSON.stringify([
+      this.text,
+      [...this.#referencedSchemas].toSorted(([a], [b]) => (a < b ? -1 : 1)),
+    ]);
   }
 
   toFormat(format: string): string | undefined {
     if (format === 'serialized') return encodeDescriptor(this.file, this.types).toString('base64');
-    return format === 'ignore_extensions' ? printProtoFile(withoutExtensions(this.file)) : undefined;
+    return format === 'ignore_extensions'
+      ? printProtoFile(withoutExtensions(this.file))
+      : undefined;
   }
 }
 
@@ -67,7 +74,9 @@ function parseReference(name: string, text: string): ProtoFile {
   try {
     return parseProtoFile(text);
   } catch (error) {
-    throw error instanceof InvalidSchema ? new InvalidSchema(`The reference ${name} is invalid: ${error.message}`) : error;
+    throw error instanceof InvalidSchema
+      ? new InvalidSchema(`The reference ${name} is invalid: ${error.message}`)
+      : error;
   }
 }
 

@@ -1,12 +1,27 @@
-/** Splits the text of a `.proto` file into words, strings and single characters. Skips whitespace and comments. */
+/**
+ * Splits the text of a `.proto` file into words, strings and single characters. Skips whitespace
+ * and comments.
+ */
 import { InvalidSchema } from '../format.ts';
 
 const WORD_PATTERN = /[\w.-]+(?:(?<=\d[eE])\+\d+)?/y;
 const URL_PATTERN = /[\w.-]+(?:\/[\w.-]+)*/y;
 /** Everything up to the next quote or backslash. */
 const UNESCAPED_PATTERN_BY_QUOTE = { '"': /[^"\\]*/y, "'": /[^'\\]*/y };
-const ESCAPE_PATTERN = /\\(?:[xX]([\da-fA-F]{1,2})|([0-7]{1,3})|u([\da-fA-F]{4})|U(00[01][\da-fA-F]{5})|([^xX]))/y;
-const CONTROL_CHARACTERS: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
+
+const ESCAPE_PATTERN =
+  /\\(?:[xX]([\da-fA-F]{1,2})|([0-7]{1,3})|u([\da-fA-F]{4})|U(00[01][\da-fA-F]{5})|([^xX]))/y;
+
+const CONTROL_CHARACTERS: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+};
+
 const INTEGER_PATTERN = /^-?(?:\d+|0[xX][\da-fA-F]+)$/;
 
 export class ProtoScanner {
@@ -33,7 +48,9 @@ export class ProtoScanner {
   }
 
   expect(character: string): void {
-    if (!this.tryConsume(character)) this.fail(`expected '${character}' but found ${this.#describeNextToken()}`);
+    if (!this.tryConsume(character)) {
+      this.fail(`expected '${character}' but found ${this.#describeNextToken()}`);
+    }
   }
 
   isAtString(): boolean {
@@ -44,7 +61,10 @@ export class ProtoScanner {
   /** `description` describes the word in errors. */
   readWord(description: string, pattern = WORD_PATTERN): string {
     this.peek();
-    return this.#match(pattern)?.[0] ?? this.fail(`expected ${description} but found ${this.#describeNextToken()}`);
+    return (
+      this.#match(pattern)?.[0] ??
+      this.fail(`expected ${description} but found ${this.#describeNextToken()}`)
+    );
   }
 
   /** A name that may have whitespace and comments around its dots. */
@@ -55,8 +75,13 @@ export class ProtoScanner {
   /** `firstWord`: the word with which the name begins. */
   readRestOfName(firstWord: string): string {
     let name = firstWord;
-    for (let lastWord = firstWord; lastWord.endsWith('.') || this.peek() === '.'; name += lastWord)
+    for (
+      let lastWord = firstWord;
+      lastWord.endsWith('.') || this.peek() === '.';
+      name += lastWord
+    ) {
       lastWord = this.readWord('the rest of the name');
+    }
     return name;
   }
 
@@ -74,7 +99,9 @@ export class ProtoScanner {
 
   readInteger(): number {
     const word = this.readWord('a number');
-    const value = INTEGER_PATTERN.test(word) ? Number(word.replace('-', '')) * (word.startsWith('-') ? -1 : 1) : Number.NaN;
+    const value = INTEGER_PATTERN.test(word)
+      ? Number(word.replace('-', '')) * (word.startsWith('-') ? -1 : 1)
+      : Number.NaN;
     if (value >= -(2 ** 31) && value < 2 ** 31) return value;
     return this.fail(`expected a 32-bit integer but found '${word}'`);
   }
@@ -93,10 +120,13 @@ export class ProtoScanner {
       parts.push(this.#match(UNESCAPED_PATTERN_BY_QUOTE[quote])?.[0] ?? '');
       if (this.#position >= this.#text.length) this.fail('the string does not end');
       if (this.#text.charAt(this.#position) === quote) break;
-      const [escapeSequence, hex, octal, shortUnicode, longUnicode, escapedCharacter = ''] = this.#match(ESCAPE_PATTERN) ?? [];
+      const [escapeSequence, hex, octal, shortUnicode, longUnicode, escapedCharacter = ''] =
+        this.#match(ESCAPE_PATTERN) ?? [];
       if (escapeSequence === undefined) this.fail('the string contains an invalid escape sequence');
       const code =
-        octal === undefined ? Number.parseInt(hex ?? shortUnicode ?? longUnicode ?? '', 16) : Number.parseInt(octal, 8);
+        octal === undefined
+          ? Number.parseInt(hex ?? shortUnicode ?? longUnicode ?? '', 16)
+          : Number.parseInt(octal, 8);
       parts.push(
         Number.isNaN(code)
           ? (CONTROL_CHARACTERS[escapedCharacter] ?? escapedCharacter)
@@ -111,12 +141,16 @@ export class ProtoScanner {
     const precedingText = this.#text.slice(0, this.#tokenStart);
     const line = precedingText.split('\n').length;
     const column = this.#tokenStart - precedingText.lastIndexOf('\n');
-    throw new InvalidSchema(`Could not parse Protobuf - Syntax error in line ${line}, column ${column}: ${problem}`);
+    throw new InvalidSchema(
+      `Could not parse Protobuf - Syntax error in line ${line}, column ${column}: ${problem}`,
+    );
   }
 
   #describeNextToken(): string {
     const nextCharacter = this.peek();
-    return nextCharacter === '' ? 'the end of the schema' : `'${this.#match(WORD_PATTERN)?.[0] ?? nextCharacter}'`;
+    return nextCharacter === ''
+      ? 'the end of the schema'
+      : `'${this.#match(WORD_PATTERN)?.[0] ?? nextCharacter}'`;
   }
 
   #match(pattern: RegExp): RegExpExecArray | null {

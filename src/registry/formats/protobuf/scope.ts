@@ -1,4 +1,7 @@
-/** Finds the messages, enums and extensions that a schema names, in the schema itself and in the files that it can import. */
+/**
+ * Finds the messages, enums and extensions that a schema names, in the schema itself and in the
+ * files that it can import.
+ */
 import { InvalidSchema } from '../format.ts';
 import type { Declarations, ProtoEnum, ProtoField, ProtoMessage, ProtoFile } from './file.ts';
 
@@ -22,7 +25,8 @@ export interface DeclaredExtension {
   readonly scope: string;
 }
 
-export const qualifyName = (scope: string, name: string): string => (scope === '' ? name : `${scope}.${name}`);
+export const qualifyName = (scope: string, name: string): string =>
+  scope === '' ? name : `${scope}.${name}`;
 
 /** The search for a name tries each outer scope, so its time depends on both limits. */
 const MAX_NAME_PARTS = 100;
@@ -47,14 +51,24 @@ export class TypeScope {
     for (const file of files) this.#addDeclarations(file, file.package ?? '', file);
   }
 
-  #addDeclarations({ messages, enums, extends: extensions }: Declarations, scope: string, file: ProtoFile): void {
-    for (const { name: extendee, fields } of extensions)
+  #addDeclarations(
+    { messages, enums, extends: extensions }: Declarations,
+    scope: string,
+    file: ProtoFile,
+  ): void {
+    for (const { name: extendee, fields } of extensions) {
       for (const field of fields) {
         const name = qualifyName(scope, field.name);
         this.#extensionsByName.set(name, { name, field, extendee, scope });
       }
-    for (const enumType of enums)
-      this.#typesByName.set(qualifyName(scope, enumType.name), { name: qualifyName(scope, enumType.name), file, enum: enumType });
+    }
+    for (const enumType of enums) {
+      this.#typesByName.set(qualifyName(scope, enumType.name), {
+        name: qualifyName(scope, enumType.name),
+        file,
+        enum: enumType,
+      });
+    }
     for (const message of messages) {
       const name = qualifyName(scope, message.name);
       this.#typesByName.set(name, { name, file, message });
@@ -89,7 +103,11 @@ export class TypeScope {
 }
 
 /** Searches the innermost scope first. A name with a leading dot is complete. */
-function resolveName<T>(name: string, scopeName: string, find: (fullName: string) => T | undefined): T | undefined {
+function resolveName<T>(
+  name: string,
+  scopeName: string,
+  find: (fullName: string) => T | undefined,
+): T | undefined {
   if (name.startsWith('.')) scopeName = '';
   checkNameLength(scopeName);
   const relativeName = name.replace(/^\./, '');

@@ -1,6 +1,6 @@
 /**
- * Builds the FileDescriptorProto of a schema, which protobuf libraries load. Custom options are included if their extensions are
- * known.
+ * Builds the FileDescriptorProto of a schema, which protobuf libraries load. Custom options are
+ * included if their extensions are known.
  */
 import { Buffer } from 'node:buffer';
 import type {
@@ -27,7 +27,9 @@ const FILE_NAME = 'default';
 
 export function encodeDescriptor(file: ProtoFile, types: TypeScope): Buffer {
   const type = types.getTypeByName(FILE_DESCRIPTOR_TYPE);
-  return type === undefined ? Buffer.alloc(0) : encodeMessage(new DescriptorBuilder(file, types).buildFile(), type, types);
+  return type === undefined
+    ? Buffer.alloc(0)
+    : encodeMessage(new DescriptorBuilder(file, types).buildFile(), type, types);
 }
 
 type DescriptorFields = Readonly<Record<string, ProtoValue | number | boolean | undefined>>;
@@ -35,7 +37,9 @@ type DescriptorFields = Readonly<Record<string, ProtoValue | number | boolean | 
 /** Leaves out what is undefined or empty. */
 function toMessageFields(content: DescriptorFields): MessageFields {
   const entries = Object.entries(content).flatMap(([name, value]): [string, ProtoValue][] => {
-    if (value === undefined || value === false || (Array.isArray(value) && value.length === 0)) return [];
+    if (value === undefined || value === false || (Array.isArray(value) && value.length === 0)) {
+      return [];
+    }
     return [[name, typeof value === 'number' || value === true ? { word: String(value) } : value]];
   });
   return new Map(entries);
@@ -81,23 +85,40 @@ class DescriptorBuilder {
     });
   }
 
-  #buildOptions(kind: string, options: readonly ProtoOption[], scopeName: string): MessageFields | undefined {
+  #buildOptions(
+    kind: string,
+    options: readonly ProtoOption[],
+    scopeName: string,
+  ): MessageFields | undefined {
     const content = buildOptionsMessage(options, `google.protobuf.${kind}`, scopeName, this.#types);
     return content.size === 0 ? undefined : content;
   }
 
   #buildMessage(message: ProtoMessage, outerScopeName: string): MessageFields {
     const scopeName = qualifyName(outerScopeName, message.name);
-    const optionalFields = this.#file.syntax === 'proto3' ? message.fields.filter(({ label }) => label === 'optional') : [];
+    const optionalFields =
+      this.#file.syntax === 'proto3'
+        ? message.fields.filter(({ label }) => label === 'optional')
+        : [];
     const oneofs = [
       ...message.oneofs,
-      ...optionalFields.map((field): Oneof => ({ name: `_${field.name}`, options: [], fields: [field] })),
+      ...optionalFields.map(
+        (field): Oneof => ({ name: `_${field.name}`, options: [], fields: [field] }),
+      ),
     ];
-    const oneofIndexByField = new Map(oneofs.flatMap(({ fields }, index) => fields.map((field) => [field, index])));
+    const oneofIndexByField = new Map(
+      oneofs.flatMap(({ fields }, index) => fields.map((field) => [field, index])),
+    );
     const isGroup = ({ group }: ProtoField): boolean => group !== undefined;
     const nonGroupFields = message.fields.filter((field) => !isGroup(field));
-    const allFields = [...nonGroupFields, ...message.oneofs.flatMap(({ fields }) => fields), ...message.fields.filter(isGroup)];
-    const groups = [...allFields, ...message.extends.flatMap(({ fields }) => fields)].flatMap(({ group }) => group ?? []);
+    const allFields = [
+      ...nonGroupFields,
+      ...message.oneofs.flatMap(({ fields }) => fields),
+      ...message.fields.filter(isGroup),
+    ];
+    const groups = [...allFields, ...message.extends.flatMap(({ fields }) => fields)].flatMap(
+      ({ group }) => group ?? [],
+    );
     return toMessageFields({
       name: message.name,
       field: allFields.map((field) =>
@@ -106,15 +127,21 @@ class DescriptorBuilder {
           proto3_optional: optionalFields.includes(field),
         }),
       ),
-      // The messages for map entries are last, because the message indexes in records do not count them.
+      // The messages for map entries are last, because the message indexes in records do not count
+      // them.
       nested_type: [
-        ...[...message.messages, ...groups].map((nestedType) => this.#buildMessage(nestedType, scopeName)),
+        ...[...message.messages, ...groups].map((nestedType) =>
+          this.#buildMessage(nestedType, scopeName),
+        ),
         ...allFields.flatMap((field) => this.#buildMapEntry(field, scopeName)),
       ],
       enum_type: message.enums.map((nestedType) => this.#buildEnum(nestedType, scopeName)),
       extension_range: message.extensions.flatMap(({ values, options }) =>
         values.map((value) =>
-          toMessageFields({ ...buildRange(value, 1), options: this.#buildOptions('ExtensionRangeOptions', options, scopeName) }),
+          toMessageFields({
+            ...buildRange(value, 1),
+            options: this.#buildOptions('ExtensionRangeOptions', options, scopeName),
+          }),
         ),
       ),
       extension: this.#buildExtensions(message.extends, scopeName),
@@ -123,7 +150,10 @@ class DescriptorBuilder {
         toMessageFields({ name, options: this.#buildOptions('OneofOptions', options, scopeName) }),
       ),
       ...buildReserved(message.reserved, 1),
-      visibility: message.visibility === undefined ? undefined : toLiteral(`VISIBILITY_${message.visibility.toUpperCase()}`),
+      visibility:
+        message.visibility === undefined
+          ? undefined
+          : toLiteral(`VISIBILITY_${message.visibility.toUpperCase()}`),
     });
   }
 
@@ -138,15 +168,21 @@ class DescriptorBuilder {
       ...(map === undefined
         ? this.#buildTypeFields(field, scopeName)
         : { type: toLiteral('TYPE_MESSAGE'), type_name: `.${scopeName}.${toMapEntryName(name)}` }),
-      default_value: defaultValue === undefined ? undefined : formatDefault(defaultValue, field.type),
+      default_value:
+        defaultValue === undefined ? undefined : formatDefault(defaultValue, field.type),
       json_name: findOptionText(options, 'json_name'),
       options: this.#buildOptions('FieldOptions', options, scopeName),
       ...extraFields,
     });
   }
 
-  #buildTypeFields({ type, group }: Pick<ProtoField, 'type' | 'group'>, scopeName: string): DescriptorFields {
-    if (group !== undefined) return { type: toLiteral('TYPE_GROUP'), type_name: `.${qualifyName(scopeName, group.name)}` };
+  #buildTypeFields(
+    { type, group }: Pick<ProtoField, 'type' | 'group'>,
+    scopeName: string,
+  ): DescriptorFields {
+    if (group !== undefined) {
+      return { type: toLiteral('TYPE_GROUP'), type_name: `.${qualifyName(scopeName, group.name)}` };
+    }
     if (SCALAR_TYPE_PATTERN.test(type)) return { type: toLiteral(`TYPE_${type.toUpperCase()}`) };
     const declaredType = this.#types.resolveType(type, scopeName);
     // Libraries determine whether an unknown type is a message or an enum.
@@ -160,12 +196,17 @@ class DescriptorBuilder {
   #buildMapEntry({ name, type }: ProtoField, scopeName: string): MessageFields[] {
     const map = parseMapType(type);
     if (map === undefined) return [];
-    const createField = (name: string, type: string, number: number): ProtoField => ({ name, type, number, options: [] });
+    const createField = (name: string, type: string, number: number): ProtoField => ({
+      name,
+      type,
+      number,
+      options: [],
+    });
     return [
       toMessageFields({
         name: toMapEntryName(name),
-        field: [createField('key', map.key, 1), createField('value', map.value, 2)].map((entryField) =>
-          this.#buildField(entryField, scopeName, {}),
+        field: [createField('key', map.key, 1), createField('value', map.value, 2)].map(
+          (entryField) => this.#buildField(entryField, scopeName, {}),
         ),
         options: toMessageFields({ map_entry: true }),
       }),
@@ -176,9 +217,13 @@ class DescriptorBuilder {
     return extendBlocks.flatMap(({ name, fields }) => {
       const extendee = this.#types.resolveType(name, scopeName);
       const extendeeName = extendee === undefined ? name : `.${extendee.name}`;
-      const isOptional = ({ label }: ProtoField): boolean => this.#file.syntax === 'proto3' && label === 'optional';
+      const isOptional = ({ label }: ProtoField): boolean =>
+        this.#file.syntax === 'proto3' && label === 'optional';
       return fields.map((field) =>
-        this.#buildField(field, scopeName, { extendee: extendeeName, proto3_optional: isOptional(field) }),
+        this.#buildField(field, scopeName, {
+          extendee: extendeeName,
+          proto3_optional: isOptional(field),
+        }),
       );
     });
   }
@@ -187,11 +232,18 @@ class DescriptorBuilder {
     return toMessageFields({
       name: enumType.name,
       value: enumType.constants.map(({ name, number, options }) =>
-        toMessageFields({ name, number, options: this.#buildOptions('EnumValueOptions', options, scopeName) }),
+        toMessageFields({
+          name,
+          number,
+          options: this.#buildOptions('EnumValueOptions', options, scopeName),
+        }),
       ),
       options: this.#buildOptions('EnumOptions', enumType.options, scopeName),
       ...buildReserved(enumType.reserved, 0),
-      visibility: enumType.visibility === undefined ? undefined : toLiteral(`VISIBILITY_${enumType.visibility.toUpperCase()}`),
+      visibility:
+        enumType.visibility === undefined
+          ? undefined
+          : toLiteral(`VISIBILITY_${enumType.visibility.toUpperCase()}`),
     });
   }
 
@@ -219,9 +271,14 @@ class DescriptorBuilder {
 
 /** `endAdjustment`: 1 if the end of a range is exclusive, 0 if it is inclusive. */
 const buildRange = (value: number | NumberRange, endAdjustment: number): DescriptorFields =>
-  typeof value === 'number' ? { start: value, end: value + endAdjustment } : { start: value.from, end: value.to + endAdjustment };
+  typeof value === 'number'
+    ? { start: value, end: value + endAdjustment }
+    : { start: value.from, end: value.to + endAdjustment };
 
-function buildReserved(statements: ProtoMessage['reserved'], endAdjustment: number): DescriptorFields {
+function buildReserved(
+  statements: ProtoMessage['reserved'],
+  endAdjustment: number,
+): DescriptorFields {
   const values = statements.flatMap(({ values }) => values);
   return {
     reserved_range: values.flatMap((value) =>
@@ -237,7 +294,11 @@ const toMapEntryName = (field: string): string =>
 
 /** Bytes are escaped as in C. Integers are decimal. */
 function formatDefault(value: string, type: string): string {
-  if (type === 'bytes')
-    return value.replaceAll(/[^ -~]|["'\\]/g, (character) => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`);
+  if (type === 'bytes') {
+    return value.replaceAll(
+      /[^ -~]|["'\\]/g,
+      (character) => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`,
+    );
+  }
   return /int|fixed/.test(type) ? String(parseIntegerLiteral(value)) : value;
 }

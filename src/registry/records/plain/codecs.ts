@@ -5,12 +5,16 @@ import type { DataFormat, WrapperName } from './data-format.ts';
 /** Loads only the code for this format. Rejects if the format's schema cannot be used. */
 export async function loadFormatCodec(format: DataFormat): Promise<RecordCodec> {
   let codec = await loadInnerCodec(format);
-  for (const wrapper of format.wrappers.toReversed()) codec = { ...codec, ...(await wrapCodec(wrapper, codec)) };
+  for (const wrapper of format.wrappers.toReversed()) {
+    codec = { ...codec, ...(await wrapCodec(wrapper, codec)) };
+  }
   return codec;
 }
 
 /** What users choose from, and what they have to add, for the text of a `.proto` file. */
-export async function loadProtoOutline(schema: string): Promise<{ messages: readonly string[]; imports: readonly string[] }> {
+export async function loadProtoOutline(
+  schema: string,
+): Promise<{ messages: readonly string[]; imports: readonly string[] }> {
   return (await import('../protobuf.ts')).parseProtoOutline(schema);
 }
 
@@ -31,7 +35,10 @@ async function loadInnerCodec(format: DataFormat): Promise<RecordCodec> {
     case 'raw-protobuf':
       return (await import('./raw-protobuf.ts')).RAW_PROTOBUF_CODEC;
     case 'protobuf':
-      return (await import('../protobuf.ts')).createProtobufMessageCodec(toResolvedSchema(format, 'PROTOBUF'), format.message);
+      return (await import('../protobuf.ts')).createProtobufMessageCodec(
+        toResolvedSchema(format, 'PROTOBUF'),
+        format.message,
+      );
     case 'avro':
       return (await import('../avro.ts')).createAvroCodec(toResolvedSchema(format, 'AVRO'), false);
   }
@@ -42,7 +49,10 @@ async function wrapCodec(wrapper: WrapperName, innerCodec: RecordCodec): Promise
   return (await import('./windows.ts')).createWindowCodec(wrapper, innerCodec);
 }
 
-function toResolvedSchema({ file, schema, references = [] }: DataFormat, schemaType: WholeSchema['schemaType']): WholeSchema {
+function toResolvedSchema(
+  { file, schema, references = [] }: DataFormat,
+  schemaType: WholeSchema['schemaType'],
+): WholeSchema {
   if (schema === undefined) throw new Error(`the content of ${file ?? 'the schema'} is missing`);
   return { schemaType, schema, references };
 }

@@ -1,10 +1,22 @@
-/** Describes the format of keys or values that name no schema. Flags and links write it as text, such as `time-window:long`. */
+/**
+ * Describes the format of keys or values that name no schema. Flags and links write it as text,
+ * such as `time-window:long`.
+ */
 import { findClosestName } from '../../../basics/nearest-name.ts';
 import type { WholeSchema } from '../codec.ts';
 
 const NUMBER_FORMAT_NAMES = ['long', 'integer', 'short', 'double', 'float'] as const;
+
 /** The formats that need no file. */
-export const SCHEMALESS_FORMAT_NAMES = ['text', 'json', ...NUMBER_FORMAT_NAMES, 'uuid', 'msgpack', 'raw-protobuf'] as const;
+export const SCHEMALESS_FORMAT_NAMES = [
+  'text',
+  'json',
+  ...NUMBER_FORMAT_NAMES,
+  'uuid',
+  'msgpack',
+  'raw-protobuf',
+] as const;
+
 /** The formats that contain data of another format. */
 const WRAPPER_NAMES = ['time-window', 'session-window', 'window-store', 'gzip'] as const;
 
@@ -16,7 +28,9 @@ export interface DataFormat {
   readonly wrappers: readonly WrapperName[];
   /** The format within all wrappers. */
   readonly name: (typeof SCHEMALESS_FORMAT_NAMES)[number] | 'protobuf' | 'avro';
-  /** For `protobuf` and `avro`: the name of the schema's file, which ends with `.proto` or `.avsc`. */
+  /**
+   * For `protobuf` and `avro`: the name of the schema's file, which ends with `.proto` or `.avsc`.
+   */
   readonly file?: string | undefined;
   /** The name of a Protobuf message. A file with a single message needs none. */
   readonly message?: string | undefined;
@@ -27,6 +41,7 @@ export interface DataFormat {
 }
 
 const MAX_WRAPPERS = 3;
+
 /** Kafka's names for the same formats. */
 const FORMAT_ALIASES: ReadonlyMap<string, string> = new Map([
   ['string', 'text'],
@@ -34,7 +49,10 @@ const FORMAT_ALIASES: ReadonlyMap<string, string> = new Map([
   ['messagepack', 'msgpack'],
 ]);
 
-/** The inverse of `stringifyDataFormat`. A wrapper without an inner format contains text. Throws an Error that lists the formats. */
+/**
+ * The inverse of `stringifyDataFormat`. A wrapper without an inner format contains text. Throws an
+ * Error that lists the formats.
+ */
 export function parseDataFormat(text: string): DataFormat {
   const parts = text.split(':');
   const wrappers: WrapperName[] = [];
@@ -43,24 +61,34 @@ export function parseDataFormat(text: string): DataFormat {
     if (wrapper === undefined) break;
     wrappers.push(wrapper);
   }
-  if (wrappers.length > MAX_WRAPPERS) throw new Error(`at most ${MAX_WRAPPERS} formats can contain another one`);
+  if (wrappers.length > MAX_WRAPPERS) {
+    throw new Error(`at most ${MAX_WRAPPERS} formats can contain another one`);
+  }
   if (wrappers.length === parts.length) return { wrappers, name: 'text' };
   const innerFormat = parts.slice(wrappers.length).join(':');
   if (/\.avsc$/i.test(innerFormat)) return { wrappers, name: 'avro', file: innerFormat };
   const [, file, message] = /^(.*\.proto)(?:#(.+))?$/is.exec(innerFormat) ?? [];
-  if (file !== undefined) return { wrappers, name: 'protobuf', file, ...(message === undefined ? {} : { message }) };
+  if (file !== undefined) {
+    return { wrappers, name: 'protobuf', file, ...(message === undefined ? {} : { message }) };
+  }
   const requestedName = FORMAT_ALIASES.get(innerFormat.toLowerCase()) ?? innerFormat.toLowerCase();
   const name = SCHEMALESS_FORMAT_NAMES.find((candidate) => candidate === requestedName);
-  if (name === undefined) throw new Error(`"${innerFormat}" is not a format; ${suggestFormat(requestedName)}`);
+  if (name === undefined) {
+    throw new Error(`"${innerFormat}" is not a format; ${suggestFormat(requestedName)}`);
+  }
   return { wrappers, name };
 }
 
 function suggestFormat(name: string): string {
   if (name === 'avro') return 'name the file of the schema, such as order.avsc';
-  if (name === 'protobuf') return 'name the file of the schema, such as order.proto, or use raw-protobuf';
+  if (name === 'protobuf') {
+    return 'name the file of the schema, such as order.proto, or use raw-protobuf';
+  }
   const names = [...SCHEMALESS_FORMAT_NAMES, ...WRAPPER_NAMES];
   const suggestion = findClosestName(name.replace(/:.*/s, ''), names);
-  if (suggestion !== undefined && !name.startsWith(`${suggestion}:`)) return `did you mean ${suggestion}?`;
+  if (suggestion !== undefined && !name.startsWith(`${suggestion}:`)) {
+    return `did you mean ${suggestion}?`;
+  }
   return `use ${SCHEMALESS_FORMAT_NAMES.join(', ')}, FILE.proto or FILE.avsc, alone or after ${WRAPPER_NAMES.join(':, ')}:`;
 }
 
@@ -71,9 +99,13 @@ export function stringifyDataFormat({ wrappers, name, file, message }: DataForma
 /** Without a schema, JSON does not tell the types of Protobuf's fields. */
 export const canEncode = ({ name }: DataFormat): boolean => name !== 'raw-protobuf';
 
-/** Whether the data is a single text or number, which people read and type without JSON's quotation marks. */
+/**
+ * Whether the data is a single text or number, which people read and type without JSON's quotation
+ * marks.
+ */
 const isScalar = ({ wrappers, name }: DataFormat): boolean =>
-  wrappers.every((wrapper) => wrapper === 'gzip') && ['text', 'uuid', ...NUMBER_FORMAT_NAMES].includes(name);
+  wrappers.every((wrapper) => wrapper === 'gzip') &&
+  ['text', 'uuid', ...NUMBER_FORMAT_NAMES].includes(name);
 
 export const isText = (format: DataFormat): boolean => format.name === 'text' && isScalar(format);
 
@@ -82,4 +114,5 @@ export const jsonToDisplayText = (format: DataFormat, json: string): string =>
   isScalar(format) && json.startsWith('"') ? (JSON.parse(json) as string) : json;
 
 /** The JSON that the format's codec encodes, from what people have typed. */
-export const displayTextToJson = (format: DataFormat, text: string): string => (isScalar(format) ? JSON.stringify(text) : text);
+export const displayTextToJson = (format: DataFormat, text: string): string =>
+  isScalar(format) ? JSON.stringify(text) : text;

@@ -1,4 +1,7 @@
-/** Converts the numbers of Kafka's own serializers, which are big-endian. JSON may have them as strings, too. */
+/**
+ * Converts the numbers of Kafka's own serializers, which are big-endian. JSON may have them as
+ * strings, too.
+ */
 import { formatCountWithNoun } from '../../../basics/plural.ts';
 import { type Json, JsonNumber } from '../../formats/json-text.ts';
 import type { RecordCodec } from '../codec.ts';
@@ -17,10 +20,11 @@ interface NumberType {
 function createNumberCodec(type: NumberType): RecordCodec {
   return {
     decode(data) {
-      if (data.length !== type.sizeBytes)
+      if (data.length !== type.sizeBytes) {
         throw new Error(
           `the data has ${formatCountWithNoun(data.length, 'byte')}, but ${type.displayName} has ${type.sizeBytes}`,
         );
+      }
       return type.read(new DataView(data.buffer, data.byteOffset, data.length));
     },
     encode(json) {
@@ -41,18 +45,29 @@ function parseInteger(json: Json, bits: number): bigint {
   const digits = toNumberText(json);
   const limit = 1n << BigInt(bits - 1);
   const value = /^[+-]?\d{1,100}$/.test(digits) ? BigInt(digits) : limit;
-  if (value < -limit || value >= limit) throw createMismatchError('', `an integer from ${-limit} to ${limit - 1n}`, json);
+  if (value < -limit || value >= limit) {
+    throw createMismatchError('', `an integer from ${-limit} to ${limit - 1n}`, json);
+  }
   return value;
 }
 
 /** `round` returns the nearest value of the type. */
-function parseFloatingPoint(json: Json, displayName: string, round: (number: JsonNumber) => number): number {
+function parseFloatingPoint(
+  json: Json,
+  displayName: string,
+  round: (number: JsonNumber) => number,
+): number {
   const digits = toNumberText(json);
   if (NON_FINITE_NAMES.includes(digits)) return Number(digits);
-  const [, sign, integerPart, fraction, exponent = ''] = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(e[+-]?\d+)?$/i.exec(digits) ?? [];
+  const [, sign, integerPart, fraction, exponent = ''] =
+    /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(e[+-]?\d+)?$/i.exec(digits) ?? [];
   if (integerPart === undefined) throw createMismatchError('', 'a number', json);
-  const value = round(new JsonNumber(`${sign === '-' ? sign : ''}${integerPart || 0}.${fraction || 0}${exponent}`));
-  if (!Number.isFinite(value)) throw createMismatchError('', `a number within the range of ${displayName}`, json);
+  const value = round(
+    new JsonNumber(`${sign === '-' ? sign : ''}${integerPart || 0}.${fraction || 0}${exponent}`),
+  );
+  if (!Number.isFinite(value)) {
+    throw createMismatchError('', `a number within the range of ${displayName}`, json);
+  }
   return value;
 }
 

@@ -1,16 +1,36 @@
 /**
- * Converts MessagePack. What JSON does not have is an object with one member: `$binary`, `$timestamp`, `$extension`, `$float` or
- * `$map`. The library converts single values. Arrays and maps are converted here, because the library's objects lose the order
- * and the types of keys and the difference between 1 and 1.0, and because it allocates any length that an array claims.
+ * Converts MessagePack. What JSON does not have is an object with one member: `$binary`,
+ * `$timestamp`, `$extension`, `$float` or `$map`. The library converts single values. Arrays and
+ * maps are converted here, because the library's objects lose the order and the types of keys and
+ * the difference between 1 and 1.0, and because it allocates any length that an array claims.
  */
-import { decodeTimestampToTimeSpec, Decoder, Encoder, encodeTimeSpecToTimestamp, EXT_TIMESTAMP, ExtData } from '@msgpack/msgpack';
+import {
+  decodeTimestampToTimeSpec,
+  Decoder,
+  Encoder,
+  encodeTimeSpecToTimestamp,
+  EXT_TIMESTAMP,
+  ExtData,
+} from '@msgpack/msgpack';
 import { bytesToBase64, base64ToBytes } from '../../../basics/browser-base64.ts';
 import { concatBytes } from '../../../basics/joined-bytes.ts';
 import { formatCountWithNoun } from '../../../basics/plural.ts';
-import { isArray, isObject, type Json, JsonNumber, type JsonObject } from '../../formats/json-text.ts';
+import {
+  isArray,
+  isObject,
+  type Json,
+  JsonNumber,
+  type JsonObject,
+} from '../../formats/json-text.ts';
 import { parseLogicalTime, formatLogicalTime } from '../avro-times.ts';
 import type { RecordCodec } from '../codec.ts';
-import { joinMemberPath, createMismatchError, parseRecordJson, requireString, createPathError } from '../mismatch.ts';
+import {
+  joinMemberPath,
+  createMismatchError,
+  parseRecordJson,
+  requireString,
+  createPathError,
+} from '../mismatch.ts';
 import { formatDouble, NON_FINITE_NAMES } from '../numbers.ts';
 import { decodeUtf8Strictly } from '../utf8.ts';
 
@@ -40,8 +60,11 @@ class Unpacker {
   readRoot(): string {
     const text = this.#readValue(0);
     const remainingBytes = this.#data.length - this.#position;
-    if (remainingBytes > 0)
-      throw new Error(`the data has ${formatCountWithNoun(remainingBytes, 'byte')} after its MessagePack value`);
+    if (remainingBytes > 0) {
+      throw new Error(
+        `the data has ${formatCountWithNoun(remainingBytes, 'byte')} after its MessagePack value`,
+      );
+    }
     return text;
   }
 
@@ -54,9 +77,13 @@ class Unpacker {
     if (typeByte < 0xa0) return this.#readArray(typeByte - 0x90, depth);
     if (typeByte < 0xc0) return this.#readString(typeByte - 0xa0);
     if (typeByte < 0xc4) return this.#readScalar(0);
-    if (typeByte < 0xc7) return `{"$binary":"${bytesToBase64(this.#readBytes(this.#readUnsigned(2 ** (typeByte - 0xc4))))}"}`;
+    if (typeByte < 0xc7) {
+      return `{"$binary":"${bytesToBase64(this.#readBytes(this.#readUnsigned(2 ** (typeByte - 0xc4))))}"}`;
+    }
     if (typeByte < 0xca) return this.#readExtension(this.#readUnsigned(2 ** (typeByte - 0xc7)));
-    if (typeByte < 0xcc) return formatFloatJson(Number(this.#decodeWithLibrary(2 ** (typeByte % 4))));
+    if (typeByte < 0xcc) {
+      return formatFloatJson(Number(this.#decodeWithLibrary(2 ** (typeByte % 4))));
+    }
     if (typeByte < 0xd4) return this.#readScalar(2 ** (typeByte % 4));
     if (typeByte < 0xd9) return this.#readExtension(2 ** (typeByte - 0xd4));
     if (typeByte < 0xdc) return this.#readString(this.#readUnsigned(2 ** (typeByte - 0xd9)));
@@ -85,7 +112,10 @@ class Unpacker {
     if (type === EXT_TIMESTAMP) {
       const { sec, nsec } = decodeTimestampToTimeSpec(data);
       if (nsec >= NANOS_PER_SECOND) throw new Error(`a timestamp has ${nsec} nanoseconds`);
-      const time = formatLogicalTime(BigInt(sec) * NANOS_PER_SECOND + BigInt(nsec), NANOS_LOGICAL_TYPE);
+      const time = formatLogicalTime(
+        BigInt(sec) * NANOS_PER_SECOND + BigInt(nsec),
+        NANOS_LOGICAL_TYPE,
+      );
       if (time !== undefined) return `{"$timestamp":"${time.replace(/\.?(?:000)+Z$/, 'Z')}"}`;
     }
     return `{"$extension":[${type},"${bytesToBase64(data)}"]}`;
@@ -99,11 +129,14 @@ class Unpacker {
 
   #readMap(count: number, depth: number): string {
     const entries: (readonly [string, string])[] = [];
-    while (entries.length < count) entries.push([this.#readValue(depth + 1), this.#readValue(depth + 1)]);
+    while (entries.length < count) {
+      entries.push([this.#readValue(depth + 1), this.#readValue(depth + 1)]);
+    }
     const keys = entries.map(([key]) => key);
     const looksLikeTag = count === 1 && TYPE_TAGS.some((tag) => keys[0] === `"${tag}"`);
-    if (!looksLikeTag && keys.every((key) => key.startsWith('"')) && new Set(keys).size === count)
+    if (!looksLikeTag && keys.every((key) => key.startsWith('"')) && new Set(keys).size === count) {
       return `{${entries.map(([key, value]) => `${key}:${value}`).join(',')}}`;
+    }
     return `{"$map":[${entries.map(([key, value]) => `[${key},${value}]`).join(',')}]}`;
   }
 
@@ -112,7 +145,9 @@ class Unpacker {
   }
 
   #readBytes(length: number): Uint8Array {
-    if (length > this.#data.length - this.#position) throw new Error('the data ends within its MessagePack value');
+    if (length > this.#data.length - this.#position) {
+      throw new Error('the data ends within its MessagePack value');
+    }
     this.#position += length;
     return this.#data.subarray(this.#position - length, this.#position);
   }
@@ -125,16 +160,24 @@ function formatFloatJson(value: number): string {
 }
 
 function* encodeValue(json: Json, path: string): Generator<Uint8Array> {
-  if (json instanceof JsonNumber) yield encodeNumber(json, path);
-  else if (isObject(json)) yield* encodeObject(json, path);
-  else if (isArray(json)) {
+  if (json instanceof JsonNumber) {
+    yield encodeNumber(json, path);
+  } else if (isObject(json)) {
+    yield* encodeObject(json, path);
+  } else if (isArray(json)) {
     yield encodeCollectionHeader(0x90, 0xdc, json.length);
     for (const [index, item] of json.entries()) yield* encodeValue(item, `${path}[${index}]`);
-  } else yield ENCODER.encode(typeof json === 'string' ? requireString(json, path) : json);
+  } else {
+    yield ENCODER.encode(typeof json === 'string' ? requireString(json, path) : json);
+  }
 }
 
 /** `fixTypeByte` and `sizedTypeByte` are the first bytes for up to 15 and up to 65,535 items. */
-function encodeCollectionHeader(fixTypeByte: number, sizedTypeByte: number, count: number): Uint8Array {
+function encodeCollectionHeader(
+  fixTypeByte: number,
+  sizedTypeByte: number,
+  count: number,
+): Uint8Array {
   if (count < 16) return Uint8Array.of(fixTypeByte + count);
   if (count < 0x1_0000) return Uint8Array.of(sizedTypeByte, count >> 8, count);
   return Uint8Array.of(sizedTypeByte + 1, count >> 24, count >> 16, count >> 8, count);
@@ -142,11 +185,15 @@ function encodeCollectionHeader(fixTypeByte: number, sizedTypeByte: number, coun
 
 function encodeNumber(number: JsonNumber, path: string): Uint8Array {
   if (!number.isInteger) {
-    if (!Number.isFinite(Number(number.text))) throw createMismatchError(path, 'a number within the range of a double', number);
+    if (!Number.isFinite(Number(number.text))) {
+      throw createMismatchError(path, 'a number within the range of a double', number);
+    }
     return FLOAT_ENCODER.encode(Number(number.text));
   }
   const value = BigInt(number.text);
-  if (value < -(2n ** 63n) || value >= 2n ** 64n) throw createMismatchError(path, 'an integer of at most 64 bits', number);
+  if (value < -(2n ** 63n) || value >= 2n ** 64n) {
+    throw createMismatchError(path, 'an integer of at most 64 bits', number);
+  }
   // The library gives 64 bits to every bigint.
   return ENCODER.encode(value >= -(2n ** 31n) && value < 2n ** 32n ? Number(value) : value);
 }
@@ -169,21 +216,27 @@ function* encodeObject(json: JsonObject, path: string): Generator<Uint8Array> {
   }
   if (!isArray(content)) throw createMismatchError(tagPath, 'an array of [KEY, VALUE]', content);
   yield encodeCollectionHeader(0x80, 0xde, content.length);
-  for (const [index, entry] of content.entries())
-    for (const part of requirePair(entry, '[KEY, VALUE]', `${tagPath}[${index}]`))
+  for (const [index, entry] of content.entries()) {
+    for (const part of requirePair(entry, '[KEY, VALUE]', `${tagPath}[${index}]`)) {
       yield* encodeValue(part, `${tagPath}[${index}]`);
+    }
+  }
 }
 
 function parseTaggedValue(tag: string, content: Json, path: string): Uint8Array | ExtData | number {
   if (tag === '$binary') return parseBinary(content, path);
   if (tag === '$timestamp') return parseTimestamp(content, path);
   if (tag === '$float') {
-    if (!NON_FINITE_NAMES.includes(content)) throw createMismatchError(path, '"NaN", "Infinity" or "-Infinity"', content);
+    if (!NON_FINITE_NAMES.includes(content)) {
+      throw createMismatchError(path, '"NaN", "Infinity" or "-Infinity"', content);
+    }
     return Number(content);
   }
   const [type, data] = requirePair(content, '[TYPE, BASE64]', path);
   const number = type instanceof JsonNumber && type.isInteger ? Number(type.text) : Number.NaN;
-  if (!(number >= -128 && number <= 127)) throw createMismatchError(path, 'a type from -128 to 127', type);
+  if (!(number >= -128 && number <= 127)) {
+    throw createMismatchError(path, 'a type from -128 to 127', type);
+  }
   return new ExtData(number, parseBinary(data, path));
 }
 
@@ -203,9 +256,15 @@ function parseBinary(json: Json, path: string): Uint8Array {
 /** A time without a zone is UTC. */
 function parseTimestamp(json: Json, path: string): ExtData {
   const text = requireString(json, path);
-  const nanos = parseLogicalTime(text, NANOS_LOGICAL_TYPE) ?? parseLogicalTime(`${text}Z`, NANOS_LOGICAL_TYPE);
-  if (nanos === undefined) throw createMismatchError(path, 'a time such as "2026-01-31T12:00:00Z"', json);
+  const nanos =
+    parseLogicalTime(text, NANOS_LOGICAL_TYPE) ?? parseLogicalTime(`${text}Z`, NANOS_LOGICAL_TYPE);
+  if (nanos === undefined) {
+    throw createMismatchError(path, 'a time such as "2026-01-31T12:00:00Z"', json);
+  }
   const nsec = ((nanos % NANOS_PER_SECOND) + NANOS_PER_SECOND) % NANOS_PER_SECOND;
   const sec = (nanos - nsec) / NANOS_PER_SECOND;
-  return new ExtData(EXT_TIMESTAMP, encodeTimeSpecToTimestamp({ sec: Number(sec), nsec: Number(nsec) }));
+  return new ExtData(
+    EXT_TIMESTAMP,
+    encodeTimeSpecToTimestamp({ sec: Number(sec), nsec: Number(nsec) }),
+  );
 }

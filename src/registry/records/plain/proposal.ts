@@ -12,10 +12,13 @@ const MIN_PROTOBUF_FIELDS = 6;
 const MAX_PROTOBUF_FIELD_NUMBER = 200;
 
 /**
- * Returns undefined for text, and unless all samples agree. The caller leaves out data whose schema the registry has, because a
- * schema's id and three bytes also look like a Long.
+ * Returns undefined for text, and unless all samples agree. The caller leaves out data whose schema
+ * the registry has, because a schema's id and three bytes also look like a Long.
  */
-export function guessDataFormat(allSamples: Samples, part: 'key' | 'value'): DataFormat | undefined {
+export function guessDataFormat(
+  allSamples: Samples,
+  part: 'key' | 'value',
+): DataFormat | undefined {
   const samples = allSamples.filter((sample) => sample.length > 0);
   if (samples.every(isText)) return undefined;
   if (samples.every(isGzip)) return { wrappers: ['gzip'], name: 'text' };
@@ -25,35 +28,51 @@ export function guessDataFormat(allSamples: Samples, part: 'key' | 'value'): Dat
   return name === undefined ? undefined : { wrappers: [], name };
 }
 
-const toDataView = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+const toDataView = (bytes: Uint8Array): DataView =>
+  new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+
 const isText = (bytes: Uint8Array): boolean => tryDecodePrintable(bytes) !== undefined;
-const isGzip = (bytes: Uint8Array): boolean => bytes[0] === 0x1f && bytes[1] === 0x8b && bytes[2] === 8;
+
+const isGzip = (bytes: Uint8Array): boolean =>
+  bytes[0] === 0x1f && bytes[1] === 0x8b && bytes[2] === 8;
 
 /** Real numbers rarely need the highest bytes of their type. */
 function guessNumberFormat(samples: Samples): DataFormat['name'] | undefined {
   const views = samples.map(toDataView);
-  if (views.every((view) => view.byteLength === 4 && [0, -1].includes(view.getInt8(0)))) return 'integer';
+  if (views.every((view) => view.byteLength === 4 && [0, -1].includes(view.getInt8(0)))) {
+    return 'integer';
+  }
   if (views.some((view) => view.byteLength !== 8)) return undefined;
   if (views.every((view) => [0, -1].includes(view.getInt16(0)))) return 'long';
   // The large ids of a generator look like doubles, too, but not like doubles with few digits.
   const doubles = views.map((view) => Math.abs(view.getFloat64(0)));
-  const hasPlausibleMagnitude = doubles.every((value) => value === 0 || (value > 1e-9 && value < 1e15));
-  return hasPlausibleMagnitude && doubles.some((value) => value !== 0 && Number(value.toPrecision(9)) === value)
+  const hasPlausibleMagnitude = doubles.every(
+    (value) => value === 0 || (value > 1e-9 && value < 1e15),
+  );
+  return hasPlausibleMagnitude &&
+    doubles.some((value) => value !== 0 && Number(value.toPrecision(9)) === value)
     ? 'double'
     : undefined;
 }
 
-/** Returns NaN unless the eight bytes that begin `bytesFromEnd` bytes before the end are a likely time. */
+/**
+ * Returns NaN unless the eight bytes that begin `bytesFromEnd` bytes before the end are a likely
+ * time.
+ */
 function readPlausibleTime(bytes: Uint8Array, bytesFromEnd: number): number {
-  const time = bytes.length > bytesFromEnd ? Number(toDataView(bytes).getBigInt64(bytes.length - bytesFromEnd)) : 0;
+  const time =
+    bytes.length > bytesFromEnd
+      ? Number(toDataView(bytes).getBigInt64(bytes.length - bytesFromEnd))
+      : 0;
   return time >= EARLIEST_MS && time <= LATEST_MS ? time : Number.NaN;
 }
 
-const WINDOW_DETECTORS: readonly (readonly [WrapperName, number, (key: Uint8Array) => boolean])[] = [
-  ['session-window', 16, (key) => readPlausibleTime(key, 16) >= readPlausibleTime(key, 8)],
-  ['time-window', 8, (key) => readPlausibleTime(key, 8) > 0],
-  ['window-store', 12, (key) => readPlausibleTime(key, 12) > 0 && key.at(-4) === 0],
-];
+const WINDOW_DETECTORS: readonly (readonly [WrapperName, number, (key: Uint8Array) => boolean])[] =
+  [
+    ['session-window', 16, (key) => readPlausibleTime(key, 16) >= readPlausibleTime(key, 8)],
+    ['time-window', 8, (key) => readPlausibleTime(key, 8) > 0],
+    ['window-store', 12, (key) => readPlausibleTime(key, 12) > 0 && key.at(-4) === 0],
+  ];
 
 function guessWindowedFormat(samples: Samples): DataFormat | undefined {
   const detector = WINDOW_DETECTORS.find(([, , matchesKey]) => samples.every(matchesKey));
@@ -68,7 +87,9 @@ function guessStructuredFormat(samples: Samples): DataFormat['name'] | undefined
   if (samples.every(isMessagePackMap)) return 'msgpack';
   const counts = samples.map(countProtobufFields);
   const total = counts.reduce((sum, count) => sum + count, 0);
-  return !counts.includes(0) && total >= MIN_PROTOBUF_FIELDS && total > counts.length ? 'raw-protobuf' : undefined;
+  return !counts.includes(0) && total >= MIN_PROTOBUF_FIELDS && total > counts.length
+    ? 'raw-protobuf'
+    : undefined;
 }
 
 /** A map whose first key is a short name. */
@@ -87,7 +108,9 @@ function countProtobufFields(bytes: Uint8Array): number {
   let previousNumber = 0;
   try {
     for (const { number, type } of readProtobufFields(bytes)) {
-      if (number < previousNumber || number > MAX_PROTOBUF_FIELD_NUMBER || type === GROUP_START) return 0;
+      if (number < previousNumber || number > MAX_PROTOBUF_FIELD_NUMBER || type === GROUP_START) {
+        return 0;
+      }
       previousNumber = number;
       count++;
     }

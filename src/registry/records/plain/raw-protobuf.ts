@@ -1,8 +1,18 @@
-/** Shows a Protobuf message without its schema, by the numbers of its fields. The data tells only the wire type of a field. */
+/**
+ * Shows a Protobuf message without its schema, by the numbers of its fields. The data tells only
+ * the wire type of a field.
+ */
 import { bytesToBase64 } from '../../../basics/browser-base64.ts';
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { DecodeError } from '../../../wire/decode-error.ts';
-import { type ProtobufField, readProtobufFields, FIXED32, FIXED64, GROUP_START, VARINT } from '../../../wire/protobuf-fields.ts';
+import {
+  type ProtobufField,
+  readProtobufFields,
+  FIXED32,
+  FIXED64,
+  GROUP_START,
+  VARINT,
+} from '../../../wire/protobuf-fields.ts';
 import type { RecordCodec } from '../codec.ts';
 import { formatDouble, formatFloat } from '../numbers.ts';
 import { tryDecodePrintable } from '../utf8.ts';
@@ -13,7 +23,9 @@ const MAX_DEPTH = 100;
 export const RAW_PROTOBUF_CODEC: RecordCodec = {
   decode: (data) => formatMessage(data, 0),
   encode() {
-    throw new Error('Protobuf cannot be written without a schema; use the .proto file as the format');
+    throw new Error(
+      'Protobuf cannot be written without a schema; use the .proto file as the format',
+    );
   },
   buildExample: () => '{}',
 };
@@ -23,11 +35,13 @@ function formatMessage(data: Uint8Array, depth: number): string {
   if (depth > MAX_DEPTH) throw new DecodeError(`more than ${MAX_DEPTH} messages are nested`, 0);
   const textsByFieldNumber = new Map<number, string[]>();
   // The whole message is checked first, so that no time is spent within bytes that are no message.
-  for (const field of Array.from(readProtobufFields(data)))
+  for (const field of Array.from(readProtobufFields(data))) {
     getOrAdd(textsByFieldNumber, field.number, () => []).push(formatField(field, depth));
+  }
   const members = Array.from(
     textsByFieldNumber,
-    ([number, values]) => `"${number}":${values.length === 1 ? values[0] : `[${values.join(',')}]`}`,
+    ([number, values]) =>
+      `"${number}":${values.length === 1 ? values[0] : `[${values.join(',')}]`}`,
   );
   return `{${members.join(',')}}`;
 }
@@ -37,8 +51,12 @@ function formatField(field: ProtobufField<Uint8Array>, depth: number): string {
   if (type === VARINT) return String(BigInt.asIntN(64, field.varints[0] ?? 0n));
   if (type === GROUP_START) return formatMessage(content, depth + 1);
   const view = new DataView(content.buffer, content.byteOffset, content.length);
-  if (type === FIXED64) return `{"int64":${view.getBigInt64(0, true)},"double":${formatDouble(view.getFloat64(0, true))}}`;
-  if (type === FIXED32) return `{"int32":${view.getInt32(0, true)},"float":${formatFloat(view.getFloat32(0, true))}}`;
+  if (type === FIXED64) {
+    return `{"int64":${view.getBigInt64(0, true)},"double":${formatDouble(view.getFloat64(0, true))}}`;
+  }
+  if (type === FIXED32) {
+    return `{"int32":${view.getInt32(0, true)},"float":${formatFloat(view.getFloat32(0, true))}}`;
+  }
   const text = tryDecodePrintable(content);
   // A message begins with a line break if its first field has a length.
   if (text !== undefined && !/^[\t\n\r]/.test(text)) return JSON.stringify(text);

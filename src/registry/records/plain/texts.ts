@@ -34,10 +34,11 @@ const JSON_CODEC: RecordCodec = {
 /** Java writes lowercase digits, and a key with other digits would go to another partition. */
 const UUID_CODEC: RecordCodec = {
   decode(data) {
-    if (data.length !== UUID_BYTES)
+    if (data.length !== UUID_BYTES) {
       throw new Error(
         `the data has ${formatCountWithNoun(data.length, 'byte')}, but Kafka writes a UUID as ${UUID_BYTES} characters`,
       );
+    }
     const text = decodeUtf8Strictly(data);
     if (!UUID_PATTERN.test(text)) throw createMismatchError('', 'a UUID', text);
     return `"${text.toLowerCase()}"`;

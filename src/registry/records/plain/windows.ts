@@ -1,10 +1,18 @@
-/** Converts the windowed keys of Kafka Streams: the bytes of the key, followed by the times of its window. */
+/**
+ * Converts the windowed keys of Kafka Streams: the bytes of the key, followed by the times of its
+ * window.
+ */
 import { formatCountWithNoun } from '../../../basics/plural.ts';
 import { getErrorMessage } from '../../../basics/thrown.ts';
 import { isObject, type Json, JsonNumber, printJson } from '../../formats/json-text.ts';
 import { parseLogicalTime, formatLogicalTime } from '../avro-times.ts';
 import type { RecordCodec } from '../codec.ts';
-import { createMismatchError, parseRecordJson, createUnknownFieldError, createPathError } from '../mismatch.ts';
+import {
+  createMismatchError,
+  parseRecordJson,
+  createUnknownFieldError,
+  createPathError,
+} from '../mismatch.ts';
 import type { WrapperName } from './data-format.ts';
 
 type WindowMember = 'start' | 'end' | 'sequence';
@@ -15,7 +23,9 @@ interface Layout {
   readonly members: readonly (readonly [WindowMember, number])[];
 }
 
-/** The end of a time window is not stored, because the application knows the size of its windows. */
+/**
+ * The end of a time window is not stored, because the application knows the size of its windows.
+ */
 const LAYOUTS: Readonly<Record<Exclude<WrapperName, 'gzip'>, Layout>> = {
   'time-window': { size: 8, members: [['start', 0]] },
   'session-window': {
@@ -35,7 +45,10 @@ const LAYOUTS: Readonly<Record<Exclude<WrapperName, 'gzip'>, Layout>> = {
 };
 
 const MILLIS_LOGICAL_TYPE = 'timestamp-millis';
-/** The latest time of JavaScript. Eight letters at the end of a key without a window are a larger number. */
+/**
+ * The latest time of JavaScript. Eight letters at the end of a key without a window are a larger
+ * number.
+ */
 const MAX_TIME_MS = 8_640_000_000_000_000n;
 const MAX_SEQUENCE = 0x7fff_ffffn;
 
@@ -46,12 +59,16 @@ export function createWindowCodec(name: keyof typeof LAYOUTS, keyCodec: RecordCo
   const names = ['key', ...members.map(([member]) => member)];
   return {
     decode(data, options) {
-      if (data.length < size)
-        throw new Error(`the data has ${formatCountWithNoun(data.length, 'byte')}, but the window alone has ${size}`);
+      if (data.length < size) {
+        throw new Error(
+          `the data has ${formatCountWithNoun(data.length, 'byte')}, but the window alone has ${size}`,
+        );
+      }
       const view = new DataView(data.buffer, data.byteOffset + data.length - size, size);
       const window: Window = {};
       const texts = members.map(([member, position]) => {
-        const value = member === 'sequence' ? BigInt(view.getInt32(position)) : view.getBigInt64(position);
+        const value =
+          member === 'sequence' ? BigInt(view.getInt32(position)) : view.getBigInt64(position);
         window[member] = value;
         const isTime = options?.isReadable === true && member !== 'sequence';
         return `"${member}":${isTime ? JSON.stringify(formatLogicalTime(value, MILLIS_LOGICAL_TYPE)) : value}`;
@@ -61,7 +78,9 @@ export function createWindowCodec(name: keyof typeof LAYOUTS, keyCodec: RecordCo
     },
     encode(text) {
       const json = parseRecordJson(text);
-      if (!isObject(json)) throw createMismatchError('', `an object with ${names.join(', ')}`, json);
+      if (!isObject(json)) {
+        throw createMismatchError('', `an object with ${names.join(', ')}`, json);
+      }
       const unknownName = [...json.keys()].find((memberName) => !names.includes(memberName));
       if (unknownName !== undefined) throw createUnknownFieldError('', unknownName, name, names);
       const missingName = names.find((memberName) => !json.has(memberName));
@@ -80,7 +99,8 @@ export function createWindowCodec(name: keyof typeof LAYOUTS, keyCodec: RecordCo
       validateWindow(window);
       return data;
     },
-    buildExample: () => `{"key":${keyCodec.buildExample()},${members.map(([member]) => `"${member}":0`).join(',')}}`,
+    buildExample: () =>
+      `{"key":${keyCodec.buildExample()},${members.map(([member]) => `"${member}":0`).join(',')}}`,
   };
 }
 
@@ -90,18 +110,29 @@ function parseWindowMember(member: WindowMember, json: Json): bigint {
   // A time without a zone is UTC.
   const time =
     typeof json === 'string'
-      ? (parseLogicalTime(json, MILLIS_LOGICAL_TYPE) ?? parseLogicalTime(`${json}Z`, MILLIS_LOGICAL_TYPE))
+      ? (parseLogicalTime(json, MILLIS_LOGICAL_TYPE) ??
+        parseLogicalTime(`${json}Z`, MILLIS_LOGICAL_TYPE))
       : undefined;
-  if (time === undefined)
-    throw createMismatchError(member, 'milliseconds since 1970, or a time such as "2026-01-31T12:00:00Z"', json);
+  if (time === undefined) {
+    throw createMismatchError(
+      member,
+      'milliseconds since 1970, or a time such as "2026-01-31T12:00:00Z"',
+      json,
+    );
+  }
   return time;
 }
 
 function validateWindow({ start = 0n, end = start, sequence = 0n }: Window): void {
-  for (const [member, time] of Object.entries({ start, end }))
-    if (time < 0n || time > MAX_TIME_MS) throw createPathError(member, `${time} is not the time of a window`);
+  for (const [member, time] of Object.entries({ start, end })) {
+    if (time < 0n || time > MAX_TIME_MS) {
+      throw createPathError(member, `${time} is not the time of a window`);
+    }
+  }
   if (end < start) throw new Error(`the window ends at ${end}, before its start at ${start}`);
-  if (sequence < 0n || sequence > MAX_SEQUENCE) throw createPathError('sequence', `${sequence} is not from 0 to ${MAX_SEQUENCE}`);
+  if (sequence < 0n || sequence > MAX_SEQUENCE) {
+    throw createPathError('sequence', `${sequence} is not from 0 to ${MAX_SEQUENCE}`);
+  }
 }
 
 function withKeyErrorPath<T>(convert: () => T): T {

@@ -1,4 +1,7 @@
-/** The load of a streams application's processes and members during an assignment: the tasks that each of them has got so far. */
+/**
+ * The load of a streams application's processes and members during an assignment: the tasks that
+ * each of them has got so far.
+ */
 import { sortLikeJavaHashMap } from '../../../../wire/java-hash.ts';
 import { Heap } from '../../../heap.ts';
 
@@ -27,7 +30,10 @@ export class MemberLoad {
 
 export class ProcessLoad {
   readonly members: MemberLoad[] = [];
-  /** Keys of the process's tasks. A process never has the same task twice, whether active or standby. */
+  /**
+   * Keys of the process's tasks. A process never has the same task twice, whether active or
+   * standby.
+   */
   readonly #taskKeys = new Set<string>();
   #taskCount = 0;
   #membersByLoad: Heap<MemberLoad> | undefined;

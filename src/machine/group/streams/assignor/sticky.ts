@@ -1,7 +1,7 @@
 /**
- * The sticky assignor. An active task stays with its member or moves to a member that has a copy of its state, as long as this
- * member does not exceed its share. Standby tasks stay with their members in the same way. The remaining tasks go to the
- * processes with the least load.
+ * The sticky assignor. An active task stays with its member or moves to a member that has a copy of
+ * its state, as long as this member does not exceed its share. Standby tasks stay with their
+ * members in the same way. The remaining tasks go to the processes with the least load.
  */
 import { compareStrings } from '../../../../basics/compare-texts.ts';
 import { appendToMultiMap, getOrAdd } from '../../../../basics/map-entries.ts';
@@ -16,8 +16,8 @@ export interface StreamsAssignorMember {
   readonly active: TaskSet;
   readonly standby: TaskSet;
   /**
-   * How much of a task's state the member has, by subtopology id and task number: the sum of the offsets that it has reached in
-   * the task's changelogs.
+   * How much of a task's state the member has, by subtopology id and task number: the sum of the
+   * offsets that it has reached in the task's changelogs.
    */
   readonly offsets: ReadonlyMap<string, ReadonlyMap<number, bigint>>;
 }
@@ -25,7 +25,10 @@ export interface StreamsAssignorMember {
 export interface AssignorStreamsGroup {
   readonly members: ReadonlyMap<string, StreamsAssignorMember>;
   /** Subtopologies by id, sorted, with their numbers of tasks. */
-  readonly subtopologies: ReadonlyMap<string, { readonly tasks: number; readonly isStateful: boolean }>;
+  readonly subtopologies: ReadonlyMap<
+    string,
+    { readonly tasks: number; readonly isStateful: boolean }
+  >;
   /** Number of standby copies of each stateful task. */
   readonly standbyReplicas: number;
 }
@@ -33,8 +36,8 @@ export interface AssignorStreamsGroup {
 export type AssignedTasks = Pick<TasksByRole, 'active' | 'standby'>;
 
 /**
- * Limits the number of tasks per member. Once a member has reached the limit, the other members share the remaining tasks
- * equally.
+ * Limits the number of tasks per member. Once a member has reached the limit, the other members
+ * share the remaining tasks equally.
  */
 class Quota {
   #remainingTaskCount: number;
@@ -53,13 +56,18 @@ class Quota {
     this.#remainingMemberCount--;
     this.#remainingTaskCount -= taskCount;
     this.maxTasksPerMember =
-      this.#remainingMemberCount === 0 ? 0 : Math.ceil(this.#remainingTaskCount / this.#remainingMemberCount);
+      this.#remainingMemberCount === 0
+        ? 0
+        : Math.ceil(this.#remainingTaskCount / this.#remainingMemberCount);
   }
 }
 
 interface PreviousAssignment {
   readonly members: readonly MemberLoad[];
-  /** In the iteration order of Apache Kafka's hash table, which decides between processes with equal load. */
+  /**
+   * In the iteration order of Apache Kafka's hash table, which decides between processes with equal
+   * load.
+   */
   readonly processes: readonly ProcessLoad[];
   /** The member that had the active task, by task key. */
   readonly active: ReadonlyMap<string, MemberLoad>;
@@ -81,22 +89,38 @@ export function assignTasksSticky(group: AssignorStreamsGroup): ReadonlyMap<stri
     }
   }
   const { length: memberCount } = previousAssignment.members;
-  const totalQuota = new Quota(activeTasks.length + statefulTasks.length * standbyReplicas, memberCount);
-  assignActiveTasks(activeTasks, previousAssignment, new Quota(activeTasks.length, memberCount), totalQuota);
-  if (standbyReplicas > 0) assignStandbyTasks(statefulTasks, previousAssignment, standbyReplicas, totalQuota);
+  const totalQuota = new Quota(
+    activeTasks.length + statefulTasks.length * standbyReplicas,
+    memberCount,
+  );
+  assignActiveTasks(
+    activeTasks,
+    previousAssignment,
+    new Quota(activeTasks.length, memberCount),
+    totalQuota,
+  );
+  if (standbyReplicas > 0) {
+    assignStandbyTasks(statefulTasks, previousAssignment, standbyReplicas, totalQuota);
+  }
   return new Map(
     previousAssignment.members.map((member): [string, AssignedTasks] => [
       member.memberId,
-      { active: groupBySubtopology(member.activeTasks), standby: groupBySubtopology(member.standbyTasks) },
+      {
+        active: groupBySubtopology(member.activeTasks),
+        standby: groupBySubtopology(member.standbyTasks),
+      },
     ]),
   );
 }
 
-const buildTaskKey = (subtopologyId: string, taskNumber: number): string => `${taskNumber} ${subtopologyId}`;
+const buildTaskKey = (subtopologyId: string, taskNumber: number): string =>
+  `${taskNumber} ${subtopologyId}`;
 
 function groupBySubtopology(tasks: readonly StreamsTask[]): TaskSet {
   const taskSet = new Map<string, Set<number>>();
-  for (const { subtopologyId: id, taskNumber } of tasks) getOrAdd(taskSet, id, () => new Set()).add(taskNumber);
+  for (const { subtopologyId: id, taskNumber } of tasks) {
+    getOrAdd(taskSet, id, () => new Set()).add(taskNumber);
+  }
   return taskSet;
 }
 
@@ -109,9 +133,14 @@ function buildPreviousAssignment({ members }: AssignorStreamsGroup): PreviousAss
     const processLoad = getOrAdd(processes, memberSpec.processId, () => new ProcessLoad());
     const member = new MemberLoad(memberId, processLoad);
     processLoad.members.push(member);
-    for (const [id, taskNumbers] of memberSpec.active)
-      for (const taskNumber of taskNumbers) activeOwnerByTaskKey.set(buildTaskKey(id, taskNumber), member);
-    for (const [key, copy] of listStateCopies(memberSpec, member)) appendToMultiMap(stateCopiesByTaskKey, key, copy);
+    for (const [id, taskNumbers] of memberSpec.active) {
+      for (const taskNumber of taskNumbers) {
+        activeOwnerByTaskKey.set(buildTaskKey(id, taskNumber), member);
+      }
+    }
+    for (const [key, copy] of listStateCopies(memberSpec, member)) {
+      appendToMultiMap(stateCopiesByTaskKey, key, copy);
+    }
     return member;
   });
   return {
@@ -131,8 +160,8 @@ function buildPreviousAssignment({ members }: AssignorStreamsGroup): PreviousAss
 }
 
 /**
- * The processes in the iteration order of a Java HashMap that `computeIfAbsent` has filled. Such a map grows one entry later than
- * with `put`, and the latest entry of a bucket comes first.
+ * The processes in the iteration order of a Java HashMap that `computeIfAbsent` has filled. Such a
+ * map grows one entry later than with `put`, and the latest entry of a bucket comes first.
  */
 function sortProcessesInJavaOrder(
   memberProcessIds: readonly string[],
@@ -150,7 +179,9 @@ function sortProcessesInJavaOrder(
     return (hash ^ (hash >>> 16)) & (tableSize - 1);
   };
   const reversedProcesses = [...processes].reverse();
-  return reversedProcesses.sort(([a], [b]) => computeBucket(a) - computeBucket(b)).map(([, processLoad]) => processLoad);
+  return reversedProcesses
+    .sort(([a], [b]) => computeBucket(a) - computeBucket(b))
+    .map(([, processLoad]) => processLoad);
 }
 
 interface StateCopy {
@@ -159,15 +190,23 @@ interface StateCopy {
   readonly offset: bigint;
 }
 
-function* listStateCopies({ standby, offsets }: StreamsAssignorMember, member: MemberLoad): Iterable<[string, StateCopy]> {
+function* listStateCopies(
+  { standby, offsets }: StreamsAssignorMember,
+  member: MemberLoad,
+): Iterable<[string, StateCopy]> {
   for (const [id, taskNumbers] of standby) {
     for (const taskNumber of taskNumbers) {
-      yield [buildTaskKey(id, taskNumber), { member, isStandby: true, offset: offsets.get(id)?.get(taskNumber) ?? 0n }];
+      yield [
+        buildTaskKey(id, taskNumber),
+        { member, isStandby: true, offset: offsets.get(id)?.get(taskNumber) ?? 0n },
+      ];
     }
   }
   for (const [id, offsetByTask] of offsets) {
     for (const [taskNumber, offset] of offsetByTask) {
-      if (standby.get(id)?.has(taskNumber) !== true) yield [buildTaskKey(id, taskNumber), { member, isStandby: false, offset }];
+      if (standby.get(id)?.has(taskNumber) !== true) {
+        yield [buildTaskKey(id, taskNumber), { member, isStandby: false, offset }];
+      }
     }
   }
 }
@@ -200,7 +239,9 @@ function assignActiveTasks(
       updateQuotas(member);
       return false;
     });
-  const tasksToMove = tryAssignTasks([...tasks].sort(compareByTaskNumber), ({ key }) => previousAssignment.active.get(key));
+  const tasksToMove = tryAssignTasks([...tasks].sort(compareByTaskNumber), ({ key }) =>
+    previousAssignment.active.get(key),
+  );
   const unassignedTasks = tryAssignTasks(tasksToMove, ({ key }) =>
     findLeastLoadedMember(previousAssignment.stateHoldersByTaskKey.get(key) ?? []),
   );
@@ -232,20 +273,26 @@ function assignStandbyTasks(
         previousActiveOwner !== undefined &&
         !previousActiveOwner.processLoad.hasTask(task) &&
         previousActiveOwner.taskCount < totalQuota.maxTasksPerMember
-      )
+      ) {
         assignStandbyTask(previousActiveOwner, task);
-      else {
+      } else {
         const stateHolder = findLeastLoadedMember(
-          (previousAssignment.stateHoldersByTaskKey.get(task.key) ?? []).filter(({ processLoad }) => !processLoad.hasTask(task)),
+          (previousAssignment.stateHoldersByTaskKey.get(task.key) ?? []).filter(
+            ({ processLoad }) => !processLoad.hasTask(task),
+          ),
         );
-        if (stateHolder === undefined || stateHolder.taskCount >= totalQuota.maxTasksPerMember) break;
+        if (stateHolder === undefined || stateHolder.taskCount >= totalQuota.maxTasksPerMember) {
+          break;
+        }
         assignStandbyTask(stateHolder, task);
       }
     }
     if (missingReplicaCount > 0) unassignedStandbys.push({ task, replicas: missingReplicaCount });
   }
   const queue = new Heap((a, b) => a.load < b.load, previousAssignment.processes);
-  for (const { task, replicas: missingReplicaCount } of unassignedStandbys.sort((a, b) => compareBySubtopology(b.task, a.task))) {
+  for (const { task, replicas: missingReplicaCount } of unassignedStandbys.sort((a, b) =>
+    compareBySubtopology(b.task, a.task),
+  )) {
     for (let i = 0; i < missingReplicaCount; i++) {
       const member = assignToProcessWithoutTask(queue, task);
       // There are fewer processes than copies.
@@ -255,8 +302,13 @@ function assignStandbyTasks(
   }
 }
 
-/** Gives the task to the process with the least load among the processes that do not have the task. */
-function assignToProcessWithoutTask(queue: Heap<ProcessLoad>, task: StreamsTask): MemberLoad | undefined {
+/**
+ * Gives the task to the process with the least load among the processes that do not have the task.
+ */
+function assignToProcessWithoutTask(
+  queue: Heap<ProcessLoad>,
+  task: StreamsTask,
+): MemberLoad | undefined {
   const visitedProcesses: ProcessLoad[] = [];
   let member: MemberLoad | undefined;
   for (let processLoad = queue.pop(); processLoad !== undefined; processLoad = queue.pop()) {
@@ -277,13 +329,15 @@ function findLeastLoadedMember(members: readonly MemberLoad[]): MemberLoad | und
       leastLoadedMember !== undefined &&
       member.processLoad.load < leastLoadedMember.processLoad.load &&
       member.taskCount < leastLoadedMember.taskCount
-    )
+    ) {
       leastLoadedMember = member;
+    }
   }
   return leastLoadedMember;
 }
 
 const compareByTaskNumber = (a: StreamsTask, b: StreamsTask): number =>
   a.taskNumber - b.taskNumber || compareStrings(a.subtopologyId, b.subtopologyId);
+
 const compareBySubtopology = (a: StreamsTask, b: StreamsTask): number =>
   compareStrings(a.subtopologyId, b.subtopologyId) || a.taskNumber - b.taskNumber;
