@@ -288,11 +288,11 @@ function readHuffman(start: usize, end: usize): usize {
 function decodeWeights(start: usize, end: usize): usize {
   const cursor = readCounts(start, end, weightTable);
   if (cursor == 0) return 0;
-  buildStates(weightTable, weightTable.states, weightTable.log);
-  let bitsLeft = countStreamBits(cursor, end) - 2 * weightTable.log;
+  buildStates(weightTable, weightTable.states, weightTable.accuracyLog);
+  let bitsLeft = countStreamBits(cursor, end) - 2 * weightTable.accuracyLog;
   if (bitsLeft < 0) return 0;
-  let state = getState(weightTable, readBits(cursor, bitsLeft + weightTable.log, weightTable.log));
-  let otherState = getState(weightTable, readBits(cursor, bitsLeft, weightTable.log));
+  let state = getState(weightTable, readBits(cursor, bitsLeft + weightTable.accuracyLog, weightTable.accuracyLog));
+  let otherState = getState(weightTable, readBits(cursor, bitsLeft, weightTable.accuracyLog));
   let count: usize = 0;
   while (count < MAX_SYMBOLS - 2) {
     store<u8>(weightBySymbol + count++, load<u8>(state));
@@ -496,15 +496,15 @@ function decodeSequences(
 ): usize {
   let bitsLeft = countStreamBits(start, end);
   if (bitsLeft < 0) return 0;
-  bitsLeft -= literalLengthTable.log;
+  bitsLeft -= literalLengthTable.accuracyLog;
   let literalState = getState(
     literalLengthTable,
-    readBits(start, bitsLeft, literalLengthTable.log),
+    readBits(start, bitsLeft, literalLengthTable.accuracyLog),
   );
-  bitsLeft -= offsetTable.log;
-  let offsetState = getState(offsetTable, readBits(start, bitsLeft, offsetTable.log));
-  bitsLeft -= matchLengthTable.log;
-  let matchState = getState(matchLengthTable, readBits(start, bitsLeft, matchLengthTable.log));
+  bitsLeft -= offsetTable.accuracyLog;
+  let offsetState = getState(offsetTable, readBits(start, bitsLeft, offsetTable.accuracyLog));
+  bitsLeft -= matchLengthTable.accuracyLog;
+  let matchState = getState(matchLengthTable, readBits(start, bitsLeft, matchLengthTable.accuracyLog));
   while (true) {
     let bits: u32 = load<u8>(offsetState, VALUE_BITS_FIELD);
     bitsLeft -= bits;
@@ -606,12 +606,12 @@ function initializeTable(
 }
 
 function initializeTables(): void {
-  literalLengthTable.ownStates = memory.data(8 << MAX_ACCURACY_LOG);
-  literalLengthTable.usualStates = memory.data(8 << 6);
-  matchLengthTable.ownStates = memory.data(8 << MAX_ACCURACY_LOG);
-  matchLengthTable.usualStates = memory.data(8 << 6);
-  offsetTable.ownStates = memory.data(8 << MAX_ACCURACY_LOG);
-  offsetTable.usualStates = memory.data(8 << 5);
+  literalLengthTable.customStates = memory.data(8 << MAX_ACCURACY_LOG);
+  literalLengthTable.predefinedStates = memory.data(8 << 6);
+  matchLengthTable.customStates = memory.data(8 << MAX_ACCURACY_LOG);
+  matchLengthTable.predefinedStates = memory.data(8 << 6);
+  offsetTable.customStates = memory.data(8 << MAX_ACCURACY_LOG);
+  offsetTable.predefinedStates = memory.data(8 << 5);
   initializeTable(
     literalLengthTable,
     memory.data<i8>([
@@ -657,8 +657,8 @@ function initializeTables(): void {
     offsetBits,
   );
   weightTable.states = memory.data(8 << 6);
-  weightTable.maxLog = 6;
-  weightTable.symbols = MAX_SYMBOLS;
+  weightTable.maxAccuracyLog = 6;
+  weightTable.symbolCount = MAX_SYMBOLS;
   weightTable.valueBits = memory.data(MAX_SYMBOLS);
   isInitialized = true;
 }
