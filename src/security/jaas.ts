@@ -83,7 +83,7 @@ class Parser {
 
   tryConsume(symbol: string): boolean {
     const token = this.#tokens[this.#index];
-    if (token?.kind !== 'sign' || token.readText !== symbol) return false;
+    if (token?.kind !== 'sign' || token.text !== symbol) return false;
     this.#index++;
     return true;
   }
@@ -97,7 +97,7 @@ class Parser {
     if (token?.kind !== 'text') this.fail(`${description} is missing`);
     if (token.isUnterminated === true) this.fail('a quote has no end on its line');
     this.#index++;
-    return token.readText;
+    return token.text;
   }
 
   parseModule(): JaasModule {
@@ -122,14 +122,14 @@ class Parser {
    */
   #parseOption(options: Map<string, string>, lastOptionName: string): string {
     const [key, equals, value] = this.#tokens.slice(this.#index, this.#index + 3);
-    if (key?.kind !== 'text' || equals?.kind !== 'sign' || equals.readText !== '=') {
+    if (key?.kind !== 'text' || equals?.kind !== 'sign' || equals.text !== '=') {
       this.fail(
         `what follows ${lastOptionName} is not an option (name="value"); put the value of ${lastOptionName} into quotes, and a ; after the last option`,
       );
     }
-    if (value?.kind !== 'text') this.fail(`the value of ${key.readText} is missing, or needs quotes`);
+    if (value?.kind !== 'text') this.fail(`the value of ${key.text} is missing, or needs quotes`);
     this.#index += 2;
-    options.set(key.readText, this.readText(`the value of ${key.readText}`));
-    return key.readText;
+    options.set(key.text, this.readText(`the value of ${key.text}`));
+    return key.text;
   }
 }
