@@ -97,7 +97,8 @@ export class Broker {
   /** Starts the process. Waits until a broker responds to Metadata, or a controller to ApiVersions. */
   async start(): Promise<this> {
     const { host = '127.0.0.1', port, dataDirs, patienceMs = PATIENCE_MS, isController, hasTls } = this.#place;
-    const answers = hasTls === true ? takesConnections : isController === true ? answersAsController : answersMetadata;
+    const answersPlaintext = isController === true ? answersAsController : answersMetadata;
+    const answers = hasTls === true ? takesConnections : answersPlaintext;
     const begun = performance.now();
     const started = this.#launch();
     this.#running = started;
@@ -318,7 +319,8 @@ export function newNode(parent: string, node: ClusterNode, more: readonly string
   const own = `${isController ? 'CONTROLLER' : 'PLAINTEXT'}://${host}:${node.port}`;
   const isCombined = controllerPort !== undefined;
   const listeners = isCombined ? `${own},CONTROLLER://${host}:${controllerPort}` : own;
-  const roles = isCombined ? 'broker,controller' : isController ? 'controller' : 'broker';
+  const singleRole = isController ? 'controller' : 'broker';
+  const roles = isCombined ? 'broker,controller' : singleRole;
   return {
     ...place,
     folder,

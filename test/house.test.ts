@@ -429,11 +429,10 @@ describe('the code', () => {
     expect(linesWith(codeFiles, /\.\.\.\{/, withoutStrings)).to.deep.equal([]);
   });
 
-  it('gets no more lists that only serve to declare several constants at once', () => {
-    // The cases in older code. Lower this number when you remove some, and never raise it.
-    const older = 399;
-    const found = linesWith([...code.keys()], /\b(?:const|let) \[[^=]*\] = \[(?!\.\.\.)/);
-    expect(found.length, found.join('\n')).to.be.at.most(older);
+  it('has no lists that only serve to declare several constants at once', () => {
+    expect(linesWith([...code.keys()], /\b(?:const|let) \[[^=]*\] = \[(?!\.\.\.|.*\]\.map\().*\](?: as const)?;/)).to.deep.equal(
+      [],
+    );
   });
 
   it('has a comment at the start of every file of src', () => {

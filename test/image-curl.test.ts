@@ -30,7 +30,10 @@ describe("the image's curl", () => {
         const { method, url = '', headers } = request;
         if (url === '/slow') return;
         const isEarly = url.startsWith('/early') && ++attempts < 2;
-        const status = url === '/none' ? 404 : url.startsWith('/moved') ? 302 : isEarly ? Number(url.slice(7) || 503) : 200;
+        let status = 200;
+        if (url === '/none') status = 404;
+        else if (url.startsWith('/moved')) status = 302;
+        else if (isEarly) status = Number(url.slice(7) || 503);
         const location = url === '/moved/away' ? `http://localhost:${request.socket.localPort}/there` : '/there';
         response.writeHead(status, status === 302 ? { location } : {});
         const secrets = [headers.authorization ?? '-', ...(headers.cookie === undefined ? [] : [headers.cookie])];

@@ -332,16 +332,17 @@ async function producers(folder: string, jars: string, tools: ToolServer): Promi
     await Promise.all(sides.map(stopped));
   }
   for (const name of names) {
-    const [theirs, ours] = [[], []] as string[][];
+    const theirs: string[] = [];
+    const ours: string[] = [];
     for (const [lines, directory] of [
       [theirs, directories[0]],
       [ours, directories[1]],
     ] as const) {
-      if (directory === undefined || lines === undefined) continue;
+      if (directory === undefined) continue;
       lines.push(...(await batchesOf(tools, directory, `${name}-out`)), ...(await notesOf(tools, directory, name)));
     }
-    same(`${name}: ${theirs?.length} batches and notes of the coordinator`, theirs ?? [], ours ?? []);
-    if (process.env['SHOW'] !== undefined) console.log(theirs?.join('\n'));
+    same(`${name}: ${theirs.length} batches and notes of the coordinator`, theirs, ours);
+    if (process.env['SHOW'] !== undefined) console.log(theirs.join('\n'));
   }
 }
 

@@ -133,14 +133,10 @@ const portText = (port: number): string => {
 };
 
 async function talk(side: Side, { lines, isLimited, isSigned, isFetched, answers = 1 }: Scenario): Promise<string[]> {
-  const port =
-    isFetched === true
-      ? side.fetchedPort
-      : isSigned === true
-        ? side.signedPort
-        : isLimited === true
-          ? side.limitedPort
-          : side.port;
+  let port = side.port;
+  if (isFetched === true) port = side.fetchedPort;
+  else if (isSigned === true) port = side.signedPort;
+  else if (isLimited === true) port = side.limitedPort;
   const client = new PlainClient({ host: '127.0.0.1', port }, 4 * DELAY_MS);
   const heard: string[] = [];
   let last: Buffer = Buffer.alloc(0);

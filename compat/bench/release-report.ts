@@ -63,7 +63,9 @@ export function changeOf({ release, current }: Pairs): Change {
   const ratios = release.map((value, round) => (current[round] ?? Number.NaN) / value).toSorted((a, b) => a - b);
   const rank = rankOfLeast(ratios.length);
   if (rank === 0) throw new Error(`${ratios.length} rounds are too few to distinguish a change from noise`);
-  const [least = 0, ratio = 0, most = 0] = [ratios[rank - 1], median(ratios), ratios.at(-rank)];
+  const least = ratios[rank - 1] ?? 0;
+  const ratio = median(ratios) ?? 0;
+  const most = ratios.at(-rank) ?? 0;
   return { ratio, least, most, verdict: verdictOf(least, ratio, most) };
 }
 

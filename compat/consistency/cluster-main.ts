@@ -51,7 +51,9 @@ const seed = Number(values.seed ?? Date.now() % 1_000_000);
 const listed = values.clients === undefined ? [] : readFileSync(values.clients, 'utf8').trim().split('\n');
 const programs = new Map(listed.map((line) => line.split(' ')).map(([name = '', ...command]) => [name, command]));
 
-const [found, differences, damage]: [Anomaly[], string[], string[]] = [[], [], []];
+const found: Anomaly[] = [];
+const differences: string[] = [];
+const damage: string[] = [];
 const metadataDifferences: string[] = [];
 /** The leader of the quorum in each epoch. */
 const leaders = new Map<number, number>();

@@ -136,7 +136,9 @@ export class Network {
 
   /** Closes the node's open connections to other nodes. Some kernels do not support this. */
   private async disconnect(id: number, ways: readonly Way[]): Promise<void> {
-    const peers = new Set(ways.flatMap(({ from, to }) => (from === id ? [to] : to === id ? [from] : [])));
+    const peers = new Set(
+      ways.filter(({ from, to }) => from === id || to === id).map(({ from, to }) => (from === id ? to : from)),
+    );
     if (peers.size === 0) return;
     const filter = [...peers].flatMap((peer, i) => [...(i === 0 ? [] : ['or']), 'dst', addressOf(peer)]);
     await this.runAs(id, ['ss', '-K', '-t', ...filter]);

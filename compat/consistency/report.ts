@@ -14,7 +14,8 @@ export function summary({ history, faults }: Round, seconds: number): string {
   const outcomes = new Map<string, number>();
   for (const { transactionalId, outcome, steps } of history.attempts) {
     const isSend = transactionalId === null && steps[0]?.kind === 'send';
-    const what = isSend ? `plain records ${outcome}` : transactionalId === null ? 'polls' : outcome;
+    const otherLabel = transactionalId === null ? 'polls' : outcome;
+    const what = isSend ? `plain records ${outcome}` : otherLabel;
     outcomes.set(what, (outcomes.get(what) ?? 0) + 1);
   }
   const records = history.surveys.reduce((sum, { entries }) => sum + entries.length, 0);

@@ -8,7 +8,8 @@ const ITEMS = ['teapot', 'lamp', 'bicycle', 'map', 'umbrella'];
 const ORDERS = 240;
 
 function orderOf(number: number): { key: string; value: string; headers: Record<string, string>; timestamp: string } {
-  const [customer = '', item = ''] = [CUSTOMERS[(number * 7) % CUSTOMERS.length], ITEMS[(number * 3) % ITEMS.length]];
+  const customer = CUSTOMERS[(number * 7) % CUSTOMERS.length] ?? '';
+  const item = ITEMS[(number * 3) % ITEMS.length] ?? '';
   const value = { id: 41_000 + number, customer, item, total: 5 + ((number * 37) % 90) };
   const timestamp = Date.now() - (ORDERS - number) * 700;
   return { key: customer, value: JSON.stringify(value), headers: { source: 'web' }, timestamp: String(timestamp) };

@@ -71,7 +71,8 @@ export function faultsOfReads(lines: readonly Line[], logs: readonly Log[]): str
   const committed = logs.map(() => 0);
   const take = ({ partition, offset, value }: Read): void => {
     const at = `partition ${partition}, offset ${offset}`;
-    const [expected = 0, floor = 0] = [next[partition], committed[partition]];
+    const expected = next[partition] ?? 0;
+    const floor = committed[partition] ?? 0;
     if (offset > expected) faults.push(`${at}: read where ${expected} was next`);
     if (offset < floor) faults.push(`${at}: read again after ${floor} had been committed`);
     if (logs[partition]?.[offset] !== value) faults.push(`${at}: read ${value}, and ${logs[partition]?.[offset]} is there`);

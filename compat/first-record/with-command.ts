@@ -87,12 +87,9 @@ export async function startFromOtherLanguages(checks: Checks): Promise<void> {
     writeFileSync(join(folder, surrounding.file), surrounding.around(text));
     const { stdout, stderr } = runWithBlumfeld(surrounding.command, folder);
     const address = /^\S+:\d+$/m.exec(stdout)?.[0];
-    const fault =
-      address === undefined
-        ? stdout + stderr
-        : (await isServed(address))
-          ? `the broker on ${address} was left behind`
-          : undefined;
+    let fault: string | undefined;
+    if (address === undefined) fault = stdout + stderr;
+    else if (await isServed(address)) fault = `the broker on ${address} was left behind`;
     checks.check(`${place}: a broker started and stopped from ${language}`, fault);
     removeFolder(folder);
   }

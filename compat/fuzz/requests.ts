@@ -214,7 +214,9 @@ export class RequestFuzzer {
   }
 
   async #look(isOver: () => boolean): Promise<void> {
-    for (let [at, beforeMs] = [0, 0]; !isOver(); ) {
+    let at = 0;
+    let beforeMs = 0;
+    while (!isOver()) {
       await new Promise((resolve) => setTimeout(resolve, 100));
       if (this.requests < at && performance.now() < beforeMs) continue;
       at = this.requests + LOOK_EVERY;

@@ -72,9 +72,12 @@ export async function tools(checks: Checks, jars: string, toolJars: string, fold
     const login = join(folder, 'login.properties');
     if (asked.user !== undefined) writeFileSync(login, loginOf(asked.user).join('\n'));
     const port = asked.user === undefined ? nodes.portOf(at) : securedPorts[at - 1];
-    const args = asked.args.map((arg) =>
-      arg === 'AT' ? `127.0.0.1:${port}` : arg === 'FILE' ? file : arg === 'LOGIN' ? login : own(arg),
-    );
+    const placeholders = new Map([
+      ['AT', `127.0.0.1:${port}`],
+      ['FILE', file],
+      ['LOGIN', login],
+    ]);
+    const args = asked.args.map((arg) => placeholders.get(arg) ?? own(arg));
     const { code, stdout, stderr } = await server.run(`org.apache.kafka.tools.${asked.main}`, args);
     const lines = `exit code ${code}\n${stdout}${stderr}`.split('\n').filter((line) => !/^\s+at /.test(line));
     let text = lines.map(readable).join('\n');

@@ -34,7 +34,8 @@ async function play(checks: Checks, name: string, command: readonly string[], re
   const results = new Map<string, string>();
   for await (const line of createInterface({ input: child.stdout })) {
     const [, result, scenario = '', why = ''] = /^(ok|FAIL|n\/a) ([\w-]+)(?:: (.*))?$/.exec(line) ?? [];
-    if (result !== undefined) results.set(scenario, result === 'FAIL' ? `FAIL ${why}` : result === 'ok' ? result : `n/a: ${why}`);
+    if (result === 'ok') results.set(scenario, result);
+    else if (result !== undefined) results.set(scenario, result === 'FAIL' ? `FAIL ${why}` : `n/a: ${why}`);
   }
   await exited;
   for (const [scenario, what] of Object.entries(SCENARIOS)) {

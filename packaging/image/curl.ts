@@ -152,7 +152,9 @@ interface Question {
 }
 
 function ask({ url, method, headers, body }: Question, options: Options, signal: AbortSignal): Promise<Answer> {
-  const family = options.ipv4 === true ? 4 : options.ipv6 === true ? 6 : undefined;
+  let family: 4 | 6 | undefined;
+  if (options.ipv4 === true) family = 4;
+  else if (options.ipv6 === true) family = 6;
   const tls = {
     rejectUnauthorized: options.insecure !== true,
     ...(options.cacert === undefined ? {} : { ca: readFileSync(options.cacert) }),
@@ -198,7 +200,8 @@ async function answerOf(text: string, options: Options): Promise<Answer> {
     url.search += `${url.search === '' ? '?' : '&'}${body.toString()}`;
     body = undefined;
   }
-  let method = options.request ?? (options.head === true ? 'HEAD' : body === undefined ? 'GET' : 'POST');
+  const defaultMethod = body === undefined ? 'GET' : 'POST';
+  let method = options.request ?? (options.head === true ? 'HEAD' : defaultMethod);
   const seconds = Number(options['max-time'] ?? 0);
   const signal = seconds > 0 ? AbortSignal.timeout(seconds * 1000) : new AbortController().signal;
   try {
@@ -298,7 +301,8 @@ async function curl(args: string[]): Promise<number> {
     for (const url of urls) await withRetries(url, given);
     return 0;
   } catch (error) {
-    const code = error instanceof Failure ? error.code : options === undefined ? WRONG_OPTION : 26;
+    const defaultCode = options === undefined ? WRONG_OPTION : 26;
+    const code = error instanceof Failure ? error.code : defaultCode;
     const isQuiet = options?.silent === true && options['show-error'] !== true;
     if (!isQuiet) process.stderr.write(`curl: (${code}) ${(error as Error).message}\n`);
     return code;

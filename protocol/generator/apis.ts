@@ -7,8 +7,11 @@ import { empty, range } from './versions.ts';
 
 export function generateApis(apis: Api[]): void {
   const alive = apis.filter((a) => a.versions !== 'none').sort((a, b) => a.key - b.key);
-  const [clientImports, serverImports]: [string[], string[]] = [[], []];
-  const [table, serverTable, apiTypes]: [string[], string[], string[]] = [[], [], []];
+  const clientImports: string[] = [];
+  const serverImports: string[] = [];
+  const table: string[] = [];
+  const serverTable: string[] = [];
+  const apiTypes: string[] = [];
   for (const api of alive) {
     const lines: string[] = [];
     for (const side of ['request', 'response'] as const) {

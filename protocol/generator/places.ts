@@ -172,16 +172,12 @@ function text(places: readonly Place[]): string {
 }
 
 function rolesIn(places: readonly Place[]): string[] {
-  const all = places.flatMap(({ role, fields = [] }) => [
-    ...(role === 'coordinator'
-      ? ['groupId', 'transactionalId']
-      : role === 'topicId'
-        ? ['topic']
-        : role === undefined
-          ? []
-          : [role]),
-    ...rolesIn(fields),
-  ]);
+  const all = places.flatMap(({ role, fields = [] }) => {
+    const nestedRoles = rolesIn(fields);
+    if (role === undefined) return nestedRoles;
+    if (role === 'coordinator') return ['groupId', 'transactionalId', ...nestedRoles];
+    return [role === 'topicId' ? 'topic' : role, ...nestedRoles];
+  });
   return [...new Set(all)].filter((role) => role !== 'error');
 }
 

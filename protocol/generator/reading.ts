@@ -97,12 +97,11 @@ function readPrimitive(kind: string, nullable: string, compact: string): string 
     const plain = n ? `nullable${upper(base)}` : base;
     return `r.${c ? `compact${upper(plain)}` : plain}()`;
   };
-  const byNull = (c: boolean): string =>
-    nullable === 'true'
-      ? pick(true, c)
-      : nullable === 'false'
-        ? pick(false, c)
-        : `(${nullable} ? ${pick(true, c)} : ${pick(false, c)})`;
+  const byNull = (c: boolean): string => {
+    if (nullable === 'true') return pick(true, c);
+    if (nullable === 'false') return pick(false, c);
+    return `(${nullable} ? ${pick(true, c)} : ${pick(false, c)})`;
+  };
   if (compact === 'true') return byNull(true);
   return compact === 'false' ? byNull(false) : `(${compact} ? ${byNull(true)} : ${byNull(false)})`;
 }

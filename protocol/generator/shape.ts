@@ -66,7 +66,8 @@ export class Shape {
   ts(field: Field, draft: boolean): string {
     const kind = field.type.replace('[]', '');
     const p = PRIMITIVE[kind];
-    let type = p ? (draft ? p.draft : p.ts) : this.typeName(field) + (draft ? 'Draft' : '');
+    const primitiveType = draft ? p?.draft : p?.ts;
+    let type = primitiveType ?? this.typeName(field) + (draft ? 'Draft' : '');
     if (field.type.startsWith('[]')) type = draft ? `readonly ${type.includes(' ') ? `(${type})` : type}[]` : `${type}[]`;
     const nullable = this.nullable(field) || this.defaultOf(field) === 'null';
     return nullable ? `${type} | null` : type;

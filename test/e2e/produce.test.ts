@@ -65,12 +65,10 @@ describe('a kafkajs producer', () => {
         expect(bytes(record.key), `key ${i}`).to.equal(bytes(message.key));
         expect(bytes(record.value), `value ${i}`).to.equal(bytes(message.value));
         if (message.timestamp !== undefined) expect(record.timestamp, `timestamp ${i}`).to.equal(message.timestamp);
-        const text = (value: unknown): unknown =>
-          Array.isArray(value)
-            ? value.map(text)
-            : Buffer.isBuffer(value)
-              ? value.toString('hex')
-              : Buffer.from(String(value)).toString('hex');
+        const text = (value: unknown): unknown => {
+          if (Array.isArray(value)) return value.map(text);
+          return Buffer.isBuffer(value) ? value.toString('hex') : Buffer.from(String(value)).toString('hex');
+        };
         const headers = (of: object | undefined): unknown =>
           Object.fromEntries(Object.entries(of ?? {}).map(([key, value]) => [key, text(value)]));
         expect(headers(record.headers), `headers ${i}`).to.deep.equal(headers(message.headers));

@@ -27,7 +27,7 @@ function unpacked(name: string): string {
 
 /** The contents of an image, in an order that does not depend on the order of the records. */
 function contents(image: MetadataImage) {
-  const sorted = <V>(map: ReadonlyMap<string | number, V>) => [...map].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0));
+  const sorted = <V>(map: ReadonlyMap<string | number, V>) => [...map].sort(([a], [b]) => (a < b ? -1 : 1));
   return {
     topics: sorted(image.topicsByName).map(([name, topic]) => [name, topic.id, sorted(topic.partitions)]),
     configs: [...image.configuredResources()]

@@ -150,7 +150,9 @@ function keptBatches(directory: Directory, partition: string, damage: Damage): r
   if (damage.path.endsWith('log-start-offset-checkpoint') || damage.path.endsWith('partition.metadata')) return [];
   if (!damage.path.endsWith('.log') || partitionOf(damage.path) !== partition) return all;
   const segment = Number(/(\d{20})\.log$/.exec(damage.path)?.[1]);
-  const from = damage.kind === 'flipped' ? damage.at : damage.kind === 'truncated' ? damage.size : 0;
+  let from = 0;
+  if (damage.kind === 'flipped') from = damage.at;
+  else if (damage.kind === 'truncated') from = damage.size;
   const hit = all.findIndex((batch) => batch.segment === segment && batch.end > from);
   if (hit < 0) return all;
   const lastOffsetOf = (index: number): number => (all[index + 1]?.baseOffset ?? Number.MAX_SAFE_INTEGER) - 1;

@@ -170,10 +170,8 @@ class Run {
     const maxBytes = random.below(5000);
     const minOneBatch = random.below(2) === 0;
     const upTo = (['logEnd', 'highWatermark', 'lastStable'] as const)[random.below(3)] ?? 'logEnd';
-    const bound = Math.min(
-      upTo === 'logEnd' ? log.logEndOffset : upTo === 'highWatermark' ? log.highWatermark : log.lastStableOffset,
-      log.writtenOffset,
-    );
+    const committedOffset = upTo === 'highWatermark' ? log.highWatermark : log.lastStableOffset;
+    const bound = Math.min(upTo === 'logEnd' ? log.logEndOffset : committedOffset, log.writtenOffset);
     const cutsLast = random.below(2) === 0;
     const got = await log.read(offset, { maxBytes, minOneBatch, readBound: upTo, allowsPartialLastBatch: cutsLast });
     const given = Buffer.isBuffer(got.records) ? got.records : Buffer.concat(got.records);

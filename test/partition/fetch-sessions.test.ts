@@ -419,7 +419,8 @@ describe('Fetch sessions', () => {
         const order = [...context.session.partitions.values()].map(({ index }) => index);
         expect(order.slice(order.length - withRecords.length), what).to.deep.equal(withRecords);
       }
-      epoch = answer.sessionId === 0 ? 0 : context.kind === 'incremental' ? epoch + 1 : 1;
+      if (answer.sessionId === 0) epoch = 0;
+      else epoch = context.kind === 'incremental' ? epoch + 1 : 1;
       id = answer.sessionId;
       if (below(10) !== 0) continue;
       [id, epoch] = [0, 0];

@@ -7,7 +7,8 @@ const escaped = (text: string): string => text.replaceAll('|', '\\|').replaceAll
 const code = (text: string): string => `\`${text.replaceAll('|', '\\|')}\``;
 
 function defaultOf({ default: value, development }: ConfigFact): string {
-  const shown = value === undefined || value === null ? '' : value === '' ? 'empty' : code(value);
+  let shown = '';
+  if (value !== undefined && value !== null) shown = value === '' ? 'empty' : code(value);
   return development === undefined ? shown : `${shown}, here ${code(development)}`;
 }
 

@@ -94,7 +94,8 @@ export function registryOver(running: RegistryHost, formats = FORMATS): Pick<Sma
 function askerOf(handler: HttpHandler): SmallRegistry['ask'] {
   return async (request, body, headers = {}) => {
     const [method = '', target = ''] = request.split(' ');
-    const bytes = Buffer.from(typeof body === 'string' ? body : body === undefined ? '' : JSON.stringify(body));
+    const json = body === undefined ? '' : JSON.stringify(body);
+    const bytes = Buffer.from(typeof body === 'string' ? body : json);
     const answer = await handler({
       method,
       target,

@@ -15,7 +15,8 @@ function within(range: string | undefined, version: number): boolean {
   const match = /^(\d+)(\+|-(\d+))?$/.exec(range ?? 'none');
   if (match === null) return false;
   const min = Number(match[1]);
-  const max = match[2] === undefined ? min : match[2] === '+' ? Number.POSITIVE_INFINITY : Number(match[3]);
+  let max = min;
+  if (match[2] !== undefined) max = match[2] === '+' ? Number.POSITIVE_INFINITY : Number(match[3]);
   return version >= min && version <= max;
 }
 

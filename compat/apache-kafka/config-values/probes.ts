@@ -191,12 +191,12 @@ export async function answersOf(connect: () => PlainClient, all: readonly Probe[
 }
 
 async function answerOf(client: PlainClient, { api, draft }: Ask): Promise<Answer> {
-  const one =
-    api === 'createTopics'
-      ? (await client.call(api, draft, VERSIONS[api], CLIENT)).topics[0]
-      : api === 'alterConfigs'
-        ? (await client.call(api, draft, VERSIONS[api], CLIENT)).responses[0]
-        : (await client.call(api, draft, VERSIONS[api], CLIENT)).responses[0];
+  const send = async () => {
+    if (api === 'createTopics') return (await client.call(api, draft, VERSIONS[api], CLIENT)).topics[0];
+    if (api === 'alterConfigs') return (await client.call(api, draft, VERSIONS[api], CLIENT)).responses[0];
+    return (await client.call(api, draft, VERSIONS[api], CLIENT)).responses[0];
+  };
+  const one = await send();
   if (one === undefined) throw new Error(`the response to ${api} is empty`);
   return [one.errorCode, one.errorMessage ?? null];
 }

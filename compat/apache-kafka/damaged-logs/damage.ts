@@ -101,7 +101,9 @@ function stopsApacheKafka(folder: string, damage: Damage, wasKilled: boolean): b
 
 /** Returns the content of a file after the damage, or undefined if the file is missing. */
 function leftBy(folder: string, { way, file, at, by, other }: Damage, name: string): Buffer | undefined {
-  const source = way !== 'swapped' ? name : name === file ? other : name === other ? file : name;
+  let source = name;
+  if (way === 'swapped' && name === file) source = other;
+  else if (way === 'swapped' && name === other) source = file;
   const path = join(folder, source ?? name);
   if ((way === 'missing' && name === file) || !existsSync(path)) return undefined;
   const bytes = readFileSync(path);
@@ -231,5 +233,7 @@ function damaged(bytes: Buffer, way: Way, at: number, by: number): Buffer {
   }
 }
 
-export const told = ({ way, file, at, by, other }: Damage): string =>
-  `${file} ${way}${way === 'missing' || way === 'emptied' ? '' : way === 'swapped' ? ` with ${other}` : ` at ${at} by ${by}`}`;
+export function told({ way, file, at, by, other }: Damage): string {
+  if (way === 'missing' || way === 'emptied') return `${file} ${way}`;
+  return way === 'swapped' ? `${file} ${way} with ${other}` : `${file} ${way} at ${at} by ${by}`;
+}

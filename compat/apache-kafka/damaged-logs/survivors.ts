@@ -65,7 +65,8 @@ export async function viewsOfApacheKafka(
       if (damaged.length === 0) throw error;
       const words = lastWords(linesSaid(place));
       const why = words[1] ?? words[0] ?? String(error);
-      const culprit = damaged.length === 1 ? damaged[0] : named++ < NAMED ? culpritOf(words, damaged) : undefined;
+      let culprit = damaged[0];
+      if (damaged.length !== 1) culprit = named++ < NAMED ? culpritOf(words, damaged) : undefined;
       if (culprit?.damage === undefined) {
         console.log(`# Apache Kafka does not start with one of ${damaged.length} logs, and does not name it: ${why}`);
         const middle = cases.length >> 1;

@@ -12,7 +12,10 @@ const textAt = (element: Plain, field: string): string =>
 function maskedArray(how: How & object, elements: Plain[], prefix: string): Plain[] {
   if ('sort' in how) {
     const key = (element: Plain): string => `${textAt(element, how.sort).padStart(12, '0')} ${textAt(element, 'topicId')}`;
-    return elements.toSorted((a, b) => (key(a) < key(b) ? -1 : key(a) > key(b) ? 1 : 0));
+    return elements.toSorted((a, b) => {
+      if (key(a) < key(b)) return -1;
+      return key(a) > key(b) ? 1 : 0;
+    });
   }
   if ('without' in how) return elements.filter((element) => !how.without.includes(textAt(element, 'name')));
   if ('own' in how)

@@ -107,8 +107,11 @@ export async function playHistories(beside: Beside, seed: number, histories: His
         }
       } else {
         const act = below(12);
-        const leaves = act === 0 ? -1 : act === 1 && at === 0 ? -2 : undefined;
-        const more: Request = leaves !== undefined ? { memberEpoch: leaves } : act === 2 ? { memberEpoch: 1 + below(9) } : {};
+        let leaves: number | undefined;
+        if (act === 0) leaves = -1;
+        else if (act === 1 && at === 0) leaves = -2;
+        const memberEpoch = act === 2 ? 1 + below(9) : leaves;
+        const more: Request = memberEpoch === undefined ? {} : { memberEpoch };
         const acknowledges = act > 4;
         answers = await thread.beat(`${groupId}, step ${step}`, more, acknowledges, below(4) === 0 ? 0 : 1);
         const isOut = leaves !== undefined || answers[0].errorCode !== 0;

@@ -97,7 +97,8 @@ function question(): Question {
     return { ...newStreamsMember(`member-${at}`), processId, state, epoch, previousEpoch: epoch - 1, assigned, revoking };
   });
   const [member = newStreamsMember('')] = members;
-  const saidToOwn = below(4) === 0 ? null : below(4) === 0 ? new Heap().withoutEpochs : said.withoutEpochs;
+  const drawOwnedTasks = () => (below(4) === 0 ? new Heap().withoutEpochs : said.withoutEpochs);
+  const saidToOwn = below(4) === 0 ? null : drawOwnedTasks();
   const next = computeNextStreamsMemberState(member, {
     target: { epoch: EPOCH, tasks: target.withoutEpochs },
     reportedTasks: saidToOwn,

@@ -48,7 +48,10 @@ function valuesIn(after: FakeFiles): Map<number, Buffer | null> {
   return values;
 }
 
-const keyOf = (n: number): string => (n % 30 === 10 ? 'deleted' : n % 25 === 5 ? `once-${n}` : `key-${n % 7}`);
+const keyOf = (n: number): string => {
+  if (n % 30 === 10) return 'deleted';
+  return n % 25 === 5 ? `once-${n}` : `key-${n % 7}`;
+};
 
 async function append(log: Log, values: ReadonlyMap<number, Buffer | null>): Promise<void> {
   for (let n = 60; n < 80; n++) {

@@ -344,7 +344,8 @@ export class Groups {
   heartbeat(memberId: string, generation: number, instanceId: string | null = null, groupId = 'g'): number {
     const request = { groupId, generationId: generation, memberId, groupInstanceId: instanceId };
     const answer = this.answerOf(this.ask({ kind: 'heartbeat', request }));
-    return answer.kind === 'refused' ? answer.error : answer.kind === 'heartbeat' ? answer.response.errorCode : Number.NaN;
+    if (answer.kind === 'refused') return answer.error;
+    return answer.kind === 'heartbeat' ? answer.response.errorCode : Number.NaN;
   }
 
   leave(...members: { memberId?: string; instanceId?: string; reason?: string }[]): number[] {

@@ -15,10 +15,8 @@ describe('The metadata hash', () => {
   });
 
   it("equals Apache Kafka's hash of a group, in any order of the topics", () => {
-    const [orders, payments] = [
-      ['orders', -545218790651726591n],
-      ['payments', -6494698384000779125n],
-    ] as const;
+    const orders = ['orders', -545218790651726591n] as const;
+    const payments = ['payments', -6494698384000779125n] as const;
     expect(computeGroupHash(new Map([orders, payments]))).to.equal(-1863531327969677174n);
     expect(computeGroupHash(new Map([payments, orders]))).to.equal(-1863531327969677174n);
     expect(computeGroupHash(new Map([['orders', 1541231155000422089n]]))).to.equal(8803266632207587259n);

@@ -50,7 +50,9 @@ const differences = (newer: string, older: string): readonly string[] =>
 function valueOf(type: string): unknown {
   if (type === 'Inner' || type === 'Other') return { a: 1 };
   if (type.startsWith('map')) return { k: 1 };
-  return type === 'string' ? '1' : type === 'bytes' ? Buffer.from('1') : type === 'bool' ? true : 1;
+  if (type === 'string') return '1';
+  if (type === 'bytes') return Buffer.from('1');
+  return type === 'bool' ? true : 1;
 }
 
 /** Writes the value 1 in the same way for all types. */

@@ -71,9 +71,10 @@ function textFor(schema: unknown, isExtreme: boolean): fc.Arbitrary<string> {
     case 'float':
     case 'double': {
       const numbers = { noNaN: !isExtreme, noDefaultInfinity: !isExtreme };
-      return (type === 'float' ? fc.float(numbers) : fc.double(numbers)).map((number) =>
-        Number.isFinite(number) ? (Object.is(number, -0) ? '-0.0' : String(number)) : `"${number}"`,
-      );
+      return (type === 'float' ? fc.float(numbers) : fc.double(numbers)).map((number) => {
+        if (!Number.isFinite(number)) return `"${number}"`;
+        return Object.is(number, -0) ? '-0.0' : String(number);
+      });
     }
     case 'bytes':
       return fc.uint8Array({ maxLength: 8 }).map(latin1);
@@ -156,12 +157,8 @@ describe('random records', () => {
           Object.fromEntries(
             fields.map(({ type: kind, label }, index) => {
               const value = valueFor(kind, depth);
-              const shown =
-                label === 'map'
-                  ? { [index % 2 === 0 ? 'k' : protobuf.util.longToHash(5)]: value }
-                  : label === 'repeated '
-                    ? [value]
-                    : value;
+              const unkeyedValue = label === 'repeated ' ? [value] : value;
+              const shown = label === 'map' ? { [index % 2 === 0 ? 'k' : protobuf.util.longToHash(5)]: value } : unkeyedValue;
               return [`aField${index}`, shown];
             }),
           );

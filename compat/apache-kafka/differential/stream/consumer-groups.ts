@@ -110,6 +110,8 @@ function beating(chance: Chance, who: Who): StreamRequest {
   const version = anyVersion(chance, 'consumerGroupHeartbeat');
   const says = chance.often(0.7);
   const changes = chance.often(0.15);
+  const drawTopics = () => (chance.often(0.15) ? [] : topics(chance));
+  const drawRegex = () => (chance.often(0.3) ? '' : expression(chance));
   const body: Body = {
     groupId: `$g:${who.group}`,
     memberId: idOf(who),
@@ -117,8 +119,8 @@ function beating(chance: Chance, who: Who): StreamRequest {
     instanceId: chance.often(0.9) ? instanceOf(who) : null,
     rackId: null,
     rebalanceTimeoutMs: chance.often(0.1) ? 60_000 : -1,
-    subscribedTopicNames: changes ? (chance.often(0.15) ? [] : topics(chance)) : null,
-    subscribedTopicRegex: changes && chance.often(0.4) ? (chance.often(0.3) ? '' : expression(chance)) : null,
+    subscribedTopicNames: changes ? drawTopics() : null,
+    subscribedTopicRegex: changes && chance.often(0.4) ? drawRegex() : null,
     serverAssignor: null,
     topicPartitions: says ? ownOf(who) : null,
   };

@@ -127,7 +127,8 @@ function value(walk: Walk, scene: Scene, field: Field): Json {
   const inner = field.fields ?? walk.structs.find((one) => one.name === field.type.replace('[]', ''))?.fields;
   const isArray = field.type.startsWith('[]');
   if (nullable && (isArray || inner !== undefined)) {
-    const none = !isArray || field.name === 'assignments' ? 0.85 : scene.api === 'createTopics' ? 0 : RARELY_NULL;
+    const nullArrayShare = scene.api === 'createTopics' ? 0 : RARELY_NULL;
+    const none = !isArray || field.name === 'assignments' ? 0.85 : nullArrayShare;
     if (walk.chance.often(none)) return null;
   }
   if (!isArray) return inner === undefined ? fieldValue(walk.chance, scene, field, walk.choices) : struct(walk, scene, inner);

@@ -69,27 +69,18 @@ export async function playStreams(
   o: StreamOptions,
 ): Promise<{ readonly compared: number; readonly failed: number }> {
   const seed = o.seed ?? SEED;
-  const special =
-    o.transactions === true
-      ? generateTransactions
-      : o.groups === true
-        ? generateGroups
-        : o.shares === true
-          ? generateShares
-          : generate;
+  const focus = [
+    { isSelected: o.transactions, subject: 'transactions', generate: generateTransactions },
+    { isSelected: o.groups, subject: 'consumer groups', generate: generateGroups },
+    { isSelected: o.shares, subject: 'share groups', generate: generateShares },
+  ].find(({ isSelected }) => isSelected === true);
+  const special = focus?.generate ?? generate;
   const make = o.users === true ? generateAsUser : special;
   const timestamp = Date.now() - 60_000;
   const began = Date.now();
   const all = `requests to ${STREAM_APIS.length} APIs`;
-  const subject =
-    o.transactions === true
-      ? 'transactions'
-      : o.groups === true
-        ? 'consumer groups'
-        : o.shares === true
-          ? 'share groups'
-          : undefined;
-  const what = o.users === true ? `${all} by users with ACLs` : subject === undefined ? all : `requests about ${subject}`;
+  const subject = focus === undefined ? all : `requests about ${focus.subject}`;
+  const what = o.users === true ? `${all} by users with ACLs` : subject;
   console.log(`random streams of ${what} from seed ${seed}`);
   const found = new Map<string, { readonly difference: Difference; readonly stream: number; times: number }>();
   const asked = new Map<string, number>();

@@ -53,8 +53,10 @@ const NOT_COMPARABLE: ReadonlySet<string> = new Set(['message.timestamp.type', '
 export const CONFIGS_OF_TOPICS = TOPIC_CONFIGS.filter(({ name }) => !name.startsWith('confluent.'));
 
 const NUMBERS = ['0', '1', '-1', '1000', '1048576', '86400000', '2147483648', '9223372036854775807', '12.5', 'abc', '', ' 7 '];
-const factsOf = (resourceType: number | undefined): readonly ConfigFact[] =>
-  resourceType === 4 ? BROKER_CONFIGS : resourceType === 32 ? GROUP_CONFIGS : CONFIGS_OF_TOPICS;
+function factsOf(resourceType: number | undefined): readonly ConfigFact[] {
+  if (resourceType === 4) return BROKER_CONFIGS;
+  return resourceType === 32 ? GROUP_CONFIGS : CONFIGS_OF_TOPICS;
+}
 
 function configName(chance: Chance, scene: Scene): string {
   if (chance.often(scene.oddness)) return chance.one(['no.such.config', '', 'Retention.ms', 'cleanup.policy ']);
@@ -357,14 +359,11 @@ const CHOICES: Readonly<Record<string, Choice>> = {
   replicaId: among([-1], [-1]),
   requireStable: truth,
   resourceName: choice(
-    (chance, scene) =>
-      scene.resourceType === 4
-        ? chance.one(['1', ''])
-        : scene.resourceType === 32
-          ? `$g:${scene.group}`
-          : scene.resourceType === 16
-            ? '$n:metrics'
-            : `$t:${scene.topic}`,
+    (chance, scene) => {
+      if (scene.resourceType === 4) return chance.one(['1', '']);
+      if (scene.resourceType === 32) return `$g:${scene.group}`;
+      return scene.resourceType === 16 ? '$n:metrics' : `$t:${scene.topic}`;
+    },
     (chance) => chance.one(['', 'a b', '99', '$n:nothing', '1', `$t:${chance.below(TOPICS)}`]),
   ),
   resourceType: choice(

@@ -120,7 +120,8 @@ export class NewReader extends Reader {
     const joins = memberEpoch === 0;
     const saysAll = joins || this.#saysAll;
     const owned = [...this.positions.keys()].sort().join();
-    const topicPartitions = joins ? [] : saysAll || owned !== this.#saidToOwn ? this.#owned() : null;
+    const reportedPartitions = saysAll || owned !== this.#saidToOwn ? this.#owned() : null;
+    const topicPartitions = joins ? [] : reportedPartitions;
     const request = {
       groupId: GROUP,
       memberId: this.memberId,
