@@ -81,127 +81,127 @@ export class NodeFile implements OpenFile, SuspendableFile {
    * The sets of open files contain this object, while `this` is a proxy in a node that can be
    * killed.
    */
-  readonly #unproxiedSelf: NodeFile = this;
-  readonly #flags: number;
-  #openDescriptor: number | undefined;
+  private readonly unproxiedSelf: NodeFile = this;
+  private readonly flags: number;
+  private openDescriptor: number | undefined;
   /** Identifies the file while it has no descriptor. */
-  #inode = 0;
+  private inode = 0;
   /**
    * The number of reasons to keep the descriptor: running disk jobs, and the removal of the file's
    * name.
    */
-  #pinCount = 0;
-  #isClosed = false;
+  private pinCount = 0;
+  private isClosed = false;
   /** Set while the file is being read from the disk. */
-  #readTracker: DiskReadTracker | undefined;
+  private readTracker: DiskReadTracker | undefined;
 
   constructor(path: string, descriptor: number, mode: OpenMode = 'write') {
     this.path = path;
     this.currentPath = path;
-    this.#flags = mode === 'read' ? OPEN_FLAGS_BY_MODE.read : OPEN_FLAGS_BY_MODE.write;
-    this.#openDescriptor = descriptor;
-    this.#register();
-    trackFile(this.#unproxiedSelf);
+    this.flags = mode === 'read' ? OPEN_FLAGS_BY_MODE.read : OPEN_FLAGS_BY_MODE.write;
+    this.openDescriptor = descriptor;
+    this.register();
+    trackFile(this.unproxiedSelf);
   }
 
   /** Valid only until another file is used. */
   get descriptor(): number {
-    return this.#openDescriptor ?? this.#resume();
+    return this.openDescriptor ?? this.resume();
   }
 
   get isBusy(): boolean {
-    return this.#pinCount > 0;
+    return this.pinCount > 0;
   }
 
   suspend(): boolean {
-    const openDescriptor = this.#openDescriptor;
+    const openDescriptor = this.openDescriptor;
     if (openDescriptor === undefined || this.isBusy) return false;
-    this.#inode = runFsOperation('stat', this.path, () => fs.fstatSync(openDescriptor).ino);
-    this.#closeDescriptor();
+    this.inode = runFsOperation('stat', this.path, () => fs.fstatSync(openDescriptor).ino);
+    this.closeDescriptor();
     return true;
   }
 
-  #resume(): number {
-    if (this.#isClosed) throw new StorageFailure('open', this.path, 'EBADF');
+  private resume(): number {
+    if (this.isClosed) throw new StorageFailure('open', this.path, 'EBADF');
     const descriptor = runFsOperation('open', this.currentPath, () =>
-      fs.openSync(this.currentPath, this.#flags),
+      fs.openSync(this.currentPath, this.flags),
     );
-    this.#openDescriptor = descriptor;
+    this.openDescriptor = descriptor;
     if (
-      runFsOperation('stat', this.currentPath, () => fs.fstatSync(descriptor).ino) !== this.#inode
+      runFsOperation('stat', this.currentPath, () => fs.fstatSync(descriptor).ino) !== this.inode
     ) {
-      this.#closeDescriptor();
+      this.closeDescriptor();
       throw new StorageFailure('open', this.currentPath, 'replaced by another program');
     }
-    trackFile(this.#unproxiedSelf);
+    trackFile(this.unproxiedSelf);
     return descriptor;
   }
 
   /** Keeps the descriptor until the file is closed. Call it before the file loses its name. */
   pin(): void {
-    if (this.#openDescriptor === undefined) this.#resume();
-    this.#pinCount++;
-    this.#unregister();
+    if (this.openDescriptor === undefined) this.resume();
+    this.pinCount++;
+    this.unregister();
   }
 
   /** Notes that the file or its directory was renamed. */
   onRenamed(oldPath: string, newPath: string): void {
-    this.#unregister();
+    this.unregister();
     this.currentPath = newPath + this.currentPath.slice(oldPath.length);
-    this.#register();
+    this.register();
   }
 
-  #register(): void {
+  private register(): void {
     const directory = dirname(this.currentPath);
     openFilesByDirectory.set(
       directory,
-      (openFilesByDirectory.get(directory) ?? new Set<NodeFile>()).add(this.#unproxiedSelf),
+      (openFilesByDirectory.get(directory) ?? new Set<NodeFile>()).add(this.unproxiedSelf),
     );
   }
 
-  #unregister(): void {
+  private unregister(): void {
     const directory = dirname(this.currentPath);
     const siblingFiles = openFilesByDirectory.get(directory);
-    if (siblingFiles?.delete(this.#unproxiedSelf) === true && siblingFiles.size === 0) {
+    if (siblingFiles?.delete(this.unproxiedSelf) === true && siblingFiles.size === 0) {
       openFilesByDirectory.delete(directory);
     }
   }
 
-  #closeDescriptor(): void {
-    const openDescriptor = this.#openDescriptor;
-    this.#openDescriptor = undefined;
-    untrackFile(this.#unproxiedSelf);
+  private closeDescriptor(): void {
+    const openDescriptor = this.openDescriptor;
+    this.openDescriptor = undefined;
+    untrackFile(this.unproxiedSelf);
     if (openDescriptor !== undefined) {
       runFsOperation('close', this.path, () => fs.closeSync(openDescriptor));
     }
   }
 
-  #runJob<T>(
+  private runJob<T>(
     operation: string,
     start: (descriptor: number, callback: (error: Error | null, value: T) => void) => void,
   ): Promise<T> {
     return runDiskJob(this.path, async () => {
       const { descriptor } = this;
-      this.#pinCount++;
+      this.pinCount++;
       try {
         return await runFsOperationAsync<T>(operation, this.path, (callback) =>
           start(descriptor, callback),
         );
       } finally {
-        this.#pinCount--;
+        this.pinCount--;
       }
     });
   }
 
-  async #runReadJob(
+  private async runReadJob(
     position: number,
     start: (descriptor: number, callback: (error: Error | null, size: number) => void) => void,
   ): Promise<number> {
-    const readTracker = (this.#readTracker ??= new DiskReadTracker());
+    const readTracker = (this.readTracker ??= new DiskReadTracker());
     let size = 0;
     readTracker.onReadStarted(position);
     try {
-      size = await this.#runJob('read', start);
+      size = await this.runJob('read', start);
       return size;
     } finally {
       readTracker.onReadFinished(position, size, performance.now());
@@ -234,7 +234,7 @@ export class NodeFile implements OpenFile, SuspendableFile {
     let totalBytes = 0;
     while (totalBytes < target.length) {
       const chunkStart = totalBytes;
-      const bytesRead = await this.#runReadJob(position + chunkStart, (descriptor, callback) =>
+      const bytesRead = await this.runReadJob(position + chunkStart, (descriptor, callback) =>
         fs.read(
           descriptor,
           target,
@@ -253,9 +253,9 @@ export class NodeFile implements OpenFile, SuspendableFile {
   isInMemory(position: number, size: number): boolean {
     const syscalls = getSystemCalls();
     if (syscalls === null) return false;
-    if (this.#readTracker?.isIdle(performance.now()) === true) this.#readTracker = undefined;
+    if (this.readTracker?.isIdle(performance.now()) === true) this.readTracker = undefined;
     const { descriptor } = this;
-    const readTracker = this.#readTracker;
+    const readTracker = this.readTracker;
     if (readTracker?.mayBePending(position, size) !== true) {
       return syscalls.isInMemory(descriptor, position, size);
     }
@@ -269,7 +269,7 @@ export class NodeFile implements OpenFile, SuspendableFile {
     if (syscalls === null) return false;
     for (let totalBytes = 0; totalBytes < size; ) {
       const chunkStart = totalBytes;
-      const cachedBytes = await this.#runReadJob(position + chunkStart, (descriptor, callback) =>
+      const cachedBytes = await this.runReadJob(position + chunkStart, (descriptor, callback) =>
         syscalls.loadIntoPageCache(descriptor, position + chunkStart, size - chunkStart, callback),
       );
       if (cachedBytes === 0) return false;
@@ -284,12 +284,12 @@ export class NodeFile implements OpenFile, SuspendableFile {
       for (let i = 0; i < chunks.length; i += CHUNKS_PER_WRITE) {
         const chunkGroup =
           chunks.length <= CHUNKS_PER_WRITE ? chunks : chunks.slice(i, i + CHUNKS_PER_WRITE);
-        writePosition += this.#writeAll(chunkGroup, writePosition);
+        writePosition += this.writeAll(chunkGroup, writePosition);
       }
     });
   }
 
-  #writeAll(chunks: readonly Buffer[], position: number): number {
+  private writeAll(chunks: readonly Buffer[], position: number): number {
     let remainingChunks = chunks;
     let totalBytes = 0;
     for (;;) {
@@ -325,15 +325,15 @@ export class NodeFile implements OpenFile, SuspendableFile {
   }
 
   async sync(): Promise<void> {
-    await this.#runJob<void>('sync', (descriptor, callback) =>
+    await this.runJob<void>('sync', (descriptor, callback) =>
       fs.fdatasync(descriptor, (error) => callback(error, undefined)),
     );
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#unregister();
-    this.#closeDescriptor();
+    this.isClosed = true;
+    this.unregister();
+    this.closeDescriptor();
   }
 }
 
@@ -452,9 +452,9 @@ export class NodeFiles implements Files {
    * Thousands of new partitions sync the same directory, so all requests that arrive during a sync
    * share the next sync.
    */
-  readonly #directorySyncs = new Map<string, DirectorySync>();
-  #activeReplacementCount = 0;
-  readonly #replacementWaiters: (() => void)[] = [];
+  private readonly directorySyncs = new Map<string, DirectorySync>();
+  private activeReplacementCount = 0;
+  private readonly replacementWaiters: (() => void)[] = [];
 
   open(path: string, mode: OpenMode): OpenFile {
     const run = mode === 'create' ? runMutatingFsOperation : runFsOperation;
@@ -501,20 +501,20 @@ export class NodeFiles implements Files {
 
   async replaceFile(path: string, content: Buffer | string, readableBy?: 'owner'): Promise<void> {
     const mode = readableBy === 'owner' ? 0o600 : 0o644;
-    if (isMetadataLogPath(path)) return this.#replaceNow(path, content, mode);
-    while (this.#activeReplacementCount >= MAX_CONCURRENT_REPLACEMENTS) {
-      await new Promise<void>((resolve) => this.#replacementWaiters.push(resolve));
+    if (isMetadataLogPath(path)) return this.replaceNow(path, content, mode);
+    while (this.activeReplacementCount >= MAX_CONCURRENT_REPLACEMENTS) {
+      await new Promise<void>((resolve) => this.replacementWaiters.push(resolve));
     }
-    this.#activeReplacementCount++;
+    this.activeReplacementCount++;
     try {
-      await this.#replaceNow(path, content, mode);
+      await this.replaceNow(path, content, mode);
     } finally {
-      this.#activeReplacementCount--;
-      this.#replacementWaiters.shift()?.();
+      this.activeReplacementCount--;
+      this.replacementWaiters.shift()?.();
     }
   }
 
-  async #replaceNow(path: string, content: Buffer | string, mode: number): Promise<void> {
+  private async replaceNow(path: string, content: Buffer | string, mode: number): Promise<void> {
     const temporaryPath = `${path}.tmp`;
     const descriptor = runMutatingFsOperation('open', temporaryPath, () =>
       fs.openSync(temporaryPath, 'w', mode),
@@ -596,21 +596,21 @@ export class NodeFiles implements Files {
   }
 
   syncDirectory(path: string): Promise<void> {
-    const activeSync = this.#directorySyncs.get(path);
-    if (activeSync === undefined) return this.#startDirectorySync(path);
-    const start = (): Promise<void> => this.#startDirectorySync(path);
+    const activeSync = this.directorySyncs.get(path);
+    if (activeSync === undefined) return this.startDirectorySync(path);
+    const start = (): Promise<void> => this.startDirectorySync(path);
     activeSync.queuedSync ??= activeSync.runningSync.then(start, start);
     return activeSync.queuedSync;
   }
 
-  #startDirectorySync(path: string): Promise<void> {
+  private startDirectorySync(path: string): Promise<void> {
     const sync: DirectorySync = {
       runningSync: runDiskJob(path, () => syncDirectoryNow(path)),
       queuedSync: undefined,
     };
-    this.#directorySyncs.set(path, sync);
+    this.directorySyncs.set(path, sync);
     const onSettled = (): void => {
-      if (sync.queuedSync === undefined) this.#directorySyncs.delete(path);
+      if (sync.queuedSync === undefined) this.directorySyncs.delete(path);
     };
     sync.runningSync.then(onSettled, onSettled);
     return sync.runningSync;

@@ -4,7 +4,13 @@ import type { Log } from '../../src/log/log.ts';
 import { batch, BATCH_BYTES, batchesAt, type Fixture, openLog, put, segmentPath, storedAt, turn } from './log-fixture.ts';
 
 describe('The check of the invariants', () => {
-  const broken = (log: Log, values: object): Log => Object.create(log, Object.getOwnPropertyDescriptors(values)) as Log;
+  const broken = (log: Log, values: object): Log =>
+    new Proxy(log, {
+      get(_target, name): unknown {
+        const member: unknown = Reflect.get(Object.hasOwn(values, name) ? values : log, name);
+        return typeof member === 'function' ? member.bind(log) : member;
+      },
+    });
   const withEpochs = (...pairs: readonly (readonly number[])[]) => ({
     leaderEpochs: { entries: () => pairs.map(([epoch, startOffset]) => ({ epoch, startOffset })) },
   });
