@@ -101,7 +101,7 @@ function stopsApacheKafka(folder: string, damage: Damage, wasKilled: boolean): b
 
 /** Returns the content of a file after the damage, or undefined if the file is missing. */
 function leftBy(folder: string, { way, file, at, by, other }: Damage, name: string): Buffer | undefined {
-  let source = name;
+  let source: string | undefined = name;
   if (way === 'swapped' && name === file) source = other;
   else if (way === 'swapped' && name === other) source = file;
   const path = join(folder, source ?? name);
