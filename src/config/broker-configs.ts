@@ -23,7 +23,7 @@ const UNVALIDATED_CONFIG_NAMES: ReadonlySet<string> = new Set(['config.providers
 
 /**
  * Kafka's error message for a whole set of dynamic broker configs; null when the set is valid.
- * `perBroker` is false for the cluster-wide defaults. Unknown names pass, as in Kafka: they may
+ * `isPerBroker` is false for the cluster-wide defaults. Unknown names pass, as in Kafka: they may
  * belong to a plug-in.
  */
 export function validateDynamicBrokerConfigs(
@@ -38,15 +38,18 @@ export function validateDynamicBrokerConfigs(
   if (readOnlyNames.length > 0) {
     return `Cannot update these configs dynamically: [${readOnlyNames.join(', ')}]`;
   }
+
   const perListenerNames = names.filter(isPerListenerConfig);
   if (perListenerNames.length > 0) {
     const rule =
       'These security configs can be dynamically updated only per-listener using the listener prefix';
     return `${rule}: [${perListenerNames.join(', ')}]`;
   }
+
   for (const [name, text] of configs) {
     const definition = BROKER_CONFIGS_BY_NAME.get(getListenerConfigBaseName(name) ?? name);
     if (definition === undefined || UNVALIDATED_CONFIG_NAMES.has(name)) continue;
+
     const parseResult = parseConfig(
       isBeforeKafka4 ? withLegacyMinSegmentBytes(definition) : definition,
       text,
@@ -54,6 +57,7 @@ export function validateDynamicBrokerConfigs(
     );
     if (!parseResult.ok) return parseResult.message;
   }
+
   const perBrokerOnlyNames = isPerBroker ? [] : names.filter(isPerBrokerConfig);
   if (perBrokerOnlyNames.length === 0) return null;
   return `Cannot update these configs at default cluster level, broker id must be specified: [${perBrokerOnlyNames.join(', ')}]`;
@@ -74,14 +78,11 @@ export function resolveEffectiveBrokerConfigs(layers: ConfigLayers): readonly Ef
   const configs: EffectiveConfig[] = [];
   for (const definition of BROKER_CONFIGS) {
     const explicitValue = getExplicitBrokerConfig(layers, definition.name);
-    if (
-      explicitValue === undefined &&
-      (definition.internal === true || definition.dynamicOnly === true)
-    ) {
-      continue;
-    }
+    const isHiddenUnlessSet = definition.internal === true || definition.dynamicOnly === true;
+    if (explicitValue === undefined && isHiddenUnlessSet) continue;
     configs.push(resolveEffectiveConfig(definition, explicitValue, layers));
   }
+
   const explicitNames = new Set([
     ...layers.perBroker.keys(),
     ...layers.clusterDefault.keys(),
@@ -90,6 +91,7 @@ export function resolveEffectiveBrokerConfigs(layers: ConfigLayers): readonly Ef
   for (const name of explicitNames) {
     if (!BROKER_CONFIGS_BY_NAME.has(name)) configs.push(resolveUndefinedConfig(name, layers));
   }
+
   return configs.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
@@ -106,9 +108,12 @@ function resolveUndefinedConfig(name: string, layers: ConfigLayers): EffectiveCo
     importance: 'LOW',
     sensitive: isUnknown,
   };
+
+  // An unknown config may hold a plug-in's password, so its value is hidden too.
   const isSensitive = isUnknown || baseDefinition.type === 'PASSWORD';
   const synonyms = listBrokerConfigSynonyms(layers, name, isSensitive);
   const value = isSensitive ? null : (getExplicitBrokerConfig(layers, name) ?? null);
+
   return {
     fact: definition,
     isUnknown,
@@ -127,6 +132,7 @@ function resolveEffectiveConfig(
   const isSensitive = definition.type === 'PASSWORD';
   const synonyms = listBrokerConfigSynonyms(layers, definition.name, isSensitive);
   const source = synonyms[0]?.source ?? ConfigSource.DEFAULT_CONFIG;
+
   return {
     fact: definition,
     name: definition.name,
@@ -140,15 +146,18 @@ function resolveEffectiveConfig(
 export function resolveClusterDefaultConfigs(layers: ConfigLayers): readonly EffectiveConfig[] {
   return [...layers.clusterDefault].map(([name, text]) => {
     const knownDefinition = BROKER_CONFIGS_BY_NAME.get(name);
-    const { fact: definition, isUnknown } =
+    const resolvedConfig: Pick<EffectiveConfig, 'fact' | 'isUnknown'> =
       knownDefinition === undefined
         ? resolveUndefinedConfig(name, layers)
         : { fact: knownDefinition, isUnknown: false };
+    const { fact: definition, isUnknown } = resolvedConfig;
+
     const isSensitive = definition.type === 'PASSWORD' || definition.sensitive === true;
     const synonyms = listBrokerConfigSynonyms(layers, name, isSensitive).filter(
       (synonym) => synonym.source === ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG,
     );
     const source = ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
+
     return {
       fact: definition,
       isUnknown: isUnknown === true,

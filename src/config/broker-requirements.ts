@@ -27,6 +27,7 @@ const DEFAULT_PRINCIPAL_BUILDER =
 export function findBrokerRequirementProblem(layers: ConfigLayers): string | null {
   const withRequirementPrefix = (problem: string | null): string | null =>
     problem === null ? null : REQUIREMENT_FAILED_PREFIX + problem;
+
   return (
     findGroupRequirementProblem(layers) ??
     withRequirementPrefix(findLogConfigProblem(layers)) ??
@@ -43,8 +44,10 @@ function findLogConfigProblem(layers: ConfigLayers): string | null {
   if (getEffectiveTopicDefault(layers, 'segment.ms') < 1n) {
     return 'log.roll.ms must be greater than or equal to 1';
   }
+
   const jitterMs = BigInt(getExplicitBrokerConfig(layers, 'log.roll.jitter.ms')?.trim() ?? '0');
   if (jitterMs < 0n) return 'log.roll.jitter.ms must be greater than or equal to 0';
+
   return getEffectiveTopicDefault(layers, 'retention.ms') === 0n
     ? 'log.retention.ms must be unlimited (-1) or, greater than or equal to 1'
     : null;
@@ -52,7 +55,9 @@ function findLogConfigProblem(layers: ConfigLayers): string | null {
 
 function findCleanerProblem(layers: ConfigLayers): string | null {
   const threads = Number(getEffectiveBrokerValue(layers, 'log.cleaner.threads'));
+  // Kafka divides by the number of threads unchecked, and reports Java's ArithmeticException.
   if (threads === 0) return '/ by zero';
+
   const dedupeBufferBytes = Number(
     getEffectiveBrokerValue(layers, 'log.cleaner.dedupe.buffer.size'),
   );
@@ -61,11 +66,10 @@ function findCleanerProblem(layers: ConfigLayers): string | null {
 }
 
 function findReplicaFetchProblem(layers: ConfigLayers): string | null {
-  const [waitMs, socketTimeoutMs, lagMs] = [
-    'replica.fetch.wait.max.ms',
-    'replica.socket.timeout.ms',
-    'replica.lag.time.max.ms',
-  ].map((name) => Number(getEffectiveBrokerValue(layers, name))) as [number, number, number];
+  const waitMs = Number(getEffectiveBrokerValue(layers, 'replica.fetch.wait.max.ms'));
+  const socketTimeoutMs = Number(getEffectiveBrokerValue(layers, 'replica.socket.timeout.ms'));
+  const lagMs = Number(getEffectiveBrokerValue(layers, 'replica.lag.time.max.ms'));
+
   if (waitMs > socketTimeoutMs) {
     return 'replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket timeouts';
   }
@@ -76,8 +80,10 @@ function findReplicaFetchProblem(layers: ConfigLayers): string | null {
 
 function findRequestMemoryProblem(layers: ConfigLayers): string | null {
   const maxQueuedBytes = Number(getEffectiveBrokerValue(layers, 'queued.max.request.bytes'));
-  return maxQueuedBytes <= 0 ||
-    maxQueuedBytes >= Number(getEffectiveBrokerValue(layers, 'socket.request.max.bytes'))
+  if (maxQueuedBytes <= 0) return null;
+
+  const maxRequestBytes = Number(getEffectiveBrokerValue(layers, 'socket.request.max.bytes'));
+  return maxQueuedBytes >= maxRequestBytes
     ? null
     : 'queued.max.request.bytes must be larger or equal to socket.request.max.bytes';
 }
@@ -86,6 +92,7 @@ function findConnectionOverridesProblem(layers: ConfigLayers): string | null {
   const overrides = parseConnectionOverrides(
     getEffectiveBrokerValue(layers, 'max.connections.per.ip.overrides'),
   );
+
   const isPerIpLimitZero = Number(getEffectiveBrokerValue(layers, 'max.connections.per.ip')) === 0;
   if (overrides.ok && isPerIpLimitZero && overrides.limitsByHost.size === 0) {
     return `${REQUIREMENT_FAILED_PREFIX}max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.`;
@@ -98,6 +105,7 @@ function findIdleTimeoutProblem(layers: ConfigLayers): string | null {
   const delayConfigName = 'connection.failed.authentication.delay.ms';
   const idleMs = getEffectiveBrokerValue(layers, idleConfigName);
   const delayMs = getEffectiveBrokerValue(layers, delayConfigName);
+
   if (Number(idleMs) < 0 || Number(delayMs) < Number(idleMs)) return null;
   return `${delayConfigName}=${delayMs} should always be less than ${idleConfigName}=${idleMs} to prevent failed authentication responses from timing out`;
 }

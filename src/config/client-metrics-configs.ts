@@ -28,6 +28,7 @@ export function validateClientMetricsConfigs(
   if (name === '') {
     return { error: ErrorCode.INVALID_REQUEST, message: "Subscription name can't be empty" };
   }
+
   const unknownName = findUnknownConfigName(configs, ORDERED_CLIENT_METRICS_CONFIGS);
   if (unknownName !== undefined) {
     return {
@@ -35,37 +36,34 @@ export function validateClientMetricsConfigs(
       message: `Unknown client metrics configuration: ${unknownName}`,
     };
   }
+
   const invalidValueMessage = validateConfigValues(configs, ORDERED_CLIENT_METRICS_CONFIGS);
   if (invalidValueMessage !== null) {
     return { error: ErrorCode.INVALID_CONFIG, message: invalidValueMessage };
   }
+
   const interval = configs.get('interval.ms');
   if (interval !== undefined && (Number(interval) < 100 || Number(interval) > 3_600_000)) {
     const message = `Invalid value ${Number(interval)} for interval.ms, interval must be between 100 and 3600000 (1 hour)`;
     return { error: ErrorCode.INVALID_REQUEST, message };
   }
+
   const illegalPattern = splitCommaList(configs.get('match') ?? '').find(
     (pattern) => !isMatchPattern(pattern),
   );
-  return illegalPattern === undefined
-    ? null
-    : {
-        error: ErrorCode.INVALID_CONFIG,
-        message: `Illegal client matching pattern: ${illegalPattern}`,
-      };
+  if (illegalPattern === undefined) return null;
+  return {
+    error: ErrorCode.INVALID_CONFIG,
+    message: `Illegal client matching pattern: ${illegalPattern}`,
+  };
 }
 
 function isMatchPattern(pattern: string): boolean {
   const [parameter, expression, ...extraParts] = pattern.split('=');
-  if (
-    parameter === undefined ||
-    expression === undefined ||
-    expression === '' ||
-    extraParts.length > 0
-  ) {
-    return false;
-  }
+  if (parameter === undefined || expression === undefined) return false;
+  if (expression === '' || extraParts.length > 0) return false;
   if (!MATCH_PARAMETERS.has(parameter.trim())) return false;
+
   try {
     return RegExp(expression.trim()) instanceof RegExp;
   } catch {
@@ -87,6 +85,7 @@ export function resolveEffectiveClientMetricsConfigs(
       explicitValue === undefined ? undefined : parseConfig(definition, explicitValue);
     const value =
       parseResult?.ok === true ? parseResult.displayValue : (definition.default ?? null);
+
     if (explicitValue === undefined) {
       return { fact: definition, name, value, source: ConfigSource.DEFAULT_CONFIG, synonyms: [] };
     }

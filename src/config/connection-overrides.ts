@@ -40,14 +40,15 @@ export function parseConnectionOverrides(text: string): ConnectionOverrides {
   if ('lengthWithoutColon' in pairs) {
     return toFailure(formatMissingColonError(CONFIG_NAME, pairs.lengthWithoutColon));
   }
+
   const limitsByHost = new Map<string, number>();
   for (const [host, limitText] of pairs) {
     const limit = /^[+-]?\d+$/.test(limitText) ? Number(limitText) : Number.NaN;
-    if (!(limit >= -(2 ** 31) && limit < 2 ** 31)) {
-      return toFailure(`For input string: "${limitText}"`);
-    }
+    const isInt32 = limit >= -(2 ** 31) && limit < 2 ** 31;
+    if (!isInt32) return toFailure(`For input string: "${limitText}"`);
     limitsByHost.set(host, limit);
   }
+
   const invalidHosts = [...limitsByHost.keys()].filter((host) => !HOST_PATTERN.test(host));
   return invalidHosts.length > 0
     ? toFailure(`${CONFIG_NAME} contains invalid addresses : ${invalidHosts.join(',')}`)

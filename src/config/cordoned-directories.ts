@@ -29,6 +29,7 @@ export function findCordonedDirsProblem(layers: ConfigLayers): string | null {
       ? `When ${CORDONED_LOG_DIRS} is set to *, it must not contain other values`
       : null;
   }
+
   const configuredPaths = listConfiguredLogDirs(layers);
   const unknownPaths = cordonedPaths.filter((path) => !configuredPaths.includes(path));
   if (unknownPaths.length === 0) return null;

@@ -21,6 +21,7 @@ function orderDefinitions(
   const definitionsByName = new Map(
     definitions.map((configDefinition) => [configDefinition.name, configDefinition]),
   );
+
   return new Map(
     orderedNames.map((name) => {
       const configDefinition = definitionsByName.get(name);
@@ -121,9 +122,8 @@ export function findUnknownConfigName(
   configs: ReadonlyMap<string, string>,
   definitions: ConfigDefinitionsByName,
 ): string | undefined {
-  return sortLikeJavaHashMap([...configs.keys()], (name) => name).find(
-    (name) => !definitions.has(name),
-  );
+  const names = sortLikeJavaHashMap([...configs.keys()], (name) => name);
+  return names.find((name) => !definitions.has(name));
 }
 
 /** Kafka's error message for the first invalid value; null when all are valid. */
@@ -133,8 +133,10 @@ export function validateConfigValues(
 ): string | null {
   for (const [name, configDefinition] of definitions) {
     const text = configs.get(name);
-    const parseResult = text === undefined ? undefined : parseConfig(configDefinition, text);
-    if (parseResult?.ok === false) return parseResult.message;
+    if (text === undefined) continue;
+
+    const parseResult = parseConfig(configDefinition, text);
+    if (!parseResult.ok) return parseResult.message;
   }
   return null;
 }

@@ -10,12 +10,9 @@ export function describeConfigEffect({
   does: effectText,
   broker: brokerConfigName,
 }: ConfigFact): string | undefined {
-  return (
-    effectText ??
-    (typeof brokerConfigName === 'string'
-      ? BROKER_CONFIGS_BY_NAME.get(brokerConfigName)?.does
-      : undefined)
-  );
+  if (effectText !== undefined) return effectText;
+  if (typeof brokerConfigName !== 'string') return undefined;
+  return BROKER_CONFIGS_BY_NAME.get(brokerConfigName)?.does;
 }
 
 /**
@@ -25,10 +22,13 @@ export function describeConfigEffect({
 export function buildConfigDocumentation(definition: ConfigFact): string {
   const effect = describeConfigEffect(definition);
   if (effect !== undefined) return effect;
+
   const { type, default: defaultValue } = definition;
-  const defaultText =
-    defaultValue === undefined || defaultValue === null
-      ? 'No default'
-      : `Default: ${defaultValue === '' ? 'empty' : defaultValue}`;
+  const defaultText = describeDefault(defaultValue);
   return `Type: ${type}. ${defaultText}. Blumfeld checks and shows this config and does not act on it.`;
+}
+
+function describeDefault(defaultValue: ConfigFact['default']): string {
+  if (defaultValue === undefined || defaultValue === null) return 'No default';
+  return defaultValue === '' ? 'Default: empty' : `Default: ${defaultValue}`;
 }

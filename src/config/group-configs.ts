@@ -119,6 +119,7 @@ export function validateGroupConfigs(
 ): string | null {
   const unknownName = findUnknownConfigName(configs, ORDERED_GROUP_CONFIGS);
   if (unknownName !== undefined) return `Unknown group config name: ${unknownName}`;
+
   return (
     validateTags(configs) ??
     validateConfigValues(configs, ORDERED_GROUP_CONFIGS) ??
@@ -141,12 +142,14 @@ function validateBounds(configs: ReadonlyMap<string, string>, layers: ConfigLaye
   for (const [name, minConfigName, maxConfigName] of BOUNDED_CONFIGS) {
     const text = configs.get(name);
     if (text === undefined) continue;
+
     const minValue = minConfigName === null ? null : Number(getBrokerValue(minConfigName, layers));
     const maxValue = maxConfigName === null ? null : Number(getBrokerValue(maxConfigName, layers));
     const value = Number(text);
-    if (!(minValue !== null && value < minValue) && !(maxValue !== null && value > maxValue)) {
-      continue;
-    }
+    const isTooSmall = minValue !== null && value < minValue;
+    const isTooLarge = maxValue !== null && value > maxValue;
+    if (!isTooSmall && !isTooLarge) continue;
+
     if (minValue === null) return `${name} must be less than or equal to ${maxValue}`;
     return maxValue === null
       ? `${name} must be greater than or equal to ${minValue}`
@@ -161,6 +164,7 @@ function validateAssignor(
 ): string | null {
   const assignor = configs.get('streams.assignor.name');
   if (assignor === undefined) return null;
+
   const registeredAssignors = (getBrokerValue('group.streams.assignors', layers) ?? '')
     .split(',')
     .map((name) => name.trim());
@@ -178,6 +182,7 @@ function validateTimeouts(
       definition === undefined ? null : resolveGroupConfigValue(definition, configs, layers),
     );
   };
+
   for (const [sessionConfigName, heartbeatConfigName] of SESSION_AND_HEARTBEAT_CONFIGS) {
     if (!configs.has(sessionConfigName) && !configs.has(heartbeatConfigName)) continue;
     if (getNumericValue(sessionConfigName) <= getNumericValue(heartbeatConfigName)) {
@@ -206,9 +211,11 @@ export function resolveEffectiveGroupConfigs(
   const visibleDefinitions = GROUP_CONFIGS.filter(
     (definition) => definition.internal !== true || overrides.has(definition.name),
   );
+
   return visibleDefinitions.map((definition) => {
     const { name } = definition;
     const value = resolveGroupConfigValue(definition, overrides, layers);
+
     const defaultSynonym: ConfigSynonym = {
       name,
       value: definition.default ?? null,
@@ -216,6 +223,7 @@ export function resolveEffectiveGroupConfigs(
     };
     const builtInSynonyms =
       definition.default === undefined || definition.default === null ? [] : [defaultSynonym];
+
     const inheritedSynonyms =
       typeof definition.broker === 'string'
         ? listBrokerConfigSynonyms(layers, definition.broker, false)
@@ -223,6 +231,7 @@ export function resolveEffectiveGroupConfigs(
     const synonyms = overrides.has(name)
       ? [{ name, value, source: ConfigSource.GROUP_CONFIG }, ...inheritedSynonyms]
       : inheritedSynonyms;
+
     return {
       fact: definition,
       name,

@@ -9,7 +9,7 @@ import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
 import { splitCommaList } from './list.ts';
 
 type Relation = 'greater than or equal to' | 'less than or equal to' | 'less than';
-type ConfigConstraint = readonly [name: string, relation: Relation, other: string];
+type ConfigConstraint = readonly [name: string, relation: Relation, otherName: string];
 
 const COMPARATORS_BY_RELATION: Readonly<Record<Relation, (a: number, b: number) => boolean>> = {
   'greater than or equal to': (a, b) => a >= b,
@@ -104,11 +104,12 @@ const SHARE_CONSTRAINTS: readonly ConfigConstraint[] = [
  * Short names of Apache Kafka's built-in assignors. Any other value must name an Apache Kafka
  * class, since Blumfeld loads no Java plug-ins.
  */
-const BUILT_IN_ASSIGNORS: readonly (readonly [config: string, own: readonly string[]])[] = [
-  ['group.consumer.assignors', ['uniform', 'range']],
-  ['group.streams.assignors', ['sticky']],
-  ['group.share.assignors', ['simple']],
-];
+const BUILT_IN_ASSIGNORS: readonly (readonly [config: string, builtInNames: readonly string[]])[] =
+  [
+    ['group.consumer.assignors', ['uniform', 'range']],
+    ['group.streams.assignors', ['sticky']],
+    ['group.share.assignors', ['simple']],
+  ];
 
 const KAFKA_CLASS_PATTERN = /^org\.apache\.kafka\.[\w.$]+$/;
 
@@ -149,9 +150,10 @@ function findConstraintViolation(
     ([name, relation, otherName]) =>
       !COMPARATORS_BY_RELATION[relation](getNumericValue(name), getNumericValue(otherName)),
   );
-  return violatedConstraint === undefined
-    ? null
-    : `${violatedConstraint[0]} must be ${violatedConstraint[1]} ${violatedConstraint[2]}`;
+  if (violatedConstraint === undefined) return null;
+
+  const [name, relation, otherName] = violatedConstraint;
+  return `${name} must be ${relation} ${otherName}`;
 }
 
 function findProtocolsProblem(layers: ConfigLayers): string | null {

@@ -11,10 +11,8 @@ import { resolveTopicConfigValue } from './topic-configs.ts';
 export function getEffectiveBrokerValue(layers: ConfigLayers, name: string): string {
   const definition = BROKER_CONFIGS_BY_NAME.get(name);
   const explicitValue = getExplicitBrokerConfig(layers, name);
-  return (
-    (definition === undefined ? explicitValue : toConfigDisplayValue(definition, explicitValue)) ??
-    ''
-  );
+  if (definition === undefined) return explicitValue ?? '';
+  return toConfigDisplayValue(definition, explicitValue) ?? '';
 }
 
 /**
@@ -51,10 +49,13 @@ export class EffectiveBrokerConfigs extends ConfigValues implements BrokerConfig
   protected override valueOf(name: string): ConfigValue {
     const definition = BROKER_CONFIGS_BY_NAME.get(name);
     if (definition === undefined) throw new Error(`${name} is not a broker config`);
+
     const text = getExplicitBrokerConfig(this.#getLayers(), name) ?? definition.default;
     if (text === undefined || text === null) return null;
+
     const cachedEntry = this.#parsedValuesByName.get(name);
     if (cachedEntry?.text === text) return cachedEntry.value;
+
     const parseResult = parseConfig(definition, text);
     const value = parseResult.ok ? parseResult.value : text;
     this.#parsedValuesByName.set(name, { text, value });

@@ -35,10 +35,9 @@ export function deduplicateListConfig(
   { name, valid: validValues }: ConfigFact,
   values: readonly string[],
 ): readonly string[] {
-  return validValues?.startsWith(REPLICA_LIST_FORMAT) === true ||
-    CONFIGS_WITH_CUSTOM_VALIDATORS.has(name)
-    ? values
-    : [...new Set(values)];
+  const isReplicaList = validValues?.startsWith(REPLICA_LIST_FORMAT) === true;
+  if (isReplicaList || CONFIGS_WITH_CUSTOM_VALIDATORS.has(name)) return values;
+  return [...new Set(values)];
 }
 
 /**
@@ -55,12 +54,14 @@ export function findListProblem(
     return findReplicaListProblem(name, validValues, values);
   }
   if (CONFIGS_WITH_CUSTOM_VALIDATORS.has(name)) return null;
+
   if (values.length === 0 && (definition.required === true || NON_EMPTY_LIST_CONFIGS.has(name))) {
     return `Configuration '${name}' must not be empty. Valid values include: ${validValues ?? 'any non-empty value'}`;
   }
   if (new Set(values).size < values.length) {
     return `Configuration '${name}' values must not be duplicated.`;
   }
+
   for (const value of values) {
     if (value === '') return `Configuration '${name}' values must not be empty.`;
     if (allowedValues?.includes(value) === false) {

@@ -54,8 +54,10 @@ class PrefixedListenerConfigs extends ConfigValues implements ListenerConfigRead
   protected override valueOf(name: string): ConfigValue {
     const definition = BROKER_CONFIGS_BY_NAME.get(name);
     if (definition === undefined) throw new Error(`${name} is not a broker config`);
+
     const text = this.#explicitConfigs.get(this.resolveName(name)) ?? definition.default;
     if (text === undefined || text === null) return null;
+
     const parseResult = parseConfig(definition, text);
     if (parseResult.ok) return parseResult.value;
     throw new SettingsError(

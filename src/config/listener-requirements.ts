@@ -24,24 +24,25 @@ const ENDPOINT_PATTERN = /^(.*):\/\/(?:\[[0-9a-zA-Z\-%._:]*\]|[0-9a-zA-Z\-%._:]*
 const isSetDynamically = ({ perBroker, clusterDefault }: ConfigLayers, name: string): boolean =>
   perBroker.has(name) || clusterDefault.has(name);
 
+const hasDynamicListenerConfigs = (layers: ConfigLayers): boolean =>
+  isSetDynamically(layers, LISTENERS_CONFIG) || isSetDynamically(layers, PROTOCOL_MAP_CONFIG);
+
 /**
  * Kafka's error message for listeners set dynamically; null when they are valid or not set
  * dynamically.
  */
 export function findListenersProblem(layers: ConfigLayers): string | null {
-  if (
-    !isSetDynamically(layers, LISTENERS_CONFIG) &&
-    !isSetDynamically(layers, PROTOCOL_MAP_CONFIG)
-  ) {
-    return null;
-  }
+  if (!hasDynamicListenerConfigs(layers)) return null;
+
   const protocols = parseProtocolMap(layers);
   if ('problem' in protocols) return protocols.problem;
+
   const endpoints = splitCommaList(getEffectiveBrokerValue(layers, LISTENERS_CONFIG));
   const namelessEndpoint = endpoints.find((endpoint) => !endpoint.includes(':'));
   if (namelessEndpoint !== undefined) {
     return `Unable to parse a listener name from ${namelessEndpoint}`;
   }
+
   const formattedEndpoints = `[${endpoints.join(', ')}]`;
   const problem = findEndpointsProblem(
     endpoints,
@@ -51,6 +52,7 @@ export function findListenersProblem(layers: ConfigLayers): string | null {
   if (problem !== null) {
     return `Error creating broker listeners from '${formattedEndpoints}': ${problem}`;
   }
+
   const controllerListenerNames = splitCommaList(
     getEffectiveBrokerValue(layers, CONTROLLER_LISTENER_NAMES_CONFIG),
   );
@@ -65,22 +67,18 @@ export function findListenerChangeProblem(
   oldLayers: ConfigLayers,
   newLayers: ConfigLayers,
 ): string | null {
-  if (
-    !isSetDynamically(newLayers, LISTENERS_CONFIG) &&
-    !isSetDynamically(newLayers, PROTOCOL_MAP_CONFIG)
-  ) {
-    return null;
-  }
-  const [oldEndpoints, newEndpoints] = [oldLayers, newLayers].map((layers) =>
-    splitCommaList(getEffectiveBrokerValue(layers, LISTENERS_CONFIG)),
-  );
-  if (oldEndpoints === undefined || newEndpoints === undefined) return null;
+  if (!hasDynamicListenerConfigs(newLayers)) return null;
+
+  const oldEndpoints = splitCommaList(getEffectiveBrokerValue(oldLayers, LISTENERS_CONFIG));
+  const newEndpoints = splitCommaList(getEffectiveBrokerValue(newLayers, LISTENERS_CONFIG));
   if ([...oldEndpoints].sort().join() !== [...newEndpoints].sort().join()) {
     return `${LISTENERS_CONFIG} cannot be changed from ${oldEndpoints.join(',')} while the broker runs; change them in its properties and start it again`;
   }
+
   const oldProtocols = parseProtocolMap(oldLayers);
   const newProtocols = parseProtocolMap(newLayers);
   if ('problem' in oldProtocols || 'problem' in newProtocols) return null;
+
   const changedListener = newEndpoints
     .map(parseListenerName)
     .find(
@@ -105,6 +103,7 @@ function parseProtocolMap(layers: ConfigLayers): ProtocolMapResult {
   if ('lengthWithoutColon' in pairs) {
     return { problem: formatMissingColonError(PROTOCOL_MAP_CONFIG, pairs.lengthWithoutColon) };
   }
+
   const protocolsByListener = new Map(
     pairs.map(([listener, protocol]) => [listener.toUpperCase(), protocol.toUpperCase()]),
   );
@@ -112,17 +111,19 @@ function parseProtocolMap(layers: ConfigLayers): ProtocolMapResult {
     (protocol) => !SECURITY_PROTOCOLS.has(protocol),
   );
   if (unknownProtocolIndex !== -1) {
+    const unknownProtocol = pairs[unknownProtocolIndex]?.[1];
     return {
-      problem: `Invalid security protocol \`${pairs[unknownProtocolIndex]?.[1]}\` defined in ${PROTOCOL_MAP_CONFIG}`,
+      problem: `Invalid security protocol \`${unknownProtocol}\` defined in ${PROTOCOL_MAP_CONFIG}`,
     };
   }
+
   if (getExplicitBrokerConfig(layers, PROTOCOL_MAP_CONFIG) === undefined) {
-    for (const name of splitCommaList(
-      getEffectiveBrokerValue(layers, CONTROLLER_LISTENER_NAMES_CONFIG),
-    )) {
+    const controllerListeners = getEffectiveBrokerValue(layers, CONTROLLER_LISTENER_NAMES_CONFIG);
+    for (const name of splitCommaList(controllerListeners)) {
       protocolsByListener.set(name.toUpperCase(), 'PLAINTEXT');
     }
   }
+
   return { protocolsByListener };
 }
 
@@ -137,10 +138,12 @@ function findEndpointsProblem(
       return `No security protocol defined for listener ${parseListenerName(endpoint)}`;
     }
   }
+
   const names = endpoints.map(parseListenerName);
   if (new Set(names).size < names.length) {
     return `Each listener must have a different name, listeners: ${formattedEndpoints}`;
   }
+
   const ports = endpoints
     .map((endpoint) => Number(ENDPOINT_PATTERN.exec(endpoint)?.[2]))
     .filter((port) => port !== 0);

@@ -43,6 +43,7 @@ export function validateLoggerLevelChanges(
       `Unexpected node id. Expected ${nodeId}, but received ${requestedNodeId}`,
     );
   }
+
   for (const change of changes) {
     const error = validateLevelChange(change);
     if (error !== null) return error;
@@ -56,12 +57,14 @@ function validateLevelChange({ name, configOperation, value }: LevelChange): Api
       FORBIDDEN_OPERATION_NAMES.get(configOperation) ?? `Unknown operation type ${configOperation}`;
     return createInvalidRequestError(`${operation} is not allowed for the BROKER_LOGGER resource`);
   }
+
   if (!isLoggerName(name)) return createInvalidConfigError(`Logger ${name} does not exist!`);
   if (configOperation === DELETE) {
     return name === ROOT_LOGGER
       ? createInvalidRequestError('Removing the log level of the root logger is not allowed')
       : null;
   }
+
   if (isLoggerLevel(value)) return null;
   const validLevels = [...LOGGER_LEVELS].sort().join(', ');
   return createInvalidConfigError(

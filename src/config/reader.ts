@@ -18,6 +18,7 @@ export interface ConfigReader {
   double(name: ConfigNameOfType<'DOUBLE'>): number;
   boolean(name: ConfigNameOfType<'BOOLEAN'>): boolean;
   string(name: BrokerConfigName): string;
+  /** Like `string`, but null if the config has no value. */
   optional(name: BrokerConfigName): string | null;
   list(name: ConfigNameOfType<'LIST'>): readonly string[];
 }
@@ -46,6 +47,7 @@ export interface ImitatedBrokers {
 
 /** A broker's static configs: from its properties, environment and command line. */
 export interface BrokerConfigs extends ConfigReader {
+  /** The configs that were set, as text by name. Contains no defaults. */
   explicit(): ReadonlyMap<string, string>;
   /** True if the broker imitates a release before Apache Kafka 4. */
   readonly isBeforeKafka4?: boolean;
@@ -101,7 +103,8 @@ export abstract class ConfigValues {
 
   optional(name: string): string | null {
     const value = this.valueOf(name);
-    return value === null ? null : typeof value === 'object' ? value.join(',') : String(value);
+    if (value === null) return null;
+    return typeof value === 'object' ? value.join(',') : String(value);
   }
 
   list(name: string): readonly string[] {

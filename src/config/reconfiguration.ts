@@ -38,6 +38,7 @@ export function validateReconfiguration(
 ): string | null {
   const startupProblem = findListenersProblem(newLayers) ?? findBrokerRequirementProblem(newLayers);
   if (startupProblem !== null) return startupProblem;
+
   const updateProblem =
     findReportersProblem(newLayers) ??
     findConnectionLimitProblem(newLayers) ??
@@ -59,11 +60,10 @@ function findReportersProblem(newLayers: ConfigLayers): string | null {
   const name = 'metric.reporters';
   const jmxReporterClass = 'org.apache.kafka.common.metrics.JmxReporter';
   if (getExplicitBrokerConfig(newLayers, name) === undefined) return null;
-  return splitCommaList(getEffectiveBrokerValue(newLayers, name)).every(
-    (reporter) => reporter === jmxReporterClass,
-  )
-    ? null
-    : `Validation of dynamic config update of Set(${name}) failed with class class kafka.server.DynamicMetricsReporters`;
+
+  const reporters = splitCommaList(getEffectiveBrokerValue(newLayers, name));
+  if (reporters.every((reporter) => reporter === jmxReporterClass)) return null;
+  return `Validation of dynamic config update of Set(${name}) failed with class class kafka.server.DynamicMetricsReporters`;
 }
 
 /** A broker may start with a limit of zero, but a dynamic update to zero is refused. */
@@ -82,6 +82,7 @@ function findThreadCountProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers
   for (const name of THREAD_POOL_CONFIGS) {
     const oldCount = Number(getEffectiveBrokerValue(oldLayers, name));
     const newCount = Number(getEffectiveBrokerValue(newLayers, name));
+
     const messagePrefix = `Dynamic thread count update validation failed for ${name}=${newCount}, value should`;
     if (newCount < Math.trunc(oldCount / 2)) {
       return `${messagePrefix} be at least half the current value ${oldCount}`;
@@ -90,6 +91,7 @@ function findThreadCountProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers
       return `${messagePrefix} not be greater than double the current value ${oldCount}`;
     }
   }
+
   return findCleanerThreadsProblem(oldLayers, newLayers);
 }
 
@@ -99,6 +101,7 @@ function findCleanerThreadsProblem(
 ): string | null {
   const name = 'log.cleaner.threads';
   if (getEffectiveBrokerValue(newLayers, 'log.cleaner.enable') !== 'true') return null;
+
   const oldCount = Number(getEffectiveBrokerValue(oldLayers, name));
   const newCount = Number(getEffectiveBrokerValue(newLayers, name));
   if (newCount < Math.trunc(oldCount / 2)) {
@@ -123,6 +126,9 @@ const RETENTION_CONFIG_NAMES = [
   ],
 ] as const;
 
+const UNLIMITED_RETENTION = -1n;
+const SAME_AS_TOTAL_RETENTION = -2n;
+
 /**
  * Checked only when a log config changes, as in Apache Kafka. A broker can start with configs that
  * fail this check.
@@ -134,27 +140,32 @@ function findLocalRetentionProblem(
   const isChanged = (name: string): boolean =>
     getExplicitBrokerConfig(oldLayers, name) !== getExplicitBrokerConfig(newLayers, name);
   if (!RETENTION_CONFIG_NAMES.flat().some(isChanged)) return null;
+
   for (const [totalConfigName, localConfigName, , topicConfigName] of RETENTION_CONFIG_NAMES) {
     const totalRetention = getEffectiveTopicDefault(newLayers, topicConfigName);
     const localRetention = BigInt(getEffectiveBrokerValue(newLayers, localConfigName));
-    if (totalRetention < 0n || localRetention === -2n) continue;
+    if (totalRetention < 0n || localRetention === SAME_AS_TOTAL_RETENTION) continue;
+
     const messagePrefix = `Invalid value ${localRetention} for configuration ${localConfigName}: Value must not be`;
-    if (localRetention === -1n) {
+    if (localRetention === UNLIMITED_RETENTION) {
       return `${messagePrefix} -1 as ${totalConfigName} value is set as ${totalRetention}.`;
     }
     if (localRetention > totalRetention) {
       return `${messagePrefix} more than ${totalConfigName} property value: ${totalRetention}`;
     }
   }
+
   for (const [, localConfigName, lagConfigName, topicConfigName] of RETENTION_CONFIG_NAMES) {
     const configuredLocalRetention = BigInt(getEffectiveBrokerValue(newLayers, localConfigName));
     const copyLag = BigInt(getEffectiveBrokerValue(newLayers, lagConfigName));
     const localRetention =
-      configuredLocalRetention === -2n
+      configuredLocalRetention === SAME_AS_TOTAL_RETENTION
         ? getEffectiveTopicDefault(newLayers, topicConfigName)
         : configuredLocalRetention;
+
     if (copyLag <= 0n || localRetention < 0n || copyLag <= localRetention) continue;
     return `Invalid value ${copyLag} for configuration ${lagConfigName}: Value must not exceed ${localConfigName} (effective value: ${localRetention})`;
   }
+
   return null;
 }

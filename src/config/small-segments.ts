@@ -12,12 +12,11 @@ const INTERNAL_SEGMENT_BYTES_CONFIG = 'internal.segment.bytes';
 const MIN_SEGMENT_BYTES = 1_048_576;
 export const LEGACY_MIN_SEGMENT_BYTES = 14;
 
-/** The same fact for all configs except `segment.bytes` and `log.segment.bytes`. */
+/** Lowers the minimum of `segment.bytes` and `log.segment.bytes`. Other configs are unchanged. */
 export function withLegacyMinSegmentBytes(definition: ConfigFact): ConfigFact {
-  return definition.name === SEGMENT_BYTES_CONFIG ||
-    definition.name === `log.${SEGMENT_BYTES_CONFIG}`
-    ? { ...definition, valid: `[${LEGACY_MIN_SEGMENT_BYTES},...]` }
-    : definition;
+  const { name } = definition;
+  if (name !== SEGMENT_BYTES_CONFIG && name !== `log.${SEGMENT_BYTES_CONFIG}`) return definition;
+  return { ...definition, valid: `[${LEGACY_MIN_SEGMENT_BYTES},...]` };
 }
 
 interface ConfigChange {
@@ -29,14 +28,19 @@ interface ConfigChange {
 /** The changes to store for those that a request makes to a topic. */
 export function rewriteSmallSegmentChanges<C extends ConfigChange>(changes: readonly C[]): C[] {
   const changesInternalConfig = changes.some(({ name }) => name === INTERNAL_SEGMENT_BYTES_CONFIG);
+
   return changes.flatMap((change) => {
     if (change.name !== SEGMENT_BYTES_CONFIG) return change;
+
     const { configOperation, value } = change;
     const segmentBytes =
       configOperation === ConfigOperation.DELETE ? 0 : (parseJavaInt(value?.trim() ?? '') ?? 0);
     const isSmall = segmentBytes >= LEGACY_MIN_SEGMENT_BYTES && segmentBytes < MIN_SEGMENT_BYTES;
     const clampedChange = isSmall ? { ...change, value: String(MIN_SEGMENT_BYTES) } : change;
     if (changesInternalConfig || (!isSmall && configOperation === undefined)) return clampedChange;
+
+    // The internal config takes precedence. Unless it is deleted, an earlier small size would hide
+    // the new value.
     return [
       clampedChange,
       {
@@ -53,10 +57,10 @@ export function restoreLegacySegmentBytes(
   storedConfigs: ReadonlyMap<string, string>,
 ): ReadonlyMap<string, string> {
   const segmentBytes = storedConfigs.get(INTERNAL_SEGMENT_BYTES_CONFIG);
-  return segmentBytes === undefined
-    ? storedConfigs
-    : new Map([...storedConfigs].filter(([name]) => name !== INTERNAL_SEGMENT_BYTES_CONFIG)).set(
-        SEGMENT_BYTES_CONFIG,
-        segmentBytes,
-      );
+  if (segmentBytes === undefined) return storedConfigs;
+
+  const configs = new Map(storedConfigs);
+  configs.delete(INTERNAL_SEGMENT_BYTES_CONFIG);
+  configs.set(SEGMENT_BYTES_CONFIG, segmentBytes);
+  return configs;
 }

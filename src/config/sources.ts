@@ -15,6 +15,7 @@ export interface ConfigSynonym {
 }
 
 export interface EffectiveConfig {
+  /** The config's definition: its type, default and valid values. */
   readonly fact: ConfigFact;
   /**
    * True if Apache Kafka does not define the config, but stores it because a plug-in may use it.
@@ -32,6 +33,7 @@ export interface EffectiveConfig {
 export interface ConfigLayers {
   readonly perBroker: ReadonlyMap<string, string>;
   readonly clusterDefault: ReadonlyMap<string, string>;
+  /** The static configs, with which the broker was started. */
   readonly properties: ReadonlyMap<string, string>;
   readonly isBeforeKafka4?: boolean | undefined;
   readonly allowsSmallSegments?: boolean | undefined;
@@ -99,11 +101,13 @@ export function listBrokerConfigSynonyms(
   isSensitive: boolean,
 ): readonly ConfigSynonym[] {
   const names = listSynonymNames(name);
-  const synonyms: ConfigSynonym[] = [];
-  for (const { values, source } of [
+  const layersWithDefaults = [
     ...listLayersByPrecedence(layers),
     { values: { get: getDefaultValue }, source: ConfigSource.DEFAULT_CONFIG },
-  ]) {
+  ];
+
+  const synonyms: ConfigSynonym[] = [];
+  for (const { values, source } of layersWithDefaults) {
     for (const synonym of names) {
       const value = values.get(synonym);
       if (value !== undefined && value !== null) {
@@ -111,6 +115,7 @@ export function listBrokerConfigSynonyms(
       }
     }
   }
+
   const firstExactMatchIndex = synonyms.findIndex((synonym) => synonym.name === name);
   return firstExactMatchIndex === -1 ? [] : synonyms.slice(firstExactMatchIndex);
 }

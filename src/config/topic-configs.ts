@@ -49,6 +49,7 @@ export function resolveEffectiveTopicConfigs(
     names === undefined
       ? TOPIC_CONFIGS
       : [...names].sort().flatMap((name) => TOPIC_CONFIGS_BY_NAME.get(name) ?? []);
+
   return definitions
     .filter((definition) => definition.internal !== true || overrides.has(definition.name))
     .map((definition) => resolveEffectiveTopicConfig(definition, overrides, layers));
@@ -61,6 +62,7 @@ function resolveEffectiveTopicConfig(
 ): EffectiveConfig {
   const name = definition.name;
   const value = resolveTopicConfigValue(name, overrides, layers);
+
   const primaryFallback = listBrokerFallbacks(definition)[0];
   const inheritedSynonyms: readonly ConfigSynonym[] =
     primaryFallback === undefined
@@ -69,6 +71,7 @@ function resolveEffectiveTopicConfig(
   const synonyms = overrides.has(name)
     ? [{ name, value, source: ConfigSource.DYNAMIC_TOPIC_CONFIG }, ...inheritedSynonyms]
     : inheritedSynonyms;
+
   return {
     fact: definition,
     name,
@@ -86,8 +89,10 @@ export function resolveTopicConfigValue(
 ): string | null {
   const definition = TOPIC_CONFIGS_BY_NAME.get(name);
   if (definition === undefined) throw new Error(`${name} is not a topic config`);
+
   const overrideValue = overrides.get(name);
   if (overrideValue !== undefined) return formatValueCached(definition, overrideValue);
+
   for (const fallback of listBrokerFallbacks(definition)) {
     const value =
       getExplicitBrokerConfig(layers, fallback.name) ??
@@ -96,6 +101,7 @@ export function resolveTopicConfigValue(
       return convertToTopicUnit(definition, value, fallback.factor);
     }
   }
+
   return definition.default ?? null;
 }
 
@@ -110,6 +116,7 @@ export function describeCreatedTopicConfigs(
   const overrides = layers.allowsSmallSegments
     ? restoreLegacySegmentBytes(storedConfigs)
     : storedConfigs;
+
   const configs: EffectiveConfig[] = [];
   for (const definition of TOPIC_CONFIGS) {
     if (definition.internal === true && !overrides.has(definition.name)) continue;
@@ -128,18 +135,16 @@ function resolveValueAndSource(
   if (overrideValue !== undefined) {
     return { value: overrideValue, source: ConfigSource.DYNAMIC_TOPIC_CONFIG };
   }
+
   for (const { values, source } of listLayersByPrecedence(layers)) {
     for (const { name, factor: unitFactor } of listBrokerFallbacks(definition)) {
       const value = values.get(name);
-      if (value !== undefined) {
-        return {
-          value:
-            unitFactor === undefined ? value : convertToTopicUnit(definition, value, unitFactor),
-          source,
-        };
-      }
+      if (value === undefined) continue;
+      if (unitFactor === undefined) return { value, source };
+      return { value: convertToTopicUnit(definition, value, unitFactor), source };
     }
   }
+
   return { value: definition.default ?? null, source: ConfigSource.DEFAULT_CONFIG };
 }
 
@@ -154,17 +159,20 @@ export function validateTopicConfigs(
 ): string | null {
   const unknownName = findUnknownConfigName(configs, ORDERED_TOPIC_CONFIGS);
   if (unknownName !== undefined) return `Unknown topic config name: ${unknownName}`;
+
   const invalidValueMessage = validateConfigValues(
     configs,
     layers.allowsSmallSegments ? buildLegacyDefinitions() : ORDERED_TOPIC_CONFIGS,
   );
   if (invalidValueMessage !== null) return invalidValueMessage;
+
   const getValue = (name: string): string => resolveTopicConfigValue(name, configs, layers) ?? '';
   const minLag = getValue('min.compaction.lag.ms');
   const maxLag = getValue('max.compaction.lag.ms');
   if (BigInt(minLag) > BigInt(maxLag)) {
     return `conflict topic config setting min.compaction.lag.ms (${minLag}) > max.compaction.lag.ms (${maxLag})`;
   }
+
   if (getValue('remote.storage.enable') === 'true') {
     return 'Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.';
   }
@@ -191,6 +199,7 @@ const lastFormattedByDefinition = new WeakMap<
 function formatValueCached(definition: ConfigFact, text: string): string | null {
   const cachedEntry = lastFormattedByDefinition.get(definition);
   if (cachedEntry?.text === text) return cachedEntry.value;
+
   const value = toConfigDisplayValue(definition, text);
   lastFormattedByDefinition.set(definition, { text, value });
   return value;
@@ -204,6 +213,7 @@ function convertToTopicUnit(
 ): string | null {
   const value = formatValueCached(definition, text);
   if (value === null) return null;
+
   if (unitFactor !== undefined) {
     return value.startsWith('-') ? '-1' : String(BigInt(value) * BigInt(unitFactor));
   }

@@ -13,7 +13,8 @@ export type ConfigValue = boolean | bigint | number | string | readonly string[]
 export type ParsedConfig =
   | {
       readonly ok: true;
-      readonly value: ConfigValue /** As DescribeConfigs shows it. */;
+      readonly value: ConfigValue;
+      /** As DescribeConfigs shows it. */
       readonly displayValue: string | null;
     }
   | { readonly ok: false; readonly message: string };
@@ -31,6 +32,9 @@ const CASE_INSENSITIVE_PREFIX = '(case insensitive) ';
 const NON_EMPTY_STRING_RULE = 'non-empty string';
 const ALLOWED_VALUES_PATTERN = /^\[(?!.*\.{3})([^\]:]+)\]$/;
 
+const RESET_BY_DURATION_PATTERN =
+  /^by_duration:P(?=\d|T\d)(\d+D)?(T(?=\d)(\d+H)?(\d+M)?(\d+(\.\d{1,9})?S)?)?$/;
+
 /**
  * Parses and validates `text` for this config. Kafka drops duplicates in a list, but refuses them
  * in a dynamic broker config.
@@ -46,6 +50,7 @@ export function parseConfig(
       message: formatInvalidValueError(definition.name, text, `Class ${text} could not be found.`),
     };
   }
+
   const typedValue = parseTypedValue(definition, text);
   const value =
     typeof typedValue === 'object' && duplicatePolicy === 'dropped'
@@ -58,6 +63,7 @@ export function parseConfig(
         : `Not a number of type ${definition.type}`;
     return { ok: false, message: formatInvalidValueError(definition.name, text, typeErrorMessage) };
   }
+
   const problem = findValueProblem(definition, value);
   return problem === null
     ? { ok: true, value, displayValue: formatValue(value) }
@@ -92,7 +98,8 @@ function parseTypedValue(
   switch (definition.type) {
     case 'BOOLEAN': {
       const lowerCaseText = trimmedText.toLowerCase();
-      return lowerCaseText === 'true' ? true : lowerCaseText === 'false' ? false : undefined;
+      if (lowerCaseText === 'true') return true;
+      return lowerCaseText === 'false' ? false : undefined;
     }
     case 'SHORT':
     case 'INT':
@@ -130,12 +137,10 @@ function findValueProblem(
   value: Exclude<ConfigValue, null>,
 ): string | null {
   if (typeof value === 'object') {
-    return findListProblem(
-      definition,
-      value,
-      ALLOWED_VALUES_PATTERN.exec(definition.valid ?? '')?.[1]?.split(', '),
-    );
+    const allowedValues = ALLOWED_VALUES_PATTERN.exec(definition.valid ?? '')?.[1]?.split(', ');
+    return findListProblem(definition, value, allowedValues);
   }
+
   if (definition.valid === undefined) return null;
   if (typeof value === 'bigint' || typeof value === 'number') {
     return findNumberProblem(definition.name, definition.valid, value);
@@ -151,10 +156,12 @@ function findNumberProblem(
 ): string | null {
   const range = RANGE_PATTERN.exec(validValues);
   if (range === null) return null;
+
   const [, min, max, extraAllowedValue] = range;
   const displayValue = formatValue(value) ?? '';
   const isTooLow = min !== undefined && Number(value) < Number(min);
   const isTooHigh = max !== undefined && Number(value) > Number(max);
+
   if (extraAllowedValue !== undefined) {
     if (!(isTooLow || isTooHigh) || String(value) === extraAllowedValue) return null;
     return formatInvalidValueError(
@@ -163,6 +170,7 @@ function findNumberProblem(
       `Value must be between ${min} and ${max} or equal to ${extraAllowedValue}`,
     );
   }
+
   if (isTooLow) return formatInvalidValueError(name, displayValue, `Value must be at least ${min}`);
   return isTooHigh
     ? formatInvalidValueError(name, displayValue, `Value must be no more than ${max}`)
@@ -173,13 +181,15 @@ function findStringProblem(name: string, validValues: string, value: string): st
   if (validValues === NON_EMPTY_STRING_RULE) {
     return value === '' ? formatInvalidValueError(name, value, 'String must be non-empty') : null;
   }
+
   if (validValues.startsWith(CASE_INSENSITIVE_PREFIX)) {
-    const names =
-      ALLOWED_VALUES_PATTERN.exec(validValues.slice(CASE_INSENSITIVE_PREFIX.length))?.[1] ?? '';
+    const allowedValuesText = validValues.slice(CASE_INSENSITIVE_PREFIX.length);
+    const names = ALLOWED_VALUES_PATTERN.exec(allowedValuesText)?.[1] ?? '';
     return names.split(', ').includes(value.toUpperCase())
       ? null
       : formatInvalidValueError(name, value, `String must be one of (case insensitive): ${names}`);
   }
+
   const allowedValues = ALLOWED_VALUES_PATTERN.exec(validValues)?.[1];
   if (allowedValues === undefined) {
     return name === 'share.auto.offset.reset' ? findResetStrategyProblem(name, value) : null;
@@ -192,9 +202,8 @@ function findStringProblem(name: string, validValues: string, value: string): st
 /** KIP-1106: a strategy may also be `by_duration:` and a non-negative ISO 8601 duration. */
 function findResetStrategyProblem(name: string, value: string): string | null {
   if (value === 'earliest' || value === 'latest') return null;
-  if (/^by_duration:P(?=\d|T\d)(\d+D)?(T(?=\d)(\d+H)?(\d+M)?(\d+(\.\d{1,9})?S)?)?$/.test(value)) {
-    return null;
-  }
+  if (RESET_BY_DURATION_PATTERN.test(value)) return null;
+
   const rule =
     "The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.";
   return formatInvalidValueError(
