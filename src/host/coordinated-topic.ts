@@ -67,10 +67,12 @@ export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListe
 
   onLeader(partition: Partition): void {
     if (this.#isStopped) return;
+
     if (this.#leaderPartitionByIndex.get(partition.index) !== partition) {
       this.#closeHost(partition.index);
     }
     this.#leaderPartitionByIndex.set(partition.index, partition);
+
     if (partition.log.logEndOffset > partition.log.logStartOffset) {
       this.getOrOpenHost(partition.index);
     }
@@ -86,6 +88,8 @@ export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListe
   async clear(): Promise<void> {
     for (const partition of [...this.#leaderPartitionByIndex.values()]) {
       if (partition.log.logEndOffset === 0 && !this.#hostByIndex.has(partition.index)) continue;
+
+      // Close the host first, or its machine would keep the state of the deleted records.
       this.onResigned(partition);
       await partition.clear();
       this.onLeader(partition);
@@ -127,9 +131,11 @@ export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListe
   getOrOpenHost(index: number): H | undefined {
     const existingHost = this.#hostByIndex.get(index);
     if (existingHost !== undefined && existingHost.state !== 'closed') return existingHost;
+
     const partition = this.#leaderPartitionByIndex.get(index);
     // The host of a partition that this broker still leads is closed only if it failed to load.
     if (partition === undefined || existingHost !== undefined) return existingHost;
+
     const host = this.#options.openHost(partition);
     this.#hostByIndex.set(index, host);
     return host;
@@ -165,6 +171,7 @@ export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListe
       });
       await this.#pendingCreation;
     }
+
     const leader = image.partition(topic.name, this.partitionOf(key))?.leader ?? -1;
     return {
       error: leader < 0 ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.NONE,

@@ -23,7 +23,9 @@ import {
 export interface CoordinatorsOptions
   extends GroupCoordinatorOptions,
     Omit<TransactionCoordinatorOptions, 'markers'> {
+  /** The static configs, with which the broker was started. */
   readonly settings: ConfigReader;
+  /** The current values, including dynamic configs. */
   readonly configs: ConfigReader;
   readonly partitions: Partitions;
   /** Set if transactions and their coordinators may be on other brokers. */
@@ -98,8 +100,10 @@ export function startCoordinators(options: CoordinatorsOptions): Coordinators {
     completeOffsets: (partitionIndex, marker) => groups.completeTransaction(partitionIndex, marker),
   });
   const transactions = new TransactionCoordinator({ ...options, markers: transactionMarkers });
+
   partitions.onLeadership(OFFSETS_TOPIC, groups.topic);
   partitions.onLeadership(TRANSACTION_TOPIC, transactions.topic);
+
   const transactionVerifier = new TransactionVerifier({
     clock,
     settings,

@@ -118,6 +118,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   submit(input: Input, transaction?: TransactionalWrite): Promise<HostResult<Reply>> {
     const error = this.#getAvailabilityError();
     if (error !== ErrorCode.NONE) return Promise.resolve({ ok: false, error });
+
     const requestId = this.#nextRequestId++;
     return new Promise((resolve) => {
       this.#resolverByRequestId.set(requestId, resolve);
@@ -134,9 +135,11 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   completeTransaction(marker: EndTransactionMarker): Promise<ErrorCode> {
     const error = this.#getAvailabilityError();
     if (error !== ErrorCode.NONE) return Promise.resolve(error);
+
     const { partition, clock } = this.#options;
     const result = appendEndMarker(partition, marker, clock.now());
     if (!result.ok) return Promise.resolve(result.error);
+
     this.#machine.applyTransactionEnd(marker.producerId, marker.committed);
     return new Promise((resolve) => {
       this.#expectCommit(result.lastOffset + 1, []);
@@ -157,17 +160,22 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   #load(): void {
     this.#state = 'loading';
     const incarnation = ++this.#incarnation;
+
     const { partition } = this.#options;
     const loadDelay = partition.worstCaseDelays?.delayCoordinatorLoad(partition.topic);
     if (loadDelay !== undefined) {
-      void loadDelay.whenElapsed.then(() => incarnation === this.#incarnation && this.#load());
+      void loadDelay.whenElapsed.then(() => {
+        if (incarnation === this.#incarnation) this.#load();
+      });
       return;
     }
+
     const { log } = partition;
     if (log.logStartOffset === log.logEndOffset) {
       this.#activate();
       return;
     }
+
     // A new leader may have records that are not written to disk yet.
     partition.onWritten(log.logEndOffset, (failure) => {
       if (incarnation !== this.#incarnation) return;
@@ -178,14 +186,18 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
 
   #startReplay(incarnation: number, log: Log): void {
     this.#replay(incarnation).then(
-      (isComplete) => isComplete && this.#activate(),
+      (isComplete) => {
+        if (isComplete) this.#activate();
+      },
       (failure: unknown) => {
         if (incarnation !== this.#incarnation) return;
+
         // The partition has moved to another log directory while it was loading, and its old files
         // are deleted.
         if (this.#options.partition.isLeader && this.#options.partition.log !== log) {
           return this.#handleCommitFailure(ErrorCode.NOT_COORDINATOR);
         }
+
         this.close(ErrorCode.NOT_COORDINATOR);
         this.#options.onLoadFailure(failure);
       },
@@ -199,6 +211,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   async #replay(incarnation: number): Promise<boolean> {
     const { clock, partition } = this.#options;
     const slicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
+
     for await (const batch of partition.log.readBatches()) {
       const records = decodeBatchRecords(batch);
       for (let startIndex = 0; startIndex < records.length; startIndex += RECORDS_PER_CHUNK) {
@@ -207,6 +220,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
         if (slicer.shouldYield()) await slicer.yieldToEventLoop();
       }
     }
+
     const preloadPromise = this.#options.beforeLoaded?.();
     if (preloadPromise !== undefined) await preloadPromise;
     return incarnation === this.#incarnation;
@@ -216,6 +230,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     const producerId = batch.isTransactional ? batch.producerId : -1;
     for (const { offset, key, value } of records) {
       if (key === null) continue;
+
       if (batch.isControl) {
         const marker = value === null ? undefined : readControlRecord(key, value);
         if (marker?.kind === 'Commit' || marker?.kind === 'Abort') {
@@ -223,6 +238,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
         }
         continue;
       }
+
       const record = this.#options.readRecord(key, value);
       if (record !== undefined) this.#machine.apply(record, { offset, producerId });
     }
@@ -234,6 +250,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     // A new leader may have uncommitted records. Replies wait until these are committed, because
     // the next leader may not have them.
     if (highWatermark < log.logEndOffset) this.#expectCommit(log.logEndOffset, []);
+
     this.#applyStep(this.#machine.onLoaded(this.#now()), undefined);
   }
 
@@ -244,9 +261,11 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     transaction?: TransactionalWrite,
   ): void {
     this.#wakeAtMs = step.wakeAtMs;
+
     const error = this.#append(step, transaction);
     if (error === ErrorCode.NONE) this.#deferUntilCommitted(step.replies, step.effects);
     else this.#handleAppendFailure(step, requestId, error);
+
     this.#scheduleTimer();
   }
 
@@ -255,6 +274,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
     transaction: TransactionalWrite | undefined,
   ): ErrorCode {
     if (step.records.length === 0) return ErrorCode.NONE;
+
     const { partition, clock, codec } = this.#options;
     const timestamp = clock.now();
     const producerId = transaction?.producerId ?? -1;
@@ -263,6 +283,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
       producerEpoch: transaction.producerEpoch,
       transactional: true,
     };
+
     const batches = this.#encodeInBatches(step);
     for (const batchRecords of batches) {
       const records = batchRecords.map(({ key, value }) => ({ key, value, timestamp }));
@@ -273,6 +294,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
         codec,
         ...producer,
       });
+
       const verificationGuard = transaction?.guard;
       const result = partition.append(batch, {
         requiredAcks: ACKS_ALL,
@@ -280,14 +302,15 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
         verificationGuard,
       });
       if (!result.ok) return result.error;
+
+      // Apply before the commit, or the next request would be decided on outdated state.
       batchRecords.forEach(({ record }, index) =>
         this.#machine.apply(record, { offset: result.firstOffset + index, producerId }),
       );
-      this.#expectCommit(
-        result.lastOffset + 1,
-        batchRecords === batches.at(-1) ? step.followUps : [],
-      );
+      const isLastBatch = batchRecords === batches.at(-1);
+      this.#expectCommit(result.lastOffset + 1, isLastBatch ? step.followUps : []);
     }
+
     return ErrorCode.NONE;
   }
 
@@ -296,10 +319,13 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
       const { key, value } = this.#options.writeRecord(record);
       return { record, key, value };
     });
+    // Only a single batch survives a crash or a change of the leader entirely or not at all.
     if (step.isAtomic) return [encodedRecords];
+
     const batches: (typeof encodedRecords)[] = [];
     const { maxMessageBytes, segmentBytes } = this.#options.partition.log.config;
     const maxBatchBytes = Math.min(maxMessageBytes, segmentBytes);
+
     let batchBytes = Number.POSITIVE_INFINITY;
     for (const encodedRecord of encodedRecords) {
       const recordBytes =
@@ -313,6 +339,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
         batchBytes += recordBytes;
       }
     }
+
     return batches;
   }
 
@@ -324,6 +351,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
       deadlineMs: this.#options.clock.monotonic() + this.#options.writeTimeoutMs,
     };
     this.#uncommittedAppends.push(entry);
+
     const incarnation = this.#incarnation;
     this.#options.partition.onCommitted(offset, (failure) => {
       if (incarnation !== this.#incarnation) return;
@@ -339,6 +367,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   ): void {
     const lastAppend = this.#uncommittedAppends.at(-1);
     if (lastAppend === undefined) return this.#releaseReplies(replies, effects);
+
     lastAppend.replies.push(...replies);
     lastAppend.effects.push(...effects);
   }
@@ -360,6 +389,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   }
 
   #handleCommitted(entry: UncommittedAppend<Reply, CommitAction, Effect>): void {
+    // A log is committed in order, so all earlier appends are committed too.
     const count = this.#uncommittedAppends.indexOf(entry) + 1;
     for (const committedAppend of this.#uncommittedAppends.splice(0, count)) {
       this.#releaseReplies(committedAppend.replies, committedAppend.effects);
@@ -382,12 +412,14 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
       step.replies.filter((pendingReply) => pendingReply.requestId !== requestId),
       [],
     );
-    if (
-      requestId !== undefined &&
-      step.replies.some((pendingReply) => pendingReply.requestId === requestId)
-    ) {
+
+    const repliesToRequest = step.replies.some(
+      (pendingReply) => pendingReply.requestId === requestId,
+    );
+    if (requestId !== undefined && repliesToRequest) {
       this.#resolveRequest(requestId, { ok: false, error });
     }
+
     for (const commitAction of step.followUps) {
       this.#applyStep(
         this.#machine.onNotStored(commitAction, toCoordinatorError(error), this.#now()),
@@ -407,13 +439,16 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
 
   #reset(error: ErrorCode): void {
     this.#incarnation++;
+
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#timerAtMs = Number.POSITIVE_INFINITY;
     this.#wakeAtMs = Number.POSITIVE_INFINITY;
+
     this.#uncommittedAppends = [];
     this.#machine = this.#options.createMachine();
     this.#options.onMachineDiscarded?.();
+
     const resolvers = [...this.#resolverByRequestId.values()];
     this.#resolverByRequestId.clear();
     for (const resolve of resolvers) resolve({ ok: false, error });
@@ -424,29 +459,31 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
    * whichever is earlier.
    */
   #scheduleTimer(): void {
-    const overdueAtMs =
-      this.#uncommittedAppends.find((entry) => entry.replies.length > 0)?.deadlineMs ??
-      Number.POSITIVE_INFINITY;
+    const oldestWithReplies = this.#uncommittedAppends.find((entry) => entry.replies.length > 0);
+    const overdueAtMs = oldestWithReplies?.deadlineMs ?? Number.POSITIVE_INFINITY;
     const deadlineMs = Math.min(this.#wakeAtMs, overdueAtMs);
     if (this.#state !== 'active' || deadlineMs >= this.#timerAtMs) return;
+
     this.#timer?.cancel();
     this.#timerAtMs = deadlineMs;
     const { clock } = this.#options;
-    this.#timer = clock.after(Math.max(0, Math.ceil(deadlineMs - clock.monotonic())), () =>
-      this.#onTimer(),
-    );
+    const delayMs = Math.max(0, Math.ceil(deadlineMs - clock.monotonic()));
+    this.#timer = clock.after(delayMs, () => this.#onTimer());
   }
 
   #onTimer(): void {
     this.#timer = undefined;
     this.#timerAtMs = Number.POSITIVE_INFINITY;
+
     const now = this.#now();
     for (const entry of this.#uncommittedAppends) {
       if (entry.deadlineMs > now.monotonicMs) break;
+      // Only the requests fail. The append may still be committed, and its effects must run then.
       for (const { requestId } of entry.replies.splice(0)) {
         this.#resolveRequest(requestId, { ok: false, error: ErrorCode.REQUEST_TIMED_OUT });
       }
     }
+
     if (this.#wakeAtMs <= now.monotonicMs) {
       this.#applyStep(this.#machine.onDeadline(now), undefined);
     } else {

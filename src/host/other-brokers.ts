@@ -21,22 +21,18 @@ export class BrokerConnectionPool {
 
   /** Returns undefined if the broker is not registered or does not have this listener. */
   getPeer(brokerId: number): Peer | undefined {
-    const endpoint = this.#options.image.brokers
-      .get(brokerId)
-      ?.endpoints.find(({ name }) => name === this.#options.listenerName);
+    const broker = this.#options.image.brokers.get(brokerId);
+    const endpoint = broker?.endpoints.find(({ name }) => name === this.#options.listenerName);
     if (endpoint === undefined) return undefined;
+
+    const { host, port } = endpoint;
     const existingPeer = this.#peerByBrokerId.get(brokerId);
-    if (
-      existingPeer?.address.host === endpoint.host &&
-      existingPeer.address.port === endpoint.port
-    ) {
+    if (existingPeer?.address.host === host && existingPeer.address.port === port) {
       return existingPeer;
     }
+
     existingPeer?.close();
-    const peer = new Peer({
-      ...this.#options,
-      address: { host: endpoint.host, port: endpoint.port },
-    });
+    const peer = new Peer({ ...this.#options, address: { host, port } });
     this.#peerByBrokerId.set(brokerId, peer);
     return peer;
   }

@@ -65,6 +65,7 @@ export class RemoteLeader implements LeaderEndPoint {
       replicaId: this.#options.nodeId,
       topics: [{ name: partition.topic, partitions: [requestedPartition] }],
     };
+
     const response = await this.#requestWithBackoff(() =>
       this.#options.peer.request('listOffsets', request, { version }),
     );
@@ -79,6 +80,7 @@ export class RemoteLeader implements LeaderEndPoint {
     } catch (error) {
       if (!(error instanceof ConnectionFailure)) throw error;
       if (this.#isInterrupted) return undefined;
+
       this.#backoff = startDelay(this.#options.clock, this.#options.backoffMs);
       await this.#backoff.promise;
       return undefined;

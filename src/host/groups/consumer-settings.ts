@@ -44,6 +44,7 @@ export function readConsumerGroupConfig(
 ): ConsumerGroupConfig {
   const policy = configs.string('group.consumer.migration.policy').toLowerCase();
   const SettingsClass = hasThread ? ConsumerSettings : SettingsWithoutThread;
+
   return {
     maxSize: configs.int('group.consumer.max.size'),
     assignors: configs.list('group.consumer.assignors').map(toAssignorName),

@@ -12,10 +12,10 @@ type GroupConfigOverrides = ReadonlyMap<string, string>;
 
 const buildConfigNames = <Name extends string>(type: EpochGroupType, name: Name) =>
   ({
-    own: `${type}.${name}`,
-    broker: `group.${type}.${name}`,
-    least: `group.${type}.min.${name}`,
-    most: `group.${type}.max.${name}`,
+    groupConfigName: `${type}.${name}`,
+    brokerConfigName: `group.${type}.${name}`,
+    minConfigName: `group.${type}.min.${name}`,
+    maxConfigName: `group.${type}.max.${name}`,
   }) as const;
 
 const buildTimingConfigNames = (type: EpochGroupType) => ({
@@ -61,10 +61,10 @@ export class GroupTimingSettings<Configs extends Pick<ConfigReader, 'int'>>
   }
 
   #readDurationMs({
-    own: groupConfigName,
-    broker: brokerConfigName,
-    least: minConfigName,
-    most: maxConfigName,
+    groupConfigName,
+    brokerConfigName,
+    minConfigName,
+    maxConfigName,
   }: TimingConfigNames): number {
     if (!this.groupConfigs.has(groupConfigName)) return this.configs.int(brokerConfigName);
     return this.readClamped(

@@ -18,25 +18,26 @@ export async function resolveRegexSubscriptions(
   const timestampMs = clock.now();
   const version = image.offset;
   const topicNames = [...image.topicsByName.keys()];
+
   const topicsByExpression = new Map<string, readonly string[]>();
   for (const expression of expressions) {
-    const isLarge = isLargePattern(expression);
-    topicsByExpression.set(
-      expression,
-      await (isLarge
-        ? matchInWorker(thread, expression, topicNames)
-        : runInSlices(
-            matchInline(expression, topicNames),
-            new ClockTimeSlicer(clock, { areItemsLarge: true }),
-          )),
-    );
+    if (isLargePattern(expression)) {
+      topicsByExpression.set(expression, await matchInWorker(thread, expression, topicNames));
+    } else {
+      const matchSteps = matchInline(expression, topicNames);
+      const slicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
+      topicsByExpression.set(expression, await runInSlices(matchSteps, slicer));
+    }
   }
+
+  // Without this filter, a pattern would reveal topics that the client may not describe.
   const allMatchedTopics = [...new Set([...topicsByExpression.values()].flat())];
   const authorizedTopics = client.filterDescribableTopics?.(allMatchedTopics);
   const filterAuthorized = (topics: readonly string[]) =>
     new Set(
       authorizedTopics === undefined ? topics : topics.filter((name) => authorizedTopics.has(name)),
     );
+
   return new Map(
     [...topicsByExpression].map(([expression, topics]) => [
       expression,
@@ -61,6 +62,7 @@ function* matchInline(
   const topics: string[] = [];
   const pattern = compileRe2Pattern(expression);
   if (pattern === undefined) return topics;
+
   for (const name of topicNames) {
     if (pattern.matches(name)) topics.push(name);
     yield;

@@ -142,6 +142,7 @@ export class GroupCoordinator {
       options.olderReleaseBehaviour,
     );
     this.#topics = createTopicLookup(image);
+
     this.#lazyProtocols = new LazyGroupProtocols({
       ...options,
       partitions: options.partitions ?? { nodeId: -1, find: () => undefined },
@@ -151,6 +152,7 @@ export class GroupCoordinator {
       topics: this.#topics,
       ...this.#submitter,
     });
+
     this.topic = new CoordinatedTopic({
       image,
       topic: this.#settings.offsetsTopic,
@@ -164,12 +166,14 @@ export class GroupCoordinator {
     const host: GroupHost = new Host({
       clock: this.#options.clock,
       partition,
-      createMachine: () =>
-        (machine = new GroupMachine(
+      createMachine: () => {
+        machine = new GroupMachine(
           this.#settings.machine,
           this.#topics,
           this.#lazyProtocols.protocols,
-        )),
+        );
+        return machine;
+      },
       beforeLoaded: () => this.#lazyProtocols.load(machine.missingProtocols),
       readRecord,
       writeRecord,
@@ -204,6 +208,7 @@ export class GroupCoordinator {
       clock,
       this.#thread,
     );
+
     await host.submit({
       kind: 'expressionsResolved',
       groupId: effect.groupId,
@@ -258,23 +263,17 @@ export class GroupCoordinator {
 
   /** Starts a rebalance although neither members nor topics have changed. */
   async rebalance(groupId: string): Promise<ErrorCode> {
-    return (
-      await this.#submit('rebalance', this.topic.partitionOf(groupId), {
-        kind: 'rebalance',
-        groupId,
-      })
-    ).error;
+    const index = this.topic.partitionOf(groupId);
+    const { error } = await this.#submit('rebalance', index, { kind: 'rebalance', groupId });
+    return error;
   }
 
   /** Commits the offsets that are above the committed ones, even while the group has members. */
   async advanceOffsets(groupId: string, offsets: readonly PartitionOffset[]): Promise<ErrorCode> {
-    return (
-      await this.#submit('advanceOffsets', this.topic.partitionOf(groupId), {
-        kind: 'advanceOffsets',
-        groupId,
-        offsets,
-      })
-    ).error;
+    const index = this.topic.partitionOf(groupId);
+    const input: GroupInput = { kind: 'advanceOffsets', groupId, offsets };
+    const { error } = await this.#submit('advanceOffsets', index, input);
+    return error;
   }
 
   /**
@@ -312,8 +311,10 @@ export class GroupCoordinator {
     if (this.topic.isStopped) return toErrorResult(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     const host = this.topic.getOrOpenHost(index);
     if (host === undefined) return toErrorResult(ErrorCode.NOT_COORDINATOR);
+
     const result = await host.submit(input, transaction);
     if (!result.ok) return toErrorResult(mapError(result.error));
+
     const { reply } = result;
     if (reply.kind === 'refused') return toErrorResult(reply.error as ErrorCode);
     if (reply.kind !== kind) {
@@ -337,21 +338,26 @@ export class GroupCoordinator {
         members: [],
       };
     };
+
     if (request.groupId === '') {
       return buildErrorResponse(ErrorCode.INVALID_GROUP_ID, request.memberId);
     }
+
     const { groupMinSessionTimeoutMs, groupMaxSessionTimeoutMs } = this.#settings;
+    const { sessionTimeoutMs } = request;
     if (
-      request.sessionTimeoutMs < groupMinSessionTimeoutMs ||
-      request.sessionTimeoutMs > groupMaxSessionTimeoutMs
+      sessionTimeoutMs < groupMinSessionTimeoutMs ||
+      sessionTimeoutMs > groupMaxSessionTimeoutMs
     ) {
       return buildErrorResponse(ErrorCode.INVALID_SESSION_TIMEOUT, request.memberId);
     }
+
     const { random } = this.#options;
     const generatedIds = {
       newMemberIdSuffix: randomCanonicalUuid(random),
       newMemberUuid: randomUuid(random),
     };
+
     const result = await this.#submit('join', this.topic.partitionOf(request.groupId), {
       kind: 'join',
       request,
@@ -367,6 +373,7 @@ export class GroupCoordinator {
       assignment: Buffer.alloc(0),
     });
     if (request.groupId === '') return buildErrorResponse(ErrorCode.INVALID_GROUP_ID);
+
     const result = await this.#submit('sync', this.topic.partitionOf(request.groupId), {
       kind: 'sync',
       request,
@@ -379,11 +386,13 @@ export class GroupCoordinator {
    */
   async heartbeat(request: Request<'heartbeat'>): Promise<Response<'heartbeat'>> {
     if (request.groupId === '') return { errorCode: ErrorCode.INVALID_GROUP_ID };
+
     const result = await this.#submit('heartbeat', this.topic.partitionOf(request.groupId), {
       kind: 'heartbeat',
       request,
     });
     if (result.reply !== undefined) return result.reply.response;
+
     return {
       errorCode:
         result.error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : result.error,
@@ -392,12 +401,14 @@ export class GroupCoordinator {
 
   async leaveGroup(request: Request<'leaveGroup'>): Promise<Response<'leaveGroup'>> {
     if (request.groupId === '') return { errorCode: ErrorCode.INVALID_GROUP_ID };
+
     const result = await this.#submit('leave', this.topic.partitionOf(request.groupId), {
       kind: 'leave',
       request,
     });
     if (result.reply !== undefined) return result.reply.response;
     if (result.error !== ErrorCode.UNKNOWN_MEMBER_ID) return { errorCode: result.error };
+
     const members = request.members.map(({ memberId, groupInstanceId }) => ({
       memberId,
       groupInstanceId,
@@ -413,21 +424,23 @@ export class GroupCoordinator {
   ): Promise<Response<'consumerGroupHeartbeat'>> {
     // Only new members of version 0 need an id, and random ids cost more than a heartbeat.
     const generatedUuid = request.memberId === '' ? randomUuid(this.#options.random) : '';
+
     const { subscribedTopicRegex: expression } = request;
-    const isLarge = expression !== null && isLargePattern(expression);
-    const error = isLarge ? await this.#thread.run({ kind: 'check', expression }) : undefined;
-    const clientWithRegexCheck = isLarge
-      ? {
-          ...client,
-          regexValidation: { error: error === undefined ? REGEX_TOO_LARGE_MESSAGE : error },
-        }
-      : client;
+    let clientWithRegexCheck = client;
+    if (expression !== null && isLargePattern(expression)) {
+      // Null means that the expression is valid, undefined that the thread has failed.
+      const checkResult = await this.#thread.run({ kind: 'check', expression });
+      const error = checkResult === undefined ? REGEX_TOO_LARGE_MESSAGE : checkResult;
+      clientWithRegexCheck = { ...client, regexValidation: { error } };
+    }
+
     const index = this.topic.partitionOf(request.groupId);
     const names = request.subscribedTopicNames;
     const subscribedTopicNames =
       names !== null && names.length > TOPIC_CHUNK_SIZE
         ? await this.#prepareTopicNames(names, index)
         : names;
+
     const input: GroupInput = {
       kind: 'consumerHeartbeat',
       request: names === subscribedTopicNames ? request : { ...request, subscribedTopicNames },
@@ -447,8 +460,10 @@ export class GroupCoordinator {
     const { clock } = this.#options;
     await yieldFairly(clock);
     const sortedNames = names.toSorted();
+
     await yieldFairly(clock);
     const topicNameSet = toTopicNameSet(sortedNames);
+
     for (let startIndex = 0; startIndex < sortedNames.length; startIndex += TOPIC_CHUNK_SIZE) {
       await yieldFairly(clock);
       await this.#submit('lookAhead', index, {
@@ -456,12 +471,14 @@ export class GroupCoordinator {
         topicNames: sortedNames.slice(startIndex, startIndex + TOPIC_CHUNK_SIZE),
       });
     }
+
     await yieldFairly(clock);
     await this.#submit('lookAhead', index, {
       kind: 'lookAhead',
       topicNames: [],
       allTopicNames: topicNameSet,
     });
+
     await yieldFairly(clock);
     return sortedNames;
   }
@@ -505,8 +522,10 @@ export class GroupCoordinator {
   ): Promise<Response<'txnOffsetCommit'>> {
     const buildErrorResponse = (errorCode: ErrorCode): Response<'txnOffsetCommit'> =>
       buildCommitErrorResponse(request, errorCode);
+
     if (this.topic.isStopped) return buildErrorResponse(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     if (request.groupId === '') return buildErrorResponse(ErrorCode.INVALID_GROUP_ID);
+
     const index = this.topic.partitionOf(request.groupId);
     const partition = this.topic.partition(index);
     if (partition === undefined) {
@@ -514,14 +533,18 @@ export class GroupCoordinator {
         this.topic.exists ? ErrorCode.NOT_COORDINATOR : ErrorCode.COORDINATOR_NOT_AVAILABLE,
       );
     }
+
+    // If the partition is not part of the transaction, no marker would ever end these offsets.
     const { error, guard } = await verify(partition);
     if (error !== ErrorCode.NONE) return buildErrorResponse(toCoordinatorError(error));
+
     const transaction = {
       producerId: Number(request.producerId),
       producerEpoch: request.producerEpoch,
       guard,
     };
     const input: GroupInput = { kind: 'commitInTransaction', request, apiVersion };
+
     const result = await this.#submit(
       'commitInTransaction',
       index,
@@ -538,9 +561,11 @@ export class GroupCoordinator {
    */
   async completeTransaction(index: number, marker: EndTransactionMarker): Promise<ErrorCode> {
     if (this.topic.isStopped) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    const error =
-      (await this.topic.getOrOpenHost(index)?.completeTransaction(marker)) ??
-      ErrorCode.NOT_COORDINATOR;
+
+    const host = this.topic.getOrOpenHost(index);
+    const error = (await host?.completeTransaction(marker)) ?? ErrorCode.NOT_COORDINATOR;
+
+    // The sender of a marker expects the errors of a partition, and retries on this one.
     const isCoordinatorUnavailable =
       error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || error === ErrorCode.NOT_COORDINATOR;
     return isCoordinatorUnavailable ? ErrorCode.NOT_LEADER_OR_FOLLOWER : error;
@@ -550,7 +575,7 @@ export class GroupCoordinator {
   async fetchOffsets(
     group: Request<'offsetFetch'>['groups'][number],
     requireStable: boolean,
-  ): Promise<(Response<'offsetFetch'>['groups'] & {})[number]> {
+  ): Promise<NonNullable<Response<'offsetFetch'>['groups']>[number]> {
     const input: GroupInput = { kind: 'fetch', group, requireStable };
     const result = await this.#submit(
       'fetch',
@@ -585,6 +610,7 @@ export class GroupCoordinator {
         client,
       }),
     );
+
     return partitionResults.flatMap(({ groupIds: ids, result }) => {
       return (
         result.reply?.groups ?? ids.map((groupId) => buildErrorDescription(groupId, result.error))
@@ -598,10 +624,12 @@ export class GroupCoordinator {
    */
   async listGroups(request: Request<'listGroups'>): Promise<Response<'listGroups'>> {
     if (this.topic.isStopped) return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, groups: [] };
+
     const input: GroupInput = { kind: 'list', request };
     const results = await Promise.all(
       this.topic.indexes().map((index) => this.#submit('list', index, input)),
     );
+
     const groups: Response<'listGroups'>['groups'][number][] = [];
     for (const result of results) {
       if (result.reply !== undefined) {
@@ -618,14 +646,19 @@ export class GroupCoordinator {
   ): Promise<Response<'deleteGroups'>['results'][number][]> {
     // Share groups also have state at the share coordinator. Their code is loaded only if there are
     // share groups.
-    const errors =
-      this.#lazyProtocols.protocols.share === undefined
-        ? NO_ERRORS
-        : await (await this.share()).deleteStates(requestedGroupIds);
+    let errors = NO_ERRORS;
+    if (this.#lazyProtocols.protocols.share !== undefined) {
+      const shareGroups = await this.share();
+      errors = await shareGroups.deleteStates(requestedGroupIds);
+    }
+
+    // A group whose state could not be deleted stays, or nothing would refer to that state any
+    // more.
     const groupIds =
       errors.size === 0
         ? requestedGroupIds
         : requestedGroupIds.filter((groupId) => !errors.has(groupId));
+
     const partitionResults = await this.#submitter.submitPerPartition(
       'deleteGroups',
       groupIds,
@@ -637,7 +670,9 @@ export class GroupCoordinator {
     const results = partitionResults.flatMap(({ groupIds: ids, result }) => {
       return result.reply?.results ?? ids.map((groupId) => ({ groupId, errorCode: result.error }));
     });
-    return [...[...errors].map(([groupId, errorCode]) => ({ groupId, errorCode })), ...results];
+
+    const failedResults = [...errors].map(([groupId, errorCode]) => ({ groupId, errorCode }));
+    return [...failedResults, ...results];
   }
 
   /**

@@ -14,6 +14,7 @@ export interface GroupServices extends OffsetSources {
   readonly random: Random;
   readonly configs: Pick<ConfigReader, 'int' | 'long' | 'string' | 'list' | 'boolean'>;
   readonly topics: TopicLookup;
+  /** Loads the client of the share coordinators. */
   shareState(): Promise<SharePersister>;
   submit<K extends GroupReply['kind']>(
     kind: K,
@@ -57,17 +58,15 @@ export async function describeGroupsOfType<Description, Defaults extends object>
     groupId,
     errorCode,
   });
+  type ErrorDescription = ReturnType<typeof buildErrorDescription>;
+
   const validGroupIds = groupIds.filter((groupId) => groupId !== '');
-  const descriptions = (await submitPerPartition(validGroupIds)).flatMap(
-    ({
-      groupIds: ids,
-      result,
-    }): readonly (Description | ReturnType<typeof buildErrorDescription>)[] => {
-      return (
-        result.reply?.groups ?? ids.map((groupId) => buildErrorDescription(groupId, result.error))
-      );
-    },
+  const partitionResults = await submitPerPartition(validGroupIds);
+  const descriptions = partitionResults.flatMap<Description | ErrorDescription>(
+    ({ groupIds: ids, result }) =>
+      result.reply?.groups ?? ids.map((groupId) => buildErrorDescription(groupId, result.error)),
   );
+
   return groupIds.length > validGroupIds.length
     ? [buildErrorDescription('', ErrorCode.INVALID_GROUP_ID), ...descriptions]
     : descriptions;

@@ -48,7 +48,10 @@ export class LazyGroupProtocols {
   }
 
   load(types: ReadonlySet<LazyLoadedGroupType>): Promise<unknown> | undefined {
-    return types.size === 0 ? undefined : Promise.all([...types].map((type) => this[type]()));
+    if (types.size === 0) return undefined;
+    return Promise.all(
+      [...types].map((type) => (type === 'share' ? this.share() : this.streams())),
+    );
   }
 
   runEffect({ effect }: LazyProtocolEffect, submit: (input: GroupInput) => Promise<unknown>): void {

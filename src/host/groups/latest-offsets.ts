@@ -47,9 +47,11 @@ export async function fetchLatestOffsets(
 ): Promise<ReadonlyMap<string, LatestOffset>> {
   const offsetByPartition = new Map<string, LatestOffset>();
   const remotePartitionsByLeader = new Map<number, TopicPartitionRef[]>();
+
   for (const topicPartition of requestedPartitions) {
     const { topic, index } = topicPartition;
     const leader = sources.image.partition(topic, index)?.leader ?? -1;
+
     if (leader === sources.partitions.nodeId) {
       offsetByPartition.set(
         `${topic}/${index}`,
@@ -64,6 +66,7 @@ export async function fetchLatestOffsets(
       appendToMultiMap(remotePartitionsByLeader, leader, topicPartition);
     }
   }
+
   await Promise.all(
     [...remotePartitionsByLeader].map(([brokerId, leaderPartitions]) =>
       fetchRemoteLatestOffsets(sources, brokerId, leaderPartitions, offsetByPartition),
@@ -80,6 +83,7 @@ async function readLocalLatestOffset(
   if (partition?.isLeader !== true) {
     return { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, offset: -1 };
   }
+
   const lookupResult = await partition.lookUpOffset(LATEST_TIMESTAMP, 'highWatermark');
   return 'error' in lookupResult
     ? { errorCode: lookupResult.error, offset: -1 }
@@ -92,20 +96,22 @@ async function fetchRemoteLatestOffsets(
   requestedPartitions: readonly TopicPartitionRef[],
   offsetByPartition: Map<string, LatestOffset>,
 ): Promise<void> {
-  const topics = [...groupBy(requestedPartitions, ({ topic }) => topic)].map(
-    ([name, topicPartitions]) => ({
-      name,
-      partitions: topicPartitions.map(({ index }) => ({
-        partitionIndex: index,
-        timestamp: LATEST_TIMESTAMP,
-      })),
-    }),
-  );
+  const partitionsByTopic = groupBy(requestedPartitions, ({ topic }) => topic);
+  const topics = [...partitionsByTopic].map(([name, topicPartitions]) => ({
+    name,
+    partitions: topicPartitions.map(({ index }) => ({
+      partitionIndex: index,
+      timestamp: LATEST_TIMESTAMP,
+    })),
+  }));
+
   const response = await sources.listOffsets?.(brokerId, {
     replicaId: CONSUMER_REPLICA_ID,
     isolationLevel: READ_UNCOMMITTED,
     topics,
   });
+
+  // The response overwrites this error for every partition that it contains.
   for (const { topic, index } of requestedPartitions) {
     offsetByPartition.set(`${topic}/${index}`, {
       errorCode: ErrorCode.REQUEST_TIMED_OUT,

@@ -41,12 +41,8 @@ export class StreamsGroups {
   ): Promise<StreamsHeartbeatResult> {
     const input: GroupInput = { kind: 'streams', input: { kind: 'heartbeat', request, client } };
     const result = await this.#services.submit('streamsHeartbeat', request.groupId, input);
-    return (
-      result.reply ?? {
-        response: { ...EMPTY_HEARTBEAT_RESPONSE, errorCode: result.error },
-        toCreate: [],
-      }
-    );
+    if (result.reply !== undefined) return result.reply;
+    return { response: { ...EMPTY_HEARTBEAT_RESPONSE, errorCode: result.error }, toCreate: [] };
   }
 
   describe(
@@ -103,6 +99,7 @@ class TopicCreationTracker {
   #getRecentFailure(topic: string, nowMs: number): string | undefined {
     const failure = this.#failures.get(topic);
     if (failure === undefined || failure.untilMs > nowMs) return failure?.message;
+
     this.#failures.delete(topic);
     return undefined;
   }

@@ -111,12 +111,16 @@ export class ActiveController {
   *#runActivation(initialDecisions: readonly DecisionFunction<unknown>[]): StepwiseTask {
     const { state, quorum } = this.#options;
     if (state.inTransaction) {
+      // The previous leader died in the middle of a transaction. New records must not become part
+      // of it.
       yield* this.#appendDecision(
         { records: [ABORT_TRANSACTION_RECORD], reply: null },
         ignoreResult,
       );
     }
+
     for (const decide of initialDecisions) yield* this.#decideAndAppend(decide, () => ignoreResult);
+
     // Brokers that died under an earlier controller are fenced after a full session timeout.
     this.#sessions.start(state.latestImage, quorum.steadyClock.monotonic());
   }
@@ -138,18 +142,20 @@ export class ActiveController {
     this.#checkActive();
     if (kraftVersion !== undefined) quorum.upgrade();
     if (drafts.length === 0) return publisher.settleAfterPending(settle);
+
     const batchHeader = { baseOffset: 0, leaderEpoch: this.epoch, nowMs: clock.now() };
     const batches: EncodedBatch[] = [];
-    for (const batchDrafts of splitIntoBatches(
-      drafts,
-      supportsMetadataTransactions(state.latestImage),
-    )) {
+    const supportsTransactions = supportsMetadataTransactions(state.latestImage);
+    for (const batchDrafts of splitIntoBatches(drafts, supportsTransactions)) {
       batches.push(yield* encodeMetadataBatchStepwise(batchDrafts, batchHeader));
     }
+
+    // Encoding yields to the event loop, so the epoch may have ended in the meantime.
     this.#checkActive();
     const { endOffset } = quorum.log;
     try {
       for (const { bytes } of batches) quorum.append(bytes);
+
       const records = batches.flatMap((batch) => batch.records);
       const sizeInBytes = batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
       const lastRecordInfo = {
@@ -159,7 +165,7 @@ export class ActiveController {
       };
       yield* publisher.add({ records, controlRecords: [], sizeInBytes, ...lastRecordInfo }, settle);
     } catch (error) {
-      // The log has records that `latestImage` lacks.
+      // If the log has records that `latestImage` lacks, later decisions could contradict them.
       if (quorum.log.endOffset !== endOffset) quorum.fail(error);
       throw error;
     }
@@ -175,6 +181,7 @@ export class ActiveController {
     const { brokerConfigs, quorum } = this.#options;
     const intervalMs = brokerConfigs.int('metadata.max.idle.interval.ms');
     if (intervalMs <= 0 || this.#endReason !== undefined) return;
+
     this.#idleTimer = quorum.steadyClock.after(intervalMs, () => {
       // This fails only at the end of the epoch.
       this.perform(() => ({ records: [NO_OP_RECORD], reply: null })).catch(() => undefined);
@@ -185,6 +192,7 @@ export class ActiveController {
   #buildContext(): CreateTopicsContext {
     const { state, quorum, diskNames, brokerConfigs, clock, random } = this.#options;
     const nodeId = quorum.options.self.id;
+
     return {
       image: state.latestImage,
       diskNames,

@@ -67,6 +67,7 @@ export class BrokerLifecycle {
   readonly incarnationId: string;
   #epoch = -1;
   #phase: Phase = 'starting';
+  #wantsToServe = false;
   #timer: Timer | undefined;
   #isHeartbeatInFlight = false;
   /** Whether the last heartbeat has not reached the active controller. */
@@ -95,28 +96,31 @@ export class BrokerLifecycle {
   async join(): Promise<void> {
     const { clock, registrationTimeoutMs, heartbeatIntervalMs } = this.#options;
     const deadline = clock.monotonic() + registrationTimeoutMs;
+
     let lastError: ErrorCode | undefined;
     while (this.#epoch < 0 && this.#phase !== 'gone') {
       const error = await this.#register();
       if (error === ErrorCode.NONE) break;
+
       if (error === ErrorCode.UNSUPPORTED_VERSION) {
-        throw new Error(
-          (await this.#fetchUnsupportedFeaturesMessage()) ?? this.#describeRegistrationError(error),
-        );
+        const featuresMessage = await this.#fetchUnsupportedFeaturesMessage();
+        throw new Error(featuresMessage ?? this.#describeRegistrationError(error));
       }
       if (error !== undefined && FATAL_ERRORS.has(error)) {
         throw new Error(this.#describeRegistrationError(error));
       }
+
       if (error !== undefined && error !== lastError && error !== ErrorCode.NOT_CONTROLLER) {
         this.#options.log(`${this.#describeRegistrationError(error)}; trying again`);
       }
       lastError = error;
+
       if (clock.monotonic() >= deadline) throw new Error(this.#formatTimeoutMessage(error));
-      await sleep(
-        this.#options.clock,
-        error === undefined ? TRANSITION_HEARTBEAT_MS : Math.min(100, heartbeatIntervalMs),
-      );
+      const retryDelayMs =
+        error === undefined ? TRANSITION_HEARTBEAT_MS : Math.min(100, heartbeatIntervalMs);
+      await sleep(this.#options.clock, retryDelayMs);
     }
+
     this.#runHeartbeatLoop();
     await this.#waitUntil(() => this.#phase !== 'starting');
   }
@@ -126,12 +130,11 @@ export class BrokerLifecycle {
     if (this.#phase !== 'caughtUp') {
       throw new Error(`a broker that is ${this.#phase} cannot start serving clients`);
     }
+
     this.#wantsToServe = true;
     this.#triggerHeartbeat();
     await this.#waitUntil(() => this.#phase !== 'caughtUp');
   }
-
-  #wantsToServe = false;
 
   /**
    * Controlled shutdown: resolves when other brokers lead this broker's partitions, or after
@@ -139,6 +142,7 @@ export class BrokerLifecycle {
    */
   async runControlledShutdown(timeoutMs: number): Promise<void> {
     if (this.#phase === 'gone') return;
+
     if (this.#epoch >= 0) {
       this.#transitionTo('leaving');
       this.#triggerHeartbeat();
@@ -173,10 +177,12 @@ export class BrokerLifecycle {
       logDirs: [...options.logDirIds()].sort(),
       previousBrokerEpoch: options.previousBrokerEpoch,
     };
+
     const response = await options.channel.requestFromLeader((peer) =>
       peer.request('brokerRegistration', request),
     );
     if (response === undefined) return undefined;
+
     if (response.errorCode === ErrorCode.NONE) this.#epoch = Number(response.brokerEpoch);
     return response.errorCode as ErrorCode;
   }
@@ -202,7 +208,8 @@ export class BrokerLifecycle {
       return `another process is registered as broker ${brokerId}, or was until a moment ago: stop it, or give this broker another node.id`;
     }
     if (error === ErrorCode.INCONSISTENT_CLUSTER_ID) {
-      return `the controllers belong to another cluster (this broker's data belongs to ${clusterId}): check controller.quorum.bootstrap.servers and log.dirs${this.#options.getRestoreHint?.() ?? ''}`;
+      const restoreHint = this.#options.getRestoreHint?.() ?? '';
+      return `the controllers belong to another cluster (this broker's data belongs to ${clusterId}): check controller.quorum.bootstrap.servers and log.dirs${restoreHint}`;
     }
     return `the controller refuses to register broker ${brokerId}: ${ERROR_NAMES.get(error) ?? error}`;
   }
@@ -222,6 +229,7 @@ export class BrokerLifecycle {
 
   #runHeartbeatLoop(): void {
     if (this.#phase === 'gone' || this.#isHeartbeatInFlight) return;
+
     this.#isHeartbeatInFlight = true;
     void this.#sendHeartbeat().finally(() => {
       this.#isHeartbeatInFlight = false;
@@ -248,17 +256,20 @@ export class BrokerLifecycle {
     this.#isLastHeartbeatUnanswered = false;
     // This broker would not learn of the partitions that it gets, so it lets its session expire.
     if (this.#phase === 'serving' && this.#options.isStalled?.() === true) return;
+
     const { channel, brokerId, heartbeatIntervalMs, maxElectionMs = 0 } = this.#options;
     const request = {
       brokerId,
       brokerEpoch: this.#epoch,
       currentMetadataOffset: this.#options.metadataOffset(),
+      // An unfenced broker can be elected leader, so it stays fenced until it can serve clients.
       wantFence: !this.#wantsToServe,
       wantShutDown: this.#phase === 'leaving',
       offlineLogDirs: this.#options.offlineLogDirIds(),
       // The broker does not know these until it has read its dynamic configs.
       cordonedLogDirs: this.#wantsToServe ? this.#options.cordonedLogDirIds() : null,
     };
+
     const response = await channel.requestFromLeader((peer) =>
       peer.request('brokerHeartbeat', request, { timeoutMs: Math.max(1000, heartbeatIntervalMs) }),
     );
@@ -268,8 +279,9 @@ export class BrokerLifecycle {
         NO_CONTROLLER_MESSAGE,
         Math.max(maxElectionMs, TOLERATED_FAILED_HEARTBEATS * heartbeatIntervalMs),
       );
-      return response && channel.backOff();
+      return response === undefined ? undefined : channel.backOff();
     }
+
     if (response.errorCode !== ErrorCode.NONE) {
       // The broker keeps running, as in Apache Kafka. If it was unregistered, the operator has to
       // restart it.
@@ -279,6 +291,7 @@ export class BrokerLifecycle {
       );
       return;
     }
+
     this.#recordHeartbeatSuccess();
     if (this.#phase === 'starting' && response.isCaughtUp) {
       this.#transitionTo('caughtUp');
@@ -293,13 +306,9 @@ export class BrokerLifecycle {
   #recordHeartbeatFailure(reason: string, graceMs = 0): void {
     const nowMs = this.#options.clock.monotonic();
     this.#failingSinceMs ??= nowMs;
-    if (
-      reason === this.#loggedFailure ||
-      nowMs - this.#failingSinceMs < graceMs ||
-      this.#phase === 'gone'
-    ) {
-      return;
-    }
+    const isWithinGrace = nowMs - this.#failingSinceMs < graceMs;
+    if (reason === this.#loggedFailure || isWithinGrace || this.#phase === 'gone') return;
+
     this.#loggedFailure = reason;
     this.#options.log(reason);
   }
@@ -311,6 +320,7 @@ export class BrokerLifecycle {
         `the controller accepts this broker's heartbeats again, after ${seconds.toFixed(1)} s`,
       );
     }
+
     this.#failingSinceMs = undefined;
     this.#loggedFailure = undefined;
   }
@@ -318,6 +328,7 @@ export class BrokerLifecycle {
   #transitionTo(phase: Phase): void {
     this.#phase = phase;
     this.#heartbeatCount = 0;
+
     const waiters = this.#phaseWaiters;
     this.#phaseWaiters = [];
     for (const resolveWaiter of waiters) resolveWaiter();
@@ -348,11 +359,13 @@ function describeUnsupportedFeatures(
     }))
     .filter(({ level, min, max }) => level < min || level > max);
   if (mismatches.length === 0) return undefined;
+
   const clusterLevelsText = mismatches.map(({ name, level }) => `${name}=${level}`).join(' and ');
   const supportedRangesText = mismatches
-    .map(({ name, min, max }) => `${name} ${min === max ? `${min} only` : `${min} to ${max}`}`)
+    .map(({ name, min, max }) => (min === max ? `${name} ${min} only` : `${name} ${min} to ${max}`))
     .join(' and ');
   const verb = mismatches.some(({ level, max }) => level > max) ? 'downgrade' : 'upgrade';
   const featureFlags = mismatches.map(({ name, max }) => `--feature ${name}=${max}`).join(' ');
+
   return `the cluster has ${clusterLevelsText}, and this broker supports ${supportedRangesText}: run kafka-features.sh --bootstrap-controller ${controller} ${verb} ${featureFlags}, or format a new cluster with ${featureFlags}`;
 }

@@ -55,6 +55,7 @@ export class ControllerChannel {
   /** Resolves with undefined, usually after a delay, if there is no response. */
   async requestFromLeader<T>(send: (peer: Peer) => Promise<T>): Promise<T | undefined> {
     if (this.#isStopped) return undefined;
+
     const { leader } = this.#sharedState;
     const address = leader ?? this.#pickNextBootstrapAddress();
     const { host, port } = address;
@@ -63,17 +64,17 @@ export class ControllerChannel {
       formatHostAndPort(address),
       () => new Peer({ ...this.#options, address: { host, port } }),
     );
+
     try {
       return await send(peer);
     } catch (error) {
       if (!(error instanceof ConnectionFailure)) throw error;
-      if (
-        this.#isStopped ||
-        (this.#sharedState.leader !== undefined && this.#sharedState.leader !== leader)
-      ) {
-        return undefined;
+
+      const currentLeader = this.#sharedState.leader;
+      const hasNewLeader = currentLeader !== undefined && currentLeader !== leader;
+      if (!this.#isStopped && !hasNewLeader) {
+        await sleep(this.#options.clock, this.#options.backoffMs);
       }
-      await sleep(this.#options.clock, this.#options.backoffMs);
       return undefined;
     }
   }

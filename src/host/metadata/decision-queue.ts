@@ -20,24 +20,24 @@ export class DecisionQueue {
   }
 
   add(work: StepwiseTask, onFailure: (error: unknown) => void): void {
-    if (this.#operations.push({ work, onFailure }) === 1) {
+    this.#operations.push({ work, onFailure });
+    if (this.#operations.length === 1) {
       void runInSlices(this.#runAll(), new ClockTimeSlicer(this.#clock));
     }
   }
 
   *#runAll(): StepwiseTask {
-    for (
-      let operation = this.#operations[0];
-      operation !== undefined;
-      operation = this.#operations[0]
-    ) {
+    let operation = this.#operations[0];
+    while (operation !== undefined) {
       try {
         yield* operation.work;
       } catch (error) {
         operation.onFailure(error);
       }
+
       this.#operations.shift();
       if (this.#operations.length > 0) yield;
+      operation = this.#operations[0];
     }
   }
 }

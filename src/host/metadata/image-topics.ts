@@ -13,6 +13,7 @@ export function createTopicLookup(image: MetadataImage): TopicLookup {
       return replicas.flatMap((brokerId) => image.brokers.get(brokerId)?.rack ?? []);
     },
   });
+
   return {
     get version() {
       return image.offset;

@@ -43,10 +43,12 @@ export function splitIntoBatches(
   hasTransactions: boolean,
 ): MetadataRecordDraft[][] {
   if (drafts.length <= MAX_RECORDS_PER_BATCH) return [[...drafts]];
+
   const batches: MetadataRecordDraft[][] = [];
   for (let i = 0; i < drafts.length; i += MAX_RECORDS_PER_BATCH) {
     batches.push(drafts.slice(i, i + MAX_RECORDS_PER_BATCH));
   }
+
   if (!hasTransactions) return batches;
   return [
     [{ kind: 'BeginTransactionRecord', value: {}, version: 0 }],
@@ -76,6 +78,7 @@ export function* encodeMetadataBatchStepwise(
   if (drafts.length === 0) {
     throw new Error(`a batch at offset ${baseOffset} needs at least one record`);
   }
+
   const writer = new Writer();
   const records: MetadataRecord[] = [];
   for (const draft of drafts) {
@@ -84,6 +87,7 @@ export function* encodeMetadataBatchStepwise(
     records.push(readMetadataRecord(value));
     yield;
   }
+
   const bytes = assembleBatch(writer.concat(), {
     baseOffset,
     partitionLeaderEpoch: leaderEpoch,

@@ -3,7 +3,7 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { INITIAL_FEATURES } from '../../machine/metadata/features.ts';
 import { ELR_VERSION } from '../../machine/metadata/record-versions.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import { parseBatches } from '../../wire/record-batch.ts';
+import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
 import { decodeMetadataBatch } from './metadata-batch.ts';
 import { readSnapshot, listSnapshots } from './metadata-snapshot.ts';
@@ -23,6 +23,7 @@ export function loadBootstrapRecords(
   const checkpointRecords = readBootstrapCheckpoint(files, logDirectory, metadataDirectory);
   const records =
     checkpointRecords.length > 0 ? checkpointRecords : buildFeatureRecords(initialFeatures);
+
   const hasMinIsrRecord = records.some(
     (record) => record.kind === 'ConfigRecord' && record.value.name === 'min.insync.replicas',
   );
@@ -32,6 +33,7 @@ export function loadBootstrapRecords(
       record.value.name === ELR_VERSION &&
       record.value.featureLevel > 0,
   );
+
   if (hasElr && !hasMinIsrRecord) records.push(buildMinIsrRecord(minInsyncReplicas));
   return records;
 }
@@ -41,18 +43,22 @@ function readBootstrapCheckpoint(
   logDirectory: string,
   metadataDirectory: string,
 ): MetadataRecordDraft[] {
-  const bootstrapSnapshotId = listSnapshots(files, metadataDirectory).find(
-    ({ endOffset }) => endOffset === 0,
-  );
-  const legacyPath = `${logDirectory}/${LEGACY_BOOTSTRAP_FILE}`;
-  const batches =
-    bootstrapSnapshotId !== undefined
-      ? readSnapshot(files, metadataDirectory, bootstrapSnapshotId)
-      : files.stat(legacyPath) !== undefined
-        ? parseBatches(files.readFile(legacyPath))
-        : [];
+  const batches = readBootstrapBatches(files, logDirectory, metadataDirectory);
   const records = batches.filter((batch) => !batch.isControl).flatMap(decodeMetadataBatch);
   return records.map(({ record }) => ({ ...record, version: 0 }));
+}
+
+function readBootstrapBatches(
+  files: Files,
+  logDirectory: string,
+  metadataDirectory: string,
+): readonly RecordBatch[] {
+  const snapshotIds = listSnapshots(files, metadataDirectory);
+  const bootstrapId = snapshotIds.find(({ endOffset }) => endOffset === 0);
+  if (bootstrapId !== undefined) return readSnapshot(files, metadataDirectory, bootstrapId);
+
+  const legacyPath = `${logDirectory}/${LEGACY_BOOTSTRAP_FILE}`;
+  return files.stat(legacyPath) === undefined ? [] : parseBatches(files.readFile(legacyPath));
 }
 
 export function buildFeatureRecords(levels: ReadonlyMap<string, number>): MetadataRecordDraft[] {

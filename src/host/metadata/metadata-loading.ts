@@ -112,6 +112,7 @@ function findNewestSnapshot(
 ): SnapshotSearchResult {
   const id = ids.at(-1);
   if (id === undefined) return { truncatedIds: [] };
+
   try {
     return {
       newestSnapshot: { id, batches: readSnapshot(files, log.directory, id) },
@@ -122,6 +123,7 @@ function findNewestSnapshot(
     const isInLog =
       log.logStartOffset <= (olderIds.at(-1)?.endOffset ?? 0) && log.logEndOffset >= id.endOffset;
     if (!(error instanceof TruncatedSnapshot) || !isInLog || id.endOffset === 0) throw error;
+
     const olderResult = findNewestSnapshot(files, log, olderIds);
     return { ...olderResult, truncatedIds: [...olderResult.truncatedIds, id] };
   }
@@ -132,28 +134,27 @@ export async function loadMetadata(options: MetadataLoadOptions): Promise<Loaded
   const { files, directory } = options;
   const log = await directory.openMetadataLog({ ...METADATA_LOG_CONFIG, ...options.segments });
   removeStaleSnapshotFiles(files, log.directory, log.logStartOffset);
-  const { newestSnapshot, truncatedIds } = findNewestSnapshot(
-    files,
-    log,
-    listSnapshots(files, log.directory),
-  );
+
+  const snapshotIds = listSnapshots(files, log.directory);
+  const { newestSnapshot, truncatedIds } = findNewestSnapshot(files, log, snapshotIds);
   const state = new MetadataState();
   if (newestSnapshot !== undefined) loadSnapshot(state, newestSnapshot.batches, newestSnapshot.id);
+
   await truncateAtGap(options, log, newestSnapshot?.id.endOffset ?? 0);
   await alignLogWithSnapshot(options, log, newestSnapshot?.id ?? { endOffset: 0, epoch: 0 });
   const replicatedLog = await ReplicatedLog.open(files, log, newestSnapshot, (batch, error) =>
     createUnreadableLogError(log, batch, error),
   );
-  const { isOnlyVoter, ...membership } = resolveMembership(
-    options,
-    replicatedLog,
-    state,
-    newestSnapshot === undefined && log.logEndOffset === 0,
-  );
+
+  const isNew = newestSnapshot === undefined && log.logEndOffset === 0;
+  const { isOnlyVoter, ...membership } = resolveMembership(options, replicatedLog, state, isNew);
+
+  // With other voters, the end of the log may be uncommitted, and a later leader may replace it.
   const bytesSinceSnapshot = isOnlyVoter ? await replayLog(log, state) : 0;
   if (isOnlyVoter && state.committedImage.features.size > 0) {
     checkMetadataVersion(state.committedImage.featureLevel(METADATA_VERSION), directory.path);
   }
+
   // Truncated snapshots are removed only after everything is read. If they stayed, the log before
   // them could be deleted.
   for (const id of truncatedIds) files.remove(`${log.directory}/${formatSnapshotName(id)}`);
@@ -188,6 +189,7 @@ async function truncateAtGap(
     if (nextSegment === undefined || nextSegment.baseOffset <= fromOffset) continue;
     const endOffset = segment.readNextOffset();
     if (endOffset >= nextSegment.baseOffset) continue;
+
     const gapDescription = `${log.directory} lacks the offsets from ${endOffset} to ${nextSegment.baseOffset - 1}`;
     const isDamaged = options.directory.cleanShutdown || nextSegment !== segments.at(-1);
     if (isDamaged && !hasOtherNodesConfigured(options) && !hasBootstrapServers(options)) {
@@ -195,6 +197,7 @@ async function truncateAtGap(
         `${gapDescription}, and no power failure explains that: restore its segments from a copy`,
       );
     }
+
     options.report?.(
       'warn',
       `${gapDescription}, as after a power failure: the records after them are removed`,
@@ -211,27 +214,28 @@ async function alignLogWithSnapshot(
   { endOffset, epoch }: SnapshotId,
 ): Promise<void> {
   if (log.logStartOffset > endOffset) {
+    // An observer has never counted for a commit, and can fetch everything again.
     if (options.isController === false) return log.truncateFullyAndStartAt(endOffset);
-    const name = formatSnapshotName({ endOffset: log.logStartOffset, epoch: 0 }).replace(
-      /-.*/,
-      '-*.checkpoint',
-    );
+
+    const exampleName = formatSnapshotName({ endOffset: log.logStartOffset, epoch: 0 });
+    const name = exampleName.replace(/-.*/, '-*.checkpoint');
     throw new Error(
       `${log.directory} starts at offset ${log.logStartOffset}, and no snapshot covers the offsets before: restore a ${name} or a newer one`,
     );
   }
+
   const endsBeforeSnapshot = log.logEndOffset < endOffset;
   const loggedEpoch = log.leaderEpochs.findEpochForOffset(endOffset - 1);
   const hasEpochMismatch =
     endOffset > log.logStartOffset && loggedEpoch >= 0 && loggedEpoch !== epoch;
+
   // A follower has stopped between the download of its leader's snapshot and the removal of its own
   // records.
-  if (
-    (endsBeforeSnapshot || hasEpochMismatch) &&
-    (hasOtherNodesConfigured(options) || hasBootstrapServers(options))
-  ) {
-    return log.truncateFullyAndStartAt(endOffset);
+  if (endsBeforeSnapshot || hasEpochMismatch) {
+    const canFetchAgain = hasOtherNodesConfigured(options) || hasBootstrapServers(options);
+    if (canFetchAgain) return log.truncateFullyAndStartAt(endOffset);
   }
+
   if (!endsBeforeSnapshot) return;
   throw new Error(
     `${log.directory} ends at offset ${log.logEndOffset}, before its snapshot at ${endOffset}: open it in Apache Kafka once`,
@@ -282,34 +286,43 @@ function resolveMembership(
   const storedElection = isController ? readQuorumState(files, log.log.directory) : undefined;
   const createLocalVoter = (directoryId: string, endpoints: readonly Endpoint[]): Voter =>
     createVoter(nodeId, directoryId, endpoints);
+
   // A dynamic quorum without voters has been formatted with --no-initial-controllers.
   const needsOtherVoters =
     log.voters === undefined ? kraftVersion > 0 : log.voters.voters.length > 1;
   const isMultiNode =
     hasOtherNodesConfigured(options) || (needsOtherVoters && hasBootstrapServers(options));
+
   let staticVoters = listedVoters.map(({ id, host, port }) =>
     createVoter(id, ZERO_UUID, [{ name: listenerName, host, port }]),
   );
   if (!isMultiNode) {
     checkOnlyVoter(options, log, storedElection);
     staticVoters = [createLocalVoter(ZERO_UUID, [controllerEndpoint])];
-    if (log.voters === undefined && (kraftVersion > 0 || (isNew && listedVoters.length === 0))) {
+
+    const isDynamicQuorum = kraftVersion > 0 || (isNew && listedVoters.length === 0);
+    if (log.voters === undefined && isDynamicQuorum) {
       log.setInitialVoters([createLocalVoter(directory.directoryId, [controllerEndpoint])]);
     }
   }
+
   const [firstVoter, ...otherVoters] = log.voters?.voters ?? staticVoters;
   const isOnlyVoter =
     isController &&
     firstVoter !== undefined &&
     otherVoters.length === 0 &&
     matchesReplica(firstVoter, createLocalVoter(directory.directoryId, []));
+
   // The ports of a single broker often change, and no other voter needs them.
   const keepsEndpoints = isOnlyVoter || options.isEndpointGuessed === true;
   const self = createLocalVoter(directory.directoryId, keepsEndpoints ? [] : [controllerEndpoint]);
   return { self, isController, listenerName, staticVoters, storedElection, isOnlyVoter };
 }
 
-/** Throws if the directory names voters other than this node. */
+/**
+ * Throws if the directory names other voters. If this node elected itself alone, the cluster could
+ * have two active controllers.
+ */
 function checkOnlyVoter(
   { nodeId, directory }: MetadataLoadOptions,
   log: ReplicatedLog,
@@ -321,12 +334,14 @@ function checkOnlyVoter(
       : (storedElection?.voterIds ?? []);
   const ids = log.voters?.voters.map(({ id }) => id) ?? staticIds;
   const otherVoterIds = ids.filter((id) => id !== nodeId);
+
   if (otherVoterIds.length > 0 && ids.includes(nodeId)) {
     throw new Error(
       `${directory.path} belongs to a quorum with the other voters ${otherVoterIds.join(', ')}: this node must not become the only controller; ` +
         'name them in controller.quorum.voters or controller.quorum.bootstrap.servers',
     );
   }
+
   if (otherVoterIds.length > 0) {
     const remedy =
       'set node.id to that id, or start this node as a broker, with controller.quorum.bootstrap.servers';
@@ -334,6 +349,7 @@ function checkOnlyVoter(
       `${directory.path} has node ${otherVoterIds.join(', ')} as its voter, not node ${nodeId}: ${remedy}`,
     );
   }
+
   const localVoter = log.voters?.voters[0];
   if (localVoter !== undefined && localVoter.directoryId !== directory.directoryId) {
     throw new Error(

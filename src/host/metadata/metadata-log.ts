@@ -4,8 +4,8 @@
  *
  * Invariants:
  * - Records reach the images only through replay.
- * - The controller is active only while this node is the leader, and only after `ahead` has all
- *   records of earlier epochs.
+ * - The controller is active only while this node is the leader, and only after `latestImage` has
+ *   all records of earlier epochs.
  * - The only voter is active when `open` resolves, in a higher epoch than before.
  * - A failed sync is final.
  *
@@ -131,6 +131,7 @@ export class MetadataLog implements Controller, Metadata {
     this.#options = options;
     this.log = log.log;
     this.#state = state;
+
     this.quorum = new QuorumDriver(
       {
         ...membership,
@@ -147,12 +148,13 @@ export class MetadataLog implements Controller, Metadata {
           if (this.isOnlyVoter || this.isActive) this.#publisher.addControlBatch(batch);
         },
         onFailure: (error) => {
-          if (!this.isOnlyVoter || (this.#isOpen && !(error instanceof StorageFailure))) {
-            options.onFailure?.(error);
-          }
+          // The only voter reports other failures through `open` or through its directory.
+          const isUnreported = this.#isOpen && !(error instanceof StorageFailure);
+          if (!this.isOnlyVoter || isUnreported) options.onFailure?.(error);
         },
       },
     );
+
     this.#publisher = new MetadataPublisher({
       clock,
       quorum: this.quorum,
@@ -172,6 +174,7 @@ export class MetadataLog implements Controller, Metadata {
   static async open(options: MetadataLogOptions): Promise<MetadataLog> {
     const metadata = new MetadataLog(options, await loadMetadata(options));
     if (metadata.isOnlyVoter) await metadata.#startAsSoleVoter();
+
     metadata.#isOpen = true;
     metadata.#publisher.startSnapshots();
     return metadata;
@@ -296,12 +299,13 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   /**
-   * Undefined unless the active controller's image is held. Resolves when the image has the
+   * Undefined unless the active controller's image is frozen. Resolves when the image has the
    * decisions of that time.
    */
   waitUntilUnfrozen(): Promise<unknown> | undefined {
     const { conditions, state } = this.quorum;
     if (!this.isActive || !this.#publisher.isFrozen) return undefined;
+
     return conditions
       .waitUntil(() => !this.isActive || !this.#publisher.isFrozen)
       .then(() => this.waitUntilApplied(state.highWatermark));
@@ -382,6 +386,8 @@ export class MetadataLog implements Controller, Metadata {
     try {
       this.#options.onLoaded?.(this.image);
       quorum.start();
+
+      // An empty decision resolves once the first records of the epoch are committed.
       await this.decide(() => ({ records: [], reply: null }));
       await quorum.conditions.waitUntil(
         () => quorum.isStopped || quorum.state.activeStateWrite === 'nothing',
@@ -392,6 +398,7 @@ export class MetadataLog implements Controller, Metadata {
       await quorum.waitUntilIdle();
       throw error;
     }
+
     if (this.#options.isBroker === false) return;
     this.onChange((changes) => {
       if (changes.some(({ kind }) => kind === 'featureChanged')) this.#amendRegistration();
@@ -400,15 +407,17 @@ export class MetadataLog implements Controller, Metadata {
 
   #onChange(): void {
     const { quorum } = this;
-    if (
-      this.#controller !== undefined &&
-      !(quorum.isLeader && this.#controller.epoch === this.leaderEpoch)
-    ) {
-      this.#deactivate();
+    if (this.#controller !== undefined) {
+      // Even a node that leads again needs a new controller: another leader may have changed the
+      // log in between.
+      const leadsSameEpoch = quorum.isLeader && this.#controller.epoch === this.leaderEpoch;
+      if (!leadsSameEpoch) this.#deactivate();
     }
+
     if (quorum.isStopped) return this.#publisher.stop(this.#createInactiveError());
     this.#publisher.settleEarly();
     if (this.#controller !== undefined || !quorum.isLeader) return;
+
     // All records of the only voter are committed with its first sync, so it need not wait for that
     // sync.
     const isEpochCommitted = quorum.isOnlyVoter || getLeaderHighWatermark(quorum.state) >= 0;
@@ -428,13 +437,16 @@ export class MetadataLog implements Controller, Metadata {
       publisher: this.#publisher,
       firstLeaderEpoch: () => this.firstLeaderEpoch,
     });
+
     this.#controller = controller;
     quorum.firstKnownHighWatermark ??= quorum.state.highWatermark;
+
     const initialDecisions: DecisionFunction<unknown>[] = [(context) => this.#bootstrap(context)];
     if (quorum.isOnlyVoter && isBroker !== false) {
       initialDecisions.push((context) => this.#register(context));
     }
     controller.begin(initialDecisions);
+
     if (this.isActive) this.#taskStopCallbacks = this.#tasks.map((task) => task());
     quorum.conditions.check();
   }
@@ -453,6 +465,7 @@ export class MetadataLog implements Controller, Metadata {
       checkMetadataVersion(image.featureLevel(METADATA_VERSION), directory.path);
       return { records: [], reply: null };
     }
+
     const minInsyncReplicas = brokerConfigs.int('min.insync.replicas');
     const records = loadBootstrapRecords(
       files,
@@ -461,6 +474,7 @@ export class MetadataLog implements Controller, Metadata {
       minInsyncReplicas,
       initialFeatures,
     );
+
     const levels = records.flatMap(({ kind, value }) =>
       kind === 'FeatureLevelRecord' && value.name === METADATA_VERSION ? [value.featureLevel] : [],
     );
@@ -469,11 +483,8 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   #register(context: CreateTopicsContext): ControllerResult<unknown> {
-    const decision = runControllerOperation(
-      'registerBroker',
-      this.#buildRegistration(randomUuid(this.#options.random)),
-      context,
-    );
+    const registration = this.#buildRegistration(randomUuid(this.#options.random));
+    const decision = runControllerOperation('registerBroker', registration, context);
     this.#brokerEpoch = decision.reply.brokerEpoch;
     return decision;
   }
@@ -499,19 +510,15 @@ export class MetadataLog implements Controller, Metadata {
   #amendRegistration(): void {
     const amendmentPromise = this.decide((context): ControllerResult<unknown> => {
       const localBroker = context.image.brokers.get(this.#options.nodeId);
-      if (
-        localBroker === undefined ||
-        localBroker.logDirs.length > 0 ||
-        !supportsDirectoryAssignment(context.image)
-      ) {
+      const lacksLogDirs = localBroker !== undefined && localBroker.logDirs.length === 0;
+      if (!lacksLogDirs || !supportsDirectoryAssignment(context.image)) {
         return { records: [], reply: null };
       }
-      return runControllerOperation(
-        'registerBroker',
-        this.#buildRegistration(localBroker.incarnationId),
-        context,
-      );
+
+      const registration = this.#buildRegistration(localBroker.incarnationId);
+      return runControllerOperation('registerBroker', registration, context);
     });
+
     // Ignored here, because a failure of the metadata log is reported to all pending operations.
     amendmentPromise.catch(() => undefined);
   }

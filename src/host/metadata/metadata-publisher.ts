@@ -79,12 +79,14 @@ export class MetadataPublisher {
     this.#options = options;
     this.#nextOffset = state.committedImage.offset + 1;
     this.#appliedOffset = this.#nextOffset;
+
     const onDue = (): void => this.#checkSnapshotDue();
     const onFailure = (error: unknown): void => quorum.fail(error);
     this.#snapshots = new MetadataSnapshots(
       { files, clock, log, state, rules: snapshotRules, onDue, onFailure },
       options.bytesSinceSnapshot,
     );
+
     quorum.track(this.#runReadLoop());
     quorum.track(this.#runPublishLoop());
   }
@@ -123,6 +125,7 @@ export class MetadataPublisher {
     };
     this.#pendingEntries.push(entry);
     this.#nextOffset = entry.endOffset;
+
     const upcomingChanges = yield* this.#options.state.append(chunk);
     entry.upcomingChanges ??= upcomingChanges;
     this.#options.quorum.conditions.check();
@@ -133,9 +136,10 @@ export class MetadataPublisher {
    * in `latestImage`.
    */
   addControlBatch(batch: RecordBatch): void {
-    if (batch.baseOffset === this.#nextOffset) {
-      runToCompletion(this.add(runToCompletion(decodeLogChunk(batch, 0))));
-    }
+    if (batch.baseOffset !== this.#nextOffset) return;
+
+    const chunk = runToCompletion(decodeLogChunk(batch, 0));
+    runToCompletion(this.add(chunk));
   }
 
   /** Calls `settle` after all operations so far. */
@@ -144,12 +148,14 @@ export class MetadataPublisher {
       this.#delayedPublication?.endOffset === this.#nextOffset &&
       !this.#delayedPublication.delay.hasElapsed();
     if (this.#isIdle || areAllSettled) return settle();
+
     this.#pendingEntries.push({
       chunk: undefined,
       endOffset: this.#nextOffset,
       upcomingChanges: [],
       settle,
     });
+
     this.settleEarly();
     this.#options.quorum.conditions.check();
   }
@@ -174,7 +180,11 @@ export class MetadataPublisher {
     const { state } = this.#options;
     const index = this.#pendingEntries.findIndex((entry) => !this.#isCommitted(entry));
     if (index < 0) return;
+
     for (const { settle } of this.#pendingEntries.splice(index)) settle?.(failure);
+
+    // An image cannot undo records, so it is rebuilt from `committedImage` and the remaining
+    // entries.
     state.rewind();
     for (const entry of this.#pendingEntries) {
       if (entry.chunk !== undefined) {
@@ -188,6 +198,7 @@ export class MetadataPublisher {
   async withMetadataFrozen<T>(run: () => Promise<T>): Promise<T> {
     this.#freezeCount++;
     this.settleEarly();
+
     try {
       return await run();
     } finally {
@@ -224,10 +235,15 @@ export class MetadataPublisher {
     const { quorum, clock, onCommittedRecordsRead } = this.#options;
     while (await this.#waitUntil(() => this.#nextOffset < quorum.state.highWatermark)) {
       const slicer = new ClockTimeSlicer(clock);
-      for (const chunk of await runInSlices(mergeElectionChunks(await this.#read()), slicer)) {
+      const decoders = await this.#read();
+      const chunks = await runInSlices(mergeElectionChunks(decoders), slicer);
+
+      for (const chunk of chunks) {
         // A new leader needs `latestImage` at once. Otherwise the preparations get an image without
         // later changes.
-        if (!(await this.#waitUntil(() => this.#isIdle || quorum.isLeader))) return;
+        const isRunning = await this.#waitUntil(() => this.#isIdle || quorum.isLeader);
+        if (!isRunning) return;
+
         await runInSlices(this.add(chunk), slicer);
         if (slicer.shouldYield()) await slicer.yieldToEventLoop();
       }
@@ -245,6 +261,7 @@ export class MetadataPublisher {
     const borrowedBuffers = await log.read(fromOffset, READ_BYTES, 'highWatermark');
     const batches = parseBatches(Buffer.concat([borrowedBuffers].flat()));
     if (batches.length > 0) return batches.map((batch) => decodeLogChunk(batch, fromOffset));
+
     const { snapshot: id } = log;
     if (id === undefined || id.endOffset <= fromOffset) {
       throw new Error(`${log.log.directory} lacks the committed offset ${fromOffset}`);
@@ -256,16 +273,19 @@ export class MetadataPublisher {
     const { quorum, state } = this.#options;
     const isReady = (): boolean =>
       this.#freezeCount === 0 && this.#isPublishable(this.#pendingEntries[0]);
+
     while (await this.#waitUntil(() => isReady() || this.#isSnapshotDue)) {
       if (isReady()) await this.#publishGroup(this.#collectNextGroup());
+
       if (!this.#isSnapshotDue || quorum.isStopped) continue;
       this.#isSnapshotDue = false;
+      // The image lacks the records of an open transaction, so a snapshot here would lose them.
       if (state.isCommittedInTransaction) continue;
+
       if (quorum.isOnlyVoter) {
         await this.#takeSnapshot();
-      }
-      // A sync that hangs must not stop the controller of a cluster.
-      else {
+      } else {
+        // Wait only for the write: a sync that hangs must not stop the controller of a cluster.
         await new Promise<void>((resolve) =>
           quorum.track(this.#takeSnapshot(resolve).finally(resolve)),
         );
@@ -301,16 +321,20 @@ export class MetadataPublisher {
   async #publishGroup(group: readonly PendingEntry[]): Promise<void> {
     const { state, quorum } = this.#options;
     this.#isPublishing = true;
+
     const upcomingChanges = group.flatMap((entry) => entry.upcomingChanges ?? []);
     if (upcomingChanges.length > 0 && this.beforeChangeHooks.length > 0) {
       await this.#prepare(group, upcomingChanges);
     }
+
     const delay = this.#options.lateSteps?.delayMetadataPublication(upcomingChanges);
     if (delay !== undefined) await this.#settleThenDelay(delay, group);
+
     while (this.#freezeCount > 0 && !quorum.isStopped) {
       await this.#waitUntil(() => this.#freezeCount === 0);
     }
     if (quorum.isStopped) return;
+
     this.#pendingEntries.splice(0, group.length);
     try {
       const changes = new MetadataChanges();
@@ -323,6 +347,7 @@ export class MetadataPublisher {
     } catch (error) {
       quorum.fail(error);
     }
+
     this.#appliedOffset = state.committedImage.offset + 1;
     this.#isPublishing = false;
     for (const { settle } of group) {
@@ -336,9 +361,11 @@ export class MetadataPublisher {
     const { quorum } = this.#options;
     const endOffset = group.at(-1)?.endOffset ?? 0;
     this.#delayedPublication = { delay, endOffset };
-    void this.#waitUntil(() => delay.hasElapsed() || quorum.state.highWatermark > endOffset).then(
-      () => delay.end(),
-    );
+
+    const shouldEndDelay = (): boolean =>
+      delay.hasElapsed() || quorum.state.highWatermark > endOffset;
+    void this.#waitUntil(shouldEndDelay).then(() => delay.end());
+
     for (const { settle } of group) settle?.();
     await delay.whenElapsed;
     this.#delayedPublication = undefined;
@@ -350,14 +377,14 @@ export class MetadataPublisher {
   ): Promise<void> {
     const { state, quorum, clock } = this.#options;
     let preview = { changes: upcomingChanges, image: state.latestImage };
+
     // New logs must not get the partitions or configs of later records, which another leader may
     // replace.
     if (quorum.isLeader && !quorum.isOnlyVoter && upcomingChanges.some(addsPartitions)) {
-      preview = await runInSlices(
-        state.preview(group.flatMap(({ chunk }) => chunk ?? [])),
-        new ClockTimeSlicer(clock),
-      );
+      const chunks = group.flatMap(({ chunk }) => chunk ?? []);
+      preview = await runInSlices(state.preview(chunks), new ClockTimeSlicer(clock));
     }
+
     for (const prepare of this.beforeChangeHooks) await prepare(preview.changes, preview.image);
   }
 
@@ -372,7 +399,7 @@ const addsPartitions = ({ kind }: MetadataChange): boolean =>
 
 /**
  * Listeners have to see a topic before its deletion, and a new topic of the same name can be
- * prepared only afterwards. The parts from other leaders may be far apart in time, so each is a
+ * prepared only afterwards. The chunks from other leaders may be far apart in time, so each is a
  * change of its own.
  */
 function mustPublishAlone({ upcomingChanges = [], settle }: PendingEntry): boolean {

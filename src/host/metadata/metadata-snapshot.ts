@@ -45,7 +45,9 @@ export function listSnapshots(files: Files, directory: string): readonly Snapsho
 }
 
 export function formatSnapshotName({ endOffset, epoch }: SnapshotId): string {
-  return `${String(endOffset).padStart(20, '0')}-${String(epoch).padStart(10, '0')}.checkpoint`;
+  const paddedOffset = String(endOffset).padStart(20, '0');
+  const paddedEpoch = String(epoch).padStart(10, '0');
+  return `${paddedOffset}-${paddedEpoch}.checkpoint`;
 }
 
 /** The snapshot is truncated, but all batches before its end are valid. */
@@ -66,6 +68,7 @@ export function readSnapshot(
   const path = `${directory}/${formatSnapshotName(id)}${suffix}`;
   const bytes = files.readFile(path);
   const batches = readValidBatches(bytes);
+
   const lastBatch = batches.at(-1);
   const endPosition = lastBatch === undefined ? 0 : lastBatch.position + lastBatch.sizeInBytes;
   if (!isTruncatedAt(bytes, endPosition)) {
@@ -73,6 +76,7 @@ export function readSnapshot(
       formatCorruptionMessage(path, `there is no valid batch at position ${endPosition}`),
     );
   }
+
   const firstBatch = batches[0];
   const hasHeader =
     firstBatch?.isControl === true &&
@@ -80,12 +84,14 @@ export function readSnapshot(
   if (firstBatch !== undefined && !hasHeader) {
     throw new Error(formatCorruptionMessage(path, 'its header is missing'));
   }
+
   const hasFooter =
     lastBatch?.isControl === true &&
     decodeControlBatch(lastBatch).at(-1)?.record.kind === 'SnapshotFooter';
   if (!hasFooter || endPosition < bytes.length) {
     throw new TruncatedSnapshot(formatCorruptionMessage(path, 'its end is missing'));
   }
+
   return batches;
 }
 
@@ -102,8 +108,11 @@ function isTruncatedAt(bytes: Buffer, endPosition: number): boolean {
 export function readValidBatches(bytes: Buffer): RecordBatch[] {
   const batches: RecordBatch[] = [];
   for (let position = 0; ; ) {
-    const size = bytes.length - position < MIN_BATCH_BYTES ? -1 : readBatchSize(bytes, position);
-    if (size < 0 || size > bytes.length - position) return batches;
+    const remainingBytes = bytes.length - position;
+    if (remainingBytes < MIN_BATCH_BYTES) return batches;
+    const size = readBatchSize(bytes, position);
+    if (size < 0 || size > remainingBytes) return batches;
+
     const batch = new RecordBatch(bytes, position);
     if (batch.magic !== 2 || !batch.isValid) return batches;
     batches.push(batch);
@@ -136,6 +145,7 @@ export async function writeSnapshot(
   const path = `${directory}/${formatSnapshotName(contents.id)}`;
   files.remove(path + PART_SUFFIX);
   const file = files.open(path + PART_SUFFIX, 'create');
+
   let position = 0;
   try {
     for (const batch of generateSnapshotBatches(contents, nowMs)) {
@@ -148,6 +158,8 @@ export async function writeSnapshot(
   } finally {
     file.close();
   }
+
+  // Rename only after the sync, or a crash could leave an incomplete file under a snapshot's name.
   files.rename(path + PART_SUFFIX, path);
   await files.syncDirectory(directory);
 }
@@ -158,6 +170,7 @@ function* generateSnapshotBatches(
 ) {
   let baseOffset = 0;
   const getBatchHeader = () => ({ baseOffset, leaderEpoch: id.epoch, nowMs });
+
   const header: ControlRecordDraft[] = [
     { kind: 'SnapshotHeader', value: { version: 0, lastContainedLogTimestamp: lastTimestampMs } },
   ];
@@ -167,16 +180,20 @@ function* generateSnapshotBatches(
   }
   yield encodeControlBatch(header, getBatchHeader());
   baseOffset += header.length;
+
   let batchDrafts: MetadataRecordDraft[] = [];
   for (const record of records) {
     batchDrafts.push(record);
     if (batchDrafts.length < RECORDS_PER_BATCH) continue;
+
     yield encodeMetadataBatch(batchDrafts, getBatchHeader()).bytes;
     baseOffset += batchDrafts.length;
     batchDrafts = [];
   }
+
   if (batchDrafts.length > 0) yield encodeMetadataBatch(batchDrafts, getBatchHeader()).bytes;
   baseOffset += batchDrafts.length;
+
   yield encodeControlBatch([{ kind: 'SnapshotFooter', value: { version: 0 } }], getBatchHeader());
 }
 
@@ -193,15 +210,15 @@ export function readSnapshotTimestamp(
   } finally {
     file.close();
   }
+
   const size = readBatchSize(bytes, 0);
-  const firstBatch = size < 0 || size > MAX_HEADER_BYTES ? undefined : new RecordBatch(bytes, 0);
-  const header =
-    firstBatch?.isValid === true && firstBatch.isControl
-      ? decodeControlBatch(firstBatch)[0]?.record
-      : undefined;
-  return header?.kind === 'SnapshotHeader'
-    ? Number(header.value.lastContainedLogTimestamp)
-    : undefined;
+  if (size < 0 || size > MAX_HEADER_BYTES) return undefined;
+  const firstBatch = new RecordBatch(bytes, 0);
+  if (!firstBatch.isValid || !firstBatch.isControl) return undefined;
+
+  const header = decodeControlBatch(firstBatch)[0]?.record;
+  if (header?.kind !== 'SnapshotHeader') return undefined;
+  return Number(header.value.lastContainedLogTimestamp);
 }
 
 /**
@@ -218,6 +235,8 @@ export function removeStaleSnapshotFiles(
       removeFileUnlessInUse(files, `${directory}/${name}`);
     }
   }
+
+  // The records between such a snapshot and the log are gone, so no replay can start from it.
   for (const id of listSnapshots(files, directory)) {
     if (id.endOffset < logStartOffset) files.remove(`${directory}/${formatSnapshotName(id)}`);
   }

@@ -82,6 +82,7 @@ export class MetadataSnapshots {
   start(): void {
     const { rules, onDue } = this.#options;
     this.#jobs.schedulePeriodic(CLEANING_INTERVAL_MS, async () => this.clean());
+
     if (rules.maxIntervalMs <= 0) return;
     this.#jobs.schedulePeriodic(Math.min(rules.maxIntervalMs, CLEANING_INTERVAL_MS), async () => {
       if (this.isDue) onDue();
@@ -94,15 +95,11 @@ export class MetadataSnapshots {
 
   get isDue(): boolean {
     const { maxBytesBetweenSnapshots, maxIntervalMs } = this.#options.rules;
+    if (this.#bytesSinceSnapshot === 0 || this.#isWritingSnapshot) return false;
     // A new cluster has no metadata.version, in which records could be written, until its bootstrap
     // records are committed.
-    if (
-      this.#bytesSinceSnapshot === 0 ||
-      this.#isWritingSnapshot ||
-      this.#options.state.committedImage.features.size === 0
-    ) {
-      return false;
-    }
+    if (this.#options.state.committedImage.features.size === 0) return false;
+
     const isIntervalElapsed =
       maxIntervalMs > 0 && this.#options.clock.monotonic() - this.#lastSnapshotMs >= maxIntervalMs;
     return isIntervalElapsed || this.#bytesSinceSnapshot >= maxBytesBetweenSnapshots;
@@ -118,8 +115,10 @@ export class MetadataSnapshots {
     const id: SnapshotId = { endOffset: committedImage.offset + 1, epoch: committedImage.epoch };
     this.#bytesSinceSnapshot = 0;
     this.#lastSnapshotMs = clock.monotonic();
+
     const newestId = listSnapshots(files, log.directory).at(-1);
     if (newestId !== undefined && newestId.endOffset >= id.endOffset) return undefined;
+
     const contents = {
       id,
       lastTimestampMs: committedTimestampMs,
@@ -127,6 +126,7 @@ export class MetadataSnapshots {
       voters,
       records: generateImageRecords(committedImage),
     };
+
     this.#isWritingSnapshot = true;
     await writeSnapshot(
       files,
@@ -148,12 +148,14 @@ export class MetadataSnapshots {
     // The newest snapshot always stays. Followers are offered a new one only after its sync, and
     // need the log until then.
     if (snapshotIds.length < 2 || this.#isWritingSnapshot) return;
+
     const sizes = new Map<SnapshotId, number>();
     for (const id of snapshotIds) {
       sizes.set(id, files.stat(`${directory}/${formatSnapshotName(id)}`)?.size ?? 0);
     }
     let snapshotBytes = 0;
     for (const size of sizes.values()) snapshotBytes += size;
+
     this.#deleteWhile([...sizes.keys()], (id) => {
       if (rules.retentionBytes < 0 || log.sizeInBytes + snapshotBytes <= rules.retentionBytes) {
         return false;
@@ -161,9 +163,10 @@ export class MetadataSnapshots {
       snapshotBytes -= sizes.get(id) ?? 0;
       return true;
     });
+
     this.#deleteWhile(listSnapshots(files, directory), (id) => {
-      const timestamp =
-        rules.retentionMs < 0 ? undefined : readSnapshotTimestamp(files, directory, id);
+      if (rules.retentionMs < 0) return false;
+      const timestamp = readSnapshotTimestamp(files, directory, id);
       return timestamp !== undefined && clock.now() - timestamp > rules.retentionMs;
     });
   }
@@ -172,14 +175,11 @@ export class MetadataSnapshots {
   #deleteWhile(ids: readonly SnapshotId[], mayDelete: (id: SnapshotId) => boolean): void {
     for (const [index, id] of ids.entries()) {
       const nextId = ids[index + 1];
+      if (nextId === undefined) return;
       // A snapshot that a follower has just fetched replaces the log a moment later.
-      if (
-        nextId === undefined ||
-        nextId.endOffset > this.#options.log.highWatermark ||
-        !mayDelete(id)
-      ) {
-        return;
-      }
+      if (nextId.endOffset > this.#options.log.highWatermark) return;
+      if (!mayDelete(id)) return;
+
       this.#deleteBefore(nextId, ids.slice(0, index + 1));
     }
   }
@@ -189,6 +189,7 @@ export class MetadataSnapshots {
     // A follower's log may start at the snapshot that it has fetched.
     if (log.logStartOffset < id.endOffset) log.advanceLogStartOffset(id.endOffset);
     log.deleteOldSegments();
+
     for (const olderId of olderIds) {
       const path = `${log.directory}/${formatSnapshotName(olderId)}`;
       if (files.stat(path) === undefined) continue;

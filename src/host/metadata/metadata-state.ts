@@ -48,13 +48,14 @@ export function* decodeLogChunk(
   const { lastOffset, partitionLeaderEpoch: epoch, maxTimestamp: timestampMs, sizeInBytes } = batch;
   const selectRecords = <R>(entries: readonly RecordWithOffset<R>[]): R[] =>
     entries.filter(({ offset }) => offset >= fromOffset).map(({ record }) => record);
+
   const controlRecords = batch.isControl ? selectRecords(decodeControlBatch(batch)) : [];
   const records = batch.isControl ? [] : selectRecords(yield* decodeMetadataBatchStepwise(batch));
   return { records, controlRecords, lastOffset, epoch, timestampMs, sizeInBytes };
 }
 
 /**
- * Decodes parts, and joins neighbours that only fence or unfence brokers, and change leaders or
+ * Decodes chunks, and joins neighbours that only fence or unfence brokers, and change leaders or
  * ISRs. A broker that catches up would otherwise send its clients to each former leader in turn.
  * Apache Kafka publishes one image for all batches of a read.
  */
@@ -91,7 +92,7 @@ function belongsToElection({ kind, value }: MetadataRecord): boolean {
   return ELECTION_RECORD_KINDS.has(kind);
 }
 
-/** Returns at most one part. */
+/** Returns at most one chunk. */
 function mergeChunks(chunks: readonly DecodedLogChunk[]): readonly DecodedLogChunk[] {
   const lastChunk = chunks.at(-1);
   if (lastChunk === undefined) return [];
@@ -143,6 +144,7 @@ export class MetadataState {
     if (isSnapshot === true) this.#latestReplay = new MetadataReplay(latestImage);
     latestImage.offset = lastOffset;
     latestImage.epoch = epoch;
+
     const changes = new MetadataChanges();
     yield* this.#latestReplay.replayAll(records, changes);
     return changes.list;
@@ -154,17 +156,19 @@ export class MetadataState {
     changes: MetadataChanges,
   ): void {
     if (isSnapshot === true) this.#committedReplay = new MetadataReplay(this.committedImage);
+
     for (const { kind, value } of controlRecords) {
       if (kind === 'KRaftVersion') this.kraftVersion = value.kRaftVersion;
       else if (kind === 'KRaftVoters') this.voters = value.voters;
     }
     for (const record of records) this.#committedReplay.replay(record, changes);
+
     this.committedImage.offset = lastOffset;
     this.committedImage.epoch = epoch;
     this.committedTimestampMs = timestampMs;
   }
 
-  /** What these parts will make of `committedImage`, in an image of its own. */
+  /** What these chunks will make of `committedImage`, in an image of its own. */
   *preview(
     chunks: readonly DecodedLogChunk[],
   ): StepwiseTask<{ changes: readonly MetadataChange[]; image: MetadataImage }> {
@@ -196,11 +200,13 @@ export class MetadataState {
       controlRecords.push(...chunk.controlRecords);
       timestampMs = chunk.timestampMs;
     }
+
     const records: MetadataRecord[] = [];
     const drafts = diffImages(this.latestImage, snapshotReplay.image);
     yield* forEachStepwise(drafts, (draft) =>
       records.push(readMetadataRecord(writeMetadataRecord(draft, 0))),
     );
+
     return {
       records,
       controlRecords,
@@ -224,6 +230,7 @@ export function loadSnapshot(
   for (const batch of batches) {
     if (endOffset > 0 || batch.isControl) state.load(batch, 0);
   }
+
   for (const image of [state.latestImage, state.committedImage]) {
     image.offset = endOffset - 1;
     image.epoch = epoch;

@@ -44,11 +44,14 @@ export function readMetadataCopy(files: Files, directory: string): MetadataCopy 
   if (newestSnapshotId !== undefined) {
     loadSnapshot(state, readSnapshot(files, directory, newestSnapshotId), newestSnapshotId);
   }
+
   let endOffset = newestSnapshotId?.endOffset ?? 0;
   const segments = files
     .list(directory)
     .filter(({ name }) => name.endsWith(LOG_SUFFIX) && parseOffsetFromFileName(name) !== undefined);
-  for (const { name } of segments.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+  segments.sort((a, b) => (a.name < b.name ? -1 : 1));
+
+  for (const { name } of segments) {
     for (const batch of readValidBatches(files.readFile(`${directory}/${name}`))) {
       if (batch.lastOffset < endOffset) continue;
       if (batch.baseOffset > endOffset) {
@@ -56,10 +59,12 @@ export function readMetadataCopy(files: Files, directory: string): MetadataCopy 
           `${directory} has no records from offset ${endOffset} to ${batch.baseOffset}; use another copy`,
         );
       }
+
       state.load(batch, endOffset);
       endOffset = batch.lastOffset + 1;
     }
   }
+
   if (endOffset === 0) {
     throw new Error(`${directory} has no metadata; give the directory of a node that has run`);
   }
@@ -78,6 +83,8 @@ export async function formatControllerDirectory(
   const directory = `${path}/${METADATA_DIRECTORY}`;
   files.makeDirectory(directory);
   await writeMetadata(files, directory, copy, voters, nowMs);
+
+  // This file marks the directory as formatted, so it is written only after the metadata.
   await files.replaceFile(`${path}/${META_PROPERTIES_FILE}`, formatMetaProperties(identity, nowMs));
   await files.syncDirectory(dirname(path));
 }
@@ -98,6 +105,7 @@ export async function replaceMetadata(
   files.makeDirectory(directory);
   const oldFiles = files.list(directory).filter((entry) => !entry.directory);
   await writeMetadata(files, directory, copy, voters, nowMs);
+
   const retainedNames = new Set([
     formatSnapshotName(copy.id),
     `${formatOffsetPrefix(copy.id.endOffset)}${LOG_SUFFIX}`,
@@ -125,6 +133,7 @@ async function writeMetadata(
     records,
   };
   await writeSnapshot(files, directory, contents, nowMs);
+
   // Creates an empty log that starts at the end of the snapshot.
   files.open(`${directory}/${formatOffsetPrefix(id.endOffset)}${LOG_SUFFIX}`, 'create').close();
 }

@@ -37,6 +37,7 @@ async function trackLeaderAddress(quorum: QuorumDriver, channel: ControllerChann
   while (!quorum.isStopped) {
     const knownAddress = quorum.leaderAddress;
     channel.setLeader(knownAddress);
+
     await quorum.conditions.waitUntil(() => {
       const currentAddress = quorum.leaderAddress;
       return (
@@ -46,6 +47,7 @@ async function trackLeaderAddress(quorum: QuorumDriver, channel: ControllerChann
       );
     });
   }
+
   channel.stop();
 }
 
@@ -76,18 +78,22 @@ async function keepRegistered(
     listeners,
     features: toFeatureRangeList(SUPPORTED_FEATURES),
   };
+
   const isStopped = (): boolean => quorum.isStopped || channel.isStopped;
   const isUnregistered = (): boolean =>
     supportsControllerRegistration(image) &&
     image.controllers.get(controllerId)?.incarnationId !== incarnationId;
+
   for (;;) {
     await quorum.conditions.waitUntil(
       () => isStopped() || (isUnregistered() && quorum.leaderAddress !== undefined),
     );
     if (isStopped()) return;
+
     const response = await channel.requestFromLeader((peer) =>
       peer.request('controllerRegistration', request),
     );
+
     const isRetriable = response === undefined || response.errorCode === ErrorCode.NOT_CONTROLLER;
     await quorum.conditions.waitUntil(
       () => isStopped() || !isUnregistered(),

@@ -56,6 +56,7 @@ export function buildLeaderChangeRecord(
 ): ControlRecordDraft {
   const toSortedVoters = (ids: readonly number[]) =>
     ids.toSorted((a, b) => a - b).map((voterId) => ({ voterId }));
+
   return {
     kind: 'LeaderChange',
     value: {

@@ -108,6 +108,7 @@ export class RemoteController implements Controller, Metadata {
         ),
       );
     }
+
     return send(request);
   }
 
@@ -119,6 +120,7 @@ export class RemoteController implements Controller, Metadata {
       peer.request('alterPartition', request),
     );
     if (response?.errorCode !== ErrorCode.NOT_CONTROLLER) return response;
+
     await this.#isrChannel.backOff();
     return undefined;
   }
@@ -134,6 +136,7 @@ export class RemoteController implements Controller, Metadata {
   ): Promise<Buffer> {
     const clock = this.#options.clock.steady;
     const abortController = new AbortController();
+
     const checkOutage = (): void => {
       if (this.outageReason !== undefined && shouldFailFast()) {
         abortController.abort(new ControllerUnavailable(this.outageReason));
@@ -142,6 +145,7 @@ export class RemoteController implements Controller, Metadata {
       }
     };
     let timer = clock.after(MIN_WAIT_MS, checkOutage);
+
     try {
       return await this.#forward(requestData, caller, abortController.signal);
     } finally {
@@ -159,6 +163,7 @@ export class RemoteController implements Controller, Metadata {
         (await caller.isNotController(response)) ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE;
       return this.#request((peer) => peer.forwardRawRequest(requestData), getErrorCode, signal);
     }
+
     const draft = {
       requestData,
       requestPrincipal: caller.principal,
@@ -169,6 +174,7 @@ export class RemoteController implements Controller, Metadata {
       getTopLevelErrorCode,
       signal,
     );
+
     if (response.errorCode !== ErrorCode.NONE || response.responseData === null) {
       throw new ControllerUnavailable(
         `the controller refuses a forwarded request`,
@@ -190,6 +196,8 @@ export class RemoteController implements Controller, Metadata {
 
   upToDate(): Promise<void> {
     this.#pendingCatchUp ??= Promise.resolve().then(() => {
+      // Later callers need a request of their own: this one may miss what is committed after it is
+      // sent.
       this.#pendingCatchUp = undefined;
       return this.#catchUp();
     });
@@ -204,13 +212,16 @@ export class RemoteController implements Controller, Metadata {
       const partitionData = responses[0]?.partitions[0];
       return partitionData?.errorCode === ErrorCode.NONE ? Number(partitionData.highWatermark) : -1;
     };
+
     const response = await this.#request(
       (peer) => peer.request('fetch', buildHighWatermarkRequest(this.metadata.quorum)),
       (fetchResponse) =>
         readHighWatermark(fetchResponse) < 0 ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE,
     );
+
     const { timeoutMs } = this.#options;
-    if (!(await this.metadata.waitUntilApplied(readHighWatermark(response), timeoutMs))) {
+    const isApplied = await this.metadata.waitUntilApplied(readHighWatermark(response), timeoutMs);
+    if (!isApplied) {
       throw new ControllerUnavailable(
         `this broker has not received the latest metadata for ${timeoutMs} ms`,
       );
@@ -304,6 +315,7 @@ export class RemoteController implements Controller, Metadata {
   ): Promise<T> {
     const { channel, timeoutMs } = this.#options;
     const deadline = this.#getMonotonicMs() + timeoutMs;
+
     try {
       for (;;) {
         signal?.throwIfAborted();
@@ -311,6 +323,7 @@ export class RemoteController implements Controller, Metadata {
         if (response !== undefined && (await getErrorCode(response)) !== ErrorCode.NOT_CONTROLLER) {
           return response;
         }
+
         // A stopped channel returns immediately, so further attempts would block the event loop.
         if (channel.isStopped) throw new ControllerUnavailable('this broker is stopping');
         if (this.#getMonotonicMs() >= deadline) {
@@ -321,6 +334,7 @@ export class RemoteController implements Controller, Metadata {
         if (response !== undefined) await channel.backOff();
       }
     } catch (error) {
+      // The controller may have received the request, and may still carry it out.
       this.#hasAbandonedRequests = true;
       throw error;
     }
@@ -329,15 +343,13 @@ export class RemoteController implements Controller, Metadata {
   async #createTopics(
     request: ControllerOperations['createTopics']['request'],
   ): Promise<ControllerOperations['createTopics']['reply']> {
-    const getErrorCode = ({
-      topics,
-    }: {
-      readonly topics: readonly { readonly errorCode: number }[];
-    }): number => topics[0]?.errorCode ?? 0;
+    const getErrorCode = ({ topics }: ApiTypes['createTopics']['response']): number =>
+      topics[0]?.errorCode ?? ErrorCode.NONE;
     const { topics } = await this.#request(
       (peer) => peer.request('createTopics', request),
       getErrorCode,
     );
+
     const topicExists = ({ errorCode }: { readonly errorCode: number }): boolean =>
       errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
     const confirmedTopics = topics.filter(topicExists).map(({ name }) => name);
@@ -351,14 +363,13 @@ export class RemoteController implements Controller, Metadata {
   async #waitForTopics(names: readonly string[]): Promise<void> {
     const deadline = this.#getMonotonicMs() + this.#options.timeoutMs;
     const isMissing = (name: string): boolean => !this.image.topicsByName.has(name);
+
     while (names.some(isMissing) && !this.isClosed) {
       const remainingMs = deadline - this.#getMonotonicMs();
-      if (
-        remainingMs <= 0 ||
-        !(await this.metadata.waitUntilApplied(this.appliedOffset + 1, remainingMs))
-      ) {
-        return;
-      }
+      if (remainingMs <= 0) return;
+
+      const hasAdvanced = await this.metadata.waitUntilApplied(this.appliedOffset + 1, remainingMs);
+      if (!hasAdvanced) return;
     }
   }
 
@@ -372,6 +383,7 @@ export class RemoteController implements Controller, Metadata {
         response.errorCode as ErrorCode,
       );
     }
+
     return { firstProducerId: Number(response.producerIdStart), size: response.producerIdLen };
   }
 
@@ -384,6 +396,7 @@ export class RemoteController implements Controller, Metadata {
       const topics = getOrAdd(directories, directoryId, () => new Map());
       appendToMultiMap(topics, topicId, partitionIndex);
     }
+
     const draft = {
       brokerId,
       brokerEpoch,
@@ -395,6 +408,7 @@ export class RemoteController implements Controller, Metadata {
         })),
       })),
     };
+
     const response = await this.#request((peer) => peer.request('assignReplicasToDirs', draft));
     return assignments.map(({ directoryId, topicId, partitionIndex }) => {
       const directory = response.directories.find(({ id }) => id === directoryId);

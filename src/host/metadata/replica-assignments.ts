@@ -40,15 +40,13 @@ export class ReplicaAssignments {
     this.#clock = clock;
     this.#controller = controller;
     this.#warn = warn;
+
     // A replica is assigned again after each change of its partition, but not after the other
     // replicas have lost their brokers.
     controller.onChange((changes) => {
-      if (
-        this.#deferredByPartition.size === 0 ||
-        !changes.some(({ kind }) => kind === 'brokerChanged')
-      ) {
-        return;
-      }
+      if (this.#deferredByPartition.size === 0) return;
+      if (!changes.some(({ kind }) => kind === 'brokerChanged')) return;
+
       for (const assignment of [...this.#deferredByPartition.values()]) {
         void this.assign(assignment);
       }
@@ -61,19 +59,17 @@ export class ReplicaAssignments {
    * until another one replaces it.
    */
   assign(assignment: ReplicaAssignment): Promise<ErrorCode | undefined> {
-    const key = formatPartitionName(assignment.topicId, assignment.partitionIndex);
+    const { topicId, partitionIndex, directoryId } = assignment;
+    const key = formatPartitionName(topicId, partitionIndex);
     const { image, nodeId } = this.#controller;
-    const partition = image.topicsById
-      .get(assignment.topicId)
-      ?.partitions.get(assignment.partitionIndex);
+    const partition = image.topicsById.get(topicId)?.partitions.get(partitionIndex);
+
     this.#deferredByPartition.delete(key);
-    if (
-      partition !== undefined &&
-      mustCatchUpFirst(image, partition, nodeId, assignment.directoryId)
-    ) {
+    if (partition !== undefined && mustCatchUpFirst(image, partition, nodeId, directoryId)) {
       this.#deferredByPartition.set(key, assignment);
       return Promise.resolve(ErrorCode.REPLICA_NOT_AVAILABLE);
     }
+
     if (!this.#isSending) this.#sendPromise = this.#sendAll();
     return new Promise((resolve) => {
       const callbacks = this.#queuedByPartition.get(key)?.callbacks ?? [];
@@ -90,8 +86,9 @@ export class ReplicaAssignments {
   async #sendAll(): Promise<void> {
     this.#isSending = true;
     try {
-      do await new Promise<void>((resolve) => this.#clock.endOfTurn(() => resolve(this.#send())));
-      while (this.#queuedByPartition.size > 0);
+      do {
+        await new Promise<void>((resolve) => this.#clock.endOfTurn(() => resolve(this.#send())));
+      } while (this.#queuedByPartition.size > 0);
     } finally {
       this.#isSending = false;
     }
@@ -101,6 +98,7 @@ export class ReplicaAssignments {
     const sentEntries = [...this.#queuedByPartition];
     this.#queuedByPartition = new Map();
     const assignments = sentEntries.map(([, { assignment }]) => assignment);
+
     let errors: readonly (ErrorCode | undefined)[] = [];
     try {
       errors = await this.#controller.submit('assignReplicasToDirs', {
@@ -111,10 +109,14 @@ export class ReplicaAssignments {
       // A failed or stopped metadata log is reported elsewhere.
       if (this.#controller.isClosed) return;
       if (!(error instanceof ControllerUnavailable)) throw error;
+
+      const replicasText = formatCountWithNoun(sentEntries.length, 'replica');
       this.#warn(
-        `the directories of ${formatCountWithNoun(sentEntries.length, 'replica')} are not recorded yet, and are sent again: ${error.message}`,
+        `the directories of ${replicasText} are not recorded yet, and are sent again: ${error.message}`,
       );
       errors = sentEntries.map(() => error.error);
+
+      // An assignment that was queued in the meantime is newer, and must not be replaced.
       for (const [key, { assignment }] of sentEntries) {
         getOrAdd(this.#queuedByPartition, key, () => ({ assignment, callbacks: [] }));
       }

@@ -35,6 +35,7 @@ function buildLogConfig(
   const getString = (name: string): string =>
     resolveTopicConfigValue(name, topicConfigs, layers) ?? '';
   const getNumber = (name: string): number => clampToSafeInteger(Number(getString(name)));
+
   const internalSegmentBytes = getString('internal.segment.bytes');
   return {
     segmentBytes:

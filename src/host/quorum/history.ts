@@ -74,13 +74,17 @@ export class HistoryCheck {
     const addresses = listOtherVoters(state).flatMap(
       ({ endpoints }) => selectListenerAddress(state, endpoints) ?? [],
     );
+
+    // This node counts as the first voter without a leader.
     let leaderlessCount = 1;
     let pendingCount = addresses.length;
+    const isMajorityLeaderless = (): boolean => 2 * leaderlessCount > addresses.length + 1;
     const isDone = (): boolean =>
       !driver.isNew ||
       this.#trustedLeader !== undefined ||
       pendingCount === 0 ||
-      2 * leaderlessCount > addresses.length + 1;
+      isMajorityLeaderless();
+
     const probeVoter = async (address: Address): Promise<void> => {
       const result = await this.#fetchBatch(address, 0, LOG_START);
       const leader = result.kind === 'response' ? result.response.leader : undefined;
@@ -91,14 +95,18 @@ export class HistoryCheck {
           await conditions.waitUntil(isDone, estimateRoundTripMs(state));
         }
       }
+
       pendingCount--;
       conditions.check();
     };
+
     for (const address of addresses) {
       probeVoter(address).catch((error: unknown) => driver.fail(error));
     }
-    do await conditions.waitUntil(isDone, getVoterResponseTimeoutMs(state.options.timeouts));
-    while (!isDone() && this.#laggingLeaderByAddress.size > 0);
+
+    do {
+      await conditions.waitUntil(isDone, getVoterResponseTimeoutMs(state.options.timeouts));
+    } while (!isDone() && this.#laggingLeaderByAddress.size > 0);
   }
 
   /**
@@ -114,6 +122,7 @@ export class HistoryCheck {
     const address = formatHostAndPort(peerAddress);
     const trustedLeader =
       this.#trustedLeader?.address === address ? this.#trustedLeader : undefined;
+
     if (response?.errorCode !== ErrorCode.NONE) {
       if (trustedLeader !== undefined) this.#trustedLeader = undefined;
       // This node would wait for ever for a leader of its own epoch.
@@ -122,10 +131,12 @@ export class HistoryCheck {
       }
       return true;
     }
+
     const { epoch } = response.leader;
     if (trustedLeader?.epoch !== epoch || sentMs > trustedLeader.untilMs) {
       return (await this.#verifyLeader(peerAddress, epoch)) === 'same';
     }
+
     this.#trust(address, epoch, sentMs);
     return true;
   }
@@ -143,12 +154,13 @@ export class HistoryCheck {
     const address = formatHostAndPort(leader);
     const sinceMs = this.#driver.steadyClock.monotonic();
     const comparison = await this.#compare(leader, epoch);
-    if (
+
+    const hasOtherHistory =
       comparison === 'other' ||
-      (comparison === 'behind' && this.#isPersistentlyBehind(address, epoch))
-    ) {
-      throw new OtherHistory(formatDivergenceMessage(this.#driver, address));
-    }
+      (comparison === 'behind' && this.#isPersistentlyBehind(address, epoch));
+    // Following this leader could destroy the only copy of the cluster's real metadata.
+    if (hasOtherHistory) throw new OtherHistory(formatDivergenceMessage(this.#driver, address));
+
     if (comparison === 'same') this.#trust(address, epoch, sinceMs);
     if (comparison === 'unanswered') this.#laggingLeaderByAddress.delete(address);
     return comparison;
@@ -164,6 +176,7 @@ export class HistoryCheck {
     const lagState = this.#laggingLeaderByAddress.get(address);
     const { sinceMs, isOverdue } =
       lagState?.epoch === epoch ? lagState : { sinceMs: nowMs, isOverdue: false };
+
     this.#laggingLeaderByAddress.set(address, {
       epoch,
       sinceMs,
@@ -181,14 +194,14 @@ export class HistoryCheck {
       isBehind && samples.length === 0
         ? [{ precedingEnd: LOG_START, batch: undefined, isCommitted: false }]
         : samples;
+
     for (const sample of samplesToCheck) {
-      const comparison = compareSample(
-        sample,
-        await this.#fetchBatch(leader, epoch, sample.precedingEnd),
-      );
+      const result = await this.#fetchBatch(leader, epoch, sample.precedingEnd);
+      const comparison = compareSample(sample, result);
       if (comparison === 'same') break;
       if (comparison !== undefined) return comparison;
     }
+
     return isBehind ? 'behind' : 'same';
   }
 }
@@ -201,16 +214,20 @@ function compareSample(
   if (result.kind === 'failure' || result.response.errorCode !== ErrorCode.NONE) {
     return 'unanswered';
   }
+
   const { divergingEpoch, snapshot, leader } = result.response;
   if (divergingEpoch !== undefined) {
     return isCommitted || leader.epoch === precedingEnd.epoch ? 'other' : 'behind';
   }
   if (snapshot !== undefined || batch === undefined) return undefined;
+
   const [leaderBatch] = readValidBatches(result.bytes ?? Buffer.alloc(0));
   if (leaderBatch === undefined) {
     return isCommitted || leader.epoch === batch.partitionLeaderEpoch ? 'behind' : undefined;
   }
+
   if (leaderBatch.bytes.equals(batch.bytes)) return 'same';
+  // A leader may replace an uncommitted batch, but only with one of another epoch.
   return isCommitted || leaderBatch.partitionLeaderEpoch === batch.partitionLeaderEpoch
     ? 'other'
     : undefined;
@@ -227,10 +244,13 @@ async function collectSamples(
 ): Promise<readonly LogSample[]> {
   const { log } = driver;
   const { leaderEpochs } = log.log;
-  const readBatchAt = async (offset: number): Promise<RecordBatch | undefined> =>
-    driver.isStopped
-      ? undefined
-      : parseBatches(Buffer.concat([await log.read(offset, 1, 'logEnd')].flat()))[0];
+
+  const readBatchAt = async (offset: number): Promise<RecordBatch | undefined> => {
+    if (driver.isStopped) return undefined;
+    const records = await log.read(offset, 1, 'logEnd');
+    return parseBatches(Buffer.concat([records].flat()))[0];
+  };
+
   for (const { epoch, startOffset } of leaderEpochs.entries().toReversed()) {
     const precedingEnd =
       startOffset === 0
@@ -238,6 +258,7 @@ async function collectSamples(
         : { epoch: leaderEpochs.findEpochForOffset(startOffset - 1), endOffset: startOffset };
     // The log may begin in the middle of its first epoch.
     if (epoch > maxEpoch || precedingEnd.epoch < 0) continue;
+
     const firstBatch = await readBatchAt(startOffset);
     const secondBatch = firstBatch && (await readBatchAt(firstBatch.lastOffset + 1));
     let lastBatch = secondBatch;
@@ -245,6 +266,7 @@ async function collectSamples(
       lastBatch = await readBatchAt(lastBatch.lastOffset + 1);
     }
     if (secondBatch === undefined || lastBatch?.partitionLeaderEpoch !== epoch) continue;
+
     return [
       { precedingEnd, batch: firstBatch, isCommitted: true },
       {
@@ -254,20 +276,20 @@ async function collectSamples(
       },
     ];
   }
+
   const { snapshot } = log;
   if (snapshot === undefined || snapshot.epoch > maxEpoch) return [];
+
   const sampleAfterSnapshot = {
     precedingEnd: snapshot,
     batch: await readBatchAt(snapshot.endOffset),
     isCommitted: false,
   };
   const batch = await readBatchAt(snapshot.endOffset - 1);
-  return batch === undefined
-    ? [sampleAfterSnapshot]
-    : [
-        sampleAfterSnapshot,
-        { precedingEnd: { ...snapshot, endOffset: batch.baseOffset }, batch, isCommitted: false },
-      ];
+  if (batch === undefined) return [sampleAfterSnapshot];
+
+  const precedingEnd = { ...snapshot, endOffset: batch.baseOffset };
+  return [sampleAfterSnapshot, { precedingEnd, batch, isCommitted: false }];
 }
 
 function formatDivergenceMessage(driver: QuorumDriver, leader: string): string {
@@ -292,6 +314,7 @@ export function formatClusterIdMismatchHint(driver: QuorumDriver, clusterId: str
 export function formatRestoreInstructions({ state, log }: QuorumDriver): string {
   const introduction = "To keep this node's topics: stop all nodes";
   const loggedVoters = log.voters?.voters ?? [];
+
   if (isVoter(state)) {
     const formatStep =
       loggedVoters.length === 0
@@ -299,6 +322,7 @@ export function formatRestoreInstructions({ state, log }: QuorumDriver): string 
         : ', format new ones with the cluster id and --initial-controllers of the lost ones';
     return `${introduction}, move the data directories of the other controllers away${formatStep}, start this node, and then the others`;
   }
+
   // In log.dirs, the former id would make empty replicas look intact.
   const directoryIdSteps = loggedVoters.map(
     ({ id, directoryId }) =>

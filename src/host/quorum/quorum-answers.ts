@@ -91,17 +91,17 @@ async function handleElectionRequest<Partition extends { readonly partitionIndex
   if (isOtherCluster(clusterId, context)) {
     return { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID, topics: [] };
   }
+
   const topic = getOnlyItem(topics);
   const partition = getOnlyItem(topic?.partitions);
   if (topic?.topicName !== CLUSTER_METADATA_TOPIC || partition?.partitionIndex !== 0) {
     return { errorCode: ErrorCode.INVALID_REQUEST, topics: [] };
   }
-  const {
-    errorCode,
-    leader,
-    isGranted = false,
-  } = await submitToQuorum(context, toQuorumRequest(partition));
+
+  const quorumRequest = toQuorumRequest(partition);
+  const { errorCode, leader, isGranted = false } = await submitToQuorum(context, quorumRequest);
   if (errorCode === ErrorCode.BROKER_NOT_AVAILABLE) return { errorCode, topics: [] };
+
   const partitionResponse = {
     partitionIndex: 0,
     errorCode,
@@ -168,9 +168,11 @@ const handleFetch: QuorumHandler<'fetch'> = async (request, context) => {
     sessionId: 0,
     responses: [],
   });
+
   if (isOtherCluster(request.clusterId, context)) {
     return buildErrorResponse(ErrorCode.INCONSISTENT_CLUSTER_ID);
   }
+
   const topic = getOnlyItem(request.topics);
   const requestedPartition = getOnlyItem(topic?.partitions);
   const isMetadata =
@@ -180,6 +182,7 @@ const handleFetch: QuorumHandler<'fetch'> = async (request, context) => {
   if (topic === undefined || !isMetadata || requestedPartition?.partition !== 0) {
     return buildErrorResponse(ErrorCode.INVALID_REQUEST);
   }
+
   const id =
     apiVersion >= MIN_FETCH_VERSION_WITH_REPLICA_STATE
       ? request.replicaState.replicaId
@@ -193,6 +196,7 @@ const handleFetch: QuorumHandler<'fetch'> = async (request, context) => {
     highWatermark: Number(requestedPartition.highWatermark),
     maxWaitMs: request.maxWaitMs,
   });
+
   const { errorCode, leader, highWatermark = -1, divergingEpoch, snapshot } = response;
   const maxBytes = Math.min(request.maxBytes, MAX_FETCH_BYTES);
   const partitionData = {
@@ -210,6 +214,7 @@ const handleFetch: QuorumHandler<'fetch'> = async (request, context) => {
     ...(divergingEpoch && { divergingEpoch }),
     ...(snapshot && { snapshotId: snapshot }),
   };
+
   return {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,
@@ -237,14 +242,17 @@ const handleFetchSnapshot: QuorumHandler<'fetchSnapshot'> = async (request, cont
     errorCode,
     topics: [],
   });
+
   if (isOtherCluster(request.clusterId, context)) {
     return buildErrorResponse(ErrorCode.INCONSISTENT_CLUSTER_ID);
   }
+
   const topic = getOnlyItem(request.topics);
   const requestedPartition = getOnlyItem(topic?.partitions);
   if (topic === undefined || requestedPartition === undefined) {
     return buildErrorResponse(ErrorCode.INVALID_REQUEST);
   }
+
   const { snapshotId, partition: index } = requestedPartition;
   const buildResponse = (
     errorCode: ErrorCode,
@@ -266,9 +274,11 @@ const handleFetchSnapshot: QuorumHandler<'fetchSnapshot'> = async (request, cont
         apiVersion >= MIN_VERSION_WITH_ENDPOINTS ? buildNodeEndpoints(leader, context) : [],
     };
   };
+
   if (topic.name !== CLUSTER_METADATA_TOPIC || index !== 0) {
     return buildResponse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, getCurrentLeader(driver.state));
   }
+
   const snapshot = toEpochEnd(snapshotId);
   const position = Number(requestedPartition.position);
   const replica = { id: request.replicaId, directoryId: requestedPartition.replicaDirectoryId };
@@ -280,11 +290,13 @@ const handleFetchSnapshot: QuorumHandler<'fetchSnapshot'> = async (request, cont
     position,
   });
   if (errorCode !== ErrorCode.NONE) return buildResponse(errorCode, leader);
+
   const chunk = readSnapshotChunk(driver.log, snapshot, position, request.maxBytes);
   if (chunk === undefined) return buildResponse(ErrorCode.SNAPSHOT_NOT_FOUND, leader);
   if (position < 0 || position >= chunk.size) {
     return buildResponse(ErrorCode.POSITION_OUT_OF_RANGE, leader);
   }
+
   return buildResponse(errorCode, leader, {
     size: chunk.size,
     position,
@@ -303,6 +315,7 @@ const handleUpdateRaftVoter: QuorumHandler<'updateRaftVoter'> = async (request, 
     minVersion,
     maxVersion,
   };
+
   const { errorCode, leader } = isOtherCluster(request.clusterId, context)
     ? {
         errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID,
@@ -313,6 +326,7 @@ const handleUpdateRaftVoter: QuorumHandler<'updateRaftVoter'> = async (request, 
         epoch: request.currentLeaderEpoch,
         voter,
       });
+
   const { host = '', port = 0 } = buildNodeEndpoints(leader, context)[0] ?? {};
   return {
     throttleTimeMs: 0,

@@ -100,7 +100,8 @@ export class QuorumDriver {
       retryBackoffMs: configs.int('controller.quorum.retry.backoff.ms'),
     };
     const bootstrapServers = this.#bootstrapServers;
-    const randomBelow = (bound: number): number => random.below(bound);
+    const randomIntBelow = (bound: number): number => random.below(bound);
+
     this.options = options;
     this.log = log;
     this.#listener = listener;
@@ -112,11 +113,12 @@ export class QuorumDriver {
         staticVoters,
         bootstrapServers,
         timeouts,
-        randomIntBelow: randomBelow,
+        randomIntBelow,
       },
       log,
       options.storedElection,
     );
+
     this.isOnlyVoter = isOnlyVoter(this.state);
     this.steadyClock = clock.steady;
     this.conditions = new ConditionWaiters(this.steadyClock);
@@ -163,6 +165,7 @@ export class QuorumDriver {
     const { leaderId, epoch: leaderEpoch } = this.state;
     const description = describeQuorum(this.state, this.now);
     if (description === undefined) return undefined;
+
     const { highWatermark, voters, observers } = description;
     return {
       leaderId,
@@ -176,6 +179,7 @@ export class QuorumDriver {
   /** The only voter is the leader when the call returns. */
   start(bootstrapServers: readonly Address[] = []): void {
     if (!this.isNew) return;
+
     this.#bootstrapServers.push(...bootstrapServers);
     this.#phase = 'running';
     this.#handleInput({ kind: 'start' });
@@ -208,10 +212,12 @@ export class QuorumDriver {
     runRemoteEffect?: (effect: QuorumEffect) => void,
   ): void {
     if (this.#phase !== 'running') return;
+
     try {
       for (const effect of step()) {
         if (!this.#runLocalEffect(effect)) runRemoteEffect?.(effect);
       }
+
       const { log } = this.log;
       if (this.state.highWatermark > log.highWatermark) {
         log.setHighWatermark(this.state.highWatermark);
@@ -222,7 +228,7 @@ export class QuorumDriver {
     }
   }
 
-  /** Lets `settled` wait for the work. Its failure stops the driver. */
+  /** Lets `waitUntilIdle` wait for the work. Its failure stops the driver. */
   track(work: Promise<void>): void {
     const trackedTask = work
       .catch((error: unknown) => this.fail(error))
@@ -238,9 +244,11 @@ export class QuorumDriver {
 
   fail(error: unknown): void {
     if (this.isStopped) return;
+
     const failure = asError(error);
     this.#failure = failure;
     if (failure instanceof StorageFailure) this.log.log.fail(failure);
+
     this.stop();
     this.#listener.onFailure(failure);
   }
@@ -265,6 +273,7 @@ export class QuorumDriver {
   /** Returns false for an effect that involves other nodes. */
   #runLocalEffect(effect: QuorumEffect): boolean {
     if (effect.kind === 'fail') throw new Error(effect.message);
+
     if (effect.kind === 'store') {
       this.track(this.#storeElectionState(effect.state));
     } else if (effect.kind === 'appendVoters') {
@@ -272,10 +281,8 @@ export class QuorumDriver {
     } else if (effect.kind === 'lead') {
       const { voterIds, grantingVoterIds, voters } = effect;
       const change = buildLeaderChangeRecord(this.options.self.id, voterIds, grantingVoterIds);
-      this.#appendControlRecords([
-        change,
-        ...(voters === undefined ? [] : buildDynamicQuorumRecords(voters)),
-      ]);
+      const voterRecords = voters === undefined ? [] : buildDynamicQuorumRecords(voters);
+      this.#appendControlRecords([change, ...voterRecords]);
     } else {
       return false;
     }
@@ -291,6 +298,9 @@ export class QuorumDriver {
       { ...state, votedFor },
       this.kraftVersion,
     );
+
+    // The machine holds its messages until now. A node that forgot its vote in a crash could vote
+    // twice in one epoch.
     this.#handleInput({ kind: 'stored' });
   }
 

@@ -105,12 +105,13 @@ export class QuorumNetwork implements QuorumRemote {
       // The machine waits between its attempts.
       backoffMs: 0,
     };
+
     // The machine has its own message for a founder whose quorum has gone on without it.
-    if (
+    const skipsHistoryCheck =
       !isVoter(driver.state) ||
       driver.log.endOffset === 0 ||
-      driver.state.legacyLeaderId === self.id
-    ) {
+      driver.state.legacyLeaderId === self.id;
+    if (skipsHistoryCheck) {
       driver.start(bootstrap);
     } else {
       driver.track(this.#historyCheck.verifyBeforeVoting().then(() => driver.start(bootstrap)));
@@ -124,20 +125,20 @@ export class QuorumNetwork implements QuorumRemote {
     if (driver.isNew && request.kind === 'fetch' && request.replica.id < 0) {
       return this.#buildUnavailableResponse();
     }
+
     if (driver.isNew) await driver.conditions.waitUntil(() => !driver.isNew || this.#isLeaving);
-    if (
-      driver.isStopped ||
-      this.#isLeaving ||
-      driver.state.heldMessages.length >= MAX_DEFERRED_REPLIES
-    ) {
+    const isOverloaded = driver.state.heldMessages.length >= MAX_DEFERRED_REPLIES;
+    if (driver.isStopped || this.#isLeaving || isOverloaded) {
       return this.#buildUnavailableResponse();
     }
+
     const soleVoterError = driver.isOnlyVoter
       ? SOLE_VOTER_ERROR_BY_REQUEST[request.kind]
       : undefined;
     if (soleVoterError !== undefined) {
       return { errorCode: soleVoterError, leader: getCurrentLeader(driver.state) };
     }
+
     return new Promise((resolve) => {
       const requestId = ++this.#lastRequestId;
       this.#resolverByRequestId.set(requestId, resolve);
@@ -153,6 +154,7 @@ export class QuorumNetwork implements QuorumRemote {
       (effect) => this.#runEffect(effect, bytes),
     );
     if (driver.isStopped) return;
+
     this.#setTimer();
     this.#reportStall();
     this.#reportEmptyVote();
@@ -216,7 +218,9 @@ export class QuorumNetwork implements QuorumRemote {
     const { log } = this.#driver;
     if (effect.kind === 'truncate') return log.truncateTo(effect.offset);
     if (effect.kind === 'writeSnapshot') return this.#download.write(effect, bytes);
+
     log.appendAsFollower(bytes, effect.epoch);
+    // The next fetch tells the leader that this node has the records, and may commit them.
     await log.sync();
   }
 
@@ -224,12 +228,12 @@ export class QuorumNetwork implements QuorumRemote {
     const driver = this.#driver;
     const sentMs = driver.steadyClock.monotonic();
     const result = await this.#request(destination, request);
-    if (
-      isFetchRequest(request) &&
-      !(await this.#historyCheck.shouldAcceptResult(destination, result, sentMs))
-    ) {
-      return this.handleInput({ kind: 'failure', requestId });
+
+    if (isFetchRequest(request)) {
+      const isAccepted = await this.#historyCheck.shouldAcceptResult(destination, result, sentMs);
+      if (!isAccepted) return this.handleInput({ kind: 'failure', requestId });
     }
+
     if (result.kind === 'response') {
       const { response, bytes } = result;
       const { errorCode, highWatermark = -1 } = response;
@@ -238,6 +242,7 @@ export class QuorumNetwork implements QuorumRemote {
       }
       return this.handleInput({ kind: 'response', requestId, response }, bytes);
     }
+
     if (result.errorCode !== undefined) this.#reportRefusal(destination, result.errorCode);
     this.handleInput({ kind: 'failure', requestId, lacksPreVote: result.lacksPreVote === true });
   }
@@ -245,6 +250,7 @@ export class QuorumNetwork implements QuorumRemote {
   async #request(destination: Address, request: QuorumRequest): Promise<QuorumRequestResult> {
     const connectionOptions = this.#connectionOptions;
     if (connectionOptions === undefined || this.#driver.isStopped) return { kind: 'failure' };
+
     // The leader holds a fetch, and with it all later requests of the connection.
     const connectionKind = isFetchRequest(request) ? 'log' : 'election';
     const address = { host: destination.host, port: destination.port };
@@ -253,6 +259,7 @@ export class QuorumNetwork implements QuorumRemote {
       `${connectionKind} ${formatHostAndPort(destination)}`,
       () => new Peer({ ...connectionOptions, address }),
     );
+
     try {
       return await sendRequest(peer, request, this.#driver.options);
     } catch (error) {
@@ -264,22 +271,23 @@ export class QuorumNetwork implements QuorumRemote {
   #setTimer(): void {
     const { state, steadyClock } = this.#driver;
     if (state.wakeAtMs === this.#wakeAtMs) return;
+
     this.#timer?.cancel();
     this.#wakeAtMs = state.wakeAtMs;
     if (state.wakeAtMs === Infinity) return;
-    this.#timer = steadyClock.after(
-      Math.max(0, Math.ceil(state.wakeAtMs - steadyClock.monotonic())),
-      () => {
-        this.#wakeAtMs = Infinity;
-        this.handleInput({ kind: 'wake' });
-      },
-    );
+
+    const delayMs = Math.max(0, Math.ceil(state.wakeAtMs - steadyClock.monotonic()));
+    this.#timer = steadyClock.after(delayMs, () => {
+      this.#wakeAtMs = Infinity;
+      this.handleInput({ kind: 'wake' });
+    });
   }
 
   #reportStall(): void {
     const { state, options, log } = this.#driver;
     if (state.isStalled === this.#wasStalled) return;
     this.#wasStalled = state.isStalled;
+
     const statusText = state.isStalled
       ? `has not returned for ${getCheckQuorumTimeoutMs(state)} ms: this node neither leads the quorum nor gets new metadata until it does; check the disk`
       : 'has returned: this node takes part in the quorum again';
@@ -289,6 +297,7 @@ export class QuorumNetwork implements QuorumRemote {
   #reportEmptyVote(): void {
     const { state, options } = this.#driver;
     if (this.#hasReportedEmptyLogVote || !hasVotedWithEmptyLog(state)) return;
+
     this.#hasReportedEmptyLogVote = true;
     options.report?.(
       'warn',
@@ -300,9 +309,11 @@ export class QuorumNetwork implements QuorumRemote {
   #reportLeader(): void {
     const { state, options, isOnlyVoter } = this.#driver;
     if (isOnlyVoter || !options.isController) return;
+
     const { id, epoch } = getCurrentLeader(state);
     const previousLeader = this.#reportedLeader;
     if (id === previousLeader.id && (id < 0 || epoch === previousLeader.epoch)) return;
+
     this.#reportedLeader = { id, epoch };
     if (id >= 0) {
       options.report?.('info', `node ${id} leads the metadata quorum in epoch ${epoch}`);
@@ -316,6 +327,7 @@ export class QuorumNetwork implements QuorumRemote {
     const remedy = REMEDY_BY_ERROR_CODE.get(errorCode);
     if (remedy === undefined || this.#lastErrorByAddress.get(name) === errorCode) return;
     this.#lastErrorByAddress.set(name, errorCode);
+
     const error = ERROR_NAMES.get(errorCode) ?? errorCode;
     const { options, state, log } = this.#driver;
     const mayHoldOnlyIntactCopy =
@@ -323,6 +335,7 @@ export class QuorumNetwork implements QuorumRemote {
     const dataLossHint = mayHoldOnlyIntactCopy
       ? `. If all other controllers refuse, they may have lost their data and founded a new cluster. ${formatRestoreInstructions(this.#driver)}`
       : '';
+
     options.report?.(
       'warn',
       `the controller at ${name} refuses this node's requests with ${error}: ${remedy}${dataLossHint}`,

@@ -85,14 +85,13 @@ async function sendVote(
   { epoch, candidate, voter, logEnd, isPreVote }: VoteRequest,
   sender: SenderOptions,
 ): Promise<QuorumRequestResult> {
-  const supportedVersions = (await peer.getApiVersions()).get(SERVER_APIS.vote.key);
-  if (
-    isPreVote &&
-    supportedVersions !== undefined &&
-    supportedVersions.maxVersion < MIN_VERSION_WITH_PRE_VOTE
-  ) {
-    return { kind: 'failure', lacksPreVote: true };
-  }
+  const apiVersions = await peer.getApiVersions();
+  const voteVersions = apiVersions.get(SERVER_APIS.vote.key);
+  const lacksPreVote =
+    voteVersions !== undefined && voteVersions.maxVersion < MIN_VERSION_WITH_PRE_VOTE;
+  // Older versions cannot mark a pre-vote, so the voter would take it for a real one.
+  if (isPreVote && lacksPreVote) return { kind: 'failure', lacksPreVote: true };
+
   const topics = wrapInMetadataTopic({
     replicaEpoch: epoch,
     replicaId: candidate.id,
@@ -102,10 +101,8 @@ async function sendVote(
     lastOffset: logEnd.endOffset,
     preVote: isPreVote,
   });
-  return toElectionResult(
-    await peer.request('vote', { clusterId: sender.clusterId, voterId: voter.id, topics }),
-    sender,
-  );
+  const request = { clusterId: sender.clusterId, voterId: voter.id, topics };
+  return toElectionResult(await peer.request('vote', request), sender);
 }
 
 async function sendBeginQuorumEpoch(
@@ -153,6 +150,7 @@ function toElectionResult(
   if (errorCode !== ErrorCode.NONE || partition === undefined) {
     return { kind: 'failure', errorCode };
   }
+
   const leader = toLeader(partition, nodeEndpoints, sender);
   const response = {
     errorCode: partition.errorCode as ErrorCode,
@@ -199,6 +197,7 @@ function buildFetchRequest(
     replicaDirectoryId: replica.directoryId,
     highWatermark,
   };
+
   return {
     clusterId,
     replicaState: { replicaId: replica.id, replicaEpoch: -1 },
@@ -220,10 +219,12 @@ async function sendFetch(
   const draft = buildFetchRequest(request, sender);
   const timeoutMs = request.maxWaitMs + sender.configs.int('controller.quorum.request.timeout.ms');
   const { errorCode, responses, nodeEndpoints } = await peer.request('fetch', draft, { timeoutMs });
+
   const partitionData = responses[0]?.partitions[0];
   if (errorCode !== ErrorCode.NONE || partitionData === undefined) {
     return { kind: 'failure', errorCode };
   }
+
   const { currentLeader, divergingEpoch, snapshotId } = partitionData;
   // Only the leader answers without an error, so its address is known even if the response has no
   // endpoints.
@@ -231,16 +232,17 @@ async function sendFetch(
     partitionData.errorCode === ErrorCode.NONE
       ? [{ nodeId: currentLeader.leaderId, ...peer.address }]
       : [];
+
   // The log keeps the bytes, and the memory of the response is used again.
   const bytes = Buffer.from(partitionData.records ?? []);
+  const hasSnapshot = snapshotId.epoch >= 0 && snapshotId.endOffset >= 0n;
   const response: QuorumResponse = {
     errorCode: partitionData.errorCode as ErrorCode,
     leader: toLeader(currentLeader, [...nodeEndpoints, ...responder], sender),
     highWatermark: Number(partitionData.highWatermark),
     hasRecords: bytes.length > 0,
     ...(divergingEpoch.epoch >= 0 && { divergingEpoch: toEpochEnd(divergingEpoch) }),
-    ...(snapshotId.epoch >= 0 &&
-      snapshotId.endOffset >= 0n && { snapshot: toEpochEnd(snapshotId) }),
+    ...(hasSnapshot && { snapshot: toEpochEnd(snapshotId) }),
   };
   return { kind: 'response', response, bytes };
 }
@@ -264,10 +266,12 @@ async function sendFetchSnapshot(
     maxBytes: sender.configs.int('controller.quorum.fetch.snapshot.max.bytes'),
     topics: [{ name: CLUSTER_METADATA_TOPIC, partitions: [requestedPartition] }],
   });
+
   const partitionData = topics[0]?.partitions[0];
   if (errorCode !== ErrorCode.NONE || partitionData === undefined) {
     return { kind: 'failure', errorCode };
   }
+
   const bytes = Buffer.from(partitionData.unalignedRecords ?? []);
   const response: QuorumResponse = {
     errorCode: partitionData.errorCode as ErrorCode,
@@ -297,10 +301,12 @@ async function sendUpdateRaftVoter(
       maxSupportedVersion: voter.maxVersion,
     },
   });
+
   // The leader in the response of another cluster is not a leader of this one.
   if (errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID || currentLeader.leaderEpoch < 0) {
     return { kind: 'failure', errorCode };
   }
+
   const { leaderId: nodeId, host, port } = currentLeader;
   const leader = toLeader(currentLeader, host === '' ? [] : [{ nodeId, host, port }], sender);
   return { kind: 'response', response: { errorCode: errorCode as ErrorCode, leader } };

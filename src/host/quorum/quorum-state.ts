@@ -22,15 +22,18 @@ const MAX_EXCERPT_LENGTH = 100;
 export function readQuorumState(files: Files, directory: string): ElectionState | undefined {
   const path = `${directory}/${QUORUM_STATE_FILE}`;
   if (files.stat(path) === undefined) return undefined;
+
   const text = files.readFile(path).toString('utf8');
   const { leaderId, leaderEpoch, votedId, votedDirectoryId, currentVoters }: QuorumStateFields =
     tryParseJsonObjectOrArray(text) ?? {};
   if (typeof leaderEpoch !== 'number' || typeof leaderId !== 'number') {
+    const excerpt = JSON.stringify(text.slice(0, MAX_EXCERPT_LENGTH));
     throw new Error(
-      `${path} is not a quorum state: ${JSON.stringify(text.slice(0, MAX_EXCERPT_LENGTH))}. Remove the file: the metadata log has the epoch too. ` +
+      `${path} is not a quorum state: ${excerpt}. Remove the file: the metadata log has the epoch too. ` +
         'If there are other voters, wait until they have a leader',
     );
   }
+
   const directoryId = typeof votedDirectoryId === 'string' ? votedDirectoryId : ZERO_UUID;
   return {
     epoch: leaderEpoch,
@@ -73,5 +76,6 @@ export async function writeQuorumState(
           votedDirectoryId: votedFor?.directoryId ?? ZERO_UUID,
           data_version: 1,
         };
+
   await files.replaceFile(`${directory}/${QUORUM_STATE_FILE}`, JSON.stringify(fields));
 }

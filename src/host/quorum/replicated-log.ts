@@ -49,8 +49,10 @@ export class ReplicatedLog implements QuorumLog {
   ): Promise<ReplicatedLog> {
     const replicatedLog = new ReplicatedLog(files, log);
     if (snapshot !== undefined) replicatedLog.#resetToSnapshot(snapshot);
+
     const fromOffset = snapshot?.id.endOffset ?? 0;
     if (fromOffset >= log.logEndOffset) return replicatedLog;
+
     for await (const batch of log.readBatches(fromOffset)) {
       try {
         replicatedLog.#trackControlRecords(batch);
@@ -84,9 +86,11 @@ export class ReplicatedLog implements QuorumLog {
   endOffsetForEpoch(epoch: number): ReturnType<Log['endOffsetForEpoch']> {
     const { log, lastEpoch } = this;
     if (epoch >= lastEpoch) return { leaderEpoch: lastEpoch, endOffset: log.logEndOffset };
+
     const epochEnd = log.endOffsetForEpoch(epoch);
     const { logStartOffset } = log;
     if (epochEnd.endOffset > logStartOffset) return epochEnd;
+
     // Only the snapshot knows the epoch of the record before the log.
     const precedingSnapshot = listSnapshots(this.files, log.directory).find(
       ({ endOffset }) => endOffset === logStartOffset,
@@ -105,6 +109,7 @@ export class ReplicatedLog implements QuorumLog {
     const { segmentBytes, maxMessageBytes } = log.config;
     const appendResult = log.append(batch, { leaderEpoch: epoch, origin: 'raft' });
     if (appendResult.ok) return this.#trackAllControlRecords(batch);
+
     if (log.failure !== undefined) throw log.failure;
     if (batch.length <= segmentBytes) {
       throw new Error(
@@ -130,12 +135,13 @@ export class ReplicatedLog implements QuorumLog {
           `the quorum's leader has sent a batch at offset ${batch.baseOffset} for a log that ends at ${log.logEndOffset}`,
         );
       }
+
       // One batch at a time, since the leader's segments may be larger than those of this log.
       const appendResult = log.append(batch.bytes, { leaderEpoch: epoch, origin: 'replication' });
       if (!appendResult.ok) {
-        throw (
-          log.failure ??
-          new Error(`the metadata log refuses its leader's records: error ${appendResult.error}`)
+        if (log.failure !== undefined) throw log.failure;
+        throw new Error(
+          `the metadata log refuses its leader's records: error ${appendResult.error}`,
         );
       }
       this.#trackControlRecords(batch);
@@ -160,15 +166,20 @@ export class ReplicatedLog implements QuorumLog {
   ): Promise<LogReadResult['records']> {
     while (this.#pendingTruncation !== undefined) await this.#pendingTruncation;
     if (offset < this.startOffset || offset >= this.endOffset) return [];
+
     const readResult = this.log.read(offset, { maxBytes, minOneBatch: true, readBound });
     if (!(readResult instanceof Promise)) return readResult.records;
+
     this.#pendingReads.add(readResult);
-    return (await readResult.finally(() => this.#pendingReads.delete(readResult))).records;
+    const { records } = await readResult.finally(() => this.#pendingReads.delete(readResult));
+    return records;
   }
 
   truncateTo(offset: number): Promise<void> {
     return this.#truncate(async () => {
       await this.log.truncateTo(offset);
+      // A Voters record takes effect before its commit, so its removal must bring back the earlier
+      // voters.
       this.#voterHistory = this.#voterHistory.filter((entry) => entry.offset < offset);
       this.#leaderChanges = this.#leaderChanges.filter((entry) => entry.offset < offset);
     });
@@ -178,6 +189,7 @@ export class ReplicatedLog implements QuorumLog {
   async replaceWithSnapshot(snapshot: Snapshot): Promise<void> {
     // Segments are deleted one by one. A crash must not leave one that starts after the snapshot.
     if (this.endOffset > snapshot.id.endOffset) await this.truncateTo(snapshot.id.endOffset);
+
     await this.#truncate(async () => {
       await this.log.truncateFullyAndStartAt(snapshot.id.endOffset);
       this.#resetToSnapshot(snapshot);
@@ -188,8 +200,10 @@ export class ReplicatedLog implements QuorumLog {
   onSnapshotTaken(id: SnapshotId): void {
     if (id.endOffset <= (this.snapshot?.endOffset ?? 0)) return;
     this.snapshot = id;
+
+    // The last entry before the snapshot's end stays: a truncation can make it current again.
     const isNeeded = (
-      _: unknown,
+      _entry: unknown,
       index: number,
       entries: readonly { readonly offset: number }[],
     ): boolean => (entries[index + 1]?.offset ?? Infinity) >= id.endOffset;
@@ -206,9 +220,13 @@ export class ReplicatedLog implements QuorumLog {
     const { log, files } = this;
     const removalPromise = this.waitForReads().then(remove);
     this.#pendingTruncation = removalPromise.catch(() => undefined);
-    await removalPromise.finally(() => (this.#pendingTruncation = undefined));
+    await removalPromise.finally(() => {
+      this.#pendingTruncation = undefined;
+    });
+
     this.#truncationCount++;
     this.syncedOffset = Math.min(this.syncedOffset, log.logEndOffset);
+
     // Otherwise a power failure could bring back removed records behind those that replace them.
     await Promise.all([
       log.segmentList().at(-1)?.sync(false),
@@ -231,6 +249,7 @@ export class ReplicatedLog implements QuorumLog {
   /** The records of a snapshot have offsets of their own, which `logOffset` replaces. */
   #trackControlRecords(batch: RecordBatch, logOffset?: number): void {
     if (!batch.isControl) return;
+
     for (const entry of decodeControlBatch(batch)) {
       const { kind, value } = entry.record;
       const offset = logOffset ?? entry.offset;

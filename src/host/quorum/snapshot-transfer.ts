@@ -24,10 +24,12 @@ export function readSnapshotChunk(
   const size = files.stat(path)?.size;
   if (size === undefined || id.endOffset === 0) return undefined;
   if (position < 0 || position >= size) return { size, bytes: Buffer.alloc(0) };
+
   const bytes = Buffer.alloc(Math.max(0, Math.min(maxBytes, MAX_CHUNK_BYTES, size - position)));
   const file = files.open(path, 'read');
   try {
-    return { size, bytes: bytes.subarray(0, file.read(bytes, position)) };
+    const bytesRead = file.read(bytes, position);
+    return { size, bytes: bytes.subarray(0, bytesRead) };
   } finally {
     file.close();
   }
@@ -51,8 +53,10 @@ export class SnapshotDownload {
   ): Promise<void> {
     const { files, log } = this.#log;
     const path = `${log.directory}/${formatSnapshotName(id)}`;
+    // A new download makes the file of an abandoned one useless.
     if (position === 0 && this.#partialFilePath !== undefined) files.remove(this.#partialFilePath);
     this.#partialFilePath = path + PART_SUFFIX;
+
     const file = files.open(path + PART_SUFFIX, position === 0 ? 'create' : 'write');
     try {
       file.write([bytes], position);
@@ -61,10 +65,13 @@ export class SnapshotDownload {
     } finally {
       file.close();
     }
+
     // A damaged file must not get the name of a snapshot, or this node would not start again.
     const batches = readSnapshot(files, log.directory, id, PART_SUFFIX);
     files.rename(path + PART_SUFFIX, path);
     this.#partialFilePath = undefined;
+
+    // The rename must be durable before the log is removed, or a crash could leave neither.
     await files.syncDirectory(log.directory);
     await this.#log.replaceWithSnapshot({ id, batches });
   }

@@ -102,6 +102,11 @@ export class DeadLetterWriter {
     return this.#options.image.configsOf(ConfigResourceType.GROUP, groupId).get(name)?.trim() ?? '';
   }
 
+  #isEnabledAsQueue(topic: string): boolean {
+    const topicConfigs = this.#options.image.configsOf(ConfigResourceType.TOPIC, topic);
+    return topicConfigs.get(DLQ_ENABLE_CONFIG)?.trim().toLowerCase() === 'true';
+  }
+
   /**
    * Returns the topic of the group's queue. Creates the topic if that is allowed. Throws if the
    * topic is not a valid queue.
@@ -111,16 +116,10 @@ export class DeadLetterWriter {
     const name = this.#getGroupConfig(groupId, 'errors.deadletterqueue.topic.name');
     const prefix = configs.string('errors.deadletterqueue.topic.name.prefix');
     const exists = image.topicsByName.has(name);
+
     // The order of the checks is Apache Kafka's, because only the first failure is logged.
     if (name === '') throw new Error('errors.deadletterqueue.topic.name of the group is not set');
-    if (
-      exists &&
-      image
-        .configsOf(ConfigResourceType.TOPIC, name)
-        .get(DLQ_ENABLE_CONFIG)
-        ?.trim()
-        .toLowerCase() !== 'true'
-    ) {
+    if (exists && !this.#isEnabledAsQueue(name)) {
       throw new Error(`topic ${name} needs ${DLQ_ENABLE_CONFIG}=true`);
     }
     if (!exists && !configs.boolean('errors.deadletterqueue.auto.create.topics.enable')) {
@@ -132,6 +131,7 @@ export class DeadLetterWriter {
       throw new Error(`the name of topic ${name} has to begin with ${prefix}`);
     }
     if (exists) return name;
+
     const topicConfigs = [
       { name: DLQ_ENABLE_CONFIG, value: 'true' },
       { name: 'message.timestamp.type', value: 'CreateTime' },
@@ -143,6 +143,7 @@ export class DeadLetterWriter {
       assignments: [],
       configs: topicConfigs,
     };
+
     const [result] = await controller.submit('createTopics', {
       topics: [topic],
       timeoutMs: TIMEOUT_MS,
@@ -150,10 +151,10 @@ export class DeadLetterWriter {
     });
     const error = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
     if (error !== ErrorCode.NONE && error !== ErrorCode.TOPIC_ALREADY_EXISTS) {
-      throw new Error(
-        `topic ${name} cannot be created: ${result?.errorMessage ?? ERROR_NAMES.get(error)}`,
-      );
+      const reason = result?.errorMessage ?? ERROR_NAMES.get(error);
+      throw new Error(`topic ${name} cannot be created: ${reason}`);
     }
+
     // With `--worst-case`, the reply precedes the image.
     if (!image.topicsByName.has(name)) {
       await (controller.upToDate?.() ?? controller.waitUntilPublished?.());
@@ -168,21 +169,20 @@ export class DeadLetterWriter {
     const topicMaxBytes = image.configsOf(ConfigResourceType.TOPIC, topic).get('max.message.bytes');
     const maxBytes =
       topicMaxBytes === undefined ? configs.int('message.max.bytes') : Number(topicMaxBytes);
-    const shouldCopyRecords =
-      this.#getGroupConfig(groupId, 'errors.deadletterqueue.copy.record.enable').toLowerCase() ===
-      'true';
-    for (let nextOffset = change.firstOffset; nextOffset <= change.lastOffset; ) {
+    const copyConfig = this.#getGroupConfig(groupId, 'errors.deadletterqueue.copy.record.enable');
+    const shouldCopyRecords = copyConfig.toLowerCase() === 'true';
+
+    let nextOffset = change.firstOffset;
+    while (nextOffset <= change.lastOffset) {
       const originals = shouldCopyRecords
         ? await readOriginalRecords(partition, nextOffset, change.lastOffset, maxBytes)
         : undefined;
+
       const timestamp = this.#options.clock.now();
       const records: RecordDraft[] = [];
       let remainingBytes = maxBytes - RECORDS_POSITION;
-      for (
-        const endOffset = originals?.endOffset ?? change.lastOffset + 1;
-        nextOffset < endOffset;
-        nextOffset++
-      ) {
+      const endOffset = originals?.endOffset ?? change.lastOffset + 1;
+      for (; nextOffset < endOffset; nextOffset++) {
         const { key = null, value = null } = originals?.records.get(nextOffset) ?? {};
         const headersOnlyRecord = {
           key: null,
@@ -191,20 +191,17 @@ export class DeadLetterWriter {
           headers: buildHeaders(range, nextOffset),
         };
         const fullRecord = { ...headersOnlyRecord, key, value };
-        const record =
-          measureRecordBytes(fullRecord, 0) <= maxBytes - RECORDS_POSITION
-            ? fullRecord
-            : headersOnlyRecord;
+        const fitsInEmptyBatch = measureRecordBytes(fullRecord, 0) <= maxBytes - RECORDS_POSITION;
+        const record = fitsInEmptyBatch ? fullRecord : headersOnlyRecord;
+
         const size = measureRecordBytes(record, records.length);
         if (size > remainingBytes && records.length > 0) break;
         records.push(record);
         remainingBytes -= size;
       }
-      await this.#send(
-        topic,
-        partition.index,
-        buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records }),
-      );
+
+      const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records });
+      await this.#send(topic, partition.index, batch);
     }
   }
 
@@ -213,20 +210,17 @@ export class DeadLetterWriter {
     for (let attempt = 1; ; attempt++) {
       const queue = image.topicsByName.get(topic);
       if (queue === undefined) throw new Error(`topic ${topic} was deleted`);
+
       const error = await this.#sendOnce(queue, sourceIndex % queue.partitions.size, batch);
       if (error === ErrorCode.NONE) return;
-      if (
-        !RETRIABLE_ERRORS.has(error) ||
-        attempt === MAX_ATTEMPTS ||
-        stopSignal?.aborted === true
-      ) {
+
+      const canRetry = RETRIABLE_ERRORS.has(error) && attempt !== MAX_ATTEMPTS;
+      if (!canRetry || stopSignal?.aborted === true) {
         throw new Error(`${topic} returns ${ERROR_NAMES.get(error) ?? error}`);
       }
-      await startDelay(
-        clock,
-        computeBackoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS),
-        stopSignal,
-      ).promise;
+
+      const backoffMs = computeBackoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS);
+      await startDelay(clock, backoffMs, stopSignal).promise;
     }
   }
 
@@ -246,8 +240,10 @@ export class DeadLetterWriter {
         ? new Promise((resolve) => localPartition.onCommitted(result.lastOffset + 1, resolve))
         : result.error;
     }
+
     const leader = partitions.get(index)?.leader ?? -1;
     if (leader < 0 || this.#options.produce === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+
     const topicData = [{ name, topicId, partitionData: [{ index, records: batch }] }];
     const response = await this.#options.produce(leader, {
       acks: -1,
@@ -305,6 +301,7 @@ async function readOriginalRecords(
       minOneBatch: true,
       readBound: 'highWatermark',
     });
+
     const chunks = Buffer.isBuffer(readResult.records) ? [readResult.records] : readResult.records;
     for (const batch of chunks.flatMap(parseBatches)) {
       for (const record of await partition.log.decodeRecords(batch)) {
@@ -313,13 +310,12 @@ async function readOriginalRecords(
         }
       }
     }
-    return {
-      records,
-      endOffset:
-        readResult.nextOffset > offset
-          ? Math.min(readResult.nextOffset, lastOffset + 1)
-          : lastOffset + 1,
-    };
+
+    // After a read without progress, the rest gets no copies. The caller would otherwise loop for
+    // ever.
+    const { nextOffset } = readResult;
+    const endOffset = nextOffset > offset ? Math.min(nextOffset, lastOffset + 1) : lastOffset + 1;
+    return { records, endOffset };
   } catch {
     // The dead letters are written without copies. Their headers still identify the records.
     return { records: new Map(), endOffset: lastOffset + 1 };

@@ -1,7 +1,7 @@
 /**
  * The share coordinator of this broker: maps share partitions to partitions of
  * `__share_group_state`, and runs a share machine for each of these partitions that this broker
- * leads. `ShareStates` also reaches the share coordinators on other brokers.
+ * leads. `ShareStateClient` also reaches the share coordinators on other brokers.
  *
  * Source: Apache Kafka's ShareCoordinatorService; KIP-932.
  */
@@ -74,6 +74,7 @@ export class ShareCoordinator extends BaseSharePersister {
   #openHost(partition: Partition): ShareHost {
     const { clock, image } = this.#options;
     const config = { ...this.#settings.machine, topics: createTopicLookup(image) };
+
     return new Host({
       clock,
       partition,
@@ -107,18 +108,14 @@ export class ShareCoordinator extends BaseSharePersister {
     if (groupId === '' || topics.some(({ partitions }) => partitions.length === 0)) {
       return { results: [] };
     }
-    const results = topics.map(async ({ topicId, partitions }) => ({
-      topicId,
-      partitions: await Promise.all(
-        partitions.map((partitionRequest) =>
-          this.perform(
-            operation,
-            { groupId, topicId, partition: partitionRequest.partition },
-            partitionRequest,
-          ),
-        ),
-      ),
-    }));
+
+    const results = topics.map(async ({ topicId, partitions }) => {
+      const partitionResults = partitions.map((partitionRequest) => {
+        const key = { groupId, topicId, partition: partitionRequest.partition };
+        return this.perform(operation, key, partitionRequest);
+      });
+      return { topicId, partitions: await Promise.all(partitionResults) };
+    });
     return { results: await Promise.all(results) };
   }
 
@@ -128,7 +125,8 @@ export class ShareCoordinator extends BaseSharePersister {
     partitionRequest: P,
   ): Promise<R> {
     const { partition } = key;
-    const host = this.topic.getOrOpenHost(this.topic.partitionOf(formatShareCoordinatorKey(key)));
+    const statePartitionIndex = this.topic.partitionOf(formatShareCoordinatorKey(key));
+    const host = this.topic.getOrOpenHost(statePartitionIndex);
     const unavailableError = this.topic.isStopped
       ? ErrorCode.COORDINATOR_NOT_AVAILABLE
       : ErrorCode.NOT_COORDINATOR;
@@ -136,14 +134,18 @@ export class ShareCoordinator extends BaseSharePersister {
       ok: false,
       error: unavailableError,
     };
+
     if (!hostResult.ok) {
       const error = toCoordinatorError(hostResult.error);
-      const errorMessage = `Unable to ${operation.rpcName.replace('state', 'share group state')}: ${MESSAGE_BY_ERROR_CODE.get(error) ?? DEFAULT_ERROR_MESSAGE}`;
+      const action = operation.rpcName.replace('state', 'share group state');
+      const reason = MESSAGE_BY_ERROR_CODE.get(error) ?? DEFAULT_ERROR_MESSAGE;
+      const errorMessage = `Unable to ${action}: ${reason}`;
       return operation.toPartitionResponse(
         { partition, errorCode: error, errorMessage },
         undefined,
       );
     }
+
     const { reply } = hostResult;
     if (reply.kind === 'refused') {
       return operation.toPartitionResponse(

@@ -31,6 +31,7 @@ function createShareConfigs(options: ShareDeliveryOptions): ShareConfigs {
   const { clock, controller, image } = options;
   const getGroupConfigs = (groupId: string): ReadonlyMap<string, string> =>
     image.configsOf(ConfigResourceType.GROUP, groupId);
+
   return {
     limitsOf: (groupId) => new GroupLimits(getGroupConfigs(groupId), options),
     // The start offset of a group is determined only once, and the config may have just been set
@@ -42,13 +43,15 @@ function createShareConfigs(options: ShareDeliveryOptions): ShareConfigs {
         if (error instanceof ControllerUnavailable) return undefined;
         throw error;
       }
+
       return parseOffsetReset(getGroupConfigs(groupId).get('share.auto.offset.reset'), clock.now());
     },
     latestOffsetOf: (groupId, partition) =>
       options.partitions.getEndOffsetAtReset?.(groupId, partition),
-    isReadCommitted: (groupId) =>
-      getGroupConfigs(groupId).get('share.isolation.level')?.trim().toLowerCase() ===
-      'read_committed',
+    isReadCommitted: (groupId) => {
+      const isolationLevel = getGroupConfigs(groupId).get('share.isolation.level');
+      return isolationLevel?.trim().toLowerCase() === 'read_committed';
+    },
   };
 }
 
@@ -79,18 +82,14 @@ class GroupLimits implements ShareLimits {
   }
 
   get canRenewLocks(): boolean {
-    return (
-      this.#groupConfigs.get('share.renew.acknowledge.enable')?.trim().toLowerCase() !== 'false'
-    );
+    const text = this.#groupConfigs.get('share.renew.acknowledge.enable');
+    return text?.trim().toLowerCase() !== 'false';
   }
 
   get hasDeadLetterQueue(): boolean {
-    const hasQueueTopic =
-      (this.#groupConfigs.get('errors.deadletterqueue.topic.name') ?? '') !== '';
-    return (
-      hasQueueTopic &&
-      this.#options.image.featureLevel('share.version') >= MIN_DEAD_LETTER_SHARE_VERSION
-    );
+    const queueTopic = this.#groupConfigs.get('errors.deadletterqueue.topic.name') ?? '';
+    if (queueTopic === '') return false;
+    return this.#options.image.featureLevel('share.version') >= MIN_DEAD_LETTER_SHARE_VERSION;
   }
 
   /**
@@ -103,6 +102,7 @@ class GroupLimits implements ShareLimits {
     const { configs } = this.#options;
     const text = this.#groupConfigs.get(`share.${name}`);
     if (text === undefined) return configs.int(`group.share.${name}`);
+
     const lowerBoundedValue = Math.max(Number(text), configs.int(`group.share.min.${name}`));
     return Math.min(lowerBoundedValue, configs.int(`group.share.max.${name}`));
   }
@@ -111,5 +111,7 @@ class GroupLimits implements ShareLimits {
 function parseOffsetReset(text: string | undefined, nowMs: number): OffsetReset {
   const value = text?.trim() ?? 'latest';
   if (value === 'earliest' || value === 'latest') return value;
-  return { timestamp: nowMs - parseIsoDurationMs(value.slice(value.indexOf(':') + 1)) };
+
+  const isoDuration = value.slice(value.indexOf(':') + 1);
+  return { timestamp: nowMs - parseIsoDurationMs(isoDuration) };
 }

@@ -3,7 +3,7 @@ import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { GroupServices } from '../groups/group-services.ts';
-import { fetchLatestOffsets } from '../groups/latest-offsets.ts';
+import { fetchLatestOffsets, type LatestOffset } from '../groups/latest-offsets.ts';
 
 export type OffsetsToDescribe = ApiTypes['describeShareGroupOffsets']['request']['groups'][number];
 
@@ -11,8 +11,13 @@ export type DescribedOffsets =
   ApiTypes['describeShareGroupOffsets']['responseDraft']['groups'][number];
 
 type DescribeOffsetsRequest = {
-  readonly [K in keyof OffsetsToDescribe]: OffsetsToDescribe[K] & {};
+  readonly [K in keyof OffsetsToDescribe]: NonNullable<OffsetsToDescribe[K]>;
 };
+
+type StateSummary =
+  ApiTypes['readShareGroupStateSummary']['response']['results'][number]['partitions'][number];
+
+type DescribedPartition = DescribedOffsets['topics'][number]['partitions'][number];
 
 /** The response contains this value for an unknown offset or count. */
 const UNKNOWN_VALUE = -1;
@@ -38,6 +43,7 @@ export async function describeShareOffsets(
       { topicId, partitions: partitions.map((partition) => ({ partition, leaderEpoch: 0 })) },
     ];
   });
+
   const unknownTopics = topics
     .filter(({ topicName }) => !topicsByName.has(topicName))
     .map(({ topicName, partitions }) => ({
@@ -48,53 +54,55 @@ export async function describeShareOffsets(
   if (knownTopics.length === 0) {
     return { groupId, topics: unknownTopics, errorCode: ErrorCode.NONE };
   }
-  const { results } = await (await services.shareState()).readSummary({
-    groupId,
-    topics: knownTopics,
+
+  const persister = await services.shareState();
+  const { results } = await persister.readSummary({ groupId, topics: knownTopics });
+
+  const partitionsWithLag = results.flatMap(({ topicId, partitions }) =>
+    partitions
+      .filter(canComputeLag)
+      .map(({ partition }) => ({ topic: topicNameById.get(topicId) ?? '', index: partition })),
+  );
+  const latestOffsetByPartition = await fetchLatestOffsets(services, partitionsWithLag);
+
+  const describedTopics = results.map(({ topicId, partitions }) => {
+    const topicName = topicNameById.get(topicId) ?? '';
+    const describedPartitions = partitions.map((state) =>
+      describePartition(topicName, state, latestOffsetByPartition),
+    );
+    return { topicId, topicName, partitions: describedPartitions };
   });
-  const canComputeLag = ({
-    errorCode,
-    startOffset,
-    deliveryCompleteCount,
-  }: (typeof results)[number]['partitions'][number]) =>
+  return { groupId, topics: [...describedTopics, ...unknownTopics], errorCode: ErrorCode.NONE };
+}
+
+function canComputeLag({ errorCode, startOffset, deliveryCompleteCount }: StateSummary): boolean {
+  return (
     errorCode === ErrorCode.NONE &&
     Number(startOffset) !== UNKNOWN_VALUE &&
-    deliveryCompleteCount !== UNKNOWN_VALUE;
-  const latestOffsetByPartition = await fetchLatestOffsets(
-    services,
-    results.flatMap(({ topicId, partitions }) =>
-      partitions
-        .filter(canComputeLag)
-        .map(({ partition }) => ({ topic: topicNameById.get(topicId) ?? '', index: partition })),
-    ),
+    deliveryCompleteCount !== UNKNOWN_VALUE
   );
-  const describedTopics = results.map(({ topicId, partitions }) => ({
-    topicId,
-    topicName: topicNameById.get(topicId) ?? '',
-    partitions: partitions.map((state) => {
-      const {
-        partition: partitionIndex,
-        errorCode,
-        startOffset,
-        leaderEpoch,
-        deliveryCompleteCount,
-      } = state;
-      if (errorCode !== ErrorCode.NONE) return buildUnknownOffsetResult(partitionIndex);
-      if (!canComputeLag(state)) return { partitionIndex, startOffset, leaderEpoch, errorCode };
-      const latestOffset = latestOffsetByPartition.get(
-        `${topicNameById.get(topicId) ?? ''}/${partitionIndex}`,
-      );
-      if (latestOffset === undefined || latestOffset.errorCode !== ErrorCode.NONE) {
-        return {
-          partitionIndex,
-          startOffset: 0,
-          leaderEpoch: 0,
-          errorCode: latestOffset?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR,
-        };
-      }
-      const lag = latestOffset.offset - Number(startOffset) - deliveryCompleteCount;
-      return { partitionIndex, startOffset, leaderEpoch, lag, errorCode: ErrorCode.NONE };
-    }),
-  }));
-  return { groupId, topics: [...describedTopics, ...unknownTopics], errorCode: ErrorCode.NONE };
+}
+
+function describePartition(
+  topicName: string,
+  state: StateSummary,
+  latestOffsetByPartition: ReadonlyMap<string, LatestOffset>,
+): DescribedPartition {
+  const { partition: partitionIndex, errorCode, startOffset, leaderEpoch } = state;
+  if (errorCode !== ErrorCode.NONE) return buildUnknownOffsetResult(partitionIndex);
+  if (!canComputeLag(state)) return { partitionIndex, startOffset, leaderEpoch, errorCode };
+
+  const latestOffset = latestOffsetByPartition.get(`${topicName}/${partitionIndex}`);
+  if (latestOffset === undefined || latestOffset.errorCode !== ErrorCode.NONE) {
+    return {
+      partitionIndex,
+      startOffset: 0,
+      leaderEpoch: 0,
+      errorCode: latestOffset?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR,
+    };
+  }
+
+  // Members acknowledge in any order, so records after the start offset may be complete already.
+  const lag = latestOffset.offset - Number(startOffset) - state.deliveryCompleteCount;
+  return { partitionIndex, startOffset, leaderEpoch, lag, errorCode: ErrorCode.NONE };
 }

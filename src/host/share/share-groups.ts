@@ -49,7 +49,9 @@ export class ShareGroups {
     submit: (input: ShareInput) => Promise<unknown>,
   ): Promise<ShareStateResults> {
     const { groupId } = request;
-    const { results } = await (await this.#services.shareState()).initialize(request);
+    const persister = await this.#services.shareState();
+    const { results } = await persister.initialize(request);
+
     await submit({
       kind: 'initialized',
       groupId,
@@ -84,11 +86,13 @@ export class ShareGroups {
   async describeOffsets({ groupId, topics }: OffsetsToDescribe): Promise<DescribedOffsets> {
     const { image } = this.#services;
     if (topics !== null) return describeShareOffsets(this.#services, { groupId, topics });
+
     const result = await this.#services.submit('shareOffsets', groupId, {
       kind: 'share',
       input: { kind: 'findOffsets', groupId },
     });
     if (result.reply === undefined) return { groupId, topics: [], errorCode: result.error };
+
     const topicsWithOffsets = [...result.reply.partitions].flatMap(([topicId, partitions]) => {
       const topic = image.topicsById.get(topicId);
       return topic === undefined ? [] : [{ topicName: topic.name, partitions: [...partitions] }];
@@ -101,17 +105,21 @@ export class ShareGroups {
   ): Promise<ApiTypes['alterShareGroupOffsets']['responseDraft']> {
     const { groupId } = request;
     if (groupId === '') return buildEmptyOffsetsResponse(ErrorCode.INVALID_GROUP_ID);
+
     const submit = (input: ShareInput) =>
       this.#services.submit('shareInitialized', groupId, { kind: 'share', input });
     const input: GroupInput = { kind: 'share', input: { kind: 'alterOffsets', request } };
     const result = await this.#services.submit('alterShareOffsets', groupId, input);
     if (result.reply === undefined) return buildEmptyOffsetsResponse(result.error);
+
     const { outcome } = result.reply;
     if (isGroupRequestError(outcome)) {
       return buildEmptyOffsetsResponse(outcome.error, outcome.message);
     }
+
     const { response, initialize: initializeRequest } = outcome;
     if (initializeRequest.topics.length === 0) return response;
+
     const errors = collectPartitionErrors(await this.#initialize(initializeRequest, submit));
     return {
       ...response,
@@ -131,6 +139,7 @@ export class ShareGroups {
     ApiTypes['deleteShareGroupOffsets']['responseDraft']
   > {
     if (groupId === '') return buildEmptyOffsetsResponse(ErrorCode.INVALID_GROUP_ID);
+
     const topicNames = topics.map(({ topicName }) => topicName);
     const input: GroupInput = {
       kind: 'share',
@@ -138,15 +147,20 @@ export class ShareGroups {
     };
     const result = await this.#services.submit('deleteShareOffsets', groupId, input);
     if (result.reply === undefined) return buildEmptyOffsetsResponse(result.error);
+
     const { outcome } = result.reply;
     if (isGroupRequestError(outcome)) {
       return buildEmptyOffsetsResponse(outcome.error, outcome.message);
     }
+
     const { refused: rejectedTopics, deletion } = outcome;
     if (deletion.topics.length === 0) {
       return { ...buildEmptyOffsetsResponse(ErrorCode.NONE), responses: rejectedTopics };
     }
-    const { results } = await (await this.#services.shareState()).delete(deletion);
+
+    const persister = await this.#services.shareState();
+    const { results } = await persister.delete(deletion);
+
     const { image } = this.#services;
     const topicResults = results.map(({ topicId, partitions }) => {
       const failedPartition = partitions.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
@@ -158,9 +172,12 @@ export class ShareGroups {
         errorMessage: failedPartition?.errorMessage ?? null,
       };
     });
+
     const deletedTopics = topicResults.filter(({ errorCode }) => errorCode === ErrorCode.NONE);
     const failedTopics = topicResults.filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (deletedTopics.length > 0) {
+      // The group keeps the failed topics marked as deleting, so that their deletion can be
+      // repeated.
       const topicIds = deletedTopics.map(({ topicId }) => topicId);
       const storeResult = await this.#services.submit('shareOffsetsDeleted', groupId, {
         kind: 'share',
@@ -168,6 +185,7 @@ export class ShareGroups {
       });
       if (storeResult.reply === undefined) return buildEmptyOffsetsResponse(storeResult.error);
     }
+
     return {
       ...buildEmptyOffsetsResponse(ErrorCode.NONE),
       responses: [...deletedTopics, ...rejectedTopics, ...failedTopics],
@@ -187,23 +205,28 @@ export class ShareGroups {
         return { kind: 'share', input: { kind: 'deleteStates', groupIds: ids } };
       },
     );
+
     for (const { groupIds: ids, result } of partitionResults) {
       if (result.reply === undefined) {
         for (const groupId of ids) errors.set(groupId, result.error);
-      } else {
-        for (const [groupId, deletionOrError] of result.reply.groups) {
-          const error = isGroupRequestError(deletionOrError)
-            ? deletionOrError.error
-            : await this.#delete(deletionOrError);
-          if (error !== ErrorCode.NONE) errors.set(groupId, error);
-        }
+        continue;
+      }
+
+      for (const [groupId, deletionOrError] of result.reply.groups) {
+        const error = isGroupRequestError(deletionOrError)
+          ? deletionOrError.error
+          : await this.#delete(deletionOrError);
+        if (error !== ErrorCode.NONE) errors.set(groupId, error);
       }
     }
+
     return errors;
   }
 
   async #delete(deletion: ApiTypes['deleteShareGroupState']['requestDraft']): Promise<ErrorCode> {
-    return findFirstError((await (await this.#services.shareState()).delete(deletion)).results);
+    const persister = await this.#services.shareState();
+    const { results } = await persister.delete(deletion);
+    return findFirstError(results);
   }
 }
 

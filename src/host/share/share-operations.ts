@@ -84,6 +84,7 @@ const READ: OperationOf<'readShareGroupState'> = {
     if (reply?.kind !== 'read') {
       return { ...commonFields, stateEpoch: 0, startOffset: 0n, stateBatches: [] };
     }
+
     const { stateEpoch, startOffset, stateBatches } = reply.state;
     const batches = stateBatches.map(
       ({ firstOffset, lastOffset, deliveryState, deliveryCount }) => ({
@@ -136,6 +137,7 @@ const READ_SUMMARY: OperationOf<'readShareGroupStateSummary'> = {
         deliveryCompleteCount: -1,
       };
     }
+
     const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = reply.state;
     return {
       ...commonFields,

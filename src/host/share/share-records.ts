@@ -20,6 +20,7 @@ import type {
 export function readRecord(key: Buffer, value: Buffer | null): ShareRecord | undefined {
   const record = readShareRecord(key, value);
   if (record === undefined) return undefined;
+
   const { groupId, topicId, partition } = record.key;
   const partitionKey = { groupId, topicId, partition };
   if (record.kind === 'ShareSnapshot') {
@@ -29,6 +30,7 @@ export function readRecord(key: Buffer, value: Buffer | null): ShareRecord | und
       state: record.value && toShareState(record.value),
     };
   }
+
   // Kafka never writes ShareUpdate records without a value, and cannot load a partition that
   // contains one.
   if (record.value === null) return undefined;

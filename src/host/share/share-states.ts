@@ -70,13 +70,14 @@ export class ShareStateClient extends BaseSharePersister {
       })),
     );
     const responses = await this.#requestWithRetries(operation, items);
+
     let nextIndex = 0;
-    return {
-      results: topics.map(({ topicId, partitions }) => ({
-        topicId,
-        partitions: responses.slice(nextIndex, (nextIndex += partitions.length)),
-      })),
-    };
+    const results = topics.map(({ topicId, partitions }) => {
+      const startIndex = nextIndex;
+      nextIndex += partitions.length;
+      return { topicId, partitions: responses.slice(startIndex, nextIndex) };
+    });
+    return { results };
   }
 
   /** Retries until all items have a final result. Returns the results in the order of the items. */
@@ -87,25 +88,25 @@ export class ShareStateClient extends BaseSharePersister {
     const { clock, localCoordinator } = this.#options;
     const responseByItem = new Map<KeyedRequest<P>, R>();
     const deadlineMs = clock.monotonic() + TIMEOUT_MS;
+
     let pendingItems = items;
     for (let retry = 0; ; retry++) {
       await this.#sendOnce(operation, pendingItems, responseByItem);
       pendingItems = pendingItems.filter((item) =>
         this.#isRetriable(item.key, responseByItem.get(item)?.errorCode),
       );
-      if (
-        pendingItems.length === 0 ||
-        localCoordinator.topic.isStopped ||
-        clock.monotonic() > deadlineMs
-      ) {
-        break;
-      }
+
+      if (pendingItems.length === 0) break;
+      if (localCoordinator.topic.isStopped || clock.monotonic() > deadlineMs) break;
       await startDelay(clock, computeBackoffMs(INITIAL_BACKOFF_MS, retry, MAX_BACKOFF_MS)).promise;
     }
+
     const exhaustedItems = new Set(pendingItems);
     return items.flatMap((item) => {
       const response = responseByItem.get(item);
-      if (response === undefined || response.errorCode === ErrorCode.NONE) return response ?? [];
+      if (response === undefined) return [];
+      if (response.errorCode === ErrorCode.NONE) return response;
+
       const reason = exhaustedItems.has(item)
         ? `Exhausted max retries to complete ${operation.rpcName} RPC without success.`
         : response.errorMessage;
@@ -129,6 +130,7 @@ export class ShareStateClient extends BaseSharePersister {
   ): Promise<void> {
     const { localCoordinator, nodeId, getRemotePeer } = this.#options;
     const remoteItemsByLeader = new Map<number, KeyedRequest<P>[]>();
+
     const routingTasks = items.map(async (item) => {
       const { error, nodeId: leader } = await localCoordinator.topic.coordinatorOf(
         formatShareCoordinatorKey(item.key),
@@ -136,30 +138,30 @@ export class ShareStateClient extends BaseSharePersister {
       if (error !== ErrorCode.NONE) {
         responseByItem.set(item, buildErrorResponse(operation, item, error));
       } else if (leader === nodeId || getRemotePeer === undefined) {
-        responseByItem.set(
-          item,
-          await localCoordinator.perform(operation, item.key, item.partitionRequest),
-        );
+        const response = await localCoordinator.perform(operation, item.key, item.partitionRequest);
+        responseByItem.set(item, response);
       } else {
         appendToMultiMap(remoteItemsByLeader, leader, item);
       }
     });
     await Promise.all(routingTasks);
+
     const remoteRequests = [...remoteItemsByLeader].map(async ([leader, leaderItems]) => {
       const response = await (getRemotePeer === undefined
         ? undefined
         : operation.send(getRemotePeer(leader), buildRequest(leaderItems)));
+
       const results = new Map<string, R>();
       for (const { topicId, partitions } of response?.results ?? []) {
         for (const result of partitions) results.set(`${topicId}:${result.partition}`, result);
       }
+
       for (const item of leaderItems) {
         const { topicId, partition } = item.key;
-        responseByItem.set(
-          item,
+        const result =
           results.get(`${topicId}:${partition}`) ??
-            buildErrorResponse(operation, item, ErrorCode.NETWORK_EXCEPTION),
-        );
+          buildErrorResponse(operation, item, ErrorCode.NETWORK_EXCEPTION);
+        responseByItem.set(item, result);
       }
     });
     await Promise.all(remoteRequests);
@@ -177,10 +179,10 @@ function buildErrorResponse<P extends PartitionRequest, R extends PartitionRespo
 /** All items must belong to the same group. */
 function buildRequest<P>(items: readonly KeyedRequest<P>[]): ShareStateRequest<P> {
   const [firstItem] = items;
-  return {
-    groupId: firstItem?.key.groupId ?? '',
-    topics: [...groupBy(items, ({ key }) => key.topicId)].map(([topicId, topicItems]) => {
-      return { topicId, partitions: topicItems.map(({ partitionRequest }) => partitionRequest) };
-    }),
-  };
+  const itemsByTopicId = groupBy(items, ({ key }) => key.topicId);
+  const topics = [...itemsByTopicId].map(([topicId, topicItems]) => ({
+    topicId,
+    partitions: topicItems.map(({ partitionRequest }) => partitionRequest),
+  }));
+  return { groupId: firstItem?.key.groupId ?? '', topics };
 }
