@@ -5,6 +5,7 @@
 export interface Topic {
   readonly id: string;
   readonly name: string;
+  /** The number of partitions. */
   readonly partitions: number;
   /** Racks of the brokers that hold the partition; brokers without a rack do not count. */
   racksOf(partition: number): readonly string[];

@@ -25,6 +25,7 @@ export function snapshotColdPartitions(context: ShareStepContext): void {
   const { config, durable, now } = context;
   const partitions = [...durable.partitions.values()];
   if (partitions.every(hasColdSnapshot)) return;
+
   for (const { key, state } of partitions) {
     if (now.timeMs - state.writeTimestamp < config.coldSnapshotIntervalMs) continue;
     const refreshedState = {
@@ -34,6 +35,7 @@ export function snapshotColdPartitions(context: ShareStepContext): void {
     };
     appendShareRecord(context, { kind: 'snapshot', key, state: refreshedState });
   }
+
   schedulePeriodicAlarm(context, 'snapshotCold', config.coldSnapshotIntervalMs);
 }
 
@@ -42,6 +44,9 @@ const hasColdSnapshot = ({ state }: StoredSharePartition): boolean =>
 
 export function pruneRedundantRecords(context: ShareStepContext): void {
   const { partitions, lastTombstoneOffset } = context.durable;
+
+  // A replay needs the last snapshot of each partition and the updates after it, so only records
+  // before the oldest of these snapshots may go.
   let offset = partitions.size === 0 ? lastTombstoneOffset : Number.POSITIVE_INFINITY;
   for (const { snapshotOffset } of partitions.values()) offset = Math.min(offset, snapshotOffset);
   if (offset > 0) context.effects.push({ kind: 'prune', offset });

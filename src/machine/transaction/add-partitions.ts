@@ -33,30 +33,33 @@ export function addPartitions(
   if (transaction === undefined) {
     return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   }
+
+  // The partitions that get a marker are fixed once the end is prepared. The producer retries, and
+  // then begins its next transaction.
   if (isPrepared(transaction)) {
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }
   const error = checkProducer(transaction, input);
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
+
   const isOngoing = transaction.state === 'Ongoing';
   if (!isOngoing || !containsAllPartitions(transaction.partitions, partitions)) {
     if (!canStoreClientVersion(context, clientVersion)) {
       return replyWithError(context, requestId, ErrorCode.UNSUPPORTED_VERSION);
     }
+
     const { timeMs } = context.now;
     const startMs = isOngoing ? transaction.startMs : timeMs;
     const allPartitions = mergeTopicPartitions(transaction.partitions, partitions);
-    appendTransactionRecord(
-      context,
-      transactionalId,
-      transitionTransaction(transaction, 'Ongoing', {
-        partitions: allPartitions,
-        startMs,
-        lastUpdateMs: timeMs,
-        clientVersion,
-      }),
-    );
+    const ongoingTransaction = transitionTransaction(transaction, 'Ongoing', {
+      partitions: allPartitions,
+      startMs,
+      lastUpdateMs: timeMs,
+      clientVersion,
+    });
+    appendTransactionRecord(context, transactionalId, ongoingTransaction);
   }
+
   queueReply(context, requestId, { kind: 'add' });
 }
 
@@ -70,11 +73,14 @@ export function verifyPartitions(
   if (transaction === undefined) {
     return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   }
+
   const error = checkProducer(transaction, input);
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
+  // A record written now could follow the marker, and open a transaction that nobody ends.
   if (isPrepared(transaction)) {
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }
+
   queueReply(context, requestId, {
     kind: 'verify',
     missingPartitions: subtractTopicPartitions(input.partitions, transaction.partitions),

@@ -13,6 +13,7 @@ export function handleDescribeTransaction(
   if (transaction === undefined) {
     return replyWithError(context, requestId, ErrorCode.TRANSACTIONAL_ID_NOT_FOUND);
   }
+
   const partitionsAwaitingMarkers = isPrepared(transaction)
     ? context.volatile.partitionsAwaitingMarkers.get(transactionalId)
     : undefined;

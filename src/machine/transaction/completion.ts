@@ -20,6 +20,10 @@ const COMPLETION_RETRY_DELAY_MS = 100;
 type PreparedFollowUp = Extract<TransactionFollowUp, { kind: 'prepared' }>;
 type MarkersWrittenInput = Extract<TransactionInput, { kind: 'marked' }>;
 
+/**
+ * Markers wait until the Prepare record is committed. Otherwise the next coordinator could abort a
+ * transaction that some partitions have committed.
+ */
 export function onPrepareStored(
   context: TransactionStepContext,
   { transactionalId, producerId, producerEpoch }: PreparedFollowUp,
@@ -50,6 +54,7 @@ function startCompletion(
 ): void {
   const { producerId, producerEpoch, partitions, clientVersion } = transaction;
   if (partitions.size === 0) return completeTransaction(context, transactionalId);
+
   context.volatile.partitionsAwaitingMarkers.set(transactionalId, partitions);
   context.effects.push({
     kind: 'writeMarkers',
@@ -70,6 +75,8 @@ export function onMarkersWritten(
   const { transactionalId } = input;
   const transaction = findPreparedTransaction(context, transactionalId);
   const partitionsAwaitingMarkers = context.volatile.partitionsAwaitingMarkers.get(transactionalId);
+
+  // A late report for an earlier producer epoch must not count for this transaction.
   const isSameProducer =
     transaction?.producerId === input.producerId &&
     transaction.producerEpoch === input.producerEpoch;
@@ -79,8 +86,11 @@ export function onMarkersWritten(
       input.partitions,
     );
     context.volatile.partitionsAwaitingMarkers.set(transactionalId, remainingPartitions);
+    // No marker is sent after the Complete record, so a partition without one would block its
+    // read_committed consumers for ever.
     if (remainingPartitions.size === 0) completeTransaction(context, transactionalId);
   }
+
   queueReply(context, requestId, { kind: 'noted' });
 }
 
@@ -90,6 +100,7 @@ export function completeTransaction(
 ): void {
   const transaction = findPreparedTransaction(context, transactionalId);
   if (transaction === undefined) return;
+
   const state = transaction.state === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort';
   const { producerId, producerEpoch } = getProducerAfterCompletion(transaction);
   const lastUpdateMs = context.now.timeMs;
@@ -100,11 +111,9 @@ export function completeTransaction(
     partitions: NO_PARTITIONS,
     lastUpdateMs,
   };
-  appendTransactionRecord(
-    context,
-    transactionalId,
-    transitionTransaction(transaction, state, changes),
-  );
+
+  const completedTransaction = transitionTransaction(transaction, state, changes);
+  appendTransactionRecord(context, transactionalId, completedTransaction);
   context.followUps.push({ kind: 'completed', transactionalId });
 }
 

@@ -38,6 +38,7 @@ export function endTransaction(
   if (transaction === undefined) {
     return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   }
+
   if (input.clientVersion >= EPOCH_BUMP_VERSION) {
     endWithEpochBump(context, requestId, input, transaction);
   } else {
@@ -61,18 +62,19 @@ function endWithoutEpochBump(
   if (isPrepared(transaction)) {
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }
+
   if (transaction.state === 'Ongoing') {
-    appendPrepareRecord(
-      context,
-      transactionalId,
-      transitionTransaction(transaction, toPrepareState(isCommit), {
-        lastUpdateMs: context.now.timeMs,
-        clientVersion: 0,
-      }),
-    );
+    const preparedTransaction = transitionTransaction(transaction, toPrepareState(isCommit), {
+      lastUpdateMs: context.now.timeMs,
+      clientVersion: 0,
+    });
+    appendPrepareRecord(context, transactionalId, preparedTransaction);
   } else if (transaction.state !== toCompleteState(isCommit)) {
+    // Only a retry with the same result may succeed. A producer must never hear that an aborted
+    // transaction has committed.
     return replyWithError(context, requestId, ErrorCode.INVALID_TXN_STATE);
   }
+
   queueReply(context, requestId, {
     kind: 'end',
     producerId: NO_PRODUCER_ID,
@@ -93,6 +95,7 @@ function endWithEpochBump(
     committed: isCommit,
     freshProducerId,
   } = input;
+
   // As in Apache Kafka 4.4, this is also true for a producer that was fenced by an older client,
   // whose EndTxn does not bump the epoch.
   const isRetryAfterBump = transaction.producerEpoch === producerEpoch + 1;
@@ -101,18 +104,23 @@ function endWithEpochBump(
     producerEpoch === MAX_PRODUCER_EPOCH - 1 &&
     transaction.producerEpoch === 0;
   const isRetry = isRetryAfterBump || isRetryAfterRotation;
+
   if (isPrepared(transaction)) {
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }
   if (transaction.producerId !== producerId && !isRetryAfterRotation) {
     return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   }
+
   const isComplete =
     transaction.state === 'CompleteCommit' || transaction.state === 'CompleteAbort';
-  if (transaction.producerEpoch !== producerEpoch && !(isComplete && isRetry)) {
+  const isRetryOfCompleted = isComplete && isRetry;
+  if (transaction.producerEpoch !== producerEpoch && !isRetryOfCompleted) {
     return replyWithError(context, requestId, ErrorCode.PRODUCER_FENCED);
   }
-  if (isComplete && isRetry) {
+
+  // The producer missed the response with its new epoch. It gets that epoch again, without a bump.
+  if (isRetryOfCompleted) {
     if (transaction.state !== toCompleteState(isCommit)) {
       return replyWithError(context, requestId, ErrorCode.INVALID_TXN_STATE);
     }
@@ -122,6 +130,7 @@ function endWithEpochBump(
       producerEpoch: transaction.producerEpoch,
     });
   }
+
   // A transaction without partitions can only be aborted, which bumps the epoch.
   if (transaction.state !== 'Ongoing' && isCommit) {
     return replyWithError(context, requestId, ErrorCode.INVALID_TXN_STATE);
@@ -132,6 +141,7 @@ function endWithEpochBump(
   if (!canStoreClientVersion(context, input.clientVersion)) {
     return replyWithError(context, requestId, ErrorCode.UNSUPPORTED_VERSION);
   }
+
   const preparedTransaction = bumpProducerEpoch(
     context,
     transaction,
@@ -141,6 +151,9 @@ function endWithEpochBump(
   if (preparedTransaction === undefined) {
     return queueReply(context, requestId, { kind: 'needsProducerId' });
   }
+
+  // The reply need not wait for the markers: once this record is committed, any later coordinator
+  // completes the transaction with the same result.
   appendPrepareRecord(context, transactionalId, preparedTransaction);
   const producerIdAndEpoch = getProducerAfterCompletion(preparedTransaction);
   queueReply(context, requestId, {
@@ -171,6 +184,8 @@ export function abortAndFenceProducer(
     appendPrepareRecord(context, transactionalId, preparedTransaction);
     return true;
   }
+
+  // The markers carry this epoch, so that the partitions reject later writes of the old producer.
   const producerEpoch = Math.min(transaction.producerEpoch + 1, MAX_PRODUCER_EPOCH);
   const changes = {
     producerEpoch,
@@ -178,11 +193,8 @@ export function abortAndFenceProducer(
     lastUpdateMs: context.now.timeMs,
     clientVersion: 0,
   };
-  appendPrepareRecord(
-    context,
-    transactionalId,
-    transitionTransaction(transaction, 'PrepareAbort', changes),
-  );
+  const preparedTransaction = transitionTransaction(transaction, 'PrepareAbort', changes);
+  appendPrepareRecord(context, transactionalId, preparedTransaction);
   return true;
 }
 
@@ -193,8 +205,11 @@ function bumpProducerEpoch(
   state: 'PrepareCommit' | 'PrepareAbort',
   freshProducerId: number | undefined,
 ): Transaction | undefined {
+  // The markers need the old producer id, and use its last epoch. The new id takes over on
+  // completion.
   const isExhausted = isEpochExhausted(transaction.producerEpoch);
   if (isExhausted && freshProducerId === undefined) return undefined;
+
   const { timeMs } = context.now;
   return transitionTransaction(transaction, state, {
     producerEpoch: Math.min(transaction.producerEpoch + 1, MAX_PRODUCER_EPOCH),
@@ -237,21 +252,20 @@ export function getProducerAfterCompletion({
  * open transaction counts as aborted.
  */
 export function toCompletedTransaction(transaction: Transaction): Transaction {
-  const { state } = transaction;
   const producerIdAndEpoch = isPrepared(transaction) ? getProducerAfterCompletion(transaction) : {};
-  const isAborted = state === 'Ongoing' || state === 'PrepareAbort';
-  const finalState = isAborted
-    ? 'CompleteAbort'
-    : state === 'PrepareCommit'
-      ? 'CompleteCommit'
-      : state;
+
   return {
     ...transaction,
     ...producerIdAndEpoch,
-    state: finalState,
+    state: toFinalState(transaction),
     nextProducerId: NO_PRODUCER_ID,
     partitions: NO_PARTITIONS,
   };
+}
+
+function toFinalState({ state }: Transaction): Transaction['state'] {
+  if (state === 'Ongoing' || state === 'PrepareAbort') return 'CompleteAbort';
+  return state === 'PrepareCommit' ? 'CompleteCommit' : state;
 }
 
 const toPrepareState = (isCommit: boolean) => (isCommit ? 'PrepareCommit' : 'PrepareAbort');

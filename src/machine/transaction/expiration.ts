@@ -9,12 +9,17 @@ export function abortNextTimedOutTransaction(context: TransactionStepContext): v
   for (const transactionalId of context.durable.ongoingTransactionalIds) {
     const transaction = context.durable.transactions.get(transactionalId);
     if (transaction === undefined || !isTimedOut(context, transaction)) continue;
+
+    // Unless it is fenced, a slow producer could go on and commit only the rest of its transaction.
     if (abortAndFenceProducer(context, transactionalId, transaction, undefined)) {
       context.volatile.alarms.set('timeouts', context.now.monotonicMs, { kind: 'timeouts' });
       return;
     }
+
+    // The producer has no epoch left, and only the host can supply a new producer id.
     context.effects.push({ kind: 'abortTimedOut', transactionalId });
   }
+
   if (context.durable.ongoingTransactionalIds.size > 0) {
     schedulePeriodicAlarm(context, 'timeouts', context.config.abortTimedOutIntervalMs);
   }
@@ -26,6 +31,7 @@ export function abortTimedOutWithNewProducerId(
   input: Extract<TransactionInput, { kind: 'abortTimedOut' }>,
 ): void {
   const transaction = context.durable.transactions.get(input.transactionalId);
+  // The transaction may have ended while the host obtained the producer id.
   if (transaction?.state === 'Ongoing' && isTimedOut(context, transaction)) {
     abortAndFenceProducer(context, input.transactionalId, transaction, input.freshProducerId);
   }
@@ -47,17 +53,17 @@ export function retryTimeoutsLater(context: TransactionStepContext): void {
   }
 }
 
-/** Ids with an open or prepared transaction never expire. */
+/** Ids with an open or prepared transaction never expire: their markers would never be written. */
 export function expireTransactionalIds(context: TransactionStepContext): void {
   const { transactionalIdExpirationMs, removeExpiredIntervalMs } = context.config;
+  const expiryCutoffMs = context.now.timeMs - transactionalIdExpirationMs;
+
   for (const [transactionalId, transaction] of context.durable.transactions) {
-    if (
-      isEmptyOrComplete(transaction) &&
-      transaction.lastUpdateMs <= context.now.timeMs - transactionalIdExpirationMs
-    ) {
+    if (isEmptyOrComplete(transaction) && transaction.lastUpdateMs <= expiryCutoffMs) {
       context.records.push({ transactionalId, transaction: null });
     }
   }
+
   if (context.durable.transactions.size > 0) {
     schedulePeriodicAlarm(context, 'expiry', removeExpiredIntervalMs);
   }

@@ -33,6 +33,7 @@ export function initProducerId(
   if (existingTransaction === undefined && freshProducerId === undefined) {
     return queueReply(context, requestId, { kind: 'needsProducerId' });
   }
+
   const currentTransaction =
     existingTransaction ??
     newTransaction(freshProducerId ?? -1, input.timeoutMs, context.now.timeMs);
@@ -42,12 +43,16 @@ export function initProducerId(
   if (!isValidProducerId(currentTransaction, input.expectedProducer)) {
     return replyWithError(context, requestId, ErrorCode.PRODUCER_FENCED);
   }
+
+  // The new producer must not inherit the records of the old one. It retries until the abort is
+  // complete.
   if (currentTransaction.state === 'Ongoing') {
     if (!abortAndFenceProducer(context, transactionalId, currentTransaction, freshProducerId)) {
       return queueReply(context, requestId, { kind: 'needsProducerId' });
     }
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }
+
   const nextTransaction = computeInitializedTransaction(context, currentTransaction, input);
   if (nextTransaction === 'needsProducerId') {
     return queueReply(context, requestId, { kind: 'needsProducerId' });
@@ -55,6 +60,7 @@ export function initProducerId(
   if (typeof nextTransaction === 'number') {
     return replyWithError(context, requestId, nextTransaction);
   }
+
   appendTransactionRecord(context, transactionalId, nextTransaction);
   queueReply(context, requestId, {
     kind: 'init',
@@ -94,12 +100,14 @@ function computeInitializedTransaction(
     startMs: -1,
     lastUpdateMs: context.now.timeMs,
   };
+
   if (isEpochExhausted(producerEpoch)) {
     // Apache Kafka fails here, too, because no epoch is left for a producer with an outdated epoch.
     if (expectedProducer !== undefined && expectedProducer.producerEpoch !== producerEpoch) {
       return ErrorCode.UNKNOWN_SERVER_ERROR;
     }
     if (freshProducerId === undefined) return 'needsProducerId';
+
     const previousEpoch = expectedProducer === undefined ? NO_PRODUCER_EPOCH : producerEpoch;
     return transitionTransaction(currentTransaction, 'Empty', {
       ...resetFields,
@@ -108,6 +116,8 @@ function computeInitializedTransaction(
       lastProducerEpoch: previousEpoch,
     });
   }
+
+  // The bump fences every earlier producer with this transactional id.
   const bumpedEpoch = producerEpoch + 1;
   if (expectedProducer === undefined) {
     return transitionTransaction(currentTransaction, 'Empty', {
@@ -116,6 +126,7 @@ function computeInitializedTransaction(
       lastProducerEpoch: NO_PRODUCER_EPOCH,
     });
   }
+
   if (producerEpoch === NO_PRODUCER_EPOCH || expectedProducer.producerEpoch === producerEpoch) {
     return transitionTransaction(currentTransaction, 'Empty', {
       ...resetFields,
@@ -123,6 +134,7 @@ function computeInitializedTransaction(
       lastProducerEpoch: producerEpoch,
     });
   }
+
   // A retry: the client missed the response to its last request.
   return expectedProducer.producerEpoch === lastProducerEpoch
     ? transitionTransaction(currentTransaction, 'Empty', resetFields)

@@ -19,12 +19,15 @@ export function resumeTransactionalId(
     ...toCompletedTransaction(transaction),
     lastUpdateMs: context.now.timeMs,
   };
+
   const storedTransaction = context.durable.transactions.get(transactionalId);
   const isSameProducerId = storedTransaction?.producerId === latestTransaction.producerId;
+
+  // The epoch of a producer id never goes back, or a fenced producer would be valid again.
   if (storedTransaction === undefined || isEmptyOrComplete(storedTransaction)) {
-    if (!isSameProducerId || storedTransaction.producerEpoch <= latestTransaction.producerEpoch) {
-      appendTransactionRecord(context, transactionalId, latestTransaction);
-    }
+    const isStoredNewer =
+      isSameProducerId && storedTransaction.producerEpoch > latestTransaction.producerEpoch;
+    if (!isStoredNewer) appendTransactionRecord(context, transactionalId, latestTransaction);
   } else if (
     isSameProducerId &&
     storedTransaction.producerEpoch < latestTransaction.producerEpoch
@@ -39,5 +42,6 @@ export function resumeTransactionalId(
       appendTransactionRecord(context, transactionalId, bumpedTransaction);
     }
   }
+
   queueReply(context, requestId, { kind: 'noted' });
 }

@@ -75,8 +75,10 @@ export class TransactionMachine
     const { transactions, ongoingTransactionalIds } = this.durable;
     if (transaction === null) transactions.delete(transactionalId);
     else transactions.set(transactionalId, transaction);
+
     if (transaction?.state === 'Ongoing') ongoingTransactionalIds.add(transactionalId);
     else ongoingTransactionalIds.delete(transactionalId);
+
     if (transaction === null || !isPrepared(transaction)) {
       this.volatile.partitionsAwaitingMarkers.delete(transactionalId);
     }
@@ -95,6 +97,7 @@ export class TransactionMachine
       if (ongoingTransactionalIds.size > 0) {
         schedulePeriodicAlarm(context, 'timeouts', context.config.abortTimedOutIntervalMs);
       }
+
       for (const [transactionalId, transaction] of transactions) {
         if (isPrepared(transaction)) resumeCompletion(context, transactionalId, transaction);
       }
@@ -150,6 +153,7 @@ export class TransactionMachine
       effects: [],
     };
     run(context);
+
     const { records, replies, followUps, effects } = context;
     return {
       records,

@@ -99,6 +99,7 @@ export function transitionTransaction(
   if (!VALID_PREVIOUS_STATES[state].has(oldTransaction.state)) {
     throw new Error(`a transaction does not go from ${oldTransaction.state} to ${state}`);
   }
+
   const nextTransaction: Transaction = {
     state,
     producerId: changes.producerId ?? oldTransaction.producerId,
@@ -112,14 +113,10 @@ export function transitionTransaction(
     lastUpdateMs: changes.lastUpdateMs ?? oldTransaction.lastUpdateMs,
     clientVersion: changes.clientVersion ?? oldTransaction.clientVersion,
   };
-  if (
-    nextTransaction.producerId < 0 ||
-    nextTransaction.producerEpoch < 0 ||
-    nextTransaction.producerEpoch > MAX_PRODUCER_EPOCH
-  ) {
-    throw new Error(
-      `${state} with producer ${nextTransaction.producerId} and epoch ${nextTransaction.producerEpoch}`,
-    );
+
+  const { producerId, producerEpoch } = nextTransaction;
+  if (producerId < 0 || producerEpoch < 0 || producerEpoch > MAX_PRODUCER_EPOCH) {
+    throw new Error(`${state} with producer ${producerId} and epoch ${producerEpoch}`);
   }
   return nextTransaction;
 }
@@ -129,7 +126,9 @@ export function toTopicPartitions(
 ): TopicPartitions {
   const topics = new Map<string, Set<number>>();
   for (const { topic, index } of partitions) {
-    topics.set(topic, (topics.get(topic) ?? new Set<number>()).add(index));
+    const indexes = topics.get(topic) ?? new Set<number>();
+    indexes.add(index);
+    topics.set(topic, indexes);
   }
   return topics;
 }
@@ -153,7 +152,8 @@ export function mergeTopicPartitions(
 ): TopicPartitions {
   const mergedPartitions = new Map(partitions);
   for (const [topic, indexes] of addedPartitions) {
-    mergedPartitions.set(topic, new Set([...(mergedPartitions.get(topic) ?? []), ...indexes]));
+    const existingIndexes = mergedPartitions.get(topic) ?? [];
+    mergedPartitions.set(topic, new Set([...existingIndexes, ...indexes]));
   }
   return mergedPartitions;
 }

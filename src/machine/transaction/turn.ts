@@ -33,7 +33,9 @@ export interface TransactionVolatileState {
 export interface TransactionStepContext
   extends StepContext<TransactionRecord, TransactionReply, TransactionFollowUp> {
   readonly config: TransactionConfig;
+  /** Rebuilt from the log. */
   readonly durable: TransactionDurableState;
+  /** Lost when the coordinator moves or restarts. */
   readonly volatile: TransactionVolatileState;
   readonly effects: TransactionEffect[];
 }
@@ -76,6 +78,7 @@ export function appendTransactionRecord(
     ? nextTransaction
     : { ...nextTransaction, clientVersion: 0 };
   context.records.push({ transactionalId, transaction });
+
   schedulePeriodicAlarm(context, 'expiry', context.config.removeExpiredIntervalMs);
   if (transaction.state === 'Ongoing') {
     schedulePeriodicAlarm(context, 'timeouts', context.config.abortTimedOutIntervalMs);
@@ -91,5 +94,7 @@ export function schedulePeriodicAlarm(
   intervalMs: number,
 ): void {
   if (volatile.alarms.getDeadlineMs(kind) !== undefined) return;
-  volatile.alarms.set(kind, (Math.floor(now.monotonicMs / intervalMs) + 1) * intervalMs, { kind });
+
+  const elapsedIntervals = Math.floor(now.monotonicMs / intervalMs);
+  volatile.alarms.set(kind, (elapsedIntervals + 1) * intervalMs, { kind });
 }
