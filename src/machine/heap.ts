@@ -27,6 +27,7 @@ export class Heap<T> {
       this.#items[index] = parent;
       index = parentIndex;
     }
+
     this.#items[index] = item;
   }
 
@@ -35,21 +36,22 @@ export class Heap<T> {
     const lastItem = this.#items.pop();
     const { length } = this.#items;
     if (lastItem === undefined || length === 0) return firstItem;
+
     let index = 0;
     while (2 * index + 1 < length) {
       let childIndex = 2 * index + 1;
       const rightChildIndex = childIndex + 1;
-      if (
+      const isRightChildFirst =
         rightChildIndex < length &&
-        this.#isBefore(this.#items[rightChildIndex] as T, this.#items[childIndex] as T)
-      ) {
-        childIndex = rightChildIndex;
-      }
+        this.#isBefore(this.#items[rightChildIndex] as T, this.#items[childIndex] as T);
+      if (isRightChildFirst) childIndex = rightChildIndex;
+
       const child = this.#items[childIndex] as T;
       if (!this.#isBefore(child, lastItem)) break;
       this.#items[index] = child;
       index = childIndex;
     }
+
     this.#items[index] = lastItem;
     return firstItem;
   }

@@ -43,7 +43,7 @@ export type ShareInput =
 
 export type DeleteOffsetsTopicResponse = Response<'deleteShareGroupOffsets'>['responses'][number];
 
-/** `response` may be sent only after the share coordinator has also carried out `initialize`. */
+/** `response` may be sent only after the share coordinator has also initialized the state. */
 export interface AlterShareOffsetsResult {
   readonly response: Response<'alterShareGroupOffsets'>;
   readonly initialize: RequestDraft<'initializeShareGroupState'>;

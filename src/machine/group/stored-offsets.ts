@@ -24,10 +24,16 @@ export class StoredOffsets {
   put(groupId: string, topic: string, partition: number, offset: StoredOffset): void {
     let topics = this.#offsetsByGroupId.get(groupId);
     if (topics === undefined) {
-      this.#offsetsByGroupId.set(groupId, (topics = new Map<string, Map<number, StoredOffset>>()));
+      topics = new Map();
+      this.#offsetsByGroupId.set(groupId, topics);
     }
+
     let partitions = topics.get(topic);
-    if (partitions === undefined) topics.set(topic, (partitions = new Map<number, StoredOffset>()));
+    if (partitions === undefined) {
+      partitions = new Map();
+      topics.set(topic, partitions);
+    }
+
     partitions.set(partition, offset);
   }
 
@@ -35,8 +41,10 @@ export class StoredOffsets {
     const topics = this.#offsetsByGroupId.get(groupId);
     const partitions = topics?.get(topic);
     if (topics === undefined || partitions === undefined) return;
+
     partitions.delete(partition);
     if (partitions.size > 0) return;
+
     topics.delete(topic);
     if (topics.size === 0) this.#offsetsByGroupId.delete(groupId);
   }
@@ -50,7 +58,7 @@ export class StoredOffsets {
   }
 }
 
-/** Partitions for which the group has an offset in any of `all`, by topic. */
+/** Partitions for which the group has an offset in any of `offsetStores`, by topic. */
 export function collectPartitionsWithOffsets(
   offsetStores: Iterable<StoredOffsets>,
   groupId: string,
@@ -63,5 +71,6 @@ export function collectPartitionsWithOffsets(
       for (const partition of partitions.keys()) collectedPartitions.add(partition);
     }
   }
+
   return topics;
 }

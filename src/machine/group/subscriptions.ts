@@ -66,6 +66,7 @@ export function adjustSubscriberCounts(
   } else {
     for (const name of topicNames) adjustCount(memberCountByTopic, name, delta);
   }
+
   if (topicRegex !== null && topicRegex !== '') adjustCount(memberCountByRegex, topicRegex, delta);
 }
 
@@ -129,6 +130,7 @@ function isSubscribedByName(
 export function* iterateSubscribedTopics(subscriptions: Subscriptions): Iterable<string> {
   const { memberCountByTopic, memberCountByLargeSet, regexCountByTopic } = subscriptions;
   yield* memberCountByTopic.keys();
+
   const yieldedSubscriptions = {
     memberCountByTopic,
     memberCountByLargeSet: new Map<TopicNames, number>(),
@@ -141,6 +143,7 @@ export function* iterateSubscribedTopics(subscriptions: Subscriptions): Iterable
     }
     yieldedSubscriptions.memberCountByLargeSet.set(names, memberCount);
   }
+
   for (const topic of regexCountByTopic.keys()) {
     if (!isSubscribedByName(subscriptions, topic)) yield topic;
   }
@@ -168,6 +171,7 @@ export function areSubscriptionsHomogeneous(
   const { memberCountByTopic, memberCountByLargeSet, regexCountByTopic, memberCountByRegex } =
     subscriptions;
   const [firstRegexMemberCount] = memberCountByRegex.values();
+
   if (firstRegexMemberCount === undefined) {
     for (const topic of regexCountByTopic.keys()) {
       if (!isSubscribedByName(subscriptions, topic)) return false;
@@ -179,13 +183,10 @@ export function areSubscriptionsHomogeneous(
     }
     return true;
   }
-  if (
-    firstRegexMemberCount !== memberCount ||
-    memberCountByTopic.size > 0 ||
-    memberCountByLargeSet.size > 0
-  ) {
-    return false;
-  }
+
+  const hasSubscriptionsByName = memberCountByTopic.size > 0 || memberCountByLargeSet.size > 0;
+  if (firstRegexMemberCount !== memberCount || hasSubscriptionsByName) return false;
+
   for (const regexCount of regexCountByTopic.values()) {
     if (regexCount !== 1) return false;
   }

@@ -18,20 +18,22 @@ export function handleTxnOffsetCommit(
 ): void {
   const supportsKip848Errors = apiVersion >= TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION;
   const group = context.findGroup(request.groupId);
+
+  // A member that has lost its partitions must not commit: their new owner processes the same
+  // records, so the results would be written twice.
   const error =
     checkTxnCommitAsOlderRelease(context, group, request) ??
     group?.checkCommitInTransaction(request, apiVersion) ??
     checkCommitWithoutGroup(request.generationIdOrMemberEpoch, supportsKip848Errors);
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
+
   const partitionError =
     group === undefined ? ErrorCode.NONE : validateCommitPartitions(context, group, request);
   if (partitionError !== ErrorCode.NONE) {
-    return replyWithError(
-      context,
-      requestId,
-      supportsKip848Errors ? partitionError : ErrorCode.ILLEGAL_GENERATION,
-    );
+    const reportedError = supportsKip848Errors ? partitionError : ErrorCode.ILLEGAL_GENERATION;
+    return replyWithError(context, requestId, reportedError);
   }
+
   const topics = commitTopicOffsets(context, request, null);
   queueReply(context, requestId, {
     kind: 'commitInTransaction',

@@ -162,6 +162,7 @@ export function completePendingSync(
   response: Response<'syncGroup'>,
 ): boolean {
   if (member.pendingSyncRequestId === null) return false;
+
   replySync(context, member.pendingSyncRequestId, response);
   member.pendingSyncRequestId = null;
   return true;
@@ -181,11 +182,8 @@ export function scheduleDeadline(
   alarm: GroupAlarm & { readonly groupId: string; readonly memberId?: string },
 ): void {
   const startMs = Math.max(now.monotonicMs, volatile.deadlinesPausedUntilMs);
-  volatile.alarms.set(
-    buildDeadlineKey(alarm.kind, alarm.groupId, alarm.memberId),
-    startMs + delayMs,
-    alarm,
-  );
+  const key = buildDeadlineKey(alarm.kind, alarm.groupId, alarm.memberId);
+  volatile.alarms.set(key, startMs + delayMs, alarm);
 }
 
 export function hasDeadline(

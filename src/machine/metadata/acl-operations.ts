@@ -39,11 +39,13 @@ export function createAcls(
   for (const acl of image.acls.values()) {
     if (names.has(acl.resourceName)) existingAclKeys.add(buildAclKey(acl));
   }
+
   const records: MetadataRecordDraft[] = [];
   const reply = creations.map(({ resourcePatternType: patternType, ...otherFields }) => {
     const acl = withoutId({ ...otherFields, patternType });
     const problem = validateAcl(acl, image);
     if (problem !== undefined) return toErrorResult(problem);
+
     const key = buildAclKey(acl);
     if (!existingAclKeys.has(key)) {
       records.push({
@@ -54,6 +56,7 @@ export function createAcls(
     existingAclKeys.add(key);
     return CREATION_SUCCESS;
   });
+
   if (records.length > MAX_RECORDS_PER_OPERATION) {
     return { records: [], reply: creations.map(() => toErrorResult(BATCH_TOO_LARGE_ERROR)) };
   }
@@ -85,6 +88,7 @@ function validateAcl(acl: Acl, image: MetadataImage): ApiError | undefined {
     );
   }
   if (resourceName === '') return createInvalidRequestError('Invalid empty resource name');
+
   if (!isOneOf(ResourceType, resourceType)) {
     return createInvalidRequestError('Invalid resourceType UNKNOWN');
   }
@@ -97,6 +101,7 @@ function validateAcl(acl: Acl, image: MetadataImage): ApiError | undefined {
   if (!isOneOf(PermissionType, permissionType)) {
     return createInvalidRequestError('Invalid permissionType UNKNOWN');
   }
+
   if (!principal.includes(':')) {
     const reason = 'no colon is present separating the principal type from the principal name';
     return createInvalidRequestError(`Could not parse principal from \`${principal}\` (${reason})`);
@@ -108,10 +113,12 @@ function validateAcl(acl: Acl, image: MetadataImage): ApiError | undefined {
 function validateHostPattern(host: string, image: MetadataImage): ApiError | undefined {
   if (host === '') return createInvalidRequestError('Host pattern cannot be null or empty');
   if (host === WILDCARD || !host.includes('/')) return undefined;
+
   if (!supportsCidrAcls(image)) {
     const message = 'CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.';
     return { error: ErrorCode.UNSUPPORTED_VERSION, message };
   }
+
   const parsedRange = parseAddressRange(host);
   return 'problem' in parsedRange
     ? createInvalidRequestError(`Invalid CIDR notation '${host}': ${parsedRange.problem}`)
@@ -133,10 +140,12 @@ export function deleteAcls(
     if (problem !== undefined) {
       return { errorCode: problem.error, errorMessage: problem.message, matchingAcls: [] };
     }
+
     const matchingAcls = [...image.acls.values()].filter((acl) => matchesFilter(acl, filter));
     for (const { id } of matchingAcls) ids.add(id);
     return { ...OK, matchingAcls: matchingAcls.map((acl) => ({ ...OK, ...withoutId(acl) })) };
   });
+
   if (ids.size > MAX_RECORDS_PER_OPERATION) {
     const errorResult = {
       errorCode: TOO_MANY_ACLS_ERROR.error,
@@ -145,6 +154,7 @@ export function deleteAcls(
     };
     return { records: [], reply: filters.map(() => errorResult) };
   }
+
   const records = [...ids].map(
     (id) => ({ kind: 'RemoveAccessControlEntryRecord', value: { id } }) as const,
   );
@@ -171,9 +181,11 @@ function validateAclFilter({
 }: AclFilter): ApiError | undefined {
   const isKnown = (ids: Readonly<Record<string, number>>, id: number): boolean =>
     id === ACL_FILTER_ANY || isOneOf(ids, id);
+
   if (!isKnown(ResourceType, resourceTypeFilter) || !isKnown(PatternType, patternTypeFilter)) {
     return createInvalidRequestError('Unknown patternFilter.');
   }
+
   const isKnownOperation = operation === ALL_OPERATIONS || isKnown(AclOperation, operation);
   return isKnownOperation && isKnown(PermissionType, permissionType)
     ? undefined

@@ -26,6 +26,7 @@ export function alterPartition(
       reply: { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, topics: [] },
     };
   }
+
   const records: MetadataRecordDraft[] = [];
   const topics = request.topics.map(({ topicId, partitions }) => {
     const topic = context.image.topicsById.get(topicId);
@@ -40,6 +41,7 @@ export function alterPartition(
       }),
     };
   });
+
   return { records, reply: { throttleTimeMs: 0, errorCode: ErrorCode.NONE, topics } };
 }
 
@@ -57,10 +59,12 @@ function alterSinglePartition(
   }
   const error = validatePartitionRequest(brokerId, partition, partitionRequest, context);
   if (error !== ErrorCode.NONE) return buildErrorResponse(partitionIndex, error);
+
   const isr = partitionRequest.newIsrWithEpochs.map((member) => member.brokerId);
   const record = buildPartitionChangeRecord(context, topic, partition, {
     target: { isr, recovering: partitionRequest.leaderRecoveryState === 1 },
   });
+
   let updatedPartition = partition;
   if (record?.kind === 'PartitionChangeRecord') {
     records.push(record);
@@ -71,6 +75,7 @@ function alterSinglePartition(
       return buildErrorResponse(partitionIndex, ErrorCode.NEW_LEADER_ELECTED);
     }
   }
+
   return {
     partitionIndex,
     errorCode: ErrorCode.NONE,
@@ -99,15 +104,23 @@ function validatePartitionRequest(
   if (leaderEpoch > partition.leaderEpoch || partitionEpoch > partition.partitionEpoch) {
     return ErrorCode.NOT_CONTROLLER;
   }
+
+  // A former leader, or a request that is based on an outdated ISR, could put a replica into the
+  // ISR that lacks committed records.
   if (leaderEpoch < partition.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH;
   if (brokerId !== partition.leader) return ErrorCode.INVALID_REQUEST;
   if (partitionEpoch < partition.partitionEpoch) return ErrorCode.INVALID_UPDATE_VERSION;
+
   const isr = newIsrWithEpochs.map((member) => member.brokerId);
   const isValid =
     new Set(isr).size === isr.length && isr.every((broker) => partition.replicas.includes(broker));
   if (!isValid || !isr.includes(partition.leader)) return ErrorCode.INVALID_REQUEST;
+
   const isRecovering = partitionRequest.leaderRecoveryState === 1;
   if (isRecovering && (isr.length > 1 || !partition.recovering)) return ErrorCode.INVALID_REQUEST;
+
+  // A follower with another broker epoch has restarted since the leader saw it catch up, and may
+  // have lost records. In the ISR, it could be elected.
   const isEligible = newIsrWithEpochs.every(({ brokerId: member, brokerEpoch }) => {
     const broker = image.brokers.get(member);
     return (

@@ -31,19 +31,23 @@ export function handleBrokerHeartbeat(
       reply: { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, shouldShutDown: false },
     };
   }
+
+  // A broker stays fenced until it has read its own registration. Before that, it would act on the
+  // metadata of its previous process.
   const offset = Number(request.currentMetadataOffset);
   const isCaughtUp = offset >= Math.max(broker.epoch, sessions.registeredOffset(brokerId));
   const currentState = getCurrentState(broker, sessions);
   const nextState = computeNextState(currentState, request, isCaughtUp, context);
-  const records = [
-    ...(nextState === currentState ? [] : buildTransitionRecords(nextState, broker, context)),
-  ];
+  const records =
+    nextState === currentState ? [] : [...buildTransitionRecords(nextState, broker, context)];
+
   if (nextState === 'shuttingDown') {
     sessions.beginShutdown(brokerId, context.nextOffset + records.length - 1);
   } else if (nextState !== 'unfenced') {
     sessions.endShutdown(brokerId);
   }
   sessions.touch(brokerId, offset, context.monotonicMs);
+
   const directoryIds = request.offlineLogDirs;
   if (directoryIds.length > 0) {
     records.push(...handleDirectoriesOffline({ brokerId, directoryIds }, context).records);
@@ -53,6 +57,7 @@ export function handleBrokerHeartbeat(
       ...cordonDirectories({ brokerId, directoryIds: request.cordonedLogDirs }, context).records,
     );
   }
+
   const isFenced = nextState === 'fenced' || nextState === 'shutDownNow';
   const reply = {
     throttleTimeMs: 0,
@@ -82,6 +87,7 @@ function computeNextState(
     if (wantShutDown) return 'shutDownNow';
     return !wantFence && isCaughtUp ? 'unfenced' : 'fenced';
   }
+
   const hasLeaderships = (): boolean => {
     for (const { partitions } of image.topicsByName.values()) {
       for (const { leader } of partitions.values()) {
@@ -90,11 +96,13 @@ function computeNextState(
     }
     return false;
   };
+
   if (currentState === 'unfenced') {
     if (wantFence) return wantShutDown ? 'shutDownNow' : 'fenced';
     if (!wantShutDown) return 'unfenced';
     return hasLeaderships() ? 'shuttingDown' : 'shutDownNow';
   }
+
   // The broker may stop once all other active brokers have read who the new leaders are.
   const isLeadershipHandedOver =
     !hasLeaderships() && sessions.shutdownOffset(brokerId) <= sessions.getLowestActiveOffset(image);
@@ -137,11 +145,13 @@ export function fenceStaleBroker(
   { intervalMs }: { readonly intervalMs: number },
   context: ControllerContext,
 ): ControllerResult<{ readonly fencedBrokerId: number | undefined }> {
+  // Otherwise, a stall of the controller itself would fence healthy brokers.
   context.sessions.extendSessionsAfterStall(context.monotonicMs, intervalMs);
   const oldestSession = context.sessions.findOldestSession(context.image);
   if (oldestSession === undefined || oldestSession.expiresAtMs >= context.monotonicMs) {
     return { records: [], reply: { fencedBrokerId: undefined } };
   }
+
   const { brokerId } = oldestSession;
   context.sessions.endShutdown(brokerId);
   return {

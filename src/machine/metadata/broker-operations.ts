@@ -26,6 +26,9 @@ export interface BrokerRegistration {
 const FENCE = 1;
 const UNFENCE = -1;
 
+/** Equals no `previousBrokerEpoch`, not even -1, so that a first registration counts as unclean. */
+const UNREGISTERED_EPOCH = -2;
+
 /**
  * Registers a new incarnation of a broker, which starts fenced. The previous broker epoch shows
  * whether the last shutdown was clean. After an unclean shutdown, the broker first leaves all ISRs
@@ -42,8 +45,10 @@ export function registerBroker(
   const version = getRecordVersions(context.image).registerBrokerRecord;
   const sameIncarnationBroker =
     existingBroker?.incarnationId === request.incarnationId ? existingBroker : undefined;
-  const wasCleanShutdown = (existingBroker?.epoch ?? -2) === request.previousBrokerEpoch;
+  const registeredEpoch = existingBroker?.epoch ?? UNREGISTERED_EPOCH;
+  const wasCleanShutdown = registeredEpoch === request.previousBrokerEpoch;
   const brokerEpoch = sameIncarnationBroker?.epoch ?? context.nextOffset;
+
   const value = {
     brokerId,
     brokerEpoch,
@@ -55,13 +60,13 @@ export function registerBroker(
     ...(sameIncarnationBroker?.inControlledShutdown === true ? { inControlledShutdown: true } : {}),
     ...(version >= 3 ? { logDirs: request.logDirs } : {}),
   };
+
+  const shutdownRecords =
+    sameIncarnationBroker === undefined
+      ? buildShutdownRecords(request, wasCleanShutdown, context)
+      : [];
   return {
-    records: [
-      ...(sameIncarnationBroker === undefined
-        ? buildShutdownRecords(request, wasCleanShutdown, context)
-        : []),
-      { kind: 'RegisterBrokerRecord', value, version },
-    ],
+    records: [...shutdownRecords, { kind: 'RegisterBrokerRecord', value, version }],
     reply: { brokerEpoch },
   };
 }
@@ -72,15 +77,22 @@ function buildShutdownRecords(
   context: ControllerContext,
 ): MetadataRecordDraft[] {
   const hasElr = isElrEnabled(context.image);
-  // A broker with several directories can stop cleanly, and come back without one of them.
-  const mayLackRecords = (partition: PartitionImage): boolean =>
-    hasElr &&
-    (!wasCleanShutdown ||
-      (partition.replicas.length > 1 &&
-        !isDirectoryOnline(directoryOf(partition, brokerId), logDirs)));
+
+  const mayLackRecords = (partition: PartitionImage): boolean => {
+    if (!hasElr) return false;
+    if (!wasCleanShutdown) return true;
+    // A broker with several directories can stop cleanly, and come back without one of them.
+    return (
+      partition.replicas.length > 1 && !isDirectoryOnline(directoryOf(partition, brokerId), logDirs)
+    );
+  };
+
   const isInSync = (partition: PartitionImage): boolean => partition.isr.includes(brokerId);
   const isEligible = (partition: PartitionImage): boolean =>
     isInSync(partition) || partition.elr.includes(brokerId);
+
+  // A replica that may lack records must leave the ELR, too. If it were elected, the other replicas
+  // would truncate committed records to match it.
   return [
     ...buildPartitionChangeRecords(
       context,
@@ -106,6 +118,7 @@ export function unfenceBroker(
   const { brokerId } = request;
   const broker = context.image.brokers.get(brokerId);
   if (broker === undefined) throw new Error(`broker ${brokerId} is not registered`);
+
   const change: MetadataRecordDraft = {
     kind: 'BrokerRegistrationChangeRecord',
     value: { brokerId, brokerEpoch: broker.epoch, fenced: UNFENCE },
@@ -115,6 +128,7 @@ export function unfenceBroker(
     { ...NO_BROKER_EVENT, joiningBrokerId: brokerId },
     ({ leader }) => leader === NO_LEADER,
   );
+
   return { records: [change, ...elections], reply: null };
 }
 
@@ -129,6 +143,7 @@ export function fenceBroker(
   const { brokerId } = request;
   const broker = context.image.brokers.get(brokerId);
   if (broker === undefined || broker.fenced) return { records: [], reply: null };
+
   const elections = buildPartitionChangeRecords(
     context,
     { ...NO_BROKER_EVENT, leavingBrokerId: brokerId },
@@ -138,6 +153,8 @@ export function fenceBroker(
     kind: 'BrokerRegistrationChangeRecord',
     value: { brokerId, brokerEpoch: broker.epoch, fenced: FENCE },
   };
+
+  // The elections come first, so that no prefix of the log shows a fenced broker as a leader.
   return { records: [...elections, change], reply: null };
 }
 
@@ -154,6 +171,7 @@ export function unregisterBroker(
     const message = `Broker ID ${brokerId} is not currently registered`;
     return { records: [], reply: { error: ErrorCode.BROKER_ID_NOT_REGISTERED, message } };
   }
+
   const elections = buildPartitionChangeRecords(
     context,
     { ...NO_BROKER_EVENT, leavingBrokerId: brokerId },
@@ -163,6 +181,7 @@ export function unregisterBroker(
     kind: 'UnregisterBrokerRecord',
     value: { brokerId, brokerEpoch: broker.epoch },
   };
+
   return { records: [...elections, removal], reply: { error: ErrorCode.NONE, message: null } };
 }
 

@@ -27,11 +27,13 @@ export function registerRemoteBroker(
   if (registrationError !== undefined) {
     return { records: [], reply: { ...registrationError, brokerEpoch: -1 } };
   }
+
   const isNewIncarnation = context.image.brokers.get(brokerId)?.incarnationId !== incarnationId;
   const features = toFeatureRangeMap(request.features);
   const previousBrokerEpoch = Number(request.previousBrokerEpoch);
   const registration = { ...request, endpoints: request.listeners, features, previousBrokerEpoch };
   const { records, reply } = registerBroker(registration, context);
+
   const registeredOffset = context.nextOffset + records.length - 1;
   if (isNewIncarnation) context.sessions.register(brokerId, registeredOffset, context.monotonicMs);
   return {
@@ -49,34 +51,40 @@ function validateRegistration(
   const existingBroker = image.brokers.get(request.brokerId);
   const isOtherIncarnation =
     existingBroker !== undefined && existingBroker.incarnationId !== request.incarnationId;
-  if (
+
+  // Two live processes with one id would both act as the leader of the same partitions.
+  const isIdInUse =
     isOtherIncarnation &&
     !existingBroker.fenced &&
-    (isSoleVoterBroker || sessions.isValid(request.brokerId, monotonicMs))
-  ) {
+    (isSoleVoterBroker || sessions.isValid(request.brokerId, monotonicMs));
+  if (isIdInUse) {
     return {
       error: ErrorCode.DUPLICATE_BROKER_REGISTRATION,
       message: 'Another broker is registered with that broker id.',
     };
   }
+
   if (request.isMigratingZkBroker) {
     return {
       error: ErrorCode.BROKER_ID_NOT_REGISTERED,
       message: 'Controller does not support registering ZK brokers.',
     };
   }
+
   const directoryError = supportsDirectoryAssignment(image)
     ? findDirectoryProblem(request, context)
     : undefined;
   if (directoryError !== undefined) {
     return { error: ErrorCode.INVALID_REGISTRATION, message: directoryError };
   }
+
   if (!toFeatureRangeMap(request.features).has(METADATA_VERSION)) {
     return {
       error: ErrorCode.INVALID_REGISTRATION,
       message: "Request features do not contain 'metadata.version'",
     };
   }
+
   const featureError = findFeatureProblem(request, context);
   return featureError === undefined
     ? undefined
@@ -90,15 +98,17 @@ function findDirectoryProblem(
   if (logDirs.length === 0) return 'No directories specified in request';
   if (logDirs.some(isReservedDirectory)) return 'Reserved directory ID in request';
   if (new Set(logDirs).size < logDirs.length) return 'Duplicate directory ID in request';
+
   for (const { id, logDirs: registeredDirectories } of image.brokers.values()) {
-    const conflictingDirectory =
-      id === brokerId
-        ? undefined
-        : logDirs.find((directory) => registeredDirectories.includes(directory));
+    if (id === brokerId) continue;
+    const conflictingDirectory = logDirs.find((directory) =>
+      registeredDirectories.includes(directory),
+    );
     if (conflictingDirectory !== undefined) {
       return `Broker ${id} is already registered with directory ${conflictingDirectory}`;
     }
   }
+
   return undefined;
 }
 
@@ -119,5 +129,6 @@ function findFeatureProblem(
       `The broker wants a version between ${min} and ${max}, inclusive.`
     );
   }
+
   return undefined;
 }

@@ -62,6 +62,7 @@ export class BrokerSessions {
       });
       return;
     }
+
     session.lastContactMs = nowMs;
     session.metadataOffset = metadataOffset;
   }
@@ -75,6 +76,7 @@ export class BrokerSessions {
     const stallMs = nowMs - this.#nextCheckMs;
     this.#nextCheckMs = nowMs + intervalMs;
     if (stallMs <= this.timeoutMs / 4) return;
+
     for (const session of this.#sessions.values()) {
       session.lastContactMs = Math.min(nowMs, session.lastContactMs + stallMs);
     }
@@ -129,6 +131,7 @@ export class BrokerSessions {
         oldestSession = { brokerId, expiresAtMs };
       }
     }
+
     return oldestSession;
   }
 }

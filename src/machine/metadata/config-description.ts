@@ -46,12 +46,14 @@ export function describeResourceConfigs(
   names?: ReadonlySet<string>,
 ): DescribedConfigs {
   const layers = buildConfigLayers(image, nodeId, brokerConfigs);
+
   switch (type) {
     case ConfigResourceType.TOPIC: {
       const message = findTopicNameError(name);
       if (message !== null) {
         return { ok: false, error: { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message } };
       }
+
       if (image.topicsByName.has(name)) {
         return toSuccessResult(
           resolveEffectiveTopicConfigs(image.configsOf(type, name), layers, names),
@@ -90,6 +92,7 @@ function validateBrokerId(
   if (requestedBrokerId === undefined) {
     return toInvalidRequestResult(`Broker id must be an integer, but it is: ${name}`);
   }
+
   return requestedBrokerId === nodeId
     ? undefined
     : toInvalidRequestResult(`Unexpected broker id, ${expectationText} but received ${name}`);

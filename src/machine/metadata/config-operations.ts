@@ -76,6 +76,7 @@ export function incrementalAlterConfigs(
     if (resourceType === ConfigResourceType.BROKER_LOGGER) {
       return validateLoggerLevelChanges(resourceName, configs, context.nodeId) ?? [];
     }
+
     return (
       validateResourceTarget(resource, context) ??
       buildIncrementalChangeRecords(resource, configs, context)
@@ -103,16 +104,18 @@ function alterEachResource<R extends Resource>(
   const toResourceKey = ({ resourceType, resourceName }: R): string =>
     `${resourceType}:${resourceName}`;
   for (const resource of resources) {
-    counts.set(toResourceKey(resource), (counts.get(toResourceKey(resource)) ?? 0) + 1);
+    const key = toResourceKey(resource);
+    counts.set(key, (counts.get(key) ?? 0) + 1);
   }
+
   const records: ConfigRecordDraft[] = [];
   const reply = resources.map((resource) => {
     const { resourceType, resourceName } = resource;
-    const recordsOrError =
-      (counts.get(toResourceKey(resource)) ?? 0) > 1
-        ? createInvalidRequestError('Each resource must appear at most once.')
-        : (validateConfigList(resource) ??
-          alter({ ...resource, configs: toStoredConfigs(resource, context) }));
+    const isDuplicate = (counts.get(toResourceKey(resource)) ?? 0) > 1;
+    const recordsOrError = isDuplicate
+      ? createInvalidRequestError('Each resource must appear at most once.')
+      : (validateConfigList(resource) ??
+        alter({ ...resource, configs: toStoredConfigs(resource, context) }));
     if ('error' in recordsOrError) {
       return {
         resourceType,
@@ -121,9 +124,11 @@ function alterEachResource<R extends Resource>(
         errorMessage: recordsOrError.message,
       };
     }
+
     records.push(...recordsOrError);
     return { resourceType, resourceName, errorCode: ErrorCode.NONE, errorMessage: null };
   });
+
   return {
     records: validateOnly ? [] : [...records, ...buildClearElrRecords(records, context)],
     reply: failAllIfMessageTooLong(reply),
@@ -156,6 +161,7 @@ function validateConfigList({ configs }: Resource): ApiError | undefined {
   if (new Set(configs.map((config) => config.name)).size < configs.length) {
     return createInvalidRequestError('Error due to duplicate config keys');
   }
+
   const isDelete = (config: object): boolean =>
     'configOperation' in config && config.configOperation === ConfigOperation.DELETE;
   const nullConfigNames = configs
@@ -174,6 +180,7 @@ function validateResourceTarget(
     return createInvalidRequestError(`Unknown resource type ${resourceType}`);
   }
   if (resourceType !== ConfigResourceType.BROKER || resourceName === '') return undefined;
+
   const requestedBrokerId = parseJavaInt(resourceName);
   if (context.isControllerListener === true) {
     if (requestedBrokerId === undefined) {
@@ -183,6 +190,7 @@ function validateResourceTarget(
       ? createInvalidRequestError('Invalid negative broker ID.')
       : undefined;
   }
+
   if (requestedBrokerId === undefined) {
     return createInvalidRequestError(`Node id must be an integer, but it is: ${resourceName}`);
   }
@@ -201,29 +209,28 @@ function buildIncrementalChangeRecords(
   const currentConfigs = context.image.configsOf(resourceType, resourceName);
   const isBroker = resourceType === ConfigResourceType.BROKER;
   const records: ConfigRecordDraft[] = [];
+
   // Kafka's broker validates changes to brokers in request order. The controller validates all
   // others in the iteration order of a Java HashMap.
   const orderedChanges = isBroker ? changes : sortLikeJavaHashMap(changes, ({ name }) => name);
   const requestedConfigs = new Map(currentConfigs);
   for (const change of orderedChanges) {
-    const newValue = applyConfigOperation(
-      resourceType,
-      currentConfigs.get(change.name) ?? null,
-      change,
-    );
-    if (typeof newValue === 'object' && newValue !== null) return newValue;
-    if (newValue !== (currentConfigs.get(change.name) ?? null) || isBroker) {
+    const currentValue = currentConfigs.get(change.name) ?? null;
+    const newValue = applyConfigOperation(resourceType, currentValue, change);
+    const isError = typeof newValue === 'object' && newValue !== null;
+    if (isError) return newValue;
+
+    if (newValue !== currentValue || isBroker) {
       records.push(buildConfigRecord(resource, change.name, newValue));
     }
+
     if (newValue === null) {
       requestedConfigs.delete(change.name);
     } else {
-      requestedConfigs.set(
-        change.name,
-        computeBrokerAppendValue(currentConfigs.get(change.name) ?? null, change) ?? newValue,
-      );
+      requestedConfigs.set(change.name, computeBrokerAppendValue(currentValue, change) ?? newValue);
     }
   }
+
   return validateConfigRecords(resource, requestedConfigs, records, context);
 }
 
@@ -246,6 +253,7 @@ function validateConfigRecords(
       : undefined;
   const problem = brokerError ?? validateConfigValues(resource, records, context);
   if (problem !== undefined) return problem;
+
   // Only topics must exist before they are configured. The broker's id was checked earlier.
   if (resourceType !== ConfigResourceType.TOPIC || context.image.topicsByName.has(resourceName)) {
     return records;
@@ -266,9 +274,8 @@ function computeBrokerAppendValue(
 ): string | undefined {
   if (configOperation !== ConfigOperation.APPEND) return undefined;
   const items = splitNonEmptyItems(currentValue ?? BROKER_CONFIGS_BY_NAME.get(name)?.default ?? '');
-  return [...items, ...splitLikeJava(value ?? '').filter((item) => !items.includes(item))].join(
-    ',',
-  );
+  const newItems = splitLikeJava(value ?? '').filter((item) => !items.includes(item));
+  return [...items, ...newItems].join(',');
 }
 
 function applyConfigOperation(
@@ -279,10 +286,12 @@ function applyConfigOperation(
   const { name, configOperation: operation, value } = change;
   if (operation === ConfigOperation.SET) return value;
   if (operation === ConfigOperation.DELETE) return null;
+
   const operationName = OPERATION_NAMES[operation];
   if (operationName === undefined) {
     return createInvalidRequestError(`Unknown operations type ${operation}`);
   }
+
   // Kafka knows the config types of brokers and topics only. For other resources no config is a
   // list.
   const isTyped = type === ConfigResourceType.BROKER || type === ConfigResourceType.TOPIC;
@@ -297,6 +306,7 @@ function applyConfigOperation(
       );
     }
   }
+
   if (definition?.type !== 'LIST') {
     return createInvalidConfigError(
       `Can't ${operationName} to key ${name} because its type is not LIST.`,
@@ -304,16 +314,16 @@ function applyConfigOperation(
   }
   // A required config has no default to append to. Kafka does not handle that case.
   if (definition.required === true) return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
+
   const items = splitNonEmptyItems(currentValue ?? definition.default ?? '');
   const requestedItems = splitLikeJava(value ?? '');
   if (operation === ConfigOperation.APPEND) {
-    return [
-      ...items,
-      ...requestedItems.filter(
-        (item, i) => !items.includes(item) && requestedItems.indexOf(item) === i,
-      ),
-    ].join(',');
+    const newItems = requestedItems.filter(
+      (item, index) => !items.includes(item) && requestedItems.indexOf(item) === index,
+    );
+    return [...items, ...newItems].join(',');
   }
+
   for (const item of requestedItems) {
     const itemIndex = items.indexOf(item);
     if (itemIndex !== -1) items.splice(itemIndex, 1);
@@ -339,6 +349,7 @@ function buildReplacementRecords(
   const { resourceType, resourceName, configs } = resource;
   const currentConfigs = context.image.configsOf(resourceType, resourceName);
   const requestedConfigs = new Map(configs.map(({ name, value }) => [name, value ?? '']));
+
   const records = configs
     .filter(
       ({ name, value }) =>
@@ -348,6 +359,7 @@ function buildReplacementRecords(
   for (const name of currentConfigs.keys()) {
     if (!requestedConfigs.has(name)) records.push(buildConfigRecord(resource, name, null));
   }
+
   return validateConfigRecords(resource, requestedConfigs, records, context);
 }
 
@@ -371,9 +383,12 @@ function validateConfigValues(
     if (value === null) configs.delete(name);
     else configs.set(name, value);
   }
+
   const isBroker = resourceType === ConfigResourceType.BROKER;
   for (const { value: config } of records) {
     const { name, value } = config;
+    // The ELR is safe only if leaders and the controller use the same minimum. Without one value
+    // for the cluster, each node could use its own.
     if (isBroker && name === MIN_ISR_CONFIG && isElrEnabled(context.image)) {
       if (resourceName !== '') {
         return createInvalidConfigError(
@@ -386,6 +401,7 @@ function validateConfigValues(
         );
       }
     }
+
     if (value !== null && value.length > MAX_VALUE_LENGTH) {
       const limitText = `it exceeds the maximum value size of ${MAX_VALUE_LENGTH} bytes.`;
       return createInvalidConfigError(
@@ -393,6 +409,7 @@ function validateConfigValues(
       );
     }
   }
+
   return validateResourceConfigs(resource, configs, context);
 }
 
@@ -402,6 +419,7 @@ function validateResourceConfigs(
   context: ConfigValidationContext,
 ): ApiError | undefined {
   const layers = buildConfigLayers(context.image, context.nodeId, context.brokerConfigs);
+
   switch (resourceType) {
     case ConfigResourceType.TOPIC: {
       if (resourceName === '') {
@@ -411,11 +429,13 @@ function validateResourceConfigs(
       if (nameError !== null) {
         return { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message: nameError };
       }
+
       const message = validateTopicConfigs(configs, layers);
       return message === null ? undefined : createInvalidConfigError(message);
     }
     case ConfigResourceType.BROKER: {
       if (context.isControllerListener === true) return undefined;
+
       const isPerBroker = resourceName !== '';
       const updatedLayers = isPerBroker
         ? { ...layers, perBroker: configs }
@@ -431,6 +451,7 @@ function validateResourceConfigs(
       if (resourceName === '') {
         return createInvalidRequestError('Default group resources are not allowed.');
       }
+
       const message = validateGroupConfigs(configs, layers);
       return message === null ? undefined : createInvalidConfigError(message);
     }
@@ -443,6 +464,7 @@ function buildClearElrRecords(
   context: ConfigValidationContext,
 ): MetadataRecordDraft[] {
   if (!isElrEnabled(context.image)) return [];
+
   return records.flatMap(({ value: { name, resourceType, resourceName } }) => {
     if (name !== MIN_ISR_CONFIG) return [];
     return {
@@ -470,6 +492,7 @@ export function validateNewTopicConfigs(
       `Null value not supported for topic configs: ${nullConfigNames.join(',')}`,
     );
   }
+
   const lastConfigByName = new Map(topic.configs.map((config) => [config.name, config]));
   const resource = {
     resourceType: ConfigResourceType.TOPIC,
@@ -480,11 +503,10 @@ export function validateNewTopicConfigs(
     toStoredConfigs(resource, context).map(({ name, value }) => [name, value ?? '']),
   );
   if (configs.size === 0) return { configs, records: [] };
+
   const records = [...configs].map(([name, value]) => buildConfigRecord(resource, name, value));
-  return (
-    validateConfigValues(resource, records, context) ?? {
-      configs,
-      records: [...records, ...buildClearElrRecords(records, context)],
-    }
-  );
+  const error = validateConfigValues(resource, records, context);
+  if (error !== undefined) return error;
+
+  return { configs, records: [...records, ...buildClearElrRecords(records, context)] };
 }

@@ -28,6 +28,7 @@ export function registerController(
   if (!supportsControllerRegistration(context.image)) {
     return { records: [], reply: ErrorCode.UNSUPPORTED_VERSION };
   }
+
   const {
     controllerId,
     endpoints,
@@ -41,6 +42,7 @@ export function registerController(
     endPoints: [...endpoints],
     features,
   };
+
   return { records: [{ kind: 'RegisterControllerRecord', value }], reply: ErrorCode.NONE };
 }
 
@@ -52,6 +54,7 @@ export function unregisterController(
     const message = 'The current MetadataVersion is too old to support controller unregistration.';
     return { records: [], reply: { error: ErrorCode.UNSUPPORTED_VERSION, message } };
   }
+
   // This check comes first, since the controller of a single node is not registered.
   if (controllerId === nodeId) {
     return {
@@ -62,10 +65,12 @@ export function unregisterController(
       },
     };
   }
+
   if (!image.controllers.has(controllerId)) {
     const message = `Controller ID ${controllerId} is not currently registered.`;
     return { records: [], reply: { error: ErrorCode.CONTROLLER_ID_NOT_REGISTERED, message } };
   }
+
   return {
     records: [{ kind: 'UnregisterControllerRecord', value: { controllerId } }],
     reply: { error: ErrorCode.NONE, message: null },

@@ -64,12 +64,9 @@ export function createDelegationToken(
     tokenRequesterPrincipalType: requester.type,
     tokenRequesterPrincipalName: requester.name,
   };
+
   const secret = getTokenSecretKey(context.brokerConfigs);
-  const error =
-    checkTokensEnabled(secret, context) ??
-    (renewers.some(({ type }) => type !== USER_PRINCIPAL_TYPE)
-      ? ErrorCode.INVALID_PRINCIPAL_TYPE
-      : undefined);
+  const error = checkTokensEnabled(secret, context) ?? checkRenewerTypes(renewers);
   if (secret === undefined || error !== undefined) {
     const timestamps = { issueTimestampMs: 0, expiryTimestampMs: 0, maxTimestampMs: 0 };
     const errorCode = error ?? ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
@@ -78,16 +75,15 @@ export function createDelegationToken(
       reply: { ...principalFields, ...timestamps, errorCode, tokenId: '', hmac: Buffer.alloc(0) },
     };
   }
+
   const maxPeriodMs = getLongConfig(context, 'delegation.token.max.lifetime.ms');
   const now = BigInt(context.nowMs);
-  const maxTimestamp = addSaturating(
-    now,
-    request.maxLifetimeMs > 0n ? minBigInt(maxPeriodMs, request.maxLifetimeMs) : maxPeriodMs,
-  );
-  const expirationTimestamp = minBigInt(
-    maxTimestamp,
-    addSaturating(now, getLongConfig(context, 'delegation.token.expiry.time.ms')),
-  );
+  const lifetimeMs =
+    request.maxLifetimeMs > 0n ? minBigInt(maxPeriodMs, request.maxLifetimeMs) : maxPeriodMs;
+  const maxTimestamp = addSaturating(now, lifetimeMs);
+  const expiryPeriodMs = getLongConfig(context, 'delegation.token.expiry.time.ms');
+  const expirationTimestamp = minBigInt(maxTimestamp, addSaturating(now, expiryPeriodMs));
+
   const tokenId = context.generateUuid();
   const value = {
     owner: formatPrincipal(owner),
@@ -98,6 +94,7 @@ export function createDelegationToken(
     expirationTimestamp,
     tokenId,
   };
+
   const timestamps = {
     issueTimestampMs: now,
     expiryTimestampMs: expirationTimestamp,
@@ -120,12 +117,10 @@ export function renewDelegationToken(
   if (!canRenew(token, request.requester)) {
     return buildErrorResult(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
   }
+
   const maxPeriodMs = getLongConfig(context, 'delegation.token.expiry.time.ms');
-  return updateTokenExpiry(
-    token,
-    request.periodMs > 0n ? minBigInt(maxPeriodMs, request.periodMs) : maxPeriodMs,
-    context,
-  );
+  const periodMs = request.periodMs > 0n ? minBigInt(maxPeriodMs, request.periodMs) : maxPeriodMs;
+  return updateTokenExpiry(token, periodMs, context);
 }
 
 /** A negative period removes the token at once, even if the token has expired. */
@@ -138,12 +133,14 @@ export function expireDelegationToken(
   if (!canRenew(token, request.requester)) {
     return buildErrorResult(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
   }
+
   if (request.periodMs < 0n) {
     return {
       records: [buildRemoveTokenRecord(token)],
       reply: { errorCode: ErrorCode.NONE, expiryTimestampMs: BigInt(context.nowMs) },
     };
   }
+
   if (isExpired(token, context.nowMs)) return buildErrorResult(ErrorCode.DELEGATION_TOKEN_EXPIRED);
   return updateTokenExpiry(token, request.periodMs, context);
 }
@@ -195,6 +192,11 @@ function checkTokensEnabled(
   return supportsDelegationTokens(image) ? undefined : ErrorCode.UNSUPPORTED_VERSION;
 }
 
+function checkRenewerTypes(renewers: readonly Principal[]): ErrorCode | undefined {
+  const hasInvalidType = renewers.some(({ type }) => type !== USER_PRINCIPAL_TYPE);
+  return hasInvalidType ? ErrorCode.INVALID_PRINCIPAL_TYPE : undefined;
+}
+
 function findTokenByHmac(
   { hmac }: TokenExpiryRequest,
   context: ControllerContext,
@@ -204,6 +206,7 @@ function findTokenByHmac(
   if (secret === undefined || error !== undefined) {
     return error ?? ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
   }
+
   for (const token of context.image.delegationTokens.values()) {
     if (isTokenHmac(token, secret, hmac)) return token;
   }

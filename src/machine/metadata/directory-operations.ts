@@ -35,6 +35,7 @@ export function assignReplicasToDirs(
   if (!supportsDirectoryAssignment(context.image)) {
     return { records: [], reply: request.assignments.map(() => ErrorCode.UNSUPPORTED_VERSION) };
   }
+
   const broker = context.image.brokers.get(brokerId);
   if (broker === undefined) {
     return {
@@ -42,6 +43,7 @@ export function assignReplicasToDirs(
       reply: request.assignments.map(() => ErrorCode.BROKER_ID_NOT_REGISTERED),
     };
   }
+
   const records: MetadataRecordDraft[] = [];
   const offlinePartitions = new Set<PartitionImage>();
   const lostPartitions = new Set<PartitionImage>();
@@ -51,16 +53,20 @@ export function assignReplicasToDirs(
     const partition = topic.partitions.get(assignment.partitionIndex);
     if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     if (!partition.replicas.includes(brokerId)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+
     const { directoryId: directory } = assignment;
     const isOnline = isDirectoryOnline(directory, broker.logDirs);
     if (isOnline && mustCatchUpFirst(context.image, partition, brokerId, directory)) {
+      // With its new directory on record, the replica could be elected while it lacks records.
       return ErrorCode.REPLICA_NOT_AVAILABLE;
     }
+
     const mustWait = isOnline && mustWaitForOtherReplicas(context.image, partition, brokerId);
     const record = buildPartitionChangeRecord(context, topic, partition, {
       directory: { brokerId, id: mustWait ? DIRECTORY_LOST : directory },
     });
     if (record !== undefined) records.push(record);
+
     if (directory === DIRECTORY_LOST && partition.replicas.length > 1) {
       lostPartitions.add(partition);
     } else if (!isOnline) {
@@ -68,6 +74,7 @@ export function assignReplicasToDirs(
     }
     return mustWait ? ErrorCode.REPLICA_NOT_AVAILABLE : ErrorCode.NONE;
   });
+
   if (offlinePartitions.size > 0) {
     records.push(
       ...buildPartitionChangeRecords(
@@ -77,7 +84,9 @@ export function assignReplicasToDirs(
       ),
     );
   }
-  // A replica without its log leaves the ELR too.
+
+  // A replica without its log leaves the ELR too. If it were elected, the other replicas would
+  // truncate their logs to match it.
   if (lostPartitions.size > 0) {
     records.push(
       ...buildPartitionChangeRecords(
@@ -87,6 +96,7 @@ export function assignReplicasToDirs(
       ),
     );
   }
+
   return { records, reply };
 }
 
@@ -101,9 +111,11 @@ export function handleDirectoriesOffline(
   const { brokerId } = request;
   const broker = context.image.brokers.get(brokerId);
   if (broker === undefined) return { records: [], reply: null };
+
   const { epoch, logDirs } = broker;
   const failedDirectories = logDirs.filter((directory) => request.directoryIds.includes(directory));
   if (failedDirectories.length === 0) return { records: [], reply: null };
+
   const event = { ...NO_BROKER_EVENT, leavingBrokerId: brokerId };
   const change: MetadataRecordDraft = {
     kind: 'BrokerRegistrationChangeRecord',
@@ -114,6 +126,7 @@ export function handleDirectoriesOffline(
     },
     version: 2,
   };
+
   const elections = failedDirectories.flatMap((directory) =>
     buildPartitionChangeRecords(
       context,
@@ -136,11 +149,13 @@ export function cordonDirectories(
   const { brokerId, directoryIds } = request;
   const broker = context.image.brokers.get(brokerId);
   if (broker === undefined) return { records: [], reply: null };
+
   const cordonedDirectories = new Set(broker.cordonedLogDirs ?? []);
   const isUnchanged =
     cordonedDirectories.size === directoryIds.length &&
     directoryIds.every((directory) => cordonedDirectories.has(directory));
   if (isUnchanged || !supportsCordonedLogDirs(context.image)) return { records: [], reply: null };
+
   const value = { brokerId, brokerEpoch: broker.epoch, cordonedLogDirs: directoryIds };
   return { records: [{ kind: 'BrokerRegistrationChangeRecord', value, version: 3 }], reply: null };
 }

@@ -67,6 +67,7 @@ export function updateFeatures(
   const updates = collectFeatureUpdates(request);
   const proposedLevels = new Map(context.image.features);
   for (const { name, level } of updates) proposedLevels.set(name, level);
+
   const records: MetadataRecordDraft[] = [];
   let kraftVersion: number | undefined;
   for (const update of updates) {
@@ -76,14 +77,13 @@ export function updateFeatures(
     records.push(...outcome.records);
     if (!request.validateOnly) kraftVersion ??= outcome.kraftVersion;
   }
+
   const reply: ApiError = { error: ErrorCode.NONE, message: null };
   if (request.validateOnly) return { records: [], reply };
+
   const enablesElr = updates.some(({ name, level }) => name === ELR_VERSION && level > 0);
-  return {
-    records: [...(enablesElr ? buildClusterMinIsrRecords(context) : []), ...records],
-    reply,
-    kraftVersion,
-  };
+  const minIsrRecords = enablesElr ? buildClusterMinIsrRecords(context) : [];
+  return { records: [...minIsrRecords, ...records], reply, kraftVersion };
 }
 
 function collectFeatureUpdates(request: Request<'updateFeatures'>): readonly FeatureUpdate[] {
@@ -107,12 +107,14 @@ function updateFeature(
       'The controller does not support the given upgrade type.',
     );
   }
+
   const storedLevel =
     name === KRAFT_VERSION ? context.kraftVersion : context.image.featureLevel(name);
   const currentLevel = release?.getEffectiveFeatureLevel(name, storedLevel) ?? storedLevel;
   if (level < 0) return buildInvalidUpdateError(update, 'A feature version cannot be less than 0.');
   const reason = explainUnsupportedLevel(name, level, context, release?.features);
   if (reason !== undefined) return buildInvalidUpdateError(update, reason);
+
   const isUpgrade = upgradeType === UpgradeType.UPGRADE;
   if (level < currentLevel && isUpgrade) {
     const explanation =
@@ -122,9 +124,12 @@ function updateFeature(
   if (level > currentLevel && !isUpgrade) {
     return buildInvalidUpdateError(update, "Can't downgrade to a newer version.");
   }
+
+  // The imitated release shows this level already. A record would change the real level.
   if (level === currentLevel && level !== storedLevel) return { records: [] };
   if (name === METADATA_VERSION) return updateMetadataVersion(update, storedLevel);
   if (name === KRAFT_VERSION) return updateKraftVersion(update, currentLevel, context);
+
   const dependencyError = findUnmetDependency(name, level, proposedLevels);
   return dependencyError === undefined
     ? { records: [buildFeatureLevelRecord(name, level)] }
@@ -142,6 +147,7 @@ function updateMetadataVersion(
   if (!revertedLevels.some((levelInfo) => levelInfo['metadataChanged'] === true)) {
     return { records: [buildFeatureLevelRecord(name, level)] };
   }
+
   const explanation =
     upgradeType === UpgradeType.UNSAFE_DOWNGRADE
       ? 'Unsafe metadata downgrade is not supported in this version.'
@@ -162,9 +168,11 @@ function updateKraftVersion(
       const message = `Invalid upgrade of ${KRAFT_VERSION} to ${level}: not all voters have told the leader that they support it. Start all controllers, and try again.`;
       return { error: ErrorCode.INVALID_UPDATE_VERSION, message };
     }
+
     const records: MetadataRecordDraft[] = [{ kind: 'NoOpRecord', value: {} }];
     return level > currentLevel ? { records, kraftVersion: level } : { records };
   }
+
   return level === currentLevel
     ? { records: [] }
     : buildInvalidUpdateError(update, "Can't downgrade the version of this feature.");
@@ -181,16 +189,22 @@ function explainUnsupportedLevel(
     ? [...image.controllers.values()].filter(({ id }) => id !== nodeId)
     : [];
   const nodes = [
-    { who: `Local controller ${nodeId}`, features: localFeatures },
-    ...[...image.brokers.values()].map(({ id, features }) => ({ who: `Broker ${id}`, features })),
-    ...controllers.map(({ id, features }) => ({ who: `Controller ${id}`, features })),
+    { nodeLabel: `Local controller ${nodeId}`, features: localFeatures },
+    ...[...image.brokers.values()].map(({ id, features }) => ({
+      nodeLabel: `Broker ${id}`,
+      features,
+    })),
+    ...controllers.map(({ id, features }) => ({ nodeLabel: `Controller ${id}`, features })),
   ];
-  for (const { who: nodeLabel, features } of nodes) {
+
+  for (const { nodeLabel, features } of nodes) {
     const { min, max } = features.get(name) ?? DISABLED_RANGE;
     if (level >= min && level <= max) continue;
     if (max === 0) return `${nodeLabel} does not support this feature.`;
-    return `${nodeLabel} only supports versions ${min === max ? min : `${min}-${max}`}`;
+    const supportedLevels = min === max ? min : `${min}-${max}`;
+    return `${nodeLabel} only supports versions ${supportedLevels}`;
   }
+
   const unregisteredVoterId = supportsControllerRegistration(image)
     ? otherVoterIds.find((id) => !image.controllers.has(id))
     : undefined;
@@ -206,14 +220,17 @@ function findUnmetDependency(
 ): string | undefined {
   const dependencies = getFeatureDependencies(name, level);
   if (dependencies === undefined) return `Feature ${name} not found.`;
+
   const messagePrefix = `${name} could not be set to ${level} because it depends on `;
-  if (
+  const isMetadataVersionTooOld =
     level >= 1 &&
     MIN_METADATA_VERSION !== undefined &&
-    (proposedLevels.get(METADATA_VERSION) ?? 0) < MIN_METADATA_VERSION.level
-  ) {
-    return `${messagePrefix}metadata.version=${MIN_METADATA_VERSION.level} (${String(MIN_METADATA_VERSION['version'])})`;
+    (proposedLevels.get(METADATA_VERSION) ?? 0) < MIN_METADATA_VERSION.level;
+  if (isMetadataVersionTooOld) {
+    const versionName = String(MIN_METADATA_VERSION['version']);
+    return `${messagePrefix}metadata.version=${MIN_METADATA_VERSION.level} (${versionName})`;
   }
+
   for (const [dependencyName, minLevel] of dependencies) {
     if ((proposedLevels.get(dependencyName) ?? -1) < minLevel) {
       return `${messagePrefix}${dependencyName} level ${minLevel}`;
@@ -226,10 +243,10 @@ function findUnmetDependency(
 function getFeatureDependencies(name: string, level: number): LevelByFeature | undefined {
   const knownFeature = FEATURES.find((feature) => feature.name === name);
   if (knownFeature === undefined) return TEST_FEATURES.get(name);
-  const dependencies = knownFeature.levels.find((levelInfo) => levelInfo.level === level)?.[
-    'dependencies'
-  ];
-  return new Map(Object.entries((dependencies ?? {}) as Readonly<Record<string, number>>));
+
+  const knownLevel = knownFeature.levels.find((levelInfo) => levelInfo.level === level);
+  const dependencies = knownLevel?.['dependencies'] ?? {};
+  return new Map(Object.entries(dependencies as Readonly<Record<string, number>>));
 }
 
 /**
@@ -244,6 +261,7 @@ function buildClusterMinIsrRecords({
     kind: 'ConfigRecord',
     value: { resourceType: ConfigResourceType.BROKER, resourceName, name, value },
   });
+
   const isSet = image.configsOf(ConfigResourceType.BROKER, '').has(name);
   const records = isSet ? [] : [buildConfigRecord('', String(brokerConfigs.int(name)))];
   for (const { resource, configs } of image.configuredResources()) {
@@ -252,6 +270,7 @@ function buildClusterMinIsrRecords({
       records.push(buildConfigRecord(resource.name, null));
     }
   }
+
   return records;
 }
 

@@ -25,6 +25,7 @@ export function diffMetadataRecords(
 ): readonly MetadataRecordDraft[] {
   const oldRecordsByKey = indexByKey(oldRecords);
   const newRecordsByKey = indexByKey(newRecords);
+
   const removals: MetadataRecordDraft[] = [];
   const removedTopics = new Set<string>();
   for (const [key, record] of oldRecordsByKey) {
@@ -33,24 +34,22 @@ export function diffMetadataRecords(
     const removal = buildRemovalRecord(record, removedTopics);
     if (removal !== undefined) removals.push(removal);
   }
+
   const additions: MetadataRecordDraft[] = [];
   for (const [key, record] of newRecordsByKey) {
     const oldRecord = oldRecordsByKey.get(key);
-    if (
+    const isNewOrChanged =
       oldRecord === undefined ||
-      !writeMetadataRecord(oldRecord, 0).equals(writeMetadataRecord(record, 0))
-    ) {
-      additions.push(record);
-    }
+      !writeMetadataRecord(oldRecord, 0).equals(writeMetadataRecord(record, 0));
+    if (isNewOrChanged) additions.push(record);
   }
+
   return [...removals, ...additions];
 }
 
 /** An image without a metadata.version is empty. */
 const toRecords = (image: MetadataImage): Iterable<MetadataRecordDraft> =>
   image.features.size === 0 ? [] : generateImageRecords(image);
-
-/** Kafka's number of the resource type. */
 
 /** The fields that identify a record among all records of its kind. */
 const KEY_FIELDS_BY_RECORD_KIND: {
@@ -82,16 +81,12 @@ function indexByKey(records: Iterable<MetadataRecordDraft>): Map<string, Metadat
       kind === 'ConfigRecord' && value.resourceType === ConfigResourceType.TOPIC
         ? topicIds.get(value.resourceName)
         : undefined;
+
     const fields = value as unknown as Readonly<Record<string, unknown>>;
-    recordsByKey.set(
-      JSON.stringify([
-        kind,
-        topicId,
-        ...(KEY_FIELDS_BY_RECORD_KIND[kind] ?? []).map((name) => fields[name]),
-      ]),
-      record,
-    );
+    const keyValues = (KEY_FIELDS_BY_RECORD_KIND[kind] ?? []).map((name) => fields[name]);
+    recordsByKey.set(JSON.stringify([kind, topicId, ...keyValues]), record);
   }
+
   return recordsByKey;
 }
 
@@ -112,14 +107,11 @@ function buildRemovalRecord(
       return { kind: 'UnregisterControllerRecord', value };
     case 'TopicRecord':
       return { kind: 'RemoveTopicRecord', value };
-    case 'ConfigRecord':
-      if (
-        value.resourceType === ConfigResourceType.TOPIC &&
-        removedTopics.has(value.resourceName)
-      ) {
-        return undefined;
-      }
-      return { kind, value: { ...value, value: null } };
+    case 'ConfigRecord': {
+      const isRemovedWithTopic =
+        value.resourceType === ConfigResourceType.TOPIC && removedTopics.has(value.resourceName);
+      return isRemovedWithTopic ? undefined : { kind, value: { ...value, value: null } };
+    }
     case 'ClientQuotaRecord':
       return { kind, value: { ...value, remove: true } };
     case 'AccessControlEntryRecord':

@@ -22,11 +22,13 @@ const NO_ELR = { elr: [], lastKnownElr: [] };
 export function* generateImageRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
   const versions = getRecordVersions(image);
   const hasElr = isElrEnabled(image);
+
   yield* generateFeatureRecords(image);
   for (const broker of image.brokers.values()) {
     yield buildBrokerRecord(broker, versions.registerBrokerRecord);
   }
   for (const controller of image.controllers.values()) yield buildControllerRecord(controller);
+
   for (const topic of image.topicsById.values()) {
     yield { kind: 'TopicRecord', value: { name: topic.name, topicId: topic.id } };
     for (const partition of topic.partitions.values()) {
@@ -37,6 +39,7 @@ export function* generateImageRecords(image: MetadataImage): Generator<MetadataR
       );
     }
   }
+
   yield* generateConfigRecords(image);
   yield {
     kind: 'ProducerIdsRecord',
@@ -58,6 +61,7 @@ export function collectConfigAndAccessRecords(
       records.push(record);
     }
   }
+
   for (const record of generateAccessRecords(image)) records.push(record);
   return records;
 }
@@ -69,6 +73,7 @@ function* generateConfigRecords(image: MetadataImage): Generator<MetadataRecordD
       yield { kind: 'ConfigRecord', value: config };
     }
   }
+
   for (const { entity, values } of image.clientQuotas.values()) {
     for (const [key, value] of values) {
       yield { kind: 'ClientQuotaRecord', value: { entity, key, value, remove: false } };

@@ -139,16 +139,19 @@ export class MetadataImage {
     for (const [key, names] of this.#topicsByNormalizedName) {
       copy.#topicsByNormalizedName.set(key, new Set(names));
     }
+
     for (const [key, configs] of this.#configs) copy.#configs.set(key, new Map(configs));
     for (const [key, { entity, values }] of this.#quotas) {
       copy.#quotas.set(key, { entity, values: new Map(values) });
     }
+
     copyEntries(this.#brokers, copy.#brokers);
     copyEntries(this.#controllers, copy.#controllers);
     copyEntries(this.#features, copy.#features);
     copyEntries(this.#acls, copy.#acls);
     copyEntries(this.#scramCredentials, copy.#scramCredentials);
     copyEntries(this.#tokens, copy.#tokens);
+
     copy.#nextProducerId = this.#nextProducerId;
     copy.#partitionCount = this.#partitionCount;
     copy.offset = this.offset;
@@ -243,16 +246,18 @@ export class MetadataImage {
     if (this.#topicsByName.has(name) || this.#topicsById.has(id)) {
       throw createInconsistentLogError(`creates topic ${name} (${id}), which exists`);
     }
+
     const topic: MutableTopicImage = { name, id, partitions: new Map() };
     this.#topicsByName.set(name, topic);
     this.#topicsById.set(id, topic);
+
     if (hasCollisionCharacter(name)) {
       const key = unifyCollisionChars(name);
-      this.#topicsByNormalizedName.set(
-        key,
-        (this.#topicsByNormalizedName.get(key) ?? new Set<string>()).add(name),
-      );
+      const names = this.#topicsByNormalizedName.get(key) ?? new Set<string>();
+      names.add(name);
+      this.#topicsByNormalizedName.set(key, names);
     }
+
     changes.onTopicCreated(topic);
   }
 
@@ -260,14 +265,17 @@ export class MetadataImage {
     const topic = this.#requireTopic(id);
     this.#topicsByName.delete(topic.name);
     this.#topicsById.delete(id);
+    // Configs are stored by name, so a new topic of this name would otherwise inherit them.
     this.#configs.delete(`${ConfigResourceType.TOPIC}:${topic.name}`);
     this.#partitionCount -= topic.partitions.size;
+
     if (hasCollisionCharacter(topic.name)) {
       const key = unifyCollisionChars(topic.name);
       const names = this.#topicsByNormalizedName.get(key);
       names?.delete(topic.name);
       if (names?.size === 0) this.#topicsByNormalizedName.delete(key);
     }
+
     changes.onTopicDeleted(topic);
   }
 
@@ -279,6 +287,7 @@ export class MetadataImage {
     if (previousPartition !== undefined) {
       return changes.onPartitionChanged(topic, partition, previousPartition);
     }
+
     this.#partitionCount++;
     changes.onPartitionAdded(topic, partition);
   }
@@ -287,10 +296,10 @@ export class MetadataImage {
     const topic = this.#requireTopic(record.topicId);
     const previousPartition = topic.partitions.get(record.partitionId);
     if (previousPartition === undefined) {
-      throw createInconsistentLogError(
-        `changes partition ${formatPartitionName(topic.name, record.partitionId)}, which does not exist`,
-      );
+      const partitionName = formatPartitionName(topic.name, record.partitionId);
+      throw createInconsistentLogError(`changes partition ${partitionName}, which does not exist`);
     }
+
     const partition = applyPartitionChange(previousPartition, record);
     topic.partitions.set(partition.index, partition);
     changes.onPartitionChanged(topic, partition, previousPartition);
@@ -304,7 +313,9 @@ export class MetadataImage {
         `clears the eligible leaders of the unknown topic ${topicName}`,
       );
     }
-    for (const topic of namedTopic === undefined ? this.#topicsByName.values() : [namedTopic]) {
+
+    const topics = namedTopic === undefined ? this.#topicsByName.values() : [namedTopic];
+    for (const topic of topics) {
       for (const partition of topic.partitions.values()) {
         if (partition.elr.length === 0 && partition.lastKnownElr.length === 0) continue;
         const clearedPartition = {
@@ -324,8 +335,10 @@ export class MetadataImage {
     const configs = this.#configs.get(key) ?? new Map<string, string>();
     if (record.value === null) configs.delete(record.name);
     else configs.set(record.name, record.value);
+
     if (configs.size === 0) this.#configs.delete(key);
     else this.#configs.set(key, configs);
+
     const topic =
       record.resourceType === ConfigResourceType.TOPIC
         ? this.#topicsByName.get(record.resourceName)
@@ -349,11 +362,11 @@ export class MetadataImage {
     const oldBroker = this.#requireBroker(record.brokerId, record.brokerEpoch);
     const broker: BrokerImage = {
       ...oldBroker,
-      fenced: record.fenced === 0 ? oldBroker.fenced : record.fenced === 1,
-      inControlledShutdown:
-        record.inControlledShutdown === 0
-          ? oldBroker.inControlledShutdown
-          : record.inControlledShutdown === 1,
+      fenced: applyFlagChange(oldBroker.fenced, record.fenced),
+      inControlledShutdown: applyFlagChange(
+        oldBroker.inControlledShutdown,
+        record.inControlledShutdown,
+      ),
       logDirs: record.logDirs.length === 0 ? oldBroker.logDirs : record.logDirs,
       cordonedLogDirs: record.cordonedLogDirs ?? oldBroker.cordonedLogDirs,
     };
@@ -364,10 +377,12 @@ export class MetadataImage {
     const entity = [...record.entity].sort((a, b) => (a.entityType < b.entityType ? -1 : 1));
     const key = buildQuotaKey(entity);
     const quota = this.#quotas.get(key) ?? { entity, values: new Map<string, number>() };
+
     if (record.remove) quota.values.delete(record.key);
     else quota.values.set(record.key, record.value);
     if (quota.values.size === 0) this.#quotas.delete(key);
     else this.#quotas.set(key, quota);
+
     changes.add({ kind: 'clientQuotasChanged' });
   }
 
@@ -389,8 +404,15 @@ export class MetadataImage {
         `changes broker ${id} at epoch ${epoch}, which is at epoch ${broker.epoch}`,
       );
     }
+
     return broker;
   }
+}
+
+/** In a BrokerRegistrationChangeRecord, 0 keeps a flag, 1 sets it, and -1 clears it. */
+function applyFlagChange(wasSet: boolean, change: number): boolean {
+  if (change === 0) return wasSet;
+  return change === 1;
 }
 
 function copyEntries<K, V>(source: ReadonlyMap<K, V>, target: Map<K, V>): void {

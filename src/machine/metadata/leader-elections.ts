@@ -50,6 +50,8 @@ export function electLeaders(
   if (electionType !== ElectionType.PREFERRED && electionType !== ElectionType.UNCLEAN) {
     return rejectUnknownElectionType(request);
   }
+
+  const isUnclean = electionType === ElectionType.UNCLEAN;
   const records: MetadataRecordDraft[] = [];
   const requestedTopics =
     topicPartitions ??
@@ -57,17 +59,13 @@ export function electLeaders(
       topic: name,
       partitions: [...partitions.keys()],
     }));
+
   const replicaElectionResults = requestedTopics.map(({ topic, partitions }) => {
     const partitionResults = partitions.map((partitionId) => {
-      const { error, message } = electLeader(
-        topic,
-        partitionId,
-        electionType === ElectionType.UNCLEAN,
-        records,
-        context,
-      );
+      const { error, message } = electLeader(topic, partitionId, isUnclean, records, context);
       return { partitionId, errorCode: error, errorMessage: message };
     });
+
     const isExplicitlyRequested = topicPartitions !== null;
     return {
       topic,
@@ -76,6 +74,7 @@ export function electLeaders(
       ),
     };
   });
+
   return { records, reply: { errorCode: ErrorCode.NONE, replicaElectionResults } };
 }
 
@@ -93,6 +92,7 @@ function rejectUnknownElectionType({
       partitionResult: partitions.map((partitionId) => ({ partitionId, ...errorFields })),
     }),
   );
+
   return { records: [], reply: { errorCode: ErrorCode.INVALID_REQUEST, replicaElectionResults } };
 }
 
@@ -107,16 +107,20 @@ function electLeader(
     error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
     message,
   });
+
   const topic = context.image.topicsByName.get(name);
   if (topic === undefined) return buildUnknownPartitionError(`No such topic as ${name}`);
   const partition = topic.partitions.get(index);
   if (partition === undefined) {
     return buildUnknownPartitionError(`No such partition as ${formatPartitionName(name, index)}`);
   }
+
+  // An unclean election can lose committed records, so it never replaces a leader.
   const hasLeader = isUnclean
     ? partition.leader !== NO_LEADER
     : partition.leader === partition.replicas[0];
   if (hasLeader) return ELECTION_NOT_NEEDED_ERROR;
+
   const record = buildPartitionChangeRecord(context, topic, partition, {
     election: isUnclean ? 'unclean' : 'preferred',
   });
@@ -139,12 +143,14 @@ export function balanceLeaders(
       if (partition.leader === partition.replicas[0] || records.length >= MAX_AUTOMATIC_ELECTIONS) {
         continue;
       }
+
       const record = buildPartitionChangeRecord(context, topic, partition, {
         election: 'preferred',
       });
       if (record !== undefined) records.push(record);
     }
   }
+
   return { records, reply: { electedCount: records.length } };
 }
 
@@ -163,14 +169,14 @@ export function electUncleanLeaders(
       ({ leader }) => leader === NO_LEADER,
     );
     if (leaderlessPartitions.length === 0 || !allowsUncleanElection(context, topic)) continue;
+
     for (const partition of leaderlessPartitions) {
-      const record =
-        records.length < MAX_AUTOMATIC_ELECTIONS
-          ? buildPartitionChangeRecord(context, topic, partition, { election: 'unclean' })
-          : undefined;
+      if (records.length >= MAX_AUTOMATIC_ELECTIONS) break;
+      const record = buildPartitionChangeRecord(context, topic, partition, { election: 'unclean' });
       if (record !== undefined) records.push(record);
     }
   }
+
   return { records, reply: { electedCount: records.length } };
 }
 

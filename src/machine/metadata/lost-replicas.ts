@@ -93,12 +93,8 @@ export function mustCatchUpFirst(
   brokerId: number,
   directoryId: string,
 ): boolean {
-  if (
-    !isLostReplica(image, partition, brokerId) ||
-    isLostLogRestored(partition, brokerId, directoryId)
-  ) {
-    return false;
-  }
+  if (!isLostReplica(image, partition, brokerId)) return false;
+  if (isLostLogRestored(partition, brokerId, directoryId)) return false;
   return !hasLostAllDirectories(image, partition);
 }
 
@@ -116,8 +112,12 @@ export function mustWaitForOtherReplicas(
   }
   // This replica had caught up, but its directory was not recorded yet.
   if (partition.elr.includes(brokerId)) return false;
+
   const areOthersLost = partition.replicas.every(
     (id) => id === brokerId || isReportedLost(partition, id),
   );
-  return !areOthersLost || (findLastKnownLeader(partition) ?? brokerId) !== brokerId;
+  if (!areOthersLost) return true;
+
+  const lastLeader = findLastKnownLeader(partition);
+  return lastLeader !== undefined && lastLeader !== brokerId;
 }

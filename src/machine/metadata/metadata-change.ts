@@ -47,22 +47,23 @@ export function summarizeTopicChanges(
   const deletedTopics: TopicImage[] = [];
   const createdOrExpandedTopics: TopicsChange['createdOrExpandedTopics'][number][] = [];
   const reassignedTopics = new Set<TopicImage>();
+
   for (const change of changes) {
     if (change.kind === 'topicDeleted') {
       deletedTopics.push(change.topic);
     } else if (change.kind === 'topicCreated' || change.kind === 'partitionsAdded') {
       const { name, id, partitions } = change.topic;
       createdOrExpandedTopics.push({ name, id, partitions: partitions.size });
-    } else if (
-      change.kind === 'partitionChanged' &&
-      change.partition.replicas.join() !== change.previous.replicas.join()
-    ) {
-      reassignedTopics.add(change.topic);
+    } else if (change.kind === 'partitionChanged') {
+      const haveReplicasChanged =
+        change.partition.replicas.join() !== change.previous.replicas.join();
+      if (haveReplicasChanged) reassignedTopics.add(change.topic);
     }
   }
-  return deletedTopics.length + createdOrExpandedTopics.length + reassignedTopics.size === 0
-    ? undefined
-    : { deletedTopics, createdOrExpandedTopics, reassignedTopics: [...reassignedTopics] };
+
+  const changeCount = deletedTopics.length + createdOrExpandedTopics.length + reassignedTopics.size;
+  if (changeCount === 0) return undefined;
+  return { deletedTopics, createdOrExpandedTopics, reassignedTopics: [...reassignedTopics] };
 }
 
 /**
@@ -91,6 +92,7 @@ export class MetadataChanges {
       );
       this.#deletedTopics.clear();
     }
+
     return this.#changes;
   }
 
@@ -112,11 +114,13 @@ export class MetadataChanges {
 
   onPartitionAdded(topic: TopicImage, partition: PartitionImage): void {
     if (this.#createdTopics.has(topic)) return;
+
     const addedPartitions = this.#addedPartitionsByTopic.get(topic);
     if (addedPartitions !== undefined) {
       addedPartitions.push(partition);
       return;
     }
+
     const partitions = [partition];
     this.#addedPartitionsByTopic.set(topic, partitions);
     this.add({ kind: 'partitionsAdded', topic, partitions });
@@ -129,12 +133,14 @@ export class MetadataChanges {
 
   onConfigChanged(resource: ConfigResource, name: string, topic: TopicImage | undefined): void {
     if (topic !== undefined && this.#createdTopics.has(topic)) return;
+
     const key = `${resource.type}:${resource.name}`;
     const names = this.#changedConfigNamesByResource.get(key);
     if (names !== undefined) {
       names.push(name);
       return;
     }
+
     const initialNames = [name];
     this.#changedConfigNamesByResource.set(key, initialNames);
     this.add({ kind: 'configsChanged', resource, names: initialNames });

@@ -50,6 +50,7 @@ export function* createAutoPlacedPartitions(
       'Number of partitions was set to an invalid non-positive value.',
     );
   }
+
   const count =
     topic.numPartitions === -1 ? context.brokerConfigs.int('num.partitions') : topic.numPartitions;
   const replicationFactor = resolveReplicationFactor(topic, context);
@@ -58,6 +59,7 @@ export function* createAutoPlacedPartitions(
     const message = `Unable to replicate the partition ${replicationFactor} time(s): ${placement.message}`;
     return toApiError(ErrorCode.INVALID_REPLICATION_FACTOR, message);
   }
+
   return yield* createPartitionsWithPlacer(placement, 0, count, context);
 }
 
@@ -75,9 +77,11 @@ function* createPartitionsWithPlacer(
       const message = `Unable to replicate the partition ${replicas.length} time(s): All brokers are currently fenced or in controlled shutdown.`;
       return toApiError(ErrorCode.INVALID_REPLICATION_FACTOR, message);
     }
+
     partitions.push(partition);
     yield;
   }
+
   return partitions;
 }
 
@@ -88,12 +92,14 @@ export function* createManuallyAssignedPartitions(
 ): NewPartitions {
   const formatConflictMessage = (subject: string): string =>
     `A manual partition assignment was specified, but ${subject} not set to -1.`;
+
   if (topic.replicationFactor !== -1) {
     return toApiError(ErrorCode.INVALID_REQUEST, formatConflictMessage('replication factor was'));
   }
   if (topic.numPartitions !== -1) {
     return toApiError(ErrorCode.INVALID_REQUEST, formatConflictMessage('numPartitions was'));
   }
+
   const partitionsByIndex = new Map<number, PartitionImage>();
   let replicationFactor: number | undefined;
   for (const { partitionIndex, brokerIds } of topic.assignments) {
@@ -101,6 +107,7 @@ export function* createManuallyAssignedPartitions(
       const message = `Found multiple manual partition assignments for partition ${partitionIndex}`;
       return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
     }
+
     const partitionOrError = createManualPartition(
       partitionIndex,
       brokerIds,
@@ -108,10 +115,12 @@ export function* createManuallyAssignedPartitions(
       context,
     );
     if ('error' in partitionOrError) return partitionOrError;
+
     partitionsByIndex.set(partitionIndex, partitionOrError);
     replicationFactor = brokerIds.length;
     yield;
   }
+
   const partitions: PartitionImage[] = [];
   for (let index = 0; index < partitionsByIndex.size; index++) {
     const partition = partitionsByIndex.get(index);
@@ -123,6 +132,7 @@ export function* createManuallyAssignedPartitions(
     }
     partitions.push(partition);
   }
+
   return partitions;
 }
 
@@ -134,8 +144,10 @@ function createManualPartition(
 ): PartitionImage | ApiError {
   const problem = findAssignmentProblem(brokerIds, replicationFactor, context);
   if (problem !== null) return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem);
+
   const partition = newPartition(index, brokerIds, context);
   if (partition !== undefined) return partition;
+
   const message = `All brokers specified in the manual partition assignment for partition ${index} are fenced or in controlled shutdown.`;
   return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
 }
@@ -152,10 +164,12 @@ export function findAssignmentProblem(
   if (brokerIds.length === 0) {
     return 'The manual partition assignment includes an empty replica list.';
   }
+
   let previousBrokerId: number | undefined;
   for (const broker of [...brokerIds].sort((a, b) => a - b)) {
     if (!context.image.brokers.has(broker)) {
-      return `The manual partition assignment includes broker ${broker}, but no such broker is registered.${explainMissingBrokers(context)}`;
+      const hint = explainMissingBrokers(context);
+      return `The manual partition assignment includes broker ${broker}, but no such broker is registered.${hint}`;
     }
     if (isCordoned(context.image.brokers.get(broker))) {
       return `The manual partition assignment includes broker ${broker}, but all its log directories are cordoned.`;
@@ -165,6 +179,7 @@ export function findAssignmentProblem(
     }
     previousBrokerId = broker;
   }
+
   if (replicationFactor === undefined || brokerIds.length === replicationFactor) return null;
   return (
     `The manual partition assignment includes a partition with ${brokerIds.length} replica(s), but this is not consistent with ` +
@@ -188,6 +203,7 @@ export function* createAdditionalPartitions(
     const message = `The topic ${topic.name} currently has ${existingCount} partition(s); ${topic.count} would not be an increase.`;
     return toApiError(ErrorCode.INVALID_PARTITIONS, message);
   }
+
   const additionalCount = topic.count - existingCount;
   if (topic.assignments !== null && topic.assignments.length !== additionalCount) {
     const message =
@@ -196,6 +212,7 @@ export function* createAdditionalPartitions(
     return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
   }
   if (!context.mayChangePartitions(additionalCount)) return MUTATION_QUOTA_EXCEEDED_ERROR;
+
   const replicationFactor = image.partitions.get(0)?.replicas.length ?? 1;
   if (topic.assignments !== null) {
     return yield* createPartitionsFromAssignments(
@@ -205,10 +222,10 @@ export function* createAdditionalPartitions(
       context,
     );
   }
+
   const placement = createReplicaPlacer(replicationFactor, context);
-  return 'error' in placement
-    ? placement
-    : yield* createPartitionsWithPlacer(placement, existingCount, additionalCount, context);
+  if ('error' in placement) return placement;
+  return yield* createPartitionsWithPlacer(placement, existingCount, additionalCount, context);
 }
 
 function* createPartitionsFromAssignments(
@@ -226,8 +243,10 @@ function* createPartitionsFromAssignments(
       context,
     );
     if ('error' in partitionOrError) return partitionOrError;
+
     partitions.push(partitionOrError);
     yield;
   }
+
   return partitions;
 }

@@ -7,9 +7,9 @@ import { NO_LEADER_CHANGE, type PartitionImage } from './topic-image.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 
 /**
- * `online`: keeps an eligible leader, or elects one from the ISR. `preferredReplica`: elects the
- * first replica if it is eligible. `isUnclean`: elects any live replica if none is eligible, which
- * can lose records.
+ * `online`: keeps an eligible leader, or elects one from the ISR. `preferred`: elects the first
+ * replica if it is eligible. `unclean`: elects any live replica if none is eligible, which can lose
+ * records.
  */
 export type ElectionMode = 'online' | 'preferred' | 'unclean';
 
@@ -19,6 +19,7 @@ export interface PartitionTarget {
   readonly isr: readonly number[];
   readonly removingReplicas: readonly number[];
   readonly addingReplicas: readonly number[];
+  /** True after an unclean election, until the leader has recovered (KIP-704). */
   readonly recovering: boolean;
 }
 
@@ -65,32 +66,40 @@ export function computePartitionChange(
   const { leader, isUnclean } = electLeader(oldPartition, target, elr, rules);
   if (leader !== oldPartition.leader) {
     if (elr.includes(leader)) {
+      // An ELR member has all committed records, so this election is clean. It starts a new ISR.
       isr = [leader];
       elr = elr.filter((broker) => broker !== leader);
     }
+
     change.leader = leader;
     if (isUnclean) {
+      // The new leader's log counts from now on. Other replicas may have records that it lacks, so
+      // they must truncate and catch up before they are in sync.
       change.isr = [leader];
       if (!oldPartition.recovering) change.leaderRecoveryState = RECOVERING;
     }
   }
+
   // When replicas are removed, the leader epoch must rise, so that brokers that use the old list of
   // replicas notice the change.
-  if (
+  const needsEpochBump =
     change.leader === NO_LEADER_CHANGE &&
-    oldPartition.replicas.some((broker) => !target.replicas.includes(broker))
-  ) {
-    change.leader = oldPartition.leader;
-  }
-  if (change.isr !== undefined || !rules.isElrEnabled) elr = [];
+    oldPartition.replicas.some((broker) => !target.replicas.includes(broker));
+  if (needsEpochBump) change.leader = oldPartition.leader;
+
+  // So far, only an unclean election has set the ISR. After it, the logs of ELR members may differ
+  // from the leader's, so electing one would no longer be clean.
+  const wasElectedUncleanly = change.isr !== undefined;
+  if (wasElectedUncleanly || !rules.isElrEnabled) elr = [];
   if (!areBrokerListsEqual(elr, oldPartition.elr)) change.eligibleLeaderReplicas = elr;
-  if (
-    change.isr === undefined &&
-    (isr.length > 0 || rules.isElrEnabled) &&
-    !areBrokerListsEqual(isr, oldPartition.isr)
-  ) {
+
+  // Without the ELR, the last member stays in the ISR. Nothing else would tell which replica has
+  // all committed records.
+  const canRecordIsr = isr.length > 0 || rules.isElrEnabled;
+  if (!wasElectedUncleanly && canRecordIsr && !areBrokerListsEqual(isr, oldPartition.isr)) {
     change.isr = isr;
   }
+
   const { isr: newIsr } = change;
   const isIsrShrinking =
     newIsr !== undefined && oldPartition.isr.some((broker) => !newIsr.includes(broker));
@@ -111,6 +120,7 @@ export function computePartitionChange(
   if (target.recovering !== oldPartition.recovering) {
     change.leaderRecoveryState = target.recovering ? RECOVERING : 0;
   }
+
   return change;
 }
 
@@ -126,6 +136,7 @@ export function isNoOpChange(change: PartitionChange): boolean {
 function maybeCompleteReassignment(target: PartitionTarget): PartitionTarget {
   const { removingReplicas, addingReplicas } = target;
   if (removingReplicas.length === 0 && addingReplicas.length === 0) return target;
+
   const isRetained = (broker: number): boolean => !removingReplicas.includes(broker);
   const replicas = target.replicas.filter(isRetained);
   const isr = target.isr.filter(isRetained);
@@ -136,12 +147,14 @@ function maybeCompleteReassignment(target: PartitionTarget): PartitionTarget {
   if (isr.length === 0 || !requiredInSyncReplicas.every((broker) => isr.includes(broker))) {
     return target;
   }
+
   return { ...target, replicas, isr, removingReplicas: [], addingReplicas: [] };
 }
 
 /**
  * If the ISR is smaller than min.insync.replicas, a broker that leaves the ISR stays eligible,
- * unless it stopped uncleanly.
+ * unless it stopped uncleanly. The high watermark cannot advance then, so the broker keeps having
+ * all committed records.
  */
 function computeElr(
   oldPartition: PartitionImage,
@@ -150,6 +163,7 @@ function computeElr(
 ): readonly number[] {
   if (!rules.isElrEnabled) return oldPartition.elr;
   if (isr.length >= rules.minInsyncReplicas) return [];
+
   const candidates = new Set([...oldPartition.elr, ...oldPartition.isr]);
   const eligibleReplicas = [...candidates].filter(
     (broker) => !isr.includes(broker) && broker !== rules.uncleanShutdownBrokerId,
@@ -164,27 +178,30 @@ function electLeader(
   elr: readonly number[],
   { election, isElrEnabled, isAcceptableLeader }: PartitionChangeRules,
 ): { readonly leader: number; readonly isUnclean: boolean } {
+  // Only members of the ISR and the ELR are known to have all committed records.
   const isEligible = (broker: number): boolean =>
     (isr.includes(broker) || (isr.length === 0 && elr.includes(broker))) &&
     isAcceptableLeader(broker);
+
   const [preferredReplica] = replicas;
   if (election === 'preferred' && preferredReplica !== undefined && isEligible(preferredReplica)) {
     return { leader: preferredReplica, isUnclean: false };
   }
+
   if (isEligible(oldPartition.leader)) return { leader: oldPartition.leader, isUnclean: false };
   const cleanLeader = replicas.find(isEligible);
   if (cleanLeader !== undefined) return { leader: cleanLeader, isUnclean: false };
+
+  // With the ISR and the ELR empty, the last leader is the best guess. It may have lost records
+  // that were not flushed, so its election counts as unclean.
   const lastKnownLeader =
     oldPartition.lastKnownElr.length === 1 ? oldPartition.lastKnownElr[0] : undefined;
-  if (
-    isElrEnabled &&
-    isr.length === 0 &&
-    elr.length === 0 &&
-    lastKnownLeader !== undefined &&
-    isAcceptableLeader(lastKnownLeader)
-  ) {
+  const canFallBackToLastLeader =
+    isElrEnabled && isr.length === 0 && elr.length === 0 && lastKnownLeader !== undefined;
+  if (canFallBackToLastLeader && isAcceptableLeader(lastKnownLeader)) {
     return { leader: lastKnownLeader, isUnclean: true };
   }
+
   const liveReplica = election === 'unclean' ? replicas.find(isAcceptableLeader) : undefined;
   return liveReplica === undefined
     ? { leader: NO_LEADER, isUnclean: false }

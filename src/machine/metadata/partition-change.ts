@@ -68,29 +68,25 @@ export function buildPartitionChangeRecords(
 ): MetadataRecordDraft[] {
   const layers = getConfigLayers(context);
   const records: MetadataRecordDraft[] = [];
+
   for (const topic of context.image.topicsByName.values()) {
     let topicConfig: TopicElectionConfig | undefined;
     for (const partition of topic.partitions.values()) {
       if (!isAffected(partition)) continue;
+
       topicConfig ??= readTopicElectionConfig(context, topic, layers);
       const isr = partition.isr.filter(
         (broker) => broker !== event.leavingBrokerId && broker !== event.uncleanShutdownBrokerId,
       );
-      const change = computePartitionChange(
-        partition,
-        { ...partition, isr },
-        buildChangeRules(
-          context,
-          partition,
-          event,
-          getDefaultElectionMode(topicConfig),
-          topicConfig,
-        ),
-      );
+      const election = getDefaultElectionMode(topicConfig);
+      const rules = buildChangeRules(context, partition, event, election, topicConfig);
+      const change = computePartitionChange(partition, { ...partition, isr }, rules);
+
       const record = toChangeRecord(context, topic, partition, change);
       if (record !== undefined) records.push(record);
     }
   }
+
   return records;
 }
 
@@ -125,6 +121,7 @@ export function buildPartitionChangeRecord(
     election ?? getDefaultElectionMode(topicConfig),
     topicConfig,
   );
+
   const change = computePartitionChange(partition, { ...partition, ...target }, electionRules);
   return toChangeRecord(context, topic, partition, change, directory);
 }
@@ -159,6 +156,7 @@ function toChangeRecord(
       ? chooseDefaultDirectory(broker, context)
       : (partition.directories[replicaIndex] ?? DIRECTORY_MIGRATING);
   };
+
   const currentDirectories = partition.replicas.map(getReplicaDirectory);
   const directories = (change.replicas ?? partition.replicas).map((broker) =>
     broker === directory?.brokerId ? directory.id : getReplicaDirectory(broker),
@@ -166,6 +164,7 @@ function toChangeRecord(
   const haveDirectoriesChanged =
     directories.join() !== currentDirectories.join() && supportsDirectoryAssignment(context.image);
   if (!haveDirectoriesChanged && isNoOpChange(change)) return undefined;
+
   return {
     kind: 'PartitionChangeRecord',
     value: {
@@ -210,6 +209,7 @@ function createLeaderPredicate(
     if (id === event.leavingBrokerId || id === event.uncleanShutdownBrokerId) return false;
     if (id !== event.joiningBrokerId && !isBrokerActive(image.brokers.get(id))) return false;
     if (hasOnlineDirectory(image, partition, id)) return true;
+
     const mayBeEmpty = election === 'unclean' || id === partition.leader;
     return mayBeEmpty && isReportedLost(partition, id) && hasLostAllDirectories(image, partition);
   };
@@ -229,12 +229,15 @@ function readTopicElectionConfig(
 ): TopicElectionConfig {
   const topicConfigs = image.configsOf(ConfigResourceType.TOPIC, topic.name);
   const replicationFactor = topic.partitions.get(0)?.replicas.length ?? 1;
+
+  const minInsyncReplicas = resolveTopicConfigValue('min.insync.replicas', topicConfigs, layers);
+  const uncleanElection = resolveTopicConfigValue(
+    'unclean.leader.election.enable',
+    topicConfigs,
+    layers,
+  );
   return {
-    minInsyncReplicas: Math.min(
-      Number(resolveTopicConfigValue('min.insync.replicas', topicConfigs, layers)),
-      replicationFactor,
-    ),
-    isUncleanElectionEnabled:
-      resolveTopicConfigValue('unclean.leader.election.enable', topicConfigs, layers) === 'true',
+    minInsyncReplicas: Math.min(Number(minInsyncReplicas), replicationFactor),
+    isUncleanElectionEnabled: uncleanElection === 'true',
   };
 }

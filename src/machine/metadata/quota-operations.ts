@@ -75,6 +75,7 @@ export function alterClientQuotas(
     string,
     { readonly entity: Entity; readonly error: ApiError | undefined }
   >();
+
   for (const { entity: requestedEntity, ops } of request.entries) {
     const entity = normalizeEntity(requestedEntity);
     const key = buildQuotaKey(entity);
@@ -85,13 +86,20 @@ export function alterClientQuotas(
       });
       continue;
     }
+
     const recordsOrError = buildQuotaRecords(entity, ops, request.unknownHosts, context);
-    results.set(key, { entity, error: 'error' in recordsOrError ? recordsOrError : undefined });
-    if (!('error' in recordsOrError)) records.push(...recordsOrError);
+    if ('error' in recordsOrError) {
+      results.set(key, { entity, error: recordsOrError });
+    } else {
+      results.set(key, { entity, error: undefined });
+      records.push(...recordsOrError);
+    }
   }
+
   if (records.length > MAX_RECORDS_PER_OPERATION) {
     return rejectAllEntries(request, TOO_MANY_RECORDS_ERROR);
   }
+
   const orderedResults = sortLikeJavaHashMap([...results.values()], ({ entity }) =>
     hashQuotaEntity(entity),
   );
@@ -102,6 +110,7 @@ export function alterClientQuotas(
       errorMessage: error?.message ?? null,
     };
   });
+
   if (!reply.every(({ errorMessage }) => fitsInResponse(errorMessage))) {
     return rejectAllEntries(request, MESSAGE_TOO_LONG);
   }
@@ -144,8 +153,10 @@ function normalizeEntity(requestedEntity: Entity): Entity {
 const hasDuplicateKey = (ops: Operations): boolean =>
   new Set(ops.map(({ key }) => key)).size < ops.length;
 
-const formatEntity = (entity: Entity): string =>
-  `ClientQuotaEntity(entries={${entity.map(({ entityType, entityName }) => `${entityType}=${entityName}`).join(', ')}})`;
+function formatEntity(entity: Entity): string {
+  const entries = entity.map(({ entityType, entityName }) => `${entityType}=${entityName}`);
+  return `ClientQuotaEntity(entries={${entries.join(', ')}})`;
+}
 
 function buildQuotaRecords(
   entity: Entity,
@@ -155,19 +166,23 @@ function buildQuotaRecords(
 ): readonly MetadataRecordDraft[] | ApiError {
   const problem = findEntityProblem(entity, unknownHosts);
   if (problem !== undefined) return createInvalidRequestError(problem);
+
   const bounds = entity.some(({ entityType }) => entityType === 'ip') ? IP_QUOTAS : CLIENT_QUOTAS;
   const values = image.clientQuotas.get(buildQuotaKey(entity))?.values;
   const records: MetadataRecordDraft[] = [];
   for (const { key, value, remove } of sortLikeJavaHashMap(ops, (op) => op.key, ops.length)) {
     const valueError = remove ? undefined : findValueProblem(key, value, bounds.get(key));
     if (valueError !== undefined) return createInvalidRequestError(valueError);
+
     const currentValue = values?.get(key);
-    if (remove ? currentValue === undefined : currentValue === value) continue;
+    const isUnchanged = remove ? currentValue === undefined : currentValue === value;
+    if (isUnchanged) continue;
     records.push({
       kind: 'ClientQuotaRecord',
       value: { entity, key, value: remove ? 0 : value, remove },
     });
   }
+
   return records;
 }
 
@@ -179,6 +194,7 @@ function findEntityProblem(entity: Entity, unknownHosts: ReadonlySet<string>): s
     }
     if (entityName === '') return `Empty ${entityType} not supported`;
   }
+
   const address = entity.find(({ entityType }) => entityType === 'ip')?.entityName;
   if (address === undefined) return undefined;
   if (entity.length > 1) {

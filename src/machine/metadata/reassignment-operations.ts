@@ -40,6 +40,7 @@ export function alterPartitionReassignments(
     };
     return { records: [], reply };
   }
+
   const records: MetadataRecordDraft[] = [];
   const responses = topics.map(({ name, partitions }) => ({
     name,
@@ -54,6 +55,7 @@ export function alterPartitionReassignments(
       return { partitionIndex: target.partitionIndex, errorCode: error, errorMessage: message };
     }),
   }));
+
   return {
     records,
     reply: {
@@ -76,6 +78,7 @@ function alterReassignment(
     error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
     message,
   });
+
   const topic = context.image.topicsByName.get(name);
   if (topic === undefined) {
     return buildUnknownPartitionError(`Unable to find a topic named ${name}.`);
@@ -84,11 +87,13 @@ function alterReassignment(
   if (partition === undefined) {
     return buildUnknownPartitionError(`Unable to find partition ${name}:${target.partitionIndex}.`);
   }
+
   const assignment =
     target.replicas === null
       ? cancelReassignment(topic, partition, context)
       : startReassignment(partition, target.replicas, canChangeReplicationFactor, context);
   if ('error' in assignment) return assignment;
+
   const election = target.replicas === null ? undefined : 'online';
   const record = buildPartitionChangeRecord(context, topic, partition, {
     target: assignment,
@@ -110,6 +115,7 @@ function cancelReassignment(
   if (!isReassignmentInProgress(partition)) {
     return toApiError(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, null);
   }
+
   const isRetained = (broker: number): boolean => !partition.addingReplicas.includes(broker);
   const replicas = partition.replicas.filter(isRetained);
   const isr = partition.isr.filter(isRetained);
@@ -117,6 +123,8 @@ function cancelReassignment(
     const message = 'Invalid replica assignment: addingReplicas contains all replicas.';
     return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
   }
+
+  // If only the added replicas are in sync, dropping them can lose committed records.
   if (isr.length === 0 && !allowsUncleanElection(context, topic)) {
     const messagePrefix = `Unable to revert partition assignment for ${topic.name}:${partition.index}`;
     return toApiError(
@@ -124,6 +132,7 @@ function cancelReassignment(
       `${messagePrefix} because it would require an unclean leader election.`,
     );
   }
+
   const newIsr = isr.length === 0 ? replicas.slice(0, 1) : isr;
   return { replicas, isr: newIsr, removingReplicas: [], addingReplicas: [] };
 }
@@ -136,17 +145,21 @@ function startReassignment(
 ): PartitionAssignment | ApiError {
   const problem = findAssignmentProblem(targetReplicas, undefined, context);
   if (problem !== null) return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem);
+
   const replicationFactor = computeTargetReplicationFactor(partition);
   if (!canChangeReplicationFactor && replicationFactor !== targetReplicas.length) {
     const message = `The replication factor is changed from ${replicationFactor} to ${targetReplicas.length}`;
     return toApiError(ErrorCode.INVALID_REPLICATION_FACTOR, message);
   }
+
   const replicasToRemove = sortBrokerIds(
     partition.replicas.filter((broker) => !targetReplicas.includes(broker)),
   );
   const replicasToAdd = sortBrokerIds(
     targetReplicas.filter((broker) => !partition.replicas.includes(broker)),
   );
+
+  // The old replicas stay until the new ones are in sync, or the records would have too few copies.
   return {
     replicas: [...targetReplicas, ...replicasToRemove],
     isr: partition.isr,

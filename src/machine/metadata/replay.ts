@@ -56,6 +56,7 @@ export class MetadataReplay {
       this.#transactionRecords = [];
       return [];
     }
+
     if (record.kind === 'EndTransactionRecord' || record.kind === 'AbortTransactionRecord') {
       if (transactionRecords === undefined) {
         throw new Error(`the metadata log has ${record.kind} outside a transaction`);
@@ -63,6 +64,7 @@ export class MetadataReplay {
       this.#transactionRecords = undefined;
       return record.kind === 'EndTransactionRecord' ? transactionRecords : [];
     }
+
     if (transactionRecords === undefined) return [record];
     transactionRecords.push(record);
     return [];

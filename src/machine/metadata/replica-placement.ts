@@ -19,11 +19,11 @@ export function createReplicaPlacer(
     (broker) => !isShuttingDown(broker) && !isCordoned(broker),
   );
   const unfencedCount = usableBrokers.filter((broker) => !broker.fenced).length;
+
   // Brokers that only a profile has count for the limit, and get no replicas.
-  const profileOnlyBrokerCount = Math.max(
-    0,
-    (context.brokerConfigs.imitatedBrokers?.count ?? 0) - context.image.brokers.size,
-  );
+  const imitatedBrokerCount = context.brokerConfigs.imitatedBrokers?.count ?? 0;
+  const profileOnlyBrokerCount = Math.max(0, imitatedBrokerCount - context.image.brokers.size);
+
   const message = findPlacementProblem(
     replicationFactor,
     unfencedCount,
@@ -31,6 +31,7 @@ export function createReplicaPlacer(
     context,
   );
   if (message !== null) return { error: ErrorCode.INVALID_REPLICATION_FACTOR, message };
+
   const placer = new StripedReplicaPlacer(usableBrokers, (bound) => context.randomIntBelow(bound));
   return () => placer.next(Math.min(replicationFactor, usableBrokers.length));
 }
@@ -55,6 +56,7 @@ function findPlacementProblem(
     return 'All brokers are currently fenced, or have all their log directories cordoned.';
   }
   if (replicationFactor <= usableCount) return null;
+
   return (
     `The target replication factor of ${replicationFactor} cannot be reached because only ${usableCount} broker(s) are registered ` +
     `or some brokers have all their log directories cordoned.${explainMissingBrokers(context)}`
@@ -82,6 +84,7 @@ export function newPartition(
   const isr = replicas.filter((broker) => isBrokerActive(context.image.brokers.get(broker)));
   const leader = isr[0];
   if (leader === undefined) return undefined;
+
   return {
     index,
     replicas,
@@ -104,6 +107,7 @@ export function newPartition(
  */
 export function chooseDefaultDirectory(brokerId: number, context: ControllerContext): string {
   if (getRecordVersions(context.image).partitionRecord < 1) return DIRECTORY_MIGRATING;
+
   const broker = context.image.brokers.get(brokerId);
   const uncordonedDirectories =
     broker?.logDirs.filter((directory) => broker.cordonedLogDirs?.includes(directory) !== true) ??

@@ -29,6 +29,7 @@ export class StripedReplicaPlacer {
     this.#racks = rackNames.map((name) => createRack(brokers.filter(({ rack }) => rack === name)));
     this.#rackOrder = [...this.#racks];
     this.#unfencedBrokerCount = brokers.filter(({ fenced }) => !fenced).length;
+
     for (const { fencedBrokers, unfencedBrokers } of this.#racks) {
       for (const rotation of [fencedBrokers, unfencedBrokers]) {
         rotation.randomizeStart(this.#randomIntBelow);
@@ -46,16 +47,19 @@ export class StripedReplicaPlacer {
     if (this.#partition === this.#unfencedBrokerCount && this.#unfencedBrokerCount > 1) {
       this.#shuffle();
     }
+
     const rackOrder = this.#rackOrder;
     const partition = this.#partition++;
     const firstRackIndex = this.#firstRackIndex;
     this.#firstRackIndex = (firstRackIndex + 1) % rackOrder.length;
+
     let leaderRackIndex = firstRackIndex;
     let leader = rackOrder[leaderRackIndex]?.unfencedBrokers.next(partition);
     while (leader === undefined) {
       leaderRackIndex = (leaderRackIndex + 1) % rackOrder.length;
       leader = rackOrder[leaderRackIndex]?.unfencedBrokers.next(partition);
     }
+
     const replicas = [leader];
     let hasSkippedLeaderRack = false;
     for (
@@ -67,10 +71,12 @@ export class StripedReplicaPlacer {
         hasSkippedLeaderRack = true;
         continue;
       }
+
       const rack = rackOrder[rackIndex];
       const replica = rack?.unfencedBrokers.next(partition) ?? rack?.fencedBrokers.next(partition);
       if (replica !== undefined) replicas.push(replica);
     }
+
     return replicas;
   }
 
@@ -125,27 +131,33 @@ class BrokerRotation {
   next(partition: number): number | undefined {
     const { length } = this.#brokerIds;
     if (length === 0) return undefined;
+
     if (this.#partition !== partition) {
       this.#partition = partition;
       this.#usedBrokerCount = 0;
       this.#startIndex = (this.#startIndex + 1) % length;
     }
-    return this.#usedBrokerCount < length
-      ? this.#brokerIds[(this.#startIndex + this.#usedBrokerCount++) % length]
-      : undefined;
+
+    if (this.#usedBrokerCount >= length) return undefined;
+    const index = (this.#startIndex + this.#usedBrokerCount) % length;
+    this.#usedBrokerCount++;
+    return this.#brokerIds[index];
   }
 }
 
 function compareRackNames(a: string | null, b: string | null): number {
-  if (a === null || b === null) return Number(b === null) - Number(a === null);
-  return a < b ? -1 : Number(a > b);
+  if (a === b) return 0;
+  if (a === null) return -1;
+  if (b === null) return 1;
+  return a < b ? -1 : 1;
 }
 
 /** Shuffles in the same way as Java's `Collections.shuffle`. */
 function shuffle<T>(list: T[], randomIntBelow: RandomIntBelow): void {
   for (let remainingCount = list.length; remainingCount > 1; remainingCount--) {
     const index = randomIntBelow(remainingCount);
-    const [pickedItem] = list.splice(index, 1, ...list.slice(remainingCount - 1, remainingCount));
-    if (pickedItem !== undefined) list[remainingCount - 1] = pickedItem;
+    const pickedItem = list[index] as T;
+    list[index] = list[remainingCount - 1] as T;
+    list[remainingCount - 1] = pickedItem;
   }
 }

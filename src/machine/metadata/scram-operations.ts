@@ -45,6 +45,7 @@ export function alterUserScramCredentials(
 ): ControllerResult<readonly UserResult[]> {
   const errors = new Map<string, ApiError>();
   const records = new Map<string, MetadataRecordDraft>();
+
   const addAlteration = (
     name: string,
     mechanism: number,
@@ -52,12 +53,15 @@ export function alterUserScramCredentials(
     buildRecord: () => MetadataRecordDraft,
   ): void => {
     if (errors.has(name)) return;
-    const error = records.delete(name)
+
+    const isDuplicate = records.delete(name);
+    const error = isDuplicate
       ? DUPLICATE_USER
       : (validateUserAndMechanism(name, mechanism, context) ?? problem);
     if (error === undefined) records.set(name, buildRecord());
     else errors.set(name, error);
   };
+
   for (const { name, mechanism } of request.deletions) {
     const problem =
       context.image.scramCredential(name, mechanism) === undefined ? NO_SUCH_CREDENTIAL : undefined;
@@ -67,12 +71,14 @@ export function alterUserScramCredentials(
       value,
     }));
   }
+
   for (const upsertion of request.upsertions) {
     const { name, mechanism } = upsertion;
     addAlteration(name, mechanism, validateUpsertion(upsertion), () =>
       buildCredentialRecord(upsertion),
     );
   }
+
   const successResults = [...records.keys()].map(
     (user): UserResult => ({ user, errorCode: ErrorCode.NONE, errorMessage: null }),
   );
@@ -104,6 +110,7 @@ function validateUpsertion({ iterations, saltedPassword }: Upsertion): ApiError 
     error: ErrorCode.UNACCEPTABLE_CREDENTIAL,
     message,
   });
+
   if (iterations < MIN_SCRAM_ITERATIONS) return buildCredentialError('Too few iterations');
   if (iterations > MAX_ITERATIONS) return buildCredentialError('Too many iterations');
   // Java's Mac rejects an empty key, and Kafka does not handle that.

@@ -50,8 +50,10 @@ class ListInterner<T> {
     const [firstItem] = list;
     if (firstItem === undefined) return this.#emptyList;
     if (list.length > 1) return list.slice();
+
     const cachedList = this.#singletonLists.get(firstItem);
     if (cachedList !== undefined) return cachedList;
+
     const singletonList: readonly T[] = [firstItem];
     this.#singletonLists.set(firstItem, singletonList);
     return singletonList;
@@ -95,6 +97,7 @@ export function applyPartitionChange(
   const replicas = brokerLists.intern(record.replicas ?? oldPartition.replicas);
   const { leader = NO_LEADER_CHANGE, leaderRecoveryState = NO_RECOVERY_CHANGE } = record;
   const hasLeaderChange = leader !== NO_LEADER_CHANGE;
+
   return {
     index: oldPartition.index,
     replicas,

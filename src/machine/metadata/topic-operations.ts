@@ -41,8 +41,9 @@ export interface FileSystemNameRules {
   readonly hasReservedDeviceNames: boolean;
 }
 
-/** If `diskNames` is undefined, every topic name is usable, and no two names share a directory. */
+/** Without name rules, every topic name is usable, and no two names share a directory. */
 export type CreateTopicsContext = ControllerContext & {
+  /** The rules of the file systems for directory names. */
   readonly diskNames?: FileSystemNameRules | undefined;
 };
 
@@ -64,6 +65,7 @@ export function* createTopics(
   const candidates = request.topics.filter(
     ({ name }) => !duplicates.has(name) && name !== CLUSTER_METADATA_TOPIC,
   );
+
   const defaultPartitions = context.brokerConfigs.int('num.partitions');
   if (countRequestedPartitions(candidates, defaultPartitions) > MAX_PARTITIONS_PER_REQUEST) {
     const error = {
@@ -75,6 +77,7 @@ export function* createTopics(
       reply: request.topics.map(({ name }) => buildTopicErrorResult(name, error)),
     };
   }
+
   const records: MetadataRecordDraft[] = [];
   const namesByLowerCase = indexNamesByLowerCase(context);
   const results: TopicResult[] = [];
@@ -82,12 +85,14 @@ export function* createTopics(
     results.push(yield* createTopic(topic, records, context, namesByLowerCase));
     yield;
   }
+
   if (records.length > MAX_RECORDS_PER_OPERATION) {
     return {
       records: [],
       reply: request.topics.map(({ name }) => buildTopicErrorResult(name, BATCH_TOO_LARGE_ERROR)),
     };
   }
+
   for (const name of duplicates) {
     results.push(
       buildTopicErrorResult(name, {
@@ -96,15 +101,15 @@ export function* createTopics(
       }),
     );
   }
-  if (
-    request.topics.some(({ name }) => name === CLUSTER_METADATA_TOPIC) &&
-    !duplicates.has(CLUSTER_METADATA_TOPIC)
-  ) {
+
+  const requestsMetadataTopic = request.topics.some(({ name }) => name === CLUSTER_METADATA_TOPIC);
+  if (requestsMetadataTopic && !duplicates.has(CLUSTER_METADATA_TOPIC)) {
     const message = `Creation of internal topic ${CLUSTER_METADATA_TOPIC} is prohibited.`;
     results.push(
       buildTopicErrorResult(CLUSTER_METADATA_TOPIC, { error: ErrorCode.INVALID_REQUEST, message }),
     );
   }
+
   return { records: request.validateOnly ? [] : records, reply: failAllIfMessageTooLong(results) };
 }
 
@@ -127,11 +132,15 @@ function* createTopic(
     validateNewTopicName(name, context) ??
     validateNameForFileSystem(name, context, namesByLowerCase);
   if (nameError !== null) return buildTopicErrorResult(name, nameError);
+
   const configs = validateNewTopicConfigs(topic, context);
   if ('error' in configs) return buildTopicErrorResult(name, configs);
-  const partitions = yield* topic.assignments.length > 0
-    ? createManuallyAssignedPartitions(topic, context)
-    : createAutoPlacedPartitions(topic, context);
+
+  const partitionCreation =
+    topic.assignments.length > 0
+      ? createManuallyAssignedPartitions(topic, context)
+      : createAutoPlacedPartitions(topic, context);
+  const partitions = yield* partitionCreation;
   if ('error' in partitions) return buildTopicErrorResult(name, partitions);
   if (!context.mayChangePartitions(partitions.length)) {
     return buildTopicErrorResult(name, MUTATION_QUOTA_EXCEEDED_ERROR);
@@ -144,11 +153,15 @@ function* createTopic(
     topicId,
     resolveReplicationFactor(topic, context),
   );
+
   const version = getRecordVersions(context.image).partitionRecord;
   records.push({ kind: 'TopicRecord', value: { name, topicId } }, ...configs.records);
   yield* forEachStepwise(partitions, (partition) =>
     records.push(buildPartitionRecord(topicId, partition, version)),
   );
+
+  const layers = buildConfigLayers(context.image, context.nodeId, context.brokerConfigs);
+  const effectiveConfigs = describeCreatedTopicConfigs(configs.configs, layers);
   return {
     name,
     topicId,
@@ -157,10 +170,7 @@ function* createTopic(
     topicConfigErrorCode: ErrorCode.NONE,
     numPartitions: partitions.length,
     replicationFactor: partitions[0]?.replicas.length ?? 0,
-    configs: describeCreatedTopicConfigs(
-      configs.configs,
-      buildConfigLayers(context.image, context.nodeId, context.brokerConfigs),
-    ).map((config) => ({
+    configs: effectiveConfigs.map((config) => ({
       name: config.name,
       value: config.value,
       readOnly: false,
@@ -178,6 +188,7 @@ function validateNewTopicName(name: string, context: ControllerContext): ApiErro
   if (context.image.topicsByName.has(name)) {
     return { error: ErrorCode.TOPIC_ALREADY_EXISTS, message: `Topic '${name}' already exists.` };
   }
+
   const [collidingName] = context.image.findCollidingTopics(name) ?? [];
   if (collidingName !== undefined) {
     return {
@@ -185,18 +196,16 @@ function validateNewTopicName(name: string, context: ControllerContext): ApiErro
       message: `Topic '${name}' collides with existing topic: ${collidingName}`,
     };
   }
+
   const message = findTopicNameError(name);
   return message === null ? null : { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message };
 }
 
 function indexNamesByLowerCase({ image, diskNames }: CreateTopicsContext): TopicNamesByLowerCase {
   if (diskNames?.isCaseInsensitive !== true) return undefined;
-  return new Map(
-    [CLUSTER_METADATA_TOPIC, ...image.topicsByName.keys()].map((name) => [
-      name.toLowerCase(),
-      name,
-    ]),
-  );
+
+  const topicNames = [CLUSTER_METADATA_TOPIC, ...image.topicsByName.keys()];
+  return new Map(topicNames.map((name) => [name.toLowerCase(), name]));
 }
 
 /**
@@ -212,12 +221,14 @@ function validateNameForFileSystem(
     error: ErrorCode.INVALID_TOPIC_EXCEPTION,
     message,
   });
+
   const collidingName = namesByLowerCase?.get(name.toLowerCase());
   if (collidingName !== undefined) {
     return buildInvalidTopicError(
       `Topic '${name}' collides with existing topic: ${collidingName}; the broker's disk does not tell upper case from lower case`,
     );
   }
+
   if (diskNames?.hasReservedDeviceNames !== true || !isWindowsDeviceName(name)) return null;
   return buildInvalidTopicError(
     `Topic name is invalid: '${name}' is the name of a device on the broker's system`,
@@ -250,6 +261,7 @@ export function* deleteTopics(
     error: ErrorCode.INVALID_REQUEST,
     message,
   });
+
   const names: string[] = [...request.topicNames];
   const ids: string[] = [];
   for (const { name, topicId } of request.topics) {
@@ -271,6 +283,7 @@ export function* deleteTopics(
       );
     }
   }
+
   const duplicateNames = findDuplicates(names);
   const duplicateIds = findDuplicates(ids);
   for (const name of duplicateNames) {
@@ -287,12 +300,14 @@ export function* deleteTopics(
     if (topic === undefined) addResult(null, id, UNKNOWN_TOPIC_ID);
     else topicsToDelete.set(id, topic);
   }
+
   for (const name of names) {
     if (duplicateNames.has(name)) continue;
     const topic = context.image.topicsByName.get(name);
     if (topic === undefined) {
       addResult(name, ZERO_UUID, UNKNOWN_TOPIC);
     } else if (topicsToDelete.has(topic.id) || duplicateIds.has(topic.id)) {
+      // The response reports an error for this topic, so it must not be deleted by its id, either.
       topicsToDelete.delete(topic.id);
       addResult(
         name,
@@ -306,16 +321,19 @@ export function* deleteTopics(
     }
     yield;
   }
+
   const records: MetadataRecordDraft[] = [];
   for (const topic of topicsToDelete.values()) {
     if (!context.mayChangePartitions(topic.partitions.size)) {
       addResult(topic.name, topic.id, MUTATION_QUOTA_EXCEEDED_ERROR);
       continue;
     }
+
     records.push({ kind: 'RemoveTopicRecord', value: { topicId: topic.id } });
     addResult(topic.name, topic.id, { error: ErrorCode.NONE, message: null });
     yield;
   }
+
   return { records, reply: results };
 }
 
@@ -327,6 +345,7 @@ export function* createPartitions(
   const results: Response<'createPartitions'>['results'][number][] = [];
   const records: MetadataRecordDraft[] = [];
   const version = getRecordVersions(context.image).partitionRecord;
+
   let additionalCount = 0;
   for (const { name, count } of request.topics) {
     const existingCount = context.image.topicsByName.get(name)?.partitions.size;
@@ -343,6 +362,7 @@ export function* createPartitions(
     }));
     return { records: [], reply };
   }
+
   for (const name of duplicates) {
     results.push({
       name,
@@ -350,6 +370,7 @@ export function* createPartitions(
       errorMessage: 'Duplicate topic name.',
     });
   }
+
   for (const topic of request.topics) {
     if (duplicates.has(topic.name)) continue;
     const image = context.image.topicsByName.get(topic.name);
@@ -357,6 +378,7 @@ export function* createPartitions(
       image === undefined
         ? { ...UNKNOWN_TOPIC, message: null }
         : yield* createAdditionalPartitions(topic, image, context);
+
     const { error, message } =
       'error' in newPartitions ? newPartitions : { error: ErrorCode.NONE, message: null };
     if (image !== undefined && !('error' in newPartitions)) {
@@ -364,14 +386,22 @@ export function* createPartitions(
         records.push(buildPartitionRecord(image.id, partition, version)),
       );
     }
+
     results.push({ name: topic.name, errorCode: error, errorMessage: message });
     yield;
   }
+
   return { records: request.validateOnly ? [] : records, reply: results };
 }
 
 /** Values that occur more than once. */
 function findDuplicates(values: readonly string[]): ReadonlySet<string> {
   const seenValues = new Set<string>();
-  return new Set(values.filter((value) => seenValues.has(value) || !seenValues.add(value)));
+  const duplicates = new Set<string>();
+  for (const value of values) {
+    if (seenValues.has(value)) duplicates.add(value);
+    else seenValues.add(value);
+  }
+
+  return duplicates;
 }

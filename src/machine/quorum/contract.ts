@@ -2,8 +2,8 @@
  * The contract between the quorum machine and its host: options, the view of the log, inputs and
  * effects.
  *
- * The host passes one input at a time to `step`, and starts the effects in their order before the
- * next step. After each step it reads `role`, `epoch`, `highWatermark` and `wakeAtMs` from the
+ * The host passes one input at a time to `stepQuorum`, and starts the effects in their order before
+ * the next step. After each step it reads `role`, `epoch`, `highWatermark` and `wakeAtMs` from the
  * state. The machine itself holds back messages until the election state on which they depend is
  * stored, so the host sends them at once.
  */

@@ -18,6 +18,7 @@ export const OBSERVER_SESSION_TIMEOUT_MS = 300_000;
 export function describeQuorum(quorum: Quorum, now: Instant): QuorumDescription | undefined {
   const { leadership } = quorum;
   if (leadership === undefined) return undefined;
+
   const leaderProgress = {
     endOffset: quorum.log.endOffset,
     lastFetchMs: now.timeMs,
@@ -27,15 +28,14 @@ export function describeQuorum(quorum: Quorum, now: Instant): QuorumDescription 
   const isObserver = (replica: ReplicaProgress): boolean =>
     now.monotonicMs - replica.lastContactMs < OBSERVER_SESSION_TIMEOUT_MS &&
     !voters.some((voter) => matchesReplica(voter, replica));
+
   return {
     highWatermark: getLeaderHighWatermark(quorum),
-    voters: voters.map((voter) => ({
-      ...describeReplica(
-        voter,
-        voter.id === quorum.leaderId ? leaderProgress : findReplicaProgress(leadership, voter),
-      ),
-      endpoints: voter.endpoints,
-    })),
+    voters: voters.map((voter) => {
+      const progress =
+        voter.id === quorum.leaderId ? leaderProgress : findReplicaProgress(leadership, voter);
+      return { ...describeReplica(voter, progress), endpoints: voter.endpoints };
+    }),
     observers: leadership.replicas
       .filter(isObserver)
       .map((replica) => describeReplica(replica, replica)),
@@ -60,6 +60,7 @@ export function buildUpgradedVoterSet(quorum: Quorum): readonly Voter[] | undefi
       ? [getLocalVoter(quorum)]
       : (quorum.leadership?.reportedVotersById.get(id) ?? []),
   );
+
   const isComplete = quorum.role === 'leader' && voters.length === votersOf(quorum).length;
   return isComplete && voters.every(({ maxVersion }) => maxVersion >= 1) ? voters : undefined;
 }
@@ -68,5 +69,7 @@ export function buildUpgradedVoterSet(quorum: Quorum): readonly Voter[] | undefi
 export function getLocalVoter(quorum: Quorum): Voter {
   const { self } = quorum.options;
   if (self.endpoints.length > 0) return self;
-  return { ...self, endpoints: votersOf(quorum).find(({ id }) => id === self.id)?.endpoints ?? [] };
+
+  const listedVoter = votersOf(quorum).find(({ id }) => id === self.id);
+  return { ...self, endpoints: listedVoter?.endpoints ?? [] };
 }

@@ -71,17 +71,21 @@ export function handleVoteRequest(quorum: Quorum, request: VoteRequest): QuorumR
     ? validateSender(quorum, candidate.id, epoch)
     : ErrorCode.INVALID_REQUEST;
   if (errorCode !== ErrorCode.NONE) return { errorCode, isGranted: false };
+
   adoptLeaderAndEpoch(quorum, { id: -1, epoch, endpoints: [] });
   if (!isForThisNode(quorum, request.voter)) {
     return { errorCode: ErrorCode.INVALID_VOTER_KEY, isGranted: false };
   }
   if (candidate.id === quorum.options.self.id) return { errorCode, isGranted: false };
+
   if (logEnd.endOffset === 0) {
     clearLegacyLeaderIfMatches(quorum, candidate.id);
     endAbstention(quorum);
   } else {
     recordBootstrapObjection(quorum, candidate.id);
   }
+
+  // A voter that may have lost its disk could help to elect a leader that lacks committed records.
   if (isAbstaining(quorum)) return { errorCode, isGranted: false };
   return {
     errorCode,
@@ -90,12 +94,11 @@ export function handleVoteRequest(quorum: Quorum, request: VoteRequest): QuorumR
 }
 
 function decidePreVote(quorum: Quorum, request: VoteRequest): boolean {
-  if (
-    quorum.role === 'leader' ||
-    (quorum.role === 'follower' && quorum.leaderContact === 'alive')
-  ) {
-    return false;
-  }
+  // Otherwise, one voter with a bad connection could depose a leader that works.
+  const hasLiveLeader =
+    quorum.role === 'leader' || (quorum.role === 'follower' && quorum.leaderContact === 'alive');
+  if (hasLiveLeader) return false;
+
   const logComparison = compareLogEnds(request.logEnd, getStableLogEnd(quorum));
   const rivalVoter = votersOf(quorum).find(({ id }) => id === request.candidate.id);
   const channel =
@@ -104,6 +107,7 @@ function decidePreVote(quorum: Quorum, request: VoteRequest): boolean {
       : undefined;
   // The rival is up and has no leader, so it would now grant this node's request.
   if (logComparison < 0 && channel !== undefined) channel.readyAtMs = quorum.nowMs;
+
   // If two requests cross, both voters would become candidates and split the vote. The lower id
   // goes first.
   const areRequestsConcurrent =
@@ -115,14 +119,12 @@ function decidePreVote(quorum: Quorum, request: VoteRequest): boolean {
     quorum.log.endOffset === 0 &&
     hasMajority(quorum) &&
     canBecomeCandidate(quorum);
-  if (
+  const hasPrecedence =
     logComparison === 0 &&
     (areRequestsConcurrent || isBootstrappingCluster) &&
-    quorum.options.self.id < request.candidate.id &&
-    canBecomeCandidate(quorum)
-  ) {
-    return false;
-  }
+    quorum.options.self.id < request.candidate.id;
+  if (hasPrecedence && canBecomeCandidate(quorum)) return false;
+
   if (isBootstrappingCluster) quorum.responsesByVoterId.delete(request.candidate.id);
   return logComparison >= 0 && canVoteForCandidate(quorum, request);
 }
@@ -131,13 +133,14 @@ function tryGrantVote(quorum: Quorum, request: VoteRequest): boolean {
   // A voter of Apache Kafka that has lost an election asks for it again after a restart, although
   // it has the winner's records.
   if (quorum.leaderId >= 0 || request.logEnd.epoch === request.epoch) return false;
+  // With a second vote in one epoch, two candidates could each have a majority.
   if (quorum.votedFor !== undefined) return matchesReplica(quorum.votedFor, request.candidate);
-  if (
-    compareLogEnds(request.logEnd, getStableLogEnd(quorum)) < 0 ||
-    !canVoteForCandidate(quorum, request)
-  ) {
-    return false;
-  }
+
+  // A candidate whose log is behind may lack committed records, and would have them truncated.
+  const isCandidateBehind = compareLogEnds(request.logEnd, getStableLogEnd(quorum)) < 0;
+  if (isCandidateBehind || !canVoteForCandidate(quorum, request)) return false;
+
+  // The response waits until the vote is on disk, or this node could vote again after a crash.
   quorum.votedFor = { id: request.candidate.id, directoryId: request.candidate.directoryId };
   quorum.pendingStateWrite = 'urgent';
   transitionToRole(quorum, 'unattached', pickElectionTimeoutMs(quorum));
@@ -154,20 +157,18 @@ export function pollElection(quorum: Quorum): void {
     isLogSynced(quorum) &&
     !quorum.isStalled &&
     (!isAbstaining(quorum) || quorum.log.endOffset === 0);
-  if (
-    quorum.role === 'prospective' &&
-    hasMajority(quorum) &&
-    isReady &&
-    (quorum.log.endOffset > 0 || !awaitOtherVoters(quorum))
-  ) {
+  const hasWonPreVote = quorum.role === 'prospective' && hasMajority(quorum);
+  if (hasWonPreVote && isReady && (quorum.log.endOffset > 0 || !awaitOtherVoters(quorum))) {
     endAbstention(quorum);
     voteForSelf(quorum);
     quorum.electionAttempts++;
     transitionToRole(quorum, 'candidate', pickElectionTimeoutMs(quorum));
   }
+
   if (quorum.role === 'candidate' && hasMajority(quorum)) {
     return becomeLeader(quorum, listGrantingVoterIds(quorum));
   }
+
   for (const voter of listOtherVoters(quorum)) {
     if (!quorum.responsesByVoterId.has(voter.id)) sendVoteRequest(quorum, voter);
   }
@@ -191,13 +192,10 @@ function sendVoteRequest(quorum: Quorum, voter: Voter): void {
  * not answer at all.
  */
 export function probeLeader(quorum: Quorum): void {
-  if (
-    !lacksLeaderChangeRecord(quorum) ||
-    quorum.electedEpoch === quorum.epoch ||
-    !isVoter(quorum)
-  ) {
-    return;
-  }
+  const needsProofOfElection =
+    lacksLeaderChangeRecord(quorum) && quorum.electedEpoch !== quorum.epoch;
+  if (!needsProofOfElection || !isVoter(quorum)) return;
+
   for (const voter of listOtherVoters(quorum)) {
     if (voter.id === quorum.leaderId) sendVoteRequest(quorum, voter);
   }
@@ -221,26 +219,26 @@ export function handleVoteResponse(
   if (response.leader.id === id && response.leader.epoch === quorum.epoch) {
     quorum.electedEpoch = quorum.epoch;
   }
+
   const isValidResponse =
     response.errorCode === ErrorCode.NONE && response.leader.epoch === request.epoch;
   const isGranted = isValidResponse && response.isGranted === true;
+  const isRefused =
+    !isGranted &&
+    (response.errorCode === ErrorCode.NONE || response.errorCode === ErrorCode.FENCED_LEADER_EPOCH);
   if (isGranted) {
     clearLegacyLeaderIfMatches(quorum, id);
-  } else if (
-    response.errorCode === ErrorCode.NONE ||
-    response.errorCode === ErrorCode.FENCED_LEADER_EPOCH
-  ) {
+  } else if (isRefused) {
     recordBootstrapObjection(quorum, id);
   } else {
     handleVoteFailure(quorum, request);
   }
   if (!isGranted || quorum.role === 'follower') backOff(quorum, channel);
-  if (
-    request.epoch !== quorum.epoch ||
-    quorum.role !== (request.isPreVote ? 'prospective' : 'candidate')
-  ) {
-    return;
-  }
+
+  // A late pre-vote, or a vote of an earlier epoch, must not count towards this majority.
+  const requestingRole = request.isPreVote ? 'prospective' : 'candidate';
+  if (request.epoch !== quorum.epoch || quorum.role !== requestingRole) return;
+
   if (isGranted) {
     quorum.responsesByVoterId.set(id, true);
   } else if (isValidResponse && !request.isPreVote) {
@@ -259,10 +257,10 @@ export function handleVoteFailure(quorum: Quorum, { voter }: VoteRequest): void 
  * the whole fetch timeout.
  */
 export function assumePreVoteGranted(quorum: Quorum, { voter }: VoteRequest): void {
-  if (
-    quorum.role === 'prospective' &&
-    quorum.nowMs - quorum.lastContactMs >= quorum.options.timeouts.fetchTimeoutMs
-  ) {
+  if (quorum.role !== 'prospective') return;
+
+  const leaderSilenceMs = quorum.nowMs - quorum.lastContactMs;
+  if (leaderSilenceMs >= quorum.options.timeouts.fetchTimeoutMs) {
     quorum.responsesByVoterId.set(voter.id, true);
   }
 }
@@ -273,9 +271,11 @@ export function handleBeginQuorumEpoch(
 ): QuorumResponseBody {
   const errorCode = validateSender(quorum, leader.id, leader.epoch);
   if (errorCode !== ErrorCode.NONE) return { errorCode };
+
   adoptLeaderAndEpoch(quorum, leader);
   quorum.electedEpoch = quorum.epoch;
   if (quorum.leaderContact === 'untried') quorum.leaderContact = 'alive';
+
   return isForThisNode(quorum, voter)
     ? SUCCESS_RESPONSE
     : { errorCode: ErrorCode.INVALID_VOTER_KEY };
@@ -287,13 +287,16 @@ export function handleEndQuorumEpoch(
 ): QuorumResponseBody {
   const errorCode = validateSender(quorum, leader.id, leader.epoch);
   if (errorCode !== ErrorCode.NONE) return { errorCode };
+
   adoptLeaderAndEpoch(quorum, leader);
   if (quorum.role !== 'follower' || quorum.leaderId !== leader.id) return SUCCESS_RESPONSE;
+
+  // The successors start their elections one after another, so that they do not split the vote.
   const index = successors.findIndex((successor) => matchesReplica(successor, quorum.options.self));
+  const successorRank = index < 0 ? successors.length : index;
+  const electionAtMs = quorum.nowMs + estimateRoundTripMs(quorum) * successorRank;
   quorum.leaderContact = 'lost';
-  quorum.deadlineMs = Math.min(
-    quorum.deadlineMs,
-    quorum.nowMs + estimateRoundTripMs(quorum) * (index < 0 ? successors.length : index),
-  );
+  quorum.deadlineMs = Math.min(quorum.deadlineMs, electionAtMs);
+
   return SUCCESS_RESPONSE;
 }

@@ -71,10 +71,12 @@ export function awaitOtherVoters(quorum: Quorum): boolean {
   let latestDeadlineMs = -Infinity;
   for (const { id, endpoints } of listOtherVoters(quorum)) {
     if (quorum.responsesByVoterId.has(id)) continue;
+
     const channel = findRequestChannel(quorum, 'vote', selectListenerAddress(quorum, endpoints));
     if (channel !== undefined && !quorum.consentDeadlineMsByVoterId.has(id)) {
       channel.readyAtMs = quorum.nowMs;
     }
+
     const deadlineMs = getOrAdd(
       quorum.consentDeadlineMsByVoterId,
       id,
@@ -82,6 +84,8 @@ export function awaitOtherVoters(quorum: Quorum): boolean {
     );
     latestDeadlineMs = Math.max(latestDeadlineMs, deadlineMs);
   }
-  if (latestDeadlineMs > quorum.nowMs) scheduleWakeUp(quorum, latestDeadlineMs);
-  return latestDeadlineMs > quorum.nowMs;
+
+  const mustWait = latestDeadlineMs > quorum.nowMs;
+  if (mustWait) scheduleWakeUp(quorum, latestDeadlineMs);
+  return mustWait;
 }

@@ -40,20 +40,19 @@ const getLeaderAddress = (quorum: Quorum): Address | undefined =>
 export function pollFollower(quorum: Quorum): void {
   // The leader takes the fetch offset as a promise that everything before it is on disk.
   if (!isLogSynced(quorum)) return;
+
   const leader = getLeaderAddress(quorum);
   const isFollowing =
     quorum.role === 'follower' && quorum.leaderContact !== 'lost' && leader !== undefined;
   if (isFollowing) {
-    maybeSendRequest(
-      quorum,
-      leader,
-      buildNextFetchRequest(
-        quorum,
-        Math.min(MAX_FETCH_WAIT_MS, Math.ceil(quorum.options.timeouts.fetchTimeoutMs / 4)),
-      ),
+    const maxWaitMs = Math.min(
+      MAX_FETCH_WAIT_MS,
+      Math.ceil(quorum.options.timeouts.fetchTimeoutMs / 4),
     );
+    maybeSendRequest(quorum, leader, buildNextFetchRequest(quorum, maxWaitMs));
     return maybeSendUpdateVoter(quorum, leader);
   }
+
   // All known nodes are asked at once, so that one that does not answer delays nothing.
   const request = buildNextFetchRequest(quorum, 0);
   maybeSendRequest(quorum, leader, request);
@@ -72,6 +71,7 @@ function buildNextFetchRequest(
   if (snapshotDownload !== undefined) {
     return { kind: 'fetchSnapshot', epoch, replica, ...snapshotDownload };
   }
+
   const highWatermark = quorum.highWatermark > 0 ? quorum.highWatermark : -1;
   return {
     kind: 'fetch',
@@ -91,6 +91,7 @@ function maybeSendUpdateVoter(quorum: Quorum, leader: Address): void {
       ? !quorum.responsesByVoterId.has(quorum.leaderId)
       : isVoterEntryOutdated(loggedVoters.voters, quorum.options.self);
   if (!isNeeded || quorum.leaderContact !== 'alive' || !isVoter(quorum)) return;
+
   maybeSendRequest(quorum, leader, {
     kind: 'updateRaftVoter',
     epoch: quorum.epoch,
@@ -107,11 +108,10 @@ export function handleFetchFailure(quorum: Quorum, channel: RequestChannel): voi
   if (quorum.role !== 'follower' || !isSameAddress(channel.destination, getLeaderAddress(quorum))) {
     return;
   }
+
   if (quorum.leaderContact !== 'lost') {
-    quorum.deadlineMs = Math.min(
-      quorum.deadlineMs,
-      quorum.nowMs + addJitter(quorum, estimateRoundTripMs(quorum)),
-    );
+    const electionAtMs = quorum.nowMs + addJitter(quorum, estimateRoundTripMs(quorum));
+    quorum.deadlineMs = Math.min(quorum.deadlineMs, electionAtMs);
   }
   quorum.leaderContact = 'lost';
   // A bootstrap address may lead to another node with the next connection.
@@ -129,6 +129,7 @@ export function handleFetchResponse(
   if (errorCode === ErrorCode.SNAPSHOT_NOT_FOUND || errorCode === ErrorCode.POSITION_OUT_OF_RANGE) {
     return abortSnapshotDownload(quorum, channel);
   }
+
   const isFromLeader =
     leader.epoch === quorum.epoch && leader.id >= 0 && leader.id !== quorum.options.self.id;
   if (errorCode !== ErrorCode.NONE || !isFromLeader) {
@@ -136,15 +137,18 @@ export function handleFetchResponse(
     if (quorum.channels.includes(channel)) handleFetchFailure(quorum, channel);
     return;
   }
+
   if (quorum.role !== 'follower') transitionToRole(quorum, 'follower', 0);
   quorum.deadlineMs = quorum.nowMs + Math.max(1, quorum.options.timeouts.fetchTimeoutMs);
   quorum.leaderContact = 'alive';
   quorum.lastContactMs = quorum.nowMs;
   quorum.leaderAddress = channel.destination;
+
   // Other fetches in flight describe the log as it was before this response.
   quorum.channels = quorum.channels.filter(
     ({ kind }) => kind !== 'fetch' && kind !== 'fetchSnapshot',
   );
+
   if (request.kind === 'fetchSnapshot') applySnapshotChunk(quorum, request, response);
   else applyFetchResult(quorum, response);
 }
@@ -154,12 +158,12 @@ function applyFetchResult(
   { divergingEpoch, snapshot, hasRecords, highWatermark = -1 }: QuorumResponse,
 ): void {
   if (divergingEpoch !== undefined) {
-    startWrite(
-      quorum,
-      { kind: 'truncate', offset: computeTruncationOffset(quorum, divergingEpoch) },
-      -1,
-    );
+    // The leader lacks these records, so they were never committed. Its high watermark is ignored,
+    // since the remaining log may still differ from the leader's.
+    const offset = computeTruncationOffset(quorum, divergingEpoch);
+    startWrite(quorum, { kind: 'truncate', offset }, -1);
   } else if (snapshot !== undefined) {
+    // The snapshot will replace the whole log, so it must cover all that is committed here.
     assertCommittedRecordsKept(quorum, snapshot.endOffset);
     quorum.snapshotDownload = { snapshot, position: 0 };
   } else if (hasRecords === true) {
@@ -175,6 +179,7 @@ function computeTruncationOffset(quorum: Quorum, divergingEpoch: EpochEnd): numb
     localEpochEnd.leaderEpoch < 0
       ? divergingEpoch.endOffset
       : Math.min(divergingEpoch.endOffset, localEpochEnd.endOffset);
+
   // If no record can be removed, the snapshot itself has an epoch that the leader's log lacks.
   assertCommittedRecordsKept(quorum, Math.min(offset, quorum.log.endOffset - 1));
   return offset;
@@ -194,8 +199,10 @@ function applySnapshotChunk(
 ): void {
   quorum.snapshotDownload = undefined;
   if (snapshotChunk?.position !== position || snapshotChunk.sizeBytes === 0) return;
-  const isLast = position + snapshotChunk.sizeBytes >= snapshotChunk.snapshotBytes;
-  if (!isLast) quorum.snapshotDownload = { snapshot, position: position + snapshotChunk.sizeBytes };
+
+  const nextPosition = position + snapshotChunk.sizeBytes;
+  const isLast = nextPosition >= snapshotChunk.snapshotBytes;
+  if (!isLast) quorum.snapshotDownload = { snapshot, position: nextPosition };
   startWrite(
     quorum,
     { kind: 'writeSnapshot', snapshot, position, isLast },
@@ -221,10 +228,10 @@ export function finishWrite(quorum: Quorum): void {
 }
 
 function updateFollowerHighWatermark(quorum: Quorum, highWatermark: number): void {
-  quorum.highWatermark = Math.max(
-    quorum.highWatermark,
-    Math.min(highWatermark, quorum.log.endOffset),
-  );
+  // The leader may have committed records that this node has not fetched yet.
+  const localCommittedOffset = Math.min(highWatermark, quorum.log.endOffset);
+  quorum.highWatermark = Math.max(quorum.highWatermark, localCommittedOffset);
+
   if (highWatermark > 0 && quorum.highWatermark >= highWatermark) endAbstention(quorum);
   clearLegacyLeaderIfElectionSeen(quorum);
 }

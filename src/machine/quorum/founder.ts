@@ -1,7 +1,7 @@
 /**
- * The rule for data of earlier releases, in which the first listed voter, the founder, committed
- * records alone. Until a node knows that no such records can be lost, it helps to elect only a
- * leader that has them. SPEC.md has the rule and its limits.
+ * The rule for data of earlier releases, in which the first listed voter, the legacy leader or
+ * founder, committed records alone. Until a node knows that no such records can be lost, it helps
+ * to elect only a leader that has them. SPEC.md has the rule and its limits.
  */
 import type { VoteRequest } from './messages.ts';
 import type { Quorum } from './quorum.ts';
@@ -38,14 +38,13 @@ export function clearLegacyLeaderIfMatches(quorum: Quorum, voterId: number): voi
  */
 export function clearLegacyLeaderIfElectionSeen(quorum: Quorum): void {
   if (quorum.legacyLeaderId < 0) return;
+
   const { voters, leaderChangeVoterIds } = quorum.log;
-  if (
+  const hasSeenElection =
     voters !== undefined ||
     leaderChangeVoterIds.length > 1 ||
-    (lacksLeaderChangeRecord(quorum) && quorum.electedEpoch === quorum.epoch)
-  ) {
-    clearLegacyLeader(quorum);
-  }
+    (lacksLeaderChangeRecord(quorum) && quorum.electedEpoch === quorum.epoch);
+  if (hasSeenElection) clearLegacyLeader(quorum);
 }
 
 /**

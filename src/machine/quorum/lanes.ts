@@ -36,8 +36,8 @@ export function scheduleWakeUp(quorum: Quorum, wakeTimeMs: number): void {
 }
 
 /**
- * Sends nothing while the lane is busy or pauses. Callers repeat their request in every step for as
- * long as they need it.
+ * Sends nothing while the channel is busy or backs off. Callers repeat their request in every step
+ * for as long as they need it.
  */
 export function maybeSendRequest(
   quorum: Quorum,
@@ -45,6 +45,7 @@ export function maybeSendRequest(
   request: QuorumRequest,
 ): void {
   if (destination === undefined) return;
+
   let channel = findRequestChannel(quorum, request.kind, destination);
   if (channel === undefined) {
     channel = {
@@ -56,9 +57,12 @@ export function maybeSendRequest(
     };
     quorum.channels.push(channel);
   }
+
   if (channel.inFlight !== undefined) return;
   if (channel.readyAtMs > quorum.nowMs) return scheduleWakeUp(quorum, channel.readyAtMs);
-  const requestId = ++quorum.lastRequestId;
+
+  quorum.lastRequestId++;
+  const requestId = quorum.lastRequestId;
   channel.inFlight = { requestId, request, sentAtMs: quorum.nowMs };
   quorum.heldMessages.push({ kind: 'send', requestId, destination: channel.destination, request });
 }

@@ -47,7 +47,7 @@ import {
 export const getBeginEpochIntervalMs = (quorum: Quorum): number =>
   Math.max(1, quorum.options.timeouts.fetchTimeoutMs / 2);
 
-/** Returns undefined if the fetch is parked. */
+/** Returns undefined if the fetch has to wait for new data. */
 export function handleFetchRequest(
   quorum: Quorum,
   requestId: number,
@@ -60,23 +60,27 @@ export function handleFetchRequest(
   const errorCode = isValid ? validateLeaderEpoch(quorum, epoch) : ErrorCode.INVALID_REQUEST;
   const { leadership } = quorum;
   if (errorCode !== ErrorCode.NONE || leadership === undefined) return { errorCode };
+
   const progress = recordReplicaContact(quorum, leadership, request.replica, logEnd.endOffset);
   const divergence = findLogDivergence(quorum, logEnd);
   if (divergence !== undefined) {
     return { errorCode, highWatermark: getLeaderHighWatermark(quorum), ...divergence };
   }
+
+  // The fetch offset acknowledges records only if the logs agree. Otherwise, a follower with other
+  // records at these offsets would count towards a commit.
   if (progress !== undefined) {
     updateFetchProgress(progress, logEnd.endOffset, quorum.log.endOffset, timeMs);
   }
   advanceHighWatermark(quorum);
+
   const highWatermark = getLeaderHighWatermark(quorum);
-  if (
+  const canRespondNow =
     maxWaitMs === 0 ||
     logEnd.endOffset < quorum.log.endOffset ||
-    request.highWatermark < highWatermark
-  ) {
-    return buildFetchResponse(quorum, request);
-  }
+    request.highWatermark < highWatermark;
+  if (canRespondNow) return buildFetchResponse(quorum, request);
+
   leadership.delayedFetches.push({
     requestId,
     request,
@@ -102,11 +106,13 @@ function findLogDivergence(
   const { snapshot, startOffset } = log;
   if (endOffset === 0) return snapshot && { snapshot };
   if (snapshot?.endOffset === endOffset && snapshot.epoch === epoch) return undefined;
+
   const epochEnd = log.endOffsetForEpoch(epoch);
   // The log cannot tell where an epoch ends if none of its records are left.
   const isBeforeStart =
     startOffset > 0 && (endOffset < startOffset || epochEnd.endOffset <= startOffset);
   if (isBeforeStart && snapshot !== undefined) return { snapshot };
+
   if (epochEnd.leaderEpoch === epoch && epochEnd.endOffset >= endOffset) return undefined;
   return { divergingEpoch: { epoch: epochEnd.leaderEpoch, endOffset: epochEnd.endOffset } };
 }
@@ -119,21 +125,21 @@ function recordReplicaContact(
   requestedOffset: number,
 ): ReplicaProgress | undefined {
   if (id < 0 || id === quorum.options.self.id) return undefined;
+
   const existingReplica = leadership.replicas.find(
     (replica) => replica.id === id && replica.directoryId === directoryId,
   );
   if (existingReplica !== undefined) {
     // A replica that asks for the same data again gets no responses. It must not keep a leader in
     // office that cannot commit.
-    if (
+    const isFollowing =
       requestedOffset !== existingReplica.lastRequestedOffset ||
-      requestedOffset === quorum.log.endOffset
-    ) {
-      existingReplica.lastContactMs = quorum.nowMs;
-    }
+      requestedOffset === quorum.log.endOffset;
+    if (isFollowing) existingReplica.lastContactMs = quorum.nowMs;
     existingReplica.lastRequestedOffset = requestedOffset;
     return existingReplica;
   }
+
   const initialProgress = {
     endOffset: -1,
     lastFetchMs: -1,
@@ -147,6 +153,7 @@ function recordReplicaContact(
     lastRequestedOffset: requestedOffset,
     ...initialProgress,
   };
+
   // A static voter with a new directory no longer has what the old one had.
   const voter = votersOf(quorum).find((knownVoter) => matchesReplica(knownVoter, newReplica));
   const shouldKeep = (oldReplica: ReplicaProgress): boolean =>
@@ -167,6 +174,7 @@ function updateFetchProgress(
   } else if (fetchOffset >= progress.leaderEndOffsetAtFetch) {
     progress.lastCaughtUpMs = progress.lastFetchMs;
   }
+
   progress.leaderEndOffsetAtFetch = leaderEndOffset;
   progress.lastFetchMs = timeMs;
   progress.endOffset = fetchOffset;
@@ -178,6 +186,7 @@ export function handleFetchSnapshotRequest(
 ): QuorumResponseBody {
   const errorCode = validateLeaderEpoch(quorum, epoch);
   if (errorCode === ErrorCode.NONE && quorum.leadership !== undefined) {
+    // A negative number, so that a position in the snapshot never equals an offset in the log.
     recordReplicaContact(quorum, quorum.leadership, replica, -1 - position);
   }
   return { errorCode };
@@ -189,6 +198,7 @@ export function handleUpdateRaftVoter(
 ): QuorumResponseBody {
   const errorCode = validateVoterUpdate(quorum, request);
   if (errorCode !== ErrorCode.NONE) return { errorCode };
+
   const { voter } = request;
   const loggedVoters = quorum.log.voters?.voters;
   if (loggedVoters === undefined) {
@@ -196,12 +206,14 @@ export function handleUpdateRaftVoter(
   } else if (isVoterEntryOutdated(loggedVoters, voter)) {
     quorum.effects.push({ kind: 'appendVoters', voters: withVoter(loggedVoters, voter) });
   }
+
   return SUCCESS_RESPONSE;
 }
 
 function validateVoterUpdate(quorum: Quorum, { epoch, voter }: UpdateRaftVoterRequest): ErrorCode {
   const errorCode = validateLeaderEpoch(quorum, epoch);
   if (errorCode !== ErrorCode.NONE) return errorCode;
+
   const loggedVoters = quorum.log.voters;
   const kraftVersion = loggedVoters === undefined ? 0 : 1;
   const hasKey = voter.id >= 0 && voter.directoryId !== ZERO_UUID;
@@ -209,11 +221,13 @@ function validateVoterUpdate(quorum: Quorum, { epoch, voter }: UpdateRaftVoterRe
     voter.minVersion >= 0 && voter.minVersion <= kraftVersion && kraftVersion <= voter.maxVersion;
   const isReachable = voter.endpoints.some(({ name }) => name === quorum.options.listenerName);
   if (!hasKey || !hasVersion || !isReachable) return ErrorCode.INVALID_REQUEST;
+
   // The voter set changes one record at a time, and only after the leader has committed a record of
   // its epoch.
   if (getLeaderHighWatermark(quorum) <= (loggedVoters?.offset ?? -1)) {
     return ErrorCode.REQUEST_TIMED_OUT;
   }
+
   return listOtherVoters(quorum).some((knownVoter) => matchesReplica(knownVoter, voter))
     ? ErrorCode.NONE
     : ErrorCode.VOTER_NOT_FOUND;
@@ -221,6 +235,8 @@ function validateVoterUpdate(quorum: Quorum, { epoch, voter }: UpdateRaftVoterRe
 
 /** The leader's work in every step. */
 export function pollLeader(quorum: Quorum, leadership: LeaderState): void {
+  // A leader that is cut off from the majority cannot commit, and may have been replaced. Unless it
+  // resigns, the nodes that still reach it go on following it.
   const majorityContactMs = computeMajorityValue(quorum, (voter) =>
     voter.id === quorum.leaderId
       ? Infinity
@@ -228,12 +244,13 @@ export function pollLeader(quorum: Quorum, leadership: LeaderState): void {
   );
   const resignAtMs = majorityContactMs + getCheckQuorumTimeoutMs(quorum);
   if (quorum.nowMs >= resignAtMs || quorum.isStalled) return resign(quorum);
+
   scheduleWakeUp(quorum, resignAtMs);
   completeDelayedFetches(quorum, leadership);
+
   for (const voter of listOtherVoters(quorum)) {
-    const beginEpochDueMs =
-      (findReplicaProgress(leadership, voter)?.lastContactMs ?? -Infinity) +
-      getBeginEpochIntervalMs(quorum);
+    const lastContactMs = findReplicaProgress(leadership, voter)?.lastContactMs ?? -Infinity;
+    const beginEpochDueMs = lastContactMs + getBeginEpochIntervalMs(quorum);
     if (beginEpochDueMs > quorum.nowMs) {
       scheduleWakeUp(quorum, beginEpochDueMs);
     } else {
@@ -250,16 +267,14 @@ function completeDelayedFetches(quorum: Quorum, leadership: LeaderState): void {
   const highWatermark = getLeaderHighWatermark(quorum);
   const { delayedFetches } = leadership;
   leadership.delayedFetches = [];
+
   for (const delayedFetch of delayedFetches) {
     const hasNewData =
       delayedFetch.request.logEnd.endOffset < quorum.log.endOffset ||
       delayedFetch.highWatermark < highWatermark;
     if (hasNewData || delayedFetch.deadlineMs <= quorum.nowMs) {
-      queueResponse(
-        quorum,
-        delayedFetch.requestId,
-        buildFetchResponse(quorum, delayedFetch.request),
-      );
+      const response = buildFetchResponse(quorum, delayedFetch.request);
+      queueResponse(quorum, delayedFetch.requestId, response);
     } else {
       leadership.delayedFetches.push(delayedFetch);
       scheduleWakeUp(quorum, delayedFetch.deadlineMs);
@@ -270,13 +285,16 @@ function completeDelayedFetches(quorum: Quorum, leadership: LeaderState): void {
 export function resign(quorum: Quorum): void {
   const { leadership } = quorum;
   if (leadership === undefined) return;
+
   const getEndOffset = (voter: ReplicaKey): number =>
     findReplicaProgress(leadership, voter)?.endOffset ?? -1;
   const getLastContactMs = (voter: ReplicaKey): number =>
     findReplicaProgress(leadership, voter)?.lastContactMs ?? leadership.startedAtMs;
+  // The longest log goes first, since voters refuse a candidate that is behind them.
   quorum.successors = listOtherVoters(quorum).toSorted(
     (a, b) => getEndOffset(b) - getEndOffset(a) || getLastContactMs(b) - getLastContactMs(a),
   );
+
   quorum.lastContactMs = quorum.nowMs;
   transitionToRole(quorum, 'resigned', pickElectionTimeoutMs(quorum));
 }
@@ -292,6 +310,7 @@ export function pollResigned(quorum: Quorum): void {
     ({ id }) => !quorum.responsesByVoterId.has(id),
   );
   if (unacknowledgedVoters.length === 0 && quorum.isStopping) return startLeaderDiscovery(quorum);
+
   for (const { endpoints } of unacknowledgedVoters) {
     maybeSendRequest(quorum, selectListenerAddress(quorum, endpoints), {
       kind: 'endQuorumEpoch',

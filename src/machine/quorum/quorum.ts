@@ -146,6 +146,7 @@ export function newQuorum(
 ): Quorum {
   const currentState =
     storedState !== undefined && storedState.epoch >= log.lastEpoch ? storedState : undefined;
+
   return {
     options,
     log,
@@ -193,11 +194,13 @@ function findLegacyLeaderId(
   const loggedIds = log.leaderChangeVoterIds;
   if (!isController || log.voters !== undefined || staticVoters.length < 2) return -1;
   if (storedIds.length > 1 || loggedIds.length > 1) return -1;
+
   const recordedId = loggedIds[0] ?? storedIds[0];
   const id = recordedId ?? staticVoters[0]?.id ?? -1;
   // A node that has led alone has recorded it. A voter that has only lost `quorum-state` must still
   // follow other leaders.
-  return id === self.id && (recordedId === undefined || log.endOffset === 0) ? -1 : id;
+  const hasNoLegacyRecords = id === self.id && (recordedId === undefined || log.endOffset === 0);
+  return hasNoLegacyRecords ? -1 : id;
 }
 
 export const votersOf = ({ log, options }: Quorum): readonly Voter[] =>
@@ -224,12 +227,16 @@ export function getCurrentLeader(quorum: Quorum): Leader {
     announcedEndpoints.length > 0
       ? announcedEndpoints
       : (votersOf(quorum).find((voter) => voter.id === id)?.endpoints ?? []);
+
   const isKnown =
     quorum.role === 'leader' || (id !== quorum.options.self.id && endpoints.length > 0);
   return isKnown ? { id, epoch, endpoints } : { id: -1, epoch, endpoints: [] };
 }
 
-/** The step of a node for which `isOnlyVoter` holds. The host may change to `step` at any time. */
+/**
+ * The step of a node for which `isOnlyVoter` holds. The host may change to `stepQuorum` at any
+ * time.
+ */
 export function stepAsOnlyVoter(quorum: Quorum, input: LocalInput): readonly QuorumEffect[] {
   if (input.kind === 'start') {
     voteForSelf(quorum);
@@ -239,6 +246,7 @@ export function stepAsOnlyVoter(quorum: Quorum, input: LocalInput): readonly Quo
   } else {
     advanceHighWatermark(quorum);
   }
+
   return drainEffects(quorum);
 }
 
@@ -262,6 +270,7 @@ export function enterEpoch(quorum: Quorum, epoch: number): void {
 export function becomeLeader(quorum: Quorum, grantingVoterIds: readonly number[]): void {
   const { self } = quorum.options;
   const loggedVoters = quorum.log.voters;
+
   quorum.role = 'leader';
   quorum.leaderId = self.id;
   quorum.deadlineMs = Infinity;
@@ -273,13 +282,17 @@ export function becomeLeader(quorum: Quorum, grantingVoterIds: readonly number[]
     delayedFetches: [],
     reportedVotersById: new Map(),
   };
+
   if (quorum.legacyLeaderId >= 0) quorum.pendingStateWrite = 'urgent';
   else if (quorum.pendingStateWrite === 'nothing') quorum.pendingStateWrite = 'lazy';
   quorum.legacyLeaderId = -1;
+
+  // Followers never fetch the bootstrap checkpoint (offset -1), so its voters go into the log.
   let voters = loggedVoters?.offset === -1 ? loggedVoters.voters : undefined;
   if (loggedVoters !== undefined && isVoterEntryOutdated(loggedVoters.voters, self)) {
     voters = withVoter(loggedVoters.voters, self);
   }
+
   quorum.effects.push({
     kind: 'lead',
     epoch: quorum.epoch,
@@ -293,12 +306,14 @@ export function becomeLeader(quorum: Quorum, grantingVoterIds: readonly number[]
 export function isVoterEntryOutdated(voters: readonly Voter[], voter: Voter): boolean {
   const entry = voters.find((listedVoter) => matchesReplica(listedVoter, voter));
   if (entry === undefined || voter.endpoints.length === 0) return false;
+
   const isListed = ({ name, host, port }: Endpoint): boolean =>
     entry.endpoints.some(
       (endpoint) => endpoint.name === name && endpoint.host === host && endpoint.port === port,
     );
   const hasSameEndpoints =
     entry.endpoints.length === voter.endpoints.length && voter.endpoints.every(isListed);
+
   return (
     !hasSameEndpoints ||
     entry.minVersion !== voter.minVersion ||
@@ -317,18 +332,21 @@ export const findReplicaProgress = (
 /** The largest value that a majority of the voters has reached. */
 export function computeMajorityValue(quorum: Quorum, getValue: (voter: Voter) => number): number {
   const values = votersOf(quorum).map(getValue);
-  return values.sort((a, b) => b - a)[values.length >> 1] ?? -1;
+  values.sort((a, b) => b - a);
+  return values[values.length >> 1] ?? -1;
 }
 
 export function advanceHighWatermark(quorum: Quorum): void {
   const { leadership, log, options } = quorum;
   if (leadership === undefined || log.syncedOffset <= quorum.highWatermark) return;
+
   const replicatedOffset = computeMajorityValue(quorum, (voter) =>
     voter.id === options.self.id
       ? log.syncedOffset
       : (findReplicaProgress(leadership, voter)?.endOffset ?? -1),
   );
   const offset = Math.min(replicatedOffset, log.syncedOffset);
+
   // A later leader may still replace records of earlier epochs that a majority has, until a record
   // of this epoch follows them.
   if (offset > leadership.startOffset && offset > quorum.highWatermark) {
@@ -352,6 +370,7 @@ export const getLeaderHighWatermark = (quorum: Quorum): number =>
 export function drainEffects(quorum: Quorum): readonly QuorumEffect[] {
   const { effects } = quorum;
   if (!quorum.options.isController) quorum.pendingStateWrite = 'nothing';
+
   if (quorum.pendingStateWrite !== 'nothing' && quorum.activeStateWrite === 'nothing') {
     const voterIds =
       quorum.legacyLeaderId >= 0 ? [quorum.legacyLeaderId] : votersOf(quorum).map(({ id }) => id);
@@ -364,17 +383,20 @@ export function drainEffects(quorum: Quorum): readonly QuorumEffect[] {
         voterIds,
       },
     });
+
     quorum.activeStateWrite = quorum.pendingStateWrite;
     quorum.stateWriteStartedAtMs = quorum.nowMs;
     quorum.pendingStateWrite = 'nothing';
   }
-  if (
-    quorum.heldMessages.length > 0 &&
-    quorum.pendingStateWrite !== 'urgent' &&
-    quorum.activeStateWrite !== 'urgent'
-  ) {
+
+  // If a vote or an epoch were announced before it is stored, this node could contradict it after a
+  // crash.
+  const mustHoldMessages =
+    quorum.pendingStateWrite === 'urgent' || quorum.activeStateWrite === 'urgent';
+  if (quorum.heldMessages.length > 0 && !mustHoldMessages) {
     effects.push(...quorum.heldMessages.splice(0));
   }
+
   quorum.effects = [];
   return effects;
 }

@@ -7,8 +7,8 @@ import type { EpochEnd, Leader } from './messages.ts';
 import { getCurrentLeader, enterEpoch, isVoter, type Quorum } from './quorum.ts';
 
 /**
- * The node cannot go on without losing or corrupting metadata. `step` turns this into the effect
- * `fail`.
+ * The node cannot go on without losing or corrupting metadata. `stepQuorum` turns this into the
+ * effect `fail`.
  */
 export class QuorumFailure extends Error {}
 
@@ -61,6 +61,7 @@ export function transitionToRole(
   quorum.role = role;
   quorum.deadlineMs = quorum.nowMs + timeoutMs;
   quorum.responsesByVoterId.clear();
+
   for (const { requestId, request } of delayedFetches) {
     queueResponse(quorum, requestId, { errorCode: validateLeaderEpoch(quorum, request.epoch) });
   }
@@ -82,11 +83,8 @@ export function startLeaderDiscovery(quorum: Quorum): void {
   if (canStartElection(quorum)) {
     transitionToRole(quorum, 'prospective', pickElectionTimeoutMs(quorum));
   } else {
-    transitionToRole(
-      quorum,
-      getCurrentLeader(quorum).id >= 0 ? 'follower' : 'unattached',
-      Infinity,
-    );
+    const role = getCurrentLeader(quorum).id >= 0 ? 'follower' : 'unattached';
+    transitionToRole(quorum, role, Infinity);
   }
 }
 
@@ -94,6 +92,7 @@ export function startLeaderDiscovery(quorum: Quorum): void {
 export function adoptLeaderAndEpoch(quorum: Quorum, { id, epoch, endpoints }: Leader): void {
   if (epoch < quorum.epoch) return;
   const isNewEpoch = epoch > quorum.epoch;
+
   // Other nodes go on naming a leader that has resigned or restarted.
   if (id < 0 || id === quorum.options.self.id) {
     if (!isNewEpoch) return;
@@ -105,12 +104,14 @@ export function adoptLeaderAndEpoch(quorum: Quorum, { id, epoch, endpoints }: Le
     }
     return;
   }
+
   assertNoLeaderConflict(quorum, id, epoch);
   if (isNewEpoch) enterEpoch(quorum, epoch);
   if (endpoints.length > 0 && (quorum.leaderId < 0 || quorum.leaderContact !== 'alive')) {
     quorum.leaderEndpoints = endpoints;
   }
   if (quorum.leaderId >= 0) return;
+
   quorum.leaderId = id;
   if (quorum.pendingStateWrite === 'nothing') quorum.pendingStateWrite = 'lazy';
   quorum.channels = [];
@@ -129,6 +130,7 @@ function assertNoLeaderConflict(quorum: Quorum, id: number, epoch: number): void
         'and start them with Blumfeld and the same controller.quorum.voters',
     );
   }
+
   if (epoch === quorum.epoch && quorum.leaderId >= 0 && quorum.leaderId !== id) {
     throw new QuorumFailure(
       `nodes ${quorum.leaderId} and ${id} have both been the quorum's leader in epoch ${epoch}: ` +

@@ -59,12 +59,14 @@ export function stepQuorum(
 ): readonly QuorumEffect[] {
   quorum.nowMs = now.monotonicMs;
   quorum.wakeAtMs = Infinity;
+
   try {
     handleInput(quorum, input, now);
   } catch (error) {
     if (!(error instanceof QuorumFailure)) throw error;
     return [{ kind: 'fail', message: error.message }];
   }
+
   detectDiskStall(quorum);
   pollCurrentRole(quorum);
   return drainEffects(quorum);
@@ -78,6 +80,7 @@ function detectDiskStall(quorum: Quorum): void {
   } else if (quorum.pendingSync?.syncedOffset !== syncedOffset) {
     quorum.pendingSync = { startedAtMs: quorum.nowMs, syncedOffset };
   }
+
   const diskWaitStartMs = Math.min(
     quorum.pendingSync?.startedAtMs ?? Infinity,
     quorum.activeStateWrite === 'nothing' ? Infinity : quorum.stateWriteStartedAtMs,
@@ -85,6 +88,7 @@ function detectDiskStall(quorum: Quorum): void {
   const stalledAtMs = isOnlyVoter(quorum)
     ? Infinity
     : diskWaitStartMs + getCheckQuorumTimeoutMs(quorum);
+
   quorum.isStalled = quorum.nowMs >= stalledAtMs;
   if (!quorum.isStalled) scheduleWakeUp(quorum, stalledAtMs);
 }
@@ -140,7 +144,7 @@ function handleRequest(
   }
 }
 
-/** Ignores the outcome of a request whose lane is gone, as after a change of the epoch. */
+/** Ignores the outcome of a request whose channel is gone, as after a change of the epoch. */
 function completeInFlightRequest(
   quorum: Quorum,
   input: Extract<QuorumInput, { kind: 'response' | 'failure' }>,
@@ -149,17 +153,18 @@ function completeInFlightRequest(
   if (channel?.inFlight === undefined) return;
   const { request } = channel.inFlight;
   channel.inFlight = undefined;
+
   if (input.kind === 'response') return handleResponse(quorum, channel, request, input.response);
   if (request.kind === 'fetch' || request.kind === 'fetchSnapshot') {
     return handleFetchFailure(quorum, channel);
   }
+
   backOff(quorum, channel);
   if (request.kind === 'vote') handleVoteFailure(quorum, request);
   if (request.kind === 'vote' && input.lacksPreVote === true) {
     assumePreVoteGranted(quorum, request);
-  }
-  // A node that stops does not wait for a voter that is down.
-  else if (request.kind === 'endQuorumEpoch' && quorum.isStopping) {
+  } else if (request.kind === 'endQuorumEpoch' && quorum.isStopping) {
+    // A node that stops does not wait for a voter that is down.
     markResignationAcknowledged(quorum, channel);
   } else if (quorum.role === 'follower') {
     channel.readyAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
@@ -173,6 +178,7 @@ function handleResponse(
   response: QuorumResponse,
 ): void {
   adoptLeaderAndEpoch(quorum, response.leader);
+
   switch (request.kind) {
     case 'vote':
       return handleVoteResponse(quorum, channel, request, response);
@@ -198,6 +204,7 @@ function handleResponse(
 
 function markResignationAcknowledged(quorum: Quorum, channel: RequestChannel): void {
   if (quorum.role !== 'resigned') return;
+
   for (const { id, endpoints } of listOtherVoters(quorum)) {
     if (isSameAddress(channel.destination, selectListenerAddress(quorum, endpoints))) {
       quorum.responsesByVoterId.set(id, true);
@@ -212,6 +219,7 @@ function pollCurrentRole(quorum: Quorum): void {
   if (quorum.nowMs >= quorum.deadlineMs || (isCampaigning(quorum) && !canStartElection(quorum))) {
     startLeaderDiscovery(quorum);
   }
+
   if (isCampaigning(quorum)) pollElection(quorum);
   if (quorum.leadership !== undefined) pollLeader(quorum, quorum.leadership);
   if (quorum.role === 'resigned') pollResigned(quorum);
@@ -219,5 +227,6 @@ function pollCurrentRole(quorum: Quorum): void {
     pollFollower(quorum);
   }
   if (quorum.role === 'follower') probeLeader(quorum);
+
   scheduleWakeUp(quorum, quorum.deadlineMs);
 }

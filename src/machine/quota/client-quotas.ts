@@ -41,6 +41,7 @@ export class ClientQuotas {
     this.fetch.limits = new QuotaLimits(quotas.values(), 'consumer_byte_rate');
     this.request.limits = new QuotaLimits(quotas.values(), 'request_percentage');
     this.mutation.limits = new QuotaLimits(quotas.values(), 'controller_mutation_rate');
+
     this.hasAnyQuota = [this.produce, this.fetch, this.request, this.mutation].some(
       ({ limits }) => !limits.isEmpty,
     );
@@ -80,13 +81,11 @@ export class RequestQuotaUsage {
   chargeTime(): number {
     if (this.#isTimeCharged) return 0;
     this.#isTimeCharged = true;
+
     this.pause();
     this.#chargedAtMs = this.#now();
-    return this.#quotas.request.record(
-      this.#client,
-      (this.#spentMs ?? 0) * PERCENT_PER_MS,
-      this.#chargedAtMs,
-    );
+    const usedPercent = (this.#spentMs ?? 0) * PERCENT_PER_MS;
+    return this.#quotas.request.record(this.#client, usedPercent, this.#chargedAtMs);
   }
 
   /**
@@ -113,17 +112,18 @@ export class RequestQuotaUsage {
    */
   chargeFetchedBytes(bytes: number): number {
     const requestThrottleTimeMs = this.chargeTime();
-    const throttleTimeMs = Math.max(
-      requestThrottleTimeMs,
-      this.#quotas.fetch.record(this.#client, bytes, this.#now()),
-    );
+    const fetchThrottleTimeMs = this.#quotas.fetch.record(this.#client, bytes, this.#now());
+    const throttleTimeMs = Math.max(requestThrottleTimeMs, fetchThrottleTimeMs);
+
     if (throttleTimeMs > 0) this.#quotas.fetch.adjust(this.#client, -bytes, this.#now());
     return throttleTimeMs;
   }
 
   /** Like `chargeFetchedBytes`, but for a response that the client gets even if it is throttled. */
   chargeDeliveredBytes(bytes: number): number {
-    return Math.max(this.chargeTime(), this.#quotas.fetch.record(this.#client, bytes, this.#now()));
+    const requestThrottleTimeMs = this.chargeTime();
+    const fetchThrottleTimeMs = this.#quotas.fetch.record(this.#client, bytes, this.#now());
+    return Math.max(requestThrottleTimeMs, fetchThrottleTimeMs);
   }
 
   createMutationQuota(isStrict: boolean): RequestMutationQuota {

@@ -32,10 +32,14 @@ export class QuotaMeterRegistry<Meter> {
       existingEntry.lastUsedAtMs = nowMs;
       return existingEntry.meter;
     }
+
     if (nowMs - this.#lastSweepAtMs >= SWEEP_INTERVAL_MS) this.#removeExpiredMeters(nowMs);
+
+    // The sweep may have removed this user's map.
     metersByClientId = this.#metersByUser.get(user) ?? new Map<string, MeterEntry<Meter>>();
     const newEntry = { meter: this.#createMeter(), lastUsedAtMs: nowMs };
-    this.#metersByUser.set(user, metersByClientId.set(clientId, newEntry));
+    metersByClientId.set(clientId, newEntry);
+    this.#metersByUser.set(user, metersByClientId);
     return newEntry.meter;
   }
 

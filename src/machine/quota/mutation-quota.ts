@@ -21,25 +21,30 @@ export class MutationQuota {
   /** The quota for one request. `now` is called on every change. */
   forRequest(client: QuotaClient, isStrict: boolean, now: () => number): RequestMutationQuota {
     if (this.limits.isEmpty) return UNLIMITED;
+
     const quotaEntity = this.limits.resolveQuotaEntity(client);
     const bucket = this.#meters.getOrCreate(quotaEntity, now());
     const limitPerSecond = this.limits.getLimit(quotaEntity);
-    let throttle = { ms: 0, atMs: 0 };
+
+    let throttle = { durationMs: 0, startedAtMs: 0 };
     /** Returns whether the quota is exceeded. */
     const updateThrottle = (nowMs: number): boolean => {
       const throttleTimeMs = bucket.throttleTimeMs(limitPerSecond, nowMs);
-      if (throttleTimeMs > 0) throttle = { ms: throttleTimeMs, atMs: nowMs };
+      if (throttleTimeMs > 0) throttle = { durationMs: throttleTimeMs, startedAtMs: nowMs };
       return throttleTimeMs > 0;
     };
+
     return {
       tryConsume: (partitionCount) => {
         const nowMs = now();
         if (isStrict && updateThrottle(nowMs)) return false;
+
         bucket.take(partitionCount, limitPerSecond, nowMs);
         if (!isStrict) updateThrottle(nowMs);
         return true;
       },
-      throttleTimeMs: () => Math.max(0, Math.trunc(throttle.ms - (now() - throttle.atMs))),
+      throttleTimeMs: () =>
+        Math.max(0, Math.trunc(throttle.durationMs - (now() - throttle.startedAtMs))),
     };
   }
 }

@@ -49,19 +49,23 @@ export class QuotaLimits {
     let hasClientIdQuotas = false;
     let hasUserQuotas = false;
     let hasUserClientIdQuotas = false;
+
     for (const { entity, values } of quotas) {
       const limit = values.get(quotaType);
       if (limit === undefined) continue;
+
       const getEntityName = (type: string): EntityName =>
         entity.find(({ entityType }) => entityType === type)?.entityName;
       const user = getEntityName('user');
       const clientId = getEntityName('client-id');
       if (user === undefined && clientId === undefined) continue;
+
       if (user === undefined) hasClientIdQuotas = true;
       else if (clientId === undefined) hasUserQuotas = true;
       else hasUserClientIdQuotas = true;
       getOrAdd(this.#quotasByUser, user, () => new Map()).set(clientId, { user, clientId, limit });
     }
+
     this.#hasClientIdQuotas = hasClientIdQuotas;
     this.#hasUserQuotas = hasUserQuotas;
     this.#hasUserClientIdQuotas = hasUserClientIdQuotas;
@@ -75,12 +79,14 @@ export class QuotaLimits {
     if (!this.#hasUserQuotas && !this.#hasUserClientIdQuotas) return { user: '', clientId };
     if (!this.#hasClientIdQuotas && !this.#hasUserQuotas) return { user, clientId };
     if (!this.#hasClientIdQuotas && !this.#hasUserClientIdQuotas) return { user, clientId: '' };
+
     for (const name of [user, null]) {
       if (this.#find(name, clientId) !== undefined || this.#find(name, null) !== undefined) {
         return { user, clientId };
       }
       if (this.#find(name, undefined) !== undefined) return { user, clientId: '' };
     }
+
     return { user: '', clientId };
   }
 
@@ -95,6 +101,7 @@ export class QuotaLimits {
 
   #findEntityQuota({ user, clientId }: QuotaClient): Quota | undefined {
     if (user === '' && clientId === '') return undefined;
+
     const users = user === '' ? [undefined] : [user, null];
     const clientIds = clientId === '' ? [undefined] : [clientId, null];
     for (const name of users) {
@@ -103,6 +110,7 @@ export class QuotaLimits {
         if (quota !== undefined) return quota;
       }
     }
+
     return undefined;
   }
 

@@ -29,28 +29,29 @@ export class RateQuota {
   /** Records usage and returns the throttle time. */
   record(client: QuotaClient, value: number, nowMs: number): number {
     if (this.limits.isEmpty) return 0;
+
     const quotaEntity = this.limits.resolveQuotaEntity(client);
     const rate = this.#meters.getOrCreate(quotaEntity, nowMs);
     rate.record(value, nowMs);
-    return Math.min(
-      rate.throttleTimeMs(this.limits.getLimit(quotaEntity), nowMs),
-      this.#maxThrottleTimeMs,
-    );
+
+    const throttleTimeMs = rate.throttleTimeMs(this.limits.getLimit(quotaEntity), nowMs);
+    return Math.min(throttleTimeMs, this.#maxThrottleTimeMs);
   }
 
   /** Records usage without throttling. A negative value takes back earlier usage. */
   adjust(client: QuotaClient, value: number, nowMs: number): void {
-    if (!this.limits.isEmpty) {
-      this.#meters.getOrCreate(this.limits.resolveQuotaEntity(client), nowMs).record(value, nowMs);
-    }
+    if (this.limits.isEmpty) return;
+
+    const quotaEntity = this.limits.resolveQuotaEntity(client);
+    this.#meters.getOrCreate(quotaEntity, nowMs).record(value, nowMs);
   }
 
   /** The largest burst after a long idle time that does not throttle the client. */
   getMaxBurst(client: QuotaClient): number {
     if (this.limits.isEmpty) return Number.POSITIVE_INFINITY;
+
     const { count, sizeMs } = this.#windows;
-    return (
-      (this.limits.getLimit(this.limits.resolveQuotaEntity(client)) * (count - 1) * sizeMs) / 1000
-    );
+    const limitPerSecond = this.limits.getLimit(this.limits.resolveQuotaEntity(client));
+    return (limitPerSecond * (count - 1) * sizeMs) / 1000;
   }
 }

@@ -38,11 +38,13 @@ export class ReplicationThrottle {
     if (this.#options.getLimitBytesPerSecond() === undefined) return false;
     const text = this.#options.getThrottledReplicas(topic);
     if (text === '') return false;
+
     let parsedList = this.#parsedListsByTopic.get(topic);
     if (parsedList?.text !== text) {
       parsedList = { text, replicas: new Set(text.split(',').map((entry) => entry.trim())) };
       this.#parsedListsByTopic.set(topic, parsedList);
     }
+
     return (
       parsedList.replicas.has(ALL_REPLICAS) ||
       parsedList.replicas.has(`${partition}:${this.#options.nodeId}`)

@@ -33,10 +33,9 @@ export class TokenBucket {
   #refill(tokensPerSecond: number, nowMs: number): void {
     const maxTokens =
       (this.#windows.count * this.#windows.sizeMs * tokensPerSecond) / MS_PER_SECOND;
-    this.#tokens = Math.min(
-      maxTokens,
-      this.#tokens + (tokensPerSecond * (nowMs - this.#lastRefillAtMs)) / MS_PER_SECOND,
-    );
+    const earnedTokens = (tokensPerSecond * (nowMs - this.#lastRefillAtMs)) / MS_PER_SECOND;
+
+    this.#tokens = Math.min(maxTokens, this.#tokens + earnedTokens);
     this.#lastRefillAtMs = nowMs;
   }
 }

@@ -54,12 +54,16 @@ export class WindowedRate {
    */
   throttleTimeMs(limit: number, nowMs: number): number {
     const rate = this.measureRatePerSecond(nowMs);
-    return rate <= limit ? 0 : Math.round(((rate - limit) / limit) * this.#computeSpanMs(nowMs));
+    if (rate <= limit) return 0;
+
+    const excessRatio = (rate - limit) / limit;
+    return Math.round(excessRatio * this.#computeSpanMs(nowMs));
   }
 
   #getOrStartSample(nowMs: number): Sample {
     const sample = this.#samples[this.#currentSampleIndex];
     if (sample !== undefined && nowMs - sample.startMs < this.#windows.sizeMs) return sample;
+
     if (sample !== undefined) {
       this.#currentSampleIndex = (this.#currentSampleIndex + 1) % (this.#windows.count + 1);
     }
@@ -77,8 +81,10 @@ export class WindowedRate {
       }
       oldestStartMs = Math.min(oldestStartMs, sample.startMs);
     }
+
     const elapsedMs = nowMs - oldestStartMs;
     if (this.#allowsSingleWindowSpan) return Math.max(sizeMs, elapsedMs);
+
     const missingWindowCount = count - 1 - Math.trunc(elapsedMs / sizeMs);
     return Math.max(1, elapsedMs + Math.max(0, missingWindowCount) * sizeMs);
   }

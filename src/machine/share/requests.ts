@@ -29,12 +29,16 @@ export function handleInitializeState(
   { key, stateEpoch, startOffset }: InitializeInput,
 ): void {
   const storedPartition = findStoredPartition(context, key);
+  const validationError = validateNonNegative(key.partition, 0, stateEpoch);
+  if (validationError !== undefined) return replyWithError(context, requestId, validationError);
+
+  // A delayed request must not undo a later reset of the start offset.
   const requestError =
-    validateNonNegative(key.partition, 0, stateEpoch) ??
-    (stateEpoch < highestStateEpochOf(storedPartition)
+    stateEpoch < highestStateEpochOf(storedPartition)
       ? ErrorCode.FENCED_STATE_EPOCH
-      : checkPartitionExists(context, key));
+      : checkPartitionExists(context, key);
   if (requestError !== undefined) return replyWithError(context, requestId, requestError);
+
   const { timeMs } = context.now;
   const state = {
     snapshotEpoch: storedPartition === undefined ? 0 : storedPartition.state.snapshotEpoch + 1,
@@ -46,6 +50,7 @@ export function handleInitializeState(
     createTimestamp: timeMs,
     writeTimestamp: timeMs,
   };
+
   appendShareRecord(context, { kind: 'snapshot', key, state });
   queueReply(context, requestId, { kind: 'done' });
 }
@@ -67,11 +72,13 @@ export function handleReadState(
       invalid: 'Read operation on uninitialized share partition not allowed.',
     });
   }
+
   const requestError =
     leaderEpoch < storedPartition.highestLeaderEpoch
       ? ErrorCode.FENCED_LEADER_EPOCH
       : checkPartitionExists(context, key);
   if (requestError !== undefined) return replyWithError(context, requestId, requestError);
+
   const { state } = storedPartition;
   if (leaderEpoch !== storedPartition.highestLeaderEpoch) {
     appendShareRecord(
@@ -96,14 +103,21 @@ export function handleWriteState(
       invalid: 'Write operation on uninitialized share partition not allowed.',
     });
   }
+
+  // A write from a former leader, or from before a reset of the start offset, could mark records as
+  // acknowledged that are due for delivery.
   const requestError =
     checkEpochFencing(storedPartition, leaderEpoch, stateEpoch) ??
     checkPartitionExists(context, key);
   if (requestError !== undefined) return replyWithError(context, requestId, requestError);
-  appendShareRecord(
+
+  const record = buildChangeRecord(
     context,
-    buildChangeRecord(context, storedPartition, input, storedPartition.state.leaderEpoch),
+    storedPartition,
+    input,
+    storedPartition.state.leaderEpoch,
   );
+  appendShareRecord(context, record);
   queueReply(context, requestId, { kind: 'done' });
 }
 
@@ -115,6 +129,7 @@ export function handleDeleteState(
   const requestError =
     validateNonNegative(key.partition, 0, 0) ?? checkPartitionExists(context, key);
   if (requestError !== undefined) return replyWithError(context, requestId, requestError);
+
   if (findStoredPartition(context, key) !== undefined) {
     appendShareRecord(context, { kind: 'snapshot', key, state: null });
   }
@@ -129,6 +144,7 @@ export function handleReadStateSummary(
   const requestError =
     validateNonNegative(key.partition, 0, 0) ?? checkPartitionExists(context, key);
   if (requestError !== undefined) return replyWithError(context, requestId, requestError);
+
   queueReply(context, requestId, {
     kind: 'readSummary',
     state: findStoredPartition(context, key)?.state ?? UNINITIALIZED_SUMMARY,
@@ -152,8 +168,10 @@ function buildChangeRecord(
   change: Pick<WriteInput, 'startOffset' | 'deliveryCompleteCount' | 'stateBatches'>,
   leaderEpoch: number,
 ): ShareRecord {
+  // A late write must not move the start offset back, or finished records would be delivered again.
   const startOffset = Math.max(change.startOffset, state.startOffset);
   const deliveryCompleteCount = mergeDeliveryCompleteCount(change, state);
+
   if (updatesSinceSnapshot < config.updatesPerSnapshot) {
     const stateBatches = combineStateBatches([], change.stateBatches, startOffset);
     const { snapshotEpoch } = state;
@@ -163,6 +181,7 @@ function buildChangeRecord(
       update: { snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches },
     };
   }
+
   return {
     kind: 'snapshot',
     key,

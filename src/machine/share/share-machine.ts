@@ -59,15 +59,18 @@ export class ShareMachine
     const { partitions } = this.durable;
     const partitionKey = formatShareCoordinatorKey(record.key);
     const storedPartition = partitions.get(partitionKey);
+
     if (record.kind === 'snapshot' && record.state === null) {
       partitions.delete(partitionKey);
       this.durable.lastTombstoneOffset = offset;
       return;
     }
+
     const isUpdate = record.kind === 'update';
     const state = isUpdate
       ? applyUpdate(storedPartition?.state ?? UNKNOWN_STATE, record.update)
       : (record.state ?? UNKNOWN_STATE);
+
     partitions.set(partitionKey, {
       key: storedPartition?.key ?? record.key,
       state,
@@ -134,6 +137,7 @@ export class ShareMachine
       followUps: [],
       effects: [],
     };
+
     run(context);
     const { records, replies, followUps, effects } = context;
     return {

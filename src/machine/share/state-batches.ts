@@ -28,30 +28,35 @@ export function combineStateBatches(
     ...trimToStartOffset(startOffset, newBatches),
   ];
   if (batches.length <= 1) return batches;
+
   batches.sort((a, b) => a.firstOffset - b.firstOffset);
   const boundaryOffsets = batches
     .flatMap(({ firstOffset, lastOffset }) => [firstOffset, lastOffset + 1])
     .sort((a, b) => a - b);
+
   const combinedBatches: StateBatch[] = [];
   let activeBatches: StateBatch[] = [];
   let nextBatchIndex = 0;
   let rangeStartOffset = Number.NEGATIVE_INFINITY;
   for (const boundaryOffset of boundaryOffsets) {
     if (boundaryOffset === rangeStartOffset) continue;
+
     const dominantBatch = findHighestPriorityBatch(activeBatches);
     if (dominantBatch !== undefined) {
       appendOrMergeRange(combinedBatches, rangeStartOffset, boundaryOffset - 1, dominantBatch);
     }
+
     activeBatches = activeBatches.filter(({ lastOffset }) => lastOffset >= boundaryOffset);
-    for (
-      let batch = batches[nextBatchIndex];
-      batch?.firstOffset === boundaryOffset;
-      batch = batches[++nextBatchIndex]
-    ) {
-      activeBatches.push(batch);
+    let nextBatch = batches[nextBatchIndex];
+    while (nextBatch?.firstOffset === boundaryOffset) {
+      activeBatches.push(nextBatch);
+      nextBatchIndex++;
+      nextBatch = batches[nextBatchIndex];
     }
+
     rangeStartOffset = boundaryOffset;
   }
+
   return combinedBatches;
 }
 
@@ -63,6 +68,7 @@ function trimToStartOffset(
     ({ firstOffset, lastOffset }) => lastOffset >= Math.max(firstOffset, startOffset),
   );
   if (startOffset === NO_START_OFFSET) return remainingBatches;
+
   return remainingBatches.map((batch) =>
     batch.firstOffset < startOffset ? { ...batch, firstOffset: startOffset } : batch,
   );
@@ -91,6 +97,7 @@ function appendOrMergeRange(
     lastBatch?.lastOffset === firstOffset - 1 &&
     lastBatch.deliveryState === deliveryState &&
     lastBatch.deliveryCount === deliveryCount;
+
   if (canMerge) batches[batches.length - 1] = { ...lastBatch, lastOffset };
   else batches.push({ firstOffset, lastOffset, deliveryState, deliveryCount });
 }

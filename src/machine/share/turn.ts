@@ -28,7 +28,7 @@ export interface StoredSharePartition {
 }
 
 export interface ShareDurableState {
-  /** Share partitions by `coordinatorKey`. */
+  /** Share partitions by `formatShareCoordinatorKey`. */
   readonly partitions: Map<string, StoredSharePartition>;
   /** Offset of the last record that deleted a state; -1 if there was none. */
   lastTombstoneOffset: number;
@@ -85,5 +85,7 @@ export function schedulePeriodicAlarm(
   intervalMs: number,
 ): void {
   if (alarms.getDeadlineMs(kind) !== undefined) return;
-  alarms.set(kind, (Math.floor(now.monotonicMs / intervalMs) + 1) * intervalMs, { kind });
+
+  const nextMultipleMs = (Math.floor(now.monotonicMs / intervalMs) + 1) * intervalMs;
+  alarms.set(kind, nextMultipleMs, { kind });
 }

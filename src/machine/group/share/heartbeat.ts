@@ -43,6 +43,7 @@ export function handleShareGroupHeartbeat(
     request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH
       ? processLeave(context, request)
       : processHeartbeat(context, request, client, config);
+
   queueReply(context, requestId, {
     kind: 'shareHeartbeat',
     response: isGroupRequestError(result) ? buildErrorResponse(result) : result,
@@ -67,6 +68,7 @@ function processLeave(
   if (isGroupRequestError(group)) return group;
   const member = getMemberOrError(group, memberId, null);
   if (isGroupRequestError(member)) return member;
+
   fenceShareMembers(context, group, new Set([member]));
   return {
     throttleTimeMs: 0,
@@ -91,6 +93,7 @@ function processHeartbeat(
   if (isGroupRequestError(group)) return group;
   const groupFullError = checkGroupCapacity(group, memberId, null, config.maxSize);
   if (groupFullError !== undefined) return groupFullError;
+
   const joiningMember = isJoining
     ? (group.members.get(memberId) ?? SHARE_RECORD_CODEC.newMember(memberId))
     : undefined;
@@ -109,12 +112,14 @@ function processHeartbeat(
   if (updatedMember !== oldMember) {
     context.records.push(SHARE_RECORD_CODEC.subscriptionRecord(groupId, updatedMember));
   }
+
   const settings = config.getGroupSettings(groupId);
-  const {
-    epoch,
-    subscriptions,
-    rises: bumpsEpoch,
-  } = updateSubscriptionMetadata(context, group, oldMember, updatedMember);
+  const { epoch, subscriptions, bumpsEpoch } = updateSubscriptionMetadata(
+    context,
+    group,
+    oldMember,
+    updatedMember,
+  );
   const target = getOrComputeShareTarget(
     context,
     group,
@@ -123,10 +128,12 @@ function processHeartbeat(
     subscriptions,
     settings,
   );
+
   const reconciledMember = reconcileMember(context, updatedMember, target, bumpsEpoch);
   if (reconciledMember !== updatedMember) {
     context.records.push(SHARE_RECORD_CODEC.currentAssignmentRecord(groupId, reconciledMember));
   }
+
   renewSession(context, groupId, memberId, settings.sessionTimeoutMs);
   initializeMissingPartitions(context, group, epoch, subscriptions, config);
 
@@ -138,16 +145,15 @@ function processHeartbeat(
     memberEpoch: reconciledMember.epoch,
     heartbeatIntervalMs,
   };
+
   const shouldSendAssignment =
     isJoining ||
     topicNames !== null ||
     !isSameAssignment(oldMember.assigned, reconciledMember.assigned);
-  return shouldSendAssignment
-    ? {
-        ...response,
-        assignment: { topicPartitions: toTopicPartitionList(reconciledMember.assigned) },
-      }
-    : response;
+  if (!shouldSendAssignment) return response;
+
+  const topicPartitions = toTopicPartitionList(reconciledMember.assigned);
+  return { ...response, assignment: { topicPartitions } };
 }
 
 /**
@@ -166,8 +172,10 @@ function updateSubscriptionMetadata(
     hasSubscriptionChanged ||
     (group.assignmentEpoch >= epoch && group.members.size > 0 && isAssignmentPending(group));
   if (!needsNewAssignment && isTopicMetadataFresh(context, group)) {
-    return { epoch, subscriptions: group.subscriptions, rises: false };
+    return { epoch, subscriptions: group.subscriptions, bumpsEpoch: false };
   }
+
+  // The group itself changes only when the records are applied, so count in a copy.
   const subscriptions = hasSubscriptionChanged
     ? cloneSubscriptions(group.subscriptions)
     : group.subscriptions;
@@ -175,14 +183,16 @@ function updateSubscriptionMetadata(
     adjustSubscriberCounts(subscriptions, oldMember, -1);
     adjustSubscriberCounts(subscriptions, updatedMember, 1);
   }
+
   const metadataHash = computeMetadataHash(context, subscriptions);
   const bumpsEpoch = needsNewAssignment || metadataHash !== group.metadataHash;
   const nextEpoch = bumpsEpoch ? epoch + 1 : epoch;
   if (bumpsEpoch) {
     context.records.push(buildGroupEpochRecord('share', groupId, nextEpoch, { metadataHash }));
   }
+
   context.volatile.topics.refreshEpochByGroupId.set(groupId, nextEpoch);
-  return { epoch: nextEpoch, subscriptions, rises: bumpsEpoch };
+  return { epoch: nextEpoch, subscriptions, bumpsEpoch };
 }
 
 /** The member's new assignment. Members share partitions, so no member waits for another. */
@@ -193,10 +203,12 @@ function reconcileMember(
   hasGroupChanged: boolean,
 ): ShareMember {
   if (!hasGroupChanged && isReconciled(member, target.epoch)) return member;
+
   const topicIds = resolveTopicIds(context.topics, member.topicNames);
   const assignedPartitions = new Map(
     [...target.assignment].filter(([topicId]) => topicIds.has(topicId)),
   );
+
   if (target.epoch === member.epoch) return withChanges(member, { assigned: assignedPartitions });
   return {
     ...member,
@@ -216,6 +228,7 @@ export function getOrCreateShareGroup(
     : getGroupOrError<ShareGroup>(context, 'share', groupId);
 }
 
+/** Removes the members and bumps the group epoch, so that the others get their partitions. */
 export function fenceShareMembers(
   context: GroupStepContext,
   group: ShareGroup,
@@ -224,10 +237,8 @@ export function fenceShareMembers(
   removeMembers(context, group, members, (epoch) => {
     const subscriptions = cloneSubscriptions(group.subscriptions);
     for (const member of members) adjustSubscriberCounts(subscriptions, member, -1);
-    context.records.push(
-      buildGroupEpochRecord('share', group.groupId, epoch, {
-        metadataHash: computeMetadataHash(context, subscriptions),
-      }),
-    );
+
+    const metadataHash = computeMetadataHash(context, subscriptions);
+    context.records.push(buildGroupEpochRecord('share', group.groupId, epoch, { metadataHash }));
   });
 }

@@ -38,6 +38,7 @@ export function initializeMissingPartitions(
     config,
   );
   if (uninitializedPartitions.size === 0) return;
+
   const topics = [...uninitializedPartitions].map(([topicId, partitions]) => {
     const isKnownTopic = states.initialized.has(topicId) || states.initializing.has(topicId);
     const startOffset = isKnownTopic ? FIRST_OFFSET : UNINITIALIZED_START_OFFSET;
@@ -51,6 +52,7 @@ export function initializeMissingPartitions(
     };
   });
   const request: RequestDraft<'initializeShareGroupState'> = { groupId, topics };
+
   writePartitionStates(
     context,
     groupId,
@@ -68,10 +70,12 @@ function findUninitializedPartitions(
   const requestedAtMs = volatile.shareStateWriteTimesMs.get(groupId);
   const isInitializationPending =
     requestedAtMs !== undefined && now.monotonicMs - requestedAtMs < initializeRetryIntervalMs;
+
   const uninitializedPartitions = new Map<string, Set<number>>();
   for (const name of iterateSubscribedTopics(subscriptions)) {
     const topic = topics.getByName(name);
     if (topic === undefined) continue;
+
     const knownTopicStates = [
       states.initialized.get(topic.id),
       isInitializationPending ? states.initializing.get(topic.id) : undefined,
@@ -84,6 +88,7 @@ function findUninitializedPartitions(
     }
     if (partitionIndexes.size > 0) uninitializedPartitions.set(topic.id, partitionIndexes);
   }
+
   return uninitializedPartitions;
 }
 
@@ -95,8 +100,10 @@ export function handleShareStateInitialized(
   { groupId, partitions, isDone }: StateInitializedInput,
 ): void {
   queueReply(context, requestId, { kind: 'shareInitialized' });
+
   const group = findGroupOfType<ShareGroup>(context, 'share', groupId);
   if (group === undefined) return;
+
   const { states = EMPTY_PARTITION_STATES } = group;
   const pendingPartitionsByTopicId = new Map<string, ReadonlySet<number>>();
   for (const [topicId, partitionIndexes] of partitions) {
@@ -108,17 +115,10 @@ export function handleShareStateInitialized(
     if (pendingPartitions.size > 0) pendingPartitionsByTopicId.set(topicId, pendingPartitions);
   }
   if (pendingPartitionsByTopicId.size === 0) return;
-  if (isDone) {
-    writePartitionStates(
-      context,
-      groupId,
-      withInitializedPartitions(context.topics, states, pendingPartitionsByTopicId),
-    );
-  } else {
-    writePartitionStates(
-      context,
-      groupId,
-      withoutInitializingPartitions(states, pendingPartitionsByTopicId),
-    );
-  }
+
+  // After a failure, the partitions count as uninitialized, so the next heartbeat tries again.
+  const nextStates = isDone
+    ? withInitializedPartitions(context.topics, states, pendingPartitionsByTopicId)
+    : withoutInitializingPartitions(states, pendingPartitionsByTopicId);
+  writePartitionStates(context, groupId, nextStates);
 }

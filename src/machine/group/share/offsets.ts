@@ -61,6 +61,7 @@ export function handleAlterShareOffsets(
   if (isGroupRequestError(group)) {
     return queueReply(context, requestId, { kind: 'alterShareOffsets', outcome: group });
   }
+
   const responses: Response<'alterShareGroupOffsets'>['responses'][number][] = [];
   const states: TopicStateToInitialize[] = [];
   const alteredPartitions = new Map<string, ReadonlySet<number>>();
@@ -69,6 +70,7 @@ export function handleAlterShareOffsets(
     // Apache Kafka returns an error for each partition of a missing topic, so a missing topic
     // without partitions is not in the response.
     if (topic === undefined && partitions.length === 0) continue;
+
     const existingPartitions = partitions.filter(
       ({ partitionIndex }) => partitionIndex < (topic?.partitions ?? 0),
     );
@@ -88,31 +90,27 @@ export function handleAlterShareOffsets(
       }),
     });
     if (topic === undefined) continue;
+
     alteredPartitions.set(
       topic.id,
       new Set(existingPartitions.map(({ partitionIndex }) => partitionIndex)),
     );
-    const toPartitionState = ({
-      partitionIndex,
-      startOffset,
-    }: (typeof existingPartitions)[number]) => {
-      return { partition: partitionIndex, stateEpoch: group.epoch, startOffset };
-    };
     if (existingPartitions.length > 0) {
-      states.push({ topicId: topic.id, partitions: existingPartitions.map(toPartitionState) });
+      const partitionStates = existingPartitions.map(({ partitionIndex, startOffset }) => ({
+        partition: partitionIndex,
+        stateEpoch: group.epoch,
+        startOffset,
+      }));
+      states.push({ topicId: topic.id, partitions: partitionStates });
     }
   }
+
   if (alteredPartitions.size > 0) {
-    writePartitionStates(
-      context,
-      groupId,
-      withInitializingPartitions(
-        context.topics,
-        group.states ?? EMPTY_PARTITION_STATES,
-        alteredPartitions,
-      ),
-    );
+    const oldStates = group.states ?? EMPTY_PARTITION_STATES;
+    const nextStates = withInitializingPartitions(context.topics, oldStates, alteredPartitions);
+    writePartitionStates(context, groupId, nextStates);
   }
+
   const response = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, responses };
   queueReply(context, requestId, {
     kind: 'alterShareOffsets',
@@ -130,6 +128,7 @@ export function handleDeleteShareOffsets(
   if (isGroupRequestError(group)) {
     return queueReply(context, requestId, { kind: 'deleteShareOffsets', outcome: group });
   }
+
   const failedTopics: DeleteOffsetsTopicResponse[] = [];
   const partitionsToDelete = new Map<string, ReadonlySet<number>>();
   const { states } = group;
@@ -153,6 +152,9 @@ export function handleDeleteShareOffsets(
         });
       }
     }
+
+    // The topics stay listed as `deleting` until the share coordinator confirms. Otherwise, a
+    // deletion that fails could not be repeated, and would leave their state behind.
     const initializedTopics = new Map(
       [...states.initialized].filter(([topicId]) => !partitionsToDelete.has(topicId)),
     );
@@ -162,6 +164,7 @@ export function handleDeleteShareOffsets(
       deleting: new Set([...states.deleting, ...partitionsToDelete.keys()]),
     });
   }
+
   queueReply(context, requestId, {
     kind: 'deleteShareOffsets',
     outcome: {
@@ -205,6 +208,7 @@ export function handleShareOffsetsDeleted(
     );
     writePartitionStates(context, groupId, { ...states, deleting: deletingTopicIds });
   }
+
   queueReply(context, requestId, { kind: 'shareOffsetsDeleted' });
 }
 
@@ -218,9 +222,14 @@ export function handleDeleteShareStates(
   for (const groupId of groupIds) {
     const group = findGroupOfType<ShareGroup>(context, 'share', groupId);
     if (group === undefined) continue;
+
     const notEmptyError = checkGroupIsEmpty(group);
-    if (notEmptyError !== undefined) groups.set(groupId, notEmptyError);
-    if (notEmptyError !== undefined || group.states === undefined) continue;
+    if (notEmptyError !== undefined) {
+      groups.set(groupId, notEmptyError);
+      continue;
+    }
+    if (group.states === undefined) continue;
+
     const {
       initializing,
       initialized: initializedTopics,
@@ -228,11 +237,11 @@ export function handleDeleteShareStates(
     } = group.states;
     const partitionsToDelete = new Map<string, ReadonlySet<number>>();
     for (const [topicId, { partitions }] of [...initializedTopics, ...initializing]) {
-      partitionsToDelete.set(
-        topicId,
-        new Set([...(partitionsToDelete.get(topicId) ?? []), ...partitions]),
-      );
+      const listedPartitions = partitionsToDelete.get(topicId) ?? [];
+      partitionsToDelete.set(topicId, new Set([...listedPartitions, ...partitions]));
     }
+
+    // An earlier deletion may have failed. Repeat it, or that state would outlive the group.
     for (const topicId of deletingTopicIds) {
       const topic = context.topics.getById(topicId);
       if (topic !== undefined) {
@@ -242,6 +251,7 @@ export function handleDeleteShareStates(
         );
       }
     }
+
     writePartitionStates(context, groupId, {
       ...EMPTY_PARTITION_STATES,
       deleting: new Set(partitionsToDelete.keys()),
@@ -250,5 +260,6 @@ export function handleDeleteShareStates(
       groups.set(groupId, buildDeleteStateRequest(groupId, partitionsToDelete));
     }
   }
+
   queueReply(context, requestId, { kind: 'deleteShareStates', groups });
 }

@@ -41,10 +41,11 @@ export function createShareProtocol(config: ShareGroupConfig): ShareProtocol {
       dispatchShareInput(context, requestId, input, config);
     },
     onAlarms(context, alarms) {
-      for (const [group, members] of collectTimedOutMembers<ShareGroup, ShareMember>(
+      const timedOutMembersByGroup = collectTimedOutMembers<ShareGroup, ShareMember>(
         context,
         alarms,
-      )) {
+      );
+      for (const [group, members] of timedOutMembersByGroup) {
         fenceShareMembers(context, group, members);
       }
     },
@@ -87,6 +88,7 @@ function dispatchShareInput(
  */
 function removeDeletedTopics(context: GroupStepContext, { deletedTopics }: TopicsChange): void {
   if (deletedTopics.length === 0) return;
+
   const topicIds = new Set(deletedTopics.map(({ id }) => id));
   for (const groupId of context.durable.groups.keys()) {
     const previousStates = findGroupOfType<ShareGroup>(context, 'share', groupId)?.states;

@@ -148,6 +148,7 @@ function addPartitions(
       partitions: new Set([...(existingState?.partitions ?? []), ...indexes]),
     });
   }
+
   return mergedStates;
 }
 
@@ -159,12 +160,14 @@ function removePartitions(
   for (const [topicId, indexes] of partitions) {
     const existingState = states.get(topicId);
     if (existingState === undefined) continue;
+
     const remainingPartitions = new Set(
       [...existingState.partitions].filter((index) => !indexes.has(index)),
     );
     if (remainingPartitions.size === 0) remainingStates.delete(topicId);
     else remainingStates.set(topicId, { ...existingState, partitions: remainingPartitions });
   }
+
   return remainingStates;
 }
 
@@ -176,11 +179,13 @@ export function withoutTopics(
   const { initializing, initialized, deleting } = states;
   const dropDeletedTopics = (topicStates: TopicStatesById): TopicStatesById =>
     new Map([...topicStates].filter(([topicId]) => !topicIds.has(topicId)));
+
   const nextStates = {
     initializing: dropDeletedTopics(initializing),
     initialized: dropDeletedTopics(initialized),
     deleting: new Set([...deleting].filter((topicId) => !topicIds.has(topicId))),
   };
+
   const isUnchanged =
     nextStates.initializing.size === initializing.size &&
     nextStates.initialized.size === initialized.size &&

@@ -22,6 +22,7 @@ export interface ShareTargetAssignment {
 /** Whether partitions have been initialized, or removed, since the last assignment. */
 export function isAssignmentPending({ subscriptions, targets, states }: ShareGroup): boolean {
   if (states === undefined || states.initialized.size === 0) return false;
+
   const assignedPartitionsByTopicId = new Map<string, Set<number>>();
   for (const target of targets.values()) {
     for (const [topicId, partitions] of target) {
@@ -29,8 +30,10 @@ export function isAssignmentPending({ subscriptions, targets, states }: ShareGro
       for (const index of partitions) assignedPartitions.add(index);
     }
   }
+
   for (const [topicId, { name, partitions }] of states.initialized) {
     if (!isSubscribed(subscriptions, name)) continue;
+
     const assignedPartitions = assignedPartitionsByTopicId.get(topicId);
     if (assignedPartitions === undefined || assignedPartitions.size !== partitions.size) {
       return true;
@@ -39,6 +42,7 @@ export function isAssignmentPending({ subscriptions, targets, states }: ShareGro
       if (!assignedPartitions.has(index)) return true;
     }
   }
+
   return false;
 }
 
@@ -55,32 +59,32 @@ export function getOrComputeShareTarget(
   settings: EpochGroupSettings,
 ): ShareTargetAssignment {
   const { groupId } = group;
-  if (
-    group.assignmentEpoch >= epoch ||
-    !hasAssignmentIntervalElapsed(group, context.now, settings)
-  ) {
+  const keepsCurrentTarget =
+    group.assignmentEpoch >= epoch || !hasAssignmentIntervalElapsed(group, context.now, settings);
+  if (keepsCurrentTarget) {
     return {
       epoch: group.assignmentEpoch,
       assignment: group.targets.get(member.memberId) ?? NO_PARTITIONS,
     };
   }
+
+  const updatedMembers = new Map(group.members).set(member.memberId, member);
   const members = new Map<string, ShareAssignorMember>();
-  for (const { memberId, topicNames } of new Map(group.members)
-    .set(member.memberId, member)
-    .values()) {
+  for (const { memberId, topicNames } of updatedMembers.values()) {
     const assignment = group.targets.get(memberId) ?? NO_PARTITIONS;
     members.set(memberId, { topicIds: resolveTopicIds(context.topics, topicNames), assignment });
   }
+
   const assignments = assignShareGroupPartitions({
     members,
     isHomogeneous: areSubscriptionsHomogeneous(subscriptions, members.size),
     getPartitionCount: (topicId) => {
       const partitionCount = context.topics.getById(topicId)?.partitions ?? 0;
-      return [...(group.states?.initialized.get(topicId)?.partitions ?? [])].filter(
-        (index) => index < partitionCount,
-      );
+      const initializedPartitions = group.states?.initialized.get(topicId)?.partitions ?? [];
+      return [...initializedPartitions].filter((index) => index < partitionCount);
     },
   });
+
   for (const memberId of members.keys()) {
     const oldAssignment = group.targets.get(memberId);
     const newAssignment = assignments.get(memberId) ?? NO_PARTITIONS;
@@ -88,6 +92,7 @@ export function getOrComputeShareTarget(
       context.records.push(SHARE_RECORD_CODEC.targetRecord(groupId, memberId, newAssignment));
     }
   }
+
   context.records.push(buildAssignmentEpochRecord('share', groupId, epoch, context.now.timeMs));
   return { epoch, assignment: assignments.get(member.memberId) ?? NO_PARTITIONS };
 }

@@ -47,47 +47,34 @@ export function configureTopology(
   const { epoch } = topology;
   const allSubtopologies = [...topology.subtopologies.values()];
   if (allSubtopologies.some(hasUnknownCopartitionTopic)) return UNHANDLED_TOPOLOGY_ERROR;
+
   const buildNotReadyTopology = (notReadyStatus: MemberStatus): ConfiguredTopology => ({
     epoch,
     subtopologies: undefined,
     toCreate: [],
     problem: notReadyStatus,
   });
+
   const missingTopics = new Set(
     allSubtopologies
       .flatMap(({ sourceTopics }) => sourceTopics)
       .filter((name) => topics.getByName(name) === undefined),
   );
   if (missingTopics.size > 0) {
-    const statusDetail = `Source topics ${summarizeTopicNames([...missingTopics].sort())} are missing.`;
+    const missingNames = summarizeTopicNames([...missingTopics].sort());
+    const statusDetail = `Source topics ${missingNames} are missing.`;
     return buildNotReadyTopology({
       statusCode: StreamsStatusCode.MISSING_SOURCE_TOPICS,
       statusDetail,
     });
   }
+
   const partitionCountByTopic = computeInternalTopicPartitionCounts(topology, topics);
   if ('statusCode' in partitionCountByTopic) return buildNotReadyTopology(partitionCountByTopic);
   if (isGroupRequestError(partitionCountByTopic)) return partitionCountByTopic;
-  const withPartitionCount = (topic: InternalTopic): InternalTopic => ({
-    ...topic,
-    partitions:
-      topic.partitions === 0 ? (partitionCountByTopic.get(topic.name) ?? 0) : topic.partitions,
-  });
-  const subtopologies = new Map<string, ConfiguredSubtopology>();
-  for (const subtopology of allSubtopologies.sort((a, b) =>
-    a.subtopologyId < b.subtopologyId ? -1 : 1,
-  )) {
-    subtopologies.set(subtopology.subtopologyId, {
-      ...subtopology,
-      tasks: Math.max(
-        ...listSourceTopics(subtopology).map(
-          (name) => topics.getByName(name)?.partitions ?? partitionCountByTopic.get(name) ?? 0,
-        ),
-      ),
-      repartitionSourceTopics: subtopology.repartitionSourceTopics.map(withPartitionCount),
-      stateChangelogTopics: subtopology.stateChangelogTopics.map(withPartitionCount),
-    });
-  }
+
+  const subtopologies = configureSubtopologies(allSubtopologies, partitionCountByTopic, topics);
+
   const internalTopics = [...subtopologies.values()].flatMap((subtopology) => [
     ...subtopology.repartitionSourceTopics,
     ...subtopology.stateChangelogTopics,
@@ -98,18 +85,52 @@ export function configureTopology(
   }
   const mismatch = findPartitionCountMismatch(topology, internalTopicsByName, topics);
   if (mismatch !== undefined) return buildNotReadyTopology(mismatch);
-  const topicsToCreate = sortLikeJavaHashMap(
-    [...internalTopicsByName.values()],
-    ({ name }) => name,
-  ).filter(({ name }) => topics.getByName(name) === undefined);
-  const notReadyStatus: MemberStatus | undefined =
-    topicsToCreate.length === 0
-      ? undefined
-      : {
-          statusCode: StreamsStatusCode.MISSING_INTERNAL_TOPICS,
-          statusDetail: `Internal topics are missing: ${summarizeTopicNames(topicsToCreate.map(({ name }) => name))}`,
-        };
+
+  const orderedTopics = sortLikeJavaHashMap([...internalTopicsByName.values()], ({ name }) => name);
+  const topicsToCreate = orderedTopics.filter(({ name }) => topics.getByName(name) === undefined);
+  const notReadyStatus = buildMissingInternalTopicsStatus(topicsToCreate);
   return { epoch, subtopologies, toCreate: topicsToCreate, problem: notReadyStatus };
+}
+
+/** Fills in the numbers of tasks and partitions. Sorts `allSubtopologies` in place. */
+function configureSubtopologies(
+  allSubtopologies: Subtopology[],
+  partitionCountByTopic: ReadonlyMap<string, number>,
+  topics: TopicLookup,
+): ReadonlyMap<string, ConfiguredSubtopology> {
+  const withPartitionCount = (topic: InternalTopic): InternalTopic => ({
+    ...topic,
+    partitions:
+      topic.partitions === 0 ? (partitionCountByTopic.get(topic.name) ?? 0) : topic.partitions,
+  });
+
+  const subtopologies = new Map<string, ConfiguredSubtopology>();
+  allSubtopologies.sort((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1));
+  for (const subtopology of allSubtopologies) {
+    const sourcePartitionCounts = listSourceTopics(subtopology).map(
+      (name) => topics.getByName(name)?.partitions ?? partitionCountByTopic.get(name) ?? 0,
+    );
+    subtopologies.set(subtopology.subtopologyId, {
+      ...subtopology,
+      tasks: Math.max(...sourcePartitionCounts),
+      repartitionSourceTopics: subtopology.repartitionSourceTopics.map(withPartitionCount),
+      stateChangelogTopics: subtopology.stateChangelogTopics.map(withPartitionCount),
+    });
+  }
+
+  return subtopologies;
+}
+
+function buildMissingInternalTopicsStatus(
+  missingTopics: readonly InternalTopic[],
+): MemberStatus | undefined {
+  if (missingTopics.length === 0) return undefined;
+
+  const missingNames = summarizeTopicNames(missingTopics.map(({ name }) => name));
+  return {
+    statusCode: StreamsStatusCode.MISSING_INTERNAL_TOPICS,
+    statusDetail: `Internal topics are missing: ${missingNames}`,
+  };
 }
 
 function hasUnknownCopartitionTopic({
@@ -137,6 +158,7 @@ function findPartitionCountMismatch(
     if (expectedCount === undefined || actualCount === undefined || expectedCount === actualCount) {
       continue;
     }
+
     const statusDetail = `Existing topic ${name} has different number of partitions: expected ${expectedCount}, found ${actualCount}`;
     return { statusCode: StreamsStatusCode.INCORRECTLY_PARTITIONED_TOPICS, statusDetail };
   }

@@ -45,6 +45,7 @@ function describeStreamsGroup(
   const configuredTopology = liveState?.configuredTopology;
   const readySubtopologies =
     configuredTopology?.problem === undefined ? configuredTopology?.subtopologies : undefined;
+
   return {
     ...describeCommonGroupFields(group),
     groupState: computeStreamsGroupState(group),
@@ -95,6 +96,7 @@ function describeTopology(
   const sortedSubtopologies = [...subtopologies.values()].sort((a, b) =>
     a.subtopologyId < b.subtopologyId ? -1 : 1,
   );
+
   return {
     epoch,
     subtopologies: sortedSubtopologies.map((subtopology) => ({

@@ -19,6 +19,7 @@ export function listPartitionsByEndpoint(
 ): Endpoints {
   return [...members].flatMap(({ userEndpoint, assigned }) => {
     if (userEndpoint === null) return [];
+
     const { active, standby, warmup } = assigned;
     return {
       userEndpoint,
@@ -37,9 +38,12 @@ function listSourcePartitions(
   { subtopologies }: ConfiguredTopology,
   topics: TopicLookup,
 ): TopicPartitions {
-  return [...new Set(tasks.flatMap((taskSet) => [...taskSet.keys()]))].flatMap((subtopologyId) => {
+  const subtopologyIds = new Set(tasks.flatMap((taskSet) => [...taskSet.keys()]));
+
+  return [...subtopologyIds].flatMap((subtopologyId) => {
     const subtopology = subtopologies?.get(subtopologyId);
     if (subtopology === undefined) return [];
+
     const taskNumbers = new Set(
       tasks.flatMap((taskSet) => [...(taskSet.get(subtopologyId)?.keys() ?? [])]),
     );

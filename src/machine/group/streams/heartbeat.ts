@@ -81,6 +81,7 @@ export function handleStreamsGroupHeartbeat(
   const result = isLeaving
     ? processLeave(context, request)
     : processHeartbeat(context, request, client);
+
   queueReply(context, requestId, {
     kind: 'streamsHeartbeat',
     ...(isGroupRequestError(result) ? rollBackAndBuildErrorResult(context, result) : result),
@@ -94,6 +95,7 @@ function rollBackAndBuildErrorResult(
 ): HeartbeatResult {
   context.records.length = 0;
   context.followUps.length = 0;
+
   return {
     response: { ...buildBaseResponse('', 0), errorCode: error, errorMessage: message },
     toCreate: [],
@@ -126,6 +128,7 @@ function processHeartbeat(
     ? checkGroupCapacity(group, memberId, instanceId, context.streamsConfig.maxSize)
     : undefined;
   if (groupFullError !== undefined) return groupFullError;
+
   const replacedMember = findStaticMember(group, instanceId);
   const oldMember = isJoining
     ? getOrCreateMember(context, group, memberId, instanceId, STREAMS_RECORD_CODEC)
@@ -140,11 +143,14 @@ function processHeartbeat(
   if (updatedMember !== oldMember) {
     context.records.push(buildSubscriptionRecord(groupId, updatedMember));
   }
+
   const liveState = getOrCreateStreamsLiveState(context, group);
+  // A shutdown request ends with the last member, or the application could never start again.
   if (group.members.size === 0) liveState.shutdownRequesterId = undefined;
   if (replacedMember !== undefined && replacedMember.memberId !== memberId) {
     liveState.offsetsByMemberId.delete(replacedMember.memberId);
   }
+
   const topology = refreshTopology(context, group, liveState, request);
   if (isGroupRequestError(topology)) return topology;
   const { configured } = topology;
@@ -172,11 +178,13 @@ function processHeartbeat(
     context.records.push(buildStreamsEpochRecord(groupId, epoch, details));
   }
   liveState.metadataRefreshEpoch = epoch;
+
   const delayMs = group.members.size === 0 ? settings.initialRebalanceDelayMs : 0;
   // Members that start together get their first tasks together.
   if (delayMs > 0 && !hasDeadline(context, 'firstAssignment', groupId)) {
     scheduleDeadline(context, delayMs, { kind: 'firstAssignment', groupId });
   }
+
   const target = getOrComputeStreamsTarget(context, group, epoch, updatedMember, configured);
   const reportedTasks = getReportedTasks(request);
   const reconciledMember = reconcileStreamsMember(
@@ -187,6 +195,7 @@ function processHeartbeat(
     reportedTasks,
   );
   if (isGroupRequestError(reconciledMember)) return reconciledMember;
+
   renewSession(context, groupId, memberId, settings.sessionTimeoutMs);
   if (request.shutdownApplication) liveState.shutdownRequesterId ??= memberId;
 
@@ -203,23 +212,23 @@ function processHeartbeat(
       ? getMissingTagsStatus(settings, updatedMember)
       : undefined,
   ].filter((memberStatus) => memberStatus !== undefined);
+
+  const shouldSendTasks = isJoining || hasNewTasks || hasMissedResponse;
   const response: HeartbeatResponse = {
     ...buildBaseResponse(memberId, reconciledMember.epoch),
     heartbeatIntervalMs: settings.heartbeatIntervalMs,
     taskOffsetIntervalMs: settings.taskOffsetIntervalMs,
     acceptableRecoveryLag: settings.acceptableRecoveryLag,
     status,
-    ...(isJoining || hasNewTasks || hasMissedResponse
-      ? toTaskIdLists(reconciledMember.assigned)
-      : {}),
+    ...(shouldSendTasks ? toTaskIdLists(reconciledMember.assigned) : {}),
   };
+
   const { userEndpoint } = reconciledMember;
-  if (
+  const hasEndpointInformationChanged =
     !isDeepStrictEqual(oldMember.userEndpoint, userEndpoint) ||
-    (hasNewTasks && userEndpoint !== null)
-  ) {
-    liveState.endpointEpoch++;
-  }
+    (hasNewTasks && userEndpoint !== null);
+  if (hasEndpointInformationChanged) liveState.endpointEpoch++;
+
   const otherMembers = [...group.members.values()].filter(
     (member) => member.memberId !== memberId && member !== replacedMember,
   );
@@ -233,6 +242,7 @@ function processHeartbeat(
             context.topics,
           ),
         };
+
   // A new group starts to count endpoint epochs with the next heartbeat.
   const endpointInformationEpoch = context.durable.groups.has(groupId)
     ? liveState.endpointEpoch
@@ -252,6 +262,7 @@ function applyHeartbeatToMember(
 ): StreamsMember {
   const { rebalanceTimeoutMs, userEndpoint, clientTags } = request;
   const endpoint = userEndpoint && { host: userEndpoint.host, port: userEndpoint.port };
+
   return withChanges(oldMember, {
     instanceId: request.instanceId ?? oldMember.instanceId,
     rackId: request.rackId ?? oldMember.rackId,
@@ -323,6 +334,7 @@ function getShutdownStatus({
   shutdownRequesterId,
 }: StreamsGroupLiveState): MemberStatus | undefined {
   if (shutdownRequesterId === undefined) return undefined;
+
   const description =
     'encountered a fatal error and requested a shutdown for the entire application';
   return {
@@ -337,7 +349,9 @@ function getMissingTagsStatus(
 ): MemberStatus | undefined {
   const missingTagNames = rackAwareTags.filter((tag) => !clientTags.has(tag));
   if (missingTagNames.length === 0) return undefined;
-  const description = `Missing required client tags for rack-aware standby assignment: [${missingTagNames.join(', ')}]`;
+
+  const tagList = missingTagNames.join(', ');
+  const description = `Missing required client tags for rack-aware standby assignment: [${tagList}]`;
   return {
     statusCode: StreamsStatusCode.MISSING_CLIENT_TAGS,
     statusDetail: `${description}. Configure them via 'client.tag.<tagKey>' in your Streams config.`,
@@ -351,11 +365,13 @@ function processLeave(
   const { groupId, memberId, memberEpoch, instanceId, shutdownApplication } = request;
   const group = getGroupOrError<StreamsGroup>(context, 'streams', groupId);
   if (isGroupRequestError(group)) return group;
+
   if (shutdownApplication) {
     getOrCreateStreamsLiveState(context, group).shutdownRequesterId ??= memberId;
   }
   const member = getMemberOrError(group, memberId, instanceId);
   if (isGroupRequestError(member)) return member;
+
   if (instanceId !== null && memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
     // The member keeps its tasks until its session expires.
     const assignedTasks = {
@@ -373,9 +389,11 @@ function processLeave(
   } else {
     fenceStreamsMembers(context, group, new Set([member]));
   }
+
   return { response: buildBaseResponse(memberId, memberEpoch), toCreate: [] };
 }
 
+/** Removes the members and bumps the group epoch, so that the others get their tasks. */
 export function fenceStreamsMembers(
   context: GroupStepContext,
   group: StreamsGroup,
@@ -385,6 +403,7 @@ export function fenceStreamsMembers(
   for (const { memberId } of members) {
     getStreamsLiveStates(context.volatile).get(groupId)?.offsetsByMemberId.delete(memberId);
   }
+
   removeMembers(context, group, members, (epoch) =>
     context.records.push(buildStreamsEpochRecord(groupId, epoch, group)),
   );

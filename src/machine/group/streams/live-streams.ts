@@ -60,6 +60,7 @@ export function getOrCreateStreamsLiveState(
   const liveStatesByGroupId = getStreamsLiveStates(volatile);
   const existingState = liveStatesByGroupId.get(groupId);
   if (existingState !== undefined && durable.groups.get(groupId) === group) return existingState;
+
   const liveState: StreamsGroupLiveState = {
     configuredTopology: undefined,
     metadataRefreshEpoch: undefined,
@@ -87,13 +88,16 @@ export function storeTaskOffsets(
   { memberId, taskOffsets, taskEndOffsets }: Request<'streamsGroupHeartbeat'>,
 ): GroupRequestError | undefined {
   if (taskOffsets === null && taskEndOffsets === null) return undefined;
+
   const previousOffsets = getMemberTaskOffsets(liveState, memberId);
   const currentOffsets =
     taskOffsets === null ? previousOffsets.currentOffsets : indexOffsetsByTask(taskOffsets);
   if ('error' in currentOffsets) return currentOffsets;
+
   const endOffsets =
     taskEndOffsets === null ? previousOffsets.endOffsets : indexOffsetsByTask(taskEndOffsets);
   if ('error' in endOffsets) return endOffsets;
+
   liveState.offsetsByMemberId.set(memberId, { currentOffsets, endOffsets });
   return undefined;
 }
@@ -110,5 +114,6 @@ function indexOffsetsByTask(
     }
     offsetByPartition.set(partition, offset);
   }
+
   return offsetsBySubtopology;
 }

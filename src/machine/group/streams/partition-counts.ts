@@ -11,7 +11,7 @@ import { type MemberStatus, StreamsStatusCode } from './status.ts';
 import { type Subtopology, type Topology, listSourceTopics } from './topology.ts';
 
 /**
- * A status means that the group has no tasks until its topics change. A refusal means that this
+ * A status means that the group has no tasks until its topics change. An error means that this
  * topology can never have tasks.
  */
 export type TopologyProblem = MemberStatus | GroupRequestError;
@@ -26,10 +26,12 @@ export function computeInternalTopicPartitionCounts(
   const allSubtopologies = [...subtopologies.values()];
   const counts = computeRepartitionTopicCounts(allSubtopologies, topics);
   if (!(counts instanceof Map)) return counts;
+
   const getPartitionCount: PartitionCountLookup = (topic) =>
     topics.getByName(topic)?.partitions ?? counts.get(topic) ?? 0;
   const problem = enforceCopartitioning(allSubtopologies, counts, getPartitionCount);
   if (problem !== undefined) return problem;
+
   const changelogs: [string, number][] = [];
   for (const subtopology of allSubtopologies) {
     const sources = listSourceTopics(subtopology);
@@ -38,11 +40,13 @@ export function computeInternalTopicPartitionCounts(
         `No source topics found for subtopology ${subtopology.subtopologyId}`,
       );
     }
+
     const maxPartitionCount = Math.max(...sources.map(getPartitionCount));
     for (const { name } of subtopology.stateChangelogTopics) {
       changelogs.push([name, maxPartitionCount]);
     }
   }
+
   for (const [name, count] of changelogs) counts.set(name, count);
   return counts;
 }
@@ -70,14 +74,17 @@ function computeRepartitionTopicCounts(
       if (partitions !== 0) counts.set(name, partitions);
     }
   }
+
   // The number of one topic may depend on another number that is not known yet, so this repeats
   // until all are known.
-  for (let isDone = false; !isDone; ) {
+  let isDone = false;
+  while (!isDone) {
     isDone = true;
     let hasProgressed = false;
     for (const subtopology of allSubtopologies) {
       for (const sink of subtopology.repartitionSinkTopics) {
         if (counts.has(sink)) continue;
+
         const knownCounts = [
           ...subtopology.repartitionSourceTopics.map(({ name }) => counts.get(name)),
           ...subtopology.sourceTopics.map((name) => topics.getByName(name)?.partitions),
@@ -90,17 +97,18 @@ function computeRepartitionTopicCounts(
         }
       }
     }
+
     if (!isDone && !hasProgressed) {
       return buildInvalidTopologyError(
         `${COMPUTATION_FAILED_MESSAGE}. There may be loops in the topology that cannot be resolved.`,
       );
     }
   }
-  if (
-    allSubtopologies.some(({ repartitionSourceTopics }) =>
-      repartitionSourceTopics.some(({ name }) => !counts.has(name)),
-    )
-  ) {
+
+  const hasTopicWithoutCount = allSubtopologies.some(({ repartitionSourceTopics }) =>
+    repartitionSourceTopics.some(({ name }) => !counts.has(name)),
+  );
+  if (hasTopicWithoutCount) {
     return buildInvalidTopologyError(
       `${COMPUTATION_FAILED_MESSAGE}, because a repartition source topic is never used as a sink topic.`,
     );
@@ -120,9 +128,11 @@ function enforceCopartitioning(
   const fixedCountTopics = new Set(
     repartitionTopics.filter(({ partitions }) => partitions !== 0).map(({ name }) => name),
   );
+
   for (const subtopology of allSubtopologies) {
     for (const names of resolveCopartitionGroups(subtopology)) {
       if (names.size === 0) continue;
+
       const adjustableTopics = sortLikeJavaHashMap(
         [...names].filter((name) => internalTopicNames.has(name)),
         (name) => name,
@@ -135,6 +145,7 @@ function enforceCopartitioning(
         getPartitionCount,
       );
       if (typeof count !== 'number') return count;
+
       const previousCounts = new Map(
         adjustableTopics.map((name) => [name, getPartitionCount(name)]),
       );
@@ -147,6 +158,7 @@ function enforceCopartitioning(
       }
     }
   }
+
   return undefined;
 }
 
@@ -178,13 +190,16 @@ function computeCommonPartitionCount(
   if (firstTopic !== undefined) {
     const count = getPartitionCount(firstTopic);
     if (referenceTopics.every((name) => getPartitionCount(name) === count)) return count;
-    const formattedCounts = [...(externalTopics.length > 0 ? externalTopics : adjustableTopics)]
+
+    const listedTopics = externalTopics.length > 0 ? externalTopics : adjustableTopics;
+    const formattedCounts = [...listedTopics]
       .sort()
       .map((name) => `${name}=${getPartitionCount(name)}`);
     return buildIncorrectPartitioningStatus(
       `Following topics do not have the same number of partitions: [{${formattedCounts.join(', ')}}]`,
     );
   }
+
   const maxPartitionCount = Math.max(...adjustableTopics.map(getPartitionCount));
   if (maxPartitionCount > 0) return maxPartitionCount;
   return buildInvalidTopologyError(

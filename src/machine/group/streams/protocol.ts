@@ -22,6 +22,7 @@ export function createStreamsProtocol(streamsConfig: StreamsGroupConfig): Stream
     ...context,
     streamsConfig,
   });
+
   return {
     create: STREAMS_RECORD_CODEC.create,
     apply: STREAMS_RECORD_CODEC.apply,
@@ -48,6 +49,7 @@ export function createStreamsProtocol(streamsConfig: StreamsGroupConfig): Stream
       for (const [group, members] of timedOutMembersByGroup) {
         fenceStreamsMembers(context, group, members);
       }
+
       for (const groupId of dueGroupIds) {
         const group = findGroupOfType<StreamsGroup>(context, 'streams', groupId);
         // If members have just been removed, the next heartbeat computes the assignment instead.
@@ -65,15 +67,14 @@ export function createStreamsProtocol(streamsConfig: StreamsGroupConfig): Stream
         ...createdOrExpandedTopics,
         ...reassignedTopics,
       ].map(({ name }) => name);
+
       for (const [groupId, liveState] of getStreamsLiveStates(context.volatile)) {
         const topology = findGroupOfType<StreamsGroup>(context, 'streams', groupId)?.topology;
         const requiredTopicNames = topology && collectRequiredTopics(topology);
-        if (
+        const needsRefresh =
           requiredTopicNames === undefined ||
-          changedTopicNames.some((name) => requiredTopicNames.has(name))
-        ) {
-          liveState.metadataRefreshEpoch = undefined;
-        }
+          changedTopicNames.some((name) => requiredTopicNames.has(name));
+        if (needsRefresh) liveState.metadataRefreshEpoch = undefined;
       }
     },
     onGroupRemoved: (volatile, groupId) => {

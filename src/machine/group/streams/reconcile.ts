@@ -31,6 +31,7 @@ export function reconcileStreamsMember(
   reportedTasks: TasksByRole | null,
 ): StreamsMember | GroupRequestError {
   if (isReconciled(member, target.epoch)) return member;
+
   const reconciledMember = computeNextStreamsMemberState(member, {
     target,
     reportedTasks,
@@ -39,6 +40,7 @@ export function reconcileStreamsMember(
   if (isGroupRequestError(reconciledMember) || isDeepStrictEqual(member, reconciledMember)) {
     return reconciledMember;
   }
+
   return recordReconciledMember(
     context,
     group.groupId,
@@ -64,6 +66,8 @@ export function computeNextStreamsMemberState(
     case MemberState.UNRELEASED:
       return computeNextAssignment(member, member.epoch, input);
     case MemberState.UNKNOWN:
+      // The state does not tell which tasks the member still runs. Unless it reports none, it is
+      // fenced, or a task could get two owners.
       if (input.reportedTasks !== null && hasNoTasks(input.reportedTasks)) {
         return computeNextAssignment(member, input.target.epoch, input);
       }
@@ -84,17 +88,21 @@ type Role = (typeof ROLES)[number];
  */
 function mayOwnAnyTask(reportedTasks: TasksByRole | null, tasks: OwnedTasks): boolean {
   if (reportedTasks === null) return true;
+
   return ROLES.some((role) => {
     for (const [subtopologyId, taskNumbers] of reportedTasks[role]) {
       const ownedTaskNumbers = tasks[role].get(subtopologyId);
-      if (ownedTaskNumbers !== undefined) {
-        for (const taskNumber of taskNumbers) {
-          if (ownedTaskNumbers.has(taskNumber)) return true;
-        }
+      if (ownedTaskNumbers === undefined) continue;
+      for (const taskNumber of taskNumbers) {
+        if (ownedTaskNumbers.has(taskNumber)) return true;
       }
     }
     return false;
   });
+}
+
+function hasTask(tasks: OwnedTasks[Role], subtopologyId: string, taskNumber: number): boolean {
+  return tasks.get(subtopologyId)?.has(taskNumber) === true;
 }
 
 /**
@@ -114,14 +122,15 @@ function canTakeTask(
     members.some(({ assigned, revoking: tasksPendingRevocation, processId }) => {
       if (!isGroupWide && processId !== member.processId) return false;
       return (
-        assigned[ownedRole].get(subtopologyId)?.has(taskNumber) === true ||
-        tasksPendingRevocation[ownedRole].get(subtopologyId)?.has(taskNumber) === true
+        hasTask(assigned[ownedRole], subtopologyId, taskNumber) ||
+        hasTask(tasksPendingRevocation[ownedRole], subtopologyId, taskNumber)
       );
     });
+
   return ROLES.every((ownedRole) => {
     if (ownedRole === role) return !isOwnedInRole(ownedRole, ownedRole === 'active');
     const changesRole =
-      member.assigned[ownedRole].get(subtopologyId)?.has(taskNumber) === true &&
+      hasTask(member.assigned[ownedRole], subtopologyId, taskNumber) &&
       !(role === 'warmup' && ownedRole === 'active');
     return changesRole || !isOwnedInRole(ownedRole);
   });
@@ -139,15 +148,13 @@ function addTask(
   epoch: number,
 ): void {
   if (role === 'active') {
-    tasks.active.set(
-      subtopologyId,
-      (tasks.active.get(subtopologyId) ?? new Map<number, number>()).set(taskNumber, epoch),
-    );
+    const epochByTaskNumber = tasks.active.get(subtopologyId) ?? new Map<number, number>();
+    epochByTaskNumber.set(taskNumber, epoch);
+    tasks.active.set(subtopologyId, epochByTaskNumber);
   } else {
-    tasks[role].set(
-      subtopologyId,
-      (tasks[role].get(subtopologyId) ?? new Set<number>()).add(taskNumber),
-    );
+    const taskNumbers = tasks[role].get(subtopologyId) ?? new Set<number>();
+    taskNumbers.add(taskNumber);
+    tasks[role].set(subtopologyId, taskNumbers);
   }
 }
 
@@ -168,30 +175,28 @@ function computeNextAssignment(
   const tasksPendingRevocation = createEmptyTasks();
   /** Standby and warm-up tasks that will become active. */
   const promotedTasks: TaskWithRole[] = [];
+
   for (const [subtopologyId, taskNumbers] of currentTasks.active) {
     for (const [taskNumber, assignmentEpoch] of taskNumbers) {
-      addTask(
-        target.active.get(subtopologyId)?.has(taskNumber) === true
-          ? nextTasks
-          : tasksPendingRevocation,
-        { role: 'active', subtopologyId, taskNumber },
-        assignmentEpoch,
-      );
+      const staysActive = hasTask(target.active, subtopologyId, taskNumber);
+      const destination = staysActive ? nextTasks : tasksPendingRevocation;
+      addTask(destination, { role: 'active', subtopologyId, taskNumber }, assignmentEpoch);
     }
   }
+
   for (const [role, otherRole] of REPLICA_ROLE_PAIRS) {
     for (const [subtopologyId, taskNumbers] of currentTasks[role]) {
       for (const taskNumber of taskNumbers) {
         const task = { role, subtopologyId, taskNumber };
-        if (target[role].get(subtopologyId)?.has(taskNumber) === true) {
+        if (hasTask(target[role], subtopologyId, taskNumber)) {
           addTask(nextTasks, task, targetEpoch);
-        } else if (target.active.get(subtopologyId)?.has(taskNumber) === true) {
+        } else if (hasTask(target.active, subtopologyId, taskNumber)) {
           promotedTasks.push(task);
-        } else if (
-          target[otherRole].get(subtopologyId)?.has(taskNumber) !== true ||
-          !canTakeTask(member, input, otherRole, subtopologyId, taskNumber)
-        ) {
-          addTask(tasksPendingRevocation, task, targetEpoch);
+        } else {
+          const changesRole =
+            hasTask(target[otherRole], subtopologyId, taskNumber) &&
+            canTakeTask(member, input, otherRole, subtopologyId, taskNumber);
+          if (!changesRole) addTask(tasksPendingRevocation, task, targetEpoch);
         }
       }
     }
@@ -202,9 +207,10 @@ function computeNextAssignment(
   for (const role of ROLES) {
     for (const [subtopologyId, taskNumbers] of target[role]) {
       for (const taskNumber of taskNumbers) {
-        if (currentTasks[role].get(subtopologyId)?.has(taskNumber) === true) continue;
-        const hasState = STATE_SOURCE_ROLES[role].some(
-          (sourceRole) => currentTasks[sourceRole].get(subtopologyId)?.has(taskNumber) === true,
+        if (hasTask(currentTasks[role], subtopologyId, taskNumber)) continue;
+
+        const hasState = STATE_SOURCE_ROLES[role].some((sourceRole) =>
+          hasTask(currentTasks[sourceRole], subtopologyId, taskNumber),
         );
         if (!canTakeTask(member, input, role, subtopologyId, taskNumber)) hasUnreleasedTasks = true;
         else if (hasState) addTask(nextTasks, { role, subtopologyId, taskNumber }, targetEpoch);
@@ -219,8 +225,10 @@ function computeNextAssignment(
   for (const task of promotedTasks) {
     const isGranted =
       !hasToRevoke && canTakeTask(member, input, 'active', task.subtopologyId, task.taskNumber);
+    // Until it gets the active task, the member keeps its copy, so that the state stays current.
     if (!isGranted) addTask(nextTasks, task, targetEpoch);
   }
+
   if (hasToRevoke) {
     return {
       ...member,
@@ -231,6 +239,7 @@ function computeNextAssignment(
       revoking: tasksPendingRevocation,
     };
   }
+
   for (const task of newTasks) addTask(nextTasks, task, targetEpoch);
   return {
     ...member,

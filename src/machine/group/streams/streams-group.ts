@@ -45,6 +45,7 @@ export function applyToStreamsGroup(group: StreamsGroup, { kind, value }: GroupR
   if (kind === 'StreamsGroupTopology') {
     group.topology = value === null ? undefined : fromTopologyValue(normalizeTopologyValue(value));
   }
+
   if (kind !== 'StreamsGroupMetadata' || value === null) return;
   group.validatedTopologyEpoch = value.validatedTopologyEpoch;
   group.assignmentConfigs = new Map(

@@ -49,29 +49,29 @@ export function getOrComputeStreamsTarget(
       delayStatus: buildDelayStatus('initial rebalance delay'),
     };
   }
+
   const replacedMember = findStaticMember(group, updatedMember.instanceId) ?? updatedMember;
   const previousTarget = {
     epoch: assignmentEpoch,
     tasks: group.targets.get(replacedMember.memberId) ?? NO_TASKS,
   };
   if (assignmentEpoch >= epoch) return previousTarget;
-  if (
-    !hasAssignmentIntervalElapsed(
-      group,
-      context.now,
-      context.streamsConfig.getGroupSettings(groupId),
-    )
-  ) {
+
+  const settings = context.streamsConfig.getGroupSettings(groupId);
+  if (!hasAssignmentIntervalElapsed(group, context.now, settings)) {
     return { ...previousTarget, delayStatus: buildDelayStatus('assignment interval') };
   }
+
   const members = new Map(group.members);
   const targetAssignments = new Map(group.targets);
   members.set(updatedMember.memberId, updatedMember);
   if (replacedMember.memberId !== updatedMember.memberId) {
+    // A static member has returned under a new id. Counted twice, it would get two shares.
     members.delete(replacedMember.memberId);
     targetAssignments.delete(replacedMember.memberId);
     targetAssignments.set(updatedMember.memberId, previousTarget.tasks);
   }
+
   const tasksByMemberId = computeAndWriteAssignment(
     context,
     groupId,
@@ -88,15 +88,10 @@ export function computeFirstAssignment(context: StreamsStepContext, group: Strea
   const { groupId, epoch, members, targets: targetAssignments } = group;
   const topology = getStreamsLiveStates(context.volatile).get(groupId)?.configuredTopology;
   if (members.size === 0 || epoch <= group.assignmentEpoch || topology === undefined) return;
-  if (
-    !hasAssignmentIntervalElapsed(
-      group,
-      context.now,
-      context.streamsConfig.getGroupSettings(groupId),
-    )
-  ) {
-    return;
-  }
+
+  const settings = context.streamsConfig.getGroupSettings(groupId);
+  if (!hasAssignmentIntervalElapsed(group, context.now, settings)) return;
+
   computeAndWriteAssignment(context, groupId, epoch, members, targetAssignments, topology);
 }
 
@@ -109,6 +104,7 @@ function computeAndWriteAssignment(
   topology: ConfiguredTopology,
 ): ReadonlyMap<string, TasksByRole> {
   const tasksByMemberId = runAssignor(context, groupId, members, topology);
+
   const newTargets = new Map<string, TasksByRole>();
   for (const memberId of sortLikeJavaHashMap([...members.keys()], (id) => id)) {
     const tasks: TasksByRole = { ...NO_TASKS, ...tasksByMemberId.get(memberId) };
@@ -118,6 +114,7 @@ function computeAndWriteAssignment(
       context.records.push(buildTargetAssignmentRecord(groupId, memberId, tasks));
     }
   }
+
   context.records.push(buildAssignmentEpochRecord('streams', groupId, epoch, context.now.timeMs));
   return newTargets;
 }
@@ -129,6 +126,7 @@ function runAssignor(
   { subtopologies, problem }: ConfiguredTopology,
 ): ReadonlyMap<string, AssignedTasks> {
   if (subtopologies === undefined || problem !== undefined) return new Map();
+
   const liveState = getStreamsLiveStates(volatile).get(groupId);
   const memberSpecs = new Map<string, StreamsAssignorMember>();
   for (const [memberId, { processId, assigned }] of members) {
@@ -143,6 +141,7 @@ function runAssignor(
       offsets,
     });
   }
+
   return assignTasksSticky({
     members: memberSpecs,
     subtopologies: new Map(

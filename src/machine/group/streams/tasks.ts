@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Assignment } from '../assignor/assignor.ts';
 import type { OwnedPartitionEpochs } from '../epochs/owned.ts';
 
-/** Numbers of tasks by subtopology id. */
+/** Task numbers by subtopology id. */
 export type TaskSet = Assignment;
 
 export interface TasksByRole {
@@ -119,6 +119,7 @@ function areAllAssigned(
   assignedTasks: ReadonlyMap<string, { has(taskNumber: number): boolean }>,
 ): boolean {
   if (reportedTasks === null) return false;
+
   return reportedTasks.every(({ subtopologyId, partitions }) => {
     const assignedTaskNumbers = assignedTasks.get(subtopologyId);
     return (

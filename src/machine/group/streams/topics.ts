@@ -36,6 +36,7 @@ export function refreshTopology(
 ): CurrentTopology | GroupRequestError {
   const topology = resolveTopology(context, group, request);
   if (isGroupRequestError(topology)) return topology;
+
   const { epoch } = topology;
   const cachedTopology = group.topology === undefined ? undefined : liveState.configuredTopology;
   const isFresh =
@@ -48,6 +49,7 @@ export function refreshTopology(
       hasChanged: false,
     };
   }
+
   const metadataHash = computeMetadataHash(
     context,
     createEmptySubscriptions(),
@@ -59,6 +61,7 @@ export function refreshTopology(
       ? cachedTopology
       : configureTopology(topology, context.topics);
   if (isGroupRequestError(configuredTopology)) return configuredTopology;
+
   liveState.configuredTopology = configuredTopology;
   return { epoch, configured: configuredTopology, metadataHash, hasChanged };
 }
@@ -77,16 +80,19 @@ function resolveTopology(
   if (requestTopology === null) {
     return topology ?? { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
   }
+
   const ids = new Set(requestTopology.subtopologies.map(({ subtopologyId }) => subtopologyId));
   if (ids.size < requestTopology.subtopologies.length || requestTopology.epoch < 0) {
     return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
   }
+
   const topologyValue = normalizeTopologyValue(requestTopology);
   const requestedTopology = fromTopologyValue(topologyValue);
   if (topology === undefined) {
     context.records.push(buildTopologyRecord(groupId, topologyValue));
     return requestedTopology;
   }
+
   if (topology.epoch > requestedTopology.epoch || isDeepStrictEqual(topology, requestedTopology)) {
     return topology;
   }
@@ -99,6 +105,7 @@ export function validateReportedTasks(
   { activeTasks, standbyTasks, warmupTasks }: HeartbeatRequest,
 ): GroupRequestError | undefined {
   if (subtopologies === undefined || problem !== undefined) return undefined;
+
   const reportedTasks: TaskIds[] = [activeTasks, standbyTasks, warmupTasks].flatMap(
     (tasks) => tasks ?? [],
   );
@@ -110,12 +117,15 @@ export function validateReportedTasks(
         message: `Subtopology ${subtopologyId} does not exist in the topology.`,
       };
     }
+
     const invalidTaskNumber = partitions.find(
       (taskNumber) => taskNumber < 0 || taskNumber >= taskCount,
     );
     if (invalidTaskNumber === undefined) continue;
+
     const message = `Task ${invalidTaskNumber} for subtopology ${subtopologyId} is invalid. Number of tasks for this subtopology: ${taskCount}`;
     return { error: ErrorCode.INVALID_REQUEST, message };
   }
+
   return undefined;
 }

@@ -27,6 +27,7 @@ export function fromTopologyValue({ epoch, subtopologies }: StreamsGroupTopology
     subtopologies,
     ({ subtopologyId }) => subtopologyId,
   );
+
   return {
     epoch,
     subtopologies: new Map(
@@ -51,6 +52,7 @@ export function normalizeTopologyValue({
     replicationFactor,
     topicConfigs: topicConfigs.map(({ key, value }) => ({ key, value })),
   });
+
   return {
     epoch,
     subtopologies: subtopologies.map((subtopology) => ({
@@ -85,13 +87,13 @@ export function listSourceTopics({
 export function collectRequiredTopics({ subtopologies }: Topology): ReadonlySet<string> {
   const topicNames = new Set<string>();
   for (const subtopology of subtopologies.values()) {
-    for (const name of [
+    const subtopologyTopics = [
       ...listSourceTopics(subtopology),
       ...subtopology.stateChangelogTopics.map(getTopicName),
-    ]) {
-      topicNames.add(name);
-    }
+    ];
+    for (const name of subtopologyTopics) topicNames.add(name);
   }
+
   return topicNames;
 }
 

@@ -60,13 +60,15 @@ export class ProcessLoad {
     );
     const member = this.#membersByLoad.pop();
     if (member === undefined) throw new Error('a process without members has no tasks');
+
     this.#addTask(member, task, isActive);
     this.#membersByLoad.add(member);
     return member;
   }
 
   #addTask(member: MemberLoad, task: StreamsTask, isActive: boolean): void {
-    (isActive ? member.activeTasks : member.standbyTasks).push(task);
+    const tasks = isActive ? member.activeTasks : member.standbyTasks;
+    tasks.push(task);
     this.#taskKeys.add(task.key);
     this.#taskCount++;
   }

@@ -50,9 +50,10 @@ class Quota {
     this.maxTasksPerMember = Math.ceil(taskCount / memberCount);
   }
 
-  /** Called after a member has got a task. `tasks` is the member's new number of tasks. */
+  /** Called after a member has got a task. `taskCount` is the member's new number of tasks. */
   onTaskAssigned(taskCount: number): void {
     if (taskCount !== this.maxTasksPerMember) return;
+
     this.#remainingMemberCount--;
     this.#remainingTaskCount -= taskCount;
     this.maxTasksPerMember =
@@ -79,6 +80,7 @@ interface PreviousAssignment {
 export function assignTasksSticky(group: AssignorStreamsGroup): ReadonlyMap<string, AssignedTasks> {
   const { subtopologies, standbyReplicas } = group;
   const previousAssignment = buildPreviousAssignment(group);
+
   const activeTasks: StreamsTask[] = [];
   const statefulTasks: StreamsTask[] = [];
   for (const [subtopologyId, { tasks: taskCount, isStateful }] of subtopologies) {
@@ -88,20 +90,17 @@ export function assignTasksSticky(group: AssignorStreamsGroup): ReadonlyMap<stri
       if (isStateful) statefulTasks.push(task);
     }
   }
-  const { length: memberCount } = previousAssignment.members;
-  const totalQuota = new Quota(
-    activeTasks.length + statefulTasks.length * standbyReplicas,
-    memberCount,
-  );
-  assignActiveTasks(
-    activeTasks,
-    previousAssignment,
-    new Quota(activeTasks.length, memberCount),
-    totalQuota,
-  );
+
+  const memberCount = previousAssignment.members.length;
+  const totalTaskCount = activeTasks.length + statefulTasks.length * standbyReplicas;
+  const totalQuota = new Quota(totalTaskCount, memberCount);
+  const activeQuota = new Quota(activeTasks.length, memberCount);
+
+  assignActiveTasks(activeTasks, previousAssignment, activeQuota, totalQuota);
   if (standbyReplicas > 0) {
     assignStandbyTasks(statefulTasks, previousAssignment, standbyReplicas, totalQuota);
   }
+
   return new Map(
     previousAssignment.members.map((member): [string, AssignedTasks] => [
       member.memberId,
@@ -129,10 +128,12 @@ function buildPreviousAssignment({ members }: AssignorStreamsGroup): PreviousAss
   const processes = new Map<string, ProcessLoad>();
   const activeOwnerByTaskKey = new Map<string, MemberLoad>();
   const stateCopiesByTaskKey = new Map<string, StateCopy[]>();
+
   const loads = orderedMembers.map(([memberId, memberSpec]) => {
     const processLoad = getOrAdd(processes, memberSpec.processId, () => new ProcessLoad());
     const member = new MemberLoad(memberId, processLoad);
     processLoad.members.push(member);
+
     for (const [id, taskNumbers] of memberSpec.active) {
       for (const taskNumber of taskNumbers) {
         activeOwnerByTaskKey.set(buildTaskKey(id, taskNumber), member);
@@ -143,6 +144,7 @@ function buildPreviousAssignment({ members }: AssignorStreamsGroup): PreviousAss
     }
     return member;
   });
+
   return {
     members: loads,
     processes: sortProcessesInJavaOrder(
@@ -169,15 +171,18 @@ function sortProcessesInJavaOrder(
 ): readonly ProcessLoad[] {
   let tableSize = 1;
   while (tableSize < memberProcessIds.length) tableSize *= 2;
+
   const seenProcessIds = new Set<string>();
   for (const processId of memberProcessIds) {
     if (seenProcessIds.size > Math.floor(tableSize * 0.75)) tableSize *= 2;
     seenProcessIds.add(processId);
   }
+
   const computeBucket = (processId: string): number => {
     const hash = javaStringHash(processId);
     return (hash ^ (hash >>> 16)) & (tableSize - 1);
   };
+
   const reversedProcesses = [...processes].reverse();
   return reversedProcesses
     .sort(([a], [b]) => computeBucket(a) - computeBucket(b))
@@ -202,6 +207,7 @@ function* listStateCopies(
       ];
     }
   }
+
   for (const [id, offsetByTask] of offsets) {
     for (const [taskNumber, offset] of offsetByTask) {
       if (standby.get(id)?.has(taskNumber) !== true) {
@@ -227,6 +233,7 @@ function assignActiveTasks(
     activeQuota.onTaskAssigned(member.taskCount);
     totalQuota.onTaskAssigned(member.taskCount);
   };
+
   /** Returns the tasks that no member got. */
   const tryAssignTasks = (
     candidateTasks: readonly StreamsTask[],
@@ -235,16 +242,19 @@ function assignActiveTasks(
     candidateTasks.filter((task) => {
       const member = pickMember(task);
       if (member === undefined || member.taskCount >= activeQuota.maxTasksPerMember) return true;
+
       member.processLoad.assignTask(member, task, true);
       updateQuotas(member);
       return false;
     });
+
   const tasksToMove = tryAssignTasks([...tasks].sort(compareByTaskNumber), ({ key }) =>
     previousAssignment.active.get(key),
   );
   const unassignedTasks = tryAssignTasks(tasksToMove, ({ key }) =>
     findLeastLoadedMember(previousAssignment.stateHoldersByTaskKey.get(key) ?? []),
   );
+
   const queue = new Heap((a, b) => a.load < b.load, previousAssignment.processes);
   for (const task of unassignedTasks.sort(compareBySubtopology)) {
     const processLoad = queue.pop();
@@ -264,35 +274,34 @@ function assignStandbyTasks(
     member.processLoad.assignTask(member, task, false);
     totalQuota.onTaskAssigned(member.taskCount);
   };
-  const unassignedStandbys: { readonly task: StreamsTask; readonly replicas: number }[] = [];
+
+  const unassignedStandbys: { readonly task: StreamsTask; readonly missingReplicaCount: number }[] =
+    [];
   for (const task of [...tasks].sort(compareByTaskNumber).reverse()) {
     let missingReplicaCount = replicas;
     for (; missingReplicaCount > 0; missingReplicaCount--) {
       const previousActiveOwner = previousAssignment.active.get(task.key);
-      if (
+      const canPreviousOwnerTakeTask =
         previousActiveOwner !== undefined &&
         !previousActiveOwner.processLoad.hasTask(task) &&
-        previousActiveOwner.taskCount < totalQuota.maxTasksPerMember
-      ) {
+        previousActiveOwner.taskCount < totalQuota.maxTasksPerMember;
+      if (canPreviousOwnerTakeTask) {
         assignStandbyTask(previousActiveOwner, task);
-      } else {
-        const stateHolder = findLeastLoadedMember(
-          (previousAssignment.stateHoldersByTaskKey.get(task.key) ?? []).filter(
-            ({ processLoad }) => !processLoad.hasTask(task),
-          ),
-        );
-        if (stateHolder === undefined || stateHolder.taskCount >= totalQuota.maxTasksPerMember) {
-          break;
-        }
-        assignStandbyTask(stateHolder, task);
+        continue;
       }
+
+      const stateHolders = previousAssignment.stateHoldersByTaskKey.get(task.key) ?? [];
+      const eligibleHolders = stateHolders.filter(({ processLoad }) => !processLoad.hasTask(task));
+      const stateHolder = findLeastLoadedMember(eligibleHolders);
+      if (stateHolder === undefined || stateHolder.taskCount >= totalQuota.maxTasksPerMember) break;
+      assignStandbyTask(stateHolder, task);
     }
-    if (missingReplicaCount > 0) unassignedStandbys.push({ task, replicas: missingReplicaCount });
+    if (missingReplicaCount > 0) unassignedStandbys.push({ task, missingReplicaCount });
   }
+
   const queue = new Heap((a, b) => a.load < b.load, previousAssignment.processes);
-  for (const { task, replicas: missingReplicaCount } of unassignedStandbys.sort((a, b) =>
-    compareBySubtopology(b.task, a.task),
-  )) {
+  unassignedStandbys.sort((a, b) => compareBySubtopology(b.task, a.task));
+  for (const { task, missingReplicaCount } of unassignedStandbys) {
     for (let i = 0; i < missingReplicaCount; i++) {
       const member = assignToProcessWithoutTask(queue, task);
       // There are fewer processes than copies.
@@ -317,6 +326,7 @@ function assignToProcessWithoutTask(
     member = processLoad.assignToLeastLoadedMember(task, false);
     break;
   }
+
   for (const processLoad of visitedProcesses.reverse()) queue.add(processLoad);
   return member;
 }
@@ -325,13 +335,11 @@ function assignToProcessWithoutTask(
 function findLeastLoadedMember(members: readonly MemberLoad[]): MemberLoad | undefined {
   let [leastLoadedMember] = members;
   for (const member of members) {
-    if (
+    const hasLessLoad =
       leastLoadedMember !== undefined &&
       member.processLoad.load < leastLoadedMember.processLoad.load &&
-      member.taskCount < leastLoadedMember.taskCount
-    ) {
-      leastLoadedMember = member;
-    }
+      member.taskCount < leastLoadedMember.taskCount;
+    if (hasLessLoad) leastLoadedMember = member;
   }
   return leastLoadedMember;
 }
