@@ -31,6 +31,7 @@ export const txnOffsetCommit: Handler<'txnOffsetCommit'> = async (request, conte
     usesTopicIds,
     createReadableTopicsFilter(context, 'TxnOffsetCommit'),
   );
+
   if (requestedTopics.existingTopics.length > 0) {
     const topics = requestedTopics.existingTopics;
     const response = await groups.commitInTransaction(
@@ -38,6 +39,7 @@ export const txnOffsetCommit: Handler<'txnOffsetCommit'> = async (request, conte
       apiVersion,
       (partition) => verifyTransaction(request, partition, context),
     );
+
     const topicResults = response.topics.map((topic) => ({
       ...topic,
       partitions: topic.partitions.map((partitionResult) => ({
@@ -45,6 +47,7 @@ export const txnOffsetCommit: Handler<'txnOffsetCommit'> = async (request, conte
         errorCode: adaptErrorToVersion(partitionResult.errorCode, apiVersion),
       })),
     }));
+
     // Topics need to be merged only if some of them were refused here.
     if (requestedTopics.areAllAccepted) {
       return {
@@ -52,12 +55,14 @@ export const txnOffsetCommit: Handler<'txnOffsetCommit'> = async (request, conte
         topics: topicResults.map((topic) => requestedTopics.withNameOrId(topic)),
       };
     }
+
     for (const topic of topicResults) {
       for (const { partitionIndex, errorCode } of topic.partitions) {
         requestedTopics.addPartitionResult(topic, partitionIndex, errorCode);
       }
     }
   }
+
   return { throttleTimeMs: 0, topics: requestedTopics.buildTopicResponses() };
 };
 
@@ -75,6 +80,7 @@ async function verifyTransaction(
   if (verification === undefined) {
     throw new Error('the verification of one partition returned no result');
   }
+
   return verification;
 }
 

@@ -11,6 +11,8 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Response } from './context.ts';
 
+type FeatureUpdateResult = NonNullable<Response<'updateFeatures'>['results']>[number];
+
 const LAST_VERSION_WITH_RESULTS = 1;
 
 export const updateFeatures: Handler<'updateFeatures'> = async (request, context) => {
@@ -22,16 +24,16 @@ export const updateFeatures: Handler<'updateFeatures'> = async (request, context
     { ...request, release },
     context,
   );
+
   if (error !== ErrorCode.NONE) {
     const errorMessage = `The update failed for all features since the following feature had an error: ${message}`;
     return { throttleTimeMs: 0, errorCode: error, errorMessage, results: [] };
   }
+
   const reportedUpdates =
     context.apiVersion <= LAST_VERSION_WITH_RESULTS ? request.featureUpdates : [];
-  const results = reportedUpdates.map(
-    ({ feature }): (Response<'updateFeatures'>['results'] & {})[number] => {
-      return { feature, errorCode: ErrorCode.NONE, errorMessage: 'NONE' };
-    },
-  );
+  const results = reportedUpdates.map(({ feature }): FeatureUpdateResult => {
+    return { feature, errorCode: ErrorCode.NONE, errorMessage: 'NONE' };
+  });
   return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null, results };
 };

@@ -4,5 +4,7 @@
  */
 import type { Handler } from './context.ts';
 
-export const writeShareGroupState: Handler<'writeShareGroupState'> = async (request, context) =>
-  (await context.loadShareCoordinator()).write(request);
+export const writeShareGroupState: Handler<'writeShareGroupState'> = async (request, context) => {
+  const shareCoordinator = await context.loadShareCoordinator();
+  return shareCoordinator.write(request);
+};

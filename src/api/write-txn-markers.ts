@@ -23,6 +23,9 @@ interface MarkerWriteResult {
 
 export const writeTxnMarkers: Handler<'writeTxnMarkers'> = async (request, context) => {
   context.quotaCharge?.exemptFromTimeQuota();
+
+  // The coordinator completes the transaction on this response. If a marker could still be lost
+  // then, the transaction would stay open in that partition.
   const writeResults = await Promise.all(
     request.markers.map((marker) => writeMarker(marker, context)),
   );
@@ -33,20 +36,15 @@ function writeMarker(
   marker: Marker,
   { transactionMarkers }: RequestContext,
 ): Promise<MarkerWriteResult[]> {
-  const {
-    producerId,
-    producerEpoch,
-    coordinatorEpoch,
-    transactionVersion,
-    transactionResult: committed,
-  } = marker;
+  const { producerId, producerEpoch, coordinatorEpoch, transactionVersion } = marker;
   const endTransactionMarker = {
     producerId: Number(producerId),
     producerEpoch,
     coordinatorEpoch,
-    committed,
+    committed: marker.transactionResult,
     transactionVersion,
   };
+
   return Promise.all(
     [...groupPartitionsByTopic(marker)].flatMap(([name, indexes]) =>
       [...indexes].map(async (partitionIndex): Promise<MarkerWriteResult> => {
@@ -63,10 +61,8 @@ function writeMarker(
 function groupPartitionsByTopic({ topics }: Marker): ReadonlyMap<string, ReadonlySet<number>> {
   const partitionsByTopic = new Map<string, Set<number>>();
   for (const { name, partitionIndexes } of topics) {
-    partitionsByTopic.set(
-      name,
-      new Set([...(partitionsByTopic.get(name) ?? []), ...partitionIndexes]),
-    );
+    const earlierIndexes = partitionsByTopic.get(name) ?? [];
+    partitionsByTopic.set(name, new Set([...earlierIndexes, ...partitionIndexes]));
   }
   return partitionsByTopic;
 }
@@ -78,8 +74,10 @@ function* groupResultsByProducer(
   const resultsByProducerId = new Map<bigint, Map<string, Map<number, ErrorCode>>>();
   for (const { producerId, name, partitionIndex, errorCode } of results) {
     const topics = getOrAdd(resultsByProducerId, producerId, () => new Map());
-    getOrAdd(topics, name, () => new Map()).set(partitionIndex, errorCode);
+    const errorByPartition = getOrAdd(topics, name, () => new Map());
+    errorByPartition.set(partitionIndex, errorCode);
   }
+
   for (const [producerId, topics] of resultsByProducerId) {
     yield {
       producerId,
