@@ -36,16 +36,14 @@ export function readLastOffset(bytes: Buffer, position: number): number {
 
 export function readMaxTimestamp(bytes: Buffer, position: number): number {
   const magic = readMagic(bytes, position);
-  return magic >= 2
-    ? readInt64(bytes, position + 35)
-    : magic === 1
-      ? readInt64(bytes, position + 18)
-      : -1;
+  if (magic >= 2) return readInt64(bytes, position + 35);
+  // Magic 0 has no timestamps.
+  return magic === 1 ? readInt64(bytes, position + 18) : -1;
 }
 
 /**
- * Position of the first batch in [from, to) whose last offset is at or above `offset`;
- * `endPosition` if there is none.
+ * Position of the first batch in [startPosition, endPosition) whose last offset is at or above
+ * `offset`; `endPosition` if there is none.
  */
 export function findPositionOfOffset(
   bytes: Buffer,

@@ -47,7 +47,7 @@ export class BatchPlacementChecker {
   #batchAfterGap: PositionedBatch | undefined;
   #misplacedBatch: PositionedBatch | undefined;
 
-  /** `below` is the base offset of the next segment; infinity if there is none. */
+  /** `nextSegmentBaseOffset` is infinity if there is no next segment. */
   constructor(baseOffset: number, nextSegmentBaseOffset: number, listener: BatchPlacementListener) {
     this.#baseOffset = baseOffset;
     this.#nextSegmentBaseOffset = nextSegmentBaseOffset;
@@ -62,13 +62,18 @@ export class BatchPlacementChecker {
       lastOffset < this.#nextOffset ||
       lastOffset >= this.#nextSegmentBaseOffset ||
       !canSegmentHoldOffset(this.#baseOffset, lastOffset);
-    if (!isMisplaced || this.#nextSegmentBaseOffset < Number.POSITIVE_INFINITY) {
+
+    // A misplaced batch at the end of the log may be older data, so it is truncated. In an earlier
+    // segment it stays, since a truncation there would also cost all later segments.
+    const hasNextSegment = this.#nextSegmentBaseOffset < Number.POSITIVE_INFINITY;
+    if (!isMisplaced || hasNextSegment) {
       this.#validBytes = position + batch.sizeInBytes;
     }
     if (isMisplaced) {
       this.#misplacedBatch = copyBatch(batch, position);
       return;
     }
+
     if (this.#batchAfterGap !== undefined) {
       this.#classifyBatchAfterGap(this.#batchAfterGap, lastOffset);
     }
@@ -81,6 +86,7 @@ export class BatchPlacementChecker {
     if (this.#batchAfterGap !== undefined) {
       this.#classifyBatchAfterGap(this.#batchAfterGap, Number.POSITIVE_INFINITY);
     }
+
     if (this.#misplacedBatch !== undefined && this.#misplacedBatch.position < this.#validBytes) {
       this.#handleMisplacedBatch(this.#misplacedBatch, this.#nextSegmentBaseOffset);
     }
@@ -101,19 +107,23 @@ export class BatchPlacementChecker {
     if (this.#misplacedBatch !== undefined && this.#misplacedBatch.position < position) {
       this.#handleMisplacedBatch(this.#misplacedBatch, batch.baseOffset);
     }
+
     this.#listener.onValidBatch(batch, position);
     this.#nextOffset = batch.lastOffset + 1;
   }
 
   #handleMisplacedBatch({ batch, position }: PositionedBatch, upperBoundOffset: number): void {
     this.#misplacedBatch = undefined;
+
     const { baseOffset, lastOffsetDelta } = batch;
     const lastOffset = this.#nextOffset + lastOffsetDelta;
     if (batch.magic < 2 || lastOffset >= upperBoundOffset) return;
+
     batch.setBaseOffset(this.#nextOffset);
-    if (baseOffset !== 0 || lastOffset + 1 < upperBoundOffset) {
-      return this.#listener.onMisplacedBatch(batch);
-    }
+    // Unless the batch fills the gap exactly, its offsets are a guess and must not reach the file.
+    const hasUncertainOffsets = baseOffset !== 0 || lastOffset + 1 < upperBoundOffset;
+    if (hasUncertainOffsets) return this.#listener.onMisplacedBatch(batch);
+
     this.#listener.onRepairedBatch(batch, position);
     this.#listener.onValidBatch(batch, position);
     this.#nextOffset = upperBoundOffset;

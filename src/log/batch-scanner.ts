@@ -28,8 +28,8 @@ export interface BatchChunk {
 }
 
 /**
- * Yields runs of complete batches in [from, to). Stops at a torn or corrupt batch. Keeps the file
- * open meanwhile.
+ * Yields runs of complete batches in [startPosition, endPosition). Stops at a torn or corrupt
+ * batch. Keeps the file open meanwhile.
  */
 export async function* scanBatchChunks(
   segment: Segment,
@@ -37,20 +37,23 @@ export async function* scanBatchChunks(
   endPosition: number,
 ): AsyncGenerator<BatchChunk> {
   const { file, giveBack: releaseFile } = segment.handles.acquire(segment.path);
+
   try {
     let nextReadBytes = READ_CHUNK_BYTES;
     for (let position = startPosition; endPosition - position >= MIN_BATCH_BYTES; ) {
       const size = Math.min(nextReadBytes, endPosition - position);
       const bytes = await readChunk(file, position, size);
-      const {
-        batches,
-        end: parsedBytes,
-        missing: partialBatchSize,
-      } = splitCompleteBatches(bytes, endPosition - position - bytes.length);
+      const remainingFileBytes = endPosition - position - bytes.length;
+      const { batches, parsedBytes, partialBatchSize } = splitCompleteBatches(
+        bytes,
+        remainingFileBytes,
+      );
       if (batches.length > 0) yield { position, batches };
-      if (partialBatchSize < 0 || bytes.length < size || parsedBytes + partialBatchSize === 0) {
-        return;
-      }
+
+      const isDamaged = partialBatchSize < 0;
+      const isShortRead = bytes.length < size;
+      if (isDamaged || isShortRead || parsedBytes + partialBatchSize === 0) return;
+
       position += parsedBytes;
       nextReadBytes = Math.max(READ_CHUNK_BYTES, partialBatchSize);
     }
@@ -61,26 +64,26 @@ export async function* scanBatchChunks(
 
 /**
  * Finds the complete batches in `bytes`. The file has `remainingFileBytes` more bytes after these.
- * `missing` is the size of the next batch if only its beginning was read; 0 if the size is unknown; -1
- * if the batch is torn or corrupt.
+ * `partialBatchSize` is the size of the next batch if only its beginning was read; 0 if the size is
+ * unknown; -1 if the batch is torn or corrupt.
  */
 function splitCompleteBatches(bytes: Buffer, remainingFileBytes: number) {
   const batches: RecordBatch[] = [];
   let parsedBytes = 0;
+
   while (bytes.length - parsedBytes >= MIN_BATCH_BYTES) {
     const size = readBatchSize(bytes, parsedBytes);
-    if (
-      size < 0 ||
-      readMagic(bytes, parsedBytes) < 0 ||
-      parsedBytes + size > bytes.length + remainingFileBytes
-    ) {
-      return { batches, end: parsedBytes, missing: -1 };
-    }
-    if (parsedBytes + size > bytes.length) return { batches, end: parsedBytes, missing: size };
+    const batchEnd = parsedBytes + size;
+    const isDamaged =
+      size < 0 || readMagic(bytes, parsedBytes) < 0 || batchEnd > bytes.length + remainingFileBytes;
+    if (isDamaged) return { batches, parsedBytes, partialBatchSize: -1 };
+    if (batchEnd > bytes.length) return { batches, parsedBytes, partialBatchSize: size };
+
     batches.push(new RecordBatch(bytes, parsedBytes));
     parsedBytes += size;
   }
-  return { batches, end: parsedBytes, missing: 0 };
+
+  return { batches, parsedBytes, partialBatchSize: 0 };
 }
 
 /**
@@ -96,16 +99,22 @@ export function* scanBatchChunksSync(
   let readBuffer = Buffer.allocUnsafeSlow(
     Math.max(MIN_BATCH_BYTES, Math.min(readBufferBytes, endPosition - startPosition)),
   );
+
   for (let position = startPosition; endPosition - position >= MIN_BATCH_BYTES; ) {
     const size = Math.min(readBuffer.length, endPosition - position);
-    const bytes = readBuffer.subarray(0, file.read(readBuffer.subarray(0, size), position));
-    const {
-      batches,
-      end: parsedBytes,
-      missing: partialBatchSize,
-    } = splitCompleteBatches(bytes, endPosition - position - bytes.length);
+    const bytesRead = file.read(readBuffer.subarray(0, size), position);
+    const bytes = readBuffer.subarray(0, bytesRead);
+    const remainingFileBytes = endPosition - position - bytes.length;
+    const { batches, parsedBytes, partialBatchSize } = splitCompleteBatches(
+      bytes,
+      remainingFileBytes,
+    );
     if (batches.length > 0) yield { position, batches };
-    if (partialBatchSize < 0 || bytes.length < size || parsedBytes + partialBatchSize === 0) return;
+
+    const isDamaged = partialBatchSize < 0;
+    const isShortRead = bytes.length < size;
+    if (isDamaged || isShortRead || parsedBytes + partialBatchSize === 0) return;
+
     position += parsedBytes;
     if (partialBatchSize > readBuffer.length) readBuffer = Buffer.allocUnsafeSlow(partialBatchSize);
   }

@@ -17,7 +17,7 @@ import type { OffsetIndexEntry } from './offset-index.ts';
 export const SEARCH_BUFFER_BYTES = 16 * 1024;
 const EMPTY_BUFFER = Buffer.alloc(0);
 
-/** Iterates over the headers of the batches in [from, size) of a file. */
+/** Iterates over the headers of the batches in [startPosition, fileSize) of a file. */
 class BatchHeaderCursor {
   position: number;
   lastOffset = -1;
@@ -48,33 +48,38 @@ class BatchHeaderCursor {
     const bufferPosition = this.#bufferPosition + this.#nextBatchPosition - this.position;
     this.position = this.#nextBatchPosition;
     if (this.#fileSize - this.position < MIN_BATCH_BYTES) return false;
+
     this.#bufferPosition = bufferPosition;
     if (this.#bytes.length - bufferPosition < BATCH_OVERHEAD && !this.#fillBuffer()) return false;
+
     const batchSize = readBatchSize(this.#bytes, this.#bufferPosition);
     if (batchSize < 0) {
       throw new CorruptBatch(this.#file.path, this.position, 'its length is invalid');
     }
     if (this.position + batchSize > this.#fileSize) return false;
+
     this.lastOffset = readLastOffset(this.#bytes, this.#bufferPosition);
     this.#nextBatchPosition = this.position + batchSize;
     return true;
   }
 
   #fillBuffer(): boolean {
-    const bytes = Buffer.allocUnsafe(
-      Math.min(this.#readBufferBytes, this.#fileSize - this.position),
-    );
-    this.#bytes = bytes.subarray(0, this.#file.read(bytes, this.position));
+    const size = Math.min(this.#readBufferBytes, this.#fileSize - this.position);
+    const bytes = Buffer.allocUnsafe(size);
+    const bytesRead = this.#file.read(bytes, this.position);
+
+    this.#bytes = bytes.subarray(0, bytesRead);
     this.#bufferPosition = 0;
     return this.#bytes.length >= MIN_BATCH_BYTES;
   }
 }
 
 /**
- * Position of the first batch in [from, size) whose last offset is in [offset, below); `fileSize`
- * if there is none. All offsets of the file are less than `upperBoundOffset`. The checksum does not
- * cover base offsets, so a batch with an impossible base offset is skipped. Throws CorruptBatch if
- * `offset` belongs to a skipped batch. (Apache Kafka returns the batch as it is.)
+ * Position of the first batch in [startPosition, fileSize) whose last offset is at or above
+ * `offset`; `fileSize` if there is none. All offsets of the file are less than `upperBoundOffset`.
+ * The checksum does not cover base offsets, so a batch with an impossible base offset is skipped.
+ * Throws CorruptBatch if `offset` belongs to a skipped batch. (Apache Kafka returns the batch as it
+ * is.)
  */
 export function findBatchPosition(
   file: OpenFile,
@@ -86,20 +91,26 @@ export function findBatchPosition(
   const cursor = new BatchHeaderCursor(file, startPosition, fileSize, SEARCH_BUFFER_BYTES);
   let previousLastOffset = -1;
   let misplacedPosition: number | undefined;
+
   while (cursor.advance()) {
     const { lastOffset, position } = cursor;
     if (lastOffset >= upperBoundOffset || lastOffset < previousLastOffset) {
       misplacedPosition = position;
       continue;
     }
+
     previousLastOffset = lastOffset;
     if (lastOffset < offset) {
       misplacedPosition = undefined;
       continue;
     }
+
+    // If `offset` lies in the gap that a skipped batch leaves, returning the next batch would make
+    // the reader miss records without an error.
     if (misplacedPosition === undefined || cursor.baseOffset <= offset) return position;
     break;
   }
+
   if (misplacedPosition !== undefined && offset < upperBoundOffset) {
     throw new CorruptBatch(
       file.path,
@@ -124,7 +135,9 @@ export function findEndOfCompleteBatchesInFile(
   return cursor.position;
 }
 
-/** Whether the batch at `position` is complete and its last offset is in [offset, below). */
+/**
+ * Whether the batch at `position` is complete and its last offset is in [offset, upperBoundOffset).
+ */
 export function isBatchInOffsetRange(
   file: OpenFile,
   position: number,
@@ -143,14 +156,17 @@ export function isBatchInOffsetRange(
 export function findEndOfAscendingBatches(bytes: Buffer, upperBoundOffset: number): number {
   let position = 0;
   let previousLastOffset = -1;
+
   while (bytes.length - position >= MIN_BATCH_BYTES) {
     const batchSize = readBatchSize(bytes, position);
     if (batchSize < 0 || position + batchSize > bytes.length) break;
+
     const lastOffset = readLastOffset(bytes, position);
     if (lastOffset <= previousLastOffset || lastOffset >= upperBoundOffset) break;
     previousLastOffset = lastOffset;
     position += batchSize;
   }
+
   return position;
 }
 
@@ -164,8 +180,10 @@ export function assertEndOfFileOrTornBatch(
   fileSize: number,
 ): void {
   if (fileSize - position < MIN_BATCH_BYTES) return;
+
   const header = Buffer.alloc(MIN_BATCH_BYTES);
   if (file.read(header, position) < MIN_BATCH_BYTES) return;
+
   const batchSize = readBatchSize(header, 0);
   if (batchSize < 0 || position + batchSize <= fileSize) {
     throw new CorruptBatch(file.path, position, 'these bytes are not a batch');
@@ -179,7 +197,7 @@ export interface SegmentFileEnd {
 }
 
 /**
- * Finds the end of the batches in [position, size) of a segment file. The scan stops at a torn
+ * Finds the end of the batches in [position, fileSize) of a segment file. The scan stops at a torn
  * batch or an invalid length. The checksum does not cover base offsets, so the scan ignores batches
  * with impossible offsets: those outside the range of a segment at `baseOffset`, and those lower
  * than the previous batch. If a lower batch fits into the gap before the previous batch, the
@@ -195,24 +213,26 @@ export function findSegmentFileEnd(
   let fileEnd = { nextOffset: baseOffset, position: 0 };
   /** First offset of the gap before the last counted batch; undefined if there is no gap. */
   let gapStartOffset: number | undefined;
+
   for (let scanPosition = position; fileSize - scanPosition >= MIN_BATCH_BYTES; ) {
-    const batchSize =
-      file.read(header, scanPosition) < MIN_BATCH_BYTES ? -1 : readBatchSize(header, 0);
+    const bytesRead = file.read(header, scanPosition);
+    const batchSize = bytesRead < MIN_BATCH_BYTES ? -1 : readBatchSize(header, 0);
     if (batchSize < 0 || scanPosition + batchSize > fileSize) break;
     scanPosition += batchSize;
+
     const lastOffset = readLastOffset(header, 0);
     if (!canSegmentHoldOffset(baseOffset, lastOffset)) continue;
     const isAscending = lastOffset >= fileEnd.nextOffset;
     if (!isAscending && (gapStartOffset === undefined || lastOffset < gapStartOffset)) continue;
+
     const isPreviousOffsetKnown = fileEnd.position > 0 || position === 0;
     if (isAscending) {
-      gapStartOffset =
-        isPreviousOffsetKnown && readBaseOffset(header, 0) > fileEnd.nextOffset
-          ? fileEnd.nextOffset
-          : undefined;
+      const followsGap = isPreviousOffsetKnown && readBaseOffset(header, 0) > fileEnd.nextOffset;
+      gapStartOffset = followsGap ? fileEnd.nextOffset : undefined;
     }
     fileEnd = { nextOffset: lastOffset + 1, position: scanPosition };
   }
+
   return fileEnd;
 }
 
@@ -232,16 +252,16 @@ export function isValidIndexEntry(
   fileSize: number,
 ): boolean {
   if (position === 0) return true;
+
   const header = Buffer.alloc(BATCH_OVERHEAD);
   if (position < 0 || file.read(header, position) < MIN_BATCH_BYTES) return false;
+
   const batchSize = readBatchSize(header, 0);
-  if (
-    batchSize < 0 ||
-    position + batchSize > fileSize ||
-    readMagic(header, 0) < 0 ||
-    readMagic(header, 0) > 2
-  ) {
-    return false;
-  }
-  return readBaseOffset(header, 0) >= baseOffset && readBaseOffset(header, 0) <= offset;
+  if (batchSize < 0 || position + batchSize > fileSize) return false;
+
+  const magic = readMagic(header, 0);
+  if (magic < 0 || magic > 2) return false;
+
+  const batchBaseOffset = readBaseOffset(header, 0);
+  return batchBaseOffset >= baseOffset && batchBaseOffset <= offset;
 }

@@ -46,14 +46,17 @@ export class BatchThread {
       records,
     );
     if (reply === undefined) return undefined;
+
     const { config } = options;
     const { result } = reply;
     const [validatedBatch, decompressedRecords] = reply.bytes;
+
     // The schemas exist only in this thread.
     const rejection = decompressedRecords
       ? runRecordCheck(records, { ...options, decompressedRecords })
       : undefined;
     if (rejection !== undefined) return { config, outcome: rejection };
+
     return {
       config,
       outcome: result.ok ? { ...result, records: validatedBatch as Buffer } : result,
@@ -67,7 +70,9 @@ export class BatchThread {
   ): Promise<RecordSearchResult> {
     const records = hasManyRecords(batch) ? undefined : decodeRecordsIfSmall(batch);
     if (records !== undefined) return findFirstMatchingRecord(records, criteria);
-    return requireReply(await this.#runInThread({ kind: 'find', criteria }, batch.bytes)).result;
+
+    const reply = await this.#runInThread({ kind: 'find', criteria }, batch.bytes);
+    return requireReply(reply).result;
   }
 
   /** As `iterateBatchRecords`. Returns a promise only if the thread decompresses the batch. */
@@ -76,9 +81,8 @@ export class BatchThread {
   }
 
   async #decompressInThread(batch: RecordBatch): Promise<Iterable<KafkaRecord>> {
-    const [decompressedRecords] = requireReply(
-      await this.#runInThread({ kind: 'decompress' }, batch.bytes),
-    ).bytes;
+    const reply = await this.#runInThread({ kind: 'decompress' }, batch.bytes);
+    const [decompressedRecords] = requireReply(reply).bytes;
     return iterateBatchRecords(batch, decompressedRecords as Buffer);
   }
 
@@ -88,8 +92,11 @@ export class BatchThread {
   ) {
     const reply = await this.#thread.runWithBuffers(work, [batch]);
     if (reply === undefined) return undefined;
+
     const { result: outcome, bytes } = reply;
-    if ('damage' in outcome) throw new DecodeError(outcome.damage, outcome.position);
+    if ('decodeErrorReason' in outcome) {
+      throw new DecodeError(outcome.decodeErrorReason, outcome.position);
+    }
     if ('failure' in outcome) throw outcome.failure as Error;
     return { result: outcome.result as BatchWorkResults[K], bytes };
   }
@@ -114,8 +121,10 @@ function requireReply<T>(reply: T | undefined): T {
  */
 function decodeRecordsIfSmall(batch: RecordBatch): Iterable<KafkaRecord> | undefined {
   if (batch.codec === 0 || batch.magic < 2 || batch.count === 0) return iterateBatchRecords(batch);
+
   const maxBytes = getMaxInlineDecompressionBytes(batch.codec);
   if (batch.sizeInBytes > maxBytes) return undefined;
+
   try {
     return iterateBatchRecords(batch, decompressRecordSection(batch, maxBytes));
   } catch (error) {

@@ -54,7 +54,7 @@ export interface BatchWorkResults {
 /** Neither errors of our own classes nor their properties survive the way from a thread. */
 export type BatchWorkOutcome =
   | { readonly result: BatchWorkResults[BatchWork['kind']] }
-  | { readonly damage: string; readonly position: number }
+  | { readonly decodeErrorReason: string; readonly position: number }
   | { readonly failure: unknown };
 
 export function findFirstMatchingRecord(
@@ -63,13 +63,8 @@ export function findFirstMatchingRecord(
 ): RecordSearchResult {
   let result: RecordSearchResult = 'empty';
   for (const { offset, timestamp } of records) {
-    if (
-      timestamp >= criteria.minTimestamp &&
-      timestamp <= criteria.maxTimestamp &&
-      offset >= criteria.minOffset
-    ) {
-      return { offset, timestamp };
-    }
+    const isInTimeRange = timestamp >= criteria.minTimestamp && timestamp <= criteria.maxTimestamp;
+    if (isInTimeRange && offset >= criteria.minOffset) return { offset, timestamp };
     result = 'none';
   }
   return result;
@@ -83,12 +78,13 @@ export function serveBatchWork(port: Port): void {
     async (work: BatchWork, buffers): Promise<BatchWorkOutcome> => {
       try {
         if (work.kind === 'validate') {
-          await prepareToCompress(resolveTargetCodec(work.options.config, 0) as CompressionCodec);
+          const codec = resolveTargetCodec(work.options.config, 0) as CompressionCodec;
+          await prepareToCompress(codec);
         }
         return { result: runBatchWork(work, buffers.inputs[0] as Buffer, buffers.outputs) };
       } catch (error) {
         if (!(error instanceof DecodeError)) return { failure: error };
-        return { damage: error.reason, position: error.position };
+        return { decodeErrorReason: error.reason, position: error.position };
       }
     },
   );
@@ -109,13 +105,17 @@ function runBatchWork(
         ...work.options,
         decompressedRecords: decompressedRecords ?? undefined,
       });
+
       outputBuffers.push(validation.ok ? validation.records : null, decompressedRecords);
       if (!validation.ok) return validation;
+
       const { firstOffset, lastOffset, maxTimestamp, logAppendTimeMs } = validation;
       return { ok: true, firstOffset, lastOffset, maxTimestamp, logAppendTimeMs };
     }
+
     case 'find':
       return findFirstMatchingRecord(iterateBatchRecords(batch), work.criteria);
+
     case 'decompress':
       outputBuffers.push(decompressRecordSection(batch, DEFAULT_MAX_DECOMPRESSED_BYTES));
       return null;

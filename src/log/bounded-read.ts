@@ -26,27 +26,32 @@ export function readLog(
 ): LogReadResult | Promise<LogReadResult> {
   const endOffset = log.writer.queuedEndOffset;
   if (offset < log.startOffset || offset > endOffset) {
+    const partitionName = formatPartitionName(log.options.topic, log.options.partition);
     throw new OffsetOutOfRange(
-      `offset ${offset} of ${formatPartitionName(log.options.topic, log.options.partition)} is outside [${log.startOffset}, ${endOffset}]`,
+      `offset ${offset} of ${partitionName} is outside [${log.startOffset}, ${endOffset}]`,
     );
   }
+
   const { readBound } = options;
-  const visibleEndOffset =
-    readBound === 'logEnd'
-      ? endOffset
-      : readBound === 'highWatermark'
-        ? log.highWatermark
-        : computeLastStableOffset(log);
+  const visibleEndOffset = resolveReadBound(log, readBound, endOffset);
   const upperBoundOffset = Math.min(visibleEndOffset, log.writer.writtenOffset);
   if (offset >= upperBoundOffset) {
     return toLogRead(log, offset, readBound, { chunks: [], sizeInBytes: 0, nextOffset: offset });
   }
+
   const tailRead = readTail(log, offset, options, upperBoundOffset);
   if (tailRead !== undefined) {
     return guardStorage(log, () => toLogRead(log, offset, readBound, tailRead));
   }
+
   requireOpen(log);
   return guardStorage(log, () => readFiles(log, offset, options, upperBoundOffset));
+}
+
+function resolveReadBound(log: LogState, readBound: ReadBound, logEndOffset: number): number {
+  if (readBound === 'logEnd') return logEndOffset;
+  if (readBound === 'highWatermark') return log.highWatermark;
+  return computeLastStableOffset(log);
 }
 
 /** A read during shutdown must not open files again. */
@@ -70,13 +75,9 @@ function readTail(
       Math.min(segmentEndOffset, upperBoundOffset),
       options.allowsPartialLastBatch,
     );
-    if (
-      tailRead === undefined ||
-      tailRead.sizeInBytes > 0 ||
-      segmentEndOffset >= upperBoundOffset
-    ) {
-      return tailRead;
-    }
+
+    if (tailRead === undefined) return undefined;
+    if (tailRead.sizeInBytes > 0 || segmentEndOffset >= upperBoundOffset) return tailRead;
     segmentOffset = segmentEndOffset;
   }
 }
@@ -92,10 +93,14 @@ function readFiles(
   const fileRead = reader.read(offset, options, upperBoundOffset);
   if ('segment' in fileRead) return toFileRangeRead(log, offset, options.readBound, fileRead);
   if (!(fileRead instanceof Promise)) return toLogRead(log, offset, options.readBound, fileRead);
+
   return guardStorageAsync(log, () => fileRead).then((completedRead) => {
     const isStale = generation !== reader.generation;
     if (isStale || completedRead.sizeInBytes === 0) requireOpen(log);
+
     return guardStorage(log, () => {
+      // The segments have changed meanwhile. Their transaction indexes may no longer list aborted
+      // batches that were read, which a consumer would then take for committed.
       if (isStale) return readFiles(log, offset, options, upperBoundOffset);
       return 'segment' in completedRead
         ? toFileRangeRead(log, offset, options.readBound, completedRead)
@@ -112,15 +117,17 @@ function toLogRead(
 ): LogReadResult {
   const records = chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : chunks;
   if (readBound !== 'lastStable') return { records, sizeInBytes, nextOffset };
+
   const [firstChunk] = chunks;
-  const abortedTransactions =
-    firstChunk === undefined
-      ? []
-      : collectAbortedTransactions(log, offset, {
-          baseOffset: readBaseOffset(firstChunk, 0),
-          sizeInBytes,
-          nextOffset,
-        });
+  if (firstChunk === undefined) {
+    return { records, sizeInBytes, nextOffset, abortedTransactions: [] };
+  }
+
+  const abortedTransactions = collectAbortedTransactions(log, offset, {
+    baseOffset: readBaseOffset(firstChunk, 0),
+    sizeInBytes,
+    nextOffset,
+  });
   return { records, sizeInBytes, nextOffset, abortedTransactions };
 }
 
@@ -133,6 +140,7 @@ function toFileRangeRead(
   const { segment, position, sizeInBytes, nextOffset } = segmentSlice;
   const fileRange = segment.createFileRange(position, sizeInBytes, () => log.isClosed);
   if (readBound !== 'lastStable') return { records: [], fileRange, sizeInBytes, nextOffset };
+
   return {
     records: [],
     fileRange,
@@ -160,20 +168,22 @@ function collectAbortedTransactions(
   const startOffset = Math.max(offset, baseOffset);
   const endOffset = segments.higherSegment(startOffset)?.baseOffset ?? writer.fileEndOffset;
   let abortedTransactions = reader.findAbortedTransactions(startOffset, endOffset, offset);
+
   // If both bounds give the same transactions, the offset index is not needed.
-  if (
-    abortedTransactions.length > 0 &&
-    abortedTransactions.length !==
-      reader.findAbortedTransactions(startOffset, nextOffset, offset).length
-  ) {
+  const abortedCount = abortedTransactions.length;
+  const needsOffsetIndex =
+    abortedCount > 0 &&
+    abortedCount !== reader.findAbortedTransactions(startOffset, nextOffset, offset).length;
+  if (needsOffsetIndex) {
     const segment = segments.floorSegment(startOffset) ?? segments.first;
-    const upperBound = segment.indexes.findUpperBoundOffset(
-      segment.findPositionOfOffset(startOffset, segment.size) + sizeInBytes,
-    );
+    const { indexes } = segment;
+    const startPosition = segment.findPositionOfOffset(startOffset, segment.size);
+    const upperBound = indexes.findUpperBoundOffset(startPosition + sizeInBytes);
     if (upperBound !== undefined) {
       abortedTransactions = reader.findAbortedTransactions(startOffset, upperBound, offset);
     }
   }
+
   return abortedTransactions.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }));
 }
 
@@ -185,6 +195,7 @@ export function readQueuedBatches(
   const { tailCache, writer, reader } = log;
   const tailRead = tailCache.read(offset, maxBytes, true, writer.queuedEndOffset);
   if (tailRead !== undefined) return tailRead;
+
   return guardStorage(log, () => {
     writer.writeQueuedBatches();
     return reader.readRecent(offset, maxBytes, writer.queuedEndOffset);

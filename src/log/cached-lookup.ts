@@ -15,7 +15,8 @@ function loadIntoPageCache(
   position: number,
   size: number,
 ): Promise<unknown> | undefined {
-  return size <= 0 || file.isInMemory(position, size) ? undefined : file.cacheLater(position, size);
+  if (size <= 0 || file.isInMemory(position, size)) return undefined;
+  return file.cacheLater(position, size);
 }
 
 /** Loads the headers at `position`. The segment has `size` written bytes. */
@@ -35,6 +36,7 @@ export function prefetchOffsetIndex(segment: Segment): Promise<unknown> | undefi
   const path = segment.pathOf(OFFSET_INDEX_SUFFIX);
   const size = segment.files.stat(path)?.size ?? 0;
   if (size === 0) return undefined;
+
   const file = segment.files.open(path, 'read');
   return runWithCleanup(
     () => loadIntoPageCache(file, 0, size),

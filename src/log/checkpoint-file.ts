@@ -10,13 +10,14 @@ const VERSION = '0';
 /** The fields of each line; undefined if the file is missing, empty or damaged. */
 export function readCheckpoint(files: Files, path: string): string[][] | undefined {
   if (files.stat(path) === undefined) return undefined;
+
   const lines = files.readFile(path).toString('utf8').split('\n');
   const [version, count] = lines;
   if (version?.trim() !== VERSION || count === undefined) return undefined;
+
   const entries = lines.slice(2).filter((line) => line.trim() !== '');
-  return entries.length === Number(count)
-    ? entries.map((line) => line.trim().split(/\s+/))
-    : undefined;
+  if (entries.length !== Number(count)) return undefined;
+  return entries.map((line) => line.trim().split(/\s+/));
 }
 
 export function formatCheckpoint(lines: readonly string[]): string {

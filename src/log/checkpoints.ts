@@ -66,10 +66,12 @@ export class Checkpoints {
 
   constructor(options: CheckpointsOptions) {
     this.#options = options;
+
     const readOffsets = (fileName: string): Map<string, number> =>
       options.isReadable
         ? readOffsetCheckpoint(options.files, `${options.path}/${fileName}`)
         : new Map<string, number>();
+
     this.recoveryPoints = readOffsets(RECOVERY_POINT_FILE);
     this.logStartOffsets = readOffsets(LOG_START_FILE);
     this.highWatermarks = readOffsets(HIGH_WATERMARK_FILE);
@@ -83,9 +85,9 @@ export class Checkpoints {
   saveLogStartOffsets(): Promise<void> {
     return this.#save(LOG_START_FILE, (log) => {
       const firstSegment = log.segmentList()[0];
-      return firstSegment !== undefined && log.logStartOffset > firstSegment.baseOffset
-        ? log.logStartOffset
-        : undefined;
+      // Otherwise the name of the first segment gives the start offset on the next startup.
+      const needsEntry = firstSegment !== undefined && log.logStartOffset > firstSegment.baseOffset;
+      return needsEntry ? log.logStartOffset : undefined;
     });
   }
 
@@ -104,6 +106,7 @@ export class Checkpoints {
     if (this.cleanerOffsets.size > 0 || this.#writtenTextByFile.has(CLEANER_CHECKPOINT_FILE)) {
       await this.#saveCleanerOffsets();
     }
+
     this.#areStartupOffsetsStale = false;
   }
 
@@ -117,8 +120,8 @@ export class Checkpoints {
   }
 
   /**
-   * Call it before the folders of these logs go. A broker that dies then may come back to new
-   * partitions with these names.
+   * Call it before the folders of these logs are deleted. Otherwise a broker that crashes then
+   * could restart with new partitions of the same names, and conclude that it has lost their logs.
    */
   async removeLogs(logs: readonly Log[]): Promise<void> {
     for (const log of logs) this.#logsBeingRemoved.add(log);
@@ -135,21 +138,19 @@ export class Checkpoints {
     const openPartitionNames = new Set(
       logs.map(({ topic, partition }) => formatDirectoryName(topic, partition)),
     );
-    const hasUnopenedPartitions = [
-      ...this.recoveryPoints.keys(),
-      ...this.highWatermarks.keys(),
-    ].some((partitionName) => !openPartitionNames.has(partitionName));
+    const checkpointedNames = [...this.recoveryPoints.keys(), ...this.highWatermarks.keys()];
+    const hasUnopenedPartitions = checkpointedNames.some((name) => !openPartitionNames.has(name));
+
     if (hasUnopenedPartitions) {
       await this.#savePartitionNames();
-    } else if (
-      this.#options.files.stat(`${this.#options.path}/${RECOVERY_POINT_FILE}`) === undefined
-    ) {
+    } else if (this.#isFileMissing(RECOVERY_POINT_FILE)) {
       await this.saveRecoveryPoints();
     }
   }
 
   markPartitionDeleted(partitionName: string): void {
-    this.#deletionNumberByPartition.set(partitionName, ++this.#deletionCount);
+    this.#deletionCount++;
+    this.#deletionNumberByPartition.set(partitionName, this.#deletionCount);
   }
 
   /**
@@ -164,12 +165,9 @@ export class Checkpoints {
       this.highWatermarks,
       this.cleanerOffsets,
     ].some((startupOffsets) => startupOffsets.has(partitionName));
-    if (
-      this.#deletionNumberByPartition.has(partitionName) ||
-      (this.#areStartupOffsetsStale && wasListedOnStartup)
-    ) {
-      await this.saveAll();
-    }
+
+    const wasDeleted = this.#deletionNumberByPartition.has(partitionName);
+    if (wasDeleted || (this.#areStartupOffsetsStale && wasListedOnStartup)) await this.saveAll();
   }
 
   getCleanedOffset(log: Log): number | undefined {
@@ -198,11 +196,11 @@ export class Checkpoints {
    * cleaned nothing.
    */
   async ensureCleanerFileExists(): Promise<void> {
-    if (
-      this.#options.files.stat(`${this.#options.path}/${CLEANER_CHECKPOINT_FILE}`) === undefined
-    ) {
-      await this.#saveCleanerOffsets();
-    }
+    if (this.#isFileMissing(CLEANER_CHECKPOINT_FILE)) await this.#saveCleanerOffsets();
+  }
+
+  #isFileMissing(fileName: string): boolean {
+    return this.#options.files.stat(`${this.#options.path}/${fileName}`) === undefined;
   }
 
   waitForPendingSaves(): Promise<void> {
@@ -213,6 +211,7 @@ export class Checkpoints {
   #onFileSaved(fileName: string, deletionCount: number): void {
     if (!this.#savedDeletionCountByFile.has(fileName)) return;
     this.#savedDeletionCountByFile.set(fileName, deletionCount);
+
     const minSavedDeletionCount = Math.min(...this.#savedDeletionCountByFile.values());
     for (const [partitionName, deletionNumber] of this.#deletionNumberByPartition) {
       if (deletionNumber <= minSavedDeletionCount) {
@@ -239,19 +238,20 @@ export class Checkpoints {
           }
         });
         await runInSlices(formatSteps, new ClockTimeSlicer(this.#options.clock));
+
         const text = formatCheckpoint(lines);
         const path = `${this.#options.path}/${fileName}`;
+        const hasChanged = this.#writtenTextByFile.get(fileName) !== text;
         // The `stat` detects a failed disk even if nothing else is written.
-        if (
-          this.#writtenTextByFile.get(fileName) !== text ||
-          this.#options.files.stat(path) === undefined
-        ) {
+        if (hasChanged || this.#options.files.stat(path) === undefined) {
           await this.#options.files.replaceFile(path, text);
         }
+
         this.#writtenTextByFile.set(fileName, text);
         this.#onFileSaved(fileName, deletionCount);
       }),
     );
+
     this.#saveQueue = savePromise.catch(() => undefined);
     return savePromise;
   }

@@ -16,10 +16,14 @@ export async function consumeCleanShutdownFile(
 ): Promise<number | undefined> {
   const path = `${directory}/${CLEAN_SHUTDOWN_FILE}`;
   if (files.stat(path) === undefined) return undefined;
-  const epoch = /"brokerEpoch"\s*:\s*(-?\d+)/.exec(files.readFile(path).toString('utf8'))?.[1];
+
+  const content = files.readFile(path).toString('utf8');
+  const epoch = /"brokerEpoch"\s*:\s*(-?\d+)/.exec(content)?.[1];
+
   files.remove(path);
   // If the file reappeared after a power failure, torn logs would be treated as clean.
   await files.syncDirectory(directory);
+
   return epoch === undefined ? -1 : Number(epoch);
 }
 

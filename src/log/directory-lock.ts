@@ -8,6 +8,7 @@ import { LOCK_FILE } from './log-directory.ts';
  */
 export async function isDirectoryLocked(files: Files, path: string): Promise<boolean> {
   if (files.stat(`${path}/${LOCK_FILE}`) === undefined) return false;
+
   const unlock = await files.lock(`${path}/${LOCK_FILE}`);
   unlock?.();
   return unlock === undefined;

@@ -32,6 +32,7 @@ export class DirectoryLogs {
     const key = formatDirectoryName(request.topic, request.partition);
     const existingLog = this.#currentLogsByPartition.get(key);
     if (existingLog !== undefined) return Promise.resolve(existingLog);
+
     let pendingOpen = this.#pendingOpensByPartition.get(key);
     if (pendingOpen === undefined) {
       pendingOpen = this.#openLog(key, request, this.#tailMemory)
@@ -51,6 +52,7 @@ export class DirectoryLogs {
    */
   async openFutureLog(request: OpenLogRequest, folderName: string): Promise<Log> {
     const log = await this.#openLog(folderName, request, this.#disabledTailMemory);
+
     const key = formatDirectoryName(log.topic, log.partition);
     const existingFutureLog = this.#futureLogsByPartition.get(key);
     if (existingFutureLog !== undefined) {
@@ -58,6 +60,7 @@ export class DirectoryLogs {
         `Duplicate log directories found: ${log.directory}, ${existingFutureLog.directory}; remove one`,
       );
     }
+
     this.#futureLogsByPartition.set(key, log);
     return log;
   }
@@ -65,10 +68,9 @@ export class DirectoryLogs {
   promoteFutureLog(futureLog: Log): void {
     this.unregister(futureLog);
     futureLog.setTailMemory(this.#tailMemory);
-    this.#currentLogsByPartition.set(
-      formatDirectoryName(futureLog.topic, futureLog.partition),
-      futureLog,
-    );
+
+    const key = formatDirectoryName(futureLog.topic, futureLog.partition);
+    this.#currentLogsByPartition.set(key, futureLog);
   }
 
   unregister(log: Log): void {

@@ -29,9 +29,11 @@ export function startLogMaintenanceJobs(
   scheduler.schedulePeriodic(options.highWatermarkCheckpointIntervalMs ?? 5_000, () =>
     checkpoints.saveHighWatermarks(),
   );
+
   schedulePeriodicSave(options.flushSchedulerIntervalMs ?? DISABLED_INTERVAL_MS, () =>
     flushDueLogs(logs, options.clock.now()),
   );
+
   scheduler.schedulePeriodic(options.producerIdExpirationCheckIntervalMs ?? 600_000, () =>
     scheduler.forEach(logs.values(), (log) => log.removeExpiredProducers()),
   );
@@ -49,6 +51,7 @@ async function flushDueLogs(logs: DirectoryLogs, nowMs: number): Promise<void> {
   const dueLogs = [...logs.values()].filter(
     (log) => log.recoveryPoint < log.logEndOffset && nowMs - log.lastFlushMs >= log.config.flushMs,
   );
+
   for (const log of dueLogs) {
     await log.flush().catch((error: unknown) => {
       if (!log.isClosed) throw error;
@@ -62,8 +65,8 @@ async function flushDueLogs(logs: DirectoryLogs, nowMs: number): Promise<void> {
  */
 function deleteOldSegments(scheduler: JobScheduler, logs: DirectoryLogs): Promise<void> {
   return scheduler.forEach(logs.listPartitionLogs(), (log) => {
-    const shouldApplyRetention =
-      logs.get(log.topic, log.partition) === log && !log.config.cleanupPolicy.includes('compact');
-    if (shouldApplyRetention) log.deleteOldSegments();
+    // The job yields between logs, so this one may have been deleted or replaced meanwhile.
+    const isCurrentLog = logs.get(log.topic, log.partition) === log;
+    if (isCurrentLog && !log.config.cleanupPolicy.includes('compact')) log.deleteOldSegments();
   });
 }

@@ -46,22 +46,27 @@ export function loadEarlierProducerBatches(
   if (!log.producerState.isFromSnapshot || !isReadable(log) || !isIdempotent(records)) {
     return undefined;
   }
+
   const retriedBatch = new RecordBatch(records);
   const entry = log.producerState.getDeduplicationEntry(retriedBatch.producerId);
   if (entry?.mayBeMissingBatch(retriedBatch) !== true) return undefined;
 
-  const searches = (log.producerState.earlierBatchSearches ??= {
-    ranges: [],
-    queue: Promise.resolve(),
-  });
+  log.producerState.earlierBatchSearches ??= { ranges: [], queue: Promise.resolve() };
+  const searches = log.producerState.earlierBatchSearches;
   const searchPromise = searches.queue.then(() =>
     searchEarlierBatches(log, searches.ranges, entry, retriedBatch),
   );
   searches.queue = searchPromise.catch(() => undefined);
+
   return searchPromise.catch((error: unknown) => {
-    if (error instanceof CorruptBatch) entry.lacksEarlierBatches = false;
-    else if (!(error instanceof StorageFailure)) throw error;
-    else if (isReadable(log)) log.writer.fail(error);
+    // Otherwise every retry of the producer would search up to the same damaged batch again.
+    if (error instanceof CorruptBatch) {
+      entry.lacksEarlierBatches = false;
+      return;
+    }
+
+    if (!(error instanceof StorageFailure)) throw error;
+    if (isReadable(log)) log.writer.fail(error);
   });
 }
 
@@ -122,9 +127,11 @@ function narrowEndOffsetUsingSnapshot(
 ): number {
   const entries = log.producerState.snapshots.read(offset);
   if (entries === undefined) return offset;
-  const previousBatch = entries.find(
+
+  const snapshotEntry = entries.find(
     (entry) => entry.producerId === producerId && entry.producerEpoch === producerEpoch,
-  )?.lastBatch;
+  );
+  const previousBatch = snapshotEntry?.lastBatch;
   return previousBatch === undefined ? 0 : Math.min(offset, previousBatch.lastOffset + 1);
 }
 
@@ -147,15 +154,14 @@ function createNextSearchRange(
   endOffset: number,
   maxLength: number,
 ): SearchedRange {
-  let startOffset = Math.max(
-    endOffset - maxLength,
-    log.segments.floorSegment(endOffset - 1)?.baseOffset ?? 0,
-  );
+  const segmentBaseOffset = log.segments.floorSegment(endOffset - 1)?.baseOffset ?? 0;
+  let startOffset = Math.max(endOffset - maxLength, segmentBaseOffset);
   for (const searchedRange of ranges) {
     if (searchedRange.endOffset < endOffset) {
       startOffset = Math.max(startOffset, searchedRange.endOffset);
     }
   }
+
   return {
     startOffset,
     endOffset,
@@ -176,6 +182,7 @@ async function readRange(log: LogState, range: SearchedRange): Promise<number> {
     }
     if (batches.at(-1)?.lastOffset === range.endOffset - 1) break;
   }
+
   return sizeBytes;
 }
 
@@ -188,8 +195,11 @@ function addBatchToRange(log: LogState, range: SearchedRange, batch: RecordBatch
   const { producerId, producerEpoch } = entry;
   if (batch.producerEpoch < producerEpoch) range.producerIdsWithEarlierEpoch.add(producerId);
   if (batch.producerEpoch !== producerEpoch || batch.isControl) return;
-  getOrAdd(range.entriesByProducerId, producerId, () => new ProducerEntry(producerId)).addBatch(
-    producerEpoch,
-    toProducerBatch(batch),
+
+  const rangeEntry = getOrAdd(
+    range.entriesByProducerId,
+    producerId,
+    () => new ProducerEntry(producerId),
   );
+  rangeEntry.addBatch(producerEpoch, toProducerBatch(batch));
 }

@@ -39,6 +39,7 @@ export class FileHandleCache {
     let handle = this.#handlesByPath.get(path);
     if (handle === undefined) {
       if (this.#isClosed) throw new StorageFailure('open', path, 'closed');
+
       handle = {
         file: this.#files.open(path, mode),
         referenceCount: 0,
@@ -47,15 +48,18 @@ export class FileHandleCache {
       this.#handlesByPath.set(path, handle);
       if (this.#handlesByPath.size > this.#capacity) this.#closeOldest(path);
     } else {
+      // A map keeps the order of insertion, so this makes the file the most recently used one.
       this.#handlesByPath.delete(path);
       this.#handlesByPath.set(path, handle);
     }
+
     return handle;
   }
 
   #closeOldest(excludedPath: string): void {
     for (const [path, handle] of this.#handlesByPath) {
       if (handle.referenceCount > 0 || path === excludedPath) continue;
+
       this.#handlesByPath.delete(path);
       handle.file.close();
       if (this.#handlesByPath.size <= this.#capacity) return;
@@ -88,10 +92,11 @@ export class FileHandleCache {
     }
   }
 
-  /** Keeps the file open until it is given back, even if it is renamed or replaced. */
+  /** Keeps the file open until it is released, even if it is renamed or replaced. */
   acquire(path: string): { readonly file: OpenFile; giveBack(): void } {
     const handle = this.#getOrOpenHandle(path);
     handle.referenceCount++;
+
     const releaseFile = (): void => {
       handle.referenceCount--;
       if (handle.shouldCloseWhenUnused && handle.referenceCount === 0) handle.file.close();
@@ -100,7 +105,7 @@ export class FileHandleCache {
   }
 
   /**
-   * Files in use are closed when they are given back. No file can be opened afterwards, so waiting
+   * Files in use are closed when they are released. No file can be opened afterwards, so waiting
    * reads fail.
    */
   close(): void {
@@ -112,6 +117,7 @@ export class FileHandleCache {
   closeFile(path: string): void {
     const handle = this.#handlesByPath.get(path);
     if (handle === undefined) return;
+
     this.#handlesByPath.delete(path);
     if (handle.referenceCount === 0) handle.file.close();
     else handle.shouldCloseWhenUnused = true;

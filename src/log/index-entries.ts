@@ -27,6 +27,7 @@ export class IndexEntries {
       this.buffer.copy(grownBuffer, 0, 0, position);
       this.buffer = grownBuffer;
     }
+
     this.count++;
     return position;
   }
@@ -52,6 +53,7 @@ export function readIndexEntries(
   const size = files.stat(path)?.size;
   if (size === undefined || size % entrySize !== 0) return undefined;
   if (size === 0) return new IndexEntries(entrySize);
+
   return withFile(files, path, 'read', (file) => {
     const count = countEntries(file, size, entrySize);
     const bytes = Buffer.allocUnsafe(count * entrySize);
@@ -67,12 +69,15 @@ export function readIndexEntries(
 function countEntries(file: OpenFile, size: number, entrySize: number): number {
   const entry = Buffer.allocUnsafe(entrySize);
   const zeros = Buffer.alloc(entrySize);
+
   const isZeroEntry = (index: number): boolean => {
     file.read(entry, index * entrySize);
     return entry.equals(zeros);
   };
+
   const slotCount = Math.floor(size / entrySize);
   if (slotCount === 0 || !isZeroEntry(slotCount - 1)) return slotCount;
+
   // The zeros are all after the last entry, so a binary search finds where they begin.
   return findFloorIndex(slotCount - 1, (index) => Number(isZeroEntry(index)), 0) + 1;
 }
@@ -92,6 +97,7 @@ export function readIndexEntriesAround(
   targetKey: number,
 ): IndexEntries {
   const count = countEntries(file, file.size(), entrySize);
+
   let low = 0;
   let high = count;
   const middleEntry = Buffer.allocUnsafe(entrySize);
@@ -101,6 +107,7 @@ export function readIndexEntriesAround(
     if (readKey(middleEntry, 0) <= targetKey) low = middle;
     else high = middle;
   }
+
   const blockEntryCount = Math.min(count, high + 1) - low;
   const block = Buffer.allocUnsafe(blockEntryCount * entrySize);
   file.read(block, low * entrySize);

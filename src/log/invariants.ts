@@ -30,6 +30,7 @@ export function checkLogInvariants(log: Log): void {
   const fail = (message: string): never => {
     throw new Error(`${log.directory}: ${message}`);
   };
+
   const {
     logStartOffset,
     lastStableOffset,
@@ -38,13 +39,12 @@ export function checkLogInvariants(log: Log): void {
     writtenOffset,
     recoveryPoint,
   } = log;
-  if (
-    !(
-      logStartOffset <= lastStableOffset &&
-      lastStableOffset <= highWatermark &&
-      highWatermark <= logEndOffset
-    )
-  ) {
+
+  const areOffsetsInOrder =
+    logStartOffset <= lastStableOffset &&
+    lastStableOffset <= highWatermark &&
+    highWatermark <= logEndOffset;
+  if (!areOffsetsInOrder) {
     fail(
       `start ${logStartOffset}, last stable ${lastStableOffset}, high watermark ${highWatermark}, end ${logEndOffset}`,
     );
@@ -53,6 +53,7 @@ export function checkLogInvariants(log: Log): void {
     fail(`recovery point ${recoveryPoint} beyond the end ${logEndOffset}`);
   }
   if (writtenOffset > logEndOffset) fail(`written ${writtenOffset} beyond the end ${logEndOffset}`);
+
   let offset = 0;
   const segments = log.segmentList();
   for (const [index, segment] of segments.entries()) {
@@ -62,12 +63,14 @@ export function checkLogInvariants(log: Log): void {
     offset = content.nextOffset;
     checkIndexes(segment, content, isLast, fail);
   }
+
   if (log.failure === undefined && offset > logEndOffset) {
     fail(`the files end at ${offset}, beyond ${logEndOffset}`);
   }
   if (log.failure === undefined && offset < Math.min(writtenOffset, logEndOffset)) {
     fail(`the files end at ${offset}, before what is written (${writtenOffset})`);
   }
+
   checkEpochs(log, fail);
 }
 
@@ -79,6 +82,7 @@ function readSegment(
   const file = segment.handles.getFile(segment.path);
   const bytes = Buffer.alloc(file.size());
   file.read(bytes, 0);
+
   const batchesByPosition = new Map<number, { lastOffset: number; maxTimestamp: number }>();
   let nextOffset = startOffset;
   let maxTimestamp = -1;
@@ -88,10 +92,12 @@ function readSegment(
     if (batch.magic >= 2 && batch.baseOffset < nextOffset) {
       fail(`offset ${batch.baseOffset} after ${nextOffset} in ${segment.path}`);
     }
+
     nextOffset = batch.lastOffset + 1;
     maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp);
     batchesByPosition.set(position, { lastOffset: batch.lastOffset, maxTimestamp });
   }
+
   return { batchesByPosition, nextOffset };
 }
 
@@ -104,12 +110,14 @@ function checkIndexes(
   const { offsets: offsetIndex, times: timeIndex } = isActive
     ? segment.indexes.inMemoryIndexes
     : readIndexes(segment);
+
   let previousOffset = -1;
   for (let i = 0; i < offsetIndex.count; i++) {
     const entry = offsetIndex.getEntry(i);
     const batch = content.batchesByPosition.get(entry.position);
     // This entry belongs to a queued batch, which is not in the file yet.
     if (batch === undefined && isActive && entry.offset >= content.nextOffset) continue;
+
     if (batch === undefined || batch.lastOffset !== entry.offset) {
       fail(
         `offset index of ${segment.path}: entry ${i} (${entry.offset} at ${entry.position}) is not the end of a batch`,
@@ -120,6 +128,7 @@ function checkIndexes(
     }
     previousOffset = entry.offset;
   }
+
   if (!timeIndex.isValid()) fail(`time index of ${segment.path} does not rise`);
   const maxTimestampByOffset = new Map(
     [...content.batchesByPosition.values()].map((batch) => [batch.lastOffset, batch.maxTimestamp]),
@@ -128,6 +137,7 @@ function checkIndexes(
     const entry = timeIndex.getEntry(i);
     const timestamp = maxTimestampByOffset.get(entry.offset);
     if (timestamp === undefined && isActive && entry.offset >= content.nextOffset) continue;
+
     if (timestamp !== entry.timestamp) {
       fail(
         `time index of ${segment.path}: entry ${i} (${entry.timestamp} at ${entry.offset}) is wrong`,

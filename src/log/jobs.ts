@@ -28,6 +28,7 @@ export class JobScheduler {
   scheduleOnce(delayMs: number, run: () => void | Promise<void>): void {
     // A job that is still running when `stop` is called must not schedule its next run.
     if (this.#isStopRequested) return;
+
     const timer = this.#options.clock.after(delayMs, () => {
       this.#timers.delete(timer);
       return this.#isStopped ? undefined : run();
@@ -45,6 +46,7 @@ export class JobScheduler {
     initialDelayMs: number = intervalMs,
   ): void {
     if (intervalMs >= Number.MAX_SAFE_INTEGER) return;
+
     const runAndReschedule = (): Promise<void> =>
       run().then(
         () => this.scheduleOnce(intervalMs, runAndReschedule),

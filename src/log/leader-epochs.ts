@@ -43,6 +43,7 @@ export class LeaderEpochs {
     this.#files = files;
     this.#directory = directory;
     if (!fileMayExist) return;
+
     for (const [epoch, startOffset] of readCheckpoint(files, this.#path) ?? []) {
       this.#insert({ epoch: Number(epoch), startOffset: Number(startOffset) });
     }
@@ -81,38 +82,40 @@ export class LeaderEpochs {
   /** Notes that `epoch` begins at `startOffset`, and removes conflicting entries. */
   assign(epoch: number, startOffset: number): void {
     const { latestEntry } = this;
-    if (
+    const isAlreadyAssigned =
       latestEntry !== undefined &&
       latestEntry.epoch === epoch &&
-      startOffset >= latestEntry.startOffset
-    ) {
-      return;
-    }
+      startOffset >= latestEntry.startOffset;
+    if (isAlreadyAssigned) return;
+
     if (this.#insert({ epoch, startOffset })) this.#isDirty = true;
   }
 
   #insert(entry: EpochEntry): boolean {
-    if (!(entry.epoch >= 0 && entry.startOffset >= 0)) return false;
+    // A damaged file may give NaN, which fails these comparisons, too.
+    const isValid = entry.epoch >= 0 && entry.startOffset >= 0;
+    if (!isValid) return false;
+
+    // Conflicting entries are dropped. The look-ups rely on rising epochs and offsets, and would
+    // otherwise tell a follower to truncate at a wrong offset.
     let retainedCount = this.#epochEntries.length;
     while (retainedCount > 0) {
       const lastEntry = this.#epochEntries[retainedCount - 1];
-      if (
-        lastEntry === undefined ||
-        (lastEntry.epoch <= entry.epoch && lastEntry.startOffset < entry.startOffset)
-      ) {
-        break;
-      }
+      if (lastEntry === undefined) break;
+      if (lastEntry.epoch <= entry.epoch && lastEntry.startOffset < entry.startOffset) break;
       retainedCount--;
     }
+
     const retainedEntries = this.#epochEntries.slice(0, retainedCount);
-    this.#epochEntries =
-      retainedEntries.at(-1)?.epoch === entry.epoch ? retainedEntries : [...retainedEntries, entry];
+    const hasEpoch = retainedEntries.at(-1)?.epoch === entry.epoch;
+    this.#epochEntries = hasEpoch ? retainedEntries : [...retainedEntries, entry];
     return true;
   }
 
   truncateFromEnd(endOffset: number): void {
     const retainedEntries = this.#epochEntries.filter((entry) => entry.startOffset < endOffset);
     if (retainedEntries.length === this.#epochEntries.length) return;
+
     this.#epochEntries = retainedEntries;
     this.#isDirty = true;
   }
@@ -124,12 +127,9 @@ export class LeaderEpochs {
   truncateFromStart(startOffset: number): void {
     const entriesUpToStart = this.#epochEntries.filter((entry) => entry.startOffset <= startOffset);
     const lastEntry = entriesUpToStart[entriesUpToStart.length - 1];
-    if (
-      lastEntry === undefined ||
-      (entriesUpToStart.length === 1 && lastEntry.startOffset === startOffset)
-    ) {
-      return;
-    }
+    if (lastEntry === undefined) return;
+    if (entriesUpToStart.length === 1 && lastEntry.startOffset === startOffset) return;
+
     this.#epochEntries = [
       { epoch: lastEntry.epoch, startOffset },
       ...this.#epochEntries.slice(entriesUpToStart.length),
@@ -152,9 +152,11 @@ export class LeaderEpochs {
   findEpochEndOffset(epoch: number, logEndOffset: number): LeaderEpochEndOffset {
     if (epoch === UNKNOWN_EPOCH_END_OFFSET.leaderEpoch) return UNKNOWN_EPOCH_END_OFFSET;
     if (epoch === this.latestEpoch) return { leaderEpoch: epoch, endOffset: logEndOffset };
+
     const nextEntryIndex = this.#epochEntries.findIndex((entry) => entry.epoch > epoch);
     const nextEntry = this.#epochEntries[nextEntryIndex];
     if (nextEntry === undefined) return UNKNOWN_EPOCH_END_OFFSET;
+
     const floorEntry = this.#epochEntries[nextEntryIndex - 1];
     return { leaderEpoch: floorEntry?.epoch ?? epoch, endOffset: nextEntry.startOffset };
   }

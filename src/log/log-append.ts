@@ -45,11 +45,11 @@ export const prevalidateRecords = async (
 
 export function appendToLog(log: LogState, records: Buffer, options: AppendOptions): AppendResult {
   if (log.failure !== undefined || log.isClosed) {
-    return buildAppendError(
-      ErrorCode.KAFKA_STORAGE_ERROR,
-      log.failure?.message ?? `the log of ${partitionNameOf(log)} is closed`,
-    );
+    const message = log.failure?.message ?? `the log of ${partitionNameOf(log)} is closed`;
+    return buildAppendError(ErrorCode.KAFKA_STORAGE_ERROR, message);
   }
+
+  // A result of the batch thread counts only if the topic's config has not changed meanwhile.
   const { prevalidation } = options;
   const validationOptions = buildValidationOptions(log, options);
   const validationResult =
@@ -57,6 +57,7 @@ export function appendToLog(log: LogState, records: Buffer, options: AppendOptio
       ? finalizePrevalidatedBatch(prevalidation.outcome, validationOptions)
       : validateRecords(records, validationOptions);
   if (!validationResult.ok) return validationResult;
+
   const { firstOffset, lastOffset, logAppendTimeMs } = validationResult;
   const successResult = {
     ok: true,
@@ -67,6 +68,7 @@ export function appendToLog(log: LogState, records: Buffer, options: AppendOptio
     isDuplicate: false,
   } as const;
   if (validationResult.records.length === 0) return successResult;
+
   const batches = parseBatches(validationResult.records);
   const producerCheck = log.producerState.validateBatches(batches, {
     origin: options.origin,
@@ -76,6 +78,9 @@ export function appendToLog(log: LogState, records: Buffer, options: AppendOptio
   if (producerCheck.kind === 'refused') {
     return buildAppendError(producerCheck.error, producerCheck.message);
   }
+
+  // The producer has missed the first response. It gets the original offsets, since a second append
+  // would duplicate its records.
   if (producerCheck.kind === 'duplicate') {
     const { lastOffset: duplicateLastOffset, timestamp } = producerCheck.batch;
     // For a duplicate batch, Apache Kafka returns the timestamp of the batch even if the topic uses
@@ -88,6 +93,7 @@ export function appendToLog(log: LogState, records: Buffer, options: AppendOptio
       isDuplicate: true,
     };
   }
+
   try {
     storeBatches(log, validationResult, batches, producerCheck.stagedAppend);
   } catch (error) {
@@ -105,16 +111,21 @@ function storeBatches(
 ): void {
   const { segments, writer, tailCache, producerState, leaderEpochs } = log;
   const { records, firstOffset, lastOffset } = validationResult;
+
   for (const batch of batches) {
     if (batch.magic >= 2) leaderEpochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
   }
   leaderEpochs.save();
+
   if (shouldRoll(log, validationResult)) {
     rollSegment(log, Math.max(firstOffset, writer.queuedEndOffset));
   }
+
   const segment = segments.active;
   segment.indexAppendedBatches(records, log.config.indexIntervalBytes);
-  writer.enqueue(tailCache.append(records, firstOffset, lastOffset + 1), lastOffset + 1);
+  const cachedRecords = tailCache.append(records, firstOffset, lastOffset + 1);
+  writer.enqueue(cachedRecords, lastOffset + 1);
+
   if (stagedAppend !== undefined) {
     producerState.apply(stagedAppend, (transaction, lastStableOffset) => {
       if (transaction.isAborted) {

@@ -23,12 +23,16 @@ export async function closeLog(
       isUnused ? closeUnusedLog(log, syncUnusedLog) : flushAndClose(log),
     );
   }
+
   markClosed(log);
   for (const timer of log.removalTimers) timer.cancel();
   log.writer.abort();
+
+  // The caller may rename or remove the directory next, so no background work may still use it.
   await log.pendingRemoval;
   await log.writer.waitForRunningSync();
   await log.leaderEpochs.waitUntilSaved();
+
   log.tailCache.clear();
   for (const segment of log.segments.values()) log.handles.closeFile(segment.path);
 }
@@ -44,17 +48,23 @@ async function flushAndClose(log: LogState): Promise<void> {
   const { writer, segments, producerState, leaderEpochs, handles, reader } = log;
   await writer.flush();
   markClosed(log);
+
   const { active: activeSegment } = segments;
   activeSegment.indexes.deactivate();
   const snapshotPath = producerState.takeSnapshot();
   const hasRemovedSnapshots = producerState.snapshots.removeInvalidatedFiles();
   await leaderEpochs.waitUntilSaved();
-  if (snapshotPath === undefined && !hasRemovedSnapshots && !activeSegment.indexes.areUnsynced) {
-    return;
-  }
+
+  const needsSync =
+    snapshotPath !== undefined || hasRemovedSnapshots || activeSegment.indexes.areUnsynced;
+  if (!needsSync) return;
+
+  // After a clean shutdown, the next startup trusts these files without a scan of the segment.
   await activeSegment.sync(true);
-  if (snapshotPath !== undefined) await handles.withFile(snapshotPath, (file) => file.sync());
-  if (snapshotPath !== undefined) handles.closeFile(snapshotPath);
+  if (snapshotPath !== undefined) {
+    await handles.withFile(snapshotPath, (file) => file.sync());
+    handles.closeFile(snapshotPath);
+  }
   await log.options.files.syncDirectory(log.directory);
   await reader.waitForPendingReads();
 }

@@ -29,35 +29,36 @@ export interface LogCopy extends CheckpointedLogOffsets {
 export function copyLog(log: LogState, targetDirectory: string): LogCopy {
   const { segments, writer, leaderEpochs, topicId } = log;
   const { files } = log.options;
+
   writer.writeQueuedBatches();
   const { active: activeSegment } = segments;
   files.makeDirectory(targetDirectory);
+
   const pendingLinks: Promise<void>[] = [];
+
   // Segments with uncommitted records may still change, since a follower may truncate them.
-  const isImmutableSegment = (baseOffset: number): boolean =>
-    (segments.higherSegment(baseOffset)?.baseOffset ?? Number.POSITIVE_INFINITY) <=
-    log.highWatermark;
+  const isImmutableSegment = (baseOffset: number): boolean => {
+    const endOffset = segments.higherSegment(baseOffset)?.baseOffset ?? Number.POSITIVE_INFINITY;
+    return endOffset <= log.highWatermark;
+  };
+
   const buildTargetPath = (baseOffset: number, suffix: string): string =>
     `${targetDirectory}/${formatOffsetPrefix(baseOffset)}${suffix}`;
+
   const startLinkOrCopy = (sourcePath: string, targetPath: string): void => {
     const pendingLink = linkOrCopyFile(files, sourcePath, targetPath);
     // Avoids an unhandled rejection: if this function throws, nothing awaits the promise.
     pendingLink.catch(() => undefined);
     pendingLinks.push(pendingLink);
   };
+
   for (const segment of segments.values()) {
     const { baseOffset } = segment;
+    const targetPath = buildTargetPath(baseOffset, LOG_SUFFIX);
+    if (isImmutableSegment(baseOffset)) startLinkOrCopy(segment.path, targetPath);
+    else copyFilePrefixSync(files, segment.path, targetPath, segment.size);
+
     // The indexes of the active segment are in memory. They are rebuilt when the copy is opened.
-    if (isImmutableSegment(baseOffset)) {
-      startLinkOrCopy(segment.path, buildTargetPath(baseOffset, LOG_SUFFIX));
-    } else {
-      copyFilePrefixSync(
-        files,
-        segment.path,
-        buildTargetPath(baseOffset, LOG_SUFFIX),
-        segment.size,
-      );
-    }
     if (segment === activeSegment) continue;
     for (const suffix of INDEX_SUFFIXES) {
       if (files.stat(segment.pathOf(suffix)) !== undefined) {
@@ -65,18 +66,20 @@ export function copyLog(log: LogState, targetDirectory: string): LogCopy {
       }
     }
   }
+
   for (const { name } of files.list(log.directory)) {
-    const isAtOrBeforeActiveSegment =
-      (parseOffsetFromFileName(name) ?? Number.POSITIVE_INFINITY) <= activeSegment.baseOffset;
-    if (isAtOrBeforeActiveSegment && name.endsWith(SNAPSHOT_SUFFIX)) {
+    const offset = parseOffsetFromFileName(name) ?? Number.POSITIVE_INFINITY;
+    if (offset <= activeSegment.baseOffset && name.endsWith(SNAPSHOT_SUFFIX)) {
       copyFilePrefixSync(files, `${log.directory}/${name}`, `${targetDirectory}/${name}`);
     }
   }
+
   const epochLines = leaderEpochs
     .entries()
     .map(({ epoch, startOffset }) => `${epoch} ${startOffset}`);
   files.writeFile(`${targetDirectory}/${LEADER_EPOCH_FILE}`, formatCheckpoint(epochLines));
   if (topicId !== null) writePartitionMetadata(files, targetDirectory, topicId);
+
   return {
     recoveryPoint: activeSegment.baseOffset,
     logStartOffset: log.startOffset,
@@ -96,7 +99,9 @@ export async function cloneLogCopy(
     .filter((name) => name.endsWith(LOG_SUFFIX))
     .sort()
     .at(-1);
+
   for (const name of fileNames) {
+    // The clone appends to its last segment. Through a link, that would change the source, too.
     if (name.endsWith(LOG_SUFFIX) && name !== lastSegmentName) {
       await linkOrCopyFile(files, `${sourceDirectory}/${name}`, `${targetDirectory}/${name}`);
     } else {

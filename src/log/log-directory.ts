@@ -56,8 +56,8 @@ export class LogDirectory {
   /** A cordoned directory keeps its partitions, but gets no new partitions (KIP-1066). */
   isCordoned = false;
   /**
-   * Only among other brokers does a missing log count as lost, so only there must the checkpoints
-   * never outlive a folder.
+   * A missing log counts as lost only in a cluster of several brokers. Only then must a partition
+   * be removed from the checkpoints before its folder is deleted.
    */
   hasOtherBrokers = (): boolean => false;
   readonly #options: LogDirectoryOptions;
@@ -96,15 +96,18 @@ export class LogDirectory {
     this.#unlock = unlock;
     this.cleanShutdown = cleanShutdownEpoch !== undefined;
     this.previousBrokerEpoch = cleanShutdownEpoch ?? -1;
+
     this.#folders = new LazyPartitionFolders(options.files, options.path, options.clock, (run) =>
       this.#runUnlessStopped(run),
     );
     this.#handles = new FileHandleCache(this.#folders);
+
     this.#jobs = new JobScheduler({
       clock: options.clock,
       isStopped: () => this.failure !== undefined,
       onFailure: (error) => this.#failOrRethrow(error),
     });
+
     this.#checkpoints = new Checkpoints({
       isReadable: failure === undefined,
       files: options.files,
@@ -116,6 +119,7 @@ export class LogDirectory {
         ),
       guardStorage: (run) => this.#guardStorage(run),
     });
+
     const openLog = createLogOpener({
       directoryOptions: options,
       folders: this.#folders,
@@ -135,12 +139,14 @@ export class LogDirectory {
   static async open(options: LogDirectoryOptions): Promise<LogDirectory> {
     const { files, path } = options;
     files.makeDirectory(path);
+
     const unlock = await files.lock(`${path}/${LOCK_FILE}`);
     if (unlock === undefined) {
       throw new Error(
         `the data directory ${path} is in use by another broker (${LOCK_FILE} is locked); stop it or name another directory`,
       );
     }
+
     try {
       const metaProperties = await ensureMetaProperties(
         files,
@@ -173,12 +179,14 @@ export class LogDirectory {
     };
     const directoryExisted =
       this.#options.files.stat(`${this.path}/${METADATA_DIRECTORY}`) !== undefined;
+
     const log = await this.#logRegistry.open({
       ...metadataPartition,
       config,
       cleanShutdown: false,
     });
     log.setHighWatermark(log.logStartOffset);
+
     // A killed process may have created the directory without syncing its name.
     if (directoryExisted) await this.#options.files.syncDirectory(this.path);
     return log;
@@ -202,6 +210,7 @@ export class LogDirectory {
     const folders = this.#folders;
     const checkpoints = this.#checkpoints;
     const logRegistry = this.#logRegistry;
+
     return this.#guardStorage(async () => {
       const scheduleRemoval = (path: string): void =>
         this.#scheduleRemoval(path, this.#dynamicSettings.directoryDeleteDelayMs);
@@ -211,6 +220,7 @@ export class LogDirectory {
         wasDeleted,
         hasOtherBrokers: this.hasOtherBrokers(),
       };
+
       await openPartitions({
         options,
         jobs,
@@ -221,6 +231,7 @@ export class LogDirectory {
         scheduleRemoval,
         ...metadataLookups,
       });
+
       this.#areAllLogsOpened = true;
       startLogMaintenanceJobs(options, jobs, logRegistry, checkpoints);
     });
@@ -251,6 +262,7 @@ export class LogDirectory {
         { topic, partition, topicId, config, cleanShutdown: true },
         name,
       );
+
       // The checkpoint files still list an earlier log of this partition.
       if (this.#checkpoints.recoveryPoints.has(formatDirectoryName(topic, partition))) {
         await this.checkpoint();
@@ -261,25 +273,24 @@ export class LogDirectory {
 
   /**
    * Makes the future log the partition's current log immediately. The log keeps its directory name
-   * until `settle`.
+   * until `renamePromotedLog`.
    */
   promoteFutureLog(futureLog: Log): void {
     this.#logRegistry.promoteFutureLog(futureLog);
   }
 
   /**
-   * Renames the directory of an adopted log to `<topic>-<n>`. Does nothing if the log was released
-   * meanwhile.
+   * Renames the directory of a promoted future log to `<topic>-<n>`. Does nothing if the log was
+   * unregistered meanwhile.
    */
   settle(log: Log): Promise<void> {
     return this.#guardStorage(async () => {
-      for (
-        let pendingIo = this.#waitIfBusy(log);
-        pendingIo !== undefined;
-        pendingIo = this.#waitIfBusy(log)
-      ) {
+      let pendingIo = this.#waitIfBusy(log);
+      while (pendingIo !== undefined) {
         await pendingIo;
+        pendingIo = this.#waitIfBusy(log);
       }
+
       if (this.get(log.topic, log.partition) !== log) return;
       log.rename(`${this.path}/${formatDirectoryName(log.topic, log.partition)}`);
       await this.#options.files.syncDirectory(this.path);
@@ -293,14 +304,16 @@ export class LogDirectory {
       : this.#options.files.busy(log.directory);
   }
 
-  /** The log is no longer the partition's current or future log. Its files stay: see `retire`. */
+  /**
+   * The log is no longer the partition's current or future log. Its files stay until `deleteLog`.
+   */
   unregister(log: Log): void {
     this.#logRegistry.unregister(log);
     this.#folders.stopTracking(log.directory);
   }
 
   /**
-   * Releases the log and renames its directory to `-delete`, which is removed after
+   * Closes the log and renames its directory to `-delete`, which is removed after
    * log.segment.delete.delay.ms.
    */
   async retire(log: Log): Promise<void> {
@@ -309,11 +322,12 @@ export class LogDirectory {
   }
 
   async #syncAndRemove(path: string): Promise<void> {
+    // Without this sync, a power failure could give a half-removed directory its old name back.
     await this.#guardStorage(() => this.#options.files.syncDirectory(this.path));
     this.#scheduleRemoval(path, this.#dynamicSettings.directoryDeleteDelayMs);
   }
 
-  /** Releases the log and renames its directory to `-stray`. The directory is not removed. */
+  /** Closes the log and renames its directory to `-stray`. The directory is not removed. */
   async setAside(log: Log): Promise<void> {
     this.#options.onStrayPartition?.(log.directory);
     const path = await this.#closeAndRename(log, 'stray');
@@ -330,7 +344,15 @@ export class LogDirectory {
     const existsOnDisk = !this.#folders.cancelCreation(log.directory);
     this.unregister(log);
     this.#checkpoints.markPartitionDeleted(formatDirectoryName(log.topic, log.partition));
-    const path = `${this.path}/${generateDeletedOrStrayName(log.topic, log.partition, state, this.#options.random)}`;
+
+    const newName = generateDeletedOrStrayName(
+      log.topic,
+      log.partition,
+      state,
+      this.#options.random,
+    );
+    const path = `${this.path}/${newName}`;
+
     // Pending responses can be sent from the segments even while the log is being closed.
     try {
       for (const segment of log.segmentList()) segment.markPartitionDeleted(log.directory);
@@ -338,26 +360,30 @@ export class LogDirectory {
       this.#failOrRethrow(error);
     }
     await log.close({ isClean: false });
+
     await this.#enqueueRename(async () => {
       await this.#checkpoints.setCleanedOffset(log, undefined);
       if (!existsOnDisk) return;
+
+      // After a crash, a partition with a checkpoint but no folder would count as a lost log.
       if (this.hasOtherBrokers()) await this.#checkpoints.removeLogs([log]);
-      for (
-        let pendingIo = this.#waitIfBusy(log);
-        pendingIo !== undefined;
-        pendingIo = this.#waitIfBusy(log)
-      ) {
+
+      let pendingIo = this.#waitIfBusy(log);
+      while (pendingIo !== undefined) {
         await pendingIo;
+        pendingIo = this.#waitIfBusy(log);
       }
+
       await this.#guardStorage(async () => {
         this.#options.files.rename(log.directory, path);
         for (const segment of log.segmentList()) segment.markPartitionDeleted(path);
       });
     });
+
     return existsOnDisk ? path : undefined;
   }
 
-  /** Runs `remove` after all earlier removals. */
+  /** Runs `rename` after all earlier renames. */
   #enqueueRename(rename: () => Promise<void>): Promise<void> {
     const renamePromise = this.#renameQueue.then(rename);
     this.#renameQueue = renamePromise.catch(() => undefined);
@@ -368,23 +394,24 @@ export class LogDirectory {
   async prepareToDelete(
     partitions: readonly { readonly topic: string; readonly index: number }[],
   ): Promise<void> {
-    if (this.hasOtherBrokers()) {
-      await this.#checkpoints.removeLogs(
-        partitions.flatMap(({ topic, index }) => this.get(topic, index) ?? []),
-      );
-    }
+    if (!this.hasOtherBrokers()) return;
+
+    const logs = partitions.flatMap(({ topic, index }) => this.get(topic, index) ?? []);
+    await this.#checkpoints.removeLogs(logs);
   }
 
   /**
    * Resolves when the directories are renamed, which a killed process cannot undo. See
-   * `deletionsSynced`.
+   * `waitForDeletionSyncs`.
    */
   async delete(topic: string, partition: number): Promise<void> {
     const log = await this.#logRegistry.getWhenOpen(topic, partition);
     for (const logToDelete of [log, this.future(topic, partition)]) {
-      const path =
-        logToDelete === undefined ? undefined : await this.#closeAndRename(logToDelete, 'delete');
+      if (logToDelete === undefined) continue;
+
+      const path = await this.#closeAndRename(logToDelete, 'delete');
       if (path === undefined) continue;
+
       const syncPromise = this.#syncAndRemove(path).catch((error: unknown) =>
         this.#failOrRethrow(error),
       );
@@ -437,10 +464,11 @@ export class LogDirectory {
   #scheduleRemoval(path: string, delayMs: number, isRetry = false): void {
     const remove = async (): Promise<void> => {
       if (this.#isStopped || this.failure !== undefined) return;
-      if (!(await tryRemoveDeletedPath(this.#options, path, isRetry))) {
-        this.#scheduleRemoval(path, REMOVAL_RETRY_MS, true);
-      }
+
+      const isRemoved = await tryRemoveDeletedPath(this.#options, path, isRetry);
+      if (!isRemoved) this.#scheduleRemoval(path, REMOVAL_RETRY_MS, true);
     };
+
     this.#jobs.scheduleOnce(delayMs, () => {
       this.#removalQueue = this.#removalQueue
         .then(remove)
@@ -458,7 +486,7 @@ export class LogDirectory {
 
   *listCompactedLogs(): Iterable<Log> {
     for (const log of this.listPartitionLogs()) {
-      // An adopted log is compacted only after its directory is renamed.
+      // A promoted future log is compacted only after its directory is renamed.
       const hasFinalName =
         log.directory === `${this.path}/${formatDirectoryName(log.topic, log.partition)}`;
       if (hasFinalName && log.config.cleanupPolicy.includes('compact')) yield log;
@@ -472,6 +500,7 @@ export class LogDirectory {
   #onLogTruncated(topic: string, partition: number, offset: number): void {
     const log = this.get(topic, partition);
     if (log === undefined || (this.getCleanedOffset(log) ?? 0) <= offset) return;
+
     this.setCleanedOffset(log, offset).catch((error: unknown) => this.#failOrRethrow(error));
   }
 
@@ -502,6 +531,7 @@ export class LogDirectory {
 
   async #guardStorage<T>(run: () => Promise<T>): Promise<T> {
     if (this.failure !== undefined) throw this.failure;
+
     try {
       return await run();
     } catch (error) {
@@ -513,6 +543,7 @@ export class LogDirectory {
   /** Returns false if the directory is stopped or has failed. */
   #runUnlessStopped(run: () => void): boolean {
     if (this.#isStopped || this.failure !== undefined) return false;
+
     try {
       run();
     } catch (error) {
@@ -528,10 +559,12 @@ export class LogDirectory {
 
   #fail(failure: StorageFailure): void {
     if (this.failure !== undefined) return;
+
     this.failure = failure;
     for (const log of this.#logRegistry.list()) {
       if (log.failure === undefined) log.fail(failure);
     }
+
     this.#options.onFailure?.(failure);
   }
 
@@ -544,14 +577,17 @@ export class LogDirectory {
     if (this.#isStopped) return;
     this.#isStopped = true;
     this.#jobs.stop();
+
     await this.#logRegistry.waitForPendingOpens();
     await this.#renameQueue;
     await this.#pendingDeletionSyncs;
     await this.#removalQueue;
+
     const isClean = options.clean && this.failure === undefined;
     try {
       if (isClean) this.#folders.createAllPending();
       const logs = this.#logRegistry.list();
+
       const close = (log: Log): Promise<void> => {
         const sync = (): Promise<void> =>
           this.#folders.syncUnusedFolder(log.directory, options.isOnlyBroker === true);
@@ -560,7 +596,14 @@ export class LogDirectory {
           syncUnusedLog: this.#folders.isUntouched(log.directory) ? sync : undefined,
         });
       };
-      while (logs.length > 0) await Promise.all(logs.splice(0, MAX_CONCURRENT_CLOSES).map(close));
+
+      while (logs.length > 0) {
+        const nextLogs = logs.splice(0, MAX_CONCURRENT_CLOSES);
+        await Promise.all(nextLogs.map(close));
+      }
+
+      // The next startup skips recovery if it finds the clean shutdown file, so that file comes
+      // last.
       await this.#checkpoints.waitForPendingSaves();
       if (isClean) await this.#recordCleanShutdown(options.brokerEpoch);
     } finally {
@@ -580,6 +623,7 @@ export class LogDirectory {
     } else if (!this.cleanShutdown) {
       return;
     }
+
     await this.#checkpoints.ensureCleanerFileExists();
     await writeCleanShutdownFile(files, this.path, brokerEpoch);
     removeFileUnlessInUse(files, `${this.path}/${LOCK_FILE}`);

@@ -35,6 +35,7 @@ export async function openLogState(options: LogOptions): Promise<LogState> {
     options.fileNames === undefined
       ? await ensureTopicId(files, directory, options.topicId)
       : options.topicId;
+
   const handles = options.handles ?? new FileHandleCache(files);
   const leaderEpochs = new LeaderEpochs(files, directory, fileNames.includes(LEADER_EPOCH_FILE));
   const cleanShutdown = options.cleanShutdown ?? false;
@@ -58,33 +59,35 @@ export async function openLogState(options: LogOptions): Promise<LogState> {
     logStartOffset: options.logStartOffset ?? 0,
     cleanShutdown,
   };
+
   const recoveredLog =
     isNew && recoveryOptions.logStartOffset === 0
       ? createEmptyLog(recoveryOptions)
       : await recoverLog(recoveryOptions);
   if (options.config.compressionType === 'zstd') await prepareToCompress(ZSTD);
+
   const log = assembleLogState(options, recoveredLog, { topicId, handles, leaderEpochs });
   const { writer, segments } = log;
   if (options.fileNames === undefined) leaderEpochs.save();
   leaderEpochs.setFailureHandler(writer);
   if (log.failure !== undefined) throw log.failure;
+
   // After a crash, even an empty log may have an unsynced topic id.
   if (isNew || !cleanShutdown) {
-    writer.markSegmentsUnsynced(
-      segments
-        .listFromOffset(writer.recoveryPoint)
-        .filter((segment) => segment !== segments.active),
-    );
+    const unsyncedSegments = segments.listFromOffset(writer.recoveryPoint);
+    writer.markSegmentsUnsynced(unsyncedSegments.filter((segment) => segment !== segments.active));
   }
+
   // A killed process may have written records without syncing them. If flush.messages requires a
   // sync, it comes before readers see the records.
-  if (writer.queuedEndOffset - writer.recoveryPoint >= options.config.flushMessages) {
-    await writer.flush();
-  }
+  const unsyncedRecordCount = writer.queuedEndOffset - writer.recoveryPoint;
+  if (unsyncedRecordCount >= options.config.flushMessages) await writer.flush();
+
   // Recovery leaves the deleted files that another program has open.
   if (fileNames.some(isDeletedFileName)) {
     scheduleFileRemoval(log, [], listFileNames(files, directory).filter(isDeletedFileName));
   }
+
   return log;
 }
 
@@ -101,12 +104,14 @@ function createEmptyLog({
   const segment = new Segment({ files, handles, clock, directory }, 0, 0);
   handles.create(segment.path);
   segment.indexes.initializeEmpty();
+
   const segments = new Segments();
   segments.add(segment);
   const producerState = new ProducerState({
     snapshots: new ProducerSnapshots(files, directory, []),
     ...producerStateOptions,
   });
+
   return { segments, producerState, logStartOffset: 0, recoveryPoint: 0, logEndOffset: 0 };
 }
 
@@ -118,6 +123,7 @@ function assembleLogState(
   const { segments, producerState, logStartOffset } = recoveredLog;
   const { topicId, handles, leaderEpochs } = components;
   const tailMemory = options.tailMemory ?? new TailCacheMemory();
+
   const writer = new LogWriter({
     clock: options.clock,
     files: options.files,
@@ -133,11 +139,11 @@ function assembleLogState(
       for (const listener of log.writeListeners) listener(failure);
     },
   });
+
   writer.flushMessages = options.config.flushMessages;
-  writer.reset(
-    recoveredLog.logEndOffset,
-    options.isUnsynced === true ? 0 : recoveredLog.recoveryPoint,
-  );
+  const recoveryPoint = options.isUnsynced === true ? 0 : recoveredLog.recoveryPoint;
+  writer.reset(recoveredLog.logEndOffset, recoveryPoint);
+
   const log: LogState = {
     options,
     topicId,
@@ -160,6 +166,7 @@ function assembleLogState(
     removalTimers: NO_REMOVAL_TIMERS,
     pendingRemoval: undefined,
   };
+
   randomizeRollJitter(log);
   return log;
 }

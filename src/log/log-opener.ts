@@ -51,25 +51,40 @@ export type LogOpener = (
 ) => Promise<Log>;
 
 export function createLogOpener(options: LogOpenerOptions): LogOpener {
-  return async (
-    folderName,
-    { topic, partition, topicId, config, cleanShutdown, names: fileNames, receivedLog },
-    tailMemory,
-  ) => {
+  return async (folderName, request, tailMemory) => {
+    const {
+      topic,
+      partition,
+      topicId,
+      config,
+      cleanShutdown,
+      names: fileNames,
+      receivedLog,
+    } = request;
     const { folders, handles, checkpoints, getDynamicSettings, onFailure, onTruncated } = options;
     const { files, clock, random, path, batchThread, onRemovalRefused } = options.directoryOptions;
     const { producerIdExpirationMs, verifiesTransactions } = getDynamicSettings();
     const partitionKey = formatDirectoryName(topic, partition);
     const directory = `${path}/${folderName}`;
+
     if (receivedLog !== undefined) {
       await checkpoints.removeStaleEntries(partitionKey);
       files.rename(receivedLog.folder, directory);
       folders.markUnsyncedCopy(directory);
     }
+
     const isNew = fileNames === undefined && files.stat(directory) === undefined;
     const isFutureLog = folderName !== partitionKey;
     if (isNew) await checkpoints.removeStaleEntries(partitionKey);
     if (isNew && !isFutureLog) folders.requestFolder(directory, topicId);
+
+    // For a new log, the checkpoints can only have offsets of a deleted partition of the same name.
+    const savedOffsets = isNew ? undefined : checkpoints;
+    const recoveryPoint =
+      receivedLog?.recoveryPoint ?? savedOffsets?.recoveryPoints.get(partitionKey) ?? 0;
+    const logStartOffset =
+      receivedLog?.logStartOffset ?? savedOffsets?.logStartOffsets.get(partitionKey) ?? 0;
+
     const log = await Log.open({
       files: folders,
       clock,
@@ -80,12 +95,8 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
       topicId,
       config,
       fileNames: isNew && !isFutureLog ? [] : fileNames,
-      recoveryPoint:
-        receivedLog?.recoveryPoint ??
-        (isNew ? 0 : (checkpoints.recoveryPoints.get(partitionKey) ?? 0)),
-      logStartOffset:
-        receivedLog?.logStartOffset ??
-        (isNew ? 0 : (checkpoints.logStartOffsets.get(partitionKey) ?? 0)),
+      recoveryPoint,
+      logStartOffset,
       cleanShutdown: receivedLog === undefined && (cleanShutdown || isNew),
       isUnsynced: receivedLog !== undefined,
       handles,
@@ -97,13 +108,16 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
       onTruncated,
       onRemovalRefused,
     });
+
     // The metadata log may record the future log's directory before any file in it is synced.
     if (isNew && isFutureLog) await files.syncDirectory(path);
+
     if (receivedLog !== undefined) {
       log.producerState.resetSequences();
       log.setHighWatermark(log.logEndOffset);
       return log;
     }
+
     if (!isNew) checkpoints.registerLoadedLog(log, partitionKey, isFutureLog);
     const highWatermark = checkpoints.highWatermarks.get(partitionKey) ?? log.logStartOffset;
     // A log that ends below its stored high watermark has lost committed records, and may have

@@ -27,6 +27,9 @@ export interface LogState {
   directory: string;
   startOffset: number;
   highWatermark: number;
+  /**
+   * Where a power failure may have left a gap in the records. A follower fetches again from here.
+   */
   gapOffset: number | undefined;
   /** Called after each change of `writtenOffset`, and once with the failure. */
   writeListeners: readonly ((failure?: StorageFailure) => void)[];
@@ -65,6 +68,7 @@ export function computeLastStableOffset({
  */
 export function guardStorage<T>(log: LogState, run: () => T): T {
   if (log.failure !== undefined) throw log.failure;
+
   try {
     return run();
   } catch (error) {
@@ -75,6 +79,7 @@ export function guardStorage<T>(log: LogState, run: () => T): T {
 /** Like `guardStorage`, but for asynchronous operations. */
 export async function guardStorageAsync<T>(log: LogState, run: () => Promise<T>): Promise<T> {
   if (log.failure !== undefined) throw log.failure;
+
   try {
     return await run();
   } catch (error) {

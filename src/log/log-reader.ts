@@ -91,7 +91,7 @@ export class LogReader {
   /** Created by the first read of older batches. */
   #readAhead: ReadAhead | undefined;
 
-  /** `recentBytes` is limited to RECENT_BYTES; 0 makes all reads asynchronous. */
+  /** `recentBytes` is limited to MAX_RECENT_BYTES; 0 makes all reads asynchronous. */
   constructor(
     segments: Segments,
     writer: WriterProgress,
@@ -140,18 +140,11 @@ export class LogReader {
       this.#cachedPositionByOffset?.delete(offset);
       const { segment, position } = cachedPosition;
       const file = segment.handles.getFile(segment.path);
-      if (
-        isBatchInOffsetRange(
-          file,
-          position,
-          this.#getWrittenSize(segment),
-          offset,
-          this.#getSegmentEndOffset(segment),
-        )
-      ) {
-        return cachedPosition;
-      }
+      const size = this.#getWrittenSize(segment);
+      const endOffset = this.#getSegmentEndOffset(segment);
+      if (isBatchInOffsetRange(file, position, size, offset, endOffset)) return cachedPosition;
     }
+
     let segment: Segment | undefined = this.#segments.floorSegment(offset) ?? this.#segments.first;
     for (; segment !== undefined; segment = this.#segments.higherSegment(segment.baseOffset)) {
       const position = segment.findPositionOfOffset(
@@ -161,14 +154,17 @@ export class LogReader {
       );
       if (position < this.#getWrittenSize(segment)) return { segment, position };
     }
+
     return undefined;
   }
 
   #cacheEndPosition(segment: Segment, nextOffset: number, position: number): void {
     // The batch after the last one of a segment is in the next segment.
     if (this.#segments.floorSegment(nextOffset) !== segment) return;
+
     this.#cachedPositionByOffset ??= new Map();
     this.#cachedPositionByOffset.set(nextOffset, { segment, position });
+
     if (this.#cachedPositionByOffset.size <= MAX_CACHED_POSITIONS) return;
     for (const oldestOffset of this.#cachedPositionByOffset.keys()) {
       this.#cachedPositionByOffset.delete(oldestOffset);
@@ -177,8 +173,8 @@ export class LogReader {
   }
 
   /**
-   * Notes that the batches in [from, to) are valid, and that the batch with `nextOffset` begins at
-   * position `to`.
+   * Notes that the batches in [startPosition, endPosition) are valid, and that the batch with
+   * `nextOffset` begins at `endPosition`.
    */
   readonly #onRangeVerified = (
     segment: Segment,
@@ -198,8 +194,10 @@ export class LogReader {
   ): void {
     this.#cacheEndPosition(segment, nextOffset, endPosition);
     if (this.#isClosed || this.#isRecent({ segment, position: endPosition })) return;
+
     // The segment may have been deleted or replaced during the read.
     if (this.#segments.floorSegment(segment.baseOffset) !== segment) return;
+
     this.#readAhead ??= new ReadAhead({
       getWrittenSize: (targetSegment) => this.#getWrittenSize(targetSegment),
       getNextSegment: ({ baseOffset }) => this.#segments.higherSegment(baseOffset),
@@ -208,8 +206,8 @@ export class LogReader {
   }
 
   /**
-   * Reads batches of one segment, with the limits of `LogTail.read`. The returned memory is lent.
-   * Throws CorruptBatch.
+   * Reads batches of one segment, with the limits of `LogTailCache.read`. The returned memory is
+   * lent. Throws CorruptBatch.
    */
   read(
     offset: number,
@@ -221,12 +219,12 @@ export class LogReader {
     const result =
       pendingPrefetch === undefined
         ? this.#readAfterPrefetch(offset, limits, upperBoundOffset)
-        : pendingPrefetch.then(() =>
-            this.#isCurrentGeneration(generation)
-              ? this.#readAfterPrefetch(offset, limits, upperBoundOffset)
-              : createEmptyRead(offset),
-          );
+        : pendingPrefetch.then(() => {
+            if (!this.#isCurrentGeneration(generation)) return createEmptyRead(offset);
+            return this.#readAfterPrefetch(offset, limits, upperBoundOffset);
+          });
     if (!(result instanceof Promise)) return result;
+
     const pendingRead = result.finally(() => this.#pendingReads.delete(pendingRead));
     this.#pendingReads.add(pendingRead);
     return pendingRead;
@@ -249,24 +247,23 @@ export class LogReader {
     const cachedPosition = this.#cachedPositionByOffset?.get(offset);
     const segment =
       cachedPosition?.segment ?? this.#segments.floorSegment(offset) ?? this.#segments.first;
+
     const prefetchHeaders = (): Promise<unknown> | undefined => {
       const location = cachedPosition ?? {
         segment,
         position: segment.indexes.lookup(offset).position,
       };
-      return location.position < 0 || this.#isRecent(location)
-        ? undefined
-        : prefetchBatchHeaders(location, this.#getWrittenSize(segment));
+      if (location.position < 0 || this.#isRecent(location)) return undefined;
+      return prefetchBatchHeaders(location, this.#getWrittenSize(segment));
     };
-    const indexPrefetch =
-      cachedPosition === undefined && segment !== this.#segments.active
-        ? prefetchOffsetIndex(segment)
-        : undefined;
-    return indexPrefetch === undefined
-      ? prefetchHeaders()
-      : indexPrefetch.then(() =>
-          this.#isCurrentGeneration(generation) ? prefetchHeaders() : undefined,
-        );
+
+    const needsIndexFile = cachedPosition === undefined && segment !== this.#segments.active;
+    const indexPrefetch = needsIndexFile ? prefetchOffsetIndex(segment) : undefined;
+    if (indexPrefetch === undefined) return prefetchHeaders();
+
+    return indexPrefetch.then(() =>
+      this.#isCurrentGeneration(generation) ? prefetchHeaders() : undefined,
+    );
   }
 
   #readAfterPrefetch(
@@ -278,8 +275,10 @@ export class LogReader {
     // A read that returns less than the requested size ends with a complete batch.
     const allowsPartialLastBatch =
       limits.allowsPartialLastBatch === true && maxBytes <= MAX_READ_BYTES;
+
     const location = this.#locateOffset(offset);
     if (location === undefined) return createEmptyRead(offset);
+
     const { segment, position } = location;
     const availableBytes = this.#getWrittenSize(segment) - position;
     const request: SegmentReadRequest = {
@@ -293,8 +292,10 @@ export class LogReader {
       upperBoundOffset,
       availableBytes,
     };
+
     const segmentSlice = this.#tryFindSlice(request, false);
     if (segmentSlice !== undefined) return segmentSlice;
+
     const size = computeReadSize(request);
     if (this.#isRecent(location) && size <= Math.max(MAX_SYNC_READ_BYTES, minFileRangeBytes)) {
       return readSegmentSync(request, this.#onRangeVerified);
@@ -303,9 +304,8 @@ export class LogReader {
   }
 
   async #readAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
-    return (
-      (await readSegmentAsync(request, this.#onRangeVerified)) ?? this.#findSliceAsync(request)
-    );
+    const result = await readSegmentAsync(request, this.#onRangeVerified);
+    return result ?? this.#findSliceAsync(request);
   }
 
   /** Undefined if the records have to be read, or if the headers are not in the page cache. */
@@ -314,15 +314,12 @@ export class LogReader {
     const maxBytes = Math.min(request.maxBytes, MAX_READ_BYTES, request.availableBytes);
     const endOffset = this.#getSegmentEndOffset(segment);
     if (maxBytes < minFileRangeBytes || upperBoundOffset < endOffset) return undefined;
+
     const segmentSlice = findSegmentSlice(request, maxBytes, endOffset, isInPageCache);
-    if (segmentSlice !== undefined) {
-      this.#onRangeRead(
-        segment,
-        segmentSlice.position,
-        segmentSlice.endPosition,
-        segmentSlice.nextOffset,
-      );
-    }
+    if (segmentSlice === undefined) return undefined;
+
+    const { position, endPosition, nextOffset } = segmentSlice;
+    this.#onRangeRead(segment, position, endPosition, nextOffset);
     return segmentSlice;
   }
 
@@ -335,26 +332,31 @@ export class LogReader {
     const { generation } = this;
     const emptyRead = createEmptyRead(offset);
     const size = computeReadSize(request);
-    const isCached = await this.#loadRangeIntoPageCache(
-      request,
-      extendByBatchHeader(size, availableBytes),
-    );
+
+    const bytesToLoad = extendByBatchHeader(size, availableBytes);
+    const isCached = await this.#loadRangeIntoPageCache(request, bytesToLoad);
     if (!this.#isCurrentGeneration(generation)) return emptyRead;
+
     if (segment.isVerifiedUpTo(position + size)) {
       if (!isCached) await prefetchSliceHeaders(request, size);
       if (!this.#isCurrentGeneration(generation)) return emptyRead;
-      const segmentSlice = this.#tryFindSlice(
-        { ...request, availableBytes: this.#getWrittenSize(segment) - position },
-        true,
-      );
+
+      const updatedRequest = {
+        ...request,
+        availableBytes: this.#getWrittenSize(segment) - position,
+      };
+      const segmentSlice = this.#tryFindSlice(updatedRequest, true);
       if (segmentSlice !== undefined) return segmentSlice;
     }
+
     return segment.handles.withFile(segment.path, async (file) => {
       const scannedRange = await scanBatchRange(file, request, size, isCached);
       if (scannedRange === undefined || generation !== this.generation) return emptyRead;
+
       const { sizeInBytes, limitBytes, baseOffset, nextOffset } = scannedRange;
       const endPosition = position + sizeInBytes;
       this.#onRangeVerified(segment, position, endPosition, nextOffset);
+
       const endsWithPartialBatch =
         request.allowsPartialLastBatch &&
         sizeInBytes < limitBytes &&
@@ -393,6 +395,7 @@ export class LogReader {
   ): BatchReadResult | undefined {
     const location = this.#locateOffset(offset);
     if (location === undefined || !this.#isRecent(location)) return undefined;
+
     const { segment, position } = location;
     const availableBytes = this.#getWrittenSize(segment) - position;
     const defaultLimits = {
@@ -400,6 +403,7 @@ export class LogReader {
       allowsPartialLastBatch: false,
       minFileRangeBytes: Number.POSITIVE_INFINITY,
     };
+
     return readSegmentSync(
       { segment, position, offset, maxBytes, upperBoundOffset, availableBytes, ...defaultLimits },
       this.#onRangeVerified,
@@ -422,8 +426,8 @@ export class LogReader {
   }
 
   /**
-   * Those that ended at or after `startOffset` and began before `to`. Searches from the segment
-   * that contains `from`.
+   * The aborted transactions that ended at or after `startOffset` and began before `toOffset`.
+   * Searches from the segment that contains `fromOffset`.
    */
   findAbortedTransactions(
     fromOffset: number,
@@ -432,23 +436,20 @@ export class LogReader {
   ): AbortedTransaction[] {
     const transactions: AbortedTransaction[] = [];
     for (const segment of this.#segments.listFromOffset(fromOffset)) {
-      if (
-        collectOverlappingAbortedTransactions(
-          segment.indexes.getAbortedTransactions(),
-          startOffset,
-          toOffset,
-          transactions,
-        )
-      ) {
-        break;
-      }
+      const isComplete = collectOverlappingAbortedTransactions(
+        segment.indexes.getAbortedTransactions(),
+        startOffset,
+        toOffset,
+        transactions,
+      );
+      if (isComplete) break;
     }
     return transactions;
   }
 
   /**
-   * The first such record at or after `startOffset`. Throws CorruptBatch if a corrupt batch comes
-   * before it.
+   * The first record at or after `startOffset` whose timestamp is at least `timestamp`. Throws
+   * CorruptBatch if a corrupt batch comes before it.
    */
   async findOffsetForTimestamp(
     timestamp: number,
@@ -458,18 +459,22 @@ export class LogReader {
     // If the record of an index entry has been removed, the search continues in the next segment.
     for (const segment of this.#segments.values()) {
       if (segment.getLargestTimestamp() < timestamp) continue;
+
       const fromOffset = Math.max(segment.indexes.lookupTimestamp(timestamp).offset, startOffset);
       const size = this.#getWrittenSize(segment);
       const segmentEndOffset = this.#getSegmentEndOffset(segment);
       let endPosition = segment.findScanStartPosition(fromOffset);
       let previousLastOffset = segment.baseOffset;
+
       for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
         for (const batch of batches) {
           endPosition = position + batch.position + batch.sizeInBytes;
           const { lastOffset } = batch;
-          // The batch has a wrong base offset. It is skipped, as in `findBatch`.
+
+          // The batch has a wrong base offset. It is skipped, as in `findBatchPosition`.
           if (lastOffset < previousLastOffset || lastOffset >= segmentEndOffset) continue;
           previousLastOffset = lastOffset;
+
           if (batch.maxTimestamp < timestamp || lastOffset < startOffset) continue;
           const criteria = {
             minTimestamp: timestamp,
@@ -486,12 +491,14 @@ export class LogReader {
           if (record !== undefined) return record;
         }
       }
+
       // Start again if segments were removed meanwhile, since their files can no longer be opened.
       if (generation !== this.generation) {
         return this.findOffsetForTimestamp(timestamp, startOffset);
       }
       assertEndOfFileOrTornBatch(segment.handles.getFile(segment.path), endPosition, size);
     }
+
     return undefined;
   }
 
@@ -501,21 +508,25 @@ export class LogReader {
   ): Promise<TimestampedOffset | undefined> {
     const getMaxTimestampEntry = (targetSegment: Segment): TimeIndexEntry =>
       correctedMaxBySegment.get(targetSegment) ?? targetSegment.indexes.getMaxTimestampEntry();
+
     let segment = this.#segments.first;
     for (const candidate of this.#segments.values()) {
       if (getMaxTimestampEntry(candidate).timestamp > getMaxTimestampEntry(segment).timestamp) {
         segment = candidate;
       }
     }
+
     const { generation } = this;
     const { timestamp, offset } = getMaxTimestampEntry(segment);
     if (timestamp < 0) return undefined;
+
     const size = this.#getWrittenSize(segment);
     let endPosition = segment.findScanStartPosition(offset);
     for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
       for (const batch of batches) {
         endPosition = position + batch.position + batch.sizeInBytes;
         if (batch.maxTimestamp !== timestamp) continue;
+
         const criteria = {
           minTimestamp: timestamp,
           maxTimestamp: timestamp,
@@ -531,8 +542,10 @@ export class LogReader {
         if (record !== undefined) return record;
       }
     }
+
     if (generation !== this.generation) return this.findOffsetOfMaxTimestamp();
     assertEndOfFileOrTornBatch(segment.handles.getFile(segment.path), endPosition, size);
+
     // The index or the batch is wrong: use the next greatest timestamp. (Apache Kafka finds
     // nothing.)
     const maxEntry = await findMaxTimestampBelow(timestamp, segment, size);
@@ -553,20 +566,24 @@ export class LogReader {
     let nextOffset = fromOffset;
     let segment: Segment | undefined =
       this.#segments.floorSegment(fromOffset) ?? this.#segments.first;
+
     while (segment !== undefined) {
       nextOffset = Math.max(nextOffset, segment.baseOffset);
       const size = this.#getWrittenSize(segment);
       let endPosition = segment.findPositionOfOffset(nextOffset, size);
+
       for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
         const lastBatch = batches.at(-1) as RecordBatch;
         nextOffset = lastBatch.lastOffset + 1;
         endPosition = position + lastBatch.position + lastBatch.sizeInBytes;
         yield batches;
       }
+
       const isCurrent = this.#segments.floorSegment(segment.baseOffset) === segment;
       if (endPosition < size && isCurrent) {
         throw new CorruptBatch(segment.path, endPosition, 'the batch is truncated or missing');
       }
+
       const currentSegment = this.#segments.floorSegment(nextOffset);
       segment =
         currentSegment === undefined || currentSegment === segment
@@ -612,6 +629,7 @@ async function findRecordInBatch(
     batchThread === undefined
       ? findFirstMatchingRecord(iterateBatchRecords(batch), criteria)
       : await batchThread.findRecord(batch, criteria);
+
   if (typeof searchResult === 'object') {
     return { ...searchResult, leaderEpoch: batch.partitionLeaderEpoch };
   }

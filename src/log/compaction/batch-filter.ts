@@ -44,7 +44,7 @@ export interface BatchFilter {
   /** Largest valid record, in bytes. */
   readonly maxRecordBytes: number;
   /**
-   * Whether to keep the record. Its key is `bytes[keyFrom, keyTo)`, or null if `keyEnd` is less
+   * Whether to keep the record. Its key is `bytes[keyStart, keyEnd)`, or null if `keyEnd` is less
    * than `keyStart`.
    */
   shouldRetainRecord(
@@ -64,6 +64,7 @@ export const MAX_DECOMPRESSED_BATCH_BYTES = 0x7fff_ffff;
  */
 export function filterBatch(batch: RecordBatch, filter: BatchFilter): Buffer | undefined {
   if (batch.magic < 2) return convertLegacyBatch(batch, filter);
+
   const recordBytes =
     batch.count === 0
       ? Buffer.alloc(0)
@@ -73,9 +74,12 @@ export function filterBatch(batch: RecordBatch, filter: BatchFilter): Buffer | u
   if (count === 0) {
     return filter.emptyBatchRetention === 'kept' ? buildEmptyBatch(batch) : undefined;
   }
+
+  // The horizon is set only once. If each compaction moved it, tombstones might never expire.
   const shouldSetDeleteHorizon =
     (hasTombstone || filter.needsDeleteHorizon) && batch.deleteHorizonMs === undefined;
   const deleteHorizonMs = shouldSetDeleteHorizon ? filter.deleteHorizonMs : batch.deleteHorizonMs;
+
   if (count === batch.count && deleteHorizonMs === batch.deleteHorizonMs) return batch.bytes;
   return rebuildBatch(batch, recordBytes, positionDeltaPairs, deleteHorizonMs);
 }
@@ -89,6 +93,7 @@ function findRetainedRecords(
   const { count, baseOffset } = batch;
   const cursor = new RecordCursor();
   cursor.open(recordBytes, 0, recordBytes.length, 'whole', filter.maxRecordBytes);
+
   const positionDeltaPairs: number[] = [];
   let hasTombstone = false;
   for (let i = 0; i < count; i++) {
@@ -96,20 +101,13 @@ function findRetainedRecords(
     const hasValue = cursor.valueLength >= 0;
     const { keyPosition } = cursor;
     const offset = baseOffset + cursor.offsetDelta;
-    if (
-      !filter.shouldRetainRecord(
-        offset,
-        recordBytes,
-        keyPosition,
-        keyPosition + cursor.keyLength,
-        hasValue,
-      )
-    ) {
-      continue;
-    }
+    const keyEnd = keyPosition + cursor.keyLength;
+    if (!filter.shouldRetainRecord(offset, recordBytes, keyPosition, keyEnd, hasValue)) continue;
+
     positionDeltaPairs.push(cursor.position, cursor.timestampDelta);
     if (!hasValue) hasTombstone = true;
   }
+
   return { positionDeltaPairs, hasTombstone };
 }
 
@@ -166,16 +164,17 @@ function rebuildBatch(
   const oldBaseTimestamp = batch.baseTimestamp;
   const baseTimestamp =
     deleteHorizonMs ?? appendTime ?? oldBaseTimestamp + (positionDeltaPairs[1] ?? 0);
+
   let maxTimestamp = NO_TIMESTAMP;
   const writer = new Writer(recordBytes.length + 64);
   for (let i = 0; i < positionDeltaPairs.length; i += 2) {
     const timestampDelta = positionDeltaPairs[i + 1] as number;
     const timestamp = appendTime ?? oldBaseTimestamp + timestampDelta;
-    if (
-      !isSafeTimestamp(timestampDelta) ||
-      !isSafeTimestamp(timestamp) ||
-      !isSafeTimestamp(oldBaseTimestamp)
-    ) {
+    const areTimestampsSafe =
+      isSafeTimestamp(timestampDelta) &&
+      isSafeTimestamp(timestamp) &&
+      isSafeTimestamp(oldBaseTimestamp);
+    if (!areTimestampsSafe) {
       return rebuildBatchWithBigIntTimestamps(
         batch,
         recordBytes,
@@ -183,15 +182,13 @@ function rebuildBatch(
         deleteHorizonMs,
       );
     }
+
     checkTimestamp(batch, timestamp);
     if (timestamp > maxTimestamp) maxTimestamp = timestamp;
-    copyRecordWithTimestampDelta(
-      writer,
-      recordBytes,
-      positionDeltaPairs[i] as number,
-      timestamp - baseTimestamp,
-    );
+    const position = positionDeltaPairs[i] as number;
+    copyRecordWithTimestampDelta(writer, recordBytes, position, timestamp - baseTimestamp);
   }
+
   return assembleFilteredBatch(batch, writer, deleteHorizonMs, {
     count: positionDeltaPairs.length / 2,
     baseTimestamp,
@@ -209,18 +206,17 @@ function rebuildBatchWithBigIntTimestamps(
   const positions = positionDeltaPairs.filter((_value, index) => index % 2 === 0);
   const timestamps = readExactTimestamps(batch, recordBytes, positions);
   for (const timestamp of timestamps) checkTimestamp(batch, timestamp);
+
   const exactDeleteHorizon =
     batch.deleteHorizonMs === undefined ? deleteHorizonMs : readExactBaseTimestamp(batch);
   const baseTimestamp = BigInt(exactDeleteHorizon ?? timestamps[0] ?? -1n);
+
   const writer = new Writer(recordBytes.length + 64);
   for (const [index, position] of positions.entries()) {
-    copyRecordWithTimestampDelta(
-      writer,
-      recordBytes,
-      position,
-      computeExactDelta(timestamps[index] ?? -1n, baseTimestamp),
-    );
+    const timestampDelta = computeExactDelta(timestamps[index] ?? -1n, baseTimestamp);
+    copyRecordWithTimestampDelta(writer, recordBytes, position, timestampDelta);
   }
+
   const maxTimestamp =
     batch.timestampType === 'LogAppendTime'
       ? readExactMaxTimestamp(batch)
@@ -253,6 +249,7 @@ function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | u
   const timestamps = hasSafeTimestamps
     ? allRecords.map(({ timestamp }) => BigInt(timestamp))
     : readExactLegacyTimestamps(batch, MAX_DECOMPRESSED_BATCH_BYTES);
+
   const records = allRecords.flatMap((record, index) => {
     const { offset, key, value } = record;
     const isRetained = filter.shouldRetainRecord(
@@ -262,27 +259,28 @@ function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | u
       key?.length ?? -1,
       value !== null,
     );
-    return isRetained ? [{ ...record, exact: timestamps[index] ?? -1n }] : [];
+    return isRetained ? [{ ...record, exactTimestamp: timestamps[index] ?? -1n }] : [];
   });
+
   const firstRecord = records[0];
   const lastRecord = records.at(-1);
   if (firstRecord === undefined || lastRecord === undefined) return undefined;
-  for (const { exact: exactTimestamp } of records) checkTimestamp(batch, exactTimestamp);
+  for (const { exactTimestamp } of records) checkTimestamp(batch, exactTimestamp);
+
   const codec = batch.codec as CompressionCodec;
   const isAppendTime = batch.magic === 1 && batch.timestampType === 'LogAppendTime';
-  const deleteHorizonMs = records.some(({ value }) => value === null)
-    ? filter.deleteHorizonMs
-    : undefined;
-  const baseTimestamp = deleteHorizonMs === undefined ? firstRecord.exact : BigInt(deleteHorizonMs);
+  const hasTombstone = records.some(({ value }) => value === null);
+  const deleteHorizonMs = hasTombstone ? filter.deleteHorizonMs : undefined;
+  const baseTimestamp =
+    deleteHorizonMs === undefined ? firstRecord.exactTimestamp : BigInt(deleteHorizonMs);
+
   const writer = new Writer();
   for (const record of records) {
-    encodeRecord(
-      writer,
-      record,
-      record.offset - firstRecord.offset,
-      computeExactDelta(record.exact, baseTimestamp),
-    );
+    const offsetDelta = record.offset - firstRecord.offset;
+    const timestampDelta = computeExactDelta(record.exactTimestamp, baseTimestamp);
+    encodeRecord(writer, record, offsetDelta, timestampDelta);
   }
+
   return assembleBatch(compress(codec, writer.concat()), {
     baseOffset: firstRecord.offset,
     lastOffsetDelta: lastRecord.offset - firstRecord.offset,
@@ -292,7 +290,7 @@ function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | u
     count: records.length,
     baseTimestamp,
     // With LogAppendTime, all records have the timestamp of the set.
-    maxTimestamp: findMaxTimestamp(records.map(({ exact: exactTimestamp }) => exactTimestamp)),
+    maxTimestamp: findMaxTimestamp(records.map(({ exactTimestamp }) => exactTimestamp)),
     deleteHorizon: deleteHorizonMs !== undefined,
   });
 }

@@ -18,6 +18,7 @@ export function selectSegmentsInRange(
   endOffset: number,
 ): readonly Segment[] {
   if (startOffset === endOffset) return [];
+
   let firstIndex = 0;
   for (let i = 0; i < segments.length && (segments[i] as Segment).baseOffset <= startOffset; i++) {
     firstIndex = i;
@@ -25,7 +26,7 @@ export function selectSegmentsInRange(
   return segments.slice(firstIndex).filter((segment) => segment.baseOffset < endOffset);
 }
 
-/** `cleanerOffset`: the cleaner offset; undefined if the log was never cleaned. */
+/** `cleanerOffset` is undefined if the log was never cleaned. */
 export function computeCleanableRange(log: Log, cleanerOffset: number | undefined, nowMs: number) {
   const segments = log.segmentList();
   const activeSegment = segments.at(-1) as Segment;
@@ -34,28 +35,33 @@ export function computeCleanableRange(log: Log, cleanerOffset: number | undefine
     (cleanerOffset < log.logStartOffset || cleanerOffset > log.logEndOffset);
   const firstDirtyOffset =
     cleanerOffset === undefined || needsOffsetReset ? log.logStartOffset : cleanerOffset;
+
   const listInactiveSegments = (startOffset: number): readonly Segment[] =>
     startOffset > activeSegment.baseOffset
       ? []
       : selectSegmentsInRange(segments, startOffset, activeSegment.baseOffset);
+
   const dirtySegments = listInactiveSegments(firstDirtyOffset);
   const uncleanableOffset = Math.max(
     firstDirtyOffset,
     findFirstUncleanableOffset(log, activeSegment, dirtySegments, nowMs),
   );
-  const firstUncleanableOffset = (listInactiveSegments(uncleanableOffset)[0] ?? activeSegment)
-    .baseOffset;
+  const firstUncleanableSegment = listInactiveSegments(uncleanableOffset)[0] ?? activeSegment;
+  const firstUncleanableOffset = firstUncleanableSegment.baseOffset;
+
   const sumSegmentBytes = (startOffset: number, endOffset: number): number =>
     selectSegmentsInRange(segments, startOffset, endOffset).reduce(
       (sum, segment) => sum + segment.size,
       0,
     );
+
   const cleanBytes = sumSegmentBytes(-1, firstDirtyOffset);
   const cleanableBytes = sumSegmentBytes(
     Math.min(firstDirtyOffset, firstUncleanableOffset),
     firstUncleanableOffset,
   );
   const totalBytes = cleanBytes + cleanableBytes;
+
   return {
     firstDirtyOffset,
     firstUncleanableOffset,
@@ -75,8 +81,10 @@ function findFirstUncleanableOffset(
   nowMs: number,
 ): number {
   const { minCompactionLagMs } = log.config;
+  // A record of an open transaction may still be aborted, so it must not replace an older value.
   const upperBoundOffset = Math.min(log.lastStableOffset, activeSegment.baseOffset);
   if (minCompactionLagMs <= 0) return upperBoundOffset;
+
   const segmentWithinMinLag = dirtySegments.find(
     (segment) => segment.getLargestTimestamp() > nowMs - minCompactionLagMs,
   );
@@ -88,6 +96,7 @@ function findFirstUncleanableOffset(
 function isOverdue(log: Log, dirtySegments: readonly Segment[], nowMs: number): boolean {
   const cutoffMs = nowMs - Math.max(0, log.config.maxCompactionLagMs);
   if (cutoffMs <= 0) return false;
+
   return dirtySegments.some((segment) => {
     const timestamp = segment.getFirstBatchTimestamp();
     return timestamp > 0 && timestamp < cutoffMs;
@@ -111,6 +120,7 @@ export function groupSegments(
   let groupBytes = 0;
   let offsetIndexBytes = 0;
   let timeIndexBytes = 0;
+
   for (const [index, segment] of segments.entries()) {
     const indexSizes = segment.getIndexSizes();
     const group = groups.at(-1);
@@ -121,6 +131,7 @@ export function groupSegments(
       offsetIndexBytes + indexSizes.offsetIndexBytes <= segmentIndexBytes &&
       timeIndexBytes + indexSizes.timeIndexBytes <= segmentIndexBytes &&
       (segment.size === 0 || lastOffset - (group[0] as Segment).baseOffset <= 0x7fff_ffff);
+
     if (fitsInGroup) {
       group.push(segment);
       groupBytes += segment.size;
@@ -133,5 +144,6 @@ export function groupSegments(
       timeIndexBytes = indexSizes.timeIndexBytes;
     }
   }
+
   return groups;
 }

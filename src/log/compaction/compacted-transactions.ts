@@ -28,20 +28,19 @@ export class CompactedTransactions {
 
   /** Call it before reading the batches of these transactions. */
   addAbortedTransactions(transactions: readonly AbortedTransaction[]): void {
-    if (transactions.length > 0) {
-      this.#upcomingAbortedTransactions = [
-        ...this.#upcomingAbortedTransactions,
-        ...transactions,
-      ].toSorted((a, b) => b.firstOffset - a.firstOffset);
-    }
+    if (transactions.length === 0) return;
+
+    const allTransactions = [...this.#upcomingAbortedTransactions, ...transactions];
+    this.#upcomingAbortedTransactions = allTransactions.toSorted(
+      (a, b) => b.firstOffset - a.firstOffset,
+    );
   }
 
   #consumeAbortedTransactionsUpTo(offset: number): void {
-    for (
-      let transaction = this.#upcomingAbortedTransactions.at(-1);
-      transaction !== undefined && transaction.firstOffset <= offset;
-      transaction = this.#upcomingAbortedTransactions.at(-1)
-    ) {
+    for (;;) {
+      const transaction = this.#upcomingAbortedTransactions.at(-1);
+      if (transaction === undefined || transaction.firstOffset > offset) return;
+
       this.#upcomingAbortedTransactions.pop();
       if (!this.#ongoingAbortedByProducerId.has(transaction.producerId)) {
         this.#ongoingAbortedByProducerId.set(transaction.producerId, {
@@ -56,6 +55,7 @@ export class CompactedTransactions {
   onBatchRead(batch: RecordBatch): boolean {
     this.#consumeAbortedTransactionsUpTo(batch.lastOffset);
     if (!batch.isTransactional) return false;
+
     const abortedTransaction = this.#ongoingAbortedByProducerId.get(batch.producerId);
     if (abortedTransaction === undefined) this.#ongoingCommittedProducerIds.add(batch.producerId);
     else abortedTransaction.hasBatches = true;
@@ -71,15 +71,20 @@ export class CompactedTransactions {
     const [record] = decodeBatchRecords(batch);
     // An earlier compaction has removed the marker from the batch.
     if (record === undefined) return true;
+
     const markerType =
       record.key !== null && record.key.length >= 4 ? record.key.readInt16BE(2) : -1;
     if (markerType === COMMIT_MARKER_TYPE) {
-      return !this.#ongoingCommittedProducerIds.delete(batch.producerId);
+      const hasBatches = this.#ongoingCommittedProducerIds.delete(batch.producerId);
+      return !hasBatches;
     }
     if (markerType !== ABORT_MARKER_TYPE) return false;
+
     const abortedTransaction = this.#ongoingAbortedByProducerId.get(batch.producerId);
     this.#ongoingAbortedByProducerId.delete(batch.producerId);
     if (abortedTransaction?.hasBatches !== true) return true;
+
+    // While aborted batches may remain, consumers need the index entry and the marker to skip them.
     this.onRetained(abortedTransaction.transaction);
     return false;
   }

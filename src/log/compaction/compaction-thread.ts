@@ -57,6 +57,7 @@ export class CompactionThread {
     this.#thread ??= this.#start();
     const thread = this.#thread;
     this.#isAborting = false;
+
     return new Promise((resolve, reject) => {
       this.#pendingJob = { resolve, reject };
       thread.post(request);
@@ -65,6 +66,7 @@ export class CompactionThread {
 
   #start(): Thread {
     const thread = this.#options.threads.start();
+
     thread.onMessage((message) => {
       if (thread === this.#thread) this.#handleReport(thread, message as CompactionReport);
     });
@@ -73,6 +75,7 @@ export class CompactionThread {
       this.#thread = undefined;
       this.#settlePendingJob((pendingJob) => pendingJob.reject(reason));
     });
+
     return thread;
   }
 
@@ -109,8 +112,10 @@ export class CompactionThread {
     const now = clock.monotonic();
     this.#waitUntilMs =
       Math.max(this.#waitUntilMs, now) + throttle.recordAndGetDelayMs(processedBytes);
+
     const delayMs = this.#waitUntilMs - now;
     if (delayMs <= 0 || this.#isAborting) return thread.post({ kind: 'goOn' });
+
     const timer = clock.after(delayMs, () => {
       this.#throttleTimers.delete(timer);
       thread.post({ kind: 'goOn' });
@@ -133,9 +138,11 @@ export class CompactionThread {
    */
   abort(): void {
     if (this.#pendingJob === undefined) return;
+
     this.#isAborting = true;
     const thread = this.#thread;
     thread?.post({ kind: 'abort' });
+    // The thread counts unacknowledged reports across jobs, so each one still needs its reply.
     this.#cancelThrottleTimers(() => thread?.post({ kind: 'goOn' }));
   }
 
@@ -143,10 +150,12 @@ export class CompactionThread {
   async end(): Promise<void> {
     const thread = this.#thread;
     this.#thread = undefined;
+
     this.#cancelThrottleTimers(() => undefined);
     this.#settlePendingJob((pendingJob) =>
       pendingJob.reject(new CompactionAborted('the cleaner has stopped')),
     );
+
     await thread?.end();
   }
 }

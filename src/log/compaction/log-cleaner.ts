@@ -80,6 +80,7 @@ export class LogCleaner {
   start(): void {
     const { threads, clock } = this.#options;
     this.#areWorkersStopped = false;
+
     const throttle = new Throttle(clock, this.#settings.maxBytesPerSecond);
     for (let i = 0; i < this.#settings.threads; i++) {
       this.#workers.push(this.#runWorker(new CompactionThread({ threads, clock, throttle })));
@@ -93,6 +94,7 @@ export class LogCleaner {
   reconfigure(settings: CleanerSettings): Promise<void> {
     this.#reconfigureQueue = this.#reconfigureQueue.then(async () => {
       if (this.#isShutDown) return;
+
       await this.#stopWorkers();
       this.#settings = settings;
       if (!this.#isShutDown) this.start();
@@ -114,6 +116,7 @@ export class LogCleaner {
       wake();
     }
     this.#wakeCallbackByTimer.clear();
+
     await Promise.all([...this.#abortCallbacks].map((abort) => abort()));
     await Promise.all(this.#workers);
     this.#workers = [];
@@ -122,18 +125,22 @@ export class LogCleaner {
   async #runWorker(thread: CompactionThread): Promise<void> {
     let idleMs = 0;
     await this.#sleep(0);
+
     while (!this.#areWorkersStopped) {
       const hasCleaned = await this.#cleanDirtiestLog(thread);
       this.#deleteOldSegments();
+
       idleMs = hasCleaned ? 0 : idleMs + this.#settings.backoffMs;
       if (idleMs >= THREAD_IDLE_TIMEOUT_MS) await thread.end();
       if (!hasCleaned) await this.#sleep(this.#settings.backoffMs);
     }
+
     await thread.end();
   }
 
   #sleep(delayMs: number): Promise<void> | undefined {
     if (this.#areWorkersStopped) return undefined;
+
     return new Promise((resolve) => {
       const timer = this.#options.clock.after(delayMs, () => {
         this.#wakeCallbackByTimer.delete(timer);
@@ -159,9 +166,11 @@ export class LogCleaner {
   #findDirtiestLog(): LogToClean | undefined {
     const nowMs = this.#options.clock.now();
     let dirtiestLog: LogToClean | undefined;
+
     for (const { log, directory } of this.#listCleanableLogs()) {
       this.#runCatchingErrors(log, () => {
         const range = computeCleanableRange(log, directory.getCleanedOffset(log), nowMs);
+
         // The caller need not wait for this write, since a disk failure takes the directory offline
         // anyway.
         if (range.isReset) {
@@ -169,6 +178,7 @@ export class LogCleaner {
             .setCleanedOffset(log, range.firstDirtyOffset)
             .catch((error: unknown) => this.#handleError(log, error));
         }
+
         const isDue =
           (range.isOverdue && range.cleanableBytes > 0) ||
           range.dirtyRatio > log.config.minCleanableDirtyRatio;
@@ -177,6 +187,7 @@ export class LogCleaner {
         }
       });
     }
+
     return dirtiestLog;
   }
 
@@ -195,6 +206,7 @@ export class LogCleaner {
       if (log.failure === undefined) log.fail(error);
       return;
     }
+
     this.#uncleanableLogs.add(log);
     this.#options.onUncleanable?.(log, asError(error));
   }
@@ -206,18 +218,24 @@ export class LogCleaner {
   async #cleanDirtiestLog(thread: CompactionThread): Promise<boolean> {
     const logToClean = this.#findDirtiestLog();
     if (logToClean === undefined || this.#areWorkersStopped) return false;
+
     const { log, directory } = logToClean;
     let hasProgressed = true;
     let isAborted = false;
     let resolveCompletion = (): void => undefined;
-    const completion = new Promise<void>((resolve) => (resolveCompletion = resolve));
+    const completion = new Promise<void>((resolve) => {
+      resolveCompletion = resolve;
+    });
+
     const abort = (): Promise<void> => {
       isAborted = true;
       thread.abort();
       return completion;
     };
+
     log.compactionGate.begin({ abort });
     this.#abortCallbacks.add(abort);
+
     try {
       const result = await compactLog(log, logToClean.range, {
         thread,
@@ -225,7 +243,10 @@ export class LogCleaner {
         nowMs: this.#options.clock.now(),
         isAborted: () => isAborted,
       });
+
       hasProgressed = result.endOffset > result.firstDirtyOffset;
+      // After an abort, the log may be about to be truncated. A cleaner offset beyond the new end
+      // would make later records count as compacted.
       if (!isAborted && hasProgressed) await directory.setCleanedOffset(log, result.endOffset);
       this.#options.onCompacted?.(result);
     } catch (error) {
@@ -235,6 +256,7 @@ export class LogCleaner {
       log.compactionGate.end();
       resolveCompletion();
     }
+
     return hasProgressed;
   }
 
@@ -244,10 +266,9 @@ export class LogCleaner {
     readonly readBufferBytes: number;
   } {
     const { threads, dedupeBufferBytes, loadFactor, ioBufferBytes } = this.#settings;
-    const slotCount = Math.floor(
-      Math.min(MAX_OFFSET_MAP_BYTES, Math.floor(dedupeBufferBytes / threads)) /
-        OFFSET_MAP_SLOT_BYTES,
-    );
+    const offsetMapBytes = Math.min(MAX_OFFSET_MAP_BYTES, Math.floor(dedupeBufferBytes / threads));
+    const slotCount = Math.floor(offsetMapBytes / OFFSET_MAP_SLOT_BYTES);
+
     return {
       // As in Apache Kafka, any number is a valid load factor, even if no key fits into the map
       // with it.

@@ -34,6 +34,7 @@ export async function compactLog(log: Log, range: CleanableRange, options: Compa
     lastCleanSegment === undefined
       ? 0
       : lastCleanSegment.getLastModifiedMs() - log.config.deleteRetentionMs;
+
   const mappingResult = await options.thread.buildOffsetMap(buildMappingJob(log, range, options));
   /** The new cleaner offset. */
   const endOffset = mappingResult.latestOffset + 1;
@@ -44,23 +45,24 @@ export async function compactLog(log: Log, range: CleanableRange, options: Compa
     recordsKept: 0,
     keyless: 0,
   };
+
+  const segmentsToClean = selectSegmentsInRange(log.segmentList(), 0, endOffset);
+  const segmentGroups = groupSegments(segmentsToClean, log.config, firstUncleanableOffset);
   let pendingReplacement: Promise<void> = Promise.resolve();
-  for (const segmentGroup of groupSegments(
-    selectSegmentsInRange(log.segmentList(), 0, endOffset),
-    log.config,
-    firstUncleanableOffset,
-  )) {
+  for (const segmentGroup of segmentGroups) {
     const cleanedSegment = await waitForBoth(
       pendingReplacement,
       compactSegmentGroup(log, segmentGroup, legacyDeleteHorizonMs, options),
     );
     pendingReplacement = log.replaceSegments(cleanedSegment, segmentGroup);
+
     totals.bytesRead += cleanedSegment.bytesRead;
     totals.bytesWritten += cleanedSegment.size;
     totals.recordsRead += cleanedSegment.recordsRead;
     totals.recordsKept += cleanedSegment.recordsKept;
     totals.keyless += cleanedSegment.keyless;
   }
+
   await pendingReplacement;
   return { topic: log.topic, partition: log.partition, firstDirtyOffset, endOffset, ...totals };
 }
@@ -72,12 +74,12 @@ async function compactSegmentGroup(
   options: CompactLogOptions,
 ): Promise<CompactionJobResult> {
   if (options.isAborted()) throw new CompactionAborted('the compaction was aborted');
-  return options.thread.clean(
-    buildCompactionJob(log, segmentGroup, legacyDeleteHorizonMs, options),
-  );
+
+  const job = buildCompactionJob(log, segmentGroup, legacyDeleteHorizonMs, options);
+  return options.thread.clean(job);
 }
 
-/** Waits for both, even if one fails. */
+/** Waits for both, even if one fails, so that neither still changes files after a failure. */
 async function waitForBoth<T>(first: Promise<void>, second: Promise<T>): Promise<T> {
   await Promise.allSettled([first, second]);
   await first;
@@ -94,6 +96,7 @@ function buildMappingJob(
     firstDirtyOffset,
     firstUncleanableOffset,
   );
+
   return {
     directory: log.directory,
     segments: dirtySegments.map((segment, index) => ({

@@ -30,29 +30,32 @@ export class OffsetMap {
   #findSlot(bytes: Buffer, keyStart: number, keyEnd: number): number {
     const digest = md5(bytes, keyStart, keyEnd);
     this.#lastDigest = digest;
+
     const { slotCount } = this;
     const digests = this.#digests;
     const offsets = this.#offsets;
+
     let slot = ((digest[0] as number) >>> 0) % slotCount;
     for (let attempt = 1; offsets[slot] !== 0; attempt++) {
       const wordIndex = slot * DIGEST_WORDS;
-      if (
+      const isSameDigest =
         digests[wordIndex] === digest[0] &&
         digests[wordIndex + 1] === digest[1] &&
         digests[wordIndex + 2] === digest[2] &&
-        digests[wordIndex + 3] === digest[3]
-      ) {
-        break;
-      }
+        digests[wordIndex + 3] === digest[3];
+      if (isSameDigest) break;
+
+      // Each word of the digest gives one slot to try. After these, the search is linear.
       slot =
         attempt < DIGEST_WORDS
           ? ((digest[attempt] as number) >>> 0) % slotCount
           : (slot + 1) % slotCount;
     }
+
     return slot;
   }
 
-  /** The key is `bytes[from, to)`. Throws an Error if the map is full. */
+  /** The key is `bytes[keyStart, keyEnd)`. Throws an Error if the map is full. */
   put(bytes: Buffer, keyStart: number, keyEnd: number, offset: number): void {
     const slot = this.#findSlot(bytes, keyStart, keyEnd);
     if (this.#offsets[slot] === 0) {
@@ -62,6 +65,7 @@ export class OffsetMap {
       this.#digests.set(this.#lastDigest, slot * DIGEST_WORDS);
       this.size++;
     }
+
     this.#offsets[slot] = offset + 1;
     this.latestOffset = offset;
   }

@@ -38,11 +38,10 @@ interface CleaningContext {
   readonly job: CompactionJob;
   readonly producers: LastRecordByProducerId;
   readonly counts: {
-    -readonly [name in
-      | 'bytesRead'
-      | 'recordsRead'
-      | 'recordsKept'
-      | 'keyless']: CompactionJobResult[name];
+    bytesRead: number;
+    recordsRead: number;
+    recordsKept: number;
+    keyless: number;
   };
 }
 
@@ -71,22 +70,27 @@ export class SegmentCompactor {
     const path = `${directory}/${formatOffsetPrefix(segment.baseOffset)}${LOG_SUFFIX}`;
     const file = this.#files.open(path, 'read');
     let endPosition = startPosition;
+
     try {
       for (const chunk of scanBatchChunksSync(file, startPosition, segment.size, readBufferBytes)) {
         const unknownMagicBatch = chunk.batches.find(({ magic }) => magic > 2);
         if (unknownMagicBatch !== undefined) {
+          const position = chunk.position + unknownMagicBatch.position;
           throw new Error(
-            `${path} has a batch of magic ${unknownMagicBatch.magic} at position ${chunk.position + unknownMagicBatch.position}; it may be corrupt`,
+            `${path} has a batch of magic ${unknownMagicBatch.magic} at position ${position}; it may be corrupt`,
           );
         }
+
         const lastBatch = chunk.batches.at(-1);
         const chunkBytes = lastBatch === undefined ? 0 : lastBatch.position + lastBatch.sizeInBytes;
         endPosition = chunk.position + chunkBytes;
-        yield { batches: chunk.batches, bytes: chunkBytes };
+        yield { batches: chunk.batches, chunkBytes };
       }
     } finally {
       file.close();
     }
+
+    // If the compaction continued, the new segment would silently lack everything after the damage.
     if (endPosition < segment.size) {
       throw new Error(`${path} has no whole batch at position ${endPosition}; it may be corrupt`);
     }
@@ -98,27 +102,30 @@ export class SegmentCompactor {
    */
   async buildOffsetMap(job: OffsetMapJob): Promise<OffsetMapResult> {
     const keyCount = Math.min(job.maxKeys, job.endOffset - job.firstDirtyOffset);
-    const offsetMap = new OffsetMap((keyCount > 0 ? Math.ceil(keyCount / job.loadFactor) : 0) + 2);
+    const requiredSlots = keyCount > 0 ? Math.ceil(keyCount / job.loadFactor) : 0;
+    const offsetMap = new OffsetMap(requiredSlots + 2);
     const transactions = new CompactedTransactions();
     transactions.addAbortedTransactions(job.aborted);
+
     this.#offsetMap = offsetMap;
+    // The second step reads the log again from its start, so it tracks the transactions separately.
     this.#transactions = new CompactedTransactions();
+
     let bytesRead = 0;
     segments: for (const segment of job.segments) {
-      for (const { batches, bytes: chunkBytes } of this.#readBatchChunks(
-        job.directory,
-        segment,
-        segment.position,
-        job.readBytes,
-      )) {
+      const chunks = this.#readBatchChunks(job.directory, segment, segment.position, job.readBytes);
+      for (const { batches, chunkBytes } of chunks) {
         for (const batch of batches) {
           if (!addBatchToOffsetMap(batch, offsetMap, transactions, job)) break segments;
         }
         bytesRead += chunkBytes;
         await this.#throttle(chunkBytes);
       }
+
+      // A segment may end with a gap, which the cleaner offset has to pass, too.
       offsetMap.latestOffset = segment.endOffset - 1;
     }
+
     return { latestOffset: offsetMap.latestOffset, bytesRead };
   }
 
@@ -135,26 +142,32 @@ export class SegmentCompactor {
     };
     const cleanedSegment = new Segment(segmentContext, baseOffset, 0, CLEANED_SUFFIX);
     const counts = { bytesRead: 0, recordsRead: 0, recordsKept: 0, keyless: 0 };
+
     try {
+      // An interrupted compaction may have left files with these names.
       for (const path of cleanedSegment.listFilePaths()) files.remove(path);
       cleanedSegment.indexes.reset();
       this.#transactions.onRetained = (transaction) =>
         cleanedSegment.indexes.addAbortedTransaction(transaction);
       handles.create(cleanedSegment.path);
+
       const producers = new Map(
         job.producers.map(([producerId, ...lastRecord]) => [producerId, lastRecord]),
       );
       for (const segment of job.segments) {
         await this.#cleanInto(cleanedSegment, segment, { job, producers, counts });
       }
+
       cleanedSegment.indexes.deactivate();
       await cleanedSegment.sync(true);
+      // Records without timestamps expire by this time, so a compaction must not make them younger.
       files.setModified(cleanedSegment.path, job.modifiedMs);
     } catch (error) {
       handles.close();
       for (const path of cleanedSegment.listFilePaths()) files.remove(path);
       throw error;
     }
+
     handles.close();
     return { baseOffset, size: cleanedSegment.size, ...counts };
   }
@@ -166,28 +179,28 @@ export class SegmentCompactor {
   ): Promise<void> {
     const { job, counts } = context;
     this.#transactions.addAbortedTransactions(segment.aborted);
-    for (const { batches, bytes: chunkBytes } of this.#readBatchChunks(
-      job.directory,
-      segment,
-      0,
-      job.readBytes,
-    )) {
+
+    const chunks = this.#readBatchChunks(job.directory, segment, 0, job.readBytes);
+    for (const { batches, chunkBytes } of chunks) {
       const retainedBatches: Buffer[] = [];
       for (const batch of batches) {
         const filteredBatch = this.#cleanBatch(batch, segment, context);
         if (filteredBatch !== undefined) retainedBatches.push(filteredBatch);
       }
+
       const outputBytes = Buffer.concat(retainedBatches);
       if (outputBytes.length > 0) {
         const position = cleanedSegment.size;
         cleanedSegment.indexAppendedBatches(outputBytes, job.indexIntervalBytes);
         cleanedSegment.handles.getFile(cleanedSegment.path).write([outputBytes], position);
       }
+
       counts.bytesRead += chunkBytes;
       await this.#throttle(chunkBytes + outputBytes.length);
     }
   }
 
+  /** Returns what remains of the batch, or undefined if nothing does. */
   #cleanBatch(
     batch: RecordBatch,
     segment: SourceSegment,
@@ -195,22 +208,34 @@ export class SegmentCompactor {
   ): Buffer | undefined {
     const isControl = batch.isControl;
     const deleteHorizonMs = batch.deleteHorizonMs;
+
+    // Aborted records can be removed at once. A marker stays until its transaction has no batches
+    // left, and then until its delete horizon: a consumer that has read those batches still needs
+    // it to see where the transaction ends.
     const isDiscardable = isControl
       ? this.#transactions.onControlBatchRead(batch)
       : this.#transactions.onBatchRead(batch);
     const isPastDeleteHorizon = deleteHorizonMs !== undefined && deleteHorizonMs <= job.nowMs;
     const shouldDiscard = isDiscardable && (!isControl || isPastDeleteHorizon);
-    const emptyBatchRetention =
-      isLastBatchOfProducer(batch, producers) || batch.lastOffset + 1 === job.highWatermark
-        ? 'kept'
-        : 'dropped';
-    if (shouldDiscard && emptyBatchRetention === 'dropped') return undefined;
-    const offsetMap = this.#offsetMap;
+
+    // Two batches keep their header even without records. Without a producer's last batch, a
+    // replica that rebuilds its state from the log would lose the producer's sequence and epoch.
+    // Without the batch before the high watermark, a consumer could not advance to the end of the
+    // log.
+    const shouldKeepHeader =
+      isLastBatchOfProducer(batch, producers) || batch.lastOffset + 1 === job.highWatermark;
+    const emptyBatchRetention = shouldKeepHeader ? 'kept' : 'dropped';
+    if (shouldDiscard && !shouldKeepHeader) return undefined;
+
+    // A tombstone stays until its delete horizon. Otherwise a consumer that has read an older value
+    // might never learn that the key was deleted.
     const shouldRetainTombstones =
       batch.magic < 2
         ? segment.retainsLegacyTombstones
         : deleteHorizonMs === undefined || job.nowMs < deleteHorizonMs;
     const newDeleteHorizonMs = job.nowMs + job.deleteRetentionMs;
+    const offsetMap = this.#offsetMap;
+
     return filterBatch(batch, {
       emptyBatchRetention,
       needsDeleteHorizon: isControl && isDiscardable,
@@ -219,16 +244,25 @@ export class SegmentCompactor {
       shouldRetainRecord: (offset, bytes, keyStart, keyEnd, hasValue) => {
         counts.recordsRead++;
         if (shouldDiscard) return false;
+
+        // The key of a marker is only its type, so markers do not replace each other. Records
+        // beyond the map all stay: their older values still exist, and would count again if a
+        // tombstone were removed.
         if (!isControl && offset <= offsetMap.latestOffset) {
-          if (keyEnd < keyStart) counts.keyless++;
-          if (
-            keyEnd < keyStart ||
-            offset < offsetMap.get(bytes, keyStart, keyEnd) ||
-            !(hasValue || shouldRetainTombstones)
-          ) {
+          // Nothing could ever replace a record without a key, so it would stay forever.
+          const hasNullKey = keyEnd < keyStart;
+          if (hasNullKey) {
+            counts.keyless++;
             return false;
           }
+
+          const isSuperseded = offset < offsetMap.get(bytes, keyStart, keyEnd);
+          if (isSuperseded) return false;
+
+          const isExpiredTombstone = !hasValue && !shouldRetainTombstones;
+          if (isExpiredTombstone) return false;
         }
+
         counts.recordsKept++;
         return true;
       },
@@ -240,6 +274,7 @@ export class SegmentCompactor {
 function isLastBatchOfProducer(batch: RecordBatch, producers: LastRecordByProducerId): boolean {
   const lastRecord = batch.producerId < 0 ? undefined : producers.get(batch.producerId);
   if (lastRecord === undefined) return false;
+
   const [lastDataOffset, producerEpoch] = lastRecord;
   return lastDataOffset >= 0
     ? batch.lastOffset === lastDataOffset
@@ -255,13 +290,17 @@ function addBatchToOffsetMap(
 ): boolean {
   if (batch.isControl) {
     transactions.onControlBatchRead(batch);
-  } else if (!transactions.onBatchRead(batch) && !addRecordsToOffsetMap(batch, offsetMap, job)) {
-    return false;
+  } else {
+    // In the map, an aborted record would cause the last committed value of its key to be removed.
+    const isAborted = transactions.onBatchRead(batch);
+    if (!isAborted && !addRecordsToOffsetMap(batch, offsetMap, job)) return false;
   }
+
   if (batch.lastOffset >= job.firstDirtyOffset) offsetMap.latestOffset = batch.lastOffset;
   return true;
 }
 
+/** Returns false if the map is full. */
 function addRecordsToOffsetMap(
   batch: RecordBatch,
   offsetMap: OffsetMap,
@@ -275,11 +314,14 @@ function addRecordsToOffsetMap(
     }
     return true;
   }
+
   const { count, baseOffset } = batch;
   if (count === 0) return true;
+
   const recordBytes = decompressRecordSection(batch, MAX_DECOMPRESSED_BATCH_BYTES);
   const cursor = new RecordCursor();
   cursor.open(recordBytes, 0, recordBytes.length, 'whole', maxRecordBytes);
+
   for (let i = 0; i < count; i++) {
     cursor.next();
     const offset = baseOffset + cursor.offsetDelta;

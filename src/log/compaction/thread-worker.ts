@@ -27,21 +27,29 @@ export function serveCompaction(port: Port, files: Files): void {
   let isAborted = false;
   let resume = (): void => undefined;
   const postReport = (message: CompactionReport): void => port.post(message);
+
   const compactor = new SegmentCompactor(files, async (bytes) => {
     unreportedBytes += bytes;
-    if (++readCount % READS_PER_REPORT !== 0) return;
+    readCount++;
+    if (readCount % READS_PER_REPORT !== 0) return;
+
     unacknowledgedReports++;
     postReport({ kind: 'worked', bytes: unreportedBytes });
     unreportedBytes = 0;
+
     while (unacknowledgedReports >= MAX_UNACKNOWLEDGED_REPORTS && !isAborted) {
-      await new Promise<void>((resolve) => (resume = resolve));
+      await new Promise<void>((resolve) => {
+        resume = resolve;
+      });
     }
     if (isAborted) throw new Aborted();
   });
+
   const runAndReport = (runJob: () => Promise<CompactionReport>): void => {
     isAborted = false;
     runJob().then(postReport, (error: unknown) => postReport(toFailureReport(error)));
   };
+
   port.onMessage((message) => {
     const request = message as CompactionRequest;
     switch (request.kind) {
@@ -67,6 +75,7 @@ export function serveCompaction(port: Port, files: Files): void {
 
 function toFailureReport(error: unknown): CompactionReport {
   if (error instanceof Aborted) return { kind: 'aborted' };
+
   const message = getErrorMessage(error);
   if (!(error instanceof StorageFailure)) return { kind: 'failed', message };
   return { kind: 'failed', message, storage: { path: error.path, code: error.code } };

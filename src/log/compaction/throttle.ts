@@ -26,8 +26,10 @@ export class Throttle {
     this.#unitsInPeriod += units;
     const elapsedMs = this.#clock.monotonic() - this.#periodStartMs;
     if (elapsedMs <= CHECK_INTERVAL_MS || this.#unitsInPeriod <= 0) return 0;
+
     const requiredDelayMs = (this.#unitsInPeriod * 1000) / this.#unitsPerSecond - elapsedMs;
     const delayMs = requiredDelayMs > 0 ? Math.min(MAX_DELAY_MS, Math.round(requiredDelayMs)) : 0;
+
     this.#periodStartMs += elapsedMs + delayMs;
     this.#unitsInPeriod = 0;
     return delayMs;
