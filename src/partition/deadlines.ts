@@ -53,6 +53,7 @@ export class Deadlines {
         this.#compact();
       },
     };
+
     this.#heap.push(entry);
     siftUp(this.#heap, this.#heap.length - 1);
     this.#armTimer();
@@ -64,6 +65,7 @@ export class Deadlines {
     for (const entry of this.#heap) entry.callback = undefined;
     this.#heap = [];
     this.#cancelledCount = 0;
+
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#timerDueAtMs = Number.POSITIVE_INFINITY;
@@ -72,35 +74,36 @@ export class Deadlines {
   #armTimer(): void {
     const earliestEntry = this.#heap[0];
     if (earliestEntry === undefined || earliestEntry.dueAtMs >= this.#timerDueAtMs) return;
+
     this.#timer?.cancel();
     this.#timerDueAtMs = earliestEntry.dueAtMs;
-    this.#timer = this.#clock.after(
-      Math.max(0, Math.ceil(earliestEntry.dueAtMs - this.#clock.monotonic())),
-      () => {
-        this.#timer = undefined;
-        this.#timerDueAtMs = Number.POSITIVE_INFINITY;
-        this.#runDueEntries();
-      },
-    );
+
+    const delayMs = Math.max(0, Math.ceil(earliestEntry.dueAtMs - this.#clock.monotonic()));
+    this.#timer = this.#clock.after(delayMs, () => {
+      this.#timer = undefined;
+      this.#timerDueAtMs = Number.POSITIVE_INFINITY;
+      this.#runDueEntries();
+    });
   }
 
   #runDueEntries(): void {
     const now = this.#clock.monotonic();
-    for (
-      let earliestEntry = this.#heap[0];
-      earliestEntry !== undefined;
-      earliestEntry = this.#heap[0]
-    ) {
+    for (;;) {
+      const earliestEntry = this.#heap[0];
+      if (earliestEntry === undefined) break;
       if (earliestEntry.callback !== undefined && earliestEntry.dueAtMs > now) break;
+
       removeFirst(this.#heap);
       const callback = earliestEntry.callback;
       if (callback === undefined) {
         this.#cancelledCount--;
         continue;
       }
+
       earliestEntry.callback = undefined;
       callback();
     }
+
     this.#armTimer();
   }
 
@@ -110,12 +113,10 @@ export class Deadlines {
       this.#cancelledCount = 0;
       return;
     }
-    if (
-      this.#heap.length < MIN_HEAP_SIZE_TO_COMPACT ||
-      this.#cancelledCount * 2 <= this.#heap.length
-    ) {
-      return;
-    }
+
+    if (this.#heap.length < MIN_HEAP_SIZE_TO_COMPACT) return;
+    if (this.#cancelledCount * 2 <= this.#heap.length) return;
+
     this.#heap = this.#heap.filter((entry) => entry.callback !== undefined);
     this.#cancelledCount = 0;
     // A sorted array is a heap.
@@ -126,6 +127,7 @@ export class Deadlines {
 function siftUp(heap: DeadlineEntry[], startIndex: number): void {
   const entry = heap[startIndex];
   if (entry === undefined) return;
+
   let index = startIndex;
   while (index > 0) {
     const parentIndex = (index - 1) >> 1;
@@ -140,19 +142,23 @@ function siftUp(heap: DeadlineEntry[], startIndex: number): void {
 function removeFirst(heap: DeadlineEntry[]): void {
   const lastEntry = heap.pop();
   if (lastEntry === undefined || heap.length === 0) return;
+
   let index = 0;
   for (;;) {
     let childIndex = 2 * index + 1;
     let child = heap[childIndex];
     if (child === undefined) break;
+
     const rightChild = heap[childIndex + 1];
     if (rightChild !== undefined && rightChild.dueAtMs < child.dueAtMs) {
       child = rightChild;
       childIndex++;
     }
+
     if (child.dueAtMs >= lastEntry.dueAtMs) break;
     heap[index] = child;
     index = childIndex;
   }
+
   heap[index] = lastEntry;
 }

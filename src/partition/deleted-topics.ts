@@ -14,7 +14,7 @@ import { readMetadataRecord } from '../wire/metadata-record.ts';
 import { iterateBatchRecords } from '../wire/record.ts';
 import type { TimeSlicer } from '../world/slices.ts';
 
-/** Reads the log at the first question. An ordinary startup asks none. */
+/** The check reads the log when it is first called. An ordinary startup never calls it. */
 export function createDeletedTopicCheck(
   metadataLog: Log | undefined,
   timeSlicer: TimeSlicer,
@@ -22,6 +22,7 @@ export function createDeletedTopicCheck(
   let removedTopicIds: Promise<ReadonlySet<string>> | undefined;
   return async (topicId) => {
     if (metadataLog === undefined) return false;
+
     // Damage before the newest snapshot must not prevent the startup. The directories then become
     // strays, with a warning.
     removedTopicIds ??= readRemovedTopicIds(metadataLog, timeSlicer).catch(() => new Set<string>());
@@ -35,12 +36,16 @@ async function readRemovedTopicIds(
 ): Promise<ReadonlySet<string>> {
   const removedTopicIds = new Set<string>();
   for await (const batch of metadataLog.readBatches()) {
+    // An uncommitted removal may still be truncated, so no directory may be deleted because of it.
     if (batch.lastOffset >= metadataLog.highWatermark) break;
-    for (const { value } of batch.isControl ? [] : iterateBatchRecords(batch)) {
+    if (batch.isControl) continue;
+
+    for (const { value } of iterateBatchRecords(batch)) {
       const record = value === null ? undefined : readMetadataRecord(value);
       if (record?.kind === 'RemoveTopicRecord') removedTopicIds.add(record.value.topicId);
       if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
   }
+
   return removedTopicIds;
 }

@@ -8,9 +8,9 @@
  *   another request in the meantime, the response to the earlier one is an error;
  * - a partition that returned records moves to the end of its session, so that the limits do not
  *   starve the partitions after it;
- * - there are at most `slots` sessions. A new session replaces one that was idle for EVICTION_MS,
- *   or a smaller one that is older than EVICTION_MS;
- * - an idle session that contains a deleted topic ends within twice ABANDONED_MS.
+ * - there are at most `slots` sessions. A new session replaces one that was idle for
+ *   EVICTION_AGE_MS, or a smaller one that is older than EVICTION_AGE_MS;
+ * - an idle session that contains a deleted topic ends within twice ABANDONED_AFTER_MS.
  */
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -29,7 +29,7 @@ const CACHE_SHARD_COUNT = 8;
 
 /**
  * Number of sessions for `max.incremental.fetch.session.cache.slots`, rounded down to a multiple of
- * SHARDS.
+ * CACHE_SHARD_COUNT.
  */
 export function computeSessionSlots(configuredSlots: number): number {
   return Math.trunc(configuredSlots / CACHE_SHARD_COUNT) * CACHE_SHARD_COUNT;
@@ -71,8 +71,8 @@ export interface FetchSession {
   epoch: number;
   lastUsedMs: number;
   /**
-   * The number of partitions, and whether the session was older than EVICTION_MS, both at its last
-   * use.
+   * The number of partitions, and whether the session was older than EVICTION_AGE_MS, both at its
+   * last use.
    */
   size: number;
   isPastEvictionAge: boolean;
@@ -151,9 +151,12 @@ export class FetchSessions {
     if (sessionEpoch !== INITIAL_EPOCH && sessionEpoch !== FINAL_EPOCH) {
       return this.#openIncremental(request);
     }
+
+    // A full fetch closes the client's previous session, which would otherwise keep its slot.
     if (sessionId !== NO_SESSION) this.#sessions.delete(sessionId);
     const partitions = deduplicatePartitions(request.partitions);
     if (sessionEpoch === FINAL_EPOCH) return { kind: 'sessionless', partitions };
+
     return {
       kind: 'full',
       partitions,
@@ -224,11 +227,14 @@ export class FetchSessions {
    */
   #evictAbandoned(): void {
     this.#evictionTimer = undefined;
+
     const { topicsByName, topicsById } = this.#image;
     const isDeleted = ({ topic = '', topicId }: FetchedPartition): boolean =>
       topicId === ZERO_UUID ? !topicsByName.has(topic) : !topicsById.has(topicId);
+
     const now = this.#clock.monotonic();
     for (const { id, lastUsedMs, partitions } of this.#sessions.values()) {
+      // The sessions are ordered by their last use, so all later ones are active, too.
       if (now - lastUsedMs < ABANDONED_AFTER_MS) return this.scheduleAbandonedSessionCheck();
       if ([...partitions.values()].some(isDeleted)) this.#sessions.delete(id);
     }
@@ -237,17 +243,21 @@ export class FetchSessions {
   #openIncremental(request: SessionRequest): FetchContext {
     const session = this.#sessions.get(request.sessionId);
     if (session === undefined) return buildErrorContext(ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
+    // Another epoch means that a request or response was lost or reordered, so the client and the
+    // broker may disagree about the session's partitions and offsets.
     if (session.epoch !== request.sessionEpoch) {
       return buildErrorContext(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
     }
     if (session.usesTopicIds !== request.usesTopicIds) {
       return buildErrorContext(ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR);
     }
+
     updateSession(session, request);
     if (session.partitions.size === 0) {
       this.#sessions.delete(session.id);
       return { kind: 'sessionless', partitions: deduplicatePartitions(request.partitions) };
     }
+
     this.#touch(session);
     session.epoch = getNextEpoch(session.epoch);
     return {
@@ -268,12 +278,15 @@ export class FetchSessions {
       return isIncluded;
     });
     if (session.partitions.size === 1) return changedResults;
+
+    // The partitions that were served move to the end. Otherwise they could fill every response.
     for (const { partition, sizeInBytes } of changedResults) {
       if (sizeInBytes === 0 && !this.#rotatesEmptyPartitions) continue;
       const key = toPartitionKey(partition);
       session.partitions.delete(key);
       session.partitions.set(key, partition);
     }
+
     return changedResults;
   }
 
@@ -282,17 +295,15 @@ export class FetchSessions {
     isFromFollower: boolean,
     results: readonly FetchedData[],
   ): number {
-    if (
-      this.#sessions.size >= this.#maxSessions &&
-      !this.#tryEvictSession(isFromFollower, results.length)
-    ) {
-      return NO_SESSION;
-    }
+    const isCacheFull = this.#sessions.size >= this.#maxSessions;
+    if (isCacheFull && !this.#tryEvictSession(isFromFollower, results.length)) return NO_SESSION;
+
     const partitions = new Map<string, FetchedPartition>();
     for (const { partition, data } of results) {
       recordReturnedOffsets(partition, data);
       partitions.set(toPartitionKey(partition), partition);
     }
+
     const now = this.#clock.monotonic();
     const session: FetchSession = {
       id: this.#generateSessionId(),
@@ -305,6 +316,7 @@ export class FetchSessions {
       size: 0,
       isPastEvictionAge: false,
     };
+
     this.#touch(session);
     return session.id;
   }
@@ -321,6 +333,7 @@ export class FetchSessions {
     session.lastUsedMs = now;
     session.size = session.partitions.size;
     session.isPastEvictionAge = now - session.createdMs > EVICTION_AGE_MS;
+
     this.#sessions.delete(session.id);
     this.#sessions.set(session.id, session);
     this.scheduleAbandonedSessionCheck();
@@ -333,19 +346,22 @@ export class FetchSessions {
     if (this.#clock.monotonic() - oldestSession.lastUsedMs > EVICTION_AGE_MS) {
       return this.#sessions.delete(oldestSession.id);
     }
+
     let evictionCandidate: FetchSession | undefined;
     for (const session of this.#sessions.values()) {
-      if (!session.isPastEvictionAge && (!isFromFollower || session.isFromFollower)) continue;
+      const hasPriority = isFromFollower && !session.isFromFollower;
+      if (!session.isPastEvictionAge && !hasPriority) continue;
       if (evictionCandidate === undefined || compareEvictionOrder(session, evictionCandidate) < 0) {
         evictionCandidate = session;
       }
     }
-    if (
-      evictionCandidate === undefined ||
-      compareEvictionOrder({ isFromFollower, size, id: 0 }, evictionCandidate) < 0
-    ) {
-      return false;
-    }
+
+    if (evictionCandidate === undefined) return false;
+
+    // A larger session saves more bytes per request, so a smaller one of the same kind never evicts
+    // it.
+    const newSessionKey = { isFromFollower, size, id: 0 };
+    if (compareEvictionOrder(newSessionKey, evictionCandidate) < 0) return false;
     return this.#sessions.delete(evictionCandidate.id);
   }
 }
@@ -382,6 +398,7 @@ function deduplicatePartitions(
   partitions: readonly FetchedPartition[],
 ): readonly FetchedPartition[] {
   if (partitions.length < 2) return partitions;
+
   const partitionsByKey = new Map<string, FetchedPartition>();
   for (const partition of partitions) partitionsByKey.set(toPartitionKey(partition), partition);
   return partitionsByKey.size === partitions.length ? partitions : [...partitionsByKey.values()];
@@ -400,9 +417,11 @@ function updateSession(session: FetchSession, request: SessionRequest): void {
     }
     session.partitions.set(key, partition);
   }
+
   for (const forgottenPartition of request.forgottenPartitions) {
     session.partitions.delete(toPartitionKey(forgottenPartition));
   }
+
   if (!session.usesTopicIds) return;
   for (const partition of session.partitions.values()) {
     partition.topic ??= request.resolveTopicName(partition.topicId);

@@ -36,8 +36,8 @@ type FetchResults = readonly FetchedData[];
 export type ReadPartitions = (options: FetchOptions) => FetchResults | Promise<FetchResults>;
 
 /**
- * Returns a promise only if the fetch reads from a file, gives way or waits. `replication` is
- * undefined on a single node.
+ * Returns a promise only if the fetch reads from a file, yields to the event loop or waits.
+ * `replication` is undefined on a single node.
  */
 export function fetchPartitions(
   options: FetchOptions,
@@ -48,6 +48,7 @@ export function fetchPartitions(
   const fetcher = buildFetcherInfo(options, replication);
   const completeFetch = (results: FetchResults): FetchResults =>
     recordReplicationBytes(results, fetcher);
+
   const waitForMoreData = (
     results: FetchResults,
     areResultsStale: boolean,
@@ -57,14 +58,13 @@ export function fetchPartitions(
       // again later.
       const delayedFetcher =
         fetcher.replicaId < 0 ? fetcher : { ...fetcher, isFetchOffsetRecorded: true };
+
       const onReady = (): void => {
         const finalResults = new MultiPartitionRead(options, delayedFetcher, scheduler).readAll();
-        resolve(
-          finalResults instanceof Promise
-            ? finalResults.then(completeFetch)
-            : completeFetch(finalResults),
-        );
+        if (finalResults instanceof Promise) resolve(finalResults.then(completeFetch));
+        else resolve(completeFetch(finalResults));
       };
+
       startDelayedFetch({
         scheduler,
         connection,
@@ -77,6 +77,7 @@ export function fetchPartitions(
         onReady,
       });
     });
+
   const results = new MultiPartitionRead(options, fetcher, scheduler).readAll();
   if (results instanceof Promise) {
     return results.then((asyncResults) =>
@@ -85,6 +86,7 @@ export function fetchPartitions(
         : waitForMoreData(asyncResults, true),
     );
   }
+
   return canRespondNow(results, options, fetcher)
     ? completeFetch(results)
     : waitForMoreData(results, false);
@@ -96,6 +98,7 @@ function recordReplicationBytes(
   { replicaId, replication }: FetcherInfo,
 ): FetchResults {
   if (replicaId < 0 || replication === undefined) return results;
+
   for (const { partition, sizeInBytes } of results) {
     if (sizeInBytes > 0) replication.recordSentBytes(partition, sizeInBytes);
   }
@@ -114,6 +117,8 @@ function buildFetcherInfo(
     replicaEpoch,
     isReplicaEpochStale,
   } = options;
+
+  // Followers read beyond the high watermark, which advances only when they have the records.
   if (replicaId >= 0) {
     return {
       replicaId,
@@ -125,6 +130,7 @@ function buildFetcherInfo(
       isFetchOffsetRecorded: false,
     };
   }
+
   const readBound = readCommitted ? 'lastStable' : 'highWatermark';
   return { replicaId, replicaEpoch, readBound, canReadFromAnyReplica, replication, rackClient };
 }
@@ -135,6 +141,7 @@ function canRespondNow(
   fetcher: FetcherInfo,
 ): boolean {
   if (maxWaitMs <= 0) return true;
+
   let totalBytes = 0;
   for (const result of results) {
     if (needsImmediateResponse(result, fetcher)) return true;

@@ -12,7 +12,7 @@
 import type { LogConfig } from '../log/log-config.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
 import type { Log } from '../log/log.ts';
-import type { TopicDeletionCheck } from '../log/partition-loading.ts';
+import type { LogConfigLookup, TopicDeletionCheck } from '../log/partition-loading.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { directoryOf } from '../wire/directory-id.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
@@ -42,6 +42,7 @@ export async function openExistingLogs(options: ExistingLogsOptions): Promise<vo
       if (otherDirectory !== directory) await resolveDuplicates(directory, otherDirectory, options);
     }
   }
+
   for (const directory of options.directories) {
     for (const futureLog of [...directory.listFutureLogs()]) {
       await runIgnoringDiskFailure(() => completeMove(futureLog, directory, options));
@@ -73,17 +74,22 @@ async function openDirectoryLogs(
   { image, nodeId, logConfigOf, wasDeleted }: ExistingLogsOptions,
 ): Promise<void> {
   if (directory.failure !== undefined) return;
-  await directory.openLogs(
-    (topic, index, topicId) => {
-      const topicImage = image.topicsByName.get(topic);
-      const isLocalReplica = topicImage?.partitions.get(index)?.replicas.includes(nodeId) === true;
-      return isLocalReplica && (topicId === null || topicId === topicImage.id)
-        ? logConfigOf(topic)
-        : undefined;
-    },
-    (topic) => image.topicsByName.get(topic)?.id,
-    async (topicId) => !image.topicsById.has(topicId) && (await wasDeleted(topicId)),
-  );
+
+  const getConfig: LogConfigLookup = (topic, index, topicId) => {
+    const topicImage = image.topicsByName.get(topic);
+    const isLocalReplica = topicImage?.partitions.get(index)?.replicas.includes(nodeId) === true;
+    if (!isLocalReplica) return undefined;
+
+    // A log with another id belongs to another topic of the same name.
+    const isSameTopic = topicId === null || topicId === topicImage.id;
+    return isSameTopic ? logConfigOf(topic) : undefined;
+  };
+
+  const getTopicId = (topic: string): string | undefined => image.topicsByName.get(topic)?.id;
+  const isTopicDeleted: TopicDeletionCheck = async (topicId) =>
+    !image.topicsById.has(topicId) && (await wasDeleted(topicId));
+
+  await directory.openLogs(getConfig, getTopicId, isTopicDeleted);
 }
 
 /**
@@ -99,6 +105,7 @@ async function resolveDuplicates(
   for (const log of [...directory.listPartitionLogs()]) {
     const duplicateLog = otherDirectory.get(log.topic, log.partition);
     if (duplicateLog === undefined) continue;
+
     if (isAssignedToDirectory(log, directory, options)) {
       await runIgnoringDiskFailure(() => otherDirectory.setAside(duplicateLog));
     } else if (isAssignedToDirectory(log, otherDirectory, options)) {
@@ -107,6 +114,7 @@ async function resolveDuplicates(
       throw createDuplicateLogError(log, duplicateLog);
     }
   }
+
   for (const log of directory.listFutureLogs()) {
     const duplicateLog = otherDirectory.future(log.topic, log.partition);
     if (duplicateLog !== undefined) throw createDuplicateLogError(log, duplicateLog);
@@ -123,18 +131,23 @@ async function completeMove(
   options: ExistingLogsOptions,
 ): Promise<void> {
   if (!isAssignedToDirectory(futureLog, directory, options)) return;
+
   const currentDirectory = options.directories.find(
     (candidate) =>
       candidate.failure === undefined &&
       candidate.get(futureLog.topic, futureLog.partition) !== undefined,
   );
   const currentLog = currentDirectory?.get(futureLog.topic, futureLog.partition);
+
+  // Replacing the current log now would lose the records that were not copied yet.
   if (currentLog !== undefined && currentLog.logEndOffset > futureLog.logEndOffset) return;
+
   if (currentDirectory !== undefined && currentLog !== undefined) {
     futureLog.setHighWatermark(currentLog.highWatermark);
     futureLog.advanceLogStartOffset(Math.min(currentLog.logStartOffset, futureLog.highWatermark));
     await currentDirectory.retire(currentLog);
   }
+
   directory.promoteFutureLog(futureLog);
   await directory.settle(futureLog);
 }
@@ -151,8 +164,9 @@ function isAssignedToDirectory(
 }
 
 function createDuplicateLogError({ topic, partition, directory }: Log, otherLog: Log): Error {
+  const partitionName = formatPartitionName(topic, partition);
   return new Error(
-    `Duplicate log directories for ${formatPartitionName(topic, partition)} are found in both ${directory} and ${otherLog.directory}: a data directory may have failed ` +
+    `Duplicate log directories for ${partitionName} are found in both ${directory} and ${otherLog.directory}: a data directory may have failed ` +
       'while the partition was being moved; remove the one in the directory that has failed last',
   );
 }

@@ -73,16 +73,19 @@ export class IsrTracker {
    */
   applyLeaderAndIsr(leaderAndIsr: LeaderAndIsr, isNewEpoch: boolean, nowMs: number): void {
     const { replicas, isr } = leaderAndIsr;
-    if (
-      this.#pendingProposal !== undefined &&
-      leaderAndIsr.partitionEpoch > this.#pendingProposal.partitionEpoch
-    ) {
+
+    // With a newer partition epoch, the controller has either recorded the proposal or will refuse
+    // it.
+    const proposal = this.#pendingProposal;
+    if (proposal !== undefined && leaderAndIsr.partitionEpoch > proposal.partitionEpoch) {
       this.#pendingProposal = undefined;
     }
     this.#leaderAndIsr = leaderAndIsr;
+
     for (const id of [...this.#followers.keys()]) {
       if (isNewEpoch || !replicas.includes(id)) this.#followers.delete(id);
     }
+
     for (const id of replicas) {
       if (id === this.#nodeId || this.#followers.has(id)) continue;
       this.#followers.set(id, {
@@ -115,11 +118,15 @@ export class IsrTracker {
   recordFollowerFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): boolean {
     const follower = this.#followers.get(fetch.brokerId);
     if (follower === undefined) return false;
+
+    // Under steady writes, a healthy follower may never be at the very end. So it also counts as
+    // caught up, as of its previous fetch, if it has all that the leader had then.
     if (fetch.fetchOffset >= leaderEndOffset) {
       follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, nowMs);
     } else if (fetch.fetchOffset >= follower.lastLeaderEndOffset) {
       follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, follower.lastFetchMs);
     }
+
     follower.endOffset = fetch.fetchOffset;
     follower.startOffset = fetch.startOffset;
     follower.brokerEpoch = fetch.brokerEpoch;
@@ -139,10 +146,14 @@ export class IsrTracker {
     readonly nowMs: number;
     readonly isEligible: (brokerId: number, brokerEpoch: number) => boolean;
   }): number | undefined {
+    // An eligible leader replica has left the ISR, and would lack any records committed now.
     if (this.isr.length < options.minInsyncReplicas) return undefined;
+
     let offset = options.endOffset;
     for (const [id, follower] of this.#followers) {
       if (follower.endOffset >= offset) continue;
+
+      // The controller may have recorded the proposal already, and could elect any of its replicas.
       const isInMaximalIsr =
         this.isr.includes(id) || (this.#pendingProposal?.isr.includes(id) ?? false);
       // The high watermark waits for a replica that is about to join the ISR. Otherwise, the
@@ -153,6 +164,7 @@ export class IsrTracker {
         options.isEligible(id, follower.brokerEpoch);
       if (isInMaximalIsr || isJoining) offset = follower.endOffset;
     }
+
     return offset < 0 ? undefined : offset;
   }
 
@@ -166,22 +178,22 @@ export class IsrTracker {
     isEligible: (brokerId: number, brokerEpoch: number) => boolean,
   ): IsrProposal | undefined {
     const follower = this.#followers.get(brokerId);
-    if (
-      follower === undefined ||
-      this.#pendingProposal !== undefined ||
-      this.isr.includes(brokerId)
-    ) {
-      return undefined;
-    }
+    if (follower === undefined) return undefined;
+    if (this.#pendingProposal !== undefined || this.isr.includes(brokerId)) return undefined;
+
+    // A new leader's high watermark may be too low: records up to the start of its epoch may be
+    // committed. A follower that joined without them could be elected, and they would be lost.
     const isCaughtUp =
       follower.endOffset >= log.highWatermark && follower.endOffset >= log.epochStartOffset;
     if (!isCaughtUp || !isEligible(brokerId, follower.brokerEpoch)) return undefined;
+
     return this.#propose([...this.isr, brokerId]);
   }
 
   /** Proposes an ISR without the replicas that have lagged for too long. */
   proposeShrink(endOffset: number, maxLagMs: number, nowMs: number): IsrProposal | undefined {
     if (this.#pendingProposal !== undefined) return undefined;
+
     const isLagging = (id: number): boolean => {
       const follower = this.#followers.get(id);
       return (
@@ -190,6 +202,7 @@ export class IsrTracker {
         nowMs - follower.lastCaughtUpMs > maxLagMs
       );
     };
+
     const isr = this.isr.filter((id) => id === this.#nodeId || !isLagging(id));
     return isr.length === this.isr.length ? undefined : this.#propose(isr);
   }
@@ -197,6 +210,7 @@ export class IsrTracker {
   #propose(isr: readonly number[]): IsrProposal | undefined {
     const { leaderEpoch, partitionEpoch } = this.#leaderAndIsr ?? {};
     if (leaderEpoch === undefined || partitionEpoch === undefined) return undefined;
+
     this.#pendingProposal = { isr, leaderEpoch, partitionEpoch };
     return this.#pendingProposal;
   }

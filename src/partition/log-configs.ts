@@ -25,6 +25,7 @@ export class LogConfigCache {
   get(topic: string): LogConfig {
     const cachedConfig = this.#configsByTopic.get(topic);
     if (cachedConfig !== undefined) return cachedConfig;
+
     const config = this.#intern(this.#readConfig(topic));
     this.#configsByTopic.set(topic, config);
     return config;
@@ -39,6 +40,7 @@ export class LogConfigCache {
     return (topic) => {
       const hasOverrides = pendingImage.configsOf(ConfigResourceType.TOPIC, topic).size > 0;
       if (hasOverrides) return this.#intern(this.#readConfig(topic, pendingImage));
+
       defaultConfig ??= this.#intern(this.#readConfig(topic, pendingImage));
       return defaultConfig;
     };

@@ -26,6 +26,7 @@ export function selectPreferredReadReplica(
 ): number | undefined {
   const { followers, isr, leaderId } = partition;
   if (followers === undefined || rackOf(leaderId) === client.rackId) return undefined;
+
   let bestReplica:
     | { readonly id: number; readonly endOffset: number; readonly caughtUpMs: number }
     | undefined;
@@ -34,6 +35,8 @@ export function selectPreferredReadReplica(
     // leader again and again.
     const canServe = isr.includes(id) && startOffset <= fetchOffset && fetchOffset <= endOffset;
     if (!canServe || rackOf(id) !== client.rackId || !client.isReachable(id)) continue;
+
+    // The highest end offset wins. Ties go to the latest catch-up time, then to the highest id.
     const comparison =
       bestReplica &&
       (endOffset - bestReplica.endOffset ||
@@ -43,5 +46,6 @@ export function selectPreferredReadReplica(
       bestReplica = { id, endOffset, caughtUpMs: lastCaughtUpMs };
     }
   }
+
   return bestReplica?.id;
 }

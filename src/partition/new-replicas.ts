@@ -58,17 +58,17 @@ export class NewReplicas {
   ): Promise<void> {
     for (const partitionImage of partitionImages) {
       if (this.#preparedByTopicId.get(topic.id)?.has(partitionImage.index) === true) continue;
+
       const partition = await this.#createPartition(topic, partitionImage, config, restoredLogs);
       // This shortens the one step in which all new partitions become visible. A later state may
       // not be committed yet.
       if (partitionImage.partitionEpoch === 0) partition.applyLeaderAndIsr(partitionImage);
-      this.#preparedByTopicId.set(
-        topic.id,
-        (this.#preparedByTopicId.get(topic.id) ?? new Map<number, Partition>()).set(
-          partitionImage.index,
-          partition,
-        ),
-      );
+
+      const preparedPartitions =
+        this.#preparedByTopicId.get(topic.id) ?? new Map<number, Partition>();
+      preparedPartitions.set(partitionImage.index, partition);
+      this.#preparedByTopicId.set(topic.id, preparedPartitions);
+
       if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
   }
@@ -88,11 +88,13 @@ export class NewReplicas {
       if (partition === undefined) return undefined;
       partitions.push(partition);
     }
+
     for (const partitionImage of partitionImages) {
       if (partitionImage.partitionEpoch > 0) {
         preparedPartitions?.get(partitionImage.index)?.applyLeaderAndIsr(partitionImage);
       }
     }
+
     if (preparedPartitions?.size === partitionImages.length) {
       this.#preparedByTopicId.delete(topicId);
     } else {
@@ -115,9 +117,11 @@ export class NewReplicas {
       worstCaseDelays,
       assignDirectory,
     } = this.#options;
+
     const { index } = partitionImage;
     const restoredLog = restoredLogs?.get(index);
     restoredLogs?.delete(index);
+
     const directoryOrError =
       restoredLog?.logDirectory ??
       replicaDirectories.chooseDirectory(topic.name, index, directoryOf(partitionImage, nodeId));
@@ -125,6 +129,7 @@ export class NewReplicas {
       typeof directoryOrError === 'number'
         ? directoryOrError
         : await openLog(directoryOrError, topic, index, config, restoredLog);
+
     const partition = new Partition({
       nodeId,
       topic: topic.name,
@@ -135,10 +140,11 @@ export class NewReplicas {
       trafficHooks,
       worstCaseDelays,
     });
-    if (typeof directoryOrError !== 'number') replicaDirectories.set(partition, directoryOrError);
-    // The disk failed while the log was being created.
-    if (typeof directoryOrError !== 'number' && typeof log === 'number') {
-      assignDirectory(partition, DIRECTORY_LOST);
+
+    if (typeof directoryOrError !== 'number') {
+      replicaDirectories.set(partition, directoryOrError);
+      // The disk failed while the log was being created.
+      if (typeof log === 'number') assignDirectory(partition, DIRECTORY_LOST);
     }
     if (typeof log !== 'number') replicaDirectories.clearPreferredDirectory(topic.name, index);
     return partition;
@@ -154,6 +160,7 @@ async function openLog(
 ): Promise<Log | ErrorCode> {
   const log = directory.get(topic.name, index);
   if (log !== undefined) return log;
+
   try {
     return await directory.create(topic.name, index, topic.id, config, restoredLog);
   } catch (failure) {

@@ -36,8 +36,11 @@ export function lookUpOffset(
   readBound: ReadBound,
 ): OffsetLookupResult | Promise<OffsetLookupResult> {
   const { log } = partition;
+  // A new leader's high watermark may be lower than the previous leader's. Until it has reached the
+  // new epoch, clients could see the latest offset go backwards (KIP-207).
   const isHighWatermarkBehindEpoch =
     readBound !== 'logEnd' && partition.epochStartOffset > log.highWatermark;
+
   switch (timestamp) {
     case LATEST_TIMESTAMP:
       if (isHighWatermarkBehindEpoch) return { error: ErrorCode.OFFSET_NOT_AVAILABLE };
@@ -84,6 +87,7 @@ async function searchByTimestamp(
     if (partition.log !== log) {
       return searchByTimestamp(partition, timestamp, endOffset, isHighWatermarkBehindEpoch);
     }
+
     // The search decodes records on disk, which may be corrupt.
     if (failure instanceof DecodeError || failure instanceof CorruptBatch) {
       return { error: ErrorCode.CORRUPT_MESSAGE };
@@ -91,6 +95,7 @@ async function searchByTimestamp(
     if (failure instanceof StorageFailure) return { error: ErrorCode.KAFKA_STORAGE_ERROR };
     throw failure;
   }
+
   if (match !== undefined && match.offset < endOffset) return match;
   return isHighWatermarkBehindEpoch
     ? { error: ErrorCode.OFFSET_NOT_AVAILABLE }
@@ -105,9 +110,7 @@ function getVisibleEndOffset(partition: LeaderLogView, readBound: ReadBound): nu
 
 /** The leader epoch of the first record; -1 if the leader epoch cache starts after that record. */
 function getLogStartEpoch(partition: LeaderLogView): number {
-  const { earliestEntry: earliestEpochEntry } = partition.log.leaderEpochs;
-  return earliestEpochEntry !== undefined &&
-    earliestEpochEntry.startOffset <= partition.log.logStartOffset
-    ? earliestEpochEntry.epoch
-    : -1;
+  const { earliestEntry } = partition.log.leaderEpochs;
+  if (earliestEntry === undefined) return -1;
+  return earliestEntry.startOffset <= partition.log.logStartOffset ? earliestEntry.epoch : -1;
 }

@@ -26,6 +26,7 @@ export class OffsetWaiters {
     const waiters = this.#waiters;
     const lastWaiter = waiters.at(-1);
     const waiter = { offset, callback };
+
     if (lastWaiter === undefined) {
       this.#waiters = [waiter];
     } else if (lastWaiter.offset <= offset) {
@@ -48,6 +49,7 @@ export class OffsetWaiters {
       dueCount++;
     }
     if (dueCount === 0) return;
+
     const dueWaiters = dueCount === waiters.length ? waiters : waiters.splice(0, dueCount);
     if (dueWaiters === waiters) this.#waiters = [];
     for (const waiter of dueWaiters) waiter.callback(ErrorCode.NONE);

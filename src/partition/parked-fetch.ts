@@ -92,9 +92,11 @@ class DelayedFetch {
     const { connection, scheduler, maxWaitMs, results, areResultsStale } = this.#options;
     this.#deadline = scheduler.deadlines.after(maxWaitMs, () => this.#end(true));
     trackForConnection(connection, this);
+
     for (const { partition: partitionRequest, sizeInBytes } of results) {
       const partitionOrError = this.#options.findPartition(partitionRequest);
       if (!(partitionOrError instanceof Partition)) return this.#end(true);
+
       this.#statesByPartition.set(partitionOrError, {
         partitionRequest,
         availableBytes: sizeInBytes,
@@ -102,6 +104,8 @@ class DelayedFetch {
       this.#totalBytes += sizeInBytes;
       partitionOrError.addWaitingFetch(this);
     }
+
+    // Records that arrived since the read have woken nobody, and would wait until the deadline.
     if (areResultsStale) {
       for (const partition of this.#statesByPartition.keys()) this.wake(partition);
     }
@@ -119,24 +123,30 @@ class DelayedFetch {
 
   #tryComplete(): void {
     if (this.#hasEnded) return;
+
     const { minBytes, scheduler } = this.#options;
     const timeSlicer = fillsTimeSlice(scheduler.clock, this.#partitionsToCheck.size)
       ? new ClockTimeSlicer(scheduler.clock)
       : undefined;
+
     for (const partition of this.#partitionsToCheck) {
       // The partition stays in `#partitionsToCheck` during the pause, so `wake` starts no second
       // check.
       if (timeSlicer?.shouldYield() === true) {
-        return void scheduler.track(timeSlicer.yieldToEventLoop()).then(() => this.#tryComplete());
+        void scheduler.track(timeSlicer.yieldToEventLoop()).then(() => this.#tryComplete());
+        return;
       }
+
       const state = this.#statesByPartition.get(partition);
       if (state !== undefined) {
         const bytes = this.#measureAvailableBytes(state.partitionRequest, partition);
         if (bytes === undefined) return this.#end(true);
+
         this.#totalBytes += bytes - state.availableBytes;
         state.availableBytes = bytes;
         if (this.#totalBytes >= minBytes) return this.#end(true);
       }
+
       this.#partitionsToCheck.delete(partition);
     }
   }
@@ -155,25 +165,30 @@ class DelayedFetch {
       partitionRequest.fetchOffset < getReadableEndOffset(partition, fetcher) &&
       !isFollowerThrottled(partition, fetcher);
     if (hasReadableRecords && minBytes <= 1) return 1;
+
     const readResult = readPartition(partitionRequest, partition, fetcher, {
       maxBytes: partitionRequest.maxBytes,
       minOneBatch: hasReadableRecords,
     });
+
     // The records are no longer in memory, which happens only to old records. So there are enough
     // bytes.
     if (readResult instanceof Promise) {
       readResult.catch(() => {});
       return undefined;
     }
+
     return needsImmediateResponse(readResult, fetcher) ? undefined : readResult.sizeInBytes;
   }
 
   #end(shouldRespond: boolean): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
+
     this.#deadline?.cancel();
     for (const partition of this.#statesByPartition.keys()) partition.removeWaitingFetch(this);
     delayedFetchesByConnection.get(this.#options.connection)?.delete(this);
+
     if (shouldRespond) this.#options.onReady();
   }
 }
@@ -184,6 +199,7 @@ function trackForConnection(connection: ClosableConnection, delayedFetch: Delaye
     existingFetches.add(delayedFetch);
     return;
   }
+
   const connectionFetches = new Set([delayedFetch]);
   delayedFetchesByConnection.set(connection, connectionFetches);
   connection.onClosed(() => {

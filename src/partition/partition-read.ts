@@ -75,8 +75,8 @@ export interface MultiPartitionReadRequest {
 }
 
 /**
- * Lets a fetch give way to other clients. It passes each pause to `track`, so that a reset waits
- * for the fetch.
+ * Lets a fetch yield to other clients. It passes each pause to `track`, so that a reset waits for
+ * the fetch.
  */
 export interface YieldScheduler {
   readonly clock: SliceClock;
@@ -112,13 +112,11 @@ export class MultiPartitionRead {
   }
 
   async #readRemaining(firstPendingStep: Promise<FetchedData | void>): Promise<FetchedData[]> {
-    for (
-      let pendingStep: typeof firstPendingStep | undefined = firstPendingStep;
-      pendingStep !== undefined;
-      pendingStep = this.#readUntilBlocked()
-    ) {
+    let pendingStep: Promise<FetchedData | void> | undefined = firstPendingStep;
+    while (pendingStep !== undefined) {
       const diskResult = await pendingStep;
       if (diskResult !== undefined) this.#addResult(diskResult);
+      pendingStep = this.#readUntilBlocked();
     }
     return this.#results;
   }
@@ -127,29 +125,28 @@ export class MultiPartitionRead {
   #readUntilBlocked(): Promise<FetchedData | void> | undefined {
     const { length } = this.#partitions;
     const { clock } = this.#scheduler;
+
     for (let index = this.#results.length; index < length; index++) {
       const partitionRequest = this.#partitions[index] as FetchedPartition;
       const limits = {
         maxBytes: Math.min(partitionRequest.maxBytes, this.#remainingBytes),
         minOneBatch: this.#minOneBatch,
       };
-      const result = readPartition(
-        partitionRequest,
-        this.#resolvedPartitions[index] as PartitionOrError,
-        this.#fetcher,
-        limits,
-      );
+      const replica = this.#resolvedPartitions[index] as PartitionOrError;
+      const result = readPartition(partitionRequest, replica, this.#fetcher, limits);
       if (result instanceof Promise) return result;
       this.#addResult(result);
-      // A look at the clock would be a good part of a read that finds no records.
-      if (index === length - 1 || (result.sizeInBytes === 0 && !fillsTimeSlice(clock, length))) {
-        continue;
-      }
+
+      if (index === length - 1) continue;
+      // Checking the time would add much to the cost of a read that finds no records.
+      if (result.sizeInBytes === 0 && !fillsTimeSlice(clock, length)) continue;
+
       this.#timeSlicer ??= new ClockTimeSlicer(clock);
       if (this.#timeSlicer.shouldYield()) {
         return this.#scheduler.track(this.#timeSlicer.yieldToEventLoop());
       }
     }
+
     return undefined;
   }
 
@@ -169,6 +166,7 @@ export function readPartition(
   if (typeof replica === 'number') return buildErrorResult(partitionRequest, replica);
   const error = validateRead(partitionRequest, replica, fetcher);
   if (error !== ErrorCode.NONE) return buildErrorResult(partitionRequest, error);
+
   const { log } = replica;
   const { fetchOffset } = partitionRequest;
   if (fetcher.rackClient !== undefined && replica.isLeader) {
@@ -181,27 +179,37 @@ export function readPartition(
       return buildRedirectResult(partitionRequest, replica, { preferredReadReplica });
     }
   }
+
   if (fetchOffset < log.logStartOffset) {
     return buildErrorResult(partitionRequest, ErrorCode.OFFSET_OUT_OF_RANGE);
   }
+
   if (partitionRequest.lastFetchedEpoch >= 0) {
     const { leaderEpoch, endOffset } = log.endOffsetForEpoch(partitionRequest.lastFetchedEpoch);
     if (leaderEpoch < 0 || endOffset < 0) {
       return buildErrorResult(partitionRequest, ErrorCode.OFFSET_OUT_OF_RANGE);
     }
+
+    // The fetcher has records that this log does not have, and must truncate first. Otherwise its
+    // fetch offset would acknowledge other records at the same offsets.
     if (leaderEpoch < partitionRequest.lastFetchedEpoch || endOffset < fetchOffset) {
       return buildRedirectResult(partitionRequest, replica, {
         divergingEpoch: { epoch: leaderEpoch, endOffset },
       });
     }
   }
+
   if (fetchOffset > log.logEndOffset) {
     return buildErrorResult(partitionRequest, ErrorCode.OFFSET_OUT_OF_RANGE);
   }
+
   if (fetcher.replicaId >= 0 && fetcher.isFetchOffsetRecorded !== true) {
+    // The follower has restarted since it sent this fetch, and may have lost the records. They must
+    // not count towards the high watermark.
     if (fetcher.isReplicaEpochStale === true) {
       return buildErrorResult(partitionRequest, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
+
     replica.recordFollowerFetch({
       brokerId: fetcher.replicaId,
       brokerEpoch: fetcher.replicaEpoch,
@@ -209,12 +217,14 @@ export function readPartition(
       startOffset: partitionRequest.logStartOffset,
     });
   }
+
   const isEmpty =
     fetchOffset >= getReadableEndOffset(replica, fetcher) ||
     (limits.maxBytes <= 0 && !limits.minOneBatch);
   if (isEmpty || isFollowerThrottled(replica, fetcher)) {
     return buildSuccessResult(partitionRequest, replica, fetcher, undefined);
   }
+
   try {
     // An object spread here would add 2.5 % to the cost of a small fetch.
     const { maxBytes, minOneBatch } = limits;
@@ -228,6 +238,7 @@ export function readPartition(
     if (!(logRead instanceof Promise)) {
       return buildSuccessResult(partitionRequest, replica, fetcher, logRead);
     }
+
     return logRead.then(
       (asyncRead) => buildSuccessResult(partitionRequest, replica, fetcher, asyncRead),
       // If the partition has moved to another log directory in the meantime, its old files are
@@ -259,14 +270,16 @@ export function needsImmediateResponse(
 ): boolean {
   if (data.errorCode !== ErrorCode.NONE || data.divergingEpoch !== undefined) return true;
   if (replicaId < 0) return data.preferredReadReplica !== undefined;
+
   // The offsets last returned to the follower are known only if it uses a fetch session.
   if (partition.returnedHighWatermark < 0) return false;
+
   const hasLogStartAdvanced = Number(data.logStartOffset) > partition.returnedLogStartOffset;
-  return (
-    hasLogStartAdvanced ||
-    (replication?.isFetchFromFollowerEnabled === true &&
-      Number(data.highWatermark) > partition.returnedHighWatermark)
-  );
+  if (hasLogStartAdvanced) return true;
+
+  // Consumers that read from the follower see new records only when it has the high watermark.
+  if (replication?.isFetchFromFollowerEnabled !== true) return false;
+  return Number(data.highWatermark) > partition.returnedHighWatermark;
 }
 
 export function getReadableEndOffset(
@@ -286,17 +299,17 @@ function validateRead(
   if (partitionRequest.topicId !== ZERO_UUID && partitionRequest.topicId !== replica.topicId) {
     return ErrorCode.INCONSISTENT_TOPIC_ID;
   }
+
   const { currentLeaderEpoch } = partitionRequest;
   const error = fetcher.canReadFromAnyReplica
     ? replica.checkLeaderEpoch(currentLeaderEpoch)
     : replica.checkLeader(currentLeaderEpoch);
-  if (
-    error !== ErrorCode.NONE ||
-    fetcher.replicaId < 0 ||
-    replica.followers?.has(fetcher.replicaId) === true
-  ) {
-    return error;
-  }
+  if (error !== ErrorCode.NONE) return error;
+
+  const isConsumer = fetcher.replicaId < 0;
+  if (isConsumer || replica.followers?.has(fetcher.replicaId) === true) return ErrorCode.NONE;
+
+  // The follower may know of a reassignment that has not reached this broker yet, so it may retry.
   return currentLeaderEpoch < 0 ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_LEADER_EPOCH;
 }
 

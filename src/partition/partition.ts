@@ -134,6 +134,7 @@ export class Partition {
     this.#replicaControl = options.replicaControl;
     this.#trafficHooks = options.trafficHooks;
     this.worstCaseDelays = options.worstCaseDelays;
+
     if (typeof options.log === 'number') this.#failure = options.log;
     else this.#attachLog(options.log);
   }
@@ -141,6 +142,7 @@ export class Partition {
   #attachLog(log: Log): void {
     this.#log = log;
     log.onWritten((failure) => {
+      // After a move to another directory, the old log no longer concerns this partition.
       if (this.#log !== log) return;
       if (failure === undefined) this.#onLogWritten();
       else this.fail(ErrorCode.KAFKA_STORAGE_ERROR);
@@ -153,10 +155,12 @@ export class Partition {
    */
   replaceLog(futureLog: Log): void {
     this.#attachLog(futureLog);
+
     // The leader epoch is not copied if it has no records.
     if (this.#epochStartOffset >= 0) {
       futureLog.leaderEpochs.assign(this.leaderEpoch, this.#epochStartOffset);
     }
+
     this.#onLogWritten();
   }
 
@@ -262,9 +266,13 @@ export class Partition {
   #append(records: Buffer, options: PartitionAppendOptions): AppendResult {
     if (this.#failure !== ErrorCode.NONE) return buildAppendFailure(this.#failure, null);
     if (!this.isLeader) return buildAppendFailure(ErrorCode.NOT_LEADER_OR_FOLLOWER, null);
+
+    // With too few in-sync replicas, the records cannot be committed. If they were appended all the
+    // same, the producer's retries could duplicate them.
     if (options.requiredAcks === ACKS_ALL && this.isr.length < this.effectiveMinIsr) {
       return buildAppendFailure(ErrorCode.NOT_ENOUGH_REPLICAS, null);
     }
+
     return this.log.append(records, {
       leaderEpoch: this.leaderEpoch,
       origin: options.origin,
@@ -314,6 +322,9 @@ export class Partition {
     if (currentLeaderEpoch === NO_EPOCH || currentLeaderEpoch === this.leaderEpoch) {
       return ErrorCode.NONE;
     }
+
+    // With an older epoch, the sender has missed an election and may have truncated records in its
+    // view of the log. With a newer epoch, it is this broker that is behind.
     return currentLeaderEpoch < this.leaderEpoch
       ? ErrorCode.FENCED_LEADER_EPOCH
       : ErrorCode.UNKNOWN_LEADER_EPOCH;
@@ -322,6 +333,7 @@ export class Partition {
   /** Returns the error for a request that must go to the leader at this epoch, or NONE. */
   checkLeader(currentLeaderEpoch: number): ErrorCode {
     if (this.#failure !== ErrorCode.NONE) return this.#failure;
+
     const error = this.checkLeaderEpoch(currentLeaderEpoch);
     if (error !== ErrorCode.NONE) return error;
     return this.isLeader ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -333,15 +345,20 @@ export class Partition {
   deleteRecordsBefore(offset: number): ErrorCode {
     const error = this.checkLeader(NO_EPOCH);
     if (error !== ErrorCode.NONE) return error;
+
     const { cleanupPolicy } = this.log.config;
     if (cleanupPolicy.includes('compact') && !cleanupPolicy.includes('delete')) {
       return ErrorCode.POLICY_VIOLATION;
     }
+
+    // Uncommitted records must stay: followers may still need them, and the next leader's log may
+    // end below them.
     const newStartOffset = offset === HIGH_WATERMARK_SENTINEL ? this.log.highWatermark : offset;
     if (newStartOffset < 0 || newStartOffset > this.log.highWatermark) {
       return ErrorCode.OFFSET_OUT_OF_RANGE;
     }
     if (newStartOffset <= this.log.logStartOffset) return ErrorCode.NONE;
+
     this.log.advanceLogStartOffset(newStartOffset);
     // Waiting fetches must return now, because they tell followers the new log start offset.
     // `onLowWatermarkReached` waits for the followers.
@@ -364,6 +381,7 @@ export class Partition {
     const { logStartOffset } = this.log;
     const replicaControl = this.#replicaControl;
     if (this.#isrTracker === undefined || replicaControl === undefined) return logStartOffset;
+
     return this.#isrTracker.computeLowWatermark(logStartOffset, (id) =>
       replicaControl.isEligible(id, NO_EPOCH),
     );
@@ -398,9 +416,11 @@ export class Partition {
    */
   applyLeaderAndIsr(leaderAndIsr: LeaderAndIsr): void {
     const previousState = this.#leaderAndIsr;
+    // An outdated state could make this broker lead again after it has been replaced.
     if (leaderAndIsr.partitionEpoch < previousState.partitionEpoch) return;
     this.#leaderAndIsr = leaderAndIsr;
     if (this.#failure !== ErrorCode.NONE) return;
+
     if (leaderAndIsr.leader === this.#nodeId) {
       const isNewEpoch =
         leaderAndIsr.leaderEpoch !== previousState.leaderEpoch ||
@@ -409,17 +429,16 @@ export class Partition {
       this.#updateIsrTracker(leaderAndIsr, isNewEpoch);
       this.advanceHighWatermark();
     } else if (previousState.leader === this.#nodeId) {
-      // Callbacks fail only if this broker was the leader. The callbacks of a follower keep waiting
-      // when the leader changes.
+      // The next leader may lack the records that producers wait for, so these must not be
+      // acknowledged. Only a leader's callbacks fail: those of a follower keep waiting.
       this.#epochStartOffset = -1;
       this.#failWaiters(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
-    if (
+
+    const hasLeaderChanged =
       leaderAndIsr.leader !== previousState.leader ||
-      leaderAndIsr.leaderEpoch !== previousState.leaderEpoch
-    ) {
-      this.wakeWaitingFetches();
-    }
+      leaderAndIsr.leaderEpoch !== previousState.leaderEpoch;
+    if (hasLeaderChanged) this.wakeWaitingFetches();
   }
 
   /**
@@ -428,6 +447,7 @@ export class Partition {
    */
   fail(failure: ErrorCode): void {
     if (this.#failure !== ErrorCode.NONE) return;
+
     this.#failure = failure;
     this.#failWaiters(failure);
     this.wakeWaitingFetches();
@@ -445,12 +465,10 @@ export class Partition {
       this.#isrTracker = undefined;
       return;
     }
+
     this.#isrTracker ??= new IsrTracker(this.#nodeId);
-    this.#isrTracker.applyLeaderAndIsr(
-      leaderAndIsr,
-      isNewEpoch,
-      this.#replicaControl.clock.monotonic(),
-    );
+    const nowMs = this.#replicaControl.clock.monotonic();
+    this.#isrTracker.applyLeaderAndIsr(leaderAndIsr, isNewEpoch, nowMs);
   }
 
   /**
@@ -459,11 +477,13 @@ export class Partition {
   recordFollowerFetch(fetch: FollowerFetch): boolean {
     const replicaControl = this.#replicaControl;
     if (this.#isrTracker === undefined || replicaControl === undefined) return false;
+
     const { log } = this;
     const endOffset = log.writtenOffset;
-    if (!this.#isrTracker.recordFollowerFetch(fetch, endOffset, replicaControl.clock.monotonic())) {
-      return false;
-    }
+    const nowMs = replicaControl.clock.monotonic();
+    const isReplica = this.#isrTracker.recordFollowerFetch(fetch, endOffset, nowMs);
+    if (!isReplica) return false;
+
     const leaderOffsets = {
       startOffset: log.logStartOffset,
       endOffset,
@@ -476,6 +496,7 @@ export class Partition {
       replicaControl.isEligible,
     );
     if (proposal !== undefined) replicaControl.alterIsr(this, proposal);
+
     this.advanceHighWatermark();
     if (this.#lowWatermarkWaiters.size > 0) {
       this.#lowWatermarkWaiters.notifyReached(this.lowWatermark);
@@ -485,19 +506,16 @@ export class Partition {
 
   checkFollowers(): void {
     const replicaControl = this.#replicaControl;
-    if (
-      this.#isrTracker === undefined ||
-      replicaControl === undefined ||
-      this.#failure !== ErrorCode.NONE
-    ) {
-      return;
-    }
+    if (this.#isrTracker === undefined || replicaControl === undefined) return;
+    if (this.#failure !== ErrorCode.NONE) return;
+
     const proposal = this.#isrTracker.proposeShrink(
       this.log.writtenOffset,
       replicaControl.maxLagMs,
       replicaControl.clock.monotonic(),
     );
     if (proposal !== undefined) replicaControl.alterIsr(this, proposal);
+
     // A replica that was about to join the ISR may have stopped. The high watermark then no longer
     // waits for it.
     this.advanceHighWatermark();
@@ -515,10 +533,11 @@ export class Partition {
   async truncate(offset: number): Promise<void> {
     const { log } = this;
     const isOutsideLog = offset < log.logStartOffset || offset > log.logEndOffset;
-    await this.#trackTruncation(
-      offset,
-      isOutsideLog ? log.truncateFullyAndStartAt(offset) : log.truncateTo(offset),
-    );
+
+    const truncation = isOutsideLog ? log.truncateFullyAndStartAt(offset) : log.truncateTo(offset);
+    await this.#trackTruncation(offset, truncation);
+
+    // New records will reach the awaited offsets, which would acknowledge the truncated ones.
     if (this.isLeader) {
       for (const waiters of [this.#writeWaiters, this.#commitWaiters]) {
         waiters.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -529,6 +548,7 @@ export class Partition {
   async #trackTruncation(offset: number, truncation: Promise<void>): Promise<void> {
     this.#pendingTruncation = truncation;
     this.onTruncation?.(offset);
+
     try {
       await truncation;
     } finally {
@@ -552,12 +572,13 @@ export class Partition {
     const { log } = this;
     const newHighWatermark = Math.min(offset, log.writtenOffset);
     if (newHighWatermark <= log.highWatermark) return;
+
     log.setHighWatermark(newHighWatermark);
     this.wakeWaitingFetches();
   }
 
   #beginEpoch(leaderEpoch: number): void {
-    // The leader's log defines which records exist.
+    // A leader cannot fetch missing records from anyone, so a gap in its log is now final.
     this.log.clearGapOffset();
     this.#epochStartOffset = this.log.logEndOffset;
     this.log.leaderEpochs.assign(leaderEpoch, this.#epochStartOffset);
@@ -565,6 +586,7 @@ export class Partition {
 
   #onLogWritten(): void {
     if (this.#failure !== ErrorCode.NONE) return;
+
     this.#writeWaiters.notifyReached(this.log.writtenOffset);
     this.advanceHighWatermark();
     // The high watermark advances only when followers have fetched the new records.
@@ -573,29 +595,33 @@ export class Partition {
 
   advanceHighWatermark(): void {
     if (!this.isLeader) return;
+
     const { log } = this;
     const offset =
       this.#isrTracker === undefined
         ? this.#computeSoleReplicaHighWatermark()
         : this.#computeReplicatedHighWatermark(this.#isrTracker);
+    // It never goes back, since producers and consumers already rely on the records below it.
     if (offset === undefined || offset <= log.highWatermark) return;
+
     const allowedOffset =
       this.worstCaseDelays?.highWatermark(this, offset, this.#commitWaiters.size > 0) ?? offset;
     if (allowedOffset <= log.highWatermark) return;
+
     log.setHighWatermark(allowedOffset);
     this.#commitWaiters.notifyReached(log.highWatermark);
     this.wakeWaitingFetches();
   }
 
   #computeSoleReplicaHighWatermark(): number | undefined {
-    return this.isr.length === 1 && this.isr[0] === this.#nodeId
-      ? this.log.writtenOffset
-      : undefined;
+    const isOnlyInSyncReplica = this.isr.length === 1 && this.isr[0] === this.#nodeId;
+    return isOnlyInSyncReplica ? this.log.writtenOffset : undefined;
   }
 
   #computeReplicatedHighWatermark(isrTracker: IsrTracker): number | undefined {
     const replicaControl = this.#replicaControl;
     if (replicaControl === undefined) return undefined;
+
     const { clock, maxLagMs, isEligible } = replicaControl;
     const minInsyncReplicas = this.effectiveMinIsr;
     const nowMs = clock.monotonic();

@@ -102,6 +102,7 @@ export class Partitions {
     this.deadlines = new Deadlines(options.clock);
     this.nodeId = options.nodeId;
     this.worstCaseDelays = options.worstCaseDelays;
+
     this.#replicaDirectories = new ReplicaDirectories(options.directories);
     this.#assignReplicaToDirectory =
       options.assignReplicaToDirectory ?? (() => Promise.resolve(undefined));
@@ -112,6 +113,7 @@ export class Partitions {
       maxConcurrentMoves: options.maxConcurrentMoves ?? 1,
       maxBytesPerSecond: options.maxMoveBytesPerSecond ?? (() => Number.MAX_SAFE_INTEGER),
     });
+
     this.#replication = options.replication;
     this.#newReplicas = new NewReplicas({
       nodeId: options.nodeId,
@@ -206,9 +208,11 @@ export class Partitions {
       wasDeleted: createDeletedTopicCheck(metadataLog, timeSlicer),
     };
     await openExistingLogs(existingLogsOptions);
+
     for (const topic of image.topicsByName.values()) {
       await this.#applyPartitions(topic, topic.partitions.values(), timeSlicer);
     }
+
     for (const existingFutureLog of listFutureLogs(existingLogsOptions)) {
       await this.#resumeMove(existingFutureLog);
     }
@@ -216,13 +220,10 @@ export class Partitions {
 
   async #resumeMove({ futureLog, directory }: ExistingFutureLog): Promise<void> {
     const partition = this.find(futureLog.topic, futureLog.partition);
-    if (
-      partition === undefined ||
-      partition.failure !== ErrorCode.NONE ||
-      directory.failure !== undefined
-    ) {
-      return;
-    }
+    if (partition === undefined || partition.failure !== ErrorCode.NONE) return;
+    if (directory.failure !== undefined) return;
+
+    // A future log in the partition's own directory is left from an earlier move, and has no use.
     if (this.#replicaDirectories.get(partition) === directory) await directory.retire(futureLog);
     else this.#moves.begin(partition, directory, futureLog);
   }
@@ -266,34 +267,35 @@ export class Partitions {
 
   async #alterLogDir(topic: string, index: number, path: string): Promise<ErrorCode> {
     if (!isFutureDirectoryNameShortEnough(topic, index)) return ErrorCode.INVALID_TOPIC_EXCEPTION;
+
     const destination = this.#replicaDirectories.directories.find(
       (directory) => directory.path === path,
     );
     if (destination === undefined) return ErrorCode.LOG_DIR_NOT_FOUND;
     if (destination.failure !== undefined) return ErrorCode.KAFKA_STORAGE_ERROR;
     if (destination.isCordoned) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
+
     const partition = this.find(topic, index);
     if (partition?.failure === ErrorCode.KAFKA_STORAGE_ERROR) return ErrorCode.KAFKA_STORAGE_ERROR;
+
     const currentDirectory =
       partition === undefined ? undefined : this.#replicaDirectories.get(partition);
     const activeMoveDestination =
       partition === undefined ? undefined : this.#moves.destinationOf(partition);
-    if (
-      partition !== undefined &&
-      activeMoveDestination !== undefined &&
-      activeMoveDestination !== destination
-    ) {
-      await this.#moves.cancel(partition);
-    }
-    if (currentDirectory !== destination && activeMoveDestination !== destination) {
-      this.#replicaDirectories.setPreferredDirectory(topic, index, destination);
-    }
+
+    const isMovingElsewhere =
+      activeMoveDestination !== undefined && activeMoveDestination !== destination;
+    if (partition !== undefined && isMovingElsewhere) await this.#moves.cancel(partition);
+
+    const needsMove = currentDirectory !== destination && activeMoveDestination !== destination;
+    if (needsMove) this.#replicaDirectories.setPreferredDirectory(topic, index, destination);
+
     if (partition === undefined || partition.failure !== ErrorCode.NONE) {
       return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
-    if (currentDirectory === destination || activeMoveDestination === destination) {
-      return ErrorCode.NONE;
-    }
+    if (!needsMove) return ErrorCode.NONE;
+
+    // An offline directory may hold a future log of this partition, which would then have two.
     if (this.#replicaDirectories.hasOfflineDirectory) return ErrorCode.KAFKA_STORAGE_ERROR;
     return this.#beginMove(partition, destination);
   }
@@ -301,12 +303,9 @@ export class Partitions {
   async #beginMove(partition: Partition, destination: LogDirectory): Promise<ErrorCode> {
     const { topic, index, topicId } = partition;
     try {
-      const futureLog = await destination.createFuture(
-        topic,
-        index,
-        topicId,
-        this.#logConfigs.get(topic),
-      );
+      const config = this.#logConfigs.get(topic);
+      const futureLog = await destination.createFuture(topic, index, topicId, config);
+
       this.#replicaDirectories.clearPreferredDirectory(topic, index);
       this.#moves.begin(partition, destination, futureLog);
       return ErrorCode.NONE;
@@ -330,13 +329,13 @@ export class Partitions {
       const timeSlicer = new ClockTimeSlicer(this.clock);
       for (const change of changes) {
         const { topic, partitions } = extractNewPartitions(change);
-        if (
-          topic === undefined ||
-          (change.kind === 'topicCreated' &&
-            this.#partitionsByTopicName.get(topic.name)?.some(Boolean))
-        ) {
-          continue;
-        }
+        if (topic === undefined) continue;
+
+        const isNameStillInUse =
+          change.kind === 'topicCreated' &&
+          this.#partitionsByTopicName.get(topic.name)?.some(Boolean);
+        if (isNameStillInUse) continue;
+
         await this.#newReplicas.preparePartitions(
           topic,
           this.#filterLocalReplicas(partitions),
@@ -367,6 +366,7 @@ export class Partitions {
     const remainingChanges = changes.filter(
       (change) => change.kind !== 'topicDeleted' && !this.#publishPreparedPartitions(change),
     );
+
     const timeSlicer = new ClockTimeSlicer(this.clock);
     await this.#enqueueChange(
       () => this.#applyAll(deletedPartitions, remainingChanges, timeSlicer),
@@ -387,9 +387,13 @@ export class Partitions {
       await this.#takeOffline(partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
       if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
+
+    // The logs can wait until after the reply only if no other change follows, since a new topic
+    // may need the names of their directories.
     if (remainingChanges.length === 0 && deletedPartitions.length > MAX_RENAMES_BEFORE_REPLY) {
       return deletedPartitions;
     }
+
     await this.#deleteLogs(deletedPartitions, timeSlicer);
     for (const change of remainingChanges) await this.#applyChange(change, timeSlicer);
     return [];
@@ -417,15 +421,18 @@ export class Partitions {
           timeSlicer,
           this.#getRestoredLogs(change),
         );
+
       case 'partitionChanged':
         if (!change.partition.replicas.includes(this.nodeId)) {
           return this.#removeReplica(change.topic, change.partition.index);
         }
         return this.#applyPartitions(change.topic, [change.partition], timeSlicer);
+
       case 'configsChanged':
         return this.#reloadLogConfigs(
           change.resource.type === ConfigResourceType.TOPIC ? change.resource.name : undefined,
         );
+
       default:
         return;
     }
@@ -454,6 +461,7 @@ export class Partitions {
     const missingImages = localImages.filter(
       ({ index }) => this.findById(topic.id, index) === undefined,
     );
+
     if (missingImages.length > 0) {
       await this.#newReplicas.preparePartitions(
         topic,
@@ -464,11 +472,14 @@ export class Partitions {
       );
       this.#register(topic, this.#newReplicas.takeAll(topic.id, missingImages) ?? []);
     }
+
+    // A new leader epoch begins at the log end offset, which a running truncation may still lower.
     const listPendingTruncations = (): readonly Promise<void>[] =>
       localImages
         .map(({ index }) => this.findById(topic.id, index)?.pendingTruncation)
         .filter((truncation) => truncation !== undefined);
     while (listPendingTruncations().length > 0) await Promise.allSettled(listPendingTruncations());
+
     this.#applyLeaderAndIsr(topic, localImages);
   }
 
@@ -484,11 +495,14 @@ export class Partitions {
   #publishPreparedPartitions(change: MetadataChange): boolean {
     const { topic, partitions } = extractNewPartitions(change);
     if (topic === undefined) return false;
+
     const localImages = this.#filterLocalReplicas(partitions);
     const preparedPartitions = this.#newReplicas.takeAll(topic.id, localImages);
     if (preparedPartitions === undefined) return false;
+
     this.#register(topic, preparedPartitions);
     if (!this.#listenersByTopic.has(topic.name)) return false;
+
     this.#applyLeaderAndIsr(topic, localImages);
     return true;
   }
@@ -498,33 +512,34 @@ export class Partitions {
     for (const image of images) {
       const partition = this.findById(topic.id, image.index);
       if (partition === undefined) {
-        throw new Error(
-          `partition ${formatPartitionName(topic.name, image.index)} was not created`,
-        );
+        const partitionName = formatPartitionName(topic.name, image.index);
+        throw new Error(`partition ${partitionName} was not created`);
       }
+
       this.#recordDirectory(partition, image);
       const previousEpoch = partition.leaderEpoch;
       partition.applyLeaderAndIsr(image);
+
+      const isNewEpoch = partition.leaderEpoch !== previousEpoch;
       if (!partition.isLeader) {
         this.#resign(partition);
-      } else if (
-        !this.#leaderPartitions.has(partition) ||
-        partition.leaderEpoch !== previousEpoch
-      ) {
+      } else if (!this.#leaderPartitions.has(partition) || isNewEpoch) {
         this.#leaderPartitions.add(partition);
         const electionDelay = this.worstCaseDelays?.delayCoordinatorElection(topic.name);
         if (electionDelay === undefined) this.#announceLeader(partition);
         else void electionDelay.whenElapsed.then(() => this.#announceLeader(partition));
       }
+
       this.#replication?.update(partition);
     }
   }
 
   #announceLeader(partition: Partition): void {
-    if (this.#leaderPartitions.has(partition)) {
-      for (const listener of this.#listenersByTopic.get(partition.topic) ?? []) {
-        listener.onLeader(partition);
-      }
+    // The broker may have resigned while the announcement was delayed.
+    if (!this.#leaderPartitions.has(partition)) return;
+
+    for (const listener of this.#listenersByTopic.get(partition.topic) ?? []) {
+      listener.onLeader(partition);
     }
   }
 
@@ -541,13 +556,9 @@ export class Partitions {
   #recordDirectory(partition: Partition, image: PartitionImage): void {
     const currentDirectory = this.#replicaDirectories.get(partition);
     const recordedDirectoryId = directoryOf(image, this.nodeId);
-    if (
-      currentDirectory === undefined ||
-      currentDirectory.failure !== undefined ||
-      currentDirectory.directoryId === recordedDirectoryId
-    ) {
-      return;
-    }
+    if (currentDirectory === undefined || currentDirectory.failure !== undefined) return;
+    if (currentDirectory.directoryId === recordedDirectoryId) return;
+
     if (this.#moves.destinationOf(partition)?.directoryId === recordedDirectoryId) return;
     this.#assignDirectory(partition, currentDirectory.directoryId);
   }
@@ -557,8 +568,8 @@ export class Partitions {
   }
 
   /**
-   * Handlers lose all the partitions in one step. Requests that already wait for a partition then
-   * fail in slices.
+   * Hides all partitions of the topic from the handlers in one step. Requests that already wait for
+   * a partition then fail in slices.
    */
   #unregister({ id, name }: TopicImage): readonly Partition[] {
     const partitions = this.#partitionsByTopicId.get(id) ?? [];
@@ -570,14 +581,17 @@ export class Partitions {
 
   async #deleteLogs(partitions: readonly Partition[], timeSlicer: TimeSlicer): Promise<void> {
     if (partitions.length === 0) return;
-    // The reply goes first.
+
+    // Lets the response to a large deletion be sent before the directories are renamed.
     if (partitions.length > MAX_RENAMES_BEFORE_REPLY) await timeSlicer.yieldToEventLoop();
+
     for (const directory of this.#replicaDirectories.directories) {
       const partitionsInDirectory = partitions.filter(
         (partition) => this.#replicaDirectories.get(partition) === directory,
       );
       await runIgnoringDiskFailure(() => directory.prepareToDelete(partitionsInDirectory));
     }
+
     for (const partition of partitions) {
       await this.#deleteLog(partition);
       if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
@@ -588,12 +602,11 @@ export class Partitions {
   async #removeReplica({ id, name }: TopicImage, index: number): Promise<void> {
     const partition = this.findById(id, index);
     if (partition === undefined) return;
-    for (const partitions of [
-      this.#partitionsByTopicId.get(id),
-      this.#partitionsByTopicName.get(name),
-    ]) {
-      delete partitions?.[index];
-    }
+
+    delete this.#partitionsByTopicId.get(id)?.[index];
+    delete this.#partitionsByTopicName.get(name)?.[index];
+
+    // Replication and moves stop first, so that nothing appends to the log while it is deleted.
     await this.#takeOffline(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     await this.#deleteLog(partition);
   }
@@ -609,6 +622,7 @@ export class Partitions {
     const directory = this.#replicaDirectories.get(partition);
     this.#replicaDirectories.set(partition, undefined);
     if (directory === undefined || directory.failure !== undefined) return;
+
     // If the disk fails, the topic is deleted all the same, and later changes must still be
     // applied.
     await runIgnoringDiskFailure(() => directory.delete(partition.topic, partition.index));
@@ -620,17 +634,19 @@ export class Partitions {
    */
   async #reloadLogConfigs(topic: string | undefined): Promise<void> {
     this.#logConfigs.invalidate(topic);
-    for (const partition of topic === undefined
-      ? this.listAll()
-      : (this.#partitionsByTopicName.get(topic) ?? [])) {
+
+    const partitions =
+      topic === undefined ? this.listAll() : (this.#partitionsByTopicName.get(topic) ?? []);
+    for (const partition of partitions) {
       if (partition === undefined || partition.failure !== ErrorCode.NONE) continue;
+
       const config = this.#logConfigs.get(partition.topic);
       if (config.compressionType === 'zstd') await prepareToCompress(ZSTD);
+
       partition.log.updateConfig(config);
-      this.#moves
-        .destinationOf(partition)
-        ?.future(partition.topic, partition.index)
-        ?.updateConfig(config);
+      const moveDestination = this.#moves.destinationOf(partition);
+      const futureLog = moveDestination?.future(partition.topic, partition.index);
+      futureLog?.updateConfig(config);
     }
   }
 

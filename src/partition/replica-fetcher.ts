@@ -92,6 +92,10 @@ interface PartitionFetchState {
 const RESOLVED_PROMISE = Promise.resolve();
 /** A fetch that does not wait for new records takes less time than this. */
 const SHORT_WAIT_MS = 5;
+/** Followed by 1, because epoch 0 opens a new session. */
+const MAX_SESSION_EPOCH = 0x7fff_ffff;
+/** Longest wait of the fetch loop while no partition may be fetched. */
+const MAX_IDLE_WAIT_MS = 100;
 
 export class ReplicaFetcher {
   readonly #options: ReplicaFetcherOptions;
@@ -128,8 +132,10 @@ export class ReplicaFetcher {
       fetchOffset: undefined,
       lastSentRequest: undefined,
     });
+
     this.#endBackoff?.();
     if (this.#isRunning) return this.#interruptSoon();
+
     this.#isRunning = true;
     // The first fetch starts at the end of this turn of the event loop, so that it includes all
     // partitions that are added until then. Partitions added later have to wait for the response.
@@ -150,8 +156,8 @@ export class ReplicaFetcher {
   }
 
   /**
-   * Otherwise, acks=all requests to a partition with a new leader would wait for up to
-   * replica.fetch.wait.max.ms.
+   * Ends a waiting fetch, which lacks the partitions added since. Otherwise, acks=all requests to a
+   * partition with a new leader would wait for up to replica.fetch.wait.max.ms.
    */
   #interruptSoon(): void {
     if (!this.#isFetching) return;
@@ -163,6 +169,7 @@ export class ReplicaFetcher {
   async #fetch(request: Request): Promise<FetchResponse | undefined> {
     this.#isFetching = true;
     const response = await this.#options.leader.fetch(request);
+
     this.#isFetching = false;
     this.#interruptTimer?.cancel();
     this.#interruptTimer = undefined;
@@ -176,16 +183,22 @@ export class ReplicaFetcher {
         await this.#backOff(nextFetchDelayMs);
         continue;
       }
+
       this.#forgottenPartitions.clear();
       const response = await this.#fetch(request);
       if (this.#isStopped) return;
+
+      // It is unknown what the leader's session contains now, so the next fetch has to be a full
+      // one.
       if (response === undefined || response.errorCode !== ErrorCode.NONE) {
         this.#endSession();
         continue;
       }
+
       this.#continueSession(response.sessionId);
       await this.#processResponse(response);
     }
+
     // This runs in the same turn of the event loop as the last check of `size`, so that a later
     // `addPartition` starts a new loop.
     this.#isRunning = false;
@@ -206,15 +219,16 @@ export class ReplicaFetcher {
     const partitionsByTopicId = new Map<string, PartitionRequest[]>();
     let readyPartitionCount = 0;
     let nextFetchDelayMs = Number.POSITIVE_INFINITY;
+
     for (const [key, fetchState] of this.#fetchStatesByKey) {
       const { partition, leaderEpoch } = fetchState;
       if (fetchState.backoffUntilMs > nowMs) {
         nextFetchDelayMs = Math.min(nextFetchDelayMs, fetchState.backoffUntilMs - nowMs);
-      }
-      // The leader adds a follower to the ISR only when a fetch arrives.
-      else if (!partition.isr.includes(nodeId)) {
+      } else if (!partition.isr.includes(nodeId)) {
+        // The leader adds a follower to the ISR only when a fetch arrives.
         nextFetchDelayMs = Math.min(nextFetchDelayMs, computeRetryDelayMs(fetchState, nowMs));
       }
+
       const isReady =
         fetchState.backoffUntilMs <= nowMs &&
         partition.failure === ErrorCode.NONE &&
@@ -225,7 +239,10 @@ export class ReplicaFetcher {
         fetchState.lastSentRequest = undefined;
         continue;
       }
+
       readyPartitionCount++;
+      // The leader takes the fetch offset as an acknowledgement of all earlier records, so it must
+      // pass neither a gap nor records that are only queued.
       const { writtenOffset, gapOffset, logStartOffset, leaderEpochs } = partition.log;
       const fetchOffset = gapOffset ?? writtenOffset;
       const lastFetchedEpoch =
@@ -233,12 +250,14 @@ export class ReplicaFetcher {
           ? leaderEpochs.latestEpoch
           : leaderEpochs.findEpochForOffset(gapOffset - 1);
       fetchState.fetchOffset = fetchOffset;
+
       const { lastSentRequest } = fetchState;
       const isUnchangedInSession =
         lastSentRequest?.fetchOffset === fetchOffset &&
         lastSentRequest.logStartOffset === logStartOffset &&
         lastSentRequest.lastFetchedEpoch === lastFetchedEpoch;
       if (isUnchangedInSession) continue;
+
       this.#forgottenPartitions.delete(key);
       fetchState.lastSentRequest = {
         partition: partition.index,
@@ -250,6 +269,7 @@ export class ReplicaFetcher {
       };
       appendToMultiMap(partitionsByTopicId, partition.topicId, fetchState.lastSentRequest);
     }
+
     const request = {
       maxWaitMs: Math.min(maxWaitMs, Math.ceil(nextFetchDelayMs)),
       minBytes,
@@ -272,6 +292,7 @@ export class ReplicaFetcher {
     for (const { topicId, index } of this.#forgottenPartitions.values()) {
       appendToMultiMap(partitionsByTopicId, topicId, index);
     }
+
     return [...partitionsByTopicId].map(([topicId, partitions]) => ({
       topic: '',
       topicId,
@@ -290,22 +311,28 @@ export class ReplicaFetcher {
   #continueSession(sessionId: number): void {
     this.#sessionId = sessionId;
     if (sessionId === NO_SESSION) this.#endSession();
-    else this.#sessionEpoch = this.#sessionEpoch === 0x7fff_ffff ? 1 : this.#sessionEpoch + 1;
+    else if (this.#sessionEpoch === MAX_SESSION_EPOCH) this.#sessionEpoch = 1;
+    else this.#sessionEpoch++;
   }
 
   async #processResponse(response: FetchResponse): Promise<void> {
     const pendingWrites: Promise<void>[] = [];
     let sharedBuffer: Buffer | undefined;
+
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
         if (data.records !== null && data.records.length > 0) sharedBuffer = data.records;
+
         const fetchState = this.#fetchStatesByKey.get(toPartitionKey(topicId, data.partitionIndex));
         if (fetchState === undefined || !isResponseApplicable(fetchState)) continue;
+
         const handleError = (error: unknown): void => {
           if (!(error instanceof StorageFailure)) this.#markFailed(fetchState.partition, error);
         };
+
         try {
-          if (await this.#processPartitionData(fetchState, data)) {
+          const hasValidOffsets = await this.#processPartitionData(fetchState, data);
+          if (hasValidOffsets) {
             pendingWrites.push(this.#applyLeaderOffsets(fetchState, data).catch(handleError));
           }
         } catch (error) {
@@ -313,6 +340,7 @@ export class ReplicaFetcher {
         }
       }
     }
+
     // All records of a response share the same memory. The logs have retained the parts that they
     // still need.
     if (sharedBuffer !== undefined) releaseBuffer(sharedBuffer);
@@ -343,23 +371,39 @@ export class ReplicaFetcher {
     const { log } = partition;
     const { epoch, endOffset } = data.divergingEpoch;
     const isOutOfRange = data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE;
+
+    // The records after a gap are dropped only when a leader responds. Until then, this replica may
+    // have their only copy.
     if (log.gapOffset !== undefined && (isOutOfRange || data.errorCode === ErrorCode.NONE)) {
       await this.#truncateAtGap(partition, log.gapOffset);
       return false;
     }
-    if (isOutOfRange) await this.#handleOutOfRange(fetchState);
-    else if (data.errorCode !== ErrorCode.NONE) this.#backOffPartition(fetchState);
-    else if (epoch >= 0) await this.#truncate(partition, epoch, Number(endOffset));
-    if (data.errorCode !== ErrorCode.NONE || epoch >= 0) return false;
-    const { records } = data;
-    if (records !== null && records.length > 0) {
-      if (isLogStartInsideFirstBatch(log, records, Number(data.logStartOffset))) {
-        await partition.truncate(readBaseOffset(records));
-      }
-      if (partition.leaderEpoch !== fetchState.leaderEpoch) return false;
-      appendAsFollower(log, records, fetchState.leaderEpoch);
-      this.#options.onBytesFetched?.(partition, records.length);
+
+    if (data.errorCode !== ErrorCode.NONE) {
+      if (isOutOfRange) await this.#handleOutOfRange(fetchState);
+      else this.#backOffPartition(fetchState);
+      return false;
     }
+
+    // This replica has records that the leader lacks. If they stayed, the two logs would have
+    // different records at the same offsets.
+    const hasDiverged = epoch >= 0;
+    if (hasDiverged) {
+      await this.#truncate(partition, epoch, Number(endOffset));
+      return false;
+    }
+
+    const { records } = data;
+    if (records === null || records.length === 0) return true;
+
+    if (isLogStartInsideFirstBatch(log, records, Number(data.logStartOffset))) {
+      await partition.truncate(readBaseOffset(records));
+    }
+    // The leader may have changed during that truncation, and the new one may lack these records.
+    if (partition.leaderEpoch !== fetchState.leaderEpoch) return false;
+
+    appendAsFollower(log, records, fetchState.leaderEpoch);
+    this.#options.onBytesFetched?.(partition, records.length);
     return true;
   }
 
@@ -370,14 +414,15 @@ export class ReplicaFetcher {
       `${truncationMessage}, where a power failure may have left a gap: the records are fetched again`,
       'warn',
     );
+
     await partition.truncate(offset);
     partition.log.clearGapOffset();
   }
 
   #backOffPartition(fetchState: PartitionFetchState): void {
     const nowMs = this.#options.clock.monotonic();
-    fetchState.backoffUntilMs =
-      nowMs + Math.min(this.#options.backoffMs, computeRetryDelayMs(fetchState, nowMs));
+    const delayMs = Math.min(this.#options.backoffMs, computeRetryDelayMs(fetchState, nowMs));
+    fetchState.backoffUntilMs = nowMs + delayMs;
   }
 
   /** These offsets must not be skipped, because the leader returns each change only once. */
@@ -387,8 +432,10 @@ export class ReplicaFetcher {
   ): Promise<void> {
     await waitUntilWritten(partition);
     if (partition.failure !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) return;
+
     const { log } = partition;
     partition.adoptLeaderHighWatermark(Number(data.highWatermark));
+
     const startOffset = Number(data.logStartOffset);
     if (startOffset > log.logStartOffset && startOffset <= log.highWatermark) {
       log.advanceLogStartOffset(startOffset);
@@ -404,6 +451,7 @@ export class ReplicaFetcher {
     const localEpochEnd = log.endOffsetForEpoch(epoch);
     const localEndOffset =
       localEpochEnd.leaderEpoch < 0 ? log.logEndOffset : localEpochEnd.endOffset;
+
     // This is needed even at the log end offset, where it removes the epoch of a leader that has
     // appended nothing.
     await this.#truncateTo(partition, Math.min(endOffset, localEndOffset));
@@ -426,6 +474,7 @@ export class ReplicaFetcher {
         'warn',
       );
     }
+
     return partition.truncate(offset);
   }
 
@@ -435,9 +484,11 @@ export class ReplicaFetcher {
     const { log } = partition;
     const leaderOffsets = await this.#options.leader.fetchOffsetRange(partition);
     if (leaderOffsets === undefined || partition.leaderEpoch !== fetchState.leaderEpoch) return;
+
     if (leaderOffsets.endOffset < log.logEndOffset) {
       await this.#truncateTo(partition, leaderOffsets.endOffset);
     } else if (log.logEndOffset < leaderOffsets.startOffset) {
+      // The leader has deleted the records that come next, so this replica could never catch up.
       this.#options.log(
         `${partition.name} ends at ${log.logEndOffset}, before the leader's log start offset: restarting it at ${leaderOffsets.startOffset}`,
         'info',
@@ -454,10 +505,9 @@ export class ReplicaFetcher {
         this.#endBackoff = undefined;
         resolve();
       };
-      const timer = this.#options.clock.after(
-        Math.min(this.#options.backoffMs, nextFetchDelayMs, 100),
-        finish,
-      );
+
+      const delayMs = Math.min(this.#options.backoffMs, nextFetchDelayMs, MAX_IDLE_WAIT_MS);
+      const timer = this.#options.clock.after(delayMs, finish);
       this.#endBackoff = finish;
     });
   }
@@ -483,7 +533,9 @@ function isResponseApplicable({
   fetchOffset,
 }: PartitionFetchState): boolean {
   if (partition.failure !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) return false;
-  return (partition.log.gapOffset ?? partition.log.logEndOffset) === fetchOffset;
+
+  const currentFetchOffset = partition.log.gapOffset ?? partition.log.logEndOffset;
+  return currentFetchOffset === fetchOffset;
 }
 
 /**
@@ -508,6 +560,7 @@ const readBaseOffset = (records: Buffer): number => new RecordBatch(records, 0).
 /** Resolves once the appended batches are written or have failed to be written. */
 function waitUntilWritten(partition: Partition): Promise<void> {
   if (partition.failure !== ErrorCode.NONE) return Promise.resolve();
+
   const { log } = partition;
   if (log.writtenOffset >= log.logEndOffset) return Promise.resolve();
   return new Promise((resolve) => partition.onWritten(log.logEndOffset, () => resolve()));

@@ -67,22 +67,23 @@ export class ReplicaDirectories {
         return directory;
       }
     }
+
     const assignedDirectory = this.directories.find(
       (directory) => directory.directoryId === directoryId && directory.failure === undefined,
     );
-    if (
-      isAssignedDirectory(directoryId) &&
-      assignedDirectory === undefined &&
-      this.hasOfflineDirectory
-    ) {
+    const isAssignedDirectoryMissing =
+      isAssignedDirectory(directoryId) && assignedDirectory === undefined;
+    if (isAssignedDirectoryMissing && this.hasOfflineDirectory) {
       return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
+
     const preferredDirectory = this.#preferredDirectories.get(formatPartitionName(topic, index));
     if (preferredDirectory !== undefined) {
       return preferredDirectory.failure === undefined
         ? preferredDirectory
         : ErrorCode.KAFKA_STORAGE_ERROR;
     }
+
     return assignedDirectory ?? this.#findLeastLoadedDirectory() ?? ErrorCode.KAFKA_STORAGE_ERROR;
   }
 
@@ -93,16 +94,12 @@ export class ReplicaDirectories {
   #findLeastLoadedDirectory(): LogDirectory | undefined {
     const onlineDirectories = this.directories.filter(({ failure }) => failure === undefined);
     const uncordonedDirectories = onlineDirectories.filter(({ isCordoned }) => !isCordoned);
+    const candidates = uncordonedDirectories.length > 0 ? uncordonedDirectories : onlineDirectories;
+
     let leastLoadedDirectory: LogDirectory | undefined;
-    for (const directory of uncordonedDirectories.length > 0
-      ? uncordonedDirectories
-      : onlineDirectories) {
-      if (
-        leastLoadedDirectory === undefined ||
-        directory.partitionCount < leastLoadedDirectory.partitionCount
-      ) {
-        leastLoadedDirectory = directory;
-      }
+    for (const directory of candidates) {
+      const minPartitionCount = leastLoadedDirectory?.partitionCount ?? Number.POSITIVE_INFINITY;
+      if (directory.partitionCount < minPartitionCount) leastLoadedDirectory = directory;
     }
     return leastLoadedDirectory;
   }

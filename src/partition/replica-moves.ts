@@ -107,6 +107,7 @@ export class ReplicaMoves {
     if (source === undefined) {
       throw new Error(`${partition.name} is in no log directory, and cannot be moved`);
     }
+
     const originalLog = partition.log;
     const move: Move = {
       partition,
@@ -118,10 +119,12 @@ export class ReplicaMoves {
       isAssignmentRecorded: false,
       hasEnded: false,
     };
+
     this.#moves.set(partition, move);
     partition.onTruncation = (offset) => {
       move.truncationOffset = Math.min(offset, move.truncationOffset ?? offset);
     };
+
     const moveTask = this.#run(move, originalLog.compactionGate.pause())
       .catch((error: unknown) => {
         // The failed directory is now offline. The partition stays in its current directory.
@@ -136,6 +139,7 @@ export class ReplicaMoves {
   async cancel(partition: Partition): Promise<void> {
     const move = this.#moves.get(partition);
     if (move === undefined) return;
+
     this.#end(move);
     if (partition.failure === ErrorCode.NONE) this.#restoreAssignment(move);
     await runIgnoringDiskFailure(() => move.destination.retire(move.futureLog));
@@ -148,6 +152,7 @@ export class ReplicaMoves {
   handleDirectoryFailure(directory: LogDirectory): void {
     for (const move of [...this.#moves.values()]) {
       if (move.source !== directory && move.destination !== directory) continue;
+
       this.#end(move);
       move.destination.unregister(move.futureLog);
       this.#restoreAssignment(move);
@@ -169,6 +174,7 @@ export class ReplicaMoves {
 
   #end(move: Move): void {
     if (move.hasEnded) return;
+
     move.hasEnded = true;
     move.originalLog.compactionGate.resume();
     move.partition.onTruncation = undefined;
@@ -182,8 +188,10 @@ export class ReplicaMoves {
   async #run(move: Move, compactionPaused: Promise<void>): Promise<void> {
     await compactionPaused;
     await move.partition.pendingTruncation;
+
     if (this.#activeMoveCount < this.#options.maxConcurrentMoves) this.#activeMoveCount++;
     else await new Promise<void>((resolve) => this.#queuedMoveStarters.push(resolve));
+
     try {
       if (!this.#isEndedOrStopped(move)) await this.#performMove(move);
     } finally {
@@ -195,21 +203,30 @@ export class ReplicaMoves {
 
   async #performMove(move: Move): Promise<void> {
     await truncateToSource(move.futureLog, move.partition.log);
+
     for (;;) {
       await this.#copyUntilCaughtUp(move);
       if (this.#isEndedOrStopped(move)) return;
+
+      // The metadata log names the new directory before the logs are swapped. After a crash, that
+      // is how the startup knows which of the two logs to keep.
       if (!move.isAssignmentRecorded) {
         move.isAssignmentRequested = true;
         const error = await this.#recordAssignment(move.partition, move.destination);
         if (this.#isEndedOrStopped(move)) return;
         if (error === undefined) return this.#end(move);
         if (error !== ErrorCode.NONE) return this.cancel(move.partition);
+
         move.isAssignmentRecorded = true;
         continue;
       }
+
+      // The old log is about to be deleted. Without this sync, a power failure could lose records
+      // that were already safe on the old disk.
       await move.futureLog.flush();
       if (this.#isEndedOrStopped(move)) return;
       if (move.truncationOffset !== undefined) continue;
+
       const replacedLog = this.#trySwapLogs(move);
       if (replacedLog !== undefined) return this.#finalizeOnDisk(move, replacedLog);
     }
@@ -218,10 +235,12 @@ export class ReplicaMoves {
   async #copyUntilCaughtUp(move: Move): Promise<void> {
     const { futureLog } = move;
     const { log } = move.partition;
+
     while (!this.#isEndedOrStopped(move)) {
       if (move.truncationOffset !== undefined) {
         await this.#repeatTruncation(move, move.truncationOffset);
       } else if (futureLog.logEndOffset < log.logStartOffset) {
+        // The next records to copy have been deleted, and so have all that were copied before.
         await futureLog.truncateFullyAndStartAt(log.logStartOffset);
       } else if (futureLog.logEndOffset < log.writtenOffset) {
         await this.#copyStep(move);
@@ -241,6 +260,7 @@ export class ReplicaMoves {
     const { log } = move.partition;
     const bytesPerSecond = this.#options.maxBytesPerSecond();
     const maxBytes = Math.min(COPY_STEP_BYTES, Math.max(1, bytesPerSecond));
+
     const readResult =
       bytesPerSecond === 0
         ? undefined
@@ -249,7 +269,9 @@ export class ReplicaMoves {
             minOneBatch: true,
             readBound: 'logEnd',
           });
+    // After a truncation, the batches just read may no longer be in the current log.
     if (this.#isEndedOrStopped(move) || move.truncationOffset !== undefined) return;
+
     if (readResult !== undefined && readResult.sizeInBytes > 0) {
       await this.#appendToFutureLog(move, [readResult.records].flat());
     }
@@ -259,14 +281,15 @@ export class ReplicaMoves {
   async #appendToFutureLog(move: Move, chunks: readonly Buffer[]): Promise<void> {
     const { futureLog } = move;
     const [firstChunk] = chunks;
-    if (
-      firstChunk !== undefined &&
-      futureLog.sizeInBytes === 0 &&
-      isFirstBatchBelowOffset(chunks, futureLog.logEndOffset)
-    ) {
+
+    // The log start offset may lie within a batch, which can only be copied whole. The empty future
+    // log then restarts where that batch begins, since it would refuse lower offsets.
+    const isFirstAppend = firstChunk !== undefined && futureLog.sizeInBytes === 0;
+    if (isFirstAppend && isFirstBatchBelowOffset(chunks, futureLog.logEndOffset)) {
       await futureLog.truncateFullyAndStartAt(new RecordBatch(firstChunk, 0).baseOffset);
       if (this.#isEndedOrStopped(move)) return;
     }
+
     appendCopiedBatches(futureLog, chunks);
   }
 
@@ -277,6 +300,7 @@ export class ReplicaMoves {
   #throttle(move: Move, copiedBytes: number): Promise<void> {
     const { clock } = this.#options;
     const startMs = clock.monotonic();
+
     return new Promise((resolve) => {
       let timer: Timer | undefined;
       const resume = (): void => {
@@ -284,6 +308,7 @@ export class ReplicaMoves {
         timer?.cancel();
         resolve();
       };
+
       const scheduleResume = (): void => {
         const pauseMs =
           copiedBytes === 0
@@ -292,6 +317,7 @@ export class ReplicaMoves {
         const remainingMs = this.#isEndedOrStopped(move)
           ? 0
           : startMs + pauseMs - clock.monotonic();
+
         if (remainingMs >= 1) {
           timer = clock.after(Math.min(Math.ceil(remainingMs), RETRY_MS), scheduleResume);
         } else if (timer === undefined) {
@@ -300,6 +326,7 @@ export class ReplicaMoves {
           resume();
         }
       };
+
       this.#resumeCallbacks.add(resume);
       scheduleResume();
     });
@@ -327,19 +354,19 @@ export class ReplicaMoves {
   #trySwapLogs(move: Move): Log | undefined {
     const { partition, source, destination, futureLog } = move;
     const { log } = partition;
+
+    // Producers wait for the batches that are still queued, so these have to be copied, too.
     while (futureLog.logEndOffset < log.logEndOffset) {
       const queuedBatches = log.readIncludingQueued(futureLog.logEndOffset, COPY_STEP_BYTES);
-      if (
-        queuedBatches === undefined ||
-        queuedBatches.sizeInBytes === 0 ||
-        isFirstBatchBelowOffset(queuedBatches.chunks, futureLog.logEndOffset)
-      ) {
-        return undefined;
-      }
+      if (queuedBatches === undefined || queuedBatches.sizeInBytes === 0) return undefined;
+      if (isFirstBatchBelowOffset(queuedBatches.chunks, futureLog.logEndOffset)) return undefined;
+
       appendCopiedBatches(futureLog, queuedBatches.chunks);
     }
+
     futureLog.setHighWatermark(log.highWatermark);
     futureLog.advanceLogStartOffset(log.logStartOffset);
+
     destination.promoteFutureLog(futureLog);
     source.unregister(log);
     partition.replaceLog(futureLog);
@@ -350,8 +377,11 @@ export class ReplicaMoves {
 
   async #finalizeOnDisk({ source, destination, futureLog }: Move, replacedLog: Log): Promise<void> {
     const cleanedOffset = source.getCleanedOffset(replacedLog);
+
+    // In the other order, a crash in between would leave the partition with two current logs.
     await runIgnoringDiskFailure(() => source.retire(replacedLog));
     await destination.settle(futureLog);
+
     if (cleanedOffset !== undefined) await destination.setCleanedOffset(futureLog, cleanedOffset);
     await destination.checkpoint();
     if (source.failure === undefined) await source.checkpoint();

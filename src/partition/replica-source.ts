@@ -19,24 +19,23 @@ export async function truncateToSource(replica: Log, source: Log): Promise<void>
     const { logEndOffset } = replica;
     const epoch = replica.leaderEpochs.latestEpoch;
     const sourceEpochEnd = source.endOffsetForEpoch(epoch);
-    const commonEndOffset =
-      sourceEpochEnd.leaderEpoch < 0
-        ? source.writtenOffset
-        : Math.min(
-            sourceEpochEnd.endOffset,
-            replica.endOffsetForEpoch(sourceEpochEnd.leaderEpoch).endOffset,
-          );
+    const isEpochUnknown = sourceEpochEnd.leaderEpoch < 0;
+    const commonEndOffset = isEpochUnknown
+      ? source.writtenOffset
+      : Math.min(
+          sourceEpochEnd.endOffset,
+          replica.endOffsetForEpoch(sourceEpochEnd.leaderEpoch).endOffset,
+        );
+
     if (commonEndOffset < logEndOffset) {
       await replica.truncateTo(Math.max(commonEndOffset, replica.logStartOffset));
     }
-    if (
-      sourceEpochEnd.leaderEpoch < 0 ||
-      sourceEpochEnd.leaderEpoch === epoch ||
-      replica.logEndOffset === logEndOffset
-    ) {
-      break;
-    }
+
+    // If the source has named an earlier epoch, the logs may diverge even further back (KIP-279).
+    if (isEpochUnknown || sourceEpochEnd.leaderEpoch === epoch) break;
+    if (replica.logEndOffset === logEndOffset) break;
   }
+
   if (replica.logEndOffset < source.logStartOffset) {
     await replica.truncateFullyAndStartAt(source.logStartOffset);
   }
@@ -62,6 +61,7 @@ export const appendCopiedBatches = (replica: Log, chunks: readonly Buffer[]): vo
 export function appendAsFollower(replica: Log, records: Buffer, leaderEpoch: number): void {
   const result = replica.append(records, { leaderEpoch, origin: 'replication' });
   if (result.ok) return;
+
   if (replica.failure !== undefined) throw replica.failure;
   throw new Error(
     `${replica.directory} refuses the batches of its source: error ${result.error}, ${result.message}`,

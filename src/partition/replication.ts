@@ -50,6 +50,9 @@ export interface ReplicationOptions
   onIsrShrinkBlocked?(laggingReplicas: ReadonlyMap<string, readonly number[]>): void;
 }
 
+type AlterPartitionEntry =
+  ApiTypes['alterPartition']['requestDraft']['topics'][number]['partitions'][number];
+
 interface PartitionIsrProposal {
   readonly partition: Partition;
   readonly proposal: IsrProposal;
@@ -94,7 +97,7 @@ export class Replication implements ReplicaControl {
   /** Proposals that have not been sent yet. */
   #unsentProposals = new Map<Partition, IsrProposal>();
   /**
-   * Proposals that the next sweep repeats. Their partitions can propose nothing else until they
+   * Proposals that the next ISR check repeats. Their partitions can propose nothing else until they
    * have a result.
    */
   readonly #proposalsToRetry: PartitionIsrProposal[] = [];
@@ -162,6 +165,7 @@ export class Replication implements ReplicaControl {
    */
   update(partition: Partition): void {
     if (this.#isStopped) return;
+
     const { leaderId, leaderEpoch } = partition;
     if (partition.isLeader) {
       this.#stopFetching(partition);
@@ -170,22 +174,19 @@ export class Replication implements ReplicaControl {
       this.#scheduleIsrCheck();
       return;
     }
+
     this.#leaderPartitions.delete(partition);
     const currentLeader = this.#leaderByPartition.get(partition);
     // If only the ISR has changed, the fetcher is not affected.
-    if (
-      currentLeader?.id === leaderId &&
-      currentLeader.epoch === leaderEpoch &&
-      partition.failure === ErrorCode.NONE
-    ) {
-      return;
-    }
+    const hasSameLeader = currentLeader?.id === leaderId && currentLeader.epoch === leaderEpoch;
+    if (hasSameLeader && partition.failure === ErrorCode.NONE) return;
+
     this.#stopFetching(partition);
-    const fetcher =
-      leaderId < 0 || leaderId === this.#options.nodeId
-        ? undefined
-        : this.#getOrCreateFetcher(leaderId);
+    if (leaderId < 0 || leaderId === this.#options.nodeId) return;
+
+    const fetcher = this.#getOrCreateFetcher(leaderId);
     if (fetcher === undefined || partition.failure !== ErrorCode.NONE) return;
+
     this.#leaderByPartition.set(partition, { id: leaderId, epoch: leaderEpoch });
     fetcher.addPartition(partition);
   }
@@ -201,10 +202,12 @@ export class Replication implements ReplicaControl {
   async handleBrokerChange(brokerId: number): Promise<void> {
     const fetcher = this.#fetchersByLeaderId.get(brokerId);
     this.#fetchersByLeaderId.delete(brokerId);
+
     const affectedPartitions = [...this.#leaderByPartition]
       .filter(([, { id }]) => id === brokerId)
       .map(([partition]) => partition);
     for (const partition of affectedPartitions) this.#leaderByPartition.delete(partition);
+
     await fetcher?.stop();
     for (const partition of affectedPartitions) this.update(partition);
   }
@@ -219,6 +222,7 @@ export class Replication implements ReplicaControl {
   #stopFetching(partition: Partition): void {
     const leader = this.#leaderByPartition.get(partition);
     if (leader === undefined) return;
+
     this.#leaderByPartition.delete(partition);
     this.#fetchersByLeaderId.get(leader.id)?.removePartition(partition);
   }
@@ -226,8 +230,10 @@ export class Replication implements ReplicaControl {
   #getOrCreateFetcher(brokerId: number): ReplicaFetcher | undefined {
     const existingFetcher = this.#fetchersByLeaderId.get(brokerId);
     if (existingFetcher !== undefined) return existingFetcher;
+
     const leader = this.#options.createLeaderEndPoint(brokerId);
     if (leader === undefined) return undefined;
+
     const { follower: followerThrottle } = this.#options.throttles;
     const fetcher = new ReplicaFetcher({
       ...this.#options,
@@ -252,14 +258,17 @@ export class Replication implements ReplicaControl {
     if (this.#isrCheckTimer !== undefined || this.#leaderPartitions.size === 0 || this.#isStopped) {
       return;
     }
+
     this.#isrCheckTimer = this.clock.after(Math.max(1, this.maxLagMs / 2), () => {
       this.#isrCheckTimer = undefined;
       for (const partition of this.#leaderPartitions) partition.checkFollowers();
+
       for (const { partition, proposal } of this.#proposalsToRetry.splice(0)) {
         if (partition.isLeader && proposal.partitionEpoch === partition.partitionEpoch) {
           this.alterIsr(partition, proposal);
         }
       }
+
       this.#scheduleIsrCheck();
     });
   }
@@ -267,6 +276,7 @@ export class Replication implements ReplicaControl {
   alterIsr(partition: Partition, proposal: IsrProposal): void {
     this.#unsentProposals.set(partition, proposal);
     if (this.#isSending) return;
+
     this.#isSending = true;
     this.clock.endOfTurn(() => void this.#sendProposals());
   }
@@ -278,23 +288,24 @@ export class Replication implements ReplicaControl {
         proposal,
       }));
       this.#unsentProposals = new Map();
+
       const response = await this.#options.alterPartition(this.#buildAlterPartitionRequest(batch));
       const isAccepted = response?.errorCode === ErrorCode.NONE;
       if (response === undefined) this.#trackMissingResponse(batch);
       else this.#noResponseSinceMs = undefined;
+
       if (isAccepted) {
         for (const entry of batch) this.#applyProposalResult(entry, response);
+        continue;
       }
+
       // It is safe to repeat a proposal: if it was already recorded, its partition epoch is
       // outdated, and the controller rejects it.
-      else {
-        for (const entry of batch) {
-          if (!this.#unsentProposals.has(entry.partition)) {
-            this.#unsentProposals.set(entry.partition, entry.proposal);
-          }
-        }
+      for (const { partition, proposal } of batch) {
+        if (!this.#unsentProposals.has(partition)) this.#unsentProposals.set(partition, proposal);
       }
     }
+
     this.#isSending = false;
   }
 
@@ -302,12 +313,14 @@ export class Replication implements ReplicaControl {
     const nowMs = this.clock.monotonic();
     this.#noResponseSinceMs ??= nowMs;
     if (nowMs - this.#noResponseSinceMs < STUCK_AFTER_MS) return;
+
     const laggingReplicas = batch.map(({ partition, proposal }) => {
       const ids = partition.isr.filter((id) => !proposal.isr.includes(id));
       return [formatPartitionName(partition.topic, partition.index), ids] as const;
     });
     const laggingReplicasByPartition = new Map(laggingReplicas.filter(([, ids]) => ids.length > 0));
     if (laggingReplicasByPartition.size === 0) return;
+
     this.#noResponseSinceMs = Number.POSITIVE_INFINITY;
     this.#options.onIsrShrinkBlocked?.(laggingReplicasByPartition);
   }
@@ -315,27 +328,14 @@ export class Replication implements ReplicaControl {
   #buildAlterPartitionRequest(
     batch: readonly PartitionIsrProposal[],
   ): ApiTypes['alterPartition']['requestDraft'] {
-    return {
-      brokerId: this.#options.nodeId,
-      brokerEpoch: this.#options.brokerEpoch(),
-      topics: [...groupBy(batch, ({ partition }) => partition.topicId)].map(
-        ([topicId, topicProposals]) => ({
-          topicId,
-          partitions: topicProposals.map(({ partition, proposal }) => ({
-            partitionIndex: partition.index,
-            leaderEpoch: proposal.leaderEpoch,
-            partitionEpoch: proposal.partitionEpoch,
-            // Sorted by id, as in the requests of Apache Kafka's leaders.
-            newIsrWithEpochs: proposal.isr
-              .toSorted((a, b) => a - b)
-              .map((brokerId) => ({
-                brokerId,
-                brokerEpoch: partition.followers?.get(brokerId)?.brokerEpoch ?? -1,
-              })),
-          })),
-        }),
-      ),
-    };
+    const brokerEpoch = this.#options.brokerEpoch();
+    const proposalsByTopicId = groupBy(batch, ({ partition }) => partition.topicId);
+    const topics = [...proposalsByTopicId].map(([topicId, topicProposals]) => ({
+      topicId,
+      partitions: topicProposals.map(toAlterPartitionEntry),
+    }));
+
+    return { brokerId: this.#options.nodeId, brokerEpoch, topics };
   }
 
   #applyProposalResult(
@@ -344,6 +344,7 @@ export class Replication implements ReplicaControl {
   ): void {
     const topic = response.topics.find(({ topicId }) => topicId === partition.topicId);
     const data = topic?.partitions.find(({ partitionIndex }) => partitionIndex === partition.index);
+
     if (data === undefined) {
       this.#proposalsToRetry.push({ partition, proposal });
     } else if (data.errorCode === ErrorCode.NONE) {
@@ -355,9 +356,28 @@ export class Replication implements ReplicaControl {
         isr: data.isr,
       });
     } else if (PROPOSAL_REJECTED_ERRORS.has(data.errorCode)) {
+      // Only now may the proposal be dropped. While the controller might have recorded it, the high
+      // watermark has to wait for its replicas, since any of them could be elected.
       partition.handleIsrProposalRejected(proposal);
     } else if (!PROPOSAL_OUTDATED_ERRORS.has(data.errorCode)) {
       this.#proposalsToRetry.push({ partition, proposal });
     }
   }
+}
+
+function toAlterPartitionEntry({ partition, proposal }: PartitionIsrProposal): AlterPartitionEntry {
+  // Sorted by id, as in the requests of Apache Kafka's leaders.
+  const sortedIsr = proposal.isr.toSorted((a, b) => a - b);
+
+  return {
+    partitionIndex: partition.index,
+    leaderEpoch: proposal.leaderEpoch,
+    partitionEpoch: proposal.partitionEpoch,
+    // With the epochs, the controller can refuse a follower that has restarted since it caught up,
+    // and may have lost records (KIP-903).
+    newIsrWithEpochs: sortedIsr.map((brokerId) => ({
+      brokerId,
+      brokerEpoch: partition.followers?.get(brokerId)?.brokerEpoch ?? -1,
+    })),
+  };
 }

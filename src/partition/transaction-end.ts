@@ -40,6 +40,7 @@ export function appendEndMarker(
     transactional: true,
     control: true,
   });
+
   return partition.append(batch, {
     requiredAcks: ACKS_ALL,
     origin: 'coordinator',

@@ -37,7 +37,7 @@ export interface SharePartitionFailure {
 }
 
 export interface AcknowledgeOutcome {
-  /** Changes to persist, or to roll back if there is a refusal. */
+  /** Changes to persist, or to roll back if there is a failure. */
   readonly changes: readonly RecordStateChange[];
   readonly failure?: SharePartitionFailure | undefined;
 }
@@ -77,12 +77,12 @@ function applyAcknowledgement(
 ): SharePartitionFailure | undefined {
   // The log no longer contains these records.
   if (acknowledgement.lastOffset < inFlight.startOffset) return undefined;
+
   const failure = validateOffsetRange(inFlight, acknowledgement);
   if (failure !== undefined) return failure;
-  for (const batch of inFlight.findOverlappingBatches(
-    acknowledgement.firstOffset,
-    acknowledgement.lastOffset,
-  )) {
+
+  const { firstOffset, lastOffset } = acknowledgement;
+  for (const batch of inFlight.findOverlappingBatches(firstOffset, lastOffset)) {
     if (batch.lastOffset < inFlight.startOffset) continue;
     const error = acknowledgeBatch(batch, inFlight.startOffset, acknowledgement, context, changes);
     if (error !== undefined) return { error: ErrorCode.INVALID_RECORD_STATE, message: error };
@@ -98,8 +98,10 @@ function validateOffsetRange(
     const message = 'Batch record not found. The request batch offsets are not found in the cache.';
     return { error: ErrorCode.INVALID_RECORD_STATE, message };
   }
+
   const lastInFlightOffset = inFlight.findFloorBatch(lastOffset)?.lastOffset ?? -1;
   if (lastOffset <= lastInFlightOffset) return undefined;
+
   const offsetLabel = lastInFlightOffset < firstOffset ? 'first' : 'last';
   const message = `Batch record not found. The ${offsetLabel} offset in request is past acquired records.`;
   return { error: ErrorCode.INVALID_REQUEST, message };
@@ -118,26 +120,31 @@ function acknowledgeBatch(
     firstOffset <= batch.firstOffset &&
     lastOffset >= batch.lastOffset &&
     startOffset <= batch.firstOffset;
+
   if (!batch.isSplit && firstRange !== undefined) {
+    // Once its lock has expired, a member must not decide about records that another member may be
+    // processing.
     if (firstRange.memberId === '') return NOT_ACQUIRED_MESSAGE;
     if (firstRange.memberId !== context.memberId) return 'Member is not the owner of batch record';
     if (coversWholeBatch && types.length === 1) {
       return acknowledgeRange(firstRange, types[0] ?? AcknowledgeType.GAP, context, changes);
     }
   }
+
   batch.isSplit = true;
   for (const range of splitAndSelectRanges(batch, Math.max(firstOffset, startOffset), lastOffset)) {
     const stateProblem = findRangeStateProblem(range, context.memberId);
     if (stateProblem !== undefined) return stateProblem;
+
     for (const segment of splitByAcknowledgeType(range, firstOffset, types)) {
       const [matchingRange] = splitAndSelectRanges(batch, segment.firstOffset, segment.lastOffset);
-      const errorMessage =
-        matchingRange === undefined
-          ? undefined
-          : acknowledgeRange(matchingRange, segment.type, context, changes);
+      if (matchingRange === undefined) continue;
+
+      const errorMessage = acknowledgeRange(matchingRange, segment.type, context, changes);
       if (errorMessage !== undefined) return errorMessage;
     }
   }
+
   mergeAdjacentRanges(batch);
   return undefined;
 }
@@ -156,7 +163,7 @@ interface SameTypeSegment {
   readonly type: number;
 }
 
-/** Splits the run into parts whose records have the same acknowledgement type. */
+/** Splits the range into parts whose records have the same acknowledgement type. */
 function splitByAcknowledgeType(
   { firstOffset, lastOffset }: RecordRange,
   typesBaseOffset: number,
@@ -165,6 +172,7 @@ function splitByAcknowledgeType(
   if (types.length === 1) {
     return [{ firstOffset, lastOffset, type: types[0] ?? AcknowledgeType.GAP }];
   }
+
   const segments: SameTypeSegment[] = [];
   for (let offset = firstOffset; offset <= lastOffset; offset++) {
     const type = types[offset - typesBaseOffset] ?? AcknowledgeType.GAP;
@@ -186,6 +194,7 @@ function acknowledgeRange(
     range.lockedUntilMs = nowMs + limits.lockDurationMs;
     return undefined;
   }
+
   changes.push(beginStateChange(range, toRecordState(type, limits), limits));
   return undefined;
 }
@@ -193,7 +202,6 @@ function acknowledgeRange(
 function toRecordState(type: number, { hasDeadLetterQueue }: ShareLimits): RecordState {
   if (type === AcknowledgeType.ACCEPT) return RecordState.ACKNOWLEDGED;
   if (type === AcknowledgeType.RELEASE) return RecordState.AVAILABLE;
-  return type === AcknowledgeType.REJECT && hasDeadLetterQueue
-    ? RecordState.ARCHIVING
-    : RecordState.ARCHIVED;
+  if (type === AcknowledgeType.REJECT && hasDeadLetterQueue) return RecordState.ARCHIVING;
+  return RecordState.ARCHIVED;
 }

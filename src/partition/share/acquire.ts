@@ -60,27 +60,28 @@ export function acquireRecords(
 ): readonly AcquiredRecords[] {
   const firstBatch = options.logBatches[0];
   const lastBatch = options.logBatches.at(-1);
-  if (
-    firstBatch === undefined ||
-    lastBatch === undefined ||
-    lastBatch.lastOffset < inFlight.startOffset
-  ) {
-    return [];
-  }
-  // Compaction has removed the records before the first batch.
+  if (firstBatch === undefined || lastBatch === undefined) return [];
+  if (lastBatch.lastOffset < inFlight.startOffset) return [];
+
+  // Compaction has removed the records before the first batch. No member can acknowledge them, so
+  // they would hold the start offset back forever.
   if (options.fetchOffset < firstBatch.baseOffset) {
     inFlight.archive(options.fetchOffset, firstBatch.baseOffset - 1, RecordState.AVAILABLE);
   }
-  const acquiredRecords = new Acquisition(
+
+  const acquisition = new Acquisition(
     inFlight,
     options,
     firstBatch.baseOffset,
     lastBatch.lastOffset,
-  ).run();
+  );
+  const acquiredRecords = acquisition.run();
+
   const deliverableRecords = excludeBatches(acquiredRecords, options.abortedBatches);
   for (const { baseOffset, lastOffset } of options.abortedBatches) {
     inFlight.archive(baseOffset, lastOffset, RecordState.ACQUIRED);
   }
+
   // Records of aborted transactions need no acknowledgement, so the start offset may now advance
   // past them.
   inFlight.advanceStartOffset();
@@ -104,8 +105,10 @@ class Acquisition {
     this.#inFlight = inFlight;
     this.#options = options;
     this.#firstOffset = firstOffset;
+
     const freeLockCount = options.limits.maxRecordLocks - inFlight.size;
     this.#remainingRecords = Math.min(options.maxRecords, freeLockCount);
+
     // If there is no room for new records, released records can still be acquired.
     const isFull = freeLockCount <= 0;
     this.#lastOffset = isFull ? Math.min(lastOffset, inFlight.endOffset - 1) : lastOffset;
@@ -118,14 +121,13 @@ class Acquisition {
   }
 
   run(): readonly AcquiredRecords[] {
-    for (const batch of this.#inFlight.findOverlappingBatches(
-      this.#firstOffset,
-      this.#lastOffset,
-    )) {
+    const batches = this.#inFlight.findOverlappingBatches(this.#firstOffset, this.#lastOffset);
+    for (const batch of batches) {
       if (this.#remainingRecords <= 0) return this.#acquiredRecords;
       if (isGap(batch)) this.#acquireGap(batch);
       else this.#reacquireBatch(batch);
     }
+
     const firstNewOffset = Math.max(this.#firstOffset, this.#inFlight.endOffset);
     if (this.#remainingRecords > 0 && firstNewOffset <= this.#lastOffset) {
       this.#acquireNewRecords(firstNewOffset, this.#lastOffset);
@@ -138,14 +140,17 @@ class Acquisition {
     const isThrottled =
       this.#getMaxDeliveryCount(batch) >= getThrottleThreshold(this.#options.limits);
     if (isThrottled && this.#acquiredRecords.length > 0) {
+      // One of these records may make members fail, so they are not delivered along with others.
       this.#remainingRecords = 0;
       return;
     }
+
     const coversWholeBatch =
       batch.firstOffset >= this.#firstOffset && batch.lastOffset <= this.#lastOffset;
     const isTooLarge =
       this.#options.isRecordLimitStrict && countRecords(batch) > this.#remainingRecords;
     const [range] = batch.ranges;
+
     if (batch.isSplit || !coversWholeBatch || isTooLarge || isThrottled) {
       const count = this.#acquireBatchSubset(batch);
       if (isThrottled && count > 0) this.#remainingRecords = 0;
@@ -176,6 +181,7 @@ class Acquisition {
     const { maxDeliveryCount } = limits;
     const isLastAttempt = (deliveryCount: number): boolean =>
       maxDeliveryCount > MIN_THROTTLED_DELIVERY_COUNT && deliveryCount === maxDeliveryCount - 1;
+
     let count = 0;
     let maxRecordsToAcquire = isRecordLimitStrict
       ? this.#remainingRecords
@@ -183,13 +189,13 @@ class Acquisition {
     let isThrottled = false;
     const lockedRanges: RecordRange[] = [];
     if (!batch.ranges.some(isAvailable)) return 0;
+
     batch.isSplit = true;
-    for (const { firstOffset, lastOffset, deliveryCount } of splitAndSelectRanges(
-      batch,
-      this.#firstOffset,
-      this.#lastOffset,
-    ).filter(isAvailable)) {
+    const fetchedRanges = splitAndSelectRanges(batch, this.#firstOffset, this.#lastOffset);
+    for (const { firstOffset, lastOffset, deliveryCount } of fetchedRanges.filter(isAvailable)) {
       if (count >= maxRecordsToAcquire || (isLastAttempt(deliveryCount) && count > 0)) break;
+
+      // Each further delivery halves the number of records, which narrows down the bad one.
       const excessDeliveries = deliveryCount - getThrottleThreshold(limits) + 1;
       if (excessDeliveries > 0 && !isThrottled) {
         isThrottled = true;
@@ -198,16 +204,19 @@ class Acquisition {
           maxRecordsToAcquire = Math.min(maxRecordsToAcquire, throttledLimit);
         }
       }
+
       const size = isLastAttempt(deliveryCount)
         ? 1
         : Math.min(lastOffset - firstOffset + 1, maxRecordsToAcquire - count);
       const [range] = splitAndSelectRanges(batch, firstOffset, firstOffset + size - 1);
       if (range === undefined) break;
+
       this.#lockRange(range);
       lockedRanges.push(range);
       count += size;
       if (isLastAttempt(deliveryCount)) break;
     }
+
     this.#addMergedToResult(lockedRanges);
     mergeAdjacentRanges(batch);
     return count;
@@ -220,10 +229,12 @@ class Acquisition {
   #acquireGap(gap: InFlightBatch): void {
     const fromOffset = Math.max(gap.firstOffset, this.#firstOffset);
     const toOffset = Math.min(gap.lastOffset, this.#lastOffset);
+
     this.#inFlight.remove(gap);
     if (fromOffset > gap.firstOffset) {
       this.#inFlight.add(createGapBatch(gap.firstOffset, fromOffset - 1));
     }
+
     const endOffset = this.#acquireNewRecords(fromOffset, toOffset);
     if (endOffset <= gap.lastOffset) this.#inFlight.add(createGapBatch(endOffset, gap.lastOffset));
   }
@@ -236,6 +247,7 @@ class Acquisition {
       count > toOffset - fromOffset
         ? toOffset + 1
         : Math.min(toOffset, findBatchLastOffset(fromOffset + count - 1, logBatches)) + 1;
+
     const lockedUntilMs = nowMs + limits.lockDurationMs;
     const acquireNewRange = (firstOffset: number, lastOffset: number): RecordRange => {
       const range = {
@@ -246,6 +258,8 @@ class Acquisition {
       this.#addToResult(range, 1);
       return range;
     };
+
+    // The limit falls within a batch of the log. The rest of it stays available to other members.
     if (isRecordLimitStrict && endOffset - fromOffset > count) {
       const remainingRange = createRecordRange(
         fromOffset + count,
@@ -262,6 +276,7 @@ class Acquisition {
       this.#inFlight.markRecordsAvailable();
       return endOffset;
     }
+
     let batchStartOffset = fromOffset;
     if (!isRecordLimitStrict && endOffset - fromOffset > batchSize) {
       for (const { baseOffset } of logBatches) {
@@ -286,20 +301,14 @@ class Acquisition {
     let firstMergedRange = ranges[0];
     for (const [index, range] of ranges.entries()) {
       const nextRange = ranges[index + 1];
-      if (
+      const continuesInNextRange =
         nextRange !== undefined &&
         nextRange.firstOffset === range.lastOffset + 1 &&
-        nextRange.deliveryCount === range.deliveryCount
-      ) {
-        continue;
-      }
-      this.#addToResult(
-        {
-          firstOffset: firstMergedRange?.firstOffset ?? range.firstOffset,
-          lastOffset: range.lastOffset,
-        },
-        range.deliveryCount,
-      );
+        nextRange.deliveryCount === range.deliveryCount;
+      if (continuesInNextRange) continue;
+
+      const firstOffset = firstMergedRange?.firstOffset ?? range.firstOffset;
+      this.#addToResult({ firstOffset, lastOffset: range.lastOffset }, range.deliveryCount);
       firstMergedRange = nextRange;
     }
   }
@@ -345,6 +354,7 @@ function excludeBatches(
   excludedBatches: readonly LogBatch[],
 ): readonly AcquiredRecords[] {
   if (excludedBatches.length === 0) return acquiredRecords;
+
   return acquiredRecords.flatMap((records) => {
     const remainingRanges: AcquiredRecords[] = [];
     let { firstOffset } = records;
@@ -355,6 +365,7 @@ function excludeBatches(
       }
       firstOffset = lastOffset + 1;
     }
+
     return firstOffset > records.lastOffset
       ? remainingRanges
       : [...remainingRanges, { ...records, firstOffset }];

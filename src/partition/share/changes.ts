@@ -65,16 +65,18 @@ function buildStateChange(
   { maxDeliveryCount, hasDeadLetterQueue }: ShareLimits,
 ): RecordStateChange {
   const { firstOffset, lastOffset, deliveryCount, memberId } = range;
+
+  // Without this limit, a record that no member can process would be delivered forever.
   const isDeliveryLimitReached =
     requestedState === RecordState.AVAILABLE && deliveryCount >= maxDeliveryCount;
   const archiveState = hasDeadLetterQueue ? RecordState.ARCHIVING : RecordState.ARCHIVED;
   const state = isDeliveryLimitReached ? archiveState : requestedState;
-  const cause =
-    state !== RecordState.ARCHIVING
-      ? undefined
-      : isDeliveryLimitReached
-        ? DELIVERY_COUNT_EXCEEDED_CAUSE
-        : REJECTED_CAUSE;
+
+  let cause: string | undefined;
+  if (state === RecordState.ARCHIVING) {
+    cause = isDeliveryLimitReached ? DELIVERY_COUNT_EXCEEDED_CAUSE : REJECTED_CAUSE;
+  }
+
   return { firstOffset, lastOffset, state, deliveryCount, cause, memberId, maxDeliveryCount };
 }
 
@@ -89,10 +91,8 @@ export function commitOrRollBackChanges(
   nowMs: number,
 ): void {
   for (const stateChange of changes) {
-    for (const batch of inFlight.findOverlappingBatches(
-      stateChange.firstOffset,
-      stateChange.lastOffset,
-    )) {
+    const { firstOffset, lastOffset } = stateChange;
+    for (const batch of inFlight.findOverlappingBatches(firstOffset, lastOffset)) {
       for (const range of batch.ranges) {
         if (range.pendingChange !== stateChange) continue;
         commitOrRollBackRange(range, stateChange, arePersisted, nowMs);
@@ -101,6 +101,9 @@ export function commitOrRollBackChanges(
       if (batch.isSplit) mergeAdjacentRanges(batch);
     }
   }
+
+  // The log may have deleted records while they were acquired. If those stayed available, fetches
+  // would try to read below the log start offset.
   const [firstBatch] = inFlight.batches;
   if (firstBatch !== undefined && firstBatch.firstOffset < inFlight.startOffset) {
     inFlight.archive(0, inFlight.startOffset - 1, RecordState.AVAILABLE);
@@ -116,10 +119,8 @@ function commitOrRollBackRange(
   if (isPersisted) {
     unlockWithState(range, state);
   } else if (range.lockedUntilMs <= nowMs) {
-    unlockWithState(
-      range,
-      range.deliveryCount >= maxDeliveryCount ? RecordState.ARCHIVED : RecordState.AVAILABLE,
-    );
+    const isDeliveryLimitReached = range.deliveryCount >= maxDeliveryCount;
+    unlockWithState(range, isDeliveryLimitReached ? RecordState.ARCHIVED : RecordState.AVAILABLE);
   } else {
     range.state = RecordState.ACQUIRED;
     range.memberId = memberId;
@@ -146,6 +147,7 @@ export function listInterruptedArchivals(
   const ranges = inFlight.batches
     .flatMap((batch) => batch.ranges)
     .filter((range) => range.state === RecordState.ARCHIVING);
+
   return ranges.map(({ firstOffset, lastOffset, state, deliveryCount, memberId }) => {
     const cause =
       deliveryCount >= maxDeliveryCount ? DELIVERY_COUNT_EXCEEDED_CAUSE : REJECTED_CAUSE;
@@ -160,11 +162,12 @@ export function releaseMemberRecords(
 ): RecordStateChange[] {
   const changes: RecordStateChange[] = [];
   for (const batch of inFlight.batches) {
-    for (const range of findAcquiredRanges(
+    const memberRanges = findAcquiredRanges(
       batch,
       inFlight,
       (range) => range.memberId === memberId,
-    )) {
+    );
+    for (const range of memberRanges) {
       changes.push(beginStateChange(range, getStateAfterRelease(range, inFlight), limits));
     }
   }
@@ -178,20 +181,22 @@ export function expireLocks(
 ): RecordStateChange[] {
   const changes: RecordStateChange[] = [];
   for (const batch of inFlight.batches) {
-    for (const range of findAcquiredRanges(
+    const expiredRanges = findAcquiredRanges(
       batch,
       inFlight,
       (range) => range.lockedUntilMs <= nowMs,
-    )) {
+    );
+    for (const range of expiredRanges) {
       changes.push(applyLockExpiry(range, getStateAfterRelease(range, inFlight), limits));
     }
     if (batch.isSplit) mergeAdjacentRanges(batch);
   }
+
   if (changes.length > 0) inFlight.markRecordsAvailable();
   return changes;
 }
 
-/** Returns the acquired runs that match. Runs are split at the start offset. */
+/** Returns the acquired ranges that match. Ranges are split at the start offset. */
 function findAcquiredRanges(
   batch: InFlightBatch,
   { startOffset }: InFlightRecords,
@@ -200,6 +205,7 @@ function findAcquiredRanges(
   const isAcquiredMatch = (range: RecordRange): boolean =>
     range.state === RecordState.ACQUIRED && predicate(range);
   if (!batch.ranges.some(isAcquiredMatch)) return [];
+
   splitRangeAtOffset(batch, startOffset);
   return batch.ranges.filter(isAcquiredMatch);
 }

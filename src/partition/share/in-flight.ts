@@ -22,7 +22,7 @@ export interface RecordRange {
 export interface InFlightBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** Together, the runs cover the whole batch. */
+  /** Together, the ranges cover the whole batch. */
   ranges: readonly RecordRange[];
   /**
    * True if the state is tracked per record. This stays true even if all records have the same
@@ -87,6 +87,7 @@ export class InFlightRecords {
       }
       this.#mayHaveAvailable = false;
     }
+
     return this.#endOffset;
   }
 
@@ -95,9 +96,9 @@ export class InFlightRecords {
     let count = Math.max(0, lastOffset - Math.max(firstOffset, this.#endOffset) + 1);
     for (const { ranges } of this.findOverlappingBatches(firstOffset, lastOffset)) {
       for (const range of ranges) {
-        const size =
-          Math.min(range.lastOffset, lastOffset) - Math.max(range.firstOffset, firstOffset) + 1;
-        if (isAvailable(range)) count += Math.max(0, size);
+        const overlapFirstOffset = Math.max(range.firstOffset, firstOffset);
+        const overlapLastOffset = Math.min(range.lastOffset, lastOffset);
+        if (isAvailable(range)) count += Math.max(0, overlapLastOffset - overlapFirstOffset + 1);
       }
     }
     return count;
@@ -124,13 +125,11 @@ export class InFlightRecords {
   findOverlappingBatches(firstOffset: number, lastOffset: number): InFlightBatch[] {
     const floorIndex = this.#findIndexAfter(firstOffset) - 1;
     const endIndex = this.#findIndexAfter(lastOffset);
+
     const floorBatch = this.#batches[floorIndex];
-    return this.#batches.slice(
-      floorBatch !== undefined && floorBatch.lastOffset >= firstOffset
-        ? floorIndex
-        : floorIndex + 1,
-      endIndex,
-    );
+    const overlapsFloorBatch = floorBatch !== undefined && floorBatch.lastOffset >= firstOffset;
+    const startIndex = overlapsFloorBatch ? floorIndex : floorIndex + 1;
+    return this.#batches.slice(startIndex, endIndex);
   }
 
   /** The last batch that starts at or below `offset`. */
@@ -143,6 +142,7 @@ export class InFlightRecords {
     const index = this.#findIndexAfter(batch.firstOffset);
     if (index === this.#batches.length) this.#batches.push(batch);
     else this.#batches.splice(index, 0, batch);
+
     // If compaction has removed the first records, the start offset moves to this batch.
     if (index === 0) this.#startOffset = Math.max(this.#startOffset, batch.firstOffset);
     this.#endOffset = Math.max(this.#endOffset, batch.lastOffset + 1);
@@ -168,6 +168,7 @@ export class InFlightRecords {
    */
   applyLogStartOffset(logStartOffset: number): void {
     if (logStartOffset <= this.#startOffset) return;
+
     this.archive(0, logStartOffset - 1, RecordState.AVAILABLE);
     this.#startOffset = logStartOffset;
     this.#endOffset = Math.max(this.#endOffset, logStartOffset);
@@ -181,6 +182,7 @@ export class InFlightRecords {
       completedBatchCount++;
     }
     if (completedBatchCount > 0) this.#batches.splice(0, completedBatchCount);
+
     const [firstBatch] = this.#batches;
     const firstIncompleteOffset =
       firstBatch === undefined
@@ -228,11 +230,12 @@ export function isAvailable({ state, pendingChange }: RecordRange): boolean {
   return state === RecordState.AVAILABLE && pendingChange === undefined;
 }
 
+/** A pending change may still be rolled back, so the start offset must not pass its records. */
 function isCompleted({ state, pendingChange }: RecordRange): boolean {
   return isFinalRecordState(state) && pendingChange === undefined;
 }
 
-/** Sets the state of a run that is no longer acquired by any member. */
+/** Sets the state of a range that is no longer acquired by any member. */
 export function unlockWithState(range: RecordRange, state: RecordState): void {
   range.state = state;
   range.memberId = NO_MEMBER;
@@ -241,8 +244,8 @@ export function unlockWithState(range: RecordRange, state: RecordState): void {
 }
 
 /**
- * The runs of the batch from `firstOffset` to `lastOffset`. Splits the runs at both ends of this
- * range if necessary.
+ * The ranges of the batch from `firstOffset` to `lastOffset`. Splits the ranges at both ends if
+ * necessary.
  */
 export function splitAndSelectRanges(
   batch: InFlightBatch,
@@ -250,6 +253,7 @@ export function splitAndSelectRanges(
   lastOffset: number,
 ): readonly RecordRange[] {
   if (firstOffset <= batch.firstOffset && lastOffset >= batch.lastOffset) return batch.ranges;
+
   splitRangeAtOffset(batch, firstOffset);
   splitRangeAtOffset(batch, lastOffset + 1);
   return batch.ranges.filter(
@@ -258,17 +262,19 @@ export function splitAndSelectRanges(
 }
 
 /**
- * Splits the run that contains `offset`, so that a run starts at `offset`. Does nothing if `offset`
- * is outside the batch.
+ * Splits the range that contains `offset`, so that a range starts at `offset`. Does nothing if
+ * `offset` is outside the batch.
  */
 export function splitRangeAtOffset(batch: InFlightBatch, offset: number): void {
   if (offset <= batch.firstOffset || offset > batch.lastOffset) return;
+
   batch.isSplit = true;
   const index = batch.ranges.findIndex(
     (range) => offset > range.firstOffset && offset <= range.lastOffset,
   );
   const range = batch.ranges[index];
   if (range === undefined) return;
+
   const splitRanges = [
     { ...range, lastOffset: offset - 1 },
     { ...range, firstOffset: offset },
@@ -280,9 +286,10 @@ export function splitRangeAtOffset(batch: InFlightBatch, offset: number): void {
   ];
 }
 
-/** Otherwise, a batch that is acknowledged in many steps would keep one run per step. */
+/** Without merging, a batch that is acknowledged in many steps would keep one range per step. */
 export function mergeAdjacentRanges(batch: InFlightBatch): void {
   if (batch.ranges.length < 2) return;
+
   const mergedRanges: RecordRange[] = [];
   for (const range of batch.ranges) {
     const lastRange = mergedRanges.at(-1);
@@ -292,6 +299,7 @@ export function mergeAdjacentRanges(batch: InFlightBatch): void {
       mergedRanges.push(range);
     }
   }
+
   if (mergedRanges.length < batch.ranges.length) batch.ranges = mergedRanges;
 }
 

@@ -18,7 +18,9 @@ interface ReadBatch extends LogBatch {
 
 export function parseLogBatches({ records }: LogReadResult): readonly ReadBatch[] {
   const batches: ReadBatch[] = [];
-  for (const chunk of Buffer.isBuffer(records) ? [records] : records) {
+  const chunks = Buffer.isBuffer(records) ? [records] : records;
+
+  for (const chunk of chunks) {
     for (let position = 0; position < chunk.length; ) {
       const { baseOffset, sizeInBytes } = new RecordBatch(chunk, position);
       batches.push({
@@ -31,6 +33,7 @@ export function parseLogBatches({ records }: LogReadResult): readonly ReadBatch[
       position += sizeInBytes;
     }
   }
+
   return batches;
 }
 
@@ -44,17 +47,22 @@ export function sliceAcquiredBatches(
 ): readonly Buffer[] {
   const firstOffset = acquiredRecords[0]?.firstOffset ?? Number.POSITIVE_INFINITY;
   const lastOffset = acquiredRecords.at(-1)?.lastOffset ?? -1;
-  const firstBatchIndex = Math.max(
-    0,
-    batches.findLastIndex(({ baseOffset }) => baseOffset <= firstOffset),
-  );
+  const floorIndex = batches.findLastIndex(({ baseOffset }) => baseOffset <= firstOffset);
+  const firstBatchIndex = Math.max(0, floorIndex);
+
   const slicesByChunk = new Map<Buffer, { startPosition: number; endPosition: number }>();
   for (const [index, { baseOffset, chunk, position, sizeInBytes }] of batches.entries()) {
     const slice = slicesByChunk.get(chunk) ?? { startPosition: position, endPosition: position };
-    if (index < firstBatchIndex) slice.startPosition = slice.endPosition = position + sizeInBytes;
-    else if (baseOffset <= lastOffset) slice.endPosition = position + sizeInBytes;
+    const batchEndPosition = position + sizeInBytes;
+    if (index < firstBatchIndex) {
+      slice.startPosition = batchEndPosition;
+      slice.endPosition = batchEndPosition;
+    } else if (baseOffset <= lastOffset) {
+      slice.endPosition = batchEndPosition;
+    }
     slicesByChunk.set(chunk, slice);
   }
+
   const deliveredChunks: Buffer[] = [];
   for (const [chunk, { startPosition, endPosition }] of slicesByChunk) {
     if (startPosition === 0 && endPosition === chunk.length) {
@@ -78,16 +86,20 @@ export function findAbortedBatches(
   { abortedTransactions = [] }: LogReadResult,
 ): readonly LogBatch[] {
   if (abortedTransactions.length === 0) return [];
+
   const pendingAborts = [...abortedTransactions].sort((a, b) => a.firstOffset - b.firstOffset);
   const abortedProducerIds = new Set<number>();
   return batches.filter(({ chunk, position, lastOffset }) => {
     const batch = new RecordBatch(chunk, position);
     const { producerId } = batch;
     if (producerId < 0) return false;
-    while ((pendingAborts[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= lastOffset) {
-      abortedProducerIds.add(pendingAborts.shift()?.producerId ?? -1);
+
+    while (pendingAborts[0] !== undefined && pendingAborts[0].firstOffset <= lastOffset) {
+      abortedProducerIds.add(pendingAborts[0].producerId);
+      pendingAborts.shift();
     }
     if (!batch.isControl) return batch.isTransactional && abortedProducerIds.has(producerId);
+
     const [marker] = decodeBatchRecords(batch);
     const isAbort =
       marker !== undefined && marker.key !== null && readControlRecordKind(marker.key) === 'Abort';

@@ -34,16 +34,16 @@ function continueReading(
   const { fetchOffset, readBound } = options;
   const remainingBytes = options.maxBytes - previousRead.sizeInBytes;
   const isFirstRead = previousRead.sizeInBytes === 0;
+
   const handleRead = (logRead: LogReadResult): LogReadResult | Promise<LogReadResult> => {
     const combinedRead = isFirstRead ? logRead : concatReads(previousRead, logRead);
     const missingRecordCount = options.countMissingRecords(combinedRead.nextOffset);
-    if (
-      missingRecordCount <= 0 ||
-      targetReadBytes >= remainingBytes ||
-      combinedRead.sizeInBytes >= options.maxBytes
-    ) {
-      return combinedRead;
-    }
+    if (missingRecordCount <= 0) return combinedRead;
+
+    const isByteLimitReached =
+      targetReadBytes >= remainingBytes || combinedRead.sizeInBytes >= options.maxBytes;
+    if (isByteLimitReached) return combinedRead;
+
     const bytesPerRecord =
       combinedRead.sizeInBytes / Math.max(1, combinedRead.nextOffset - fetchOffset);
     // An empty read means that the next batch is larger than the limit.
@@ -53,6 +53,7 @@ function continueReading(
         : MIN_READ_BYTES + Math.ceil(missingRecordCount * bytesPerRecord);
     return continueReading(log, options, combinedRead, nextReadBytes);
   };
+
   /**
    * Delivers what was read before. The next fetch then starts at the failed offset and returns the
    * error.
@@ -61,6 +62,7 @@ function continueReading(
     if (isFirstRead) throw reason;
     return previousRead;
   };
+
   try {
     const maxBytes = Math.min(remainingBytes, targetReadBytes);
     const logRead = log.read(previousRead.nextOffset, {

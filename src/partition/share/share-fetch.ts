@@ -5,7 +5,7 @@
  * Invariants: a fetch completes exactly once, or is dropped when its connection closes; no records
  * are acquired for a closed connection; no partition wakes a completed fetch.
  */
-import type { ReadBound } from '../../log/log-contract.ts';
+import type { LogReadResult, ReadBound } from '../../log/log-contract.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Deadline, Deadlines } from '../deadlines.ts';
 import type { ClosableConnection } from '../parked-fetch.ts';
@@ -76,12 +76,14 @@ class ShareFetch implements WaitingFetch {
       (sharePartition) => !sharePartition.isCurrent && sharePartition.loadFailure === undefined,
     );
     if (!isDeadlineReached && !hasLostLeadership && !this.#hasEnoughBytes()) return undefined;
+
     const readyPartitionCount = partitions.filter(
       (sharePartition) => sharePartition.nextFetchOffset !== undefined,
     ).length;
     this.#maxBytesPerPartition = Math.floor(
       this.#options.maxBytes / Math.max(1, readyPartitionCount),
     );
+
     return this.#readPartitions(partitions, []);
   }
 
@@ -89,6 +91,7 @@ class ShareFetch implements WaitingFetch {
     const { connection, maxWaitMs, partitions } = this.#options;
     return new Promise((resolve) => {
       if (connection.closed) return;
+
       this.#resolveResults = resolve;
       this.#deadline = deadlines.after(maxWaitMs, () => this.#tryComplete(true));
       this.#removeCloseListener = connection.onClosed(() => this.#end());
@@ -101,6 +104,7 @@ class ShareFetch implements WaitingFetch {
 
   wake(): void {
     if (this.#isCheckScheduled) return;
+
     this.#isCheckScheduled = true;
     void RESOLVED_PROMISE.then(() => {
       this.#isCheckScheduled = false;
@@ -110,8 +114,10 @@ class ShareFetch implements WaitingFetch {
 
   #tryComplete(isDeadlineReached: boolean): void {
     if (this.#resolveResults === undefined) return;
+
     const results = this.tryDeliver(isDeadlineReached);
     if (results === undefined) return;
+
     this.#resolveResults(results);
     this.#end();
   }
@@ -120,6 +126,7 @@ class ShareFetch implements WaitingFetch {
     this.#resolveResults = undefined;
     this.#deadline?.cancel();
     this.#removeCloseListener?.();
+
     for (const sharePartition of this.#options.partitions) {
       sharePartition.removeWaitingFetch(this);
       sharePartition.partition.removeWaitingFetch(this);
@@ -129,15 +136,19 @@ class ShareFetch implements WaitingFetch {
   #hasEnoughBytes(): boolean {
     const { minBytes, partitions } = this.#options;
     let bytes = 0;
+
     for (const sharePartition of partitions) {
       const offset = sharePartition.nextFetchOffset;
       if (offset === undefined) continue;
       if (minBytes <= 0) return true;
+
       if (offset >= this.#getReadableEndOffset(sharePartition)) continue;
       if (minBytes === 1) return true;
+
       bytes += this.#countBytes(sharePartition, offset);
       if (bytes >= minBytes) return true;
     }
+
     return false;
   }
 
@@ -158,6 +169,7 @@ class ShareFetch implements WaitingFetch {
     } catch {
       // The read for the response meets the same failure, and reports it.
     }
+
     return minBytes;
   }
 
@@ -189,15 +201,16 @@ class ShareFetch implements WaitingFetch {
   ): SharePartitionFetchResult | undefined | Promise<SharePartitionFetchResult | undefined> {
     const error = checkPartition(sharePartition);
     if (error !== ErrorCode.NONE) return buildEmptyResult(sharePartition, error);
+
     const fetchOffset = sharePartition.nextFetchOffset;
     if (fetchOffset === undefined) return undefined;
+
     const remainingBudget = this.#computeRemainingBudget(earlierResults);
     if (remainingBudget.records <= 0 || fetchOffset >= this.#getReadableEndOffset(sharePartition)) {
       return buildEmptyResult(sharePartition, ErrorCode.NONE);
     }
-    const acquireFromRead = (
-      logRead: Parameters<typeof parseLogBatches>[0],
-    ): SharePartitionFetchResult => {
+
+    const acquireFromRead = (logRead: LogReadResult): SharePartitionFetchResult => {
       const logBatches = parseLogBatches(logRead);
       const { memberId, isRecordLimitStrict, batchSize, connection } = this.#options;
       const abortedBatches = findAbortedBatches(logBatches, logRead);
@@ -210,6 +223,8 @@ class ShareFetch implements WaitingFetch {
         logBatches,
         abortedBatches,
       };
+
+      // Records acquired for a closed connection would stay locked until their locks expire.
       const acquiredRecords = connection.closed ? [] : sharePartition.acquire(acquireOptions);
       return {
         partition: sharePartition,
@@ -218,21 +233,22 @@ class ShareFetch implements WaitingFetch {
         records: sliceAcquiredBatches(logBatches, acquiredRecords),
       };
     };
+
     try {
       const logRead = readRecords(sharePartition.partition.log, {
         fetchOffset,
         maxBytes: Math.min(remainingBudget.bytes, this.#maxBytesPerPartition),
         minOneBatch: remainingBudget.bytes === this.#options.maxBytes,
         readBound: this.#readBound,
-        countMissingRecords: (nextOffset) =>
-          nextOffset >= this.#getReadableEndOffset(sharePartition)
-            ? 0
-            : sharePartition.countMissingRecords(nextOffset, {
-                fetchOffset,
-                maxRecords: remainingBudget.records,
-              }),
+        countMissingRecords: (nextOffset) => {
+          if (nextOffset >= this.#getReadableEndOffset(sharePartition)) return 0;
+          const maxRecords = remainingBudget.records;
+          return sharePartition.countMissingRecords(nextOffset, { fetchOffset, maxRecords });
+        },
       });
       if (!(logRead instanceof Promise)) return acquireFromRead(logRead);
+
+      // Otherwise other members would read the same records from the disk, and find them acquired.
       sharePartition.isReading = true;
       return logRead
         .then(acquireFromRead, (reason: unknown) =>
@@ -255,6 +271,7 @@ class ShareFetch implements WaitingFetch {
       }
       for (const { length } of deliveredChunks) bytes -= length;
     }
+
     return { records, bytes: Math.max(0, bytes) };
   }
 }

@@ -45,7 +45,7 @@ export interface ShareConfigs {
    * no controller responds.
    */
   loadOffsetReset(groupId: string): Promise<OffsetReset | undefined>;
-  /** The offset that stands for `latestOffset`. Default: the high watermark. */
+  /** The offset that stands for `latest`. Default: the high watermark. */
   latestOffsetOf?(groupId: string, partition: Partition): number | undefined;
   isReadCommitted(groupId: string): boolean;
 }
@@ -122,11 +122,11 @@ export class SharePartition {
    */
   get nextFetchOffset(): number | undefined {
     if (!this.#isLoaded || this.isReading || !this.isCurrent) return undefined;
+
     this.#inFlight.applyLogStartOffset(this.partition.log.logStartOffset);
     const { nextFetchOffset, endOffset, size } = this.#inFlight;
-    return nextFetchOffset < endOffset || size < this.limits.maxRecordLocks
-      ? nextFetchOffset
-      : undefined;
+    const canAcquire = nextFetchOffset < endOffset || size < this.limits.maxRecordLocks;
+    return canAcquire ? nextFetchOffset : undefined;
   }
 
   /** First waits for the pending writes of the previous share partition (`predecessorWrites`). */
@@ -148,12 +148,14 @@ export class SharePartition {
     const state = response.results[0]?.partitions[0];
     const failure = toSharePartitionFailure(state);
     if (failure !== undefined || state === undefined) return failure;
+
     const storedStartOffset = Number(state.startOffset);
     const startOffsetOrFailure =
       storedStartOffset === NO_START_OFFSET
         ? await this.#resolveInitialOffset()
         : storedStartOffset;
     if (typeof startOffsetOrFailure !== 'number') return startOffsetOrFailure;
+
     const batches = state.stateBatches.map((batch) => ({
       ...batch,
       firstOffset: Number(batch.firstOffset),
@@ -167,10 +169,12 @@ export class SharePartition {
         message: `Failed to initialize the share partition ${name}`,
       };
     }
+
     this.#inFlight = inFlight;
     this.#stateEpoch = state.stateEpoch;
     this.#isLoaded = true;
     this.#wakeWaitingFetches();
+
     for (const change of listInterruptedArchivals(inFlight, this.limits)) {
       this.#sendToDeadLetterQueue(change);
     }
@@ -180,19 +184,16 @@ export class SharePartition {
   async #resolveInitialOffset(): Promise<number | SharePartitionFailure> {
     const resetStrategy = await this.#options.configs.loadOffsetReset(this.groupId);
     if (resetStrategy === undefined) return START_OFFSET_UNAVAILABLE;
-    const timestamp =
-      resetStrategy === 'earliest'
-        ? EARLIEST_TIMESTAMP
-        : resetStrategy === 'latest'
-          ? LATEST_TIMESTAMP
-          : resetStrategy.timestamp;
+
+    const timestamp = toListOffsetsTimestamp(resetStrategy);
     const error = this.partition.checkLeader(this.leaderEpoch);
     if (error !== ErrorCode.NONE) return { error, message: null };
-    const latestOffset =
-      resetStrategy === 'latest'
-        ? this.#options.configs.latestOffsetOf?.(this.groupId, this.partition)
-        : undefined;
-    if (latestOffset !== undefined) return latestOffset;
+
+    if (resetStrategy === 'latest') {
+      const latestOffset = this.#options.configs.latestOffsetOf?.(this.groupId, this.partition);
+      if (latestOffset !== undefined) return latestOffset;
+    }
+
     const lookupResult = await this.partition.lookUpOffset(timestamp, 'highWatermark');
     if ('error' in lookupResult) return { error: lookupResult.error, message: null };
     // All records are older than the timestamp, so the group starts at the end of the log.
@@ -209,6 +210,7 @@ export class SharePartition {
     const { endOffset, size } = this.#inFlight;
     const freeLockCount = this.limits.maxRecordLocks - size;
     if (freeLockCount <= 0 && nextOffset >= endOffset) return 0;
+
     const targetRecordCount =
       freeLockCount > 0 ? Math.min(options.maxRecords, freeLockCount) : options.maxRecords;
     return targetRecordCount - this.#inFlight.countAvailable(options.fetchOffset, nextOffset - 1);
@@ -238,6 +240,9 @@ export class SharePartition {
       nowMs,
     });
     if (failure === undefined) return this.#persistChanges(changes, false);
+
+    // The member gets one error for the whole partition, so the acknowledgements before the invalid
+    // one must not take effect either.
     this.#commitOrRollBack(changes, false);
     return Promise.resolve(failure);
   }
@@ -275,22 +280,23 @@ export class SharePartition {
   /** Makes sure that the partition's only timer fires when the next acquisition lock expires. */
   #scheduleLockExpiry(expiryMs: number): void {
     if (expiryMs >= this.#nextLockExpiryMs) return;
+
     this.#lockExpiryTimer?.cancel();
     this.#nextLockExpiryMs = expiryMs;
-    this.#lockExpiryTimer = this.#options.deadlines.after(
-      expiryMs - this.#options.clock.monotonic(),
-      () => this.#handleLockExpiry(),
-    );
+    const delayMs = expiryMs - this.#options.clock.monotonic();
+    this.#lockExpiryTimer = this.#options.deadlines.after(delayMs, () => this.#handleLockExpiry());
   }
 
   #handleLockExpiry(): void {
     this.#nextLockExpiryMs = Number.POSITIVE_INFINITY;
     if (!this.isCurrent) return;
+
     const nowMs = this.#options.clock.monotonic();
     const changes = expireLocks(this.#inFlight, nowMs, this.limits);
     // The records are already available again. If this write fails, only their delivery counts are
     // lost.
     void this.#persistChanges(changes, true);
+
     this.#scheduleLockExpiry(this.#inFlight.findNextLockExpiryMs(nowMs));
     if (changes.length > 0) this.#wakeWaitingFetches();
   }
@@ -300,16 +306,22 @@ export class SharePartition {
     needsSeparateRequest: boolean,
   ): Promise<SharePartitionFailure | undefined> {
     if (changes.length === 0) return Promise.resolve(undefined);
+
     return new Promise((resolve) => {
       const onComplete = (failure: SharePartitionFailure | undefined): void => {
         this.#commitOrRollBack(changes, failure === undefined);
-        if (failure === undefined || needsSeparateRequest) {
+
+        // Expired locks, which need a separate request, are not rolled back after a failure.
+        // Without the dead letter, their records would stay in the state ARCHIVING.
+        const areChangesFinal = failure === undefined || needsSeparateRequest;
+        if (areChangesFinal) {
           for (const change of changes) {
             if (change.state === RecordState.ARCHIVING) this.#sendToDeadLetterQueue(change);
           }
         }
         resolve(failure);
       };
+
       this.#writer.add({ changes, needsSeparateRequest, onComplete });
     });
   }
@@ -328,6 +340,7 @@ export class SharePartition {
         completeArchiving(this.#inFlight, change);
         return this.#persistChanges([{ ...change, state: RecordState.ARCHIVED }], false);
       });
+
     pendingDeadLetterWrites?.add(deadLetterWrite);
     void deadLetterWrite.then(() => pendingDeadLetterWrites?.delete(deadLetterWrite));
   }
@@ -344,10 +357,17 @@ export class SharePartition {
       deliveryCompleteCount: this.#inFlight.deliveryCompleteCount,
       stateBatches: toStateBatches(changes),
     };
+
     const response = await this.#options.store.write({
       groupId,
       topics: [{ topicId: partition.topicId, partitions: [partitionState] }],
     });
     return toSharePartitionFailure(response.results[0]?.partitions[0]);
   }
+}
+
+function toListOffsetsTimestamp(resetStrategy: OffsetReset): number {
+  if (resetStrategy === 'earliest') return EARLIEST_TIMESTAMP;
+  if (resetStrategy === 'latest') return LATEST_TIMESTAMP;
+  return resetStrategy.timestamp;
 }

@@ -85,6 +85,7 @@ export class SharePartitions {
   ): readonly FetchedSharePartition[] | Promise<readonly FetchedSharePartition[]> {
     const { groupId, partitions: topicPartitions, maxRecords, maxBytes } = options;
     if (topicPartitions.length === 0 || maxRecords === 0 || maxBytes === 0) return [];
+
     const errorResults: FetchedSharePartition[] = [];
     const topicPartitionBySharePartition = new Map<SharePartition, TopicIdPartition>();
     for (const topicPartition of topicPartitions) {
@@ -96,22 +97,24 @@ export class SharePartitions {
       }
     }
     if (topicPartitionBySharePartition.size === 0) return errorResults;
+
     const readCommitted = this.#options.configs.isReadCommitted(groupId);
     const results = runShareFetch(
       { ...options, readCommitted, partitions: [...topicPartitionBySharePartition.keys()] },
       this.#options.partitions.deadlines,
     );
+
     const buildResults = (
       fetchResults: readonly SharePartitionFetchResult[],
     ): readonly FetchedSharePartition[] => [
       ...fetchResults.flatMap(({ partition, error, acquiredRecords, records }) => {
         const topicPartition = topicPartitionBySharePartition.get(partition);
-        return topicPartition === undefined
-          ? []
-          : [{ topicPartition, error, acquiredRecords, records }];
+        if (topicPartition === undefined) return [];
+        return [{ topicPartition, error, acquiredRecords, records }];
       }),
       ...errorResults,
     ];
+
     return results instanceof Promise ? results.then(buildResults) : buildResults(results);
   }
 
@@ -123,11 +126,9 @@ export class SharePartitions {
   ): Promise<SharePartitionFailure | undefined> {
     const partition = this.#find(groupId, topicPartition);
     if (partition === undefined) return UNKNOWN_PARTITION_FAILURE;
-    return this.#removeIfFenced(
-      partition,
-      topicPartition,
-      await partition.acknowledge(memberId, acknowledgements),
-    );
+
+    const failure = await partition.acknowledge(memberId, acknowledgements);
+    return this.#removeIfFenced(partition, topicPartition, failure);
   }
 
   /** Closes the member's session and releases the records that it has acquired. */
@@ -157,9 +158,10 @@ export class SharePartitions {
   async #release({ groupId, memberId, partitions }: ShareSession): Promise<void> {
     const pendingReleases = [...partitions.values()].map(async (topicPartition) => {
       const partition = this.#find(groupId, topicPartition);
-      if (partition !== undefined) {
-        this.#removeIfFenced(partition, topicPartition, await partition.release(memberId));
-      }
+      if (partition === undefined) return;
+
+      const failure = await partition.release(memberId);
+      this.#removeIfFenced(partition, topicPartition, failure);
     });
     await Promise.all(pendingReleases);
   }
@@ -180,13 +182,11 @@ export class SharePartitions {
     topicPartition: TopicIdPartition,
     failure: SharePartitionFailure | undefined,
   ): SharePartitionFailure | undefined {
-    if (
-      failure !== undefined &&
-      FENCING_ERRORS.has(failure.error) &&
-      this.#find(partition.groupId, topicPartition) === partition
-    ) {
-      this.#remove(partition);
-    }
+    if (failure === undefined || !FENCING_ERRORS.has(failure.error)) return failure;
+
+    // The state in memory is outdated, and the coordinator would refuse every further write of it.
+    // The next fetch loads the state again.
+    if (this.#find(partition.groupId, topicPartition) === partition) this.#remove(partition);
     return failure;
   }
 
@@ -196,6 +196,7 @@ export class SharePartitions {
   ): SharePartition | undefined {
     const partition = this.#partitionsByGroupId.get(groupId)?.get(partitionKey(topicPartition));
     if (partition === undefined || partition.isCurrent) return partition;
+
     this.#remove(partition);
     return undefined;
   }
@@ -203,6 +204,7 @@ export class SharePartitions {
   #getOrCreate(groupId: string, topicPartition: TopicIdPartition): SharePartition | ErrorCode {
     const existingPartition = this.#find(groupId, topicPartition);
     if (existingPartition !== undefined) return existingPartition;
+
     const partition = this.#options.partitions.findById(
       topicPartition.topicId,
       topicPartition.index,
@@ -210,21 +212,21 @@ export class SharePartitions {
     if (partition === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const error = partition.checkLeader(ANY_EPOCH);
     if (error !== ErrorCode.NONE) return error;
+
     const sharePartition = new SharePartition({
       ...this.#options,
       groupId,
       partition,
       deadlines: this.#options.partitions.deadlines,
     });
-    getOrAdd(this.#partitionsByGroupId, groupId, () => new Map()).set(
-      partitionKey(topicPartition),
-      sharePartition,
-    );
-    void sharePartition
-      .load(this.#pendingWritesOfRemoved.get(toGroupPartitionKey(sharePartition)))
-      .then((failure) => {
-        if (failure !== undefined) this.#remove(sharePartition);
-      });
+    const groupPartitions = getOrAdd(this.#partitionsByGroupId, groupId, () => new Map());
+    groupPartitions.set(partitionKey(topicPartition), sharePartition);
+
+    // A state that is loaded before these writes would deliver acknowledged records again.
+    const predecessorWrites = this.#pendingWritesOfRemoved.get(toGroupPartitionKey(sharePartition));
+    void sharePartition.load(predecessorWrites).then((failure) => {
+      if (failure !== undefined) this.#remove(sharePartition);
+    });
     return sharePartition;
   }
 
@@ -233,19 +235,20 @@ export class SharePartitions {
     const groupPartitions = this.#partitionsByGroupId.get(groupId);
     const key = partitionKey(replica);
     if (groupPartitions?.get(key) !== partition) return;
+
     groupPartitions.delete(key);
     if (groupPartitions.size === 0) this.#partitionsByGroupId.delete(groupId);
+
     // A share partition that is removed before it has loaded passes on the pending writes of its
     // predecessor.
-    const pendingWrites = Promise.all([
-      this.#pendingWritesOfRemoved.get(toGroupPartitionKey(partition)),
-      partition.fence(),
-    ]).then(() => {
-      if (this.#pendingWritesOfRemoved.get(toGroupPartitionKey(partition)) === pendingWrites) {
-        this.#pendingWritesOfRemoved.delete(toGroupPartitionKey(partition));
+    const groupPartitionKey = toGroupPartitionKey(partition);
+    const predecessorWrites = this.#pendingWritesOfRemoved.get(groupPartitionKey);
+    const pendingWrites = Promise.all([predecessorWrites, partition.fence()]).then(() => {
+      if (this.#pendingWritesOfRemoved.get(groupPartitionKey) === pendingWrites) {
+        this.#pendingWritesOfRemoved.delete(groupPartitionKey);
       }
     });
-    this.#pendingWritesOfRemoved.set(toGroupPartitionKey(partition), pendingWrites);
+    this.#pendingWritesOfRemoved.set(groupPartitionKey, pendingWrites);
   }
 }
 

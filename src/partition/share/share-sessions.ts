@@ -75,10 +75,12 @@ export class ShareSessions {
     const { groupId, memberId, epoch, partitions, forgottenPartitions } = request;
     const key = toSessionKey(groupId, memberId);
     if (epoch === INITIAL_EPOCH) return this.#create(key, request);
+
     const session = this.#sessions.get(key);
     if (session === undefined) return { error: ErrorCode.SHARE_SESSION_NOT_FOUND };
     if (epoch === FINAL_EPOCH) return { session: undefined, isNew: false };
     if (session.epoch !== epoch) return { error: ErrorCode.INVALID_SHARE_SESSION_EPOCH };
+
     addPartitions(session, partitions, true);
     for (const topicPartition of forgottenPartitions) {
       session.partitions.delete(partitionKey(topicPartition));
@@ -90,10 +92,12 @@ export class ShareSessions {
   /** For ShareAcknowledge, which cannot open a session. */
   advanceEpoch(groupId: string, memberId: string, epoch: number): ErrorCode {
     if (epoch === INITIAL_EPOCH) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
+
     const session = this.#sessions.get(toSessionKey(groupId, memberId));
     if (session === undefined) return ErrorCode.SHARE_SESSION_NOT_FOUND;
     if (epoch === FINAL_EPOCH) return ErrorCode.NONE;
     if (session.epoch !== epoch) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
+
     session.epoch = nextEpoch(epoch);
     return ErrorCode.NONE;
   }
@@ -113,10 +117,12 @@ export class ShareSessions {
   #create(key: string, request: ShareSessionRequest): OpenShareSessionResult {
     const { groupId, memberId, connection, hasAcknowledgements } = request;
     if (hasAcknowledgements) return { error: ErrorCode.INVALID_REQUEST };
+
     this.#sessions.delete(key);
     if (this.#sessions.size >= this.#maxSessions) {
       return { error: ErrorCode.SHARE_SESSION_LIMIT_REACHED };
     }
+
     const session: ShareSession = {
       groupId,
       memberId,
@@ -138,9 +144,11 @@ export class ShareSessions {
     const session = this.#sessionsByConnection.get(connection);
     this.#sessionsByConnection.delete(connection);
     if (session === undefined) return;
-    // The member may have opened a new session through another connection.
-    const isLatest =
-      this.#sessions.get(toSessionKey(session.groupId, session.memberId)) === session;
+
+    // The member may have opened a new session through another connection. Its records must then
+    // stay acquired, so the old session is reported without partitions.
+    const key = toSessionKey(session.groupId, session.memberId);
+    const isLatest = this.#sessions.get(key) === session;
     if (isLatest) this.remove(session.groupId, session.memberId);
     this.#onDisconnect(isLatest ? session : { ...session, partitions: new Map() });
   }

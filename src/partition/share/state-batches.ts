@@ -30,6 +30,7 @@ export function toStateBatches(changes: readonly RecordStateChange[]): readonly 
       lastBatch?.lastOffset === firstOffset - 1 &&
       lastBatch.deliveryState === state &&
       lastBatch.deliveryCount === deliveryCount;
+
     if (lastBatch !== undefined && extendsLastBatch) {
       batches[batches.length - 1] = { ...lastBatch, lastOffset };
     } else {
@@ -49,9 +50,11 @@ export function restoreInFlightRecords(
 ): InFlightRecords | undefined {
   const inFlight = new InFlightRecords(startOffset);
   let nextOffset = startOffset;
+
   for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of batches) {
     if (firstOffset < nextOffset || lastOffset < firstOffset) return undefined;
     if (firstOffset > nextOffset) inFlight.add(createGapBatch(nextOffset, firstOffset - 1));
+
     const range = createRecordRange(
       firstOffset,
       lastOffset,
@@ -62,6 +65,7 @@ export function restoreInFlightRecords(
     if (firstOffset > nextOffset || isAvailable(range)) inFlight.markRecordsAvailable();
     nextOffset = lastOffset + 1;
   }
+
   inFlight.advanceStartOffset();
   return inFlight;
 }

@@ -44,6 +44,7 @@ export function toSharePartitionFailure(
     };
   }
   if (result.errorCode === ErrorCode.NONE) return undefined;
+
   return {
     error:
       MEMBER_ERROR_BY_COORDINATOR_ERROR.get(result.errorCode) ?? ErrorCode.UNKNOWN_SERVER_ERROR,

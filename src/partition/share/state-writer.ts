@@ -47,6 +47,7 @@ export class StateWriter {
           batchedWrites.length === 1 && firstWrite !== undefined
             ? firstWrite.changes
             : batchedWrites.flatMap((write) => write.changes);
+
         const failure = await this.#send(changes);
         for (const write of batchedWrites) write.onComplete(failure);
       }
