@@ -98,25 +98,30 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
   checkCompactionSettings(settings);
   checkCordons(settings);
   checkRequirements(settings);
+
   const configuredListeners = parseListenerConfigs(settings);
   for (const warning of findUnusedListenerWarnings(settings, configuredListeners)) {
     loggers.getLogger('kafka.network.SocketServer').warn(warning);
   }
+
   const hasZooKeeper = olderRelease?.hasZooKeeper === true;
-  const authorizers =
-    settings.string('authorizer.class.name') === ''
-      ? undefined
-      : (await import('./security/authorization.ts')).createAuthorizerFactory(
-          settings,
-          loggers,
-          world.files,
-          hasZooKeeper,
-        );
+  const hasAuthorizer = settings.string('authorizer.class.name') !== '';
+  const authorizationModule = hasAuthorizer
+    ? await import('./security/authorization.ts')
+    : undefined;
+  const authorizers = authorizationModule?.createAuthorizerFactory(
+    settings,
+    loggers,
+    world.files,
+    hasZooKeeper,
+  );
+
   const hasPeers = isBrokerOnly(settings) || configuredListeners.controller.length > 0;
   const olderClusterModule =
     olderRelease !== undefined && hasPeers
       ? await import('./cluster-node/older-cluster.ts')
       : undefined;
+
   const cleanups: Cleanup[] = [];
   try {
     const interception = new Interception(world.clock);
@@ -133,31 +138,36 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
     });
     cleanups.push(() => listeners.stop());
     await listeners.configure(settings);
+
     const securityByListener = await openSecurity(configuredListeners, settings);
     if (isBrokerOnly(settings) || hasMultipleControllers(settings)) {
       await listeners.refuseConnections();
     }
+
     const clientListeners: Listener[] = [];
     for (const listener of configuredListeners.client) {
       clientListeners.push(await listeners.bind(listener, securityByListener.get(listener.name)));
     }
+
     const controllerListener = await openControllerListener(
       options,
       configuredListeners,
       securityByListener,
       cleanups,
     );
+
     const addresses =
       controllerListener === undefined
         ? configuredListeners
         : { ...configuredListeners, controller: [controllerListener.boundListener] };
-    const nodeListeners = {
+    const nodeListeners: NodeListeners = {
       addresses,
       clientListeners,
       controllerListener,
       authorizers,
       refuseClients: () => listeners.refuseConnections(),
     };
+
     // Until the node has its metadata, it knows no users and no ACLs.
     const canRevealWaitReason =
       authorizers === undefined &&
@@ -166,24 +176,23 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       options.onWaiting?.(reason);
       if (canRevealWaitReason) listeners.waitReason = reason;
     };
+
     let slowStopReporter: SlowStopReporter | undefined;
     const optionsWithCallbacks = {
       ...options,
       onWaiting,
       onStopStep: (step: string) => slowStopReporter?.beginStep(step),
     };
-    const {
-      services,
-      metadata,
-      telemetry,
-      leave: runControlledShutdown,
-      elsewhere: remoteBrokers,
-    } = await openServices(optionsWithCallbacks, nodeListeners, cleanups);
+
+    const { services, metadata, telemetry, runControlledShutdown, remoteBrokers } =
+      await openServices(optionsWithCallbacks, nodeListeners, cleanups);
     const { controller } = services;
+
     const featureLevelsWarning = olderRelease?.buildFeatureLevelsWarning(services.image.features);
     if (featureLevelsWarning !== undefined) {
       loggers.getLogger('kafka.server.BrokerServer').warn(featureLevelsWarning);
     }
+
     if (metadata.isOnlyVoter) controllerListener?.serveAsSoleVoter(services, metadata, cleanups);
     if (!isBrokerOnly(settings) && settings.optional('delegation.token.secret.key')) {
       const { scheduleExpiredTokenRemoval } = await import('./security/delegation-tokens.ts');
@@ -192,13 +201,15 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
         scheduleExpiredTokenRemoval({ controller: metadata, settings, clock: world.clock, log }),
       );
     }
+
     watchListenerConfigs(services, options, listeners, securityByListener);
-    const logDenial =
-      options.profile && (await import('./security/denial-log.ts')).createDenialLogger(services);
+    const denialLogModule = options.profile && (await import('./security/denial-log.ts'));
+    const logDenial = denialLogModule?.createDenialLogger(services);
     services.authorizer?.onDenial?.((denial) => {
       interception.clientErrors.recordDenial(denial);
       logDenial?.(denial);
     });
+
     const dependencies = {
       services,
       listeners,
@@ -213,21 +224,26 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       dependencies,
     );
     watchSchemaValidationConfigs({ services, getInternalDispatch, remoteBrokers });
+
     await listeners.reopen();
     const serve = (): void => listeners.serve(createClientDispatch(), services.quotas);
     // Followers have to fetch the schemas of a profile. Without them, no client sees the broker
     // before it has the whole profile.
     const hasFollowers = !metadata.isOnlyVoter || services.image.brokers.size > 1;
     if (hasFollowers) serve();
+
     const { profile } = options;
-    const profileState =
-      profile &&
-      (await (
-        await import('./like/profile-start.ts')
-      ).applyProfile(profile, { services, getInternalDispatch, remoteBrokers }));
+    let profileState: ProfileState | undefined;
+    if (profile !== undefined) {
+      const { applyProfile } = await import('./like/profile-start.ts');
+      profileState = await applyProfile(profile, { services, getInternalDispatch, remoteBrokers });
+    }
     if (!hasFollowers) serve();
+
     let isStopped = false;
-    if ((!metadata.isOnlyVoter || !isBroker(settings)) && options.topics.length > 0) {
+    // A broker that is the only voter has created its topics in `openServices`.
+    const hasCreatedTopics = metadata.isOnlyVoter && isBroker(settings);
+    if (!hasCreatedTopics && options.topics.length > 0) {
       const { createClusterTopics } = await import('./cluster-node/cluster-topics.ts');
       const log = loggers.getLogger('kafka.server.BrokerServer');
       await createClusterTopics(
@@ -236,16 +252,19 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       );
     }
     if (isBroker(settings)) worstCase?.start();
+
     // Leadership moves to other brokers while this broker still serves requests.
     const stop = async (): Promise<void> => {
       isStopped = true;
       worstCase?.suspend();
+
       const log = loggers.getLogger('kafka.server.BrokerServer');
       const level = options.ownsProcess === true ? 'warn' : 'info';
       const stopReporter = new SlowStopReporter(options.graceClock ?? world.clock, (message) =>
         log[level](message),
       );
       slowStopReporter = stopReporter;
+
       try {
         stopReporter.beginStep('waits for the controller to move its leaderships to other brokers');
         await runControlledShutdown?.();
@@ -255,6 +274,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
         stopReporter.end();
       }
     };
+
     return {
       listeners: isBroker(settings)
         ? clientListeners
@@ -295,6 +315,7 @@ async function openSecurity(
     ({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT,
   );
   if (securedListeners.length === 0) return new Map();
+
   const { createListenerSecurity } = await import('./security/security.ts');
   return new Map(
     securedListeners.map((listener) => [listener.name, createListenerSecurity(listener, settings)]),
@@ -312,6 +333,7 @@ async function openControllerListener(
 ): Promise<ControllerListener | undefined> {
   const { settings, loggers } = options;
   if (listener === undefined || isBrokerOnly(settings)) return undefined;
+
   const { ControllerListener: ControllerListenerClass } = await import(
     './cluster-node/controller-listener.ts'
   );
@@ -324,6 +346,7 @@ async function openControllerListener(
     );
   } catch (error) {
     if (!isBroker(settings) || hasMultipleControllers(settings)) throw error;
+
     // The only voter can serve clients without its controller listener.
     loggers
       .getLogger('kafka.network.SocketServer')
@@ -339,29 +362,31 @@ function watchListenerConfigs(
   securityByListener: SecurityByListener,
 ): void {
   const log = loggers.getLogger('kafka.network.SocketServer');
+
   const applyConnectionLimits = (): void => {
     listeners
       .configure(configs)
       .catch((error: unknown) => log.error('connection limits are unchanged', { error }));
   };
+
   const limitRates = (): void => {
     listeners
       .limitRates(image.clientQuotas.values())
       .catch((error: unknown) => log.error('connection rates are not limited', { error }));
   };
+
   const applyTlsConfigs = (): void =>
     securityByListener.forEach(({ tls }) => tls?.configure(configs));
+
   applyConnectionLimits();
   applyTlsConfigs();
   if (image.clientQuotas.size > 0) limitRates();
+
   controller.onChange((changes) => {
-    if (
-      changes.some(
-        (change) => change.kind === 'configsChanged' && change.names.some(isConnectionLimitConfig),
-      )
-    ) {
-      applyConnectionLimits();
-    }
+    const haveLimitsChanged = changes.some(
+      (change) => change.kind === 'configsChanged' && change.names.some(isConnectionLimitConfig),
+    );
+    if (haveLimitsChanged) applyConnectionLimits();
     if (changes.some(({ kind }) => kind === 'configsChanged')) applyTlsConfigs();
     if (changes.some(({ kind }) => kind === 'clientQuotasChanged')) limitRates();
   });
@@ -374,15 +399,18 @@ async function openServices(
 ) {
   const { world, settings, loggers, olderRelease } = options;
   const { clock, random } = world;
+
   const storage = await openStorage(options, nodeListeners, cleanups);
   const { directories, metadata, controller, partitions, configs } = storage;
   const { image, nodeId, brokerEpoch } = controller;
+
   const authorizer = nodeListeners.authorizers?.getLiveAuthorizer(metadata, directories);
   const baseServices = createNodeServices(options, {
     clusterId: directories.clusterId,
     controller,
     authorizer,
   });
+
   const nextProducerId = createProducerIdAllocator(() =>
     partitions.track(controller.submit('allocateProducerIds', { brokerId: nodeId, brokerEpoch })),
   );
@@ -393,6 +421,7 @@ async function openServices(
   );
   const createInternalTopic: typeof createTopicUntracked = (topic) =>
     partitions.track(createTopicUntracked(topic));
+
   const coordinatorsLog = loggers.getLogger(COORDINATOR_LOGGER_NAME);
   const onLoadFailure = ({ name }: Partition, error: unknown): void =>
     coordinatorsLog.error(`the groups or transactions in ${name} cannot be loaded`, { error });
@@ -409,6 +438,7 @@ async function openServices(
     onDeadLetterFailure: (_groupId, reason) =>
       loggers.getLogger('kafka.server.BrokerServer').error(reason),
   });
+
   const dependencies = {
     ...storage,
     shareState: shareGroups.getPersister,
@@ -419,12 +449,14 @@ async function openServices(
   const coordinators = startBrokerCoordinators(options, dependencies);
   cleanups.push(() => stopCoordinators(coordinators));
   cleanups.push(() => shareGroups.stop());
+
   if (isBroker(settings) && metadata.isOnlyVoter) {
     await createTopics(
       controller,
       adaptTopicsToSingleBroker(options.topics, loggers.getLogger('kafka.server.BrokerServer')),
     );
   }
+
   const log = loggers.getLogger('org.apache.kafka.storage.internals.log.LogCleaner');
   const compaction = startCompaction({
     world,
@@ -434,6 +466,7 @@ async function openServices(
     configs,
   });
   cleanups.push(() => compaction.stop());
+
   const fetchSessions = new FetchSessions({
     clock,
     random,
@@ -442,6 +475,7 @@ async function openServices(
     rotatesEmptyPartitions: olderRelease?.behaviour.movesEmptyPartitions,
   });
   cleanups.push(() => fetchSessions.stop());
+
   controller.onChange((changes) => {
     if (changes.some(({ kind }) => kind === 'configsChanged')) compaction.reconfigure();
     if (changes.some(({ kind }) => kind === 'topicDeleted')) {
@@ -453,6 +487,7 @@ async function openServices(
   const telemetry = new ClientTelemetry(clock, () => services);
   const threads = new Map<string, WorkThread<unknown, unknown>>();
   cleanups.push(() => threads.forEach((thread) => thread.end()));
+
   const services: BrokerServices = {
     ...baseServices,
     configs,
@@ -473,17 +508,17 @@ async function openServices(
       image,
       advertisedByListener: nodeListeners.addresses.advertisedByListener,
     }),
-    getWorkerThread: <Work, Result>(kind: string) =>
-      getOrAdd(threads, kind, () => new WorkThread(kind, world.threads, clock)) as WorkThread<
-        Work,
-        Result
-      >,
+    getWorkerThread: <Work, Result>(kind: string) => {
+      const thread = getOrAdd(threads, kind, () => new WorkThread(kind, world.threads, clock));
+      return thread as WorkThread<Work, Result>;
+    },
     loadClientMetrics: () => telemetry.load(),
     advertisedApis: telemetry.createAdvertisedApisGetter(
       olderRelease?.advertisedApis ?? listAdvertisedApis(HANDLERS),
     ),
   };
-  return { services, metadata, telemetry, leave: runControlledShutdown, elsewhere: remoteBrokers };
+
+  return { services, metadata, telemetry, runControlledShutdown, remoteBrokers };
 }
 
 const COORDINATOR_LOGGER_NAME = 'org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime';
@@ -502,6 +537,7 @@ function startBrokerCoordinators(
   const markerLog = loggers.getLogger(
     'kafka.coordinator.transaction.TransactionMarkerChannelManager',
   );
+
   const coordinators = startCoordinators({
     ...dependencies,
     clock: world.clock,
@@ -524,15 +560,19 @@ function startBrokerCoordinators(
       // transaction. The producer epoch is checked first, so its error may have the same cause.
       // Otherwise it means that the transaction cannot end.
       const level = error === ErrorCode.TRANSACTION_COORDINATOR_FENCED ? 'info' : 'warn';
+      const partitionName = formatPartitionName(topic, index);
+      const errorName = ERROR_NAMES.get(error) ?? error;
       markerLog[level](
-        `${formatPartitionName(topic, index)} refuses the transaction marker of ${transactionalId}: ${ERROR_NAMES.get(error) ?? error}`,
+        `${partitionName} refuses the transaction marker of ${transactionalId}: ${errorName}`,
       );
     },
     onStep: onTransactionStep,
   });
+
   controller.onChange((changes) => {
     const change = summarizeTopicChanges(changes);
     if (change === undefined) return;
+
     coordinators.groups.onTopicsChanged(change);
     // Before Apache Kafka 4, coordinators also delete all empty groups without offsets when a topic
     // is deleted.

@@ -39,32 +39,39 @@ export class Loggers implements LoggerLevels {
   /** `sink` receives every line that the levels enable. */
   constructor(sink: Logger, level: LogLevel) {
     this.#sink = sink;
+
     // In Kafka's default log configuration, request logging also has to be enabled by name.
     for (const name of [REQUEST_LOGGER, REQUEST_CHANNEL_LOGGER]) {
       this.#explicitLevelByName.set(name, 'WARN');
     }
     this.#explicitLevelByName.set(ROOT_LOGGER, level.toUpperCase() as LoggerLevel);
+
     for (const component of BLUMFELD_LOGGERS) {
       this.#rankByComponent[component] = rankOf(this.#resolveLevel(component));
     }
   }
 
   /**
-   * Escapes sentences, because they contain the text of clients, and the logger of a program may
+   * Escapes messages, because they contain the text of clients, and the logger of a program may
    * print them as they are.
    */
   getLogger(name: LoggerName): Logger {
     const sink = this.#sink;
     const ranks = this.#rankByComponent;
+
     return {
-      error: (message: string, fields?: Facts) =>
-        void (ranks[name] >= ERROR_RANK && sink.error(escapeControlCharacters(message), fields)),
-      warn: (message: string, fields?: Facts) =>
-        void (ranks[name] >= WARN_RANK && sink.warn(escapeControlCharacters(message), fields)),
-      info: (message: string, fields?: Facts) =>
-        void (ranks[name] >= INFO_RANK && sink.info(escapeControlCharacters(message), fields)),
-      debug: (message: string, fields?: Facts) =>
-        void (ranks[name] >= DEBUG_RANK && sink.debug(escapeControlCharacters(message), fields)),
+      error: (message: string, fields?: Facts) => {
+        if (ranks[name] >= ERROR_RANK) sink.error(escapeControlCharacters(message), fields);
+      },
+      warn: (message: string, fields?: Facts) => {
+        if (ranks[name] >= WARN_RANK) sink.warn(escapeControlCharacters(message), fields);
+      },
+      info: (message: string, fields?: Facts) => {
+        if (ranks[name] >= INFO_RANK) sink.info(escapeControlCharacters(message), fields);
+      },
+      debug: (message: string, fields?: Facts) => {
+        if (ranks[name] >= DEBUG_RANK) sink.debug(escapeControlCharacters(message), fields);
+      },
     };
   }
 
@@ -83,6 +90,7 @@ export class Loggers implements LoggerLevels {
         `logger ${name} cannot have the level ${level}; changes have to be validated first`,
       );
     }
+
     this.#setLevel(name, level);
     this.getLogger('kafka.server.ConfigAdminManager').warn(
       `the level of the logger ${name} is ${this.#resolveLevel(name)} now`,
@@ -93,8 +101,10 @@ export class Loggers implements LoggerLevels {
   logRequests(dispatch: Dispatch, clock: Pick<Clock, 'monotonic'>): Dispatch {
     const log = this.getLogger(REQUEST_LOGGER);
     const ranks = this.#rankByComponent;
+
     return (header, connection, isLate) => {
       if (ranks[REQUEST_LOGGER] < DEBUG_RANK) return dispatch(header, connection, isLate);
+
       const startedMs = clock.monotonic();
       const logResponse = (response: ResponseChunks): ResponseChunks => {
         const { apiVersion: version, correlationId, clientId, servedApi } = header;
@@ -111,6 +121,7 @@ export class Loggers implements LoggerLevels {
         });
         return response;
       };
+
       const response = dispatch(header, connection, isLate);
       return response instanceof Promise ? response.then(logResponse) : logResponse(response);
     };
@@ -119,6 +130,7 @@ export class Loggers implements LoggerLevels {
   #setLevel(name: string, level: LoggerLevel | null): void {
     if (level === null) this.#explicitLevelByName.delete(name);
     else this.#explicitLevelByName.set(name, level);
+
     for (const component of BLUMFELD_LOGGERS) {
       this.#rankByComponent[component] = this.#computeRank(component);
     }
@@ -134,14 +146,15 @@ export class Loggers implements LoggerLevels {
   }
 
   #resolveLevel(name: string): LoggerLevel {
-    for (
-      let ancestorName: string = name;
-      ancestorName !== '';
-      ancestorName = ancestorName.slice(0, Math.max(0, ancestorName.lastIndexOf('.')))
-    ) {
+    let ancestorName = name;
+    while (ancestorName !== '') {
       const level = this.#explicitLevelByName.get(ancestorName);
       if (level !== undefined) return level;
+
+      const lastDotIndex = ancestorName.lastIndexOf('.');
+      ancestorName = lastDotIndex === -1 ? '' : ancestorName.slice(0, lastDotIndex);
     }
+
     return this.#explicitLevelByName.get(ROOT_LOGGER) ?? 'ERROR';
   }
 }

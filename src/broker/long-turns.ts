@@ -48,6 +48,7 @@ export class EventLoopStallMonitor {
     return (header, connection, isLate) => {
       const startedMs = meter.monotonic();
       const response = dispatch(header, connection, isLate);
+
       const elapsedMs = meter.monotonic() - startedMs;
       if (elapsedMs > this.#slowestMs) {
         this.#slowestRequest = header;
@@ -60,15 +61,18 @@ export class EventLoopStallMonitor {
   #endTurn(): void {
     const { meter } = this.#options;
     const nowMs = meter.monotonic();
+
     if (nowMs - this.#sampledAtMs >= SAMPLE_INTERVAL_MS) {
       const cpuTimeMs = meter.getCpuTimeMs();
       // Earlier turns may have computed for all the time between the sample and this turn.
-      const turnCpuTimeMs =
-        cpuTimeMs - this.#sampledCpuTimeMs - (this.#turnStartMs - this.#sampledAtMs);
+      const earlierTurnsMs = this.#turnStartMs - this.#sampledAtMs;
+      const turnCpuTimeMs = cpuTimeMs - this.#sampledCpuTimeMs - earlierTurnsMs;
       if (turnCpuTimeMs >= STALL_THRESHOLD_MS) this.#report(turnCpuTimeMs, nowMs);
+
       this.#sampledCpuTimeMs = cpuTimeMs;
       this.#sampledAtMs = nowMs;
     }
+
     this.#turnStartMs = nowMs;
     this.#slowestRequest = undefined;
     this.#slowestMs = 0;
@@ -79,6 +83,7 @@ export class EventLoopStallMonitor {
       this.#suppressedCount++;
       return;
     }
+
     const logFields: Facts = {
       ...this.#describeLikelyCause(cpuTimeMs, nowMs),
       ...(this.#suppressedCount > 0 && { unreported: this.#suppressedCount }),
@@ -87,6 +92,7 @@ export class EventLoopStallMonitor {
       `the event loop computed for ${Math.round(cpuTimeMs)} ms and served no other client. ${ADVICE}`,
       logFields,
     );
+
     this.#suppressedUntilMs = nowMs + MIN_WARNING_INTERVAL_MS;
     this.#suppressedCount = 0;
   }
@@ -97,6 +103,7 @@ export class EventLoopStallMonitor {
     if (slowestRequest !== undefined && this.#slowestMs >= cpuTimeMs / 2) {
       return { api: slowestRequest.servedApi.api.name, clientId: slowestRequest.clientId };
     }
+
     const apis = [...new Set(this.#options.listActiveApis(nowMs - this.#turnStartMs))].sort();
     return { inProgress: apis.length === 0 ? 'none' : apis.join(',') };
   }

@@ -20,6 +20,7 @@ export function createProducerIdAllocator(
   const refill = async (): Promise<void> => {
     try {
       const { firstProducerId, size } = await allocateBlock();
+      // In descending order, so that `pop` returns the lowest id.
       remainingIds = Array.from({ length: size }, (_unused, i) => firstProducerId + size - 1 - i);
     } finally {
       pendingRefill = undefined;
@@ -30,6 +31,7 @@ export function createProducerIdAllocator(
     for (;;) {
       const id = remainingIds.pop();
       if (id !== undefined) return id;
+
       pendingRefill ??= refill();
       await pendingRefill;
     }

@@ -25,11 +25,14 @@ export function createRefusedProtocolLogger(
   return (protocol) => {
     if (loggedProtocols.has(protocol)) return;
     loggedProtocols.add(protocol);
+
     const feature = FEATURE_BY_PROTOCOL[protocol];
     const maxLevel = (release?.features.get(feature) ?? SUPPORTED_FEATURES.get(feature))?.max ?? 0;
     const storedLevel = image.featureLevel(feature);
+    const effectiveLevel = release?.getEffectiveFeatureLevel(feature, storedLevel) ?? storedLevel;
+
     const remedy =
-      (release?.getEffectiveFeatureLevel(feature, storedLevel) ?? storedLevel) > 0
+      effectiveLevel > 0
         ? `add '${protocol}' to group.coordinator.rebalance.protocols`
         : `run kafka-features --bootstrap-server HOST:PORT upgrade --feature ${feature}=${maxLevel}`;
     const client =

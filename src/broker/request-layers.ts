@@ -98,6 +98,7 @@ export async function createLayeredDispatches(
 
   const forward = createForwarder(services, settings, keyStores?.validator);
   const dispatch = createInnerDispatch(layers, services, forward);
+
   return {
     createClientDispatch: () =>
       layers.reduceRight((next, layer) => layer?.wrapDispatch?.(next) ?? next, dispatch),
@@ -105,6 +106,7 @@ export async function createLayeredDispatches(
       if (aclModule === undefined && olderRelease === undefined && worstCase === undefined) {
         return dispatch;
       }
+
       const internalServices = {
         ...services,
         olderRelease: undefined,
@@ -126,12 +128,14 @@ function createInnerDispatch(
     (next, layer) => layer?.wrapHandlers?.(next) ?? next,
     HANDLERS,
   );
-  const decoding: DispatchFactory = (handlerServices) =>
+
+  const createDecodingDispatch: DispatchFactory = (handlerServices) =>
     createDispatch(handlers, handlerServices, forward);
-  return layers.reduceRight(
+  const createWrappedDispatch = layers.reduceRight(
     (next, layer) => layer?.wrapDispatchFactory?.(next) ?? next,
-    decoding,
-  )(services);
+    createDecodingDispatch,
+  );
+  return createWrappedDispatch(services);
 }
 
 function startStallMonitor(
@@ -163,6 +167,7 @@ async function createKeyStoreLayer({
     ),
   );
   if (listeners.size === 0) return undefined;
+
   const { withKeyStoreValidation, createKeyStoreValidator } = await import(
     './security/tls-changes.ts'
   );

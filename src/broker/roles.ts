@@ -20,11 +20,13 @@ export const isBroker = (settings: BrokerConfigs): boolean => hasRole(settings, 
 export function checkRoles(settings: BrokerConfigs): void {
   const roles = settings.list('process.roles');
   const unknownRole = roles.find((role) => role !== 'broker' && role !== 'controller');
-  if (unknownRole !== undefined || roles.length === 0 || new Set(roles).size < roles.length) {
+  const hasDuplicateRole = new Set(roles).size < roles.length;
+  if (unknownRole !== undefined || roles.length === 0 || hasDuplicateRole) {
     throw new SettingsError(
       `Invalid value ${roles.join(',')} for configuration process.roles: write broker, controller or both`,
     );
   }
+
   const nodeId = settings.int('node.id');
   if (settings.explicit().has('broker.id') && settings.int('broker.id') !== nodeId) {
     throw new SettingsError(
@@ -36,6 +38,7 @@ export function checkRoles(settings: BrokerConfigs): void {
       `Invalid value ${nodeId} for configuration node.id: Value must be at least 0`,
     );
   }
+
   const voters = parseQuorumVoters(settings);
   const duplicateVoter = voters.find(
     ({ id }, index) => voters.findIndex((voter) => voter.id === id) < index,
@@ -45,6 +48,7 @@ export function checkRoles(settings: BrokerConfigs): void {
       `controller.quorum.voters names node ${duplicateVoter.id} twice; give each controller its own id`,
     );
   }
+
   const servers = parseBootstrapServers(settings);
   if (isBrokerOnly(settings)) {
     if (voters.length + servers.length === 0) {
@@ -52,12 +56,14 @@ export function checkRoles(settings: BrokerConfigs): void {
         'process.roles=broker needs a controller: set controller.quorum.bootstrap.servers=HOST:PORT, or process.roles=broker,controller for a broker on its own',
       );
     }
+
     const localVoter = voters.find(({ id }) => id === nodeId);
     if (localVoter === undefined) return;
     throw new SettingsError(
       `node.id=${nodeId} is a controller in controller.quorum.voters; give this broker another id`,
     );
   }
+
   const [firstVoter, ...otherVoters] = voters;
   if (firstVoter === undefined || firstVoter.id === nodeId || otherVoters.length > 0) return;
   throw new SettingsError(
@@ -74,6 +80,7 @@ export function findUnusedListenerWarnings(
     ...(isBroker(settings) ? [] : client),
     ...(isBrokerOnly(settings) ? controller : []),
   ];
+
   const role = isBroker(settings) ? 'broker' : 'controller';
   return unusedListeners.map(
     ({ name }) =>
@@ -101,6 +108,7 @@ export function parseQuorumVoters(settings: BrokerConfigs): readonly ListedVoter
         `Invalid value ${voter} for configuration controller.quorum.voters: write id@host:port, with commas between the voters`,
       );
     }
+
     return { id: Number(id), ...address };
   });
 }
@@ -116,6 +124,8 @@ function parseBootstrapServers(settings: BrokerConfigs): readonly Address[] {
 }
 
 export function parseHostAndPort(text: string): Address | undefined {
-  const [, ipv6, host = ipv6, port] = /^(?:\[([^\]]+)\]|([^\s@;]+)):(\d+)$/.exec(text) ?? [];
-  return host === undefined || Number(port) > 65535 ? undefined : { host, port: Number(port) };
+  const [, ipv6Host, plainHost, port] = /^(?:\[([^\]]+)\]|([^\s@;]+)):(\d+)$/.exec(text) ?? [];
+  const host = plainHost ?? ipv6Host;
+  if (host === undefined || Number(port) > 65535) return undefined;
+  return { host, port: Number(port) };
 }

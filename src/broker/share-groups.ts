@@ -36,25 +36,34 @@ export class LazyShareServices {
     this.#options = options;
   }
 
-  readonly getCoordinator = (): Promise<ShareCoordinator> =>
-    (this.#coordinator ??= this.#openCoordinator());
-  readonly getPersister = (): Promise<SharePersister> =>
-    (this.#persister ??= this.#openPersister());
-  readonly getPartitions = (): Promise<SharePartitions> =>
-    (this.#partitions ??= this.#openPartitions());
+  readonly getCoordinator = (): Promise<ShareCoordinator> => {
+    this.#coordinator ??= this.#openCoordinator();
+    return this.#coordinator;
+  };
+
+  readonly getPersister = (): Promise<SharePersister> => {
+    this.#persister ??= this.#openPersister();
+    return this.#persister;
+  };
+
+  readonly getPartitions = (): Promise<SharePartitions> => {
+    this.#partitions ??= this.#openPartitions();
+    return this.#partitions;
+  };
 
   async #openCoordinator(): Promise<ShareCoordinator> {
     const { controller, partitions, ...options } = this.#options;
     const { ShareCoordinator: ShareCoordinatorClass } = await import(
       '../host/share/share-coordinator.ts'
     );
+
     const coordinator = new ShareCoordinatorClass({ ...options, image: controller.image });
     if (this.#stopController.signal.aborted) coordinator.stop();
     partitions.onLeadership(SHARE_STATE_TOPIC, coordinator.topic);
+
     controller.onChange((changes) => {
-      if ((summarizeTopicChanges(changes)?.deletedTopics.length ?? 0) > 0) {
-        coordinator.onTopicsDeleted();
-      }
+      const deletedTopicCount = summarizeTopicChanges(changes)?.deletedTopics.length ?? 0;
+      if (deletedTopicCount > 0) coordinator.onTopicsDeleted();
     });
     return coordinator;
   }
@@ -65,6 +74,7 @@ export class LazyShareServices {
       import('../host/share/share-states.ts'),
       this.getCoordinator(),
     ]);
+
     const { nodeId, image } = controller;
     return new ShareStateClient({
       clock,
@@ -83,6 +93,7 @@ export class LazyShareServices {
       import('../host/share/share-delivery.ts'),
       this.getPersister(),
     ]);
+
     const produce = remoteBrokers?.produce.bind(remoteBrokers);
     const delivery = openShareDelivery({
       clock,
@@ -95,6 +106,7 @@ export class LazyShareServices {
       stopSignal: this.#stopController.signal,
       onDeadLetterFailure,
     });
+
     controller.onChange((changes) => {
       const isChanged = changes.some(
         (change) => change.kind === 'featureChanged' && change.name === SHARE_VERSION,

@@ -37,6 +37,7 @@ export function adaptTopicsToSingleBroker(
       `KAFKA_CREATE_TOPICS requests several replicas of ${names}; a single broker creates one`,
     );
   }
+
   return withOneReplica(topics);
 }
 
@@ -72,9 +73,10 @@ export async function tryCreateTopics(
 ): Promise<readonly TopicCreationFailure[]> {
   // All requests are submitted at once, so that no other change comes between them.
   const batches = [...chunkBySize(topics, MAX_RECORDS_PER_OPERATION, estimateMaxRecords)];
-  return (
-    await Promise.all(batches.map((batch) => createTopicBatch(controller, batch, mutationQuota)))
-  ).flat();
+  const failuresByBatch = await Promise.all(
+    batches.map((batch) => createTopicBatch(controller, batch, mutationQuota)),
+  );
+  return failuresByBatch.flat();
 }
 
 /** A config of an older release may be stored as two. */
@@ -100,6 +102,7 @@ async function createTopicBatch(
   const results = await controller.submit('createTopics', request, {
     mayChangePartitions: mutationQuota,
   });
+
   return results
     .filter(
       ({ errorCode }) =>
@@ -128,8 +131,10 @@ export function createInternalTopicCreator(
 ): (topic: InternalTopic) => Promise<void> {
   // Each request retries, since brokers may be missing only temporarily.
   const lastWarnings = new Map<string, string | undefined>();
+
   return async (topic) => {
     if (controller.image.topicsByName.has(topic.name)) return;
+
     try {
       const [failure] = await tryCreateTopics(controller, [topic], getMutationQuota());
       const warning = failure && formatCreationWarning(failure);

@@ -9,6 +9,7 @@ export type Cleanup = () => Promise<void> | void;
 export async function runCleanups(cleanups: readonly Cleanup[]): Promise<void> {
   const [closeListeners, ...otherCleanups] = cleanups;
   const failures: unknown[] = [];
+
   for (const cleanup of [closeListeners, ...otherCleanups.reverse()]) {
     try {
       await cleanup?.();
@@ -16,5 +17,6 @@ export async function runCleanups(cleanups: readonly Cleanup[]): Promise<void> {
       failures.push(error);
     }
   }
+
   if (failures.length > 0) throw failures[0];
 }

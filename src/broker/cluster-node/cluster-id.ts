@@ -46,7 +46,9 @@ export function negotiateClusterId(
     nodeId === lowestId &&
     unformattedVoterIds.has(voters[0]?.id ?? nodeId) &&
     isMajority(unformattedVoterIds.size, voters);
+
   let isFinished = false;
+
   const pollVoter = async (
     { id, peer }: OtherVoter,
     otherVoters: readonly OtherVoter[],
@@ -62,24 +64,28 @@ export function negotiateClusterId(
           `controller ${id} did not return the cluster id (${error}): set CLUSTER_ID`,
         );
       }
+
       if (response?.errorMessage === NOT_FORMATTED_MESSAGE) unformattedVoterIds.add(id);
       else unformattedVoterIds.delete(id);
+
       if (isFinished) throw new Error('another controller has returned the cluster id');
       if (canCreateId()) {
-        return (
-          (await fetchClusterIdFromVoters(
-            options,
-            otherVoters.filter((voter) => !unformattedVoterIds.has(voter.id)),
-          )) ?? randomUuid(world.random)
-        );
+        // The majority may have lost its disks. A new id would then split the cluster from a voter
+        // that still has the old one.
+        const remainingVoters = otherVoters.filter((voter) => !unformattedVoterIds.has(voter.id));
+        const existingId = await fetchClusterIdFromVoters(options, remainingVoters);
+        return existingId ?? randomUuid(world.random);
       }
+
       await sleep(world.clock.steady, RETRY_BACKOFF_MS);
     }
   };
+
   const formatWaitReason = (): string => {
     const unresponsiveVoters = voters.filter(({ id }) => !unformattedVoterIds.has(id));
     return `this node has no data, and waits for the cluster id from ${formatVoters(unresponsiveVoters)}: the quorum needs a majority of its ${voters.length} controllers; start these controllers, or set the same CLUSTER_ID on all nodes`;
   };
+
   return withOtherVoters(options, voters, async (otherVoters) => {
     try {
       return await warnWhileWaiting(
@@ -107,7 +113,7 @@ async function fetchClusterIdFromVoters(
       ignoreConnectionFailure(peer.request('describeCluster', DESCRIBE_CONTROLLERS_REQUEST)),
       undefined,
     );
-  return (await Promise.all(otherVoters.map(describeCluster))).find(
-    (response) => response?.errorCode === ErrorCode.NONE,
-  )?.clusterId;
+
+  const responses = await Promise.all(otherVoters.map(describeCluster));
+  return responses.find((response) => response?.errorCode === ErrorCode.NONE)?.clusterId;
 }

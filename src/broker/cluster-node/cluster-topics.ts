@@ -40,11 +40,12 @@ export async function createClusterTopics(
   topics: readonly TopicToCreate[],
 ): Promise<void> {
   if (topics.length === 0) return;
+
   const { clock, log } = options;
   const creationPromise = createWithEnoughBrokers(options, topics);
-  if ((await withTimeoutFallback<unknown>(clock, TIMEOUT_MS, creationPromise, 'late')) !== 'late') {
-    return;
-  }
+  const outcome = await withTimeoutFallback<unknown>(clock, TIMEOUT_MS, creationPromise, 'late');
+  if (outcome !== 'late') return;
+
   const names = topics.map(({ name }) => name).join(', ');
   log.warn(
     `too few brokers have joined for the replicas of some of these topics, which will be created later: ${names}`,
@@ -62,13 +63,16 @@ async function createWithEnoughBrokers(
     clock.monotonic() < joinDeadlineMs &&
     missingTopics.some(({ name }) => !controller.image.topicsByName.has(name)) &&
     [...controller.image.brokers.values()].some(({ fenced }) => fenced);
+
   for (;;) {
     while (shouldWaitForBrokers() && !isStopped()) await sleep(clock, RETRY_BACKOFF_MS);
+
     const failures = await tryCreateTopics(controller, missingTopics);
     const fatalFailure = failures.find(
       ({ errorCode }) => errorCode !== ErrorCode.INVALID_REPLICATION_FACTOR,
     );
     if (fatalFailure !== undefined) throw fatalFailure.toError();
+
     const names = new Set(failures.map(({ name }) => name));
     missingTopics = missingTopics.filter(({ name }) => names.has(name));
     if (missingTopics.length === 0 || isStopped()) return;

@@ -43,6 +43,7 @@ export async function createCombinedNodeServices(
       return undefined;
     }
   });
+
   return {
     ...peers,
     runControlledShutdown: () =>
@@ -71,6 +72,7 @@ async function handOverLeaderships(
 ): Promise<void> {
   const { image, nodeId, brokerEpoch } = controller;
   const deadline = clock.monotonic() + timeoutMs;
+
   const sendHeartbeat = (wantShutDown: boolean) =>
     controller.submit('brokerHeartbeat', {
       brokerId: nodeId,
@@ -83,12 +85,15 @@ async function handOverLeaderships(
     });
   const hasOtherActiveBrokers = (): boolean =>
     [...image.brokers.values()].some((broker) => broker.id !== nodeId && isBrokerActive(broker));
+
+  if (controller.isClosed || !hasOtherActiveBrokers()) return;
+
   // A combined node sends heartbeats only here. The first heartbeat begins the session that a
   // controlled shutdown needs.
-  if (controller.isClosed || !hasOtherActiveBrokers()) return;
   await sendHeartbeat(false);
   while (!controller.isClosed && hasOtherActiveBrokers() && clock.monotonic() < deadline) {
-    if ((await sendHeartbeat(true)).shouldShutDown) return;
+    const { shouldShutDown } = await sendHeartbeat(true);
+    if (shouldShutDown) return;
     await sleep(clock, RETRY_BACKOFF_MS);
   }
 }

@@ -80,12 +80,9 @@ export class ControllerListener {
       log,
       apis: SERVED_APIS,
     });
-    const controllerListener = new ControllerListener(
-      options,
-      log,
-      listeners,
-      await listeners.bind(listener, security),
-    );
+
+    const boundListener = await listeners.bind(listener, security);
+    const controllerListener = new ControllerListener(options, log, listeners, boundListener);
     cleanups.push(() => controllerListener.stop());
     return controllerListener;
   }
@@ -113,6 +110,7 @@ export class ControllerListener {
       finalizedFeatures: () => [],
       advertisedApis: () => API_VERSION_RANGES,
     };
+
     const dispatch = createDispatch(
       {
         ...CONTROLLER_HANDLERS,
@@ -128,11 +126,11 @@ export class ControllerListener {
       services as BrokerServices,
     );
     this.#setDispatch((header, connection) =>
-      (APIS_SERVED_WITHOUT_CLUSTER_ID.has(header.servedApi.name) ? dispatch : closeConnection)(
-        header,
-        connection,
-      ),
+      APIS_SERVED_WITHOUT_CLUSTER_ID.has(header.servedApi.name)
+        ? dispatch(header, connection)
+        : closeConnection(header, connection),
     );
+
     try {
       return await discoverClusterId();
     } finally {
@@ -150,10 +148,12 @@ export class ControllerListener {
     this.#log.info(
       `other brokers may join at ${endpoint.host}:${endpoint.port} (listener ${endpoint.name})`,
     );
+
     // This fails only if the node stops or its disk fails, which is reported elsewhere.
     metadata
       .submit('registerController', { controllerId: metadata.nodeId, endpoints: [endpoint] })
       .catch(() => undefined);
+
     runControllerTasks(this.#options, metadata);
     cleanups.push(async () => {
       await metadata.resign();
@@ -173,6 +173,7 @@ export class ControllerListener {
       getControllerEndpoints: this.#createControllerLister(metadata, endpoint),
       advertisedApis: () => API_VERSION_RANGES,
     } satisfies Partial<BrokerServices> as BrokerServices;
+
     const authorizedHandlers =
       services.authorizer === undefined
         ? CONTROLLER_HANDLERS
@@ -182,6 +183,7 @@ export class ControllerListener {
     const handlers = withDelayedAdministration(authorizedHandlers, () =>
       metadata.waitUntilUnfrozen(),
     );
+
     const { olderRelease } = services;
     const olderReleaseDispatch =
       olderRelease && createDispatch(olderRelease.extendHandlers(handlers), listenerServices);
@@ -217,14 +219,18 @@ export class ControllerListener {
     const advertisedHost = isOnlyVoter
       ? parseListenerConfigs(this.#options.settings).advertisedByListener.get(name)?.host
       : endpoint.host;
+
     const listOtherControllers = (): Endpoint[] =>
       [...image.controllers].flatMap(([id, { endpoints }]) => {
-        const matchingEndpoint =
-          id === nodeId ? undefined : endpoints.find((candidate) => candidate.name === name);
-        return matchingEndpoint === undefined
-          ? []
-          : [{ nodeId: id, host: matchingEndpoint.host, port: matchingEndpoint.port, rack: null }];
+        if (id === nodeId) return [];
+
+        const matchingEndpoint = endpoints.find((candidate) => candidate.name === name);
+        if (matchingEndpoint === undefined) return [];
+        return [
+          { nodeId: id, host: matchingEndpoint.host, port: matchingEndpoint.port, rack: null },
+        ];
       });
+
     // If the only voter advertises no host, each broker gets the address to which it connected.
     return ({ localHost }) => [
       { nodeId, host: advertisedHost || unmapIpv4Address(localHost), port, rack: null },

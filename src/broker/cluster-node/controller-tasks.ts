@@ -14,8 +14,10 @@ export function runControllerTasks(
 ): void {
   const log = loggers.getLogger('kafka.network.SocketServer');
   logElections(controller, log, () => controller.isActive);
+
   const scheduleWhileActive = (intervalMs: number, run: () => Promise<unknown>): void =>
     controller.runWhileActive(() => runPeriodically(clock, intervalMs, run));
+
   // Checks twice per heartbeat interval, so that a broker is fenced soon after its session has
   // expired.
   const intervalMs = Math.max(1, settings.int('broker.heartbeat.interval.ms') / 2);
@@ -30,6 +32,7 @@ export function runControllerTasks(
       );
     }
   });
+
   scheduleWhileActive(settings.long('unclean.leader.election.interval.ms'), () =>
     controller.submit('electUncleanLeaders', null),
   );
@@ -51,10 +54,12 @@ function runPeriodically(
 ): () => void {
   let timer: Timer | undefined;
   let isStopped = false;
+
   const scheduleNext = (): void => {
     if (isStopped) return;
     timer = clock.after(intervalMs, () => void run().then(scheduleNext, () => undefined));
   };
+
   scheduleNext();
   return () => {
     isStopped = true;

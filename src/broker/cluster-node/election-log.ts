@@ -31,6 +31,7 @@ export function logElections(
   metadata.onChange((changes) => {
     for (const line of describeEmptyRestarts(metadata.image, changes, shouldReport)) log.warn(line);
     for (const line of describeUncleanElections(changes, shouldReport)) log.warn(line);
+
     if (!changes.some(canLeavePartitionLeaderless)) return;
     const lines = describeLeaderlessPartitions(metadata.image, shouldReport);
     const previousLines = new Set(loggedLines);
@@ -54,18 +55,23 @@ function describeEmptyRestarts(
     if (change.kind !== 'partitionChanged' || !hasLostAllDirectories(image, change.previous)) {
       return [];
     }
+
     const { topic, partition } = change;
     const [brokerId, ...otherReplicaIds] = partition.replicas.filter(
       (id) => !isReportedLost(partition, id),
     );
     if (brokerId === undefined || otherReplicaIds.length > 0 || !shouldReport(brokerId)) return [];
+
     return hasOnlineDirectory(image, partition, brokerId)
       ? [{ topic: topic.name, index: partition.index }]
       : [];
   });
-  return [...groupBy(emptiedPartitions, ({ topic }) => topic).values()].map((topicPartitions) => {
+
+  const partitionsByTopic = groupBy(emptiedPartitions, ({ topic }) => topic);
+  return [...partitionsByTopic.values()].map((topicPartitions) => {
     const names = topicPartitions.map(({ topic, index }) => formatPartitionName(topic, index));
-    return `no replica has kept the log directory of ${formatTruncatedList(names, MAX_LISTED_PARTITIONS)}: each starts empty, unless its leader has a copy of the log`;
+    const partitionList = formatTruncatedList(names, MAX_LISTED_PARTITIONS);
+    return `no replica has kept the log directory of ${partitionList}: each starts empty, unless its leader has a copy of the log`;
   });
 }
 
@@ -79,30 +85,34 @@ function describeUncleanElections(
 ): readonly string[] {
   const elections = changes.flatMap((change) => {
     if (change.kind !== 'partitionChanged') return [];
+
     const { topic, partition, previous } = change;
     const { leader, replicas, recovering, index } = partition;
     const wasEligible =
       leader === NO_LEADER || previous.isr.includes(leader) || previous.elr.includes(leader);
     if (!recovering || wasEligible || replicas.length < 2 || !shouldReport(leader)) return [];
+
     return [
       {
         leader,
         topic: topic.name,
         name: formatPartitionName(topic.name, index),
-        wasLast: previous.lastKnownElr.includes(leader),
+        wasLastLeader: previous.lastKnownElr.includes(leader),
       },
     ];
   });
-  return [
-    ...groupBy(
-      elections,
-      ({ leader, topic, wasLast: wasLastLeader }) => `${leader} ${topic} ${wasLastLeader}`,
-    ).values(),
-  ].map((similarElections) => {
-    const effect = similarElections[0]?.wasLast
+
+  const electionGroups = groupBy(
+    elections,
+    ({ leader, topic, wasLastLeader }) => `${leader} ${topic} ${wasLastLeader}`,
+  );
+  return [...electionGroups.values()].map((similarElections) => {
+    const [firstElection] = similarElections;
+    const effect = firstElection?.wasLastLeader
       ? 'it was the last leader, so records are lost only if its own disk has lost them'
       : 'it was not in sync, and the other replicas drop the records that it lacks';
-    return `broker ${similarElections[0]?.leader} leads ${similarElections.map(({ name }) => name).join(', ')} after an unclean election: ${effect}`;
+    const partitionList = similarElections.map(({ name }) => name).join(', ');
+    return `broker ${firstElection?.leader} leads ${partitionList} after an unclean election: ${effect}`;
   });
 }
 
@@ -116,18 +126,20 @@ function describeLeaderlessPartitions(
   const brokers = unfencedBrokers.flatMap(({ id, endpoints: [firstEndpoint] }) =>
     firstEndpoint === undefined ? [] : [{ ...firstEndpoint, nodeId: id }],
   );
+
   const needsUncleanElection = (partition: PartitionImage): boolean => {
     const { leader, replicas, isr, elr, lastKnownElr } = partition;
-    if (
-      leader !== NO_LEADER ||
-      !replicas.some((id) => shouldReport(id) && isLostReplica(image, partition, id))
-    ) {
-      return false;
-    }
-    if (hasLostAllDirectories(image, partition)) return false;
+    if (leader !== NO_LEADER) return false;
+
+    const hasLostReplica = replicas.some(
+      (id) => shouldReport(id) && isLostReplica(image, partition, id),
+    );
+    if (!hasLostReplica || hasLostAllDirectories(image, partition)) return false;
+
     const candidates = isr.length > 0 ? isr : [...elr, ...lastKnownElr];
     return !candidates.some((id) => hasOnlineDirectory(image, partition, id));
   };
+
   return [...image.topicsByName.values()].flatMap(({ name, partitions }) => {
     const leaderlessPartitions = [...partitions.values()]
       .filter(needsUncleanElection)
@@ -138,6 +150,7 @@ function describeLeaderlessPartitions(
           (id) => !isUnfenced(id) || !hasOnlineDirectory(image, partition, id),
         ),
       }));
+
     const diagnosis = diagnoseLostReplicas(
       name,
       leaderlessPartitions,

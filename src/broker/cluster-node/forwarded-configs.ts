@@ -79,6 +79,7 @@ export async function forwardConfigs(
     nodeId: services.nodeId,
     brokerConfigs: settings,
   };
+
   if (header.servedApi.name === 'incrementalAlterConfigs') {
     const request = decodeRequestBody(header) as unknown as IncrementalAlterConfigsRequest;
     return handleLocallyAndForwardRest(header, request, forward, {
@@ -92,6 +93,7 @@ export async function forwardConfigs(
       },
     });
   }
+
   const request = decodeRequestBody(header) as unknown as AlterConfigsRequest;
   return handleLocallyAndForwardRest(header, request, forward, {
     isAllowed,
@@ -138,15 +140,15 @@ async function handleLocallyAndForwardRest<R extends ConfigResourceKey>(
     brokerResources.length === 0 || handlers.isAllowed()
       ? handlers.validate(brokerResources)
       : brokerResources.map(() => AUTHORIZATION_FAILED_RESULT);
+
   const localResponseByResource = new Map<R, ResourceResponse>();
   for (const [i, resource] of brokerResources.entries()) {
     const { errorCode = ErrorCode.NONE, errorMessage = null } = validationResults[i] ?? {};
     const { resourceType, resourceName } = resource;
     const isLogger = resourceType === ConfigResourceType.BROKER_LOGGER;
-    const problem =
-      errorCode === ErrorCode.NONE && !isLogger && resourceName !== ''
-        ? handlers.findKeyStoreProblem(resource)
-        : undefined;
+
+    const mayChangeKeyStores = errorCode === ErrorCode.NONE && !isLogger && resourceName !== '';
+    const problem = mayChangeKeyStores ? handlers.findKeyStoreProblem(resource) : undefined;
     if (problem !== undefined) {
       localResponseByResource.set(resource, {
         errorCode: ErrorCode.INVALID_REQUEST,
@@ -156,26 +158,33 @@ async function handleLocallyAndForwardRest<R extends ConfigResourceKey>(
       });
       continue;
     }
+
+    // The controller stores valid broker configs. Log levels are not stored: they exist only in
+    // this process.
     if (errorCode === ErrorCode.NONE && !isLogger) continue;
     if (errorCode === ErrorCode.NONE) handlers.applyLocally(resource);
     localResponseByResource.set(resource, { errorCode, errorMessage, resourceType, resourceName });
   }
   if (localResponseByResource.size === 0) return undefined;
+
   const remainingResources = resources.filter((resource) => !localResponseByResource.has(resource));
-  const forwardResources = async (forwardedResources: readonly R[]): Promise<Struct> =>
-    decodeResponseBody(header, [
-      SIZE_PLACEHOLDER,
-      await forward(withRequest(header, { ...request, resources: forwardedResources }).body.buffer),
-    ]);
+  const forwardResources = async (forwardedResources: readonly R[]): Promise<Struct> => {
+    const { body } = withRequest(header, { ...request, resources: forwardedResources });
+    const responseData = await forward(body.buffer);
+    return decodeResponseBody(header, [SIZE_PLACEHOLDER, responseData]);
+  };
+
   const controllerResponse =
     remainingResources.length === 0 ? {} : await forwardResources(remainingResources);
   const { throttleTimeMs = 0, responses: forwardedResponses = [] } =
     controllerResponse as Partial<AlterConfigsResponse>;
+
   const forwardedResponseIterator = forwardedResponses.values();
   const responses = resources.flatMap(
     (resource) =>
       localResponseByResource.get(resource) ?? forwardedResponseIterator.next().value ?? [],
   );
+
   const { servedApi, apiVersion, correlationId } = header;
   return encodeResponseFrame(servedApi.api, apiVersion, correlationId, {
     throttleTimeMs,

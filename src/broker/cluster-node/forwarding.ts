@@ -78,16 +78,19 @@ export function createForwarder(
   const { controller } = services;
   const forward = controller.forward?.bind(controller);
   if (forward === undefined) return undefined;
+
   return async (header, connection) => {
     const { requester } = connection;
     const caller =
       requester.isInternalRequest === true
         ? createInternalCaller(header)
         : { principal: encodePrincipal(requester), address: encodeAddress(requester.host) };
+
     // Other requests of clients outlast an outage, as in Apache Kafka.
     const isDescribeQuorum = header.servedApi.name === 'describeQuorum';
     const shouldFailFast = (): boolean =>
       isDescribeQuorum || requester.isInternalRequest === true || connection.closed;
+
     try {
       const send = (requestData: Buffer): Promise<Buffer> =>
         forward(requestData, caller, shouldFailFast);
@@ -97,16 +100,19 @@ export function createForwarder(
         { services, settings, keyStoreValidator },
         send,
       );
+
       await recordAuthorizationFailures(header, response, connection, services);
       if (services.olderRelease?.hasZooKeeper === true) await waitForMetadataCatchUp(services);
       return response;
     } catch (error) {
       if (!(error instanceof ControllerUnavailable)) throw error;
+
       const errorMessage =
         error.error === ErrorCode.REQUEST_TIMED_OUT ? describeOutage(requester, services) : null;
       if (errorMessage === null || requester.isInternalRequest !== true || isDescribeQuorum) {
         return buildErrorFrame(header, error.error, errorMessage);
       }
+
       // Not all responses have an error message, and the caller is in this process.
       throw new Refusal('conflict', `${errorMessage}; ${MAY_TAKE_EFFECT_MESSAGE}`, {
         what: header.servedApi.api.name,
@@ -132,16 +138,13 @@ async function recordAuthorizationFailures(
 ): Promise<void> {
   const { authorizer } = services;
   const { requester } = connection;
-  if (
-    authorizer === undefined ||
-    requester.isInternalRequest === true ||
-    encodedResponse === undefined
-  ) {
-    return;
-  }
+  if (authorizer === undefined || requester.isInternalRequest === true) return;
+  if (encodedResponse === undefined) return;
+
   const { decodeRequestBody, decodeResponseBody } = await import('../../lab/decoding.ts');
   const response = await decodeResponseBody(header, encodedResponse);
   if (!AUTHORIZATION_ERRORS.some((error) => hasError(response, error))) return;
+
   const { repeatAuthorizationChecks } = await import('../../api/access/table.ts');
   const { servedApi, apiVersion, correlationId, clientId } = header;
   const context = {
@@ -170,6 +173,7 @@ function describeOutage(
   if (requester.isInternalRequest === true || authorizer === undefined || authorizer.allowsAll) {
     return outageReason;
   }
+
   const auditContext = { apiName: 'DescribeQuorum', kind: 'filter' } as const;
   const isAllowed =
     authorizer.filterAllowed(
@@ -186,10 +190,8 @@ function createInternalCaller(header: ParsedRequestHeader): InternalCaller {
   return {
     isNotController: async (response) => {
       const { decodeResponseBody } = await import('../../lab/decoding.ts');
-      return hasError(
-        await decodeResponseBody(header, [Buffer.alloc(4), response]),
-        ErrorCode.NOT_CONTROLLER,
-      );
+      const responseBody = await decodeResponseBody(header, [Buffer.alloc(4), response]);
+      return hasError(responseBody, ErrorCode.NOT_CONTROLLER);
     },
   };
 }
@@ -209,6 +211,7 @@ async function forwardRequest(
   const { name, api } = header.servedApi;
   // The request is copied, since its buffer is reused after the response.
   const requestData = Buffer.from(header.body.buffer);
+
   if (name === 'incrementalAlterConfigs' || name === 'alterConfigs') {
     const { forwardConfigs } = await import('./forwarded-configs.ts');
     const localResponse = await forwardConfigs(
@@ -219,6 +222,7 @@ async function forwardRequest(
     );
     if (localResponse !== undefined) return localResponse;
   }
+
   if (DELEGATION_TOKEN_APIS.has(name)) {
     const { rejectTokenRequestIfNotAllowed } = await import('../security/forwarded-tokens.ts');
     const localResponse = rejectTokenRequestIfNotAllowed(
@@ -228,13 +232,18 @@ async function forwardRequest(
     );
     if (localResponse !== undefined) return localResponse;
   }
+
   const response = await forward(requestData);
   const sizePrefix = Buffer.alloc(4);
   sizePrefix.writeInt32BE(response.length);
   if (!APIS_WITHOUT_LEADING_THROTTLE_TIME.has(name)) {
-    connection.mute(response.readInt32BE(header.apiVersion >= api.flexibleFrom ? 5 : 4));
+    // The throttle time follows the correlation id and, in flexible versions, the empty tagged
+    // fields of the header.
+    const throttleTimePosition = header.apiVersion >= api.flexibleFrom ? 5 : 4;
+    connection.mute(response.readInt32BE(throttleTimePosition));
   }
   if (!TOPIC_ADMIN_APIS.has(name)) return [sizePrefix, response];
+
   // The connection remembers the errors of topics for `explain`.
   const { decodeResponseBody } = await import('../../lab/decoding.ts');
   return attachFailedResponse(
@@ -258,6 +267,7 @@ function buildErrorFrame(
     apiVersion,
     errorMessage,
   );
+
   // The refusal of DescribeQuorum otherwise has the default text of its error.
   return encodeResponseFrame(
     servedApi.api,
@@ -278,6 +288,7 @@ export async function handleForwardedRequest(
   try {
     const header = parseRequestHeader(requestData, apis);
     if (!FORWARDABLE.has(header.servedApi.api.key)) return ErrorCode.INVALID_REQUEST;
+
     const host = decodeAddress(address);
     const requester: Requester = {
       ...connection.requester,
@@ -285,8 +296,10 @@ export async function handleForwardedRequest(
       host,
       isForwarded: true,
     };
+
     const chunks = await dispatch(header, withRequester(connection, requester));
     if (chunks === undefined) return ErrorCode.INVALID_REQUEST;
+
     // The controller has lost its leadership meanwhile. The broker, not its client, has to find the
     // new one.
     if (hasError(failedResponseOf(chunks), ErrorCode.NOT_CONTROLLER)) {
@@ -333,6 +346,7 @@ function decodePrincipal(bytes: Buffer): Requester['principal'] {
 function encodeAddress(host: string): Buffer {
   const address = toAddressKey(host);
   if (!address.includes(':')) return Buffer.from(address.split('.').map(Number));
+
   const bytes = Buffer.alloc(16);
   for (const [i, group] of address.split(':').entries()) {
     bytes.writeUInt16BE(Number.parseInt(group, 16), 2 * i);
@@ -342,9 +356,9 @@ function encodeAddress(host: string): Buffer {
 
 function decodeAddress(bytes: Buffer): string {
   if (bytes.length === 4) return bytes.join('.');
-  return Array.from({ length: 8 }, (_unused, i) => bytes.readUInt16BE(2 * i).toString(16)).join(
-    ':',
-  );
+
+  const groups = Array.from({ length: 8 }, (_unused, i) => bytes.readUInt16BE(2 * i).toString(16));
+  return groups.join(':');
 }
 
 /** Returns the forwarding broker's connection, with the original client as the requester. */

@@ -80,6 +80,9 @@ export function createBrokerLifecycle(
   });
 }
 
+const formatControllerAddresses = (settings: StorageOptions['settings']): string =>
+  getControllerAddresses(settings).map(formatHostAndPort).join();
+
 /**
  * Gets the cluster id from the controller, for a broker that has no data yet. Rejects with an error
  * message for the operator.
@@ -87,16 +90,17 @@ export function createBrokerLifecycle(
 export async function fetchClusterId(options: StorageOptions): Promise<string> {
   const { settings } = options;
   const formatWaitReason = (): string =>
-    `this controller has no data and is no voter, so it waits for the cluster id from ${getControllerAddresses(settings).map(formatHostAndPort).join()}: ` +
+    `this controller has no data and is no voter, so it waits for the cluster id from ${formatControllerAddresses(settings)}: ` +
     'start the voters, or list this node in controller.quorum.voters, or format a new cluster with --initial-controllers';
+
   const descriptionPromise = isBrokerOnly(settings)
     ? describeClusterAsBroker(options)
     : warnWhileWaiting(options, describeCluster(options), formatWaitReason);
   const { errorCode, clusterId } = (await descriptionPromise).response;
   if (errorCode === ErrorCode.NONE) return clusterId;
-  throw new Error(
-    `the controller did not return the cluster id (${ERROR_NAMES.get(errorCode) ?? errorCode}): set CLUSTER_ID`,
-  );
+
+  const errorName = ERROR_NAMES.get(errorCode) ?? errorCode;
+  throw new Error(`the controller did not return the cluster id (${errorName}): set CLUSTER_ID`);
 }
 
 /**
@@ -129,11 +133,11 @@ function describeClusterAsBroker(options: StorageOptions): Promise<DescribeClust
   const voters = listConfiguredVoters(options.settings);
   return withOtherVoters(options, voters, (otherVoters) =>
     warnWhileWaiting(options, describeCluster(options), async () => {
-      const lostMajorityMessage = describeLostMajority(
-        voters,
-        await findUnresponsiveVoters(otherVoters),
-      );
-      return `this broker waits for its controllers: ${lostMajorityMessage ?? 'they answer, but have not told it the cluster id yet; see their logs'}`;
+      const unresponsiveVoters = await findUnresponsiveVoters(otherVoters);
+      const reason =
+        describeLostMajority(voters, unresponsiveVoters) ??
+        'they answer, but have not told it the cluster id yet; see their logs';
+      return `this broker waits for its controllers: ${reason}`;
     }),
   );
 }
@@ -144,8 +148,11 @@ async function describeCluster(options: StorageOptions): Promise<DescribeCluster
   const connectionOptions = await buildControllerConnectionOptions(options);
   const channel = new ControllerChannel({
     ...connectionOptions,
-    ...withAuthFailureReporting(connectionOptions, (message) => (authFailureMessage = message)),
+    ...withAuthFailureReporting(connectionOptions, (message) => {
+      authFailureMessage = message;
+    }),
   });
+
   const timeoutMs = settings.int('initial.broker.registration.timeout.ms');
   const deadline = world.clock.monotonic() + timeoutMs;
   let notReadyResult: DescribeClusterResult | undefined;
@@ -155,22 +162,23 @@ async function describeCluster(options: StorageOptions): Promise<DescribeCluster
         const response = await peer.request('describeCluster', DESCRIBE_CONTROLLERS_REQUEST);
         return { response, localHost: unmapIpv4Address(peer.localHost ?? '') };
       });
+
+      if (result === undefined) continue;
+      if (result.response.errorCode !== ErrorCode.UNSUPPORTED_VERSION) return result;
+
       // An Apache Kafka controller returns this error until it has read the cluster's
       // metadata.version.
-      if (result?.response.errorCode !== ErrorCode.UNSUPPORTED_VERSION) {
-        if (result !== undefined) return result;
-        continue;
-      }
       notReadyResult = result;
       await channel.backOff();
     }
   } finally {
     channel.stop();
   }
+
   if (notReadyResult !== undefined) return notReadyResult;
   const hint = authFailureMessage ?? 'start it, or correct controller.quorum.bootstrap.servers';
   throw new Error(
-    `no controller has answered at ${getControllerAddresses(settings).map(formatHostAndPort).join()} for ${timeoutMs} ms: ${hint}`,
+    `no controller has answered at ${formatControllerAddresses(settings)} for ${timeoutMs} ms: ${hint}`,
   );
 }
 
@@ -202,15 +210,11 @@ function withAuthFailureReporting(
   };
 }
 
-const listCordonedDirectoryIds = ({
-  logDirs: logDirectories,
-}: DataDirectories): readonly string[] =>
-  logDirectories.filter(({ isCordoned }) => isCordoned).map(({ directoryId }) => directoryId);
+const listCordonedDirectoryIds = ({ logDirs }: DataDirectories): readonly string[] =>
+  logDirs.filter(({ isCordoned }) => isCordoned).map(({ directoryId }) => directoryId);
 
-const listOnlineDirectoryIds = ({ logDirs: logDirectories }: DataDirectories): readonly string[] =>
-  logDirectories
-    .filter(({ failure }) => failure === undefined)
-    .map(({ directoryId }) => directoryId);
+const listOnlineDirectoryIds = ({ logDirs }: DataDirectories): readonly string[] =>
+  logDirs.filter(({ failure }) => failure === undefined).map(({ directoryId }) => directoryId);
 
 /**
  * Replaces wildcard addresses by the address that controllers see, unless the whole cluster is on
@@ -223,6 +227,7 @@ function resolveWildcardHosts(
   localHost: string,
 ): readonly ListenerEndpoint[] {
   if (isLoopback(localHost)) return endpoints;
+
   return endpoints.map((endpoint, i) => {
     const lacksHost =
       (advertisedByListener.get(endpoint.name)?.host ?? '') === '' &&

@@ -21,6 +21,7 @@ export function withInterBrokerVersions(olderApis: ServedApis): ServedApis {
       });
     }
   }
+
   return servedApis;
 }
 
@@ -34,11 +35,13 @@ export function withPeerApiVersionsHandler(
 ): HandlerTable {
   const { apiVersions: clientHandler } = olderHandlers;
   if (clientHandler === null) return olderHandlers;
+
   const apiKeys = listAdvertisedApis(latestHandlers);
   const apiVersions: Handler<'apiVersions'> = (request, context) => {
     const isPeer =
       request.clientSoftwareName === 'blumfeld' && /^\d+$/.test(context.clientId ?? '');
     return isPeer ? { errorCode: ErrorCode.NONE, apiKeys } : clientHandler(request, context);
   };
+
   return { ...olderHandlers, apiVersions };
 }

@@ -23,10 +23,11 @@ const MAJORITY_POLL_INTERVAL_MS = 100;
 export const isMajority = (count: number, voters: readonly unknown[]): boolean =>
   2 * count > voters.length;
 
+const formatVoter = (voter: ListedVoter): string =>
+  voter.id < 0 ? formatHostAndPort(voter) : `${voter.id}@${formatHostAndPort(voter)}`;
+
 export const formatVoters = (voters: readonly ListedVoter[]): string =>
-  voters
-    .map((voter) => `${voter.id < 0 ? '' : `${voter.id}@`}${formatHostAndPort(voter)}`)
-    .join(', ');
+  voters.map(formatVoter).join(', ');
 
 /** The voters first wait for their silent leader, and then for up to twice the election timeout. */
 export const computeMaxElectionMs = (settings: StorageOptions['settings']): number =>
@@ -44,8 +45,11 @@ export function describeLostMajority(
   voters: readonly ListedVoter[],
   missingVoters: readonly ListedVoter[],
 ): string | undefined {
-  const neededCount = (voters.length >> 1) + 1 - (voters.length - missingVoters.length);
+  const majorityCount = Math.floor(voters.length / 2) + 1;
+  const runningCount = voters.length - missingVoters.length;
+  const neededCount = majorityCount - runningCount;
   if (neededCount <= 0) return undefined;
+
   if (voters.length === 1) {
     return `the controller ${formatVoters(missingVoters)} does not answer; start it, or check the network`;
   }
@@ -73,9 +77,11 @@ export async function withOtherVoters<T>(
     requestTimeoutMs: timeoutMs,
     connectTimeoutMs: timeoutMs,
   };
+
   const otherVoters = voters
     .filter(({ id }) => id !== settings.int('node.id'))
     .map((voter) => ({ ...voter, peer: new Peer({ ...connectionOptions, address: voter }) }));
+
   try {
     return await callback(otherVoters);
   } finally {
@@ -103,15 +109,21 @@ async function pollUntilSettled(
   check: (isSettled: () => boolean) => Promise<boolean>,
 ): Promise<void> {
   let isSettled = false;
-  const settledPromise = work.then(
-    () => (isSettled = true),
-    () => (isSettled = true),
-  );
+  const markSettled = (): boolean => {
+    isSettled = true;
+    return true;
+  };
+  const settledPromise = work.then(markSettled, markSettled);
+
   for (;;) {
     const delay = startDelay(clock.steady, intervalMs);
     await Promise.race([settledPromise, delay.promise]);
     delay.end();
-    if (isSettled || (await Promise.race([settledPromise, check(() => isSettled)]))) return;
+
+    if (isSettled) return;
+
+    const isDone = await Promise.race([settledPromise, check(() => isSettled)]);
+    if (isDone) return;
   }
 }
 
@@ -123,16 +135,21 @@ export async function warnWhileWaiting<T>(
 ): Promise<T> {
   let lastMessage: string | undefined;
   let pollCount = 0;
+
   await pollUntilSettled(options, work, WAIT_REASON_POLL_INTERVAL_MS, async (isSettled) => {
     const message = [await formatWaitReason(), ...describePortMismatch(options)].join('. ');
     if (isSettled()) return true;
+
     options.onWaiting?.(message);
-    if (pollCount++ % POLLS_PER_REPEATED_WARNING === 0 || message !== lastMessage) {
+    const isReminderDue = pollCount % POLLS_PER_REPEATED_WARNING === 0;
+    pollCount++;
+    if (isReminderDue || message !== lastMessage) {
       options.loggers.getLogger('kafka.server.BrokerServer').warn(message);
     }
     lastMessage = message;
     return false;
   });
+
   if (lastMessage !== undefined) options.onWaiting?.(undefined);
   return work;
 }
@@ -146,6 +163,7 @@ function describePortMismatch({ settings }: StorageOptions): readonly string[] {
   if (listedVoter === undefined || listener === undefined || listedVoter.port === listener.port) {
     return [];
   }
+
   return [
     `controller.quorum.voters has port ${listedVoter.port} for node.id=${listedVoter.id}, but this node's listener ${listener.name} has port ${listener.port}: check both settings`,
   ];
@@ -157,26 +175,31 @@ function describePortMismatch({ settings }: StorageOptions): readonly string[] {
  */
 export function waitForLeader(options: StorageOptions, metadata: MetadataLog): Promise<void> {
   const voters = listQuorumVoters(metadata);
+
   const formatWaitReason = async (otherVoters: readonly OtherVoter[]): Promise<string> => {
     if (voters.length === 0) {
       const servers = options.settings.list('controller.quorum.bootstrap.servers').join();
       return `this controller is no voter, and waits for the leader of the quorum at ${servers}: start its voters; for a new cluster, stop the controllers, empty their data directories, and run \`blumfeld kafka-storage format --config FILE --cluster-id CLUSTER_ID --initial-controllers VOTERS\` for each`;
     }
+
     const unresponsiveVoters = await findUnresponsiveVoters(otherVoters);
     const names = formatVoters(unresponsiveVoters);
     if (!isMajority(voters.length - unresponsiveVoters.length, voters)) {
       return `waiting for a majority of the ${voters.length} controllers: no answer from ${names}; start them, or correct their addresses`;
     }
+
     const unresponsiveBootstrapVoters = unresponsiveVoters.filter(
       ({ id }) => id === metadata.quorum.state.legacyLeaderId,
     );
     if (unresponsiveBootstrapVoters.length > 0) {
       return `waiting for the controller ${formatVoters(unresponsiveBootstrapVoters)}: a new or upgraded cluster elects its first leader only with this node, which may have data of an earlier release; start it`;
     }
+
     const reachabilityText =
       unresponsiveVoters.length === 0 ? 'all of them answer' : `no answer from ${names}`;
     return `waiting for the controllers to elect a leader: ${reachabilityText}; check that they are upgraded, have the same cluster id and voters, have different node ids, and have the permission CLUSTER_ACTION`;
   };
+
   return withOtherVoters(options, voters, (otherVoters) =>
     warnWhileWaiting(options, metadata.waitUntilCaughtUp(), () => formatWaitReason(otherVoters)),
   );
@@ -191,8 +214,10 @@ export function waitWhileMajorityRuns(
   work: Promise<void>,
 ): Promise<void> {
   return withOtherVoters(options, voters, (otherVoters) => {
-    const isMajorityLost = async (): Promise<boolean> =>
-      !isMajority(voters.length - (await findUnresponsiveVoters(otherVoters)).length, voters);
+    const isMajorityLost = async (): Promise<boolean> => {
+      const unresponsiveVoters = await findUnresponsiveVoters(otherVoters);
+      return !isMajority(voters.length - unresponsiveVoters.length, voters);
+    };
     return pollUntilSettled(options, work, MAJORITY_POLL_INTERVAL_MS, isMajorityLost);
   });
 }

@@ -40,12 +40,14 @@ export async function createPeerServices(
   const { settings, world, loggers } = options;
   const clock = world.clock.steady;
   const { image, nodeId } = controller;
+
   const listenerName = getInterBrokerListenerName(settings);
   const security = await loadPeerSecurity(
     listenerName,
     'sasl.mechanism.inter.broker.protocol',
     options,
   );
+
   const brokerConnections = new BrokerConnectionPool({
     ...buildConnectionOptions(options),
     ...security,
@@ -55,6 +57,7 @@ export async function createPeerServices(
   const fetchConnections = brokerConnections.withSeparateConnections();
   const shareStateConnections = brokerConnections.withSeparateConnections();
   const produceConnections = brokerConnections.withSeparateConnections();
+
   const log = loggers.getLogger('kafka.server.BrokerServer');
   const markers = new RemoteMarkerWriter(clock, brokerConnections, (message) => log.warn(message));
   const replication = new Replication({
@@ -68,6 +71,8 @@ export async function createPeerServices(
     partitionMaxBytes: settings.int('replica.fetch.max.bytes'),
     backoffMs: settings.int('replica.fetch.backoff.ms'),
     isEligible: (brokerId, epoch) => {
+      // A fetch with another broker epoch may predate a restart in which the follower lost its
+      // data, so it must not bring the follower into the ISR (KIP-903).
       const broker = image.brokers.get(brokerId);
       return isBrokerActive(broker) && (epoch === -1 || broker?.epoch === epoch);
     },
@@ -77,21 +82,17 @@ export async function createPeerServices(
         : undefined,
     throttles: createReplicationThrottles(settings, image, clock),
     createLeaderEndPoint: (brokerId) => {
-      const peer =
-        image.brokers.get(brokerId)?.fenced === false
-          ? fetchConnections.getPeer(brokerId)
-          : undefined;
-      const versions = () => getRecordVersions(image);
-      return (
-        peer &&
-        new RemoteLeader({
-          peer,
-          clock,
-          nodeId,
-          getRequestVersions: versions,
-          backoffMs: settings.int('replica.fetch.backoff.ms'),
-        })
-      );
+      const isUnfenced = image.brokers.get(brokerId)?.fenced === false;
+      const peer = isUnfenced ? fetchConnections.getPeer(brokerId) : undefined;
+      if (peer === undefined) return undefined;
+
+      return new RemoteLeader({
+        peer,
+        clock,
+        nodeId,
+        getRequestVersions: () => getRecordVersions(image),
+        backoffMs: settings.int('replica.fetch.backoff.ms'),
+      });
     },
     alterPartition,
     log: (message, level) =>
@@ -99,6 +100,7 @@ export async function createPeerServices(
     onIsrShrinkBlocked: (missingReplicasByPartition) =>
       log.warn(formatBlockedWritesWarning(missingReplicasByPartition)),
   });
+
   controller.onChange((changes) => {
     for (const change of changes) {
       if (change.kind === 'brokerChanged') void replication.handleBrokerChange(change.brokerId);
@@ -106,6 +108,7 @@ export async function createPeerServices(
   });
   logElections(controller, log, (brokerId) => brokerId === nodeId && !controller.isActive);
   const stopReplicaWatch = watchReplicas({ clock, metadata: controller, configs: settings, log });
+
   return {
     replication,
     remoteBrokers: {
@@ -149,6 +152,7 @@ function createReplicationThrottles(settings: Settings, image: MetadataImage, cl
     count: settings.int('replication.quota.window.num'),
     sizeMs: settings.int('replication.quota.window.size.seconds') * 1000,
   };
+
   const createThrottle = (rateConfig: string, replicasConfig: string): ReplicationThrottle =>
     new ReplicationThrottle({
       nodeId,
@@ -161,6 +165,7 @@ function createReplicationThrottles(settings: Settings, image: MetadataImage, cl
       getThrottledReplicas: (topic) =>
         image.configsOf(ConfigResourceType.TOPIC, topic).get(replicasConfig) ?? '',
     });
+
   return {
     leader: createThrottle(
       'leader.replication.throttled.rate',
@@ -211,12 +216,9 @@ async function loadPeerSecurity(
 ): Promise<PeerSecurity> {
   const protocol = resolveSecurityProtocol(listenerName, options.settings);
   if (protocol === SecurityProtocol.PLAINTEXT) return {};
-  return (await import('../security/peer-security.ts')).createPeerSecurity(
-    listenerName,
-    protocol,
-    mechanism,
-    options,
-  );
+
+  const { createPeerSecurity } = await import('../security/peer-security.ts');
+  return createPeerSecurity(listenerName, protocol, mechanism, options);
 }
 
 export async function buildControllerConnectionOptions(options: StorageOptions) {
@@ -226,6 +228,7 @@ export async function buildControllerConnectionOptions(options: StorageOptions) 
     'sasl.mechanism.controller.protocol',
     options,
   );
+
   return {
     ...buildConnectionOptions(options),
     ...security,

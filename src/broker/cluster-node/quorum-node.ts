@@ -54,15 +54,18 @@ export async function openQuorumNode(
   // node's vote.
   const cleanups: Cleanup[] = [() => metadata.resign(), () => metadata.stop()];
   const { logEndOffset } = metadata.log;
+
   try {
     await nodeListeners.refuseClients();
     const brokerLocalHost = isBrokerOnly(settings)
       ? await discoverBrokerLocalHost(options)
       : undefined;
+
     const channel = joinQuorum(metadata, await buildControllerConnectionOptions(options));
     if (!isBrokerOnly(settings)) {
       cleanups.push(await joinAsController(options, nodeListeners, directories, metadata, channel));
     }
+
     const getOutageReason = watchQuorum(options, metadata);
     const buildJoinContext = async () => ({
       metadata,
@@ -73,6 +76,7 @@ export async function openQuorumNode(
     const brokerLifecycle = isBroker(settings)
       ? createBrokerLifecycle(options, nodeListeners, await buildJoinContext())
       : undefined;
+
     const controller = new RemoteController({
       metadata,
       channel,
@@ -87,6 +91,7 @@ export async function openQuorumNode(
       await nodeListeners.controllerListener?.stop();
       await controller.stop();
     });
+
     const node = {
       metadata,
       controller,
@@ -94,12 +99,14 @@ export async function openQuorumNode(
       close: () => runCleanups(cleanups),
     };
     if (brokerLifecycle === undefined) return { ...node, serve: () => Promise.resolve() };
+
     cleanups.push(() => brokerLifecycle.kill());
     await joinAsBroker(brokerLifecycle, metadata);
     const { close, ...peers } = await createPeerServices(options, controller, (request) =>
       controller.alterPartition(request),
     );
     cleanups.push(close);
+
     const runControlledShutdown = (): Promise<void> => {
       const shutdownPromise = brokerLifecycle.runControlledShutdown(
         settings.int('broker.session.timeout.ms'),
@@ -109,6 +116,7 @@ export async function openQuorumNode(
         ? waitWhileMajorityRuns(options, voters, shutdownPromise)
         : shutdownPromise;
     };
+
     return { ...node, ...peers, serve: () => brokerLifecycle.serve(), runControlledShutdown };
   } catch (error) {
     await runCleanups(cleanups);
@@ -139,11 +147,8 @@ async function joinAsBroker(
  * Without its mark of a clean shutdown, the broker would no longer be an eligible leader in its own
  * cluster.
  */
-async function restoreShutdownMarkers({
-  logDirs: logDirectories,
-  metadata,
-}: DataDirectories): Promise<void> {
-  for (const directory of new Set([...logDirectories, metadata])) {
+async function restoreShutdownMarkers({ logDirs, metadata }: DataDirectories): Promise<void> {
+  for (const directory of new Set([...logDirs, metadata])) {
     await directory.stop({
       clean: directory.cleanShutdown,
       brokerEpoch: directory.previousBrokerEpoch,
@@ -168,6 +173,7 @@ export function checkListedVoters(
 ): void {
   const log = loggers.getLogger('kafka.server.BrokerServer');
   const voterIds = metadata.voters().map(({ voterId }) => voterId);
+
   if (parseQuorumVoters(settings).some(({ id }) => !voterIds.includes(id))) {
     log.warn(
       `the metadata log names the voters (${voterIds.join(', ')}), so the other nodes in controller.quorum.voters have no vote and cannot take over; to change the voters, stop the cluster and use blumfeld export-quorum`,
@@ -184,6 +190,7 @@ function requireControllerListener(
   { controllerListener }: NodeListeners,
 ): ControllerListener {
   if (controllerListener !== undefined) return controllerListener;
+
   const [name = 'CONTROLLER'] = settings.list('controller.listener.names');
   throw new SettingsError(
     `this node is one of several controllers, but has no listener ${name}; add one to listeners, such as ${name}://:9093`,
@@ -207,6 +214,7 @@ function resolveControllerEndpoint(
   const concreteAddress = candidates.find(
     (candidate) => candidate !== undefined && !isWildcard(candidate.host),
   );
+
   return {
     ...boundListener,
     host: concreteAddress?.host ?? 'localhost',
@@ -232,6 +240,7 @@ async function joinAsController(
     clusterId: directories.clusterId,
     controller: metadata,
   });
+
   // The voters have to talk before they know what is committed, so the users and ACLs of the whole
   // local log apply until then.
   const isSecured = authorizers !== undefined || usesSasl(listener.boundListener.securityProtocol);
@@ -241,8 +250,10 @@ async function joinAsController(
     metadata,
     endpoint,
   );
+
   await waitForLeader(options, metadata);
   if (metadata.failure !== undefined) throw metadata.failure;
+
   listener.serve(
     { ...services, authorizer: authorizers?.getLiveAuthorizer(metadata, directories) },
     metadata,
@@ -266,10 +277,12 @@ function loadStoredImage(
       ? undefined
       : readMetadataCopy(files, log.directory).state.committedImage;
   if (loggedImage !== undefined && loggedImage.features.size > 0) return loggedImage;
+
   const image = new MetadataImage();
   const replay = new MetadataReplay(image);
   for (const draft of loadBootstrapRecords(files, directories.metadata.path, log.directory, 1)) {
-    replay.replay(readMetadataRecord(writeMetadataRecord(draft, 0)), new MetadataChanges());
+    const record = readMetadataRecord(writeMetadataRecord(draft, 0));
+    replay.replay(record, new MetadataChanges());
   }
   return image;
 }

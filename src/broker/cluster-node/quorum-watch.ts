@@ -56,12 +56,12 @@ export function watchQuorum(
     if (lostMajorityMessage !== undefined && selfIfNonVoting.length > 0) {
       return `${lostMajorityMessage}. This controller counts as missing, since it has no vote`;
     }
-    if (
-      lostMajorityMessage !== undefined ||
-      clock.monotonic() - outageStartMs < 2 * computeMaxElectionMs(options.settings)
-    ) {
-      return lostMajorityMessage;
-    }
+    if (lostMajorityMessage !== undefined) return lostMajorityMessage;
+
+    // With a majority, an election may still be under way.
+    const outageMs = clock.monotonic() - outageStartMs;
+    if (outageMs < 2 * computeMaxElectionMs(options.settings)) return undefined;
+
     const reachabilityText =
       missingVoters.length === 0 ? 'all of them answer' : `missing: ${formatVoters(missingVoters)}`;
     return `the controllers elect no leader; ${reachabilityText}; check that a majority of them has a vote and a working disk, and that they reach each other`;
@@ -73,31 +73,36 @@ export function watchQuorum(
     const voters = resolveKnownVoters(options, metadata);
     let loggedReason: string | undefined;
     if (await conditions.waitUntil(isHealthyOrStopping, POLL_INTERVAL_MS)) return;
+
     await withOtherVoters(options, voters, async (otherVoters) => {
-      do {
+      for (;;) {
         const reason = await Promise.race([
           recoveryPromise,
           describeOutage(voters, otherVoters, outageStartMs),
         ]);
         if (reason === true) return;
+
         outageReason = reason ? `${NO_ACTIVE_CONTROLLER_MESSAGE}: ${reason}` : undefined;
         options.onWaiting?.(outageReason);
         if (outageReason !== undefined && outageReason !== loggedReason) {
-          log.warn((loggedReason = outageReason));
+          loggedReason = outageReason;
+          log.warn(outageReason);
         }
-      } while (
-        !(await Promise.race([
+
+        const hasRecovered = await Promise.race([
           recoveryPromise,
           conditions.waitUntil(isHealthyOrStopping, POLL_INTERVAL_MS),
-        ]))
-      );
+        ]);
+        if (hasRecovered) return;
+      }
     });
+
     outageReason = undefined;
     options.onWaiting?.(undefined);
     if (loggedReason === undefined || quorum.isStopped || state.isStopping) return;
-    log.warn(
-      `a controller is active again, after ${((clock.monotonic() - outageStartMs) / 1000).toFixed(1)} s`,
-    );
+
+    const outageSeconds = (clock.monotonic() - outageStartMs) / 1000;
+    log.warn(`a controller is active again, after ${outageSeconds.toFixed(1)} s`);
   };
 
   const watch = async (): Promise<void> => {
@@ -106,6 +111,7 @@ export function watchQuorum(
       await reportOutageUntilResolved();
     }
   };
+
   Promise.all([watch(), watchVote(options, metadata)]).catch((error: unknown) =>
     log.error('this node no longer reports the state of the quorum', { error }),
   );
@@ -122,18 +128,20 @@ function resolveKnownVoters(
 ): readonly ListedVoter[] {
   const quorumVoters = listQuorumVoters(metadata);
   if (quorumVoters.length > 0) return quorumVoters;
+
   const { controllers } = metadata.image;
   const loggedIds = metadata.quorum.log.leaderChangeVoterIds;
   const ids = loggedIds.length > 0 ? loggedIds : [...controllers.keys()];
   const registeredVoters = ids.flatMap((id) =>
     (controllers.get(id)?.endpoints ?? []).slice(0, 1).map((endpoint) => ({ ...endpoint, id })),
   );
+
   const servers = listConfiguredVoters(settings);
   // This node may reach the controllers only at the bootstrap addresses, so these are preferred if
   // they are as many.
-  if (ids.length > 0 && ids.length === registeredVoters.length && ids.length !== servers.length) {
-    return registeredVoters;
-  }
+  const areAllRegistered = ids.length > 0 && ids.length === registeredVoters.length;
+  if (areAllRegistered && ids.length !== servers.length) return registeredVoters;
+
   return servers.map(
     (server) =>
       registeredVoters.find((voter) => formatHostAndPort(voter) === formatHostAndPort(server)) ??
@@ -149,6 +157,7 @@ async function watchVote(
   metadata: MetadataLog,
 ): Promise<void> {
   if (isBrokerOnly(settings)) return;
+
   const { quorum, nodeId } = metadata;
   const log = loggers.getLogger('kafka.server.BrokerServer');
   const findLocalVoter = () => metadata.voters().find(({ voterId }) => voterId === nodeId);
@@ -159,12 +168,14 @@ async function watchVote(
     !isVoter(quorum.state) &&
     (!isListed || findLocalVoter() !== undefined);
   const hasVote = (): boolean => quorum.isStopped || !lacksVote();
+
   for (;;) {
     await quorum.conditions.waitUntil(() => quorum.isStopped || lacksVote());
     while (!hasVote()) {
       log.warn(formatNoVoteWarning(metadata, findLocalVoter()?.voterDirectoryId));
       await quorum.conditions.waitUntil(hasVote, NO_VOTE_WARNING_INTERVAL_MS);
     }
+
     if (quorum.isStopped) return;
     log.warn('this controller has a vote now');
   }
@@ -177,6 +188,7 @@ function formatNoVoteWarning(
   if (voterDirectoryId === undefined) {
     return `this controller has no vote and cannot take over, since node ${nodeId} is not among the voters in the metadata log; to add it, run kafka-metadata-quorum.sh add-controller if Apache Kafka leads the quorum, or else stop the cluster and use blumfeld export-quorum`;
   }
+
   return (
     `this controller has no vote, so the quorum survives one failure fewer: voter ${nodeId} has the directory ${voterDirectoryId}, but this node has ${quorum.options.self.directoryId}, as after a replaced disk; ` +
     `when all other voters run and all replicas are in sync, stop this node, set directory.id=${voterDirectoryId} in ${dirname(log.directory)}/meta.properties, and start it`

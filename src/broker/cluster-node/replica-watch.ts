@@ -16,18 +16,18 @@ import { NO_LEADER } from '../../wire/special-values.ts';
 
 const MESSAGES_BY_PROBLEM = {
   offline: {
-    begins: (partitionsText: string) =>
+    formatWarning: (partitionsText: string) =>
       `${partitionsText} without a leader: start the brokers that host their replicas, or see blumfeld topic describe`,
-    ends: 'every partition with a replica here has a leader again',
+    recoveryMessage: 'every partition with a replica here has a leader again',
   },
   underMinIsr: {
-    begins: (partitionsText: string) =>
+    formatWarning: (partitionsText: string) =>
       `${partitionsText} with fewer in-sync replicas than min.insync.replicas: writes with acks=all fail`,
-    ends: 'every partition that this broker leads has min.insync.replicas again',
+    recoveryMessage: 'every partition that this broker leads has min.insync.replicas again',
   },
   underReplicated: {
-    begins: (partitionsText: string) => `${partitionsText} with out-of-sync replicas`,
-    ends: 'every replica of the partitions that this broker leads is in sync again',
+    formatWarning: (partitionsText: string) => `${partitionsText} with out-of-sync replicas`,
+    recoveryMessage: 'every replica of the partitions that this broker leads is in sync again',
   },
 } as const;
 
@@ -81,6 +81,7 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
     // Which brokers are missing changes without a change of the partition.
     if (leader === NO_LEADER) return replicas.includes(nodeId) ? { offline: [] } : {};
     if (leader !== nodeId || isr.length >= replicas.length) return {};
+
     const missingReplicaIds = replicas.filter((id) => !isr.includes(id));
     const minIsr = Math.min(
       resolveTopicLogConfig(image, nodeId, configs, topic).minInsyncReplicas,
@@ -93,17 +94,19 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
 
   const logChanges = (): void => {
     // After startup, partitions may have no leader until this broker is unfenced.
-    timer = isBrokerActive(image.brokers.get(nodeId))
-      ? undefined
-      : clock.after(LOG_DELAY_MS, logChanges);
-    if (timer !== undefined) return;
+    if (!isBrokerActive(image.brokers.get(nodeId))) {
+      timer = clock.after(LOG_DELAY_MS, logChanges);
+      return;
+    }
+    timer = undefined;
+
     for (const [kind, partitions] of partitionsByProblem) {
       const previousNames = loggedNamesByProblem.get(kind) ?? new Set();
       const names = [...partitions.keys()];
       if (names.length === 0 && previousNames.size > 0) {
-        log.warn(MESSAGES_BY_PROBLEM[kind].ends);
+        log.warn(MESSAGES_BY_PROBLEM[kind].recoveryMessage);
       } else if (names.some((name) => !previousNames.has(name))) {
-        log.warn(MESSAGES_BY_PROBLEM[kind].begins(formatPartitions(partitions)));
+        log.warn(MESSAGES_BY_PROBLEM[kind].formatWarning(formatPartitions(partitions)));
       }
       loggedNamesByProblem.set(kind, new Set(names));
     }
@@ -113,6 +116,7 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
   const uncheckedTopics = new Set(INTERNAL_TOPICS);
   const checkInternalTopics = (): void => {
     if (image.brokers.size < MIN_BROKERS_FOR_REDUNDANCY) return;
+
     for (const name of uncheckedTopics) {
       const partitions = [...(image.topicsByName.get(name)?.partitions.values() ?? [])];
       if (partitions.length > 0) uncheckedTopics.delete(name);
@@ -125,6 +129,7 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
   checkInternalTopics();
   metadata.onChange((changes) => {
     checkInternalTopics();
+
     for (const change of changes) {
       if (!('topic' in change)) continue;
       const partitions =
@@ -133,11 +138,13 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
         checkPartition(change.topic, partition, change.kind === 'topicDeleted');
       }
     }
+
     const hasUnloggedChanges = [...partitionsByProblem].some(
       ([kind, partitions]) => !hasSameNames(partitions, loggedNamesByProblem.get(kind)),
     );
     if (hasUnloggedChanges && !isStopped) timer ??= clock.after(LOG_DELAY_MS, logChanges);
   });
+
   return () => {
     isStopped = true;
     timer?.cancel();
@@ -167,6 +174,7 @@ export const formatBlockedWritesWarning = (
 function formatPartitions(partitions: ReadonlyMap<string, readonly number[]>): string {
   const names = [...partitions.keys()];
   const brokers = [...new Set([...partitions.values()].flat())].sort((a, b) => a - b);
+
   const missingText =
     brokers.length === 0
       ? ''

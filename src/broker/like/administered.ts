@@ -52,6 +52,7 @@ export function buildProfileAdminRecords(
     profile.quotas.map((quota) => [buildQuotaKey(toQuotaEntityComponents(quota)), quota.values]),
   );
   const settingNames = new Set([...profile.settings.keys()].flatMap(listSynonymNames));
+
   const differences: string[] = [];
   const principals: string[] = [];
   const records = collectConfigAndAccessRecords(image).flatMap((record): MetadataRecordDraft[] => {
@@ -60,6 +61,7 @@ export function buildProfileAdminRecords(
       principals.push(value.principal);
       return [];
     }
+
     if (kind === 'ClientQuotaRecord') {
       const expectedValue = quotaValuesByKey.get(buildQuotaKey(value.entity))?.get(value.key);
       const entityText = value.entity
@@ -74,23 +76,24 @@ export function buildProfileAdminRecords(
         ? []
         : [{ kind, value: { ...value, value: expectedValue } }];
     }
-    if (
-      kind !== 'ConfigRecord' ||
-      value.resourceType !== ConfigResourceType.BROKER ||
-      !settingNames.has(value.name)
-    ) {
-      return [record];
-    }
+
+    const overridesProfileSetting =
+      kind === 'ConfigRecord' &&
+      value.resourceType === ConfigResourceType.BROKER &&
+      settingNames.has(value.name);
+    if (!overridesProfileSetting) return [record];
+
     const expectedValue = settings.explicit().get(value.name);
     if (expectedValue !== value.value) {
       differences.push(`the dynamic config ${value.name}=${value.value} overrides the setting`);
     }
     return expectedValue === undefined ? [] : [{ kind, value: { ...value, value: expectedValue } }];
   });
+
   if (principals.length > 0) {
-    differences.push(
-      `it has ${formatCountWithNoun(principals.length, 'more ACL')} for ${formatTruncatedList([...new Set(principals)], MAX_LISTED_PRINCIPALS)}`,
-    );
+    const aclCountText = formatCountWithNoun(principals.length, 'more ACL');
+    const principalList = formatTruncatedList([...new Set(principals)], MAX_LISTED_PRINCIPALS);
+    differences.push(`it has ${aclCountText} for ${principalList}`);
   }
   return { records, differences };
 }

@@ -44,6 +44,7 @@ export async function loadProfile(
   const { profile } = profileFile;
   const release = await resolveProfileRelease(profileFile);
   const brokers = createImitatedBrokers(profile, release);
+
   const topics = [
     ...buildSchemasTopics(profile, brokers),
     ...buildProfileTopics(profileFile, release),
@@ -53,14 +54,19 @@ export async function loadProfile(
       ([name]) => keepsInitialRebalanceDelay || !name.endsWith('.initial.rebalance.delay.ms'),
     ),
   );
+
+  let schemas: SchemaImport | undefined;
+  if (profile.schemas !== undefined) {
+    const { prepareSchemaImport } = await import('./schemas.ts');
+    schemas = await prepareSchemaImport(profile.schemas, profileFile);
+  }
+
   return {
     ...profileFile,
     file,
     release,
     brokers,
-    schemas:
-      profile.schemas &&
-      (await (await import('./schemas.ts')).prepareSchemaImport(profile.schemas, profileFile)),
+    schemas,
     getSettingsNotOverridden: (otherSources) => ({
       origin: file,
       values: getSettingsNotOverridden({ ...profile, settings }, otherSources),
@@ -75,6 +81,7 @@ async function resolveProfileRelease({
   createErrorAtPath,
 }: ProfileFile): Promise<OlderRelease | undefined> {
   if (release === undefined && features.size === 0) return undefined;
+
   const { parseOlderRelease } = await import('../../api/older/release.ts');
   try {
     return parseOlderRelease(release ?? RELEASE, Object.fromEntries(features));
@@ -94,6 +101,7 @@ function getSettingsNotOverridden(
 ): ReadonlyMap<string, string> {
   const values = new Map(settings);
   if (acls !== undefined) values.set('authorizer.class.name', STANDARD_AUTHORIZER_CLASS);
+
   for (const source of otherSources) {
     for (const name of [...source.values.keys()].flatMap(listSynonymNames)) values.delete(name);
   }
@@ -114,6 +122,7 @@ function buildProfileTopics(
           : profileConfigs.flatMap((config) =>
               toCurrentConfigs(config, profileConfigs, release.topicConfigs),
             );
+
       return {
         name,
         partitions,
@@ -135,13 +144,11 @@ function buildSchemasTopics(
   { schemas, settings }: Profile,
   { count: brokerCount }: ImitatedBrokers,
 ): readonly TopicToCreate[] {
-  if (
-    schemas === undefined ||
-    Number(settings.get('message.max.bytes') ?? DEFAULT_MAX_MESSAGE_BYTES) >=
-      DEFAULT_MAX_MESSAGE_BYTES
-  ) {
-    return [];
-  }
+  if (schemas === undefined) return [];
+
+  const maxMessageBytes = Number(settings.get('message.max.bytes') ?? DEFAULT_MAX_MESSAGE_BYTES);
+  if (maxMessageBytes >= DEFAULT_MAX_MESSAGE_BYTES) return [];
+
   const configs = {
     'cleanup.policy': 'compact',
     'max.message.bytes': String(DEFAULT_MAX_MESSAGE_BYTES),
@@ -164,16 +171,18 @@ function mergeTopics(
   for (const topic of configuredTopics) {
     const baseTopic = topics.get(topic.name) ?? topic;
     const resolveCount = (name: 'partitions' | 'replicationFactor'): number =>
-      (topic[name] === -1 ? baseTopic : topic)[name];
+      topic[name] === -1 ? baseTopic[name] : topic[name];
     const counts = {
       partitions: resolveCount('partitions'),
       replicationFactor: resolveCount('replicationFactor'),
     };
+
     topics.set(topic.name, {
       ...topic,
       ...counts,
       configs: { ...baseTopic.configs, ...topic.configs },
     });
   }
+
   return [...topics.values()];
 }

@@ -66,38 +66,46 @@ export async function applyProfile(
 ): Promise<ProfileState> {
   const { loadedProfile, topics, clusterBrokerCount } = options;
   const { services } = localBroker;
+
   await retryDuringOutage(services, 'ACLs and quotas', () =>
     createAclsAndQuotas(loadedProfile, localBroker),
   );
+
   const { records, differences } = buildProfileAdminRecords(loadedProfile.profile, services);
   const state = {
     initialAdminRecords: records,
     listUnchangedTopics: () => listUnchangedTopics(topics, services),
   };
   if (!isBroker(services.settings)) return state;
+
   const hadSchemas = services.image.topicsByName.has(SCHEMAS_TOPIC);
   await createMissingTopics(options, services);
-  if (options.isRestart || (clusterBrokerCount !== undefined && services.nodeId !== 1)) {
-    return state;
-  }
-  const schemaDifferences =
-    (await loadedProfile.schemas?.write(localBroker).catch((error: unknown) => {
+
+  const isDoneByAnotherBroker = clusterBrokerCount !== undefined && services.nodeId !== 1;
+  if (options.isRestart || isDoneByAnotherBroker) return state;
+
+  const schemaDifferences = await loadedProfile.schemas
+    ?.write(localBroker)
+    .catch((error: unknown) => {
       // The leader of the topic may wait for this broker's start.
       if (!hadSchemas || !(error instanceof Refusal) || error.kind !== 'unavailable') throw error;
       return [`the schemas were neither compared nor completed: ${error.message}`];
-    })) ?? [];
+    });
+
   if (warnedProfiles.has(loadedProfile)) return state;
   warnedProfiles.add(loadedProfile);
+
   const allDifferences = [
     ...findFeatureDifferences(loadedProfile, services),
     ...differences,
     ...findTopicDifferences(topics, services),
-    ...schemaDifferences,
+    ...(schemaDifferences ?? []),
   ];
   const log = services.loggers.getLogger('kafka.server.BrokerServer');
   for (const message of generateWarnings(options, services, allDifferences)) {
     log.warn(`profile ${loadedProfile.file}: ${message}`);
   }
+
   return state;
 }
 
@@ -114,15 +122,20 @@ function* generateWarnings(
   for (const line of formatGapLines(new Map(findAlteredConfigs(loadedProfile)))) {
     yield `not imitated: ${line}`;
   }
+
   yield* generateAclWarnings(profile, settings);
   yield* schemas?.warnings ?? [];
+
   const runningBrokerCount = clusterBrokerCount ?? image.brokers.size;
   if (runningBrokerCount < brokers.count) {
-    yield `a replication factor up to ${brokers.count} is accepted, but each partition keeps at most ${formatCountWithNoun(runningBrokerCount, 'replica')}`;
+    const replicasText = formatCountWithNoun(runningBrokerCount, 'replica');
+    yield `a replication factor up to ${brokers.count} is accepted, but each partition keeps at most ${replicasText}`;
   }
+
   const bracketedDifferences = differences.map((difference) => `[${difference}]`);
   if (bracketedDifferences.length > 0) {
-    yield `the existing data differs, and stays as it is: ${formatTruncatedList(bracketedDifferences, MAX_LISTED_DIFFERENCES)}`;
+    const differenceList = formatTruncatedList(bracketedDifferences, MAX_LISTED_DIFFERENCES);
+    yield `the existing data differs, and stays as it is: ${differenceList}`;
   }
 }
 
@@ -134,16 +147,17 @@ function* findAlteredConfigs({
   release,
 }: LoadedProfile): Iterable<readonly [string, string]> {
   if (release === undefined) return;
+
   for (const [topic, { configs }] of profile.topics) {
     for (const [name, value] of configs) {
       const [currentReleaseConfig] = toCurrentConfigs({ name, value }, [], release.topicConfigs);
       if (currentReleaseConfig?.value === value) continue;
-      yield [
-        `topics.${topic}.configs.${name}`,
+
+      const effect =
         currentReleaseConfig === undefined
           ? 'it has no effect'
-          : `it counts as ${currentReleaseConfig.value}`,
-      ];
+          : `it counts as ${currentReleaseConfig.value}`;
+      yield [`topics.${topic}.configs.${name}`, effect];
     }
   }
 }
@@ -155,6 +169,7 @@ async function createAclsAndQuotas(
   const { services } = localBroker;
   const { image } = services;
   const kafka = createInProcessClient(localBroker);
+
   // A setting may have turned the authorizer off.
   const listMissingAcls = () =>
     services.authorizer === undefined ? [] : findMissingAcls(profile, image);
@@ -170,33 +185,34 @@ async function createAclsAndQuotas(
       }
     }
   }
-  for (const entries of chunkBySize(
-    findMissingQuotas(profile, image),
+
+  const missingQuotas = findMissingQuotas(profile, image);
+  const quotaBatches = chunkBySize(
+    missingQuotas,
     MAX_RECORDS_PER_OPERATION,
     ({ ops }) => ops.length,
-  )) {
+  );
+  for (const entries of quotaBatches) {
     const response = await kafka.sendToController('alterClientQuotas', {
       entries,
       validateOnly: false,
     });
     throwIfControllerUnavailable(response.entries);
+
     const failedEntry = response.entries.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (failedEntry === undefined) continue;
-    const index =
-      entries.findLast(({ entity }) => buildQuotaKey(entity) === buildQuotaKey(failedEntry.entity))
-        ?.index ?? 0;
+
+    const failedKey = buildQuotaKey(failedEntry.entity);
+    const failedQuota = entries.findLast(({ entity }) => buildQuotaKey(entity) === failedKey);
     throw createErrorAtPath(
-      ['quotas', index],
+      ['quotas', failedQuota?.index ?? 0],
       failedEntry.errorMessage ?? `error ${failedEntry.errorCode}`,
     );
   }
-  if (
-    !(await pollUntil(
-      services,
-      PROFILE_TIMEOUT_MS,
-      () => listMissingAcls().length + findMissingQuotas(profile, image).length === 0,
-    ))
-  ) {
+
+  const hasReceivedAll = (): boolean =>
+    listMissingAcls().length + findMissingQuotas(profile, image).length === 0;
+  if (!(await pollUntil(services, PROFILE_TIMEOUT_MS, hasReceivedAll))) {
     throw new Error(
       `node ${services.nodeId} has not received the ACLs and quotas of its profile within ${PROFILE_TIMEOUT_MS} ms`,
     );
@@ -209,6 +225,7 @@ async function createMissingTopics(
 ): Promise<void> {
   const { image, controller } = services;
   const listMissingTopics = () => topics.filter(({ name }) => !image.topicsByName.has(name));
+
   // A topic gets no replicas on brokers that join later. Once there are topics, a fenced broker may
   // have stopped for long.
   const countJoinedBrokers = (): number =>
@@ -216,24 +233,23 @@ async function createMissingTopics(
       .length;
   const haveAllBrokersJoined = (): boolean =>
     countJoinedBrokers() >= (clusterBrokerCount ?? loadedProfile.brokers.count);
-  if (
-    controller.forward !== undefined &&
-    (listMissingTopics().length > 0 ||
-      (loadedProfile.schemas !== undefined && image.topicsByName.size === 0))
-  ) {
-    await pollUntil(
-      services,
-      clusterBrokerCount === undefined ? JOIN_TIMEOUT_MS : PROFILE_TIMEOUT_MS,
-      haveAllBrokersJoined,
-    );
+
+  const needsSchemasTopic = loadedProfile.schemas !== undefined && image.topicsByName.size === 0;
+  if (controller.forward !== undefined && (listMissingTopics().length > 0 || needsSchemasTopic)) {
+    const timeoutMs = clusterBrokerCount === undefined ? JOIN_TIMEOUT_MS : PROFILE_TIMEOUT_MS;
+    await pollUntil(services, timeoutMs, haveAllBrokersJoined);
   }
+
   const defaultFactor = services.settings.int('default.replication.factor');
-  const hasEnoughBrokers = ({ replicationFactor }: TopicToCreate): boolean =>
-    (replicationFactor === -1 ? defaultFactor : replicationFactor) <=
-    Math.max(loadedProfile.brokers.count, image.brokers.size);
+  const hasEnoughBrokers = ({ replicationFactor }: TopicToCreate): boolean => {
+    const factor = replicationFactor === -1 ? defaultFactor : replicationFactor;
+    return factor <= Math.max(loadedProfile.brokers.count, image.brokers.size);
+  };
+
   await retryDuringOutage(services, 'topics', async () => {
     const failures = await tryCreateTopics(controller, listMissingTopics());
     throwIfControllerUnavailable(failures);
+
     const [firstFailure] = failures;
     if (firstFailure === undefined) {
       // The controller has the topics, but a hanging disk can keep them from this broker.
@@ -242,6 +258,7 @@ async function createMissingTopics(
       }
       return;
     }
+
     // After an outage, all brokers may be fenced for a moment.
     const lacksBrokers =
       firstFailure.errorCode === ErrorCode.INVALID_REPLICATION_FACTOR &&
@@ -283,6 +300,7 @@ function listUnchangedTopics(
       [{ ...topic, partitions, replicationFactor }],
       services,
     );
+
     const topicImage = services.image.topicsByName.get(topic.name);
     // A test may have created the topic again, with another factor and the same replicas.
     const placement = {
@@ -306,10 +324,12 @@ function* findTopicDifferences(
     if (partitions !== -1 && partitionCount !== partitions) {
       yield `topic ${name} has ${formatCountWithNoun(partitionCount, 'partition')}, not ${partitions}`;
     }
+
     const replicas = image.partition(name, 0)?.replicas.length ?? 0;
     if (replicationFactor !== -1 && replicas !== Math.min(replicationFactor, image.brokers.size)) {
       yield `topic ${name} has ${formatCountWithNoun(replicas, 'replica')}, not ${replicationFactor}`;
     }
+
     const storedConfigs = image.configsOf(ConfigResourceType.TOPIC, name);
     const actualConfigs =
       settings.allowsSmallSegments === true
@@ -317,7 +337,9 @@ function* findTopicDifferences(
         : storedConfigs;
     for (const config of new Set([...Object.keys(configs), ...actualConfigs.keys()])) {
       if (actualConfigs.get(config) !== configs[config]) {
-        yield `topic ${name} has ${config}=${actualConfigs.get(config) ?? '(default)'}, not ${configs[config] ?? 'the default'}`;
+        const actualValue = actualConfigs.get(config) ?? '(default)';
+        const expectedValue = configs[config] ?? 'the default';
+        yield `topic ${name} has ${config}=${actualValue}, not ${expectedValue}`;
       }
     }
   }

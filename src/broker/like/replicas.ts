@@ -15,6 +15,7 @@ export function createImitatedBrokers(
       defaultFactor,
     );
   if (release?.behaviour.limitsMinIsr !== false) return { count: brokerCount };
+
   // The metadata log has no place for the replicas that are not kept.
   const replicationFactorByTopicId = new Map<string, number>();
   return {
@@ -31,6 +32,7 @@ export function createImitatedBrokers(
       if (replicaCount < registeredBrokerCount || registeredBrokerCount >= brokerCount) {
         return replicaCount;
       }
+
       return (
         replicationFactorByTopicId.get(topicId) ??
         topics.get(topic)?.replicationFactor ??

@@ -41,15 +41,17 @@ export async function prepareSchemaImport(
   const parser = new SchemaParser({ formats: SCHEMA_FORMATS, clock: new NodeClock() });
   const warnings: string[] = [];
   const versions: SchemaVersion[] = [];
+
   const subjectVersions = [...schemas.subjects].flatMap(([subject, profileSubject]) =>
-    profileSubject.versions.map((profileVersion) => ({ subject, one: profileVersion })),
+    profileSubject.versions.map((profileVersion) => ({ subject, profileVersion })),
   );
   let highestId = subjectVersions.reduce(
-    (highest, { one: profileVersion }) => Math.max(highest, profileVersion.id ?? 0),
+    (highest, { profileVersion }) => Math.max(highest, profileVersion.id ?? 0),
     0,
   );
   const versionsOf = (subject: string): readonly ProfileVersion[] =>
     schemas.subjects.get(subject)?.versions ?? [];
+
   const addVersion = async (
     subject: string,
     profileVersion: ProfileVersion,
@@ -57,6 +59,7 @@ export async function prepareSchemaImport(
   ): Promise<void> => {
     const { version, id: explicitId, ...rawContent } = profileVersion;
     if (state.getVersion(subject, version) !== undefined) return;
+
     const createError = (reason: string) =>
       createErrorAtPath(
         ['schemas', 'subjects', subject, 'versions', versionsOf(subject).indexOf(profileVersion)],
@@ -65,6 +68,7 @@ export async function prepareSchemaImport(
     if (depth > MAX_REFERENCES) {
       throw createError('the references of this schema form a cycle; remove one');
     }
+
     for (const reference of profileVersion.references) {
       const referencedSubject = resolveRelativeSubject(subject, reference.subject);
       const target = versionsOf(referencedSubject).findLast(
@@ -73,6 +77,7 @@ export async function prepareSchemaImport(
       );
       if (target !== undefined) await addVersion(referencedSubject, target, depth + 1);
     }
+
     let content: SchemaContent = rawContent;
     try {
       const parsedSchema = await parser.parse(state, subject, rawContent, { isRegistered: true });
@@ -85,13 +90,18 @@ export async function prepareSchemaImport(
         `version ${version} of ${subject} is stored, but cannot be compared with others: ${getErrorMessage(error)}`,
       );
     }
+
     const ids = state.getIds(getSubjectContext(subject));
-    const id =
-      explicitId ?? ids.findIdByGuid(formatGuid(hashSchemaContent(content))) ?? ++highestId;
+    let id = explicitId ?? ids.findIdByGuid(formatGuid(hashSchemaContent(content)));
+    if (id === undefined) {
+      highestId++;
+      id = highestId;
+    }
     state.apply({
       ...buildSchemaRecord({ subject, version, id, ...content, isDeleted: false }),
       timestamp: 0,
     });
+
     const storedVersion = state.getVersion(subject, version);
     if (storedVersion === undefined) {
       throw createError(
@@ -100,7 +110,8 @@ export async function prepareSchemaImport(
     }
     versions.push(storedVersion);
   };
-  for (const { subject, one: profileVersion } of subjectVersions) {
+
+  for (const { subject, profileVersion } of subjectVersions) {
     await addVersion(subject, profileVersion, 0);
   }
   return { warnings, write: (broker) => writeMissingSchemas(schemas, versions, broker) };
@@ -118,6 +129,7 @@ async function writeMissingSchemas(
   };
   const registry = new Registry({ kafka, formats: [], topic: SCHEMAS_TOPIC });
   const state = await registry.readState();
+
   const missingRecords: NewRecord[] = [];
   const differences: string[] = [];
   for (const expectedVersion of versions) {
@@ -125,12 +137,12 @@ async function writeMissingSchemas(
     const existingVersion = state.getVersion(subject, version);
     const versionWithSameId =
       existingVersion ?? state.getIds(getSubjectContext(subject)).getFirstVersion(id);
+
+    const hasOtherSchemaOrId =
+      existingVersion !== undefined && (existingVersion.guid !== guid || existingVersion.id !== id);
     if (existingVersion?.isDeleted === true) {
       differences.push(`version ${version} of ${subject} is deleted`);
-    } else if (
-      existingVersion !== undefined &&
-      (existingVersion.guid !== guid || existingVersion.id !== id)
-    ) {
+    } else if (hasOtherSchemaOrId) {
       differences.push(`version ${version} of ${subject} has another schema or id`);
     } else if (versionWithSameId !== undefined && versionWithSameId.guid !== guid) {
       differences.push(
@@ -143,18 +155,22 @@ async function writeMissingSchemas(
       );
     }
   }
+
   const emptyState = new RegistryState();
+  // The entry without a subject has the level of the whole registry.
   for (const [subject, { compatibility }] of [[undefined, schemas] as const, ...schemas.subjects]) {
     const config = state.getConfig(subject);
     if (compatibility === undefined || config?.compatibilityLevel === compatibility) continue;
+
     if (config === undefined) {
       missingRecords.push(...changeConfig(emptyState, subject, { compatibility }).records);
     } else {
-      differences.push(
-        `${subject ?? 'the registry'} has the compatibility level ${config.compatibilityLevel ?? 'of all subjects'}, not ${compatibility}`,
-      );
+      const scope = subject ?? 'the registry';
+      const actualLevel = config.compatibilityLevel ?? 'of all subjects';
+      differences.push(`${scope} has the compatibility level ${actualLevel}, not ${compatibility}`);
     }
   }
+
   for (const records of splitIntoSchemaBatches(missingRecords)) {
     await registry.applyChange(() => ({ records, result: undefined }));
   }

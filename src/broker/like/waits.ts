@@ -17,7 +17,7 @@ const MAX_STEP_MS = 10_000;
 const isOutage = (errorCode: number | undefined): boolean =>
   errorCode === ErrorCode.REQUEST_TIMED_OUT || errorCode === ErrorCode.NOT_CONTROLLER;
 
-/** Throws ControllerUnavailable if an error is not the profile's fault. */
+/** Throws ControllerUnavailable if an error is caused by an outage, and not by the profile. */
 export function throwIfControllerUnavailable(
   results: readonly { readonly errorCode: number }[],
 ): void {
@@ -35,10 +35,12 @@ export async function pollUntil(
   timeoutMs: number,
   isDone: () => boolean | Promise<boolean>,
 ): Promise<boolean> {
-  for (let waitedMs = 0; ; ) {
+  let waitedMs = 0;
+  for (;;) {
     const stepStartMs = clock.monotonic();
     if (await isDone()) return true;
     if (waitedMs >= timeoutMs) return false;
+
     await sleep(clock, POLL_INTERVAL_MS);
     waitedMs += Math.min(MAX_STEP_MS, clock.monotonic() - stepStartMs);
   }
@@ -55,25 +57,25 @@ export async function retryDuringOutage(
 ): Promise<void> {
   const { controller, clock, nodeId } = services;
   let reason = '';
+
   const attempt = async (): Promise<boolean> => {
     try {
       await create();
       return true;
     } catch (error) {
       if (controller.forward === undefined || controller.isClosed) throw error;
-      if (
-        !(
-          error instanceof ControllerUnavailable ||
-          (error instanceof Refusal && isOutage(error.error?.errorCode))
-        )
-      ) {
-        throw error;
-      }
+
+      const isCausedByOutage =
+        error instanceof ControllerUnavailable ||
+        (error instanceof Refusal && isOutage(error.error?.errorCode));
+      if (!isCausedByOutage) throw error;
+
       reason = error.message;
       await sleep(clock, RETRY_BACKOFF_MS);
       return false;
     }
   };
+
   if (!(await pollUntil(services, PROFILE_TIMEOUT_MS, attempt))) {
     throw new Error(
       `node ${nodeId} cannot create the ${resourceDescription} of its profile: ${reason}`,

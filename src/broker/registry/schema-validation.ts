@@ -25,6 +25,7 @@ export function watchSchemaValidationConfigs(broker: LocalBroker): void {
   const { controller, image, schemas } = broker.services;
   const topics = new Map<string, TopicValidationConfig>();
   const validation = new LazySchemaValidation(broker, topics);
+
   const configure = (name: string): void => {
     const configs = image.configsOf(ConfigResourceType.TOPIC, name);
     const validatedParts = RECORD_PARTS.filter(
@@ -33,13 +34,16 @@ export function watchSchemaValidationConfigs(broker: LocalBroker): void {
       part,
       strategy: configs.get(`confluent.${part}.subject.name.strategy`)?.trim() ?? DEFAULT_STRATEGY,
     }));
+
     if (validatedParts.length > 0) topics.set(name, { name, parts: validatedParts });
     else topics.delete(name);
     schemas.validation = topics.size > 0 ? validation : undefined;
   };
+
   for (const { resource } of image.configuredResources()) {
     if (resource.type === ConfigResourceType.TOPIC) configure(resource.name);
   }
+
   controller.onChange((changes) => {
     for (const change of changes) {
       if (change.kind === 'topicCreated' || change.kind === 'topicDeleted') {
@@ -72,6 +76,7 @@ class LazySchemaValidation implements SchemaValidation {
     if (this.#schemas?.isCurrent === true || !topics.some((topic) => this.#topics.has(topic))) {
       return undefined;
     }
+
     this.#schemasPromise ??= this.#open();
     return this.#schemasPromise
       .then((schemas) => schemas.catchUp())
@@ -91,6 +96,7 @@ class LazySchemaValidation implements SchemaValidation {
       import('../../lab/own-broker.ts'),
       import('./topic-end.ts'),
     ]);
+
     const { partitions, nodeId } = this.#broker.services;
     this.#schemas = new RegistrySchemasClass(createInProcessClient(this.#broker), (topic) =>
       getInSyncTopicEnd(partitions.find(topic, 0), nodeId),

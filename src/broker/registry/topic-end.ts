@@ -17,10 +17,12 @@ export function getInSyncTopicEnd(
   nodeId: number,
 ): TopicEnd | undefined {
   if (partition === undefined || partition.failure !== ErrorCode.NONE) return undefined;
-  return (
-    getLeaderTopicEnd(partition) ??
-    (partition.isr.includes(nodeId) ? toTopicEnd(partition, partition.log.logEndOffset) : undefined)
-  );
+
+  const leaderEnd = getLeaderTopicEnd(partition);
+  if (leaderEnd !== undefined) return leaderEnd;
+
+  if (!partition.isr.includes(nodeId)) return undefined;
+  return toTopicEnd(partition, partition.log.logEndOffset);
 }
 
 const toTopicEnd = ({ log }: Partition, endOffset: number): TopicEnd => ({

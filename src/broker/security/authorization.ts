@@ -42,17 +42,21 @@ export function createAuthorizerFactory(
     ...loggers.getLogger(LOGGER_NAME),
     isAt: (level: 'INFO' | 'DEBUG' | 'TRACE') => loggers.isLevelEnabled(LOGGER_NAME, level),
   };
+
   const createFromImage = ({ acls }: MetadataImage): StandardAuthorizer => {
     const authorizer = new StandardAuthorizer({ ...authorizerConfig, log });
     for (const [id, acl] of acls) authorizer.put(id, acl);
     return authorizer;
   };
+
   const createLiveAuthorizer = (metadata: Metadata, directories: DataDirectories): Authorizer => {
     const { image } = metadata;
     const authorizer = createFromImage(image);
+
     warnIfNewlyEnforced(image, files, directories, authorizerConfig, log);
     // The ACLs of a profile are stored later.
     if (settings.imitatedBrokers === undefined) warnIfAllDenied(image, authorizerConfig, log);
+
     metadata.onChange((changes) => {
       for (const change of changes) {
         if (change.kind === 'aclChanged') authorizer.put(change.id, image.acls.get(change.id));
@@ -60,11 +64,14 @@ export function createAuthorizerFactory(
     });
     return authorizer;
   };
+
   let liveAuthorizer: Authorizer | undefined;
   return {
     createFromImage,
-    getLiveAuthorizer: (metadata, directories) =>
-      (liveAuthorizer ??= createLiveAuthorizer(metadata, directories)),
+    getLiveAuthorizer: (metadata, directories) => {
+      liveAuthorizer ??= createLiveAuthorizer(metadata, directories);
+      return liveAuthorizer;
+    },
   };
 }
 
@@ -89,6 +96,7 @@ function warnIfNewlyEnforced(
     superUsers.size === 0
       ? 'super.users is empty'
       : `super.users (${[...superUsers].join(', ')}) may perform any operation`;
+
   if (files.stat(markerPath) === undefined) {
     files.writeFile(markerPath, '');
     const affectedCount = image.acls.size + (allowsWithoutAcl ? 0 : image.topicsByName.size);

@@ -27,17 +27,20 @@ export function scheduleExpiredTokenRemoval({
   const intervalMs = settings.long('delegation.token.expiry.check.interval.ms');
   let timer: Timer | undefined;
   let isStopped = false;
+
   const remove = async (): Promise<void> => {
     for (const { tokenId, owner } of await controller.submit('removeExpiredTokens', null)) {
       log.info(`Delegation token expired for token: ${tokenId} for owner: ${owner}`);
     }
     scheduleNext();
   };
+
   const scheduleNext = (): void => {
     if (isStopped) return;
     // This fails only if the controller is no longer active.
     timer = clock.after(intervalMs, () => void remove().catch(() => undefined));
   };
+
   scheduleNext();
   return () => {
     isStopped = true;

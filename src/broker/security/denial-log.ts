@@ -14,8 +14,10 @@ export function createDenialLogger(
 ): (denial: AuthorizationDenial) => void {
   const log = services.loggers.getLogger('kafka.authorizer.logger');
   const loggedKeys = new Set<string>();
+
   return (denial) => {
     if (loggedKeys.size >= MAX_WARNINGS) return;
+
     const name = denial.name && truncateForStorage(denial.name);
     const key = JSON.stringify([
       denial.requester.principal.name,
@@ -25,6 +27,7 @@ export function createDenialLogger(
     ]);
     const message = loggedKeys.has(key) ? undefined : formatDenial({ ...denial, name }, services);
     if (message === undefined) return;
+
     loggedKeys.add(key);
     log.warn(message);
     if (loggedKeys.size === MAX_WARNINGS) {

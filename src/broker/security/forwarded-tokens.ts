@@ -27,7 +27,9 @@ export function rejectTokenRequestIfNotAllowed(
       errorResponse && encodeResponseFrame(servedApi.api, apiVersion, correlationId, errorResponse)
     );
   }
+
   if (canRequestTokens(requester)) return undefined;
+
   const errorCode = ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
   return encodeResponseFrame(servedApi.api, apiVersion, correlationId, {
     errorCode,

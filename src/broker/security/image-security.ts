@@ -36,6 +36,17 @@ const USER_VARIABLES = [
   'KAFKA_BROKER_PASSWORD',
 ];
 
+const STORE_LOCATION_VARIABLES = [
+  ['KAFKA_SSL_KEYSTORE_FILENAME', 'ssl.keystore.location'],
+  ['KAFKA_SSL_TRUSTSTORE_FILENAME', 'ssl.truststore.location'],
+] as const;
+
+const PASSWORD_FILE_VARIABLES = [
+  ['KAFKA_SSL_KEYSTORE_CREDENTIALS', 'ssl.keystore.password'],
+  ['KAFKA_SSL_KEY_CREDENTIALS', 'ssl.key.password'],
+  ['KAFKA_SSL_TRUSTSTORE_CREDENTIALS', 'ssl.truststore.password'],
+] as const;
+
 const JAAS_FILE_PROPERTY = 'java.security.auth.login.config';
 
 /**
@@ -54,6 +65,7 @@ export function withContainerImageSecurity(
     getVariable: (name) => readVariable(name, environment, files),
   };
   const systemProperties = parseSystemProperties(variables.getVariable('KAFKA_OPTS') ?? '');
+
   if ([...protocols.values()].some((protocol) => protocol.endsWith('SSL'))) {
     addSecrets(values, variables);
     const hasKeystore = [...explicitSettings.keys(), ...values.keys()].some((name) =>
@@ -61,6 +73,7 @@ export function withContainerImageSecurity(
     );
     if (!hasKeystore) addBitnamiCertificates(values, variables);
   }
+
   const listeners = [...protocols]
     .filter(([, protocol]) => protocol.startsWith('SASL'))
     .map(([name]) => name.toLowerCase());
@@ -69,6 +82,7 @@ export function withContainerImageSecurity(
     const file = systemProperties.get(JAAS_FILE_PROPERTY);
     if (file !== undefined) addJaasFile(values, files, file, listeners, explicitSettings);
   }
+
   const unusedVariables =
     listeners.length > 0
       ? []
@@ -79,6 +93,7 @@ export function withContainerImageSecurity(
       : [
           `clients do not authenticate: no listener has SASL; without effect: ${unusedVariables.join(', ')}`,
         ];
+
   if (values.size + systemProperties.size + warnings.length === 0) return sources;
   return [{ origin: 'environment', values, isFound: true, systemProperties, warnings }, ...sources];
 }
@@ -119,18 +134,12 @@ function parseSystemProperties(options: string): Map<string, string> {
 }
 
 function addSecrets(values: Map<string, string>, { files, getVariable }: VariableReader): void {
-  for (const [name, setting] of [
-    ['KAFKA_SSL_KEYSTORE_FILENAME', 'ssl.keystore.location'],
-    ['KAFKA_SSL_TRUSTSTORE_FILENAME', 'ssl.truststore.location'],
-  ] as const) {
+  for (const [name, setting] of STORE_LOCATION_VARIABLES) {
     const file = getVariable(name);
     if (file !== undefined) values.set(setting, `${SECRETS_DIRECTORY}/${file}`);
   }
-  for (const [name, setting] of [
-    ['KAFKA_SSL_KEYSTORE_CREDENTIALS', 'ssl.keystore.password'],
-    ['KAFKA_SSL_KEY_CREDENTIALS', 'ssl.key.password'],
-    ['KAFKA_SSL_TRUSTSTORE_CREDENTIALS', 'ssl.truststore.password'],
-  ] as const) {
+
+  for (const [name, setting] of PASSWORD_FILE_VARIABLES) {
     const file = getVariable(name);
     if (file !== undefined) {
       values.set(setting, readTrimmedFile(files, `${SECRETS_DIRECTORY}/${file}`, name));
@@ -148,13 +157,16 @@ function addBitnamiCertificates(
     (directory) => files.stat(`${directory}/kafka.keystore.${extension}`) !== undefined,
   );
   if (folder === undefined) return;
+
   const truststore =
     getVariable('KAFKA_TLS_TRUSTSTORE_FILE') ?? `${folder}/kafka.truststore.${extension}`;
   const password = getVariable('KAFKA_CERTIFICATE_PASSWORD');
+
   values.set('ssl.client.auth', getVariable('KAFKA_TLS_CLIENT_AUTH') ?? 'required');
   values.set('ssl.keystore.type', isPem ? 'PEM' : 'JKS');
   values.set('ssl.truststore.type', isPem ? 'PEM' : 'JKS');
   if (password !== undefined) values.set('ssl.key.password', password);
+
   if (isPem) {
     values.set(
       'ssl.keystore.key',
@@ -170,6 +182,7 @@ function addBitnamiCertificates(
     );
     return;
   }
+
   values.set('ssl.keystore.location', `${folder}/kafka.keystore.jks`);
   values.set('ssl.truststore.location', truststore);
   if (password === undefined) return;
@@ -187,17 +200,20 @@ function addUsers(
   const users = readUsers(variables);
   const [firstUser] = users;
   if (firstUser === undefined) return;
+
   const enabledMechanisms = explicitSettings.get('sasl.enabled.mechanisms');
   if (enabledMechanisms === undefined) values.set('sasl.enabled.mechanisms', BITNAMI_MECHANISMS);
+
   for (const listener of listeners) {
     const variablePrefix = findNodeCredentialPrefix(listener, explicitSettings);
-    const [name, password] =
-      (variablePrefix === undefined ? undefined : readCredentials(variablePrefix, variables)) ??
-      firstUser;
+    const nodeCredentials =
+      variablePrefix === undefined ? undefined : readCredentials(variablePrefix, variables);
+    const [name, password] = nodeCredentials ?? firstUser;
     const login =
       variablePrefix === undefined
         ? []
         : [['username', name] as const, ['password', password] as const];
+
     for (const mechanism of splitCommaList(enabledMechanisms ?? BITNAMI_MECHANISMS)) {
       if (!isMechanism(mechanism) || mechanism === 'OAUTHBEARER') continue;
       const text = formatJaasConfig(LOGIN_MODULES[mechanism], [...login, ...toUserOptions(users)]);
@@ -208,14 +224,17 @@ function addUsers(
 
 /** Returns passwords by user name. */
 function readUsers(variables: VariableReader): ReadonlyMap<string, string> {
-  const [names, passwords] = ['KAFKA_CLIENT_USERS', 'KAFKA_CLIENT_PASSWORDS'].map((name) => {
-    return (variables.getVariable(name) ?? '').split(/[,;\s]+/).filter(Boolean);
-  }) as [string[], string[]];
+  const readList = (name: string): string[] =>
+    (variables.getVariable(name) ?? '').split(/[,;\s]+/).filter(Boolean);
+
+  const names = readList('KAFKA_CLIENT_USERS');
+  const passwords = readList('KAFKA_CLIENT_PASSWORDS');
   if (names.length !== passwords.length) {
     throw new SettingsError(
       `KAFKA_CLIENT_USERS has ${names.length} names and KAFKA_CLIENT_PASSWORDS ${passwords.length} passwords; write one for each`,
     );
   }
+
   const logins = ['KAFKA_INTER_BROKER', 'KAFKA_CONTROLLER', 'KAFKA_BROKER'].map((variablePrefix) =>
     readCredentials(variablePrefix, variables),
   );
@@ -247,6 +266,7 @@ function findNodeCredentialPrefix(
     explicitSettings.get('security.inter.broker.protocol') ??
     'PLAINTEXT';
   if (interBrokerListener.trim().toLowerCase() === listener) return 'KAFKA_INTER_BROKER';
+
   const controllerListeners = splitCommaList(
     (explicitSettings.get('controller.listener.names') ?? '').toLowerCase(),
   );
@@ -268,11 +288,13 @@ function addJaasFile(
     readTrimmedFile(files, file, `KAFKA_OPTS (${JAAS_FILE_PROPERTY})`),
     file,
   );
+
   for (const listener of listeners) {
     const modules = sections.get(`${listener}.KafkaServer`) ?? sections.get('KafkaServer');
     const enabledMechanisms =
       explicitSettings.get(`listener.name.${listener}.sasl.enabled.mechanisms`) ??
       explicitSettings.get('sasl.enabled.mechanisms');
+
     for (const mechanism of splitCommaList(enabledMechanisms ?? '')) {
       const name = `listener.name.${listener}.${mechanism.toLowerCase()}.sasl.jaas.config`;
       if (modules === undefined) {
@@ -280,10 +302,13 @@ function addJaasFile(
         if (explicitSettings.has(name) || values.has(name) || mechanism.startsWith('SCRAM')) {
           continue;
         }
+
+        const sectionNames = [...sections.keys()].join(', ') || 'none';
         throw new SettingsError(
-          `${file} (KAFKA_OPTS) has no section KafkaServer or ${listener}.KafkaServer, which ${mechanism} takes its users from; it has ${[...sections.keys()].join(', ') || 'none'}`,
+          `${file} (KAFKA_OPTS) has no section KafkaServer or ${listener}.KafkaServer, which ${mechanism} takes its users from; it has ${sectionNames}`,
         );
       }
+
       const module = selectLoginModule(mechanism, modules, `${file}, section KafkaServer`);
       if (module !== undefined) {
         values.set(name, formatJaasConfig(module.className, module.options));

@@ -26,17 +26,16 @@ export function createPeerSecurity(
 ): PeerSecurity {
   const log = loggers.getLogger('kafka.server.BrokerServer');
   const lastLoggedMsByMessage = new Map<string, number>();
+
   const logThrottled = (message: string): void => {
     const nowMs = world.clock.monotonic();
-    if (
-      nowMs - (lastLoggedMsByMessage.get(message) ?? Number.NEGATIVE_INFINITY) <
-      LOG_REPEAT_INTERVAL_MS
-    ) {
-      return;
-    }
+    const lastLoggedMs = lastLoggedMsByMessage.get(message) ?? Number.NEGATIVE_INFINITY;
+    if (nowMs - lastLoggedMs < LOG_REPEAT_INTERVAL_MS) return;
+
     lastLoggedMsByMessage.set(message, nowMs);
     log.error(message);
   };
+
   return {
     login: usesSasl(securityProtocol)
       ? {

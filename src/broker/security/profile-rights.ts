@@ -20,8 +20,10 @@ const MAX_LISTED_NAMES = 5;
 export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs): Iterable<string> {
   const hasAuthorizer = settings.string('authorizer.class.name') !== '';
   yield* getUncheckedAclWarnings(profile, hasAuthorizer);
+
   const { acls } = profile;
   if (acls === undefined || !hasAuthorizer) return;
+
   const { superUsers } = readAuthorizerSettings(settings, true);
   const users = listClientUsers(settings).map((name) => `User:${name}`);
   const aclPrincipals = [...new Set(acls.map(({ principal }) => principal))];
@@ -29,6 +31,7 @@ export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs):
     aclPrincipals.length === 0
       ? 'the profile has no ACLs'
       : `the ACLs name ${formatTruncatedList(aclPrincipals, MAX_LISTED_NAMES)}`;
+
   for (const user of users) {
     if (superUsers.has(user)) {
       yield `${user} is in super.users, so no ACL limits it`;
@@ -40,6 +43,7 @@ export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs):
       yield `clients do not log in, and no ACL names ${user}; ${principalsText}; add --user NAME:PASSWORD, or --override super.users=${user} to allow everything`;
     }
   }
+
   const applicableAcls = acls.filter(
     ({ principal }) => users.length === 0 || principal === 'User:*' || users.includes(principal),
   );
@@ -56,8 +60,10 @@ function* generateHostWarnings(
     permissionType === permission && host !== WILDCARD ? host : [],
   );
   if (hosts.length === 0) return;
+
   const names = formatTruncatedList([...new Set(hosts)], MAX_LISTED_NAMES);
-  yield `it has ${formatCountWithNoun(hosts.length, `${permission} ACL`)} for certain hosts (${names}), so a client at another address may be ${outcome} only here; set "host" to "*" where the application runs on that host`;
+  const aclCountText = formatCountWithNoun(hosts.length, `${permission} ACL`);
+  yield `it has ${aclCountText} for certain hosts (${names}), so a client at another address may be ${outcome} only here; set "host" to "*" where the application runs on that host`;
 }
 
 /**
@@ -67,6 +73,7 @@ function* generateHostWarnings(
 function listClientUsers(settings: BrokerConfigs): readonly string[] {
   const [listener] = parseListenerConfigs(settings).client;
   if (listener === undefined) return [];
+
   const getListenerSetting = (name: string) =>
     settings.explicit().get(`listener.name.${listener.name.toLowerCase()}.${name}`);
   if (!usesSasl(listener.securityProtocol)) {
@@ -75,8 +82,10 @@ function listClientUsers(settings: BrokerConfigs): readonly string[] {
       ? []
       : [ANONYMOUS_PRINCIPAL.name];
   }
+
   const jaasConfig = getListenerSetting('plain.sasl.jaas.config');
-  return jaasConfig === undefined
-    ? []
-    : [...readModuleUsers(parseJaasModule(jaasConfig, 'sasl.jaas.config'), 'PLAIN').keys()];
+  if (jaasConfig === undefined) return [];
+
+  const loginModule = parseJaasModule(jaasConfig, 'sasl.jaas.config');
+  return [...readModuleUsers(loginModule, 'PLAIN').keys()];
 }

@@ -29,6 +29,7 @@ export function createListenerSecurity(
   const sasl = usesSasl(securityProtocol)
     ? createListenerSasl(name, settings, saslDependencies)
     : undefined;
+
   return {
     tls: usesTls(securityProtocol) ? new ListenerTls(name, settings, files) : undefined,
     sasl,

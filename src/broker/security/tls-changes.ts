@@ -63,8 +63,10 @@ export function createKeyStoreValidator(context: KeyStoreValidationContext): Key
         if (newValue === undefined || newValue === null) nextConfigs.delete(name);
         else nextConfigs.set(name, newValue);
       }
+
       return findKeyStoreProblem(changes, nextConfigs, context);
     },
+
     validateReplacement: (configs) => {
       const requestedEntries = configs.flatMap(({ name, value }) =>
         value === null ? [] : [[name, value] as const],
@@ -107,14 +109,17 @@ function wrapAlterHandler<R extends Resource>(
 ): AlterConfigsHandler<R> {
   const isThisBroker = ({ resourceType, resourceName }: R): boolean =>
     resourceType === ConfigResourceType.BROKER && resourceName === String(nodeId);
+
   return async (request, context) => {
     const [brokerResource, duplicateResource] = request.resources.filter(isThisBroker);
     // If one request names a resource twice, the handler refuses it.
-    const problem =
-      brokerResource === undefined || duplicateResource !== undefined
-        ? undefined
-        : findProblem(brokerResource);
-    if (brokerResource === undefined || problem === undefined) return alter(request, context);
+    if (brokerResource === undefined || duplicateResource !== undefined) {
+      return alter(request, context);
+    }
+
+    const problem = findProblem(brokerResource);
+    if (problem === undefined) return alter(request, context);
+
     const otherResourcesResponse = await alter(
       {
         ...request,
@@ -122,6 +127,7 @@ function wrapAlterHandler<R extends Resource>(
       },
       context,
     );
+
     // All other errors take precedence over errors of key stores.
     const validationResponse = await alter(
       { ...request, resources: [brokerResource], validateOnly: true },
@@ -130,6 +136,7 @@ function wrapAlterHandler<R extends Resource>(
     if (typeof otherResourcesResponse === 'symbol' || typeof validationResponse === 'symbol') {
       return otherResourcesResponse;
     }
+
     const [validationResult] = validationResponse.responses;
     const { resourceType, resourceName } = brokerResource;
     const errorResult = {
@@ -138,14 +145,12 @@ function wrapAlterHandler<R extends Resource>(
       resourceType,
       resourceName,
     };
+
+    const hasOtherError =
+      validationResult !== undefined && validationResult.errorCode !== ErrorCode.NONE;
+    const brokerResult = hasOtherError ? validationResult : errorResult;
     const responses = [...otherResourcesResponse.responses];
-    responses.splice(
-      request.resources.indexOf(brokerResource),
-      0,
-      validationResult?.errorCode === ErrorCode.NONE
-        ? errorResult
-        : (validationResult ?? errorResult),
-    );
+    responses.splice(request.resources.indexOf(brokerResource), 0, brokerResult);
     return { ...otherResourcesResponse, responses };
   };
 }
@@ -159,12 +164,11 @@ function findKeyStoreProblem(
     const prefix = `listener.name.${listenerName.toLowerCase()}.ssl.`;
     const isChanged = ([name, value]: readonly [string, string]): boolean =>
       name.startsWith(prefix) && proposedConfigs.get(name) !== value;
-    if (
-      !changes.some(({ name }) => name.startsWith(prefix)) &&
-      ![...context.configs.explicit()].some(isChanged)
-    ) {
-      continue;
-    }
+    const isAffected =
+      changes.some(({ name }) => name.startsWith(prefix)) ||
+      [...context.configs.explicit()].some(isChanged);
+    if (!isAffected) continue;
+
     const nextConfigs = { explicit: () => proposedConfigs };
     try {
       const problem = tls.findConfigProblem(nextConfigs);
@@ -173,20 +177,31 @@ function findKeyStoreProblem(
       }
     } catch (error) {
       if (!(error instanceof SettingsError)) throw error;
-      const listenerConfigs = createListenerConfigReader(nextConfigs, listenerName);
-      const store = (['keystore', 'truststore'] as const).find(
-        (storeKind) =>
-          error instanceof TlsConfigError &&
-          error.setting === listenerConfigs.resolveName(`ssl.${storeKind}.location`),
-      );
-      const message =
-        store === undefined
-          ? error.message
-          : `Failed to load SSL keystore ${listenerConfigs.optional(`ssl.${store}.location`)} of type ${listenerConfigs.string(`ssl.${store}.type`)}`;
+
+      const message = describeKeyStoreError(error, nextConfigs, listenerName);
       return formatValidationError(`org.apache.kafka.common.KafkaException: ${message}`);
     }
   }
+
   return undefined;
+}
+
+function describeKeyStoreError(
+  error: SettingsError,
+  configs: Pick<BrokerConfigs, 'explicit'>,
+  listenerName: string,
+): string {
+  const listenerConfigs = createListenerConfigReader(configs, listenerName);
+  const store = (['keystore', 'truststore'] as const).find(
+    (storeKind) =>
+      error instanceof TlsConfigError &&
+      error.setting === listenerConfigs.resolveName(`ssl.${storeKind}.location`),
+  );
+  if (store === undefined) return error.message;
+
+  const location = listenerConfigs.optional(`ssl.${store}.location`);
+  const type = listenerConfigs.string(`ssl.${store}.type`);
+  return `Failed to load SSL keystore ${location} of type ${type}`;
 }
 
 const formatValidationError = (reason: string): string =>

@@ -37,6 +37,7 @@ export function resolveConfigProviders(
   const explicitSettings = new Map(sources.flatMap(({ values }) => [...values]));
   const names = splitCommaList(explicitSettings.get(PROVIDERS_SETTING) ?? '');
   if (names.length === 0) return sources;
+
   const allowedClasses = sources
     .findLast(({ systemProperties }) => systemProperties?.has(ALLOWED_PROVIDERS_PROPERTY))
     ?.systemProperties?.get(ALLOWED_PROVIDERS_PROPERTY);
@@ -50,6 +51,7 @@ export function resolveConfigProviders(
           `${className} is not allowed. Update System property '${ALLOWED_PROVIDERS_PROPERTY}' to allow ${className}`,
         );
       }
+
       const prefix = `${PROVIDERS_SETTING}.${name}.param.`;
       const parameters = new Map(
         [...explicitSettings].flatMap(([key, value]) =>
@@ -59,9 +61,12 @@ export function resolveConfigProviders(
       return [[name, createProvider(className, parameters, environment, files)] as const];
     }),
   );
+
   const explainUnresolved = (name: string, setting: string): string => {
     if (providers.get(name) !== undefined) return 'there is no such value';
-    const reason = `${PROVIDERS_SETTING}.${name}.class=${explicitSettings.get(`${PROVIDERS_SETTING}.${name}.class`)} is not supported; use ${SUPPORTED_PROVIDERS_TEXT}`;
+
+    const classSetting = `${PROVIDERS_SETTING}.${name}.class`;
+    const reason = `${classSetting}=${explicitSettings.get(classSetting)} is not supported; use ${SUPPORTED_PROVIDERS_TEXT}`;
     // If a password's reference stayed as text, that text would be the password, and anyone who can
     // read the file would know it.
     if (SECRET_SETTING_PATTERN.test(setting)) {
@@ -69,23 +74,27 @@ export function resolveConfigProviders(
     }
     return reason;
   };
+
   return sources.map((source) => {
     const warnings = [...(source.warnings ?? [])];
+
+    const resolveReferences = (setting: string, text: string): string =>
+      text.replaceAll(
+        REFERENCE_PATTERN,
+        (reference, name: string, path: string | undefined, key: string) => {
+          const value = providers.get(name)?.(path ?? '', key);
+          if (value !== undefined) return value;
+          if (!providers.has(name)) return reference;
+
+          const warning = `${setting}: ${reference} stays as it is: ${explainUnresolved(name, setting)}`;
+          onUnresolved?.(setting, warning);
+          warnings.push(warning);
+          return reference;
+        },
+      );
+
     const values = new Map(
-      [...source.values].map(([setting, text]) => {
-        const resolvedText = text.replaceAll(
-          REFERENCE_PATTERN,
-          (reference, name: string, path: string | undefined, key: string) => {
-            const value = providers.get(name)?.(path ?? '', key);
-            if (value !== undefined || !providers.has(name)) return value ?? reference;
-            const warning = `${setting}: ${reference} stays as it is: ${explainUnresolved(name, setting)}`;
-            onUnresolved?.(setting, warning);
-            warnings.push(warning);
-            return reference;
-          },
-        );
-        return [setting, resolvedText];
-      }),
+      [...source.values].map(([setting, text]) => [setting, resolveReferences(setting, text)]),
     );
     return { ...source, values, warnings };
   });
@@ -114,6 +123,7 @@ function createFileProvider(files: GivenFiles, isAllowed: (path: string) => bool
   const propertiesByPath = new Map<string, ReadonlyMap<string, string>>();
   return (path, key) => {
     if (path === '' || !isAllowed(path)) return undefined;
+
     const values = getOrAdd(propertiesByPath, path, () =>
       parseProperties(
         readTextFile(files, path, `Could not read properties from file ${path}`),
@@ -134,6 +144,7 @@ function createDirectoryProvider(
 ): Provider {
   return (path, key) => {
     if (path === '' || key.includes('/') || !isAllowed(path)) return undefined;
+
     const file = `${path}/${key}`;
     if (files.stat(file)?.directory !== false) return undefined;
     return readTextFile(files, file, `Could not read file ${file} for property ${key}`);
@@ -156,20 +167,21 @@ function readTextFile(files: GivenFiles, path: string, failureMessage: string): 
   try {
     return files.readFile(path).toString();
   } catch (error) {
-    throw new SettingsError(
-      `${failureMessage}: ${error instanceof StorageFailure ? error.code : String(error)}`,
-    );
+    const reason = error instanceof StorageFailure ? error.code : String(error);
+    throw new SettingsError(`${failureMessage}: ${reason}`);
   }
 }
 
 function createPathFilter(parameters: Parameters, files: GivenFiles): (path: string) => boolean {
   const text = parameters.get('allowed.paths');
   if (text === undefined || text === '') return () => true;
+
   const allowedRoots = text.split(',').map((path) => normalize(path).replace(/(.)\/$/, '$1'));
   for (const path of allowedRoots) {
     if (!isAbsolute(path)) throw new SettingsError(`Path ${path} is not absolute`);
     if (files.stat(path) === undefined) throw new SettingsError(`Path ${path} does not exist`);
   }
+
   return (path) =>
     allowedRoots.some(
       (root) => root === '/' || normalize(path) === root || normalize(path).startsWith(`${root}/`),

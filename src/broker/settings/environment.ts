@@ -79,10 +79,12 @@ function isNonSettingVariable(variable: string): boolean {
 /** Returns the config that a variable sets; undefined if the variable sets no config. */
 export function variableToSettingName(variable: string): string | undefined {
   if (!variable.startsWith('KAFKA_')) return undefined;
+
   const isBitnami = variable.startsWith('KAFKA_CFG_');
   if (!isBitnami && isNonSettingVariable(variable)) return undefined;
   const suffix = variable.slice(isBitnami ? 'KAFKA_CFG_'.length : 'KAFKA_'.length);
   if (suffix === '') return undefined;
+
   const name = suffix
     .toLowerCase()
     .replaceAll('_', '.')
@@ -102,18 +104,22 @@ export function readEnvironmentSettings(environment: Environment): SettingsSourc
   const kafkaVariables = Object.keys(environment).filter(
     (variable) => variable.startsWith('KAFKA_') && environment[variable]?.trim(),
   );
+
   const lacksCfgPrefix = (variable: string): boolean => !variable.startsWith('KAFKA_CFG_');
   kafkaVariables.sort(
     (a, b) => Number(lacksCfgPrefix(a)) - Number(lacksCfgPrefix(b)) || (a < b ? -1 : 1),
   );
+
   for (const variable of kafkaVariables) {
     const value = environment[variable] ?? '';
     const name =
       variableToSettingName(variable) ?? mapLegacyPortVariable(variable, value, environment);
     if (name === undefined || SERVICE_URL_PATTERN.test(value)) continue;
+
     values.set(name, withoutCommands(value));
     variableBySetting.set(name, variable);
   }
+
   return {
     origin: 'environment',
     values,
@@ -154,6 +160,7 @@ function collectCommandWarnings(environment: Environment): string[] {
       environment[name] !== '' &&
       (COMMAND_VARIABLES.includes(name) || /^KAFKA_\w+_COMMAND$/.test(name)),
   );
+
   if (commands.length > 0) {
     warnings.push(
       `commands in variables are not run: ${commands.join(', ')}; set their output instead`,
@@ -171,13 +178,16 @@ export function parseTopicsFromEnvironment(environment: Environment): TopicToCre
   const text = environment['KAFKA_CREATE_TOPICS'];
   // Applications often use a variable of this name as a boolean flag.
   if (text === undefined || /^\s*(?:true|false)?\s*$/i.test(text)) return [];
+
   // Each character is a separator, as in a shell's IFS.
   const separators = (environment['KAFKA_CREATE_TOPICS_SEPARATOR'] || ',\n').replaceAll(
     '\\n',
     '\n',
   );
+  const escapedSeparators = separators.replaceAll(/[\]\\^-]/g, '\\$&');
+
   return text
-    .split(new RegExp(`[${separators.replaceAll(/[\]\\^-]/g, '\\$&')}]`))
+    .split(new RegExp(`[${escapedSeparators}]`))
     .map((part) => part.trim())
     .filter((part) => part !== '')
     .map((part) => ({
@@ -197,6 +207,7 @@ export function parseTopicSpec(text: string, origin: string): TopicToCreate {
       `${origin}: '${text}' has no topic name; write name[:partitions[:replicas[:cleanup policy]]]`,
     );
   }
+
   return {
     name,
     partitions: parseCount(partitions, text, origin, 'partitions', MAX_PARTITIONS),
@@ -217,6 +228,7 @@ function parseCount(
   max: number,
 ): number {
   if (text === undefined || text === '' || text === '-1') return -1;
+
   const count = /^\d+$/.test(text) ? Number(text) : 0;
   if (count < 1 || count > max) {
     throw new SettingsError(
@@ -233,6 +245,7 @@ function parseTopicConfigs(
 ): Record<string, string> {
   if (text === '') return {};
   if (!text.includes('=')) return { 'cleanup.policy': text };
+
   const configs: Record<string, string> = {};
   for (const part of text.split(/[;\s]+/)) {
     const separatorIndex = part.indexOf('=');

@@ -30,17 +30,19 @@ function suggestClusterSettings(settings: Settings): (readonly [name: string, va
   );
   const port =
     existingListener === undefined ? findUnusedPort(listeners) : parsePort(existingListener);
+
   const addedSettings: [string, string][] = [];
   if (existingListener === undefined) {
     addedSettings.push(['listeners', [...listeners, `${name}://:${port}`].join()]);
   }
+
   const protocols = parseSecurityProtocolMap(settings.explicit());
   if (protocols.size > 0 && !protocols.has(name)) {
-    addedSettings.push([
-      PROTOCOL_MAP_SETTING,
-      [...protocols.set(name, 'PLAINTEXT')].map((pair) => pair.join(':')).join(),
-    ]);
+    protocols.set(name, 'PLAINTEXT');
+    const protocolMap = [...protocols].map((pair) => pair.join(':')).join();
+    addedSettings.push([PROTOCOL_MAP_SETTING, protocolMap]);
   }
+
   return [...addedSettings, ['controller.quorum.voters', `ID@HOST:${port},ID@HOST:${port},...`]];
 }
 
@@ -60,6 +62,7 @@ function findUnusedPort(listeners: readonly string[]): number {
 function formatSettingName(name: string, sources: readonly SettingsSource[]): string {
   const findVariableName = (setting: string) =>
     sources.findLast(({ values }) => values.has(setting))?.written?.get(setting);
+
   const suffix = name.toUpperCase().replaceAll('.', '_');
   return (
     findVariableName(name) ??

@@ -28,6 +28,7 @@ export function withDerivedListeners(
 ): readonly SettingsSource[] {
   const isSet = (name: string): boolean => sources.some(({ values }) => values.has(name));
   if (isSet('listeners')) return sources;
+
   const environmentSource = sources.find(
     ({ written: originalNames }) => originalNames !== undefined,
   );
@@ -42,6 +43,7 @@ export function withDerivedListeners(
       ...sources,
     ];
   }
+
   return isSet('advertised.listeners') || !LEGACY_ADDRESS_SETTINGS.some(isSet)
     ? sources
     : translateLegacyAddresses(sources, port);
@@ -56,9 +58,11 @@ function translateLegacyAddresses(
       .findLast(({ values }) => values.has(name))
       ?.values.get(name)
       ?.trim();
+
   const host = getSetting('host.name') ?? '';
   const port = requestedPort ?? getSetting('port') ?? DEFAULT_PORT;
   const values = new Map([['listeners', `PLAINTEXT://${host}:${port}`]]);
+
   const advertisedHost = getSetting('advertised.host.name');
   const advertisedPort = getSetting('advertised.port');
   if (advertisedHost !== undefined || advertisedPort !== undefined) {
@@ -67,10 +71,10 @@ function translateLegacyAddresses(
       `PLAINTEXT://${advertisedHost ?? host}:${advertisedPort ?? port}`,
     );
   }
-  const legacyNames = LEGACY_ADDRESS_SETTINGS.filter((name) => getSetting(name) !== undefined).join(
-    ', ',
-  );
+
+  const legacyNames = LEGACY_ADDRESS_SETTINGS.filter((name) => getSetting(name) !== undefined);
   const replacementText = [...values].map(([name, value]) => `${name}=${value}`).join(' and ');
+
   const remainingSources = sources.map((source) => ({
     ...source,
     values: new Map(
@@ -79,11 +83,14 @@ function translateLegacyAddresses(
       ),
     ),
   }));
+
   return [
     {
       origin: 'older settings',
       values,
-      warnings: [`settings of older releases, ${legacyNames}: they are read as ${replacementText}`],
+      warnings: [
+        `settings of older releases, ${legacyNames.join(', ')}: they are read as ${replacementText}`,
+      ],
     },
     ...remainingSources,
   ];
@@ -97,6 +104,7 @@ const HOSTNAME_PATTERN = /:\/\/([A-Za-z][\w.-]*):/g;
  */
 function isMultiNodeCluster(settings: Settings, listenerHosts: ReadonlySet<string>): boolean {
   if (settings.list('process.roles').length === 1 || hasMultipleControllers(settings)) return true;
+
   const isRemoteHost = ({ host }: { readonly host: string }): boolean =>
     !listenerHosts.has(host) && !isLoopback(host);
   return (
@@ -116,23 +124,21 @@ export async function replaceUnresolvableHosts(
   const listenersSource = sources.findLast(({ values }) => values.has('listeners'));
   const listeners = listenersSource?.values.get('listeners') ?? '';
   if (listenersSource?.written === undefined) return sources;
+
   const hosts = new Set([...listeners.matchAll(HOSTNAME_PATTERN)].map(([, host = '']) => host));
   hosts.delete('localhost');
   const unresolvedHosts = new Set<string>();
   for (const host of hosts) await resolveHost(host).catch(() => unresolvedHosts.add(host));
-  if (
-    unresolvedHosts.size === 0 ||
-    isMultiNodeCluster(new Settings(sources, { like: imitatedRelease }), hosts)
-  ) {
-    return sources;
-  }
-  const values = new Map(listenersSource.values).set(
-    'listeners',
-    listeners.replaceAll(HOSTNAME_PATTERN, (match, host: string) =>
-      unresolvedHosts.has(host) ? '://127.0.0.1:' : match,
-    ),
+  if (unresolvedHosts.size === 0) return sources;
+  if (isMultiNodeCluster(new Settings(sources, { like: imitatedRelease }), hosts)) return sources;
+
+  const replacedListeners = listeners.replaceAll(HOSTNAME_PATTERN, (match, host: string) =>
+    unresolvedHosts.has(host) ? '://127.0.0.1:' : match,
   );
-  const warning = `listeners (${listenersSource.origin}) name ${[...unresolvedHosts].join(', ')}, which cannot be resolved; 127.0.0.1 is used instead`;
+  const values = new Map(listenersSource.values).set('listeners', replacedListeners);
+
+  const hostList = [...unresolvedHosts].join(', ');
+  const warning = `listeners (${listenersSource.origin}) name ${hostList}, which cannot be resolved; 127.0.0.1 is used instead`;
   return sources.map((source) =>
     source === listenersSource
       ? { ...listenersSource, values, warnings: [...(listenersSource.warnings ?? []), warning] }

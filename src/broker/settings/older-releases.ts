@@ -24,6 +24,7 @@ let hintByRemovedConfig: ReadonlyMap<string, string> | undefined;
  */
 export function explainRemovedConfig(name: string): string | undefined {
   if (/^(?:authorizer\.)?zookeeper\.|^password\.encoder\./.test(name)) return NO_ZOOKEEPER_REASON;
+
   // The table is built on first use, since it is rarely needed at startup.
   hintByRemovedConfig ??= new Map([
     ['advertised.host.name', 'use advertised.listeners'],
@@ -128,6 +129,7 @@ export function translateLegacyValue(
     return { text: undefined, reason: NO_PLUGINS_REASON };
   }
   if (parseConfig(definition, text).ok) return undefined;
+
   switch (type) {
     case 'CLASS':
       return { text: undefined, reason: NO_PLUGINS_REASON };
@@ -150,6 +152,7 @@ export function translateLegacyValue(
           reason: 'brokers write uncompressed, zstd, lz4, snappy, gzip or producer',
         };
       }
+
       return name === 'security.inter.broker.protocol'
         ? { text: text.trim().toUpperCase(), reason: 'protocols are written in capitals' }
         : undefined;
@@ -174,11 +177,13 @@ function clampLegacyNumber(
     ? Number.NEGATIVE_INFINITY
     : LEGACY_MINIMUM_BY_CONFIG[name];
   const [, min, max] = /^\[(-?[\d.]+?)?,?\.\.\.,?(-?[\d.]+)?\]/.exec(validRange) ?? [];
-  if (legacyMinimum === undefined || !(value >= legacyMinimum)) return undefined;
+  if (legacyMinimum === undefined || Number.isNaN(value) || value < legacyMinimum) return undefined;
+
   if (min !== undefined && value < Number(min)) {
     return { text: min, reason: `${min} is the least since Apache Kafka 4` };
   }
-  return max !== undefined && value > Number(max)
-    ? { text: max, reason: `${max} is the most since Apache Kafka 4` }
-    : undefined;
+  if (max !== undefined && value > Number(max)) {
+    return { text: max, reason: `${max} is the most since Apache Kafka 4` };
+  }
+  return undefined;
 }

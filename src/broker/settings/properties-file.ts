@@ -14,26 +14,33 @@ export function readSettingsFile(files: Files, file: string): SettingsSource {
   const bytes = readFileBytes(files, file);
   const values = parseProperties(decodeTextFile(bytes, 'latin1'), file);
   const warnings: string[] = [];
+
   for (const name of DIRECTORY_SETTINGS) {
     const text = values.get(name);
     if (text === undefined) continue;
-    const resolvedPaths = text.split(',').map((path) => resolvePathEncoding(files, path.trim()));
-    const utf8Paths = resolvedPaths.filter((path, i) => path !== text.split(',')[i]?.trim());
+
+    const paths = text.split(',').map((path) => path.trim());
+    const resolvedPaths = paths.map((path) => resolvePathEncoding(files, path));
+    const utf8Paths = resolvedPaths.filter((path, i) => path !== paths[i]);
     if (utf8Paths.length === 0) continue;
+
     values.set(name, resolvedPaths.join(','));
     warnings.push(
       `${name} (${file}): ${utf8Paths.join(', ')} exists and stays in use; Apache Kafka reads the name as ISO 8859-1, so write \\uXXXX for non-ASCII characters`,
     );
   }
+
   const misreadEntries =
     isAscii(bytes) || !isUtf8(bytes)
       ? []
       : [...values].filter(([, value]) => isNonAsciiUtf8(value));
   if (misreadEntries.length > 0) {
+    const misreadNames = misreadEntries.map(([name]) => name).join(', ');
     warnings.push(
-      `${misreadEntries.map(([name]) => name).join(', ')} (${file}): the value is UTF-8, but is read as ISO 8859-1, as Java reads it; write \\uXXXX for non-ASCII characters`,
+      `${misreadNames} (${file}): the value is UTF-8, but is read as ISO 8859-1, as Java reads it; write \\uXXXX for non-ASCII characters`,
     );
   }
+
   // Properties files cannot escape the commas of a list, and `blumfeld cluster` writes such files
   // for any folder.
   const dirs = values.get('log.dirs') ?? '';
@@ -48,9 +55,8 @@ function readFileBytes(files: Files, file: string): Buffer {
   try {
     return files.readFile(file);
   } catch (error) {
-    throw new SettingsError(
-      `${file} cannot be read: ${error instanceof StorageFailure ? error.code : String(error)}`,
-    );
+    const reason = error instanceof StorageFailure ? error.code : String(error);
+    throw new SettingsError(`${file} cannot be read: ${reason}`);
   }
 }
 
@@ -62,8 +68,8 @@ function resolvePathEncoding(files: Files, path: string): string {
   const bytes = Buffer.from(path, 'latin1');
   const utf8Path = bytes.toString();
   if (utf8Path === path || bytes.toString('latin1') !== path) return path;
+
   const pathExists = (candidate: string): boolean => files.stat(candidate) !== undefined;
-  return !utf8Path.includes('\ufffd') && !pathExists(path) && pathExists(utf8Path)
-    ? utf8Path
-    : path;
+  const isValidUtf8 = !utf8Path.includes('\ufffd');
+  return isValidUtf8 && !pathExists(path) && pathExists(utf8Path) ? utf8Path : path;
 }

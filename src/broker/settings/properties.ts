@@ -43,12 +43,14 @@ function* iterateLogicalLines(
   let joinedLine: string | undefined;
   let startLineNumber = 0;
   const lines = text.split(/\r\n|\n|\r/);
+
   for (const [index, rawLine] of lines.entries()) {
     const line = rawLine.replace(/^[ \t\f]+/, '');
     if (joinedLine === undefined) {
       if (line === '' || line.startsWith('#') || line.startsWith('!')) continue;
       startLineNumber = index + 1;
     }
+
     const isContinued = endsInOpenBackslash(line);
     joinedLine = (joinedLine ?? '') + (isContinued ? line.slice(0, -1) : line);
     if (isContinued && index < lines.length - 1) {
@@ -56,6 +58,7 @@ function* iterateLogicalLines(
       if (joinedLine === '') joinedLine = undefined;
       continue;
     }
+
     yield { line: joinedLine, lineNumber: startLineNumber };
     joinedLine = undefined;
   }
@@ -73,18 +76,21 @@ function splitEntry(line: string): [string, string] {
   while (end < line.length && !/[=: \t\f]/.test(line[end] as string)) {
     end += line[end] === '\\' ? 2 : 1;
   }
+
   const key = line.slice(0, end);
   return [key, line.slice(end).replace(/^[ \t\f]*[=:]?[ \t\f]*/, '')];
 }
 
 function unescape(text: string, location: string): string {
   if (!text.includes('\\')) return text;
+
   return text.replace(
     /\\(?:u(.{0,4})|([\s\S])|$)/g,
     (_match, hex: string | undefined, character: string | undefined) => {
       if (hex === undefined) {
         return character === undefined ? '' : (ESCAPES[character] ?? character);
       }
+
       if (!/^[0-9a-fA-F]{4}$/.test(hex)) {
         throw new SettingsError(
           `${location}: \\u must be followed by four hexadecimal digits; write \\\\ for a backslash`,
@@ -103,5 +109,6 @@ export function formatProperties(entries: ReadonlyMap<string, string>): string {
         /^ |[^ -~]/g,
         (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
       );
+
   return [...entries].map(([key, value]) => `${key}=${escapeValue(value)}\n`).join('');
 }

@@ -21,6 +21,7 @@ export function createStartupConfigLayers(settings: BrokerConfigs): ConfigLayers
 export function checkRequirements(settings: BrokerConfigs): void {
   const problem = findBrokerRequirementProblem(createStartupConfigLayers(settings));
   if (problem !== null) throw new SettingsError(problem.replace(REQUIREMENT_FAILED_PREFIX, ''));
+
   if (settings.list('process.roles').length === 1 || hasMultipleControllers(settings)) {
     checkClusterRequirements(settings);
   }
@@ -40,6 +41,7 @@ function checkClusterRequirements(settings: BrokerConfigs): void {
       `replica.selector.class=${selector} cannot be loaded, since Blumfeld runs no Java: set ${RACK_AWARE_SELECTOR_CLASS}, or leave it out for reads from the leader`,
     );
   }
+
   if (settings.boolean('remote.log.storage.system.enable')) {
     throw new SettingsError(
       'remote.log.storage.system.enable=true is not supported: all records are stored in the data directories; set it to false',

@@ -27,6 +27,7 @@ export function findIneffectiveSecuritySettings(
   const hasSasl = protocols.some((protocol) => protocol.startsWith('SASL'));
   const hasTls = protocols.some((protocol) => protocol.endsWith('SSL'));
   const hasAuthorizer = (explicitSettings.get('authorizer.class.name') ?? '').trim() !== '';
+
   const listIneffective = (
     isEnabled: boolean,
     isRelevant: (name: string, text: string) => boolean,
@@ -36,6 +37,7 @@ export function findIneffectiveSecuritySettings(
       : [...explicitSettings]
           .flatMap(([name, text]) => (isRelevant(name, text) ? [name] : []))
           .join(', ');
+
   const saslSettings = listIneffective(hasSasl, (name) =>
     /(?:^|\.)sasl\.(?:jaas\.config|enabled\.mechanisms|server\.callback\.handler\.class)$/.test(
       name,
@@ -51,19 +53,24 @@ export function findIneffectiveSecuritySettings(
       name === 'super.users' ||
       (name === 'allow.everyone.if.no.acl.found' && !/^\s*true\s*$/i.test(text)),
   );
-  return [
-    ...(aclSettings === ''
-      ? []
-      : [
-          `ACLs are not enforced: authorizer.class.name is not set; without effect: ${aclSettings}`,
-        ]),
-    ...(saslSettings === ''
-      ? []
-      : [`clients do not authenticate: no listener has SASL; without effect: ${saslSettings}`]),
-    ...(tlsSettings === ''
-      ? []
-      : [`clients need no certificate: no listener has TLS; without effect: ${tlsSettings}`]),
-  ];
+
+  const warnings: string[] = [];
+  if (aclSettings !== '') {
+    warnings.push(
+      `ACLs are not enforced: authorizer.class.name is not set; without effect: ${aclSettings}`,
+    );
+  }
+  if (saslSettings !== '') {
+    warnings.push(
+      `clients do not authenticate: no listener has SASL; without effect: ${saslSettings}`,
+    );
+  }
+  if (tlsSettings !== '') {
+    warnings.push(
+      `clients need no certificate: no listener has TLS; without effect: ${tlsSettings}`,
+    );
+  }
+  return warnings;
 }
 
 export class SettingsWarnings {
@@ -84,9 +91,12 @@ export class SettingsWarnings {
    */
   addForSetting(name: string, origin: string, problem: string): void {
     const key = `${origin}\n${problem}`;
-    getOrAdd(this.#groups, key, () => ({ origin, problem, names: new Set<string>() })).names.add(
-      name,
-    );
+    const group = getOrAdd(this.#groups, key, () => ({
+      origin,
+      problem,
+      names: new Set<string>(),
+    }));
+    group.names.add(name);
   }
 
   /** `name` is the name as the user wrote it, which may be an environment variable. */
@@ -108,6 +118,7 @@ export class SettingsWarnings {
         names.size === 1 ? problem : problem.replace(/^is /, 'are ').replace(/^has /, 'have ');
       messages.push(`${[...names].join(', ')} (${origin}) ${problemText}`);
     }
+
     if (this.#unknownNames.size > 0) {
       const namesWithHints = [...this.#unknownNames].map((originalName) => {
         const suggestion = findClosestName(resolveSettingName(originalName), knownConfigs.keys());
@@ -119,6 +130,7 @@ export class SettingsWarnings {
         `Apache Kafka has no such settings, so these have no effect: ${namesWithHints.join(', ')}`,
       );
     }
+
     return messages;
   }
 }

@@ -109,7 +109,7 @@ export class Settings extends ConfigValues {
   readonly allowsSmallSegments: boolean;
   /** @internal */
   imitatedBrokers: ImitatedBrokers | undefined;
-  /** @internal */
+  /** @internal Why a broker that is configured for ZooKeeper forms no cluster with others. */
   readonly whyAlone: string | undefined;
   readonly #explicitSettings: ReadonlyMap<string, string>;
   readonly #values = new Map<string, ConfigValue>();
@@ -125,6 +125,7 @@ export class Settings extends ConfigValues {
     super();
     this.isBeforeKafka4 = isReleaseBefore(options.like, 4, 0);
     this.allowsSmallSegments = isReleaseBefore(options.like, 4, 1);
+
     const explicitSettings = new Map<string, string>();
     const warningCollector = new SettingsWarnings();
     /**
@@ -135,6 +136,7 @@ export class Settings extends ConfigValues {
     const systemProperties = new Map(
       sources.flatMap((source) => [...(source.systemProperties ?? [])]),
     );
+
     for (const source of sources) {
       const values = this.isBeforeKafka4 ? withTimestampLimits(source.values) : source.values;
       applySource(
@@ -143,23 +145,28 @@ export class Settings extends ConfigValues {
       );
     }
     this.systemProperties = systemProperties;
+
     for (const [name, origin] of lenientOriginByName) {
       applyLegacyValue(this.#getDefinition(name), origin, explicitSettings, warningCollector);
     }
+
     const developmentEntries =
       options.likeProduction === true ? [] : selectDevelopmentDefaults(explicitSettings);
     this.developmentDefaults = new Map(developmentEntries);
+
     const id =
       explicitSettings.get('node.id') ?? explicitSettings.get('broker.id') ?? STANDALONE_NODE_ID;
-    for (const [name, value] of [
+    const defaultEntries = [
       ...developmentEntries,
       ...STANDALONE_DEFAULTS,
       ['node.id', id] as const,
       ['broker.id', id] as const,
-    ]) {
+    ];
+    for (const [name, value] of defaultEntries) {
       if (!explicitSettings.has(name)) explicitSettings.set(name, value);
     }
     this.#explicitSettings = explicitSettings;
+
     this.whyAlone = explainStandaloneMode(sources, explicitSettings);
     this.warnings = [
       ...findIneffectiveSecuritySettings(explicitSettings),
@@ -167,16 +174,14 @@ export class Settings extends ConfigValues {
         resolveSettingName(originalName, sources),
       ),
     ];
+
     const logDirsSource = sources.findLast(({ values }) => values.has('log.dirs'));
     for (const [name, text] of explicitSettings) {
       const definition = this.#getDefinition(name);
       if (definition === undefined) continue;
-      this.#values.set(
-        name,
-        name === 'log.dirs' && logDirsSource?.isOnePath === true
-          ? [text]
-          : parseOrThrow(definition, text, name),
-      );
+
+      const isSinglePath = name === 'log.dirs' && logDirsSource?.isOnePath === true;
+      this.#values.set(name, isSinglePath ? [text] : parseOrThrow(definition, text, name));
     }
   }
 
@@ -199,8 +204,10 @@ export class Settings extends ConfigValues {
   protected override valueOf(name: string): ConfigValue {
     const cachedValue = this.#values.get(name);
     if (cachedValue !== undefined) return cachedValue;
+
     const definition = BROKER_CONFIGS_BY_NAME.get(name);
     if (definition === undefined) throw new Error(`${name} is not a broker config`);
+
     const text = definition.default;
     const value = text === undefined || text === null ? null : parseOrThrow(definition, text, name);
     this.#values.set(name, value);
@@ -212,6 +219,7 @@ function selectDevelopmentDefaults(
   explicitSettings: ReadonlyMap<string, string>,
 ): readonly (readonly [string, string])[] {
   const explicitBaseNames = new Set([...explicitSettings.keys()].map(stripMinMax));
+
   const isReplicated = (name: string): boolean => {
     const prefix = REPLICA_SETTING_PATTERN.exec(name)?.[1];
     return (
@@ -220,6 +228,7 @@ function selectDevelopmentDefaults(
       !explicitSettings.has(`${prefix}replication.factor`)
     );
   };
+
   return [...DEVELOPMENT_DEFAULTS].filter(
     ([name]) => !explicitBaseNames.has(stripMinMax(name)) && !isReplicated(name),
   );
@@ -234,6 +243,7 @@ function countControllersOfCombinedNode(
 ): number | undefined {
   const countListItems = (name: string): number =>
     (explicitSettings.get(name) ?? STANDALONE_DEFAULTS.get(name))?.match(/[^\s,]+/g)?.length ?? 0;
+
   if (countListItems('process.roles') < 2) return undefined;
   return Math.max(
     countListItems('controller.quorum.voters'),
@@ -256,6 +266,7 @@ function explainStandaloneMode(
   if (source === undefined || countControllersOfCombinedNode(explicitSettings) !== 0) {
     return undefined;
   }
+
   const name = source.written?.get('zookeeper.connect') ?? 'zookeeper.connect';
   return `This broker stays alone: Blumfeld uses no ZooKeeper, so brokers with the same ${name} are separate clusters`;
 }
@@ -277,15 +288,13 @@ function resolveSettingName(originalName: string, sources: readonly SettingsSour
 function parseOrThrow(definition: ConfigFact, text: string, name: string): ConfigValue {
   const parsed = parseConfig(definition, text);
   if (parsed.ok) return parsed.value;
+
   const message = parsed.message.replaceAll(
     `configuration ${definition.name}:`,
     `configuration ${name}:`,
   );
-  throw new SettingsError(
-    redactSettingValue(definition, text) === text
-      ? message
-      : `Invalid value [hidden] for configuration ${name}`,
-  );
+  const isSecret = redactSettingValue(definition, text) !== text;
+  throw new SettingsError(isSecret ? `Invalid value [hidden] for configuration ${name}` : message);
 }
 
 interface SettingsAccumulator {
@@ -306,6 +315,7 @@ function applySource(
 ): void {
   const { origin, values, isFound: isLenient = false, written: originalNames } = source;
   for (const warning of source.warnings ?? []) warningCollector.add(warning);
+
   for (const [name, text] of values) {
     const unprefixedName = LISTENER_PREFIX_PATTERN.exec(name)?.[1] ?? name;
     const definition = BROKER_CONFIGS_BY_NAME.get(unprefixedName);
@@ -313,10 +323,12 @@ function applySource(
       explicitSettings.set(name, text);
       continue;
     }
+
     if (JVM_PROPERTY_PATTERN.test(name)) {
       systemProperties.set(name, text);
       continue;
     }
+
     if (definition === undefined || (definition.dynamicOnly === true && isLenient)) {
       handleUnknownSetting(name, originalNames?.get(name) ?? name, source, warningCollector);
       continue;
@@ -327,21 +339,23 @@ function applySource(
       );
     }
     if (unprefixedName !== name && !isLenient) parseOrThrow(definition, text, name);
+
     const isUnimplemented =
       definition.does === undefined ||
       (unprefixedName !== name && !PER_LISTENER_SETTING_PATTERN.test(unprefixedName));
-    if (
+    const shouldWarn =
       isUnimplemented &&
       !SILENTLY_IGNORED_PATTERN.test(unprefixedName) &&
       source.isForOtherKafka !== true &&
-      source.isImplied !== true
-    ) {
+      source.isImplied !== true;
+    if (shouldWarn) {
       warningCollector.addForSetting(
         `${name}=${redactSettingValue(definition, text)}`,
         origin,
         'has no effect yet',
       );
     }
+
     explicitSettings.set(name, text);
     if (isLenient) lenientOriginByName.set(name, origin);
     else lenientOriginByName.delete(name);
@@ -359,6 +373,7 @@ function handleUnknownSetting(
     return warningCollector.addForSetting(name, origin, `has no effect: ${replacement}`);
   }
   if (isLenient === true) return warningCollector.addUnknownSetting(originalName);
+
   const suggestion = findClosestName(name, BROKER_CONFIGS_BY_NAME.keys());
   const hint =
     suggestion === undefined
@@ -374,12 +389,15 @@ function applyLegacyValue(
   warningCollector: SettingsWarnings,
 ): void {
   if (definition === undefined) return;
+
   const { name } = definition;
   const text = explicitSettings.get(name) ?? '';
   const translation = translateLegacyValue(definition, text);
   if (translation === undefined) return;
+
   if (translation.text === undefined) explicitSettings.delete(name);
   else explicitSettings.set(name, translation.text);
+
   const effectText =
     translation.text === undefined
       ? 'has no effect'

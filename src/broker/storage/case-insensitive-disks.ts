@@ -45,10 +45,12 @@ export async function removeTopicsWithoutDirectories(
     }
   }
   if (logDirByFolder.size === 0) return [];
+
   const folderByLowercaseName = new Map(
     [...logDirByFolder.keys()].map((name) => [name.toLowerCase(), name]),
   );
   const warnings: string[] = [];
+
   for (const topic of [...controller.image.topicsByName.values()]) {
     const names = [...topic.partitions.keys()].map((partition) =>
       formatDirectoryName(topic.name, partition),
@@ -57,6 +59,9 @@ export async function removeTopicsWithoutDirectories(
       .map((name) => folderByLowercaseName.get(name.toLowerCase()))
       .find((name, i) => name !== undefined && name !== names[i]);
     if (conflictingFolder === undefined) continue;
+
+    // The topic may have more partitions than the other one. These have their own directories,
+    // whose records the deletion would destroy.
     for (const name of names) {
       throwIfHasRecords(files, logDirByFolder.get(name), name, topic, conflictingFolder);
     }
@@ -65,10 +70,12 @@ export async function removeTopicsWithoutDirectories(
       topicNames: [],
       timeoutMs: 0,
     });
+
     warnings.push(
       `the topic ${topic.name} is removed: it has no records, and its directories are those of another topic, such as ${conflictingFolder}, because the disk is case-insensitive`,
     );
   }
+
   return warnings;
 }
 
@@ -91,11 +98,13 @@ function throwIfHasRecords(
   conflictingFolder: string,
 ): void {
   if (path === undefined) return;
+
   const directory = `${path}/${name}`;
   const hasRecords = files
     .list(directory)
     .some((entry) => entry.name.endsWith('.log') && files.stat(`${directory}/${entry.name}`)?.size);
   if (!hasRecords) return;
+
   throw new Error(
     `the disk of ${path} cannot distinguish directories of the topic ${topic.name} from those of another, such as ${conflictingFolder}, and both topics have records: ` +
       'copy the data directory to a case-sensitive disk, start the broker there and delete one of the topics',

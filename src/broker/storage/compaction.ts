@@ -23,6 +23,7 @@ export function startCompaction({ world, settings, directories, log, configs }: 
   if (!settings.boolean('log.cleaner.enable')) {
     return { reconfigure: () => undefined, stop: () => Promise.resolve() };
   }
+
   const { clock, threads } = world;
   let currentSettings = readCleanerSettings(configs);
   const cleaner = new LogCleaner({
@@ -41,13 +42,16 @@ export function startCompaction({ world, settings, directories, log, configs }: 
       ),
   });
   cleaner.start();
+
   const reconfigure = (): void => {
     const latestSettings = readCleanerSettings(configs);
     if (JSON.stringify(latestSettings) === JSON.stringify(currentSettings)) return;
+
     currentSettings = latestSettings;
     log.info('compaction continues with new settings', { ...latestSettings });
     void cleaner.reconfigure(latestSettings);
   };
+
   return { reconfigure, stop: () => cleaner.stop() };
 }
 
@@ -70,6 +74,7 @@ export function checkCompactionSettings(settings: BrokerConfigs): void {
       'log.cleaner.threads is 0; it must be at least 1; to disable compaction, set log.cleaner.enable=false',
     );
   }
+
   const bytes = settings.long('log.cleaner.dedupe.buffer.size');
   if (Math.floor(bytes / threads) > MEBIBYTE) return;
   throw new SettingsError(

@@ -46,6 +46,7 @@ export function applyCordons(
   for (const [index, directory] of directories.entries()) {
     directory.isCordoned = isCordoningSupported && cordonFlags[index] === true;
   }
+
   const onlineCordonedDirectories = directories.filter(
     ({ isCordoned, failure }) => isCordoned && failure === undefined,
   );

@@ -22,6 +22,7 @@ export function createDataDirSource(text: string, origin: string, files: Files):
 function splitPaths(text: string, files: Files): readonly string[] {
   const parts = splitCommaList(text);
   if (parts.length < 2 || parts.includes('') || existsAsSinglePath(text, files)) return [text];
+
   const isExplicitPath = (part: string): boolean =>
     isAbsolute(part) || /^\.{1,2}(?:[\\/]|$)/.test(part);
   const hasData = (part: string): boolean =>

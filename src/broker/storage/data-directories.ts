@@ -82,6 +82,7 @@ function resolveDirectoryPaths(settings: BrokerConfigs): {
   if (paths.length === 0 || paths.includes('')) {
     throw new SettingsError('log.dirs is empty; name at least one directory');
   }
+
   const metadataPath = settings.optional('metadata.log.dir');
   return {
     logDirs: paths,
@@ -108,12 +109,15 @@ export async function openDirectories(
   const inspections = [...new Set([...paths, metadataPath])].map((path) =>
     inspectDirectory(world, path, path === metadataPath),
   );
+
   checkNoDuplicatePaths(paths, inspections);
   checkOwnership(inspections, nodeId, metadataPath);
   checkNoOrphanedPartitions(inspections, metadataPath);
+
   const existingMeta = inspections.find(({ meta }) => meta !== undefined)?.meta;
   const resolvedClusterId =
     existingMeta?.clusterId ?? (await resolveClusterId()) ?? randomUuid(world.random);
+
   const tailMemory = new TailCacheMemory();
   const directoryByPath = new Map<string, LogDirectory>();
   try {
@@ -128,28 +132,32 @@ export async function openDirectories(
         tailMemory,
         batchThread,
       };
-      directoryByPath.set(
-        inspection.path,
-        await openDirectory(options, inspection, inspection.path === metadataPath),
-      );
+
+      const directory = await openDirectory(options, inspection, inspection.path === metadataPath);
+      directoryByPath.set(inspection.path, directory);
     }
     checkAnyUsable(paths, directoryByPath);
   } catch (error) {
+    // No log has been recovered yet. With the mark of a clean shutdown, the next start would skip a
+    // recovery that may be needed.
     for (const directory of directoryByPath.values()) {
       await directory.stop({ clean: false, brokerEpoch: -1 });
     }
     throw error;
   }
+
   const getDirectory = (path: string): LogDirectory => {
     const directory = directoryByPath.get(path);
     if (directory === undefined) throw new Error(`${path} was not opened`);
     return directory;
   };
+
   const logDirs = paths.map(getDirectory);
   const newlyFormatted =
     existingMeta === undefined
       ? []
       : inspections.filter(({ meta, failure }) => meta === undefined && failure === undefined);
+
   return {
     logDirs,
     metadata: getDirectory(metadataPath),
@@ -175,6 +183,7 @@ function inspectDirectory(
     files.makeDirectory(path);
     const meta = readMetaProperties(files, path);
     if (meta === undefined) checkNoUnexpectedFolders(files, path);
+
     return {
       path,
       realPath: files.realPath(path),
@@ -187,6 +196,7 @@ function inspectDirectory(
     if (isMetadata || !isError(error) || error instanceof SettingsError) {
       throw withRemedy(path, error);
     }
+
     const failure =
       error instanceof StorageFailure ? error : new StorageFailure('use', path, error.message);
     return {
@@ -229,12 +239,9 @@ function checkNoOrphanedPartitions(
   metadataPath: string,
 ): void {
   const orphanedDirectory = inspections.find(({ partition }) => partition !== undefined);
-  if (
-    orphanedDirectory === undefined ||
-    inspections.some(({ holdsMetadataLog }) => holdsMetadataLog)
-  ) {
-    return;
-  }
+  if (orphanedDirectory === undefined) return;
+  if (inspections.some(({ holdsMetadataLog }) => holdsMetadataLog)) return;
+
   throw new SettingsError(
     `${orphanedDirectory.path} holds ${orphanedDirectory.partition}, but ${metadataPath} has no ${METADATA_DIRECTORY}, which maps partitions to topics: ` +
       'restore that directory, set metadata.log.dir to its location, or name an empty data directory',
@@ -255,18 +262,21 @@ function checkOwnership(
         `${path} holds a metadata log, but metadata.log.dir is ${metadataPath}; set metadata.log.dir to the former`,
       );
     }
+
     if (meta === undefined) continue;
     if (meta.nodeId !== nodeId) {
       throw new SettingsError(
         `${path} holds the data of node.id=${meta.nodeId}, not of node.id=${nodeId}; set node.id or name another directory`,
       );
     }
+
     const [firstDirectory] = checkedDirectories;
     if (firstDirectory?.meta !== undefined && firstDirectory.meta.clusterId !== meta.clusterId) {
       throw new SettingsError(
         `log.dirs hold data of two clusters: ${firstDirectory.path} of ${firstDirectory.meta.clusterId} and ${path} of ${meta.clusterId}; name directories of one`,
       );
     }
+
     const duplicate = checkedDirectories.find(
       (other) => other.meta?.directoryId === meta.directoryId && meta.directoryId !== '',
     );
@@ -275,6 +285,7 @@ function checkOwnership(
         `Duplicate directory ID ${meta.directoryId}: ${duplicate.path} and ${path} have the same; remove the copy`,
       );
     }
+
     checkedDirectories.push(inspection);
   }
 }
@@ -289,6 +300,7 @@ async function openDirectory(
     identity: { ...options.identity, directoryId: DIRECTORY_LOST },
   };
   if (failure !== undefined) return LogDirectory.createOffline(lostDirectoryOptions, failure);
+
   try {
     return await LogDirectory.open(options);
   } catch (error) {
@@ -303,8 +315,10 @@ function checkAnyUsable(
 ): void {
   const failures = paths.map((path) => directoryByPath.get(path)?.failure);
   if (failures.includes(undefined)) return;
+
+  const reasons = failures.map((failure) => failure?.message).join('; ');
   throw new SettingsError(
-    `none of log.dirs can be used; fix one of them or name another: ${failures.map((failure) => failure?.message).join('; ')}`,
+    `none of log.dirs can be used; fix one of them or name another: ${reasons}`,
   );
 }
 
@@ -373,6 +387,7 @@ const REMEDY_BY_ERROR_CODE: Readonly<Record<string, string>> = {
 function withRemedy(path: string, error: unknown): unknown {
   const remedy = error instanceof StorageFailure ? REMEDY_BY_ERROR_CODE[error.code] : undefined;
   if (remedy === undefined) return error;
+
   return new SettingsError(
     `the data directory ${path} cannot be used: ${(error as StorageFailure).message}: ${remedy}`,
   );
@@ -387,6 +402,7 @@ function checkNoUnexpectedFolders(files: Files, path: string): void {
     .list(path)
     .find(({ name, directory }) => directory && parseDirectoryName(name) === undefined);
   if (unexpectedFolder === undefined) return;
+
   throw new SettingsError(
     `${path} is not a data directory: it contains ${unexpectedFolder.name}, which is not a partition; name an empty one, such as ${path}/kafka`,
   );

@@ -51,6 +51,7 @@ async function writeBootstrapSnapshot(
     };
     return writeSnapshot(files, directory, contents, clock.now());
   };
+
   if (voters !== undefined) {
     files.makeDirectory(`${path}/${METADATA_DIRECTORY}`);
     await write(`${path}/${METADATA_DIRECTORY}`, 1, voters);
@@ -61,6 +62,7 @@ async function writeBootstrapSnapshot(
       `${path}/${LEGACY_BOOTSTRAP_FILE}`,
     );
   }
+
   await files.syncDirectory(path);
 }
 
@@ -74,6 +76,7 @@ export async function formatIfNew(
   const directory = `${path}/${METADATA_DIRECTORY}`;
   const names =
     files.stat(directory) === undefined ? [] : files.list(directory).map(({ name }) => name);
+
   if (names.every((name) => name.endsWith('.part'))) {
     await writeBootstrapSnapshot(world, path, formatOptions);
   }

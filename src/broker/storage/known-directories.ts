@@ -27,6 +27,7 @@ export function groupPartitionsByDirectory(
   const partitionsByDirectory = new Map<string, string[]>(
     image.brokers.get(nodeId)?.logDirs.map((id) => [id, []]),
   );
+
   for (const { name, partitions } of image.topicsByName.values()) {
     for (const partition of partitions.values()) {
       const id = directoryOf(partition, nodeId);
@@ -34,6 +35,7 @@ export function groupPartitionsByDirectory(
       appendToMultiMap(partitionsByDirectory, id, formatPartitionName(name, partition.index));
     }
   }
+
   return partitionsByDirectory;
 }
 
@@ -58,6 +60,7 @@ export function describeMissingDirectories(
     image.brokers.size > 1
       ? 'those that no other directory or broker has start empty'
       : 'they start empty';
+
   return missingEntries.map(([id, partitions]) => {
     const description = `the data directory with directory.id=${id} in its ${META_PROPERTIES_FILE} is missing from log.dirs, and has ${formatPartitionNames(partitions)}`;
     if (partitions.length === 0) return description;
@@ -83,12 +86,14 @@ export function findEmptiedReplicas(
   }: { readonly image: MetadataImage; readonly nodeId: number; readonly isOnlyVoter: boolean },
 ): ReplicaAssignment[] {
   if (isOnlyVoter && image.brokers.size < 2) return [];
+
   const isUnused = ({ path, failure }: LogDirectory): boolean =>
     failure === undefined &&
     (isOnlyVoter || files.stat(`${path}/${RECOVERY_POINT_FILE}`) === undefined) &&
     listPartitionFolders(files, path).every(({ topic }) => topic === CLUSTER_METADATA_TOPIC);
   const unusedIds = directories.filter(isUnused).map(({ directoryId }) => directoryId);
   if (unusedIds.length === 0) return [];
+
   return [...image.topicsById].flatMap(([topicId, { partitions }]) =>
     [...partitions.values()]
       .filter(

@@ -38,11 +38,13 @@ export function findMissingLogs(
   const onlineDirectories = directories.filter(({ failure }) => failure === undefined);
   return onlineDirectories.flatMap((directory) => {
     const missingReplicas = findMissingInDirectory(files, directory, onlineDirectories, node);
+
     for (const isReplicated of [true, false]) {
       const names = missingReplicas
         .filter((replica) => replica.isReplicated === isReplicated)
         .map(({ name }) => name);
       if (names.length === 0) continue;
+
       const effect = isReplicated
         ? 'each replica counts as lost until it has copied the log of a leader'
         : 'each starts empty; to bring the records back, stop this broker, and replace the new folder with the former one';
@@ -50,6 +52,7 @@ export function findMissingLogs(
         `${directory.path} lacks the log of ${formatPartitionNames(names)}, which its checkpoints name: ${effect}`,
       );
     }
+
     return missingReplicas
       .filter(({ isReplicated }) => isReplicated)
       .map(({ assignment }) => assignment);
@@ -64,22 +67,23 @@ function findMissingInDirectory(
 ) {
   const missingReplicas = [];
   let folders: ReadonlyMap<string, string> | undefined;
+
   for (const topic of image.topicsByName.values()) {
     for (const partition of topic.partitions.values()) {
       const name = formatDirectoryName(topic.name, partition.index);
       if (!partition.replicas.includes(nodeId) || !directory.mayHaveHadRecords(name)) continue;
       if (!isDirectoryOnline(directoryOf(partition, nodeId), [directory.directoryId])) continue;
+
       folders ??= mapLogFolders(files, directory, onlineDirectories);
       if (folders === undefined) return [];
+
       const folder = folders.get(name);
       const isReplicated = partition.replicas.length > 1;
       // A look into each folder would delay the startup of a single broker.
-      if (
-        folder !== undefined &&
-        !(isReplicated && isLogLost(files, directory, folder, topic.id))
-      ) {
-        continue;
-      }
+      const isMissing =
+        folder === undefined || (isReplicated && isLogLost(files, directory, folder, topic.id));
+      if (!isMissing) continue;
+
       const assignment = {
         topicId: topic.id,
         partitionIndex: partition.index,
@@ -88,6 +92,7 @@ function findMissingInDirectory(
       missingReplicas.push({ name, isReplicated, assignment });
     }
   }
+
   return missingReplicas;
 }
 
@@ -101,18 +106,19 @@ function mapLogFolders(
   onlineDirectories: readonly LogDirectory[],
 ): Map<string, string> | undefined {
   const paths = new Map<string, string>();
-  for (const directory of [
-    assignedDirectory,
-    ...onlineDirectories.filter((candidate) => candidate !== assignedDirectory),
-  ]) {
+  const otherDirectories = onlineDirectories.filter((candidate) => candidate !== assignedDirectory);
+
+  for (const directory of [assignedDirectory, ...otherDirectories]) {
     const folders = tryRead(() => listPartitionFolders(files, directory.path));
     if (folders === undefined && directory === assignedDirectory) return undefined;
+
     for (const { topic, partition, state, name } of folders ?? []) {
       const key = formatDirectoryName(topic, partition);
       const isLog = state === 'live' || (state === 'future' && directory === assignedDirectory);
       if (isLog && !paths.has(key)) paths.set(key, `${directory.path}/${name}`);
     }
   }
+
   return paths;
 }
 
@@ -128,6 +134,7 @@ function isLogLost(
 ): boolean {
   const belongsToOtherTopic = (): boolean =>
     (tryRead(() => readPartitionMetadata(files, folder)) ?? topicId) !== topicId;
+
   const isInAssignedDirectory = folder.slice(0, folder.lastIndexOf('/')) === assignedDirectory.path;
   if (isInAssignedDirectory) return lacksSegments(files, folder) && !belongsToOtherTopic();
   return lacksSegments(files, folder) || belongsToOtherTopic();
@@ -157,19 +164,16 @@ export function findRestoredLogs(
   const assignments: ReplicaAssignment[] = [];
   for (const replica of partitions.listAll()) {
     const partition = image.partition(replica.topic, replica.index);
-    if (
-      partition === undefined ||
-      !isReportedLost(partition, nodeId) ||
-      findLastKnownLeader(partition) !== nodeId
-    ) {
-      continue;
-    }
+    if (partition === undefined || !isReportedLost(partition, nodeId)) continue;
+    if (findLastKnownLeader(partition) !== nodeId) continue;
     if (replica.failure !== ErrorCode.NONE || replica.log.logEndOffset === 0) continue;
+
     assignments.push({
       topicId: replica.topicId,
       partitionIndex: replica.index,
       directoryId: DIRECTORY_UNASSIGNED,
     });
   }
+
   return assignments;
 }

@@ -50,12 +50,16 @@ export async function openStorage(
   nodeListeners: NodeListeners,
   cleanups: Cleanup[],
 ): Promise<Storage> {
+  // Failures can be handled only once the partitions exist.
   const earlyFailures: [path: string, failure: StorageFailure][] = [];
-  let onFailure = (path: string, failure: StorageFailure): void =>
-    void earlyFailures.push([path, failure]);
+  let onFailure = (path: string, failure: StorageFailure): void => {
+    earlyFailures.push([path, failure]);
+  };
+
   const { world, settings } = options;
   const batchThread = new BatchThread(world.threads, world.clock);
   cleanups.push(() => batchThread.end());
+
   const directories = await openDirectories(
     world,
     settings,
@@ -74,11 +78,13 @@ export async function openStorage(
         ),
     },
   );
+
   batchThread.onFailure(({ message }) =>
     getLogManagerLogger(options).warn(
       `the thread for large batches has failed, and starts again for the next one: ${message}`,
     ),
   );
+
   const shutdown = { brokerEpoch: -1, clean: false, isOnlyBroker: false };
   cleanups.push(() =>
     stopDirectories(
@@ -87,13 +93,11 @@ export async function openStorage(
       options,
     ),
   );
+
   logDirectoryStates(directories, getLogManagerLogger(options));
   if (options.formatOptions !== undefined) {
-    await (await import('./formatting.ts')).formatIfNew(
-      world,
-      directories.metadata.path,
-      options.formatOptions,
-    );
+    const { formatIfNew } = await import('./formatting.ts');
+    await formatIfNew(world, directories.metadata.path, options.formatOptions);
   }
 
   const node = await openNode(options, nodeListeners, directories);
@@ -103,15 +107,19 @@ export async function openStorage(
   for (const directory of directories.logDirs) {
     directory.hasOtherBrokers = () => isBroker(settings) && !isOnlyBroker();
   }
+
   shutdown.brokerEpoch = controller.brokerEpoch;
   cleanups.push(async () => {
     await node.close?.();
     await controller.stop();
+    // Set only now: the next start trusts the mark of a clean shutdown, and skips recovery.
     shutdown.clean = true;
     shutdown.isOnlyBroker = isOnlyBroker();
   });
+
   if (!isBrokerOnly(settings) && parseQuorumVoters(settings).length > 1) {
-    (await import('../cluster-node/quorum-node.ts')).checkListedVoters(options, node.metadata);
+    const { checkListedVoters } = await import('../cluster-node/quorum-node.ts');
+    checkListedVoters(options, node.metadata);
   }
 
   const { image, nodeId } = controller;
@@ -125,16 +133,20 @@ export async function openStorage(
     node.replication,
   );
   cleanups.push(() => partitions.stop());
+
   const components = { directories, partitions, controller, assignments, configs };
   onFailure = (path, failure) => handleDirectoryFailure(options, components, path, failure);
   for (const [path, failure] of earlyFailures) onFailure(path, failure);
+
   const removedTopics = await removeTopicsWithoutDirectories(
     world.files,
     directories.logDirs,
     controller,
   );
   for (const message of removedTopics) getLogManagerLogger(options).warn(message);
-  // Once the empty logs exist, nothing shows that they replace others.
+
+  // Lost replicas are reported before the partitions are opened. Once the empty logs exist, nothing
+  // shows that they replace others, and an empty replica could be elected.
   const emptiedAssignments = findEmptiedReplicas(world.files, directories.logDirs, {
     image,
     nodeId,
@@ -146,25 +158,31 @@ export async function openStorage(
     controller,
     (message) => getLogManagerLogger(options).warn(message),
   );
+
   for (const lostAssignment of [...emptiedAssignments, ...missingAssignments]) {
     void assignments.assign(lostAssignment);
   }
   await assignments.waitUntilSent();
+
   await node.withMetadataFrozen(async () => {
     if (!node.metadata.isOnlyVoter) {
       warnOfMissingDirectories(options, directories, controller.image);
     }
+
     await partitions.start(controller.image, controller.log);
     const { failure } = directories.metadata;
     if (failure !== undefined) throw failure;
+
     for (const restoredAssignment of findRestoredLogs(partitions, controller)) {
       void assignments.assign(restoredAssignment);
     }
     await subscribeToMetadata(options, components);
   });
+
   // Directory assignments are recorded before the broker may lead, as in Kafka.
   await assignments.waitUntilSent();
   await node.serve();
+
   const runControlledShutdown = settings.boolean('controlled.shutdown.enable')
     ? node.runControlledShutdown
     : undefined;
@@ -184,18 +202,21 @@ function createNewDirectoryIdentity(
     isBrokerOnly(settings) ||
     formatOptions?.voters !== undefined ||
     hasMultipleControllers(settings);
+
   const resolveClusterId = async (): Promise<string | undefined> => {
-    if (options.clusterId !== undefined || (isVoter ? voters.length === 1 : !hasOtherNodes)) {
-      return options.clusterId;
-    }
+    const isOnlyController = isVoter ? voters.length === 1 : !hasOtherNodes;
+    if (options.clusterId !== undefined || isOnlyController) return options.clusterId;
+
     await nodeListeners.refuseClients();
-    if (!isVoter) return (await import('../cluster-node/member.ts')).fetchClusterId(options);
-    return (await import('../cluster-node/quorum-node.ts')).discoverClusterIdAsVoter(
-      options,
-      nodeListeners,
-      voters,
-    );
+    if (!isVoter) {
+      const { fetchClusterId } = await import('../cluster-node/member.ts');
+      return fetchClusterId(options);
+    }
+
+    const { discoverClusterIdAsVoter } = await import('../cluster-node/quorum-node.ts');
+    return discoverClusterIdAsVoter(options, nodeListeners, voters);
   };
+
   return { resolveClusterId, metadataDirectoryId: localVoter?.directoryId };
 }
 
@@ -207,28 +228,24 @@ async function openNode(
 ): Promise<ClusterNode> {
   const controller = await openMetadata(options, nodeListeners, directories);
   if (!controller.isOnlyVoter) {
-    return (await import('../cluster-node/quorum-node.ts')).openQuorumNode(
-      options,
-      nodeListeners,
-      directories,
-      controller,
-    );
+    const { openQuorumNode } = await import('../cluster-node/quorum-node.ts');
+    return openQuorumNode(options, nodeListeners, directories, controller);
   }
+
   const hasBrokerRole = isBroker(options.settings);
-  return {
+  const node: ClusterNode = {
     metadata: controller,
     controller,
     withMetadataFrozen: (run) => run(),
     serve: async () => {
       if (hasBrokerRole) await controller.submit('unfenceBroker', { brokerId: controller.nodeId });
     },
-    ...(hasBrokerRole && nodeListeners.addresses.controller.length > 0
-      ? await (await import('../cluster-node/combined.ts')).createCombinedNodeServices(
-          options,
-          controller,
-        )
-      : {}),
   };
+  if (!hasBrokerRole || nodeListeners.addresses.controller.length === 0) return node;
+
+  const { createCombinedNodeServices } = await import('../cluster-node/combined.ts');
+  const combinedServices = await createCombinedNodeServices(options, controller);
+  return { ...node, ...combinedServices };
 }
 
 const getLogManagerLogger = ({ loggers }: Pick<StorageOptions, 'loggers'>): Logger =>
@@ -252,15 +269,15 @@ function warnOfMissingDirectories(
   image: MetadataImage,
 ): void {
   if (!isBroker(settings) || logDirs.some(({ failure }) => failure !== undefined)) return;
+
   const presentDirectoryIds = new Set(logDirs.map(({ directoryId }) => directoryId));
-  for (const message of describeMissingDirectories(
+  const warnings = describeMissingDirectories(
     image,
     settings.int('node.id'),
     presentDirectoryIds,
     metadata.directoryId,
-  )) {
-    getLogManagerLogger(options).warn(message);
-  }
+  );
+  for (const warning of warnings) getLogManagerLogger(options).warn(warning);
 }
 
 function createPartitions(
@@ -303,6 +320,7 @@ async function subscribeToMetadata(
     if (hasConfigChange) configureDirectories(configs, directories);
     return partitions.apply(changes);
   });
+
   await applyCordons(controller, settings, directories.logDirs);
   controller.onChange((changes) => {
     if (!changes.some(affectsCordons)) return;
@@ -319,6 +337,7 @@ function openMetadata(
 ): Promise<MetadataLog> {
   const { world, settings } = options;
   const { files, clock, random } = world;
+
   const controllerListener = addresses.controller[0];
   const controllerName =
     controllerListener?.name ?? settings.list('controller.listener.names')[0] ?? 'CONTROLLER';
@@ -326,6 +345,7 @@ function openMetadata(
     controllerListener && addresses.advertisedByListener.get(controllerName);
   const host = advertisedAddress?.host || (controllerListener?.host ?? '');
   const clientPort = clientListeners[0]?.port ?? 0;
+
   const log = options.loggers.getLogger('org.apache.kafka.raft.KafkaRaftClient');
   return MetadataLog.open({
     files,
@@ -393,6 +413,7 @@ async function stopDirectories(
     options.onStopStep?.(`syncs the logs in ${directory.path} to disk`);
     await directory.stop(stopOptions).catch((error: unknown) => failures.push(error));
   }
+
   if (failures.length > 0) throw failures[0];
 }
 
@@ -426,16 +447,20 @@ function handleDirectoryFailure(
 ): void {
   const log = getLogManagerLogger(options);
   log.error(`data directory ${path} is offline: ${failure.message}`);
+
   const directory: LogDirectory | undefined = directories.logDirs.find(
     (candidate) => candidate.path === path,
   );
   if (directory !== undefined) partitions.handleDirectoryFailure(directory);
+
   const allFailed = directories.logDirs.every(
     (candidate) => candidate === directory || candidate.failure !== undefined,
   );
   if (allFailed || path === directories.metadata.path) return options.onFatal(failure);
+
   const directoryIds = directory === undefined ? [] : [directory.directoryId];
-  // Send pending directory assignments first, then report the directory offline.
+  // Pending assignments go first. Otherwise the controller would not know all replicas in the
+  // directory, and would leave some of them as leaders.
   const reportPromise = assignments
     .waitUntilSent()
     .then(() =>
