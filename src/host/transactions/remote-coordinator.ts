@@ -46,8 +46,10 @@ export class RemoteCoordinator implements VerificationCoordinator {
     if (leader === this.#options.nodeId) {
       return this.#options.localCoordinator.addPartitions(producer, partitions, clientVersion);
     }
+
     const errors = await this.#request(leader, producer, partitions, false);
     if (typeof errors === 'number') return errors;
+
     for (const { error } of errors) {
       if (error !== ErrorCode.NONE) return error;
     }
@@ -62,23 +64,27 @@ export class RemoteCoordinator implements VerificationCoordinator {
     if (leader === this.#options.nodeId) {
       return this.#options.localCoordinator.verifyPartitions(producer, partitions);
     }
+
     const errors = await this.#request(leader, producer, partitions, true);
     if (typeof errors === 'number') return toErrorResult(errors);
+
     const missingPartitions = new Map<string, Set<number>>();
     for (const { topic, index, error } of errors) {
       if (error === ErrorCode.NONE) continue;
       if (error !== ErrorCode.TRANSACTION_ABORTABLE) return toErrorResult(error);
-      missingPartitions.set(topic, (missingPartitions.get(topic) ?? new Set()).add(index));
+
+      const missingIndexes = missingPartitions.get(topic) ?? new Set<number>();
+      missingIndexes.add(index);
+      missingPartitions.set(topic, missingIndexes);
     }
+
     return { error: ErrorCode.NONE, reply: { kind: 'verify', missingPartitions } };
   }
 
   #leaderOf({ transactionalId }: TransactionalProducer): number {
     const { localCoordinator, image } = this.#options;
-    return (
-      image.partition(TRANSACTION_TOPIC, localCoordinator.topic.partitionOf(transactionalId))
-        ?.leader ?? -1
-    );
+    const partitionIndex = localCoordinator.topic.partitionOf(transactionalId);
+    return image.partition(TRANSACTION_TOPIC, partitionIndex)?.leader ?? -1;
   }
 
   async #request(
@@ -92,13 +98,16 @@ export class RemoteCoordinator implements VerificationCoordinator {
   > {
     const peer = leader < 0 ? undefined : this.#options.brokers.getPeer(leader);
     if (peer === undefined) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
+
     const topics = [...partitions].map(([name, indexes]) => ({ name, partitions: [...indexes] }));
     const request = {
       transactions: [{ transactionalId, producerId, producerEpoch, verifyOnly, topics }],
     };
+
     try {
       const response = await peer.request('addPartitionsToTxn', request);
       if (response.errorCode !== ErrorCode.NONE) return response.errorCode as ErrorCode;
+
       const results = (response.resultsByTransaction[0]?.topicResults ?? []).flatMap(
         ({ name, resultsByPartition }) =>
           resultsByPartition.map(({ partitionIndex, partitionErrorCode }) => ({
@@ -107,6 +116,7 @@ export class RemoteCoordinator implements VerificationCoordinator {
             error: partitionErrorCode as ErrorCode,
           })),
       );
+
       // If one partition is unknown, the coordinator returns OPERATION_NOT_ATTEMPTED for all
       // others. Clients retry only if they receive the error of the unknown partition.
       const hasSkippedPartitions = results.some(

@@ -62,6 +62,7 @@ export class RemoteMarkerWriter {
         pendingMarkers.push(marker);
         return;
       }
+
       this.#pendingMarkersByBroker.set(brokerId, [marker]);
       this.#clock.endOfTurn(() => void this.#send(brokerId));
     });
@@ -70,15 +71,16 @@ export class RemoteMarkerWriter {
   async #send(brokerId: number): Promise<void> {
     const markers = this.#pendingMarkersByBroker.get(brokerId) ?? [];
     this.#pendingMarkersByBroker.delete(brokerId);
+
     // The response identifies a marker by its producer id, and a producer has only one marker at a
     // time.
     const markersByProducer = groupBy(markers, ({ transactionEnd }) => transactionEnd.producerId);
     const errors = await this.#request(brokerId, [...markersByProducer.values()]);
+
     for (const { transactionEnd, topic, index, resolve } of markers) {
-      resolve(
-        errors.get(`${transactionEnd.producerId} ${topic} ${index}`) ??
-          ErrorCode.NOT_LEADER_OR_FOLLOWER,
-      );
+      // A marker without a result may not be stored, so it gets an error that causes a retry.
+      const error = errors.get(`${transactionEnd.producerId} ${topic} ${index}`);
+      resolve(error ?? ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
   }
 
@@ -91,6 +93,7 @@ export class RemoteMarkerWriter {
       markers: markersByProducer.flatMap((markers) => {
         const [firstMarker] = markers;
         if (firstMarker === undefined) return [];
+
         const { producerId, producerEpoch, coordinatorEpoch, committed, transactionVersion } =
           firstMarker.transactionEnd;
         const topicEntries = [...groupBy(markers, ({ topic }) => topic)].map(
@@ -110,6 +113,7 @@ export class RemoteMarkerWriter {
         ];
       }),
     };
+
     try {
       const response = await this.#brokers.getPeer(brokerId)?.request('writeTxnMarkers', request);
       for (const { producerId, topics } of response?.markers ?? []) {
@@ -119,6 +123,7 @@ export class RemoteMarkerWriter {
           }
         }
       }
+
       const firstError = [...errors.values()].find((error) => error !== ErrorCode.NONE);
       if (response === undefined) {
         this.#recordFailure(brokerId, 'it has no address for the listener between brokers');
@@ -132,6 +137,7 @@ export class RemoteMarkerWriter {
       if (!(error instanceof ConnectionFailure)) throw error;
       this.#recordFailure(brokerId, error.message);
     }
+
     return errors;
   }
 
@@ -142,8 +148,10 @@ export class RemoteMarkerWriter {
       this.#failureStreakByBroker.set(brokerId, { firstMs: nowMs, lastMs: nowMs, isLogged: false });
       return;
     }
+
     streak.lastMs = nowMs;
     if (streak.isLogged || nowMs - streak.firstMs < WARN_AFTER_MS) return;
+
     streak.isLogged = true;
     const seconds = Math.round((nowMs - streak.firstMs) / 1000);
     this.#warn(

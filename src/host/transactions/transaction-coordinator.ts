@@ -132,6 +132,7 @@ export class TransactionCoordinator {
         return getTransactionVersion();
       },
     };
+
     const cancelMarkersById = new Map<string, () => void>();
     const host: TransactionHost = new Host({
       clock,
@@ -178,13 +179,17 @@ export class TransactionCoordinator {
       transactionVersion,
     } = effect;
     cancelMarkersById.get(transactionalId)?.();
+
     const marker = {
       producerId,
       producerEpoch,
       committed,
       transactionVersion,
+      // Partitions refuse a lower epoch than they have seen. Otherwise the late marker of a former
+      // coordinator could end the producer's next transaction.
       coordinatorEpoch: partition.leaderEpoch,
     };
+
     const cancel = this.#options.markers.writeAll({
       marker,
       partitions,
@@ -210,9 +215,9 @@ export class TransactionCoordinator {
    * Calls `listener` when a transaction of this id completes. The returned function unsubscribes.
    */
   onCompleted(transactionalId: string, listener: () => void): () => void {
-    const listeners = getOrAdd(this.#completionListenersById, transactionalId, () => new Set()).add(
-      listener,
-    );
+    const listeners = getOrAdd(this.#completionListenersById, transactionalId, () => new Set());
+    listeners.add(listener);
+
     return () => {
       listeners.delete(listener);
       if (listeners.size === 0) this.#completionListenersById.delete(transactionalId);
@@ -234,6 +239,7 @@ export class TransactionCoordinator {
       // abort.
       return;
     }
+
     await host.submit({ kind: 'abortTimedOut', transactionalId, freshProducerId });
   }
 
@@ -250,10 +256,12 @@ export class TransactionCoordinator {
     if (transactionalId === '') {
       return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_REQUEST));
     }
+
     const isValid = timeoutMs > 0 && timeoutMs <= this.#settings.maxTimeoutMs;
     if (!isValid) {
       return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_TRANSACTION_TIMEOUT));
     }
+
     const result = await this.#submitWithProducerId('init', transactionalId, (freshProducerId) => {
       return { kind: 'init', transactionalId, timeoutMs, expectedProducer, freshProducerId };
     });
@@ -269,6 +277,7 @@ export class TransactionCoordinator {
   ): Promise<ErrorCode> {
     const { transactionalId, producerId, producerEpoch } = producer;
     if (transactionalId === '') return ErrorCode.INVALID_REQUEST;
+
     const input = {
       kind: 'add',
       transactionalId,
@@ -287,9 +296,11 @@ export class TransactionCoordinator {
     partitions: TopicPartitions,
   ): Promise<TransactionResult<'verify'>> {
     if (producer.transactionalId === '') return toErrorResult(ErrorCode.INVALID_REQUEST);
+
     if (this.#interruptedIds.has(producer.transactionalId)) {
       await this.addPartitions(producer, partitions, 0);
     }
+
     return this.#submit('verify', producer.transactionalId, {
       kind: 'verify',
       ...producer,
@@ -310,9 +321,12 @@ export class TransactionCoordinator {
     if (transactionalId === '') {
       return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_REQUEST));
     }
+
     const isInterrupted = this.#interruptedIds.has(transactionalId);
     if (isInterrupted) await this.addPartitions(producer, NO_PARTITIONS, clientVersion);
+
     const result = await this.#submitWithProducerId('end', transactionalId, (freshProducerId) => {
+      // A commit of an interrupted transaction would publish only a part of its records.
       const shouldCommit = isCommit && !isInterrupted;
       return {
         kind: 'end',
@@ -325,15 +339,15 @@ export class TransactionCoordinator {
       };
     });
     if (result.error !== ErrorCode.NONE || !isInterrupted) return toProducerIdentityResult(result);
+
     this.#interruptedIds.delete(transactionalId);
     if (!isCommit) return toProducerIdentityResult(result);
+
     // After these errors, a client aborts and continues (KIP-890, KIP-360). Most other errors of
     // EndTxn are fatal.
-    return toProducerIdentityResult(
-      toErrorResult(
-        clientVersion === 0 ? ErrorCode.UNKNOWN_PRODUCER_ID : ErrorCode.TRANSACTION_ABORTABLE,
-      ),
-    );
+    const error =
+      clientVersion === 0 ? ErrorCode.UNKNOWN_PRODUCER_ID : ErrorCode.TRANSACTION_ABORTABLE;
+    return toProducerIdentityResult(toErrorResult(error));
   }
 
   async describe(
@@ -341,6 +355,7 @@ export class TransactionCoordinator {
   ): Promise<{ readonly error: ErrorCode; readonly description?: TransactionDescription }> {
     if (this.topic.isStopped) return { error: ErrorCode.COORDINATOR_NOT_AVAILABLE };
     if (transactionalId === '') return { error: ErrorCode.INVALID_REQUEST };
+
     const result = await this.#submit('describe', transactionalId, {
       kind: 'describe',
       transactionalId,
@@ -361,6 +376,7 @@ export class TransactionCoordinator {
     if (this.topic.isStopped) {
       return { error: ErrorCode.COORDINATOR_NOT_AVAILABLE, transactions: [] };
     }
+
     const hosts = [...this.topic.hosts()];
     const results = await Promise.all(
       hosts.map((host) => this.#submitTo('list', host, { kind: 'list', filter })),
@@ -368,6 +384,7 @@ export class TransactionCoordinator {
     if (results.some(({ error }) => error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)) {
       return { error: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, transactions: [] };
     }
+
     return {
       error: ErrorCode.NONE,
       transactions: results.flatMap(({ reply }) => reply?.transactions ?? []),
@@ -397,9 +414,13 @@ export class TransactionCoordinator {
   ): Promise<ErrorCode> {
     if (isInterrupted) this.#interruptedIds.add(transactionalId);
     else this.#interruptedIds.delete(transactionalId);
-    return (
-      await this.#submit('noted', transactionalId, { kind: 'resume', transactionalId, transaction })
-    ).error;
+
+    const result = await this.#submit('noted', transactionalId, {
+      kind: 'resume',
+      transactionalId,
+      transaction,
+    });
+    return result.error;
   }
 
   /**
@@ -413,9 +434,12 @@ export class TransactionCoordinator {
   ): Promise<TransactionResult<K>> {
     const host = this.#getHostOrError(transactionalId);
     if (typeof host === 'number') return toErrorResult(host);
+
     const result = await this.#submitTo(kind, host, buildInput(undefined));
     if (result !== NEEDS_PRODUCER_ID) return result;
-    return this.#submitTo(kind, host, buildInput(await this.#options.nextProducerId()));
+
+    const freshProducerId = await this.#options.nextProducerId();
+    return this.#submitTo(kind, host, buildInput(freshProducerId));
   }
 
   async #submit<K extends TransactionReply['kind']>(
@@ -429,9 +453,9 @@ export class TransactionCoordinator {
 
   #getHostOrError(transactionalId: string): TransactionHost | ErrorCode {
     if (this.topic.isStopped) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-    return (
-      this.topic.getOrOpenHost(this.topic.partitionOf(transactionalId)) ?? ErrorCode.NOT_COORDINATOR
-    );
+
+    const partitionIndex = this.topic.partitionOf(transactionalId);
+    return this.topic.getOrOpenHost(partitionIndex) ?? ErrorCode.NOT_COORDINATOR;
   }
 
   async #submitTo<K extends TransactionReply['kind']>(
@@ -441,12 +465,14 @@ export class TransactionCoordinator {
   ): Promise<TransactionResult<K>> {
     const result = await host.submit(input);
     if (!result.ok) return toErrorResult(toCoordinatorError(result.error));
+
     const { reply } = result;
     if (reply.kind === 'needsProducerId') return NEEDS_PRODUCER_ID;
     if (reply.kind === 'refused') return toErrorResult(reply.error);
     if (reply.kind !== kind) {
       throw new Error(`the transaction machine answered ${input.kind} with ${reply.kind}`);
     }
+
     return { error: ErrorCode.NONE, reply: reply as Extract<TransactionReply, { kind: K }> };
   }
 }
@@ -458,4 +484,5 @@ function toProducerIdentityResult({
   return { error, producerId: reply?.producerId ?? -1, producerEpoch: reply?.producerEpoch ?? -1 };
 }
 
+/** A sentinel, which `#submitWithProducerId` recognizes by its identity. */
 const NEEDS_PRODUCER_ID = toErrorResult(ErrorCode.UNKNOWN_SERVER_ERROR);

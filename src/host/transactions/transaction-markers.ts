@@ -76,8 +76,12 @@ export class TransactionMarkers {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
     if (topic === OFFSETS_TOPIC) return this.#options.completeOffsets(index, marker);
+
     const result = appendEndMarker(partition, marker, clock.now());
     if (!result.ok) return result.error;
+
+    // A change of leaders could drop a marker that is not committed. If the coordinator counted it
+    // as written, the transaction would stay open in this partition.
     return new Promise((resolve) => partition.onCommitted(result.lastOffset + 1, resolve));
   }
 
@@ -87,6 +91,7 @@ export class TransactionMarkers {
     if (writeRemotely === undefined || leader === partitions.nodeId) {
       return this.write(topic, index, marker);
     }
+
     return leader < 0
       ? Promise.resolve(ErrorCode.LEADER_NOT_AVAILABLE)
       : writeRemotely(leader, topic, index, marker);
@@ -112,14 +117,17 @@ export class TransactionMarkers {
     let isCancelled = false;
     let timer: Timer | undefined;
     let retries = 0;
+
     const cancel = (): void => {
       isCancelled = true;
       timer?.cancel();
     };
+
     const write = (targetPartitions: readonly TopicPartition[]): void => {
       pendingCount += targetPartitions.length;
       for (const partition of targetPartitions) {
         const { topic, index } = partition;
+        // A deleted partition counts as written. Otherwise the transaction could never complete.
         const isDeleted = image.partition(topic, index) === undefined;
         const writePromise = isDeleted
           ? Promise.resolve(ErrorCode.NONE)
@@ -127,33 +135,48 @@ export class TransactionMarkers {
         void writePromise.then((error) => handleWriteResult(partition, error));
       }
     };
+
     const handleWriteResult = (partition: TopicPartition, error: ErrorCode): void => {
       if (isCancelled) return;
+
       pendingCount--;
       const isFenced = isFencingError(error);
       if (error === ErrorCode.NONE) writtenPartitions.push(partition);
       else if (!isFenced) failedPartitions.push(partition);
+
       if ((pendingCount === 0 || isFenced) && writtenPartitions.length > 0) {
         onMarkersWritten(toTopicPartitions(writtenPartitions.splice(0)));
       }
+
       if (isFenced) {
+        // The partition has seen a newer epoch, so it would refuse every retry.
         cancel();
         onFenced(partition.topic, partition.index, error);
       } else if (failedPartitions.length > 0 && timer === undefined) {
         // Retries while other markers are still being written, because a partition may be blocked
         // until its replicas are back.
-        timer = clock.after(computeBackoffMs(INITIAL_BACKOFF_MS, retries++, MAX_BACKOFF_MS), () => {
+        const backoffMs = computeBackoffMs(INITIAL_BACKOFF_MS, retries, MAX_BACKOFF_MS);
+        retries++;
+        timer = clock.after(backoffMs, () => {
           timer = undefined;
           write(failedPartitions.splice(0));
         });
       }
     };
+
     const allPartitions: TopicPartition[] = [];
     for (const [topic, indexes] of partitions) {
       for (const index of indexes) allPartitions.push({ topic, index });
     }
-    if (startAfter === undefined) write(allPartitions);
-    else void startAfter.then(() => isCancelled || write(allPartitions));
+
+    if (startAfter === undefined) {
+      write(allPartitions);
+    } else {
+      void startAfter.then(() => {
+        if (!isCancelled) write(allPartitions);
+      });
+    }
+
     return cancel;
   }
 }

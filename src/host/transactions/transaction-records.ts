@@ -34,11 +34,13 @@ const MIN_VERSION_WITH_KIP_890_FIELDS = 1;
 
 /** Returns undefined for records that must be skipped. */
 export function readRecord(key: Buffer, value: Buffer | null): TransactionRecord | undefined {
-  if (value !== null && value.length >= 2 && value.readInt16BE(0) > MAX_VALUE_VERSION) {
-    return undefined;
-  }
+  const hasLaterVersion =
+    value !== null && value.length >= 2 && value.readInt16BE(0) > MAX_VALUE_VERSION;
+  if (hasLaterVersion) return undefined;
+
   const record = readTransactionRecord(key, value);
   if (record === undefined) return undefined;
+
   const { transactionalId } = record.key;
   return {
     transactionalId,
@@ -53,6 +55,7 @@ function toTransaction(transactionalId: string, value: TransactionLogValue): Tra
       `transactional id ${transactionalId} has the unknown state ${value.transactionStatus}`,
     );
   }
+
   return {
     state,
     producerId: Number(value.producerId),
@@ -93,6 +96,7 @@ function toLogValue(transaction: Transaction, version: number): TransactionLogVa
   const { state, partitions, previousProducerId, nextProducerId, clientVersion } = transaction;
   const topics = [...partitions].map(([topic, indexes]) => ({ topic, partitionIds: [...indexes] }));
   const hasKip890Fields = version >= MIN_VERSION_WITH_KIP_890_FIELDS;
+
   return {
     producerId: transaction.producerId,
     producerEpoch: transaction.producerEpoch,

@@ -32,17 +32,21 @@ export function withStepObserver(
   const originalOnStored = machine.onStored.bind(machine);
   const originalOnLoaded = machine.onLoaded.bind(machine);
   let isLoaded = false;
+
   machine.onLoaded = (now) => {
     isLoaded = true;
     return originalOnLoaded(now);
   };
+
   machine.apply = (record) => {
     originalApply(record);
     if (isLoaded && record.transaction !== null) onStep(record.transaction.state);
   };
+
   machine.onStored = (commitAction, now) => {
     onStep(commitAction.kind);
     return originalOnStored(commitAction, now);
   };
+
   return machine;
 }

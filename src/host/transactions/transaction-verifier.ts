@@ -72,7 +72,7 @@ export class TransactionVerifier {
   }
 
   /**
-   * Returns one result for each item of `wanted`. The result is synchronous if the coordinator is
+   * Returns one result for each item of `batches`. The result is synchronous if the coordinator is
    * not needed.
    */
   verify(
@@ -81,11 +81,13 @@ export class TransactionVerifier {
     batches: readonly BatchToVerify[],
   ): readonly VerificationResult[] | Promise<readonly VerificationResult[]> {
     if (clientSupport !== 'adds' && !this.#options.isEnabled()) return batches.map(() => ACCEPTED);
+
     const previousVerification = this.#pendingByProducerId.get(producer.producerId);
     if (previousVerification === undefined) {
       const initialResults = startVerifications(producer, clientSupport, batches);
       if (initialResults.every(({ guard }) => guard === undefined)) return initialResults;
     }
+
     const verification = this.#verifyAfter(
       previousVerification,
       producer,
@@ -107,14 +109,18 @@ export class TransactionVerifier {
     batches: readonly BatchToVerify[],
   ): Promise<readonly VerificationResult[]> {
     await previousVerification?.catch(() => undefined);
+
     const { clock } = this.#options;
     const retryUntilMs = clock.monotonic() + this.#retryMaxMs;
     for (;;) {
       const results = await this.#verifyOnce(producer, clientSupport, batches);
+      // The previous transaction may still wait for its markers. A retry here spares the client its
+      // own backoff.
       const mayRetry =
         clientSupport === 'adds' &&
         results.some(({ error }) => error === ErrorCode.CONCURRENT_TRANSACTIONS);
       if (!mayRetry || clock.monotonic() >= retryUntilMs) return results;
+
       await this.#waitForBackoffOrCompletion(producer.transactionalId);
     }
   }
@@ -141,14 +147,17 @@ export class TransactionVerifier {
     const initialResults = startVerifications(producer, clientSupport, batches);
     const unverifiedBatches = batches.filter((_batch, i) => initialResults[i]?.guard !== undefined);
     if (unverifiedBatches.length === 0) return initialResults;
+
     const getError = await this.#requestVerification(
       producer,
       clientSupport,
       unverifiedBatches.map(({ partition }) => partition),
     );
+
     return initialResults.map((result, i) => {
       const partition = batches[i]?.partition;
       if (result.guard === undefined || partition === undefined) return result;
+
       const error = getError(partition.topic, partition.index);
       return error === ErrorCode.NONE ? result : { error, guard: undefined };
     });
@@ -161,6 +170,7 @@ export class TransactionVerifier {
   ): Promise<(topic: string, index: number) => ErrorCode> {
     const { coordinator } = this.#options;
     if (!coordinator.topic.exists) return () => ErrorCode.COORDINATOR_NOT_AVAILABLE;
+
     const topicPartitions = toTopicPartitions(partitions);
     if (clientSupport === 'adds') {
       const error = asPartitionError(
@@ -168,8 +178,10 @@ export class TransactionVerifier {
       );
       return () => error;
     }
+
     const { error, reply } = await coordinator.verifyPartitions(producer, topicPartitions);
     if (reply === undefined) return () => asPartitionError(error);
+
     const missingPartitionError =
       clientSupport === 'abortable' ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
     return (topic, index) =>
@@ -192,6 +204,7 @@ function startVerifications(
       baseSequence,
       supportsEpochBump: clientSupport === 'adds',
     };
+
     const startResult = partition.startVerification(batch);
     return 'error' in startResult
       ? { error: startResult.error, guard: undefined }
