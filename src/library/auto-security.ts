@@ -38,23 +38,27 @@ export async function createAutoSecurity(
     ['listeners', DEFAULT_LISTENERS],
     ...sources.flatMap(({ values }) => [...values]),
   ]);
+
   const addresses = ['listeners', 'advertised.listeners'].flatMap((name) =>
     splitCommaList(explicitSettings.get(name) ?? ''),
   );
   const listenerHosts = addresses.map(
     (address) => LISTENER_HOST_PATTERN.exec(address)?.[1]?.replace(/^\[(.*)\]$/, '$1') ?? '',
   );
+
   const hosts = new Set([
     ...listLocalHosts(listenerHosts.some(isWildcard)),
     ...listenerHosts.filter((host) => !isWildcard(host)),
     ...(publishedAddress === undefined ? [] : [publishedAddress.host]),
   ]);
+
   // Clients check certificates by the machine's clock, even if the broker has a virtual one.
   const now = new NodeClock().now();
   const certificates =
     tls === undefined
       ? undefined
       : await loadOrCreateCertificates(files, getFirstDataDirectory(sources), [...hosts], now);
+
   const values = buildSecurityOverrides(explicitSettings, {
     certificates,
     users: new Map(Object.entries(users)),

@@ -52,8 +52,10 @@ import { SettingsError } from '../config/settings-error.ts';
 import type { ReportOptions } from '../lab/report.ts';
 import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from './test-kafka.ts';
 
-const loadProcessExaminer = async (): Promise<ProcessMetricsCollector> =>
-  new (await import('../world/node-vitals.ts')).NodeProcessMetricsCollector();
+async function loadProcessMetricsCollector(): Promise<ProcessMetricsCollector> {
+  const { NodeProcessMetricsCollector } = await import('../world/node-vitals.ts');
+  return new NodeProcessMetricsCollector();
+}
 
 /** Suffix of the snapshot folder, which is next to the data directory. */
 const SNAPSHOTS_SUFFIX = '.snapshots';
@@ -141,11 +143,13 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     this.settings = settings;
     this.#world = world;
     this.#options = options;
+
     this.#initialAdminRecords =
       runningBroker.profileState?.initialAdminRecords ??
       collectConfigAndAccessRecords(runningBroker.services.image);
     this.#initialMetadataOffset = runningBroker.services.controller.appliedOffset;
     this.#removeData = removeData;
+
     this.dataDirs = runningBroker.services.logDirectories.map(({ path }) => path);
     this.addresses = {
       bootstrapServers: runningBroker.listeners
@@ -164,34 +168,36 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     const world = createWorld(options);
     const loggers = createLoggers(options, world.clock);
     const ephemeralDir = createEphemeralPath(options, world);
+
     const removeData = async (): Promise<void> => {
       if (ephemeralDir === undefined) return;
       for (const path of [ephemeralDir, `${ephemeralDir}${SNAPSHOTS_SUFFIX}`]) {
         await removeTemporaryDirectory(world.files, path);
       }
     };
+
     const servers: { -readonly [K in keyof HttpServers]: HttpServers[K] } = {};
     let broker: BrokerNode | undefined;
     let waitReason: string | undefined;
     let onFailure: (error: unknown) => void = () => undefined;
+
     try {
-      const olderRelease =
-        options.like === undefined
-          ? undefined
-          : (imitation?.release ??
-            (await import('../api/older/release.ts')).parseOlderRelease(options.like));
+      let olderRelease = options.like === undefined ? undefined : imitation?.release;
+      if (options.like !== undefined && olderRelease === undefined) {
+        const { parseOlderRelease } = await import('../api/older/release.ts');
+        olderRelease = parseOlderRelease(options.like);
+      }
       const defaults = olderRelease && {
         origin: olderRelease.name,
         values: olderRelease.defaults,
         isImplied: true,
       };
-      const worstCase = options.worstCase
-        ? (await import('./laboratory/worst-case.ts')).createWorstCaseSetup(
-            options,
-            world.clock,
-            olderRelease,
-          )
+
+      const worstCaseModule = options.worstCase
+        ? await import('./laboratory/worst-case.ts')
         : undefined;
+      const worstCase = worstCaseModule?.createWorstCaseSetup(options, world.clock, olderRelease);
+
       const impliedSources = [
         defaults,
         imitation?.getSettingsNotOverridden(options.sources),
@@ -203,40 +209,38 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         buildOptionOverrides(options, ephemeralDir, world.files),
       ];
       const autoSecurity = await loadAutoSecurity(options, sources, world.files);
-      const buildSettings = (extraSources: readonly SettingsSource[]): Settings =>
-        Object.assign(
-          new Settings(
-            [
-              ...sources,
-              ...(autoSecurity === undefined ? [] : [autoSecurity.source]),
-              ...extraSources,
-            ],
-            {
-              likeProduction: options.likeProduction === true,
-              like: options.like,
-            },
-          ),
-          { imitatedBrokers: imitation?.brokers },
-        );
+
+      const buildSettings = (extraSources: readonly SettingsSource[]): Settings => {
+        const securitySources = autoSecurity === undefined ? [] : [autoSecurity.source];
+        const newSettings = new Settings([...sources, ...securitySources, ...extraSources], {
+          likeProduction: options.likeProduction === true,
+          like: options.like,
+        });
+        newSettings.imitatedBrokers = imitation?.brokers;
+        return newSettings;
+      };
+
       const settings = buildSettings([]);
       const log = loggers.getLogger('kafka.server.BrokerServer');
       for (const warning of settings.warnings) log.warn(warning);
       if (settings.whyAlone !== undefined) {
-        log.warn(
-          `${settings.whyAlone}. ${(await import('../broker/settings/joining-advice.ts')).formatClusterSetupAdvice(settings, sources)}`,
-        );
+        const { formatClusterSetupAdvice } = await import('../broker/settings/joining-advice.ts');
+        log.warn(`${settings.whyAlone}. ${formatClusterSetupAdvice(settings, sources)}`);
       }
+
       const formatOptions = await options.formatting?.(
         settings,
         (message) => log.warn(message),
         olderRelease?.initialFeatures,
       );
+
       let onRunning: (runningBroker: RunningBroker) => void = () => undefined;
       const startPromise = new Promise<RunningBroker>((resolve, reject) => {
         onRunning = resolve;
         onFailure = reject;
       });
       startPromise.catch(() => undefined);
+
       if (options.schemaRegistry !== undefined) {
         servers.registry = await openEmbeddedRegistry(options.schemaRegistry, {
           settings,
@@ -247,31 +251,29 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           log,
         });
       }
+
       if (options.control !== undefined) {
         servers.control = await openControlServer(options.control, {
           log,
           random: world.random,
           isCluster: false,
           getEmbeddedRegistryClient: async () => servers.registry?.createClient(),
-          getActors: () =>
-            createInProcessActors(
-              new Map([
-                [
-                  settings.int('node.id'),
-                  () => (broker?.isRunning ? broker.laboratory : undefined),
-                ],
-              ]),
-              () => waitReason,
-            ),
+          getActors: () => {
+            const getLaboratory = () => (broker?.isRunning ? broker.laboratory : undefined);
+            const laboratoryGetters = new Map([[settings.int('node.id'), getLaboratory]]);
+            return createInProcessActors(laboratoryGetters, () => waitReason);
+          },
           getAccessSettings: () => readControlAccessSettings(settings),
         });
       }
+
       // The log has the reason, and the program gets a failure of the shutdown from its own call of
       // `stop`.
       const stopOnFatalError = (reason: Error): void => {
         if (!(reason instanceof StorageFailure)) broker?.stop().catch(() => undefined);
       };
       const eventLoopMeter = options.ownsProcess === true ? createNodeEventLoopMeter() : undefined;
+
       const assembleBroker: AssembleBroker = (extraSources = []) =>
         composeBroker({
           world: { ...world, network: createNetwork(settings, options) },
@@ -290,11 +292,14 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           clusterId: options.clusterId,
           formatOptions,
           onFatal: options.onFatal ?? stopOnFatalError,
-          onWaiting: (reason) => void (waitReason = reason),
+          onWaiting: (reason) => {
+            waitReason = reason;
+          },
           onTransactionStep: options.onTransactionStep,
           eventLoopMeter,
           ownsProcess: options.ownsProcess,
         });
+
       const runningBroker = await assembleBroker();
       onRunning(runningBroker);
       broker = new BrokerNode(
@@ -307,8 +312,16 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         autoSecurity?.certificates,
         servers,
       );
-      if (options.faults !== undefined) broker.attachFaults((broker.#faults = options.faults));
-      if (options.requests === true) await (await broker.laboratory).requests();
+
+      if (options.faults !== undefined) {
+        broker.#faults = options.faults;
+        broker.attachFaults(options.faults);
+      }
+      if (options.requests === true) {
+        // The first call starts the recording.
+        const laboratory = await broker.laboratory;
+        await laboratory.requests();
+      }
       await servers.registry?.registerSchemas();
       return broker;
     } catch (error) {
@@ -336,6 +349,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     if (this.#stopPromise !== undefined) {
       throw new Error('the broker has been stopped; start another one');
     }
+
     const laboratory = await this.laboratory;
     emitBlumfeldWarning(await laboratory.settle(topic));
     return laboratory;
@@ -362,25 +376,29 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   async requests(filter?: RequestFilter): Promise<readonly RecordedRequest[]> {
-    return (await (await this.laboratory).requests()).list(filter);
+    const laboratory = await this.laboratory;
+    const recorder = await laboratory.requests();
+    return recorder.list(filter);
   }
 
   async *followRequests(filter?: RequestFilter): AsyncGenerator<RecordedRequest> {
-    const recorder = await (await this.laboratory).requests();
-    for await (const { requests } of recorder.follow(
-      filter,
-      (await this.laboratory).shutdownSignal,
-    )) {
+    const laboratory = await this.laboratory;
+    const recorder = await laboratory.requests();
+    const { shutdownSignal } = await this.laboratory;
+
+    for await (const { requests } of recorder.follow(filter, shutdownSignal)) {
       yield* requests;
     }
   }
 
   async reset(): Promise<void> {
-    await (await this.laboratory).reset();
+    const laboratory = await this.laboratory;
+    await laboratory.reset();
   }
 
   async clear(): Promise<void> {
-    await (await this.settle()).clear();
+    const laboratory = await this.settle();
+    await laboratory.clear();
   }
 
   async explain(question: Question): Promise<Explanation> {
@@ -388,14 +406,15 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   async report(options?: ReportOptions) {
-    return (await import('../lab/report.ts')).buildBrokersReport(
-      this.isRunning ? [this.laboratory] : [],
-      options,
-    );
+    const { buildBrokersReport } = await import('../lab/report.ts');
+    return buildBrokersReport(this.isRunning ? [this.laboratory] : [], options);
   }
 
   get faults(): Faults {
-    if (this.#faults === undefined) this.attachFaults((this.#faults = new Faults()));
+    if (this.#faults === undefined) {
+      this.#faults = new Faults();
+      this.attachFaults(this.#faults);
+    }
     return this.#faults;
   }
 
@@ -409,17 +428,23 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
 
   async #openLaboratory(): Promise<Laboratory> {
     const { Laboratory: LaboratoryClass } = await import('../lab/laboratory.ts');
+
     // Snapshots are deleted with the data, even if the process exits without stopping the broker.
     for (const path of this.dataDirs) {
       if (isTemporaryPath(path)) reserveTemporaryPath(`${basename(path)}${SNAPSHOTS_SUFFIX}`);
     }
-    let examiner: Promise<ProcessMetricsCollector> | undefined;
+
+    let collectorPromise: Promise<ProcessMetricsCollector> | undefined;
     const laboratory = new LaboratoryClass({
       getRunningBroker: () => this.runningBroker,
       ...this.#world,
       faults: this.faults,
       getVirtualClock: () => this.time,
-      readProcessStats: async () => (await (examiner ??= loadProcessExaminer())).collect(),
+      readProcessStats: async () => {
+        collectorPromise ??= loadProcessMetricsCollector();
+        const collector = await collectorPromise;
+        return collector.collect();
+      },
       bootstrapServers: this.addresses.bootstrapServers,
       version: async () => (await import('./version.ts')).readPackageVersion(),
       machineClock: new NodeClock(),
@@ -443,8 +468,10 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           ...extraTopics,
         ]),
     });
+
     laboratory.onReset(() => this.#time?.reset());
     laboratory.onReset(() => this.#servers.registry?.registerSchemas());
+
     // Released programs know `snapshotStore` by this name.
     return Object.defineProperty(laboratory, 'copies', { get: () => laboratory.snapshotStore });
   }
@@ -455,15 +482,20 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         'a single broker of a cluster cannot be forked, since its fork would be the same node; fork the whole cluster',
       );
     }
+
     const { buildForkSources } = await import('./laboratory/fork.ts');
     const sources = buildForkSources(this.#options, this.#world.clock, options);
     const forkedNode = await BrokerNode.start(
       control === undefined ? sources : { ...sources, control },
     );
+
     try {
-      await (await (await this.settle()).snapshotStore).fork(
-        await (await forkedNode.laboratory).snapshotStore,
-      );
+      const laboratory = await this.settle();
+      const sourceStore = await laboratory.snapshotStore;
+      const forkedLaboratory = await forkedNode.laboratory;
+      const targetStore = await forkedLaboratory.snapshotStore;
+
+      await sourceStore.fork(targetStore);
       return forkedNode;
     } catch (error) {
       await forkedNode.stop();
@@ -489,9 +521,10 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     if (this.#stopPromise !== undefined) {
       return Promise.reject(new Error('the broker has been stopped; start another one'));
     }
-    this.#restartPromise ??= this.#stopAndStart(options).finally(
-      () => (this.#restartPromise = undefined),
-    );
+
+    this.#restartPromise ??= this.#stopAndStart(options).finally(() => {
+      this.#restartPromise = undefined;
+    });
     return this.#restartPromise;
   }
 
@@ -500,21 +533,26 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       this.laboratory,
       import('./laboratory/same-ports.ts'),
     ]);
+
     const previousBroker = this.runningBroker;
     if (!this.#isDown) await this.#stopRunning();
     if (this.#stopPromise !== undefined) return;
+
     // A call of `stop` ends the pause.
     const restartPause = startDelay(new NodeClock(), pauseMs);
     this.#endPause = restartPause.end;
     await restartPause.promise;
     if (this.#stopPromise !== undefined) return;
+
     this.runningBroker = await this.#assembleBroker([
       pinListenerPorts(this.settings, previousBroker.listeners),
     ]);
+
     for (const [faults, detachFaults] of this.#detachByFaults) {
       detachFaults();
       this.#detachByFaults.set(faults, faults.holdIn(this.runningBroker));
     }
+
     await laboratory.restarted();
     this.#isDown = false;
   }
@@ -532,9 +570,11 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   async #shutDown(): Promise<void> {
     this.#endPause();
     await this.#restartPromise?.catch(() => undefined);
+
     try {
       await closeHttpServers(this.#servers);
-      await (await this.#laboratory)?.close();
+      const laboratory = await this.#laboratory;
+      await laboratory?.close();
       if (!this.#isDown) await this.#stopRunning();
     } finally {
       await this.#removeData();

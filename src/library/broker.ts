@@ -67,12 +67,13 @@ export class Broker extends TestKafka {
       process.env,
       parsedOptions.world?.files ?? new NodeFiles(),
     );
+
     const defaultRegistryConfig = options.schemaRegistry === false ? undefined : { port: 0 };
     if (externalKafkaAddress === '') {
-      return Broker.startFrom(
-        await withProfile({ ...parsedOptions, sources }, defaultRegistryConfig),
-      );
+      const brokerSources = await withProfile({ ...parsedOptions, sources }, defaultRegistryConfig);
+      return Broker.startFrom(brokerSources);
     }
+
     const { createExternalKafkaTarget } = await import('./other-kafka/stand-in.ts');
     return new Broker(
       await createExternalKafkaTarget(externalKafkaAddress, { ...parsedOptions, sources }),
@@ -80,7 +81,8 @@ export class Broker extends TestKafka {
   }
 
   static async startFrom(options: BrokerSources): Promise<Broker> {
-    return new Broker(await BrokerNode.start(await withProfile(options)));
+    const sources = await withProfile(options);
+    return new Broker(await BrokerNode.start(sources));
   }
 
   get nodeId(): number {

@@ -53,8 +53,10 @@ export class Cluster extends TestKafka {
    */
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
     if (process.env['BLUMFELD_KAFKA']?.trim()) {
-      throw new (await import('../other-kafka/needs-blumfeld.ts')).NeedsBlumfeld('a cluster');
+      const { NeedsBlumfeld } = await import('../other-kafka/needs-blumfeld.ts');
+      throw new NeedsBlumfeld('a cluster');
     }
+
     // A single broker does not need this code.
     const { startCluster } = await import('./cluster/cluster-start.ts');
     return new Cluster(await startCluster(options));
@@ -103,10 +105,12 @@ export class Cluster extends TestKafka {
   /** Leader, replicas and in-sync replicas of the partition. */
   partition(topic: string, partition: number): PartitionState {
     checkArguments('partition', topic, partition);
+
     const partitionImage = this.#runningCluster.services.image.partition(topic, partition);
     if (partitionImage === undefined) {
       throw new Error(`there is no partition ${formatPartitionName(topic, partition)}`);
     }
+
     const { leader, replicas, isr } = partitionImage;
     return {
       leader: leader === NO_LEADER ? undefined : leader,
@@ -120,7 +124,8 @@ export class Cluster extends TestKafka {
    * majority of them runs.
    */
   async activeController(): Promise<ClusterBroker> {
-    return this.#runningCluster.getNode((await this.#runningCluster.activeController()).nodeId);
+    const { nodeId } = await this.#runningCluster.activeController();
+    return this.#runningCluster.getNode(nodeId);
   }
 
   /**

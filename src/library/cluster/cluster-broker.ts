@@ -88,7 +88,7 @@ export class ClusterBroker {
     return this.#incarnation?.world.isBusy === true;
   }
 
-  /** @internal Works like `timed` of `Broker`; undefined while the node does not run. */
+  /** @internal The parts of the running broker; undefined while the node does not run. */
   get timed(): Broker['timed'] | undefined {
     return this.#incarnation?.broker?.timed;
   }
@@ -131,8 +131,10 @@ export class ClusterBroker {
   stop(): Promise<void> {
     // Nothing else ends the wait for a leader.
     if (this.#isWaitingVoter) return this.kill();
+
     const incarnation = this.#incarnation;
     if (incarnation?.broker === undefined) return this.#stopPromise;
+
     const { broker, world } = incarnation;
     incarnation.broker = undefined;
     this.#stopPromise = this.#options.advanceClockDuring(
@@ -147,6 +149,7 @@ export class ClusterBroker {
   kill(): Promise<void> {
     const incarnation = this.#incarnation;
     if (incarnation === undefined) return this.#stopPromise;
+
     incarnation.broker = undefined;
     incarnation.isStarting = false;
     this.#stopPromise = incarnation.world.kill();
@@ -173,6 +176,7 @@ export class ClusterBroker {
     const incarnation = this.#createIncarnation();
     const startPromise = this.#start(incarnation);
     if (isMajorityRunning === undefined) return startPromise;
+
     let isAwaited = true;
     startPromise.catch((error: unknown) => {
       if (isAwaited || incarnation.world.isKilled) return;
@@ -181,10 +185,14 @@ export class ClusterBroker {
         'BlumfeldWarning',
       );
     });
+
+    // Without a majority, the start cannot finish. Waiting for it would keep the caller from
+    // restarting the other controllers.
     const realClock = new NodeClock();
     while (incarnation.isStarting && (!incarnation.world.isListening || isMajorityRunning())) {
       await sleep(realClock, POLL_INTERVAL_MS);
     }
+
     isAwaited = !incarnation.isStarting;
     if (isAwaited) await startPromise;
   }
@@ -207,10 +215,13 @@ export class ClusterBroker {
       if (broker === undefined || incarnation.world.isKilled) {
         throw new Error(`node ${this.id} was killed while it started`);
       }
+
       this.#detachFaults();
       this.#detachFaults = broker.hold(this.#options.faults);
+
       // The first listener is for clients. Further listeners may be for connections between nodes.
-      [this.#address = this.#address] = broker.bootstrapServers.split(',');
+      const [clientAddress] = broker.bootstrapServers.split(',');
+      this.#address = clientAddress ?? this.#address;
       incarnation.broker = broker;
     } finally {
       incarnation.isStarting = false;
@@ -220,11 +231,20 @@ export class ClusterBroker {
   #startBroker(world: KillableWorld): Promise<Broker> {
     const { log, ...sources } = this.#options.buildSources(this.#address);
     const logUntilKilled = log && {
-      error: (...args: Parameters<typeof log.error>) => void (world.isKilled || log.error(...args)),
-      warn: (...args: Parameters<typeof log.warn>) => void (world.isKilled || log.warn(...args)),
-      info: (...args: Parameters<typeof log.info>) => void (world.isKilled || log.info(...args)),
-      debug: (...args: Parameters<typeof log.debug>) => void (world.isKilled || log.debug(...args)),
+      error: (...args: Parameters<typeof log.error>) => {
+        if (!world.isKilled) log.error(...args);
+      },
+      warn: (...args: Parameters<typeof log.warn>) => {
+        if (!world.isKilled) log.warn(...args);
+      },
+      info: (...args: Parameters<typeof log.info>) => {
+        if (!world.isKilled) log.info(...args);
+      },
+      debug: (...args: Parameters<typeof log.debug>) => {
+        if (!world.isKilled) log.debug(...args);
+      },
     };
+
     return Broker.startFrom({
       ...sources,
       ...(logUntilKilled === undefined ? {} : { log: logUntilKilled }),

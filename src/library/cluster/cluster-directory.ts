@@ -38,6 +38,7 @@ export async function inspectClusterDirectory(
       `${path} holds the data of a single broker, not of a cluster; name another directory`,
     );
   }
+
   const folders = files
     .list(path)
     .filter(({ directory, name }) => directory && name !== FAULT_COUNTERS_FOLDER);
@@ -49,9 +50,11 @@ export async function inspectClusterDirectory(
       `${path} contains ${unexpectedFolder.name}, which is not a node of a cluster; name an empty directory`,
     );
   }
+
   for (const directoryPath of [path, ...folders.map(({ name }) => `${path}/${name}`)]) {
     if (await isDirectoryLocked(files, directoryPath)) throw createInUseError(path);
   }
+
   const nodeIds = folders.map(({ name }) => Number(name.split('-')[1] ?? FIRST_CONTROLLER_ID));
   const storedBrokerCount = Math.max(0, ...nodeIds.filter((id) => !isController(id)));
   if (storedBrokerCount > brokers) {
@@ -59,6 +62,7 @@ export async function inspectClusterDirectory(
       `${path} holds a cluster of ${storedBrokerCount} brokers, not of ${brokers}; start ${storedBrokerCount}, or name another directory`,
     );
   }
+
   const isFormatted = (id: number): boolean =>
     files.stat(`${path}/${getNodeFolderName(id)}/${META_PROPERTIES_FILE}`) !== undefined;
   const formattedControllerIds = nodeIds.filter((id) => isController(id) && isFormatted(id));
@@ -66,12 +70,11 @@ export async function inspectClusterDirectory(
   if (firstFormattedId !== undefined) {
     checkControllers(files, path, nodeIds.filter(isController), counts);
   }
+
   // A majority without data would elect a leader that has no metadata.
-  if (
-    storedBrokerCount > 0 &&
-    isFormatted(storedBrokerCount) &&
-    2 * formattedControllerIds.length <= counts.controllers
-  ) {
+  const hasBrokerData = storedBrokerCount > 0 && isFormatted(storedBrokerCount);
+  const hasFormattedMajority = 2 * formattedControllerIds.length > counts.controllers;
+  if (hasBrokerData && !hasFormattedMajority) {
     const missingFolders = listControllerIds(counts).flatMap((id) =>
       formattedControllerIds.includes(id) ? [] : [`${path}/${getNodeFolderName(id)}`],
     );
@@ -81,6 +84,7 @@ export async function inspectClusterDirectory(
       `${path} holds brokers without ${missingDescription}; restore ${missingFolders.join(', ')}, or name another directory`,
     );
   }
+
   if (firstFormattedId === undefined) return undefined;
   await files.removeLater(`${path}/${FAULT_COUNTERS_FOLDER}`);
   return readMetaProperties(files, `${path}/${getNodeFolderName(firstFormattedId)}`)?.clusterId;
@@ -103,8 +107,10 @@ function checkControllers(
   );
   const storedControllerCount = Math.max(...controllerIds, ...voterIds) - FIRST_CONTROLLER_ID + 1;
   if (storedControllerCount === controllers) return;
+
+  const noun = storedControllerCount === 1 ? 'controller' : 'controllers';
   throw new SettingsError(
-    `${path} holds a cluster with ${storedControllerCount} ${storedControllerCount === 1 ? 'controller' : 'controllers'}, not with ${controllers}, ` +
+    `${path} holds a cluster with ${storedControllerCount} ${noun}, not with ${controllers}, ` +
       `and this number cannot change; start ${storedControllerCount}, or name another directory`,
   );
 }

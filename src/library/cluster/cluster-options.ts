@@ -68,17 +68,16 @@ export function parseClusterOptions(options: ClusterOptions): ClusterSources {
       `Cluster.start takes an object such as { brokers: 3 }, not ${describeOptionValue(options)}`,
     );
   }
+
   const warnings: string[] = [];
-  const {
-    brokers = 3,
-    controllers = 1,
-    ...brokerOptions
-  } = validateOptions(
+  const validOptions = validateOptions(
     'Cluster.start',
     options,
     CLUSTER_OPTION_VALIDATORS,
     warnings,
   ) as ClusterOptions;
+  const { brokers = 3, controllers = 1, ...brokerOptions } = validOptions;
   rejectPerNodeSettings(Object.keys(brokerOptions.settings ?? {}), 'settings');
+
   return { brokers, controllers, sharedSources: parseBrokerOptions(brokerOptions, warnings) };
 }

@@ -21,6 +21,7 @@ export async function reserveFreePort(network: Network, host: string): Promise<L
       // The port is in use, or reserved by the system.
     }
   }
+
   return network.listen(host, 0, (connection) => connection.destroy());
 }
 

@@ -27,7 +27,8 @@ async function findResponsibleLaboratories(
   brokers: readonly ClusterBroker[],
   question: Question,
 ): Promise<readonly [Laboratory, ...Laboratory[]]> {
-  const [firstLaboratory, ...otherLaboratories] = (await getRunningLaboratories(brokers)).filter(
+  const runningLaboratories = await getRunningLaboratories(brokers);
+  const [firstLaboratory, ...otherLaboratories] = runningLaboratories.filter(
     ({ services }) => !isCoordinatedByOtherBroker(question, services),
   );
   if (firstLaboratory === undefined) {
@@ -36,6 +37,7 @@ async function findResponsibleLaboratories(
       'the broker that coordinates it does not run; call its restart()',
     );
   }
+
   return [firstLaboratory, ...otherLaboratories];
 }
 
@@ -51,16 +53,16 @@ export async function explainCluster(
   const responsibleLaboratories = await findResponsibleLaboratories(brokers, question);
   const queriedLaboratories =
     question.topic === undefined ? responsibleLaboratories.slice(0, 1) : responsibleLaboratories;
-  const otherLaboratories = (await getRunningLaboratories(brokers)).filter(
+  const runningLaboratories = await getRunningLaboratories(brokers);
+  const otherLaboratories = runningLaboratories.filter(
     (laboratory) => !queriedLaboratories.includes(laboratory),
   );
+
   const explanations = await Promise.all(
     queriedLaboratories.map((laboratory) => laboratory.explain(question)),
   );
-  return mergeExplanations([
-    ...(await Promise.all(
-      otherLaboratories.map(({ running }) => explainErrors(question, running)),
-    )),
-    ...explanations,
-  ]);
+  const errorExplanations = await Promise.all(
+    otherLaboratories.map(({ running }) => explainErrors(question, running)),
+  );
+  return mergeExplanations([...errorExplanations, ...explanations]);
 }

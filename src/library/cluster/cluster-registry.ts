@@ -14,6 +14,7 @@ export async function openClusterRegistry(
   brokers: readonly ClusterBroker[],
 ): Promise<EmbeddedRegistry | undefined> {
   if (schemaRegistry === undefined) return undefined;
+
   let hostBroker: ClusterBroker | undefined;
   const getRegistryHost = (): RegistryHost => {
     if (hostBroker?.registryHost === undefined) {
@@ -24,6 +25,7 @@ export async function openClusterRegistry(
     }
     return hostBroker.registryHost;
   };
+
   const clock = new NodeClock();
   return openEmbeddedRegistry(schemaRegistry, {
     clock,

@@ -51,24 +51,22 @@ export async function createClusterSecurity(
       `${NODE_USER} is the super user that the nodes of a cluster log in as; choose another name`,
     );
   }
+
   const hosts = new Set([...listLocalHosts(isWildcard(host)), ...(isWildcard(host) ? [] : [host])]);
   // Clients check certificates by the machine's clock, even if the cluster has a virtual one.
   const now = new NodeClock().now();
   const certificates =
     tls === undefined ? undefined : await loadOrCreateCertificates(files, folder, [...hosts], now);
+
   const autoSecurity = { certificates, users: new Map(Object.entries(users)) };
   const password = random.bytes(PASSWORD_BYTES).toString('base64url');
   return {
     certificates,
     buildSettings: (nodeSettings) => {
       const clientSecuritySettings = buildSecurityOverrides(nodeSettings, autoSecurity);
-      return new Map([
-        ...clientSecuritySettings,
-        ...generateInterNodeSettings(
-          new Map([...nodeSettings, ...clientSecuritySettings]),
-          password,
-        ),
-      ]);
+      const securedSettings = new Map([...nodeSettings, ...clientSecuritySettings]);
+      const interNodeSettings = generateInterNodeSettings(securedSettings, password);
+      return new Map([...clientSecuritySettings, ...interNodeSettings]);
     },
   };
 }
@@ -85,11 +83,15 @@ function* generateInterNodeSettings(
   yield ['listener.security.protocol.map', protocolMappings.join(',')];
   yield ['sasl.mechanism.controller.protocol', 'PLAIN'];
   yield* generateLoginSettings('CONTROLLER', password);
+
   if (nodeSettings.get('authorizer.class.name')) {
     const superUsers = nodeSettings.get('super.users') ?? '';
-    yield ['super.users', `${superUsers}${superUsers === '' ? '' : ';'}User:${NODE_USER}`];
+    const separator = superUsers === '' ? '' : ';';
+    yield ['super.users', `${superUsers}${separator}User:${NODE_USER}`];
   }
+
   if (nodeSettings.get('process.roles') !== 'broker') return;
+
   yield ['inter.broker.listener.name', INTER_NODE_LISTENER_NAME];
   yield ['sasl.mechanism.inter.broker.protocol', 'PLAIN'];
   for (const name of ['listeners', 'advertised.listeners']) {
@@ -108,6 +110,7 @@ function* generateLoginSettings(
     ['password', password] as const,
     ...toUserOptions([[NODE_USER, password]]),
   ];
+
   yield [`${prefix}.sasl.enabled.mechanisms`, 'PLAIN'];
   yield [`${prefix}.plain.sasl.jaas.config`, formatJaasConfig(LOGIN_MODULES.PLAIN, options)];
 }

@@ -107,6 +107,7 @@ export function buildClusterDefaults({
           ['broker.session.timeout.ms', String(sessionTimeoutMs)],
           ['broker.heartbeat.interval.ms', String(sessionTimeoutMs / 5)],
         ] as const);
+
   return new Map([
     ['default.replication.factor', replicas],
     ['offsets.topic.replication.factor', replicas],
@@ -144,12 +145,9 @@ function buildQuorumSettings(
 ): readonly (readonly [string, string])[] {
   if (!isController(id)) return [['controller.quorum.bootstrap.servers', controllers.join()]];
   if (controllers.length === 1) return [];
-  return [
-    [
-      'controller.quorum.voters',
-      controllers.map((address, i) => `${FIRST_CONTROLLER_ID + i}@${address}`).join(),
-    ],
-  ];
+
+  const voters = controllers.map((address, i) => `${FIRST_CONTROLLER_ID + i}@${address}`);
+  return [['controller.quorum.voters', voters.join()]];
 }
 
 /** Lists the node ids of a cluster, for error messages. */

@@ -59,6 +59,7 @@ import {
   describeNodeIds,
 } from './cluster-settings.ts';
 import { openClusterRegistry } from './cluster-registry.ts';
+import type { ClusterSecurity } from './cluster-security.ts';
 import type { EmbeddedRegistry } from '../registry/own-registry.ts';
 import { createInProcessActors, openControlServer } from '../laboratory/control.ts';
 import type { ControlConfig, ControlServer } from '../laboratory/control-config.ts';
@@ -118,9 +119,11 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     sharedSources: { tls, users, ...sharedSources },
   } = sources;
   const { control, schemaRegistry: _registry, ...nodeSources } = sharedSources;
+
   const nodes: ClusterBroker[] = [];
   const connectionTracker = new InterNodeTrafficTracker();
   const faults = new Faults();
+
   const isBusy = (): boolean => !connectionTracker.isIdle || nodes.some((node) => node.isBusy);
   const virtualClock =
     sharedSources.clock === undefined
@@ -130,6 +133,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
   const time = createClusterTestClock(clock, () =>
     nodes.flatMap(({ timed: runningBroker }) => runningBroker ?? []),
   );
+
   const random = new NodeRandom();
   const files = sharedSources.dataDir === undefined ? new NodeUnsyncedFiles() : new NodeFiles();
   const directory = resolveClusterDirectory(
@@ -137,10 +141,12 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     random.bytes(8).toString('hex'),
     files,
   );
+
   const clusterId =
     (await inspectClusterDirectory(files, directory.path, sources)) ??
     sharedSources.clusterId ??
     randomUuid(random);
+
   const world = {
     clock,
     files,
@@ -148,6 +154,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     random,
     threads: workerThreads(),
   };
+
   const sessionTimeoutMs = sharedSources.likeProduction === true ? undefined : SESSION_TIMEOUT_MS;
   const defaults = {
     origin: 'default',
@@ -159,17 +166,21 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     sharedSources.sources,
   ].flat();
   const commonSettings = new Map(commonSources.flatMap(({ values }) => [...values]));
-  const security = isSecured({ tls, users }, commonSettings)
-    ? await (await import('./cluster-security.ts')).createClusterSecurity(
-        { tls, users },
-        { files, random, folder: directory.path, host: HOST },
-      )
-    : undefined;
+
+  let security: ClusterSecurity | undefined;
+  if (isSecured({ tls, users }, commonSettings)) {
+    const { createClusterSecurity } = await import('./cluster-security.ts');
+    const location = { files, random, folder: directory.path, host: HOST };
+    security = await createClusterSecurity({ tls, users }, location);
+  }
+
   const hasVoters = sources.controllers > 1;
   const voterPorts = hasVoters ? await findFreePorts(world.network, HOST, sources.controllers) : [];
   let hasStarted = false;
+
   const createNode = (id: number): ClusterBroker => {
-    const dataDir = directory.folder(getNodeFolderName(id));
+    const dataDir = directory.reserveFolder(getNodeFolderName(id));
+
     const buildNodeSource = (address: string): SettingsSource => {
       const addresses = controllers.map(({ bootstrapServers }) => bootstrapServers);
       const values = buildNodeSettings(id, address, addresses);
@@ -177,6 +188,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
         security?.buildSettings(new Map([...commonSettings, ...values])) ?? [];
       return { origin: 'cluster', values: new Map([...values, ...securitySettings]) };
     };
+
     const buildSources = (address: string): BrokerSources => ({
       ...nodeSources,
       clusterId,
@@ -186,14 +198,16 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
       brokersOfCluster: hasStarted ? 0 : brokerCount,
       sources: [...commonSources, buildNodeSource(address)],
     });
+
     const advanceClockDuring = <T>(work: Promise<T>): Promise<T> =>
       virtualClock?.advanceUntilSettled(work) ?? work;
     const isVoter = hasVoters && isController(id);
+    const port = isVoter ? voterPorts[id - FIRST_CONTROLLER_ID] : 0;
     const newNode = new ClusterBroker({
       id,
       world,
       connectionTracker,
-      address: `${HOST}:${isVoter ? voterPorts[id - FIRST_CONTROLLER_ID] : 0}`,
+      address: `${HOST}:${port}`,
       isMajorityRunning: isVoter ? () => isMajorityRunning(controllers) : undefined,
       faults,
       time,
@@ -203,8 +217,10 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     nodes.push(newNode);
     return newNode;
   };
+
   const controllers: readonly ClusterBroker[] = listControllerIds(sources).map(createNode);
   const brokers = listBrokerIds(sources).map(createNode);
+
   const { path: dataDir, remove } = directory;
   const { certificates } = security ?? {};
   const components = {
@@ -221,6 +237,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     remove,
   };
   const cluster = new RunningCluster(components);
+
   try {
     if (control !== undefined) {
       cluster.control = await openControlServer(control, {
@@ -238,10 +255,12 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
         getAccessSettings: () => ({ isSecured: security !== undefined, names: [] }),
       });
     }
+
     for (const nodeGroup of [controllers, brokers]) {
       await Promise.all(nodeGroup.map((node) => node.start()));
     }
     hasStarted = true;
+
     const topics =
       sharedSources.imitation?.mergeTopics(sharedSources.topics) ?? sharedSources.topics;
     const resumeCallbacks = brokers.map(({ timed: runningBroker }) =>
@@ -250,6 +269,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     await cluster.advanceClockDuring(createTopics(cluster.services.controller, topics));
     for (const { name } of topics) await cluster.waitForTopicLeaders(name);
     await cluster.waitForReplication();
+
     cluster.registry = await openClusterRegistry(sharedSources, brokers);
     await cluster.registerSchemas();
     for (const resume of resumeCallbacks) resume?.();
@@ -265,25 +285,27 @@ function resolveClusterDirectory(dataDir: string | undefined, name: string, file
   if (dataDir !== undefined) {
     return {
       path: dataDir,
-      folder: (folder: string) => `${dataDir}/${folder}`,
+      reserveFolder: (folder: string) => `${dataDir}/${folder}`,
       remove: () => Promise.resolve(),
     };
   }
+
   const root = `blumfeld-${name}`;
-  const paths = [reserveTemporaryPath(root), reserveTemporaryPath(`${root}${SNAPSHOTS_SUFFIX}`)];
-  const path = paths[0] as string;
+  const path = reserveTemporaryPath(root);
+  const snapshotsPath = reserveTemporaryPath(`${root}${SNAPSHOTS_SUFFIX}`);
+  const nodePaths: string[] = [];
+
   return {
     path,
-    folder: (folder: string) => {
+    reserveFolder: (folder: string) => {
       const fullPath = reserveTemporaryPath(`${root}/${folder}`);
-      paths.push(fullPath);
+      nodePaths.push(fullPath);
       return fullPath;
     },
     remove: async () => {
-      for (const temporaryDir of paths.slice(0, 2)) {
-        await removeTemporaryDirectory(files, temporaryDir);
-      }
-      for (const temporaryDir of paths.slice(2)) untrackTemporaryPath(temporaryDir);
+      await removeTemporaryDirectory(files, path);
+      await removeTemporaryDirectory(files, snapshotsPath);
+      for (const nodePath of nodePaths) untrackTemporaryPath(nodePath);
     },
   };
 }
@@ -300,6 +322,7 @@ function isReplicating(
     [...topic.partitions.values()].some(({ index, replicas, isr }) => {
       const partition = partitions.find(topic.name, index);
       if (partition?.isLeader !== true) return false;
+
       const lacksFollower = replicas.some((id) => runningIds.includes(id) && !isr.includes(id));
       return lacksFollower || partition.highWatermark < partition.log.logEndOffset;
     }),
@@ -346,17 +369,22 @@ export class RunningCluster implements Restorable {
     const snapshotStore = await this.#openSnapshotStore();
     await this.advanceClockDuring(snapshotStore.reset());
     await this.registerSchemas();
+
     this.components.faults.clear();
     this.components.time.reset();
-    await (await this.#forks)?.stopAll();
+    const forks = await this.#forks;
+    await forks?.stopAll();
   }
 
   async clear(): Promise<void> {
     // Faults could keep the followers from replicating the deletion.
     this.components.faults.clear();
-    await this.advanceClockDuring((await this.#openSnapshotStore()).clear());
+    const snapshotStore = await this.#openSnapshotStore();
+    await this.advanceClockDuring(snapshotStore.clear());
+
     this.components.time.reset();
-    await (await this.#forks)?.stopAll();
+    const forks = await this.#forks;
+    await forks?.stopAll();
   }
 
   async stopNode(
@@ -371,6 +399,7 @@ export class RunningCluster implements Restorable {
     const node = this.getNode(nodeId);
     if (node.isRunning) {
       await this.stopNode(nodeId, { kill });
+
       const restartPause = startDelay(
         this.#realClock,
         this.#stopController.signal.aborted ? 0 : pauseMs,
@@ -379,6 +408,7 @@ export class RunningCluster implements Restorable {
       await restartPause.promise;
       this.#pauses.delete(restartPause);
     }
+
     if (this.#stopController.signal.aborted) {
       throw new Refusal('unavailable', 'the cluster is stopping');
     }
@@ -400,6 +430,7 @@ export class RunningCluster implements Restorable {
     const readyServices = [...controllers, ...brokers].flatMap((node) =>
       node.isReady ? [node.services] : [],
     );
+
     const [newestServices] = readyServices.sort(
       (a, b) => b.controller.appliedOffset - a.controller.appliedOffset,
     );
@@ -420,15 +451,18 @@ export class RunningCluster implements Restorable {
         activeEpoch,
       };
     });
+
     return Promise.resolve(toControllerStates(reports));
   }
 
   async activeController(): Promise<ControllerState> {
     // A virtual clock advances only if there is an election to wait for.
-    const activeState = (await this.controllers()).find(({ isActive }) => isActive);
-    return (
-      activeState ??
-      this.advanceClockDuring(waitForActiveController(() => this.controllers(), this.#realClock))
+    const states = await this.controllers();
+    const activeState = states.find(({ isActive }) => isActive);
+    if (activeState !== undefined) return activeState;
+
+    return this.advanceClockDuring(
+      waitForActiveController(() => this.controllers(), this.#realClock),
     );
   }
 
@@ -449,6 +483,7 @@ export class RunningCluster implements Restorable {
         port: 0,
         token: this.control?.token,
       };
+
       return new ForksClass(async () => {
         const fork = await this.fork({}, control);
         const bootstrapServers = fork.components.brokers
@@ -472,17 +507,18 @@ export class RunningCluster implements Restorable {
     const { buildClusterForkSources } = await import('../laboratory/fork.ts');
     const { sources, clock } = this.components;
     const forkSources = buildClusterForkSources(sources, clock, options);
+
     const forkedCluster = await startClusterFromSources(
       control === undefined
         ? forkSources
         : { ...forkSources, sharedSources: { ...forkSources.sharedSources, control } },
     );
+
     try {
-      await this.advanceClockDuring(
-        forkedCluster.advanceClockDuring(
-          (await this.#openSnapshotStore()).fork(await forkedCluster.#openSnapshotStore()),
-        ),
-      );
+      const sourceStore = await this.#openSnapshotStore();
+      const targetStore = await forkedCluster.#openSnapshotStore();
+      const copyPromise = sourceStore.fork(targetStore);
+      await this.advanceClockDuring(forkedCluster.advanceClockDuring(copyPromise));
       return forkedCluster;
     } catch (error) {
       await forkedCluster.stop();
@@ -494,12 +530,14 @@ export class RunningCluster implements Restorable {
     this.#snapshotStore ??= import('../../lab/snapshots/snapshots.ts').then(
       ({ Snapshots: SnapshotsClass }) => {
         const { dataDir, files, controllers, brokers } = this.components;
+
         const getNodeSnapshots = async (nodes: readonly ClusterBroker[]) =>
           Promise.all(
             nodes.flatMap(
               ({ laboratory }) => laboratory?.then(({ nodeSnapshots }) => nodeSnapshots) ?? [],
             ),
           );
+
         return new SnapshotsClass(files, [dataDir], async () => {
           const { nodeId } = await this.activeController();
           const runningControllers = await getNodeSnapshots(controllers);
@@ -507,6 +545,7 @@ export class RunningCluster implements Restorable {
           if (controller === undefined) {
             throw new Refusal('conflict', `controller ${nodeId} has just stopped; try again`);
           }
+
           return {
             controller,
             standbys: runningControllers.filter((node) => node !== controller),
@@ -541,9 +580,11 @@ export class RunningCluster implements Restorable {
     ]);
     const [{ kafka, services }] = await getRunningLaboratories(this.components.brokers);
     if (this.components.controllers.length > 1) await this.activeController();
+
     // A client may have created the topic through another broker.
     await this.advanceClockDuring(Promise.resolve(waitForMetadataCatchUp(services)));
-    await this.waitForTopicLeaders(await this.advanceClockDuring(move(admin, kafka)));
+    const topic = await this.advanceClockDuring(move(admin, kafka));
+    await this.waitForTopicLeaders(topic);
   }
 
   /**
@@ -562,6 +603,7 @@ export class RunningCluster implements Restorable {
     const { clock, brokers } = this.components;
     const deadline = clock.monotonic() + REPLICATION_TIMEOUT_MS;
     const ids = brokers.map(({ id }) => id);
+
     while (brokers.some((broker) => isReplicating(broker, ids))) {
       if (clock.monotonic() >= deadline) {
         return this.services.loggers
@@ -582,10 +624,13 @@ export class RunningCluster implements Restorable {
   #areLeadersPropagated(name: string): boolean {
     const { controllers, brokers } = this.components;
     if (!isMajorityRunning(controllers)) return true;
+
     const latestTopic = this.services.image.topicsByName.get(name);
     if (latestTopic === undefined) return true;
+
     return brokers.every((broker) => {
       if (!broker.isRunning) return true;
+
       const { image, partitions } = broker.services;
       return [...latestTopic.partitions.values()].every(
         ({ index, leader, replicas, partitionEpoch }) => {
@@ -602,10 +647,14 @@ export class RunningCluster implements Restorable {
   async stop(): Promise<void> {
     this.#stopController.abort();
     for (const { end } of this.#pauses) end();
+
     try {
       await this.control?.close();
       await this.registry?.close();
-      await (await this.#forks)?.close();
+      const forks = await this.#forks;
+      await forks?.close();
+
+      // The brokers stop first, because their controlled shutdown needs an active controller.
       for (const nodeGroup of [this.components.brokers, this.components.controllers]) {
         await Promise.all(nodeGroup.map((node) => node.stop()));
       }

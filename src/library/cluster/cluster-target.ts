@@ -14,42 +14,50 @@ const importClusterQueries = () => import('./cluster-queries.ts');
 export function createClusterTarget(cluster: TargetCluster): TestTarget {
   const { brokers, faults, time } = cluster.components;
   let stopPromise: Promise<void> | undefined;
+
   const listLaboratories = () => brokers.flatMap(({ laboratory }) => laboratory ?? []);
   const waitUntilSettled = async (topic?: string): Promise<void> => {
     const [firstLaboratory, ...otherLaboratories] = await Promise.all(listLaboratories());
     emitBlumfeldWarning(await firstLaboratory?.settle(topic, otherLaboratories));
   };
+
   const inProcessTarget: InProcessTarget = {
-    requests: async (filter) =>
-      (await Promise.all(brokers.map((broker) => broker.requests(filter))))
-        .flat()
-        .sort((a, b) => a.timeMs - b.timeMs),
-    findCoordinator: async (groupId) =>
-      (await importClusterQueries()).findCoordinatorLaboratory(brokers, groupId),
+    requests: async (filter) => {
+      const requestsByBroker = await Promise.all(brokers.map((broker) => broker.requests(filter)));
+      return requestsByBroker.flat().sort((a, b) => a.timeMs - b.timeMs);
+    },
+    findCoordinator: async (groupId) => {
+      const { findCoordinatorLaboratory } = await importClusterQueries();
+      return findCoordinatorLaboratory(brokers, groupId);
+    },
     getSnapshotStore: () => cluster.snapshotStore,
   };
+
   return {
     faults,
     time,
     settle: waitUntilSettled,
     requireInProcess: () => inProcessTarget,
     listRunningBrokers: () => brokers.flatMap(({ timed: runningBroker }) => runningBroker ?? []),
-    getDataSource: async () =>
-      (await importClusterQueries())
-        .getRunningLaboratories(brokers)
-        .then(() => cluster.getDataSource()),
+    getDataSource: async () => {
+      const { getRunningLaboratories } = await importClusterQueries();
+      // This rejects if no broker runs.
+      return getRunningLaboratories(brokers).then(() => cluster.getDataSource());
+    },
     explain: (question) =>
-      waitUntilSettled(question.topic).then(async () =>
-        (await importClusterQueries()).explainCluster(brokers, question),
-      ),
-    report: async (options) =>
-      (await import('../../lab/report.ts')).buildBrokersReport(
-        listLaboratories(),
-        options,
-        faults.list(),
-      ),
+      waitUntilSettled(question.topic).then(async () => {
+        const { explainCluster } = await importClusterQueries();
+        return explainCluster(brokers, question);
+      }),
+    report: async (options) => {
+      const { buildBrokersReport } = await import('../../lab/report.ts');
+      return buildBrokersReport(listLaboratories(), options, faults.list());
+    },
     reset: () => cluster.reset(),
     clear: () => waitUntilSettled().then(() => cluster.clear()),
-    stop: () => (stopPromise ??= cluster.stop()),
+    stop: () => {
+      stopPromise ??= cluster.stop();
+      return stopPromise;
+    },
   };
 }

@@ -22,8 +22,10 @@ export const isVirtualClockOption = (option: unknown): boolean =>
 /** Start time of a virtual clock, in milliseconds. */
 function parseVirtualStartMs(option: unknown): number | undefined {
   if (typeof option !== 'object' || option === null || !('virtual' in option)) return undefined;
+
   const { virtual: startTime } = option;
-  const startMs =
-    typeof startTime === 'number' || typeof startTime === 'object' ? Number(startTime ?? NaN) : NaN;
+  if (typeof startTime !== 'number' && typeof startTime !== 'object') return undefined;
+
+  const startMs = Number(startTime ?? NaN);
   return Number.isFinite(startMs) ? startMs : undefined;
 }

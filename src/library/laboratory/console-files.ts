@@ -10,24 +10,25 @@ const CANDIDATE_FOLDERS = ['console', 'bin/console'];
 export function createConsoleFileReader(): ConsoleFileReader {
   const files = new NodeFiles();
   const folder = findConsoleFolder(files, dirname(fileURLToPath(import.meta.url)));
+
   return (name) => {
-    const path = join(folder ?? '', name);
-    return folder === undefined || files.stat(path) === undefined
-      ? undefined
-      : files.readFile(path).toString();
+    if (folder === undefined) return undefined;
+
+    const path = join(folder, name);
+    return files.stat(path) === undefined ? undefined : files.readFile(path).toString();
   };
 }
 
 function findConsoleFolder(files: NodeFiles, startDirectory: string): string | undefined {
-  for (
-    let ancestor = startDirectory;
-    ancestor !== dirname(ancestor);
-    ancestor = dirname(ancestor)
-  ) {
+  let ancestor = startDirectory;
+  while (ancestor !== dirname(ancestor)) {
     const consoleFolder = CANDIDATE_FOLDERS.map((folder) => join(ancestor, folder)).find(
       (path) => files.stat(join(path, 'index.html')) !== undefined,
     );
     if (consoleFolder !== undefined) return consoleFolder;
+
+    ancestor = dirname(ancestor);
   }
+
   return undefined;
 }

@@ -26,7 +26,7 @@ export interface BrokerControlTarget extends ControlTargetBase {
   readonly getEmbeddedRegistryClient?: () => Promise<SchemaRegistry | undefined>;
 }
 
-/** Clusters of other brokers. `handlerOf` is called with the first request. */
+/** Clusters of other brokers. The handler is created with the first request. */
 export interface ExternalControlTarget extends ControlTargetBase {
   handlerOf(commonOptions: SharedControlOptions): Promise<HttpHandler>;
 }
@@ -43,6 +43,7 @@ export async function createControlRequestHandler(
       import('../version.ts'),
       import('./console-files.ts'),
     ]);
+
   const { isSecured, names: advertisedHostNames } = target.getAccessSettings();
   const commonOptions: SharedControlOptions = {
     access: {
@@ -57,6 +58,7 @@ export async function createControlRequestHandler(
     log: target.log,
   };
   if ('handlerOf' in target) return target.handlerOf(commonOptions);
+
   const registry =
     schemaRegistry === undefined
       ? await target.getEmbeddedRegistryClient?.()
@@ -87,6 +89,7 @@ export async function createRegistryClient(
     import('../../world/node-clock.ts'),
     import('../../world/node-random.ts'),
   ]);
+
   return new SchemaRegistryClass(url, createHttpClient(ca), {
     retries: { clock: new NodeClock(), random: new NodeRandom() },
   });

@@ -31,8 +31,11 @@ export async function openControlServer(
 ): Promise<ControlServer | undefined> {
   const ca = readRegistryCa(config);
   const token = config.token ?? target.random.bytes(TOKEN_BYTES).toString('base64url');
-  const loadHandler = async () =>
-    (await import('./control-handler.ts')).createControlRequestHandler(config, token, ca, target);
+  const loadHandler = async () => {
+    const { createControlRequestHandler } = await import('./control-handler.ts');
+    return createControlRequestHandler(config, token, ca, target);
+  };
+
   const socket = await listen(config, loadHandler, target.log);
   if (socket === undefined) return undefined;
   return { url: `http://localhost:${socket.port}`, token, close: () => socket.close() };
@@ -50,6 +53,7 @@ async function listen(
     } catch (error) {
       const isTaken = (error as { readonly code?: string }).code === 'EADDRINUSE';
       if (isTaken && port === undefined) continue;
+
       const reason = isTaken
         ? 'is in use by another process'
         : `cannot be opened: ${getErrorMessage(error)}`;
@@ -62,6 +66,7 @@ async function listen(
       break;
     }
   }
+
   return undefined;
 }
 
@@ -88,6 +93,7 @@ export function readControlAccessSettings(
   const hasSecuredListener = listeners.some(
     ({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT,
   );
+
   return {
     isSecured: hasSecuredListener || settings.string('authorizer.class.name') !== '',
     names: [...advertisedByListener.values()].map(({ host }) => host),

@@ -79,10 +79,12 @@ function inheritSources(
     ...sharedOptions
   } = optionsWithoutCallbacks;
   const { schemaRegistry, ...inheritedOptions } = sharedOptions;
+
   const forkSettings = new Map<string, string>();
   for (const [name, value] of Object.entries(settings)) {
     if (value !== undefined) forkSettings.set(name, String(value));
   }
+
   return {
     ...inheritedOptions,
     ...overrides,
@@ -102,6 +104,7 @@ function withFreePorts(source: SettingsSource): SettingsSource {
   const values = new Map(
     [...source.values].filter(([name]) => !UNINHERITED_SETTINGS.includes(name)),
   );
+
   const listeners = values.get('listeners');
   if (listeners !== undefined) {
     values.set('listeners', listeners.replaceAll(/:\d+(?=\s*(?:,|$))/g, ':0'));
