@@ -46,6 +46,7 @@ export class Alarms<T> {
     } else {
       this.#alarmsByKey.set(key, { deadlineMs, heapDeadlineMs: deadlineMs, payload });
     }
+
     this.#heap.add({ deadlineMs, insertionOrder: this.#nextInsertionOrder++, key });
   }
 
@@ -70,6 +71,7 @@ export class Alarms<T> {
     this.#discardStaleHeapEntries();
     const earliestEntry = this.#heap.first;
     if (earliestEntry === undefined || earliestEntry.deadlineMs > nowMs) return undefined;
+
     this.#heap.pop();
     const alarm = this.#alarmsByKey.get(earliestEntry.key);
     this.#alarmsByKey.delete(earliestEntry.key);
@@ -87,15 +89,15 @@ export class Alarms<T> {
       earliestEntry = this.#heap.first
     ) {
       const alarm = this.#alarmsByKey.get(earliestEntry.key);
-      if (
+      const isUpToDate =
         alarm !== undefined &&
         alarm.heapDeadlineMs === earliestEntry.deadlineMs &&
-        alarm.deadlineMs === earliestEntry.deadlineMs
-      ) {
-        return;
-      }
+        alarm.deadlineMs === earliestEntry.deadlineMs;
+      if (isUpToDate) return;
+
       this.#heap.pop();
       if (alarm === undefined || alarm.heapDeadlineMs !== earliestEntry.deadlineMs) continue;
+
       alarm.heapDeadlineMs = alarm.deadlineMs;
       this.#heap.add({
         deadlineMs: alarm.deadlineMs,

@@ -43,6 +43,7 @@ function describeClassicGroup(
   const group = context.findGroup(groupId);
   const description = group?.describe?.();
   if (description !== undefined) return description;
+
   const deadGroupDescription: Response<'describeGroups'>['groups'][number] = {
     errorCode: ErrorCode.NONE,
     groupId,
@@ -52,6 +53,7 @@ function describeClassicGroup(
     members: [],
   };
   if (apiVersion < NOT_FOUND_FROM_VERSION) return deadGroupDescription;
+
   const errorMessage =
     group === undefined
       ? `Group ${groupId} not found.`
@@ -83,14 +85,17 @@ export function handleListGroups(
   const { durable } = context;
   const states = new Set(request.statesFilter.map((state) => state.toLowerCase().trim()));
   const types = new Set(request.typesFilter.map((type) => type.toLowerCase()));
+
   const groups: Response<'listGroups'>['groups'][number][] = [];
-  for (const groupId of sortLikeTimelineHashMap(
+  const sortedGroupIds = sortLikeTimelineHashMap(
     [...durable.groups.keys()],
     (id) => id,
     durable.peakGroupCount,
-  )) {
+  );
+  for (const groupId of sortedGroupIds) {
     const group = context.findGroup(groupId);
     if (group === undefined) continue;
+
     const listedGroup = {
       groupId,
       protocolType: group.protocolType,
@@ -101,6 +106,7 @@ export function handleListGroups(
     if (types.size > 0 && !types.has(listedGroup.groupType.toLowerCase())) continue;
     groups.push(listedGroup);
   }
+
   queueReply(context, requestId, { kind: 'list', groups });
 }
 
@@ -114,17 +120,19 @@ export function handleDeleteGroups(
     const group = context.findGroup(groupId);
     if (group === undefined) return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND };
     if (!group.isEmpty) return { groupId, errorCode: ErrorCode.NON_EMPTY_GROUP };
-    for (const [topic, partitions] of collectPartitionsWithOffsets(
-      [durable.offsets, ...durable.openTransactions.values()],
-      groupId,
-    )) {
+
+    // The offsets in open transactions go, too. Otherwise a later commit would bring them back.
+    const offsetStores = [durable.offsets, ...durable.openTransactions.values()];
+    for (const [topic, partitions] of collectPartitionsWithOffsets(offsetStores, groupId)) {
       for (const partition of partitions) {
         context.records.push(buildOffsetTombstone(groupId, topic, partition));
       }
     }
+
     context.records.push(...group.buildTombstones());
     return { groupId, errorCode: ErrorCode.NONE };
   });
+
   queueReply(context, requestId, { kind: 'deleteGroups', results });
 }
 
@@ -139,6 +147,7 @@ export function handleTopicsChanged(
 ): void {
   const { deletedTopics } = change;
   invalidateTopicMetadata(context, change);
+
   for (const offsets of [context.durable.offsets, ...context.durable.openTransactions.values()]) {
     for (const groupId of offsets.groupIds()) {
       for (const { name, id } of deletedTopics) {
@@ -150,6 +159,7 @@ export function handleTopicsChanged(
       }
     }
   }
+
   queueReply(context, requestId, { kind: 'topicsChanged' });
 }
 
@@ -183,10 +193,12 @@ function invalidateTopicMetadata(
   const { volatile, topics } = context;
   const { refreshEpochByGroupId, hashByTopicName } = volatile.topics;
   if (createdOrExpandedTopics.length > 0) volatile.topics.lastTopicCreationVersion = topics.version;
+
   const changedTopicNames = [...deletedTopics, ...createdOrExpandedTopics, ...reassignedTopics].map(
     ({ name }) => name,
   );
   for (const name of changedTopicNames) hashByTopicName.delete(name);
+
   for (const groupId of refreshEpochByGroupId.keys()) {
     const group = context.findGroup(groupId);
     if (group === undefined || changedTopicNames.some((name) => group.isSubscribedTo(name))) {
@@ -205,7 +217,9 @@ export function expireGroupsAndOffsets(
   for (const groupId of groupIds) {
     const group = context.findGroup(groupId);
     if (group?.canExpire !== true) continue;
-    if (expireOffsets(context, groupId, group) && group.isEmpty) {
+
+    const hasNoOffsetsLeft = expireOffsets(context, groupId, group);
+    if (hasNoOffsetsLeft && group.isEmpty) {
       context.records.push(...group.buildTombstones());
     }
   }
@@ -219,23 +233,25 @@ function expireOffsets(context: GroupStepContext, groupId: string, group: Group)
   );
   const offsets = context.durable.offsets.getGroupOffsets(groupId);
   if (offsets === undefined) return pendingTransactionalPartitions.size === 0;
+
   const getRetentionStartMs = group.getRetentionStartResolver();
   if (getRetentionStartMs === null) return false;
+
   let areAllExpired = true;
   for (const [topic, partitions] of offsets) {
     const isSubscribed = group.isSubscribedTo(topic);
     for (const [partition, offset] of partitions) {
-      if (
-        isSubscribed ||
-        pendingTransactionalPartitions.get(topic)?.has(partition) ||
-        !isExpired(context, offset, getRetentionStartMs(offset))
-      ) {
+      // A subscriber needs its offset however old it is, to resume after a rebalance. A tombstone
+      // would also delete the offset that an open transaction is about to commit.
+      const isInUse = isSubscribed || pendingTransactionalPartitions.get(topic)?.has(partition);
+      if (isInUse || !isExpired(context, offset, getRetentionStartMs(offset))) {
         areAllExpired = false;
       } else {
         context.records.push(buildOffsetTombstone(groupId, topic, partition));
       }
     }
   }
+
   return areAllExpired && pendingTransactionalPartitions.size === 0;
 }
 

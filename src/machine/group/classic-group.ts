@@ -117,6 +117,7 @@ export function restoreClassicGroup(
   const value = storedClassicGroup.value;
   group.stateChangeTimeMs = null;
   if (value === null) return group;
+
   group.phase =
     value.members.length === 0
       ? { state: 'Empty' }
@@ -127,12 +128,14 @@ export function restoreClassicGroup(
   group.protocolType = value.protocolType === '' ? null : value.protocolType;
   group.protocol = value.protocol;
   group.leader = value.leader;
+
   for (const member of value.members) {
     group.members.set(member.memberId, restoreMember(member, value));
     if (member.groupInstanceId !== null) {
       group.staticMembers.set(member.groupInstanceId, member.memberId);
     }
   }
+
   updateSubscribedTopics(group);
   return group;
 }
@@ -186,10 +189,8 @@ const getEmptyAssignment = (): Buffer => EMPTY_ASSIGNMENT;
 
 /** The member's metadata for this protocol; empty if the member does not support the protocol. */
 export function getProtocolMetadata(member: ClassicMember, protocol: string | null): Buffer {
-  return (
-    member.protocols.find((memberProtocol) => memberProtocol.name === protocol)?.metadata ??
-    EMPTY_ASSIGNMENT
-  );
+  const matchingProtocol = member.protocols.find(({ name }) => name === protocol);
+  return matchingProtocol?.metadata ?? EMPTY_ASSIGNMENT;
 }
 
 export function setPhase(group: ClassicGroup, phase: ClassicGroupPhase, timeMs: number): void {
@@ -197,6 +198,7 @@ export function setPhase(group: ClassicGroup, phase: ClassicGroupPhase, timeMs: 
   if (!GROUP_STATE_TRANSITIONS[state].includes(phase.state)) {
     throw new Error(`group ${group.groupId} cannot go from ${state} to ${phase.state}`);
   }
+
   group.phase = phase;
   group.stateChangeTimeMs = timeMs;
 }
@@ -205,6 +207,7 @@ export function setPhase(group: ClassicGroup, phase: ClassicGroupPhase, timeMs: 
 export function addMember(group: ClassicGroup, member: ClassicMember): void {
   if (group.members.size === 0) group.protocolType = member.protocolType;
   group.leader ??= member.memberId;
+
   group.members.set(member.memberId, member);
   if (member.groupInstanceId !== null) {
     group.staticMembers.set(member.groupInstanceId, member.memberId);
@@ -216,8 +219,10 @@ export function removeMember(group: ClassicGroup, memberId: string): void {
   const instanceId = group.members.get(memberId)?.groupInstanceId ?? null;
   if (instanceId !== null) group.staticMembers.delete(instanceId);
   group.members.delete(memberId);
+
   const [firstMemberId = null] = group.members.keys();
   if (group.leader === memberId) group.leader = firstMemberId;
+
   group.pendingMembers.delete(memberId);
   if (group.phase.state === 'CompletingRebalance' || group.phase.state === 'Stable') {
     group.phase.pendingSyncMembers.delete(memberId);
@@ -240,6 +245,7 @@ export function renameStaticMember(
     pendingSyncRequestId: null,
     isNew: false,
   };
+
   group.members.delete(member.memberId);
   group.members.set(memberId, renamedMember);
   if (member.groupInstanceId !== null) group.staticMembers.set(member.groupInstanceId, memberId);
@@ -261,11 +267,13 @@ export function haveAllMembersJoined(group: ClassicGroup): boolean {
 
 /**
  * Keeps the leader if it has rejoined. Otherwise the first member that has rejoined becomes leader.
+ * The leader computes the assignment from its JoinGroup response, so it must be waiting for one.
  * Returns false if no member has rejoined.
  */
 export function electJoinedLeader(group: ClassicGroup): boolean {
   const leader = group.leader === null ? undefined : group.members.get(group.leader);
   if (leader !== undefined && leader.pendingJoinRequestId !== null) return true;
+
   for (const member of group.members.values()) {
     if (member.pendingJoinRequestId === null) continue;
     group.leader = member.memberId;
@@ -314,10 +322,14 @@ export function selectProtocol(group: ClassicGroup): string | null {
       votes.set(preferredProtocol.name, (votes.get(preferredProtocol.name) ?? 0) + 1);
     }
   }
+
   let selectedProtocol: string | null = null;
   let maxVotes = 0;
   for (const [name, count] of votes) {
-    if (count > maxVotes) [selectedProtocol, maxVotes] = [name, count];
+    if (count > maxVotes) {
+      selectedProtocol = name;
+      maxVotes = count;
+    }
   }
   return selectedProtocol;
 }
@@ -335,9 +347,9 @@ function collectSubscribedTopics({
   protocol,
   members,
 }: ClassicGroup): ReadonlySet<string> | null {
-  if (protocolType !== CONSUMER_PROTOCOL_TYPE || (members.size > 0 && protocol === null)) {
-    return null;
-  }
+  if (protocolType !== CONSUMER_PROTOCOL_TYPE) return null;
+  if (members.size > 0 && protocol === null) return null;
+
   const topics = new Set<string>();
   for (const member of members.values()) {
     const memberTopics = decodeSubscribedTopics(getProtocolMetadata(member, protocol));
@@ -348,6 +360,8 @@ function collectSubscribedTopics({
 }
 
 export function isSubscribedToTopic(group: ClassicGroup, topic: string): boolean {
+  // Consumers whose subscriptions are unknown may read any topic, so none of their offsets may be
+  // deleted.
   return group.subscribedTopics === null
     ? group.protocolType === CONSUMER_PROTOCOL_TYPE
     : group.subscribedTopics.has(topic);
@@ -365,8 +379,11 @@ export function checkMember(
   if (groupInstanceId !== null) {
     const currentMemberId = group.staticMembers.get(groupInstanceId);
     if (currentMemberId === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
+    // Another process has joined with this instance id. Unless the older one stops, both would
+    // consume the same partitions.
     if (currentMemberId !== memberId) return ErrorCode.FENCED_INSTANCE_ID;
   }
+
   return group.members.has(memberId) ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID;
 }
 

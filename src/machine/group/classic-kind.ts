@@ -40,22 +40,22 @@ export class ClassicGroupAdapter implements Group {
   describe(): Response<'describeGroups'>['groups'][number] {
     const group = this.classicGroup;
     const isStable = group.phase.state === 'Stable';
+    const members = sortLikeJavaHashMap([...group.members.values()], ({ memberId }) => memberId);
+
     return {
       errorCode: ErrorCode.NONE,
       groupId: group.groupId,
       groupState: this.state,
       protocolType: this.protocolType,
       protocolData: isStable ? (group.protocol ?? '') : '',
-      members: sortLikeJavaHashMap([...group.members.values()], ({ memberId }) => memberId).map(
-        (member) => ({
-          memberId: member.memberId,
-          groupInstanceId: member.groupInstanceId,
-          clientId: member.clientId,
-          clientHost: member.clientHost,
-          memberMetadata: isStable ? getProtocolMetadata(member, group.protocol) : Buffer.alloc(0),
-          memberAssignment: member.assignment,
-        }),
-      ),
+      members: members.map((member) => ({
+        memberId: member.memberId,
+        groupInstanceId: member.groupInstanceId,
+        clientId: member.clientId,
+        clientHost: member.clientHost,
+        memberMetadata: isStable ? getProtocolMetadata(member, group.protocol) : Buffer.alloc(0),
+        memberAssignment: member.assignment,
+      })),
     };
   }
 
@@ -77,9 +77,15 @@ export class ClassicGroupAdapter implements Group {
   }: Request<'offsetCommit'>): ErrorCode {
     const group = this.classicGroup;
     if (generation < 0 && this.isEmpty) return ErrorCode.NONE;
+
     const error = checkMember(group, memberId, groupInstanceId);
     if (error !== ErrorCode.NONE) return error;
+    // A member of an earlier generation may have lost its partitions, and would overwrite the
+    // offsets of their new owner.
     if (generation !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
+
+    // While a rebalance is prepared, members commit before they give up their partitions. After the
+    // join phase they have the new generation, but no assignment yet.
     return group.phase.state === 'CompletingRebalance'
       ? ErrorCode.REBALANCE_IN_PROGRESS
       : ErrorCode.NONE;
@@ -90,6 +96,7 @@ export class ClassicGroupAdapter implements Group {
     const { memberId, groupInstanceId, generationIdOrMemberEpoch: generation } = request;
     if (generation < 0 && this.isEmpty) return ErrorCode.NONE;
     if (isCommitWithoutMember(request)) return ErrorCode.NONE;
+
     const error = checkMember(this.classicGroup, memberId, groupInstanceId);
     if (error !== ErrorCode.NONE) return error;
     return generation === this.classicGroup.generation
@@ -111,6 +118,7 @@ export class ClassicGroupAdapter implements Group {
     const group = this.classicGroup;
     if (group.protocolType === null) return getCommitTimestampMs;
     if (this.isEmpty) return (offset) => group.stateChangeTimeMs ?? offset.commitTimestampMs;
+
     const areSubscribedTopicsKnown =
       group.protocolType === CONSUMER_PROTOCOL_TYPE && group.subscribedTopics !== null;
     return areSubscribedTopicsKnown && group.phase.state === 'Stable' ? getCommitTimestampMs : null;

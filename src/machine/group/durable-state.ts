@@ -86,8 +86,10 @@ function applyByKind(
       else state.groups.set(groupId, { type: 'classic', value: record.value });
       return;
     }
+
     case 'OffsetCommit':
       return applyOffset(state, record.key, record.value, recordLocation);
+
     case 'LegacyOffsetCommit': {
       const value = record.value;
       const convertedValue = value && {
@@ -98,6 +100,7 @@ function applyByKind(
       };
       return applyOffset(state, record.key, convertedValue, recordLocation);
     }
+
     default:
       return applyToEpochGroup(state, getReplayer, record, record.key.groupId);
   }
@@ -114,11 +117,15 @@ function applyToEpochGroup(
   const hasSameType =
     existingGroup?.type === type ||
     (existingGroup?.type === 'unread' && existingGroup.groupType === type);
+
+  // A tombstone may outlast its group, through compaction or a change of type. It must neither
+  // create a group nor delete one of another type.
   if (!hasSameType && record.value === null) return;
   if (isGroupTombstone(record)) {
     groups.delete(groupId);
     return;
   }
+
   let group = existingGroup as EpochGroup | DeferredGroup;
   if (!hasSameType) {
     group = getReplayer(type)?.create(groupId) ?? {
@@ -128,12 +135,14 @@ function applyToEpochGroup(
     };
     groups.set(groupId, group);
   }
+
   if (group.type === 'unread') bufferRecord(group, record);
   else getReplayer(type)?.apply(group, record);
 }
 
 function bufferRecord({ records }: DeferredGroup, record: GroupRecord): void {
   const key = `${record.kind} ${JSON.stringify(record.key)}`;
+  // Deleting first moves the key to the end of the map, which keeps the records in log order.
   records.delete(key);
   if (record.value !== null) records.set(key, record);
 }
@@ -159,6 +168,7 @@ export function replayDeferredGroups(
 ): void {
   for (const [groupId, storedGroup] of groups) {
     if (storedGroup.type !== 'unread') continue;
+
     const replayer = getReplayer(storedGroup.groupType);
     const group = replayer.create(groupId);
     for (const record of storedGroup.records.values()) replayer.apply(group, record);
@@ -177,8 +187,10 @@ export function applyTransactionEnd(
 ): void {
   const pendingOffsets = state.openTransactions.get(producerId);
   if (pendingOffsets === undefined) return;
+
   state.openTransactions.delete(producerId);
   if (!isCommitted) return;
+
   for (const { groupId, topic, partition, offset } of pendingOffsets.entries()) {
     const existingOffset = state.offsets.get(groupId, topic, partition);
     if (existingOffset === undefined || offset.recordOffset > existingOffset.recordOffset) {
@@ -195,12 +207,15 @@ function applyOffset(
 ): void {
   if (value === null) {
     state.offsets.remove(key.group, key.topic, key.partition);
+    // A transaction that commits later must not bring the deleted offset back.
     for (const pendingOffsets of state.openTransactions.values()) {
       pendingOffsets.remove(key.group, key.topic, key.partition);
     }
     return;
   }
+
   if (!state.groups.has(key.group)) state.groups.set(key.group, { type: 'classic', value: null });
+
   let targetOffsets = state.offsets;
   if (recordLocation.producerId >= 0) {
     targetOffsets = state.openTransactions.get(recordLocation.producerId) ?? new StoredOffsets();

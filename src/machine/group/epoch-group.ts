@@ -110,9 +110,10 @@ export function withChanges<Member extends EpochMember>(
   const changedFields = fieldNames.filter(
     (name) => !isDeepStrictEqual(member[name], changes[name]),
   );
-  return changedFields.length === 0
-    ? member
-    : { ...member, ...Object.fromEntries(changedFields.map((name) => [name, changes[name]])) };
+  if (changedFields.length === 0) return member;
+
+  const changedValues = Object.fromEntries(changedFields.map((name) => [name, changes[name]]));
+  return { ...member, ...changedValues };
 }
 
 export function findStaticMember<Member extends EpochMember>(
@@ -132,6 +133,7 @@ export function computeEpochGroupState(
 ): 'Empty' | 'Assigning' | 'Reconciling' | 'Stable' {
   if (group.members.size === 0) return 'Empty';
   if (group.epoch > group.assignmentEpoch) return 'Assigning';
+
   for (const member of group.members.values()) {
     if (!isReconciled(member, group.assignmentEpoch)) return 'Reconciling';
   }

@@ -113,6 +113,7 @@ export class GroupMachine
   readonly #findGroup = (groupId: string): Group | undefined => {
     const liveGroup = this.volatile.groups.get(groupId);
     if (liveGroup !== undefined) return new ClassicGroupAdapter(liveGroup);
+
     const storedGroup = this.durable.groups.get(groupId);
     if (storedGroup?.type === 'classic') {
       return new ClassicGroupAdapter(restoreClassicGroup(groupId, storedGroup));
@@ -137,8 +138,10 @@ export class GroupMachine
   apply(record: GroupRecord, recordLocation: RecordLocation): void {
     applyRecord(this.durable, this.#findLoadedProtocol, record, recordLocation);
     if (record.value !== null) return;
+
     if (record.kind === 'GroupMetadata') this.#evictClassicGroup(record.key.group);
     if (!('groupId' in record.key) || !isGroupTombstone(record)) return;
+
     const { groupId } = record.key;
     this.#findLoadedProtocol(getRecordGroupType(record))?.onGroupRemoved(this.volatile, groupId);
     this.volatile.topics.refreshEpochByGroupId.delete(groupId);
@@ -159,109 +162,106 @@ export class GroupMachine
    */
   onLoaded(now: Instant): GroupStep {
     replayDeferredGroups(this.durable, (type) => requireGroupProtocol(this.protocols, type));
+
     return this.#runStep(now, false, (context) => {
       scheduleExpiryCheck(context);
       removeOffsetsOfDeletedTopics(context);
       context.volatile.topics.lastTopicCreationVersion = context.topics.version;
+
       for (const [groupId, storedGroup] of this.durable.groups) {
         this.#restoreDeadlines(context, groupId);
         if (storedGroup.type !== 'classic') {
           this.#getProtocol(storedGroup.type).onLoaded?.(context, storedGroup);
-        }
-        if (
-          storedGroup.type !== 'classic' ||
-          storedGroup.value === null ||
-          storedGroup.value.members.length === 0
-        ) {
           continue;
         }
+        if (storedGroup.value === null || storedGroup.value.members.length === 0) continue;
+
         const group = restoreClassicGroup(groupId, storedGroup);
         context.volatile.groups.set(groupId, group);
         for (const member of group.members.values()) {
           renewSession(context, groupId, member.memberId, member.sessionTimeoutMs);
         }
+        // The limit has been lowered. The rebalance turns away the members that no longer fit.
         if (group.members.size > this.config.groupMaxSize) prepareRebalance(context, group);
       }
     });
   }
 
   step(requestId: number, input: GroupInput, now: Instant): GroupStep {
-    return this.#runStep(
-      now,
-      input.kind !== 'topicsChanged' && input.kind !== 'expire',
-      (context) => {
-        if (input.kind === 'share' || input.kind === 'streams') {
-          return requireGroupProtocol(this.protocols, input.kind).handleInput(
-            context,
-            requestId,
-            input.input,
-          );
-        }
-        if (input.kind === 'rebalance') {
-          return this.#forceRebalance(context, requestId, input.groupId);
-        }
-        dispatchInput(context, requestId, input);
-        if (input.kind !== 'topicsChanged') return;
-        for (const protocol of Object.values(this.protocols)) {
-          protocol.onTopicsChanged(context, input.change);
-        }
-      },
-    );
+    // Their tombstones are independent of each other, and may be too many for one batch.
+    const isBulkDeletion = input.kind === 'topicsChanged' || input.kind === 'expire';
+
+    return this.#runStep(now, !isBulkDeletion, (context) => {
+      if (input.kind === 'share' || input.kind === 'streams') {
+        const protocol = requireGroupProtocol(this.protocols, input.kind);
+        return protocol.handleInput(context, requestId, input.input);
+      }
+      if (input.kind === 'rebalance') {
+        return this.#forceRebalance(context, requestId, input.groupId);
+      }
+
+      dispatchInput(context, requestId, input);
+      if (input.kind !== 'topicsChanged') return;
+
+      for (const protocol of Object.values(this.protocols)) {
+        protocol.onTopicsChanged(context, input.change);
+      }
+    });
   }
 
   #forceRebalance(context: GroupStepContext, requestId: number, groupId: string): void {
     const classicGroup = this.volatile.groups.get(groupId);
     const storedGroup = this.durable.groups.get(groupId);
+
     if (
       classicGroup?.phase.state === 'Stable' ||
       classicGroup?.phase.state === 'CompletingRebalance'
     ) {
       prepareRebalance(context, classicGroup);
     } else if (storedGroup !== undefined && storedGroup.type !== 'classic') {
-      context.records.push(
-        this.#getProtocol(storedGroup.type).buildEpochRecord(storedGroup, storedGroup.epoch + 1),
-      );
+      const protocol = this.#getProtocol(storedGroup.type);
+      context.records.push(protocol.buildEpochRecord(storedGroup, storedGroup.epoch + 1));
     }
+
     queueReply(context, requestId, { kind: 'rebalance' });
   }
 
   /** Handles every deadline that has passed. */
   onDeadline(now: Instant): GroupStep {
     let isExpiry = false;
-    return this.#runStep(
-      now,
-      () => !isExpiry,
-      (context) => {
-        const expiredAlarmsByType: MemberAlarmsByGroupType = {
-          consumer: [],
-          share: [],
-          streams: [],
-        };
-        const firstAssignmentGroupIds: string[] = [];
-        for (
-          let alarm = context.volatile.alarms.takeDue(now.monotonicMs);
-          alarm !== undefined;
-          alarm = context.volatile.alarms.takeDue(now.monotonicMs)
-        ) {
-          if (alarm.kind === 'expiry') isExpiry = true;
-          const type =
-            'memberId' in alarm ? this.durable.groups.get(alarm.groupId)?.type : undefined;
-          if (alarm.kind === 'firstAssignment') {
-            firstAssignmentGroupIds.push(alarm.groupId);
-          } else if (!('memberId' in alarm) || type === undefined || type === 'classic') {
-            onAlarm(context, alarm);
-          } else {
-            expiredAlarmsByType[type].push(alarm);
-          }
+    const isAtomic = (): boolean => !isExpiry;
+
+    return this.#runStep(now, isAtomic, (context) => {
+      const expiredAlarmsByType: MemberAlarmsByGroupType = {
+        consumer: [],
+        share: [],
+        streams: [],
+      };
+      const firstAssignmentGroupIds: string[] = [];
+
+      for (
+        let alarm = context.volatile.alarms.takeDue(now.monotonicMs);
+        alarm !== undefined;
+        alarm = context.volatile.alarms.takeDue(now.monotonicMs)
+      ) {
+        if (alarm.kind === 'expiry') isExpiry = true;
+        const type = 'memberId' in alarm ? this.durable.groups.get(alarm.groupId)?.type : undefined;
+        if (alarm.kind === 'firstAssignment') {
+          firstAssignmentGroupIds.push(alarm.groupId);
+        } else if (!('memberId' in alarm) || type === undefined || type === 'classic') {
+          onAlarm(context, alarm);
+        } else {
+          expiredAlarmsByType[type].push(alarm);
         }
-        for (const type of ['consumer', 'share', 'streams'] as const) {
-          const dueGroups = type === 'streams' ? firstAssignmentGroupIds : [];
-          if (expiredAlarmsByType[type].length + dueGroups.length > 0) {
-            this.#getProtocol(type).onAlarms(context, expiredAlarmsByType[type], dueGroups);
-          }
+      }
+
+      for (const type of ['consumer', 'share', 'streams'] as const) {
+        const dueGroups = type === 'streams' ? firstAssignmentGroupIds : [];
+        if (expiredAlarmsByType[type].length + dueGroups.length > 0) {
+          this.#getProtocol(type).onAlarms(context, expiredAlarmsByType[type], dueGroups);
         }
-      },
-    );
+      }
+    });
   }
 
   onStored(followUp: GroupFollowUp, now: Instant): GroupStep {
@@ -317,7 +317,9 @@ export class GroupMachine
       findGroup: this.#findGroup,
       ...emptyOutputs,
     };
+
     run(context);
+
     const { records, replies, followUps, effects } = context;
     const isAtomic = typeof atomic === 'boolean' ? atomic : atomic();
     return {
@@ -333,6 +335,7 @@ export class GroupMachine
   #evictClassicGroup(groupId: string): void {
     const group = this.volatile.groups.get(groupId);
     if (group === undefined) return;
+
     this.volatile.groups.delete(groupId);
     for (const memberId of [...group.members.keys(), ...group.pendingMembers]) {
       cancelDeadline(this, 'session', groupId, memberId);
@@ -402,12 +405,13 @@ function postponeMemberDeadlines(
   const { volatile, now } = context;
   volatile.deadlinesPausedUntilMs =
     Math.max(now.monotonicMs, volatile.deadlinesPausedUntilMs) + durationMs;
-  volatile.alarms.postpone(
-    durationMs,
-    (alarm) =>
-      alarm.kind !== 'expiry' &&
-      !('memberId' in alarm && disconnectedMemberIds.has(alarm.memberId)),
-  );
+
+  volatile.alarms.postpone(durationMs, (alarm) => {
+    if (alarm.kind === 'expiry') return false;
+    const isDisconnectedMember = 'memberId' in alarm && disconnectedMemberIds.has(alarm.memberId);
+    return !isDisconnectedMember;
+  });
+
   queueReply(context, requestId, { kind: 'keepMembers' });
 }
 

@@ -60,24 +60,26 @@ export function handleJoinGroup(
   const { groupId, memberId } = input.request;
   const existingGroup = context.findGroup(groupId);
   if (existingGroup?.admitsClassicMembers === false) {
-    return replyJoin(
-      context,
-      requestId,
-      buildJoinResponse('', ErrorCode.INCONSISTENT_GROUP_PROTOCOL),
-    );
+    const response = buildJoinResponse('', ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+    return replyJoin(context, requestId, response);
   }
+
   if (existingGroup instanceof ConsumerGroupAdapter && !existingGroup.isEmpty) {
     return joinConsumerGroup(context, requestId, existingGroup.group, input);
   }
+
   const classicGroup = existingGroup?.classicGroup;
   if (classicGroup !== undefined) {
     context.volatile.groups.set(groupId, classicGroup);
     joinClassicGroup(context, requestId, input, classicGroup);
     return;
   }
+
   if (memberId !== '') {
     return replyJoin(context, requestId, buildJoinResponse(memberId, ErrorCode.UNKNOWN_MEMBER_ID));
   }
+
+  // An empty group of another type gives way to the classic group. Its offsets stay.
   if (existingGroup !== undefined) context.records.push(...existingGroup.buildTombstones());
   const group = newClassicGroup(groupId, context.now.timeMs);
   context.volatile.groups.set(groupId, group);
@@ -98,15 +100,13 @@ function joinClassicGroup(
     if (member !== undefined) {
       completePendingSync(context, member, buildSyncResponse(ErrorCode.UNKNOWN_MEMBER_ID));
     }
+
     removeMember(group, memberId);
     cancelDeadline(context, 'session', group.groupId, memberId);
     replyJoin(context, requestId, buildJoinResponse('', ErrorCode.GROUP_MAX_SIZE_REACHED));
   } else if (!supportsProtocols(group, input.request.protocolType, input.request.protocols)) {
-    replyJoin(
-      context,
-      requestId,
-      buildJoinResponse(memberId, ErrorCode.INCONSISTENT_GROUP_PROTOCOL),
-    );
+    const response = buildJoinResponse(memberId, ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+    replyJoin(context, requestId, response);
   } else if (memberId === '') {
     joinAsNewMember(context, requestId, input, group);
   } else {
@@ -145,17 +145,20 @@ function joinAsNewMember(
   group: ClassicGroup,
 ): void {
   const { request, client } = input;
-  const memberId = `${request.groupInstanceId ?? client.clientId}-${input.newMemberIdSuffix}`;
+  const memberIdPrefix = request.groupInstanceId ?? client.clientId;
+  const memberId = `${memberIdPrefix}-${input.newMemberIdSuffix}`;
+
   if (request.groupInstanceId !== null) {
-    const existingStaticMember = group.members.get(
-      group.staticMembers.get(request.groupInstanceId) ?? '',
-    );
+    const oldMemberId = group.staticMembers.get(request.groupInstanceId);
+    const existingStaticMember = group.members.get(oldMemberId ?? '');
     if (existingStaticMember === undefined) {
       addAndRebalance(context, requestId, input, group, memberId);
     } else {
       replaceStaticMember(context, requestId, input, group, existingStaticMember, memberId);
     }
   } else if (client.apiVersion >= MEMBER_ID_REQUIRED_FROM_VERSION) {
+    // The client must join again with this id. Otherwise each retry of a join that timed out would
+    // add another member.
     group.pendingMembers.add(memberId);
     renewSession(context, group.groupId, memberId, request.sessionTimeoutMs);
     replyJoin(context, requestId, buildJoinResponse(memberId, ErrorCode.MEMBER_ID_REQUIRED));
@@ -172,6 +175,7 @@ function joinAsKnownMember(
 ): void {
   const { request } = input;
   const { memberId } = request;
+
   if (group.pendingMembers.has(memberId)) {
     // Only a dynamic member gets an id before it joins, so a join with both such an id and an
     // instance id is a client error.
@@ -182,20 +186,22 @@ function joinAsKnownMember(
     }
     return;
   }
+
   const error = checkMember(group, memberId, request.groupInstanceId);
   const member = group.members.get(memberId);
   if (error !== ErrorCode.NONE || member === undefined) {
     return replyJoin(context, requestId, buildJoinResponse(memberId, error));
   }
+
   if (needsNewGeneration(group, member, request)) {
     updateMember(context, member, request, requestId);
     rebalanceOrCompleteJoin(context, group);
     return;
   }
-  const members =
-    group.phase.state === 'CompletingRebalance' && group.leader === memberId
-      ? listJoinResponseMembers(group)
-      : [];
+
+  const mustComputeAssignment =
+    group.phase.state === 'CompletingRebalance' && group.leader === memberId;
+  const members = mustComputeAssignment ? listJoinResponseMembers(group) : [];
   replyJoin(context, requestId, { ...buildCurrentJoinResponse(group, memberId), members });
 }
 
@@ -230,11 +236,9 @@ function updateMember(
   request: Request<'joinGroup'>,
   requestId: number,
 ): void {
-  completePendingJoin(
-    context,
-    member,
-    buildJoinResponse(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS),
-  );
+  const replacedResponse = buildJoinResponse(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS);
+  completePendingJoin(context, member, replacedResponse);
+
   member.protocols = copyProtocols(request);
   member.rebalanceTimeoutMs = request.rebalanceTimeoutMs;
   member.sessionTimeoutMs = request.sessionTimeoutMs;
@@ -261,6 +265,7 @@ function addAndRebalance(
       initialDelay: { ...phase.initialDelay, wasMemberAdded: true },
     };
   }
+
   addMember(group, {
     memberId,
     groupInstanceId: request.groupInstanceId,
@@ -275,6 +280,7 @@ function addAndRebalance(
     pendingSyncRequestId: null,
     isNew: true,
   });
+
   renewSession(context, group.groupId, memberId, NEW_MEMBER_JOIN_TIMEOUT_MS);
   rebalanceOrCompleteJoin(context, group);
 }
@@ -293,6 +299,7 @@ function replaceStaticMember(
 ): void {
   const { request } = input;
   const previousLeader = group.leader;
+
   completePendingJoin(
     context,
     existingStaticMember,
@@ -303,12 +310,15 @@ function replaceStaticMember(
     existingStaticMember,
     buildSyncResponse(ErrorCode.FENCED_INSTANCE_ID),
   );
+
   const member = renameStaticMember(group, existingStaticMember, memberId);
   cancelDeadline(context, 'session', group.groupId, existingStaticMember.memberId);
   replacePendingSync(group, existingStaticMember.memberId, memberId);
   renewSession(context, group.groupId, memberId, member.sessionTimeoutMs);
+
   const { protocols, rebalanceTimeoutMs, sessionTimeoutMs } = member;
   updateMember(context, member, request, requestId);
+
   switch (group.phase.state) {
     case 'Stable':
       break;
@@ -321,7 +331,11 @@ function replaceStaticMember(
     case 'Empty':
       throw new Error(`group ${group.groupId} is Empty and has static member ${memberId}`);
   }
+
   if (selectProtocol(group) !== group.protocol) return prepareRebalance(context, group);
+
+  // The response waits for this record. Without it, the next coordinator would load the old member
+  // id and fence the new one.
   context.records.push(buildClassicGroupRecord(group, (groupMember) => groupMember.assignment));
   context.followUps.push({
     kind: 'staticMember',
@@ -358,14 +372,18 @@ export function onStaticMemberStored(
   if (group?.phase.state !== 'Stable' || member?.pendingJoinRequestId !== followUp.requestId) {
     return;
   }
+
   renewSession(context, group.groupId, followUp.memberId, member.sessionTimeoutMs);
   const baseResponse = buildCurrentJoinResponse(group, followUp.memberId);
   if (!followUp.supportsSkipAssignment) {
+    // Naming the previous leader keeps an old client from computing an assignment, which a Stable
+    // group would never pass on.
     return completePendingJoin(context, member, {
       ...baseResponse,
       leader: followUp.previousLeader ?? '',
     });
   }
+
   const isLeader = group.leader === followUp.memberId;
   completePendingJoin(context, member, {
     ...baseResponse,
@@ -383,12 +401,14 @@ export function onStaticMemberNotStored(
   const group = context.volatile.groups.get(followUp.groupId);
   const member = group?.members.get(followUp.memberId);
   if (group === undefined || member === undefined) return;
+
   const response = {
     ...buildCurrentJoinResponse(group, ''),
     errorCode: error,
     leader: followUp.previousLeader ?? '',
   };
   completePendingJoin(context, member, response);
+
   Object.assign(member, followUp.previousSettings);
   renameStaticMember(group, member, followUp.oldMemberId);
   replacePendingSync(group, followUp.memberId, followUp.oldMemberId);
@@ -409,6 +429,7 @@ export function onNewGroupNotStored(
 ): void {
   const group = context.volatile.groups.get(groupId);
   if (group === undefined) return;
+
   for (const member of group.members.values()) {
     completePendingJoin(context, member, buildJoinResponse(member.memberId, error));
     cancelDeadline(context, 'session', groupId, member.memberId);
@@ -416,6 +437,7 @@ export function onNewGroupNotStored(
   for (const memberId of group.pendingMembers) {
     cancelDeadline(context, 'session', groupId, memberId);
   }
+
   cancelDeadline(context, 'join', groupId);
   context.volatile.groups.delete(groupId);
 }

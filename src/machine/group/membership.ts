@@ -43,6 +43,7 @@ export function handleSyncGroup(
   if (existingGroup instanceof ConsumerGroupAdapter) {
     return handleClassicMemberSync(context, requestId, existingGroup.group, request);
   }
+
   const group = existingGroup?.classicGroup;
   const error =
     group === undefined ? ErrorCode.UNKNOWN_MEMBER_ID : checkSync(context, group, request);
@@ -50,44 +51,49 @@ export function handleSyncGroup(
   if (group === undefined || member === undefined || error !== ErrorCode.NONE) {
     return replySync(context, requestId, buildSyncResponse(error));
   }
+
   const phase = group.phase;
   if (phase.state === 'CompletingRebalance') {
     completePendingSync(context, member, buildSyncResponse(ErrorCode.REBALANCE_IN_PROGRESS));
     member.pendingSyncRequestId = requestId;
     markMemberSynced(context, group, member.memberId);
     if (group.leader !== member.memberId || phase.isStoringAssignment) return;
+
     group.phase = { ...phase, isStoringAssignment: true };
-    const assignments = new Map(
-      request.assignments.map((memberAssignment) => [
-        memberAssignment.memberId,
-        Buffer.from(memberAssignment.assignment),
-      ]),
-    );
-    context.records.push(
-      buildClassicGroupRecord(
-        group,
-        (groupMember) => assignments.get(groupMember.memberId) ?? EMPTY_ASSIGNMENT,
-      ),
-    );
-    context.followUps.push({
-      kind: 'assignment',
-      groupId: group.groupId,
-      generation: group.generation,
-      assignments,
-    });
+    storeAssignment(context, group, request);
   } else {
     markMemberSynced(context, group, member.memberId);
     const { protocolType, protocol: protocolName } = group;
-    replySync(
-      context,
-      requestId,
-      buildSyncResponse(ErrorCode.NONE, {
-        protocolType,
-        protocolName,
-        assignment: member.assignment,
-      }),
-    );
+    const { assignment } = member;
+    const response = buildSyncResponse(ErrorCode.NONE, { protocolType, protocolName, assignment });
+    replySync(context, requestId, response);
   }
+}
+
+/**
+ * Writes the leader's assignment. Members get it only once it is committed, or they could consume
+ * partitions under a generation that the next coordinator does not know.
+ */
+function storeAssignment(
+  context: GroupStepContext,
+  group: ClassicGroup,
+  request: Request<'syncGroup'>,
+): void {
+  const assignments = new Map(
+    request.assignments.map(({ memberId, assignment }) => [memberId, Buffer.from(assignment)]),
+  );
+  const record = buildClassicGroupRecord(
+    group,
+    ({ memberId }) => assignments.get(memberId) ?? EMPTY_ASSIGNMENT,
+  );
+
+  context.records.push(record);
+  context.followUps.push({
+    kind: 'assignment',
+    groupId: group.groupId,
+    generation: group.generation,
+    assignments,
+  });
 }
 
 function checkSync(
@@ -95,19 +101,16 @@ function checkSync(
   group: ClassicGroup,
   request: Request<'syncGroup'>,
 ): ErrorCode {
-  const error = checkMember(
-    group,
-    request.memberId,
-    getEffectiveInstanceId(context, group, request),
-  );
+  const instanceId = getEffectiveInstanceId(context, group, request);
+  const error = checkMember(group, request.memberId, instanceId);
   if (error !== ErrorCode.NONE) return error;
   if (request.generationId !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
-  if (
+
+  const usesOtherProtocol =
     isMismatch(request.protocolType, group.protocolType) ||
-    isMismatch(request.protocolName, group.protocol)
-  ) {
-    return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
-  }
+    isMismatch(request.protocolName, group.protocol);
+  if (usesOtherProtocol) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
+
   return group.phase.state === 'PreparingRebalance'
     ? ErrorCode.REBALANCE_IN_PROGRESS
     : ErrorCode.NONE;
@@ -145,6 +148,7 @@ function findGroupAwaitingAssignment(
 export function onAssignmentStored(context: GroupStepContext, followUp: AssignmentFollowUp): void {
   const group = findGroupAwaitingAssignment(context, followUp);
   if (group?.phase.state !== 'CompletingRebalance') return;
+
   const { protocolType, protocol: protocolName } = group;
   for (const member of group.members.values()) {
     member.assignment = followUp.assignments.get(member.memberId) ?? EMPTY_ASSIGNMENT;
@@ -158,11 +162,9 @@ export function onAssignmentStored(context: GroupStepContext, followUp: Assignme
       renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
     }
   }
-  setPhase(
-    group,
-    { state: 'Stable', pendingSyncMembers: group.phase.pendingSyncMembers },
-    context.now.timeMs,
-  );
+
+  const { pendingSyncMembers } = group.phase;
+  setPhase(group, { state: 'Stable', pendingSyncMembers }, context.now.timeMs);
 }
 
 export function onAssignmentNotStored(
@@ -185,21 +187,22 @@ export function handleClassicHeartbeat(
   if (existingGroup instanceof ConsumerGroupAdapter) {
     return handleClassicMemberHeartbeat(context, requestId, existingGroup.group, request);
   }
+
   const group = existingGroup?.classicGroup;
   if (group === undefined) return replyWithError(context, requestId, ErrorCode.UNKNOWN_MEMBER_ID);
-  const error = checkMember(
-    group,
-    request.memberId,
-    getEffectiveInstanceId(context, group, request),
-  );
+
+  const instanceId = getEffectiveInstanceId(context, group, request);
+  const error = checkMember(group, request.memberId, instanceId);
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
   if (request.generationId !== group.generation) {
     return replyWithError(context, requestId, ErrorCode.ILLEGAL_GENERATION);
   }
+
   const member = group.members.get(request.memberId);
   if (member !== undefined) {
     renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
   }
+
   const errorCode =
     group.phase.state === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
   queueReply(context, requestId, { kind: 'heartbeat', response: { errorCode } });
@@ -214,8 +217,10 @@ export function handleLeaveGroup(
   if (existingGroup instanceof ConsumerGroupAdapter) {
     return leaveConsumerGroup(context, requestId, existingGroup.group, request);
   }
+
   const group = existingGroup?.classicGroup;
   if (group === undefined) return replyWithError(context, requestId, ErrorCode.UNKNOWN_MEMBER_ID);
+
   const members = request.members.map((identity) => ({
     memberId: identity.memberId,
     groupInstanceId: identity.groupInstanceId,
@@ -223,6 +228,7 @@ export function handleLeaveGroup(
   }));
   const hasAnyMemberLeft = members.some((member) => member.errorCode === ErrorCode.NONE);
   if (hasAnyMemberLeft && group.phase.state !== 'Empty') rebalanceOrCompleteJoin(context, group);
+
   queueReply(context, requestId, {
     kind: 'leave',
     response: { errorCode: ErrorCode.NONE, members },
@@ -252,9 +258,11 @@ function removeLeavingMember(
     cancelDeadline(context, 'session', group.groupId, memberId);
     return ErrorCode.NONE;
   }
+
   const error = checkMember(group, memberId, getEffectiveInstanceId(context, group, identity));
   const member = group.members.get(memberId);
   if (error !== ErrorCode.NONE || member === undefined) return error;
+
   if (identity.reason?.includes(POLL_TIMEOUT_REASON) === true) {
     context.effects.push(buildEvictionEffect(context, group, member, 'poll'));
   }

@@ -19,17 +19,22 @@ export function computeTopicHash(topic: Topic): bigint {
     for (const rack of partitionRacks) sizeBytes += 2 * rack.length + 8;
     racksByPartition.push(partitionRacks.length > 1 ? [...partitionRacks].sort() : partitionRacks);
   }
+
   const bytes = Buffer.allocUnsafe(sizeBytes);
   bytes[0] = 0;
   writeUuid(bytes, id, 1);
   bytes.subarray(1, BYTES_BEFORE_NAME).swap64();
-  let position = bytes.writeInt32LE(partitions, writeUtf16String(bytes, name, BYTES_BEFORE_NAME));
+
+  let position = writeUtf16String(bytes, name, BYTES_BEFORE_NAME);
+  position = bytes.writeInt32LE(partitions, position);
   for (const [index, partitionRacks] of racksByPartition.entries()) {
     position = bytes.writeInt32LE(index, position);
     for (const rack of partitionRacks) {
-      position = writeUtf16String(bytes, rack, bytes.writeInt32LE(rack.length, position));
+      position = bytes.writeInt32LE(rack.length, position);
+      position = writeUtf16String(bytes, rack, position);
     }
   }
+
   return BigInt.asIntN(64, xxh3(bytes));
 }
 
@@ -46,6 +51,7 @@ function writeUtf16String(bytes: Buffer, text: string, position: number): number
 /** The hash of a group, computed from the hashes of its topics by topic name. */
 export function computeGroupHash(hashByTopicName: ReadonlyMap<string, bigint>): bigint {
   if (hashByTopicName.size === 0) return 0n;
+
   const bytes = new Uint8Array(8 * hashByTopicName.size);
   const view = new DataView(bytes.buffer);
   let position = 0;
@@ -53,5 +59,6 @@ export function computeGroupHash(hashByTopicName: ReadonlyMap<string, bigint>): 
     view.setBigInt64(position, hashByTopicName.get(name) ?? 0n, true);
     position += 8;
   }
+
   return BigInt.asIntN(64, xxh3(bytes));
 }

@@ -24,32 +24,43 @@ export function handleOffsetCommit(
   requestId: number,
   input: CommitInput,
 ): void {
-  const { request, client } = input;
+  const { request } = input;
   const group = context.findGroup(request.groupId);
-  const error =
-    checkCommitAsOlderRelease(context, group, request) ??
-    group?.checkCommit(
-      { ...request, groupInstanceId: getEffectiveInstanceId(context, group.classicGroup, request) },
-      client.apiVersion,
-    ) ??
-    checkCommitWithoutGroup(
-      request.generationIdOrMemberEpoch,
-      client.apiVersion >= OFFSET_COMMIT_KIP_848_MIN_VERSION,
-    );
+  const error = checkCommitter(context, group, input);
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
+
   const partitionError =
     group === undefined ? ErrorCode.NONE : validateCommitPartitions(context, group, request);
   if (partitionError !== ErrorCode.NONE) return replyWithError(context, requestId, partitionError);
+
   group?.renewMemberSession?.(context, request.memberId);
+
   const { retentionTimeMs } = request;
   const expireTimestampMs =
     retentionTimeMs === NO_RETENTION_TIME
       ? null
       : BigInt.asIntN(64, BigInt(context.now.timeMs) + retentionTimeMs);
-  queueReply(context, requestId, {
-    kind: 'commit',
-    response: { topics: commitTopicOffsets(context, request, expireTimestampMs) },
-  });
+
+  const topics = commitTopicOffsets(context, request, expireTimestampMs);
+  queueReply(context, requestId, { kind: 'commit', response: { topics } });
+}
+
+/** Checks that the sender may commit offsets for the group. */
+function checkCommitter(
+  context: GroupStepContext,
+  group: Group | undefined,
+  { request, client }: CommitInput,
+): ErrorCode {
+  const olderReleaseError = checkCommitAsOlderRelease(context, group, request);
+  if (olderReleaseError !== undefined) return olderReleaseError;
+
+  if (group === undefined) {
+    const supportsKip848Errors = client.apiVersion >= OFFSET_COMMIT_KIP_848_MIN_VERSION;
+    return checkCommitWithoutGroup(request.generationIdOrMemberEpoch, supportsKip848Errors);
+  }
+
+  const groupInstanceId = getEffectiveInstanceId(context, group.classicGroup, request);
+  return group.checkCommit({ ...request, groupInstanceId }, client.apiVersion);
 }
 
 /**
@@ -64,6 +75,7 @@ export function validateCommitPartitions(
   for (const { name, topicId, partitions } of request.topics) {
     for (const { partitionIndex, committedMetadata } of partitions) {
       if ((committedMetadata ?? '').length > context.config.offsetMetadataMaxBytes) continue;
+
       const error =
         group.checkPartition?.(request, topicId, partitionIndex, name) ?? ErrorCode.NONE;
       if (error !== ErrorCode.NONE) return error;
@@ -81,30 +93,25 @@ export function commitTopicOffsets(
   return topics.map(({ name, topicId, partitions }) => ({
     name,
     topicId,
-    partitions: partitions.map(
-      ({
-        partitionIndex,
+    partitions: partitions.map((partition) => {
+      const { partitionIndex, committedOffset, committedLeaderEpoch: leaderEpoch } = partition;
+      const metadata = partition.committedMetadata ?? '';
+      if (metadata.length > context.config.offsetMetadataMaxBytes) {
+        return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
+      }
+
+      const commitTimestampMs = context.now.timeMs;
+      const offset = {
         committedOffset,
-        committedLeaderEpoch: leaderEpoch,
-        committedMetadata,
-      }) => {
-        const metadata = committedMetadata ?? '';
-        if (metadata.length > context.config.offsetMetadataMaxBytes) {
-          return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
-        }
-        const commitTimestampMs = context.now.timeMs;
-        const offset = {
-          committedOffset,
-          leaderEpoch,
-          metadata,
-          commitTimestampMs,
-          expireTimestampMs,
-          topicId,
-        };
-        context.records.push(buildOffsetCommitRecord(groupId, name, partitionIndex, offset));
-        return { partitionIndex, errorCode: ErrorCode.NONE };
-      },
-    ),
+        leaderEpoch,
+        metadata,
+        commitTimestampMs,
+        expireTimestampMs,
+        topicId,
+      };
+      context.records.push(buildOffsetCommitRecord(groupId, name, partitionIndex, offset));
+      return { partitionIndex, errorCode: ErrorCode.NONE };
+    }),
   }));
 }
 
@@ -113,15 +120,15 @@ export function advanceOffsets(
   requestId: number,
   { groupId, offsets }: AdvanceOffsetsInput,
 ): void {
-  for (const { topic, topicId, partition, offset } of context.findGroup(groupId) === undefined
-    ? []
-    : offsets) {
-    if (
-      (context.durable.offsets.get(groupId, topic, partition)?.committedOffset ?? NO_OFFSET) >=
-      offset
-    ) {
-      continue;
-    }
+  if (context.findGroup(groupId) === undefined) {
+    return queueReply(context, requestId, { kind: 'advanceOffsets' });
+  }
+
+  for (const { topic, topicId, partition, offset } of offsets) {
+    const storedOffset = context.durable.offsets.get(groupId, topic, partition);
+    const committedOffset = storedOffset?.committedOffset ?? NO_OFFSET;
+    if (committedOffset >= offset) continue;
+
     const offsetFields = {
       committedOffset: BigInt(offset),
       leaderEpoch: -1,
@@ -133,6 +140,7 @@ export function advanceOffsets(
       buildOffsetCommitRecord(groupId, topic, partition, { ...offsetFields, ...timestamps }),
     );
   }
+
   queueReply(context, requestId, { kind: 'advanceOffsets' });
 }
 
@@ -145,22 +153,28 @@ export function handleOffsetFetch(
   const { groupId } = groupRequest;
   const error = context.findGroup(groupId)?.checkFetch?.(groupRequest) ?? ErrorCode.NONE;
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
+
   const offsets = context.durable.offsets.getGroupOffsets(groupId);
   const unstablePartitions = requireStable
     ? collectPartitionsWithOffsets(context.durable.openTransactions.values(), groupId)
     : undefined;
   const topics = groupRequest.topics ?? listCommittedTopics(offsets);
+
   const response = topics.map(({ name, topicId, partitionIndexes }) => {
     // The offsets of a deleted topic remain if their tombstones were refused.
     const id = topicId === ZERO_UUID ? (context.topics.getByName(name)?.id ?? ZERO_UUID) : topicId;
     const partitions = partitionIndexes.map((partitionIndex) => {
+      // An open transaction may still move this offset. A consumer that began at the old one would
+      // process that transaction's input again.
       if (unstablePartitions?.get(name)?.has(partitionIndex)) {
         return buildNoOffsetResponse(partitionIndex, ErrorCode.UNSTABLE_OFFSET_COMMIT);
       }
+
       const offset = offsets?.get(name)?.get(partitionIndex);
       if (offset === undefined || isTopicIdMismatch(offset, id)) {
         return buildNoOffsetResponse(partitionIndex, ErrorCode.NONE);
       }
+
       const { committedOffset, leaderEpoch: committedLeaderEpoch, metadata } = offset;
       return {
         partitionIndex,
@@ -172,6 +186,7 @@ export function handleOffsetFetch(
     });
     return { name, topicId, partitions };
   });
+
   queueReply(context, requestId, {
     kind: 'fetch',
     response: { groupId, topics: response, errorCode: ErrorCode.NONE },
@@ -212,7 +227,10 @@ export function handleOffsetDelete(
   if (group === undefined || error !== ErrorCode.NONE) {
     return replyWithError(context, requestId, error);
   }
+
   const topics = request.topics.map((topic) => {
+    // Without its offsets, a running consumer would skip or repeat records after the next
+    // rebalance.
     const errorCode = group.isSubscribedTo(topic.name)
       ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
       : ErrorCode.NONE;
@@ -224,6 +242,7 @@ export function handleOffsetDelete(
     });
     return { name: topic.name, partitions };
   });
+
   queueReply(context, requestId, {
     kind: 'deleteOffsets',
     response: { errorCode: ErrorCode.NONE, topics },

@@ -29,9 +29,9 @@ export function checkCommitAsOlderRelease(
   group: Group | undefined,
   request: CommitRequest,
 ): ErrorCode | undefined {
-  if (!config.olderReleaseBehaviour?.checksCommitsToEmptyGroups || group?.isEmpty === false) {
-    return undefined;
-  }
+  if (!config.olderReleaseBehaviour?.checksCommitsToEmptyGroups) return undefined;
+  if (group?.isEmpty === false) return undefined;
+
   return request.generationIdOrMemberEpoch < 0 && !isCommitWithoutMember(request)
     ? ErrorCode.UNKNOWN_MEMBER_ID
     : undefined;
@@ -43,18 +43,18 @@ export function checkTxnCommitAsOlderRelease(
   group: Group | undefined,
   request: CommitRequest,
 ): ErrorCode | undefined {
-  if (
-    !context.config.olderReleaseBehaviour?.ignoresUnknownInstances ||
-    group?.classicGroup === undefined
-  ) {
+  const { olderReleaseBehaviour } = context.config;
+  if (!olderReleaseBehaviour?.ignoresUnknownInstances || group?.classicGroup === undefined) {
     return checkCommitAsOlderRelease(context, group, request);
   }
+
   const { memberId, groupInstanceId, generationIdOrMemberEpoch: generation } = request;
   const staticMemberId =
     groupInstanceId === null ? undefined : group.classicGroup.staticMembers.get(groupInstanceId);
   if (staticMemberId !== undefined && staticMemberId !== memberId) {
     return ErrorCode.FENCED_INSTANCE_ID;
   }
+
   if (memberId !== '' && !group.classicGroup.members.has(memberId)) {
     return ErrorCode.UNKNOWN_MEMBER_ID;
   }

@@ -42,20 +42,17 @@ export function prepareRebalance(context: GroupStepContext, group: ClassicGroup)
     dropAssignments(context, group, ErrorCode.REBALANCE_IN_PROGRESS);
   }
   cancelDeadline(context, 'sync', group.groupId);
+
   if (group.phase.state === 'Empty') {
+    // Members tend to start together. Without a delay, each of them would cause a rebalance.
     const delayMs = context.config.groupInitialRebalanceDelayMs;
     const remainingMs = Math.max(getMaxRebalanceTimeoutMs(group) - delayMs, 0);
-    setPhase(
-      group,
-      {
-        state: 'PreparingRebalance',
-        initialDelay: { delayMs, remainingMs, wasMemberAdded: false },
-      },
-      context.now.timeMs,
-    );
+    const initialDelay = { delayMs, remainingMs, wasMemberAdded: false };
+    setPhase(group, { state: 'PreparingRebalance', initialDelay }, context.now.timeMs);
     setJoinAlarm(context, group, delayMs);
     return;
   }
+
   setPhase(group, { state: 'PreparingRebalance', initialDelay: null }, context.now.timeMs);
   if (haveAllMembersJoined(group)) completeJoin(context, group);
   else setJoinAlarm(context, group, getMaxRebalanceTimeoutMs(group));
@@ -69,13 +66,8 @@ export function completeJoinWhenAllHaveJoined(
   context: GroupStepContext,
   group: ClassicGroup,
 ): void {
-  if (
-    group.phase.state === 'PreparingRebalance' &&
-    group.phase.initialDelay === null &&
-    haveAllMembersJoined(group)
-  ) {
-    completeJoin(context, group);
-  }
+  if (group.phase.state !== 'PreparingRebalance' || group.phase.initialDelay !== null) return;
+  if (haveAllMembersJoined(group)) completeJoin(context, group);
 }
 
 /**
@@ -96,6 +88,7 @@ function setJoinAlarm(context: GroupStepContext, group: ClassicGroup, delayMs: n
 export function onJoinAlarm(context: GroupStepContext, groupId: string): void {
   const group = context.volatile.groups.get(groupId);
   if (group?.phase.state !== 'PreparingRebalance') return;
+
   const initialDelay = group.phase.initialDelay;
   if (initialDelay?.wasMemberAdded && initialDelay.remainingMs !== 0) {
     const delayMs = Math.min(context.config.groupInitialRebalanceDelayMs, initialDelay.remainingMs);
@@ -116,15 +109,19 @@ export function onJoinAlarm(context: GroupStepContext, groupId: string): void {
  */
 function completeJoin(context: GroupStepContext, group: ClassicGroup): void {
   cancelDeadline(context, 'join', group.groupId);
+
   for (const member of group.members.values()) {
     if (member.pendingJoinRequestId !== null || member.groupInstanceId !== null) continue;
     context.effects.push(buildEvictionEffect(context, group, member, 'rebalance'));
     removeMember(group, member.memberId);
     cancelDeadline(context, 'session', group.groupId, member.memberId);
   }
-  if (!electJoinedLeader(group) && group.members.size > 0) {
+
+  const hasLeader = electJoinedLeader(group);
+  if (!hasLeader && group.members.size > 0) {
     return setJoinAlarm(context, group, getMaxRebalanceTimeoutMs(group));
   }
+
   group.generation++;
   if (group.members.size === 0) transitionToEmpty(context, group);
   else beginSync(context, group);
@@ -134,6 +131,7 @@ function transitionToEmpty(context: GroupStepContext, group: ClassicGroup): void
   group.protocol = null;
   updateSubscribedTopics(group);
   setPhase(group, { state: 'Empty' }, context.now.timeMs);
+  // Without this record, the next coordinator would load the members of the last generation.
   context.records.push(buildClassicGroupRecord(group));
 }
 
@@ -149,6 +147,7 @@ function beginSync(context: GroupStepContext, group: ClassicGroup): void {
     },
     context.now.timeMs,
   );
+
   for (const member of group.members.values()) {
     const members = group.leader === member.memberId ? listJoinResponseMembers(group) : [];
     completePendingJoin(context, member, {
@@ -158,6 +157,7 @@ function beginSync(context: GroupStepContext, group: ClassicGroup): void {
     renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
     member.isNew = false;
   }
+
   const { groupId, generation } = group;
   if (context.config.olderReleaseBehaviour?.hasSyncDeadline !== false) {
     scheduleDeadline(context, getMaxRebalanceTimeoutMs(group), {
@@ -210,13 +210,18 @@ export function removeMemberAndFailRequests(
 export function onSessionAlarm(context: GroupStepContext, groupId: string, memberId: string): void {
   const group = context.volatile.groups.get(groupId);
   if (group === undefined) return;
-  if (group.pendingMembers.delete(memberId)) {
+
+  const wasPending = group.pendingMembers.delete(memberId);
+  if (wasPending) {
     return completeJoinIgnoringInitialDelay(context, group);
   }
+
   const member = group.members.get(memberId);
   if (member === undefined || hasSatisfiedHeartbeat(member)) return;
+
   context.effects.push(buildEvictionEffect(context, group, member, 'session'));
   removeMemberAndFailRequests(context, group, member);
+
   if (group.phase.state === 'PreparingRebalance') completeJoinIgnoringInitialDelay(context, group);
   else if (group.phase.state !== 'Empty') prepareRebalance(context, group);
 }
@@ -231,19 +236,25 @@ function completeJoinIgnoringInitialDelay(context: GroupStepContext, group: Clas
   }
 }
 
-/** Removes members that have not sent SyncGroup in time. */
+/**
+ * Removes members that have not sent SyncGroup in time. With heartbeats alone they could otherwise
+ * block the group, or hold partitions that they never consume.
+ */
 export function onSyncAlarm(context: GroupStepContext, groupId: string, generation: number): void {
   const group = context.volatile.groups.get(groupId);
   if (group === undefined || group.generation !== generation) return;
   if (group.phase.state !== 'CompletingRebalance' && group.phase.state !== 'Stable') return;
+
   const unsyncedMemberIds = [...group.phase.pendingSyncMembers];
   if (unsyncedMemberIds.length === 0) return;
+
   for (const memberId of unsyncedMemberIds) {
     const member = group.members.get(memberId);
     if (member === undefined) continue;
     context.effects.push(buildEvictionEffect(context, group, member, 'rebalance'));
     removeMemberAndFailRequests(context, group, member);
   }
+
   prepareRebalance(context, group);
 }
 

@@ -57,6 +57,7 @@ const OFFSET_COMMIT_VALUE_VERSION_WITH_EXPIRY = 1;
 export function getGroupRecordValueVersion(record: GroupRecord): number {
   if (record.kind === 'GroupMetadata') return GROUP_METADATA_VALUE_VERSION;
   if (record.kind !== 'OffsetCommit') return 0;
+
   const hasExpiry = record.value !== null && record.value.expireTimestamp !== NO_TIMESTAMP;
   return hasExpiry ? OFFSET_COMMIT_VALUE_VERSION_WITH_EXPIRY : OFFSET_COMMIT_VALUE_VERSION;
 }

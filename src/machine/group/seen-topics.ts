@@ -38,6 +38,7 @@ export function computeMetadataHash(
     precomputedHash.names === additionalTopics &&
     precomputedHash.version === topics.version;
   if (isPrecomputed && hasNoSubscribedTopics(subscriptions)) return precomputedHash.hash;
+
   const subscribedTopicHashes = new Map<string, bigint>();
   for (const names of [iterateSubscribedTopics(subscriptions), additionalTopics]) {
     for (const name of names) {
@@ -45,6 +46,7 @@ export function computeMetadataHash(
       if (hash !== undefined) subscribedTopicHashes.set(name, hash);
     }
   }
+
   return computeGroupHash(subscribedTopicHashes);
 }
 
@@ -57,8 +59,10 @@ function getOrComputeTopicHash(
 ): bigint | undefined {
   const cachedHash = hashes.get(name);
   if (cachedHash !== undefined) return cachedHash;
+
   const topic = topics.getByName(name);
   if (topic === undefined) return undefined;
+
   const hash = computeTopicHash(topic);
   hashes.set(name, hash);
   return hash;
@@ -76,6 +80,7 @@ export function precomputeTopicHashes(
 ): void {
   const { volatile, topics } = context;
   for (const name of names) getOrComputeTopicHash(volatile.topics.hashByTopicName, topics, name);
+
   if (allTopicNames !== undefined) {
     volatile.topics.precomputedHash = {
       names: allTopicNames,
@@ -83,5 +88,6 @@ export function precomputeTopicHashes(
       hash: computeMetadataHash(context, createEmptySubscriptions(), allTopicNames),
     };
   }
+
   queueReply(context, requestId, { kind: 'lookAhead' });
 }

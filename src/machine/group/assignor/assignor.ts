@@ -10,6 +10,7 @@ export const NO_PARTITIONS: Assignment = new Map();
 export function isSameAssignment(a: Assignment, b: Assignment): boolean {
   if (a === b) return true;
   if (a.size !== b.size) return false;
+
   for (const [topicId, partitions] of a) {
     const otherPartitions = b.get(topicId);
     if (otherPartitions === partitions) continue;
@@ -18,6 +19,7 @@ export function isSameAssignment(a: Assignment, b: Assignment): boolean {
       if (!otherPartitions.has(partition)) return false;
     }
   }
+
   return true;
 }
 

@@ -71,27 +71,30 @@ export function* encodeAssignmentJob(
   const topicIndexer = new TopicIndexer(topics);
   const subscriptions: number[] = [];
   const assignments: number[] = [];
+
   for (const [memberId, member] of members) {
     if (!group.isHomogeneous || subscriptions.length === 0) {
       const subscribedTopicIndexes = new Set<number>();
-      for (const names of [
-        member.topicNames,
-        resolvedRegexes.get(member.topicRegex ?? '')?.topics ?? [],
-      ]) {
+      const regexTopicNames = resolvedRegexes.get(member.topicRegex ?? '')?.topics ?? [];
+      for (const names of [member.topicNames, regexTopicNames]) {
         for (const name of names) {
           const topicIndex = topicIndexer.getIndexByName(name);
           if (topicIndex !== undefined) subscribedTopicIndexes.add(topicIndex);
           if (subscribedTopicIndexes.size % TOPICS_PER_YIELD === 0) yield;
         }
       }
+
       subscriptions.push(subscribedTopicIndexes.size);
       for (const topicIndex of subscribedTopicIndexes) subscriptions.push(topicIndex);
     }
-    encodeAssignment(assignments, targetAssignments.get(memberId) ?? EMPTY_ASSIGNMENT, (topicId) =>
+
+    const targetAssignment = targetAssignments.get(memberId) ?? EMPTY_ASSIGNMENT;
+    encodeAssignment(assignments, targetAssignment, (topicId) =>
       topicIndexer.getIndexById(topicId),
     );
     yield;
   }
+
   return {
     ...group,
     memberIds: [...members.keys()],
@@ -119,6 +122,7 @@ class TopicIndexer {
 
   getIndexByName(name: string): number | undefined {
     if (this.#indexByName.has(name)) return this.#indexByName.get(name);
+
     const id = this.#topics.getByName(name)?.id;
     const topicIndex = id === undefined ? undefined : this.getIndexById(id);
     this.#indexByName.set(name, topicIndex);
@@ -129,7 +133,9 @@ class TopicIndexer {
   getIndexById(topicId: string): number {
     let topicIndex = this.#indexById.get(topicId);
     if (topicIndex !== undefined) return topicIndex;
-    topicIndex = this.topicIds.push(topicId) - 1;
+
+    topicIndex = this.topicIds.length;
+    this.topicIds.push(topicId);
     this.#indexById.set(topicId, topicIndex);
     this.partitions.push(this.#topics.getById(topicId)?.partitions ?? 0);
     return topicIndex;
@@ -151,6 +157,7 @@ function encodeAssignment(
 export function runAssignmentJob(job: AssignmentJob): ChangedAssignments {
   const assign = findAssignor(job.assignor);
   if (assign === undefined) throw new Error(`there is no assignor '${job.assignor}'`);
+
   const topicIds = job.topicIds.split('\n');
   const topicIndexById = new Map(topicIds.map((topicId, topicIndex) => [topicId, topicIndex]));
   const members = decodeMembers(job, topicIds);
@@ -159,6 +166,7 @@ export function runAssignmentJob(job: AssignmentJob): ChangedAssignments {
     isHomogeneous: job.isHomogeneous,
     getPartitionCount: (topicId) => job.partitions[topicIndexById.get(topicId) ?? -1] ?? 0,
   });
+
   const changes: number[] = [];
   let memberIndex = 0;
   for (const [memberId, { assignment }] of members) {
@@ -169,6 +177,7 @@ export function runAssignmentJob(job: AssignmentJob): ChangedAssignments {
     }
     memberIndex++;
   }
+
   return Int32Array.from(changes);
 }
 
@@ -181,9 +190,11 @@ function decodeMembers(
   const { memberIds, instanceIds, subscriptions, assignments, isHomogeneous } = job;
   const subscriptionReader = new Int32Reader(subscriptions);
   const assignmentReader = new Int32Reader(assignments);
+
   const readTopicIds = (): ReadonlySet<string> =>
     new Set(subscriptionReader.readList().map((topicIndex) => topicIds[topicIndex] ?? ''));
   const sharedTopicIds = isHomogeneous ? readTopicIds() : undefined;
+
   const members = new Map<string, AssignorMember>();
   for (const [memberIndex, memberId] of memberIds.entries()) {
     const assignment = new Map<string, ReadonlySet<number>>();
@@ -191,6 +202,7 @@ function decodeMembers(
       const topicId = topicIds[assignmentReader.readInt()] ?? '';
       assignment.set(topicId, new Set(assignmentReader.readList()));
     }
+
     const instanceId = instanceIds[memberIndex] ?? null;
     members.set(memberId, {
       instanceId,
@@ -199,6 +211,7 @@ function decodeMembers(
       assignment,
     });
   }
+
   return members;
 }
 
@@ -208,6 +221,7 @@ export function* decodeChangedAssignments(
 ): Iterable<ChangedAssignment> {
   const reader = new Int32Reader(changes);
   const topicIds = job.topicIds.split('\n');
+
   while (!reader.isAtEnd) {
     const memberIndex = reader.readInt();
     const topicPartitions: ChangedAssignment['topicPartitions'] = [];
@@ -215,6 +229,7 @@ export function* decodeChangedAssignments(
       const topicId = topicIds[reader.readInt()] ?? '';
       topicPartitions.push({ topicId, partitions: reader.readList() });
     }
+
     yield {
       memberId: job.memberIds[memberIndex] ?? '',
       instanceId: job.instanceIds[memberIndex] ?? null,

@@ -28,9 +28,11 @@ export class MemberLoadBalancer {
   initialize(members: readonly number[]): void {
     this.#sortedMembers = this.#sortByPartitionCount(members);
     const { length } = members;
+
     this.#leastLoadedRangeEnd = 0;
     this.#leastLoadedPartitionCount = this.#getPartitionCountAt(0) - 1;
     this.#nextLeastLoadedIndex = 0;
+
     this.#mostLoadedRangeStart = length;
     this.#mostLoadedRangeEnd = length;
     this.#mostLoadedPartitionCount = this.#getPartitionCountAt(length - 1) + 1;
@@ -46,8 +48,10 @@ export class MemberLoadBalancer {
       const partitionCount = this.#partitionCounts[member] ?? 0;
       appendToMultiMap(membersByPartitionCount, partitionCount, member);
     }
+
     const sortedMembers: number[] = [];
-    for (const [, equallyLoadedMembers] of [...membersByPartitionCount].sort(([a], [b]) => a - b)) {
+    const buckets = [...membersByPartitionCount].sort(([a], [b]) => a - b);
+    for (const [, equallyLoadedMembers] of buckets) {
       for (const member of equallyLoadedMembers) sortedMembers.push(member);
     }
     return sortedMembers;
@@ -68,6 +72,7 @@ export class MemberLoadBalancer {
       }
       this.#nextLeastLoadedIndex = 0;
     }
+
     return this.#sortedMembers[this.#nextLeastLoadedIndex++] ?? -1;
   }
 
@@ -79,6 +84,7 @@ export class MemberLoadBalancer {
       this.#mostLoadedPartitionCount = isExhausted
         ? this.#getPartitionCountAt(this.#mostLoadedRangeStart - 1)
         : this.#mostLoadedPartitionCount - 1;
+
       while (
         this.#mostLoadedRangeStart > 0 &&
         this.#getPartitionCountAt(this.#mostLoadedRangeStart - 1) === this.#mostLoadedPartitionCount
@@ -87,9 +93,9 @@ export class MemberLoadBalancer {
       }
       this.#nextMostLoadedIndex = this.#mostLoadedRangeEnd - 1;
     }
-    return this.#nextMostLoadedIndex < 0
-      ? undefined
-      : this.#sortedMembers[this.#nextMostLoadedIndex--];
+
+    if (this.#nextMostLoadedIndex < 0) return undefined;
+    return this.#sortedMembers[this.#nextMostLoadedIndex--];
   }
 
   /**

@@ -20,10 +20,12 @@ interface TopicRangeState {
 
 export function assignRanges(group: AssignorGroup): ReadonlyMap<string, Assignment> {
   if (group.members.size === 1) return assignAllToSingleMember(group);
+
   const members = [...group.members].sort(compareByInstanceIdThenMemberId);
   const topics = collectSubscribedTopics(group, members);
   const rangeCache = new PartitionRangeCache();
   const assignments = new Map<string, Assignment>();
+
   let topicsToAssign = [...topics.values()];
   for (const [memberId, { topicIds, assignment }] of members) {
     if (!group.isHomogeneous) {
@@ -31,17 +33,18 @@ export function assignRanges(group: AssignorGroup): ReadonlyMap<string, Assignme
     } else if (topicsToAssign.some(isFullyAssigned)) {
       topicsToAssign = topicsToAssign.filter((topic) => !isFullyAssigned(topic));
     }
-    assignments.set(
-      memberId,
-      isAssignmentUnchanged(assignment, topicsToAssign)
-        ? assignment
-        : buildNextRangeAssignment(topicsToAssign, rangeCache),
-    );
+
+    const newAssignment = isAssignmentUnchanged(assignment, topicsToAssign)
+      ? assignment
+      : buildNextRangeAssignment(topicsToAssign, rangeCache);
+    assignments.set(memberId, newAssignment);
+
     for (const topic of topicsToAssign) {
       topic.nextRangeStart = computeNextRangeEnd(topic);
       topic.assignedSubscriberCount++;
     }
   }
+
   return assignments;
 }
 
@@ -79,6 +82,7 @@ function collectSubscribedTopics(
     }
     if (group.isHomogeneous) break;
   }
+
   if (group.isHomogeneous) {
     for (const topic of topics.values()) topic.subscriberCount = members.length;
   }
@@ -94,11 +98,9 @@ function computeNextRangeEnd({
   nextRangeStart,
   assignedSubscriberCount,
 }: TopicRangeState): number {
-  return (
-    nextRangeStart +
-    Math.floor(partitionCount / subscriberCount) +
-    (assignedSubscriberCount < partitionCount % subscriberCount ? 1 : 0)
-  );
+  const minRangeLength = Math.floor(partitionCount / subscriberCount);
+  const getsExtraPartition = assignedSubscriberCount < partitionCount % subscriberCount;
+  return nextRangeStart + minRangeLength + (getsExtraPartition ? 1 : 0);
 }
 
 function isAssignmentUnchanged(
@@ -114,6 +116,7 @@ function isAssignmentUnchanged(
     }
     unchangedTopicCount++;
   }
+
   return unchangedTopicCount === assignment.size;
 }
 

@@ -25,6 +25,7 @@ export class PartitionRangeCache {
     const key = start * PARTITION_COUNT_UPPER_BOUND + end;
     const cachedRange = this.#rangesByKey.get(key);
     if (cachedRange !== undefined) return cachedRange;
+
     const partitions = new Set<number>();
     for (let partition = start; partition < end; partition++) partitions.add(partition);
     this.#rangesByKey.set(key, partitions);
@@ -38,6 +39,7 @@ export function assignAllToSingleMember(group: AssignorGroup): ReadonlyMap<strin
   for (const [memberId, { topicIds, assignment }] of group.members) {
     const hasAllPartitions = (topicId: string): boolean =>
       isPartitionRange(assignment.get(topicId), 0, group.getPartitionCount(topicId));
+
     if (assignment.size === topicIds.size && [...topicIds].every(hasAllPartitions)) {
       assignments.set(memberId, assignment);
     } else {
@@ -49,5 +51,6 @@ export function assignAllToSingleMember(group: AssignorGroup): ReadonlyMap<strin
       assignments.set(memberId, newAssignment);
     }
   }
+
   return assignments;
 }

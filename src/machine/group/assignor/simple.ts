@@ -27,6 +27,7 @@ export function assignShareGroupPartitions({
   const assignments = new Map(
     [...members.keys()].map((memberId) => [memberId, new Map<string, Set<number>>()]),
   );
+
   const assignTopics = (topicIds: Iterable<string>, memberIds: readonly string[]): void => {
     const topicPartitions = [...topicIds].flatMap((topicId) =>
       getPartitionCount(topicId).map((partition): TopicIdPartition => ({ topicId, partition })),
@@ -36,25 +37,27 @@ export function assignShareGroupPartitions({
       return (partitionIndex: number) =>
         isAssigned(previousAssignment, topicPartitions[partitionIndex]);
     });
-    for (const [memberIndex, partitionIndexes] of distributePartitions(
-      topicPartitions.length,
-      wasAssignedByMember,
-    ).entries()) {
+
+    const partitionsByMember = distributePartitions(topicPartitions.length, wasAssignedByMember);
+    for (const [memberIndex, partitionIndexes] of partitionsByMember.entries()) {
       const assignment = assignments.get(memberIds[memberIndex] ?? '');
       for (const partitionIndex of partitionIndexes) {
         addToAssignment(assignment, topicPartitions[partitionIndex]);
       }
     }
   };
+
   if (isHomogeneous) {
     const [firstMember] = members.values();
     assignTopics(firstMember?.topicIds ?? [], [...members.keys()]);
     return assignments;
   }
+
   const subscribersByTopicId = new Map<string, string[]>();
   for (const [memberId, { topicIds }] of members) {
     for (const topicId of topicIds) appendToMultiMap(subscribersByTopicId, topicId, memberId);
   }
+
   for (const [topicId, memberIds] of subscribersByTopicId) assignTopics([topicId], memberIds);
   return assignments;
 }
@@ -87,11 +90,14 @@ function distributePartitions(
 ): readonly ReadonlySet<number>[] {
   const partitionsByMember = wasAssignedByMember.map(() => new Set<number>());
   if (partitionCount === 0) return partitionsByMember;
+
   const membersPerPartition = Math.ceil(wasAssignedByMember.length / partitionCount);
   const totalAssignmentCount = membersPerPartition * partitionCount;
   const computeQuota = (memberIndex: number): number =>
     Math.ceil((totalAssignmentCount * (memberIndex + 1)) / wasAssignedByMember.length) -
     Math.ceil((totalAssignmentCount * memberIndex) / wasAssignedByMember.length);
+
+  // First, members keep their previous partitions, up to their quota.
   const memberCountByPartition = new Int32Array(partitionCount);
   const unfilledMembers: { readonly assignedPartitions: Set<number>; readonly quota: number }[] =
     [];
@@ -102,17 +108,17 @@ function distributePartitions(
       partitionIndex < partitionCount && assignedPartitions.size < quota;
       partitionIndex++
     ) {
-      if (
-        (memberCountByPartition[partitionIndex] ?? 0) >= membersPerPartition ||
-        wasAssignedByMember[memberIndex]?.(partitionIndex) !== true
-      ) {
-        continue;
-      }
+      const memberCount = memberCountByPartition[partitionIndex] ?? 0;
+      if (memberCount >= membersPerPartition) continue;
+      if (wasAssignedByMember[memberIndex]?.(partitionIndex) !== true) continue;
+
       assignedPartitions.add(partitionIndex);
-      memberCountByPartition[partitionIndex] = (memberCountByPartition[partitionIndex] ?? 0) + 1;
+      memberCountByPartition[partitionIndex] = memberCount + 1;
     }
     if (assignedPartitions.size < quota) unfilledMembers.push({ assignedPartitions, quota });
   }
+
+  // Then the members below their quota take the remaining partitions in turn.
   let nextUnfilledIndex = 0;
   for (let partitionIndex = 0; partitionIndex < partitionCount; partitionIndex++) {
     let missingMemberCount = membersPerPartition - (memberCountByPartition[partitionIndex] ?? 0);
@@ -127,11 +133,13 @@ function distributePartitions(
         nextUnfilledIndex++;
         continue;
       }
+
       member.assignedPartitions.add(partitionIndex);
       missingMemberCount--;
       if (member.assignedPartitions.size < member.quota) nextUnfilledIndex++;
       else unfilledMembers.splice(nextUnfilledIndex, 1);
     }
   }
+
   return partitionsByMember;
 }

@@ -22,21 +22,24 @@ interface TopicAssignmentState {
 export function assignHeterogeneousGroup(group: AssignorGroup): ReadonlyMap<string, Assignment> {
   const members = [...group.members.values()];
   const topics = collectSubscribedTopics(group, members);
+
   /** Number of partitions of each member. */
   const partitionCounts = new Int32Array(members.length);
   retainCurrentAssignments(members, topics, partitionCounts);
+
   const balancer = new MemberLoadBalancer(partitionCounts);
-  for (const topic of sortTopicsForAssignment(
-    [...topics.values()].filter(hasUnassignedPartitions),
-  )) {
+  const incompleteTopics = [...topics.values()].filter(hasUnassignedPartitions);
+  for (const topic of sortTopicsForAssignment(incompleteTopics)) {
     assignUnassignedPartitions(topic, partitionCounts, balancer);
   }
+
   const multiSubscriberTopics = [...topics.values()].filter(
     ({ subscribers }) => subscribers.length > 1,
   );
   if (!multiSubscriberTopics.every(({ subscribers }) => isBalanced(subscribers, partitionCounts))) {
     balanceTopics(sortTopicsForAssignment(multiSubscriberTopics), partitionCounts, balancer);
   }
+
   return buildAssignments(group, members, topics, partitionCounts);
 }
 
@@ -56,6 +59,7 @@ function collectSubscribedTopics(
       }
     }
   }
+
   return topics;
 }
 
@@ -67,16 +71,17 @@ function retainCurrentAssignments(
   for (const [memberIndex, { topicIds, assignment }] of members.entries()) {
     let partitionCount = 0;
     for (const [topicId, partitions] of assignment) {
-      const ownerByPartition = topicIds.has(topicId)
-        ? topics.get(topicId)?.ownerByPartition
-        : undefined;
+      if (!topicIds.has(topicId)) continue;
+      const ownerByPartition = topics.get(topicId)?.ownerByPartition;
       if (ownerByPartition === undefined) continue;
+
       for (const partition of partitions) {
         if (ownerByPartition[partition] !== NO_INDEX) continue;
         ownerByPartition[partition] = memberIndex;
         partitionCount++;
       }
     }
+
     partitionCounts[memberIndex] = partitionCount;
   }
 }
@@ -91,19 +96,19 @@ const hasUnassignedPartitions = ({ ownerByPartition }: TopicAssignmentState): bo
 function sortTopicsForAssignment(
   topics: readonly TopicAssignmentState[],
 ): readonly TopicAssignmentState[] {
-  return topics
-    .map((topic) => ({
-      topic,
-      share: topic.ownerByPartition.length / topic.subscribers.length,
-      idInOrder: toSortableTopicId(topic.topicId),
-    }))
-    .sort(
-      (a, b) =>
-        b.share - a.share ||
-        a.topic.subscribers.length - b.topic.subscribers.length ||
-        (a.idInOrder < b.idInOrder ? -1 : 1),
-    )
-    .map(({ topic }) => topic);
+  const sortEntries = topics.map((topic) => ({
+    topic,
+    partitionsPerSubscriber: topic.ownerByPartition.length / topic.subscribers.length,
+    sortableId: toSortableTopicId(topic.topicId),
+  }));
+
+  sortEntries.sort(
+    (a, b) =>
+      b.partitionsPerSubscriber - a.partitionsPerSubscriber ||
+      a.topic.subscribers.length - b.topic.subscribers.length ||
+      (a.sortableId < b.sortableId ? -1 : 1),
+  );
+  return sortEntries.map(({ topic }) => topic);
 }
 
 /** A string that sorts like Kafka's topic ids, which are compared as two signed numbers. */
@@ -123,6 +128,7 @@ function assignUnassignedPartitions(
   balancer.initialize(subscribers);
   for (let partition = 0; partition < ownerByPartition.length; partition++) {
     if (ownerByPartition[partition] !== NO_INDEX) continue;
+
     const leastLoadedMember = balancer.nextLeastLoadedMember();
     ownerByPartition[partition] = leastLoadedMember;
     partitionCounts[leastLoadedMember] = (partitionCounts[leastLoadedMember] ?? 0) + 1;
@@ -138,9 +144,8 @@ function balanceTopics(
   let consecutiveBalancedTopics = 0;
   for (let round = 0; round < MAX_BALANCING_ROUNDS; round++) {
     for (const topic of topics) {
-      consecutiveBalancedTopics = balanceTopic(topic, partitionCounts, balancer)
-        ? 1
-        : consecutiveBalancedTopics + 1;
+      const hasMoved = balanceTopic(topic, partitionCounts, balancer);
+      consecutiveBalancedTopics = hasMoved ? 1 : consecutiveBalancedTopics + 1;
       if (consecutiveBalancedTopics >= topics.length) return;
     }
   }
@@ -153,10 +158,9 @@ function balanceTopic(
   balancer: MemberLoadBalancer,
 ): boolean {
   if (isBalanced(subscribers, partitionCounts)) return false;
-  /**
-   * For each member, `highest` is the highest partition that it can still give away. For each
-   * partition, `nextLowerPartition` is the next lower partition with the same owner.
-   */
+
+  // A linked list for each member, of the partitions that it can still give away: it begins at the
+  // highest, and each partition points to the next lower one with the same owner.
   const highestPartitionByMember = new Int32Array(partitionCounts.length).fill(NO_INDEX);
   const nextLowerPartition = new Int32Array(ownerByPartition.length);
   for (let partition = 0; partition < ownerByPartition.length; partition++) {
@@ -164,24 +168,29 @@ function balanceTopic(
     nextLowerPartition[partition] = highestPartitionByMember[owner] ?? NO_INDEX;
     highestPartitionByMember[owner] = partition;
   }
+
   let hasMoved = false;
   balancer.initialize(subscribers);
   while (!balancer.isBalanced()) {
     const mostLoadedMember = balancer.nextMostLoadedMember();
     if (mostLoadedMember === undefined) break;
+
     const partition = highestPartitionByMember[mostLoadedMember] ?? NO_INDEX;
     if (partition === NO_INDEX) {
       balancer.excludeMostLoadedMember();
       continue;
     }
+
     highestPartitionByMember[mostLoadedMember] = nextLowerPartition[partition] ?? NO_INDEX;
     const leastLoadedMember = balancer.nextLeastLoadedMember();
     if (balancer.isBalanced()) break;
+
     ownerByPartition[partition] = leastLoadedMember;
     partitionCounts[mostLoadedMember] = (partitionCounts[mostLoadedMember] ?? 0) - 1;
     partitionCounts[leastLoadedMember] = (partitionCounts[leastLoadedMember] ?? 0) + 1;
     hasMoved = true;
   }
+
   return hasMoved;
 }
 
@@ -207,6 +216,7 @@ function buildAssignments(
       ? undefined
       : new Map<string, Set<number>>(),
   );
+
   if (changedAssignments.some((newAssignment) => newAssignment !== undefined)) {
     /** Sets with a single partition, which several members share. */
     const singletonSets: Set<number>[] = [];
@@ -214,10 +224,14 @@ function buildAssignments(
       for (let partition = 0; partition < ownerByPartition.length; partition++) {
         const newAssignment = changedAssignments[ownerByPartition[partition] ?? NO_INDEX];
         if (newAssignment === undefined) continue;
+
         const partitions = newAssignment.get(topicId);
         if (partitions === undefined) {
-          newAssignment.set(topicId, (singletonSets[partition] ??= new Set([partition])));
+          const singletonSet = singletonSets[partition] ?? new Set([partition]);
+          singletonSets[partition] = singletonSet;
+          newAssignment.set(topicId, singletonSet);
         } else if (partitions.size === 1) {
+          // The set is shared, so adding to it would change other assignments.
           newAssignment.set(topicId, new Set([...partitions, partition]));
         } else {
           partitions.add(partition);
@@ -225,6 +239,7 @@ function buildAssignments(
       }
     }
   }
+
   const assignments = new Map<string, Assignment>();
   let memberIndex = 0;
   for (const [memberId, { assignment }] of group.members) {
@@ -247,5 +262,6 @@ function isAssignmentUnchanged(
     }
     count += partitions.size;
   }
+
   return count === partitionCount;
 }

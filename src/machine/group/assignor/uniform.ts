@@ -25,6 +25,7 @@ interface MemberQuota {
 export function assignUniformly(group: AssignorGroup): ReadonlyMap<string, Assignment> {
   if (group.members.size === 1) return assignAllToSingleMember(group);
   if (!group.isHomogeneous) return assignHeterogeneousGroup(group);
+
   const topics = new Map<string, NumberedTopic>();
   let totalPartitionCount = 0;
   const [topicIds = []] = [...group.members.values()].map((member) => member.topicIds);
@@ -33,11 +34,13 @@ export function assignUniformly(group: AssignorGroup): ReadonlyMap<string, Assig
     topics.set(topicId, { topicId, partitionCount, firstGlobalIndex: totalPartitionCount });
     totalPartitionCount += partitionCount;
   }
+
   const members = [...group.members];
   /** Position of each partition's member, counted from 1; 0 for a free partition. */
   const ownerByPartition = new Int32Array(totalPartitionCount);
   const quotas = retainPartitionsUpToQuota(members, topics, ownerByPartition);
   const unassignedPartitions = new UnassignedPartitions(topics, ownerByPartition);
+
   return new Map(
     members.map(([memberId, { assignment }], index) => {
       const { missingPartitionCount, keepsAllPartitions } = quotas[index] ?? {
@@ -45,6 +48,7 @@ export function assignUniformly(group: AssignorGroup): ReadonlyMap<string, Assig
         keepsAllPartitions: true,
       };
       if (keepsAllPartitions && missingPartitionCount === 0) return [memberId, assignment];
+
       const newAssignment = keepsAllPartitions
         ? new Map(assignment)
         : buildRetainedAssignment(assignment, topics, ownerByPartition, index + 1);
@@ -62,19 +66,21 @@ function retainPartitionsUpToQuota(
 ): readonly MemberQuota[] {
   const minQuota = Math.floor(ownerByPartition.length / members.length);
   let remainingExtraPartitions = ownerByPartition.length % members.length;
+
   return members.map(([, { assignment }], index) => {
     const maxCount = minQuota + (remainingExtraPartitions > 0 ? 1 : 0);
     let retainedCount = 0;
     let keepsAllPartitions = true;
+
     for (const [topicId, partitions] of assignment) {
       const topic = topics.get(topicId);
       for (const partition of partitions) {
-        if (
+        const canRetain =
           topic !== undefined &&
           retainedCount < maxCount &&
           partition < topic.partitionCount &&
-          ownerByPartition[topic.firstGlobalIndex + partition] === 0
-        ) {
+          ownerByPartition[topic.firstGlobalIndex + partition] === 0;
+        if (canRetain) {
           ownerByPartition[topic.firstGlobalIndex + partition] = index + 1;
           retainedCount++;
         } else {
@@ -82,12 +88,14 @@ function retainPartitionsUpToQuota(
         }
       }
     }
+
     // A member gets a larger share if it already has as many partitions, or if all remaining
     // members must get a larger share.
     const getsExtraPartition =
       remainingExtraPartitions > 0 &&
       (retainedCount === maxCount || members.length - index <= remainingExtraPartitions);
     if (getsExtraPartition) remainingExtraPartitions--;
+
     return {
       missingPartitionCount: minQuota + (getsExtraPartition ? 1 : 0) - retainedCount,
       keepsAllPartitions,
@@ -106,6 +114,7 @@ function buildRetainedAssignment(
   for (const [topicId, partitions] of assignment) {
     const firstGlobalIndex = topics.get(topicId)?.firstGlobalIndex;
     if (firstGlobalIndex === undefined) continue;
+
     const retainedPartitions = [...partitions].filter(
       (partition) => ownerByPartition[firstGlobalIndex + partition] === owner,
     );
@@ -115,6 +124,7 @@ function buildRetainedAssignment(
       retainedAssignment.set(topicId, new Set(retainedPartitions));
     }
   }
+
   return retainedAssignment;
 }
 
@@ -140,6 +150,7 @@ class UnassignedPartitions {
       if (newPartitions.length > 0) {
         assignment.set(topicId, this.#mergePartitions(assignment.get(topicId), newPartitions));
       }
+
       if (this.#nextPartition < partitionCount) continue;
       this.#currentTopic = this.#topics.next().value;
       this.#nextPartition = 0;
@@ -165,8 +176,11 @@ class UnassignedPartitions {
     newPartitions: readonly number[],
   ): ReadonlySet<number> {
     if (retainedPartitions !== undefined) return new Set([...retainedPartitions, ...newPartitions]);
-    const [firstPartition = 0, lastPartition = 0] = [newPartitions[0], newPartitions.at(-1)];
-    return lastPartition - firstPartition === newPartitions.length - 1
+
+    const firstPartition = newPartitions[0] ?? 0;
+    const lastPartition = newPartitions.at(-1) ?? 0;
+    const isContiguous = lastPartition - firstPartition === newPartitions.length - 1;
+    return isContiguous
       ? this.#rangeCache.getRange(firstPartition, lastPartition + 1)
       : new Set(newPartitions);
   }

@@ -60,20 +60,21 @@ export function joinConsumerGroup(
   const { request, client } = input;
   const { groupInstanceId: instanceId, protocols } = request;
   const memberId = request.memberId === '' ? input.newMemberUuid : request.memberId;
+
   const joinError = validateJoin(context, group, memberId, input);
   if (joinError !== undefined) return replyWithError(context, requestId, joinError.error);
-  if (
-    request.memberId === '' &&
-    instanceId === null &&
-    client.apiVersion >= MEMBER_ID_REQUIRED_FROM_VERSION
-  ) {
+
+  const isNewDynamicMember = request.memberId === '' && instanceId === null;
+  if (isNewDynamicMember && client.apiVersion >= MEMBER_ID_REQUIRED_FROM_VERSION) {
     return replyJoin(context, requestId, buildJoinResponse(memberId, ErrorCode.MEMBER_ID_REQUIRED));
   }
+
   const joinedMember = joinClassicMember(context, group, memberId, input);
   if (isGroupRequestError(joinedMember)) {
     rollBackStep(context);
     return replyWithError(context, requestId, joinedMember.error);
   }
+
   const { epoch: generationId } = joinedMember;
   const protocolName = protocols[0]?.name ?? null;
   const response = { generationId, protocolType: CONSUMER_PROTOCOL_TYPE, protocolName };
@@ -93,6 +94,7 @@ function validateJoin(
   if (!context.config.consumer.canUpgrade && !context.config.consumer.canDowngrade) {
     return inconsistentProtocolError;
   }
+
   const groupFullError = checkGroupCapacity(
     group,
     memberId,
@@ -100,6 +102,7 @@ function validateJoin(
     context.config.consumer.maxSize,
   );
   if (groupFullError !== undefined) return groupFullError;
+
   const hasCommonProtocol = request.protocols.some(
     ({ name }) => (group.memberCountByClassicProtocol.get(name) ?? 0) === group.classicMemberCount,
   );
@@ -121,10 +124,12 @@ function joinClassicMember(
     ? getOrCreateMember(context, group, memberId, instanceId, CONSUMER_RECORD_CODEC, true)
     : getMemberOrError(group, memberId, instanceId);
   if (isGroupRequestError(oldMember)) return oldMember;
+
   const existingStaticMember = findStaticMember(group, instanceId);
   const shouldDowngrade =
     existingStaticMember !== undefined &&
     shouldDowngradeAfterReplacement(context, group, existingStaticMember);
+
   // Copies, so that a member does not keep its request's frame in memory.
   const supportedProtocols = request.protocols.map(({ name, metadata }) => ({
     name,
@@ -132,6 +137,7 @@ function joinClassicMember(
   }));
   const subscription = decodeSubscription(supportedProtocols[0]?.metadata ?? Buffer.alloc(0));
   if (subscription === null) return { error: ErrorCode.INCONSISTENT_GROUP_PROTOCOL, message: null };
+
   const updatedMember = withChanges(oldMember, {
     instanceId: instanceId ?? oldMember.instanceId,
     rackId: subscription.rackId || oldMember.rackId,
@@ -151,6 +157,7 @@ function joinClassicMember(
     client,
   );
   if (isGroupRequestError(subscriptionChange)) return subscriptionChange;
+
   const bumpsEpoch = subscriptionChange.names || subscriptionChange.expression !== 'none';
   const pendingGroupState = updateSubscriptionMetadata(
     context,
@@ -160,31 +167,50 @@ function joinClassicMember(
     updatedMember,
   );
   const ownedPartitions = toOwnedTopicPartitions(context, subscription.ownedPartitions);
+
   if (existingStaticMember !== undefined && shouldDowngrade) {
     const shouldRebalance = group.assignmentEpoch < pendingGroupState.epoch;
-    const target = {
+    const inheritedTarget = {
       epoch: group.assignmentEpoch,
       assignment: group.targets.get(existingStaticMember.memberId) ?? NO_PARTITIONS,
     };
+
     const member = shouldRebalance
       ? updatedMember
-      : reconcileConsumerMember(context, group, updatedMember, target, bumpsEpoch, ownedPartitions);
+      : reconcileConsumerMember(
+          context,
+          group,
+          updatedMember,
+          inheritedTarget,
+          bumpsEpoch,
+          ownedPartitions,
+        );
     if (isGroupRequestError(member)) return member;
+
     downgradeToClassicGroup(context, group, {
       staticReplacement: { member, replacedMember: existingStaticMember },
       shouldRebalance,
     });
     return member;
   }
+
+  const target = getOrComputeTargetAssignment(
+    context,
+    group,
+    pendingGroupState,
+    oldMember,
+    updatedMember,
+  );
   const member = reconcileConsumerMember(
     context,
     group,
     updatedMember,
-    getOrComputeTargetAssignment(context, group, pendingGroupState, oldMember, updatedMember),
+    target,
     bumpsEpoch,
     ownedPartitions,
   );
   if (isGroupRequestError(member)) return member;
+
   cancelDeadline(context, 'rejoin', groupId, memberId);
   renewSession(context, groupId, memberId, sessionTimeoutMs);
   scheduleDeadline(context, rebalanceTimeoutMs, { kind: 'resync', groupId, memberId });
@@ -222,6 +248,7 @@ function validateClassicMember(
   const member = getMemberOrError(group, request.memberId, request.groupInstanceId);
   if (isGroupRequestError(member)) return member;
   if (member.classic === null) return buildUnknownMemberError(group.groupId, request.memberId);
+
   return member.epoch === request.generationId
     ? member
     : { error: ErrorCode.ILLEGAL_GENERATION, message: null };
@@ -236,21 +263,26 @@ export function handleClassicMemberSync(
   const { groupId } = group;
   const member = validateClassicMember(group, request);
   if (isGroupRequestError(member)) return replyWithError(context, requestId, member.error);
+
   const { memberId, classic } = member;
   const [protocol] = classic?.supportedProtocols ?? [];
   const { protocolType, protocolName } = request;
-  if (
-    (protocolType ?? CONSUMER_PROTOCOL_TYPE) !== CONSUMER_PROTOCOL_TYPE ||
-    (protocolName ?? protocol?.name) !== protocol?.name
-  ) {
+  const isSameProtocolType = (protocolType ?? CONSUMER_PROTOCOL_TYPE) === CONSUMER_PROTOCOL_TYPE;
+  const isSameProtocolName = (protocolName ?? protocol?.name) === protocol?.name;
+  if (!isSameProtocolType || !isSameProtocolName) {
     return replyWithError(context, requestId, ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
   }
+
+  // A member that has partitions to revoke keeps its old epoch. It needs this response to learn
+  // which ones, so it must not be sent back to rejoin.
   if (group.assignmentEpoch > member.epoch && member.state !== MemberState.UNREVOKED) {
     scheduleRejoinTimeout(context, groupId, member);
     return replyWithError(context, requestId, ErrorCode.REBALANCE_IN_PROGRESS);
   }
+
   cancelDeadline(context, 'resync', groupId, memberId);
   renewSession(context, groupId, memberId, classic?.sessionTimeoutMs ?? 0);
+
   const topics = [...member.assigned].flatMap(([topicId, partitions]) => {
     const topic = context.topics.getById(topicId)?.name;
     return topic === undefined ? [] : [{ topic, partitions: [...partitions.keys()] }];
@@ -273,10 +305,12 @@ export function handleClassicMemberHeartbeat(
   const { groupId } = group;
   const member = validateClassicMember(group, request);
   if (isGroupRequestError(member)) return replyWithError(context, requestId, member.error);
+
   renewSession(context, groupId, member.memberId, member.classic?.sessionTimeoutMs ?? 0);
   const mustRejoin =
     member.epoch < group.assignmentEpoch || canAdvanceReconciliation(group, member);
   if (mustRejoin) scheduleRejoinTimeout(context, groupId, member);
+
   const errorCode = mustRejoin ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
   queueReply(context, requestId, { kind: 'heartbeat', response: { errorCode } });
 }
@@ -288,16 +322,16 @@ export function handleClassicMemberHeartbeat(
 function canAdvanceReconciliation(group: ConsumerGroup, member: ConsumerMember): boolean {
   if (member.state === MemberState.UNREVOKED) return true;
   if (member.state !== MemberState.UNRELEASED) return false;
+
   for (const [topicId, partitions] of group.targets.get(member.memberId) ?? []) {
     for (const partition of partitions) {
-      if (
-        !member.assigned.get(topicId)?.has(partition) &&
-        group.partitionEpochsByTopicId.get(topicId)?.has(partition)
-      ) {
-        return false;
-      }
+      if (member.assigned.get(topicId)?.has(partition)) continue;
+
+      const isStillOwned = group.partitionEpochsByTopicId.get(topicId)?.has(partition);
+      if (isStillOwned) return false;
     }
   }
+
   return true;
 }
 
@@ -313,9 +347,11 @@ export function leaveConsumerGroup(
       memberId === '' ? findStaticMember(group, groupInstanceId) : undefined;
     const member = existingStaticMember ?? getMemberOrError(group, memberId, groupInstanceId);
     if (isGroupRequestError(member)) return { memberId, groupInstanceId, errorCode: member.error };
+
     leavingMembers.add(member);
     return { memberId, groupInstanceId, errorCode: ErrorCode.NONE };
   });
+
   fenceConsumerMembers(context, group, leavingMembers);
   queueReply(context, requestId, {
     kind: 'leave',

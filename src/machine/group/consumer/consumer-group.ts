@@ -60,9 +60,8 @@ export function getTargetAssignment(
   { memberId, instanceId }: ConsumerMember,
 ): Assignment {
   const targetMemberId = instanceId === null ? memberId : group.staticMembers.get(instanceId);
-  return (
-    (targetMemberId === undefined ? undefined : group.targets.get(targetMemberId)) ?? NO_PARTITIONS
-  );
+  if (targetMemberId === undefined) return NO_PARTITIONS;
+  return group.targets.get(targetMemberId) ?? NO_PARTITIONS;
 }
 
 /** Applies a record that only consumer groups have. */
@@ -72,6 +71,7 @@ export function applyToConsumerGroup(
 ): void {
   if (kind === 'ConsumerGroupPartitionMetadata') group.hasPartitionMetadata = value !== null;
   if (kind !== 'ConsumerGroupRegularExpression') return;
+
   const { regularExpression } = key;
   const oldResolvedRegex = group.resolvedRegexes.get(regularExpression);
   if (oldResolvedRegex !== undefined) {
@@ -79,6 +79,7 @@ export function applyToConsumerGroup(
   }
   group.resolvedRegexes.delete(regularExpression);
   if (value === null) return;
+
   const newResolvedRegex = {
     topics: new Set(value.topics),
     version: Number(value.version),
@@ -97,21 +98,20 @@ export function updateConsumerMemberCounts(
   const isSubscriptionUnchanged =
     oldMember?.topicNames === newMember?.topicNames &&
     oldMember?.topicRegex === newMember?.topicRegex;
+
   for (const [member, delta] of [[oldMember, -1] as const, [newMember, 1] as const]) {
     if (member === undefined) continue;
+
     if (!isSubscriptionUnchanged) adjustSubscriberCounts(group.subscriptions, member, delta);
     if (member.assignor !== null) adjustCount(group.memberCountByAssignor, member.assignor, delta);
     for (const { name } of member.classic?.supportedProtocols ?? []) {
       adjustCount(group.memberCountByClassicProtocol, name, delta);
     }
     if (member.classic !== null) group.classicMemberCount += delta;
-    for (const ownedPartitions of [member.assigned, member.revoking]) {
-      (delta > 0 ? addPartitionEpochs : removePartitionEpochs)(
-        group,
-        ownedPartitions,
-        member.epoch,
-      );
-    }
+
+    const updatePartitionEpochs = delta > 0 ? addPartitionEpochs : removePartitionEpochs;
+    updatePartitionEpochs(group, member.assigned, member.epoch);
+    updatePartitionEpochs(group, member.revoking, member.epoch);
   }
 }
 
@@ -123,7 +123,8 @@ function addPartitionEpochs(
   for (const [topicId, topicPartitions] of partitions) {
     let epochByPartition = group.partitionEpochsByTopicId.get(topicId);
     if (epochByPartition === undefined) {
-      group.partitionEpochsByTopicId.set(topicId, (epochByPartition = new Map<number, number>()));
+      epochByPartition = new Map<number, number>();
+      group.partitionEpochsByTopicId.set(topicId, epochByPartition);
     }
     for (const partition of topicPartitions.keys()) epochByPartition.set(partition, epoch);
   }
@@ -141,6 +142,7 @@ function removePartitionEpochs(
   for (const [topicId, topicPartitions] of partitions) {
     const epochByPartition = group.partitionEpochsByTopicId.get(topicId);
     if (epochByPartition === undefined) continue;
+
     for (const partition of topicPartitions.keys()) {
       if (epochByPartition.get(partition) === epoch) epochByPartition.delete(partition);
     }

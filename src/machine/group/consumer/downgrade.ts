@@ -38,8 +38,10 @@ export function shouldDowngradeAfterLeave(
   const leavingClassicMemberCount = [...leavingMembers].filter(
     (member) => member.classic !== null,
   ).length;
+  const remainingClassicMemberCount = group.classicMemberCount - leavingClassicMemberCount;
+
   return (
-    group.classicMemberCount - leavingClassicMemberCount === remainingMemberCount &&
+    remainingClassicMemberCount === remainingMemberCount &&
     remainingMemberCount > 0 &&
     canDowngrade(context, remainingMemberCount)
   );
@@ -82,6 +84,7 @@ export function downgradeToClassicGroup(
   const classicGroup = newClassicGroup(groupId, context.now.timeMs);
   classicGroup.phase = { state: 'Stable', pendingSyncMembers: new Set() };
   classicGroup.generation = group.epoch;
+
   const targetAssignments = new Map(group.targets);
   const memberIds = new Set(group.members.keys());
   for (const member of group.members.values()) {
@@ -90,6 +93,7 @@ export function downgradeToClassicGroup(
       addMember(classicGroup, toClassicMember(member));
     }
   }
+
   if (staticReplacement !== undefined) {
     const { member, replacedMember } = staticReplacement;
     addMember(classicGroup, toClassicMember(member));
@@ -100,24 +104,27 @@ export function downgradeToClassicGroup(
     memberIds.delete(replacedMember.memberId);
     memberIds.add(member.memberId);
   }
+
   classicGroup.protocol = selectProtocol(classicGroup);
   updateSubscribedTopics(classicGroup);
   for (const member of classicGroup.members.values()) {
-    const version =
-      decodeSubscription(getProtocolMetadata(member, classicGroup.protocol))?.version ?? 0;
-    const topics = [...(targetAssignments.get(member.memberId) ?? NO_PARTITIONS)].flatMap(
-      ([topicId, partitions]) => {
-        const topic = context.topics.getById(topicId)?.name;
-        return topic === undefined ? [] : { topic, partitions: [...partitions] };
-      },
-    );
+    const metadata = getProtocolMetadata(member, classicGroup.protocol);
+    const version = decodeSubscription(metadata)?.version ?? 0;
+    const targetAssignment = targetAssignments.get(member.memberId) ?? NO_PARTITIONS;
+    const topics = [...targetAssignment].flatMap(([topicId, partitions]) => {
+      const topic = context.topics.getById(topicId)?.name;
+      return topic === undefined ? [] : { topic, partitions: [...partitions] };
+    });
     member.assignment = encodeAssignment(topics, version);
   }
+
+  // The tombstones come first, so that the group id never has two types when the log is replayed.
   context.records.push(
     ...buildConsumerGroupTombstones(group, memberIds),
     buildClassicGroupRecord(classicGroup, (member) => member.assignment),
   );
   context.followUps.push({ kind: 'downgrade', groupId });
+
   context.volatile.groups.set(groupId, classicGroup);
   for (const { memberId, sessionTimeoutMs } of classicGroup.members.values()) {
     renewSession(context, groupId, memberId, sessionTimeoutMs);

@@ -18,7 +18,7 @@ import { buildRegexRecord, buildRegexTombstone } from './records.ts';
 import type { GroupRequestError } from '../refusal.ts';
 import { computeMetadataHash } from '../seen-topics.ts';
 
-/** `resolvedRegexes`: the topics of the new subscription are known. */
+/** `resolved`: the subscription has changed, and the topics of the new one are already known. */
 export type RegexSubscriptionChange = 'none' | 'changed' | 'resolved';
 
 /** Minimum time between two requests for the matching topics of a group's expressions. */
@@ -34,13 +34,16 @@ export function updateRegexSubscription(
   const { groupId, subscriptions } = group;
   const oldRegex = oldMember.topicRegex ?? '';
   const newRegex = updatedMember.topicRegex ?? '';
+
   let change: RegexSubscriptionChange = 'none';
   let isNewRegexUnresolved = false;
   if (oldMember.topicRegex !== updatedMember.topicRegex) {
     change = 'changed';
     if (oldRegex !== '' && subscriptions.memberCountByRegex.get(oldRegex) === 1) {
+      // This member was the last one to subscribe to the old expression.
       context.records.push(buildRegexTombstone(groupId, oldRegex));
     }
+
     if (newRegex === '') {
       if (oldRegex !== '') change = 'resolved';
     } else if (!subscriptions.memberCountByRegex.has(newRegex)) {
@@ -57,6 +60,7 @@ export function updateRegexSubscription(
       change = 'resolved';
     }
   }
+
   if (isNewRegexUnresolved || subscriptions.memberCountByRegex.size > 0) {
     maybeRequestRegexResolution(context, group, oldRegex, newRegex, isNewRegexUnresolved, client);
   }
@@ -78,17 +82,17 @@ function maybeRequestRegexResolution(
   const { groupId, resolvedRegexes } = group;
   const { topics } = context.volatile;
   if (topics.groupsResolvingRegexes.has(groupId)) return;
+
   const [lastResolution] = resolvedRegexes.values();
   const { timeMs } = context.now;
-  if (
-    lastResolution !== undefined &&
-    timeMs <= lastResolution.timestampMs + MIN_REFRESH_INTERVAL_MS
-  ) {
-    return;
-  }
+  const wasResolvedRecently =
+    lastResolution !== undefined && timeMs <= lastResolution.timestampMs + MIN_REFRESH_INTERVAL_MS;
+  if (wasResolvedRecently) return;
+
   const subscriberCountByRegex = new Map(group.subscriptions.memberCountByRegex);
   if (oldRegex !== '') adjustCount(subscriberCountByRegex, oldRegex, -1);
   if (newRegex !== '') adjustCount(subscriberCountByRegex, newRegex, 1);
+
   const isOutdated =
     isNewRegexUnresolved ||
     subscriberCountByRegex.size !== resolvedRegexes.size ||
@@ -96,6 +100,7 @@ function maybeRequestRegexResolution(
     (lastResolution !== undefined &&
       timeMs > lastResolution.timestampMs + context.config.consumer.regexRefreshIntervalMs);
   if (!isOutdated || subscriberCountByRegex.size === 0) return;
+
   topics.groupsResolvingRegexes.add(groupId);
   context.effects.push({
     kind: 'resolveExpressions',
@@ -115,25 +120,31 @@ export function handleRegexesResolved(
 ): void {
   context.volatile.topics.groupsResolvingRegexes.delete(groupId);
   queueReply(context, requestId, { kind: 'expressionsResolved' });
+
   const group = findGroupOfType<ConsumerGroup>(context, 'consumer', groupId);
   if (group === undefined) return;
+
   const subscriptions = cloneSubscriptions(group.subscriptions);
   let bumpsEpoch = false;
   for (const [regex, resolvedRegex] of resolvedRegexes) {
+    // The last subscriber may have left while the expression was being resolved.
     if (!subscriptions.memberCountByRegex.has(regex)) continue;
+
     const oldTopics = group.resolvedRegexes.get(regex)?.topics ?? NO_TOPICS;
-    if (
+    const haveTopicsChanged =
       oldTopics.size !== resolvedRegex.topics.size ||
-      [...resolvedRegex.topics].some((topic) => !oldTopics.has(topic))
-    ) {
+      [...resolvedRegex.topics].some((topic) => !oldTopics.has(topic));
+    if (haveTopicsChanged) {
       bumpsEpoch = true;
       adjustRegexMatchCounts(subscriptions, oldTopics, -1);
       adjustRegexMatchCounts(subscriptions, resolvedRegex.topics, 1);
     }
     context.records.push(buildRegexRecord(groupId, regex, resolvedRegex));
   }
+
   const metadataHash = computeMetadataHash(context, subscriptions);
   if (!bumpsEpoch && metadataHash === group.metadataHash) return;
+
   context.records.push(
     buildGroupEpochRecord('consumer', groupId, group.epoch + 1, { metadataHash }),
   );

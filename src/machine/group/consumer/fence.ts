@@ -20,22 +20,28 @@ export function fenceConsumerMembers(
   members: ReadonlySet<ConsumerMember>,
 ): void {
   if (members.size === 0) return;
+
   const { groupId } = group;
   for (const { memberId } of members) cancelMemberDeadlines(context, groupId, memberId);
+
   if (shouldDowngradeAfterLeave(context, group, members)) {
     return downgradeToClassicGroup(context, group, {
       leavingMembers: members,
       shouldRebalance: true,
     });
   }
+
   removeMembers(context, group, members, (epoch) => {
     const subscriptions = cloneSubscriptions(group.subscriptions);
     for (const member of members) adjustSubscriberCounts(subscriptions, member, -1);
+
+    // An expression goes with its last subscriber, or its topics would still count as subscribed.
     for (const regex of group.subscriptions.memberCountByRegex.keys()) {
       if (subscriptions.memberCountByRegex.has(regex)) continue;
       context.records.push(buildRegexTombstone(groupId, regex));
       adjustRegexMatchCounts(subscriptions, group.resolvedRegexes.get(regex)?.topics ?? [], -1);
     }
+
     const metadataHash = computeMetadataHash(context, subscriptions);
     context.records.push(buildGroupEpochRecord('consumer', groupId, epoch, { metadataHash }));
   });

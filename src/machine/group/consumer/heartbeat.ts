@@ -55,6 +55,7 @@ export function handleConsumerGroupHeartbeat(
     request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH ||
     request.memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
   const result = isLeaving ? processLeave(context, request) : processHeartbeat(context, input);
+
   const response = isGroupRequestError(result)
     ? rollBackAndBuildErrorResponse(context, result)
     : result;
@@ -87,6 +88,7 @@ function processHeartbeat(
       )
     : getGroupOrError<ConsumerGroup>(context, 'consumer', groupId, 'Consumer group');
   if (isGroupRequestError(group)) return group;
+
   const groupFullError = checkGroupCapacity(
     group,
     request.memberId,
@@ -94,11 +96,13 @@ function processHeartbeat(
     context.config.consumer.maxSize,
   );
   if (groupFullError !== undefined) return groupFullError;
+
   const memberId = request.memberId === '' ? newMemberUuid : request.memberId;
   const oldMember = isJoining
     ? getOrCreateMember(context, group, memberId, instanceId, CONSUMER_RECORD_CODEC)
     : getMemberOrError(group, memberId, instanceId);
   if (isGroupRequestError(oldMember)) return oldMember;
+
   const epochError = validateMemberEpoch('consumer', oldMember, memberEpoch, () =>
     ownsOnlyAssignedPartitions(oldMember, topicPartitions),
   );
@@ -128,12 +132,11 @@ function processHeartbeat(
     client,
   );
   if (isGroupRequestError(subscriptionChange)) return subscriptionChange;
+
   const bumpsEpoch =
     subscriptionChange.names ||
     subscriptionChange.expression === 'resolved' ||
-    (oldMember.assignor !== updatedMember.assignor &&
-      selectPreferredAssignor(context, group) !==
-        selectPreferredAssignor(context, group, oldMember, updatedMember));
+    changesPreferredAssignor(context, group, oldMember, updatedMember);
   const pendingGroupState = updateSubscriptionMetadata(
     context,
     group,
@@ -143,6 +146,7 @@ function processHeartbeat(
   );
   const assignmentStorageError = checkAssignmentStorable(context, groupId, pendingGroupState);
   if (assignmentStorageError !== undefined) return assignmentStorageError;
+
   const target = getOrComputeTargetAssignment(
     context,
     group,
@@ -165,6 +169,7 @@ function processHeartbeat(
   const { sessionTimeoutMs, heartbeatIntervalMs } =
     context.config.consumer.getGroupSettings(groupId);
   renewSession(context, groupId, memberId, sessionTimeoutMs);
+
   const response = {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,
@@ -172,12 +177,26 @@ function processHeartbeat(
     memberEpoch: reconciledMember.epoch,
     heartbeatIntervalMs,
   };
-  const hasAllFields = isFullRequest(request);
-  return isJoining ||
-    hasAllFields ||
-    !isDeepStrictEqual(oldMember.assigned, reconciledMember.assigned)
+  const shouldSendAssignment =
+    isJoining ||
+    isFullRequest(request) ||
+    !isDeepStrictEqual(oldMember.assigned, reconciledMember.assigned);
+  return shouldSendAssignment
     ? { ...response, assignment: buildResponseAssignment(reconciledMember) }
     : response;
+}
+
+function changesPreferredAssignor(
+  context: GroupStepContext,
+  group: ConsumerGroup,
+  oldMember: ConsumerMember,
+  updatedMember: ConsumerMember,
+): boolean {
+  if (oldMember.assignor === updatedMember.assignor) return false;
+
+  const oldAssignor = selectPreferredAssignor(context, group);
+  const newAssignor = selectPreferredAssignor(context, group, oldMember, updatedMember);
+  return oldAssignor !== newAssignor;
 }
 
 /**
@@ -207,8 +226,10 @@ function processLeave(
   if (isGroupRequestError(group)) return group;
   const member = getMemberOrError(group, memberId, instanceId);
   if (isGroupRequestError(member)) return member;
+
   if (instanceId !== null && memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
-    // The member keeps its partitions until its session expires.
+    // The member keeps its partitions until its session expires, so that a restart of its process
+    // causes no rebalance.
     const staticLeaveFields = {
       epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH,
       revoking: NO_OWNED_PARTITIONS,
@@ -220,6 +241,7 @@ function processLeave(
   } else {
     fenceConsumerMembers(context, group, new Set([member]));
   }
+
   return {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,

@@ -15,17 +15,12 @@ export const CONSUMER_PROTOCOL: EpochGroupProtocol<ConsumerGroup> = {
   buildEpochRecord: ({ groupId, metadataHash }, epoch) =>
     buildGroupEpochRecord('consumer', groupId, epoch, { metadataHash }),
   restoreDeadlines(context, group) {
-    restoreDeadlines(
-      context,
-      group,
-      context.config.consumer.getGroupSettings(group.groupId).sessionTimeoutMs,
-    );
+    const { sessionTimeoutMs } = context.config.consumer.getGroupSettings(group.groupId);
+    restoreDeadlines(context, group, sessionTimeoutMs);
   },
   onAlarms(context, alarms) {
-    for (const [group, members] of collectTimedOutMembers<ConsumerGroup, ConsumerMember>(
-      context,
-      alarms,
-    )) {
+    const timedOutMembers = collectTimedOutMembers<ConsumerGroup, ConsumerMember>(context, alarms);
+    for (const [group, members] of timedOutMembers) {
       fenceConsumerMembers(context, group, members);
     }
   },

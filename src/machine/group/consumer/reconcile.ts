@@ -35,6 +35,7 @@ export function reconcileConsumerMember(
   ownedPartitions: ReportedOwnedPartitions,
 ): ConsumerMember | GroupRequestError {
   if (!hasSubscriptionChanged && isReconciled(member, target.epoch)) return member;
+
   const topicIds = new SubscribedTopicIds(context.topics, member, group.resolvedRegexes);
   const reconciledMember = computeNextMemberState(member, {
     group,
@@ -44,13 +45,9 @@ export function reconcileConsumerMember(
     ownedPartitions,
   });
   if (isGroupRequestError(reconciledMember) || reconciledMember === member) return reconciledMember;
-  return recordReconciledMember(
-    context,
-    group.groupId,
-    member,
-    reconciledMember,
-    buildCurrentAssignmentRecord(group.groupId, reconciledMember),
-  );
+
+  const record = buildCurrentAssignmentRecord(group.groupId, reconciledMember);
+  return recordReconciledMember(context, group.groupId, member, reconciledMember, record);
 }
 
 function computeNextMemberState(
@@ -63,14 +60,19 @@ function computeNextMemberState(
         return computeNextAssignment(member, member.epoch, input);
       }
       return input.hasSubscriptionChanged ? revokeUnsubscribedTopics(member, input) : member;
+
     case MemberState.UNREVOKED:
       if (!mayOwnAnyPartition(input.ownedPartitions, member.revoking)) {
         return computeNextAssignment(member, member.epoch, input);
       }
       return input.hasSubscriptionChanged ? revokeUnsubscribedTopics(member, input) : member;
+
     case MemberState.UNRELEASED:
       return computeNextAssignment(member, member.epoch, input);
+
     case MemberState.UNKNOWN:
+      // A newer coordinator stored a state that this one does not know. It is only safe to go on
+      // once the member owns nothing.
       if (input.ownedPartitions?.length === 0) {
         return computeNextAssignment(member, input.target.epoch, input);
       }
@@ -91,6 +93,7 @@ function mayOwnAnyPartition(
   partitions: OwnedPartitionEpochs,
 ): boolean {
   if (ownedPartitions === null) return true;
+
   return ownedPartitions.some(({ topicId, partitions: partitionIndexes }) => {
     const epochByPartition = partitions.get(topicId);
     return (
@@ -105,6 +108,7 @@ export function ownsOnlyAssignedPartitions(
   ownedPartitions: ReportedOwnedPartitions,
 ): boolean {
   if (ownedPartitions === null) return false;
+
   return ownedPartitions.every(({ topicId, partitions }) => {
     const epochByPartition = assigned.get(topicId);
     return (
@@ -125,27 +129,26 @@ function revokeUnsubscribedTopics(
   const unsubscribedTopics = [...member.assigned].filter(([topicId]) => !topicIds.has(topicId));
   const subscribesToNothing = topicIds.size === 0 && member.revoking.size === 0;
   if (unsubscribedTopics.length === 0 && !subscribesToNothing) return member;
+
   const assignedPartitions = new Map(
     [...member.assigned].filter(([topicId]) => topicIds.has(topicId)),
   );
   const partitionsPendingRevocation = new Map(member.revoking);
   for (const [topicId, partitions] of unsubscribedTopics) {
-    partitionsPendingRevocation.set(
-      topicId,
-      new Map([...(partitionsPendingRevocation.get(topicId) ?? []), ...partitions]),
-    );
+    const alreadyRevoking = partitionsPendingRevocation.get(topicId) ?? [];
+    partitionsPendingRevocation.set(topicId, new Map([...alreadyRevoking, ...partitions]));
   }
+
   const changes = {
     epoch: member.epoch,
     previousEpoch: member.epoch,
     assigned: assignedPartitions,
   };
-  if (
-    partitionsPendingRevocation.size === 0 ||
-    !mayOwnAnyPartition(input.ownedPartitions, partitionsPendingRevocation)
-  ) {
-    return withChanges(member, changes);
-  }
+  const mustRevoke =
+    partitionsPendingRevocation.size > 0 &&
+    mayOwnAnyPartition(input.ownedPartitions, partitionsPendingRevocation);
+  if (!mustRevoke) return withChanges(member, changes);
+
   return withChanges(member, {
     ...changes,
     state: MemberState.UNREVOKED,
@@ -166,35 +169,37 @@ function computeNextAssignment(
       ? input.target.assignment.get(topicId)
       : undefined;
     for (const [partition, assignmentEpoch] of partitions) {
-      setPartitionEpoch(
-        targetPartitions?.has(partition) === true
-          ? assignedPartitions
-          : partitionsPendingRevocation,
-        topicId,
-        partition,
-        assignmentEpoch,
-      );
+      const isInTarget = targetPartitions?.has(partition) === true;
+      const destination = isInTarget ? assignedPartitions : partitionsPendingRevocation;
+      setPartitionEpoch(destination, topicId, partition, assignmentEpoch);
     }
   }
-  if (
+
+  // The partitions stay reserved until the member reports that it has revoked them. If they were
+  // released now, two members could consume them at once.
+  const mustRevoke =
     mayOwnAnyPartition(input.ownedPartitions, partitionsPendingRevocation) &&
-    partitionsPendingRevocation.size > 0
-  ) {
-    const state = MemberState.UNREVOKED;
+    partitionsPendingRevocation.size > 0;
+  if (mustRevoke) {
     return withChanges(member, {
-      state,
+      state: MemberState.UNREVOKED,
       epoch,
       previousEpoch: member.epoch,
       assigned: assignedPartitions,
       revoking: partitionsPendingRevocation,
     });
   }
+
   let hasUnreleasedPartitions = false;
   for (const [topicId, targetPartitions] of input.target.assignment) {
     if (!topicIds.has(topicId)) continue;
+
     const epochByPartition = member.assigned.get(topicId);
     for (const partition of targetPartitions) {
       if (epochByPartition?.has(partition) === true) continue;
+
+      // A partition that this member has just revoked is still listed as owned, but only by this
+      // member.
       const isFree =
         input.group.partitionEpochsByTopicId.get(topicId)?.has(partition) !== true ||
         member.revoking.get(topicId)?.has(partition) === true;
@@ -202,6 +207,7 @@ function computeNextAssignment(
       else hasUnreleasedPartitions = true;
     }
   }
+
   return withChanges(member, {
     state: hasUnreleasedPartitions ? MemberState.UNRELEASED : MemberState.STABLE,
     epoch: input.target.epoch,
@@ -217,8 +223,7 @@ function setPartitionEpoch(
   partition: number,
   epoch: number,
 ): void {
-  partitions.set(
-    topicId,
-    (partitions.get(topicId) ?? new Map<number, number>()).set(partition, epoch),
-  );
+  const epochByPartition = partitions.get(topicId) ?? new Map<number, number>();
+  epochByPartition.set(partition, epoch);
+  partitions.set(topicId, epochByPartition);
 }

@@ -129,11 +129,14 @@ export function buildConsumerGroupTombstones(
   );
   const selectTombstonesOfKind = (kindIndex: number): GroupRecord[] =>
     tombstonesPerMember.flatMap((tombstones) => tombstones[kindIndex] ?? []);
+
+  // The order is the one in which Apache Kafka can replay them: a member goes after its
+  // assignments, and the group after its members.
   return [
-    ...selectTombstonesOfKind(0),
-    ...selectTombstonesOfKind(1),
+    ...selectTombstonesOfKind(0), // current assignments
+    ...selectTombstonesOfKind(1), // target assignments
     { kind: 'ConsumerGroupTargetAssignmentMetadata', key: { groupId }, value: null },
-    ...selectTombstonesOfKind(2),
+    ...selectTombstonesOfKind(2), // member metadata
     ...[...group.resolvedRegexes.keys()].map((regex) => buildRegexTombstone(groupId, regex)),
     buildPartitionMetadataTombstone(groupId),
     { kind: 'ConsumerGroupMetadata', key: { groupId }, value: null },
@@ -144,6 +147,7 @@ export function buildConsumerGroupTombstones(
 export function buildConsumerGroupRecords(group: ConsumerGroup): GroupRecord[] {
   const { groupId } = group;
   const members = [...group.members.values()];
+
   return [
     ...members.map((member) => buildSubscriptionRecord(groupId, member)),
     buildGroupEpochRecord('consumer', groupId, group.epoch, { metadataHash: group.metadataHash }),

@@ -34,8 +34,10 @@ export function updateMemberSubscription(
   if (updatedMember !== oldMember) {
     context.records.push(buildSubscriptionRecord(group.groupId, updatedMember));
   }
+
   const regexChange = updateRegexSubscription(context, group, oldMember, updatedMember, client);
   if (typeof regexChange !== 'string') return regexChange;
+
   return {
     names: !areTopicNamesEqual(oldMember.topicNames, updatedMember.topicNames),
     expression: regexChange,
@@ -68,9 +70,13 @@ export function updateSubscriptionMetadata(
   if (!bumpsEpoch && isTopicMetadataFresh(context, group)) {
     return { epoch: group.epoch, subscriptions: group.subscriptions, memberCount };
   }
+
   let cachedSubscriptions: Subscriptions | undefined;
-  const getSubscriptions = (): Subscriptions =>
-    (cachedSubscriptions ??= computeUpdatedSubscriptions(group, oldMember, updatedMember));
+  const getSubscriptions = (): Subscriptions => {
+    cachedSubscriptions ??= computeUpdatedSubscriptions(group, oldMember, updatedMember);
+    return cachedSubscriptions;
+  };
+
   const metadataHash = computeUpdatedMetadataHash(
     context,
     group,
@@ -78,6 +84,7 @@ export function updateSubscriptionMetadata(
     updatedMember,
     getSubscriptions,
   );
+
   let { epoch } = group;
   if (bumpsEpoch || metadataHash !== group.metadataHash) {
     epoch++;
@@ -85,6 +92,7 @@ export function updateSubscriptionMetadata(
   }
   context.volatile.topics.refreshEpochByGroupId.set(groupId, epoch);
   if (group.hasPartitionMetadata) context.records.push(buildPartitionMetadataTombstone(groupId));
+
   return {
     epoch,
     memberCount,
@@ -102,12 +110,11 @@ function computeUpdatedMetadataHash(
   updatedMember: ConsumerMember,
   getSubscriptions: () => Subscriptions,
 ): bigint {
-  if (
+  const isHashCurrent =
     isTopicMetadataFresh(context, group) &&
-    areGroupTopicsUnchanged(group, oldMember, updatedMember)
-  ) {
-    return group.metadataHash;
-  }
+    areGroupTopicsUnchanged(group, oldMember, updatedMember);
+  if (isHashCurrent) return group.metadataHash;
+
   const isOnlyAddingTopics =
     oldMember.topicNames.size === 0 && oldMember.topicRegex === updatedMember.topicRegex;
   return isOnlyAddingTopics
@@ -128,6 +135,7 @@ function areGroupTopicsUnchanged(
   if (oldMember.topicNames.size > 0) {
     return areTopicNamesEqual(oldMember.topicNames, updatedMember.topicNames);
   }
+
   if (subscriptions.memberCountByLargeSet.has(updatedMember.topicNames)) return true;
   for (const name of updatedMember.topicNames) {
     if (!isSubscribed(subscriptions, name)) return false;
@@ -140,12 +148,11 @@ function computeUpdatedSubscriptions(
   oldMember: ConsumerMember,
   updatedMember: ConsumerMember,
 ): Subscriptions {
-  if (
+  const isUnchanged =
     oldMember.topicNames === updatedMember.topicNames &&
-    oldMember.topicRegex === updatedMember.topicRegex
-  ) {
-    return group.subscriptions;
-  }
+    oldMember.topicRegex === updatedMember.topicRegex;
+  if (isUnchanged) return group.subscriptions;
+
   const subscriptions = cloneSubscriptions(group.subscriptions);
   const { topicRegex } = oldMember;
   const isLastRegexSubscriber =
@@ -155,6 +162,7 @@ function computeUpdatedSubscriptions(
   if (isLastRegexSubscriber) {
     adjustRegexMatchCounts(subscriptions, group.resolvedRegexes.get(topicRegex)?.topics ?? [], -1);
   }
+
   adjustSubscriberCounts(subscriptions, oldMember, -1);
   adjustSubscriberCounts(subscriptions, updatedMember, 1);
   return subscriptions;

@@ -10,7 +10,7 @@ import {
   NO_PARTITIONS,
   isSameAssignment,
 } from '../assignor/assignor.ts';
-import { decodeChangedAssignments } from '../assignor/job.ts';
+import { type GroupToAssign, decodeChangedAssignments } from '../assignor/job.ts';
 import { findAssignor } from '../assignor/table.ts';
 import { hasAssignmentIntervalElapsed, findStaticMember } from '../epoch-group.ts';
 import { findGroupOfType } from '../epochs/members.ts';
@@ -43,8 +43,8 @@ export interface MemberTargetAssignment {
 const ASSIGNMENT_RETRY_DELAY_MS = 10_000;
 
 /**
- * The target assignment of `after`, which replaces `oldMember`. `oldMember` is already in the
- * group, unless the member is new.
+ * The target assignment of `updatedMember`, which replaces `oldMember`. `oldMember` is already in
+ * the group, unless the member is new.
  */
 export function getOrComputeTargetAssignment(
   context: GroupStepContext,
@@ -55,18 +55,20 @@ export function getOrComputeTargetAssignment(
 ): MemberTargetAssignment {
   const { groupId } = group;
   const { getGroupSettings } = context.config.consumer;
-  if (
+  const keepsCurrentTarget =
     group.assignmentEpoch >= pendingGroupState.epoch ||
     !hasAssignmentIntervalElapsed(group, context.now, getGroupSettings(groupId)) ||
-    isAssignmentInProgress(context, groupId)
-  ) {
+    isAssignmentInProgress(context, groupId);
+  if (keepsCurrentTarget) {
     return { epoch: group.assignmentEpoch, assignment: getTargetAssignment(group, updatedMember) };
   }
+
   const assignorName = selectPreferredAssignor(context, group, oldMember, updatedMember);
   const replacedMember = findStaticMember(group, updatedMember.instanceId) ?? updatedMember;
   const members = new Map(group.members);
   if (replacedMember.memberId !== updatedMember.memberId) members.delete(replacedMember.memberId);
   members.set(updatedMember.memberId, updatedMember);
+
   const isHomogeneous = areSubscriptionsHomogeneous(
     pendingGroupState.subscriptions,
     pendingGroupState.memberCount,
@@ -81,23 +83,20 @@ export function getOrComputeTargetAssignment(
       targetAssignments,
       resolvedRegexes: new Map(group.resolvedRegexes),
     };
-    context.volatile.pendingAssignments.set(groupId, {
-      epoch: pendingGroupState.epoch,
-      group: groupToAssign,
-      retryAtMs: Number.POSITIVE_INFINITY,
-    });
-    context.effects.push({ kind: 'assign', groupId, group: groupToAssign });
-    context.followUps.push({ kind: 'assigning', groupId });
+
+    requestAssignment(context, groupId, pendingGroupState.epoch, groupToAssign);
     return { epoch: group.assignmentEpoch, assignment: getTargetAssignment(group, updatedMember) };
   }
+
   const assign = findAssignor(assignorName);
   if (assign === undefined) throw new Error(`there is no assignor '${assignorName}'`);
+
   const getMemberTopicIds = createTopicIdResolver(context, group, isHomogeneous);
   const memberSpecs = new Map<string, AssignorMember>();
   for (const [memberId, member] of members) {
-    const assignment =
-      group.targets.get(memberId === updatedMember.memberId ? replacedMember.memberId : memberId) ??
-      NO_TARGET;
+    const previousMemberId =
+      memberId === updatedMember.memberId ? replacedMember.memberId : memberId;
+    const assignment = group.targets.get(previousMemberId) ?? NO_TARGET;
     const { instanceId, rackId } = member;
     memberSpecs.set(memberId, {
       instanceId,
@@ -106,11 +105,13 @@ export function getOrComputeTargetAssignment(
       assignment,
     });
   }
+
   const assignments = assign({
     members: memberSpecs,
     isHomogeneous,
     getPartitionCount: (topicId) => context.topics.getById(topicId)?.partitions ?? 0,
   });
+
   for (const [memberId, { assignment: target }] of memberSpecs) {
     const assignment = assignments.get(memberId) ?? NO_PARTITIONS;
     if (target === NO_TARGET || !isSameAssignment(target, assignment)) {
@@ -120,10 +121,27 @@ export function getOrComputeTargetAssignment(
   context.records.push(
     buildAssignmentEpochRecord('consumer', groupId, pendingGroupState.epoch, context.now.timeMs),
   );
+
   return {
     epoch: pendingGroupState.epoch,
     assignment: assignments.get(updatedMember.memberId) ?? NO_PARTITIONS,
   };
+}
+
+/** Has another thread compute the assignment. `handleAssignmentComputed` gets the result. */
+function requestAssignment(
+  context: GroupStepContext,
+  groupId: string,
+  epoch: number,
+  group: GroupToAssign,
+): void {
+  context.volatile.pendingAssignments.set(groupId, {
+    epoch,
+    group,
+    retryAtMs: Number.POSITIVE_INFINITY,
+  });
+  context.effects.push({ kind: 'assign', groupId, group });
+  context.followUps.push({ kind: 'assigning', groupId });
 }
 
 /** Marks a member that has no target assignment yet. */
@@ -137,6 +155,7 @@ function shouldAssignInWorker(
 ): boolean {
   const { maxInlineAssignmentSize } = config.consumer.getGroupSettings(groupId);
   if (maxInlineAssignmentSize === Number.POSITIVE_INFINITY) return false;
+
   const { subscriptions, memberCount } = pendingGroupState;
   let size = memberCount;
   if (!isHomogeneous) size += countSubscriptionsByName(subscriptions);
@@ -165,6 +184,7 @@ export function checkAssignmentStorable(
   if (lastAttempt.epoch === epoch && now.monotonicMs < lastAttempt.retryAtMs) {
     return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
   }
+
   volatile.pendingAssignments.delete(groupId);
   return undefined;
 }
@@ -182,28 +202,26 @@ export function handleAssignmentComputed(
   { groupId, group: assignedGroup, outcome }: AssignmentComputedInput,
 ): void {
   queueReply(context, requestId, { kind: 'assigned' });
+
   const pendingAssignment = context.volatile.pendingAssignments.get(groupId);
   // The group has been deleted and created again, or loaded again.
   if (pendingAssignment?.group !== assignedGroup) return;
   context.volatile.pendingAssignments.delete(groupId);
+
   const group = findGroupOfType<ConsumerGroup>(context, 'consumer', groupId);
-  if (
-    group === undefined ||
-    group.assignmentEpoch >= pendingAssignment.epoch ||
-    outcome === undefined
-  ) {
-    return;
-  }
+  if (group === undefined || group.assignmentEpoch >= pendingAssignment.epoch) return;
+  if (outcome === undefined) return;
+
   const membersWithoutTarget = new Set<string>();
   for (const memberId of group.members.keys()) {
     if (!group.targets.has(memberId)) membersWithoutTarget.add(memberId);
   }
-  for (const { memberId, instanceId, topicPartitions } of decodeChangedAssignments(
-    outcome.job,
-    outcome.changes,
-  )) {
+
+  const changedAssignments = decodeChangedAssignments(outcome.job, outcome.changes);
+  for (const { memberId, instanceId, topicPartitions } of changedAssignments) {
     const currentMemberId = instanceId === null ? memberId : group.staticMembers.get(instanceId);
     if (currentMemberId === undefined || !group.members.has(currentMemberId)) continue;
+
     membersWithoutTarget.delete(currentMemberId);
     const key = { groupId, memberId: currentMemberId };
     context.records.push({
@@ -212,6 +230,7 @@ export function handleAssignmentComputed(
       value: { topicPartitions },
     });
   }
+
   for (const memberId of membersWithoutTarget) {
     context.records.push(buildTargetAssignmentRecord(groupId, memberId, NO_PARTITIONS));
   }
@@ -242,10 +261,13 @@ function createTopicIdResolver(
   const resolveMemberTopicIds = (member: ConsumerMember) =>
     resolveTopicIds(topics, ...getSubscribedNameSets(member, resolvedRegexes));
   let sharedTopicIds: ReadonlySet<string> | undefined;
-  return (member: ConsumerMember): ReadonlySet<string> =>
-    isHomogeneous
-      ? (sharedTopicIds ??= resolveMemberTopicIds(member))
-      : resolveMemberTopicIds(member);
+
+  return (member: ConsumerMember): ReadonlySet<string> => {
+    if (!isHomogeneous) return resolveMemberTopicIds(member);
+
+    sharedTopicIds ??= resolveMemberTopicIds(member);
+    return sharedTopicIds;
+  };
 }
 
 /** The topics that the member names, and those that its expression matches. */
@@ -293,7 +315,7 @@ export class SubscribedTopicIds {
 }
 
 /**
- * The assignor that most members prefer after `after` has replaced `oldMember`; the first
+ * The assignor that most members prefer after `updatedMember` has replaced `oldMember`; the first
  * configured assignor if no member prefers any.
  */
 export function selectPreferredAssignor(
@@ -313,7 +335,9 @@ export function selectPreferredAssignor(
     }
     memberCountByAssignor = updatedCounts;
   }
+
   const { assignors } = config.consumer;
   const votes = assignors.map((name) => memberCountByAssignor.get(name) ?? 0);
-  return assignors[votes.indexOf(Math.max(...votes))] ?? '';
+  const winnerIndex = votes.indexOf(Math.max(...votes));
+  return assignors[winnerIndex] ?? '';
 }

@@ -37,15 +37,19 @@ export function upgradeToConsumerGroup(
 ): ConsumerGroup | GroupRequestError {
   const consumerGroup = convertClassicGroup(context, classicGroup);
   if (isGroupRequestError(consumerGroup)) return consumerGroup;
+
   const { groupId } = classicGroup;
   context.records.push(
     buildGroupMetadataRecord(groupId, null),
     ...buildConsumerGroupRecords(consumerGroup),
   );
   context.followUps.push({ kind: 'upgrade', group: classicGroup });
+
   context.volatile.groups.delete(groupId);
   cancelDeadline(context, 'join', groupId);
   cancelDeadline(context, 'sync', groupId);
+
+  // The classic rebalance will never end, so waiting members are told to join again.
   for (const member of classicGroup.members.values()) {
     completePendingJoin(
       context,
@@ -55,6 +59,7 @@ export function upgradeToConsumerGroup(
     completePendingSync(context, member, buildSyncResponse(ErrorCode.REBALANCE_IN_PROGRESS));
     renewSession(context, groupId, member.memberId, member.sessionTimeoutMs);
   }
+
   return consumerGroup;
 }
 
@@ -67,6 +72,7 @@ function convertClassicGroup(
     error: ErrorCode.GROUP_ID_NOT_FOUND,
     message: `Cannot upgrade classic group ${groupId} to consumer group because ${reason}.`,
   });
+
   if (!context.config.consumer.canUpgrade) return buildUpgradeError('online upgrade is disabled');
   if (classicGroup.protocolType !== CONSUMER_PROTOCOL_TYPE) {
     return buildUpgradeError('the group does not use the consumer embedded protocol');
@@ -76,6 +82,7 @@ function convertClassicGroup(
   }
   // Apache Kafka fails here while the group is in its first rebalance.
   if (protocol === null) return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
+
   const group = newConsumerGroup(groupId);
   const {
     apply,
@@ -83,6 +90,7 @@ function convertClassicGroup(
     targetRecord: buildTargetAssignmentRecord,
     currentAssignmentRecord: buildCurrentAssignmentRecord,
   } = CONSUMER_RECORD_CODEC;
+
   for (const classicMember of classicGroup.members.values()) {
     const subscription = decodeSubscription(getProtocolMetadata(classicMember, protocol));
     const target = decodeTargetAssignment(context, classicMember.assignment);
@@ -90,6 +98,7 @@ function convertClassicGroup(
       return buildUpgradeError('the embedded consumer protocol is malformed');
     }
     if (target === 'custom') return buildUpgradeError(CUSTOM_ASSIGNOR_MESSAGE);
+
     const member = convertClassicMember(
       classicMember,
       new Set(subscription.topics),
@@ -101,12 +110,9 @@ function convertClassicGroup(
     apply(group, buildTargetAssignmentRecord(groupId, classicMember.memberId, target));
     apply(group, buildCurrentAssignmentRecord(groupId, member));
   }
-  apply(
-    group,
-    buildGroupEpochRecord('consumer', groupId, generation, {
-      metadataHash: computeMetadataHash(context, group.subscriptions),
-    }),
-  );
+
+  const metadataHash = computeMetadataHash(context, group.subscriptions);
+  apply(group, buildGroupEpochRecord('consumer', groupId, generation, { metadataHash }));
   apply(group, buildAssignmentEpochRecord('consumer', groupId, generation, 0));
   return group;
 }
@@ -127,6 +133,7 @@ function decodeTargetAssignment(
   const decodedAssignment = decodeAssignment(assignment);
   if (decodedAssignment === null) return 'malformed';
   if (decodedAssignment.userData !== null && decodedAssignment.userData.length > 0) return 'custom';
+
   return new Map(
     decodedAssignment.assignedPartitions.flatMap(({ topic, partitions }) => {
       const id = topics.getByName(topic)?.id;
@@ -142,6 +149,14 @@ function convertClassicMember(
   epoch: number,
   target: Assignment,
 ): ConsumerMember {
+  const assignedPartitions = new Map<string, ReadonlyMap<number, number>>();
+  for (const [topicId, partitions] of target) {
+    assignedPartitions.set(
+      topicId,
+      new Map([...partitions].map((partition) => [partition, epoch])),
+    );
+  }
+
   return {
     ...newConsumerMember(classicMember.memberId),
     epoch,
@@ -152,12 +167,7 @@ function convertClassicMember(
     clientId: classicMember.clientId,
     clientHost: classicMember.clientHost,
     topicNames,
-    assigned: new Map(
-      [...target].map(([id, partitions]) => [
-        id,
-        new Map([...partitions].map((index) => [index, epoch])),
-      ]),
-    ),
+    assigned: assignedPartitions,
     classic: {
       sessionTimeoutMs: classicMember.sessionTimeoutMs,
       supportedProtocols: classicMember.protocols.map(({ name, metadata }) => ({ name, metadata })),

@@ -38,6 +38,7 @@ export function restoreDeadlines(
     if (!hasDeadline(context, 'session', groupId, memberId)) {
       renewSession(context, groupId, memberId, sessionTimeoutMs);
     }
+
     const isRevoking = state === MemberState.UNREVOKED && !classicMetadata;
     if (isRevoking && !hasDeadline(context, 'revocation', groupId, memberId)) {
       scheduleRevocationTimeout(context, groupId, member);
@@ -55,6 +56,7 @@ export function recordReconciledMember<Member extends EpochMember>(
 ) {
   context.records.push(record);
   if (reconciledMember.classic) return reconciledMember;
+
   if (reconciledMember.state === MemberState.UNREVOKED) {
     scheduleRevocationTimeout(context, groupId, reconciledMember);
   } else if (oldMember.state === MemberState.UNREVOKED) {
@@ -80,8 +82,11 @@ export function removeMembers<Member extends EpochMember>(
     context.records.push(...buildMemberTombstones(type, groupId, memberId));
   }
   context.followUps.push({ kind: 'deadlines', groupId });
+
   const epoch = group.epoch + 1;
   writeGroupEpoch(epoch);
+
+  // No member is left whose heartbeat would compute the assignment of the new epoch.
   if (members.size === group.members.size) {
     context.records.push(buildAssignmentEpochRecord(type, groupId, epoch, 0));
   }
@@ -105,7 +110,11 @@ export function collectTimedOutMembers<
     if (group === undefined || member === undefined) continue;
     // The member has revoked its partitions in time. Its next epoch has a new deadline.
     if (alarm.kind === 'revocation' && member.epoch !== alarm.epoch) continue;
-    timedOutMembersByGroup.set(group, (timedOutMembersByGroup.get(group) ?? new Set()).add(member));
+
+    const timedOutMembers = timedOutMembersByGroup.get(group) ?? new Set<Member>();
+    timedOutMembers.add(member);
+    timedOutMembersByGroup.set(group, timedOutMembers);
+
     const missedDeadline = alarm.kind === 'session' ? 'session' : 'rebalance';
     const timeoutMs = missedDeadline === 'session' ? undefined : member.rebalanceTimeoutMs;
     const { clientId } = member;
@@ -118,5 +127,6 @@ export function collectTimedOutMembers<
       timeoutMs,
     });
   }
+
   return timedOutMembersByGroup;
 }

@@ -64,18 +64,21 @@ export abstract class EpochGroupAdapter<
     apiVersion: number,
   ): ErrorCode {
     if (epoch < 0 && this.isEmpty) return ErrorCode.NONE;
+
     const member = this.group.members.get(memberId);
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
     if (!member.classic && apiVersion < OFFSET_COMMIT_KIP_848_MIN_VERSION) {
       return ErrorCode.UNSUPPORTED_VERSION;
     }
+
+    // An older epoch may still be valid: `checkPartition` decides that for each partition.
     return epoch > member.epoch ? getStaleEpochError(member) : ErrorCode.NONE;
   }
 
   checkCommitInTransaction(request: Request<'txnOffsetCommit'>, apiVersion: number): ErrorCode {
-    if ((request.generationIdOrMemberEpoch < 0 && this.isEmpty) || isCommitWithoutMember(request)) {
-      return ErrorCode.NONE;
-    }
+    if (request.generationIdOrMemberEpoch < 0 && this.isEmpty) return ErrorCode.NONE;
+    if (isCommitWithoutMember(request)) return ErrorCode.NONE;
+
     const member = this.group.members.get(request.memberId);
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
     if (request.generationIdOrMemberEpoch <= member.epoch) return ErrorCode.NONE;
@@ -86,7 +89,7 @@ export abstract class EpochGroupAdapter<
 
   /**
    * The epoch of a commit must not be lower than the epoch at which the member got the partition
-   * (KIP-1251).
+   * (KIP-1251). An older commit could overwrite the offset of a member that owned it in between.
    */
   checkPartition(
     { memberId, generationIdOrMemberEpoch: epoch }: CommittingMember,
@@ -96,6 +99,7 @@ export abstract class EpochGroupAdapter<
   ): ErrorCode {
     const member = this.group.members.get(memberId);
     if (member === undefined || epoch === member.epoch) return ErrorCode.NONE;
+
     const assignmentEpoch = this.getAssignmentEpoch(member, topicId, partition, topic);
     return assignmentEpoch === undefined || epoch < assignmentEpoch
       ? getStaleEpochError(member)
@@ -105,6 +109,7 @@ export abstract class EpochGroupAdapter<
   /** Group members send their id and epoch; admin tools send neither. */
   checkFetch({ memberId, memberEpoch }: Request<'offsetFetch'>['groups'][number]): ErrorCode {
     if (memberId === null && memberEpoch < 0) return ErrorCode.NONE;
+
     const member = this.group.members.get(memberId ?? '');
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
     return member.epoch === memberEpoch ? ErrorCode.NONE : getStaleEpochError(member);

@@ -30,6 +30,7 @@ export function getGroupOrError<Group extends EpochGroup>(
 ): Group | GroupRequestError {
   const group = findGroupOfType<Group>(context, type, groupId);
   if (group !== undefined) return group;
+
   const existsWithOtherType = context.findGroup(groupId) !== undefined;
   const message = existsWithOtherType
     ? `Group ${groupId} is not a ${type} group.`
@@ -45,6 +46,7 @@ export function checkGroupCapacity(
 ): GroupRequestError | undefined {
   if (instanceId !== null && staticMembers.has(instanceId)) return undefined;
   if (members.size < maxSize || members.has(memberId)) return undefined;
+
   const message = `The ${type} group has reached its maximum capacity of ${maxSize} members.`;
   return { error: ErrorCode.GROUP_MAX_SIZE_REACHED, message };
 }
@@ -64,11 +66,14 @@ export function getMemberOrError<Member extends EpochMember>(
   if (instanceId === null) {
     return group.members.get(memberId) ?? buildUnknownMemberError(group.groupId, memberId);
   }
+
   const instanceOwner = findStaticMember(group, instanceId);
   if (instanceOwner === undefined) {
     return { error: ErrorCode.UNKNOWN_MEMBER_ID, message: `Instance id ${instanceId} is unknown.` };
   }
   if (instanceOwner.memberId === memberId) return instanceOwner;
+
+  // A newer member has taken over the instance id and its partitions, so this one must stop.
   const message = `Static member ${memberId} with instance id ${instanceId} was fenced by member ${instanceOwner.memberId}.`;
   return { error: ErrorCode.FENCED_INSTANCE_ID, message };
 }
@@ -95,31 +100,31 @@ export function getOrCreateMember<Member extends EpochMember, Target>(
 ): Member | GroupRequestError {
   const instanceOwner = findStaticMember(group, instanceId);
   if (instanceOwner === undefined) return group.members.get(memberId) ?? codec.newMember(memberId);
-  if (
-    !isClassic &&
-    !instanceOwner.classic &&
-    instanceOwner.epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH
-  ) {
+
+  // The owner must have left first, or two processes would consume the same partitions. The classic
+  // protocol has no such leave, so there the newcomer fences the owner.
+  const canReplaceOwner =
+    isClassic || instanceOwner.classic || instanceOwner.epoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
+  if (!canReplaceOwner) {
     const message =
       `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is owned by ` +
       `${instanceOwner.memberId} member.`;
     return { error: ErrorCode.UNRELEASED_INSTANCE_ID, message };
   }
+
   const member = {
     ...instanceOwner,
     memberId,
     epoch: JOIN_GROUP_MEMBER_EPOCH,
     previousEpoch: JOIN_GROUP_MEMBER_EPOCH,
   };
+
   const { groupId, type } = group;
+  const target = group.targets.get(instanceOwner.memberId) ?? codec.emptyTarget;
   context.records.push(
     ...buildMemberTombstones(type, groupId, instanceOwner.memberId),
     codec.subscriptionRecord(groupId, member),
-    codec.targetRecord(
-      groupId,
-      memberId,
-      group.targets.get(instanceOwner.memberId) ?? codec.emptyTarget,
-    ),
+    codec.targetRecord(groupId, memberId, target),
     codec.currentAssignmentRecord(groupId, member),
   );
   return member;
@@ -136,14 +141,17 @@ export function validateMemberEpoch(
   hasOnlyAssigned: () => boolean,
 ): GroupRequestError | undefined {
   if (epoch === JOIN_GROUP_MEMBER_EPOCH || epoch === currentEpoch) return undefined;
+
   const isAhead = epoch > currentEpoch;
   if (!isAhead && epoch === previousEpoch && hasOnlyAssigned()) return undefined;
+
+  const comparison = isAhead ? 'greater' : 'smaller';
   const messageSuffix =
     type === 'share' && !isAhead
       ? `, and it does not match the previous member epoch (${previousEpoch})`
       : '';
   const message =
-    `The ${type} group member has a ${isAhead ? 'greater' : 'smaller'} member epoch (${epoch}) than the one known by the group ` +
+    `The ${type} group member has a ${comparison} member epoch (${epoch}) than the one known by the group ` +
     `coordinator (${currentEpoch})${messageSuffix}. The member must abandon all its partitions and rejoin.`;
   return { error: ErrorCode.FENCED_MEMBER_EPOCH, message };
 }
@@ -160,11 +168,15 @@ export function getOrCreateGroup<Group extends EpochGroup>(
   upgrade?: (classicGroup: ClassicGroup) => Group | GroupRequestError,
 ): Group | GroupRequestError {
   const sameTypeGroup = findGroupOfType<Group>(context, type, groupId);
-  const otherTypeGroup = sameTypeGroup === undefined ? context.findGroup(groupId) : undefined;
-  if (otherTypeGroup === undefined) return sameTypeGroup ?? create(groupId);
+  if (sameTypeGroup !== undefined) return sameTypeGroup;
+
+  const otherTypeGroup = context.findGroup(groupId);
+  if (otherTypeGroup === undefined) return create(groupId);
+
   const { classicGroup, isEmpty } = otherTypeGroup;
   if (classicGroup !== undefined && !isEmpty && upgrade !== undefined) return upgrade(classicGroup);
   if (classicGroup === undefined || !isEmpty) return getGroupOrError(context, type, groupId);
+
   context.records.push(...otherTypeGroup.buildTombstones());
   return create(groupId);
 }
@@ -196,12 +208,11 @@ export function toNamedTopicPartitions(
   const partitionsByTopicId = new Map<string, number[]>();
   for (const assignment of assignments) {
     for (const [topicId, partitionIndexes] of assignment) {
-      partitionsByTopicId.set(topicId, [
-        ...(partitionsByTopicId.get(topicId) ?? []),
-        ...partitionIndexes.keys(),
-      ]);
+      const earlierPartitions = partitionsByTopicId.get(topicId) ?? [];
+      partitionsByTopicId.set(topicId, [...earlierPartitions, ...partitionIndexes.keys()]);
     }
   }
+
   return [...partitionsByTopicId].flatMap(([topicId, partitionIndexes]) => {
     const topicName = topics.getById(topicId)?.name;
     return topicName === undefined ? [] : [{ topicId, topicName, partitions: partitionIndexes }];

@@ -23,23 +23,17 @@ export function toOwnedPartitionEpochs<T extends RecordedPartitions>(
   memberEpoch: number,
 ): OwnedPartitionEpochs {
   if (entries.length === 0) return NO_OWNED_PARTITIONS;
-  return new Map(
-    entries.map((entry) => {
-      const epochs =
-        entry.assignmentEpochs?.length === entry.partitions.length
-          ? entry.assignmentEpochs
-          : undefined;
-      return [
-        getId(entry),
-        new Map(
-          entry.partitions.map((partition, arrayIndex) => [
-            partition,
-            epochs?.[arrayIndex] ?? memberEpoch,
-          ]),
-        ),
-      ];
-    }),
-  );
+
+  const ownedPartitions = new Map<string, ReadonlyMap<number, number>>();
+  for (const entry of entries) {
+    const { partitions, assignmentEpochs } = entry;
+    const epochs = assignmentEpochs?.length === partitions.length ? assignmentEpochs : undefined;
+    const epochByPartition = new Map(
+      partitions.map((partition, index) => [partition, epochs?.[index] ?? memberEpoch]),
+    );
+    ownedPartitions.set(getId(entry), epochByPartition);
+  }
+  return ownedPartitions;
 }
 
 /**
@@ -47,12 +41,13 @@ export function toOwnedPartitionEpochs<T extends RecordedPartitions>(
  * commits from any epoch.
  */
 export function resetAssignmentEpochs(ownedPartitions: OwnedPartitionEpochs): OwnedPartitionEpochs {
-  return new Map(
-    [...ownedPartitions].map(([id, epochByPartition]) => [
-      id,
-      new Map(
-        [...epochByPartition.keys()].map((partition) => [partition, JOIN_GROUP_MEMBER_EPOCH]),
-      ),
-    ]),
-  );
+  const resetPartitions = new Map<string, ReadonlyMap<number, number>>();
+  for (const [id, epochByPartition] of ownedPartitions) {
+    const partitions = [...epochByPartition.keys()];
+    const resetEpochs = new Map(
+      partitions.map((partition) => [partition, JOIN_GROUP_MEMBER_EPOCH]),
+    );
+    resetPartitions.set(id, resetEpochs);
+  }
+  return resetPartitions;
 }

@@ -7,6 +7,10 @@ import { type Assignment, NO_PARTITIONS } from '../assignor/assignor.ts';
 import type { EpochGroup, EpochMember } from '../epoch-group.ts';
 import type { EpochGroupType, GroupRecord } from '../record.ts';
 
+/**
+ * The kinds of the records for a group's epoch, a member's metadata, a member's current and target
+ * assignments, and the epoch of the group's assignment.
+ */
 const buildRecordKinds = <Prefix extends string>(prefix: Prefix) =>
   ({
     group: `${prefix}Metadata`,
@@ -24,6 +28,8 @@ const RECORD_KINDS_BY_GROUP_TYPE = {
 
 type RecordKinds<Type extends EpochGroupType> = (typeof RECORD_KINDS_BY_GROUP_TYPE)[Type];
 type RecordValue<Kind> = Extract<GroupRecord, { readonly kind: Kind }>['value'] & {};
+type GroupEpochValue = RecordValue<RecordKinds<EpochGroupType>['group']>;
+type CurrentAssignmentValue = RecordValue<RecordKinds<EpochGroupType>['current']>;
 
 /** Converts between the records and the members of one type of group. */
 export interface GroupRecordConverters<Type extends EpochGroupType, Group, Member, Target> {
@@ -71,6 +77,7 @@ export function createGroupRecordCodec<
     const { memberId, instanceId } = updatedMember;
     const oldMember = group.members.get(memberId);
     group.mostMembers = Math.max(group.mostMembers, group.members.size + 1);
+
     removeStaticMember(group, oldMember);
     group.members.set(memberId, updatedMember);
     if (instanceId !== null) group.staticMembers.set(instanceId, memberId);
@@ -85,8 +92,10 @@ export function createGroupRecordCodec<
         { groupId, memberId: member.memberId },
         converters.toMetadataValue(member),
       ),
+
     targetRecord: (groupId: string, memberId: string, target: Target) =>
       buildRecord(kinds.target, { groupId, memberId }, converters.toTargetValue(target)),
+
     currentAssignmentRecord: (groupId: string, member: Member) =>
       buildRecord(
         kinds.current,
@@ -103,38 +112,36 @@ export function createGroupRecordCodec<
       const { kind, key, value } = groupRecord;
       const memberId = 'memberId' in key ? key.memberId : '';
       const member = group.members.get(memberId);
+
       switch (kind) {
         case kinds.group: {
           if (value === null) return;
-          const { epoch, metadataHash } = value as RecordValue<
-            RecordKinds<EpochGroupType>['group']
-          >;
+          const { epoch, metadataHash } = value as GroupEpochValue;
           group.epoch = epoch;
           group.metadataHash = metadataHash;
           return converters.applyTypeSpecificRecord(group, groupRecord);
         }
+
         case kinds.member:
           if (value !== null) {
-            return putMember(
-              group,
-              converters.withMetadata(member ?? converters.newMember(memberId), value as never),
-            );
+            const oldMember = member ?? converters.newMember(memberId);
+            return putMember(group, converters.withMetadata(oldMember, value as never));
           }
+
           if (member === undefined) return;
           removeStaticMember(group, member);
           group.members.delete(memberId);
           return converters.onMemberChanged?.(group, member, undefined);
+
         case kinds.current:
           if (value !== null) {
-            const { memberEpoch: epoch, previousMemberEpoch: previousEpoch } = value as RecordValue<
-              RecordKinds<EpochGroupType>['current']
-            >;
-            const assignedMember = converters.withCurrentAssignment(
-              member ?? converters.newMember(memberId),
-              value as never,
-            );
+            const { memberEpoch: epoch, previousMemberEpoch: previousEpoch } =
+              value as CurrentAssignmentValue;
+            const oldMember = member ?? converters.newMember(memberId);
+            const assignedMember = converters.withCurrentAssignment(oldMember, value as never);
             return putMember(group, { ...assignedMember, epoch, previousEpoch });
           }
+
           if (member !== undefined) {
             putMember(group, {
               ...converters.withoutCurrentAssignment(member),
@@ -143,14 +150,17 @@ export function createGroupRecordCodec<
             });
           }
           return;
+
         case kinds.target:
           if (value === null) group.targets.delete(memberId);
           else group.targets.set(memberId, converters.fromTargetValue(value as never));
           return;
+
         case kinds.assignment:
           group.assignmentEpoch = value?.assignmentEpoch ?? -1;
           group.assignmentTimestampMs = Number(value?.assignmentTimestamp ?? 0);
           return;
+
         default:
           return converters.applyTypeSpecificRecord(group, groupRecord);
       }
@@ -160,6 +170,7 @@ export function createGroupRecordCodec<
 
 function removeStaticMember({ staticMembers }: EpochGroup, member: EpochMember | undefined): void {
   const instanceId = member?.instanceId ?? null;
+  // The instance id may already belong to the member that has replaced this one.
   if (instanceId !== null && staticMembers.get(instanceId) === member?.memberId) {
     staticMembers.delete(instanceId);
   }
