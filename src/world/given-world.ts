@@ -10,6 +10,7 @@ import { VirtualClock } from './virtual-clock.ts';
 export function adaptCustomClock(customClock: GivenClock): Clock {
   // `broker.time` recognizes the clocks that it can move by their class.
   if (customClock instanceof NodeClock || customClock instanceof VirtualClock) return customClock;
+
   let steadyClock: Clock | undefined;
   return {
     now: () => customClock.now(),
@@ -17,7 +18,8 @@ export function adaptCustomClock(customClock: GivenClock): Clock {
     after: (delayMs, run) => customClock.after(delayMs, run),
     endOfTurn: (run) => customClock.endOfTurn(run),
     get steady() {
-      return (steadyClock ??= customClock.steady ? adaptCustomClock(customClock.steady) : this);
+      steadyClock ??= customClock.steady ? adaptCustomClock(customClock.steady) : this;
+      return steadyClock;
     },
     get maxItemsPerSlice() {
       return customClock.maxItemsPerSlice;
@@ -28,6 +30,10 @@ export function adaptCustomClock(customClock: GivenClock): Clock {
 const CONNECT_UNSUPPORTED_MESSAGE =
   'this network cannot open connections: give world.network a method connectTo';
 
+function createConnectUnsupportedError(): Error {
+  return Object.assign(new Error(CONNECT_UNSUPPORTED_MESSAGE), { code: 'ENOSYS' });
+}
+
 export const adaptCustomNetwork = (customNetwork: GivenNetwork): Network => ({
   listen: (...args) => customNetwork.listen(...args),
   // The nodes of a cluster in this process get their network in the same way as a program's broker.
@@ -35,6 +41,5 @@ export const adaptCustomNetwork = (customNetwork: GivenNetwork): Network => ({
   addressOf: (host) => customNetwork.addressOf(host),
   lookUp: async (host) => customNetwork.lookUp?.(host) ?? [],
   connectTo: (...args) =>
-    customNetwork.connectTo?.(...args) ??
-    Promise.reject(Object.assign(new Error(CONNECT_UNSUPPORTED_MESSAGE), { code: 'ENOSYS' })),
+    customNetwork.connectTo?.(...args) ?? Promise.reject(createConnectUnsupportedError()),
 });

@@ -13,16 +13,19 @@ export const createInlineThreads = (clock: Clock, run: (parent: Port) => void): 
     let isEnded = false;
     const childListeners: Listener[] = [];
     const parentListeners: Listener[] = [];
+
     const deliver = (listeners: readonly Listener[], message: object): void =>
       clock.endOfTurn(() => {
         if (!isEnded) {
           for (const listener of listeners) listener(message);
         }
       });
+
     run({
       post: (message) => deliver(parentListeners, message),
       onMessage: (listener) => void childListeners.push(listener),
     });
+
     return {
       post: (message) => deliver(childListeners, message),
       onMessage: (listener) => void parentListeners.push(listener),

@@ -25,7 +25,9 @@ export async function listenOnAllAddresses(
     try {
       return await openAll(addresses, port, openSocket);
     } catch (error) {
-      if (port !== 0 || attempt === MAX_ATTEMPTS || !isPortInUse(error)) throw error;
+      // The system chose a port that is free on the first address, but it may be taken on another.
+      const canRetry = port === 0 && attempt < MAX_ATTEMPTS && isPortInUse(error);
+      if (!canRetry) throw error;
     }
   }
 }
@@ -36,8 +38,10 @@ async function openAll(
   openSocket: OpenListeningSocket,
 ): Promise<ListeningSocket> {
   const sockets: ListeningSocket[] = [];
-  const close = async (): Promise<void> =>
-    void (await Promise.all(sockets.map((socket) => socket.close())));
+  const close = async (): Promise<void> => {
+    await Promise.all(sockets.map((socket) => socket.close()));
+  };
+
   let unavailableError: unknown;
   for (const address of addresses) {
     try {
@@ -50,6 +54,7 @@ async function openAll(
       unavailableError ??= error;
     }
   }
+
   const [firstSocket] = sockets;
   if (firstSocket === undefined) throw unavailableError;
   return { host: firstSocket.host, port: firstSocket.port, close };
@@ -63,7 +68,8 @@ export async function assertPortFree(
 ): Promise<void> {
   for (const address of addresses) {
     try {
-      await (await openSocket(address, port)).close();
+      const socket = await openSocket(address, port);
+      await socket.close();
     } catch (error) {
       if (isPortInUse(error)) throw error;
     }

@@ -69,12 +69,15 @@ export class KillableWorld implements GivenWorld {
       for (const socket of this.#sockets) socket.close();
       for (const connection of this.#connections) connection.destroy();
     }
+
     await Promise.all([...this.#threads].map((thread) => thread.end()));
+
     // Wait for pending operations first: if a descriptor is closed too early, its number may be
     // reused for another file.
     while (this.#pendingOperationCount > 0) {
       await new Promise<void>((resolve) => void this.#idleCallbacks.push(resolve));
     }
+
     for (const release of this.#releaseCallbacks) release();
     this.#releaseCallbacks.clear();
     this.#resolveKilled();
@@ -94,9 +97,14 @@ export class KillableWorld implements GivenWorld {
         }
         return !this.#isKilled;
       };
+
       result.then(
-        (value) => void (finishAndCheckAlive() && resolve(value)),
-        (error: unknown) => void (finishAndCheckAlive() && reject(error as Error)),
+        (value) => {
+          if (finishAndCheckAlive()) resolve(value);
+        },
+        (error: unknown) => {
+          if (finishAndCheckAlive()) reject(error as Error);
+        },
       );
     });
   }
@@ -105,9 +113,13 @@ export class KillableWorld implements GivenWorld {
     return {
       now: () => clock.now(),
       monotonic: () => clock.monotonic(),
-      endOfTurn: (run) => clock.endOfTurn(() => void (this.#isKilled || run())),
+      endOfTurn: (run) =>
+        clock.endOfTurn(() => {
+          if (!this.#isKilled) run();
+        }),
       after: (delayMs, run) => {
         if (this.#isKilled) return { cancel: () => undefined };
+
         const timer = clock.after(delayMs, () => {
           this.#timers.delete(trackedTimer);
           return run();
@@ -118,6 +130,7 @@ export class KillableWorld implements GivenWorld {
             timer.cancel();
           },
         };
+
         this.#timers.add(trackedTimer);
         return trackedTimer;
       },
@@ -137,6 +150,7 @@ export class KillableWorld implements GivenWorld {
       if (this.#isKilled) throw new StorageFailure(name, path, 'the node was killed');
       return Reflect.apply(method, guardedTarget, args);
     });
+
     return wrapMethods(guardedTarget, (name, method) => (...args) => {
       const result = method(...args);
       return mapResult(name, result instanceof Promise ? this.#trackOperation(result) : result);
@@ -147,9 +161,9 @@ export class KillableWorld implements GivenWorld {
     return this.#failAfterKill(files, 'the disk', (name, result) => {
       if (name === 'open') return this.#wrapFile(result as OpenFile);
       if (name !== 'lock') return result;
-      return (result as Promise<(() => void) | undefined>).then(
-        (unlock) => unlock && this.#registerRelease(unlock),
-      );
+
+      const lockAttempt = result as Promise<(() => void) | undefined>;
+      return lockAttempt.then((unlock) => unlock && this.#registerRelease(unlock));
     });
   }
 
@@ -172,10 +186,17 @@ export class KillableWorld implements GivenWorld {
   #wrapThread(thread: Thread): Thread {
     this.#threads.add(thread);
     return {
-      post: (message, transferList) => void (this.#isKilled || thread.post(message, transferList)),
+      post: (message, transferList) => {
+        if (!this.#isKilled) thread.post(message, transferList);
+      },
       onMessage: (listener) =>
-        thread.onMessage((message) => void (this.#isKilled || listener(message))),
-      onEnd: (listener) => thread.onEnd((reason) => void (this.#isKilled || listener(reason))),
+        thread.onMessage((message) => {
+          if (!this.#isKilled) listener(message);
+        }),
+      onEnd: (listener) =>
+        thread.onEnd((reason) => {
+          if (!this.#isKilled) listener(reason);
+        }),
       end: () => {
         this.#threads.delete(thread);
         return thread.end();
@@ -187,16 +208,16 @@ export class KillableWorld implements GivenWorld {
     const trackConnection = (connection: Connection, isOutbound: boolean): Connection => {
       this.#connections.add(connection);
       if (this.#isKilled) connection.destroy();
-      return this.#wrapConnection(
-        connection,
-        this.#trafficTracker.trackConnection(connection, isOutbound),
-      );
+      const trafficCounter = this.#trafficTracker.trackConnection(connection, isOutbound);
+      return this.#wrapConnection(connection, trafficCounter);
     };
+
     const trackSocket = (socket: ListeningSocket): ListeningSocket => {
       this.#sockets.add(socket);
       if (this.#isKilled) void socket.close();
       return socket;
     };
+
     const { notices } = network;
     return {
       notices: notices && {
@@ -209,12 +230,12 @@ export class KillableWorld implements GivenWorld {
         this.#trackOperation(
           network.connectTo(...args).then((connection) => trackConnection(connection, true)),
         ),
-      listen: (host, port, accept, tls) =>
-        this.#trackOperation(
-          network
-            .listen(host, port, (connection) => accept(trackConnection(connection, false)), tls)
-            .then(trackSocket),
-        ),
+      listen: (host, port, accept, tls) => {
+        const acceptTracked = (connection: Connection): void =>
+          accept(trackConnection(connection, false));
+        const listening = network.listen(host, port, acceptTracked, tls);
+        return this.#trackOperation(listening.then(trackSocket));
+      },
     };
   }
 
@@ -224,6 +245,7 @@ export class KillableWorld implements GivenWorld {
       this.#connections.delete(connection);
       trafficCounter.onClosed();
     };
+
     const { localHost, localPort, remoteHost, remotePort, whenQuiet } = connection;
     return {
       localHost,
@@ -240,15 +262,20 @@ export class KillableWorld implements GivenWorld {
             if (!isKilled()) events.data(chunk);
           },
           target: () => (isKilled() ? undefined : events.target?.()),
-          drain: () => void (isKilled() || events.drain()),
-          ...(events.ended === undefined
-            ? {}
-            : { ended: () => void (isKilled() || events.ended?.()) }),
+          drain: () => {
+            if (!isKilled()) events.drain();
+          },
+          ...(events.ended !== undefined && {
+            ended: () => {
+              if (!isKilled()) events.ended?.();
+            },
+          }),
           closed: () => {
             onClosed();
             if (!isKilled()) events.closed();
           },
         }),
+
       write: (chunks, onWritten) => {
         if (isKilled()) return true;
         for (const { length } of chunks) trafficCounter.onSent(length);
@@ -277,6 +304,7 @@ function wrapMethods<T extends object>(
     get: (_target, name) => {
       const member: unknown = Reflect.get(target, name, target);
       if (typeof member !== 'function') return member;
+
       const method = methods.get(name) ?? wrap(String(name), member as Method);
       methods.set(name, method);
       return method;

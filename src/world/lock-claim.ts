@@ -57,25 +57,20 @@ export function determineLockStatus(
   isRunning: (pid: number, startedAt: string | null) => boolean,
 ): LockStatus {
   if (claim === undefined) return 'free';
+
   const isSameSystem = currentProcess.boot !== null && claim.boot === currentProcess.boot;
   // The system grants the file lock to only one process, so the owner no longer holds it.
   if (isSameSystem && claim.hasSystemLock === true && currentProcess.hasSystemLock) return 'free';
-  if (
-    isSameSystem &&
-    claim.pidNamespace === currentProcess.pidNamespace &&
-    claim.pid !== undefined
-  ) {
+
+  const sharesProcessIds = isSameSystem && claim.pidNamespace === currentProcess.pidNamespace;
+  if (sharesProcessIds && claim.pid !== undefined) {
     return isRunning(claim.pid, claim.startedAt ?? null) ? 'taken' : 'free';
   }
+
   // The system has been restarted since the claim was written, and no other machine uses its disk.
-  if (
-    !isSameSystem &&
-    typeof claim.boot === 'string' &&
-    currentProcess.boot !== null &&
-    claim.hasOwnDisk === true &&
-    currentProcess.hasOwnDisk
-  ) {
-    return 'free';
-  }
+  const isFromOtherBoot =
+    !isSameSystem && typeof claim.boot === 'string' && currentProcess.boot !== null;
+  if (isFromOtherBoot && claim.hasOwnDisk === true && currentProcess.hasOwnDisk) return 'free';
+
   return 'doubtful';
 }

@@ -42,6 +42,7 @@ export async function moveClock(
 ): Promise<void> {
   const deadlineMs = Date.now() + DISK_WAIT_TIMEOUT_MS;
   const isWorking = (): boolean => isBusy() && Date.now() < deadlineMs;
+
   const resumeRequests = pauseRequests();
   let reportedUntilMs = clock.monotonic();
   try {
@@ -51,13 +52,14 @@ export async function moveClock(
         onRealTime(realMs);
         reportedUntilMs += realMs;
       }
+
       const untilNextTimerMs =
         (clock.getNextDeadlineMs() ?? Number.POSITIVE_INFINITY) - clock.monotonic();
-      const stepMs = Math.ceil(
-        Math.min(ms - skippedMs, Math.max(0, untilNextTimerMs, skippedMs * STEP_FRACTION)),
-      );
+      const preferredStepMs = Math.max(0, untilNextTimerMs, skippedMs * STEP_FRACTION);
+      const stepMs = Math.ceil(Math.min(ms - skippedMs, preferredStepMs));
       clock.skip(stepMs);
       skippedMs += stepMs;
+
       await fireDueTimers(clock);
       await waitUntilIdle(isWorking, 1);
     }
@@ -74,6 +76,7 @@ async function fireDueTimers(clock: NodeClock): Promise<void> {
   const dueTimers = [...clock.timers]
     .filter(({ deadlineMs }) => deadlineMs <= nowMs)
     .sort((a, b) => a.deadlineMs - b.deadlineMs);
+
   for (const timer of dueTimers) {
     // An earlier timer may have cancelled this timer, or this timer has already fired by itself.
     if (!clock.timers.has(timer)) continue;
@@ -87,6 +90,8 @@ async function waitUntilIdle(isWorking: () => boolean, requiredIdleTurns: number
   for (let idleTurns = 0; idleTurns < requiredIdleTurns; idleTurns++) {
     await yieldToEventLoop();
     if (!isWorking()) continue;
+
+    // Count again from the start: the loop's increment makes this 0.
     idleTurns = -1;
     await new Promise<void>((resolve) => void setTimeout(resolve, 1));
   }

@@ -23,11 +23,10 @@ export function unmapIpv4Address(address: string): string {
  * Whether `host` stands for all addresses of both families. As in Java, this includes `0.0.0.0`.
  */
 export function isWildcardHost(host: string): boolean {
-  return (
-    host === '' ||
-    (/^[0:.]+$/.test(unmapIpv4Address(host)) &&
-      (WILDCARD_ADDRESSES.includes(host) || isIP(host) !== 0))
-  );
+  if (host === '') return true;
+
+  const isAllZeros = /^[0:.]+$/.test(unmapIpv4Address(host));
+  return isAllZeros && (WILDCARD_ADDRESSES.includes(host) || isIP(host) !== 0);
 }
 
 /** Returns the first address of each family, IPv4 before IPv6. Rejects if the name is unknown. */
@@ -36,6 +35,7 @@ export async function resolveBindAddresses(host: string): Promise<readonly strin
   // files.
   if (/^localhost\.?$/i.test(host)) return LOOPBACK_ADDRESSES;
   if (isIP(host) !== 0) return [host];
+
   const { lookup } = await import('node:dns/promises');
   const lookupResults = await lookup(host, { all: true });
   return [4, 6].flatMap(
@@ -47,6 +47,7 @@ export async function resolveBindAddresses(host: string): Promise<readonly strin
 /** Returns the addresses that node:net would try. Rejects if the name is unknown. */
 export async function resolveConnectAddresses(host: string): Promise<readonly string[]> {
   if (isIP(host) !== 0) return [host];
+
   const { ADDRCONFIG, promises } = await import('node:dns');
   const lookupResults = await promises.lookup(host || 'localhost', {
     all: true,
@@ -62,6 +63,7 @@ export async function resolveConnectAddresses(host: string): Promise<readonly st
 export async function resolveFirstAddress(host: string): Promise<string> {
   const bracketedAddress = /^\[(.*)\]$/.exec(host)?.[1] ?? '';
   const name = isIP(bracketedAddress) === 6 ? bracketedAddress : host;
+
   const { lookup } = await import('node:dns/promises');
   const { address } = await lookup(name === '' ? 'localhost' : name, { verbatim: false });
   return unmapIpv4Address(address);
@@ -75,22 +77,20 @@ export async function resolveFirstAddress(host: string): Promise<string> {
 export function chooseAdvertisedAddress(localAddress: string, remoteAddress: string): string {
   const [, linkLocalAddress, zone] = /^(fe[89ab][\da-f]:.*)%(.+)$/i.exec(localAddress) ?? [];
   if (linkLocalAddress === undefined || zone === undefined) return localAddress;
+
   const interfaces = networkInterfaces();
   const [remoteWithoutZone] = remoteAddress.split('%', 1);
-  if (
-    Object.values(interfaces).some((interfaceAddresses) =>
-      interfaceAddresses?.some(({ address }) => address === remoteWithoutZone),
-    )
-  ) {
-    return localAddress;
-  }
+  const isClientOnThisMachine = Object.values(interfaces).some((interfaceAddresses) =>
+    interfaceAddresses?.some(({ address }) => address === remoteWithoutZone),
+  );
+  if (isClientOnThisMachine) return localAddress;
+
   const routableAddresses = (interfaces[zone] ?? []).filter(
     ({ address }) => !/^fe[89ab]/i.test(address),
   );
-  return (
-    (routableAddresses.find(({ family }) => family === 'IPv4') ?? routableAddresses[0])?.address ??
-    localAddress
-  );
+  const preferredAddress =
+    routableAddresses.find(({ family }) => family === 'IPv4') ?? routableAddresses[0];
+  return preferredAddress?.address ?? localAddress;
 }
 
 /** The address for clients that connect through a published port of a container. */
@@ -112,16 +112,18 @@ export function isContainerGateway(
   interfaces = networkInterfaces(),
 ): boolean {
   if (remoteAddress === DOCKER_DESKTOP_GATEWAY) return true;
+
   return Object.values(interfaces).some((interfaceAddresses) =>
     interfaceAddresses?.some(({ address, netmask, family, internal }) => {
       if (internal || family !== 'IPv4' || netmask === '255.255.255.255') return false;
-      const [localNumber, mask, remoteNumber] = [address, netmask, remoteAddress].map(ipv4ToNumber);
-      return (
-        localNumber !== undefined &&
-        mask !== undefined &&
-        remoteNumber === ((localNumber & mask) >>> 0) + 1 &&
-        remoteNumber !== localNumber
-      );
+
+      const localNumber = ipv4ToNumber(address);
+      const mask = ipv4ToNumber(netmask);
+      const remoteNumber = ipv4ToNumber(remoteAddress);
+      if (localNumber === undefined || mask === undefined) return false;
+
+      const networkNumber = (localNumber & mask) >>> 0;
+      return remoteNumber === networkNumber + 1 && remoteNumber !== localNumber;
     }),
   );
 }
@@ -135,6 +137,7 @@ const ipv4ToNumber = (address: string): number | undefined =>
 export function withZoneNumber(address: string): string {
   const [addressWithoutZone = '', zone] = address.split('%');
   if (zone === undefined) return address;
+
   const scopeId = networkInterfaces()[zone]?.find(
     (addressInfo) => addressInfo.family === 'IPv6',
   )?.scopeid;
@@ -153,6 +156,7 @@ export function listLocalHosts(listensOnAllAddresses: boolean): readonly string[
   const reachableAddresses = interfaceAddresses.filter(
     ({ address, internal }) => !internal && !/^fe[89ab]/i.test(address),
   );
+
   return [
     'localhost',
     ...LOOPBACK_ADDRESSES,

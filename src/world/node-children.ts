@@ -37,11 +37,13 @@ export function startChild(
   });
   let startupStderr = '';
   let isReady = false;
+
   const exitStatus = new Promise<number | string>((resolve) => {
     child.once('error', (error) => {
       startupStderr ||= error.message;
       resolve(1);
     });
+
     // Wait for the end of standard error. The child's `close` event is never emitted once this
     // process has closed the channel.
     const stderrClosed = new Promise<void>((done) => void child.stderr?.once('close', done));
@@ -50,6 +52,7 @@ export function startChild(
       (code, signal) => void stderrClosed.then(() => resolve(signal ?? code ?? 1)),
     );
   });
+
   const firstLine = new Promise<string | undefined>((resolve) => {
     forEachLine(child.stdout, (line) => {
       if (!isReady) {
@@ -62,10 +65,12 @@ export function startChild(
     });
     void exitStatus.then(() => resolve(undefined));
   });
+
   forEachLine(child.stderr, (line) => {
     if (isReady) onStderrLine(line);
     else startupStderr += `${line}\n`;
   });
+
   return {
     pid: child.pid ?? 0,
     readyLine: firstLine,
@@ -73,7 +78,9 @@ export function startChild(
     get startupStderr() {
       return startupStderr;
     },
-    stop: () => void (child.connected && child.disconnect()),
+    stop: () => {
+      if (child.connected) child.disconnect();
+    },
     kill: () => void child.kill('SIGKILL'),
   };
 }

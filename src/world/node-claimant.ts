@@ -29,11 +29,12 @@ function tryReadText(read: () => string): string | null {
  */
 function readProcessStartTime(pid: number | 'self'): string | null {
   const statLine = tryReadText(() => fs.readFileSync(`/proc/${pid}/stat`, 'latin1'));
-  const [state, ...remainingFields] =
-    statLine?.slice(statLine.lastIndexOf(')') + 2).split(' ') ?? [];
-  return state === undefined || state === 'Z' || state === 'X'
-    ? null
-    : (remainingFields[18] ?? null);
+  if (statLine === null) return null;
+
+  const fieldsAfterName = statLine.slice(statLine.lastIndexOf(')') + 2);
+  const [state, ...remainingFields] = fieldsAfterName.split(' ');
+  if (state === 'Z' || state === 'X') return null;
+  return remainingFields[18] ?? null;
 }
 
 export function describeCurrentProcess(): Pick<
@@ -60,6 +61,9 @@ export function isProcessRunning(pid: number, startedAt: string | null): boolean
   } catch (error) {
     if (getSystemErrorCode(error) === 'ESRCH') return false;
   }
+
+  // The id is in use, but perhaps by a later process. Where that cannot be told, the owner counts
+  // as alive: two brokers in one directory would corrupt it.
   if (startedAt === null || !fs.existsSync(`/proc/${pid}/stat`)) return true;
   return readProcessStartTime(pid) === startedAt;
 }

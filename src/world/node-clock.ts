@@ -32,10 +32,10 @@ class NodeTimer implements Timer {
 
   #arm(delayMs: number): void {
     const cappedDelayMs = Math.min(delayMs, MAX_TIMEOUT_MS);
-    this.#handle = setTimeout(
-      () => (delayMs > cappedDelayMs ? this.#arm(delayMs - cappedDelayMs) : this.fire()),
-      cappedDelayMs,
-    );
+    this.#handle = setTimeout(() => {
+      if (delayMs > cappedDelayMs) this.#arm(delayMs - cappedDelayMs);
+      else this.fire();
+    }, cappedDelayMs);
   }
 
   fire(): void {
@@ -115,7 +115,8 @@ export class NodeClock implements Clock {
   }
 
   endOfTurn(run: () => void): void {
-    if (this.#endOfTurnCallbacks.push(run) === 1) setImmediate(() => this.#runEndOfTurnCallbacks());
+    const callbackCount = this.#endOfTurnCallbacks.push(run);
+    if (callbackCount === 1) setImmediate(() => this.#runEndOfTurnCallbacks());
   }
 
   /**
@@ -125,6 +126,7 @@ export class NodeClock implements Clock {
   #runEndOfTurnCallbacks(): void {
     const callbacks = this.#endOfTurnCallbacks;
     this.#endOfTurnCallbacks = [];
+
     for (let i = 0; i < callbacks.length; i++) {
       try {
         (callbacks[i] as () => void)();

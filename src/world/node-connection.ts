@@ -21,6 +21,11 @@ import { SocketSendQueue, countFlushedBytes, writeBypassingStream } from './node
 const READ_BUFFER_BYTES = 256 * 1024;
 let sharedReadBuffer: Buffer | undefined;
 
+function getSharedReadBuffer(): Buffer {
+  sharedReadBuffer ??= Buffer.allocUnsafeSlow(READ_BUFFER_BYTES);
+  return sharedReadBuffer;
+}
+
 /**
  * Responses up to this size are joined, since a copy costs less than an additional chunk in a
  * vectored write.
@@ -51,6 +56,7 @@ function createZeroCopySocket(
   const internals = acceptedSocket as unknown as SocketInternals;
   const handle = internals._handle;
   if (handle === null || typeof handle.useUserBuffer !== 'function') return undefined;
+
   internals._handle = null;
   const onread = {
     // Undefined keeps the current buffer, which saves Node.js the work of passing it to the
@@ -66,9 +72,9 @@ function createZeroCopySocket(
       return true;
     },
   };
-  const socket = new Socket({ handle, onread, pauseOnCreate: true } as ConstructorParameters<
-    typeof Socket
-  >[0]);
+
+  const options = { handle, onread, pauseOnCreate: true };
+  const socket = new Socket(options as ConstructorParameters<typeof Socket>[0]);
   replaceTrackedSocket(acceptedSocket, socket);
   return socket;
 }
@@ -95,6 +101,7 @@ export function getConnectionAddresses(
     publishedAddress !== undefined && isContainerGateway(remoteAddress)
       ? publishedAddress
       : undefined;
+
   return {
     localHost:
       advertisedAddress?.host ??
@@ -139,20 +146,21 @@ export class NodeConnection implements Connection {
     const socket = isPlaintext
       ? createZeroCopySocket(
           acceptedSocket,
-          () =>
-            this.#events?.target?.() ??
-            (sharedReadBuffer ??= Buffer.allocUnsafeSlow(READ_BUFFER_BYTES)),
+          () => this.#events?.target?.() ?? getSharedReadBuffer(),
           (chunk) => this.#events?.data(chunk),
         )
       : undefined;
+
     this.#usesZeroCopyReads = socket !== undefined;
     this.#socket = socket ?? (isPlaintext ? acceptedSocket : acceptedSocket.socket);
     this.#rawSocket = isPlaintext ? this.#socket : acceptedSocket.rawSocket;
     this.tlsPeer = isPlaintext ? undefined : acceptedSocket.peer;
+
     this.localHost = addresses.localHost;
     this.localPort = addresses.localPort;
     this.remoteHost = addresses.remoteHost;
     this.remotePort = addresses.remotePort;
+
     // An `error` event is always followed by `close`. If there were no listener, the error would
     // end the process.
     this.#socket.on('error', () => undefined);
@@ -167,6 +175,7 @@ export class NodeConnection implements Connection {
       queueMicrotask(() => events.closed());
       return;
     }
+
     this.#events = events;
     if (!this.#usesZeroCopyReads) socket.on('data', (chunk: Buffer) => events.data(chunk));
     // While responses wait, the socket drains after each piece of a response, so the event is
@@ -174,6 +183,7 @@ export class NodeConnection implements Connection {
     socket.on('drain', () => {
       if (this.#sendQueue?.isEmpty !== false) events.drain();
     });
+
     if (events.ended !== undefined) {
       socket.allowHalfOpen = true;
       socket.on('end', () => this.#events?.ended?.());
@@ -185,22 +195,26 @@ export class NodeConnection implements Connection {
   write(chunks: readonly Chunk[], onWritten?: () => void): boolean {
     const socket = this.#socket;
     if (socket.destroyed || socket.writableEnded) return true;
+
     const done =
       onWritten === undefined
         ? NOOP
         : (error?: Error | null): void => {
             if (error === undefined || error === null) onWritten();
           };
+
     if (this.#sendQueue?.isEmpty === false || !areInMemory(chunks)) {
       return this.#enqueue(chunks, done);
     }
     if (chunks.length === 1 && this.tlsPeer === undefined) {
       return this.#writeBuffer(chunks[0] as Buffer, done);
     }
+
     let size = 0;
     for (const chunk of chunks) size += chunk.length;
     if (this.tlsPeer !== undefined && size > MAX_CONCAT_BYTES) return this.#enqueue(chunks, done);
     if (size <= MAX_CONCAT_BYTES) return this.#writeBuffer(Buffer.concat(chunks, size), done);
+
     socket.cork();
     let canWriteMore = true;
     for (const [index, chunk] of chunks.entries()) {
@@ -225,11 +239,13 @@ export class NodeConnection implements Connection {
     // Bytes that the stream buffers have to be sent first. TLS accepts a single write at a time,
     // and a second direct write would end the process.
     if (socket.writableLength > 0 || this.tlsPeer !== undefined) return socket.write(bytes, done);
+
     this.#unsentBytes += bytes.length;
     writeBypassingStream(socket, bytes, (error) => {
       if (socket.destroyed) return;
       this.#unsentBytes -= bytes.length;
       done(error);
+
       if (error !== undefined && error !== null) {
         socket.destroy();
       } else if (this.#needsDrain && this.#unsentBytes === 0) {
@@ -237,6 +253,7 @@ export class NodeConnection implements Connection {
         this.#events?.drain();
       }
     });
+
     if (this.#unsentBytes < WRITE_HIGH_WATER_MARK_BYTES) return true;
     this.#needsDrain = true;
     return false;

@@ -36,16 +36,21 @@ let descriptorLimit: number | undefined;
 let maxOpenFiles = Number.POSITIVE_INFINITY;
 let shortageListener: ((message: string) => void) | undefined;
 
+function readLimitText(): string | undefined {
+  if (process.platform === 'linux') {
+    const limits = readFileSync('/proc/self/limits', 'latin1');
+    return /^Max open files +(\d+)/m.exec(limits)?.[1];
+  }
+
+  const childProcess = process.getBuiltinModule('node:child_process');
+  return childProcess.execSync('ulimit -n', { encoding: 'latin1' });
+}
+
 function lookUpLimit(): number {
   if (process.platform === 'win32') return Number.POSITIVE_INFINITY;
+
   try {
-    const text =
-      process.platform === 'linux'
-        ? /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'latin1'))?.[1]
-        : process
-            .getBuiltinModule('node:child_process')
-            .execSync('ulimit -n', { encoding: 'latin1' });
-    return Number(text) || Number.POSITIVE_INFINITY;
+    return Number(readLimitText()) || Number.POSITIVE_INFINITY;
   } catch {
     // Without a known limit, `tryFreeDescriptor` still reacts to a shortage.
     return Number.POSITIVE_INFINITY;
@@ -57,6 +62,7 @@ function getDescriptorBudget(): number {
   if (openFiles.size + openSockets.size >= LIMIT_LOOKUP_THRESHOLD) {
     descriptorLimit ??= lookUpLimit();
   }
+
   return descriptorLimit === undefined
     ? Number.POSITIVE_INFINITY
     : Math.max(descriptorLimit - RESERVED_DESCRIPTORS, descriptorLimit / 2);
@@ -73,12 +79,18 @@ export function onDescriptorShortage(listener: (message: string) => void): void 
 function reportShortage(): void {
   const listener = shortageListener;
   shortageListener = undefined;
+
+  listener?.(describeShortage());
+}
+
+function describeShortage(): string {
   const isLimitKnown = descriptorLimit !== undefined && Number.isFinite(descriptorLimit);
-  listener?.(
-    isLimitKnown
-      ? `The process is short of file descriptors: ulimit -n is ${descriptorLimit}. Files are opened more often, and at most ${Math.ceil(getMaxSockets())} connections are accepted. Raise ulimit -n`
-      : 'The process is short of file descriptors. Files are opened more often, and connections may be closed. Raise ulimit -n',
-  );
+  if (!isLimitKnown) {
+    return 'The process is short of file descriptors. Files are opened more often, and connections may be closed. Raise ulimit -n';
+  }
+
+  const maxConnections = Math.ceil(getMaxSockets());
+  return `The process is short of file descriptors: ulimit -n is ${descriptorLimit}. Files are opened more often, and at most ${maxConnections} connections are accepted. Raise ulimit -n`;
 }
 
 function suspendOldestFile(): boolean {
@@ -89,10 +101,8 @@ function suspendOldestFile(): boolean {
 }
 
 function suspendExcessFiles(): void {
-  while (
-    openFiles.size >= Math.min(maxOpenFiles, getDescriptorBudget() - openSockets.size) &&
-    suspendOldestFile()
-  ) {
+  while (openFiles.size >= Math.min(maxOpenFiles, getDescriptorBudget() - openSockets.size)) {
+    if (!suspendOldestFile()) return;
     reportShortage();
   }
 }
@@ -129,6 +139,7 @@ export function admitSocket(socket: Socket): boolean {
     trackSocket(socket);
     return true;
   }
+
   socket.destroy();
   reportShortage();
   return false;
@@ -140,12 +151,15 @@ export function admitSocket(socket: Socket): boolean {
  */
 export function tryFreeDescriptor(code: string | undefined): boolean {
   if (code !== 'EMFILE' && code !== 'ENFILE') return false;
+
   reportShortage();
   maxOpenFiles = Math.max(
     MIN_OPEN_FILES,
     Math.min(maxOpenFiles, openFiles.size - RESERVED_DESCRIPTORS),
   );
   if (suspendOldestFile()) return true;
+
+  // A client can connect again, while a failed file operation would count as a failed disk.
   const newestSocket = [...openSockets].findLast((socket) => !socket.destroyed);
   newestSocket?.destroy();
   return newestSocket !== undefined;
@@ -165,8 +179,10 @@ const waitingJobs = new Set<() => void>();
  */
 export async function runDiskJob<T>(path: string, run: () => Promise<T>): Promise<T> {
   if (isMetadataLogPath(path)) return run();
+
   if (runningJobs < MAX_CONCURRENT_DISK_JOBS) runningJobs++;
   else await new Promise<void>((resolve) => waitingJobs.add(resolve));
+
   try {
     return await run();
   } finally {
@@ -174,6 +190,7 @@ export async function runDiskJob<T>(path: string, run: () => Promise<T>): Promis
     if (resumeNextJob === undefined) {
       runningJobs--;
     } else {
+      // The next job inherits this one's slot, so that no newer job can overtake it.
       waitingJobs.delete(resumeNextJob);
       resumeNextJob();
     }

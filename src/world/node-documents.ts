@@ -44,6 +44,7 @@ async function fetchText(
 ): Promise<string> {
   const response = await sendRequest(url, tls, requestHeaders, body);
   const { statusCode = 0, headers } = response;
+
   if (statusCode >= 300 && statusCode < 400 && headers.location !== undefined) {
     response.destroy();
     const redirectUrl = new URL(headers.location, url);
@@ -53,10 +54,12 @@ async function fetchText(
     }
     return fetchText(redirectUrl, remainingRedirects - 1, tls);
   }
+
   if (statusCode !== 200) {
     response.destroy();
     throw new Error(`${redactUrl(url)} answers with status ${statusCode}`);
   }
+
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
@@ -73,29 +76,25 @@ async function sendRequest(
   requestHeaders: Headers,
   body?: string,
 ): Promise<IncomingMessage> {
-  const { request } = await (url.protocol === 'https:'
-    ? import('node:https')
-    : import('node:http'));
-  const tlsOptions =
-    tls === undefined
-      ? {}
-      : { secureContext: (await import('./node-tls.ts')).getSecureContext(tls) };
+  const httpModule = url.protocol === 'https:' ? import('node:https') : import('node:http');
+  const { request } = await httpModule;
+
+  let tlsOptions = {};
+  if (tls !== undefined) {
+    const { getSecureContext } = await import('./node-tls.ts');
+    tlsOptions = { secureContext: getSecureContext(tls) };
+  }
+
   return new Promise((resolve, reject) => {
     const signal = AbortSignal.timeout(TIMEOUT_MS);
-    // Do not use pooled connections, which would outlive the broker.
-    const method = body === undefined ? 'GET' : 'POST';
-    request(
-      url,
-      {
-        method,
-        ...tlsOptions,
-        agent: false,
-        signal,
-        headers: { accept: 'application/json', ...requestHeaders },
-      },
-      resolve,
-    )
-      .on('error', reject)
-      .end(body);
+    const options = {
+      method: body === undefined ? 'GET' : 'POST',
+      ...tlsOptions,
+      // Do not use pooled connections, which would outlive the broker.
+      agent: false,
+      signal,
+      headers: { accept: 'application/json', ...requestHeaders },
+    };
+    request(url, options, resolve).on('error', reject).end(body);
   });
 }

@@ -17,8 +17,8 @@ const IDLE_PERIOD_MS = 200;
 const MAX_IDLE_CHECKS = 3;
 
 /**
- * Calls `run` after a period of QUIET_MS without data, or after `remainingChecks` such periods with
- * data.
+ * Calls `run` after a period of IDLE_PERIOD_MS without data, or after `remainingChecks` such
+ * periods with data.
  */
 export function runWhenSocketIdle(
   socket: Socket,
@@ -30,6 +30,7 @@ export function runWhenSocketIdle(
     if (socket.destroyed || socket.bytesRead === bytesRead || remainingChecks === 1) run();
     else runWhenSocketIdle(socket, run, remainingChecks - 1);
   };
+
   // If this process was delayed, first read the data that has arrived meanwhile.
   setTimeout(() => setImmediate(() => setImmediate(checkIdle)), IDLE_PERIOD_MS);
 }
@@ -40,9 +41,11 @@ export function runWhenSocketIdle(
  */
 export function endGracefully(socket: Socket, sendQueue: SocketSendQueue | undefined): void {
   if (socket.destroyed) return;
+
   const timer = setTimeout(() => socket.destroy(), CLOSE_TIMEOUT_MS);
   socket.once('close', () => clearTimeout(timer));
   socket.resume();
+
   const end = (): void => void socket.end();
   if (sendQueue?.isEmpty === false) sendQueue.end(end);
   else end();

@@ -19,11 +19,8 @@ export function createStorageFailure(
   path: string,
   error: unknown,
 ): StorageFailure {
-  const storageFailure = new StorageFailure(
-    operation,
-    path,
-    getSystemErrorCode(error) ?? String(error),
-  );
+  const code = getSystemErrorCode(error) ?? String(error);
+  const storageFailure = new StorageFailure(operation, path, code);
   if (storageFailure.code === 'EACCES') storageFailure.message += describeOwnerMismatch(path);
   return storageFailure;
 }
@@ -35,6 +32,7 @@ export function createStorageFailure(
 function describeOwnerMismatch(path: string): string {
   const processUid = process.geteuid?.();
   if (processUid === undefined) return '';
+
   try {
     const { uid } = statSync(path);
     if (uid === processUid) return '';

@@ -116,6 +116,7 @@ export class NodeFile implements OpenFile, SuspendableFile {
   suspend(): boolean {
     const openDescriptor = this.openDescriptor;
     if (openDescriptor === undefined || this.isBusy) return false;
+
     this.inode = runFsOperation('stat', this.path, () => fs.fstatSync(openDescriptor).ino);
     this.closeDescriptor();
     return true;
@@ -123,16 +124,19 @@ export class NodeFile implements OpenFile, SuspendableFile {
 
   private resume(): number {
     if (this.isClosed) throw new StorageFailure('open', this.path, 'EBADF');
+
     const descriptor = runFsOperation('open', this.currentPath, () =>
       fs.openSync(this.currentPath, this.flags),
     );
     this.openDescriptor = descriptor;
-    if (
-      runFsOperation('stat', this.currentPath, () => fs.fstatSync(descriptor).ino) !== this.inode
-    ) {
+
+    // Positions in the old file mean nothing in another file that has taken its name.
+    const inode = runFsOperation('stat', this.currentPath, () => fs.fstatSync(descriptor).ino);
+    if (inode !== this.inode) {
       this.closeDescriptor();
       throw new StorageFailure('open', this.currentPath, 'replaced by another program');
     }
+
     trackFile(this.unproxiedSelf);
     return descriptor;
   }
@@ -153,16 +157,16 @@ export class NodeFile implements OpenFile, SuspendableFile {
 
   private register(): void {
     const directory = dirname(this.currentPath);
-    openFilesByDirectory.set(
-      directory,
-      (openFilesByDirectory.get(directory) ?? new Set<NodeFile>()).add(this.unproxiedSelf),
-    );
+    const siblingFiles = openFilesByDirectory.get(directory) ?? new Set<NodeFile>();
+    siblingFiles.add(this.unproxiedSelf);
+    openFilesByDirectory.set(directory, siblingFiles);
   }
 
   private unregister(): void {
     const directory = dirname(this.currentPath);
     const siblingFiles = openFilesByDirectory.get(directory);
-    if (siblingFiles?.delete(this.unproxiedSelf) === true && siblingFiles.size === 0) {
+    const wasRegistered = siblingFiles?.delete(this.unproxiedSelf) === true;
+    if (wasRegistered && siblingFiles.size === 0) {
       openFilesByDirectory.delete(directory);
     }
   }
@@ -197,7 +201,9 @@ export class NodeFile implements OpenFile, SuspendableFile {
     position: number,
     start: (descriptor: number, callback: (error: Error | null, size: number) => void) => void,
   ): Promise<number> {
-    const readTracker = (this.readTracker ??= new DiskReadTracker());
+    this.readTracker ??= new DiskReadTracker();
+    const { readTracker } = this;
+
     let size = 0;
     readTracker.onReadStarted(position);
     try {
@@ -253,12 +259,14 @@ export class NodeFile implements OpenFile, SuspendableFile {
   isInMemory(position: number, size: number): boolean {
     const syscalls = getSystemCalls();
     if (syscalls === null) return false;
+
     if (this.readTracker?.isIdle(performance.now()) === true) this.readTracker = undefined;
     const { descriptor } = this;
     const readTracker = this.readTracker;
     if (readTracker?.mayBePending(position, size) !== true) {
       return syscalls.isInMemory(descriptor, position, size);
     }
+
     const isLoaded = syscalls.isFullyLoaded(descriptor, position, size);
     if (isLoaded) readTracker.markLoaded(position, size);
     return isLoaded;
@@ -267,6 +275,7 @@ export class NodeFile implements OpenFile, SuspendableFile {
   async cacheLater(position: number, size: number): Promise<boolean> {
     const syscalls = getSystemCalls();
     if (syscalls === null) return false;
+
     for (let totalBytes = 0; totalBytes < size; ) {
       const chunkStart = totalBytes;
       const cachedBytes = await this.runReadJob(position + chunkStart, (descriptor, callback) =>
@@ -299,6 +308,7 @@ export class NodeFile implements OpenFile, SuspendableFile {
           ? fs.writeSync(this.descriptor, firstChunk, 0, firstChunk.length, position + totalBytes)
           : fs.writevSync(this.descriptor, remainingChunks, position + totalBytes);
       totalBytes += bytesWritten;
+
       let completeChunkCount = 0;
       for (const chunk of remainingChunks) {
         if (bytesWritten < chunk.length) break;
@@ -306,6 +316,8 @@ export class NodeFile implements OpenFile, SuspendableFile {
         completeChunkCount++;
       }
       if (completeChunkCount === remainingChunks.length) return totalBytes;
+
+      // A short write: go on with the first byte that was not written.
       const partialChunk = remainingChunks[completeChunkCount];
       remainingChunks =
         partialChunk === undefined
@@ -344,19 +356,17 @@ export class NodeFile implements OpenFile, SuspendableFile {
  */
 function makeDirectoryRecursive(path: string): boolean {
   if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return false;
+
   const parent = dirname(path);
   if (parent !== path && !fs.existsSync(parent)) makeDirectoryRecursive(parent);
+
   try {
     fs.mkdirSync(path);
     return true;
   } catch (error) {
     // Another process may have created the directory meanwhile.
-    if (
-      getSystemErrorCode(error) !== 'EEXIST' ||
-      !fs.statSync(path, { throwIfNoEntry: false })?.isDirectory()
-    ) {
-      throw error;
-    }
+    if (getSystemErrorCode(error) !== 'EEXIST') throw error;
+    if (!fs.statSync(path, { throwIfNoEntry: false })?.isDirectory()) throw error;
     return false;
   }
 }
@@ -379,6 +389,7 @@ function retryWhileInUse(run: () => void): void {
       return run();
     } catch (error) {
       if (!shouldRetry(error, attemptCount)) throw error;
+      // Sleeps synchronously: nothing ever notifies this array.
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_DELAY_MS);
     }
   }
@@ -458,24 +469,21 @@ export class NodeFiles implements Files {
 
   open(path: string, mode: OpenMode): OpenFile {
     const run = mode === 'create' ? runMutatingFsOperation : runFsOperation;
-    return new NodeFile(
-      path,
-      run('open', path, () => fs.openSync(path, OPEN_FLAGS_BY_MODE[mode], 0o644)),
-      mode,
-    );
+    const descriptor = run('open', path, () => fs.openSync(path, OPEN_FLAGS_BY_MODE[mode], 0o644));
+    return new NodeFile(path, descriptor, mode);
   }
 
   stat(path: string): FileStat | undefined {
     const stat = runFsOperation('stat', path, () => fs.statSync(path, { throwIfNoEntry: false }));
-    return (
-      stat && {
-        size: stat.size,
-        directory: stat.isDirectory(),
-        modifiedMs: stat.mtimeMs,
-        inode: stat.ino,
-        links: stat.nlink,
-      }
-    );
+    if (stat === undefined) return undefined;
+
+    return {
+      size: stat.size,
+      directory: stat.isDirectory(),
+      modifiedMs: stat.mtimeMs,
+      inode: stat.ino,
+      links: stat.nlink,
+    };
   }
 
   realPath(path: string): string {
@@ -502,9 +510,11 @@ export class NodeFiles implements Files {
   async replaceFile(path: string, content: Buffer | string, readableBy?: 'owner'): Promise<void> {
     const mode = readableBy === 'owner' ? 0o600 : 0o644;
     if (isMetadataLogPath(path)) return this.replaceNow(path, content, mode);
+
     while (this.activeReplacementCount >= MAX_CONCURRENT_REPLACEMENTS) {
       await new Promise<void>((resolve) => this.replacementWaiters.push(resolve));
     }
+
     this.activeReplacementCount++;
     try {
       await this.replaceNow(path, content, mode);
@@ -527,6 +537,9 @@ export class NodeFiles implements Files {
     } finally {
       fs.closeSync(descriptor);
     }
+
+    // The content is synced before it gets its name, or a power failure could leave an empty file.
+    // The name itself is durable only once the directory is synced.
     this.rename(temporaryPath, path);
     await this.syncDirectory(dirname(path));
   }
@@ -541,6 +554,8 @@ export class NodeFiles implements Files {
     if (process.platform === 'win32') {
       for (const file of movedFiles) file.suspend();
     }
+
+    // A file that is replaced loses its name, so it could not open itself again.
     for (const file of findOpenFiles(newPath)) file.pin();
     runMutatingFsOperation(`rename to ${newPath}`, oldPath, () =>
       retryWhileInUse(() => fs.renameSync(oldPath, newPath)),
@@ -548,10 +563,12 @@ export class NodeFiles implements Files {
     for (const file of movedFiles) file.onRenamed(oldPath, newPath);
   }
 
+  /** Returns a promise to wait for while a disk job keeps Windows from renaming the directory. */
   busy(directory: string): Promise<void> | undefined {
     if (process.platform !== 'win32' || !findOpenFiles(directory).some((file) => file.isBusy)) {
       return undefined;
     }
+
     return new Promise((resolve) => setTimeout(resolve, 1));
   }
 
@@ -560,6 +577,7 @@ export class NodeFiles implements Files {
     // In Wine, a removed name stays while the file is open under another name, and so does its
     // folder. Windows is untested.
     if (process.platform === 'win32') return false;
+
     try {
       fs.linkSync(oldPath, newPath);
       return true;
@@ -578,6 +596,7 @@ export class NodeFiles implements Files {
   remove(path: string): void {
     assertDirectoryOwned('remove', path);
     for (const file of findOpenFiles(path)) file.pin();
+
     retryWhileInUse(() => {
       try {
         fs.unlinkSync(path);
@@ -598,6 +617,8 @@ export class NodeFiles implements Files {
   syncDirectory(path: string): Promise<void> {
     const activeSync = this.directorySyncs.get(path);
     if (activeSync === undefined) return this.startDirectorySync(path);
+
+    // The running sync may have begun before the caller's change, so it does not count.
     const start = (): Promise<void> => this.startDirectorySync(path);
     activeSync.queuedSync ??= activeSync.runningSync.then(start, start);
     return activeSync.queuedSync;
@@ -609,6 +630,7 @@ export class NodeFiles implements Files {
       queuedSync: undefined,
     };
     this.directorySyncs.set(path, sync);
+
     const onSettled = (): void => {
       if (sync.queuedSync === undefined) this.directorySyncs.delete(path);
     };

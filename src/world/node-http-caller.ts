@@ -19,6 +19,7 @@ export const createHttpClient =
       ...(ca !== undefined && { ca }),
     });
     clientRequest.end(body);
+
     const [response] = (await once(clientRequest, 'response')) as [http.IncomingMessage];
     response.setEncoding('utf8');
     return {

@@ -89,7 +89,8 @@ class NodeHttpRequest implements HttpRequest {
 
   get signal(): AbortSignal {
     if (this.#controller === undefined) {
-      const controller = (this.#controller = new AbortController());
+      const controller = new AbortController();
+      this.#controller = controller;
       if (this.#response.closed) controller.abort();
       else this.#response.on('close', () => controller.abort());
     }
@@ -113,6 +114,7 @@ async function serveRequest(
 ): Promise<void> {
   const httpRequest = new NodeHttpRequest(request, response, tls);
   response.on('error', () => undefined);
+
   try {
     await sendResponse(response, await handler(httpRequest), httpRequest);
   } catch {
@@ -136,6 +138,7 @@ async function readBody(
     if (isDeclaredTooLarge) return undefined;
     response.writeContinue();
   }
+
   let chunks: Buffer[] = [];
   let length = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -157,6 +160,7 @@ async function sendResponse(
     response.end(isHead ? undefined : body);
     return;
   }
+
   response.writeHead(status, headers);
   if (!isHead) {
     response.flushHeaders();

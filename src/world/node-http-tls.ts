@@ -32,16 +32,20 @@ export class HttpTls {
       requestCert: tlsSettings.clientAuth !== 'none',
       rejectUnauthorized: tlsSettings.clientAuth === 'required',
     });
+
     const finish = (): boolean => {
       clearTimeout(timer);
       return this.#handshakingSockets.delete(socket);
     };
+
     const fail = (reason: string | undefined): void => {
       if (finish()) this.#listener.failed(client, reason);
       socket.destroy();
     };
+
     const timer = setTimeout(() => fail(HANDSHAKE_TIMEOUT_MESSAGE), HANDSHAKE_TIMEOUT_MS);
     this.#handshakingSockets.add(socket);
+
     tlsSocket.once('secure', () => {
       const rejection = findClientCertificateProblem(tlsSocket, tlsSettings.clientAuth);
       if (rejection !== undefined) return fail(rejection.reason);

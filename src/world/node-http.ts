@@ -7,6 +7,7 @@ import type { ListeningSocket, TlsListener } from './network.ts';
 import { resolveBindAddresses, WILDCARD_ADDRESSES, isWildcardHost } from './node-addresses.ts';
 import { admitSocket } from './node-descriptors.ts';
 import type { HttpConnectionServer } from './node-http-serving.ts';
+import type { HttpTls } from './node-http-tls.ts';
 import { listenOnAddress } from './node-listening.ts';
 
 export interface HttpListenOptions {
@@ -30,26 +31,36 @@ export async function listenHttp(
   const loadServer = async (): Promise<HttpConnectionServer> => {
     const { HttpConnectionServer: ServerClass } = await import('./node-http-serving.ts');
     const tlsListener = await tls?.();
-    const httpTls = tlsListener && new (await import('./node-http-tls.ts')).HttpTls(tlsListener);
+
+    let httpTls: HttpTls | undefined;
+    if (tlsListener !== undefined) {
+      const tlsModule = await import('./node-http-tls.ts');
+      httpTls = new tlsModule.HttpTls(tlsListener);
+    }
     return new ServerClass(await loadHandler(), httpTls);
   };
+
   let serverPromise: Promise<HttpConnectionServer> | undefined;
   const accept = async (socket: Socket): Promise<void> => {
     socket.on('error', () => undefined);
     if (!admitSocket(socket)) return;
+
     // Only a failure to load is forgotten. A server that refuses one connection may have others,
     // which `close` has to close.
     serverPromise ??= loadServer().catch((error: unknown) => {
       serverPromise = undefined;
       throw error as Error;
     });
+
     try {
-      (await serverPromise).accept(socket);
+      const server = await serverPromise;
+      server.accept(socket);
     } catch (error) {
       socket.end(formatLoadFailureResponse(error));
       socket.resume();
     }
   };
+
   const open = (address: string, requestedPort: number): Promise<ListeningSocket> => {
     const server = createServer(
       { pauseOnConnect: true, noDelay: true },
@@ -58,11 +69,14 @@ export async function listenHttp(
     server.maxConnections = MAX_CONNECTIONS;
     return listenOnAddress(server, address, requestedPort);
   };
+
   const addresses = isWildcardHost(host) ? WILDCARD_ADDRESSES : await resolveBindAddresses(host);
   const listeningSocket = await listenOnAllAddresses(addresses, port, open);
+
   const close = async (): Promise<void> => {
     await listeningSocket.close();
-    (await serverPromise?.catch(() => undefined))?.close();
+    const server = await serverPromise?.catch(() => undefined);
+    server?.close();
   };
   return { host: listeningSocket.host, port: listeningSocket.port, close };
 }

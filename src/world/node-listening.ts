@@ -48,23 +48,22 @@ export async function listenOnAddress(
   const family = FAMILY_BY_ADDRESS.get(host);
   const flags = host === '::' ? IPV6_ONLY : 0;
   const internals = getServerInternals(server);
+
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.once('listening', () => {
       server.removeListener('error', reject);
       resolve();
     });
-    if (
-      family === undefined ||
-      port > MAX_PORT ||
-      isClusterWorker() ||
-      internals._listen2 === undefined
-    ) {
+
+    const needsFullListen = family === undefined || port > MAX_PORT || isClusterWorker();
+    if (needsFullListen || internals._listen2 === undefined) {
       server.listen({ host, port, backlog, ipv6Only: host === '::' });
     } else {
       internals._listen2(host, port, family, backlog, undefined, flags);
     }
   });
+
   server.on('error', () => undefined);
   const { address, port: boundPort } = server.address() as AddressInfo;
   // The callback of `close` waits for all connections, but the port is free before that.
@@ -93,6 +92,9 @@ export function listenOnNamedSocket(server: Server, name: string): void {
 }
 
 /** Workers of node:cluster share the ports of their parent, to which they have a channel. */
-const isClusterWorker = (): boolean =>
-  process.send !== undefined &&
-  (process.getBuiltinModule('node:cluster') as unknown as { readonly isWorker: boolean }).isWorker;
+function isClusterWorker(): boolean {
+  if (process.send === undefined) return false;
+
+  const cluster: unknown = process.getBuiltinModule('node:cluster');
+  return (cluster as { readonly isWorker: boolean }).isWorker;
+}

@@ -117,6 +117,7 @@ class HeldLock {
     this.#directoryPrefix = `${dirname(path)}/`;
     this.#descriptor = descriptor;
     this.#claim = { id: generateRandomToken(), ...claimant, answer: '' };
+
     runFsOperation('write', path, () => this.#writeClaim());
     this.#timer = setInterval(() => this.checkClaim(), CLAIM_CHECK_INTERVAL_MS);
     this.#timer.unref();
@@ -126,6 +127,7 @@ class HeldLock {
     this.#claim = { ...this.#claim, answer: generateRandomToken() };
     this.#claimText = formatClaim(this.#claim);
     fs.writeSync(this.#descriptor, this.#claimText, 0, 'latin1');
+    // Cuts off the questions of other brokers, and the rest of a longer claim.
     fs.ftruncateSync(this.#descriptor, this.#claimText.length);
     this.#recordCheckTime();
   }
@@ -143,6 +145,7 @@ class HeldLock {
     const text = readText(this.path);
     this.#recordCheckTime();
     if (this.#isLost || text === undefined || text === this.#claimText) return;
+
     const storedClaim = parseClaim(text);
     if (storedClaim !== undefined && storedClaim.id !== this.#claim.id) this.#isLost = true;
     else ignoreErrors(() => this.#writeClaim());
@@ -158,15 +161,16 @@ class HeldLock {
    * can be changed.
    */
   get #mayBeLost(): boolean {
-    const elapsedMs = Math.abs(Date.now() - this.#lastCheckWallMs);
-    return (
-      this.#isLost ||
-      Math.max(elapsedMs, getMonotonicMs() - this.#lastCheckMonotonicMs) > CLAIM_VALIDITY_MS
-    );
+    const wallElapsedMs = Math.abs(Date.now() - this.#lastCheckWallMs);
+    if (this.#isLost) return true;
+
+    const monotonicElapsedMs = getMonotonicMs() - this.#lastCheckMonotonicMs;
+    return Math.max(wallElapsedMs, monotonicElapsedMs) > CLAIM_VALIDITY_MS;
   }
 
   assertOwned(operation: string, path: string): void {
     if (!path.startsWith(this.#directoryPrefix) || !this.#mayBeLost || this.isStillOwned) return;
+
     throw new StorageFailure(
       operation,
       path,
@@ -176,6 +180,7 @@ class HeldLock {
 
   release(): void {
     clearInterval(this.#timer);
+    // Erasing the claim of a broker that has taken over would let a third one in.
     if (this.isStillOwned) ignoreErrors(() => fs.ftruncateSync(this.#descriptor, 0));
   }
 }
@@ -211,14 +216,17 @@ export async function lockFile(
   if (isTemporaryPath(dirname(path)) && process.platform !== 'darwin') {
     return lockWithAbstractSocket(path);
   }
+
   const isNew = runFsOperation('open', path, () => createIfAbsent(path));
   const openedFile = runFsOperation('open', path, () => lockFunctions.open(path));
   if (openedFile === undefined) return undefined;
+
   const { descriptor, systemLock } = openedFile;
   const cleanupSteps: (() => unknown)[] = [() => fs.closeSync(descriptor)];
   const unlock = (): void => {
     for (const step of cleanupSteps.splice(0).reverse()) step();
   };
+
   try {
     // Other processes cannot have locked a new file. Reading the kernel's list of locks takes
     // milliseconds.
@@ -226,6 +234,7 @@ export async function lockFile(
       systemLock === 'taken' ||
       (systemLock === 'unknown' && !isNew && (await hasRecordLock(descriptor)));
     const release = isTaken ? undefined : await lockFunctions.claimName(descriptor);
+
     if (release !== undefined) {
       cleanupSteps.push(release);
       const claimant = {
@@ -233,12 +242,14 @@ export async function lockFile(
         hasSystemLock: systemLock === 'held',
         hasOwnDisk: lockFunctions.isOwnDisk(path),
       };
+
       const lock = await tryClaim(path, descriptor, claimant, isNew, lockFunctions);
       if (lock !== undefined) {
         heldLocks.add(lock);
-        cleanupSteps.unshift(
-          () => lock.shouldRemoveOnUnlock && ignoreErrors(() => fs.unlinkSync(path)),
-        );
+        // The steps run in reverse, so the file is removed last, once it is closed.
+        cleanupSteps.unshift(() => {
+          if (lock.shouldRemoveOnUnlock) ignoreErrors(() => fs.unlinkSync(path));
+        });
         cleanupSteps.push(
           () => heldLocks.delete(lock),
           () => lock.release(),
@@ -250,6 +261,7 @@ export async function lockFile(
     unlock();
     throw error;
   }
+
   unlock();
   return undefined;
 }
@@ -265,6 +277,7 @@ async function lockWithAbstractSocket(path: string): Promise<(() => void) | unde
     release?.();
     fs.closeSync(descriptor);
   };
+
   if (release !== undefined) return unlock;
   unlock();
   return undefined;
@@ -280,14 +293,16 @@ async function tryClaim(
   const status = isNew
     ? 'free'
     : determineLockStatus(parseClaim(readText(path) ?? ''), claimant, lockFunctions.isRunning);
-  if (
-    status === 'taken' ||
-    (status === 'doubtful' && (await probeOwner(path, lockFunctions.looksForAnswer)))
-  ) {
-    return undefined;
+  if (status === 'taken') return undefined;
+  if (status === 'doubtful') {
+    const isOwnerAlive = await probeOwner(path, lockFunctions.looksForAnswer);
+    if (isOwnerAlive) return undefined;
   }
+
   const lock = new HeldLock(path, descriptor, claimant);
   if (isNew || (status === 'free' && claimant.hasSystemLock)) return lock;
+
+  // Another broker may have found the file free at the same moment. The last claim written wins.
   await sleep(CLAIM_RACE_WINDOW_MS);
   if (lock.isStillOwned) return lock;
   lock.release();
@@ -299,6 +314,7 @@ async function probeOwner(path: string, maxPolls: number): Promise<boolean> {
   const readClaimLine = (): string | undefined => readText(path)?.split('\n')[0];
   const initialClaimLine = readClaimLine();
   runFsOperation('write', path, () => fs.appendFileSync(path, '?\n'));
+
   for (let pollCount = 0; pollCount < maxPolls; pollCount++) {
     await sleep(OWNER_POLL_INTERVAL_MS);
     if (readClaimLine() !== initialClaimLine) return true;
@@ -341,6 +357,7 @@ function openLocked(
     const descriptor = open(0);
     return { descriptor, systemLock: lockOpenFile(descriptor) };
   }
+
   try {
     return { descriptor: open(flags), systemLock: 'held' };
   } catch (error) {
@@ -360,18 +377,22 @@ function openLocked(
  */
 async function hasRecordLock(descriptor: number): Promise<boolean> {
   if (process.platform !== 'linux') return false;
+
   const read = (path: string): Promise<string> =>
     fs.promises.readFile(path, 'latin1').catch(() => '');
   const [fdInfo, mounts, locks] = await Promise.all(
     [`/proc/self/fdinfo/${descriptor}`, '/proc/self/mountinfo', '/proc/locks'].map(read),
   );
+
   const mountId = /^mnt_id:\s*(\d+)$/m.exec(fdInfo ?? '')?.[1];
-  const [, major = '', minor = ''] =
-    new RegExp(`^${mountId} \\d+ (\\d+):(\\d+) `, 'm').exec(mounts ?? '') ?? [];
+  const mountPattern = new RegExp(`^${mountId} \\d+ (\\d+):(\\d+) `, 'm');
+  const [, major = '', minor = ''] = mountPattern.exec(mounts ?? '') ?? [];
   const device = [major, minor]
     .map((number) => Number(number).toString(16).padStart(2, '0'))
     .join(':');
-  const fileId = ` ${device}:${fs.fstatSync(descriptor).ino} `;
+  const inode = fs.fstatSync(descriptor).ino;
+  const fileId = ` ${device}:${inode} `;
+
   return (locks ?? '')
     .split('\n')
     .some((line) => / (POSIX|OFDLCK) .* WRITE /.test(line) && line.includes(fileId));
@@ -385,6 +406,7 @@ async function hasRecordLock(descriptor: number): Promise<boolean> {
  */
 function bindAbstractSocket(descriptor: number): Promise<(() => void) | undefined> {
   if (process.platform !== 'linux') return Promise.resolve(() => undefined);
+
   const { dev, ino } = fs.fstatSync(descriptor);
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());

@@ -80,10 +80,12 @@ export class NodeNetwork implements Network {
     accept: (connection: Connection) => void,
     tls?: TlsListener,
   ): Promise<ListeningSocket> {
-    const createConnection =
-      tls === undefined
-        ? createPlaintextConnection
-        : (await import('./node-tls.ts')).createTlsAcceptor(tls);
+    let createConnection = createPlaintextConnection;
+    if (tls !== undefined) {
+      const { createTlsAcceptor } = await import('./node-tls.ts');
+      createConnection = createTlsAcceptor(tls);
+    }
+
     const open = (address: string, requestedPort: number): Promise<ListeningSocket> =>
       this.#open(address, requestedPort, (socket, connectionAddresses) =>
         accept(createConnection(socket, connectionAddresses)),
@@ -91,9 +93,11 @@ export class NodeNetwork implements Network {
     if (!isWildcardHost(host)) {
       return listenOnAllAddresses(await resolveBindAddresses(host), port, open);
     }
+
     const checkLoopbackPortFree = async (): Promise<void> =>
       port === 0 ? undefined : assertPortFree(LOOPBACK_ADDRESSES, port, open);
     if (OS_ALLOWS_OVERLAPPING_BINDS) await checkLoopbackPortFree();
+
     try {
       return await listenOnAllAddresses(WILDCARD_ADDRESSES, port, open);
     } catch (error) {
@@ -113,6 +117,7 @@ export class NodeNetwork implements Network {
   ): Promise<Connection> {
     const socket = new Socket({ pauseOnCreate: true } as ConstructorParameters<typeof Socket>[0]);
     trackSocket(socket);
+
     await new Promise<void>((resolve, reject) => {
       signal?.addEventListener('abort', () => {
         socket.destroy();
@@ -124,16 +129,12 @@ export class NodeNetwork implements Network {
         resolve();
       });
     });
+
     const connectionAddresses = getConnectionAddresses(socket, false);
-    return tls === undefined
-      ? new NodeConnection(socket, connectionAddresses)
-      : (await import('./node-tls-caller.ts')).connectTls(
-          socket,
-          host,
-          tls,
-          connectionAddresses,
-          signal,
-        );
+    if (tls === undefined) return new NodeConnection(socket, connectionAddresses);
+
+    const { connectTls } = await import('./node-tls-caller.ts');
+    return connectTls(socket, host, tls, connectionAddresses, signal);
   }
 
   #open(

@@ -1,9 +1,9 @@
 /**
- * Port notices through UDP, on the address and the number of the TCP port. A question is MARK with
- * padding, and an answer is MARK with the text.
+ * Port notices through UDP, on the address and the number of the TCP port. A query is
+ * MESSAGE_PREFIX with padding, and a response is MESSAGE_PREFIX with the text.
  *
- * Invariant: an answer is shorter than a question. So a forged sender gains no traffic, and no
- * answer is ever answered.
+ * Invariant: a response is shorter than a query. So a forged sender gains no traffic, and no
+ * response is ever taken for a query.
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
@@ -43,11 +43,9 @@ async function serveOnAddress(
   socket.on('error', () => undefined);
   socket.on('message', (message, sender) => {
     if (!message.equals(QUERY_PACKET) || sender.port === 0) return;
-    socket.send(
-      Buffer.from(MESSAGE_PREFIX + getText()).subarray(0, QUERY_PACKET.length - 1),
-      sender.port,
-      sender.address,
-    );
+
+    const response = Buffer.from(MESSAGE_PREFIX + getText()).subarray(0, QUERY_PACKET.length - 1);
+    socket.send(response, sender.port, sender.address);
   });
 
   try {
@@ -63,7 +61,10 @@ async function serveOnAddress(
   return {
     host: address,
     port,
-    close: () => (closePromise ??= new Promise((resolve) => socket.close(resolve))),
+    close: () => {
+      closePromise ??= new Promise((resolve) => socket.close(resolve));
+      return closePromise;
+    },
   };
 }
 

@@ -75,7 +75,14 @@ interface FileTransfer {
   kept: HeldFile | undefined;
 }
 
-/** The next bytes of a part, at the start of `memory`. */
+/** Bytes or a file range to send, or a function to call once all earlier items are sent. */
+type QueuedItem = Buffer | FileTransfer | (() => void);
+
+function isFileTransfer(item: QueuedItem | undefined): item is FileTransfer {
+  return item !== undefined && typeof item !== 'function' && !Buffer.isBuffer(item);
+}
+
+/** The next bytes of a file transfer, at the start of `memory`. */
 interface FileChunk {
   readonly memory: Buffer;
   readonly size: number;
@@ -113,15 +120,14 @@ export class SocketSendQueue {
    * True for TLS. The socket then has to process all bytes, and copies the bytes that it is given.
    */
   readonly #isEncrypted: boolean;
-  /** Chunks that are still to be sent. A function in this list runs when its turn comes. */
-  readonly #queuedItems: (Buffer | FileTransfer | (() => void))[] = [];
+  readonly #queuedItems: QueuedItem[] = [];
   #currentTransfer: FileTransfer | undefined;
   /**
-   * Bytes to encrypt together with the first bytes of the part. A separate write for them would
+   * Bytes to encrypt together with the first bytes of the transfer. A separate write for them would
    * cost as much as a whole piece.
    */
   #pendingPrefix: Buffer | undefined;
-  /** The next piece of the current part, which has already been read. */
+  /** The next piece of the current transfer, which has already been read. */
   #prefetchedChunk: FileChunk | undefined;
   /** The file from which a piece is currently being read. */
   #fileBeingRead: HeldFile | undefined;
@@ -174,10 +180,7 @@ export class SocketSendQueue {
 
   #listTransfers(): FileTransfer[] {
     const transfer = this.#currentTransfer;
-    const queuedItems = this.#queuedItems;
-    const queuedTransfers = queuedItems.filter(
-      (item): item is FileTransfer => typeof item !== 'function' && !Buffer.isBuffer(item),
-    );
+    const queuedTransfers = this.#queuedItems.filter(isFileTransfer);
     return transfer === undefined ? queuedTransfers : [transfer, ...queuedTransfers];
   }
 
@@ -186,6 +189,7 @@ export class SocketSendQueue {
       run();
     } catch (error) {
       if (!(error instanceof StorageFailure)) throw error;
+
       this.failure = error;
       // The peer expects the full length, so the connection has to be closed. The log detects a
       // disk failure by itself.
@@ -211,16 +215,17 @@ export class SocketSendQueue {
     if (this.isEmpty) this.#onDrain();
   }
 
-  #startItem(nextItem: Buffer | FileTransfer | (() => void) | undefined): boolean {
+  /** Returns false if the queue had no item left. */
+  #startItem(nextItem: QueuedItem | undefined): boolean {
     if (nextItem === undefined) return false;
+
     if (typeof nextItem === 'function') {
       nextItem();
     } else if (Buffer.isBuffer(nextItem)) {
-      this.#writeToSocket(
-        this.#isEncrypted
-          ? this.#takeFirstTlsChunk(nextItem)
-          : this.#sendPrefixAndGetRemainder(nextItem),
-      );
+      const bytes = this.#isEncrypted
+        ? this.#takeFirstTlsChunk(nextItem)
+        : this.#sendPrefixAndGetRemainder(nextItem);
+      this.#writeToSocket(bytes);
     } else {
       this.#currentTransfer = nextItem;
     }
@@ -229,15 +234,11 @@ export class SocketSendQueue {
 
   #takeFirstTlsChunk(bytes: Buffer): Buffer {
     const [nextItem] = this.#queuedItems;
-    if (
-      bytes.length <= MAX_PREFIX_BYTES &&
-      nextItem !== undefined &&
-      typeof nextItem !== 'function' &&
-      !Buffer.isBuffer(nextItem)
-    ) {
+    if (bytes.length <= MAX_PREFIX_BYTES && isFileTransfer(nextItem)) {
       this.#pendingPrefix = bytes;
       return bytes.subarray(bytes.length);
     }
+
     if (bytes.length <= READ_CHUNK_BYTES) return bytes;
     this.#queuedItems.unshift(bytes.subarray(READ_CHUNK_BYTES));
     return bytes.subarray(0, READ_CHUNK_BYTES);
@@ -249,22 +250,18 @@ export class SocketSendQueue {
   #sendPrefixAndGetRemainder(bytes: Buffer): Buffer {
     const [nextItem] = this.#queuedItems;
     const { _handle: handle } = this.#socket as unknown as SocketInternals;
-    if (nextItem === undefined || typeof nextItem === 'function' || Buffer.isBuffer(nextItem)) {
-      return bytes;
-    }
-    if (
-      handle?.fd === undefined ||
-      handle.writeQueueSize !== 0 ||
-      this.#socket.writableLength > 0
-    ) {
-      return bytes;
-    }
+    if (!isFileTransfer(nextItem) || handle?.fd === undefined) return bytes;
+
+    // A direct send would overtake the bytes that still wait in this process.
+    const hasWaitingBytes = handle.writeQueueSize !== 0 || this.#socket.writableLength > 0;
+    if (hasWaitingBytes) return bytes;
+
     const sentBytes = getSystemCalls()?.sendWithMoreFlag(handle.fd, bytes) ?? 0;
     this.sentBytes += sentBytes;
     return bytes.subarray(sentBytes);
   }
 
-  /** Sends the next bytes of the part. Returns false if it has to wait for the disk. */
+  /** Sends the next bytes of the transfer. Returns false if it has to wait for the disk. */
   #continueTransfer(transfer: FileTransfer): boolean {
     if (this.#prefetchedChunk !== undefined) {
       this.#writeFileChunk(transfer, this.#prefetchedChunk);
@@ -277,6 +274,7 @@ export class SocketSendQueue {
       else this.#readAhead(transfer);
       return pendingPrefix !== undefined;
     }
+
     if (transfer.position < transfer.end) return true;
     this.#currentTransfer = undefined;
     transfer.kept?.giveBack();
@@ -291,14 +289,17 @@ export class SocketSendQueue {
     if (this.#isEncrypted) return this.#encryptFromPageCache(transfer);
     const syscalls = getSystemCalls();
     if (syscalls === null) return false;
+
     return withFile(transfer, (file) => {
       const endPosition = transfer.position < transfer.cachedTo ? transfer.cachedTo : transfer.end;
       const size = Math.min(MAX_SENDFILE_BYTES, endPosition - transfer.position);
       if (!(file instanceof NodeFile) || !file.isInMemory(transfer.position, size)) return false;
+
       // Looked up last: opening the file may have closed this connection, and the file may have its
       // descriptor now.
       const socketDescriptor = (this.#socket as unknown as SocketInternals)._handle?.fd;
       if (socketDescriptor === undefined) return false;
+
       const sentBytes = syscalls.sendFile(
         socketDescriptor,
         file.descriptor,
@@ -318,23 +319,23 @@ export class SocketSendQueue {
       const prefixBytes = this.#pendingPrefix?.length ?? 0;
       const size = Math.min(READ_CHUNK_BYTES - prefixBytes, transfer.end - transfer.position);
       if (!file.isInMemory(transfer.position, size)) return false;
+
       const memory = sharedPlaintextBuffer ?? Buffer.allocUnsafeSlow(READ_CHUNK_BYTES);
       sharedPlaintextBuffer = undefined;
       this.#pendingPrefix?.copy(memory);
       this.#pendingPrefix = undefined;
-      assertFullRead(
-        file,
-        file.read(memory.subarray(prefixBytes, prefixBytes + size), transfer.position),
-        size,
-      );
+
+      let filledBytes = prefixBytes + size;
+      const bytesRead = file.read(memory.subarray(prefixBytes, filledBytes), transfer.position);
+      assertFullRead(file, bytesRead, size);
       transfer.position += size;
-      const filledBytes =
-        prefixBytes +
-        size +
-        (transfer.position === transfer.end
-          ? this.#copyNextQueuedBuffer(memory, prefixBytes + size)
-          : 0);
-      this.#writeToSocket(memory.subarray(0, filledBytes), () => (sharedPlaintextBuffer = memory));
+
+      if (transfer.position === transfer.end) {
+        filledBytes += this.#copyNextQueuedBuffer(memory, filledBytes);
+      }
+      this.#writeToSocket(memory.subarray(0, filledBytes), () => {
+        sharedPlaintextBuffer = memory;
+      });
       return true;
     });
   }
@@ -378,6 +379,7 @@ export class SocketSendQueue {
     const { position, end } = transfer;
     const heldFile = transfer.kept ?? transfer.range.hold();
     const { file } = heldFile;
+
     const shouldOnlyCache =
       !this.#isEncrypted &&
       position >= transfer.cachedTo &&
@@ -388,12 +390,14 @@ export class SocketSendQueue {
       ? file.cacheLater(position, size).then(() => undefined)
       : readFileChunk(file, position, size);
     this.#fileBeingRead = heldFile;
+
     const finishRead = (run: () => void): void => {
       this.#fileBeingRead = undefined;
       const isDropped = this.#currentTransfer !== transfer;
       if (isDropped || heldFile !== transfer.kept) heldFile.giveBack();
       if (!isDropped) this.#runOrDestroySocket(run);
     };
+
     pendingRead.then(
       (fileChunk) =>
         finishRead(() => {
@@ -412,6 +416,7 @@ export class SocketSendQueue {
   #writeToSocket(bytes: Buffer, done?: () => void): void {
     const socket = this.#socket;
     if (bytes.length === 0) return;
+
     let isAsyncCompletion = false;
     const isCopied = this.#isEncrypted && socket.writableLength === 0;
     const onWritten = (error?: Error | null): void => {
@@ -420,6 +425,7 @@ export class SocketSendQueue {
       else if (!isCopied) done?.();
       if (isAsyncCompletion) this.#resumeProcessing();
     };
+
     this.#isSocketBusy = true;
     // Bytes that the stream buffers have to be sent first, and TLS accepts a single write at a
     // time.
@@ -434,6 +440,7 @@ export class SocketSendQueue {
     for (const { kept } of this.#listTransfers()) {
       if (kept !== this.#fileBeingRead) kept?.giveBack();
     }
+
     this.#currentTransfer = undefined;
     this.#prefetchedChunk = undefined;
     this.#pendingPrefix = undefined;
@@ -451,7 +458,8 @@ const createFileTransfer = (range: FileRange): FileTransfer => ({
 
 async function readFileChunk(file: GivenFile, position: number, size: number): Promise<FileChunk> {
   const memory = spareBuffers.pop() ?? Buffer.allocUnsafeSlow(READ_CHUNK_BYTES);
-  assertFullRead(file, await file.readLater(memory.subarray(0, size), position), size);
+  const bytesRead = await file.readLater(memory.subarray(0, size), position);
+  assertFullRead(file, bytesRead, size);
   return { memory, size };
 }
 

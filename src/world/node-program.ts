@@ -66,9 +66,12 @@ function spawnCommand(
   if (options.env?.NODE_OPTIONS?.includes('--inspect') && process.features.inspector) {
     process.getBuiltinModule('node:inspector').close();
   }
+
   try {
     if (typeof command === 'string') {
-      return spawn(command, { ...options, shell: process.platform === 'win32' || 'sh' });
+      // On Windows, `true` selects the system's own shell.
+      const shell = process.platform === 'win32' ? true : 'sh';
+      return spawn(command, { ...options, shell });
     }
     // On Windows, `npm` is a batch file, which only cmd.exe can run. Node.js does not quote
     // arguments for it.
@@ -106,9 +109,9 @@ export function runInBackground(
   onSpawnError: (code: string) => void,
 ): BackgroundProgram {
   const isWindows = process.platform === 'win32';
-  const outputDescriptors = (
-    typeof paths === 'string' ? [paths, paths] : [paths.output, paths.errors]
-  ).map((path) => openSync(path, 'a'));
+  const outputPaths = typeof paths === 'string' ? [paths, paths] : [paths.output, paths.errors];
+  const outputDescriptors = outputPaths.map((path) => openSync(path, 'a'));
+
   const child = spawnCommand(
     command,
     {
@@ -121,26 +124,33 @@ export function runInBackground(
   );
   for (const output of outputDescriptors) closeSync(output);
   if (child === undefined) return UNSTARTED_PROGRAM;
+
   let hasEnded = false;
   const signalProcessTree: BackgroundProgram['signal'] = (signal) => {
     const { pid } = child;
     if (hasEnded || pid === undefined) return undefined;
+
     // macOS answers EPERM if all processes of the group have ended, but their parents have not
     // waited for them yet.
     if (!isWindows) return signalGroup(pid, signal, process.platform === 'darwin');
+
     // Windows cannot suspend a process with a signal.
     if (signal === 'SIGSTOP' || signal === 'SIGCONT') return undefined;
     spawn('taskkill', ['/pid', String(pid), '/T', '/F'], { stdio: 'ignore', windowsHide: true });
     return 'SIGKILL';
   };
+
   // On Windows, this event replaces `exit` if cmd.exe has not found the program.
-  child.once('error', () => (hasEnded = true));
+  child.once('error', () => {
+    hasEnded = true;
+  });
   // No other process can get the number of the group as long as one of its processes runs.
   child.once('exit', () => {
     hasEnded = true;
     // The remaining processes may belong to another user.
     if (!isWindows && child.pid !== undefined) signalGroup(child.pid, 'SIGKILL', true);
   });
+
   return { status: waitForExitStatus(child, onSpawnError), signal: signalProcessTree };
 }
 

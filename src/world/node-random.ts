@@ -18,6 +18,7 @@ function readKernelRandomBytes(size: number): Buffer | undefined {
   } catch {
     return undefined;
   }
+
   try {
     const bytes = Buffer.alloc(size);
     for (let bytesRead = 0; bytesRead < size; ) {
@@ -39,9 +40,13 @@ export class NodeRandom implements Random {
         readKernelRandomBytes(refillBytes) ??
         process.getBuiltinModule('node:crypto').randomBytes(refillBytes);
     }
+
     const bytes = Buffer.alloc(size);
     this.#unusedBytes.copy(bytes, 0, 0, size);
-    this.#unusedBytes = this.#unusedBytes.fill(0, 0, size).subarray(size);
+
+    // The bytes may become a secret, so no second copy stays in memory.
+    this.#unusedBytes.fill(0, 0, size);
+    this.#unusedBytes = this.#unusedBytes.subarray(size);
     return bytes;
   }
 

@@ -112,10 +112,14 @@ export function loadSystemCalls({
 export function lockOpenFile(fileDescriptor: number): SystemLockState {
   const koffiModule = getKoffi();
   if (koffiModule === null) return 'unknown';
+
   const fcntl = koffiModule.load(null).func('int fcntl(int file, int command, void *lock)');
   // The lock type comes first. The remaining bytes are zero, which means the whole file, regardless
   // of the layout of the struct.
-  const request = Buffer.from(new Int16Array([F_WRLCK, ...new Array<number>(31).fill(0)]).buffer);
+  const lockFields = new Int16Array(32);
+  lockFields[0] = F_WRLCK;
+  const request = Buffer.from(lockFields.buffer);
+
   if (fcntl(fileDescriptor, F_OFD_SETLK, request) !== -1) return 'held';
   return [EAGAIN, EACCES].includes(koffiModule.errno()) ? 'taken' : 'unknown';
 }
@@ -131,11 +135,11 @@ let cachedKoffi: Koffi | null | undefined;
 /** Returns null on systems other than Linux, and if the package is not installed. */
 function getKoffi(): Koffi | null {
   if (cachedKoffi !== undefined) return cachedKoffi;
+
   try {
-    cachedKoffi =
-      process.platform === 'linux' && SUPPORTED_ARCHITECTURES.includes(process.arch)
-        ? loadKoffi(createRequire(import.meta.url))
-        : null;
+    const isSupported =
+      process.platform === 'linux' && SUPPORTED_ARCHITECTURES.includes(process.arch);
+    cachedKoffi = isSupported ? loadKoffi(createRequire(import.meta.url)) : null;
   } catch {
     cachedKoffi = null;
   }
@@ -159,6 +163,7 @@ function loadKoffi(requireModule: NodeJS.Require): Koffi {
       // This version of the package has another layout, so let the package find its binary itself.
     }
   }
+
   return requireModule(`@koromix/koffi-linux-${arch}`) as Koffi;
 }
 
@@ -169,13 +174,16 @@ function createSystemCalls(koffiModule: Koffi, emulatesOldKernel: boolean): Syst
   );
   const send = library.func('int64 send(int socket, void *bytes, uint64 size, int flags)');
   const pageBytes = library.func('int getpagesize()')();
+
   const countCachedPages = emulatesOldKernel ? (): number => -1 : createCachedPageCounter(library);
   const arePagesResident = createResidencyCheck(library, pageBytes);
   const positionPointer = Buffer.alloc(8);
+
   const countPages = (position: number, size: number): number =>
     Math.ceil(((position % pageBytes) + size) / pageBytes);
   const isFullyLoaded: SystemCalls['isFullyLoaded'] = (fileDescriptor, position, size) =>
     arePagesResident(fileDescriptor, position - (position % pageBytes), countPages(position, size));
+
   return {
     isInMemory: (fileDescriptor, position, size) => {
       const count = countCachedPages(fileDescriptor, position, size);
@@ -189,11 +197,10 @@ function createSystemCalls(koffiModule: Koffi, emulatesOldKernel: boolean): Syst
       positionPointer.writeBigInt64LE(BigInt(position));
       return Math.max(0, sendfile(socketDescriptor, fileDescriptor, positionPointer, size));
     },
-    sendWithMoreFlag: (socketDescriptor, bytes) =>
-      Math.max(
-        0,
-        send(socketDescriptor, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE),
-      ),
+    sendWithMoreFlag: (socketDescriptor, bytes) => {
+      const flags = MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE;
+      return Math.max(0, send(socketDescriptor, bytes, bytes.length, flags));
+    },
     reserve: createSpaceReserver(library),
   };
 }
@@ -212,6 +219,7 @@ function createSpaceReserver(library: NativeLibrary): SystemCalls['reserve'] {
   // The type of the file system comes first.
   const statfsFields = new BigInt64Array(32);
   const bytes = Buffer.from(statfsFields.buffer);
+
   return (fileDescriptor, position, size) => {
     if (fstatfs(fileDescriptor, bytes) === 0 && statfsFields[0] === EXT4_SUPER_MAGIC) {
       fallocate(fileDescriptor, FALLOC_FL_KEEP_SIZE, position, size);
@@ -235,6 +243,7 @@ function createPageCacheLoader(
     } catch {
       return done(null, 0);
     }
+
     const positionPointer = Buffer.alloc(8);
     positionPointer.writeBigInt64LE(BigInt(position));
     sendfile.async(devNullDescriptor, fileDescriptor, positionPointer, size, (error, sentBytes) => {
@@ -243,8 +252,9 @@ function createPageCacheLoader(
       if (hasFailed) {
         return done(Object.assign(new Error('the disk has failed'), { code: 'EIO' }), 0);
       }
-      // The system has advanced `from`. Reading it here also keeps its memory until the call has
-      // ended.
+
+      // The system has advanced `positionPointer`. Reading it here also keeps its memory until the
+      // call has ended.
       done(null, Number(positionPointer.readBigInt64LE()) - position);
     });
   };
@@ -265,12 +275,12 @@ function createCachedPageCounter(
   );
   const rangeStruct = Buffer.alloc(16);
   const resultStruct = Buffer.alloc(40);
+
   return (fileDescriptor, position, size) => {
     rangeStruct.writeBigInt64LE(BigInt(position), 0);
     rangeStruct.writeBigInt64LE(BigInt(size), 8);
-    return syscall(SYS_CACHESTAT, fileDescriptor, rangeStruct, resultStruct, 0) < 0
-      ? -1
-      : Number(resultStruct.readBigInt64LE(0));
+    const status = syscall(SYS_CACHESTAT, fileDescriptor, rangeStruct, resultStruct, 0);
+    return status < 0 ? -1 : Number(resultStruct.readBigInt64LE(0));
   };
 }
 
@@ -287,10 +297,12 @@ function createResidencyCheck(
   );
   const munmap = library.func('int munmap(int64 at, uint64 size)');
   const mincore = library.func('int mincore(int64 at, uint64 size, void *pages)');
+
   return (fileDescriptor, position, count) => {
     const size = count * pageBytes;
     const address = mmap(0, size, PROT_READ, MAP_SHARED, fileDescriptor, position);
     if (address < 0) return false;
+
     const residencyFlags = Buffer.alloc(count);
     const hasSucceeded = mincore(address, size, residencyFlags) === 0;
     munmap(address, size);

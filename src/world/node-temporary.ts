@@ -29,7 +29,8 @@ export function untrackTemporaryPath(path: string): void {
 
 /** If the directory is in use, its removal is tried again when the process exits. */
 export async function removeTemporaryDirectory(files: Files, path: string): Promise<void> {
-  if ((await removeUnlessInUse(files, path)) === undefined) untrackTemporaryPath(path);
+  const inUseFailure = await removeUnlessInUse(files, path);
+  if (inUseFailure === undefined) untrackTemporaryPath(path);
 }
 
 function removeAll(): void {

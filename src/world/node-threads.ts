@@ -9,8 +9,10 @@ const loadWorkerThreads = () => process.getBuiltinModule('node:worker_threads');
 /** Each thread runs the file to which `getWorkerUrl` points. */
 export const createNodeThreads = (getWorkerUrl: () => URL): Threads => ({
   start: () => {
-    const worker = new (loadWorkerThreads().Worker)(getWorkerUrl());
+    const { Worker } = loadWorkerThreads();
+    const worker = new Worker(getWorkerUrl());
     let isEnding = false;
+
     return {
       post: (message, transferList = []) => worker.postMessage(message, transferList),
       onMessage: (listener) => void worker.on('message', listener),
@@ -33,6 +35,7 @@ export const createNodeThreads = (getWorkerUrl: () => URL): Threads => ({
 export function getParentPort(): Port {
   const parent = loadWorkerThreads().parentPort;
   if (parent === null) throw new Error('this is not a worker thread');
+
   const rssAtStart = process.memoryUsage.rss();
   return {
     post: (message, transferList = []) => parent.postMessage(message, transferList),

@@ -50,12 +50,14 @@ const countSentTickets = (socket: TLSSocket): number => (socket.isSessionReused(
  */
 export function createAlertEncoder(socket: TLSSocket): (alert: number) => Buffer | undefined {
   if (!IS_TICKET_COUNT_KNOWN) return () => undefined;
+
   let secret: Buffer | undefined;
   const captureSecret = (line: Buffer): void => {
     const [, secretHex] = TRAFFIC_SECRET_PATTERN.exec(line.toString('latin1')) ?? [];
     if (secretHex !== undefined) secret = Buffer.from(secretHex, 'hex');
   };
   socket.on('keylog', captureSecret);
+
   // A client is refused immediately after this event. If it is accepted, the secret is no longer
   // needed and is dropped here.
   socket.once('secure', () =>
@@ -65,18 +67,13 @@ export function createAlertEncoder(socket: TLSSocket): (alert: number) => Buffer
       secret = undefined;
     }),
   );
+
   return (alert) => {
     const suite = CIPHER_SUITES[socket.getCipher().name];
-    return (
-      suite &&
-      secret &&
-      encryptRecord(
-        [ALERT_LEVEL_FATAL, alert, CONTENT_TYPE_ALERT],
-        secret,
-        suite,
-        countSentTickets(socket),
-      )
-    );
+    if (suite === undefined || secret === undefined) return undefined;
+
+    const content = [ALERT_LEVEL_FATAL, alert, CONTENT_TYPE_ALERT];
+    return encryptRecord(content, secret, suite, countSentTickets(socket));
   };
 }
 
@@ -88,6 +85,8 @@ function encryptRecord(
 ): Buffer {
   const iv = hkdfExpandLabel(secret, digest, 'iv', IV_BYTES);
   iv[IV_BYTES - 1] = (iv[IV_BYTES - 1] ?? 0) ^ sequence;
+
+  // The content type, the fixed legacy version 3.3, and the length in two bytes.
   const recordHeader = Buffer.from([
     CONTENT_TYPE_APPLICATION_DATA,
     3,
@@ -95,13 +94,10 @@ function encryptRecord(
     0,
     content.length + TAG_BYTES,
   ]);
+
   const options = { authTagLength: TAG_BYTES };
-  const stream = createCipheriv(
-    cipher as 'aes-128-gcm',
-    hkdfExpandLabel(secret, digest, 'key', keyBytes),
-    iv,
-    options,
-  );
+  const key = hkdfExpandLabel(secret, digest, 'key', keyBytes);
+  const stream = createCipheriv(cipher as 'aes-128-gcm', key, iv, options);
   stream.setAAD(recordHeader);
   const encrypted = Buffer.concat([stream.update(Buffer.from(content)), stream.final()]);
   return Buffer.concat([recordHeader, encrypted, stream.getAuthTag()]);

@@ -23,6 +23,7 @@ export async function connectTls(
   // An `error` event is always followed by `close`. If there were no listener, the error would end
   // the process.
   rawSocket.on('error', () => undefined);
+
   try {
     signal?.throwIfAborted();
     return await performHandshake(rawSocket, host, clientConfig, addresses, signal);
@@ -49,6 +50,7 @@ function performHandshake(
       checkServerIdentity: (_name, certificate) =>
         checksHost ? checkServerIdentity(host, certificate) : undefined,
     });
+
     let hasFailed = false;
     const fail = (reason: string, isRejection = false): void => {
       if (hasFailed) return;
@@ -57,28 +59,34 @@ function performHandshake(
       if (signal?.aborted !== true) clientConfig.failed(addresses, reason, isRejection);
       reject(new Error(reason));
     };
+
     const timer = setTimeout(
       () => fail(`the TLS handshake did not finish within ${HANDSHAKE_TIMEOUT_MS / 1000} s`),
       HANDSHAKE_TIMEOUT_MS,
     );
-    const onError = (error: TlsError): void =>
-      fail(explainTlsError(error, clientConfig), !CONNECTION_LOST_PATTERN.test(error.code ?? ''));
+
+    const onError = (error: TlsError): void => {
+      const isRejection = !CONNECTION_LOST_PATTERN.test(error.code ?? '');
+      fail(explainTlsError(error, clientConfig), isRejection);
+    };
     socket.on('error', onError);
     const onClose = (): void => fail(explainClosedHandshake(clientConfig));
     socket.once('close', onClose);
+
     socket.once('secureConnect', () => {
       clearTimeout(timer);
       socket.removeListener('close', onClose);
       socket.removeListener('error', onError);
+
       // With TLS 1.3, the server verifies this node's certificate only after the handshake.
       socket.on('error', (error: TlsError) => {
         if (/ALERT/.test(error.code ?? '')) {
           clientConfig.failed(addresses, explainTlsError(error, clientConfig), true);
         }
       });
-      resolve(
-        new EstablishedTlsConnection({ socket, rawSocket, peer: readTlsPeer(socket) }, addresses),
-      );
+
+      const peer = readTlsPeer(socket);
+      resolve(new EstablishedTlsConnection({ socket, rawSocket, peer }, addresses));
     });
   });
 }
@@ -102,24 +110,30 @@ const GENERIC_FAILURE_PATTERN = /_HANDSHAKE_FAILURE$|_UNEXPECTED_MESSAGE$/;
  * A listener without TLS takes the handshake for a request that is too large, and closes the
  * connection.
  */
-const explainClosedHandshake = ({ isClient }: TlsCaller): string =>
-  `it closed the connection during the TLS handshake${isClient ? '; check that this port uses TLS' : ''}`;
+function explainClosedHandshake({ isClient }: TlsCaller): string {
+  const remedy = isClient ? '; check that this port uses TLS' : '';
+  return `it closed the connection during the TLS handshake${remedy}`;
+}
 
 function explainTlsError(error: TlsError, clientConfig: TlsCaller): string {
   const { code = '', reason = error.message } = error;
   const { isClient = false, terms: tlsSettings } = clientConfig;
+
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
     return `its certificate is for another host (${reason}): correct it, or empty ssl.endpoint.identification.algorithm`;
   }
   if (UNTRUSTED_CERTIFICATE_PATTERN.test(code)) {
-    return `its certificate is not trusted: add its CA to ssl.truststore.location${isClient ? '' : ' of this listener'}`;
+    const settingScope = isClient ? '' : ' of this listener';
+    return `its certificate is not trusted: add its CA to ssl.truststore.location${settingScope}`;
   }
   if (code === 'CERT_HAS_EXPIRED') return 'its certificate has expired';
+
   if (NOT_TLS_PATTERN.test(code)) return 'it does not speak TLS at this port';
   if (CONNECTION_LOST_PATTERN.test(code)) return explainClosedHandshake(clientConfig);
   if (isClient && tlsSettings.identities.length === 0 && GENERIC_FAILURE_PATTERN.test(code)) {
     return `${reason}: it may require a client certificate; set ssl.keystore.location`;
   }
+
   if (!CERTIFICATE_REJECTED_PATTERN.test(code)) return reason;
   if (!isClient) return "it does not accept this node's certificate";
   return tlsSettings.identities.length === 0

@@ -18,6 +18,11 @@ import {
 const TLS_RECORD_BYTES = 16 * 1024;
 let sharedReadBuffer: Buffer | undefined;
 
+function getSharedReadBuffer(): Buffer {
+  sharedReadBuffer ??= Buffer.allocUnsafeSlow(TLS_RECORD_BYTES);
+  return sharedReadBuffer;
+}
+
 /**
  * The internal properties that the `onread` option of `tls.connect` sets. Accepted sockets have no
  * such option.
@@ -36,22 +41,22 @@ function enableZeroCopyReads(socket: TLSSocket, events: ConnectionEvents): void 
   const [bufferSymbol, bufferGeneratorSymbol, callbackSymbol] = ONREAD_SYMBOL_NAMES.map((name) =>
     symbols.find(({ description }) => description === name),
   );
-  if (
-    typeof handle?.useUserBuffer !== 'function' ||
-    bufferSymbol === undefined ||
-    bufferGeneratorSymbol === undefined ||
-    callbackSymbol === undefined
-  ) {
-    return;
-  }
+  const hasAllSymbols =
+    bufferSymbol !== undefined &&
+    bufferGeneratorSymbol !== undefined &&
+    callbackSymbol !== undefined;
+  if (typeof handle?.useUserBuffer !== 'function' || !hasAllSymbols) return;
+
   /**
    * Whether records wait that arrived together with the record after which the receiver paused.
    * They have to be delivered first.
    */
   const hasBufferedRecords = (): boolean => socket.isPaused() || socket.readableLength > 0;
-  const getReadBuffer = (): Buffer =>
-    (hasBufferedRecords() ? undefined : events.target?.()) ??
-    (sharedReadBuffer ??= Buffer.allocUnsafeSlow(TLS_RECORD_BYTES));
+  const getReadBuffer = (): Buffer => {
+    if (hasBufferedRecords()) return getSharedReadBuffer();
+    return events.target?.() ?? getSharedReadBuffer();
+  };
+
   const initialBuffer = getReadBuffer();
   Object.assign(socket, {
     [bufferSymbol]: initialBuffer,

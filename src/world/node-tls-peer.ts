@@ -35,15 +35,18 @@ export function findClientCertificateProblem(
   clientAuth: TlsServerTerms['clientAuth'],
 ) {
   if (clientAuth === 'none') return undefined;
+
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) {
     return clientAuth === 'required'
       ? { reason: NO_CERTIFICATE_MESSAGE, alert: BAD_CERTIFICATE }
       : undefined;
   }
+
   const { _handle: handle } = socket as unknown as TlsSocketInternals;
   const verifyError = handle?.verifyError?.();
   if (verifyError === null) return undefined;
+
   const { message = 'it cannot be verified', code = '' } = verifyError ?? {};
   const remedy =
     REMEDY_BY_ERROR_PATTERN.find(([pattern]) => pattern.test(code))?.[1] ?? 'use another one';
@@ -55,16 +58,15 @@ export function findClientCertificateProblem(
 export function readTlsPeer(socket: TLSSocket): TlsPeer {
   const certificates: Buffer[] = [];
   let certificate: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
-  // A self-signed certificate is its own issuer.
-  while (
-    certificate?.raw !== undefined &&
-    !certificates.some((seenCertificate) =>
-      seenCertificate.equals(certificate?.raw ?? seenCertificate),
-    )
-  ) {
-    certificates.push(certificate.raw);
+  while (certificate?.raw !== undefined) {
+    const derBytes = certificate.raw;
+    // A self-signed certificate is its own issuer.
+    if (certificates.some((seenCertificate) => seenCertificate.equals(derBytes))) break;
+
+    certificates.push(derBytes);
     certificate = certificate.issuerCertificate;
   }
+
   const { servername } = socket as unknown as { readonly servername?: string | false | null };
   return {
     certificates,
@@ -103,10 +105,10 @@ export function explainHandshakeError(
   error: Error & { readonly code?: string },
 ): string | undefined {
   if (error.code === 'ECONNRESET' || error.code === 'EPIPE') return undefined;
+
   const { reason = error.message } = error as { readonly reason?: string };
-  return (
-    MESSAGE_BY_ERROR_PATTERN.find(
-      ([pattern]) => pattern.test(reason) || pattern.test(error.message),
-    )?.[1] ?? reason
-  );
+  for (const [pattern, message] of MESSAGE_BY_ERROR_PATTERN) {
+    if (pattern.test(reason) || pattern.test(error.message)) return message;
+  }
+  return reason;
 }

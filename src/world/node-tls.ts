@@ -60,7 +60,7 @@ const WEAK_CERTIFICATE_PATTERN = /_TOO_(?:WEAK|SMALL)$/;
 
 /**
  * Throws OpenSSL's error for invalid certificates or ciphers. As in Java, weak certificates are
- * used; `weak` gets the reason.
+ * used; `onWeakCertificate` gets the reason.
  */
 export function getSecureContext(
   tlsSettings: TlsTerms,
@@ -68,6 +68,7 @@ export function getSecureContext(
 ): SecureContext {
   const cachedContext = contextBySettings.get(tlsSettings);
   if (cachedContext !== undefined) return cachedContext;
+
   const { identities, trusted: trustedCertificates, protocols, ciphers } = tlsSettings;
   const versions = TLS_VERSIONS.filter((version) => protocols.includes(version));
   const options: SecureContextOptions = {
@@ -81,6 +82,7 @@ export function getSecureContext(
     maxVersion: versions.at(-1) ?? 'TLSv1.3',
     sessionIdContext: SESSION_ID_CONTEXT,
   };
+
   const context = createContext(options, onWeakCertificate);
   contextBySettings.set(tlsSettings, context);
   return context;
@@ -98,14 +100,17 @@ function createContext(
       readonly reason?: string;
     };
     if (!WEAK_CERTIFICATE_PATTERN.test(code)) throw error;
+
     const { ciphers = DEFAULT_CIPHERS } = options;
     // The security level can only be set together with a TLS 1.2 cipher suite.
     const isTls13Only = ciphers.split(':').every((name) => name.startsWith('TLS_'));
+    const extraCiphers = isTls13Only ? ':HIGH' : '';
     const context = createSecureContext({
       ...options,
-      ciphers: `${ciphers}${isTls13Only ? ':HIGH' : ''}:@SECLEVEL=0`,
+      ciphers: `${ciphers}${extraCiphers}:@SECLEVEL=0`,
       ...(isTls13Only ? { minVersion: 'TLSv1.3' } : {}),
     });
+
     onWeakCertificate?.(reason);
     return context;
   }
@@ -125,11 +130,13 @@ export function createTlsAcceptor(
 /** Whether a ClientHello contains version 1.3 in its extension supported_versions. */
 function supportsTls13(clientHello: Buffer): boolean {
   const extensionPosition = clientHello.indexOf(SUPPORTED_VERSIONS_EXTENSION);
-  const versions = clientHello.subarray(
-    extensionPosition + 5,
-    extensionPosition + 5 + (clientHello[extensionPosition + 4] ?? 0),
-  );
-  return extensionPosition !== -1 && versions.includes(TLS_13);
+  if (extensionPosition === -1) return false;
+
+  // The extension's type and length take two bytes each. Then one byte gives the length of the
+  // list.
+  const listBytes = clientHello[extensionPosition + 4] ?? 0;
+  const listPosition = extensionPosition + 5;
+  return clientHello.subarray(listPosition, listPosition + listBytes).includes(TLS_13);
 }
 
 class TlsConnection implements Connection {
@@ -153,6 +160,7 @@ class TlsConnection implements Connection {
     this.localPort = addresses.localPort;
     this.remoteHost = addresses.remoteHost;
     this.remotePort = addresses.remotePort;
+
     socket.setNoDelay(true);
     socket.setKeepAlive(true);
     // An `error` event is always followed by `close`. If there were no listener, the error would
@@ -170,6 +178,7 @@ class TlsConnection implements Connection {
       queueMicrotask(() => events.closed());
       return;
     }
+
     this.#handshakeTimer = setTimeout(
       () => this.#fail(HANDSHAKE_TIMEOUT_MESSAGE),
       HANDSHAKE_TIMEOUT_MS,
@@ -179,6 +188,7 @@ class TlsConnection implements Connection {
       events.closed();
     };
     socket.once('close', onClose);
+
     socket.once('readable', () => {
       const firstChunk = socket.read() as Buffer | null;
       if (firstChunk === null) return;
@@ -188,6 +198,7 @@ class TlsConnection implements Connection {
           endGracefully(socket, undefined);
         });
       }
+
       socket.unshift(firstChunk);
       this.#startHandshake(firstChunk, (establishedConnection) => {
         socket.removeListener('close', onClose);
@@ -216,6 +227,7 @@ class TlsConnection implements Connection {
         !(tlsSettings.protocols.includes('TLSv1.3') && supportsTls13(firstChunk)),
     });
     const encodeAlert = clientAuth === 'none' ? undefined : createAlertEncoder(socket);
+
     let isDone = false;
     socket.on('error', (error: Error) => {
       if (!isDone) this.#fail(explainHandshakeError(error));
@@ -223,6 +235,7 @@ class TlsConnection implements Connection {
     socket.once('close', () => {
       if (!isDone) this.#fail(undefined);
     });
+
     socket.once('secure', () => {
       const rejection = findClientCertificateProblem(socket, clientAuth);
       if (rejection === undefined) {
@@ -230,6 +243,7 @@ class TlsConnection implements Connection {
         done(new EstablishedTlsConnection({ socket, rawSocket, peer: readTlsPeer(socket) }, this));
         return;
       }
+
       const alert = encodeAlert?.(rejection.alert);
       this.#fail(rejection.reason, () => {
         socket.resume();

@@ -20,8 +20,11 @@ export function createNodeEventLoopMeter(): EventLoopMeter {
         setImmediate(onTurn).unref();
         run();
       };
+
       setImmediate(onTurn).unref();
-      return () => void (isStopped = true);
+      return () => {
+        isStopped = true;
+      };
     },
   };
 }
@@ -34,11 +37,12 @@ function createThreadCpuTimeReader(): (() => number) | undefined {
   try {
     const descriptor = openSync('/proc/thread-self/schedstat', 'r');
     const bytes = Buffer.alloc(64);
-    const readCpuMs = (): number =>
-      Number.parseInt(
-        bytes.toString('latin1', 0, readSync(descriptor, bytes, 0, bytes.length, 0)),
-        10,
-      ) / NS_PER_MS;
+    const readCpuMs = (): number => {
+      const bytesRead = readSync(descriptor, bytes, 0, bytes.length, 0);
+      const cpuNs = Number.parseInt(bytes.toString('latin1', 0, bytesRead), 10);
+      return cpuNs / NS_PER_MS;
+    };
+
     return readCpuMs() > 0 ? readCpuMs : undefined;
   } catch {
     return undefined;
@@ -52,12 +56,14 @@ function createThreadCpuTimeReader(): (() => number) | undefined {
 function createProcessCpuTimeReader(): () => number {
   let sumMs = 0;
   let previousSample = { cpuMs: 0, busyMs: 0 };
+
   return () => {
     const { user, system } = process.cpuUsage();
     const currentSample = {
       cpuMs: (user + system) / US_PER_MS,
       busyMs: performance.eventLoopUtilization().active,
     };
+
     sumMs += Math.min(
       currentSample.cpuMs - previousSample.cpuMs,
       currentSample.busyMs - previousSample.busyMs,

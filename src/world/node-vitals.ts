@@ -38,6 +38,7 @@ export class NodeProcessMetricsCollector implements ProcessMetricsCollector {
     const kind = GC_KIND_NAMES.get(detail.kind);
     const gcStats = kind === undefined ? undefined : this.#gcStatsByKind.get(kind);
     if (gcStats === undefined) return;
+
     gcStats.count++;
     gcStats.seconds += duration / 1000;
   }
@@ -45,18 +46,21 @@ export class NodeProcessMetricsCollector implements ProcessMetricsCollector {
   async collect(): Promise<ProcessMetrics> {
     const { user, system } = process.cpuUsage();
     const { rss, heapUsed, external } = process.memoryUsage();
+
     const loopUtilization = performance.eventLoopUtilization();
     const { utilization } =
       this.#previousLoopUtilization === undefined
         ? loopUtilization
         : performance.eventLoopUtilization(loopUtilization, this.#previousLoopUtilization);
     this.#previousLoopUtilization = loopUtilization;
+
     const [status, io, limits, openFileCount] = await Promise.all([
       readProcFile('status'),
       readProcFile('io'),
       readProcFile('limits'),
       countOpenFiles(),
     ]);
+
     return {
       cpuSeconds: (user + system) / 1e6,
       startTimeSeconds: performance.timeOrigin / 1000,

@@ -7,26 +7,33 @@ export interface CancellableDelay {
   readonly end: () => void;
 }
 
-/** `ms` can be infinite. The signal ends the pause, too. */
+/** `delayMs` can be infinite. The signal ends the pause, too. */
 export function startDelay(
   clock: Pick<Clock, 'after'>,
   delayMs: number,
   signal?: AbortSignal,
 ): CancellableDelay {
   let resolvePromise = (): void => undefined;
-  const promise = new Promise<void>((resolve) => (resolvePromise = resolve));
+  const promise = new Promise<void>((resolve) => {
+    resolvePromise = resolve;
+  });
+
   const end = (): void => {
     timer?.cancel();
     signal?.removeEventListener('abort', end);
     resolvePromise();
   };
+
   const timer = delayMs === Number.POSITIVE_INFINITY ? undefined : clock.after(delayMs, end);
   signal?.addEventListener('abort', end);
   if (signal?.aborted) end();
   return { promise, end };
 }
 
-/** Settles as `work` does, or resolves with `fallbackValue` after `ms`. Leaves no timer behind. */
+/**
+ * Settles as `work` does, or resolves with `fallbackValue` after `timeoutMs`. Leaves no timer
+ * behind.
+ */
 export const withTimeoutFallback = <T>(
   clock: Pick<Clock, 'after'>,
   timeoutMs: number,

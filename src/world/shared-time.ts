@@ -27,6 +27,7 @@ export class SharedVirtualClock extends VirtualClock {
       if (nextDeadlineMs === undefined || nextDeadlineMs > targetMs) break;
       this.advanceNow(nextDeadlineMs - this.monotonic());
     }
+
     this.advanceNow(targetMs - this.monotonic());
     await this.#waitUntilIdle();
   }
@@ -38,9 +39,11 @@ export class SharedVirtualClock extends VirtualClock {
       isSettled = true;
     };
     work.then(markSettled, markSettled);
+
     for (;;) {
       await this.#waitUntilIdle();
       if (isSettled) return work;
+
       // Some work, such as loading code, is invisible here and takes real time. If there were no
       // pause, nodes would run into timeouts.
       await new Promise<void>((resolve) => void setTimeout(resolve, 1));
@@ -50,12 +53,10 @@ export class SharedVirtualClock extends VirtualClock {
   }
 
   async #waitUntilIdle(): Promise<void> {
-    for (
-      let idleTurns = 0;
-      idleTurns < REQUIRED_IDLE_TURNS;
-      idleTurns = this.#isBusy() ? 0 : idleTurns + 1
-    ) {
+    let idleTurns = 0;
+    while (idleTurns < REQUIRED_IDLE_TURNS) {
       await new Promise<void>((resolve) => void setImmediate(resolve));
+      idleTurns = this.#isBusy() ? 0 : idleTurns + 1;
     }
   }
 }

@@ -5,12 +5,12 @@
  * - Work on a few items reads no clock and creates no promise.
  * - A slice ends after a few milliseconds or after a number of items, so work also gives way on a
  *   clock that stands still.
- * - Of all the work that rests on one clock, one continues in each turn, in the order of arrival.
+ * - Of all the work that has yielded on one clock, one continues in each turn, in order of arrival.
  *
- * An asynchronous loop has `if (pace.isDue()) await pace.rest()`. Code without a clock, such as a
- * state machine, is a generator that yields after each item (`basics/stepwise.ts`). Any state may
- * change at a pause, so work prepares in slices and publishes in one step. A simulation has tiny
- * slices, so that crashes also happen in the middle of work.
+ * An asynchronous loop uses a `TimeSlicer`. Code without a clock, such as a state machine, is a
+ * generator that yields after each item (`basics/stepwise.ts`). Any state may change at a pause, so
+ * work prepares in slices and publishes in one step. A simulation has tiny slices, so that crashes
+ * also happen in the middle of work.
  */
 import type { StepwiseTask } from '../basics/stepwise.ts';
 import type { Clock } from './clock.ts';
@@ -18,7 +18,8 @@ import type { Clock } from './clock.ts';
 export type SliceClock = Pick<Clock, 'monotonic' | 'endOfTurn' | 'maxItemsPerSlice'>;
 
 /**
- * Use it as `if (pace.isDue()) await pace.rest()`. Any state may have changed after the `await`.
+ * Use it as `if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop()`.
+ * Any state may have changed after the `await`.
  */
 export interface TimeSlicer {
   /** Counts finished items, one by default. Returns true if the slice is over. */
@@ -43,7 +44,7 @@ const MAX_CONCURRENCY = 8;
 export const fillsTimeSlice = (clock: SliceClock, itemCount: number): boolean =>
   itemCount >= (clock.maxItemsPerSlice ?? MAX_ITEMS_PER_SLICE);
 
-/** The pace of one piece of work. */
+/** Times the slices of one piece of work. */
 export class ClockTimeSlicer implements TimeSlicer {
   readonly #clock: SliceClock;
   readonly #sliceMs: number;
@@ -116,7 +117,9 @@ export async function forEachConcurrently<T>(
       if (nextIndex < items.length && timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
   };
+
   const workers = Array.from({ length: Math.min(MAX_CONCURRENCY, items.length) }, runWorker);
+  // `Promise.all` alone would reject at the first failure, while other calls still run.
   await Promise.allSettled(workers);
   await Promise.all(workers);
 }
@@ -130,9 +133,14 @@ const resumeQueueByClock = new WeakMap<object, (() => void)[]>();
 export function yieldFairly(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
   return new Promise((resolve) => {
     const existingQueue = resumeQueueByClock.get(clock);
-    if (existingQueue !== undefined) return void existingQueue.push(resolve);
+    if (existingQueue !== undefined) {
+      existingQueue.push(resolve);
+      return;
+    }
+
     const queue: (() => void)[] = [resolve];
     resumeQueueByClock.set(clock, queue);
+
     const resumeNext = (): void => {
       queue.shift()?.();
       if (queue.length > 0) clock.endOfTurn(resumeNext);

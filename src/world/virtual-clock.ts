@@ -47,8 +47,8 @@ export class VirtualClock implements GivenClock {
   readonly #atEndOfTurn: (run: () => void) => void;
 
   /**
-   * `atEndOfTurn` runs a function at the end of the current turn; a simulation passes its own
-   * implementation.
+   * `scheduleAtEndOfTurn` runs a function at the end of the current turn; a simulation passes its
+   * own implementation.
    */
   constructor(
     epochMs = Date.now(),
@@ -97,12 +97,15 @@ export class VirtualClock implements GivenClock {
         for (const keepAlive of this.#keepers) keepAlive(ms);
       }
     };
+
     // Connections that clients have closed by now are noticed first.
     if (keepMembers) {
       for (let turns = 0; turns < 2; turns++) await this.#turn();
     }
+
     extendSessions(advancedMs);
     await this.move(advancedMs, extendSessions);
+
     return {
       now: this.now(),
       advancedMs,
@@ -137,6 +140,7 @@ export class VirtualClock implements GivenClock {
     for (;;) {
       const nextTimer = this.#earliest();
       if (nextTimer === undefined || nextTimer.deadlineMs > targetMs) break;
+
       const work = this.#fire(nextTimer);
       // The turn is requested before the wait, so that unfinished work gets exactly one turn.
       pendingTurn ??= this.#turn();
@@ -144,6 +148,7 @@ export class VirtualClock implements GivenClock {
       await pendingTurn;
       pendingTurn = undefined;
     }
+
     this.#elapsedMs = targetMs;
     await this.#turn();
   }
@@ -173,13 +178,7 @@ export class VirtualClock implements GivenClock {
   #earliest(): PendingTimer | undefined {
     let earliestTimer: PendingTimer | undefined;
     for (const entry of this.#waiting) {
-      if (
-        earliestTimer === undefined ||
-        entry.deadlineMs < earliestTimer.deadlineMs ||
-        (entry.deadlineMs === earliestTimer.deadlineMs && entry.order < earliestTimer.order)
-      ) {
-        earliestTimer = entry;
-      }
+      if (earliestTimer === undefined || firesBefore(entry, earliestTimer)) earliestTimer = entry;
     }
     return earliestTimer;
   }
@@ -189,17 +188,24 @@ export class VirtualClock implements GivenClock {
   }
 }
 
+function firesBefore(a: PendingTimer, b: PendingTimer): boolean {
+  if (a.deadlineMs === b.deadlineMs) return a.order < b.order;
+  return a.deadlineMs < b.deadlineMs;
+}
+
 /**
  * Whether the work is done after a few microtasks. Most periodic tasks find nothing to do. If each
  * of them got a turn of the event loop, these turns would dominate the cost of long moves.
  */
 async function settlesWithinMicrotasks(work: void | Promise<void>): Promise<boolean> {
   if (work === undefined) return false;
+
   let isDone = false;
   const markDone = (): void => {
     isDone = true;
   };
   work.then(markDone, markDone);
+
   for (let i = 0; i < MAX_MICROTASK_WAITS && !isDone; i++) await Promise.resolve();
   return isDone;
 }

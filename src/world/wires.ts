@@ -31,10 +31,12 @@ export class InterNodeTrafficTracker {
     };
     this.#inFlightByPorts.set(key, inFlightBytes);
     inFlightBytes.hasLocalInitiator ||= isInitiator;
+
     const addBytes = (bytes: number, isFromInitiator: boolean): void => {
       if (isFromInitiator) inFlightBytes.bytesFromInitiator += bytes;
       else inFlightBytes.bytesToInitiator += bytes;
     };
+
     return {
       onSent: (bytes) => addBytes(bytes, isInitiator),
       onReceived: (bytes) => addBytes(-bytes, !isInitiator),
@@ -45,11 +47,8 @@ export class InterNodeTrafficTracker {
   }
 
   get isIdle(): boolean {
-    for (const {
-      hasLocalInitiator,
-      bytesToInitiator,
-      bytesFromInitiator,
-    } of this.#inFlightByPorts.values()) {
+    for (const inFlightBytes of this.#inFlightByPorts.values()) {
+      const { hasLocalInitiator, bytesToInitiator, bytesFromInitiator } = inFlightBytes;
       if (hasLocalInitiator && (bytesToInitiator !== 0 || bytesFromInitiator !== 0)) return false;
     }
     return true;

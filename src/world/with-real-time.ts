@@ -16,13 +16,17 @@ export function withRealTime(virtualClock: Clock): Clock {
     endOfTurn: (run) => virtualClock.endOfTurn(run),
     steady: systemClock,
     after: (delayMs, run) => {
-      const cancel = (): void => timers.splice(0).forEach((timer) => timer.cancel());
+      const cancel = (): void => {
+        for (const timer of timers.splice(0)) timer.cancel();
+      };
       const fire = (): void => {
         if (timers.length === 0) return;
         cancel();
         void run();
       };
-      // The clock of a killed node runs nothing.
+
+      // The real timer fires through `virtualClock`, so that it does nothing once the node is
+      // killed.
       const timers = [
         virtualClock.after(delayMs, fire),
         systemClock.after(delayMs, () => virtualClock.endOfTurn(fire)),

@@ -98,22 +98,24 @@ export class WorkThread<Work, Result> {
     bytes: readonly (Buffer | null)[],
   ): Promise<WorkResult<Result> | undefined> {
     if (this.#isEnded) return Promise.resolve(undefined);
+
     this.#idleTimer?.cancel();
-    const thread = (this.#thread ??= this.#start());
+    this.#thread ??= this.#start();
+    const thread = this.#thread;
+
     const requestId = this.#nextRequestId++;
     const resultPromise = new Promise<WorkResult<Result> | undefined>((resolve) =>
       this.#resolversByRequestId.set(requestId, resolve),
     );
+
     const transferredBuffers = copyForTransfer(bytes);
-    thread.post(
-      {
-        kind: this.#kind,
-        number: requestId,
-        work,
-        moved: transferredBuffers,
-      } satisfies WorkRequest,
-      toTransferList(transferredBuffers),
-    );
+    const request: WorkRequest = {
+      kind: this.#kind,
+      number: requestId,
+      work,
+      moved: transferredBuffers,
+    };
+    thread.post(request, toTransferList(transferredBuffers));
     return resultPromise;
   }
 
@@ -138,13 +140,14 @@ export class WorkThread<Work, Result> {
     const resolve = this.#resolversByRequestId.get(requestId);
     // The last message of a thread may arrive after its end.
     if (resolve === undefined) return;
+
     this.#resolversByRequestId.delete(requestId);
     resolve({ result: result as Result, bytes: toBuffers(transferredBuffers) });
     if (this.#resolversByRequestId.size > 0) return;
-    this.#idleTimer = this.#clock.after(
-      memoryUsageBytes > LARGE_THREAD_BYTES ? LARGE_THREAD_IDLE_MS : IDLE_TIMEOUT_MS,
-      () => this.#stopThread(),
-    );
+
+    const idleTimeoutMs =
+      memoryUsageBytes > LARGE_THREAD_BYTES ? LARGE_THREAD_IDLE_MS : IDLE_TIMEOUT_MS;
+    this.#idleTimer = this.#clock.after(idleTimeoutMs, () => this.#stopThread());
   }
 
   #dropThreadAndPendingWork(): void {
@@ -187,18 +190,18 @@ export function serveWork<Work, Result>(
   }: WorkRequest): Promise<void> => {
     const bytes: WorkBuffers = { inputs: toBuffers(inputBuffers), outputs: [] };
     const result = await compute(work as Work, bytes);
+
     const transferredBuffers = copyForTransfer(bytes.outputs);
     const memoryUsageBytes = port.heldBytes?.() ?? 0;
-    port.post(
-      {
-        number: requestId,
-        result,
-        moved: transferredBuffers,
-        heldBytes: memoryUsageBytes,
-      } satisfies WorkReport,
-      toTransferList(transferredBuffers),
-    );
+    const report: WorkReport = {
+      number: requestId,
+      result,
+      moved: transferredBuffers,
+      heldBytes: memoryUsageBytes,
+    };
+    port.post(report, toTransferList(transferredBuffers));
   };
+
   port.onMessage((message) => {
     const request = message as WorkRequest;
     if (request.kind === kind) void serve(request);

@@ -17,7 +17,10 @@ export interface GivenWorld {
   readonly threads: Threads;
 }
 
-/** All code but the entrance sees a world without optional members: `given-*.ts` fill them in. */
+/**
+ * A world whose optional members are filled in, by `given-*.ts`. All code after the broker's start
+ * uses this one.
+ */
 export interface World extends GivenWorld {
   readonly clock: Clock;
   readonly files: Files;
