@@ -15,19 +15,20 @@ const FENCED_FROM_VERSION = 2;
 
 export const addOffsetsToTxn: Handler<'addOffsetsToTxn'> = async (request, context) => {
   const { apiVersion, transactions, groups } = context;
+
   // Create the topic first, since partitions that this broker does not know get no transaction
   // marker. Offsets that were committed through another broker would then stay pending.
   if (!groups.topic.exists) await groups.topic.coordinatorOf(request.groupId);
-  // The controller's reply may precede the topic.
+  // The controller's response may arrive before the topic is in this broker's metadata.
   if (!groups.topic.exists) {
     await (waitForMetadataCatchUp(context) ?? context.controller.waitUntilPublished?.());
   }
   if (!groups.topic.exists) {
     return { throttleTimeMs: 0, errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE };
   }
-  const partitions = new Map([
-    [OFFSETS_TOPIC, new Set([groups.topic.partitionOf(request.groupId)])],
-  ]);
+
+  const offsetsPartition = groups.topic.partitionOf(request.groupId);
+  const partitions = new Map([[OFFSETS_TOPIC, new Set([offsetsPartition])]]);
   const error = await transactions.addPartitions(toTransactionalProducer(request), partitions, 0);
   return {
     throttleTimeMs: 0,

@@ -28,18 +28,17 @@ type TopicResults = Response<'addPartitionsToTxn'>['resultsByTopicV3AndBelow'] &
 
 export const addPartitionsToTxn: Handler<'addPartitionsToTxn'> = async (request, context) => {
   if (context.apiVersion < BATCHED_FROM_VERSION) {
-    const resultsByTopicV3AndBelow = await addOrVerifyPartitions(
-      {
-        transactionalId: request.v3AndBelowTransactionalId,
-        producerId: request.v3AndBelowProducerId,
-        producerEpoch: request.v3AndBelowProducerEpoch,
-        verifyOnly: false,
-        topics: request.v3AndBelowTopics,
-      },
-      context,
-    );
+    const transaction = {
+      transactionalId: request.v3AndBelowTransactionalId,
+      producerId: request.v3AndBelowProducerId,
+      producerEpoch: request.v3AndBelowProducerEpoch,
+      verifyOnly: false,
+      topics: request.v3AndBelowTopics,
+    };
+    const resultsByTopicV3AndBelow = await addOrVerifyPartitions(transaction, context);
     return { throttleTimeMs: 0, resultsByTopicV3AndBelow };
   }
+
   const { transactions } = request;
   const firstTopicsByTransactionalId = new Map(
     transactions.toReversed().map(({ transactionalId, topics }) => [transactionalId, topics]),
@@ -47,6 +46,7 @@ export const addPartitionsToTxn: Handler<'addPartitionsToTxn'> = async (request,
   const lastTopicsByTransactionalId = new Map(
     transactions.map(({ transactionalId, topics }) => [transactionalId, topics]),
   );
+
   const resultsByTransaction = await Promise.all(
     transactions.map(async (transaction) => {
       const { transactionalId } = transaction;
@@ -61,6 +61,7 @@ export const addPartitionsToTxn: Handler<'addPartitionsToTxn'> = async (request,
       };
     }),
   );
+
   // A transaction.version that is too low fails the whole request, as in Apache Kafka.
   if (resultsByTransaction.some(({ topicResults }) => hasUnsupportedVersionError(topicResults))) {
     return {
@@ -83,9 +84,11 @@ async function addOrVerifyPartitions(
     context.image.partition(topic, index) !== undefined;
   const isRefused = (topic: string, index: number): boolean =>
     isForbiddenInternalTopic(topic, context) || !hasPartition(topic, index);
+
   if (topics.some(({ name, partitions }) => partitions.some((index) => isRefused(name, index)))) {
     return buildNotAttemptedResults(topics, NO_DENIED_TOPICS, context);
   }
+
   return transaction.verifyOnly
     ? verifyPartitions(transaction, context)
     : addPartitions(transaction, context, responseTopics);
@@ -109,6 +112,7 @@ export function buildNotAttemptedResults(
     if (isForbiddenInternalTopic(topic, context) || deniedTopics.has(topic)) {
       return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     }
+
     const isKnownPartition = context.image.partition(topic, index) !== undefined;
     return isKnownPartition
       ? ErrorCode.OPERATION_NOT_ATTEMPTED
@@ -135,6 +139,7 @@ async function addPartitions(
     groupPartitionsByTopic(transaction.topics),
     clientVersion,
   );
+
   const errorCode = adaptFencingErrorToVersion(error, apiVersion, FENCED_FROM_VERSION);
   return responseTopics.map(({ name, partitions }) => ({
     name,
@@ -152,6 +157,7 @@ async function verifyPartitions(
     groupPartitionsByTopic(topics),
   );
   if (verification.reply === undefined) return buildTopicResults(topics, () => verification.error);
+
   const { missingPartitions } = verification.reply;
   return buildTopicResults(topics, (topic, index) =>
     missingPartitions.get(topic)?.has(index) === true
@@ -183,9 +189,10 @@ function createPartitionResultBuilder(getErrorCode: (index: number) => ErrorCode
 function groupPartitionsByTopic(topics: readonly Topic[]): TopicPartitions {
   const partitionsByTopic = new Map<string, Set<number>>();
   for (const { name, partitions } of topics) {
-    if (partitions.length > 0) {
-      partitionsByTopic.set(name, new Set([...(partitionsByTopic.get(name) ?? []), ...partitions]));
-    }
+    if (partitions.length === 0) continue;
+
+    const earlierPartitions = partitionsByTopic.get(name) ?? [];
+    partitionsByTopic.set(name, new Set([...earlierPartitions, ...partitions]));
   }
   return partitionsByTopic;
 }

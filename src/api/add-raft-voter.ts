@@ -5,7 +5,7 @@
  * Source: Apache Kafka's KafkaRaftClient and AddVoterHandler.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { RequestContext, Handler } from './context.ts';
+import type { RequestContext, Handler, Request } from './context.ts';
 import {
   buildUnsupportedVoterChangeError,
   validateVoterChange,
@@ -19,13 +19,13 @@ export const addRaftVoter: Handler<'addRaftVoter'> = (request, context) => {
   return { throttleTimeMs: 0, errorCode, errorMessage };
 };
 
-function buildAddVoterError(
-  request: Parameters<Handler<'addRaftVoter'>>[0],
-  context: RequestContext,
-) {
+function buildAddVoterError(request: Request<'addRaftVoter'>, context: RequestContext) {
   if (context.controller.voters().every(({ voterId }) => voterId !== request.voterId)) {
     return buildUnsupportedVoterChangeError(request, 'add', context);
   }
-  const message = `The voter id for ${formatVoter(request)} is already part of the set of voters ${formatVoters(context)}.`;
+
+  const newVoter = formatVoter(request);
+  const currentVoters = formatVoters(context);
+  const message = `The voter id for ${newVoter} is already part of the set of voters ${currentVoters}.`;
   return { error: ErrorCode.DUPLICATE_VOTER, message };
 }

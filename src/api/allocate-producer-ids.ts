@@ -10,7 +10,8 @@ export const allocateProducerIds: Handler<'allocateProducerIds'> = async (
   { controller },
 ) => {
   const broker = { brokerId, brokerEpoch: Number(brokerEpoch) };
-  if (!(await controller.submit('isCurrentBroker', broker))) {
+  const isCurrentBroker = await controller.submit('isCurrentBroker', broker);
+  if (!isCurrentBroker) {
     return {
       throttleTimeMs: 0,
       errorCode: ErrorCode.STALE_BROKER_EPOCH,
@@ -18,6 +19,7 @@ export const allocateProducerIds: Handler<'allocateProducerIds'> = async (
       producerIdLen: 0,
     };
   }
+
   const { firstProducerId, size } = await controller.submit('allocateProducerIds', broker);
   return {
     throttleTimeMs: 0,

@@ -8,14 +8,12 @@ import type { RequestContext, Handler, Request } from './context.ts';
 
 export const alterClientQuotas: Handler<'alterClientQuotas'> = async (request, context) => {
   const unknownHosts = await findUnresolvableHosts(request, context);
-  return {
-    throttleTimeMs: 0,
-    entries: await context.controller.submit(
-      'alterClientQuotas',
-      { ...request, unknownHosts },
-      context,
-    ),
-  };
+  const entries = await context.controller.submit(
+    'alterClientQuotas',
+    { ...request, unknownHosts },
+    context,
+  );
+  return { throttleTimeMs: 0, entries };
 };
 
 /**
@@ -30,11 +28,13 @@ async function findUnresolvableHosts(
   for (const { entityType, entityName } of entries.flatMap(({ entity }) => entity)) {
     if (entityType === 'ip' && entityName !== null) hosts.add(entityName);
   }
+
   const isUnresolvable = (host: string): Promise<boolean> =>
     context.resolveHost(host).then(
       () => false,
       () => true,
     );
+
   const unresolvableHosts = await Promise.all(
     [...hosts].map(async (host) => ((await isUnresolvable(host)) ? [host] : [])),
   );

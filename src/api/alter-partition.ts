@@ -2,7 +2,7 @@
  * AlterPartition, versions 2 and 3 (KIP-497, KIP-903): a leader reports changes of its ISRs. Only
  * controllers serve it.
  */
-import type { Handler } from './context.ts';
+import type { Handler, Request } from './context.ts';
 
 export const alterPartition: Handler<'alterPartition'> = (request, { apiVersion, controller }) =>
   controller.submit(
@@ -10,7 +10,7 @@ export const alterPartition: Handler<'alterPartition'> = (request, { apiVersion,
     apiVersion >= 3 ? request : { ...request, topics: request.topics.map(withEpochs) },
   );
 
-type Topic = Parameters<Handler<'alterPartition'>>[0]['topics'][number];
+type Topic = Request<'alterPartition'>['topics'][number];
 
 /** Before version 3, requests contain no broker epochs. */
 function withEpochs(topic: Topic): Topic {

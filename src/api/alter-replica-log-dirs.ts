@@ -26,6 +26,7 @@ export const alterReplicaLogDirs: Handler<'alterReplicaLogDirs'> = async (reques
     }));
     results.push({ topicName: name, partitions: await Promise.all(partitions) });
   }
+
   return { throttleTimeMs: 0, results };
 };
 
@@ -51,7 +52,7 @@ async function alterPartitionLogDir(
 ): Promise<ErrorCode> {
   const error = await partitions.alterLogDir(topic, index, path);
   if (error !== ErrorCode.NOT_LEADER_OR_FOLLOWER) return error;
-  return image.topicsByName.get(topic)?.partitions.has(index) === true
-    ? ErrorCode.REPLICA_NOT_AVAILABLE
-    : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+
+  const isKnownPartition = image.topicsByName.get(topic)?.partitions.has(index) === true;
+  return isKnownPartition ? ErrorCode.REPLICA_NOT_AVAILABLE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }

@@ -10,8 +10,16 @@ export const alterShareGroupOffsets: Handler<'alterShareGroupOffsets'> = async (
   request,
   context,
 ) => {
-  const response = await (await context.groups.share()).alterOffsets(request);
-  return response.errorCode === ErrorCode.NONE || (response.errorMessage ?? null) !== null
-    ? response
-    : buildErrorResponse('alterShareGroupOffsets', request, response.errorCode, context.apiVersion);
+  const shareGroups = await context.groups.share();
+  const response = await shareGroups.alterOffsets(request);
+  if (response.errorCode === ErrorCode.NONE) return response;
+
+  const hasErrorMessage = (response.errorMessage ?? null) !== null;
+  if (hasErrorMessage) return response;
+  return buildErrorResponse(
+    'alterShareGroupOffsets',
+    request,
+    response.errorCode,
+    context.apiVersion,
+  );
 };

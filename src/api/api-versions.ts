@@ -16,17 +16,18 @@ const CLIENT_SOFTWARE_PATTERN = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 export const apiVersions: Handler<'apiVersions'> = (request, context) => {
   const { apiVersion, connection } = context;
   if (apiVersion >= 3) {
-    if (
-      !CLIENT_SOFTWARE_PATTERN.test(request.clientSoftwareName) ||
-      !CLIENT_SOFTWARE_PATTERN.test(request.clientSoftwareVersion)
-    ) {
-      return { errorCode: ErrorCode.INVALID_REQUEST, apiKeys: [] };
-    }
+    const isSoftwareValid =
+      CLIENT_SOFTWARE_PATTERN.test(request.clientSoftwareName) &&
+      CLIENT_SOFTWARE_PATTERN.test(request.clientSoftwareVersion);
+    if (!isSoftwareValid) return { errorCode: ErrorCode.INVALID_REQUEST, apiKeys: [] };
+
     connection.clientSoftwareName = request.clientSoftwareName;
     connection.clientSoftwareVersion = request.clientSoftwareVersion;
   }
+
   const routingError = apiVersion >= 5 ? checkRouting(request, context) : ErrorCode.NONE;
   if (routingError !== ErrorCode.NONE) return { errorCode: routingError, apiKeys: [] };
+
   return {
     errorCode: ErrorCode.NONE,
     apiKeys: context.advertisedApis(),
@@ -54,6 +55,7 @@ function getFinalizedFeaturesEpoch({ olderRelease, image }: RequestContext): num
 
 function buildFeatureFields(context: RequestContext) {
   if (context.apiVersion < 3) return {};
+
   const supportedRanges = [...context.supportedFeatures].filter(
     ([, { min, max }]) => max > 0 && (min > 0 || context.apiVersion >= 4),
   );

@@ -10,22 +10,21 @@ export const assignReplicasToDirs: Handler<'assignReplicasToDirs'> = async (
   { controller },
 ) => {
   const { brokerId, directories } = request;
-  if (
-    !(await controller.submit('isCurrentBroker', {
-      brokerId,
-      brokerEpoch: Number(request.brokerEpoch),
-    }))
-  ) {
+  const brokerEpoch = Number(request.brokerEpoch);
+  const isCurrentBroker = await controller.submit('isCurrentBroker', { brokerId, brokerEpoch });
+  if (!isCurrentBroker) {
     return { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, directories: [] };
   }
+
   const assignments = directories.flatMap(({ id, topics }) =>
     topics.flatMap(({ topicId, partitions }) =>
       partitions.map(({ partitionIndex }) => ({ topicId, partitionIndex, directoryId: id })),
     ),
   );
-  const errors = (
-    await controller.submit('assignReplicasToDirs', { brokerId, assignments })
-  ).values();
+  const errorCodes = await controller.submit('assignReplicasToDirs', { brokerId, assignments });
+
+  // There is one error code for each assignment, in the same order.
+  const errors = errorCodes.values();
   const directoryResults = directories.map(({ id, topics }) => ({
     id,
     topics: topics.map(({ topicId, partitions }) => ({

@@ -12,6 +12,7 @@ export const brokerRegistration: Handler<'brokerRegistration'> = async (
   if (request.clusterId !== clusterId) {
     return { throttleTimeMs: 0, errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID, brokerEpoch: -1 };
   }
+
   const { error, brokerEpoch } = await controller.submit('registerRemoteBroker', request);
   return { throttleTimeMs: 0, errorCode: error, brokerEpoch };
 };

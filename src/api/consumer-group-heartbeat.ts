@@ -25,18 +25,21 @@ export const consumerGroupHeartbeat: Handler<'consumerGroupHeartbeat'> = (reques
   ): Response<'consumerGroupHeartbeat'> => {
     return { throttleTimeMs: 0, errorCode, errorMessage, memberEpoch: 0, heartbeatIntervalMs: 0 };
   };
+
   const problem = findRequestProblem(request, context.apiVersion);
   if (problem !== undefined) return buildHeartbeatError(ErrorCode.INVALID_REQUEST, problem);
+
   const { serverAssignor } = request;
   const { assignors } = context.groups;
   if (serverAssignor !== null && !assignors.includes(serverAssignor)) {
     // Assignors are listed in the order of Apache Kafka's hash table.
-    const supportedAssignorsText = `Supported assignors: ${assignors.toSorted().toReversed().join(', ')}.`;
+    const supportedAssignors = assignors.toSorted().toReversed().join(', ');
     return buildHeartbeatError(
       ErrorCode.UNSUPPORTED_ASSIGNOR,
-      `ServerAssignor ${serverAssignor} is not supported. ${supportedAssignorsText}`,
+      `ServerAssignor ${serverAssignor} is not supported. Supported assignors: ${supportedAssignors}.`,
     );
   }
+
   return context.groups.consumerHeartbeat(request, {
     ...toGroupClientInfo(context),
     filterDescribableTopics: createDescribableTopicsFilter(context),
@@ -52,10 +55,12 @@ function findRequestProblem(
     apiVersion >= MEMBER_ID_FROM_VERSION ||
     memberEpoch > JOIN_GROUP_MEMBER_EPOCH ||
     memberEpoch === LEAVE_GROUP_MEMBER_EPOCH;
+
   if (needsMemberId && isBlank(request.memberId)) return "MemberId can't be empty.";
   if (isBlank(request.groupId)) return "GroupId can't be empty.";
   if (isBlank(instanceId)) return "InstanceId can't be empty.";
   if (isBlank(request.rackId)) return "RackId can't be empty.";
+
   if (memberEpoch === JOIN_GROUP_MEMBER_EPOCH) {
     if (request.rebalanceTimeoutMs === -1) {
       return 'RebalanceTimeoutMs must be provided in first request.';
@@ -67,6 +72,7 @@ function findRequestProblem(
       return 'Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.';
     }
   }
+
   if (memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH && instanceId === null) {
     return "InstanceId can't be null.";
   }
@@ -82,6 +88,7 @@ function createDescribableTopicsFilter({
   requester,
 }: RequestContext): ((topics: readonly string[]) => ReadonlySet<string>) | undefined {
   if (authorizer === undefined || authorizer.allowsAll) return undefined;
+
   const auditInfo = { apiName: 'ConsumerGroupHeartbeat', kind: 'filter' } as const;
   return (topics) =>
     authorizer.filterAllowed(

@@ -186,7 +186,7 @@ export interface OlderRelease {
   readonly initialFeatures: ReadonlyMap<string, number>;
   /** Requested levels that the release cannot have, as `share.version=2`. */
   readonly ignoredFeatures: readonly string[];
-  /** The level that applies to clients if the metadata log has the level `stored`. */
+  /** The level that applies to clients if the metadata log has `storedLevel`. */
   getEffectiveFeatureLevel(feature: string, storedLevel: number): number;
   /** Names the levels in which a metadata log of another release differs from a new one. */
   buildFeatureLevelsWarning(storedLevels: ReadonlyMap<string, number>): string | undefined;

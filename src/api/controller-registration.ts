@@ -17,6 +17,7 @@ export const controllerRegistration: Handler<'controllerRegistration'> = async (
     endpoints,
     features,
   });
+
   return {
     throttleTimeMs: 0,
     errorCode,

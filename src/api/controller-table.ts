@@ -110,13 +110,16 @@ export function withDelayedAdministration(
 ): HandlerTable {
   const withDelay =
     (handler: Handler<ApiName>): Handler<ApiName> =>
-    (request, context) =>
-      waitIfNeeded()?.then(() => handler(request, context)) ?? handler(request, context);
+    (request, context) => {
+      const pendingWait = waitIfNeeded();
+      if (pendingWait === undefined) return handler(request, context);
+      return pendingWait.then(() => handler(request, context));
+    };
+
   const entries = Object.entries(handlers) as [ApiName, Handler<ApiName> | null][];
-  return Object.fromEntries(
-    entries.map(([name, handler]) => [
-      name,
-      handler === null || INTER_NODE_APIS.has(name) ? handler : withDelay(handler),
-    ]),
-  ) as unknown as HandlerTable;
+  const delayedEntries = entries.map(([name, handler]) => {
+    if (handler === null || INTER_NODE_APIS.has(name)) return [name, handler];
+    return [name, withDelay(handler)];
+  });
+  return Object.fromEntries(delayedEntries) as unknown as HandlerTable;
 }

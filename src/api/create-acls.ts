@@ -20,12 +20,15 @@ export const createAcls: Handler<'createAcls'> = (request, context) => {
       creation.operation,
     ]);
   }
+
   const failAllCreations = (errorCode: ErrorCode, errorMessage: string | null) => {
     return { throttleTimeMs: 0, results: creations.map(() => ({ errorCode, errorMessage })) };
   };
+
   if (context.authorizer === undefined) {
     return failAllCreations(ErrorCode.SECURITY_DISABLED, NO_AUTHORIZER_MESSAGE);
   }
+
   const hasFilterOnlyValue = creations.some(
     ({ resourceType, resourcePatternType, permissionType, operation }) => {
       return (
@@ -35,6 +38,7 @@ export const createAcls: Handler<'createAcls'> = (request, context) => {
     },
   );
   if (hasFilterOnlyValue) return failAllCreations(ErrorCode.UNKNOWN_SERVER_ERROR, null);
+
   const pendingResults = context.controller.submit('createAcls', request, context);
   return pendingResults.then((creationResults) => ({
     throttleTimeMs: 0,

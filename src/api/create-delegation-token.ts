@@ -16,6 +16,7 @@ export const createDelegationToken: Handler<'createDelegationToken'> = (request,
     about: commonFields,
   } = parseTokenCreation(request, context);
   if (errorResponse !== undefined) return errorResponse;
+
   const creation = {
     requester: context.requester.principal,
     owner,

@@ -18,6 +18,7 @@ export const deleteAcls: Handler<'deleteAcls'> = (request, context) => {
       filter.operation,
     ]);
   }
+
   if (context.authorizer === undefined) {
     const result = {
       errorCode: ErrorCode.SECURITY_DISABLED,
@@ -26,6 +27,7 @@ export const deleteAcls: Handler<'deleteAcls'> = (request, context) => {
     };
     return { throttleTimeMs: 0, filterResults: filters.map(() => result) };
   }
+
   const pendingResults = context.controller.submit('deleteAcls', request, context);
   return pendingResults.then((results) => ({ throttleTimeMs: 0, filterResults: results }));
 };

@@ -2,8 +2,6 @@
 import type { Handler } from './context.ts';
 
 export const deleteGroups: Handler<'deleteGroups'> = async (request, context) => {
-  return {
-    throttleTimeMs: 0,
-    results: await context.groups.deleteGroups([...new Set(request.groupsNames)]),
-  };
+  const groupIds = [...new Set(request.groupsNames)];
+  return { throttleTimeMs: 0, results: await context.groups.deleteGroups(groupIds) };
 };

@@ -20,11 +20,13 @@ import { createTimeSlicedHandler } from './shared/sliced.ts';
 export const deleteRecords = createTimeSlicedHandler<'deleteRecords'>(function* (request, context) {
   const pendingDeletions: Promise<void>[] = [];
   const topics = [];
-  for (const { name, partitions } of mergeDuplicateTopics(
+  const requestedTopics = mergeDuplicateTopics(
     request.topics,
     'partitions',
     ({ partitionIndex }) => partitionIndex,
-  )) {
+  );
+
+  for (const { name, partitions } of requestedTopics) {
     const partitionResults = yield* mapStepwise(partitions, ({ partitionIndex, offset }) =>
       deletePartitionRecords(
         name,
@@ -37,6 +39,7 @@ export const deleteRecords = createTimeSlicedHandler<'deleteRecords'>(function* 
     );
     topics.push({ name, partitions: partitionResults });
   }
+
   const response = { throttleTimeMs: 0, topics };
   return pendingDeletions.length === 0
     ? response
@@ -62,15 +65,22 @@ function deletePartitionRecords(
   if (typeof partition === 'number') {
     return { partitionIndex, lowWatermark: -1, errorCode: partition };
   }
+
+  // Coordinators rebuild their state from the internal topics, so deleting records there would lose
+  // committed offsets and transactions.
   const errorCode = partition.isInternal
     ? ErrorCode.INVALID_TOPIC_EXCEPTION
     : partition.deleteRecordsBefore(offset);
   if (errorCode !== ErrorCode.NONE) return { partitionIndex, lowWatermark: -1, errorCode };
+
   const result: MutablePartitionResult = {
     partitionIndex,
     lowWatermark: partition.lowWatermark,
     errorCode,
   };
+
+  // Respond only when the live followers have deleted the records as well. Otherwise the records
+  // could reappear when one of them becomes the leader.
   const startOffset = offset < 0 ? partition.log.logStartOffset : offset;
   if (partition.lowWatermark < startOffset) {
     pendingDeletions.push(waitForLowWatermark(partition, startOffset, timeoutMs, context, result));
@@ -80,7 +90,7 @@ function deletePartitionRecords(
 
 /**
  * Resolves when all live replicas start at `startOffset`, or when the wait fails. In that case,
- * `answer` contains the error.
+ * `result` contains the error.
  */
 function waitForLowWatermark(
   partition: Partition,
@@ -95,10 +105,12 @@ function waitForLowWatermark(
       if (isFinished) return;
       isFinished = true;
       deadline.cancel();
+
       result.errorCode = error;
       result.lowWatermark = error === ErrorCode.NONE ? partition.lowWatermark : -1;
       resolve();
     };
+
     const deadline = context.partitions.deadlines.after(timeoutMs, () =>
       finish(ErrorCode.REQUEST_TIMED_OUT),
     );

@@ -10,13 +10,16 @@ export const deleteShareGroupOffsets: Handler<'deleteShareGroupOffsets'> = async
   request,
   context,
 ) => {
-  const response = await (await context.groups.share()).deleteOffsets(request);
-  return response.errorCode === ErrorCode.NONE || (response.errorMessage ?? null) !== null
-    ? response
-    : buildErrorResponse(
-        'deleteShareGroupOffsets',
-        request,
-        response.errorCode,
-        context.apiVersion,
-      );
+  const shareGroups = await context.groups.share();
+  const response = await shareGroups.deleteOffsets(request);
+  if (response.errorCode === ErrorCode.NONE) return response;
+
+  const hasErrorMessage = (response.errorMessage ?? null) !== null;
+  if (hasErrorMessage) return response;
+  return buildErrorResponse(
+    'deleteShareGroupOffsets',
+    request,
+    response.errorCode,
+    context.apiVersion,
+  );
 };

@@ -4,5 +4,7 @@
  */
 import type { Handler } from './context.ts';
 
-export const deleteShareGroupState: Handler<'deleteShareGroupState'> = async (request, context) =>
-  (await context.loadShareCoordinator()).delete(request);
+export const deleteShareGroupState: Handler<'deleteShareGroupState'> = async (request, context) => {
+  const coordinator = await context.loadShareCoordinator();
+  return coordinator.delete(request);
+};

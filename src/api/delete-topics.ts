@@ -19,6 +19,7 @@ export const deleteTopics: Handler<'deleteTopics'> = async (request, context) =>
   if (!context.configs.boolean('delete.topic.enable')) {
     return buildDeletionDisabledResponse(request, context.apiVersion);
   }
+
   const mutationQuota = context.quotaCharge?.createMutationQuota(
     context.apiVersion >= STRICT_QUOTA_FROM_VERSION,
   );
@@ -38,6 +39,7 @@ function buildDeletionDisabledResponse(
     ...request.topicNames.map((name) => ({ name, topicId: ZERO_UUID })),
     ...request.topics,
   ];
+
   return {
     responses: requestedTopics.map(({ name, topicId }) => ({
       name,

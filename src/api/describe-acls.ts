@@ -16,6 +16,7 @@ export const describeAcls: Handler<'describeAcls'> = (filter, { authorizer, imag
     filter.permissionType,
     filter.operation,
   ]);
+
   if (authorizer === undefined) {
     const errorMessage = 'No Authorizer is configured on the broker';
     return {
@@ -25,6 +26,7 @@ export const describeAcls: Handler<'describeAcls'> = (filter, { authorizer, imag
       resources: [],
     };
   }
+
   const matchingAcls = [...image.acls.values()]
     .filter((acl) => matchesFilter(acl, filter))
     .sort(compareAcls);
@@ -38,24 +40,29 @@ export const describeAcls: Handler<'describeAcls'> = (filter, { authorizer, imag
 
 type AccessControlEntry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>;
 
+interface ResourceAcls extends Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'> {
+  readonly acls: AccessControlEntry[];
+}
+
 /** Groups ACLs by resource. The ACLs are sorted, so those of one resource are adjacent. */
-function groupAclsByResource(acls: readonly Acl[]) {
-  const resources: (Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'> & {
-    readonly acls: AccessControlEntry[];
-  })[] = [];
+function groupAclsByResource(acls: readonly Acl[]): ResourceAcls[] {
+  const resources: ResourceAcls[] = [];
+
   for (const { resourceType, resourceName, patternType, ...entryFields } of acls) {
     const { principal, host, operation, permissionType } = entryFields;
     const lastResource = resources.at(-1);
     const entry = { principal, host, operation, permissionType };
-    if (
+
+    const isSameResource =
       lastResource?.resourceType === resourceType &&
       lastResource.resourceName === resourceName &&
-      lastResource.patternType === patternType
-    ) {
+      lastResource.patternType === patternType;
+    if (isSameResource) {
       lastResource.acls.push(entry);
     } else {
       resources.push({ resourceType, resourceName, patternType, acls: [entry] });
     }
   }
+
   return resources;
 }

@@ -2,7 +2,7 @@
  * DescribeClientQuotas, versions 0 and 1 (KIP-546): returns the quotas of the users, clients and
  * addresses that match a filter.
  *
- * - An empty filter matches all entities. `isStrict` excludes entities that have components which
+ * - An empty filter matches all entities. `strict` excludes entities that have components which
  *   the filter does not name.
  * - Entries, components and values are in the order of Apache Kafka's hash maps.
  * - If the filter is invalid, the whole request fails and `entries` is null.
@@ -34,6 +34,7 @@ export const describeClientQuotas: Handler<'describeClientQuotas'> = (
 ) => {
   const problem = findFilterProblem(components);
   if (problem !== undefined) return { throttleTimeMs: 0, ...problem, entries: null };
+
   return {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,
@@ -57,10 +58,12 @@ function findFilterProblem(components: readonly FilterComponent[]): FilterProble
         errorMessage: `Unsupported entity type ${entityType}`,
       };
     }
+
     const mismatch = findMatchProblem(matchType, match);
     if (mismatch !== undefined) return toInvalidRequestProblem(mismatch);
     seenEntityTypes.add(entityType);
   }
+
   if (!seenEntityTypes.has('ip') || seenEntityTypes.size === 1) return undefined;
   return toInvalidRequestProblem(
     'Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component.',
@@ -70,6 +73,7 @@ function findFilterProblem(components: readonly FilterComponent[]): FilterProble
 function findMatchProblem(matchType: number, match: string | null): string | undefined {
   const matchTypeName = Object.entries(MatchType).find(([, value]) => value === matchType)?.[0];
   if (matchTypeName === undefined) return `Unknown match type ${matchType}`;
+
   if (matchTypeName === 'EXACT') {
     return match === null
       ? 'Request specified MATCH_TYPE_EXACT, but set match string to null.'
@@ -89,12 +93,14 @@ function findMatchingEntries(
   for (const { entity, values } of sortQuotaEntitiesLikeKafka([...image.clientQuotas.values()])) {
     if (isStrict && entity.length !== components.length) continue;
     if (!components.every((component) => matchesEntity(component, entity))) continue;
+
     const orderedValues = sortQuotaKeysLikeKafka([...values], ([key]) => key);
     entries.push({
       entity: [...sortQuotaKeysLikeKafka(entity, ({ entityType }) => entityType)],
       values: orderedValues.map(([key, value]) => ({ key, value })),
     });
   }
+
   return entries;
 }
 

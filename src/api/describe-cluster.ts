@@ -44,6 +44,7 @@ export function describeNodes(
     };
     return { ...baseResponse, ...getNodes(), clusterAuthorizedOperations };
   }
+
   const otherEndpointType = localEndpointType === 'BROKER' ? 'CONTROLLER' : 'BROKER';
   const isMismatch = endpointType === EndpointType[otherEndpointType];
   const errorCode = isMismatch
@@ -52,6 +53,7 @@ export function describeNodes(
   const errorMessage = isMismatch
     ? `The request was sent to an endpoint of type ${localEndpointType}, but we wanted an endpoint of type ${otherEndpointType}`
     : `Unsupported endpoint type ${endpointType}`;
+
   return { throttleTimeMs: 0, errorCode, errorMessage, clusterId: '', brokers: [] };
 }
 
@@ -60,10 +62,10 @@ function listBrokers(
   context: RequestContext,
 ): DescribeClusterResponse['brokers'] {
   return [...context.image.brokers.values()].flatMap(({ id: brokerId, fenced: isFenced }) => {
-    const endpoint =
-      isFenced && !includeFenced ? undefined : context.endpointOf(brokerId, context.connection);
-    return endpoint === undefined
-      ? []
-      : [{ brokerId, host: endpoint.host, port: endpoint.port, rack: endpoint.rack, isFenced }];
+    if (isFenced && !includeFenced) return [];
+
+    const endpoint = context.endpointOf(brokerId, context.connection);
+    if (endpoint === undefined) return [];
+    return [{ brokerId, host: endpoint.host, port: endpoint.port, rack: endpoint.rack, isFenced }];
   });
 }

@@ -31,10 +31,12 @@ export const describeConfigs = createTimeSlicedHandler<'describeConfigs'>(
     const results = yield* mapStepwise(request.resources, (resource) =>
       describeResource(resource, request, context),
     );
+
     const unknownTypeResult = results.find(
       ({ resourceType }) => !DESCRIBABLE_RESOURCE_TYPES.has(resourceType),
     );
     if (unknownTypeResult === undefined) return { throttleTimeMs: 0, results };
+
     const { errorCode, errorMessage } = unknownTypeResult;
     return {
       throttleTimeMs: 0,
@@ -52,10 +54,9 @@ function describeResource(
   request: Request<'describeConfigs'>,
   context: RequestContext,
 ): DescribeConfigsResult {
-  const requestedKeys =
-    configurationKeys === null || configurationKeys.length === 0
-      ? undefined
-      : new Set(configurationKeys);
+  const isForAllKeys = configurationKeys === null || configurationKeys.length === 0;
+  const requestedKeys = isForAllKeys ? undefined : new Set(configurationKeys);
+
   const description = context.controller.describeConfigs(
     { type: resourceType, name: resourceName },
     requestedKeys,
@@ -70,16 +71,19 @@ function describeResource(
       configs: [],
     };
   }
+
   const configs: DescribedConfig[] = [];
   for (const config of description.configs) {
     if (requestedKeys?.has(config.name) === false) continue;
     configs.push(describeConfig(config, request, resourceType === ConfigResourceType.BROKER));
   }
+
   if (resourceType === ConfigResourceType.BROKER_LOGGER) {
     for (const [name, value] of context.loggers.getLevels()) {
       if (requestedKeys?.has(name) !== false) configs.push(describeLoggerLevel(name, value));
     }
   }
+
   return { errorCode: ErrorCode.NONE, errorMessage: '', resourceType, resourceName, configs };
 }
 

@@ -23,27 +23,31 @@ export const describeDelegationToken: Handler<'describeDelegationToken'> = (
     tokens: [],
     throttleTimeMs: 0,
   });
+
   if (!canRequestTokens(requester)) {
     return buildEmptyResponse(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
   }
   const secret = getTokenSecretKey(configs);
   if (secret === undefined) return buildEmptyResponse(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED);
+
   const requestedOwners = owners?.map(({ principalType: type, principalName: name }) =>
     formatPrincipal({ type, name }),
   );
   const requesterPrincipal = formatPrincipal(requester.principal);
+
   const isVisible = (token: DelegationTokenRecord): boolean => {
-    if (
-      requestedOwners !== undefined &&
-      !requestedOwners.some((principal) => involvesPrincipal(token, principal))
-    ) {
-      return false;
-    }
+    const isRequested =
+      requestedOwners === undefined ||
+      requestedOwners.some((principal) => involvesPrincipal(token, principal));
+    if (!isRequested) return false;
+
+    // The response contains the token's HMAC, with which anyone can authenticate as its owner.
     return (
       involvesPrincipal(token, requesterPrincipal) ||
       canDescribeToken(context, token.tokenId, token.owner)
     );
   };
+
   const tokens = [...image.delegationTokens.values()].filter(isVisible);
   return {
     ...buildEmptyResponse(ErrorCode.NONE),

@@ -36,6 +36,7 @@ type PartitionFilter = (topic: string, index: number) => boolean;
 
 function createPartitionFilter(request: Request<'describeLogDirs'>): PartitionFilter {
   if (request.topics === null) return () => true;
+
   const partitionKeys = request.topics.flatMap(({ topic, partitions }) =>
     partitions.map((index) => `${topic}/${index}`),
   );
@@ -51,17 +52,21 @@ function* describeLogDir(
   if (directory.failure !== undefined) {
     return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, logDir: directory.path, topics: [] };
   }
+
   let diskSpace: { readonly totalBytes: number; readonly usableBytes: number };
   try {
     diskSpace = directory.getDiskSpace();
   } catch {
     return { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, logDir: directory.path, topics: [] };
   }
+
   const replicas: (PartitionInDirectory & { readonly topic: string })[] = [];
+  // Iterate over a copy, since partitions can be added and removed at each yield.
   for (const partition of Array.from(context.partitions.listInDirectory(directory))) {
     yield;
     const { topic, index } = partition;
     if (partition.failure !== ErrorCode.NONE || !isRequested(topic, index)) continue;
+
     replicas.push({
       topic,
       partitionIndex: index,
@@ -70,9 +75,11 @@ function* describeLogDir(
       isFutureKey: false,
     });
   }
+
   for (const futureLog of directory.listFutureLogs()) {
     const { topic, partition: index } = futureLog;
     if (!isRequested(topic, index)) continue;
+
     const partition = context.partitions.find(topic, index);
     const lag =
       partition?.failure === ErrorCode.NONE
@@ -86,13 +93,12 @@ function* describeLogDir(
       isFutureKey: true,
     });
   }
+
+  const replicasByTopic = groupBy(replicas, ({ topic }) => topic);
   return {
     errorCode: ErrorCode.NONE,
     logDir: directory.path,
-    topics: [...groupBy(replicas, ({ topic }) => topic)].map(([name, partitions]) => ({
-      name,
-      partitions,
-    })),
+    topics: [...replicasByTopic].map(([name, partitions]) => ({ name, partitions })),
     isCordoned: directory.isCordoned,
     ...diskSpace,
   };

@@ -13,18 +13,18 @@ export const describeProducers = createTimeSlicedHandler<'describeProducers'>(
     const topics = [];
     for (const { name, partitionIndexes } of request.topics) {
       const nameError = findTopicNameError(name);
-      const partitions = yield* mapStepwise(partitionIndexes, (index) =>
-        nameError === null
-          ? describePartitionProducers(name, index, context)
-          : {
-              partitionIndex: index,
-              errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION,
-              errorMessage: nameError,
-              activeProducers: [],
-            },
-      );
+      const partitions = yield* mapStepwise(partitionIndexes, (index) => {
+        if (nameError === null) return describePartitionProducers(name, index, context);
+        return {
+          partitionIndex: index,
+          errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION,
+          errorMessage: nameError,
+          activeProducers: [],
+        };
+      });
       topics.push({ name, partitions });
     }
+
     return { throttleTimeMs: 0, topics };
   },
 );
@@ -41,6 +41,7 @@ function describePartitionProducers(
       : RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION;
     return { partitionIndex, errorCode: partition, errorMessage, activeProducers: [] };
   }
+
   const activeProducers = [...partition.log.producerState.entries()].map((entry) => ({
     producerId: entry.producerId,
     producerEpoch: entry.producerEpoch,

@@ -23,10 +23,12 @@ export const describeQuorum: Handler<'describeQuorum'> = ({ topics }, context) =
   if (!isMetadataLog(topics)) {
     return buildQuorumErrorResponse(topics, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, apiVersion);
   }
+
   const progress = controller.getQuorumProgress();
   if (progress === undefined) {
     return buildQuorumErrorResponse(topics, ErrorCode.NOT_LEADER_OR_FOLLOWER, apiVersion);
   }
+
   const partition = {
     ...progress,
     partitionIndex: 0,
@@ -38,6 +40,7 @@ export const describeQuorum: Handler<'describeQuorum'> = ({ topics }, context) =
     observers: progress.observers.map((replica) => adaptReplicaToVersion(replica, apiVersion)),
   };
   const nodes = apiVersion < DIRECTORY_IDS_FROM_VERSION ? [] : listControllerNodes(context);
+
   return {
     errorCode: ErrorCode.NONE,
     errorMessage: '',
@@ -66,6 +69,7 @@ function buildQuorumErrorResponse(
     currentVoters: [],
     observers: [],
   };
+
   const topicResults = topics.map(({ topicName, partitions }) => ({
     topicName,
     partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...errorFields })),
@@ -75,6 +79,7 @@ function buildQuorumErrorResponse(
 
 function adaptReplicaToVersion(replica: ReplicaProgress, version: number): ReplicaProgress {
   if (version >= DIRECTORY_IDS_FROM_VERSION) return replica;
+
   const timestampOverrides =
     version < TIMESTAMPS_FROM_VERSION ? { lastFetchTimestamp: -1, lastCaughtUpTimestamp: -1 } : {};
   return { ...replica, replicaDirectoryId: ZERO_UUID, ...timestampOverrides };

@@ -17,6 +17,7 @@ export const describeShareGroupOffsets: Handler<'describeShareGroupOffsets'> = a
       groups: groups.map(({ groupId }) => ({ groupId, topics: [], errorCode, errorMessage: null })),
     };
   }
+
   const shareGroups = await context.groups.share();
   return {
     throttleTimeMs: 0,

@@ -28,11 +28,13 @@ export const describeTopicPartitions: Handler<'describeTopicPartitions'> = (requ
   const names = [...requestedNames]
     .filter((name) => cursor === null || name >= cursor.topicName)
     .sort();
+
   const isCursorTopicMissing =
     cursor !== null && !isForAllTopics && !names.includes(cursor.topicName);
   if (isCursorTopicMissing || (cursor !== null && cursor.partitionIndex < 0)) {
     return buildInvalidCursorResponse(request);
   }
+
   return buildPage(names, request, context, isForAllTopics);
 };
 
@@ -60,24 +62,29 @@ function buildPage(
   const topics: TopicResponse[] = [];
   const maxPartitions = context.configs.int('max.request.partition.size.limit');
   let remainingPartitions = Math.max(Math.min(maxPartitions, request.responsePartitionLimit), 1);
+
   for (const name of names) {
     if (remainingPartitions === 0) {
       return { topics, nextCursor: { topicName: name, partitionIndex: 0 } };
     }
+
     const topic = context.image.topicsByName.get(name);
     if (topic === undefined) {
       if (!isForAllTopics) topics.push(buildUnknownTopicResponse(name));
       continue;
     }
+
     const startIndex = request.cursor?.topicName === name ? request.cursor.partitionIndex : 0;
     const partitions = describePartitions(topic, startIndex, remainingPartitions, brokerView);
     topics.push(buildTopicResponse(topic, partitions));
+
     const nextIndex = startIndex + partitions.length;
     if (nextIndex < topic.partitions.size) {
       return { topics, nextCursor: { topicName: name, partitionIndex: nextIndex } };
     }
     remainingPartitions -= partitions.length;
   }
+
   return { topics, nextCursor: null };
 }
 
@@ -89,9 +96,11 @@ function describePartitions(
 ): PartitionResponse[] {
   const partitionResponses: PartitionResponse[] = [];
   const endIndex = Math.min(topic.partitions.size, startIndex + limit);
+
   for (let index = startIndex; index < endIndex; index++) {
     const partition = topic.partitions.get(index);
     if (partition === undefined) continue;
+
     partitionResponses.push({
       errorCode: ErrorCode.NONE,
       partitionIndex: index,
@@ -104,6 +113,7 @@ function describePartitions(
       lastKnownElr: partition.lastKnownElr,
     });
   }
+
   return partitionResponses;
 }
 
@@ -126,6 +136,7 @@ function buildUnknownTopicResponse(name: string): TopicResponse {
     findTopicNameError(name) === null
       ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
       : ErrorCode.INVALID_TOPIC_EXCEPTION;
+
   return {
     errorCode,
     name,

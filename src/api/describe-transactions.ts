@@ -17,6 +17,7 @@ async function describeTransaction(
 ): Promise<Response<'describeTransactions'>['transactionStates'][number]> {
   const { error: errorCode, description } = await transactions.describe(transactionalId);
   const { transaction, partitions = new Map<string, ReadonlySet<number>>() } = description ?? {};
+
   return {
     errorCode,
     transactionalId,

@@ -16,6 +16,7 @@ export const describeUserScramCredentials: Handler<'describeUserScramCredentials
   const credentials = [...image.scramCredentials.values()];
   const isForAllUsers = users === null || users.length === 0;
   const names = isForAllUsers ? credentials.map(({ name }) => name) : users.map(({ name }) => name);
+
   const results = [...new Set(names)].map((user) => {
     const isRepeated = !isForAllUsers && names.indexOf(user) !== names.lastIndexOf(user);
     if (isRepeated) {
@@ -27,6 +28,7 @@ export const describeUserScramCredentials: Handler<'describeUserScramCredentials
         credentialInfos: [],
       };
     }
+
     const userCredentials = credentials.filter(({ name }) => name === user);
     if (userCredentials.length === 0) {
       const message = `Attempt to describe a user credential that does not exist: ${user}`;
@@ -37,11 +39,13 @@ export const describeUserScramCredentials: Handler<'describeUserScramCredentials
         credentialInfos: [],
       };
     }
+
     const credentialInfos = userCredentials.map(({ mechanism, iterations }) => ({
       mechanism,
       iterations,
     }));
     return { user, errorCode: ErrorCode.NONE, errorMessage: '', credentialInfos };
   });
+
   return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: '', results };
 };

@@ -20,6 +20,7 @@ export const endTxn: Handler<'endTxn'> = async (request, context) => {
     request.committed,
     clientVersion,
   );
+
   const errorCode = adaptFencingErrorToVersion(error, apiVersion, FENCED_FROM_VERSION);
   return clientVersion === 0
     ? { throttleTimeMs: 0, errorCode }

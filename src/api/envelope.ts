@@ -5,6 +5,9 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
 
+const IPV4_ADDRESS_BYTES = 4;
+const IPV6_ADDRESS_BYTES = 16;
+
 export const envelope: Handler<'envelope'> = async (
   { requestData, requestPrincipal, clientHostAddress },
   { handleForwardedRequest, connection, controller },
@@ -12,14 +15,17 @@ export const envelope: Handler<'envelope'> = async (
   if (handleForwardedRequest === undefined) {
     return { responseData: null, errorCode: ErrorCode.UNSUPPORTED_VERSION };
   }
-  if (
-    requestPrincipal === null ||
-    (clientHostAddress.length !== 4 && clientHostAddress.length !== 16)
-  ) {
+
+  const isAddressValid =
+    clientHostAddress.length === IPV4_ADDRESS_BYTES ||
+    clientHostAddress.length === IPV6_ADDRESS_BYTES;
+  if (requestPrincipal === null || !isAddressValid) {
     return { responseData: null, errorCode: ErrorCode.INVALID_REQUEST };
   }
+
   // The broker sends the request to another controller only if the Envelope itself has this error.
   if (!controller.isActive) return { responseData: null, errorCode: ErrorCode.NOT_CONTROLLER };
+
   const responseOrError = await handleForwardedRequest(
     requestData,
     { principal: requestPrincipal, address: clientHostAddress },

@@ -55,8 +55,8 @@ const NO_RECORDS = Buffer.alloc(0);
 type FetchHandlerResult = Response<'fetch'> | Promise<Response<'fetch'>>;
 
 /**
- * A request on its way through the steps: `open`, `validatePartitions`, `readPartitions` and
- * `answer`. A step returns a promise only if it waits.
+ * A request on its way through the steps: `startFetch`, `validatePartitions`, `readPartitions` and
+ * `buildFetchResponse`. A step returns a promise only if it waits.
  */
 interface FetchState {
   readonly request: Request<'fetch'>;
@@ -70,10 +70,11 @@ interface FetchState {
   readonly errorResults: FetchedData[];
 }
 
-export const fetch: Handler<'fetch'> = (request, context) =>
-  yieldIfManyPartitions(countPartitions(request.topics), context)?.then(() =>
-    startFetch(request, context),
-  ) ?? startFetch(request, context);
+export const fetch: Handler<'fetch'> = (request, context) => {
+  const pause = yieldIfManyPartitions(countPartitions(request.topics), context);
+  if (pause === undefined) return startFetch(request, context);
+  return pause.then(() => startFetch(request, context));
+};
 
 /**
  * The session has all partitions to read, including those that only earlier requests have named.
@@ -84,9 +85,11 @@ function startFetch(request: Request<'fetch'>, context: RequestContext): FetchHa
       ? request.replicaState.replicaId
       : request.replicaId;
   const isFollower = replicaId >= 0;
+
   if (isFollower) context.quotaCharge?.exemptFromTimeQuota();
   const quotaCharge =
     isFollower || context.requester.isInternalRequest === true ? undefined : context.quotaCharge;
+
   const session = openSession(request, isFollower, context);
   const fetchState: FetchState = {
     request,
@@ -97,11 +100,10 @@ function startFetch(request: Request<'fetch'>, context: RequestContext): FetchHa
     quotaCharge,
     errorResults: [],
   };
-  return (
-    yieldIfManyPartitions(session.partitions.length, context)?.then(() =>
-      validatePartitions(fetchState),
-    ) ?? validatePartitions(fetchState)
-  );
+
+  const pause = yieldIfManyPartitions(session.partitions.length, context);
+  if (pause === undefined) return validatePartitions(fetchState);
+  return pause.then(() => validatePartitions(fetchState));
 }
 
 /** Refuses the partitions that do not exist, or that the client may not read. */
@@ -115,6 +117,7 @@ function validatePartitions(fetchState: FetchState): FetchHandlerResult {
     if (error !== undefined) errorResults.push(buildErrorResult(partition, error));
     return error === undefined;
   });
+
   return readablePartitions.length === 0
     ? buildFetchResponse(fetchState, [])
     : readPartitions(fetchState, readablePartitions);
@@ -127,21 +130,24 @@ function readPartitions(
 ): FetchHandlerResult {
   const { request, context, replicaId, isFollower, quotaCharge } = fetchState;
   const isReadCommitted = request.isolationLevel === READ_COMMITTED;
+
   let maxBytes = Math.min(request.maxBytes, context.configs.int('fetch.max.bytes'));
   if (quotaCharge !== undefined) {
     maxBytes = Math.min(maxBytes, Math.trunc(quotaCharge.maxFetchBytes));
   }
   let minBytes = Math.min(request.minBytes, maxBytes);
+
   // A read ends at the end of its segment. If another segment follows, more data already exists, so
   // there is no need to wait.
-  if (
+  const shouldSkipWait =
     request.minBytes > 1 &&
-    partitions.some((partition) => endsInLaterSegment(partition, isReadCommitted, context))
-  ) {
+    partitions.some((partition) => endsInLaterSegment(partition, isReadCommitted, context));
+  if (shouldSkipWait) {
     // A throttled follower waits for at least one byte. After an empty response, it would
     // immediately fetch again.
     minBytes = isFollower ? 1 : 0;
   }
+
   const replicaEpoch =
     context.apiVersion >= REPLICA_STATE_FROM_VERSION
       ? Number(request.replicaState.replicaEpoch)
@@ -161,6 +167,7 @@ function readPartitions(
     maxWaitMs: request.maxWaitMs,
     connection: context.connection,
   });
+
   return results instanceof Promise
     ? results.then((delayedResults) => buildFetchResponse(fetchState, delayedResults))
     : buildFetchResponse(fetchState, results);
@@ -182,19 +189,28 @@ function buildFetchResponse(
     leaderHints === undefined
       ? allResults
       : allResults.map((result) => adaptErrorToVersion(result, leaderHints, apiVersion));
+
   if (apiVersion < DIVERGENCE_FROM_VERSION && results.some(hasDiverged)) {
     // This version has no field for the diverging epoch. The session advances nevertheless.
     fetchSessions.buildResponse(session, results);
     return buildErrorResponse('fetch', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion);
   }
-  const throttleTimeMs =
-    quotaCharge?.chargeFetchedBytes(
-      measureResponseSize(fetchSessions.previewResults(session, results), apiVersion),
-    ) ?? 0;
+
+  let throttleTimeMs = 0;
+  if (quotaCharge !== undefined) {
+    const previewedResults = fetchSessions.previewResults(session, results);
+    throttleTimeMs = quotaCharge.chargeFetchedBytes(
+      measureResponseSize(previewedResults, apiVersion),
+    );
+  }
+
+  // A throttled client gets none of the results. If the session recorded them as sent, later
+  // incremental responses would omit changes that the client has never seen.
   const sessionResponse =
     throttleTimeMs > 0
       ? fetchSessions.buildEmptyResponse(session)
       : fetchSessions.buildResponse(session, results);
+
   const response = {
     throttleTimeMs,
     errorCode: sessionResponse.error,
@@ -202,9 +218,9 @@ function buildFetchResponse(
     responses: groupResultsByTopic(sessionResponse.results),
     nodeEndpoints: isFollower || leaderHints === undefined ? [] : leaderHints.endpoints,
   };
-  return (
-    yieldIfManyPartitions(sessionResponse.results.length, context)?.then(() => response) ?? response
-  );
+
+  const pause = yieldIfManyPartitions(sessionResponse.results.length, context);
+  return pause === undefined ? response : pause.then(() => response);
 }
 
 /**
@@ -224,6 +240,10 @@ function countPartitions(topics: Request<'fetch'>['topics']): number {
   return count;
 }
 
+/**
+ * Whether the follower sent this fetch before its latest restart. The restart may have lost
+ * records, so the fetch offset no longer proves what the follower has (KIP-903).
+ */
 function isStaleBrokerEpoch(
   brokerId: number,
   brokerEpoch: number,
@@ -248,6 +268,7 @@ function openSession(
   const usesTopicIds = context.apiVersion >= TOPIC_IDS_FROM_VERSION;
   const resolveTopicName = (topicId: string): string | undefined =>
     context.image.topicsById.get(topicId)?.name;
+
   const partitions: FetchedPartition[] = [];
   for (const topic of request.topics) {
     const name = usesTopicIds ? resolveTopicName(topic.topicId) : topic.topic;
@@ -268,12 +289,14 @@ function openSession(
       });
     }
   }
+
   const forgottenPartitions: Pick<FetchedPartition, 'topic' | 'topicId' | 'index'>[] = [];
   for (const topic of request.forgottenTopicsData) {
     const name = usesTopicIds ? resolveTopicName(topic.topicId) : topic.topic;
     const topicId = usesTopicIds ? topic.topicId : ZERO_UUID;
     for (const index of topic.partitions) forgottenPartitions.push({ topic: name, topicId, index });
   }
+
   const { sessionId, sessionEpoch } = request;
   return context.fetchSessions.open({
     sessionId,
@@ -312,6 +335,7 @@ function findReplicaOrError(
   const topic = partition.topic ?? '';
   const replica = context.partitions.find(topic, partition.index);
   if (replica !== undefined) return replica;
+
   const isInMetadata = context.image.partition(topic, partition.index) !== undefined;
   return isInMetadata ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
@@ -326,12 +350,13 @@ function endsInLaterSegment(
 ): boolean {
   const partition = context.partitions.find(topic, index);
   if (partition?.failure !== ErrorCode.NONE) return false;
+
   const { log } = partition;
   const endOffset = isReadCommitted ? log.lastStableOffset : log.highWatermark;
-  return (
-    (log.segmentList().findLast(({ baseOffset }) => baseOffset <= endOffset)?.baseOffset ?? 0) >
-    fetchOffset
-  );
+  const lastReadableSegment = log
+    .segmentList()
+    .findLast(({ baseOffset }) => baseOffset <= endOffset);
+  return (lastReadableSegment?.baseOffset ?? 0) > fetchOffset;
 }
 
 /**
@@ -354,25 +379,20 @@ function adaptErrorToVersion(
 ): FetchedData {
   const { data, partition } = result;
   const { errorCode } = data;
+
   // Old clients do not know KAFKA_STORAGE_ERROR. The other error makes these clients refresh their
   // metadata.
   if (apiVersion < STORAGE_ERROR_FROM_VERSION && errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
     return { ...result, data: { ...data, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER } };
   }
+
   if (apiVersion < CURRENT_LEADER_FROM_VERSION) return result;
-  if (
-    errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER &&
-    errorCode !== ErrorCode.FENCED_LEADER_EPOCH
-  ) {
-    return result;
-  }
-  return {
-    ...result,
-    data: {
-      ...data,
-      currentLeader: leaderHints.resolveLeader(partition.topic ?? '', partition.index),
-    },
-  };
+  const isLeaderError =
+    errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.FENCED_LEADER_EPOCH;
+  if (!isLeaderError) return result;
+
+  const currentLeader = leaderHints.resolveLeader(partition.topic ?? '', partition.index);
+  return { ...result, data: { ...data, currentLeader } };
 }
 
 function groupResultsByTopic(
@@ -382,15 +402,16 @@ function groupResultsByTopic(
   for (const { data, partition } of results) {
     const lastTopic = topics.at(-1);
     const topic = partition.topic ?? '';
-    if (
+    const isSameTopic =
       lastTopic !== undefined &&
       lastTopic.topic === topic &&
-      lastTopic.topicId === partition.topicId
-    ) {
+      lastTopic.topicId === partition.topicId;
+    if (isSameTopic) {
       lastTopic.partitions.push(data);
     } else {
       topics.push({ topic, topicId: partition.topicId, partitions: [data] });
     }
   }
+
   return topics;
 }

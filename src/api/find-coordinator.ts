@@ -19,8 +19,13 @@ const SHARE_FROM_VERSION = 6;
  */
 const SHARE_KEY_SUFFIX_PATTERN = /:[A-Za-z0-9_-]{22}:\d{1,10}$/;
 
-const isShareKey = (key: string): boolean =>
-  key.slice(0, Math.max(0, key.search(SHARE_KEY_SUFFIX_PATTERN))).trim() !== '';
+function isShareKey(key: string): boolean {
+  const suffixIndex = key.search(SHARE_KEY_SUFFIX_PATTERN);
+  if (suffixIndex < 0) return false;
+
+  const groupId = key.slice(0, suffixIndex);
+  return groupId.trim() !== '';
+}
 
 const NO_NODE = { nodeId: -1, host: '', port: -1 };
 
@@ -32,6 +37,7 @@ export const findCoordinator: Handler<'findCoordinator'> = async (request, conte
     const coordinator = await findCoordinatorForKey(keyType, request.key, context);
     return { ...coordinator, errorMessage: getDefaultErrorMessage(coordinator.errorCode) };
   }
+
   const coordinators = await Promise.all(
     request.coordinatorKeys.map(async (key) => {
       const coordinator = { key, ...(await findCoordinatorForKey(keyType, key, context)) };
@@ -62,7 +68,9 @@ async function findCoordinatorForKey(
     case SHARE_KEY_TYPE: {
       const isValid = context.apiVersion >= SHARE_FROM_VERSION && isShareKey(key);
       if (!isValid) return { errorCode: ErrorCode.INVALID_REQUEST, ...NO_NODE };
-      return resolveCoordinator((await context.loadShareCoordinator()).topic, key, context);
+
+      const shareCoordinator = await context.loadShareCoordinator();
+      return resolveCoordinator(shareCoordinator.topic, key, context);
     }
     default:
       return { errorCode: ErrorCode.INVALID_REQUEST, ...NO_NODE };

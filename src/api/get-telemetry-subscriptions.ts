@@ -7,4 +7,7 @@ import type { Handler } from './context.ts';
 export const getTelemetrySubscriptions: Handler<'getTelemetrySubscriptions'> = async (
   request,
   context,
-) => (await context.loadClientMetrics()).subscribe(request, context);
+) => {
+  const clientMetrics = await context.loadClientMetrics();
+  return clientMetrics.subscribe(request, context);
+};

@@ -20,17 +20,16 @@ export const incrementalAlterConfigs: Handler<'incrementalAlterConfigs'> = async
   const { controller, loggers } = context;
   const responses = await controller.submit('incrementalAlterConfigs', request, context);
   if (request.validateOnly) return { throttleTimeMs: 0, responses };
+
   for (const [i, { resourceType, configs }] of request.resources.entries()) {
-    if (
-      resourceType !== ConfigResourceType.BROKER_LOGGER ||
-      responses[i]?.errorCode !== ErrorCode.NONE
-    ) {
-      continue;
-    }
+    if (resourceType !== ConfigResourceType.BROKER_LOGGER) continue;
+    if (responses[i]?.errorCode !== ErrorCode.NONE) continue;
+
     // The value of a DELETE is ignored.
     for (const { name, configOperation, value } of configs) {
       loggers.setLevel(name, configOperation === ConfigOperation.DELETE ? null : value);
     }
   }
+
   return { throttleTimeMs: 0, responses };
 };

@@ -18,16 +18,20 @@ const NO_PRODUCER_ID = -1n;
 const FENCED_FROM_VERSION = 4;
 
 export const initProducerId: Handler<'initProducerId'> = (request, context) => {
-  if ((request.producerId === NO_PRODUCER_ID) !== (request.producerEpoch === NO_PRODUCER_EPOCH)) {
+  const hasProducerId = request.producerId !== NO_PRODUCER_ID;
+  const hasProducerEpoch = request.producerEpoch !== NO_PRODUCER_EPOCH;
+  if (hasProducerId !== hasProducerEpoch) {
     return {
       errorCode: ErrorCode.INVALID_REQUEST,
       producerId: NO_PRODUCER_ID,
       producerEpoch: NO_PRODUCER_EPOCH,
     };
   }
+
   if (request.transactionalId !== null) {
     return initTransactionalProducer(request, request.transactionalId, context);
   }
+
   return context.nextProducerId().then(
     (producerId): Response<'initProducerId'> => ({
       errorCode: ErrorCode.NONE,
@@ -47,6 +51,7 @@ async function initTransactionalProducer(
   const expectedProducer = isNew
     ? undefined
     : { producerId: Number(request.producerId), producerEpoch };
+
   const result = await transactions.initProducerId({
     transactionalId,
     timeoutMs,

@@ -7,4 +7,7 @@ import type { Handler } from './context.ts';
 export const initializeShareGroupState: Handler<'initializeShareGroupState'> = async (
   request,
   context,
-) => (await context.loadShareCoordinator()).initialize(request);
+) => {
+  const coordinator = await context.loadShareCoordinator();
+  return coordinator.initialize(request);
+};

@@ -18,10 +18,12 @@ export const joinGroup: Handler<'joinGroup'> = async (request, context) => {
     apiVersion < REBALANCE_TIMEOUT_FROM_VERSION
       ? request.sessionTimeoutMs
       : request.rebalanceTimeoutMs;
+
   const response = await context.groups.joinGroup(
     { ...request, rebalanceTimeoutMs },
     toGroupClientInfo(context),
   );
+
   if (apiVersion >= NULL_PROTOCOL_FROM_VERSION) {
     return { ...response, protocolName: response.protocolName || null };
   }

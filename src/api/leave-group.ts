@@ -12,6 +12,7 @@ const BATCHED_FROM_VERSION = 3;
 
 export const leaveGroup: Handler<'leaveGroup'> = async (request, context) => {
   if (context.apiVersion >= BATCHED_FROM_VERSION) return context.groups.leaveGroup(request);
+
   const members = [{ memberId: request.memberId, groupInstanceId: null, reason: null }];
   const response = await context.groups.leaveGroup({ ...request, members });
   const memberError = response.members?.[0]?.errorCode ?? ErrorCode.NONE;

@@ -27,9 +27,9 @@ export const listConfigResources: Handler<'listConfigResources'> = (request, con
   if (requestedTypes.some((type) => !supportedTypes.includes(type))) {
     return { throttleTimeMs: 0, errorCode: ErrorCode.UNSUPPORTED_VERSION, configResources: [] };
   }
-  const configResources = ORDERED_RESOURCE_TYPES.filter((type) =>
-    requestedTypes.includes(type),
-  ).flatMap((resourceType) =>
+
+  const orderedTypes = ORDERED_RESOURCE_TYPES.filter((type) => requestedTypes.includes(type));
+  const configResources = orderedTypes.flatMap((resourceType) =>
     listResourceNames(resourceType, context).map((resourceName) => ({
       resourceName,
       resourceType,
@@ -43,6 +43,7 @@ function listResourceNames(type: number, { image }: RequestContext): string[] {
   if (type === ConfigResourceType.BROKER || type === ConfigResourceType.BROKER_LOGGER) {
     return [...image.brokers.keys()].map(String);
   }
+
   return [...image.configuredResources()]
     .filter(({ resource }) => resource.type === type)
     .map(({ resource }) => resource.name);

@@ -42,6 +42,13 @@ import {
 type ListOffsetsPartitionRequest = Request<'listOffsets'>['topics'][number]['partitions'][number];
 type ListOffsetsPartitionResponse = Response<'listOffsets'>['topics'][number]['partitions'][number];
 
+/** A lookup that has to search the log. It overwrites `partitionResponse` with its result. */
+interface LogSearch {
+  readonly name: string;
+  readonly partitionRequest: ListOffsetsPartitionRequest;
+  readonly partitionResponse: ListOffsetsPartitionResponse;
+}
+
 const MIN_VERSION_BY_SPECIAL_TIMESTAMP: ReadonlyMap<number, number> = new Map([
   [LATEST_TIMESTAMP, 1],
   [EARLIEST_TIMESTAMP, 1],
@@ -53,23 +60,22 @@ const MIN_VERSION_BY_SPECIAL_TIMESTAMP: ReadonlyMap<number, number> = new Map([
 
 export const listOffsets = createTimeSlicedHandler<'listOffsets'>(function* (request, context) {
   const repeatedKeys = yield* findRepeatedPartitions(request);
-  const searches: {
-    readonly name: string;
-    readonly partitionRequest: ListOffsetsPartitionRequest;
-    readonly partitionResponse: ListOffsetsPartitionResponse;
-  }[] = [];
-  const topics = [];
-  for (const { name, partitions } of mergeDuplicateTopics(
+  const requestedTopics = mergeDuplicateTopics(
     request.topics,
     'partitions',
     ({ partitionIndex }) => partitionIndex,
-  )) {
+  );
+
+  const searches: LogSearch[] = [];
+  const topics = [];
+  for (const { name, partitions } of requestedTopics) {
     const partitionResponses = yield* mapStepwise(
       partitions,
       (partitionRequest): ListOffsetsPartitionResponse => {
         if (repeatedKeys.has(`${name}/${partitionRequest.partitionIndex}`)) {
           return buildPartitionError(partitionRequest, ErrorCode.INVALID_REQUEST);
         }
+
         const timestamp = Number(partitionRequest.timestamp);
         // Only a search of the log returns a promise.
         if (timestamp < 0 && timestamp !== MAX_TIMESTAMP) {
@@ -80,6 +86,7 @@ export const listOffsets = createTimeSlicedHandler<'listOffsets'>(function* (req
             context,
           ) as ListOffsetsPartitionResponse;
         }
+
         const partitionResponse = buildPartitionError(partitionRequest, ErrorCode.NONE);
         searches.push({ name, partitionRequest, partitionResponse });
         return partitionResponse;
@@ -87,17 +94,16 @@ export const listOffsets = createTimeSlicedHandler<'listOffsets'>(function* (req
     );
     topics.push({ name, partitions: partitionResponses });
   }
+
   const response = { topics };
   if (searches.length === 0) return response;
-  return forEachConcurrently(
-    searches,
-    context.clock,
-    async ({ name, partitionRequest, partitionResponse }) =>
-      Object.assign(
-        partitionResponse,
-        await listPartitionOffset(name, partitionRequest, request, context),
-      ),
-  ).then(() => response);
+
+  const runSearch = async ({ name, partitionRequest, partitionResponse }: LogSearch) => {
+    const result = await listPartitionOffset(name, partitionRequest, request, context);
+    Object.assign(partitionResponse, result);
+  };
+
+  return forEachConcurrently(searches, context.clock, runSearch).then(() => response);
 });
 
 function listPartitionOffset(
@@ -107,20 +113,22 @@ function listPartitionOffset(
   context: RequestContext,
 ): ListOffsetsPartitionResponse | Promise<ListOffsetsPartitionResponse> {
   const timestamp = Number(partitionRequest.timestamp);
-  if (
-    timestamp < 0 &&
-    context.apiVersion <
-      (MIN_VERSION_BY_SPECIAL_TIMESTAMP.get(timestamp) ?? Number.POSITIVE_INFINITY)
-  ) {
-    return buildPartitionError(partitionRequest, ErrorCode.UNSUPPORTED_VERSION);
+  if (timestamp < 0) {
+    const minVersion = MIN_VERSION_BY_SPECIAL_TIMESTAMP.get(timestamp);
+    if (minVersion === undefined || context.apiVersion < minVersion) {
+      return buildPartitionError(partitionRequest, ErrorCode.UNSUPPORTED_VERSION);
+    }
   }
+
   const partition = findHostedPartitionOrError(topic, partitionRequest.partitionIndex, context);
   if (typeof partition === 'number') return buildPartitionError(partitionRequest, partition);
+
   const error =
     request.replicaId === DEBUGGING_REPLICA_ID
       ? partition.checkLeaderEpoch(partitionRequest.currentLeaderEpoch)
       : partition.checkLeader(partitionRequest.currentLeaderEpoch);
   if (error !== ErrorCode.NONE) return buildPartitionError(partitionRequest, error);
+
   const lookupResult = partition.lookUpOffset(timestamp, getReadBound(request));
   return lookupResult instanceof Promise
     ? lookupResult.then((delayedResult) =>
@@ -147,6 +155,7 @@ function buildPartitionResponse(
       isErrorUnknownToVersion ? ErrorCode.LEADER_NOT_AVAILABLE : lookupResult.error,
     );
   }
+
   const { leaderEpoch, offset } = lookupResult;
   // A timestamp beyond 2^53 comes from a damaged log or from another broker.
   const timestamp = toWritableInt64(lookupResult.timestamp);
@@ -171,6 +180,7 @@ function* findRepeatedPartitions(
 ): StepwiseTask<ReadonlySet<string>> {
   const seenKeys = new Set<string>();
   const repeatedKeys = new Set<string>();
+
   for (const { name, partitions } of request.topics) {
     for (const { partitionIndex } of partitions) {
       const key = `${name}/${partitionIndex}`;
@@ -179,5 +189,6 @@ function* findRepeatedPartitions(
       yield;
     }
   }
+
   return repeatedKeys;
 }

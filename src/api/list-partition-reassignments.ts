@@ -19,6 +19,7 @@ export const listPartitionReassignments: Handler<'listPartitionReassignments'> =
   const reassignments = requestedTopics.map(({ name, partitionIndexes }) =>
     describeTopicReassignment(image, name, partitionIndexes),
   );
+
   return {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,
@@ -33,9 +34,12 @@ function describeTopicReassignment(
   indexes: readonly number[] | undefined,
 ): OngoingTopicReassignment {
   const partitionsByIndex = image.topicsByName.get(name)?.partitions;
-  const partitions = [...(indexes ?? partitionsByIndex?.keys() ?? [])].flatMap((partitionIndex) => {
+  const requestedIndexes = indexes ?? partitionsByIndex?.keys() ?? [];
+
+  const partitions = [...requestedIndexes].flatMap((partitionIndex) => {
     const partition = partitionsByIndex?.get(partitionIndex);
     if (partition === undefined) return [];
+
     const { replicas, addingReplicas, removingReplicas } = partition;
     if (addingReplicas.length === 0 && removingReplicas.length === 0) return [];
     return [{ partitionIndex, replicas, addingReplicas, removingReplicas }];

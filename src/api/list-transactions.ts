@@ -25,6 +25,7 @@ export const listTransactions: Handler<'listTransactions'> = async (request, { t
   const patternText = request.transactionalIdPattern ?? '';
   const pattern = patternText === '' ? MATCH_ALL_PATTERN : compileRe2Pattern(patternText);
   if (pattern === undefined) return buildListErrorResponse(ErrorCode.INVALID_REGULAR_EXPRESSION);
+
   const states = new Set(request.stateFilters);
   const { error, transactions: matchingTransactions } = await transactions.list({
     producerIds: new Set(request.producerIdFilters.map(Number)),
@@ -33,6 +34,7 @@ export const listTransactions: Handler<'listTransactions'> = async (request, { t
     matches: (transactionalId) => pattern.matches(transactionalId),
   });
   if (error !== ErrorCode.NONE) return buildListErrorResponse(error);
+
   return {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,

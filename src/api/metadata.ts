@@ -47,26 +47,28 @@ interface RequestedTopics {
 export const metadata = createTimeSlicedHandler<'metadata'>(function* (request, context) {
   const { apiVersion } = context;
   if (isMalformed(request, apiVersion)) return buildInvalidRequestResponse(request);
+
   const isForAllTopics =
     request.topics === null || (apiVersion === 0 && request.topics.length === 0);
   const requestedTopics = isForAllTopics
     ? undefined
     : yield* collectRequestedTopics(request.topics ?? []);
+
   // Brokers and existing topics are read in one step, so that they show one state of the cluster.
   const brokers = listAliveBrokers(context);
   const controllerId = chooseAdvertisedControllerId(context);
   const brokerView = new BrokerView(context);
   const describeTopic = (topic: TopicImage): TopicMetadata =>
     buildTopicMetadata(topic, brokerView, apiVersion, getTopicAuthorizedOperations(request));
-  const topics =
-    requestedTopics === undefined
-      ? Array.from(context.image.topicsByName.values(), describeTopic)
-      : yield* describeRequestedTopics(
-          requestedTopics,
-          describeExistingTopics(requestedTopics, context, describeTopic),
-          request,
-          context,
-        );
+
+  let topics: TopicMetadata[];
+  if (requestedTopics === undefined) {
+    topics = Array.from(context.image.topicsByName.values(), describeTopic);
+  } else {
+    const existingTopics = describeExistingTopics(requestedTopics, context, describeTopic);
+    topics = yield* describeRequestedTopics(requestedTopics, existingTopics, request, context);
+  }
+
   const clusterOperations =
     request.includeClusterAuthorizedOperations && apiVersion <= 10
       ? ALL_CLUSTER_OPERATIONS
@@ -108,23 +110,30 @@ function* collectRequestedTopics(
 ): StepwiseTask<RequestedTopics> {
   const usesTopicIds = topics.some(({ topicId }) => topicId !== ZERO_UUID);
   const keys = new Set<string>();
+
   for (const { name, topicId } of topics) {
     if (!usesTopicIds) keys.add(name ?? '');
     else if (topicId !== ZERO_UUID) keys.add(topicId);
     yield;
   }
+
   return { usesTopicIds, keys };
 }
 
-/** Takes no longer than the answers for all topics, however many the request names. */
+/**
+ * Iterates over the requested or the existing topics, whichever are fewer. It cannot yield, so a
+ * huge request must not take longer than describing all topics.
+ */
 function describeExistingTopics(
   { usesTopicIds, keys }: RequestedTopics,
   { image }: RequestContext,
   describeTopic: (topic: TopicImage) => TopicMetadata,
 ): ReadonlyMap<string, TopicMetadata> {
   const topics = usesTopicIds ? image.topicsById : image.topicsByName;
+  const candidateKeys = keys.size <= topics.size ? keys : topics.keys();
+
   const metadataByKey = new Map<string, TopicMetadata>();
-  for (const key of keys.size <= topics.size ? keys : topics.keys()) {
+  for (const key of candidateKeys) {
     const topic = topics.get(key);
     if (topic !== undefined && keys.has(key)) metadataByKey.set(key, describeTopic(topic));
   }
@@ -140,13 +149,15 @@ function* describeRequestedTopics(
   if (usesTopicIds) {
     return yield* mapStepwise(keys, (id) => existingTopics.get(id) ?? buildUnknownIdMetadata(id));
   }
+
   const { configs, olderRelease } = context;
   const shouldAutoCreate =
     existingTopics.size < keys.size &&
     request.allowAutoTopicCreation &&
     configs.boolean('auto.create.topics.enable');
-  const missingTopicError =
-    (shouldAutoCreate && olderRelease?.creatingTopicError) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  const creatingTopicError = shouldAutoCreate ? olderRelease?.creatingTopicError : undefined;
+  const missingTopicError = creatingTopicError || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+
   const missingNames: string[] = [];
   const topicResults = yield* mapStepwise(keys, (name) => {
     const topicMetadata = existingTopics.get(name);
@@ -154,6 +165,7 @@ function* describeRequestedTopics(
     missingNames.push(name);
     return buildUnknownNameMetadata(name, missingTopicError, getTopicAuthorizedOperations(request));
   });
+
   const creatableNames = shouldAutoCreate
     ? missingNames.filter((name) => findTopicNameError(name) === null)
     : [];
@@ -201,12 +213,16 @@ function buildTopicMetadata(
     const isLeaderReachable = brokerView.isAlive(partition.leader);
     const hasAllReplicas =
       replicaNodes.length === partition.replicas.length && isrNodes.length === partition.isr.length;
+
+    let errorCode: number = ErrorCode.NONE;
+    if (!isLeaderReachable) {
+      errorCode = getUnreachableLeaderError(partition.leader, brokerView, apiVersion);
+    } else if (!hasAllReplicas) {
+      errorCode = ErrorCode.REPLICA_NOT_AVAILABLE;
+    }
+
     partitions.push({
-      errorCode: isLeaderReachable
-        ? hasAllReplicas
-          ? ErrorCode.NONE
-          : ErrorCode.REPLICA_NOT_AVAILABLE
-        : getUnreachableLeaderError(partition.leader, brokerView, apiVersion),
+      errorCode,
       partitionIndex: partition.index,
       leaderId: isLeaderReachable ? partition.leader : NO_BROKER,
       leaderEpoch: partition.leaderEpoch,
@@ -215,6 +231,7 @@ function buildTopicMetadata(
       offlineReplicas: brokerView.listOfflineReplicas(partition),
     });
   }
+
   return {
     errorCode: ErrorCode.NONE,
     name: topic.name,

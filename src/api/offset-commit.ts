@@ -22,20 +22,24 @@ export const offsetCommit: Handler<'offsetCommit'> = async (request, context) =>
     readableTopicsFilter,
     olderRelease?.behaviour.checksOnlyTopics,
   );
+
   if (requestedTopics.existingTopics.length > 0) {
     const response = await context.groups.commitOffsets(
       { ...request, topics: requestedTopics.existingTopics },
       toGroupClientInfo(context),
     );
+
     // If no topic or partition was refused here, the coordinator's response is already complete.
     if (requestedTopics.areAllAccepted) {
       return { topics: response.topics.map((topic) => requestedTopics.withNameOrId(topic)) };
     }
+
     for (const topic of response.topics) {
       for (const { partitionIndex, errorCode } of topic.partitions) {
         requestedTopics.addPartitionResult(topic, partitionIndex, errorCode);
       }
     }
   }
+
   return { topics: requestedTopics.buildTopicResponses() };
 };

@@ -15,6 +15,7 @@ export const offsetDelete: Handler<'offsetDelete'> = async (request, context) =>
   const getOrAddResults = (topic: string): OffsetDeletePartitionResult[] => {
     return getOrAdd(resultsByTopic, topic, () => []);
   };
+
   const topics: Request<'offsetDelete'>['topics'][number][] = [];
   for (const { name, partitions } of request.topics) {
     const partitionsInMetadata = context.image.topicsByName.get(name)?.partitions;
@@ -22,17 +23,21 @@ export const offsetDelete: Handler<'offsetDelete'> = async (request, context) =>
       partitionsInMetadata?.has(partitionIndex),
     );
     if (existingPartitions.length > 0) topics.push({ name, partitions: existingPartitions });
+
     const unknownPartitions = partitions.filter(
       ({ partitionIndex }) => !partitionsInMetadata?.has(partitionIndex),
     );
     if (partitionsInMetadata !== undefined && unknownPartitions.length === 0) continue;
+
     const errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     getOrAddResults(name).push(
       ...unknownPartitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
     );
   }
+
   const response = await context.groups.deleteOffsets({ ...request, topics });
   if (response.errorCode !== ErrorCode.NONE) return response;
+
   // Topics need to be merged only if some of them were refused here.
   if (resultsByTopic.size === 0) return response;
   for (const { name, partitions } of response.topics) getOrAddResults(name).push(...partitions);

@@ -21,12 +21,12 @@ type TopicResponse = (GroupResponse['topics'] & {})[number];
 export const offsetFetch: Handler<'offsetFetch'> = async (request, context) => {
   const { requireStable } = request;
   if (context.apiVersion >= SEVERAL_GROUPS_FROM_VERSION) {
-    return {
-      groups: await Promise.all(
-        request.groups.map((group) => fetchGroupOffsets(group, requireStable, context)),
-      ),
-    };
+    const pendingGroups = request.groups.map((group) =>
+      fetchGroupOffsets(group, requireStable, context),
+    );
+    return { groups: await Promise.all(pendingGroups) };
   }
+
   const topics =
     request.topics?.map(({ name, partitionIndexes }) => ({
       name,
@@ -34,11 +34,9 @@ export const offsetFetch: Handler<'offsetFetch'> = async (request, context) => {
       partitionIndexes,
     })) ?? null;
   const group: GroupRequest = { groupId: request.groupId, memberId: null, memberEpoch: -1, topics };
-  return buildSingleGroupResponse(
-    group,
-    await fetchGroupOffsets(group, requireStable, context),
-    context,
-  );
+
+  const groupResponse = await fetchGroupOffsets(group, requireStable, context);
+  return buildSingleGroupResponse(group, groupResponse, context);
 };
 
 async function fetchGroupOffsets(
@@ -50,6 +48,7 @@ async function fetchGroupOffsets(
     return adaptAllTopicsResponse(await context.groups.fetchOffsets(group, requireStable), context);
   }
   if (!usesTopicIds(context)) return context.groups.fetchOffsets(group, requireStable);
+
   const knownTopics: TopicRequest[] = [];
   const unknownTopicResponses: TopicResponse[] = [];
   for (const topic of group.topics) {
@@ -57,15 +56,15 @@ async function fetchGroupOffsets(
     if (name === undefined) unknownTopicResponses.push(buildUnknownTopicResponse(topic));
     else knownTopics.push({ ...topic, name });
   }
+
   const groupResponse = await context.groups.fetchOffsets(
     { ...group, topics: knownTopics },
     requireStable,
   );
   if (groupResponse.errorCode !== ErrorCode.NONE) return groupResponse;
-  return {
-    ...groupResponse,
-    topics: [...(groupResponse.topics ?? []).map(withoutName), ...unknownTopicResponses],
-  };
+
+  const knownTopicResponses = (groupResponse.topics ?? []).map(withoutName);
+  return { ...groupResponse, topics: [...knownTopicResponses, ...unknownTopicResponses] };
 }
 
 function usesTopicIds(context: RequestContext): boolean {
@@ -95,6 +94,7 @@ function adaptAllTopicsResponse(
   context: RequestContext,
 ): GroupResponse {
   if (!usesTopicIds(context)) return groupResponse;
+
   const topics: TopicResponse[] = [];
   for (const { name = '', partitions = [] } of groupResponse.topics ?? []) {
     const topicId = context.image.topicsByName.get(name)?.id;
@@ -125,6 +125,7 @@ function buildSingleGroupResponse(
     }));
     return { topics };
   }
+
   const topics = (groupResponse.topics ?? []).map(({ name = '', partitions = [] }) => ({
     name,
     partitions,

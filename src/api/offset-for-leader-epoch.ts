@@ -15,13 +15,12 @@ export const offsetForLeaderEpoch = createTimeSlicedHandler<'offsetForLeaderEpoc
   function* (request, context) {
     const topics = [];
     for (const { partitions, topic } of request.topics) {
-      topics.push({
-        topic,
-        partitions: yield* mapStepwise(partitions, (partitionRequest) =>
-          findEpochEndOffset(topic, partitionRequest, context),
-        ),
-      });
+      const partitionResponses = yield* mapStepwise(partitions, (partitionRequest) =>
+        findEpochEndOffset(topic, partitionRequest, context),
+      );
+      topics.push({ topic, partitions: partitionResponses });
     }
+
     return { topics };
   },
 );
@@ -34,8 +33,12 @@ function findEpochEndOffset(
   const { partition: index } = partitionRequest;
   const partition = findHostedPartitionOrError(topic, index, context);
   if (typeof partition === 'number') return { partition: index, errorCode: partition };
+
+  // Followers truncate their logs to this offset. The log of any replica but the current leader
+  // could make them drop committed records.
   const errorCode = partition.checkLeader(partitionRequest.currentLeaderEpoch);
   if (errorCode !== ErrorCode.NONE) return { partition: index, errorCode };
+
   return {
     partition: index,
     errorCode,

@@ -49,6 +49,9 @@ import {
   tryAppend,
 } from './shared/waiting-appends.ts';
 
+const CURRENT_LEADER_FROM_VERSION = 10;
+const TOPIC_IDS_FROM_VERSION = 13;
+
 /** Only a client with this id may write to internal topics. */
 const ADMIN_CLIENT_ID = '__admin_client';
 const MULTIPLE_PRODUCERS_MESSAGE = 'Transactional records contained more than one producer ID';
@@ -89,7 +92,7 @@ interface ProduceState {
 
 /**
  * A step returns a promise only if it has to wait. After the steps come `waitForAcknowledgements`
- * and `answer`.
+ * and `buildProduceReply`.
  */
 type ProduceStep = (produceState: ProduceState) => Promise<void> | void;
 
@@ -103,6 +106,7 @@ const PRODUCE_STEPS: readonly ProduceStep[] = [
 
 export const produce: Handler<'produce'> = (request, context) => {
   const topics = mergeDuplicateTopics(request.topicData, 'partitionData', getPartitionIndex);
+
   const batches = new Array<PartitionBatch>(topics.reduce(addPartitionCount, 0));
   let nextBatchIndex = 0;
   for (const topic of topics) {
@@ -116,6 +120,7 @@ export const produce: Handler<'produce'> = (request, context) => {
       };
     }
   }
+
   return runSteps(0, {
     request,
     context,
@@ -135,20 +140,20 @@ function runSteps(
   firstStepIndex: number,
   produceState: ProduceState,
 ): Reply<'produce'> | Promise<Reply<'produce'>> {
-  for (
-    let stepIndex = firstStepIndex;
-    stepIndex < PRODUCE_STEPS.length && produceState.requestError === undefined;
-    stepIndex++
-  ) {
+  for (let stepIndex = firstStepIndex; stepIndex < PRODUCE_STEPS.length; stepIndex++) {
+    if (produceState.requestError !== undefined) break;
+
     const pendingStep = PRODUCE_STEPS[stepIndex]?.(produceState);
     if (pendingStep !== undefined) {
       return pendingStep.then(runSteps.bind(undefined, stepIndex + 1, produceState));
     }
   }
+
   const reply =
     produceState.pendingBatchCount === 0
       ? buildProduceReply(produceState)
       : waitForAcknowledgements(produceState);
+
   // The next request may share the write. It also need not wait for a response that a fault holds
   // back.
   produceState.context.connection.startNextProduce?.(produceState.isIdempotent);
@@ -161,13 +166,15 @@ function runSteps(
  */
 function readSchemas(produceState: ProduceState): Promise<void> | undefined {
   const { topics, context } = produceState;
-  return context.schemas.validation
-    ?.readSchemas(topics.map((topic) => resolveTopicName(topic, context)))
-    ?.then((failure) => {
-      if (failure !== undefined) {
-        failWholeRequest(produceState, ErrorCode.NOT_ENOUGH_REPLICAS, failure);
-      }
-    });
+  const { validation } = context.schemas;
+  if (validation === undefined) return undefined;
+
+  const topicNames = topics.map((topic) => resolveTopicName(topic, context));
+  return validation.readSchemas(topicNames)?.then((failure) => {
+    if (failure !== undefined) {
+      failWholeRequest(produceState, ErrorCode.NOT_ENOUGH_REPLICAS, failure);
+    }
+  });
 }
 
 /**
@@ -181,15 +188,18 @@ function validateRecordSets(produceState: ProduceState): void {
       const rejection = checkProducedRecords(data.records, context.apiVersion);
       if (rejection !== undefined) {
         const isMalformed = rejection.error === ErrorCode.UNKNOWN_SERVER_ERROR;
-        if (
+        const failsWholeRequest =
           rejection.failsWholeRequest &&
-          (!isMalformed || partitionExists(topic, data.index, context))
-        ) {
+          (!isMalformed || partitionExists(topic, data.index, context));
+        if (failsWholeRequest) {
           if (isMalformed) logMalformedRecords(topic, data.index, rejection.reason, context);
           return failWholeRequest(produceState, rejection.error, rejection.message);
         }
-        (produceState.errorsByPartitionData ??= new Map()).set(data, rejection.error);
+
+        produceState.errorsByPartitionData ??= new Map();
+        produceState.errorsByPartitionData.set(data, rejection.error);
       }
+
       const header = readTransactionalBatch(data.records);
       if (header === undefined) continue;
       if (request.transactionalId === null) {
@@ -199,15 +209,15 @@ function validateRecordSets(produceState: ProduceState): void {
           null,
         );
       }
+
       const { producerId, producerEpoch } = header;
-      if (
-        producerId < 0 ||
-        rejection !== undefined ||
-        !partitionExists(topic, data.index, context)
-      ) {
-        continue;
-      }
-      const producer = (produceState.producer ??= { producerId, producerEpoch });
+      if (producerId < 0 || rejection !== undefined) continue;
+      if (!partitionExists(topic, data.index, context)) continue;
+
+      // The coordinator verifies one producer for each request. Batches of a second producer would
+      // be appended on the strength of the first one's transaction.
+      produceState.producer ??= { producerId, producerEpoch };
+      const { producer } = produceState;
       if (producer.producerId !== producerId || producer.producerEpoch !== producerEpoch) {
         return failWholeRequest(
           produceState,
@@ -221,6 +231,8 @@ function validateRecordSets(produceState: ProduceState): void {
 
 /**
  * Asks the transaction coordinator about the partitions in which the transaction has no batch yet.
+ * A batch outside the coordinator's transaction would never get a marker, and would hold back the
+ * last stable offset for ever (KIP-890).
  */
 function verifyTransaction({
   request: { transactionalId },
@@ -230,6 +242,7 @@ function verifyTransaction({
   producer,
 }: ProduceState): Promise<void> | void {
   if (producer === undefined || transactionalId === null) return;
+
   const partitionsToVerify: {
     batch: PartitionBatch;
     partition: Partition;
@@ -237,19 +250,19 @@ function verifyTransaction({
   }[] = [];
   for (const batch of batches) {
     const partition = findLocalPartition(batch, context);
-    const header =
-      errorsByPartitionData?.has(batch.data) === true
-        ? undefined
-        : readTransactionalBatch(batch.data.records);
+    const isRejected = errorsByPartitionData?.has(batch.data) === true;
+    const header = isRejected ? undefined : readTransactionalBatch(batch.data.records);
     if (partition !== undefined && header !== undefined && header.producerId >= 0) {
       partitionsToVerify.push({ batch, partition, baseSequence: header.baseSequence });
     }
   }
+
   const storeVerifications = (results: readonly VerificationResult[]): void => {
     for (const [index, { batch }] of partitionsToVerify.entries()) {
       batch.verification = results[index];
     }
   };
+
   const verifications = context.transactionVerifier.verify(
     { transactionalId, ...producer },
     getVerificationSupport(context.apiVersion),
@@ -276,12 +289,14 @@ function appendBatch(
   const { topic, data, verification } = batch;
   const { index, records } = data;
   const { acks } = request;
+
   const partition = findLocalPartition(batch, context);
   if (partition === undefined) {
     return toCompletedAttempt(
       buildProduceError(index, getMissingPartitionError(topic, index, context)),
     );
   }
+
   const rejection = produceState.errorsByPartitionData?.get(data);
   if (rejection !== undefined || records === null) {
     return toCompletedAttempt(buildProduceError(index, rejection ?? ErrorCode.INVALID_RECORD));
@@ -291,17 +306,17 @@ function appendBatch(
       buildVerificationError(index, verification.error, getVerificationSupport(context.apiVersion)),
     );
   }
+
   if (acks !== ACKS_ALL && acks !== 0 && acks !== 1) {
     return toCompletedAttempt(buildProduceError(index, ErrorCode.INVALID_REQUIRED_ACKS));
   }
   if (partition.isInternal && context.clientId !== ADMIN_CLIENT_ID) {
     return toCompletedAttempt(buildProduceError(index, ErrorCode.INVALID_TOPIC_EXCEPTION));
   }
-  if (
-    context.olderRelease !== undefined &&
-    acks === ACKS_ALL &&
-    lacksReplicas(partition, context)
-  ) {
+
+  const hasTooFewReplicas =
+    context.olderRelease !== undefined && acks === ACKS_ALL && lacksReplicas(partition, context);
+  if (hasTooFewReplicas) {
     return toCompletedAttempt(buildProduceError(index, ErrorCode.NOT_ENOUGH_REPLICAS));
   }
 
@@ -316,6 +331,7 @@ function appendBatch(
     prevalidated: batch.prevalidated,
   });
   if (attempt.kind !== 'done') return attempt;
+
   const { result } = attempt;
   if (result.ok) {
     const partitionResponse = buildProduceSuccess(index, result);
@@ -325,6 +341,7 @@ function appendBatch(
     }
     return toCompletedAttempt(partitionResponse);
   }
+
   if (result.exceedsNonKafkaLimit === true) {
     logWarning(`refused records of client ${context.clientId}: ${result.message}`, context);
     return toCompletedAttempt(buildProduceError(index, result.error, result.message));
@@ -349,7 +366,7 @@ function lacksReplicas(partition: Partition, { settings, image }: RequestContext
 }
 
 /**
- * Runs in the turn of the append, to notice any loss of the leadership. The answer is a timeout
+ * Runs in the turn of the append, to notice any loss of the leadership. The response is a timeout
  * until `onOffsetReached` runs.
  */
 function trackAcknowledgement(
@@ -362,7 +379,10 @@ function trackAcknowledgement(
   partitionResponse.errorCode = ErrorCode.REQUEST_TIMED_OUT;
   produceState.pendingBatchCount++;
   produceState.waitsForReplicas ||= needsAllReplicas && partition.isr.length > 1;
+
   const onOffsetReached = (failure: ErrorCode): void => {
+    // The ISR may have shrunk since the append. Reporting success would then promise
+    // min.insync.replicas copies of a batch that may have fewer.
     const isUnderMinIsr =
       failure === ErrorCode.NONE &&
       needsAllReplicas &&
@@ -370,8 +390,13 @@ function trackAcknowledgement(
     partitionResponse.errorCode = isUnderMinIsr
       ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND
       : failure;
-    if (--produceState.pendingBatchCount === 0) produceState.onComplete?.();
+
+    produceState.pendingBatchCount--;
+    if (produceState.pendingBatchCount === 0) produceState.onComplete?.();
   };
+
+  // The append has only queued the write. Even acks=1 waits for it, or a crash of this process
+  // would lose acknowledged records.
   if (needsAllReplicas) partition.onCommitted(endOffset, onOffsetReached);
   else partition.onWritten(endOffset, onOffsetReached);
 }
@@ -385,6 +410,7 @@ function waitForAcknowledgements(produceState: ProduceState): Promise<Reply<'pro
       deadline?.cancel();
       resolve(buildProduceReply(produceState));
     };
+
     const deadline = produceState.waitsForReplicas
       ? context.partitions.deadlines.after(request.timeoutMs, respond)
       : undefined;
@@ -401,6 +427,7 @@ function buildProduceReply({
 }: ProduceState): Reply<'produce'> {
   let leaderHints: LeaderHints | undefined;
   let nextBatchIndex = 0;
+
   const responses = topics.map((topic) => ({
     name: topic.name,
     topicId: topic.topicId,
@@ -409,12 +436,12 @@ function buildProduceReply({
         requestError === undefined
           ? (batches[nextBatchIndex++]?.response as ProducePartitionResponse)
           : buildProduceError(index, requestError.error, requestError.message);
-      if (
-        partitionResponse.errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER ||
-        context.apiVersion < 10
-      ) {
+
+      if (partitionResponse.errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER) {
         return partitionResponse;
       }
+      if (context.apiVersion < CURRENT_LEADER_FROM_VERSION) return partitionResponse;
+
       leaderHints ??= new LeaderHints(context);
       return {
         ...partitionResponse,
@@ -422,6 +449,7 @@ function buildProduceReply({
       };
     }),
   }));
+
   if (request.acks === 0) return finishWithoutResponse(responses);
   return leaderHints === undefined
     ? { responses }
@@ -442,7 +470,7 @@ const addPartitionCount = (count: number, { partitionData }: Topic): number =>
   count + partitionData.length;
 
 function resolveTopicName(topic: Topic, context: RequestContext): string {
-  if (context.apiVersion < 13) return topic.name;
+  if (context.apiVersion < TOPIC_IDS_FROM_VERSION) return topic.name;
   return context.image.topicsById.get(topic.topicId)?.name ?? '';
 }
 
@@ -450,7 +478,7 @@ function findLocalPartition(
   { topic, data }: PartitionBatch,
   { partitions, apiVersion }: RequestContext,
 ): Partition | undefined {
-  return apiVersion < 13
+  return apiVersion < TOPIC_IDS_FROM_VERSION
     ? partitions.find(topic.name, data.index)
     : partitions.findById(topic.topicId, data.index);
 }
@@ -460,7 +488,7 @@ function partitionExists(topic: Topic, index: number, context: RequestContext): 
 }
 
 function getMissingPartitionError(topic: Topic, index: number, context: RequestContext): ErrorCode {
-  if (context.apiVersion >= 13 && resolveTopicName(topic, context) === '') {
+  if (context.apiVersion >= TOPIC_IDS_FROM_VERSION && resolveTopicName(topic, context) === '') {
     return ErrorCode.UNKNOWN_TOPIC_ID;
   }
   return partitionExists(topic, index, context)
@@ -475,8 +503,9 @@ function logMalformedRecords(
   reason: string | undefined,
   context: RequestContext,
 ): void {
+  const partitionName = formatPartitionName(resolveTopicName(topic, context), index);
   logWarning(
-    `refused records of client ${context.clientId} for ${formatPartitionName(resolveTopicName(topic, context), index)}: ${reason}`,
+    `refused records of client ${context.clientId} for ${partitionName}: ${reason}`,
     context,
   );
 }

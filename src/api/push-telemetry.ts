@@ -4,5 +4,7 @@
  */
 import type { Handler } from './context.ts';
 
-export const pushTelemetry: Handler<'pushTelemetry'> = async (request, context) =>
-  (await context.loadClientMetrics()).push(request, context);
+export const pushTelemetry: Handler<'pushTelemetry'> = async (request, context) => {
+  const clientMetrics = await context.loadClientMetrics();
+  return clientMetrics.push(request, context);
+};

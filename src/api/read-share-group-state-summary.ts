@@ -7,4 +7,7 @@ import type { Handler } from './context.ts';
 export const readShareGroupStateSummary: Handler<'readShareGroupStateSummary'> = async (
   request,
   context,
-) => (await context.loadShareCoordinator()).readSummary(request);
+) => {
+  const coordinator = await context.loadShareCoordinator();
+  return coordinator.readSummary(request);
+};

@@ -4,5 +4,7 @@
  */
 import type { Handler } from './context.ts';
 
-export const readShareGroupState: Handler<'readShareGroupState'> = async (request, context) =>
-  (await context.loadShareCoordinator()).read(request);
+export const readShareGroupState: Handler<'readShareGroupState'> = async (request, context) => {
+  const coordinator = await context.loadShareCoordinator();
+  return coordinator.read(request);
+};

@@ -5,7 +5,7 @@
  * Source: Apache Kafka's KafkaRaftClient and RemoveVoterHandler.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { RequestContext, Handler } from './context.ts';
+import type { RequestContext, Handler, Request } from './context.ts';
 import {
   buildUnsupportedVoterChangeError,
   validateVoterChange,
@@ -19,15 +19,13 @@ export const removeRaftVoter: Handler<'removeRaftVoter'> = (request, context) =>
   return { throttleTimeMs: 0, errorCode, errorMessage };
 };
 
-function buildRemoveVoterError(
-  request: Parameters<Handler<'removeRaftVoter'>>[0],
-  context: RequestContext,
-) {
+function buildRemoveVoterError(request: Request<'removeRaftVoter'>, context: RequestContext) {
   const voters = context.controller.voters();
   const isVoter = voters.some(
     ({ voterId, voterDirectoryId }) =>
       voterId === request.voterId && voterDirectoryId === request.voterDirectoryId,
   );
+
   if (isVoter && voters.length > 1) {
     return buildUnsupportedVoterChangeError(request, 'remove', context);
   }
@@ -35,6 +33,7 @@ function buildRemoveVoterError(
     const message = `Cannot remove voter ${formatVoter(request)}: it is the only voter of the quorum`;
     return { error: ErrorCode.INVALID_REQUEST, message };
   }
+
   const message = `Cannot remove voter ${formatVoter(request)} from the set of voters ${formatVoters(context)}`;
   return { error: ErrorCode.VOTER_NOT_FOUND, message };
 }

@@ -25,6 +25,7 @@ export function changeTokenExpiry(
       throttleTimeMs: 0,
     };
   }
+
   const change = { requester: requester.principal, hmac, periodMs };
   return controller
     .submit(operation, change, context)

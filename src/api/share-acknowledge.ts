@@ -19,12 +19,15 @@ export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, con
   const { shareSessionEpoch, topics } = request;
   const respondWithError = (error: ErrorCode) =>
     buildErrorResponse('shareAcknowledge', request, error, context.apiVersion);
+
   const member = validateShareMember(request, context);
   if (typeof member === 'number') return respondWithError(member);
+
   const { groupId, memberId } = member;
   const sharePartitions = await context.loadSharePartitions();
   const error = sharePartitions.sessions.advanceEpoch(groupId, memberId, shareSessionEpoch);
   if (error !== ErrorCode.NONE) return respondWithError(error);
+
   const resolvedTopics = topics.map(({ topicId }) => ({
     topic: context.image.topicsById.get(topicId)?.name,
   }));
@@ -35,7 +38,11 @@ export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, con
     sharePartitions,
     context,
   );
+
+  // Release only after the acknowledgements, or the records that this request accepts would be
+  // delivered again.
   if (shareSessionEpoch === FINAL_EPOCH) void sharePartitions.release(groupId, memberId);
+
   return {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,

@@ -34,17 +34,20 @@ import {
 } from './shared/share-member.ts';
 import { FINAL_EPOCH } from '../wire/special-values.ts';
 
+const BATCH_OPTIMIZED_ACQUIRE_MODE = 0;
 const RECORD_LIMIT_ACQUIRE_MODE = 1;
 
 export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
   const respondWithError = (error: ErrorCode) =>
     buildErrorResponse('shareFetch', request, error, context.apiVersion);
+
   const member = validateShareMember(request, context);
   if (typeof member === 'number') return respondWithError(member);
   const { groupId, memberId } = member;
   if (request.isRenewAck && isRequestingRecords(request)) {
     return respondWithError(ErrorCode.INVALID_REQUEST);
   }
+
   const sharePartitions = await context.loadSharePartitions();
   const partitions = toTopicIdPartitions(
     request.topics,
@@ -54,6 +57,7 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
   const hasAcknowledgements = request.topics.some((topic) =>
     topic.partitions.some((partition) => partition.acknowledgementBatches.length > 0),
   );
+
   const openResult = sharePartitions.sessions.open({
     groupId,
     memberId,
@@ -74,21 +78,23 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
     }
     return respondWithError(openResult.error);
   }
+
   const { session, isNew } = openResult;
   const sessionPartitions = [...(session?.partitions.values() ?? [])];
   const unreadableTopicNames = findUnreadableTopics([...sessionPartitions, ...partitions], context);
   const pendingAcknowledgements = hasAcknowledgements
     ? acknowledgeAll(member, request, unreadableTopicNames, sharePartitions, context)
     : NO_ACKNOWLEDGE_RESULTS;
+
   const shouldFetch = !request.isRenewAck && sessionPartitions.length > 0;
-  if (
-    shouldFetch &&
-    request.shareAcquireMode !== 0 &&
-    request.shareAcquireMode !== RECORD_LIMIT_ACQUIRE_MODE
-  ) {
+  const isKnownAcquireMode =
+    request.shareAcquireMode === BATCH_OPTIMIZED_ACQUIRE_MODE ||
+    request.shareAcquireMode === RECORD_LIMIT_ACQUIRE_MODE;
+  if (shouldFetch && !isKnownAcquireMode) {
     await pendingAcknowledgements;
     return respondWithError(ErrorCode.UNKNOWN_SERVER_ERROR);
   }
+
   const pendingFetch = shouldFetch
     ? fetchSharePartitions(
         member,
@@ -101,7 +107,11 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
     : [];
   const fetchResults = await pendingFetch;
   const acknowledgeResults = await pendingAcknowledgements;
+
+  // Release only after the acknowledgements, or the records that this request accepts would be
+  // delivered again.
   if (request.shareSessionEpoch === FINAL_EPOCH) void sharePartitions.release(groupId, memberId);
+
   const includedResults =
     isNew || session === undefined
       ? fetchResults
@@ -154,22 +164,19 @@ async function fetchSharePartitions(
 ): Promise<readonly FetchedShare[]> {
   const errorResults: FetchedShare[] = [];
   const fetchablePartitions = sessionPartitions.filter((topicPartition) => {
-    const { topic, index } = topicPartition;
-    const rejectPartition = (error: ErrorCode): boolean =>
-      errorResults.push({ topicPartition, error, acquiredRecords: [], records: [] }) < 0;
-    if (topic === undefined) return rejectPartition(ErrorCode.UNKNOWN_TOPIC_ID);
-    if (unreadableTopicNames.has(topic)) {
-      return rejectPartition(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    }
-    return context.image.partition(topic, index) === undefined
-      ? rejectPartition(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-      : true;
+    const error = checkFetchablePartition(topicPartition, unreadableTopicNames, context);
+    if (error === ErrorCode.NONE) return true;
+
+    errorResults.push({ topicPartition, error, acquiredRecords: [], records: [] });
+    return false;
   });
+
   const maxBytesBeforeQuota = Math.min(request.maxBytes, context.configs.int('fetch.max.bytes'));
   const maxBytes =
     context.quotaCharge === undefined
       ? maxBytesBeforeQuota
       : Math.min(maxBytesBeforeQuota, Math.trunc(context.quotaCharge.maxFetchBytes));
+
   const fetchResults = await sharePartitions.fetch({
     ...member,
     partitions: fetchablePartitions,
@@ -182,6 +189,19 @@ async function fetchSharePartitions(
     connection: context.connection,
   });
   return [...fetchResults, ...errorResults];
+}
+
+function checkFetchablePartition(
+  { topic, index }: SharePlace,
+  unreadableTopicNames: ReadonlySet<string>,
+  context: RequestContext,
+): ErrorCode {
+  if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
+  if (unreadableTopicNames.has(topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  if (context.image.partition(topic, index) === undefined) {
+    return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  }
+  return ErrorCode.NONE;
 }
 
 /**
@@ -197,6 +217,7 @@ function updateResponseInclusion(
   );
   const shouldInclude =
     records.length > 0 || error !== ErrorCode.NONE || cachedPartition?.isInNextResponse === true;
+
   if (cachedPartition !== undefined) cachedPartition.isInNextResponse = error !== ErrorCode.NONE;
   return shouldInclude;
 }
@@ -211,21 +232,21 @@ function buildShareFetchResponse(
   const acknowledgementsByKey = new Map(
     acknowledgeResults.map((result) => [toPartitionKey(result.topicPartition), result]),
   );
+
   const acknowledgeOnlyKeys = new Set(acknowledgementsByKey.keys());
   for (const { topicPartition } of fetchResults) {
     acknowledgeOnlyKeys.delete(toPartitionKey(topicPartition));
   }
-  const allResults = [
-    ...fetchResults,
-    ...acknowledgeResults
-      .filter(({ topicPartition }) => acknowledgeOnlyKeys.has(toPartitionKey(topicPartition)))
-      .map(({ topicPartition }) => ({
-        topicPartition,
-        error: ErrorCode.NONE,
-        acquiredRecords: [],
-        records: [],
-      })),
-  ];
+  const acknowledgeOnlyResults = acknowledgeResults
+    .filter(({ topicPartition }) => acknowledgeOnlyKeys.has(toPartitionKey(topicPartition)))
+    .map(({ topicPartition }) => ({
+      topicPartition,
+      error: ErrorCode.NONE,
+      acquiredRecords: [],
+      records: [],
+    }));
+  const allResults = [...fetchResults, ...acknowledgeOnlyResults];
+
   const toPartitionData = ({ topicPartition, error, acquiredRecords, records }: FetchedShare) => {
     const acknowledgement = acknowledgementsByKey.get(toPartitionKey(topicPartition));
     return {
@@ -236,6 +257,7 @@ function buildShareFetchResponse(
       acquiredRecords,
     };
   };
+
   const response = {
     errorCode: ErrorCode.NONE,
     acquisitionLockTimeoutMs,
@@ -249,6 +271,7 @@ function chargeFetchQuota(
   { quotaCharge, apiVersion }: RequestContext,
 ): number {
   if (quotaCharge === undefined) return 0;
+
   const writer = new Writer();
   writeShareFetchResponse(writer, { throttleTimeMs: 0, ...response }, apiVersion);
   return quotaCharge.chargeDeliveredBytes(writer.size);

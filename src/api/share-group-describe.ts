@@ -6,7 +6,8 @@ import type { Handler } from './context.ts';
 import { withGroupOperations } from './shared/authorized-operations.ts';
 
 export const shareGroupDescribe: Handler<'shareGroupDescribe'> = async (request, context) => {
-  const groups = await (await context.groups.share()).describe(request.groupIds);
+  const shareGroups = await context.groups.share();
+  const groups = await shareGroups.describe(request.groupIds);
   return {
     throttleTimeMs: 0,
     groups: withGroupOperations(groups, request.includeAuthorizedOperations),

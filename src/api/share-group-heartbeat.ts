@@ -14,11 +14,13 @@ const MAX_MEMBER_ID_LENGTH = 36;
 export const shareGroupHeartbeat: Handler<'shareGroupHeartbeat'> = (request, context) => {
   const respondWithError = (errorCode: ErrorCode) =>
     buildErrorResponse('shareGroupHeartbeat', request, errorCode, context.apiVersion);
+
   if (!isValidShareMemberId(request.memberId)) return respondWithError(ErrorCode.INVALID_REQUEST);
   const problem = findRequestProblem(request);
   if (problem !== undefined) {
     return { ...respondWithError(ErrorCode.INVALID_REQUEST), errorMessage: problem };
   }
+
   return context.groups
     .share()
     .then((groups) => groups.heartbeat(request, toGroupClientInfo(context)));
@@ -38,6 +40,7 @@ function findRequestProblem({
   if (memberId.trim() === '') return "MemberId can't be empty.";
   if (groupId.trim() === '') return "GroupId can't be empty.";
   if (rackId?.trim() === '') return "RackId can't be empty.";
+
   if (memberEpoch === JOIN_GROUP_MEMBER_EPOCH) {
     const hasSubscription = subscribedTopicNames !== null && subscribedTopicNames.length > 0;
     return hasSubscription ? undefined : 'SubscribedTopicNames must be set in first request.';

@@ -10,7 +10,9 @@ import { ALL_GROUP_OPERATIONS } from './shared/authorized-operations.ts';
 const TOPOLOGY_DESCRIPTION_NOT_STORED = 1;
 
 export const streamsGroupDescribe: Handler<'streamsGroupDescribe'> = async (request, context) => {
-  const describedGroups = await (await context.groups.streams()).describe(request.groupIds);
+  const streamsGroups = await context.groups.streams();
+  const describedGroups = await streamsGroups.describe(request.groupIds);
+
   const optionalFields = {
     ...(request.includeAuthorizedOperations ? { authorizedOperations: ALL_GROUP_OPERATIONS } : {}),
     ...(request.includeTopologyDescription

@@ -20,6 +20,7 @@ type HeartbeatResponse = Response<'streamsGroupHeartbeat'>;
 export const streamsGroupHeartbeat: Handler<'streamsGroupHeartbeat'> = (request, context) => {
   const respondWithError = (errorCode: ErrorCode): HeartbeatResponse =>
     buildErrorResponse('streamsGroupHeartbeat', request, errorCode, context.apiVersion);
+
   const problem = findTopologyTopicsProblem(request) ?? findRequestProblem(request);
   return problem === undefined
     ? processHeartbeat(request, context)
@@ -35,6 +36,7 @@ async function processHeartbeat(
     request,
     toGroupClientInfo(context),
   );
+
   return topicsToCreate.length === 0
     ? response
     : startInternalTopicCreation(response, topicsToCreate, groups.topicCreations, context);
@@ -79,6 +81,7 @@ export function findTopologyTopicsProblem(
       `Use of Kafka internal topics ${prohibitedTopics.join(',')} in a Kafka Streams topology is prohibited.`,
     );
   }
+
   const invalidNames = topics.filter((name) => findTopicNameError(name) !== null);
   return invalidNames.length > 0
     ? toInvalidTopologyProblem(`Topic names ${invalidNames.join(',')} are not valid topic names.`)
@@ -87,15 +90,18 @@ export function findTopologyTopicsProblem(
 
 function findRequestProblem(request: HeartbeatRequest): ValidationProblem | undefined {
   const { memberEpoch, topology } = request;
-  if (
-    topology?.subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0) === true
-  ) {
+  const usesRegex = topology?.subtopologies.some(
+    ({ sourceTopicRegex }) => sourceTopicRegex.length > 0,
+  );
+  if (usesRegex === true) {
     return toInvalidRequestProblem('Regular expressions for source topics are not supported yet.');
   }
+
   if (isBlank(request.memberId)) return toInvalidRequestProblem("MemberId can't be empty.");
   if (isBlank(request.groupId)) return toInvalidRequestProblem("GroupId can't be empty.");
   if (isBlank(request.instanceId)) return toInvalidRequestProblem("InstanceId can't be empty.");
   if (isBlank(request.rackId)) return toInvalidRequestProblem("RackId can't be empty.");
+
   if (memberEpoch === JOIN_GROUP_MEMBER_EPOCH) return findJoinProblem(request);
   if (memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH && request.instanceId === null) {
     return toInvalidRequestProblem("InstanceId can't be null.");
@@ -105,10 +111,12 @@ function findRequestProblem(request: HeartbeatRequest): ValidationProblem | unde
       `MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`,
     );
   }
+
   const tasks = [request.activeTasks, request.standbyTasks, request.warmupTasks];
   if (tasks.some((ids) => ids !== null) && tasks.includes(null)) {
     return toInvalidRequestProblem('If one task-type is non-null, all must be non-null.');
   }
+
   return topology === null
     ? undefined
     : toInvalidRequestProblem('Topology can only be provided when (re-)joining.');
@@ -118,16 +126,19 @@ function findJoinProblem(request: HeartbeatRequest): ValidationProblem | undefin
   if (request.rebalanceTimeoutMs === -1) {
     return toInvalidRequestProblem('RebalanceTimeoutMs must be provided in first request.');
   }
+
   const { activeTasks, standbyTasks, warmupTasks, topology } = request;
-  for (const [name, tasks] of Object.entries({
+  const tasksByFieldName = {
     ActiveTasks: activeTasks,
     StandbyTasks: standbyTasks,
     WarmupTasks: warmupTasks,
-  })) {
+  };
+  for (const [name, tasks] of Object.entries(tasksByFieldName)) {
     if (tasks === null || tasks.length > 0) {
       return toInvalidRequestProblem(`${name} must be empty when (re-)joining.`);
     }
   }
+
   if (topology === null) {
     return toInvalidRequestProblem('Topology must be non-null when (re-)joining.');
   }
@@ -136,6 +147,7 @@ function findJoinProblem(request: HeartbeatRequest): ValidationProblem | undefin
   );
   const invalidChangelog = changelogs.find(({ partitions }) => partitions !== 0);
   if (invalidChangelog === undefined) return undefined;
+
   const { name, partitions } = invalidChangelog;
   return toInvalidTopologyProblem(
     `Changelog topic ${name} must have an undefined partition count, but it is set to ${partitions}.`,

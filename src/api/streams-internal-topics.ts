@@ -32,6 +32,7 @@ export function startInternalTopicCreation(
       `Unauthorized to CREATE on topics ${deniedNames.join(', ')}.`,
     );
   }
+
   const nowMs = context.clock.now();
   const startedTopics = creationTracker.begin(topics, nowMs);
   // The next heartbeat returns the failure. After that, the creation is retried.
@@ -41,14 +42,14 @@ export function startInternalTopicCreation(
       createInternalTopics(startedTopics, creationTracker, failureExpiryMs, context),
     );
   }
+
   const failures = [...creationTracker.getRecentFailures(topics, nowMs)].map(
     ([name, message]) => `${name} (${message})`,
   );
   if (failures.length === 0) return response;
-  return appendStatusDetail(
-    response,
-    `Creation failed: ${formatTruncatedList(failures, MAX_LISTED_FAILURES)}.`,
-  );
+
+  const failuresText = formatTruncatedList(failures, MAX_LISTED_FAILURES);
+  return appendStatusDetail(response, `Creation failed: ${failuresText}.`);
 }
 
 function findDeniedTopics(
@@ -56,19 +57,18 @@ function findDeniedTopics(
   { authorizer, requester }: RequestContext,
 ): readonly string[] {
   if (authorizer === undefined || authorizer.allowsAll) return [];
+
   const auditInfo = { apiName: 'StreamsGroupHeartbeat', kind: 'filter' } as const;
   const { CREATE } = AclOperation;
-  if (
-    authorizer.filterAllowed(
-      requester,
-      CREATE,
-      ResourceType.CLUSTER,
-      [CLUSTER_RESOURCE_NAME],
-      auditInfo,
-    ).size > 0
-  ) {
-    return [];
-  }
+  const allowedClusterNames = authorizer.filterAllowed(
+    requester,
+    CREATE,
+    ResourceType.CLUSTER,
+    [CLUSTER_RESOURCE_NAME],
+    auditInfo,
+  );
+  if (allowedClusterNames.size > 0) return [];
+
   const names = topics.map(({ name }) => name);
   const allowedNames = authorizer.filterAllowed(requester, CREATE, ResourceType.TOPIC, names, {
     ...auditInfo,
@@ -104,12 +104,14 @@ async function createInternalTopics(
     validateOnly: false,
   };
   const mayChangePartitions = context.quotaCharge?.createMutationQuota(true).tryConsume;
+
   const finishedNames = new Set<string>();
   try {
     const results = await context.controller.submit('createTopics', request, {
       requester: context.requester,
       mayChangePartitions,
     });
+
     for (const { name = '', errorCode, errorMessage } of results) {
       finishedNames.add(name ?? '');
       if ((errorCode ?? ErrorCode.NONE) === ErrorCode.NONE) {

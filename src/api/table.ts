@@ -210,11 +210,11 @@ export function listAdvertisedApis(
 ): ReturnType<RequestContext['advertisedApis']> {
   return (Object.keys(handlers) as ApiName[])
     .filter((name) => handlers[name] !== null)
-    .map(
-      (name) =>
-        (servedApisByKey?.get(SERVER_APIS[name].key) ?? getServedApi(SERVER_APIS[name].key))
-          ?.advertised,
-    )
+    .map((name) => {
+      const { key } = SERVER_APIS[name];
+      const servedApi = servedApisByKey?.get(key) ?? getServedApi(key);
+      return servedApi?.advertised;
+    })
     .filter((range) => range !== undefined)
     .map(({ key, minVersion, maxVersion }) => ({ apiKey: key, minVersion, maxVersion }))
     .sort((a, b) => a.apiKey - b.apiKey);

@@ -60,10 +60,14 @@ export class RequestAccess<N extends ApiName> {
     resourceName: string,
     checkKind?: AuthorizationLogContext['kind'],
   ): boolean {
-    return (
-      this.splitByPermission(operation, resourceType, [resourceName], (item) => item, checkKind)
-        .denied.length === 0
+    const { denied } = this.splitByPermission(
+      operation,
+      resourceType,
+      [resourceName],
+      (name) => name,
+      checkKind,
     );
+    return denied.length === 0;
   }
 
   isAllowedOnCluster(
@@ -90,6 +94,7 @@ export class RequestAccess<N extends ApiName> {
     checkKind?: AuthorizationLogContext['kind'],
   ): AuthorizationSplit<T> {
     if (items.length === 0) return { allowed: [], denied: [] };
+
     const names = items.map(getResourceName);
     const allowedNames = this.#authorizer.filterAllowed(
       this.context.requester,
@@ -98,6 +103,7 @@ export class RequestAccess<N extends ApiName> {
       names,
       this.#buildAuditInfo(checkKind),
     );
+
     return {
       allowed: items.filter((_item, i) => allowedNames.has(names[i] as string)),
       denied: items.filter((_item, i) => !allowedNames.has(names[i] as string)),
@@ -106,7 +112,7 @@ export class RequestAccess<N extends ApiName> {
 
   /**
    * Topics with unknown ids count as allowed, since the handler returns an error for them.
-   * `usesTopicIds`: topics have ids.
+   * With `usesTopicIds`, the request identifies its topics by id instead of by name.
    */
   splitTopicsByPermission<T extends { readonly name: string; readonly topicId: string }>(
     operation: AclOperation,
@@ -123,6 +129,7 @@ export class RequestAccess<N extends ApiName> {
         checkKind,
       );
     }
+
     const { topicsById } = this.context.image;
     const existingTopics = topics.filter(({ topicId }) => topicsById.has(topicId));
     const { denied } = this.splitByPermission(
@@ -132,6 +139,7 @@ export class RequestAccess<N extends ApiName> {
       ({ topicId }) => topicsById.get(topicId)?.name ?? '',
       checkKind,
     );
+
     return { allowed: topics.filter((topic) => !denied.includes(topic)), denied };
   }
 
@@ -159,13 +167,14 @@ export class RequestAccess<N extends ApiName> {
   ): HandlerResult<N> {
     const transformReply = (reply: Reply<N>): Reply<N> =>
       reply === NO_REPLY ? reply : transformResponse(reply);
+
     const result = this.#handler(request, this.context);
     return result instanceof Promise ? result.then(transformReply) : transformReply(result);
   }
 
   /**
-   * Returns the handler's response to `allowed`. The errors for `denied` are appended to the
-   * response's `listField`.
+   * Returns the handler's response to `allowedRequest`. The errors for `deniedRequest` are appended
+   * to the response's `listField`.
    */
   handleAndAppendErrors(
     listField: keyof Response<N>,
@@ -174,14 +183,12 @@ export class RequestAccess<N extends ApiName> {
     errorCode: ErrorCode,
     message?: string,
   ): HandlerResult<N> {
-    const errorEntries = this.buildErrorResponse(deniedRequest, errorCode, message)[
-      listField
-    ] as readonly unknown[];
+    const errorResponse = this.buildErrorResponse(deniedRequest, errorCode, message);
+    const errorEntries = errorResponse[listField] as readonly unknown[];
+
     return this.handleAndTransform(allowedRequest, (response) => {
-      return {
-        ...response,
-        [listField]: [...((response[listField] ?? []) as readonly unknown[]), ...errorEntries],
-      };
+      const handlerEntries = (response[listField] ?? []) as readonly unknown[];
+      return { ...response, [listField]: [...handlerEntries, ...errorEntries] };
     });
   }
 
@@ -201,9 +208,9 @@ export class RequestAccess<N extends ApiName> {
 
   buildMissingPermissionResponse(operation: AclOperation, request: Request<N>): Response<N> {
     const { type, name } = this.context.requester.principal;
-    const operationName =
-      Object.entries(AclOperation).find(([, operationCode]) => operationCode === operation)?.[0] ??
-      operation;
+    const operationEntry = Object.entries(AclOperation).find(([, code]) => code === operation);
+    const operationName = operationEntry?.[0] ?? operation;
+
     const message = `Request ${this.#apiName} of ${type}:${name} needs ${operationName} permission.`;
     return this.buildErrorResponse(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, message);
   }

@@ -59,12 +59,14 @@ export const guardDescribeConfigs: AuthorizationGuard<'describeConfigs'> = (requ
   if (request.resources.some(({ resourceType }) => !knownResourceTypes.includes(resourceType))) {
     return access.handle(request);
   }
+
   const errorsByResource = collectAuthorizationErrors(
     request.resources,
     AclOperation.DESCRIBE_CONFIGS,
     (...args) => access.isAllowed(...args),
   );
   const resources = request.resources.filter((resource) => !errorsByResource.has(resource));
+
   const deniedResults = [...errorsByResource].map(([{ resourceType, resourceName }, errorCode]) => {
     return {
       errorCode,
@@ -74,6 +76,7 @@ export const guardDescribeConfigs: AuthorizationGuard<'describeConfigs'> = (requ
       configs: [],
     };
   });
+
   return access.handleAndTransform({ ...request, resources }, (response) => ({
     ...response,
     results: [...response.results, ...deniedResults],
@@ -102,9 +105,8 @@ interface ConfigChange {
 function hasInvalidChange(configs: readonly ConfigChange[]): boolean {
   const isValueMissing = ({ value, configOperation }: ConfigChange): boolean =>
     value === null && configOperation !== ConfigOperation.DELETE;
-  return (
-    new Set(configs.map(({ name }) => name)).size < configs.length || configs.some(isValueMissing)
-  );
+  const hasRepeatedName = new Set(configs.map(({ name }) => name)).size < configs.length;
+  return hasRepeatedName || configs.some(isValueMissing);
 }
 
 export function guardAlterConfigs<N extends 'alterConfigs' | 'incrementalAlterConfigs'>(
@@ -116,6 +118,7 @@ export function guardAlterConfigs<N extends 'alterConfigs' | 'incrementalAlterCo
   const toResourceKey = ({ resourceType, resourceName }: ConfigResource): string =>
     `${resourceType}/${resourceName}`;
   const keys = request.resources.map(toResourceKey);
+
   // The handler refuses resources that are repeated in the request.
   const unrepeatedResources = request.resources.filter(
     (resource) =>
@@ -125,18 +128,21 @@ export function guardAlterConfigs<N extends 'alterConfigs' | 'incrementalAlterCo
     ({ configs, resourceType }) =>
       !hasInvalidChange(configs) && !(isLegacy && resourceType === BROKER_LOGGER),
   );
+
   const errorsByResource = collectAuthorizationErrors<ConfigResource>(
     validResources,
     AclOperation.ALTER_CONFIGS,
     (...args) => access.isAllowed(...args),
   );
   if (errorsByResource.size === 0) return access.handle(request);
+
   const resources = request.resources.filter((resource) => !errorsByResource.has(resource));
   return access.handleAndTransform({ ...request, resources }, (response) => {
     const handlerResults = response.responses.values();
     const responses = request.resources.flatMap((resource) => {
       const errorCode = errorsByResource.get(resource);
       if (errorCode === undefined) return handlerResults.next().value ?? [];
+
       const { resourceType, resourceName } = resource;
       return {
         errorCode,
@@ -147,6 +153,7 @@ export function guardAlterConfigs<N extends 'alterConfigs' | 'incrementalAlterCo
         resourceName,
       };
     });
+
     return { ...response, responses };
   });
 }

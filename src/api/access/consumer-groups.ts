@@ -13,6 +13,7 @@ export const guardConsumerGroupHeartbeat: AuthorizationGuard<'consumerGroupHeart
   if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId)) {
     return access.buildErrorResponse(request, ErrorCode.GROUP_AUTHORIZATION_FAILED);
   }
+
   const { denied } = access.splitByPermission(
     AclOperation.DESCRIBE,
     TOPIC,
@@ -69,19 +70,23 @@ export function createGroupDescribeGuard<N extends GroupDescribeApiName>(
       { ...request, groupIds: denied },
       ErrorCode.GROUP_AUTHORIZATION_FAILED,
     );
+
     return access.handleAndTransform({ ...request, groupIds: allowed }, (response) => {
       const groups: readonly DescribedGroup<N>[] = response.groups;
       const topicNames = [...new Set(groups.flatMap(listTopics))];
       const deniedTopics = new Set(
         access.splitByPermission(AclOperation.DESCRIBE, TOPIC, topicNames, (name) => name).denied,
       );
+
       const visibleGroups = groups.map((group) => {
         const { groupId, authorizedOperations = AUTHORIZED_OPERATIONS_OMITTED } = group;
         if (listTopics(group).some((name) => deniedTopics.has(name))) return redactGroup(groupId);
+
         return authorizedOperations === AUTHORIZED_OPERATIONS_OMITTED
           ? group
           : { ...group, authorizedOperations: access.getAuthorizedOperations(GROUP, groupId) };
       });
+
       return { ...response, groups: [...deniedGroups, ...visibleGroups] };
     });
   };

@@ -17,10 +17,14 @@ export function findUnreadableFetchTopics(
   if (!isFollower || authorizer === undefined || authorizer.allowsAll) {
     return findUnreadableTopics(partitions, context);
   }
-  const isBroker =
-    authorizer.filterAllowed(requester, AclOperation.CLUSTER_ACTION, ResourceType.CLUSTER, [
-      CLUSTER_RESOURCE_NAME,
-    ]).size > 0;
+
+  const allowedNames = authorizer.filterAllowed(
+    requester,
+    AclOperation.CLUSTER_ACTION,
+    ResourceType.CLUSTER,
+    [CLUSTER_RESOURCE_NAME],
+  );
+  const isBroker = allowedNames.size > 0;
   return isBroker ? NO_UNREADABLE_TOPICS : new Set(partitions.map(({ topic }) => topic));
 }
 
@@ -29,10 +33,12 @@ export function findUnreadableTopics(
   { authorizer, requester }: RequestContext,
 ): ReadonlySet<string> {
   if (authorizer === undefined || authorizer.allowsAll) return NO_UNREADABLE_TOPICS;
+
   const topics = new Set<string>();
   for (const { topic } of partitions) {
     if (topic !== undefined) topics.add(topic);
   }
+
   const names = [...topics];
   const allowedNames = authorizer.filterAllowed(
     requester,

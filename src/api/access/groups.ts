@@ -49,22 +49,25 @@ export const guardDescribeGroups: AuthorizationGuard<'describeGroups'> = (reques
     request.groups,
     (name) => name,
   );
-  return access.handleAndTransform({ ...request, groups: allowed }, (response) => ({
-    ...response,
-    groups: [
-      ...access.buildErrorResponse({ ...request, groups: denied }, GROUP_AUTHORIZATION_FAILED)
-        .groups,
-      ...response.groups.map((group) => {
-        const { groupId, authorizedOperations = AUTHORIZED_OPERATIONS_OMITTED } = group;
-        if (authorizedOperations === AUTHORIZED_OPERATIONS_OMITTED) return group;
-        return { ...group, authorizedOperations: access.getAuthorizedOperations(GROUP, groupId) };
-      }),
-    ],
-  }));
+
+  return access.handleAndTransform({ ...request, groups: allowed }, (response) => {
+    const errorResponse = access.buildErrorResponse(
+      { ...request, groups: denied },
+      GROUP_AUTHORIZATION_FAILED,
+    );
+    const describedGroups = response.groups.map((group) => {
+      const { groupId, authorizedOperations = AUTHORIZED_OPERATIONS_OMITTED } = group;
+      if (authorizedOperations === AUTHORIZED_OPERATIONS_OMITTED) return group;
+      return { ...group, authorizedOperations: access.getAuthorizedOperations(GROUP, groupId) };
+    });
+
+    return { ...response, groups: [...errorResponse.groups, ...describedGroups] };
+  });
 };
 
 export const guardListGroups: AuthorizationGuard<'listGroups'> = (request, access) => {
   if (access.isAllowedOnCluster(AclOperation.DESCRIBE, 'filter')) return access.handle(request);
+
   return access.handleAndTransform(request, (response) => ({
     ...response,
     groups: access.splitByPermission(
@@ -85,6 +88,7 @@ export const guardDeleteGroups: AuthorizationGuard<'deleteGroups'> = (request, a
     names,
     (name) => name,
   );
+
   return access.handleAndAppendErrors(
     'results',
     { groupsNames: allowed },
@@ -97,17 +101,20 @@ export const guardOffsetDelete: AuthorizationGuard<'offsetDelete'> = (request, a
   if (!access.isAllowed(AclOperation.DELETE, GROUP, request.groupId)) {
     return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
   }
+
   const { allowed, denied } = access.splitByPermission(
     AclOperation.READ,
     TOPIC,
     request.topics,
     ({ name }) => name,
   );
+
   const errorCode = TOPIC_AUTHORIZATION_FAILED;
   const deniedResults = denied.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
   }));
+
   return access.handleAndTransform({ ...request, topics: allowed }, (response) =>
     response.errorCode === ErrorCode.NONE
       ? { ...response, topics: [...deniedResults, ...response.topics] }
@@ -123,12 +130,14 @@ type OffsetFetchResponseGroups = Response<'offsetFetch'>['groups'] & {};
 export const guardOffsetFetch: AuthorizationGuard<'offsetFetch'> = (request, access) => {
   const { apiVersion } = access.context;
   if (apiVersion < SEVERAL_GROUPS_FROM_VERSION) return guardSingleGroupOffsetFetch(request, access);
+
   const { denied } = access.splitByPermission(
     AclOperation.DESCRIBE,
     GROUP,
     request.groups,
     ({ groupId }) => groupId,
   );
+
   const deniedTopicsByGroup = new Map<
     Request<'offsetFetch'>['groups'][number],
     OffsetFetchResponseGroups[number]['topics'] & {}
@@ -136,6 +145,7 @@ export const guardOffsetFetch: AuthorizationGuard<'offsetFetch'> = (request, acc
   const groups = request.groups.flatMap((group) => {
     if (denied.includes(group)) return [];
     if (group.topics === null) return [group];
+
     const topicSplit = access.splitTopicsByPermission(
       AclOperation.DESCRIBE,
       group.topics,
@@ -144,19 +154,18 @@ export const guardOffsetFetch: AuthorizationGuard<'offsetFetch'> = (request, acc
     deniedTopicsByGroup.set(group, topicSplit.denied.map(buildDeniedTopicOffsets));
     return [{ ...group, topics: topicSplit.allowed }];
   });
+
   return access.handleAndTransform({ ...request, groups }, (response) => {
     const handlerResults = (response.groups ?? []).values();
     const groupResults = request.groups.flatMap((group) => {
       if (denied.includes(group)) {
         return { groupId: group.groupId, topics: [], errorCode: GROUP_AUTHORIZATION_FAILED };
       }
+
       const groupResult = handlerResults.next().value;
-      if (
-        groupResult === undefined ||
-        (groupResult.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE
-      ) {
-        return groupResult ?? [];
-      }
+      if (groupResult === undefined) return [];
+      if ((groupResult.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return groupResult;
+
       const topics = groupResult.topics ?? [];
       const visibleTopics =
         group.topics === null
@@ -164,6 +173,7 @@ export const guardOffsetFetch: AuthorizationGuard<'offsetFetch'> = (request, acc
           : [...topics, ...(deniedTopicsByGroup.get(group) ?? [])];
       return { ...groupResult, topics: visibleTopics };
     });
+
     return { ...response, groups: groupResults };
   });
 };
@@ -175,6 +185,7 @@ function guardSingleGroupOffsetFetch(
   if (!access.isAllowed(AclOperation.DESCRIBE, GROUP, request.groupId)) {
     return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
   }
+
   const { allowed, denied } = access.splitByPermission(
     AclOperation.DESCRIBE,
     TOPIC,
@@ -182,20 +193,22 @@ function guardSingleGroupOffsetFetch(
     ({ name }) => name,
   );
   const topics = request.topics === null ? null : allowed;
+
   return access.handleAndTransform({ ...request, topics }, (response) => {
     if ((response.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return response;
+
     const fetchedTopics = response.topics ?? [];
     if (topics === null) {
-      return {
-        ...response,
-        topics: access.splitByPermission(
-          AclOperation.DESCRIBE,
-          TOPIC,
-          fetchedTopics,
-          ({ name = '' }) => name,
-        ).allowed,
-      };
+      // The client named no topics, so an error for a denied topic would reveal its name.
+      const topicSplit = access.splitByPermission(
+        AclOperation.DESCRIBE,
+        TOPIC,
+        fetchedTopics,
+        ({ name = '' }) => name,
+      );
+      return { ...response, topics: topicSplit.allowed };
     }
+
     const deniedResults = denied.map(({ name, partitionIndexes }) => ({
       name,
       partitions: partitionIndexes.map(buildDeniedPartitionOffset),
@@ -214,9 +227,13 @@ function filterDescribableTopics(
     topicId: topic.topicId ?? '',
   }));
   const usesTopicIds = access.context.apiVersion >= FETCH_BY_ID_FROM_VERSION;
-  return access
-    .splitTopicsByPermission(AclOperation.DESCRIBE, namedTopics, usesTopicIds)
-    .allowed.map(({ topic }) => topic);
+
+  const { allowed } = access.splitTopicsByPermission(
+    AclOperation.DESCRIBE,
+    namedTopics,
+    usesTopicIds,
+  );
+  return allowed.map(({ topic }) => topic);
 }
 
 function buildDeniedTopicOffsets({
@@ -247,17 +264,20 @@ export const guardFindCoordinator: AuthorizationGuard<'findCoordinator'> = (requ
       ? access.handle(request)
       : access.buildMissingPermissionResponse(AclOperation.CLUSTER_ACTION, request);
   }
+
   const { resourceType, errorCode } = aclResource;
   if (apiVersion < BATCHED_FROM_VERSION) {
     const isAllowed = access.isAllowed(AclOperation.DESCRIBE, resourceType, request.key);
     return isAllowed ? access.handle(request) : access.buildErrorResponse(request, errorCode);
   }
+
   const { allowed, denied } = access.splitByPermission(
     AclOperation.DESCRIBE,
     resourceType,
     request.coordinatorKeys,
     (key) => key,
   );
+
   return access.handleAndTransform({ ...request, coordinatorKeys: allowed }, (response) => {
     const handlerResults = (response.coordinators ?? []).values();
     const coordinators = request.coordinatorKeys.flatMap((key) =>

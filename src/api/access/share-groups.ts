@@ -24,6 +24,7 @@ export const guardShareGroupHeartbeat: AuthorizationGuard<'shareGroupHeartbeat'>
     return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
   }
   if (!isValidShareMemberId(request.memberId)) return access.handle(request);
+
   const { denied } = access.splitByPermission(
     AclOperation.DESCRIBE,
     TOPIC,
@@ -42,6 +43,7 @@ export function guardShareMemberRequest<N extends 'shareFetch' | 'shareAcknowled
 ): HandlerResult<N> {
   const { groupId } = request;
   if (groupId === null) return access.handle(request);
+
   return access.isAllowed(AclOperation.READ, GROUP, groupId)
     ? access.handle(request)
     : access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
@@ -67,6 +69,7 @@ export const guardDescribeShareGroupOffsets: AuthorizationGuard<'describeShareGr
     request.groups,
     ({ groupId }) => groupId,
   );
+
   const deniedTopicsByGroupId = new Map<
     string,
     readonly { readonly topicName: string; readonly partitions: readonly number[] }[]
@@ -74,6 +77,7 @@ export const guardDescribeShareGroupOffsets: AuthorizationGuard<'describeShareGr
   const groups = request.groups.flatMap((group) => {
     if (denied.includes(group)) return [];
     if (group.topics === null) return [group];
+
     const topicSplit = access.splitByPermission(
       AclOperation.DESCRIBE,
       TOPIC,
@@ -83,6 +87,7 @@ export const guardDescribeShareGroupOffsets: AuthorizationGuard<'describeShareGr
     deniedTopicsByGroupId.set(group.groupId, topicSplit.denied);
     return [{ ...group, topics: topicSplit.allowed }];
   });
+
   return access.handleAndTransform({ ...request, groups }, (response) => {
     const handlerResults = response.groups.values();
     const groupResults = request.groups.flatMap((group) => {
@@ -90,29 +95,26 @@ export const guardDescribeShareGroupOffsets: AuthorizationGuard<'describeShareGr
       if (denied.includes(group)) {
         return { groupId, topics: [], errorCode: GROUP_AUTHORIZATION_FAILED, errorMessage: null };
       }
+
       const groupResult = handlerResults.next().value;
-      if (groupResult === undefined || groupResult.errorCode !== ErrorCode.NONE) {
-        return groupResult ?? [];
-      }
+      if (groupResult === undefined) return [];
+      if (groupResult.errorCode !== ErrorCode.NONE) return groupResult;
+
       if (group.topics === null) {
-        return {
-          ...groupResult,
-          topics: access.splitByPermission(
-            AclOperation.DESCRIBE,
-            TOPIC,
-            groupResult.topics,
-            ({ topicName }) => topicName,
-          ).allowed,
-        };
+        // The client named no topics, so an error for a denied topic would reveal its name.
+        const { allowed } = access.splitByPermission(
+          AclOperation.DESCRIBE,
+          TOPIC,
+          groupResult.topics,
+          ({ topicName }) => topicName,
+        );
+        return { ...groupResult, topics: allowed };
       }
-      return {
-        ...groupResult,
-        topics: [
-          ...groupResult.topics,
-          ...(deniedTopicsByGroupId.get(groupId) ?? []).map(buildDeniedTopicOffsets),
-        ],
-      };
+
+      const deniedResults = (deniedTopicsByGroupId.get(groupId) ?? []).map(buildDeniedTopicOffsets);
+      return { ...groupResult, topics: [...groupResult.topics, ...deniedResults] };
     });
+
     return { ...response, groups: groupResults };
   });
 };
@@ -146,12 +148,14 @@ export const guardAlterShareGroupOffsets: AuthorizationGuard<'alterShareGroupOff
   if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId)) {
     return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
   }
+
   const { allowed, denied } = access.splitByPermission(
     AclOperation.READ,
     TOPIC,
     request.topics,
     ({ topicName }) => topicName,
   );
+
   const errorCode = TOPIC_AUTHORIZATION_FAILED;
   const deniedTopicsWithPartitions = denied.filter(({ partitions }) => partitions.length > 0);
   const deniedResults = deniedTopicsWithPartitions.map(({ topicName, partitions }) => ({
@@ -163,6 +167,7 @@ export const guardAlterShareGroupOffsets: AuthorizationGuard<'alterShareGroupOff
       errorMessage: getDefaultErrorMessage(errorCode),
     })),
   }));
+
   return access.handleAndTransform({ ...request, topics: allowed }, (response) =>
     response.errorCode === ErrorCode.NONE
       ? { ...response, responses: [...deniedResults, ...response.responses] }
@@ -177,12 +182,14 @@ export const guardDeleteShareGroupOffsets: AuthorizationGuard<'deleteShareGroupO
   if (!access.isAllowed(AclOperation.DELETE, GROUP, request.groupId)) {
     return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
   }
+
   const { allowed, denied } = access.splitByPermission(
     AclOperation.READ,
     TOPIC,
     request.topics,
     ({ topicName }) => topicName,
   );
+
   const errorCode = TOPIC_AUTHORIZATION_FAILED;
   const deniedResults = denied.map(({ topicName }) => {
     return {
@@ -192,6 +199,7 @@ export const guardDeleteShareGroupOffsets: AuthorizationGuard<'deleteShareGroupO
       errorMessage: getDefaultErrorMessage(errorCode),
     };
   });
+
   return access.handleAndTransform({ ...request, topics: allowed }, (response) =>
     response.errorCode === ErrorCode.NONE
       ? { ...response, responses: [...deniedResults, ...response.responses] }

@@ -15,6 +15,7 @@ export const guardStreamsGroupHeartbeat: AuthorizationGuard<'streamsGroupHeartbe
     return access.buildErrorResponse(request, ErrorCode.GROUP_AUTHORIZATION_FAILED);
   }
   if (findTopologyTopicsProblem(request) !== undefined) return access.handle(request);
+
   const { denied } = access.splitByPermission(
     AclOperation.DESCRIBE,
     TOPIC,

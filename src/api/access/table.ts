@@ -240,6 +240,7 @@ export function repeatAuthorizationChecks<N extends ApiName>(
       }),
     allowsAny: (...args) => authorizer.allowsAny(...args),
   };
+
   void GUARDS[name](
     request,
     new RequestAccess(name, () => NO_REPLY, context, nonLoggingAuthorizer),
@@ -255,12 +256,10 @@ export function wrapHandlersInGuards(
     readonly [N in ApiName]: AuthorizationGuard<ApiName>;
   };
   const names = Object.keys(handlers) as ApiName[];
-  return Object.fromEntries(
-    names.map((name) => [
-      name,
-      handlers[name] === null
-        ? null
-        : withGuard(name, handlers[name] as Handler<ApiName>, guards[name]),
-    ]),
-  ) as unknown as HandlerTable;
+
+  const guardedEntries = names.map((name) => {
+    const handler = handlers[name] as Handler<ApiName> | null;
+    return [name, handler === null ? null : withGuard(name, handler, guards[name])];
+  });
+  return Object.fromEntries(guardedEntries) as unknown as HandlerTable;
 }

@@ -30,6 +30,7 @@ export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, a
   const deniedTopics = access.isAllowedOnCluster(AclOperation.CREATE, 'filter')
     ? []
     : access.splitByPermission(AclOperation.CREATE, TOPIC, unrepeatedTopics, getTopicName).denied;
+
   const describeConfigsSplit = access.splitByPermission(
     AclOperation.DESCRIBE_CONFIGS,
     TOPIC,
@@ -38,6 +39,7 @@ export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, a
     'filter',
   );
   const topicsWithHiddenConfigs = new Set(describeConfigsSplit.denied.map(getTopicName));
+
   const topics = request.topics.filter((topic) => !deniedTopics.includes(topic));
   return access.handleAndTransform({ ...request, topics }, (response) => {
     const failure = response.topics.find(isRequestLevelError);
@@ -48,21 +50,18 @@ export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, a
         failure.errorMessage,
       );
     }
-    return {
-      ...response,
-      topics: [
-        ...response.topics.map((topic) =>
-          topic.errorCode === ErrorCode.NONE && topicsWithHiddenConfigs.has(topic.name)
-            ? withoutConfigs(topic)
-            : topic,
-        ),
-        ...access.buildErrorResponse(
-          { ...request, topics: deniedTopics },
-          TOPIC_AUTHORIZATION_FAILED,
-          'Authorization failed.',
-        ).topics,
-      ],
-    };
+
+    const visibleResults = response.topics.map((topic) =>
+      topic.errorCode === ErrorCode.NONE && topicsWithHiddenConfigs.has(topic.name)
+        ? withoutConfigs(topic)
+        : topic,
+    );
+    const errorResponse = access.buildErrorResponse(
+      { ...request, topics: deniedTopics },
+      TOPIC_AUTHORIZATION_FAILED,
+      'Authorization failed.',
+    );
+    return { ...response, topics: [...visibleResults, ...errorResponse.topics] };
   });
 };
 
@@ -96,6 +95,7 @@ export const guardCreatePartitions: AuthorizationGuard<'createPartitions'> = (re
     getTopicName,
   );
   const topics = request.topics.filter((topic) => !denied.includes(topic));
+
   return access.handleAndTransform({ ...request, topics }, (response) => {
     const failure = response.results.find(isRequestLevelError);
     if (failure !== undefined) {
@@ -105,6 +105,7 @@ export const guardCreatePartitions: AuthorizationGuard<'createPartitions'> = (re
         failure.errorMessage,
       );
     }
+
     const deniedResults = access.buildErrorResponse(
       { ...request, topics: denied },
       TOPIC_AUTHORIZATION_FAILED,
@@ -119,12 +120,9 @@ export const guardCreatePartitions: AuthorizationGuard<'createPartitions'> = (re
  */
 export const guardDeleteTopics: AuthorizationGuard<'deleteTopics'> = (request, access) => {
   const { image, settings, olderRelease } = access.context;
-  if (
-    !settings.boolean('delete.topic.enable') ||
-    access.isAllowedOnCluster(AclOperation.DELETE, 'filter')
-  ) {
-    return access.handle(request);
-  }
+  if (!settings.boolean('delete.topic.enable')) return access.handle(request);
+  if (access.isAllowedOnCluster(AclOperation.DELETE, 'filter')) return access.handle(request);
+
   const requestedNames = [
     ...request.topicNames,
     ...request.topics.flatMap(({ name, topicId }) => (topicId === ZERO_UUID ? (name ?? []) : [])),
@@ -133,12 +131,14 @@ export const guardDeleteTopics: AuthorizationGuard<'deleteTopics'> = (request, a
     name === null ? (image.topicsById.get(topicId)?.name ?? []) : [],
   );
   const names = [...new Set([...requestedNames, ...namesOfRequestedIds])];
+
   const undescribableNames = new Set(
     access.splitByPermission(AclOperation.DESCRIBE, TOPIC, names, (name) => name).denied,
   );
   const undeletableNames = new Set(
     access.splitByPermission(AclOperation.DELETE, TOPIC, names, (name) => name).denied,
   );
+
   const deniedResults: Response<'deleteTopics'>['responses'][number][] = [];
   const addErrorResult = (
     name: string | null,
@@ -152,12 +152,14 @@ export const guardDeleteTopics: AuthorizationGuard<'deleteTopics'> = (request, a
       errorMessage: getDefaultErrorMessage(errorCode),
     });
   };
+
   const isNameRepeated = (name: string): boolean =>
     requestedNames.indexOf(name) !== requestedNames.lastIndexOf(name);
+
   const authorizeTopicName = (name: string): boolean => {
-    if (isNameRepeated(name) || !(undescribableNames.has(name) || undeletableNames.has(name))) {
-      return true;
-    }
+    if (isNameRepeated(name)) return true;
+    if (!undescribableNames.has(name) && !undeletableNames.has(name)) return true;
+
     // The controller must not get the name of a missing topic either: it may already have decided
     // to create it. Brokers with ZooKeeper check DELETE before they look for the topic.
     const isMissing =
@@ -171,20 +173,19 @@ export const guardDeleteTopics: AuthorizationGuard<'deleteTopics'> = (request, a
     );
     return false;
   };
+
   const topicNames = request.topicNames.filter(authorizeTopicName);
   const topics = request.topics.filter(({ name, topicId }) => {
     if (name !== null) return topicId !== ZERO_UUID || authorizeTopicName(name);
+
     const resolvedName = image.topicsById.get(topicId)?.name;
-    if (
-      resolvedName === undefined ||
-      !undeletableNames.has(resolvedName) ||
-      isTopicIdRepeated(topicId, request)
-    ) {
-      return true;
-    }
+    if (resolvedName === undefined || !undeletableNames.has(resolvedName)) return true;
+    if (isTopicIdRepeated(topicId, request)) return true;
+
     addErrorResult(undescribableNames.has(resolvedName) ? null : resolvedName, topicId);
     return false;
   });
+
   return access.handleAndTransform({ ...request, topicNames, topics }, (response) => ({
     ...response,
     responses: [...response.responses, ...deniedResults],

@@ -13,7 +13,7 @@ import { NO_REPLY, type Reply } from '../context.ts';
 import { getDefaultErrorMessage } from '../shared/error-text.ts';
 import { mergeDuplicateTopics } from '../shared/merged-topics.ts';
 import { readTransactionalBatch } from '../shared/transactional-produce.ts';
-import type { RequestAccess, AuthorizationGuard, Request } from './access.ts';
+import type { RequestAccess, AuthorizationGuard, Request, Response } from './access.ts';
 import { getTopicName } from './topic-changes.ts';
 
 const { TOPIC_AUTHORIZATION_FAILED } = ErrorCode;
@@ -22,13 +22,15 @@ const { TOPIC, TRANSACTIONAL_ID } = ResourceType;
 export const guardProduce: AuthorizationGuard<'produce'> = (request, access) => {
   const { transactionalId, topicData } = request;
   const batchKind = detectInvalidOrTransactionalBatch(topicData, access.context.apiVersion);
-  if (batchKind === 'wrong') return access.handle(request);
+  if (batchKind === 'invalid') return access.handle(request);
+
   const canWriteTransactionalId = (): boolean =>
     transactionalId !== null &&
     access.isAllowed(AclOperation.WRITE, TRANSACTIONAL_ID, transactionalId);
   if (batchKind === 'transactional' && !canWriteTransactionalId()) {
     return access.buildErrorResponse(request, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
   }
+
   const topicSplit = access.splitTopicsByPermission(
     AclOperation.WRITE,
     topicData,
@@ -39,6 +41,7 @@ export const guardProduce: AuthorizationGuard<'produce'> = (request, access) => 
     ...mergeDuplicateTopics(topicSplit.denied, 'partitionData', ({ index }) => index),
   ];
   if (deniedTopics.length === 0) return access.handle({ ...request, topicData: allowed });
+
   // With acks=0, a refusal closes the connection, but only after the allowed batches are appended.
   const appendDeniedResults = (reply: Reply<'produce'>): Reply<'produce'> => {
     const { responses } = access.buildErrorResponse(
@@ -47,6 +50,7 @@ export const guardProduce: AuthorizationGuard<'produce'> = (request, access) => 
     );
     return reply === NO_REPLY ? reply : { ...reply, responses: [...reply.responses, ...responses] };
   };
+
   const result = access.handle({ ...request, topicData: allowed });
   return result instanceof Promise ? result.then(appendDeniedResults) : appendDeniedResults(result);
 };
@@ -60,19 +64,17 @@ const PRODUCE_BY_ID_FROM_VERSION = 13;
 function detectInvalidOrTransactionalBatch(
   topics: Request<'produce'>['topicData'],
   apiVersion: number,
-): 'wrong' | 'transactional' | undefined {
+): 'invalid' | 'transactional' | undefined {
   for (const { partitionData } of topics) {
     for (const { records } of partitionData) {
       const rejection = checkProducedRecords(records, apiVersion);
-      if (
-        rejection?.failsWholeRequest === true &&
-        rejection.error !== ErrorCode.UNKNOWN_SERVER_ERROR
-      ) {
-        return 'wrong';
-      }
+      const isInvalid =
+        rejection?.failsWholeRequest === true && rejection.error !== ErrorCode.UNKNOWN_SERVER_ERROR;
+      if (isInvalid) return 'invalid';
       if (readTransactionalBatch(records) !== undefined) return 'transactional';
     }
   }
+
   return undefined;
 }
 
@@ -83,6 +85,7 @@ export const guardListOffsets: AuthorizationGuard<'listOffsets'> = (request, acc
     request.topics,
     getTopicName,
   );
+
   return access.handleAndAppendErrors(
     'topics',
     { ...request, topics: allowed },
@@ -101,6 +104,7 @@ export const guardDeleteRecords: AuthorizationGuard<'deleteRecords'> = (request,
   const mergedDeniedTopics = [
     ...mergeDuplicateTopics(denied, 'partitions', ({ partitionIndex }) => partitionIndex),
   ];
+
   return access.handleAndAppendErrors(
     'topics',
     { ...request, topics: allowed },
@@ -117,12 +121,14 @@ export const guardOffsetForLeaderEpoch: AuthorizationGuard<'offsetForLeaderEpoch
   if (access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION, 'filter')) {
     return access.handle(request);
   }
+
   const { allowed, denied } = access.splitByPermission(
     AclOperation.DESCRIBE,
     TOPIC,
     request.topics,
     ({ topic }) => topic,
   );
+
   return access.handleAndAppendErrors(
     'topics',
     { ...request, topics: allowed },
@@ -140,6 +146,7 @@ export const guardDescribeProducers: AuthorizationGuard<'describeProducers'> = (
     access.splitByPermission(AclOperation.READ, TOPIC, validTopics, getTopicName).denied,
   );
   const allowedTopics = request.topics.filter((topic) => !deniedTopics.has(topic));
+
   return access.handleAndTransform({ ...request, topics: allowedTopics }, (response) => {
     const handlerResults = response.topics.values();
     const errorFields = {
@@ -147,6 +154,7 @@ export const guardDescribeProducers: AuthorizationGuard<'describeProducers'> = (
       errorMessage: getDefaultErrorMessage(TOPIC_AUTHORIZATION_FAILED),
       activeProducers: [],
     };
+
     const topics = request.topics.flatMap((topic) => {
       if (!deniedTopics.has(topic)) return handlerResults.next().value ?? [];
       return {
@@ -167,22 +175,25 @@ export const guardMetadata: AuthorizationGuard<'metadata'> = (request, access) =
   if (request.topics === null || (apiVersion === 0 && requestedTopics.length === 0)) {
     return guardAllTopicsMetadata(request, access);
   }
+
   const usesTopicIds = requestedTopics.some(({ topicId }) => topicId !== ZERO_UUID);
+  // Before version 12, topics must be requested by name. The handler refuses anything else.
   if (apiVersion < 12 && (usesTopicIds || requestedTopics.some(({ name }) => name === null))) {
     return access.handle(request);
   }
+
   const topicsToLookUp = usesTopicIds
     ? requestedTopics.filter(({ topicId }) => topicId !== ZERO_UUID)
     : requestedTopics;
-  const topics = [
-    ...new Map(
-      topicsToLookUp.map((topic) => [
-        usesTopicIds ? topic.topicId : topic.name,
-        { ...topic, name: usesTopicIds ? '' : (topic.name ?? '') },
-      ]),
-    ).values(),
-  ];
+  const topicsByIdOrName = new Map(
+    topicsToLookUp.map((topic) => {
+      if (usesTopicIds) return [topic.topicId, { ...topic, name: '' }];
+      return [topic.name, { ...topic, name: topic.name ?? '' }];
+    }),
+  );
+  const topics = [...topicsByIdOrName.values()];
   const describeSplit = access.splitTopicsByPermission(AclOperation.DESCRIBE, topics, usesTopicIds);
+
   const missingTopics = usesTopicIds
     ? []
     : describeSplit.allowed.filter(({ name }) => !image.topicsByName.has(name));
@@ -194,8 +205,10 @@ export const guardMetadata: AuthorizationGuard<'metadata'> = (request, access) =
     shouldAutoCreate && !access.isAllowedOnCluster(AclOperation.CREATE, 'filter')
       ? access.splitByPermission(AclOperation.CREATE, TOPIC, missingTopics, getTopicName).denied
       : [];
+
   const excludedTopics = new Set(uncreatableTopics);
   const allowedTopics = describeSplit.allowed.filter((topic) => !excludedTopics.has(topic));
+
   const errorFields = { errorCode: TOPIC_AUTHORIZATION_FAILED, partitions: [] };
   const deniedResults = [
     ...uncreatableTopics.map(({ name }) => ({
@@ -210,31 +223,22 @@ export const guardMetadata: AuthorizationGuard<'metadata'> = (request, access) =
       isInternal: false,
     })),
   ];
-  return access.handleAndTransform(
-    {
-      ...request,
-      topics: allowedTopics.map((topic) => (usesTopicIds ? { ...topic, name: null } : topic)),
-    },
-    (response) => {
-      // In version 0, a request without topics means all topics.
-      const visibleTopics = allowedTopics.length === 0 ? [] : response.topics;
-      return withAuthorizedOperations(
-        { ...response, topics: visibleTopics },
-        access,
-        deniedResults,
-      );
-    },
-  );
+
+  const allowedRequest = {
+    ...request,
+    topics: allowedTopics.map((topic) => (usesTopicIds ? { ...topic, name: null } : topic)),
+  };
+  return access.handleAndTransform(allowedRequest, (response) => {
+    // In version 0, a request without topics means all topics. If every topic was denied, the
+    // handler has therefore listed topics that nobody checked.
+    const visibleTopics = allowedTopics.length === 0 ? [] : response.topics;
+    return withAuthorizedOperations({ ...response, topics: visibleTopics }, access, deniedResults);
+  });
 };
 
-type MetadataResponse = Parameters<
-  Parameters<RequestAccess<'metadata'>['handleAndTransform']>[1]
->[0];
+type MetadataResponse = Response<'metadata'>;
 
-function guardAllTopicsMetadata(
-  request: Parameters<AuthorizationGuard<'metadata'>>[0],
-  access: RequestAccess<'metadata'>,
-) {
+function guardAllTopicsMetadata(request: Request<'metadata'>, access: RequestAccess<'metadata'>) {
   return access.handleAndTransform(request, (response) => {
     const { allowed } = access.splitByPermission(
       AclOperation.DESCRIBE,
@@ -261,6 +265,7 @@ function withAuthorizedOperations(
       topicAuthorizedOperations: access.getAuthorizedOperations(TOPIC, name ?? ''),
     };
   });
+
   return {
     ...response,
     topics: [...topics, ...deniedResults],
@@ -281,10 +286,12 @@ export const guardDescribeTopicPartitions: AuthorizationGuard<'describeTopicPart
   const names = isForAllTopics
     ? [...access.context.image.topicsByName.keys()]
     : [...new Set(request.topics.map(getTopicName))];
+
   const isCursorInvalid =
     cursor !== null &&
     (cursor.partitionIndex < 0 || (!isForAllTopics && !names.includes(cursor.topicName)));
   if (isCursorInvalid) return access.handle(request);
+
   const namesFromCursor = names
     .filter((name) => cursor === null || name >= cursor.topicName)
     .sort();
@@ -294,23 +301,25 @@ export const guardDescribeTopicPartitions: AuthorizationGuard<'describeTopicPart
     namesFromCursor,
     (name) => name,
   );
+
   const errorFields = { errorCode: TOPIC_AUTHORIZATION_FAILED, isInternal: false, partitions: [] };
   const deniedResults = isForAllTopics
     ? []
     : sortLikeJavaHashMap(denied, (name) => name).map((name) => ({ name, ...errorFields }));
+  // The handler would take an empty list for a request for all topics.
   if (allowed.length === 0) return { topics: deniedResults };
+
   const allowedCursor = cursor !== null && allowed.includes(cursor.topicName) ? cursor : null;
-  return access.handleAndTransform(
-    { ...request, topics: allowed.map((name) => ({ name })), cursor: allowedCursor },
-    (response) => ({
-      ...response,
-      topics: [
-        ...response.topics.map((topic) => ({
-          ...topic,
-          topicAuthorizedOperations: access.getAuthorizedOperations(TOPIC, topic.name ?? ''),
-        })),
-        ...deniedResults,
-      ],
-    }),
-  );
+  const allowedRequest = {
+    ...request,
+    topics: allowed.map((name) => ({ name })),
+    cursor: allowedCursor,
+  };
+  return access.handleAndTransform(allowedRequest, (response) => {
+    const describedTopics = response.topics.map((topic) => ({
+      ...topic,
+      topicAuthorizedOperations: access.getAuthorizedOperations(TOPIC, topic.name ?? ''),
+    }));
+    return { ...response, topics: [...describedTopics, ...deniedResults] };
+  });
 };

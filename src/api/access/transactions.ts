@@ -20,6 +20,7 @@ export const guardInitProducerId: AuthorizationGuard<'initProducerId'> = (reques
       ? access.handle(request)
       : access.buildErrorResponse(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
   }
+
   const canWrite = access.isAllowed(AclOperation.WRITE, TRANSACTIONAL_ID, transactionalId);
   const canPrepare =
     !request.enable2Pc ||
@@ -40,10 +41,12 @@ export const guardAddPartitionsToTxn: AuthorizationGuard<'addPartitionsToTxn'> =
       ? access.handle(request)
       : access.buildMissingPermissionResponse(AclOperation.CLUSTER_ACTION, request);
   }
+
   const { v3AndBelowTransactionalId: transactionalId, v3AndBelowTopics: topics } = request;
   if (!access.isAllowed(AclOperation.WRITE, TRANSACTIONAL_ID, transactionalId)) {
     return access.buildErrorResponse(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
   }
+
   // A topic without partitions needs no permission.
   const topicsWithPartitions = topics.filter(({ partitions }) => partitions.length > 0);
   const { denied } = access.splitByPermission(
@@ -53,6 +56,7 @@ export const guardAddPartitionsToTxn: AuthorizationGuard<'addPartitionsToTxn'> =
     ({ name }) => name,
   );
   if (denied.length === 0) return access.handle(request);
+
   const deniedNames = new Set(denied.map(({ name }) => name));
   return {
     throttleTimeMs: 0,
@@ -64,6 +68,7 @@ export const guardAddOffsetsToTxn: AuthorizationGuard<'addOffsetsToTxn'> = (requ
   if (!access.isAllowed(AclOperation.WRITE, TRANSACTIONAL_ID, request.transactionalId)) {
     return access.buildErrorResponse(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
   }
+
   const canReadGroup = access.isAllowed(AclOperation.READ, GROUP, request.groupId);
   return canReadGroup
     ? access.handle(request)
@@ -108,6 +113,7 @@ export const guardDescribeTransactions: AuthorizationGuard<'describeTransactions
     transactionalIds,
     (id) => id,
   );
+
   return access.handleAndTransform({ transactionalIds: allowed }, (response) => {
     const visibleStates = response.transactionStates.map((state) => ({
       ...state,
@@ -118,13 +124,19 @@ export const guardDescribeTransactions: AuthorizationGuard<'describeTransactions
         ({ topic }) => topic,
       ).allowed,
     }));
+
     const allowedResults = visibleStates.values();
-    const deniedResults = access
-      .buildErrorResponse({ transactionalIds: denied }, TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
-      .transactionStates.values();
-    const transactionStates = transactionalIds.flatMap(
-      (id) => (denied.includes(id) ? deniedResults : allowedResults).next().value ?? [],
+    const errorResponse = access.buildErrorResponse(
+      { transactionalIds: denied },
+      TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
     );
+    const deniedResults = errorResponse.transactionStates.values();
+
+    // Merge both lists back into the order of the request.
+    const transactionStates = transactionalIds.flatMap((id) => {
+      const results = denied.includes(id) ? deniedResults : allowedResults;
+      return results.next().value ?? [];
+    });
     return { ...response, transactionStates };
   });
 };

@@ -11,6 +11,7 @@ export const APIS_WITH_ALL_VERSIONS = Object.fromEntries(
 
 function withOlderVersions(api: Api, olderApi: OlderApi | undefined): Api {
   if (olderApi === undefined) return api;
+
   const { minVersion } = api;
   const selectCodec = (version: number): OlderApi => (version < minVersion ? olderApi : api);
   return {

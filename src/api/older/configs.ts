@@ -39,12 +39,8 @@ interface NamedValue {
 export function buildOlderBrokerDefaults(
   isReleaseAtLeast: ReleaseAtLeastCheck,
 ): ReadonlyMap<string, string> {
-  return new Map(
-    OLDER_DEFAULTS.filter((row) => isReleaseInRange(row, isReleaseAtLeast)).map((row) => [
-      row.name,
-      row.default,
-    ]),
-  );
+  const rows = OLDER_DEFAULTS.filter((row) => isReleaseInRange(row, isReleaseAtLeast));
+  return new Map(rows.map((row) => [row.name, row.default]));
 }
 
 export function buildOlderTopicConfigs(
@@ -78,14 +74,18 @@ function buildOlderConfigs(
   isReleaseAtLeast: ReleaseAtLeastCheck,
 ): OlderConfigs {
   const configs = new Map([...currentNames].map((name): [string, OlderConfig] => [name, { name }]));
+
+  // A config with a first release exists only if one of its rows covers the imitated release.
   for (const { name, since: sinceRelease } of olderDefinitions) {
     if (sinceRelease !== undefined) configs.delete(name);
   }
+
   for (const config of olderDefinitions) {
     const { name, since: sinceRelease, type } = config;
     const isDefined = type !== undefined || sinceRelease !== undefined || configs.has(name);
     if (isDefined && isReleaseInRange(config, isReleaseAtLeast)) configs.set(name, config);
   }
+
   return configs;
 }
 
@@ -99,12 +99,11 @@ export function validateOlderConfigValue(
 ): string | undefined {
   const { type, without: unsupportedValues = [] }: Partial<OlderConfig> = configs.get(name) ?? {};
   const currentDefinition = TOPIC_CONFIGS_BY_NAME.get(name);
-  if (
+  const isUnsupported =
     currentDefinition !== undefined &&
-    unsupportedValues.includes(toConfigDisplayValue(currentDefinition, value) ?? '')
-  ) {
-    return `Invalid value ${value} for configuration ${name}`;
-  }
+    unsupportedValues.includes(toConfigDisplayValue(currentDefinition, value) ?? '');
+  if (isUnsupported) return `Invalid value ${value} for configuration ${name}`;
+
   if (type === undefined || value === null) return undefined;
   const parseResult = parseConfig({ name, type, importance: 'MEDIUM' }, value);
   return parseResult.ok ? undefined : parseResult.message;
@@ -122,17 +121,20 @@ export function toCurrentConfigs<C extends NamedValue>(
 ): C[] {
   const olderDefinition: OlderConfig = configs.get(config.name) ?? { name: config.name };
   const { type, now: successorNames = [], least: formerMin } = olderDefinition;
-  if (type !== undefined) {
-    return successorNames.flatMap((name) =>
-      requestConfigs.some((requestConfig) => requestConfig.name === name)
-        ? []
-        : { ...config, name },
-    );
+  const isRemovedConfig = type !== undefined;
+  if (isRemovedConfig) {
+    return successorNames.flatMap((name) => {
+      const isSetByRequest = requestConfigs.some((requestConfig) => requestConfig.name === name);
+      return isSetByRequest ? [] : { ...config, name };
+    });
   }
+
   if (formerMin === undefined || config.value === null) return [config];
-  const currentMin = Number(
-    /^\[(-?\d+)/.exec(TOPIC_CONFIGS_BY_NAME.get(config.name)?.valid ?? '')?.[1],
-  );
+
+  // A value that only the older release allows is raised to today's minimum, as in `[1,...]`.
+  const validRangeText = TOPIC_CONFIGS_BY_NAME.get(config.name)?.valid ?? '';
+  const currentMin = Number(/^\[(-?\d+)/.exec(validRangeText)?.[1]);
+
   const parseResult = parseConfig(
     { name: config.name, type: 'LONG', importance: 'MEDIUM' },
     config.value,

@@ -53,8 +53,10 @@ export function buildReleaseFeatures(
   for (const { name, level, since: sinceRelease } of FEATURE_LEVELS_ADDED) {
     if (isReleaseAtLeast(sinceRelease)) features.set(name, { min: 0, max: level });
   }
+
   const isSupported = (name: string, level: number): boolean =>
     isInRange(level, features.get(name));
+
   const metadataLevel =
     supportedMetadataLevels.find((level) => level === requestedLevels[METADATA_VERSION]) ??
     maxMetadataLevel;
@@ -64,9 +66,11 @@ export function buildReleaseFeatures(
       levels.set(name, level);
     }
   }
+
   const initialFeatures = selectStorableLevels(levels);
   const getEffectiveFeatureLevel = (name: string, storedLevel: number): number =>
     isSupported(name, storedLevel) ? storedLevel : (initialFeatures.get(name) ?? 0);
+
   return {
     features,
     initialFeatures,
@@ -75,12 +79,14 @@ export function buildReleaseFeatures(
     buildFeatureLevelsWarning: (storedLevels) => {
       // In a log of the same release, other levels are the user's own changes.
       if (storedLevels.get(METADATA_VERSION) === metadataLevel) return undefined;
+
       const differences = [...levels].flatMap(([name, expectedLevel]) => {
         const level = getEffectiveFeatureLevel(name, storedLevels.get(name) ?? 0);
         return name === KRAFT_VERSION || level === expectedLevel
           ? []
           : `${name}=${level} instead of ${expectedLevel}`;
       });
+
       if (differences.length === 0) return undefined;
       return `the data directory keeps feature levels of another release: ${differences.join(', ')}; change them with kafka-features, or use a new directory`;
     },
@@ -106,13 +112,15 @@ export function buildFixedReleaseFeatures(
     const level = requestedLevels[name] ?? range.max;
     return { name, level: isInRange(level, range) ? level : range.max };
   });
+
+  // Eligible leader replicas would restrict changes of min.insync.replicas, which these releases
+  // allow.
+  const initialLevels = new Map(getDefaultFeatureLevels(METADATA_VERSION_FEATURE?.max ?? 0));
+  initialLevels.set(ELR_VERSION, 0);
+
   return {
     features,
-    // Eligible leader replicas would restrict changes of min.insync.replicas, which these releases
-    // allow.
-    initialFeatures: selectStorableLevels(
-      new Map(getDefaultFeatureLevels(METADATA_VERSION_FEATURE?.max ?? 0)).set(ELR_VERSION, 0),
-    ),
+    initialFeatures: selectStorableLevels(initialLevels),
     ignoredFeatures: listIgnoredFeatures(
       requestedLevels,
       new Map(reportedLevels.map(({ name, level }) => [name, level])),

@@ -36,6 +36,7 @@ export async function handleOlderFetch(
 ): Promise<Reply<'fetch'>> {
   const reply = await currentHandler(request, context);
   if (reply === NO_REPLY) return reply;
+
   const requestsByPartitionKey = new Map(
     request.topics.flatMap(({ topic, partitions }) =>
       partitions.map(
@@ -43,6 +44,7 @@ export async function handleOlderFetch(
       ),
     ),
   );
+
   const responses = [];
   for (const { topic = '', partitions } of reply.responses) {
     const fetchSinglePartition: SinglePartitionFetcher = async (partition) => {
@@ -54,19 +56,23 @@ export async function handleOlderFetch(
         ? undefined
         : singlePartitionReply.responses[0]?.partitions[0];
     };
+
     const partitionResponses: FetchPartitionResponse[] = [];
     for (const partitionResponse of partitions) {
-      partitionResponses.push(
-        await downConvertPartition(
-          partitionResponse,
-          requestsByPartitionKey.get(`${topic}/${partitionResponse.partitionIndex}`),
-          context,
-          fetchSinglePartition,
-        ),
+      const partitionRequest = requestsByPartitionKey.get(
+        `${topic}/${partitionResponse.partitionIndex}`,
       );
+      const convertedResponse = await downConvertPartition(
+        partitionResponse,
+        partitionRequest,
+        context,
+        fetchSinglePartition,
+      );
+      partitionResponses.push(convertedResponse);
     }
     responses.push({ topic, partitions: partitionResponses });
   }
+
   return { ...reply, responses };
 }
 
@@ -76,32 +82,32 @@ async function downConvertPartition(
   context: RequestContext,
   fetchSinglePartition: SinglePartitionFetcher,
 ): Promise<FetchPartitionResponse> {
-  if (
-    partitionRequest === undefined ||
-    partitionResponse.records === null ||
-    partitionResponse.errorCode !== ErrorCode.NONE
-  ) {
+  if (partitionRequest === undefined || partitionResponse.records === null) {
     return partitionResponse;
   }
+  if (partitionResponse.errorCode !== ErrorCode.NONE) return partitionResponse;
+
   const { apiVersion, olderRelease } = context;
   const { partitionMaxBytes: maxBytes, fetchOffset } = partitionRequest;
   const canTruncateBatch =
     apiVersion < WHOLE_BATCH_FROM_VERSION && olderRelease?.behaviour.returnsTornBatch === true;
+
   let storedBytes = await readRecordBytes(partitionResponse.records);
   // The response contains a batch that exceeds the limit only for the first partition.
-  if (
+  const shouldFetchAlone =
     storedBytes.length === 0 &&
     canTruncateBatch &&
     maxBytes > 0 &&
-    fetchOffset < partitionResponse.highWatermark
-  ) {
-    storedBytes = await readRecordBytes(
-      (await fetchSinglePartition(partitionRequest))?.records ?? EMPTY_BUFFER,
-    );
+    fetchOffset < partitionResponse.highWatermark;
+  if (shouldFetchAlone) {
+    const singleResponse = await fetchSinglePartition(partitionRequest);
+    storedBytes = await readRecordBytes(singleResponse?.records ?? EMPTY_BUFFER);
   }
   if (storedBytes.length === 0) return partitionResponse;
+
   const isTooLarge = apiVersion < WHOLE_BATCH_FROM_VERSION && storedBytes.length > maxBytes;
   if (isTooLarge && !canTruncateBatch) return { ...partitionResponse, records: EMPTY_BUFFER };
+
   const magic = apiVersion < TIMESTAMPS_FROM_VERSION ? 0 : 1;
   const { error, records } = downConvertRecords(
     storedBytes,
@@ -117,6 +123,7 @@ async function downConvertPartition(
       records: EMPTY_BUFFER,
     };
   }
+
   return {
     ...partitionResponse,
     records: isTooLarge ? records.subarray(0, Math.max(0, maxBytes)) : records,
@@ -126,6 +133,7 @@ async function downConvertPartition(
 async function readRecordBytes(records: Bytes): Promise<Buffer> {
   if (Buffer.isBuffer(records)) return records;
   if (!('hold' in records)) return Buffer.concat(records);
+
   const fileLease = records.hold();
   try {
     const bytes = Buffer.alloc(records.length);

@@ -25,12 +25,10 @@ const hasNoError = ({ errorCode }: { readonly errorCode?: number }): boolean =>
 export function withoutGroupNotFoundError(
   handler: Handler<'offsetCommit'>,
 ): Handler<'offsetCommit'> {
-  return async (request, context) =>
-    replaceErrorCodes(
-      await handler(request, context),
-      [ErrorCode.GROUP_ID_NOT_FOUND],
-      ErrorCode.ILLEGAL_GENERATION,
-    );
+  return async (request, context) => {
+    const reply = await handler(request, context);
+    return replaceErrorCodes(reply, [ErrorCode.GROUP_ID_NOT_FOUND], ErrorCode.ILLEGAL_GENERATION);
+  };
 }
 
 const MEMBERSHIP_ERRORS: readonly number[] = [
@@ -50,9 +48,10 @@ export function withRebalanceErrorFirst(handler: Handler<'offsetCommit'>): Handl
       MEMBERSHIP_ERRORS,
       ErrorCode.REBALANCE_IN_PROGRESS,
     );
-    return rebalanceErrorReply !== reply && (await isCompletingRebalance(request.groupId, context))
-      ? rebalanceErrorReply
-      : reply;
+    if (rebalanceErrorReply === reply) return reply;
+
+    const isRebalancing = await isCompletingRebalance(request.groupId, context);
+    return isRebalancing ? rebalanceErrorReply : reply;
   };
 }
 
@@ -63,9 +62,9 @@ export function withHeartbeatsRejectedBeforeSync(
   return async (request, context) => {
     const reply = await handler(request, context);
     if (reply === NO_REPLY || reply.errorCode !== ErrorCode.NONE) return reply;
-    return (await isCompletingRebalance(request.groupId, context))
-      ? { ...reply, errorCode: ErrorCode.REBALANCE_IN_PROGRESS }
-      : reply;
+
+    const isRebalancing = await isCompletingRebalance(request.groupId, context);
+    return isRebalancing ? { ...reply, errorCode: ErrorCode.REBALANCE_IN_PROGRESS } : reply;
   };
 }
 
@@ -80,14 +79,12 @@ function replaceErrorCodes(
   errorsToReplace: readonly number[],
   errorCode: ErrorCode,
 ): Reply<'offsetCommit'> {
+  if (reply === NO_REPLY) return reply;
+
   const shouldReplace = (partitionResult: { readonly errorCode: number }): boolean =>
     errorsToReplace.includes(partitionResult.errorCode);
-  if (
-    reply === NO_REPLY ||
-    !reply.topics.some(({ partitions }) => partitions.some(shouldReplace))
-  ) {
-    return reply;
-  }
+  if (!reply.topics.some(({ partitions }) => partitions.some(shouldReplace))) return reply;
+
   const topics = reply.topics.map((topic) => ({
     ...topic,
     partitions: topic.partitions.map((partitionResult) =>
@@ -107,19 +104,19 @@ export function withOlderGroupDescriptions(
   return async (request, context) => {
     const reply = await handler(request, context);
     if (reply === NO_REPLY) return reply;
+
     const { awaitsSync: usesAwaitingSyncName = false } = context.olderRelease?.behaviour ?? {};
-    const groups = reply.groups.map((group) =>
-      group.groupState === 'Stable'
-        ? group
-        : {
-            ...group,
-            groupState:
-              usesAwaitingSyncName && group.groupState === COMPLETING_REBALANCE_STATE
-                ? 'AwaitingSync'
-                : group.groupState,
-            members: group.members.map((member) => ({ ...member, memberAssignment: EMPTY_BUFFER })),
-          },
-    );
+    const groups = reply.groups.map((group) => {
+      if (group.groupState === 'Stable') return group;
+
+      const isAwaitingSync =
+        usesAwaitingSyncName && group.groupState === COMPLETING_REBALANCE_STATE;
+      return {
+        ...group,
+        groupState: isAwaitingSync ? 'AwaitingSync' : group.groupState,
+        members: group.members.map((member) => ({ ...member, memberAssignment: EMPTY_BUFFER })),
+      };
+    });
     return { ...reply, groups };
   };
 }
@@ -134,6 +131,7 @@ export function withoutInvalidGroupIdError<N extends GroupMemberApiName>(
   handler: Handler<N> | null,
 ): Handler<N> | null {
   if (handler === null) return null;
+
   return async (request, context) => {
     const reply = (await handler(request, context)) as Reply<GroupMemberApiName>;
     if (reply === NO_REPLY || reply.errorCode !== ErrorCode.INVALID_GROUP_ID) return reply;

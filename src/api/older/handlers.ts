@@ -39,6 +39,7 @@ export function buildOlderHandlers(
     ? withZooKeeperBehaviour(currentHandlers, release)
     : currentHandlers;
   const { alterConfigs, createTopics, describeConfigs, incrementalAlterConfigs } = handlers;
+
   return {
     ...(release.behaviour.servesOldestVersions
       ? withPreKafka4Behaviour(handlers, release)
@@ -57,24 +58,23 @@ function withPreKafka4Behaviour(handlers: HandlerTable, release: OlderRelease): 
   const offsetHandlers = createOlderOffsetHandlers(release);
   const { checksGroupIds, checksMembersFirst, countsEarlyHeartbeats, returnsInvalidRecord } =
     release.behaviour;
-  const offsetCommit = handlers.offsetCommit && withoutGroupNotFoundError(handlers.offsetCommit);
-  const heartbeat =
-    handlers.heartbeat &&
-    (countsEarlyHeartbeats
-      ? handlers.heartbeat
-      : withHeartbeatsRejectedBeforeSync(handlers.heartbeat));
-  const produce = routeVersionsBelow(3, handleOlderProduce, handlers.produce);
+
+  let offsetCommit = handlers.offsetCommit && withoutGroupNotFoundError(handlers.offsetCommit);
+  if (offsetCommit && !checksMembersFirst) offsetCommit = withRebalanceErrorFirst(offsetCommit);
+
+  let { heartbeat } = handlers;
+  if (heartbeat && !countsEarlyHeartbeats) heartbeat = withHeartbeatsRejectedBeforeSync(heartbeat);
+
+  let produce = routeVersionsBelow(3, handleOlderProduce, handlers.produce);
+  if (produce && !returnsInvalidRecord) produce = withoutInvalidRecordError(produce);
+
   return {
     ...handlers,
-    produce: produce && (returnsInvalidRecord ? produce : withoutInvalidRecordError(produce)),
+    produce,
     fetch: routeVersionsBelow(4, handleOlderFetch, handlers.fetch),
     listOffsets: routeVersionsBelow(1, handleOlderListOffsets, handlers.listOffsets),
     describeGroups: describeGroups && withOlderGroupDescriptions(describeGroups),
-    offsetCommit: routeVersionsBelow(
-      1,
-      offsetHandlers.offsetCommit,
-      offsetCommit && (checksMembersFirst ? offsetCommit : withRebalanceErrorFirst(offsetCommit)),
-    ),
+    offsetCommit: routeVersionsBelow(1, offsetHandlers.offsetCommit, offsetCommit),
     offsetFetch: routeVersionsBelow(1, offsetHandlers.offsetFetch, handlers.offsetFetch),
     offsetDelete: offsetDelete && withEmptyGroupDeletion(offsetDelete),
     heartbeat,
@@ -93,10 +93,12 @@ function withZooKeeperBehaviour(handlers: HandlerTable, { behaviour }: OlderRele
   );
   const describeAcls = withMetadataCatchUp(handlers.describeAcls);
   const describeConfigs = withMetadataCatchUp(handlers.describeConfigs);
+
   const { saslAuthenticate: baseSaslAuthenticate } = handlers;
   const saslAuthenticate = behaviour.hasShortSaslMessage
     ? withRewrittenMessages(toShortSaslMessage, baseSaslAuthenticate)
     : baseSaslAuthenticate;
+
   return {
     ...handlers,
     createPartitions: withRewrittenMessages(

@@ -22,6 +22,7 @@ export function handleOlderListOffsets(
   const { replicaId, topics } = request as OlderListOffsetsRequest;
   const canReadPastHighWatermark =
     replicaId !== CONSUMER_REPLICA_ID && replicaId !== DEBUGGING_REPLICA_ID;
+
   const response: ListOffsetsResponseDraft = {
     topics: topics.map(({ name, partitions }) => ({
       name,
@@ -29,23 +30,31 @@ export function handleOlderListOffsets(
         const { partitionIndex } = partitionRequest;
         const partition = findHostedPartitionOrError(name, partitionIndex, context);
         if (typeof partition === 'number') return { partitionIndex, errorCode: partition };
+
         const errorCode =
           replicaId === DEBUGGING_REPLICA_ID ? ErrorCode.NONE : partition.checkLeader(-1);
         if (errorCode !== ErrorCode.NONE) return { partitionIndex, errorCode };
-        return {
-          partitionIndex,
-          errorCode,
-          oldStyleOffsets: listSegmentOffsetsBefore(
-            partitionRequest,
-            partition,
-            canReadPastHighWatermark,
-            context.clock.now(),
-          ),
-        };
+
+        const oldStyleOffsets = listSegmentOffsetsBefore(
+          partitionRequest,
+          partition,
+          canReadPastHighWatermark,
+          context.clock.now(),
+        );
+        return { partitionIndex, errorCode, oldStyleOffsets };
       }),
     })),
   };
   return response;
+}
+
+function countSegmentsBefore(
+  timestamp: number,
+  segments: readonly { readonly modifiedMs: number }[],
+): number {
+  if (timestamp === LATEST_TIMESTAMP) return segments.length;
+  if (timestamp === EARLIEST_TIMESTAMP) return 1;
+  return segments.findLastIndex(({ modifiedMs }) => modifiedMs <= timestamp) + 1;
 }
 
 function listSegmentOffsetsBefore(
@@ -62,17 +71,13 @@ function listSegmentOffsetsBefore(
   if ((segments.at(-1)?.size ?? 0) > 0) {
     segmentStarts.push({ offset: log.logEndOffset, modifiedMs: nowMs });
   }
-  const targetTimestamp = Number(timestamp);
-  const matchingCount =
-    targetTimestamp === LATEST_TIMESTAMP
-      ? segmentStarts.length
-      : targetTimestamp === EARLIEST_TIMESTAMP
-        ? 1
-        : segmentStarts.findLastIndex(({ modifiedMs }) => modifiedMs <= targetTimestamp) + 1;
+
+  const matchingCount = countSegmentsBefore(Number(timestamp), segmentStarts);
   const offsets = segmentStarts
     .slice(Math.max(0, matchingCount - maxNumOffsets), matchingCount)
     .map(({ offset }) => offset)
     .sort((a, b) => b - a);
+
   const { highWatermark } = log;
   if (canReadPastHighWatermark || !offsets.some((offset) => offset > highWatermark)) return offsets;
   return [highWatermark, ...offsets.filter((offset) => offset <= highWatermark)];

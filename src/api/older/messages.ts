@@ -62,15 +62,18 @@ function rewriteErrorMessages(value: unknown, rewriteMessage: ErrorMessageRewrit
     return value.map((element) => rewriteErrorMessages(element, rewriteMessage));
   }
   if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return value;
+
   const fields = Object.fromEntries(
     Object.entries(value).map(([name, field]) => [
       name,
       rewriteErrorMessages(field, rewriteMessage),
     ]),
   );
+
   // A missing message is encoded as empty text.
   const { errorCode, errorMessage = '' } = fields;
   if (typeof errorCode !== 'number' || typeof errorMessage !== 'string') return fields;
+
   const olderMessage = rewriteMessage(errorMessage, errorCode);
   return olderMessage === errorMessage ? fields : { ...fields, errorMessage: olderMessage };
 }

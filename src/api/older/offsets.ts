@@ -13,6 +13,7 @@ export function createOlderOffsetHandlers({
   behaviour,
 }: OlderRelease): Pick<HandlerTable, 'offsetCommit' | 'offsetFetch'> {
   const offsetsByKey = new Map<string, number>();
+
   /** The partition's key for the group, or the error of a partition that cannot have offsets. */
   const buildOffsetKey = (
     groupId: string,
@@ -21,13 +22,13 @@ export function createOlderOffsetHandlers({
     { image }: RequestContext,
   ): string | ErrorCode => {
     if (!hasZooKeeper) return ErrorCode.UNSUPPORTED_VERSION;
+
     const topicId = image.topicsByName.get(topic)?.id;
-    if (
-      topicId === undefined ||
-      (!behaviour.checksOnlyTopics && image.partition(topic, index) === undefined)
-    ) {
+    if (topicId === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    if (!behaviour.checksOnlyTopics && image.partition(topic, index) === undefined) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
+
     return JSON.stringify([groupId, topicId, index]);
   };
 
@@ -40,6 +41,7 @@ export function createOlderOffsetHandlers({
         if ((committedMetadata?.length ?? 0) > context.configs.int('offset.metadata.max.bytes')) {
           return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
         }
+
         offsetsByKey.set(keyOrError, Number(committedOffset));
         return { partitionIndex, errorCode: ErrorCode.NONE };
       }),
@@ -56,6 +58,7 @@ export function createOlderOffsetHandlers({
         if (committedOffset !== undefined) {
           return { partitionIndex, committedOffset, metadata: '', errorCode: ErrorCode.NONE };
         }
+
         const errorCode =
           typeof keyOrError === 'number' ? keyOrError : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
         return { partitionIndex, committedOffset: NO_OFFSET, metadata: '', errorCode };

@@ -34,23 +34,8 @@ export function handleOlderProduce(
   currentHandler: Handler<'produce'>,
 ): Reply<'produce'> | Promise<Reply<'produce'>> {
   const topics = mergeDuplicateTopics(request.topicData, 'partitionData', ({ index }) => index);
-  const {
-    readsFirstMessage: shouldCheckFirstMessage = true,
-    readsAllMessages: shouldCheckAllMessages = false,
-  } = context.olderRelease?.behaviour ?? {};
-  if (
-    shouldCheckFirstMessage &&
-    topics.some(({ name, partitionData }) =>
-      partitionData.some(({ index, records }) =>
-        isUnreadable(
-          records ?? EMPTY_BUFFER,
-          shouldCheckAllMessages && context.image.partition(name ?? '', index) !== undefined,
-        ),
-      ),
-    )
-  ) {
-    return buildCorruptMessageReply(topics, request.acks);
-  }
+  if (hasUnreadableMessage(topics, context)) return buildCorruptMessageReply(topics, request.acks);
+
   /** Partitions to which nothing is appended. */
   const earlyResponsesByPartition = new Map<Topic['partitionData'][number], PartitionResponse>();
   const topicData = topics.map((topic) => ({
@@ -62,15 +47,16 @@ export function handleOlderProduce(
       return [];
     }),
   }));
+
   const reply = currentHandler({ ...request, topicData }, context);
   if (earlyResponsesByPartition.size === 0) return reply;
+
   const mergeResponses = (handlerReply: Reply<'produce'>): Reply<'produce'> => {
+    const handlerResponses = handlerReply === NO_REPLY ? [] : handlerReply.responses;
     const appendResponsesByTopic = new Map(
-      (handlerReply === NO_REPLY ? [] : handlerReply.responses).map((topic) => [
-        topic.name,
-        topic.partitionResponses,
-      ]),
+      handlerResponses.map((topic) => [topic.name, topic.partitionResponses]),
     );
+
     const responses = topics.map(({ name, topicId, partitionData }): TopicResponse => {
       const appendResponses = (appendResponsesByTopic.get(name) ?? []).values();
       return {
@@ -81,11 +67,27 @@ export function handleOlderProduce(
         ),
       };
     });
+
     return handlerReply === NO_REPLY
       ? finishWithoutResponse(responses)
       : { ...handlerReply, responses };
   };
   return reply instanceof Promise ? reply.then(mergeResponses) : mergeResponses(reply);
+}
+
+/** Checks as many messages as the imitated release reads before it appends any. */
+function hasUnreadableMessage(topics: readonly Topic[], context: RequestContext): boolean {
+  const { readsFirstMessage = true, readsAllMessages = false } =
+    context.olderRelease?.behaviour ?? {};
+  if (!readsFirstMessage) return false;
+
+  return topics.some(({ name, partitionData }) =>
+    partitionData.some(({ index, records }) => {
+      const shouldCheckAllMessages =
+        readsAllMessages && context.image.partition(name ?? '', index) !== undefined;
+      return isUnreadable(records ?? EMPTY_BUFFER, shouldCheckAllMessages);
+    }),
+  );
 }
 
 /**
@@ -94,13 +96,13 @@ export function handleOlderProduce(
  */
 function isUnreadable(records: Buffer, shouldCheckAllMessages: boolean): boolean {
   try {
-    let size = readCompleteBatchSize(records, 0);
-    for (
-      let position = 0;
-      shouldCheckAllMessages && size !== undefined;
-      size = readCompleteBatchSize(records, position)
-    ) {
+    let position = 0;
+    let size = readCompleteBatchSize(records, position);
+    if (!shouldCheckAllMessages) return false;
+
+    while (size !== undefined) {
       position += size;
+      size = readCompleteBatchSize(records, position);
     }
     return false;
   } catch (error) {
@@ -122,6 +124,7 @@ function buildCorruptMessageReply(topics: readonly Topic[], acks: number): Reply
 /** Closes the connection if the records do not have the message format of the request. */
 function checkFormats({ topicData }: Request<'produce'>, apiVersion: number): void {
   if (apiVersion < RECORD_BATCHES_FROM_VERSION) return;
+
   for (const { records } of topicData.flatMap(({ partitionData }) => partitionData)) {
     const rejection = checkProducedRecords(records, apiVersion);
     if (
@@ -140,8 +143,10 @@ export function withoutInvalidRecordError(currentHandler: Handler<'produce'>): H
       context.olderRelease?.behaviour ?? {};
     if (!respondsToOlderFormats) checkFormats(request, context.apiVersion);
     const hasInvalidAcks = checksOnlyTopics && !VALID_ACKS.includes(request.acks);
+
     const toOlderErrors = (reply: Reply<'produce'>): Reply<'produce'> => {
       if (reply === NO_REPLY) return reply;
+
       const responses = reply.responses.map((topic) => {
         const replacementByErrorCode = new Map<number, ErrorCode>([
           [ErrorCode.INVALID_RECORD, ErrorCode.CORRUPT_MESSAGE],
@@ -152,6 +157,7 @@ export function withoutInvalidRecordError(currentHandler: Handler<'produce'>): H
             ErrorCode.INVALID_REQUIRED_ACKS,
           );
         }
+
         const partitionResponses = topic.partitionResponses.map((partitionResponse) => {
           const errorCode = replacementByErrorCode.get(partitionResponse.errorCode);
           return errorCode === undefined ? partitionResponse : { ...partitionResponse, errorCode };
@@ -160,6 +166,7 @@ export function withoutInvalidRecordError(currentHandler: Handler<'produce'>): H
       });
       return { ...reply, responses };
     };
+
     const reply = currentHandler(request, context);
     return reply instanceof Promise ? reply.then(toOlderErrors) : toOlderErrors(reply);
   };
@@ -176,6 +183,7 @@ function upConvertRecords(
   if (!VALID_ACKS.includes(acks)) {
     return { error: ErrorCode.INVALID_REQUIRED_ACKS, records: EMPTY_BUFFER };
   }
+
   return upConvertMessageSet(
     records ?? EMPTY_BUFFER,
     partition.log.config,

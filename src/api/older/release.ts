@@ -30,6 +30,8 @@ const RELEASE_NAMES = RELEASES.map(
   ({ release }) => `kafka:${release.replace(/^0\.11\.0$/, '0.11')}`,
 );
 
+const RELEASE_PATTERN = /^(?:kafka:)?v?(\d+\.\d+)(?:\.\d+)*(?:-(kraft|zookeeper))?$/;
+
 /**
  * Understands `kafka:2.8`, `kafka:2.8.2` and `kafka:3.9-kraft`. Up to 3.9, a release stands for a
  * cluster with ZooKeeper. `featureLevels` override the release's default levels of features.
@@ -38,27 +40,28 @@ export function parseOlderRelease(
   text: string,
   featureLevels: Readonly<Record<string, number>> = {},
 ): OlderRelease {
-  const [, version = '', mode] =
-    /^(?:kafka:)?v?(\d+\.\d+)(?:\.\d+)*(?:-(kraft|zookeeper))?$/.exec(text.trim()) ?? [];
+  const [, version = '', mode] = RELEASE_PATTERN.exec(text.trim()) ?? [];
   const releaseIndex = RELEASE_NAMES.indexOf(`kafka:${version}`);
   const releaseEntry = RELEASES[releaseIndex];
+
   const hasOnlyKraft = releaseEntry?.zooKeeper === undefined;
   const isKraft = mode === undefined ? hasOnlyKraft : mode === 'kraft';
   const apiVersionRows = isKraft ? releaseEntry?.kraft : releaseEntry?.zooKeeper;
   if (releaseEntry === undefined || apiVersionRows === undefined) {
-    const firstWithKraft = RELEASE_NAMES[RELEASES.findIndex(({ kraft }) => kraft !== undefined)];
-    throw new SettingsError(
-      `like: ${JSON.stringify(text)} is not a release that Blumfeld imitates; there are ${formatReleaseRanges(RELEASE_NAMES)}, and from ${firstWithKraft} on also with -kraft at the end. Without this option, Blumfeld is like Apache Kafka ${RELEASES.at(-1)?.release}`,
-    );
+    throw new SettingsError(explainUnknownRelease(text));
   }
+
   const isReleaseAtLeast = (release: string): boolean => {
     const comparedIndex = RELEASES.findIndex((entry) => entry.release === release);
     return comparedIndex !== -1 && releaseIndex >= comparedIndex;
   };
+
   const behaviour = resolveBehaviourFlags(isReleaseAtLeast);
   const codecs = behaviour.servesOldestVersions ? APIS_WITH_ALL_VERSIONS : APIS;
+  const nameSuffix = isKraft && !hasOnlyKraft ? '-kraft' : '';
+
   const release: OlderRelease = {
-    name: `${RELEASE_NAMES[releaseIndex]}${isKraft && !hasOnlyKraft ? '-kraft' : ''}`,
+    name: `${RELEASE_NAMES[releaseIndex]}${nameSuffix}`,
     apis: buildServedApis(apiVersionRows.map(toApiVersionRange), codecs),
     advertisedApis: apiVersionRows.map(([apiKey, minVersion, maxVersion]) => ({
       apiKey,
@@ -87,6 +90,13 @@ export function parseOlderRelease(
         : buildOlderHandlers(currentHandlers, release),
   };
   return release;
+}
+
+function explainUnknownRelease(text: string): string {
+  const releaseRanges = formatReleaseRanges(RELEASE_NAMES);
+  const firstKraftRelease = RELEASE_NAMES[RELEASES.findIndex(({ kraft }) => kraft !== undefined)];
+  const newestRelease = RELEASES.at(-1)?.release;
+  return `like: ${JSON.stringify(text)} is not a release that Blumfeld imitates; there are ${releaseRanges}, and from ${firstKraftRelease} on also with -kraft at the end. Without this option, Blumfeld is like Apache Kafka ${newestRelease}`;
 }
 
 /** For example `kafka:2.0 to kafka:2.8` for the releases 2.0, 2.1 and so on. */

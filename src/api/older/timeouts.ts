@@ -21,13 +21,15 @@ export function withZeroTimeoutError<N extends keyof typeof RESULTS_FIELD_BY_API
   handler: Handler<N> | null,
 ): Handler<N> | null {
   if (handler === null) return null;
+
   return async (request, context) => {
     const reply = await handler(request, context);
     const isValidateOnly = 'validateOnly' in request && request.validateOnly;
     if (reply === NO_REPLY || request.timeoutMs > 0 || isValidateOnly) return reply;
+
     const field = RESULTS_FIELD_BY_API[name];
-    const results =
-      (reply as unknown as Readonly<Record<string, readonly TopicResult[]>>)[field] ?? [];
+    const resultsByField = reply as unknown as Readonly<Record<string, readonly TopicResult[]>>;
+    const results = resultsByField[field] ?? [];
     const errorCode = ErrorCode.REQUEST_TIMED_OUT;
     return {
       ...reply,

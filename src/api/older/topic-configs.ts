@@ -43,6 +43,7 @@ export function adaptCreateTopicsToRelease(
     const isRepeated = createDuplicateCheck(request.topics, ({ name }) => name);
     const topics = request.topics.flatMap((topic) => {
       if (isRepeated(topic)) return topic;
+
       const problem =
         validateTopicCounts(topic, release) ?? validateTopicConfigs(topic.configs, release);
       if (problem === undefined) {
@@ -51,11 +52,14 @@ export function adaptCreateTopicsToRelease(
           configs: translateToCurrentConfigs(topic.configs, 'topic', topic.name, release, context),
         };
       }
+
       errorResults.push({ name: topic.name, ...problem });
       return [];
     });
+
     const reply = await handler({ ...request, topics }, context);
     if (reply === NO_REPLY) return reply;
+
     const topicResults = reply.topics.map((topic) => {
       const resultWithId = withOlderError(topic, release);
       // ZooKeeper assigns the id only when the topic is stored.
@@ -64,12 +68,14 @@ export function adaptCreateTopicsToRelease(
           ? { ...resultWithId, topicId: ZERO_UUID }
           : resultWithId;
       if ((topicResult.configs ?? []).length === 0) return topicResult;
+
       const configs = translateToOlderConfigs(topicResult.configs ?? [], 'topic', release);
       return {
         ...topicResult,
         configs: release.hasZooKeeper ? configs.map(withParsedValue) : configs,
       };
     });
+
     return { ...reply, topics: [...topicResults, ...errorResults] };
   };
 }
@@ -80,7 +86,11 @@ function createDuplicateCheck<T>(
   getKey: (entry: T) => string,
 ): (entry: T) => boolean {
   const isRepeatedByKey = new Map<string, boolean>();
-  for (const key of entries.map(getKey)) isRepeatedByKey.set(key, isRepeatedByKey.has(key));
+  for (const key of entries.map(getKey)) {
+    const wasSeenBefore = isRepeatedByKey.has(key);
+    isRepeatedByKey.set(key, wasSeenBefore);
+  }
+
   return (entry) => isRepeatedByKey.get(getKey(entry)) === true;
 }
 
@@ -100,12 +110,14 @@ function validateTopicCounts(
   { behaviour }: OlderRelease,
 ): ValidationProblem | undefined {
   if (behaviour.acceptsDefaultCounts || topic.assignments.length > 0) return undefined;
+
   if (topic.numPartitions === -1) {
     return {
       errorCode: ErrorCode.INVALID_PARTITIONS,
       errorMessage: 'Number of partitions must be larger than 0.',
     };
   }
+
   if (topic.replicationFactor !== -1) return undefined;
   return {
     errorCode: ErrorCode.INVALID_REPLICATION_FACTOR,
@@ -133,13 +145,14 @@ function translateToCurrentConfigs<C extends ConfigEntries[number]>(
   return configs.flatMap((config) => {
     const { name, value, configOperation } = config;
     const currentConfigs = toCurrentConfigs(config, configs, olderConfigs);
+
     const [firstCurrentConfig] = currentConfigs;
     const defaultValue = brokerConfigs.get(ownerType === 'topic' ? `log.${name}` : name)?.default;
-    if (
+    const shouldWarn =
       firstCurrentConfig?.value !== value &&
       value !== defaultValue &&
-      configOperation !== ConfigOperation.DELETE
-    ) {
+      configOperation !== ConfigOperation.DELETE;
+    if (shouldWarn) {
       const effect =
         firstCurrentConfig === undefined
           ? 'has no effect'
@@ -149,6 +162,7 @@ function translateToCurrentConfigs<C extends ConfigEntries[number]>(
         .getLogger('kafka.server.ConfigAdminManager')
         .warn(`${displayText} (${ownerType} ${ownerName || 'defaults'}) ${effect} in Blumfeld`);
     }
+
     return currentConfigs;
   });
 }
@@ -161,15 +175,15 @@ function validateTopicConfigs(
   configs: ConfigEntries,
   { topicConfigs, behaviour, hasZooKeeper }: OlderRelease,
 ): ValidationProblem | undefined {
-  const unknownConfig = (hasZooKeeper ? configs : configs.filter(isNotDeletion)).find(
-    ({ name }) => !topicConfigs.has(name),
-  );
+  const checkedConfigs = hasZooKeeper ? configs : configs.filter(isNotDeletion);
+  const unknownConfig = checkedConfigs.find(({ name }) => !topicConfigs.has(name));
   if (unknownConfig !== undefined) {
     return {
       errorCode: ErrorCode.INVALID_CONFIG,
       errorMessage: `${UNKNOWN_CONFIG_MESSAGE_PREFIX}${unknownConfig.name}`,
     };
   }
+
   const errorMessage = configs
     .map((config) => validateOlderConfigValue(config, topicConfigs))
     .find((message) => message !== undefined);
@@ -185,12 +199,12 @@ function validateGroupConfigs(
   { groupConfigs }: OlderRelease,
 ): ValidationProblem | undefined {
   const unknownConfig = configs.filter(isNotDeletion).find(({ name }) => !groupConfigs.has(name));
-  return (
-    unknownConfig && {
-      errorCode: ErrorCode.INVALID_CONFIG,
-      errorMessage: `Unknown group config name: ${unknownConfig.name}`,
-    }
-  );
+  if (unknownConfig === undefined) return undefined;
+
+  return {
+    errorCode: ErrorCode.INVALID_CONFIG,
+    errorMessage: `Unknown group config name: ${unknownConfig.name}`,
+  };
 }
 
 const getInvalidValueErrorCode = ({
@@ -199,12 +213,8 @@ const getInvalidValueErrorCode = ({
   returnsInvalidConfig ? ErrorCode.INVALID_CONFIG : ErrorCode.UNKNOWN_SERVER_ERROR;
 
 function withOlderError(topic: CreateTopicResult, { behaviour }: OlderRelease): CreateTopicResult {
-  if (
-    topic.errorCode !== ErrorCode.INVALID_CONFIG ||
-    topic.errorMessage?.startsWith(UNKNOWN_CONFIG_MESSAGE_PREFIX) === true
-  ) {
-    return topic;
-  }
+  if (topic.errorCode !== ErrorCode.INVALID_CONFIG) return topic;
+  if (topic.errorMessage?.startsWith(UNKNOWN_CONFIG_MESSAGE_PREFIX) === true) return topic;
   return { ...topic, errorCode: getInvalidValueErrorCode(behaviour) };
 }
 
@@ -222,8 +232,10 @@ export function adaptAlterConfigsToRelease<N extends AlterConfigsApiName>(
       requestedResources,
       ({ resourceType, resourceName }) => `${resourceType}:${resourceName}`,
     );
+
     const resources = requestedResources.flatMap((resource) => {
       if (isRepeated(resource)) return resource;
+
       const { resourceType, resourceName, configs } = resource;
       if (resourceType === ConfigResourceType.BROKER) {
         return {
@@ -231,22 +243,25 @@ export function adaptAlterConfigsToRelease<N extends AlterConfigsApiName>(
           configs: translateToCurrentConfigs(configs, 'broker', resourceName, release, context),
         };
       }
+
       const isGroup = resourceType === ConfigResourceType.GROUP && hasGroupConfigs(release);
       if (resourceType !== ConfigResourceType.TOPIC && !isGroup) return resource;
+
       const problem = isGroup
         ? validateGroupConfigs(configs, release)
         : validateTopicConfigs(configs, release);
-      if (problem === undefined) {
-        return isGroup
-          ? resource
-          : {
-              ...resource,
-              configs: translateToCurrentConfigs(configs, 'topic', resourceName, release, context),
-            };
+      if (problem !== undefined) {
+        errorResults.push({ ...problem, resourceType, resourceName });
+        return [];
       }
-      errorResults.push({ ...problem, resourceType, resourceName });
-      return [];
+
+      if (isGroup) return resource;
+      return {
+        ...resource,
+        configs: translateToCurrentConfigs(configs, 'topic', resourceName, release, context),
+      };
     });
+
     const reply = (await handler({ ...request, resources }, context)) as Reply<AlterConfigsApiName>;
     if (reply === NO_REPLY || errorResults.length === 0) return reply;
     return { ...reply, responses: [...reply.responses, ...errorResults] } as Reply<N>;
@@ -275,8 +290,10 @@ export function adaptDescribeConfigsToRelease(
         ]) ?? null;
       return { ...resource, configurationKeys };
     });
+
     const reply = await handler({ ...request, resources }, context);
     if (reply === NO_REPLY) return reply;
+
     const shouldFlagDefaults = context.apiVersion === 0 && release.behaviour.showsDefaults;
     const results = reply.results.map((result, index) => {
       if (result.resourceType === ConfigResourceType.GROUP && hasGroupConfigs(release)) {
@@ -285,10 +302,12 @@ export function adaptDescribeConfigsToRelease(
           configs: result.configs.filter(({ name }) => release.groupConfigs.has(name)),
         };
       }
+
       const isTopic = result.resourceType === ConfigResourceType.TOPIC;
       const isBroker =
         result.resourceType === ConfigResourceType.BROKER && result.resourceName !== '';
       if (result.errorCode !== ErrorCode.NONE || !(isTopic || isBroker)) return result;
+
       const requestedKeys = request.resources[index]?.configurationKeys ?? [];
       const configs = translateToOlderConfigs(
         result.configs,
@@ -332,9 +351,9 @@ function translateToOlderConfigs<C extends PartialDescribedConfig>(
   const olderConfigs = ownerType === 'topic' ? topicConfigs : brokerConfigs;
   const removedConfigs = [...olderConfigs.values()].flatMap(
     ({ name, type, ...definition }): (C | DescribedConfig)[] => {
-      if (type === undefined || (requestedKeys.length > 0 && !requestedKeys.includes(name))) {
-        return [];
-      }
+      if (type === undefined) return [];
+      if (requestedKeys.length > 0 && !requestedKeys.includes(name)) return [];
+
       const [successor] = findSuccessorsUnknownToRelease(name, olderConfigs);
       const configuredSuccessor = configs.find(
         (config) =>
@@ -343,8 +362,10 @@ function translateToOlderConfigs<C extends PartialDescribedConfig>(
       if (configuredSuccessor !== undefined) {
         return [{ ...configuredSuccessor, name, synonyms: [] }];
       }
-      const value =
-        (ownerType === 'topic' ? brokerConfigs.get(`log.${name}`) : definition)?.default ?? null;
+
+      const brokerDefinition =
+        ownerType === 'topic' ? brokerConfigs.get(`log.${name}`) : definition;
+      const value = brokerDefinition?.default ?? null;
       return [
         {
           name,
@@ -359,6 +380,7 @@ function translateToOlderConfigs<C extends PartialDescribedConfig>(
       ];
     },
   );
+
   const commonConfigs = configs
     .filter(({ name = '' }) => olderConfigs.has(name.replace(LISTENER_PREFIX_PATTERN, '')))
     .map((config) => withOlderSource(config, ownerType, defaults));
@@ -372,6 +394,7 @@ function withOlderSource<C extends PartialDescribedConfig>(
   defaults: OlderRelease['defaults'],
 ): C {
   if (config.configSource !== ConfigSource.STATIC_BROKER_CONFIG) return config;
+
   const brokerSynonyms =
     ownerType === 'topic' ? TOPIC_CONFIGS_BY_NAME.get(config.name ?? '')?.broker : config.name;
   const name = typeof brokerSynonyms === 'object' ? brokerSynonyms[0]?.name : brokerSynonyms;

@@ -30,6 +30,7 @@ export const GROUP_ERROR_RESPONSE_BUILDERS = {
       return { groups: groups.map(({ groupId }) => ({ groupId, topics: [], errorCode })) };
     }
     if (apiVersion >= 2) return { topics: [], errorCode };
+
     return {
       topics: (topics ?? []).map(({ name, partitionIndexes }) => ({
         name,
@@ -50,6 +51,7 @@ export const GROUP_ERROR_RESPONSE_BUILDERS = {
       host: '',
       port: -1,
     };
+
     return apiVersion < 4
       ? coordinatorError
       : { coordinators: coordinatorKeys.map((key) => ({ key, ...coordinatorError })) };

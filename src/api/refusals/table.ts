@@ -29,19 +29,20 @@ const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
         `produce with acks=0 failed with error ${errorCode}: no response can report it`,
       );
     }
+
     const errorFields = {
       errorCode,
       baseOffset: -1,
       errorMessage: apiVersion < 8 ? null : errorMessage,
     };
+    const topics = mergeDuplicateTopics(topicData, 'partitionData', ({ index }) => index);
+
     return {
-      responses: mergeDuplicateTopics(topicData, 'partitionData', ({ index }) => index).map(
-        ({ name, topicId, partitionData }) => ({
-          name,
-          topicId,
-          partitionResponses: partitionData.map(({ index }) => ({ index, ...errorFields })),
-        }),
-      ),
+      responses: topics.map(({ name, topicId, partitionData }) => ({
+        name,
+        topicId,
+        partitionResponses: partitionData.map(({ index }) => ({ index, ...errorFields })),
+      })),
     };
   },
   fetch: ({ sessionId, topics }, errorCode, apiVersion) => ({
@@ -98,6 +99,7 @@ const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
   }),
   addPartitionsToTxn: ({ v3AndBelowTopics }, errorCode, apiVersion) => {
     if (apiVersion >= 4) return { errorCode };
+
     return {
       resultsByTopicV3AndBelow: v3AndBelowTopics.map(({ name, partitions }) => ({
         name,
@@ -221,13 +223,10 @@ const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
     errorMessage,
     results: (users ?? []).map(() => ({ user: '', errorCode, errorMessage, credentialInfos: [] })),
   }),
-  alterUserScramCredentials: ({ deletions, upsertions }, errorCode, _version, errorMessage) => ({
-    results: [...new Set([...deletions, ...upsertions].map(({ name }) => name))].map((user) => ({
-      user,
-      errorCode,
-      errorMessage,
-    })),
-  }),
+  alterUserScramCredentials: ({ deletions, upsertions }, errorCode, _version, errorMessage) => {
+    const users = new Set([...deletions, ...upsertions].map(({ name }) => name));
+    return { results: [...users].map((user) => ({ user, errorCode, errorMessage })) };
+  },
   updateFeatures: (request, errorCode, version, message) => ({
     ...buildErrorWithOptionalMessage(request, errorCode, version, message),
     results: [],

@@ -27,6 +27,7 @@ export function respondToUnsupportedVersion(
       `${servedApi.api.name} version ${apiVersion} is not served, ${rangeText}${hint}`,
     );
   }
+
   const apiVersionsRange = { apiKey: API_VERSIONS_KEY, minVersion, maxVersion };
   return encodeResponseFrame(servedApi.api, 0, correlationId, {
     errorCode: ErrorCode.UNSUPPORTED_VERSION,

@@ -20,6 +20,7 @@ async function createTopics(names: readonly string[], context: RequestContext): 
     timeoutMs: context.configs.int('request.timeout.ms'),
     validateOnly: false,
   };
+
   // If the quota is exceeded, no topic is created. The client is not throttled, because it did not
   // request the creation.
   const mayChangePartitions = context.quotaCharge?.createMutationQuota(true).tryConsume;

@@ -14,8 +14,9 @@ export function waitForMetadataCatchUp({
   clock,
 }: Pick<BrokerServices, 'controller' | 'clock'>): Promise<boolean> | undefined {
   const catchUpPromise = controller.upToDate?.().then(() => true);
-  return (
-    catchUpPromise &&
-    withTimeoutFallback(clock.steady, CATCH_UP_TIMEOUT_MS, catchUpPromise, false).catch(() => false)
+  if (catchUpPromise === undefined) return undefined;
+
+  return withTimeoutFallback(clock.steady, CATCH_UP_TIMEOUT_MS, catchUpPromise, false).catch(
+    () => false,
   );
 }

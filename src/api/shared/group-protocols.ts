@@ -19,13 +19,11 @@ export function isGroupProtocolEnabled(
   protocol: GroupProtocol,
   { image, configs, olderRelease }: RequestContext,
 ): boolean {
-  const storedLevel = image.featureLevel(FEATURE_BY_PROTOCOL[protocol]);
-  if (
-    (olderRelease?.getEffectiveFeatureLevel(FEATURE_BY_PROTOCOL[protocol], storedLevel) ??
-      storedLevel) <= 0
-  ) {
-    return false;
-  }
+  const feature = FEATURE_BY_PROTOCOL[protocol];
+  const storedLevel = image.featureLevel(feature);
+  const level = olderRelease?.getEffectiveFeatureLevel(feature, storedLevel) ?? storedLevel;
+  if (level <= 0) return false;
+
   return (
     protocol === 'share' || configs.list('group.coordinator.rebalance.protocols').includes(protocol)
   );
@@ -39,6 +37,7 @@ export function requireGroupProtocol<N extends ApiName>(
 ): Handler<N> {
   return (request, context) => {
     if (isGroupProtocolEnabled(protocol, context)) return handler(request, context);
+
     // Only members send heartbeats. Tools also send the other requests, to find out the type of a
     // group.
     if (name.endsWith('Heartbeat')) context.groups.reportRefusedProtocol(protocol);

@@ -11,6 +11,7 @@ export function findHostedPartitionOrError(
   if (partition !== undefined) {
     return partition.failure === ErrorCode.NONE ? partition : partition.failure;
   }
+
   return context.image.partition(topic, index) === undefined
     ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     : ErrorCode.NOT_LEADER_OR_FOLLOWER;

@@ -31,12 +31,14 @@ export class LeaderHints {
     const partitionImage = this.#context.image.partition(topic, index);
     const leaderId = partitionImage?.leader ?? -1;
     const leaderEpoch = partitionImage?.leaderEpoch ?? -1;
+
     const endpoint =
       leaderId < 0 ? undefined : this.#context.endpointOf(leaderId, this.#context.connection);
     if (endpoint !== undefined) {
       this.#endpointsByNodeId ??= new Map();
       this.#endpointsByNodeId.set(leaderId, endpoint);
     }
+
     return { leaderId, leaderEpoch };
   }
 }

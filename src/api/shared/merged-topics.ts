@@ -16,17 +16,20 @@ export function mergeDuplicateTopics<
   getPartitionIndex: (partition: T[K][number]) => number,
 ): readonly T[] {
   if (topics.length === 1 && topics[0]?.[partitionsField].length === 1) return topics;
+
   const entriesByTopic = new Map<
     string | undefined,
     { readonly topic: T; readonly partitions: Map<number, T[K][number]> }
   >();
   let isChanged = false;
+
   for (const topic of topics) {
     const partitions: readonly T[K][number][] = topic[partitionsField];
     if (partitions.length === 0) {
       isChanged = true;
       continue;
     }
+
     const topicKey = topic.name === '' ? topic.topicId : topic.name;
     const mergedEntry = entriesByTopic.get(topicKey) ?? {
       topic,
@@ -34,12 +37,14 @@ export function mergeDuplicateTopics<
     };
     if (mergedEntry.topic === topic) entriesByTopic.set(topicKey, mergedEntry);
     else isChanged = true;
+
     for (const partition of partitions) {
       const index = getPartitionIndex(partition);
       if (mergedEntry.partitions.has(index)) isChanged = true;
       mergedEntry.partitions.set(index, partition);
     }
   }
+
   if (!isChanged) return topics;
   return [...entriesByTopic.values()].map(({ topic, partitions }) => ({
     ...topic,

@@ -65,10 +65,12 @@ export class OffsetCommitTopics<T extends RequestedTopic> {
   ) {
     this.#usesTopicIds = usesTopicIds;
     this.#acceptsAnyPartition = acceptsAnyPartition;
+
     const names = requestedTopics.map(({ name, topicId }) =>
       usesTopicIds ? image.topicsById.get(topicId)?.name : name,
     );
     const readableNames = filterReadable?.(names.filter((name) => name !== undefined));
+
     for (const [i, requestedTopic] of requestedTopics.entries()) {
       const name = names[i];
       if (name === undefined || readableNames === undefined || readableNames.has(name)) {
@@ -80,6 +82,7 @@ export class OffsetCommitTopics<T extends RequestedTopic> {
   }
 
   #rejectTopic(topic: T, errorCode: ErrorCode): void {
+    // The response lists the topic even if it has no partitions.
     this.#getOrAddTopicResponse(topic);
     for (const { partitionIndex } of topic.partitions) {
       this.addPartitionResult(topic, partitionIndex, errorCode);
@@ -93,6 +96,7 @@ export class OffsetCommitTopics<T extends RequestedTopic> {
     const topic = this.#usesTopicIds
       ? { ...requestedTopic, name: topicImage?.name ?? '' }
       : { ...requestedTopic, topicId: topicImage?.id ?? ZERO_UUID };
+
     const { UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION } = ErrorCode;
     if (topicImage === undefined) {
       return this.#rejectTopic(
@@ -100,11 +104,13 @@ export class OffsetCommitTopics<T extends RequestedTopic> {
         this.#usesTopicIds ? UNKNOWN_TOPIC_ID : UNKNOWN_TOPIC_OR_PARTITION,
       );
     }
+
     const hasPartition = (index: number): boolean =>
       this.#acceptsAnyPartition || topicImage.partitions.has(index);
     const partitions = requestedTopic.partitions.filter(({ partitionIndex }) =>
       hasPartition(partitionIndex),
     );
+
     for (const { partitionIndex } of requestedTopic.partitions) {
       if (!hasPartition(partitionIndex)) {
         this.addPartitionResult(topic, partitionIndex, UNKNOWN_TOPIC_OR_PARTITION);

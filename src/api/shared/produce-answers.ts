@@ -71,12 +71,9 @@ export function buildLogAppendError(
   partition: Partition,
   result: AppendResult & { ok: false },
 ): ProducePartitionResponse {
+  const errorMessage = result.recordErrors.length > 0 ? result.message : null;
   return {
-    ...buildProduceError(
-      index,
-      result.error,
-      result.recordErrors.length > 0 ? result.message : null,
-    ),
+    ...buildProduceError(index, result.error, errorMessage),
     reason: result.reason ?? result.message,
     logStartOffset: ERRORS_WITHOUT_LOG_START_OFFSET.has(result.error)
       ? -1
@@ -114,6 +111,7 @@ export function buildVerificationError(
   }
 }
 
+/** Producers do not expect a coordinator's errors from Produce, but retry NOT_ENOUGH_REPLICAS. */
 const buildRetriableVerificationError = (
   index: number,
   error: ErrorCode,
@@ -129,11 +127,14 @@ export function finishWithoutResponse(topics: ProduceTopicResponses): typeof NO_
   for (const topic of topics) {
     for (const { index, errorCode } of topic.partitionResponses) {
       if (errorCode === ErrorCode.NONE) continue;
+
+      const partitionName = formatPartitionName(topic.name || String(topic.topicId), index);
       throw new UnreportedError(
-        `produce with acks=0 to ${formatPartitionName(topic.name || String(topic.topicId), index)} failed with error ${errorCode}: no response can report it`,
+        `produce with acks=0 to ${partitionName} failed with error ${errorCode}: no response can report it`,
         { responses: topics },
       );
     }
   }
+
   return NO_REPLY;
 }

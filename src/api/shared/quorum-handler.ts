@@ -17,6 +17,7 @@ export function createQuorumHandler<N extends QuorumApi>(name: N): Handler<N> {
     if (quorum === undefined || localEndpoint === undefined) {
       throw new Error(`only a controller listener serves ${name}`);
     }
+
     const handlers: QuorumHandlers = quorum;
     return handlers[name](request, { apiVersion, localAddress: localEndpoint });
   };

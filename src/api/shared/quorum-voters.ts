@@ -10,8 +10,10 @@ interface Voter {
 }
 
 /** The text with which Apache Kafka prints a voter. */
-export const formatVoter = ({ voterId, voterDirectoryId }: Voter): string =>
-  `ReplicaKey(id=${voterId}, directoryId=${voterDirectoryId === ZERO_UUID ? '<undefined>' : voterDirectoryId})`;
+export const formatVoter = ({ voterId, voterDirectoryId }: Voter): string => {
+  const directoryId = voterDirectoryId === ZERO_UUID ? '<undefined>' : voterDirectoryId;
+  return `ReplicaKey(id=${voterId}, directoryId=${directoryId})`;
+};
 
 export const formatVoters = ({ controller }: RequestContext): string =>
   `[${controller.voters().map(formatVoter).join(', ')}]`;
@@ -36,10 +38,13 @@ export function validateVoterChange(
     return { error: ErrorCode.INCONSISTENT_CLUSTER_ID, message };
   }
   if (!controller.isActive) return { error: ErrorCode.NOT_LEADER_OR_FOLLOWER, message: '' };
+
   if (request.voterId < 0 || request.voterDirectoryId === ZERO_UUID) {
-    const message = `${action === 'adding' ? 'Add' : 'Remove'} voter request didn't include a valid voter`;
+    const verb = action === 'adding' ? 'Add' : 'Remove';
+    const message = `${verb} voter request didn't include a valid voter`;
     return { error: ErrorCode.INVALID_REQUEST, message };
   }
+
   if (controller.kraftVersion > 0) return undefined;
   const message = `Cluster doesn't support ${action} voter because the kraft.version feature is 0`;
   return { error: ErrorCode.UNSUPPORTED_VERSION, message };

@@ -44,21 +44,26 @@ export async function acknowledgeAll(
     readonly topicPartition: SharePlace;
     readonly acknowledgements: readonly ShareAcknowledgement[];
   }[] = [];
+
   for (const { topicId, partitions } of request.topics) {
     const topic = context.image.topicsById.get(topicId)?.name;
     for (const { partitionIndex: index, acknowledgementBatches } of partitions) {
       const topicPartition = { topicId, topic, index };
       const acknowledgements = acknowledgementBatches.map(toShareAcknowledgement);
-      const error =
-        topic === undefined
-          ? ErrorCode.UNKNOWN_TOPIC_ID
-          : !areAcknowledgementsValid(acknowledgements, request.isRenewAck, context.apiVersion)
-            ? ErrorCode.INVALID_REQUEST
-            : unreadableTopicNames.has(topic)
-              ? ErrorCode.TOPIC_AUTHORIZATION_FAILED
-              : context.image.partition(topic, index) === undefined
-                ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-                : ErrorCode.NONE;
+
+      let error: ErrorCode = ErrorCode.NONE;
+      if (topic === undefined) {
+        error = ErrorCode.UNKNOWN_TOPIC_ID;
+      } else if (
+        !areAcknowledgementsValid(acknowledgements, request.isRenewAck, context.apiVersion)
+      ) {
+        error = ErrorCode.INVALID_REQUEST;
+      } else if (unreadableTopicNames.has(topic)) {
+        error = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      } else if (context.image.partition(topic, index) === undefined) {
+        error = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+      }
+
       if (error !== ErrorCode.NONE) {
         errorResults.push({ topicPartition, error, message: null });
       } else if (acknowledgements.length === 0) {
@@ -69,6 +74,7 @@ export async function acknowledgeAll(
     }
   }
   if (validEntries.length === 0) return errorResults;
+
   const pendingResults = validEntries.map(async ({ topicPartition, acknowledgements }) => {
     const failure = await sharePartitions.acknowledge(
       member.groupId,
@@ -82,7 +88,9 @@ export async function acknowledgeAll(
       message: failure?.message ?? null,
     };
   });
-  return [...(await Promise.all(pendingResults)), ...errorResults, ...emptyResults];
+
+  const results = await Promise.all(pendingResults);
+  return [...results, ...errorResults, ...emptyResults];
 }
 
 function toShareAcknowledgement({
@@ -104,18 +112,19 @@ function areAcknowledgementsValid(
 ): boolean {
   const maxType =
     apiVersion >= RENEW_FROM_VERSION ? RENEW_ACKNOWLEDGE_TYPE : MAX_ACKNOWLEDGE_TYPE_WITHOUT_RENEW;
+
   let previousLastOffset = -1;
   return acknowledgements.every(({ firstOffset, lastOffset, types }) => {
     const isInOrder = firstOffset <= lastOffset && firstOffset >= previousLastOffset;
     previousLastOffset = lastOffset;
+
+    // There is one type for the whole range, or one for each offset.
     const hasMatchingTypeCount =
       types.length === 1 || (types.length > 1 && lastOffset - firstOffset === types.length - 1);
-    return (
-      isInOrder &&
-      hasMatchingTypeCount &&
-      types.every(
-        (type) => type >= 0 && type <= maxType && (type !== RENEW_ACKNOWLEDGE_TYPE || isRenewAck),
-      )
+    if (!isInOrder || !hasMatchingTypeCount) return false;
+
+    return types.every(
+      (type) => type >= 0 && type <= maxType && (type !== RENEW_ACKNOWLEDGE_TYPE || isRenewAck),
     );
   });
 }

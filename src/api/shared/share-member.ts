@@ -49,6 +49,7 @@ export function groupShareResultsByTopic<A extends SharePartitionResult, P>(
 ) {
   const topicsById = new Map<string, ShareTopic<P>>();
   const leaderHints = new LeaderHints(context);
+
   for (const result of results) {
     const { topicId, topic, index } = result.topicPartition;
     const topicResponse: ShareTopic<P> = topicsById.get(topicId) ?? { topicId, partitions: [] };
@@ -58,6 +59,7 @@ export function groupShareResultsByTopic<A extends SharePartitionResult, P>(
     const currentLeader = hasLeaderMoved
       ? leaderHints.resolveLeader(topic ?? '', index)
       : NO_LEADER;
+
     topicResponse.partitions.push({
       ...toPartitionData(result),
       partitionIndex: index,
@@ -65,6 +67,7 @@ export function groupShareResultsByTopic<A extends SharePartitionResult, P>(
     });
     topicsById.set(topicId, topicResponse);
   }
+
   return { responses: [...topicsById.values()], nodeEndpoints: leaderHints.endpoints };
 }
 

@@ -27,12 +27,17 @@ export const createTimeSlicedHandler =
       new ClockTimeSlicer(context.clock),
     );
     if (!(wrappedReply instanceof Promise)) return wrappedReply[0];
+
     // A controller listener has no partitions.
     const { partitions } = context as Partial<RequestContext>;
-    return (partitions?.track(wrappedReply) ?? wrappedReply).then(([reply]) => reply);
+    const trackedReply = partitions?.track(wrappedReply) ?? wrappedReply;
+    return trackedReply.then(([reply]) => reply);
   };
 
-/** The slices end before a reply that still waits, for example for followers. */
+/**
+ * The array keeps a promised reply from being awaited with the slices. They end even if the reply
+ * still waits, for example for followers.
+ */
 function* wrapResultInArray<T>(work: StepwiseTask<T>): StepwiseTask<readonly [T]> {
   return [yield* work];
 }

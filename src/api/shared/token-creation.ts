@@ -31,6 +31,7 @@ export function parseTokenCreation(
     type: principalType,
     name: principalName,
   }));
+
   const hasRequester = context.apiVersion >= REQUESTER_FROM_VERSION;
   /** The fields that successful and failed responses have in common. */
   const commonFields = {
@@ -40,6 +41,7 @@ export function parseTokenCreation(
     tokenRequesterPrincipalName: hasRequester ? name : '',
     throttleTimeMs: 0,
   };
+
   if (hasExplicitOwner && ownerPrincipalType === null) {
     const errorResponse = buildErrorResponse(
       'createDelegationToken',
@@ -49,6 +51,7 @@ export function parseTokenCreation(
     );
     return { owner, renewers, about: commonFields, refusal: errorResponse };
   }
+
   const errorCode = findTokenCreationError(owner, renewers, context);
   return {
     owner,

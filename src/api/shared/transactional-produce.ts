@@ -7,13 +7,9 @@ const ABORTABLE_ERROR_FROM_VERSION = 11;
 
 /** Returns undefined for a truncated batch, since its header cannot be trusted. */
 export function readTransactionalBatch(records: Buffer | null): RecordBatch | undefined {
-  if (
-    records === null ||
-    records.length < RECORDS_POSITION ||
-    readCompleteBatchSize(records, 0) === undefined
-  ) {
-    return undefined;
-  }
+  if (records === null || records.length < RECORDS_POSITION) return undefined;
+  if (readCompleteBatchSize(records, 0) === undefined) return undefined;
+
   const batch = new RecordBatch(records);
   return batch.isTransactional ? batch : undefined;
 }

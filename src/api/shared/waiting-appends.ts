@@ -71,6 +71,7 @@ export function tryAppend(
     ? partition.log.loadEarlierProducerBatches(records)
     : undefined;
   if (pendingRead !== undefined) return { kind: 'read', pendingRead };
+
   try {
     return toCompletedAttempt(partition.append(records, options));
   } catch (error) {
@@ -86,7 +87,7 @@ export function yieldIfManyBatches({ batches, context }: BatchQueue): Promise<vo
     : undefined;
 }
 
-/** Gives each batch its answer. */
+/** Sets the `response` of each batch. */
 export function appendInOrder<Q extends BatchQueue>(
   queue: Q,
   append: BatchAppender<Q>,
@@ -105,21 +106,24 @@ function appendFromIndex<Q extends BatchQueue>(
   const sliceOptions = fillsTimeSlice(context.clock, batches.length)
     ? MANY_PARTITIONS_TIME_SLICE
     : DEFAULT_TIME_SLICE;
+
   let timeSlicer: ClockTimeSlicer | undefined;
   for (let batchIndex = firstIndex; batchIndex < batches.length; batchIndex++) {
     const batch = batches[batchIndex] as QueuedBatch;
-    const shouldYield =
-      eventLoopWork?.isExhausted === true ||
-      (batchIndex > firstIndex &&
-        (timeSlicer ??= new ClockTimeSlicer(context.clock, sliceOptions)).shouldYield(
-          WORK_ITEMS_PER_BATCH,
-        ));
+    let shouldYield = eventLoopWork?.isExhausted === true;
+    if (!shouldYield && batchIndex > firstIndex) {
+      timeSlicer ??= new ClockTimeSlicer(context.clock, sliceOptions);
+      shouldYield = timeSlicer.shouldYield(WORK_ITEMS_PER_BATCH);
+    }
+
     const attempt = shouldYield ? WAIT_FOR_NEXT_TURN : append(batch, queue);
     eventLoopWork?.resetAfterTurn(context.clock);
     if (attempt.kind !== 'done') return appendAfterWait(attempt, batchIndex, queue, append);
+
     batch.response = attempt.result;
     batch.prevalidated = undefined;
   }
+
   return undefined;
 }
 
@@ -131,6 +135,7 @@ async function appendAfterWait<Q extends BatchQueue>(
 ): Promise<void> {
   const { clock, connection } = queue.context;
   const batch = queue.batches[batchIndex] as QueuedBatch;
+
   if (wait.kind === 'turn') {
     await yieldFairly(clock);
   } else if (wait.kind === 'read') {
@@ -143,6 +148,7 @@ async function appendAfterWait<Q extends BatchQueue>(
       recordCheck,
     });
     if (batch.prevalidated === undefined) {
+      // Nothing is known to be wrong with the batch, so it gets an error that clients retry.
       batch.response = buildProduceError(
         batch.data.index,
         ErrorCode.NOT_ENOUGH_REPLICAS,
@@ -150,6 +156,8 @@ async function appendAfterWait<Q extends BatchQueue>(
       );
     }
   }
+
   connection.eventLoopWork?.reset();
-  return appendFromIndex(batch.response === undefined ? batchIndex : batchIndex + 1, queue, append);
+  const nextIndex = batch.response === undefined ? batchIndex : batchIndex + 1;
+  return appendFromIndex(nextIndex, queue, append);
 }
