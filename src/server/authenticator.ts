@@ -73,6 +73,7 @@ export class Authenticator {
   ): AuthenticationStepResult | Promise<AuthenticationStepResult> {
     const head = parseRequestHeader(frame, this.#options.apis);
     this.#options.connection.clientId = head.clientId;
+
     const { name, api } = head.servedApi;
     if (name === 'saslHandshake') return this.#dispatchSaslRequest(head);
     if (name !== 'apiVersions') {
@@ -83,10 +84,13 @@ export class Authenticator {
     if (!this.#isApiVersionsAllowed) {
       throw new ProtocolViolation('ApiVersions arrived where only SaslHandshake is allowed');
     }
+
     const onResponse = (response: ResponseChunks): AuthenticationStepResult => {
+      // After an error, the client may try again, usually with a lower version.
       this.#isApiVersionsAllowed = readErrorCode(response) !== ErrorCode.NONE;
       return { response };
     };
+
     const response = this.#options.dispatch(head, this.#options.connection);
     return response instanceof Promise ? response.then(onResponse) : onResponse(response);
   }
@@ -102,26 +106,25 @@ export class Authenticator {
 
   /** Raw tokens correspond to requests and responses of version 0 without headers. */
   async #handleRawToken(token: Buffer): Promise<AuthenticationStepResult> {
-    const apiEntry = getServedApi(SASL_AUTHENTICATE_KEY);
-    if (apiEntry === undefined) throw new Error('SaslAuthenticate is not served');
+    const servedApi = getServedApi(SASL_AUTHENTICATE_KEY);
+    if (servedApi === undefined) throw new Error('SaslAuthenticate is not served');
+
     const sizePrefix = Buffer.alloc(4);
     sizePrefix.writeInt32BE(token.length);
     const body = new Reader(Buffer.concat([sizePrefix, token]));
+
     const outcome = await this.#dispatchSaslRequest({
-      servedApi: apiEntry,
+      servedApi,
       apiVersion: 0,
       correlationId: 0,
       clientId: '',
       body,
     });
+    if (outcome.failure !== undefined) return outcome;
+
     const { response = [] } = outcome;
-    return outcome.failure !== undefined
-      ? outcome
-      : {
-          response: [
-            Buffer.concat(response as readonly Buffer[]).subarray(TOKEN_POSITION_IN_RESPONSE),
-          ],
-        };
+    const responseFrame = Buffer.concat(response as readonly Buffer[]);
+    return { response: [responseFrame.subarray(TOKEN_POSITION_IN_RESPONSE)] };
   }
 
   #dispatchSaslRequest(
@@ -134,39 +137,41 @@ export class Authenticator {
   }
 
   #buildStepResult(
-    { servedApi: apiEntry, apiVersion }: ParsedRequestHeader,
+    { servedApi, apiVersion }: ParsedRequestHeader,
     response: ResponseChunks,
   ): AuthenticationStepResult {
     const { failure, reason } = this.authentication;
+
+    if (failure !== undefined) {
+      return {
+        response: failure === 'reported' ? response : undefined,
+        failure: { reason, isDelayed: failure !== 'abrupt' },
+      };
+    }
+
     // A layer, such as an injected fault, may have replaced the response by an error.
-    if (
-      failure === undefined &&
-      readErrorCode(response, apiVersion >= apiEntry.api.flexibleFrom) !== ErrorCode.NONE
-    ) {
+    const isFlexible = apiVersion >= servedApi.api.flexibleFrom;
+    if (readErrorCode(response, isFlexible) !== ErrorCode.NONE) {
       return buildDelayedFailure('the response was an error', response);
     }
-    if (failure === undefined) return { response };
-    return {
-      response: failure === 'reported' ? response : undefined,
-      failure: { reason, isDelayed: failure !== 'abrupt' },
-    };
+    return { response };
   }
 }
 
 function buildIllegalStateResponse({
-  servedApi: apiEntry,
+  servedApi,
   apiVersion,
   correlationId,
   body,
 }: ParsedRequestHeader): ResponseChunks {
-  const request = apiEntry.api.readRequest(body, apiVersion);
+  const request = servedApi.api.readRequest(body, apiVersion);
   const errorResponse = buildErrorResponse(
-    apiEntry.name,
+    servedApi.name,
     request,
     ErrorCode.ILLEGAL_SASL_STATE,
     apiVersion,
   );
-  return encodeResponseFrame(apiEntry.api, apiVersion, correlationId, errorResponse);
+  return encodeResponseFrame(servedApi.api, apiVersion, correlationId, errorResponse);
 }
 
 const buildDelayedFailure = (

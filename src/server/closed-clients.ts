@@ -52,6 +52,7 @@ export function describeNonKafkaPeer(sizeInBytes: number): string | undefined {
   if (TLS_HANDSHAKE_PREFIXES.includes(sizeInBytes >> 8)) {
     return 'a TLS client: this listener is plain text; set security.protocol=PLAINTEXT in the client';
   }
+
   const prefix = firstBytes.toString('latin1');
   if (HTTP_METHOD_PREFIXES.has(prefix)) {
     return "a web browser or another HTTP client: this port speaks Kafka's protocol; use a Kafka client, with this address in bootstrap.servers";
@@ -82,7 +83,7 @@ export class ClosedConnectionLogger {
   }
 
   /**
-   * `error` is the reason why the request could not be answered. `head` is undefined if the header
+   * `error` is the reason why the request could not be answered. `header` is undefined if it
    * could not be read.
    */
   log(
@@ -94,6 +95,7 @@ export class ClosedConnectionLogger {
     const request =
       head === undefined ? 'a request' : `${head.servedApi.api.name} version ${head.apiVersion}`;
     const reason = isError(error) ? error.name : '';
+
     // Only the message names an unknown API. Random bytes contain thousands of API keys, but rarely
     // a client id.
     const apiLabel =
@@ -102,20 +104,17 @@ export class ClosedConnectionLogger {
       part.slice(0, MAX_KEY_PART_LENGTH),
     );
     const isFirstWarning = this.#shouldWarn(JSON.stringify(keyParts));
+
     if (error instanceof ProtocolViolation || error instanceof DecodeError) {
       const explanation =
         error instanceof ProtocolViolation
           ? error.message
           : `${request} cannot be read: ${error.message}`;
-      this.#log[isFirstWarning ? 'warn' : 'info'](
-        `closing a connection: ${explanation}`,
-        logFields,
-      );
+      const level = isFirstWarning ? 'warn' : 'info';
+      this.#log[level](`closing a connection: ${explanation}`, logFields);
     } else {
-      this.#log[isFirstWarning ? 'error' : 'info'](`closing a connection: ${request} failed`, {
-        ...logFields,
-        error,
-      });
+      const level = isFirstWarning ? 'error' : 'info';
+      this.#log[level](`closing a connection: ${request} failed`, { ...logFields, error });
     }
   }
 
@@ -127,10 +126,12 @@ export class ClosedConnectionLogger {
     logFields: Facts,
   ): void {
     const peer = isFirstRequest ? describeNonKafkaPeer(sizeInBytes) : undefined;
+    const advice = sizeInBytes < 0 ? '' : '; raise that, or lower max.request.size in the producer';
     const logMessage =
       peer === undefined
-        ? `closing a connection: ${message}${sizeInBytes < 0 ? '' : '; raise that, or lower max.request.size in the producer'}`
+        ? `closing a connection: ${message}${advice}`
         : `closing a connection of what looks like ${peer}`;
+
     const isWarning = peer !== undefined || sizeInBytes > 0;
     if (isWarning && this.#shouldWarn(`${remoteHost} ${peer ?? ''}`)) {
       this.#log.warn(logMessage, logFields);
@@ -143,11 +144,15 @@ export class ClosedConnectionLogger {
     const now = this.#clock.monotonic();
     const lastWarningMs = this.#lastWarningMsByKey.get(warningKey);
     if (lastWarningMs !== undefined && now - lastWarningMs < WARNING_INTERVAL_MS) return false;
+
+    // Deleting first moves the key to the end of the map, which keeps the oldest key in front.
     this.#lastWarningMsByKey.delete(warningKey);
     this.#lastWarningMsByKey.set(warningKey, now);
-    const [oldestKey] =
-      this.#lastWarningMsByKey.size > MAX_TRACKED_WARNINGS ? this.#lastWarningMsByKey.keys() : [];
-    if (oldestKey !== undefined) this.#lastWarningMsByKey.delete(oldestKey);
+
+    if (this.#lastWarningMsByKey.size > MAX_TRACKED_WARNINGS) {
+      const [oldestKey] = this.#lastWarningMsByKey.keys();
+      if (oldestKey !== undefined) this.#lastWarningMsByKey.delete(oldestKey);
+    }
     return true;
   }
 }

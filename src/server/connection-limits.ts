@@ -50,6 +50,7 @@ async function resolveOverrides(text: string, network: Network): Promise<Map<str
       `${name}=${text}: ${parseResult.problem}; write host:count, such as 10.0.0.1:5`,
     );
   }
+
   const overrides = new Map<string, number>();
   for (const [host, count] of parseResult.limitsByHost) {
     const address = await network.addressOf(host).catch(() => undefined);
@@ -60,6 +61,7 @@ async function resolveOverrides(text: string, network: Network): Promise<Map<str
     }
     overrides.set(toAddressKey(address), count);
   }
+
   return overrides;
 }
 
@@ -92,6 +94,7 @@ export class ConnectionLimits {
     const key = toAddressKey(address);
     const count = this.#countsByAddress.get(key) ?? 0;
     if (count >= this.getAddressLimit(address)) return false;
+
     this.#countsByAddress.set(key, count + 1);
     this.#totalCount++;
     return true;

@@ -38,17 +38,25 @@ export class ConnectionRates {
     const generation = ++this.#configGeneration;
     const unresolvedHosts: string[] = [];
     const limits: ClientQuotaImage[] = [];
+
     for (const { entity, values } of quotas) {
       const host = entity.find(({ entityType }) => entityType === 'ip')?.entityName;
       if (host === undefined) continue;
+
       const address =
         host === null
           ? null
           : await this.#network.addressOf(host).then(toAddressKey, () => undefined);
-      if (address === undefined) unresolvedHosts.push(host ?? '');
-      // The quota code expects an address in the place of the client id.
-      else limits.push({ entity: [{ entityType: 'client-id', entityName: address }], values });
+      if (address === undefined) {
+        unresolvedHosts.push(host ?? '');
+      } else {
+        // The quota code expects an address in the place of the client id.
+        limits.push({ entity: [{ entityType: 'client-id', entityName: address }], values });
+      }
     }
+
+    // A later call may have finished while the names were resolved. Its limits must not be replaced
+    // by these older ones.
     if (generation === this.#configGeneration) {
       this.#addressQuota.limits = new QuotaLimits(limits, QUOTA_KEY);
     }
@@ -72,6 +80,8 @@ export class ConnectionRates {
     const client = { user: '', clientId: toAddressKey(address) };
     const throttleTimeMs = this.#addressQuota.record(client, 1, nowMs);
     if (throttleTimeMs > 0) {
+      // This connection will be closed. If it counted, a client that keeps reconnecting would stay
+      // above its quota, and would delay other addresses.
       this.#addressQuota.adjust(client, -1, nowMs);
       this.#totalRate.record(-1, nowMs);
     }

@@ -64,8 +64,8 @@ const MAX_PIPELINED_PRODUCE_REQUESTS = 64;
 const MAX_PIPELINED_PRODUCE_BYTES = 8 * 1024 * 1024;
 
 /**
- * `NOW.then` schedules a microtask, like `queueMicrotask`, but without an async resource for each
- * call.
+ * `RESOLVED_PROMISE.then` schedules a microtask, like `queueMicrotask`, but without an async
+ * resource for each call.
  */
 const RESOLVED_PROMISE = Promise.resolve();
 
@@ -207,6 +207,7 @@ export class ClientConnection implements SessionClient {
     this.localPort = connection.localPort;
     this.remoteHost = connection.remoteHost;
     this.remotePort = connection.remotePort;
+
     const { listenerName, remoteHost: host } = this;
     this.requester = {
       principal: ANONYMOUS,
@@ -216,6 +217,7 @@ export class ClientConnection implements SessionClient {
     };
     this.lastActiveMs = options.clock.monotonic();
     this.openedAtMs = this.lastActiveMs;
+
     this.#requestReader = new FrameReader(options.maxRequestBytes, (bytes) => {
       if (!this.#hasReceivedFrame && isNonKafkaProtocol(bytes)) {
         throw new ImpossibleSize(bytes, ' as a first request');
@@ -223,6 +225,7 @@ export class ClientConnection implements SessionClient {
       return options.memory.tryAcquire(bytes, this.#onMemoryAvailable);
     });
     this.#activeReader = this.#requestReader;
+
     const { dispatch, apis, clock, security } = options;
     this.#dispatch = dispatch;
     this.#saslSession = security?.authenticate?.({ client: this, dispatch, apis, clock });
@@ -250,15 +253,16 @@ export class ClientConnection implements SessionClient {
     const isActive =
       this.#inFlightRequests.length > 0 ||
       this.#options.clock.monotonic() - this.lastActiveMs <= withinMs;
-    return isActive
-      ? this.api?.replace(/^./, (firstLetter) => firstLetter.toUpperCase())
-      : undefined;
+    if (!isActive) return undefined;
+
+    return this.api?.replace(/^./, (firstLetter) => firstLetter.toUpperCase());
   }
 
   /** Counts progress as activity: a client that reads a response slowly is not idle. */
   recordWriteProgress(): void {
     const { takenBytes: sentBytes } = this.#options.connection;
     if (sentBytes === this.#sentBytesAtLastCheck) return;
+
     this.#sentBytesAtLastCheck = sentBytes;
     this.lastActiveMs = this.#options.clock.monotonic();
   }
@@ -269,8 +273,10 @@ export class ClientConnection implements SessionClient {
 
   start(): void {
     const { connection, security } = this.#options;
+    // With SASL, the login determines the principal, and the certificate does not.
     const tls = security?.authenticate === undefined ? security?.tls : undefined;
     const onData = (chunk: Buffer): void => this.#handleData(chunk);
+
     connection.start({
       data:
         tls === undefined
@@ -305,6 +311,7 @@ export class ClientConnection implements SessionClient {
   startNextProduce(isIdempotent = false): void {
     // The producer may repeat all unanswered batches, and a log recognises only the last few.
     if (isIdempotent) this.#maxPipelinedRequests = MAX_RETAINED_BATCHES;
+
     const latestRequest = this.#inFlightRequests.at(-1);
     if (latestRequest?.state === 'running') latestRequest.state = 'appended';
     this.#scheduleProcessing();
@@ -332,6 +339,7 @@ export class ClientConnection implements SessionClient {
     if (this.closed || this.#isPeerSlow) return undefined;
     const frame = this.#activeReader.next();
     if (frame === undefined) return undefined;
+
     this.#hasReceivedFrame = true;
     if (this.#clientCloseState !== undefined) this.#clientCloseState.remainingFrames--;
     return frame;
@@ -357,6 +365,7 @@ export class ClientConnection implements SessionClient {
       'login',
       'its session has expired, and it did not log in again (connections.max.reauth.ms)',
     );
+    // The latest request has found the session expired, and gets no response.
     this.#closeAfter(this.#inFlightRequests.at(-2));
   }
 
@@ -374,15 +383,11 @@ export class ClientConnection implements SessionClient {
   mute(durationMs: number): void {
     const { clock } = this.#options;
     const untilMs = clock.monotonic() + durationMs;
-    if (
-      durationMs <= 0 ||
-      this.closed ||
-      this.#shutdown !== undefined ||
-      untilMs <= this.#mutedUntilMs ||
-      this.#muteTimer === MUTED_UNTIL_AUTHENTICATED
-    ) {
-      return;
-    }
+    if (durationMs <= 0 || untilMs <= this.#mutedUntilMs) return;
+    if (this.closed || this.#shutdown !== undefined) return;
+    // A real timer in its place would end the muting of a client that has not logged in.
+    if (this.#muteTimer === MUTED_UNTIL_AUTHENTICATED) return;
+
     this.#mutedUntilMs = untilMs;
     this.#muteTimer?.cancel();
     this.#muteTimer = clock.after(durationMs, () => {
@@ -400,6 +405,7 @@ export class ClientConnection implements SessionClient {
    */
   stop(onDrained: () => void): void {
     const { clock, connection } = this.#options;
+
     // A client that waits for a response does not count as silent, even if this process has
     // stalled.
     const isSilent =
@@ -410,6 +416,8 @@ export class ClientConnection implements SessionClient {
       onDrained,
       isQuiet: connection.whenQuiet === undefined || isSilent,
     };
+
+    // A quota must not delay the shutdown, but a client that has not logged in stays muted.
     this.#muteTimer?.cancel();
     if (this.#muteTimer !== MUTED_UNTIL_AUTHENTICATED) this.#muteTimer = undefined;
     this.#processRequests();
@@ -422,14 +430,18 @@ export class ClientConnection implements SessionClient {
    */
   timeOut(): void {
     if (this.closed) return;
+
     for (const { head, state, responseChunks, isResponseWithheld } of this.#inFlightRequests) {
+      // Responses leave in order, so none can follow a request that gets no response.
       if (state === 'running' || isResponseWithheld === true) break;
+
       const response =
         state === 'done'
           ? responseChunks
           : buildProduceTimeoutResponse(parseRequestHeader(head.body.buffer, this.#options.apis));
       if (response !== undefined) this.#enqueueResponse(response);
     }
+
     this.#flush();
     this.end();
   }
@@ -451,6 +463,7 @@ export class ClientConnection implements SessionClient {
    */
   #identifyTlsClient(tls: ListenerTls): boolean {
     if (this.#hasReceivedFrame || this.closed) return true;
+
     try {
       this.requester = {
         ...this.requester,
@@ -465,8 +478,10 @@ export class ClientConnection implements SessionClient {
 
   #handleData(chunk: Buffer): void {
     if (this.closed) return;
+
     this.lastActiveMs = this.#options.clock.monotonic();
     if (this.#shutdown !== undefined) this.#shutdown.bytesSinceShutdown += chunk.length;
+
     this.#activeReader.push(chunk);
     this.#processRequests();
     this.#activeReader.copyBorrowedChunks();
@@ -481,6 +496,7 @@ export class ClientConnection implements SessionClient {
   #handleSocketClosed(failure: StorageFailure | undefined): void {
     if (this.closed) return;
     if (failure === undefined) return this.#handleClientClose(false);
+
     const client = `${this.remoteHost}:${this.remotePort}`;
     this.#options.log.warn(`closing a connection: ${failure.message}`, {
       client,
@@ -491,11 +507,13 @@ export class ClientConnection implements SessionClient {
 
   #handleClientClose(canClientRead: boolean): void {
     if (this.closed) return;
-    this.#clientCloseState = {
-      remainingFrames: this.#activeReader.peekBufferedApiKeys().lastIndexOf(PRODUCE_KEY) + 1,
-      canClientRead,
-    };
+
+    // A producer with acks=0 may close right after it has sent. Its records would be lost unless
+    // the buffered requests still ran, up to the last Produce.
+    const lastProduceIndex = this.#activeReader.peekBufferedApiKeys().lastIndexOf(PRODUCE_KEY);
+    this.#clientCloseState = { remainingFrames: lastProduceIndex + 1, canClientRead };
     this.#isPeerSlow &&= canClientRead;
+
     if (canClientRead || this.#hasWorkAfterClientClose(this.#clientCloseState)) {
       this.#processRequests();
     } else {
@@ -506,6 +524,7 @@ export class ClientConnection implements SessionClient {
   #hasWorkAfterClientClose({ remainingFrames, canClientRead }: ClientCloseState): boolean {
     if (this.#withheldRequestCount > 0) return false;
     if (remainingFrames > 0 || isProduce(this.#nextRequest)) return true;
+
     return (
       canClientRead &&
       this.#shutdown === undefined &&
@@ -521,17 +540,20 @@ export class ClientConnection implements SessionClient {
   #markClosed(): void {
     if (this.closed) return;
     this.closed = true;
+
     this.#shutdown?.onDrained?.();
     this.#muteTimer?.cancel();
+
     this.#options.memory.cancelRetry(this.#onMemoryAvailable);
-    this.#options.memory.release(
+    const acquiredBytes =
       this.#requestReader.admittedBytes +
-        (this.#nextRequest?.frameBytes ?? 0) +
-        this.#inFlightBytes,
-    );
+      (this.#nextRequest?.frameBytes ?? 0) +
+      this.#inFlightBytes;
+    this.#options.memory.release(acquiredBytes);
     this.#inFlightBytes = 0;
     this.#nextRequest = undefined;
     this.#outgoingChunks = NO_CHUNKS;
+
     this.#options.interceptor?.onConnectionClosed(this, this.clientId, this.isClosedByClient);
     for (const listener of this.#closeListeners) listener();
     this.#closeListeners.clear();
@@ -539,21 +561,27 @@ export class ClientConnection implements SessionClient {
 
   #processRequests(): void {
     if (this.#isProcessing || this.closed) return;
+
     this.#isProcessing = true;
     try {
-      while (this.#startNext() || this.#saslSession?.processNextFrame() === true);
+      let hasProgressed = true;
+      while (hasProgressed) {
+        hasProgressed = this.#startNext() || this.#saslSession?.processNextFrame() === true;
+      }
     } catch (error) {
       this.#fail(error, undefined);
     } finally {
       this.#isProcessing = false;
     }
+
     if (this.closed) return;
     this.#flush();
     if (this.closed) return;
-    if (
+
+    const isLastRequestAnswered =
       this.#lastRequestBeforeClose !== undefined &&
-      !this.#inFlightRequests.includes(this.#lastRequestBeforeClose)
-    ) {
+      !this.#inFlightRequests.includes(this.#lastRequestBeforeClose);
+    if (isLastRequestAnswered) {
       this.destroy();
     } else if (this.#clientCloseState === undefined) {
       this.#updateBackpressure();
@@ -563,18 +591,16 @@ export class ClientConnection implements SessionClient {
   }
 
   #startNext(): boolean {
-    if (
-      this.closed ||
-      this.#isPeerSlow ||
-      this.#muteTimer !== undefined ||
-      this.#lastRequestBeforeClose !== undefined
-    ) {
-      return false;
-    }
+    if (this.closed || this.#isPeerSlow) return false;
+    if (this.#muteTimer !== undefined || this.#lastRequestBeforeClose !== undefined) return false;
+
     const shutdown = this.#shutdown;
     if (this.#nextRequest === undefined) {
       const frame = this.nextFrame();
       if (frame === undefined) return false;
+
+      // If fewer bytes follow this frame than have arrived since the shutdown began, some of those
+      // bytes belong to the frame.
       const isDuringShutdown =
         shutdown !== undefined &&
         (shutdown.onDrained === undefined ||
@@ -588,13 +614,11 @@ export class ClientConnection implements SessionClient {
         responseChunks: undefined,
       };
     }
+
     const request = this.#nextRequest;
-    if (
-      !this.#canStart(request.head) ||
-      (shutdown !== undefined && !this.#canStartWhileStopping(request, shutdown))
-    ) {
-      return false;
-    }
+    if (!this.#canStart(request.head)) return false;
+    if (shutdown !== undefined && !this.#canStartWhileStopping(request, shutdown)) return false;
+
     this.#nextRequest = undefined;
     this.#inFlightRequests.push(request);
     this.#inFlightBytes += request.frameBytes;
@@ -605,14 +629,13 @@ export class ClientConnection implements SessionClient {
   #canStart(head: ParsedRequestHeader): boolean {
     const latestRequest = this.#inFlightRequests.at(-1);
     if (latestRequest === undefined) return true;
+
     if (latestRequest.head.servedApi.name !== 'produce') return false;
-    if (
-      latestRequest.state === 'running' ||
-      head.servedApi.name !== 'produce' ||
-      this.#options.quotas.hasAnyQuota
-    ) {
-      return false;
-    }
+    // Until the previous request has appended its batches, the next one could overtake it in the
+    // log.
+    if (latestRequest.state === 'running') return false;
+    if (head.servedApi.name !== 'produce' || this.#options.quotas.hasAnyQuota) return false;
+
     return (
       this.#inFlightRequests.length < this.#maxPipelinedRequests &&
       this.#inFlightBytes < MAX_PIPELINED_PRODUCE_BYTES
@@ -632,6 +655,7 @@ export class ClientConnection implements SessionClient {
   #dispatchRequest(request: ReceivedRequest): void {
     this.clientId = request.head.clientId;
     this.api = request.head.servedApi.name;
+
     let responseChunks: ResponseChunks | Promise<ResponseChunks>;
     try {
       responseChunks = this.#dispatch(request.head, this, request.isDuringShutdown);
@@ -639,6 +663,7 @@ export class ClientConnection implements SessionClient {
       this.#fail(error, request.head);
       return;
     }
+
     if (responseChunks instanceof Promise) {
       responseChunks.then(
         (delayedResponse) => this.#completeRequest(request, delayedResponse),
@@ -651,15 +676,20 @@ export class ClientConnection implements SessionClient {
 
   #completeRequest(request: ReceivedRequest, responseChunks: ResponseChunks): void {
     if (this.closed) return;
+
     request.state = 'done';
     request.responseChunks = responseChunks;
     const errorResponse = responseChunks && failedResponseOf(responseChunks);
     if (errorResponse !== undefined) this.#reportErrorResponse(request.head, errorResponse, false);
+
+    // Clients expect responses in the order of their requests, so a finished request waits for all
+    // earlier ones.
     let oldestRequest = this.#inFlightRequests[0];
     while (oldestRequest?.state === 'done') {
       this.#inFlightRequests.shift();
       this.#inFlightBytes -= oldestRequest.frameBytes;
       this.#options.memory.release(oldestRequest.frameBytes);
+
       // Only the Produce handler is known to copy all data that it keeps, so only its request
       // buffer is recycled.
       if (oldestRequest.head.servedApi.name === 'produce') {
@@ -670,6 +700,7 @@ export class ClientConnection implements SessionClient {
       }
       oldestRequest = this.#inFlightRequests[0];
     }
+
     // If no other response can follow in this turn, there is nothing to wait for.
     if (oldestRequest === undefined && !this.#isProcessingScheduled) this.#processRequests();
     else this.#scheduleProcessing();
@@ -692,10 +723,12 @@ export class ClientConnection implements SessionClient {
 
   #flush(): void {
     if (this.#clientCloseState?.canClientRead === false) this.#outgoingChunks = NO_CHUNKS;
+
     if (this.#outgoingChunks.length > 0) {
       const chunks = this.#outgoingChunks;
       this.#outgoingChunks = NO_CHUNKS;
       this.lastActiveMs = this.#options.clock.monotonic();
+
       const onWritten = chunks.some(isPooledBuffer)
         ? (): void => chunks.filter(isPooledBuffer).forEach(releaseBuffer)
         : undefined;
@@ -705,6 +738,7 @@ export class ClientConnection implements SessionClient {
         this.#options.onSlowClient();
       }
     }
+
     this.#closeIfDone();
   }
 
@@ -714,12 +748,14 @@ export class ClientConnection implements SessionClient {
     if (this.#inFlightRequests.some(({ head }) => !LONG_POLLING_APIS.has(head.servedApi.name))) {
       return;
     }
+
     const shouldClose =
       shutdown.isQuiet ||
       this.#isPeerSlow ||
       this.#nextRequest !== undefined ||
       this.#inFlightRequests.length > 0;
     if (shouldClose) return this.end();
+
     if (shutdown.onDrained === undefined) return;
     shutdown.onDrained();
     shutdown.onDrained = undefined;
@@ -732,6 +768,7 @@ export class ClientConnection implements SessionClient {
   #updateBackpressure(): void {
     const shouldPause = this.#activeReader.bufferedBytes > READ_AHEAD_BYTES || this.#isPeerSlow;
     if (shouldPause === this.#isPaused) return;
+
     this.#isPaused = shouldPause;
     if (shouldPause) this.#options.connection.pause();
     else this.#options.connection.resume();
@@ -739,11 +776,13 @@ export class ClientConnection implements SessionClient {
 
   #fail(error: unknown, head: ParsedRequestHeader | undefined): void {
     if (this.closed) return;
+
     const logFields = {
       client: `${this.remoteHost}:${this.remotePort}`,
       listener: this.listenerName,
       clientId: head?.clientId ?? (error instanceof ProtocolViolation ? error.clientId : ''),
     };
+
     if (error instanceof ImpossibleSize) {
       this.#options.closedConnectionLogger.logInvalidSize(
         error,
@@ -754,12 +793,14 @@ export class ClientConnection implements SessionClient {
     } else {
       this.#options.closedConnectionLogger.log(error, head, this.remoteHost, logFields);
     }
+
     this.clientId = logFields.clientId || this.clientId;
     this.#reportFailure(error, head);
-    const failedIndex = this.#inFlightRequests.findIndex((request) => request.head === head);
-    this.#closeAfter(
-      this.#inFlightRequests[(failedIndex < 0 ? this.#inFlightRequests.length : failedIndex) - 1],
-    );
+
+    // A request that failed before its dispatch comes after all requests in flight.
+    const inFlightIndex = this.#inFlightRequests.findIndex((request) => request.head === head);
+    const failedIndex = inFlightIndex < 0 ? this.#inFlightRequests.length : inFlightIndex;
+    this.#closeAfter(this.#inFlightRequests[failedIndex - 1]);
   }
 
   /**
@@ -771,6 +812,7 @@ export class ClientConnection implements SessionClient {
       this.#lastRequestBeforeClose = previousRequest;
       return;
     }
+
     this.#flush();
     this.destroy();
   }
@@ -779,6 +821,7 @@ export class ClientConnection implements SessionClient {
     if (error instanceof UnreportedError && head !== undefined) {
       return this.#reportErrorResponse(head, error.response, true);
     }
+
     const peer =
       error instanceof ImpossibleSize && !this.#hasReceivedFrame
         ? describeNonKafkaPeer(error.sizeInBytes)
@@ -787,6 +830,7 @@ export class ClientConnection implements SessionClient {
     if (this.authentication !== undefined) {
       return this.#reportRejection('login', getErrorMessage(error));
     }
+
     const isTooLarge = error instanceof ImpossibleSize && error.sizeInBytes > 0;
     const isMessageComplete = head === undefined || error instanceof ProtocolViolation;
     const messagePrefix = isMessageComplete
@@ -802,7 +846,7 @@ export class ClientConnection implements SessionClient {
     this.#options.interceptor?.onConnectionRejected(this, this.clientId, closeReason, reason);
   }
 
-  /** The handler has moved the reader of `head`, so the header is read again. */
+  /** The handler has advanced the reader of the request's body, so the header is parsed again. */
   #reportErrorResponse(
     head: ParsedRequestHeader,
     response: object,

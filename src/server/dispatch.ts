@@ -47,6 +47,7 @@ export function createDispatch(
 ): Dispatch {
   const createContext = createContextFactory(services);
   const { quotas, clock } = services;
+
   const dispatchWithQuota = (
     head: ParsedRequestHeader,
     connection: MutableConnection,
@@ -54,9 +55,11 @@ export function createDispatch(
   ): ResponseChunks | Promise<ResponseChunks> => {
     const client = { user: connection.requester.principal.name, clientId: head.clientId };
     const quotaCharge = new RequestQuotaUsage(quotas, client, () => clock.monotonic());
+
     const request = head.servedApi.api.readRequest(head.body, head.apiVersion);
     const reply = handler(request, createContext(head, connection, quotaCharge));
     quotaCharge.pause();
+
     const respond = (resolvedReply: HandlerReply): ResponseChunks =>
       throttleAndEncodeReply(head, resolvedReply, quotaCharge, connection);
     if (!(reply instanceof Promise)) return respond(reply);
@@ -64,15 +67,17 @@ export function createDispatch(
       respond(toControllerErrorResponse(error, head, request)),
     );
   };
+
   return (head, connection, isDuringShutdown = false) => {
     const { servedApi, apiVersion } = head;
     if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) {
       return respondToUnsupportedVersion(head, services.olderRelease);
     }
-    const handler = (isDuringShutdown ? createShutdownHandlers(handlers) : handlers)[
-      servedApi.name
-    ] as Handler<ApiName> | null;
+
+    const activeHandlers = isDuringShutdown ? createShutdownHandlers(handlers) : handlers;
+    const handler = activeHandlers[servedApi.name] as Handler<ApiName> | null;
     if (handler === null) throw new ProtocolViolation(`${servedApi.api.name} is not served`);
+
     if (forward !== undefined && FORWARDABLE.has(servedApi.api.key)) {
       return services.partitions.track(forward(head, connection));
     }
@@ -80,6 +85,7 @@ export function createDispatch(
     if (quotas.hasAnyQuota && connection.authentication === undefined) {
       return dispatchWithQuota(head, connection, handler);
     }
+
     const request = servedApi.api.readRequest(head.body, apiVersion);
     const reply = handler(request, createContext(head, connection, undefined));
     if (!(reply instanceof Promise)) return encodeReply(head, reply);
@@ -141,6 +147,7 @@ function createContextFactory(
       return this.requester.principal;
     }
   }
+
   Object.setPrototypeOf(PerRequestContext.prototype, services);
   return (head, connection, quotaCharge) =>
     new PerRequestContext(head, connection, quotaCharge) as unknown as RequestContext;
@@ -170,9 +177,11 @@ function throttleAndEncodeReply(
     connection.mute(produceThrottleMs);
     return undefined;
   }
+
   const { throttleTimeMs: handlerThrottleMs = 0 } = reply as { readonly throttleTimeMs?: number };
   const throttleTimeMs = Math.max(handlerThrottleMs, produceThrottleMs, quotaCharge.chargeTime());
   connection.mute(throttleTimeMs);
+
   const responseChunks = encodeReply(head, { ...reply, throttleTimeMs });
   quotaCharge.chargeSendTime();
   return responseChunks;

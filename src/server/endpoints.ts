@@ -41,7 +41,7 @@ export interface EndpointsOptions {
   readonly advertisedByListener: ReadonlyMap<string, ListenerAddress>;
 }
 
-/** See Services.endpointOf. */
+/** See BrokerServices.endpointOf. */
 export function createEndpointLookup({
   nodeId,
   rack,
@@ -53,10 +53,11 @@ export function createEndpointLookup({
     const registeredEndpoint = broker?.endpoints.find(
       ({ name }) => name === connection.listenerName,
     );
-    if (
+
+    const usesLocalAddress =
       brokerId === nodeId &&
-      (image.brokers.size < 2 || !isReachable(registeredEndpoint, connection))
-    ) {
+      (image.brokers.size < 2 || !isReachable(registeredEndpoint, connection));
+    if (usesLocalAddress) {
       const advertisedAddress = advertisedByListener.get(connection.listenerName);
       const host =
         advertisedAddress?.host || connection.serverName || unmapIpv4Address(connection.localHost);
@@ -66,6 +67,7 @@ export function createEndpointLookup({
           : advertisedAddress.port;
       return { nodeId, host, port, rack };
     }
+
     if (broker === undefined || registeredEndpoint === undefined) return undefined;
     return {
       nodeId: brokerId,

@@ -22,7 +22,7 @@ export interface Interceptor {
   wrapDispatch(dispatch: Dispatch): Dispatch;
   /** Sees the decoded requests, as far as the authorizer allows them. */
   wrapHandlers(handlers: HandlerTable): HandlerTable;
-  /** Only for responses with an error. `head` is positioned before the body of the request. */
+  /** Only for responses with an error. The reader in `header` is at the start of the body. */
   onErrorResponse(
     head: ParsedRequestHeader,
     connection: ConnectionInfo,

@@ -43,6 +43,7 @@ const SECURITY_PROTOCOLS = Object.keys(SecurityProtocol);
 export function parseListenerConfigs(settings: BrokerConfigs): ListenerConfigs {
   const addresses = parseAddresses(settings, 'listeners');
   requireDistinctListeners(addresses, settings);
+
   const controllerNames = new Set(
     settings.list('controller.listener.names').map((name) => name.toUpperCase()),
   );
@@ -51,12 +52,14 @@ export function parseListenerConfigs(settings: BrokerConfigs): ListenerConfigs {
     ...address,
     securityProtocol: requireProtocol(address.name, protocols),
   }));
+
   const clientListeners = allListeners.filter(({ name }) => !controllerNames.has(name));
   if (clientListeners.length === 0 && settings.list('process.roles').includes('broker')) {
     throw new SettingsError(
       `listeners=${settings.string('listeners')} has no listener for clients, only those in controller.listener.names; add one, such as PLAINTEXT://:9092`,
     );
   }
+
   const allAdvertisedByListener = parseAdvertisedListeners(settings, controllerNames);
   const advertisedByListener = new Map(
     [...allAdvertisedByListener].filter(([name]) => !controllerNames.has(name)),
@@ -67,6 +70,7 @@ export function parseListenerConfigs(settings: BrokerConfigs): ListenerConfigs {
       `advertised.listeners names ${name}, which is not in listeners=${settings.string('listeners')}; add it there or leave it out`,
     );
   }
+
   requireKnownNames(allListeners, advertisedByListener, settings);
   return {
     client: clientListeners,
@@ -88,11 +92,13 @@ function parseAddresses(
   return settings.list(setting).map((text) => {
     const [, name, ipv6, host, port] = ADDRESS_PATTERN.exec(text) ?? [];
     const portNumber = Number(port);
-    if (name === undefined || !(portNumber >= 0 && portNumber <= 65535)) {
+    const isPortValid = portNumber >= 0 && portNumber <= 65535;
+    if (name === undefined || !isPortValid) {
       throw new SettingsError(
         `Invalid value ${text} for configuration ${setting}: Unable to parse it; write NAME://host:port`,
       );
     }
+
     return { name: name.toUpperCase(), host: ipv6 ?? host ?? '', port: portNumber };
   });
 }
@@ -106,6 +112,7 @@ function requireDistinctListeners(
   if (new Set(listeners.map(({ name }) => name)).size < listeners.length) {
     throw new SettingsError(`Each listener must have a different name, listeners: ${text}`);
   }
+
   const listenersByPort = new Map<number, ListenerAddress[]>();
   for (const listener of listeners) {
     if (listener.port !== 0) appendToMultiMap(listenersByPort, listener.port, listener);
@@ -149,23 +156,25 @@ function parseProtocolMap(
   if (!hasExplicitMap) {
     for (const name of controllerNames) protocolsByListener.set(name, SecurityProtocol.PLAINTEXT);
   }
+
   for (const entry of settings.string('listener.security.protocol.map').split(',')) {
     if (entry.trim() === '') continue;
+
     const [name = '', protocol = '', ...extraParts] = entry.trim().split(':');
-    if (
-      name === '' ||
-      extraParts.length > 0 ||
-      !SECURITY_PROTOCOLS.includes(protocol.toUpperCase())
-    ) {
+    const isValid =
+      name !== '' && extraParts.length === 0 && SECURITY_PROTOCOLS.includes(protocol.toUpperCase());
+    if (!isValid) {
       throw new SettingsError(
         `Invalid value ${entry} for configuration listener.security.protocol.map: write LISTENER:PROTOCOL, one of ${SECURITY_PROTOCOLS.join(', ')}`,
       );
     }
+
     protocolsByListener.set(
       name.toUpperCase(),
       SecurityProtocol[protocol.toUpperCase() as SecurityProtocolName],
     );
   }
+
   return protocolsByListener;
 }
 
@@ -192,16 +201,19 @@ function requireKnownNames(
   const controllerNames = settings.list('controller.listener.names');
   const isKnown = (name: string): boolean =>
     controllerNames.includes(name) || allListeners.some((listener) => listener.name === name);
-  const unknownEarlyListener = splitCommaList(
-    settings.explicit().get('early.start.listeners') ?? '',
-  ).find((name) => !isKnown(name));
+
+  const earlyListeners = splitCommaList(settings.explicit().get('early.start.listeners') ?? '');
+  const unknownEarlyListener = earlyListeners.find((name) => !isKnown(name));
   if (unknownEarlyListener !== undefined) {
     throw new SettingsError(
       `early.start.listeners contains listener ${unknownEarlyListener}, but this is not contained in listeners or controller.listener.names`,
     );
   }
-  // A dedicated controller does not use this listener, and Apache Kafka does not check it.
+
+  // A dedicated controller does not use the inter-broker listener, and Apache Kafka does not check
+  // it.
   if (!settings.list('process.roles').includes('broker')) return;
+
   const listenerNameConfig = 'inter.broker.listener.name';
   const protocolConfig = 'security.inter.broker.protocol';
   const explicitConfigs = settings.explicit();
@@ -210,9 +222,10 @@ function requireKnownNames(
       `Only one of ${listenerNameConfig} and ${protocolConfig} should be set.`,
     );
   }
-  const [interBrokerListener, setting] = explicitConfigs.has(listenerNameConfig)
-    ? [settings.string(listenerNameConfig), listenerNameConfig]
-    : [settings.string(protocolConfig), protocolConfig];
+
+  const setting = explicitConfigs.has(listenerNameConfig) ? listenerNameConfig : protocolConfig;
+  const interBrokerListener = settings.string(setting);
+
   const availableNames =
     advertisedByListener.size > 0
       ? [...advertisedByListener.keys()]
@@ -221,6 +234,7 @@ function requireKnownNames(
   if (!explicitConfigs.has(setting) || clientNames.includes(interBrokerListener.toUpperCase())) {
     return;
   }
+
   throw new SettingsError(
     `${setting}=${interBrokerListener} must be a listener name defined in advertised.listeners. The valid options based on currently configured listeners are ${clientNames.join(',')}`,
   );
@@ -239,6 +253,7 @@ function parseAdvertisedListeners(
         `advertised.listeners cannot use the nonroutable meta-address ${address.host}. Use a routable IP address.`,
       );
     }
+
     if (advertisedByListener.has(address.name)) {
       throw new SettingsError(
         `Each listener must have a different name, advertised.listeners: ${settings.string('advertised.listeners')}`,
@@ -246,5 +261,6 @@ function parseAdvertisedListeners(
     }
     advertisedByListener.set(address.name, address);
   }
+
   return advertisedByListener;
 }

@@ -86,14 +86,14 @@ function createBindError({ name, host, port }: Listener, error: unknown): Settin
       `Listener ${name} cannot use its certificate and key: ${getErrorMessage(error)}`,
     );
   }
+
   const subject = code === 'EADDRINUSE' || code === 'EACCES' ? `Port ${port}` : `Address ${host}`;
-  return new SettingsError(
-    `${subject} (listener ${name}) ${BIND_FAILURE_MESSAGES[code] ?? `cannot be opened: ${code}`}`,
-  );
+  const problem = BIND_FAILURE_MESSAGES[code] ?? `cannot be opened: ${code}`;
+  return new SettingsError(`${subject} (listener ${name}) ${problem}`);
 }
 
 export class Listeners {
-  /** What anybody may read about why the ports refuse connections. */
+  /** Why the ports refuse connections. It is public: the startup notice shows it to anybody. */
   waitReason: string | undefined;
   readonly #options: ListenersOptions;
   readonly #limits = new ConnectionLimits();
@@ -151,7 +151,9 @@ export class Listeners {
   async configure(effectiveConfigs: ConfigReader): Promise<void> {
     const generation = ++this.#configGeneration;
     const limits = await loadConnectionLimits(effectiveConfigs, this.#options.network);
+    // A later call began while host names were resolved, and has newer limits.
     if (generation !== this.#configGeneration) return;
+
     this.#limits.configure(limits);
     this.#rates.maxPerSecond = limits.maxPerSecond;
     this.#admitWaiting();
@@ -172,6 +174,7 @@ export class Listeners {
     const { listener, security, tls } = port;
     const accept = (connection: Connection): void =>
       this.#accept({ listener, security, connection, isCountedInRate: false });
+
     try {
       port.socket = await this.#options.network.listen(listener.host, listener.port, accept, tls);
       port.listener = { ...listener, port: port.socket.port };
@@ -183,6 +186,7 @@ export class Listeners {
   async #releasePort(port: ListenerPort): Promise<void> {
     const { socket, listener, isFixed } = port;
     if (socket === undefined || !isFixed) return;
+
     port.socket = undefined;
     await socket.close();
 
@@ -196,20 +200,21 @@ export class Listeners {
     } catch (error) {
       // A node can start without its notice, but not on a port that another starting node is going
       // to open.
-      if ((await startupNotices?.read(listener.host, listener.port)) !== undefined) {
-        throw createBindError(listener, error);
-      }
+      const otherNotice = await startupNotices?.read(listener.host, listener.port);
+      if (otherNotice !== undefined) throw createBindError(listener, error);
     }
   }
 
   #createTlsListener({ name }: Listener, tls: ListenerTls): TlsListener {
     const { log, clock } = this.#options;
     tls.onProblem = (message) => log.error(message);
+
     const warnIfExpiring = (): void => {
       const message = tls.checkExpiry(clock.now());
       if (message !== undefined) log.warn(message);
     };
     warnIfExpiring();
+
     const logFailure = createHandshakeFailureLogger(log, name);
     return {
       get terms() {
@@ -235,7 +240,8 @@ export class Listeners {
   }
 
   async limitRates(quotas: Iterable<ClientQuotaImage>): Promise<void> {
-    for (const host of await this.#rates.configure(quotas)) {
+    const unresolvedHosts = await this.#rates.configure(quotas);
+    for (const host of unresolvedHosts) {
       this.#options.log.error(
         `connection_creation_rate of ${host} has no effect: the host name cannot be resolved`,
       );
@@ -256,6 +262,7 @@ export class Listeners {
     this.#isRefusingConnections = false;
     for (const port of this.#ports) {
       if (port.socket !== undefined) continue;
+
       await this.#listen(port);
       await port.startupNoticeSocket?.close();
       port.startupNoticeSocket = undefined;
@@ -276,17 +283,21 @@ export class Listeners {
   async stop(): Promise<void> {
     this.#isStopping = true;
     this.#admissionDelayTimer?.cancel();
+
     // The ports close first, so that a client whose connection ends is refused when it reconnects.
     const sockets = this.#ports
       .splice(0)
       .flatMap(({ socket, startupNoticeSocket }) => [socket, startupNoticeSocket]);
     await Promise.all(sockets.flatMap((socket) => socket?.close() ?? []));
+
     for (const { connection } of this.#pendingConnections.splice(0)) connection.destroy();
     for (const close of this.#throttledCloseCallbacks) close();
+
     // Read what clients have sent so far, before any client counts as silent.
     for (let turns = 0; turns < 2; turns++) {
       await new Promise<void>((resolve) => this.#options.clock.endOfTurn(resolve));
     }
+
     await this.#drainConnections();
     this.#idleCheckTimer?.cancel();
   }
@@ -295,11 +306,11 @@ export class Listeners {
   async #drainConnections(): Promise<void> {
     const undrainedConnections = new Set(this.#connections);
     if (undrainedConnections.size === 0) return;
+
     await new Promise<void>((resolve) => {
-      const graceTimer = (this.#options.graceClock ?? this.#options.clock).after(
-        STOP_GRACE_MS,
-        resolve,
-      );
+      const clock = this.#options.graceClock ?? this.#options.clock;
+      const graceTimer = clock.after(STOP_GRACE_MS, resolve);
+
       for (const connection of this.#connections) {
         connection.stop(() => {
           undrainedConnections.delete(connection);
@@ -309,6 +320,7 @@ export class Listeners {
         });
       }
     });
+
     for (const connection of undrainedConnections) connection.timeOut();
   }
 
@@ -320,6 +332,7 @@ export class Listeners {
       connection.destroy();
       return;
     }
+
     if (this.#dispatch !== undefined && this.#limits.isFull) {
       this.#options.log.warn(
         'max.connections reached: a connection waits until another one closes',
@@ -329,6 +342,7 @@ export class Listeners {
         },
       );
     }
+
     this.#pendingConnections.push(pendingConnection);
     this.#admitWaiting();
   }
@@ -341,8 +355,10 @@ export class Listeners {
     const address = connection.remoteHost;
     const throttleTimeMs = this.#rates.recordAndGetThrottleTimeMs(address, clock.monotonic());
     if (throttleTimeMs > 0) return this.#closeAfterDelay(connection, throttleTimeMs);
+
     if (!this.#limits.tryAcquire(address)) {
-      const reason = `${address} has all ${this.#limits.getAddressLimit(address)} it may have (max.connections.per.ip)`;
+      const limit = this.#limits.getAddressLimit(address);
+      const reason = `${address} has all ${limit} it may have (max.connections.per.ip)`;
       log.warn(`closing a connection: ${reason}`, { listener: listener.name });
       this.#options.interceptor?.onConnectionRejected(
         { remoteHost: address, listenerName: listener.name },
@@ -353,6 +369,7 @@ export class Listeners {
       connection.destroy();
       return;
     }
+
     const client = new ClientConnection({
       id: this.#nextId++,
       listenerName: listener.name,
@@ -370,6 +387,7 @@ export class Listeners {
       onSlowClient: this.#onSlowClient,
       quotas: this.#quotas,
     });
+
     this.#connections.add(client);
     client.onClosed(() => this.#handleConnectionClosed(client));
     client.start();
@@ -386,6 +404,7 @@ export class Listeners {
       this.#throttledCloseCallbacks.delete(close);
       connection.destroy();
     };
+
     const timer = this.#options.clock.after(afterMs, close);
     this.#throttledCloseCallbacks.add(close);
   }
@@ -404,6 +423,7 @@ export class Listeners {
     ) {
       const [nextConnection] = this.#pendingConnections;
       if (nextConnection === undefined || this.#delayIfOverRate(nextConnection)) return;
+
       this.#pendingConnections.shift();
       this.#admitConnection(nextConnection, this.#dispatch);
     }
@@ -412,9 +432,11 @@ export class Listeners {
   #delayIfOverRate(pendingConnection: PendingConnection): boolean {
     if (pendingConnection.isCountedInRate) return false;
     pendingConnection.isCountedInRate = true;
+
     const { clock } = this.#options;
     const delayMs = this.#rates.recordAndGetAcceptDelayMs(clock.monotonic());
     if (delayMs === 0) return false;
+
     this.#admissionDelayTimer = clock.after(delayMs, () => {
       this.#admissionDelayTimer = undefined;
       this.#admitWaiting();
@@ -434,15 +456,15 @@ export class Listeners {
     this.#idleCheckTimer = undefined;
     this.#isCheckingSlowReaders = false;
     if (this.#maxIdleMs < 0 || this.#connections.size === 0 || this.#isStopping) return;
+
     let oldestActivityMs = Number.POSITIVE_INFINITY;
     for (const { lastActiveMs, isSlow } of this.#connections) {
       oldestActivityMs = Math.min(oldestActivityMs, lastActiveMs);
       this.#isCheckingSlowReaders ||= isSlow;
     }
-    const dueInMs =
-      Math.max(oldestActivityMs, this.#keepOpenUntilMs) +
-      this.#maxIdleMs -
-      this.#options.clock.monotonic();
+
+    const idleSinceMs = Math.max(oldestActivityMs, this.#keepOpenUntilMs);
+    const dueInMs = idleSinceMs + this.#maxIdleMs - this.#options.clock.monotonic();
     const delayMs = this.#isCheckingSlowReaders
       ? Math.min(dueInMs, this.#maxIdleMs / SLOW_READER_CHECKS_PER_IDLE_PERIOD)
       : dueInMs;
@@ -454,11 +476,13 @@ export class Listeners {
     for (const connection of this.#connections) {
       if (connection.isSlow) connection.recordWriteProgress();
       if (Math.max(connection.lastActiveMs, this.#keepOpenUntilMs) > idleCutoffMs) continue;
+
       this.#options.log.debug('closing a connection that was idle for connections.max.idle.ms', {
         client: connection.remoteHost,
       });
       connection.destroy();
     }
+
     this.#scheduleIdleCheck();
   }
 }

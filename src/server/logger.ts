@@ -1,5 +1,5 @@
 /**
- * Structured log lines for operators: time, level, sentence, then facts as key=value. loggers.ts
+ * Structured log lines for operators: time, level, message, then fields as key=value. loggers.ts
  * applies the levels.
  */
 import {
@@ -12,6 +12,7 @@ import { isError } from '../basics/thrown.ts';
 export const LOG_LEVELS = ['error', 'warn', 'info', 'debug'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
+/** The structured fields of a log line, which are printed as key=value. */
 export type Facts = Readonly<Record<string, unknown>>;
 
 export interface Logger {
@@ -27,13 +28,13 @@ export function createLogger(clock: Clock, write: (line: string) => void): Logge
     (level: LogLevel) =>
     (message: string, fields: Facts = {}): void => {
       try {
-        write(
-          `${new Date(clock.now()).toISOString()} ${level} ${escapeControlCharacters(message)}${formatFields(fields)}\n`,
-        );
+        const timestamp = new Date(clock.now()).toISOString();
+        write(`${timestamp} ${level} ${escapeControlCharacters(message)}${formatFields(fields)}\n`);
       } catch {
         // The error cannot be reported anywhere, for example if the disk is full.
       }
     };
+
   return {
     error: createLogMethod('error'),
     warn: createLogMethod('warn'),
@@ -50,6 +51,7 @@ function formatFields(fields: Facts): string {
 
 function formatFieldValue(value: unknown): string {
   if (isError(value)) return JSON.stringify(value.stack ?? value.message);
+
   const needsNoQuotes =
     typeof value === 'string' &&
     /^[^\s"=]+$/.test(value) &&

@@ -26,11 +26,13 @@ export function createClientQuotas(
     sizeMs: settings.int('controller.quota.window.size.seconds') * 1000,
   };
   const quotas = new ClientQuotas({ windows: readQuotaWindows(settings), controllerWindows });
+
   const { clientQuotas } = controller.image;
   if (clientQuotas.size > 0) quotas.configure(clientQuotas);
   controller.onChange((changes) => {
     if (changes.some(({ kind }) => kind === 'clientQuotasChanged')) quotas.configure(clientQuotas);
   });
+
   return quotas;
 }
 

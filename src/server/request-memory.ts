@@ -22,6 +22,7 @@ export class RequestMemory {
       this.#retryCallbacks.add(retry);
       return false;
     }
+
     this.#freeBytes -= bytes;
     return true;
   }
@@ -29,6 +30,8 @@ export class RequestMemory {
   release(bytes: number): void {
     this.#freeBytes += bytes;
     if (this.#freeBytes <= 0 || this.#retryCallbacks.size === 0) return;
+
+    // The set is cleared first, since a retry that still finds no memory registers itself again.
     const retries = [...this.#retryCallbacks];
     this.#retryCallbacks.clear();
     for (const retry of retries) retry();

@@ -63,8 +63,10 @@ export class SaslSession {
   /** Processes the next frame. Returns whether there may be more frames. */
   processNextFrame(): boolean {
     if (this.#authenticator === undefined || this.#isBusy) return false;
+
     const frame = this.#nextFrame();
     if (frame === undefined) return false;
+
     this.#processFrame(this.#authenticator, frame);
     return true;
   }
@@ -91,6 +93,7 @@ export class SaslSession {
     const { sasl, client: connection, dispatch, apis } = this.#options;
     const authenticator = new Authenticator({ sasl, connection, dispatch, apis, previousIdentity });
     this.#authenticator = authenticator;
+
     connection.authenticate(
       new FrameReader(sasl.maxReceiveBytes, undefined, MAX_PREALLOCATED_TOKEN_BYTES),
     );
@@ -100,6 +103,7 @@ export class SaslSession {
   #processFrame(authenticator: Authenticator, frame: Buffer): void {
     const outcome = authenticator.handleFrame(frame);
     if (!(outcome instanceof Promise)) return this.#applyOutcome(authenticator, outcome);
+
     this.#isBusy = true;
     outcome.then(
       (delayedOutcome) => {
@@ -121,20 +125,22 @@ export class SaslSession {
         client.send(response);
         client.refuse(failure.reason);
       };
+
       if (failure.isDelayed) this.#closeAfterFailureDelay(rejectClient);
       else rejectClient();
       return;
     }
+
     if (identity !== undefined) {
       this.#identity = identity;
       this.#authenticator = undefined;
-      client.serve(
-        identity.principal,
-        identity.endsAtMs === undefined
-          ? this.#options.dispatch
-          : this.#createExpiringDispatch(identity.endsAtMs),
-      );
+
+      const { principal, endsAtMs } = identity;
+      const dispatch =
+        endsAtMs === undefined ? this.#options.dispatch : this.#createExpiringDispatch(endsAtMs);
+      client.serve(principal, dispatch);
     }
+
     client.send(response);
   }
 
@@ -143,16 +149,20 @@ export class SaslSession {
    */
   #createExpiringDispatch(endsAtMs: number): Dispatch {
     const { client, clock, dispatch } = this.#options;
+
     return (head, connection, isDuringShutdown) => {
       const nowMs = clock.monotonic();
-      if (
+      const isReauthentication =
         head.servedApi.name === 'saslHandshake' &&
-        nowMs - this.#renewedAtMs >= MIN_REAUTH_INTERVAL_MS
-      ) {
+        nowMs - this.#renewedAtMs >= MIN_REAUTH_INTERVAL_MS;
+      if (isReauthentication) {
         this.#renewedAtMs = nowMs;
-        this.#processFrame(this.#beginAuthentication(this.#identity), head.body.buffer);
+        const authenticator = this.#beginAuthentication(this.#identity);
+        this.#processFrame(authenticator, head.body.buffer);
+        // The session sends the response itself.
         return undefined;
       }
+
       if (nowMs <= endsAtMs) return dispatch(head, connection, isDuringShutdown);
       client.expire();
       return undefined;

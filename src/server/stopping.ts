@@ -45,12 +45,14 @@ const refuseProducerId: Handler<'initProducerId'> = () => ({
 
 const refuseRecords: Handler<'produce'> = (request, { partitions }) => {
   if (request.acks === 0) return NO_REPLY;
+
   const getErrorCode = (name: string, topicId: string, index: number): ErrorCode => {
     const partition = partitions.find(name, index) ?? partitions.findById(topicId, index);
     return partition?.failure === ErrorCode.KAFKA_STORAGE_ERROR
       ? partition.failure
       : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   };
+
   return buildFailedProduceResponse(request, getErrorCode);
 };
 
@@ -82,6 +84,7 @@ export function buildProduceTimeoutResponse({
 }: ParsedRequestHeader): ResponseChunks {
   const request = servedApi.api.readRequest(body, apiVersion) as ProduceRequest;
   if (request.acks === 0) return undefined;
+
   return encodeResponseFrame(
     servedApi.api,
     apiVersion,
@@ -92,11 +95,11 @@ export function buildProduceTimeoutResponse({
 
 function withoutLeaders(metadataHandler: Handler<'metadata'> | null): Handler<'metadata'> | null {
   if (metadataHandler === null) return null;
+
   return async (request, context) => {
-    const reply = (await metadataHandler(
-      { ...request, allowAutoTopicCreation: false },
-      context,
-    )) as MetadataResponseDraft;
+    const readOnlyRequest = { ...request, allowAutoTopicCreation: false };
+    const reply = (await metadataHandler(readOnlyRequest, context)) as MetadataResponseDraft;
+
     const errorCode = ErrorCode.LEADER_NOT_AVAILABLE;
     const topics = reply.topics.map((topic) => ({
       ...topic,
@@ -106,6 +109,7 @@ function withoutLeaders(metadataHandler: Handler<'metadata'> | null): Handler<'m
         leaderId: NO_BROKER,
       })),
     }));
+
     // The last broker is fenced by now. Apache Kafka stops answering then, and lists itself until
     // then. A client that gets no broker at all may forget every address.
     const localEndpoint =
