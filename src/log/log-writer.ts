@@ -4,7 +4,7 @@
  * All batches that are queued in one turn of the event loop are written at its end, with one
  * vectored write. Syncs are shared: all requests that arrive during a sync wait for the next sync.
  *
- * Invariants: recoveryPoint <= fileOffset and writtenOffset <= fileOffset <= queuedOffset;
+ * Invariants: recoveryPoint <= fileEndOffset and writtenOffset <= fileEndOffset <= queuedEndOffset;
  * `writtenOffset` decreases only when the log is truncated. While flush.messages requires a sync,
  * `writtenOffset` advances only with the recovery point. After a failed write or sync, no offset
  * advances.
@@ -41,20 +41,24 @@ interface FlushWaiter {
 /** Joins buffers that are adjacent in memory. */
 function mergeAdjacentBuffers(buffers: readonly Buffer[]): readonly Buffer[] {
   if (buffers.length === 1) return buffers;
+
   const mergedBuffers: Buffer[] = [];
   for (let i = 0; i < buffers.length; ) {
     const firstBuffer = buffers[i] as Buffer;
     const { buffer, byteOffset } = firstBuffer;
     let size = firstBuffer.length;
+
     for (i++; i < buffers.length; i++) {
       const nextBuffer = buffers[i] as Buffer;
       if (nextBuffer.buffer !== buffer || nextBuffer.byteOffset !== byteOffset + size) break;
       size += nextBuffer.length;
     }
+
     mergedBuffers.push(
       size === firstBuffer.length ? firstBuffer : Buffer.from(buffer, byteOffset, size),
     );
   }
+
   return mergedBuffers;
 }
 
@@ -133,14 +137,17 @@ export class LogWriter {
     this.#queuedBytes += records.length;
     this.queuedEndOffset = endOffset;
     if (this.#isWriteScheduled) return;
+
     // Opening a file, and perhaps creating its folder, takes long. It happens now, where the
     // caller's slices count that time.
     const { handles, path } = this.#options.segments.active;
     if (!handles.isOpen(path)) this.writeQueuedBatches();
+
     this.#isWriteScheduled = true;
     this.#options.clock.endOfTurn(() => {
       this.#isWriteScheduled = false;
       if (this.#failure !== undefined) return;
+
       try {
         this.writeQueuedBatches();
         this.advanceWrittenOffset();
@@ -152,11 +159,13 @@ export class LogWriter {
 
   writeQueuedBatches(): void {
     if (this.#queue.length === 0) return;
+
     const segment = this.#options.segments.active;
     const position = this.writtenSize;
     const file = segment.handles.getFile(segment.path);
     preallocateSpace(file, position, this.#queuedBytes);
     file.write(mergeAdjacentBuffers(this.#queue), position);
+
     for (const records of this.#queue) releaseBuffer(records);
     this.#queue = [];
     this.#queuedBytes = 0;
@@ -168,11 +177,14 @@ export class LogWriter {
    * Advances `writtenOffset` as far as allowed, and requests a sync if flush.messages requires one.
    */
   advanceWrittenOffset(): void {
+    // Records are acknowledged up to `writtenOffset`. If it passed a sync that is due, a power
+    // failure could lose more acknowledged records than flush.messages allows.
     const isSyncDue = this.fileEndOffset - this.recoveryPoint >= this.flushMessages;
     const offset = isSyncDue
       ? Math.max(this.writtenOffset, this.recoveryPoint)
       : this.fileEndOffset;
     if (isSyncDue) this.#requestSync(this.fileEndOffset);
+
     if (offset === this.writtenOffset) return;
     this.writtenOffset = offset;
     this.#options.onWritten();
@@ -206,16 +218,19 @@ export class LogWriter {
 
   flush(): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
+
     try {
       this.writeQueuedBatches();
       this.advanceWrittenOffset();
     } catch (error) {
       return Promise.reject(this.fail(error));
     }
+
     const offset = this.fileEndOffset;
     if (this.recoveryPoint >= offset && !this.#isDirectoryDirty && !this.#isSyncing) {
       return Promise.resolve();
     }
+
     return new Promise((resolve, reject) => {
       this.#flushWaiters.push({ offset, resolve, reject });
       this.#requestSync(offset);
@@ -225,6 +240,7 @@ export class LogWriter {
   #requestSync(offset: number): void {
     this.#syncTargetOffset = Math.max(this.#syncTargetOffset, offset);
     if (this.#isSyncing) return;
+
     this.#isSyncing = true;
     this.#runningSync = this.#runSyncLoop().catch((error: unknown) => {
       this.#isSyncing = false;
@@ -238,16 +254,19 @@ export class LogWriter {
       const targetOffset = this.fileEndOffset;
       const activeSegment = this.#options.segments.active;
       const rolledSegments = [...this.#unsyncedRolledSegments];
+
       // A clean shutdown may leave the directory of an empty log unsynced. Saving the first leader
       // epoch syncs it.
       const shouldSyncDirectory =
         this.#isDirectoryDirty ||
         (this.recoveryPoint === 0 && this.#options.leaderEpochs.latestEntry === undefined);
       this.#isDirectoryDirty = false;
+
       // Skip segments that were deleted meanwhile.
       for (const segment of rolledSegments) {
         if (this.#unsyncedRolledSegments.includes(segment)) await segment.sync(true);
       }
+
       // When a segment is rolled, only this segment needs a sync, not the new active one.
       const shouldSyncActiveSegment =
         this.#syncTargetOffset > activeSegment.baseOffset || this.#flushWaiters.length > 0;
@@ -258,31 +277,34 @@ export class LogWriter {
       // the next round.
       const isActiveSynced =
         shouldSyncActiveSegment && activeSegment === this.#options.segments.active;
+
       if (shouldSyncDirectory) {
         await this.#options.files.syncDirectory(this.#options.getDirectory());
       }
       await this.#options.leaderEpochs.waitUntilSaved();
       if (this.#failure !== undefined) break;
+
+      // After a truncation, `targetOffset` may cover new records that this round has not synced.
       if (generation === this.#generation) {
         this.#unsyncedRolledSegments = this.#unsyncedRolledSegments.filter(
           (segment) => !rolledSegments.includes(segment),
         );
-        this.recoveryPoint = Math.max(
-          this.recoveryPoint,
-          isActiveSynced ? targetOffset : Math.min(targetOffset, activeSegment.baseOffset),
-        );
+        const syncedOffset = isActiveSynced
+          ? targetOffset
+          : Math.min(targetOffset, activeSegment.baseOffset);
+        this.recoveryPoint = Math.max(this.recoveryPoint, syncedOffset);
         this.lastSyncMs = this.#options.clock.now();
         this.advanceWrittenOffset();
       }
+
       this.#resolveFlushWaiters();
-      if (
+      const isAllSynced =
         this.recoveryPoint >= this.#syncTargetOffset &&
         this.#flushWaiters.length === 0 &&
-        this.#unsyncedRolledSegments.length === 0
-      ) {
-        break;
-      }
+        this.#unsyncedRolledSegments.length === 0;
+      if (isAllSynced) break;
     }
+
     // This runs synchronously after the decision to stop, so that a later request starts a new
     // sync.
     this.#isSyncing = false;
@@ -291,9 +313,11 @@ export class LogWriter {
   #resolveFlushWaiters(): void {
     const { recoveryPoint } = this;
     const flushWaiters = this.#flushWaiters;
+    // A waiter beyond the end of the file waits for truncated records, which no sync will reach.
     this.#flushWaiters = flushWaiters.filter(
       (waiter) => waiter.offset > recoveryPoint && waiter.offset <= this.fileEndOffset,
     );
+
     for (const waiter of flushWaiters) {
       if (!this.#flushWaiters.includes(waiter)) waiter.resolve();
     }
@@ -306,8 +330,10 @@ export class LogWriter {
   fail(error: unknown): StorageFailure {
     if (!(error instanceof StorageFailure)) throw error;
     if (this.#failure !== undefined) return this.#failure;
+
     this.#failure = error;
     this.#queue = [];
+
     for (const waiter of this.#flushWaiters) waiter.reject(error);
     this.#flushWaiters = [];
     this.#options.onFailure(error);

@@ -347,6 +347,7 @@ export class Log {
         `${this.directory} cannot be renamed while its leader epochs are being saved`,
       );
     }
+
     guardStorage(this.#state, () => {
       this.#state.options.files.rename(this.directory, directory);
       this.#state.directory = directory;
@@ -363,7 +364,9 @@ export class Log {
 
   updateConfig(config: LogConfig): void {
     const wasCompacted = this.#state.config.cleanupPolicy.includes('compact');
+    // A running compaction would remove records that the new policy keeps.
     if (wasCompacted && !config.cleanupPolicy.includes('compact')) void this.compactionGate.abort();
+
     this.#state.config = config;
     this.#state.writer.flushMessages = config.flushMessages;
   }

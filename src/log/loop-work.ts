@@ -25,6 +25,7 @@ function estimateCompressionNsPerByte(codec: number, level = 0): number {
   if (codec === SNAPPY) return 4;
   if (codec === LZ4) return level === FAST_LZ4_LEVEL ? 4 : 64;
   if (codec !== ZSTD) return 1;
+
   if (level <= LAST_FAST_ZSTD_LEVEL) return 16;
   return level < FIRST_SLOW_ZSTD_LEVEL ? 64 : 512;
 }
@@ -63,6 +64,7 @@ export class EventLoopBudget {
    */
   resetAfterTurn(clock: Pick<Clock, 'endOfTurn'>): void {
     if (this.#spentNs === 0 || this.#isResetScheduled) return;
+
     this.#isResetScheduled = true;
     clock.endOfTurn(() => {
       this.#isResetScheduled = false;

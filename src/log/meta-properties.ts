@@ -25,6 +25,9 @@ const REFORMAT_HINT =
 
 const DAMAGED_FILE_HINT = `restore the file, or remove it and ${REFORMAT_HINT}`;
 
+/** `key=value` or `key:value`, unless the line is a comment. */
+const PROPERTY_LINE_PATTERN = /^\s*([^#!\s=:][^\s=:]*)\s*[=:]\s*(.*?)\s*$/;
+
 const WEEKDAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
@@ -34,13 +37,20 @@ const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', '
  */
 function formatJavaDate(nowMs: number): string {
   const date = new Date(nowMs);
-  const [day, ...time] = [
-    date.getUTCDate(),
-    date.getUTCHours(),
-    date.getUTCMinutes(),
-    date.getUTCSeconds(),
-  ].map((part) => String(part).padStart(2, '0'));
-  return `${WEEKDAYS[date.getUTCDay()]} ${MONTHS[date.getUTCMonth()]} ${day} ${time.join(':')} UTC ${date.getUTCFullYear()}`;
+  const padToTwoDigits = (value: number): string => String(value).padStart(2, '0');
+
+  const weekday = WEEKDAYS[date.getUTCDay()];
+  const month = MONTHS[date.getUTCMonth()];
+  const day = padToTwoDigits(date.getUTCDate());
+  const time = [date.getUTCHours(), date.getUTCMinutes(), date.getUTCSeconds()]
+    .map(padToTwoDigits)
+    .join(':');
+  return `${weekday} ${month} ${day} ${time} UTC ${date.getUTCFullYear()}`;
+}
+
+function toUnicodeEscape(char: string): string {
+  const hexCode = char.charCodeAt(0).toString(16).toUpperCase();
+  return `\\u${hexCode.padStart(4, '0')}`;
 }
 
 /** Escapes a value like java.util.Properties. */
@@ -48,10 +58,7 @@ const escapePropertyValue = (value: string): string =>
   value
     .replaceAll(/[\\=:#!]/g, '\\$&')
     .replace(/^ /, '\\ ')
-    .replaceAll(
-      /[^\x20-\x7e]/g,
-      (char) => `\\u${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`,
-    );
+    .replaceAll(/[^\x20-\x7e]/g, toUnicodeEscape);
 
 const unescapePropertyValue = (value: string): string =>
   value.replaceAll(
@@ -79,13 +86,15 @@ export function formatMetaProperties(properties: MetaProperties, nowMs: number):
 export function readMetaProperties(files: Files, directory: string): MetaProperties | undefined {
   const path = `${directory}/${META_PROPERTIES_FILE}`;
   if (files.stat(path) === undefined) return undefined;
+
   const valuesByKey = new Map<string, string>();
   for (const line of files.readFile(path).toString('utf8').split(/\r?\n/)) {
-    const [, key, value] = /^\s*([^#!\s=:][^\s=:]*)\s*[=:]\s*(.*?)\s*$/.exec(line) ?? [];
+    const [, key, value] = PROPERTY_LINE_PATTERN.exec(line) ?? [];
     if (key !== undefined && value !== undefined) {
       valuesByKey.set(key, unescapePropertyValue(value));
     }
   }
+
   const requireProperty = (name: string): string => {
     const value = valuesByKey.get(name);
     if (value === undefined || value === '') {
@@ -93,23 +102,28 @@ export function readMetaProperties(files: Files, directory: string): MetaPropert
     }
     return value;
   };
-  if (requireProperty('version') === '0') {
+
+  const version = requireProperty('version');
+  if (version === '0') {
     throw new Error(
       `${directory} belongs to a broker in ZooKeeper mode, whose topics are stored in ZooKeeper (${META_PROPERTIES_FILE} is of version 0): ` +
         'migrate that cluster to KRaft with Apache Kafka 3.9, or name another directory',
     );
   }
-  if (requireProperty('version') !== '1') {
+  if (version !== '1') {
     throw new Error(
-      `${path} is of version ${requireProperty('version')}, and only version 1 is supported; restore the file`,
+      `${path} is of version ${version}, and only version 1 is supported; restore the file`,
     );
   }
-  const nodeId = Number(requireProperty('node.id'));
+
+  const nodeIdText = requireProperty('node.id');
+  const nodeId = Number(nodeIdText);
   if (!Number.isInteger(nodeId) || nodeId < 0) {
     throw new Error(
-      `${path} has node.id ${JSON.stringify(requireProperty('node.id'))}, which is not a valid node id; ${DAMAGED_FILE_HINT}`,
+      `${path} has node.id ${JSON.stringify(nodeIdText)}, which is not a valid node id; ${DAMAGED_FILE_HINT}`,
     );
   }
+
   return {
     clusterId: requireProperty('cluster.id'),
     nodeId,
@@ -129,6 +143,8 @@ export async function ensureMetaProperties(
 ): Promise<MetaProperties> {
   const storedProperties = readMetaProperties(files, directory);
   if (storedProperties === undefined) {
+    // Partitions without this file may belong to another node or cluster. Formatting the directory
+    // would silently take them over.
     const partition = files
       .list(directory)
       .find((entry) => entry.directory && parseDirectoryName(entry.name) !== undefined);
@@ -137,6 +153,7 @@ export async function ensureMetaProperties(
         `${directory} holds ${partition.name} but no ${META_PROPERTIES_FILE}: restore that file, or ${REFORMAT_HINT}`,
       );
     }
+
     await Promise.all([
       files.replaceFile(
         `${directory}/${META_PROPERTIES_FILE}`,
@@ -148,6 +165,7 @@ export async function ensureMetaProperties(
     ]);
     return identity;
   }
+
   if (storedProperties.nodeId !== identity.nodeId) {
     throw new Error(
       `${directory} belongs to node ${storedProperties.nodeId}, but node.id is ${identity.nodeId}; correct node.id or name another directory`,
@@ -158,6 +176,7 @@ export async function ensureMetaProperties(
       `${directory} belongs to cluster ${storedProperties.clusterId}, not ${identity.clusterId}; name another directory`,
     );
   }
+
   if (storedProperties.directoryId !== '') return storedProperties;
   const completedProperties = { ...storedProperties, directoryId: identity.directoryId };
   await files.replaceFile(

@@ -77,17 +77,21 @@ export class LazyPartitionFolders implements Files {
     this.#deferredReplacementsByFolder.set(folder, NO_REPLACEMENTS);
     this.#pendingFolders.set(folder, { topicId, emptyFilePaths: [] });
     this.#hasNewRequest = true;
-    if (this.#requestedFolderCount++ === 0) void this.#createPendingInBackground();
+
+    this.#requestedFolderCount++;
+    if (this.#requestedFolderCount === 1) void this.#createPendingInBackground();
     if (this.#requestedFolderCount <= MAX_EAGERLY_CREATED_FOLDERS) this.#createIfPending(folder);
   }
 
   async #createPendingInBackground(): Promise<void> {
     const timeSlicer = new ClockTimeSlicer(this.#clock);
     await this.#yieldUntilRequestsStop(timeSlicer);
+
     for (const folder of this.#pendingFolders.keys()) {
       if (!this.#runUnlessClosed(() => this.#createIfPending(folder))) return;
       if (timeSlicer.shouldYield()) await this.#yieldUntilRequestsStop(timeSlicer);
     }
+
     this.#requestedFolderCount = 0;
   }
 
@@ -106,6 +110,7 @@ export class LazyPartitionFolders implements Files {
   #createIfPending(folder: string): void {
     const pendingFolder = this.#pendingFolders.get(folder);
     if (pendingFolder === undefined) return;
+
     this.#pendingFolders.delete(folder);
     this.#files.makeDirectory(folder);
     if (pendingFolder.topicId !== null) {
@@ -188,12 +193,12 @@ export class LazyPartitionFolders implements Files {
     // From now on, each replacement of a small file is synced on its own: the first sync may have
     // started without it.
     this.stopTracking(path);
+
     if (deferredReplacements === undefined && unsyncedReason === undefined) {
-      return void (await Promise.all([
-        this.#firstSyncByFolder.get(path),
-        this.#files.syncDirectory(path),
-      ]));
+      await Promise.all([this.#firstSyncByFolder.get(path), this.#files.syncDirectory(path)]);
+      return;
     }
+
     const firstSync =
       deferredReplacements === undefined
         ? this.#syncExistingFolder(path, unsyncedReason === 'received')
@@ -221,12 +226,12 @@ export class LazyPartitionFolders implements Files {
     for (const { path, content } of deferredReplacements) {
       this.#files.writeFile(`${path}.tmp`, content);
     }
-    await Promise.all(
-      [
-        `${folder}/${PARTITION_METADATA_FILE}`,
-        ...deferredReplacements.map(({ path }) => `${path}.tmp`),
-      ].map((path) => this.#syncFile(path)),
-    );
+
+    // Sync before renaming, or a power failure could leave a torn file under its final name.
+    const temporaryPaths = deferredReplacements.map(({ path }) => `${path}.tmp`);
+    const pathsToSync = [`${folder}/${PARTITION_METADATA_FILE}`, ...temporaryPaths];
+    await Promise.all(pathsToSync.map((path) => this.#syncFile(path)));
+
     for (const { path } of deferredReplacements) this.#files.rename(`${path}.tmp`, path);
     await Promise.all([this.#files.syncDirectory(folder), this.#files.syncDirectory(this.#path)]);
   }
@@ -239,11 +244,13 @@ export class LazyPartitionFolders implements Files {
     const folder = folderOf(path);
     const deferredReplacements = this.#deferredReplacementsByFolder.get(folder);
     if (deferredReplacements !== undefined) {
-      return void this.#deferredReplacementsByFolder.set(folder, [
-        ...deferredReplacements.filter((replacement) => replacement.path !== path),
-        { path, content },
-      ]);
+      const otherReplacements = deferredReplacements.filter(
+        (replacement) => replacement.path !== path,
+      );
+      this.#deferredReplacementsByFolder.set(folder, [...otherReplacements, { path, content }]);
+      return;
     }
+
     // Wait for the first sync, which writes older content.
     await this.#firstSyncByFolder.get(folder);
     await this.#files.replaceFile(path, content);

@@ -48,6 +48,7 @@ export class OffsetIndex {
         `offset index at ${this.baseOffset}: offset ${offset} after ${this.lastOffset}`,
       );
     }
+
     const entryPosition = this.entries.allocateEntry();
     this.entries.buffer.writeInt32BE(offset - this.baseOffset, entryPosition);
     this.entries.buffer.writeInt32BE(position, entryPosition + 4);
@@ -98,20 +99,19 @@ export class OffsetIndex {
 
   /** Whether offsets and positions rise and lie within the segment of `segmentSize` bytes. */
   isValid(segmentSize: number): boolean {
-    let offset = -1;
-    let position = 0;
+    let previousRelativeOffset = -1;
+    let previousPosition = 0;
+
     for (let i = 0; i < this.count; i++) {
-      const entry = this.getEntry(i);
-      if (
-        entry.offset - this.baseOffset <= offset ||
-        entry.position <= position ||
-        entry.position >= segmentSize
-      ) {
-        return false;
-      }
-      offset = entry.offset - this.baseOffset;
-      position = entry.position;
+      const { offset, position } = this.getEntry(i);
+      const relativeOffset = offset - this.baseOffset;
+      if (relativeOffset <= previousRelativeOffset) return false;
+      if (position <= previousPosition || position >= segmentSize) return false;
+
+      previousRelativeOffset = relativeOffset;
+      previousPosition = position;
     }
+
     return true;
   }
 }

@@ -38,7 +38,8 @@ export function copyFilePrefixSync(
 ): void {
   withFile(files, sourcePath, 'read', (source) => {
     const bytes = Buffer.alloc(size);
-    files.writeFile(targetPath, bytes.subarray(0, source.read(bytes, 0)));
+    const bytesRead = source.read(bytes, 0);
+    files.writeFile(targetPath, bytes.subarray(0, bytesRead));
   });
 }
 
@@ -61,8 +62,8 @@ export async function linkOrCopyFile(
 }
 
 /**
- * Copies the bytes in [from, to) to a new file. Opens this file before the function returns its
- * promise.
+ * Copies the bytes in [startPosition, endPosition) to a new file. Opens this file before the
+ * function returns its promise.
  */
 export async function copyFileRange(
   files: Files,
@@ -85,6 +86,7 @@ export async function copyFileRange(
       }
       target.write([bytes], position - startPosition);
     }
+
     if (shouldSync) await target.sync();
   } finally {
     target.close();

@@ -20,12 +20,13 @@ export interface PartitionDirectory {
 }
 
 const MAX_NAME_LENGTH = 255;
+const DIRECTORY_NAME_PATTERN = /^(.+)-(\d+)(?:\.[0-9a-f]{32}-(delete|future|stray))?$/;
 
 /** Undefined if `name` is not the name of a partition directory. */
 export function parseDirectoryName(name: string): PartitionDirectory | undefined {
-  const [, topic, partition, state] =
-    /^(.+)-(\d+)(?:\.[0-9a-f]{32}-(delete|future|stray))?$/.exec(name) ?? [];
+  const [, topic, partition, state] = DIRECTORY_NAME_PATTERN.exec(name) ?? [];
   if (topic === undefined || partition === undefined) return undefined;
+
   return {
     topic,
     partition: Number(partition),
@@ -45,7 +46,8 @@ export function generateFutureDirectoryName(
   partition: number,
   random: Random,
 ): string {
-  return `${formatPartitionName(topic, partition)}.${random.bytes(16).toString('hex')}-future`;
+  const uniqueId = random.bytes(16).toString('hex');
+  return `${formatPartitionName(topic, partition)}.${uniqueId}-future`;
 }
 
 /**
@@ -53,9 +55,9 @@ export function generateFutureDirectoryName(
  * the topic.
  */
 export function isFutureDirectoryNameShortEnough(topic: string, partition: number): boolean {
-  return (
-    `${formatPartitionName(topic, partition)}.${'0'.repeat(32)}-future`.length <= MAX_NAME_LENGTH
-  );
+  const placeholderId = '0'.repeat(32);
+  const name = `${formatPartitionName(topic, partition)}.${placeholderId}-future`;
+  return name.length <= MAX_NAME_LENGTH;
 }
 
 /** A unique name for the directory of a deleted or stray partition; truncates a long topic name. */
@@ -65,7 +67,8 @@ export function generateDeletedOrStrayName(
   state: 'delete' | 'stray',
   random: Random,
 ): string {
-  const suffix = `-${partition}.${random.bytes(16).toString('hex')}-${state}`;
+  const uniqueId = random.bytes(16).toString('hex');
+  const suffix = `-${partition}.${uniqueId}-${state}`;
   return topic.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
 }
 
@@ -86,6 +89,7 @@ export function listPartitionFolders(files: Files, path: string): PartitionFolde
     if (!isDirectory || name === METADATA_DIRECTORY || name === REMOTE_INDEX_CACHE_DIRECTORY) {
       continue;
     }
+
     const parsedName = parseDirectoryName(name);
     if (parsedName === undefined) {
       throw new Error(
@@ -94,5 +98,6 @@ export function listPartitionFolders(files: Files, path: string): PartitionFolde
     }
     folders.push({ ...parsedName, name });
   }
+
   return folders;
 }

@@ -56,12 +56,15 @@ export async function openPartitions(context: PartitionLoadContext): Promise<voi
   const stateByObsoleteFolder = new Map<PartitionFolder, ObsoleteFolderState>();
   const pendingOpens: Promise<unknown>[] = [];
   const timeSlicer = new ClockTimeSlicer(context.options.clock);
+
   for (const folder of listPartitionFolders(files, path)) {
     if (folder.state === 'delete') context.scheduleRemoval(`${path}/${folder.name}`);
     if (folder.state === 'delete' || folder.state === 'stray') continue;
+
     const openResult = await startOpeningPartition(context, folder);
     if (typeof openResult === 'string') stateByObsoleteFolder.set(folder, openResult);
     else pendingOpens.push(openResult.pendingLog);
+
     if (pendingOpens.length >= MAX_CONCURRENT_OPENS) await Promise.all(pendingOpens.splice(0));
     if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
   }
@@ -101,7 +104,11 @@ async function startOpeningPartition(
   const hasMetadata = fileNames.includes(PARTITION_METADATA_FILE);
   let topicId = (hasMetadata ? readPartitionMetadata(files, directory) : undefined) ?? null;
   const config = getConfig(topic, partition, topicId);
+
+  // Only a recorded deletion allows removing the records. A topic that is merely unknown may be
+  // missing from the metadata by accident, so its directory is kept as a stray.
   if (config === undefined && topicId !== null && (await wasDeleted(topicId))) return 'delete';
+
   // No record was synced if the id was not. The records may belong to a topic that has been
   // replaced meanwhile.
   const hasRecordsWithoutTopicId =
@@ -110,22 +117,24 @@ async function startOpeningPartition(
     !cleanShutdown &&
     hasBeenWritten(files, directory, fileNames);
   if (config === undefined || hasRecordsWithoutTopicId) {
-    options.onStrayPartition?.(
-      directory,
-      hasRecordsWithoutTopicId
-        ? `its ${PARTITION_METADATA_FILE} has no topic id, as after a power failure`
-        : undefined,
-    );
+    const reason = hasRecordsWithoutTopicId
+      ? `its ${PARTITION_METADATA_FILE} has no topic id, as after a power failure`
+      : undefined;
+    options.onStrayPartition?.(directory, reason);
     return 'stray';
   }
-  // So may the log start offset of an empty log. A new log replaces it.
+
+  // The checkpointed start offset of an empty log without a topic id may also belong to a replaced
+  // topic. A new log takes its place.
   const hasUntrustedStartOffset =
     topicId === null &&
     !cleanShutdown &&
     checkpoints.logStartOffsets.has(formatDirectoryName(topic, partition));
   if (hasUntrustedStartOffset && !hasBeenWritten(files, directory, fileNames)) return 'delete';
+
   topicId ??= await ensureTopicId(files, directory, getTopicId(topic) ?? null);
   if (!cleanShutdown) folders.markUnsyncedAfterCrash(directory);
+
   const openRequest = { topic, partition, topicId, config, cleanShutdown, names: fileNames };
   const pendingLog =
     state === 'future' ? logs.openFutureLog(openRequest, name) : logs.open(openRequest);

@@ -20,7 +20,9 @@ export function writePartitionMetadata(files: Files, directory: string, topicId:
 export function readPartitionMetadata(files: Files, directory: string): string | undefined {
   const path = `${directory}/${PARTITION_METADATA_FILE}`;
   if (files.stat(path) === undefined) return undefined;
-  return /^topic_id:\s*([\w-]{22})\s*$/m.exec(files.readFile(path).toString('utf8'))?.[1];
+
+  const content = files.readFile(path).toString('utf8');
+  return /^topic_id:\s*([\w-]{22})\s*$/m.exec(content)?.[1];
 }
 
 /**
@@ -38,6 +40,7 @@ export async function ensureTopicId(
         `or remove its ${PARTITION_METADATA_FILE} if that file is damaged`,
     );
   }
+
   if (storedTopicId === undefined && topicId !== null) {
     await files.replaceFile(
       `${directory}/${PARTITION_METADATA_FILE}`,

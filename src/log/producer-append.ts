@@ -45,6 +45,7 @@ export function checkEpochNotStale(
   entry: ProducerEntry | undefined,
 ): ProducerValidationError | undefined {
   if (entry === undefined || producerEpoch >= entry.producerEpoch) return undefined;
+
   const message = `Epoch of producer ${producerId} is ${producerEpoch}, which is smaller than the last seen epoch ${entry.producerEpoch}`;
   return { error: ErrorCode.INVALID_PRODUCER_EPOCH, message };
 }
@@ -55,6 +56,7 @@ type EndMarker = NonNullable<ReturnType<typeof parseEndMarker>>;
 function parseEndMarker(batch: RecordBatch) {
   const record = decodeBatchRecords(batch)[0];
   if (record === undefined || record.key === null || record.value === null) return undefined;
+
   return {
     aborted: record.key.readInt16BE(2) === ABORT_MARKER,
     coordinatorEpoch: record.value.readInt32BE(2),
@@ -84,6 +86,7 @@ export class ProducerAppendInfo {
     this.#origin = origin;
     this.#partitionName = partitionName;
     this.#verification = verification;
+
     this.updatedEntry = new ProducerEntry(
       producerId,
       baseEntry.producerEpoch,
@@ -104,6 +107,7 @@ export class ProducerAppendInfo {
   ): StartedTransaction | CompletedTransaction | ProducerValidationError | undefined {
     if (batch.isTransactional) this.lastTransactionalBatch = batch;
     if (!batch.isControl) return this.#addDataBatch(batch, isAfterSequenceGap);
+
     const marker = parseEndMarker(batch);
     return marker === undefined ? undefined : this.#addMarker(batch, marker, transactionVersion);
   }
@@ -113,20 +117,24 @@ export class ProducerAppendInfo {
     isAfterSequenceGap: boolean,
   ): StartedTransaction | ProducerValidationError | undefined {
     const { producerEpoch, baseOffset, isTransactional } = batch;
-    const validationError =
-      this.#checkEpoch(producerEpoch, baseOffset, -1) ??
-      (this.#origin === 'client' && !isAfterSequenceGap
-        ? this.#checkSequence(producerEpoch, batch.baseSequence, baseOffset)
-        : undefined);
-    if (validationError !== undefined) return validationError;
+    const epochError = this.#checkEpoch(producerEpoch, baseOffset, -1);
+    if (epochError !== undefined) return epochError;
+
+    if (this.#origin === 'client' && !isAfterSequenceGap) {
+      const sequenceError = this.#checkSequence(producerEpoch, batch.baseSequence, baseOffset);
+      if (sequenceError !== undefined) return sequenceError;
+    }
+
     const { updatedEntry } = this;
     updatedEntry.addBatch(producerEpoch, toProducerBatch(batch));
+
     if (updatedEntry.currentTxnFirstOffset >= 0 && !isTransactional) {
       return {
         error: ErrorCode.INVALID_TXN_STATE,
         message: `Expected transactional write from producer ${this.producerId} at offset ${baseOffset} in partition ${this.#partitionName}`,
       };
     }
+
     if (updatedEntry.currentTxnFirstOffset < 0 && isTransactional) {
       updatedEntry.currentTxnFirstOffset = baseOffset;
       return { producerId: this.producerId, firstOffset: baseOffset };
@@ -144,15 +152,17 @@ export class ProducerAppendInfo {
       this.#checkEpoch(producerEpoch, baseOffset, transactionVersion) ??
       this.#checkCoordinatorEpoch(marker, baseOffset);
     if (validationError !== undefined) return validationError;
+
     const { updatedEntry, producerId } = this;
     const firstOffset = updatedEntry.currentTxnFirstOffset;
     updatedEntry.setEpoch(producerEpoch);
     updatedEntry.coordinatorEpoch = marker.coordinatorEpoch;
     updatedEntry.lastTimestamp = marker.timestamp;
     updatedEntry.currentTxnFirstOffset = -1;
-    return firstOffset < 0
-      ? undefined
-      : { producerId, firstOffset, lastOffset: baseOffset, isAborted: marker.aborted };
+
+    // A repeated marker, or that of a transaction without records here, completes nothing.
+    if (firstOffset < 0) return undefined;
+    return { producerId, firstOffset, lastOffset: baseOffset, isAborted: marker.aborted };
   }
 
   #checkEpoch(
@@ -161,16 +171,21 @@ export class ProducerAppendInfo {
     transactionVersion: number,
   ): ProducerValidationError | undefined {
     const currentEpoch = this.updatedEntry.producerEpoch;
+    // From transaction version 2 on, each marker bumps the epoch. A late marker with the current
+    // epoch would otherwise end the producer's next transaction.
     const requiresEpochBump = transactionVersion >= 2;
-    if (requiresEpochBump ? epoch > currentEpoch : epoch >= currentEpoch) return undefined;
-    if (
-      requiresEpochBump &&
-      epoch === currentEpoch &&
-      (this.updatedEntry.currentTxnFirstOffset < 0 || epoch === MAX_PRODUCER_EPOCH)
-    ) {
-      return undefined;
+    const isEpochValid = requiresEpochBump ? epoch > currentEpoch : epoch >= currentEpoch;
+    if (isEpochValid) return undefined;
+
+    if (requiresEpochBump && epoch === currentEpoch) {
+      // A repeated marker finds no open transaction to end, and the last epoch cannot be bumped.
+      const isRepeatedMarker = this.updatedEntry.currentTxnFirstOffset < 0;
+      if (isRepeatedMarker || epoch === MAX_PRODUCER_EPOCH) return undefined;
     }
+
+    // A follower that refused what its leader has accepted could never catch up.
     if (this.#origin === 'replication') return undefined;
+
     const comparisonOperator = requiresEpochBump ? '<=' : '<';
     return {
       error: ErrorCode.INVALID_PRODUCER_EPOCH,
@@ -188,9 +203,12 @@ export class ProducerAppendInfo {
     const { updatedEntry, producerId } = this;
     const currentEntry = this.#currentEntry;
     const partitionName = this.#partitionName;
+
     const validationError = this.#checkFirstSequence(firstSequence, offset);
     if (validationError !== undefined) return validationError;
+
     if (epoch !== updatedEntry.producerEpoch) {
+      // An unknown producer may continue at any sequence, since its state may have expired.
       if (firstSequence === 0 || updatedEntry.producerEpoch < 0) return undefined;
       return {
         error: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -199,21 +217,24 @@ export class ProducerAppendInfo {
           `${epoch} (request epoch), ${firstSequence} (seq. number), ${updatedEntry.producerEpoch} (current producer epoch)`,
       };
     }
-    const lastSequence =
-      updatedEntry.batches.length > 0
-        ? updatedEntry.lastSequence
-        : epoch === currentEntry.producerEpoch
-          ? currentEntry.lastSequence
-          : -1;
+
+    const lastSequence = this.#findLastSequence(epoch);
     if (currentEntry.producerEpoch < 0 || isNextSequence(lastSequence, firstSequence)) {
       return undefined;
     }
+
     return {
       error: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
       message:
         `Out of order sequence number for producer ${producerId} at offset ${offset} in partition ${partitionName}: ` +
         `${firstSequence} (incoming seq. number), ${lastSequence} (current end sequence number)`,
     };
+  }
+
+  /** The last staged or appended sequence of this epoch; -1 if there is none. */
+  #findLastSequence(epoch: number): number {
+    if (this.updatedEntry.batches.length > 0) return this.updatedEntry.lastSequence;
+    return epoch === this.#currentEntry.producerEpoch ? this.#currentEntry.lastSequence : -1;
   }
 
   /**
@@ -226,6 +247,7 @@ export class ProducerAppendInfo {
     const currentEntry = this.#currentEntry;
     const partitionName = this.#partitionName;
     if (verification === undefined) return undefined;
+
     const buildSequenceError = (
       messagePrefix: string,
       messageSuffix: string,
@@ -233,16 +255,15 @@ export class ProducerAppendInfo {
       error: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
       message: `${messagePrefix} sequence number for producer ${producerId} at offset ${offset} in partition ${partitionName}: ${firstSequence} (incoming seq. number)${messageSuffix}`,
     });
-    if (
-      verification.supportsEpochBump &&
-      firstSequence !== 0 &&
-      currentEntry.batches.length === 0
-    ) {
+
+    const mustStartAtZero = verification.supportsEpochBump && currentEntry.batches.length === 0;
+    if (mustStartAtZero && firstSequence !== 0) {
       return buildSequenceError(
         'Invalid',
         '. Expected sequence 0 for transactions v2 idempotent producer with no existing state.',
       );
     }
+
     if (firstSequence <= verification.lowestSequence) return undefined;
     return buildSequenceError(
       'Out of order',
@@ -255,6 +276,8 @@ export class ProducerAppendInfo {
     if (currentCoordinatorEpoch <= marker.coordinatorEpoch || this.#origin === 'replication') {
       return undefined;
     }
+
+    // The late marker of a replaced coordinator could end a newer transaction of the producer.
     return {
       error: ErrorCode.TRANSACTION_COORDINATOR_FENCED,
       message:

@@ -94,6 +94,7 @@ export class ProducerEntry {
 
   setEpoch(epoch: number): void {
     if (this.producerEpoch === epoch) return;
+
     this.batches = [];
     this.lacksEarlierBatches = false;
     this.producerEpoch = epoch;
@@ -112,37 +113,31 @@ export class ProducerEntry {
    */
   mayBeMissingBatch(batch: RecordBatch): boolean {
     const oldestBatch = this.batches[0];
-    if (
-      !this.lacksEarlierBatches ||
-      oldestBatch === undefined ||
-      this.batches.length === MAX_RETAINED_BATCHES
-    ) {
-      return false;
-    }
+    if (!this.lacksEarlierBatches || oldestBatch === undefined) return false;
+    if (this.batches.length === MAX_RETAINED_BATCHES) return false;
+
+    // Sequences wrap, so "earlier" means less than half of their range behind.
     const sequenceDistance =
       (firstSequenceOf(oldestBatch) - batch.baseSequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS;
-    return (
-      batch.producerEpoch === this.producerEpoch &&
-      sequenceDistance > 0 &&
-      sequenceDistance < SEQUENCE_MODULUS / 2
-    );
+    const isEarlier = sequenceDistance > 0 && sequenceDistance < SEQUENCE_MODULUS / 2;
+    return batch.producerEpoch === this.producerEpoch && isEarlier;
   }
 
   /** Skips known batches, since an earlier search may have added some from the same range. */
   addEarlierBatches(batches: readonly ProducerBatch[]): void {
     const oldestKnownOffset = this.batches[0]?.lastOffset ?? 0;
-    this.batches = [
-      ...batches.filter(({ lastOffset }) => lastOffset < oldestKnownOffset),
-      ...this.batches,
-    ].slice(-MAX_RETAINED_BATCHES);
+    const earlierBatches = batches.filter(({ lastOffset }) => lastOffset < oldestKnownOffset);
+    this.batches = [...earlierBatches, ...this.batches].slice(-MAX_RETAINED_BATCHES);
   }
 
   /** The batch with the same epoch and sequences, if it is one of the last five batches. */
   findDuplicateBatch(batch: RecordBatch): ProducerBatch | undefined {
     if (batch.producerEpoch !== this.producerEpoch) return undefined;
+
     const { baseSequence } = batch;
     // The usual case: the batch continues the sequence, so it is new.
     if (baseSequence === this.lastSequence + 1) return undefined;
+
     const { lastSequence } = batch;
     return this.batches.find(
       (retainedBatch) =>

@@ -21,6 +21,7 @@ export function formatProducerSnapshot(producers: Iterable<ProducerEntry>): Buff
   const sortedEntries = [...producers].toSorted((a, b) => a.producerId - b.producerId);
   const writer = new Writer();
   writer.int16(VERSION);
+
   const producerEntries = sortedEntries.map((entry) => ({
     producerId: entry.producerId,
     epoch: entry.producerEpoch,
@@ -32,6 +33,7 @@ export function formatProducerSnapshot(producers: Iterable<ProducerEntry>): Buff
     currentTxnFirstOffset: entry.currentTxnFirstOffset,
   }));
   writeProducerSnapshot(writer, { crc: 0, producerEntries }, VERSION);
+
   const bytes = writer.concat();
   bytes.writeUInt32BE(crc32c(bytes, CRC_COVERAGE_START), CRC_POSITION);
   return bytes;
@@ -41,30 +43,31 @@ export function formatProducerSnapshot(producers: Iterable<ProducerEntry>): Buff
 export function parseProducerSnapshot(bytes: Buffer): ProducerEntry[] | undefined {
   if (bytes.length < CRC_COVERAGE_START || bytes.readInt16BE(0) !== VERSION) return undefined;
   if (bytes.readUInt32BE(CRC_POSITION) !== crc32c(bytes, CRC_COVERAGE_START)) return undefined;
+
   try {
-    return readProducerSnapshot(new Reader(bytes, CRC_POSITION), VERSION).producerEntries.map(
-      (storedEntry) => {
-        const timestamp = Number(storedEntry.timestamp);
-        const entry = new ProducerEntry(
-          Number(storedEntry.producerId),
-          storedEntry.epoch,
-          storedEntry.coordinatorEpoch,
+    const { producerEntries } = readProducerSnapshot(new Reader(bytes, CRC_POSITION), VERSION);
+    return producerEntries.map((storedEntry) => {
+      const timestamp = Number(storedEntry.timestamp);
+      const entry = new ProducerEntry(
+        Number(storedEntry.producerId),
+        storedEntry.epoch,
+        storedEntry.coordinatorEpoch,
+        timestamp,
+        Math.max(-1, Number(storedEntry.currentTxnFirstOffset)),
+      );
+
+      const lastOffset = Number(storedEntry.lastOffset);
+      if (lastOffset >= 0) {
+        entry.addBatch(storedEntry.epoch, {
+          lastSequence: storedEntry.lastSequence,
+          lastOffset,
+          offsetDelta: storedEntry.offsetDelta,
           timestamp,
-          Math.max(-1, Number(storedEntry.currentTxnFirstOffset)),
-        );
-        const lastOffset = Number(storedEntry.lastOffset);
-        if (lastOffset >= 0) {
-          entry.addBatch(storedEntry.epoch, {
-            lastSequence: storedEntry.lastSequence,
-            lastOffset,
-            offsetDelta: storedEntry.offsetDelta,
-            timestamp,
-          });
-          entry.lacksEarlierBatches = true;
-        }
-        return entry;
-      },
-    );
+        });
+        entry.lacksEarlierBatches = true;
+      }
+      return entry;
+    });
   } catch (error) {
     if (error instanceof DecodeError) return undefined;
     throw error;

@@ -13,9 +13,8 @@ import { parseOffsetFromFileName, formatOffsetPrefix, SNAPSHOT_SUFFIX } from './
 
 const parseSnapshotOffsets = (fileNames: readonly string[]): number[] =>
   fileNames
-    .flatMap((name) =>
-      name.endsWith(SNAPSHOT_SUFFIX) ? (parseOffsetFromFileName(name) ?? []) : [],
-    )
+    .filter((name) => name.endsWith(SNAPSHOT_SUFFIX))
+    .flatMap((name) => parseOffsetFromFileName(name) ?? [])
     .toSorted((a, b) => a - b);
 
 const NO_OFFSETS: readonly number[] = [];
@@ -59,6 +58,7 @@ export class ProducerSnapshots {
     const isFileUpToDate =
       this.#invalidatedOffsets.includes(offset) && this.#files.readFile(path).equals(content);
     if (!isFileUpToDate) this.#files.writeFile(path, content);
+
     this.#clearInvalidation(offset);
     this.#registerOffset(offset);
     return path;
@@ -86,9 +86,10 @@ export class ProducerSnapshots {
   /** Undefined if there is no valid snapshot at this offset. */
   read(offset: number): readonly ProducerEntry[] | undefined {
     if (this.#inMemorySnapshot?.offset === offset) return this.#inMemorySnapshot.entries;
-    return this.#offsets.includes(offset)
-      ? parseProducerSnapshot(this.#files.readFile(this.#pathOf(offset)))
-      : undefined;
+    if (!this.#offsets.includes(offset)) return undefined;
+
+    const content = this.#files.readFile(this.#pathOf(offset));
+    return parseProducerSnapshot(content);
   }
 
   /**
@@ -99,6 +100,7 @@ export class ProducerSnapshots {
     for (;;) {
       const offset = this.latestOffset;
       if (offset === undefined) return undefined;
+
       const entries = this.read(offset);
       if (entries !== undefined) return { offset, entries };
       this.remove(offset);
@@ -128,7 +130,10 @@ export class ProducerSnapshots {
     for (const offset of [...this.#offsets, ...this.#invalidatedOffsets]) this.remove(offset);
   }
 
-  /** Removes the snapshots outside (logStartOffset, logEndOffset]. */
+  /**
+   * Removes the snapshots outside (logStartOffset, logEndOffset]. One beyond the end knows batches
+   * that the log has lost, and would make their retries look like duplicates.
+   */
   removeOutsideRange(logStartOffset: number, logEndOffset: number): void {
     for (const offset of this.#offsets) {
       if (offset > logEndOffset || offset <= logStartOffset) this.remove(offset);
@@ -144,6 +149,7 @@ export class ProducerSnapshots {
     const maxBaseOffset = Math.max(...segmentBaseOffsets);
     const strayOffsets = this.#offsets.filter((offset) => !baseOffsets.has(offset));
     const newestStrayOffset = strayOffsets[strayOffsets.length - 1];
+
     for (const offset of strayOffsets) {
       if (offset !== newestStrayOffset || offset < maxBaseOffset) this.remove(offset);
     }
@@ -157,6 +163,7 @@ export class ProducerSnapshots {
   invalidateAfter(offset: number): void {
     const laterOffsets = this.#offsets.filter((snapshotOffset) => snapshotOffset > offset);
     if (laterOffsets.length === 0) return;
+
     this.#invalidatedOffsets = [...this.#invalidatedOffsets, ...laterOffsets];
     for (const invalidatedOffset of laterOffsets) this.#unregisterOffset(invalidatedOffset);
   }

@@ -155,6 +155,7 @@ export class ProducerState {
     const validationError = checkEpochNotStale(batch, this.#producers.get(batch.producerId));
     if (validationError !== undefined) return validationError;
     if (this.hasOpenTransaction(batch.producerId, batch.producerEpoch)) return { guard: undefined };
+
     this.#verifications ??= new TransactionVerifications();
     return { guard: this.#verifications.start(batch, nowMs) };
   }
@@ -178,10 +179,12 @@ export class ProducerState {
   resetSequences(): void {
     const previousEntries = [...this.#producers];
     this.removeExpired(Number.POSITIVE_INFINITY);
+
     if (previousEntries.length > 0) {
-      this.#deduplicationOnlyEntries = new Map(
-        previousEntries.filter(([producerId]) => !this.#producers.has(producerId)),
+      const removedEntries = previousEntries.filter(
+        ([producerId]) => !this.#producers.has(producerId),
       );
+      this.#deduplicationOnlyEntries = new Map(removedEntries);
     }
   }
 
@@ -190,6 +193,7 @@ export class ProducerState {
     entry: ProducerEntry | undefined,
   ): boolean {
     if (this.#allowedSequenceGap === undefined) return false;
+
     const lastBatch = entry?.lastBatch;
     return lastBatch === undefined
       ? this.#allowedSequenceGap.epochByProducerId.get(producerId) === producerEpoch
@@ -209,24 +213,27 @@ export class ProducerState {
     // as much memory as a literal.
     let appends: ProducerAppendInfo[] | undefined;
     let transactions: (StartedTransaction | CompletedTransaction)[] | undefined;
+
     for (const batch of batches) {
       const { producerId } = batch;
       if (producerId < 0) continue;
+
       const entry = this.#producers.get(producerId);
       const isAfterSequenceGap = this.#isAfterSequenceGap(batch, entry);
       if (options.origin === 'client') {
-        const duplicateBatch = (
-          entry ?? this.getDeduplicationEntry(producerId)
-        )?.findDuplicateBatch(batch);
+        // A producer that missed the response sends its batch again. It gets the original offsets;
+        // a second append would duplicate the records.
+        const deduplicationEntry = entry ?? this.getDeduplicationEntry(producerId);
+        const duplicateBatch = deduplicationEntry?.findDuplicateBatch(batch);
+
         // In the snapshot of another cluster, the producer id belongs to another producer.
         const isSameProducer = entry !== undefined && !isAfterSequenceGap;
-        if (
+        const isRetry =
           duplicateBatch !== undefined &&
-          (isSameProducer || duplicateBatch.timestamp === batch.maxTimestamp)
-        ) {
-          return { kind: 'duplicate', batch: duplicateBatch };
-        }
+          (isSameProducer || duplicateBatch.timestamp === batch.maxTimestamp);
+        if (isRetry) return { kind: 'duplicate', batch: duplicateBatch };
       }
+
       if (options.origin === 'client' || options.origin === 'coordinator') {
         const validationError = this.#checkTransactionVerified(
           batch,
@@ -235,6 +242,7 @@ export class ProducerState {
         );
         if (validationError !== undefined) return validationError;
       }
+
       let append = appends?.find((existingAppend) => existingAppend.producerId === producerId);
       if (append === undefined) {
         append = new ProducerAppendInfo(
@@ -247,18 +255,17 @@ export class ProducerState {
         if (appends === undefined) appends = [append];
         else appends.push(append);
       }
+
       const result = append.add(batch, options.transactionVersion, isAfterSequenceGap);
       if (result === undefined) continue;
       if (isValidationError(result)) return { kind: 'refused', ...result };
       if (transactions === undefined) transactions = [result];
       else transactions.push(result);
     }
-    return appends === undefined
-      ? VALID_WITHOUT_PRODUCERS
-      : {
-          kind: 'sound',
-          stagedAppend: { producers: appends, transactions: transactions ?? NO_TRANSACTIONS },
-        };
+
+    if (appends === undefined) return VALID_WITHOUT_PRODUCERS;
+    const stagedAppend = { producers: appends, transactions: transactions ?? NO_TRANSACTIONS };
+    return { kind: 'sound', stagedAppend };
   }
 
   /**
@@ -273,12 +280,17 @@ export class ProducerState {
     if (!batch.isTransactional || this.hasOpenTransaction(batch.producerId, batch.producerEpoch)) {
       return undefined;
     }
+
     const validationError = checkEpochNotStale(batch, entry);
     if (validationError !== undefined) return { kind: 'refused', ...validationError };
+
     if (!this.verifiesTransactions || batch.isControl) return undefined;
     if (guard !== undefined && guard === this.#verifications?.get(batch.producerId)) {
       return undefined;
     }
+
+    // A late batch would open a transaction that no coordinator ends, which would hold back the
+    // last stable offset for ever.
     return {
       kind: 'refused',
       error: ErrorCode.INVALID_TXN_STATE,
@@ -308,10 +320,12 @@ export class ProducerState {
         existingEntry.lastTimestamp = updatedEntry.lastTimestamp;
         existingEntry.currentTxnFirstOffset = updatedEntry.currentTxnFirstOffset;
       }
+
       if (append.lastTransactionalBatch !== undefined) {
         this.#verifications?.onAppended(append.lastTransactionalBatch);
       }
     }
+
     for (const transaction of stagedAppend.transactions) {
       this.#transactions ??= new UnstableTransactions();
       if ('lastOffset' in transaction) {
@@ -346,6 +360,7 @@ export class ProducerState {
         this.apply(result.stagedAppend, onCompleted ?? (() => undefined));
       }
     }
+
     this.endOffset = batch.lastOffset + 1;
   }
 
@@ -360,6 +375,7 @@ export class ProducerState {
   }
 
   #isExpired(entry: ProducerEntry, nowMs: number): boolean {
+    // A producer with an open transaction stays: without its entry, the marker would end nothing.
     return entry.currentTxnFirstOffset < 0 && nowMs - entry.lastTimestamp >= this.expirationMs;
   }
 
@@ -378,6 +394,7 @@ export class ProducerState {
    */
   takeSnapshot(): string | undefined {
     if (this.endOffset <= this.#lastSnapshotOffset) return undefined;
+
     const path = this.snapshots.write(this.endOffset, this.#producers.values());
     this.#lastSnapshotOffset = this.endOffset;
     return path;
@@ -412,6 +429,7 @@ export class ProducerState {
       this.onLogStartOffset(logStartOffset);
       return;
     }
+
     this.#clear();
     this.#load(logStartOffset, nowMs);
   }
@@ -427,16 +445,16 @@ export class ProducerState {
     const snapshot = this.snapshots.readLatest();
     this.#lastSnapshotOffset = snapshot?.offset ?? logStartOffset;
     this.endOffset = this.#lastSnapshotOffset;
+
     for (const entry of snapshot?.entries ?? []) {
       if (!this.#isExpired(entry, nowMs)) this.#add(entry);
     }
     this.isFromSnapshot = this.#producers.size > 0;
-    const entriesWithOpenTransaction = [...this.#producers.values()].filter(
-      (entry) => entry.currentTxnFirstOffset >= 0,
-    );
-    for (const { producerId, currentTxnFirstOffset } of entriesWithOpenTransaction.toSorted(
-      (a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset,
-    )) {
+
+    const entriesWithOpenTransaction = [...this.#producers.values()]
+      .filter((entry) => entry.currentTxnFirstOffset >= 0)
+      .toSorted((a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset);
+    for (const { producerId, currentTxnFirstOffset } of entriesWithOpenTransaction) {
       this.#transactions ??= new UnstableTransactions();
       this.#transactions.begin({ producerId, firstOffset: currentTxnFirstOffset });
     }

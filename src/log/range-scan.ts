@@ -56,55 +56,50 @@ async function scanWithBuffer(
   let previousLastOffset = -1;
   let scannedBytes = 0;
   let batchCount = 0;
+
   const buildResult = (): ScannedRange | undefined =>
     scannedBytes === 0
       ? undefined
       : { sizeInBytes: scannedBytes, limitBytes, baseOffset, nextOffset: previousLastOffset + 1 };
+
   for (;;) {
     const shouldReadHeaderOnly = isCached && scannedBytes >= batchCount * LARGE_BATCH_BYTES;
-    // The first piece may exceed the limit, because the first batch may be larger than the limit.
-    const bytesToRead = Math.min(
-      shouldReadHeaderOnly ? BATCH_OVERHEAD : scanBuffer.length,
-      scannedBytes === 0 ? availableBytes : limitBytes - scannedBytes,
-    );
+    const maxChunkBytes = shouldReadHeaderOnly ? BATCH_OVERHEAD : scanBuffer.length;
+    // The first chunk may exceed the limit, because the first batch may be larger than the limit.
+    const unscannedBytes = scannedBytes === 0 ? availableBytes : limitBytes - scannedBytes;
+    const bytesToRead = Math.min(maxChunkBytes, unscannedBytes);
+
     const bytes = scanBuffer.subarray(0, bytesToRead);
     const bytesRead = shouldReadHeaderOnly
       ? file.read(bytes, position + scannedBytes)
       : await file.readLater(bytes, position + scannedBytes);
+
     const chunkStart = scannedBytes;
     for (;;) {
       const bufferPosition = scannedBytes - chunkStart;
       const remainingBytes = bytesRead - bufferPosition;
-      if (
-        remainingBytes < MIN_BATCH_BYTES ||
-        (remainingBytes < BATCH_OVERHEAD && chunkStart + bytesRead < limitBytes)
-      ) {
-        break;
-      }
+      if (remainingBytes < MIN_BATCH_BYTES) break;
+      const isHeaderSplit = remainingBytes < BATCH_OVERHEAD && chunkStart + bytesRead < limitBytes;
+      if (isHeaderSplit) break;
+
       const batchSize = readBatchSize(bytes, bufferPosition);
       if (scannedBytes === 0) {
-        if (
-          batchSize > limitBytes &&
-          batchSize <= availableBytes &&
-          (minOneBatch || batchSize <= maxBytes)
-        ) {
-          limitBytes = batchSize;
-        }
+        // A consumer would be stuck for ever at a first batch that is larger than its limit.
+        const needsHigherLimit = batchSize > limitBytes && batchSize <= availableBytes;
+        if (needsHigherLimit && (minOneBatch || batchSize <= maxBytes)) limitBytes = batchSize;
         baseOffset = readBaseOffset(bytes, 0);
       }
+
       if (batchSize < 0 || scannedBytes + batchSize > limitBytes) return buildResult();
       const lastOffset = readLastOffset(bytes, bufferPosition);
       if (lastOffset <= previousLastOffset || lastOffset >= upperBoundOffset) return buildResult();
+
       previousLastOffset = lastOffset;
       scannedBytes += batchSize;
       batchCount++;
     }
-    if (
-      scannedBytes === chunkStart ||
-      bytesRead < bytesToRead ||
-      limitBytes - scannedBytes < MIN_BATCH_BYTES
-    ) {
-      return buildResult();
-    }
+
+    const hasNoMoreBatches = scannedBytes === chunkStart || bytesRead < bytesToRead;
+    if (hasNoMoreBatches || limitBytes - scannedBytes < MIN_BATCH_BYTES) return buildResult();
   }
 }

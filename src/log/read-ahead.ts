@@ -42,15 +42,15 @@ interface PrefetchChunk extends SegmentPosition {
 }
 
 interface SequentialReader {
-  /** The latest read is [from, to) of this segment. */
+  /** The latest read is [startPosition, endPosition) of this segment. */
   segment: Segment;
   startPosition: number;
   endPosition: number;
   totalBytesRead: number;
-  /** Where the next piece begins: `prefetchedBytes` after the latest read. */
+  /** Where the next chunk begins: `prefetchedBytes` after the latest read. */
   nextChunkStart: SegmentPosition;
   prefetchedBytes: number;
-  /** Whether a piece is being loaded, or waits for the disk. */
+  /** Whether a chunk is being loaded, or waits for the disk. */
   isBusy: boolean;
   lastCountedPeriod: number;
 }
@@ -71,20 +71,23 @@ class PrefetchScheduler {
       this.#readerCount = 0;
       this.#period = period;
     }
-    return Math.floor(
-      MAX_TOTAL_WINDOW_BYTES / Math.max(1, this.#readerCount, this.#previousPeriodReaderCount),
-    );
+
+    const readerCount = Math.max(1, this.#readerCount, this.#previousPeriodReaderCount);
+    return Math.floor(MAX_TOTAL_WINDOW_BYTES / readerCount);
   }
 
   /** Runs `load` when it is the turn of `reader`. */
   async enqueueLoad(reader: SequentialReader, load: () => Promise<void>): Promise<void> {
     if (reader.lastCountedPeriod !== this.#period) this.#readerCount++;
     reader.lastCountedPeriod = this.#period;
+
     if (this.#runningLoadCount < MAX_CONCURRENT_LOADS) this.#runningLoadCount++;
     else await new Promise<void>((resolve) => this.#waitingLoads.push(resolve));
+
     try {
       await load();
     } finally {
+      // A waiting load takes over the slot, so that no new load overtakes it.
       const resumeNextLoad = this.#waitingLoads.shift();
       if (resumeNextLoad === undefined) this.#runningLoadCount--;
       else resumeNextLoad();
@@ -111,20 +114,25 @@ export class ReadAhead {
     this.#log = log;
   }
 
-  /** Notes that the complete batches in [from, to) were read. */
+  /** Notes that the complete batches in [startPosition, endPosition) were read. */
   recordRead(segment: Segment, startPosition: number, endPosition: number): void {
     const reader = this.#findReader(segment, startPosition);
     if (reader === undefined) return this.#addReader(segment, startPosition, endPosition);
+
     const newBytes = segment === reader.segment ? endPosition - reader.endPosition : endPosition;
     // A fetch that has waited reads the same bytes again, and so does a second reader at the same
     // offset.
     if (newBytes <= 0) return;
+
+    // Moves the reader to the end of the set, where it is evicted last.
     this.#readers.delete(reader);
     this.#readers.add(reader);
+
     reader.segment = segment;
     reader.startPosition = startPosition;
     reader.endPosition = endPosition;
     reader.totalBytesRead += newBytes;
+
     reader.prefetchedBytes = Math.max(0, reader.prefetchedBytes - newBytes);
     if (reader.prefetchedBytes === 0) reader.nextChunkStart = { segment, position: endPosition };
     if (!reader.isBusy) void this.#fillWindow(reader);
@@ -143,15 +151,13 @@ export class ReadAhead {
     { segment, position }: SegmentPosition,
     size: number,
   ): Promise<void> {
-    // The iteration includes pieces that are added meanwhile.
+    // The iteration includes chunks that are added meanwhile.
     for (const [chunk, pendingLoad] of this.#loadByChunk) {
-      if (
+      const isOverlapping =
         chunk.segment === segment &&
         chunk.position < position + size &&
-        position < chunk.position + chunk.size
-      ) {
-        await pendingLoad;
-      }
+        position < chunk.position + chunk.size;
+      if (isOverlapping) await pendingLoad;
     }
   }
 
@@ -162,15 +168,19 @@ export class ReadAhead {
 
   #findReader(segment: Segment, position: number): SequentialReader | undefined {
     for (const reader of this.#readers) {
-      const isContinuation =
-        reader.segment === segment
-          ? reader.startPosition <= position && position <= reader.endPosition
-          : position === 0 &&
-            this.#advancePastSegmentEnd({ segment: reader.segment, position: reader.endPosition })
-              .segment === segment;
-      if (isContinuation) return reader;
+      if (this.#isContinuation(reader, segment, position)) return reader;
     }
     return undefined;
+  }
+
+  #isContinuation(reader: SequentialReader, segment: Segment, position: number): boolean {
+    if (reader.segment === segment) {
+      return reader.startPosition <= position && position <= reader.endPosition;
+    }
+    if (position !== 0) return false;
+
+    const latestReadEnd = { segment: reader.segment, position: reader.endPosition };
+    return this.#advancePastSegmentEnd(latestReadEnd).segment === segment;
   }
 
   #addReader(segment: Segment, startPosition: number, endPosition: number): void {
@@ -185,6 +195,7 @@ export class ReadAhead {
       isBusy: false,
       lastCountedPeriod: -1,
     });
+
     const [oldestReader] = this.#readers;
     if (oldestReader !== undefined && this.#readers.size > MAX_TRACKED_READERS) {
       this.#readers.delete(oldestReader);
@@ -201,14 +212,13 @@ export class ReadAhead {
   async #fillWindow(reader: SequentialReader): Promise<void> {
     const scheduler = getOrCreateScheduler(reader.segment);
     reader.isBusy = true;
+
     try {
-      for (
-        let chunk = this.#selectNextChunk(reader, scheduler);
-        chunk !== undefined;
-        chunk = this.#selectNextChunk(reader, scheduler)
-      ) {
+      let chunk = this.#selectNextChunk(reader, scheduler);
+      while (chunk !== undefined) {
         if (isCached(chunk)) markPrefetched(reader, chunk);
         else await scheduler.enqueueLoad(reader, () => this.#loadNextChunk(reader, scheduler));
+        chunk = this.#selectNextChunk(reader, scheduler);
       }
       reader.isBusy = false;
     } catch (error) {
@@ -223,6 +233,7 @@ export class ReadAhead {
     scheduler: PrefetchScheduler,
   ): PrefetchChunk | undefined {
     if (!this.#readers.has(reader)) return undefined;
+
     const desiredWindowBytes = Math.max(MIN_WINDOW_BYTES, 2 * reader.totalBytesRead);
     const windowBytes = Math.min(
       desiredWindowBytes,
@@ -231,23 +242,26 @@ export class ReadAhead {
     );
     const chunkBytes = Math.min(CHUNK_BYTES, Math.floor(windowBytes / 2));
     if (reader.prefetchedBytes + chunkBytes > windowBytes) return undefined;
+
     const { segment, position } = this.#advancePastSegmentEnd(reader.nextChunkStart);
     const size = Math.min(chunkBytes, this.#log.getWrittenSize(segment) - position);
     return size > 0 ? { segment, position, size } : undefined;
   }
 
   /**
-   * Chooses the piece only now, since the reader may have moved on while it waited for the disk.
+   * Chooses the chunk only now, since the reader may have moved on while it waited for the disk.
    */
   async #loadNextChunk(reader: SequentialReader, scheduler: PrefetchScheduler): Promise<void> {
     const chunk = this.#selectNextChunk(reader, scheduler);
     if (chunk === undefined) return;
     markPrefetched(reader, chunk);
+
     const { segment, position, size } = chunk;
     const pendingLoad = segment.handles.withFile(segment.path, (file) =>
       loadIntoPageCache(file, position, size),
     );
     this.#loadByChunk.set(chunk, Promise.allSettled([pendingLoad]));
+
     try {
       await pendingLoad;
     } finally {

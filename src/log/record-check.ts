@@ -3,8 +3,8 @@
  *
  * Invariants: nothing is allocated per record except for errors, of which the first
  * MAX_LISTED_ERRORS are listed (Apache Kafka lists all). A batch that decompresses to more than
- * DEFAULT_MAX_UNPACKED_BYTES is refused (Apache Kafka reads it as a stream). Source: Apache Kafka's
- * LogValidator; KIP-32, KIP-467 (record errors), KIP-937 (timestamp bounds).
+ * DEFAULT_MAX_DECOMPRESSED_BYTES is refused (Apache Kafka reads it as a stream). Source: Apache
+ * Kafka's LogValidator; KIP-32, KIP-467 (record errors), KIP-937 (timestamp bounds).
  */
 import { decompress } from '../wire/compression/codec.ts';
 import { DecodeError, ExpansionError } from '../wire/decode-error.ts';
@@ -38,7 +38,15 @@ const MAX_LISTED_ERRORS = 10_000;
 const readHeaderInt64 = (batch: RecordBatch, fieldPosition: number): bigint =>
   batch.buffer.readBigInt64BE(batch.position + fieldPosition);
 
-export type CheckedRecords = ReturnType<typeof validateEachRecord>;
+export interface CheckedRecords {
+  readonly maxTimestamp: number;
+  /** Whether the records' offsets are 0, 1, 2 and so on. */
+  readonly contiguous: boolean;
+  readonly errorCount: number;
+  readonly recordErrors: RecordError[];
+  readonly invalidTimestamp: boolean;
+  readonly plain: Buffer;
+}
 
 /**
  * Throws Rejected: a batch that cannot be decoded is INVALID_RECORD. Errors of single records are
@@ -51,6 +59,7 @@ export function checkRecords(
 ): CheckedRecords {
   const isCompressed = batch.codec !== 0;
   if (hasManyRecords(batch)) options.eventLoopBudget?.throwLargeBatch();
+
   const uncompressedBytes = isCompressed
     ? (options.decompressedRecords ?? decompressRecords(batch, isInPlace, options))
     : batch.buffer;
@@ -59,23 +68,27 @@ export function checkRecords(
   const maxRecordBytes = isCompressed
     ? options.config.maxDecompressedMessageBytes
     : endPosition - startPosition;
-  const fastPathResult =
-    maxRecordBytes < endPosition - startPosition
-      ? undefined
-      : tryFastValidation(batch, uncompressedBytes, startPosition, endPosition, options);
-  if (fastPathResult !== undefined) return fastPathResult;
-  const cursor = new RecordCursor();
-  if (isCompressed) {
-    cursor.open(
+
+  // The fast path does not check the sizes of records, so all of them together must fit the limit.
+  if (endPosition - startPosition <= maxRecordBytes) {
+    const fastPathResult = tryFastValidation(
+      batch,
       uncompressedBytes,
       startPosition,
       endPosition,
-      isInPlace ? 'skim' : 'whole',
-      maxRecordBytes,
+      options,
     );
+    if (fastPathResult !== undefined) return fastPathResult;
+  }
+
+  const cursor = new RecordCursor();
+  if (isCompressed) {
+    const readMode = isInPlace ? 'skim' : 'whole';
+    cursor.open(uncompressedBytes, startPosition, endPosition, readMode, maxRecordBytes);
   } else {
     cursor.open(uncompressedBytes, startPosition, endPosition);
   }
+
   try {
     return validateEachRecord(batch, cursor, uncompressedBytes, options);
   } catch (error) {
@@ -98,14 +111,9 @@ function tryFastValidation(
   { config, nowMs, recordCheck }: ValidationOptions,
 ): CheckedRecords | undefined {
   const { baseTimestamp, count } = batch;
-  if (
-    batch.timestampType !== 'CreateTime' ||
-    baseTimestamp < 0 ||
-    batch.baseOffset !== 0 ||
-    count <= 0
-  ) {
-    return undefined;
-  }
+  if (batch.timestampType !== 'CreateTime' || baseTimestamp < 0) return undefined;
+  if (batch.baseOffset !== 0 || count <= 0) return undefined;
+
   const maxTimestampDelta = fastScanMaxTimestampDelta(
     uncompressedBytes,
     startPosition,
@@ -116,11 +124,13 @@ function tryFastValidation(
   );
   const maxTimestamp = baseTimestamp + maxTimestampDelta;
   if (maxTimestampDelta < 0 || !Number.isSafeInteger(maxTimestamp)) return undefined;
+
   const { messageTimestampBeforeMaxMs: beforeMaxMs, messageTimestampAfterMaxMs: afterMaxMs } =
     config;
   const areTimestampsInRange =
     nowMs - baseTimestamp <= beforeMaxMs && maxTimestamp - nowMs <= afterMaxMs;
   if (config.messageTimestampType === 'CreateTime' && !areTimestampsInRange) return undefined;
+
   return {
     maxTimestamp,
     contiguous: true,
@@ -145,6 +155,7 @@ function decompressRecords(
       ? DEFAULT_MAX_DECOMPRESSED_BYTES
       : getMaxInlineDecompressionBytes(batch.codec);
   if (batch.sizeInBytes > maxBytes) eventLoopBudget?.throwLargeBatch();
+
   try {
     const compressedBytes = batch.buffer.subarray(
       batch.position + RECORDS_POSITION,
@@ -181,9 +192,10 @@ function validateEachRecord(
   cursor: RecordCursor,
   uncompressedBytes: Buffer,
   options: ValidationOptions,
-) {
+): CheckedRecords {
   const { count, baseOffset, baseTimestamp } = batch;
   if (count < 0) throw new DecodeError(`record count ${count}`, 0);
+
   const { config, nowMs, recordCheck } = options;
   const { messageTimestampBeforeMaxMs: beforeMaxMs, messageTimestampAfterMaxMs: afterMaxMs } =
     config;
@@ -193,15 +205,17 @@ function validateEachRecord(
     : '';
   const usesCreateTime = config.messageTimestampType === 'CreateTime';
   const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
+
   let maxTimestamp = NO_TIMESTAMP;
-  /** Whether the records' offsets are 0, 1, 2 and so on. */
   let hasContiguousOffsets = true;
   let hasInvalidTimestamp = false;
   let errorCount = 0;
   const recordErrors: RecordError[] = [];
+
   for (let i = 0; i < count; i++) {
     cursor.next();
     const timestamp = appendTime ?? baseTimestamp + cursor.timestampDelta;
+
     let message: string | undefined;
     if (isCompacted && cursor.keyLength < 0) {
       message = missingKeyMessage;
@@ -209,12 +223,12 @@ function validateEachRecord(
       const ageMs = nowMs - timestamp;
       // Sums with numbers beyond 2^53 are not exact, so the timestamp and the delta must both be
       // safe integers.
-      if (
+      const isOutOfRange =
         ageMs > beforeMaxMs ||
         -ageMs > afterMaxMs ||
         !Number.isSafeInteger(timestamp) ||
-        !Number.isSafeInteger(cursor.timestampDelta)
-      ) {
+        !Number.isSafeInteger(cursor.timestampDelta);
+      if (isOutOfRange) {
         message =
           errorCount < MAX_LISTED_ERRORS
             ? formatTimestampRangeError(batch, cursor, appendTime !== undefined, options)
@@ -225,21 +239,27 @@ function validateEachRecord(
       message = errorCount < MAX_LISTED_ERRORS ? formatLogAppendTimeError(batch, cursor) : '';
       hasInvalidTimestamp = true;
     }
+
     if (recordCheck !== undefined && message === undefined) {
       const rejectionReason = recordCheck.findRejectionReason(cursor, uncompressedBytes);
       if (rejectionReason !== undefined) {
         message = `Log record ${formatRecord(batch, cursor, timestamp)} is rejected by the record interceptor ${rejectionReason}`;
       }
     }
+
     if (message !== undefined) {
-      if (errorCount++ < MAX_LISTED_ERRORS) recordErrors.push({ batchIndex: i, message });
+      if (errorCount < MAX_LISTED_ERRORS) recordErrors.push({ batchIndex: i, message });
+      errorCount++;
     }
+
     if (timestamp > maxTimestamp) maxTimestamp = timestamp;
     if (baseOffset + cursor.offsetDelta !== i) hasContiguousOffsets = false;
   }
+
   if (count > 0 && !cursor.isAtEnd) {
     throw new DecodeError(`bytes left after the ${count} records that the batch declares`, 0);
   }
+
   return {
     maxTimestamp,
     contiguous: hasContiguousOffsets,
@@ -263,12 +283,15 @@ function formatTimestampRangeError(
   const timestamp = isLogAppendTime
     ? baseTimestamp
     : BigInt.asIntN(64, baseTimestamp + cursor.readExactTimestampDelta());
+
   const { messageTimestampBeforeMaxMs: beforeMaxMs, messageTimestampAfterMaxMs: afterMaxMs } =
     options.config;
   const minTimestamp = BigInt.asIntN(64, BigInt(options.nowMs) - toInt64(beforeMaxMs));
   const maxTimestamp = BigInt.asIntN(64, BigInt(options.nowMs) + toInt64(afterMaxMs));
+
+  const offset = batch.baseOffset + cursor.offsetDelta;
   return (
-    `Timestamp ${timestamp} of message with offset ${batch.baseOffset + cursor.offsetDelta} is out of range. ` +
+    `Timestamp ${timestamp} of message with offset ${offset} is out of range. ` +
     `The timestamp should be within [${minTimestamp}, ${maxTimestamp}]`
   );
 }
@@ -276,8 +299,8 @@ function formatTimestampRangeError(
 /**
  * Converts the value of a config to an int64. Number.MAX_SAFE_INTEGER becomes the largest int64.
  */
-const toInt64 = (valueLength: number): bigint =>
-  valueLength >= Number.MAX_SAFE_INTEGER ? MAX_INT64 : BigInt(valueLength);
+const toInt64 = (value: number): bigint =>
+  value >= Number.MAX_SAFE_INTEGER ? MAX_INT64 : BigInt(value);
 
 function formatLogAppendTimeError(batch: RecordBatch, cursor: RecordCursor): string {
   const record = formatRecord(batch, cursor, readHeaderInt64(batch, MAX_TIMESTAMP_POSITION));
@@ -290,12 +313,13 @@ function formatRecord(
   cursor: RecordCursor,
   timestamp: number | bigint,
 ): string {
-  const javaClassName = batch.codec === 0 ? 'DefaultRecord' : 'PartialDefaultRecord';
-  const keyLength =
-    javaClassName === 'DefaultRecord' ? Math.max(0, cursor.keyLength) : cursor.keyLength;
-  const valueLength =
-    javaClassName === 'DefaultRecord' ? Math.max(0, cursor.valueLength) : cursor.valueLength;
-  return `${javaClassName}(offset=${batch.baseOffset + cursor.offsetDelta}, timestamp=${timestamp}, key=${keyLength} bytes, value=${valueLength} bytes)`;
+  const isCompressed = batch.codec !== 0;
+  const javaClassName = isCompressed ? 'PartialDefaultRecord' : 'DefaultRecord';
+  const keyLength = isCompressed ? cursor.keyLength : Math.max(0, cursor.keyLength);
+  const valueLength = isCompressed ? cursor.valueLength : Math.max(0, cursor.valueLength);
+  const offset = batch.baseOffset + cursor.offsetDelta;
+
+  return `${javaClassName}(offset=${offset}, timestamp=${timestamp}, key=${keyLength} bytes, value=${valueLength} bytes)`;
 }
 
 export function buildRecordsRejection({
@@ -310,6 +334,7 @@ export function buildRecordsRejection({
       recordErrors,
     );
   }
+
   const formattedErrors = recordErrors
     .slice(0, MAX_ERRORS_IN_MESSAGE)
     .map(

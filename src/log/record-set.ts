@@ -33,17 +33,19 @@ export function readRecordSet(records: Buffer, options: ValidationOptions) {
   let maxTimestamp = NO_TIMESTAMP;
   /** Codec of the last compressed batch; it is used only if the set has one batch. */
   let sourceCodec = 0;
+
   for (;;) {
     const size = readBatchSizeOrReject(records, position);
     if (size === undefined) break;
     const batch = new RecordBatch(records, position);
     position += size;
-    if (
-      options.origin === 'replication' &&
-      batch.partitionLeaderEpoch > options.partitionLeaderEpoch
-    ) {
-      break;
-    }
+
+    // The log was truncated to match the leader of the known epoch only. Batches of a later epoch
+    // could follow records that their leader does not have.
+    const isFromLaterEpoch =
+      options.origin === 'replication' && batch.partitionLeaderEpoch > options.partitionLeaderEpoch;
+    if (isFromLaterEpoch) break;
+
     checkHeader(batch, size, options);
     const batchLastOffset = batch.lastOffset;
     if (!shouldAssignOffsets(options.origin) && batchLastOffset <= lastOffset) {
@@ -52,6 +54,7 @@ export function readRecordSet(records: Buffer, options: ValidationOptions) {
         `Out of order offsets found in append to ${options.topicPartition}: ${batchLastOffset} after ${lastOffset}`,
       );
     }
+
     firstBatch ??= batch;
     lastOffset = batchLastOffset;
     validBytes += size;
@@ -59,6 +62,7 @@ export function readRecordSet(records: Buffer, options: ValidationOptions) {
     if (batch.codec !== 0) sourceCodec = batch.codec;
     maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp);
   }
+
   return { first: firstBatch, batchCount, validBytes, lastOffset, maxTimestamp, sourceCodec };
 }
 
@@ -78,24 +82,29 @@ function checkHeader(batch: RecordBatch, size: number, options: ValidationOption
       `Append from Raft leader did not set the batch epoch correctly, expected ${options.partitionLeaderEpoch} but the batch has ${batch.partitionLeaderEpoch}`,
     );
   }
+
   if (batch.magic >= 2 && options.origin === 'client' && batch.baseOffset !== 0) {
+    const exactBaseOffset = batch.buffer.readBigInt64BE(batch.position);
     throw new Rejected(
       ErrorCode.INVALID_RECORD,
-      `The baseOffset of the record batch in the append to ${options.topicPartition} should be 0, but it is ${batch.buffer.readBigInt64BE(batch.position)}`,
+      `The baseOffset of the record batch in the append to ${options.topicPartition} should be 0, but it is ${exactBaseOffset}`,
     );
   }
+
   if (options.origin !== 'replication' && size > options.config.maxMessageBytes) {
     throw new Rejected(
       ErrorCode.MESSAGE_TOO_LARGE,
       `The record batch size in the append to ${options.topicPartition} is ${size} bytes which exceeds the maximum configured value of ${options.config.maxMessageBytes}).`,
     );
   }
+
   if (!batch.isValid) {
     throw new Rejected(
       ErrorCode.CORRUPT_MESSAGE,
       `Record is corrupt (stored crc = ${batch.crc}) in topic partition ${options.topicPartition}.`,
     );
   }
+
   if (batch.codec > ZSTD) {
     throw new Rejected(
       ErrorCode.UNKNOWN_SERVER_ERROR,

@@ -43,6 +43,7 @@ export function validateRecords(
   try {
     const recordSet = readRecordSet(records, options);
     if (recordSet.first === undefined) return buildEmptyResult(options);
+
     if (options.origin === 'raft' || options.origin === 'replication') {
       return validateWithExistingOffsets(records, recordSet, options);
     }
@@ -54,6 +55,7 @@ export function validateRecords(
 
 function toValidationFailure(error: unknown): RecordValidationFailure {
   if (!(error instanceof Rejected)) throw error;
+
   if (error instanceof OverOwnLimit) {
     return {
       ok: false,
@@ -64,6 +66,7 @@ function toValidationFailure(error: unknown): RecordValidationFailure {
       exceedsNonKafkaLimit: true,
     };
   }
+
   const clientMessage = error.recordErrors.length > 0 ? error.message : null;
   return {
     ok: false,
@@ -84,14 +87,11 @@ export function runRecordCheck(
 ): RecordValidationFailure | undefined {
   const batch = new RecordBatch(records);
   try {
-    const checkResult = checkRecords(
-      batch,
-      batch.codec === resolveTargetCodec(options.config, batch.codec),
-      options,
-    );
-    return checkResult.errorCount > 0
-      ? toValidationFailure(buildRecordsRejection(checkResult))
-      : undefined;
+    const isInPlace = batch.codec === resolveTargetCodec(options.config, batch.codec);
+    const checkResult = checkRecords(batch, isInPlace, options);
+    if (checkResult.errorCount === 0) return undefined;
+
+    return toValidationFailure(buildRecordsRejection(checkResult));
   } catch (error) {
     return toValidationFailure(error);
   }
@@ -106,6 +106,7 @@ export function finalizePrevalidatedBatch(
   options: ValidationOptions,
 ): ValidatedRecords | RecordValidationFailure {
   if (!outcome.ok) return outcome;
+
   const batch = new RecordBatch(outcome.records);
   patchBatchHeader(batch, batch.maxTimestamp, options);
   return buildValidatedResult(outcome.records, batch, outcome.maxTimestamp, options);
@@ -135,9 +136,11 @@ function validateWithExistingOffsets(
       `Unexpected offset in append to ${options.topicPartition}. First offset ${firstOffset} is less than the next offset ${options.firstOffset}.`,
     );
   }
+
   const { lastOffset, maxTimestamp, validBytes } = recordSet;
   const validRecords = trimToValidBytes(records, validBytes);
   checkFitsSegment(validBytes, options);
+
   return {
     ok: true,
     records: validRecords,
@@ -151,6 +154,7 @@ function validateWithExistingOffsets(
 function checkFitsSegment(size: number, options: ValidationOptions): void {
   const { segmentBytes } = options.config;
   if (size <= segmentBytes) return;
+
   throw new Rejected(
     ErrorCode.RECORD_LIST_TOO_LARGE,
     `Message batch size is ${size} bytes in append to partition ${options.topicPartition}, which exceeds the maximum configured segment size of ${segmentBytes}.`,
@@ -176,11 +180,13 @@ function validateAndAssignOffsets(
     throw new Rejected(ErrorCode.INVALID_RECORD, 'Compressed outer record has more than one batch');
   }
   checkBatch(batch, options);
+
   const targetCodec = resolveTargetCodec(options.config, recordSet.sourceCodec);
   const isInPlace =
     recordSet.sourceCodec === targetCodec || (recordSet.sourceCodec === 0 && batch.isControl);
   const checkResult = checkRecords(batch, isInPlace, options);
   if (checkResult.errorCount > 0) throw buildRecordsRejection(checkResult);
+
   if (isInPlace && recordSet.sourceCodec !== 0 && !checkResult.contiguous) {
     throw new Rejected(
       ErrorCode.UNKNOWN_SERVER_ERROR,
@@ -188,11 +194,13 @@ function validateAndAssignOffsets(
     );
   }
   if (!isInPlace && !Number.isSafeInteger(batch.baseTimestamp)) {
+    const exactTimestamp = readHeaderInt64(batch, BASE_TIMESTAMP_POSITION);
     throw new Rejected(
       ErrorCode.INVALID_TIMESTAMP,
-      `Base timestamp ${readHeaderInt64(batch, BASE_TIMESTAMP_POSITION)} in ${options.topicPartition} is beyond 2^53`,
+      `Base timestamp ${exactTimestamp} in ${options.topicPartition} is beyond 2^53`,
     );
   }
+
   if (isInPlace) checkFitsSegment(recordSet.validBytes, options);
   const finalBatch = isInPlace
     ? patchBatchHeader(batch, checkResult.maxTimestamp, options)
@@ -225,29 +233,34 @@ function buildValidatedResult(
  */
 function checkBatch(batch: RecordBatch, options: ValidationOptions): void {
   if (!Number.isSafeInteger(batch.producerId)) {
+    const exactProducerId = readHeaderInt64(batch, PRODUCER_ID_POSITION);
     throw new Rejected(
       ErrorCode.INVALID_RECORD,
-      `Producer id ${readHeaderInt64(batch, PRODUCER_ID_POSITION)} in ${options.topicPartition} is beyond 2^53`,
+      `Producer id ${exactProducerId} in ${options.topicPartition} is beyond 2^53`,
     );
   }
+
   const reject = (message: string): never => {
     throw new Rejected(
       ErrorCode.INVALID_RECORD,
       `${message} topic partition ${options.topicPartition}`,
     );
   };
+
   const { baseOffset, lastOffset, count } = batch;
   const countFromOffsets = lastOffset - baseOffset + 1;
   if (options.origin === 'client' && countFromOffsets <= 0) {
     reject(`Batch has an invalid offset range: [${baseOffset}, ${lastOffset}] in`);
   }
   if (count <= 0) reject(`Invalid reported count for record batch: ${count} in`);
+
   if (options.origin !== 'client') return;
   if (countFromOffsets !== count) {
     reject(
       `Inconsistent batch offset range [${baseOffset}, ${lastOffset}] and count of records ${count} in`,
     );
   }
+
   if (batch.isControl) reject('Clients are not allowed to write control records in');
   if (batch.producerId > -1 && batch.baseSequence < 0) {
     reject(
@@ -263,12 +276,12 @@ function patchBatchHeader(
   options: ValidationOptions,
 ): RecordBatch {
   const { config, nowMs } = options;
-  batch.setBaseOffset(options.firstOffset + batch.count - 1 - batch.lastOffsetDelta);
+  const lastOffset = options.firstOffset + batch.count - 1;
+  const isLogAppendTime = config.messageTimestampType === 'LogAppendTime';
+
+  batch.setBaseOffset(lastOffset - batch.lastOffsetDelta);
   batch.setPartitionLeaderEpoch(options.partitionLeaderEpoch);
-  batch.setMaxTimestamp(
-    config.messageTimestampType,
-    config.messageTimestampType === 'LogAppendTime' ? nowMs : maxTimestamp,
-  );
+  batch.setMaxTimestamp(config.messageTimestampType, isLogAppendTime ? nowMs : maxTimestamp);
   return batch;
 }
 
@@ -289,6 +302,7 @@ function recompressBatch(
   const { plain: uncompressedBytes, contiguous: hasContiguousOffsets } = checkResult;
   const level = compressionLevelOf(options.config);
   const appendTime = messageTimestampType === 'LogAppendTime' ? options.nowMs : undefined;
+
   const recordBytes =
     batch.codec === NO_COMPRESSION
       ? uncompressedBytes.subarray(
@@ -297,6 +311,7 @@ function recompressBatch(
         )
       : uncompressedBytes;
   options.eventLoopBudget?.chargeCompression(codec, level, recordBytes.length);
+
   const header = {
     baseOffset: options.firstOffset,
     partitionLeaderEpoch: options.partitionLeaderEpoch,
@@ -307,27 +322,32 @@ function recompressBatch(
     transactional: batch.isTransactional,
     timestampType: messageTimestampType,
   };
-  const bytes =
-    hasContiguousOffsets && batch.timestampType === 'CreateTime'
-      ? assembleBatch(compress(codec, recordBytes, level), {
-          ...header,
-          lastOffsetDelta: batch.count - 1,
-          count: batch.count,
-          baseTimestamp: batch.baseTimestamp,
-          maxTimestamp: appendTime ?? checkResult.maxTimestamp,
-        })
-      : buildBatch({
-          ...header,
-          ...(level !== undefined && { level }),
-          ...(appendTime !== undefined && { maxTimestamp: appendTime }),
-          // A timestamp beyond 2^53 occurs only if the topic uses LogAppendTime, and is then
-          // ignored.
-          records: decodeRecordSection(batch, recordBytes).map((record) =>
-            Number.isSafeInteger(record.timestamp)
-              ? record
-              : { ...record, timestamp: appendTime ?? NO_TIMESTAMP },
-          ),
-        });
+
+  const canReuseRecordBytes = hasContiguousOffsets && batch.timestampType === 'CreateTime';
+  let bytes: Buffer;
+  if (canReuseRecordBytes) {
+    bytes = assembleBatch(compress(codec, recordBytes, level), {
+      ...header,
+      lastOffsetDelta: batch.count - 1,
+      count: batch.count,
+      baseTimestamp: batch.baseTimestamp,
+      maxTimestamp: appendTime ?? checkResult.maxTimestamp,
+    });
+  } else {
+    // A timestamp beyond 2^53 occurs only if the topic uses LogAppendTime, and is then ignored.
+    const records = decodeRecordSection(batch, recordBytes).map((record) =>
+      Number.isSafeInteger(record.timestamp)
+        ? record
+        : { ...record, timestamp: appendTime ?? NO_TIMESTAMP },
+    );
+    bytes = buildBatch({
+      ...header,
+      ...(level !== undefined && { level }),
+      ...(appendTime !== undefined && { maxTimestamp: appendTime }),
+      records,
+    });
+  }
+
   if (bytes.length > maxMessageBytes) {
     throw new Rejected(
       ErrorCode.MESSAGE_TOO_LARGE,

@@ -88,59 +88,63 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
     clock: options.clock,
     directory: options.directory,
   };
+
   const fileNames = finishReplacements(options)
     ? listFileNames(options.files, options.directory)
     : options.fileNames;
   const segments = new Segments();
   const segmentsWithInvalidIndexes = loadSegments(options, fileNames, segmentContext, segments);
+
   const isCompacted = options.config.cleanupPolicy.includes('compact');
   const restartRecovery = (): Promise<RecoveredLog> =>
     recoverLog({ ...options, fileNames: listFileNames(options.files, options.directory) });
   const willScanLastSegment =
     !options.cleanShutdown || segmentsWithInvalidIndexes.at(-1) === segments.values().at(-1);
-  if (
-    await splitOverflowedSegments(segmentContext, segments.values(), {
-      shouldCheckLastSegment: willScanLastSegment,
-      isCompacted,
-    })
-  ) {
-    return restartRecovery();
-  }
+  const hasSplitSegments = await splitOverflowedSegments(segmentContext, segments.values(), {
+    shouldCheckLastSegment: willScanLastSegment,
+    isCompacted,
+  });
+  if (hasSplitSegments) return restartRecovery();
+
   for (const segment of segmentsWithInvalidIndexes) {
     await rebuildInvalidIndexes(options, segments, segment);
   }
-  const snapshots = new ProducerSnapshots(
-    options.files,
-    options.directory,
+
+  // Rebuilding indexes may have written snapshots.
+  const currentFileNames =
     segmentsWithInvalidIndexes.length === 0
       ? fileNames
-      : listFileNames(options.files, options.directory),
-  );
+      : listFileNames(options.files, options.directory);
+  const snapshots = new ProducerSnapshots(options.files, options.directory, currentFileNames);
   // A power failure may have restored producer snapshots from before the first segment. They are
   // useless, since the records after them are deleted.
   if (segments.count > 0) {
     snapshots.removeOutsideRange(segments.first.baseOffset - 1, Number.MAX_SAFE_INTEGER);
   }
+
   const context: RecoveryContext = { ...options, segments, snapshots, isScanningToLogEnd: true };
   const hasMissingRecords = !options.cleanShutdown && (await recoverUnflushedSegments(context));
+
   const fileEnd = segments.count === 0 ? undefined : segments.active.findEnd();
   if (fileEnd !== undefined && segments.active.extendsBeyond(fileEnd)) {
-    if (
-      options.cleanShutdown &&
-      (await splitOverflowedSegments(segmentContext, segments.values(), {
+    if (options.cleanShutdown) {
+      // The rest may be valid batches whose offsets overflow, which a truncation would lose.
+      const hasSplitLastSegment = await splitOverflowedSegments(segmentContext, segments.values(), {
         shouldCheckLastSegment: true,
         isCompacted,
-      }))
-    ) {
-      return restartRecovery();
+      });
+      if (hasSplitLastSegment) return restartRecovery();
     }
+
     // Truncate even after a clean shutdown, because batches that are appended after invalid bytes
     // could not be found again. (Apache Kafka does not truncate here.)
     segments.active.truncateAtPosition(fileEnd);
   }
+
   let logEndOffset = fileEnd?.nextOffset;
   if (logEndOffset !== undefined && logEndOffset < options.logStartOffset) {
-    // The log ends below its log start offset: it is older than the checkpoint.
+    // The log ends below its checkpointed start offset, so all its records count as deleted. New
+    // records would get offsets that no consumer can read.
     removeSegments(context, segments.values());
     options.leaderEpochs.clear();
     snapshots.removeAll();
@@ -149,15 +153,18 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
   if (logEndOffset === undefined) {
     segments.add(createEmptySegment(segmentContext, options.logStartOffset));
   }
+
   const endOffset = logEndOffset ?? options.logStartOffset;
   options.leaderEpochs.truncateFromEnd(endOffset);
   options.leaderEpochs.truncateFromStart(options.logStartOffset);
   const logStartOffset = Math.max(options.logStartOffset, segments.first.baseOffset);
+
   const hasLostRecords =
     hasMissingRecords || (!options.cleanShutdown && snapshots.hasSnapshotsAfter(endOffset));
   const shouldFinalizeSnapshots = options.cleanShutdown || hasLostRecords;
   if (shouldFinalizeSnapshots) snapshots.removeInvalidatedFiles();
   snapshots.removeStraySnapshots(segments.values().map((segment) => segment.baseOffset));
+
   const producerState = new ProducerState({ ...options.producerStateOptions, snapshots });
   await rebuildProducerState(producerState, segments, {
     logStartOffset,
@@ -169,6 +176,7 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
   // A snapshot of lost records must not reappear after the next power failure, because new records
   // may have the same offsets by then.
   if (hasLostRecords) await snapshots.sync();
+
   const recoveryPoint =
     options.cleanShutdown && logEndOffset !== undefined
       ? endOffset
@@ -176,6 +184,7 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
   const gapOffset = hasMissingRecords
     ? findFirstGapOffset(segments, Math.max(options.recoveryPoint, logStartOffset))
     : undefined;
+
   return {
     segments,
     producerState,
@@ -202,13 +211,20 @@ export function createEmptySegment(segmentContext: SegmentContext, offset: numbe
     segmentContext.handles.closeFile(path);
     segmentContext.files.remove(path);
   }
+
   segmentContext.handles.create(segment.path);
   segment.indexes.initializeEmpty();
   return segment;
 }
 
 export const listFileNames = (files: Files, directory: string): string[] =>
-  files.list(directory).flatMap((entry) => (entry.directory ? [] : [entry.name]));
+  files
+    .list(directory)
+    .filter((entry) => !entry.directory)
+    .map((entry) => entry.name);
+
+const isLeftoverFileName = (name: string): boolean =>
+  name.endsWith(DELETED_SUFFIX) || name.endsWith(CLEANED_SUFFIX) || name.endsWith(SWAP_SUFFIX);
 
 /**
  * Completes deletions and finished compactions, and undoes others. Returns whether there were any
@@ -216,25 +232,14 @@ export const listFileNames = (files: Files, directory: string): string[] =>
  */
 function finishReplacements(options: RecoveryOptions): boolean {
   const { fileNames } = options;
-  if (
-    !fileNames.some(
-      (name) =>
-        name.endsWith(DELETED_SUFFIX) ||
-        name.endsWith(CLEANED_SUFFIX) ||
-        name.endsWith(SWAP_SUFFIX),
-    )
-  ) {
-    return false;
-  }
+  if (!fileNames.some(isLeftoverFileName)) return false;
+
   const pathOf = (name: string): string => `${options.directory}/${name}`;
-  const listOffsetsWithSuffix = (suffix: string): number[] =>
-    fileNames.flatMap((name) =>
-      name.endsWith(suffix) ? [parseOffsetFromFileName(name) ?? Number.MAX_SAFE_INTEGER] : [],
-    );
-  const minCleanedOffset = Math.min(
-    ...listOffsetsWithSuffix(CLEANED_SUFFIX),
-    Number.MAX_SAFE_INTEGER,
-  );
+  const cleanedOffsets = fileNames
+    .filter((name) => name.endsWith(CLEANED_SUFFIX))
+    .map((name) => parseOffsetFromFileName(name) ?? Number.MAX_SAFE_INTEGER);
+  const minCleanedOffset = Math.min(...cleanedOffsets, Number.MAX_SAFE_INTEGER);
+
   const swapFileNames: string[] = [];
   for (const name of fileNames) {
     if (!name.endsWith(SWAP_SUFFIX)) continue;
@@ -245,6 +250,7 @@ function finishReplacements(options: RecoveryOptions): boolean {
       swapFileNames.push(name);
     }
   }
+
   // Remove the `.cleaned` files after the `.swap` files. In the other order, a crash in between
   // would leave only `.swap` files, which look like a finished split.
   for (const name of fileNames) {
@@ -255,17 +261,30 @@ function finishReplacements(options: RecoveryOptions): boolean {
       removeFileUnlessInUse(options.files, pathOf(name));
     }
   }
+
+  completeSwaps(options, swapFileNames);
+  return true;
+}
+
+/** Puts the `.swap` files in the place of the segments whose offsets they cover. */
+function completeSwaps(options: RecoveryOptions, swapFileNames: readonly string[]): void {
+  const pathOf = (name: string): string => `${options.directory}/${name}`;
+
   let swapStartOffset = Number.MAX_SAFE_INTEGER;
   let swapEndOffset = -1;
   for (const name of swapFileNames) {
     const baseOffset = parseOffsetFromFileName(name);
     if (baseOffset === undefined || !name.endsWith(LOG_SUFFIX + SWAP_SUFFIX)) continue;
+
     swapStartOffset = Math.min(swapStartOffset, baseOffset);
     const fileEnd = withFile(options.files, pathOf(name), 'read', (file) =>
       findSegmentFileEnd(file, 0, file.size(), baseOffset),
     );
     swapEndOffset = Math.max(swapEndOffset, fileEnd.nextOffset);
   }
+
+  // Remove the old segments first. Once the `.swap` files are renamed, nothing shows which segments
+  // they replace, and a crash would leave overlapping offsets.
   for (const name of listFileNames(options.files, options.directory)) {
     const offset = parseOffsetFromFileName(name);
     const isReplaced =
@@ -275,12 +294,12 @@ function finishReplacements(options: RecoveryOptions): boolean {
       offset < swapEndOffset;
     if (isReplaced && !isDeletedFileName(name)) options.files.remove(pathOf(name));
   }
+
   // Rename the files in ascending order. If a crash leaves some `.swap` files, they must not
   // replace segments that are already in place.
   for (const name of swapFileNames.toSorted()) {
     options.files.rename(pathOf(name), pathOf(name.slice(0, -SWAP_SUFFIX.length)));
   }
-  return true;
 }
 
 /** Adds a segment for each log file. Returns the segments whose indexes have to be rebuilt. */
@@ -290,21 +309,23 @@ function loadSegments(
   segmentContext: SegmentContext,
   segments: Segments,
 ): Segment[] {
-  const baseOffsets = new Set(
-    fileNames.flatMap((name) =>
-      name.endsWith(LOG_SUFFIX) ? (parseOffsetFromFileName(name) ?? []) : [],
-    ),
-  );
+  const logFileNames = fileNames.filter((name) => name.endsWith(LOG_SUFFIX));
+  const baseOffsets = new Set(logFileNames.flatMap((name) => parseOffsetFromFileName(name) ?? []));
+
+  // An index without a log file is left over from an interrupted deletion.
   for (const name of fileNames) {
     const offset = isIndexFileName(name) ? parseOffsetFromFileName(name) : undefined;
     if (offset !== undefined && !baseOffsets.has(offset)) {
       options.files.remove(`${options.directory}/${name}`);
     }
   }
+
   for (const offset of [...baseOffsets].toSorted((a, b) => a - b)) {
     const path = `${options.directory}/${formatOffsetPrefix(offset)}${LOG_SUFFIX}`;
     segments.add(new Segment(segmentContext, offset, options.files.stat(path)?.size ?? 0));
   }
+
+  // The scan of the unflushed segments rebuilds their indexes anyway.
   const unflushedSegments = options.cleanShutdown
     ? []
     : segments.listFromOffset(options.recoveryPoint);
@@ -323,22 +344,23 @@ function loadSegments(
 async function recoverUnflushedSegments(context: RecoveryContext): Promise<boolean> {
   const unflushedSegments = context.segments.listFromOffset(context.recoveryPoint);
   let hasMissingRecords = false;
+
   for (const [index, segment] of unflushedSegments.entries()) {
     const isTruncated = await recoverSegment(context, segment);
     const nextSegment = unflushedSegments[index + 1];
-    if (
+    const endsEarly =
       isTruncated ||
-      (nextSegment !== undefined && segment.readNextOffset() < nextSegment.baseOffset)
-    ) {
-      hasMissingRecords = true;
-    }
+      (nextSegment !== undefined && segment.readNextOffset() < nextSegment.baseOffset);
+    if (endsEarly) hasMissingRecords = true;
     if (!isTruncated || nextSegment === undefined) continue;
+
     removeSegments(context, unflushedSegments.slice(index + 1));
     // Sync the deletion before any append. Otherwise a deleted segment with outdated records could
     // reappear after the next crash.
     await context.files.syncDirectory(context.directory);
     break;
   }
+
   return hasMissingRecords;
 }
 
@@ -355,17 +377,20 @@ async function rebuildInvalidIndexes(
 ): Promise<void> {
   const { baseOffset, indexes } = segment;
   const abortedTransactions = indexes.getAbortedTransactions();
+
   const fileNames = listFileNames(options.files, options.directory).filter(
     (name) => (parseOffsetFromFileName(name) ?? 0) <= baseOffset,
   );
   const snapshots = new ProducerSnapshots(options.files, options.directory, fileNames);
   await recoverSegment({ ...options, segments, snapshots, isScanningToLogEnd: false }, segment);
   if (segment === segments.active) return;
+
   const endOffset = segment.readNextOffset();
   const transactionsWithLostMarkers = abortedTransactions.filter(
     ({ firstOffset, lastOffset }) => firstOffset < endOffset && lastOffset >= endOffset,
   );
   if (transactionsWithLostMarkers.length === 0) return;
+
   for (const transaction of transactionsWithLostMarkers) indexes.addAbortedTransaction(transaction);
   indexes.deactivate();
 }
@@ -373,6 +398,7 @@ async function rebuildInvalidIndexes(
 /** Returns whether anything was truncated. The indexes of the last segment stay in memory. */
 async function recoverSegment(context: RecoveryContext, segment: Segment): Promise<boolean> {
   if (segment === context.segments.active && segment.areAllFilesEmpty()) return false;
+
   context.snapshots.invalidateAfter(segment.baseOffset);
   const producerState = new ProducerState({
     ...context.producerStateOptions,
@@ -384,6 +410,7 @@ async function recoverSegment(context: RecoveryContext, segment: Segment): Promi
     nowMs: context.clock.now(),
   });
   producerState.takeSnapshot();
+
   segment.indexes.reset();
   const nextSegmentBaseOffset =
     context.segments.higherSegment(segment.baseOffset)?.baseOffset ?? Number.POSITIVE_INFINITY;
@@ -399,23 +426,30 @@ async function recoverSegment(context: RecoveryContext, segment: Segment): Promi
       );
       replayEpochAndProducer(replayContext, segment, batch);
     },
-    onRepairedBatch: (batch, batchPosition) =>
-      segment.handles
-        .getFile(segment.path)
-        .write([batch.bytes.subarray(0, BASE_OFFSET_BYTES)], batchPosition),
+    onRepairedBatch(batch, batchPosition) {
+      const file = segment.handles.getFile(segment.path);
+      file.write([batch.bytes.subarray(0, BASE_OFFSET_BYTES)], batchPosition);
+    },
     onMisplacedBatch: (batch) => replayEpochAndProducer(replayContext, segment, batch),
   });
+
   scan: for await (const { position, batches } of scanBatchChunks(segment, 0, segment.size)) {
     for (const batch of batches) {
       if (!batch.isValid) break scan;
       placementChecker.add(batch, position + batch.position);
     }
   }
+
   const validBytes = placementChecker.finish();
   const isTruncated = validBytes < segment.size;
-  if (isTruncated && segment.isHardLinked) await segment.breakHardLink();
-  if (isTruncated) segment.handles.getFile(segment.path).truncate(validBytes);
+  if (isTruncated) {
+    // Batches that were appended after invalid bytes could not be found again. A copy of the log
+    // that shares the file must keep its bytes.
+    if (segment.isHardLinked) await segment.breakHardLink();
+    segment.handles.getFile(segment.path).truncate(validBytes);
+  }
   segment.size = validBytes;
+
   const isActive = segment === context.segments.active;
   if (isActive) segment.indexes.appendFinalTimeEntry();
   else segment.indexes.deactivate();
@@ -431,6 +465,7 @@ function replayEpochAndProducer(
 ): void {
   const { baseOffset, magic, partitionLeaderEpoch: epoch } = batch;
   if (magic < 2) return;
+
   const { leaderEpochs } = context;
   // After a power failure, leader-epoch-checkpoint may reflect truncations and appends that are
   // lost.
@@ -439,6 +474,7 @@ function replayEpochAndProducer(
     baseOffset >= context.logStartOffset &&
     leaderEpochs.findEpochForOffset(baseOffset) !== epoch;
   if (epoch > leaderEpochs.latestEpoch || isEpochMismatch) leaderEpochs.assign(epoch, baseOffset);
+
   context.producerState.replay(batch, (transaction, lastStableOffset) => {
     if (transaction.isAborted) {
       segment.indexes.addAbortedTransaction({ ...transaction, lastStableOffset });
@@ -479,8 +515,10 @@ export async function rebuildProducerState(
     .values()
     .slice(-2)
     .map((segment) => segment.baseOffset);
+
   const wasEmpty = state.isEmpty && state.endOffset >= logEndOffset;
   state.truncateAndReload(logStartOffset, logEndOffset, options.nowMs);
+
   if (logEndOffset > state.endOffset && !wasEmpty) {
     const segmentsToReplay = segments
       .listFromOffset(state.endOffset)
@@ -488,10 +526,12 @@ export async function rebuildProducerState(
     for (const segment of segmentsToReplay) {
       const startOffset = Math.max(segment.baseOffset, state.endOffset, logStartOffset);
       state.endOffset = startOffset;
+      // Truncations usually end in the newest segments. Snapshots there keep their replay short.
       if (lastTwoBaseOffsets.includes(segment.baseOffset)) state.takeSnapshot();
       await replaySegment(state, segment, startOffset, logEndOffset);
     }
   }
+
   state.endOffset = logEndOffset;
 }
 
@@ -501,11 +541,8 @@ async function replaySegment(
   startOffset: number,
   endOffset: number,
 ): Promise<void> {
-  for await (const { batches } of scanBatchChunks(
-    segment,
-    segment.findScanStartPosition(startOffset),
-    segment.size,
-  )) {
+  const startPosition = segment.findScanStartPosition(startOffset);
+  for await (const { batches } of scanBatchChunks(segment, startPosition, segment.size)) {
     for (const batch of batches) {
       if (batch.lastOffset >= endOffset) return;
       if (batch.lastOffset < startOffset) continue;

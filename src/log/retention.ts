@@ -10,13 +10,17 @@ import { discardSegments, rollSegment } from './segment-keeper.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
 export function advanceLogStartOffset(log: LogState, offset: number): void {
+  // Records above the high watermark may still be truncated, which would leave the log end below
+  // the log start.
   if (offset > log.highWatermark) {
+    const partitionName = formatPartitionName(log.options.topic, log.options.partition);
     throw new OffsetOutOfRange(
-      `Cannot increment the log start offset to ${offset} of partition ${formatPartitionName(log.options.topic, log.options.partition)} ` +
+      `Cannot increment the log start offset to ${offset} of partition ${partitionName} ` +
         `since it is larger than the high watermark ${log.highWatermark}`,
     );
   }
   if (offset <= log.startOffset) return;
+
   log.startOffset = offset;
   log.leaderEpochs.truncateFromStart(offset);
   log.leaderEpochs.save();
@@ -26,8 +30,10 @@ export function advanceLogStartOffset(log: LogState, offset: number): void {
 export function deleteOldSegments(log: LogState): number {
   let deletedCount = deleteSegments(log, findSegmentsBeforeLogStart(buildRetentionView(log)));
   if (!log.config.cleanupPolicy.includes('delete')) return deletedCount;
+
   deletedCount += deleteSegments(log, findSegmentsOverRetentionSize(buildRetentionView(log)));
-  return deletedCount + deleteSegments(log, findSegmentsOverRetentionTime(buildRetentionView(log)));
+  deletedCount += deleteSegments(log, findSegmentsOverRetentionTime(buildRetentionView(log)));
+  return deletedCount;
 }
 
 function buildRetentionView({
@@ -52,11 +58,12 @@ function deleteSegments(log: LogState, segmentsToDelete: readonly Segment[]): nu
   const { segments, reader, writer } = log;
   const lastSegment = segmentsToDelete[segmentsToDelete.length - 1];
   if (lastSegment === undefined) return 0;
+
+  // A log always needs a segment: its name preserves the log end offset across a restart.
   if (lastSegment === segments.active) rollSegment(log, writer.queuedEndOffset);
-  advanceLogStartOffset(
-    log,
-    segments.higherSegment(lastSegment.baseOffset)?.baseOffset ?? log.startOffset,
-  );
+
+  const firstRetainedSegment = segments.higherSegment(lastSegment.baseOffset);
+  advanceLogStartOffset(log, firstRetainedSegment?.baseOffset ?? log.startOffset);
   discardSegments(log, segmentsToDelete);
   reader.invalidateCachedPositions();
   return segmentsToDelete.length;
@@ -79,15 +86,16 @@ function takeOldestSegmentsWhile(view: RetentionView, shouldDelete: SegmentPredi
   for (const [index, segment] of view.segments.entries()) {
     const nextSegment = view.segments[index + 1];
     const endOffset = nextSegment?.baseOffset ?? view.logEndOffset;
-    if (
-      view.highWatermark < endOffset ||
-      (nextSegment === undefined && segment.size === 0) ||
-      !shouldDelete(segment, nextSegment)
-    ) {
-      break;
-    }
+    // Followers may still need these records, and no consumer could read them yet.
+    if (view.highWatermark < endOffset) break;
+
+    // A roll would not replace an empty active segment, and the log would be left without one.
+    const isEmptyActiveSegment = nextSegment === undefined && segment.size === 0;
+    if (isEmptyActiveSegment || !shouldDelete(segment, nextSegment)) break;
+
     deletableSegments.push(segment);
   }
+
   return deletableSegments;
 }
 
@@ -103,6 +111,7 @@ export function findSegmentsOverRetentionSize(view: RetentionView): Segment[] {
   let excessBytes = -retentionBytes;
   for (const segment of view.segments) excessBytes += segment.size;
   if (retentionBytes < 0 || excessBytes < 0) return [];
+
   return takeOldestSegmentsWhile(view, (segment) => {
     if (excessBytes < segment.size) return false;
     excessBytes -= segment.size;
@@ -113,6 +122,7 @@ export function findSegmentsOverRetentionSize(view: RetentionView): Segment[] {
 export function findSegmentsOverRetentionTime(view: RetentionView): Segment[] {
   const { retentionMs } = view.config;
   if (retentionMs < 0) return [];
+
   return takeOldestSegmentsWhile(
     view,
     (segment) => view.nowMs - segment.getLargestTimestamp() > retentionMs,

@@ -90,6 +90,7 @@ export class SegmentIndexes {
     const offsetEntries = this.#readIndexFile(OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE);
     const timeEntries = this.#readIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE);
     this.#areIndexesDirty = offsetEntries === undefined || timeEntries === undefined;
+
     return {
       offsets: new OffsetIndex(baseOffset, offsetEntries),
       times: new TimeIndex(baseOffset, timeEntries),
@@ -102,13 +103,13 @@ export class SegmentIndexes {
     const offsetEntries = this.#readIndexFile(OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE);
     const timeEntries = this.#readIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE);
     if (offsetEntries === undefined || timeEntries === undefined) return false;
+
     const path = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
-    if (
-      files.stat(path) !== undefined &&
-      parseTransactionIndex(files.readFile(path), baseOffset) === undefined
-    ) {
-      return false;
+    if (files.stat(path) !== undefined) {
+      const transactions = parseTransactionIndex(files.readFile(path), baseOffset);
+      if (transactions === undefined) return false;
     }
+
     const offsetIndex = new OffsetIndex(baseOffset, offsetEntries);
     const timeIndex = new TimeIndex(baseOffset, timeEntries);
     if (offsetIndex.count + timeIndex.count > 0) {
@@ -140,12 +141,12 @@ export class SegmentIndexes {
     indexIntervalBytes: number,
   ): void {
     const { offsets, times } = this.inMemoryIndexes;
-    let maxTimestampEntry = this.#maxTimestampEntry;
-    maxTimestampEntry ??= this.getMaxTimestampEntry();
+    let maxTimestampEntry = this.#maxTimestampEntry ?? this.getMaxTimestampEntry();
     if (maxTimestamp > maxTimestampEntry.timestamp) {
       maxTimestampEntry = { timestamp: maxTimestamp, offset: lastOffset };
       this.#maxTimestampEntry = maxTimestampEntry;
     }
+
     if (this.#bytesSinceLastEntry > indexIntervalBytes) {
       offsets.append(lastOffset, position);
       times.maybeAppend(maxTimestampEntry.timestamp, maxTimestampEntry.offset);
@@ -163,6 +164,7 @@ export class SegmentIndexes {
 
   getAbortedTransactions(): readonly AbortedTransaction[] {
     if (this.#cachedAbortedTransactions !== undefined) return this.#cachedAbortedTransactions;
+
     const { files, baseOffset } = this.#segment;
     const path = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
     const entries =
@@ -170,6 +172,8 @@ export class SegmentIndexes {
         ? undefined
         : parseTransactionIndex(files.readFile(path), baseOffset);
     const transactions = clampLastStableOffsets(entries ?? []);
+
+    // The transactions of rolled segments are not cached, or memory would grow with the log.
     if (transactions.length === 0 || this.#loadedIndexes !== undefined) {
       this.#cachedAbortedTransactions = transactions;
     }
@@ -181,6 +185,7 @@ export class SegmentIndexes {
    */
   getMaxTimestampEntry(): TimeIndexEntry {
     if (this.#maxTimestampEntry !== undefined) return this.#maxTimestampEntry;
+
     const timeIndex =
       this.#loadedIndexes?.times ??
       new TimeIndex(
@@ -197,6 +202,7 @@ export class SegmentIndexes {
 
   areFull(segmentIndexBytes: number): boolean {
     const { offsets, times } = this.inMemoryIndexes;
+    // The time index keeps one slot for the entry that the roll adds.
     return (
       offsets.count >= Math.floor(segmentIndexBytes / OFFSET_ENTRY_SIZE) ||
       times.count >= Math.floor(segmentIndexBytes / TIME_ENTRY_SIZE) - 1
@@ -222,13 +228,10 @@ export class SegmentIndexes {
 
   /** The last entry at or below `timestamp`; (-1, base offset) if there is none. */
   lookupTimestamp(timestamp: number): TimeIndexEntry {
-    const timeIndex =
-      this.#loadedIndexes?.times ??
-      new TimeIndex(
-        this.#segment.baseOffset,
-        this.#searchIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE, readInt64, timestamp),
-      );
-    return timeIndex.lookup(timestamp);
+    if (this.#loadedIndexes !== undefined) return this.#loadedIndexes.times.lookup(timestamp);
+
+    const entries = this.#searchIndexFile(TIME_INDEX_SUFFIX, TIME_ENTRY_SIZE, readInt64, timestamp);
+    return new TimeIndex(this.#segment.baseOffset, entries).lookup(timestamp);
   }
 
   /**
@@ -237,12 +240,16 @@ export class SegmentIndexes {
    */
   #loadOffsetIndexAround(keyPosition: 0 | 4, targetKey: number): OffsetIndex {
     if (this.#loadedIndexes !== undefined) return this.#loadedIndexes.offsets;
+
     const readKey = (bytes: Buffer, position: number): number =>
       bytes.readInt32BE(position + keyPosition);
-    return new OffsetIndex(
-      this.#segment.baseOffset,
-      this.#searchIndexFile(OFFSET_INDEX_SUFFIX, OFFSET_ENTRY_SIZE, readKey, targetKey),
+    const entries = this.#searchIndexFile(
+      OFFSET_INDEX_SUFFIX,
+      OFFSET_ENTRY_SIZE,
+      readKey,
+      targetKey,
     );
+    return new OffsetIndex(this.#segment.baseOffset, entries);
   }
 
   #searchIndexFile(
@@ -253,6 +260,7 @@ export class SegmentIndexes {
   ): IndexEntries | undefined {
     const path = this.#segment.pathOf(suffix);
     if (this.#segment.files.stat(path) === undefined) return undefined;
+
     return withFile(this.#segment.files, path, 'read', (file) =>
       readIndexEntriesAround(file, entrySize, readKey, targetKey),
     );
@@ -266,6 +274,7 @@ export class SegmentIndexes {
     this.#cachedAbortedTransactions = this.getAbortedTransactions().filter(
       (transaction) => transaction.lastOffset < nextOffset,
     );
+
     this.#isTransactionIndexDirty = true;
     this.#areIndexesDirty = true;
     this.#bytesSinceLastEntry = 0;
@@ -280,12 +289,9 @@ export class SegmentIndexes {
     this.appendFinalTimeEntry();
     this.#write();
     this.#loadedIndexes = undefined;
-    if (
-      this.#cachedAbortedTransactions !== undefined &&
-      this.#cachedAbortedTransactions.length > 0
-    ) {
-      this.#cachedAbortedTransactions = undefined;
-    }
+
+    const cachedTransactionCount = this.#cachedAbortedTransactions?.length ?? 0;
+    if (cachedTransactionCount > 0) this.#cachedAbortedTransactions = undefined;
   }
 
   /**
@@ -294,29 +300,24 @@ export class SegmentIndexes {
    */
   appendFinalTimeEntry(): void {
     if (this.#loadedIndexes === undefined || this.#maxTimestampEntry === undefined) return;
-    const previousCount = this.#loadedIndexes.times.count;
-    this.#loadedIndexes.times.maybeAppend(
-      this.#maxTimestampEntry.timestamp,
-      this.#maxTimestampEntry.offset,
-    );
-    if (this.#loadedIndexes.times.count !== previousCount) this.#areIndexesDirty = true;
+
+    const { times } = this.#loadedIndexes;
+    const previousCount = times.count;
+    times.maybeAppend(this.#maxTimestampEntry.timestamp, this.#maxTimestampEntry.offset);
+    if (times.count !== previousCount) this.#areIndexesDirty = true;
   }
 
   /** Writes the index files, trimmed and unsynced. */
   #write(): void {
     const { files } = this.#segment;
     if (this.#loadedIndexes !== undefined && this.#areIndexesDirty) {
-      files.writeFile(
-        this.#segment.pathOf(OFFSET_INDEX_SUFFIX),
-        this.#loadedIndexes.offsets.entries.toBuffer(),
-      );
-      files.writeFile(
-        this.#segment.pathOf(TIME_INDEX_SUFFIX),
-        this.#loadedIndexes.times.entries.toBuffer(),
-      );
+      const { offsets, times } = this.#loadedIndexes;
+      files.writeFile(this.#segment.pathOf(OFFSET_INDEX_SUFFIX), offsets.entries.toBuffer());
+      files.writeFile(this.#segment.pathOf(TIME_INDEX_SUFFIX), times.entries.toBuffer());
       this.#areIndexesDirty = false;
       this.#areFilesSynced = false;
     }
+
     if (this.#isTransactionIndexDirty) this.#writeTransactionIndex();
   }
 
@@ -330,7 +331,11 @@ export class SegmentIndexes {
     const content = formatTransactionIndex(this.#cachedAbortedTransactions ?? []);
     const existingContent = files.stat(path) === undefined ? undefined : files.readFile(path);
     this.#isTransactionIndexDirty = false;
-    if (existingContent?.equals(content) ?? content.length === 0) return;
+
+    const isFileUpToDate =
+      existingContent === undefined ? content.length === 0 : existingContent.equals(content);
+    if (isFileUpToDate) return;
+
     this.#areFilesSynced = false;
     const canAppend =
       existingContent !== undefined &&
@@ -349,10 +354,12 @@ export class SegmentIndexes {
   /** Recovery could not rebuild this index, since it does not scan the synced part of the log. */
   async syncTransactionIndex(): Promise<void> {
     if (!this.#isTransactionIndexDirty) return;
+
     const { files } = this.#segment;
     const path = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
     this.#writeTransactionIndex();
     if (files.stat(path) === undefined) return;
+
     await syncFile(files, path);
     // The directory may have been renamed meanwhile.
     const currentPath = this.#segment.pathOf(TRANSACTION_INDEX_SUFFIX);
@@ -367,6 +374,7 @@ export class SegmentIndexes {
     this.#areFilesSynced = true;
     const paths = INDEX_SUFFIXES.map((suffix) => this.#segment.pathOf(suffix));
     const existingPaths = paths.filter((path) => this.#segment.files.stat(path) !== undefined);
+
     await Promise.all(existingPaths.map((path) => handles.withFile(path, (file) => file.sync())));
     for (const path of paths) handles.closeFile(path);
   }

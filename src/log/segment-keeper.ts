@@ -24,11 +24,10 @@ export function shouldRoll(
     return true;
   }
   if (segment.size === 0) return false;
+
   const waitedMs = segment.timeWaitedForRoll(maxTimestamp);
-  return (
-    waitedMs > computeMaxSegmentMs(log.config) - segment.rollJitterMs ||
-    segment.indexes.areFull(segmentIndexBytes)
-  );
+  const isTooOld = waitedMs > computeMaxSegmentMs(log.config) - segment.rollJitterMs;
+  return isTooOld || segment.indexes.areFull(segmentIndexBytes);
 }
 
 /**
@@ -65,12 +64,16 @@ export function rollSegment(log: LogState, offset: number): void {
   const { segments, writer, producerState } = log;
   const { active: activeSegment } = segments;
   if (activeSegment.baseOffset === offset && activeSegment.size === 0) return;
+
   writer.writeQueuedBatches();
   activeSegment.indexes.deactivate();
   startNewSegment(log, offset);
+
+  // The snapshot preserves the producers when retention deletes the segments with their batches.
   producerState.endOffset = offset;
   producerState.takeSnapshot();
   producerState.snapshots.removeInvalidatedFiles();
+
   writer.onSegmentRolled(activeSegment);
   writer.advanceWrittenOffset();
 }
@@ -81,11 +84,12 @@ export function discardSegments(log: LogState, segmentsToDelete: readonly Segmen
   for (const segment of segmentsToDelete) {
     segments.remove(segment);
     writer.onSegmentDeleted(segment);
-    deletedFileNames.push(
-      ...segment.renameToDeleted(),
-      ...renameToDeleted(log, producerState.snapshots.detachSnapshotFile(segment.baseOffset)),
-    );
+    deletedFileNames.push(...segment.renameToDeleted());
+
+    const snapshotPath = producerState.snapshots.detachSnapshotFile(segment.baseOffset);
+    deletedFileNames.push(...renameToDeleted(log, snapshotPath));
   }
+
   scheduleFileRemoval(log, segmentsToDelete, deletedFileNames);
 }
 
@@ -95,8 +99,10 @@ function renameToDeleted(
   path: string | undefined,
 ): string[] {
   if (path === undefined) return [];
+
   handles.closeFile(path);
   if (files.stat(path) === undefined) return [];
+
   files.rename(path, path + DELETED_SUFFIX);
   return [path.slice(path.lastIndexOf('/') + 1) + DELETED_SUFFIX];
 }
@@ -112,16 +118,17 @@ export function scheduleFileRemoval(
   isRetry = false,
 ): void {
   if (fileNames.length === 0 || log.isClosed) return;
-  const timer = log.options.clock.after(
-    isRetry ? REMOVAL_RETRY_MS : log.config.fileDeleteDelayMs,
-    () => {
-      for (const segment of discardedSegments) segment.markFilesRemoved();
-      log.removalTimers = log.removalTimers.filter((otherTimer) => otherTimer !== timer);
-      log.pendingRemoval = (log.pendingRemoval ?? Promise.resolve())
-        .then(() => removeFiles(log, fileNames, isRetry))
-        .catch((error: unknown) => void log.writer.fail(error));
-    },
-  );
+
+  const delayMs = isRetry ? REMOVAL_RETRY_MS : log.config.fileDeleteDelayMs;
+  const timer = log.options.clock.after(delayMs, () => {
+    for (const segment of discardedSegments) segment.markFilesRemoved();
+    log.removalTimers = log.removalTimers.filter((otherTimer) => otherTimer !== timer);
+
+    const previousRemoval = log.pendingRemoval ?? Promise.resolve();
+    log.pendingRemoval = previousRemoval
+      .then(() => removeFiles(log, fileNames, isRetry))
+      .catch((error: unknown) => void log.writer.fail(error));
+  });
   log.removalTimers = [...log.removalTimers, timer];
 }
 
@@ -133,10 +140,10 @@ async function removeFiles(
   const namesInUse: string[] = [];
   for (const name of fileNames) {
     if (log.isClosed || log.failure !== undefined) return;
-    if (!(await tryRemoveDeletedPath(log.options, `${log.directory}/${name}`, isRetry))) {
-      namesInUse.push(name);
-    }
+    const isRemoved = await tryRemoveDeletedPath(log.options, `${log.directory}/${name}`, isRetry);
+    if (!isRemoved) namesInUse.push(name);
   }
+
   scheduleFileRemoval(log, [], namesInUse, true);
 }
 
@@ -167,6 +174,7 @@ export async function replaceSegments(
   const { directory } = log;
   const [firstOldSegment] = oldSegments;
   if (firstOldSegment === undefined) return;
+
   const segment = new Segment(
     { files, handles, clock, directory },
     firstOldSegment.baseOffset,
@@ -176,19 +184,22 @@ export async function replaceSegments(
   segment.rename(SWAP_SUFFIX);
   await files.syncDirectory(directory);
 
-  const endOffset =
-    segments.higherSegment((oldSegments.at(-1) ?? firstOldSegment).baseOffset)?.baseOffset ??
-    writer.fileEndOffset;
+  const lastOldSegment = oldSegments.at(-1) ?? firstOldSegment;
+  const nextSegment = segments.higherSegment(lastOldSegment.baseOffset);
+  const endOffset = nextSegment?.baseOffset ?? writer.fileEndOffset;
+
   const deletedFileNames: string[] = [];
   for (const oldSegment of oldSegments) {
     segments.remove(oldSegment);
     writer.onSegmentDeleted(oldSegment);
+    // The first snapshot stays, since the new segment starts at the same offset.
     const snapshotPath =
       oldSegment === firstOldSegment
         ? undefined
         : producerState.snapshots.detachSnapshotFile(oldSegment.baseOffset);
     deletedFileNames.push(...oldSegment.renameToDeleted(), ...renameToDeleted(log, snapshotPath));
   }
+
   segments.add(segment);
   log.tailCache.evictBelow(endOffset);
   log.reader.invalidateCachedPositions();

@@ -38,8 +38,10 @@ type RangeVerifiedCallback = (
   nextOffset: number,
 ) => void;
 
-export const computeReadSize = ({ availableBytes, maxBytes }: SegmentReadRequest): number =>
-  Math.min(availableBytes, Math.max(MIN_BATCH_BYTES, Math.min(maxBytes, MAX_READ_BYTES)));
+export function computeReadSize({ availableBytes, maxBytes }: SegmentReadRequest): number {
+  const limitBytes = Math.max(MIN_BATCH_BYTES, Math.min(maxBytes, MAX_READ_BYTES));
+  return Math.min(availableBytes, limitBytes);
+}
 
 export function readSegmentSync(
   request: SegmentReadRequest,
@@ -47,16 +49,15 @@ export function readSegmentSync(
 ): BatchReadResult {
   const { segment, position } = request;
   const file = segment.handles.getFile(segment.path);
-  for (let size = computeReadSize(request); ; ) {
+
+  let size = computeReadSize(request);
+  for (;;) {
     const buffer = allocatePooledBuffer(size);
-    const readOrRequiredSize = sliceBatches(
-      buffer.subarray(0, file.read(buffer, position)),
-      size,
-      request,
-      file,
-      onRangeVerified,
-    );
+    const bytesRead = file.read(buffer, position);
+    const bytes = buffer.subarray(0, bytesRead);
+    const readOrRequiredSize = sliceBatches(bytes, size, request, file, onRangeVerified);
     releaseBuffer(buffer);
+
     if (typeof readOrRequiredSize !== 'number') return readOrRequiredSize;
     size = readOrRequiredSize;
   }
@@ -71,18 +72,17 @@ export function readSegmentAsync(
   onRangeVerified: RangeVerifiedCallback,
 ): Promise<BatchReadResult | undefined> {
   const { segment, position } = request;
+
   // Keep the file open, because the path may belong to another file by the second read.
   return segment.handles.withFile(segment.path, async (file) => {
-    for (let size = computeReadSize(request); ; ) {
+    let size = computeReadSize(request);
+    for (;;) {
       const buffer = allocatePooledBuffer(size);
-      const readOrRequiredSize = sliceBatches(
-        buffer.subarray(0, await file.readLater(buffer, position)),
-        size,
-        request,
-        file,
-        onRangeVerified,
-      );
+      const bytesRead = await file.readLater(buffer, position);
+      const bytes = buffer.subarray(0, bytesRead);
+      const readOrRequiredSize = sliceBatches(bytes, size, request, file, onRangeVerified);
       releaseBuffer(buffer);
+
       if (typeof readOrRequiredSize !== 'number') return readOrRequiredSize;
       if (readOrRequiredSize >= request.minFileRangeBytes) return undefined;
       size = readOrRequiredSize;
@@ -105,19 +105,18 @@ function sliceBatches(
     request;
   const emptyRead: BatchReadResult = { chunks: [], sizeInBytes: 0, nextOffset: offset };
   if (bytes.length < MIN_BATCH_BYTES) return emptyRead;
+
   const firstBatchSize = readBatchSize(bytes, 0);
-  if (
-    firstBatchSize < 0 ||
-    firstBatchSize > availableBytes ||
-    (firstBatchSize > maxBytes && !minOneBatch)
-  ) {
-    return emptyRead;
-  }
+  if (firstBatchSize < 0 || firstBatchSize > availableBytes) return emptyRead;
+  if (firstBatchSize > maxBytes && !minOneBatch) return emptyRead;
+  // After a short read the file has ended, so asking for more bytes would loop for ever.
   if (firstBatchSize > bytes.length) return bytes.length < size ? emptyRead : firstBatchSize;
+
   const completeBytes = findEndOfAscendingBatches(bytes, upperBoundOffset);
   if (completeBytes === 0) return emptyRead;
   const nextOffset = findNextOffset(bytes, 0, completeBytes);
   onRangeVerified(segment, position, position + completeBytes, nextOffset);
+
   const endsWithPartialBatch =
     request.allowsPartialLastBatch &&
     completeBytes < bytes.length &&

@@ -48,11 +48,13 @@ export async function splitOverflowedSegments(
         ? options.shouldCheckLastSegment
         : !segment.canHoldOffset(nextSegmentBaseOffset - 1);
     if (!mayOverflow || segment.findEnd().position === segment.size) continue;
+
     const parts = await planSplit(segment, nextSegmentBaseOffset, options.isCompacted);
     if (parts.length < 2) continue;
     await splitSegment(segmentContext, segment, parts);
     hasSplitAny = true;
   }
+
   return hasSplitAny;
 }
 
@@ -68,19 +70,17 @@ async function planSplit(
   const partStarts: { readonly baseOffset: number; readonly startPosition: number }[] = [
     { baseOffset: segment.baseOffset, startPosition: 0 },
   ];
+  const upperBoundOffset = nextSegmentBaseOffset ?? Number.MAX_SAFE_INTEGER;
   let partBaseOffset = segment.baseOffset;
   let nextOffset = partBaseOffset;
   let overflowBatchCount = 0;
+
   for await (const { position, batches } of scanBatchChunks(segment, 0, segment.size)) {
     for (const batch of batches) {
       if (!batch.isValid) continue;
       const { lastOffset } = batch;
-      if (
-        lastOffset < nextOffset ||
-        lastOffset >= (nextSegmentBaseOffset ?? Number.MAX_SAFE_INTEGER)
-      ) {
-        return [];
-      }
+      if (lastOffset < nextOffset || lastOffset >= upperBoundOffset) return [];
+
       if (!canSegmentHoldOffset(partBaseOffset, lastOffset)) {
         partBaseOffset = readFirstOffset(batch);
         if (partBaseOffset < nextOffset || !canSegmentHoldOffset(partBaseOffset, lastOffset)) {
@@ -88,11 +88,16 @@ async function planSplit(
         }
         partStarts.push({ baseOffset: partBaseOffset, startPosition: position + batch.position });
       }
+
       if (partStarts.length > 1) overflowBatchCount++;
       nextOffset = lastOffset + 1;
     }
   }
-  if (nextSegmentBaseOffset === undefined && overflowBatchCount < 2 && !isCompacted) return [];
+
+  const mayBeCorruptOffset =
+    nextSegmentBaseOffset === undefined && overflowBatchCount < 2 && !isCompacted;
+  if (mayBeCorruptOffset) return [];
+
   return partStarts.map((start, index) => ({
     ...start,
     endPosition: partStarts[index + 1]?.startPosition ?? segment.size,
@@ -120,6 +125,7 @@ async function splitSegment(
   const pathOf = ({ baseOffset }: SegmentPart): string =>
     `${directory}/${formatOffsetPrefix(baseOffset)}${LOG_SUFFIX}`;
   const modifiedMs = segment.getLastModifiedMs();
+
   const source = files.open(segment.path, 'read');
   try {
     for (const part of parts) {
@@ -132,13 +138,18 @@ async function splitSegment(
     source.close();
   }
   await files.syncDirectory(directory);
+
   for (const part of parts.toReversed()) {
     files.rename(pathOf(part) + CLEANED_SUFFIX, pathOf(part) + SWAP_SUFFIX);
     await files.syncDirectory(directory);
   }
+
   for (const path of segment.listFilePaths()) handles.closeFile(path);
-  for (const path of segment.listFilePaths().slice(1)) files.remove(path);
+  // The first part replaces the log file, and must not inherit the indexes of the whole segment.
+  const indexPaths = segment.listFilePaths().slice(1);
+  for (const path of indexPaths) files.remove(path);
   await files.syncDirectory(directory);
+
   for (const part of parts) files.rename(pathOf(part) + SWAP_SUFFIX, pathOf(part));
   await files.syncDirectory(directory);
 }

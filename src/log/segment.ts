@@ -47,6 +47,11 @@ export interface SegmentContext {
   readonly directory: string;
 }
 
+interface DeletionState {
+  readonly inode: number | undefined;
+  isRemoved: boolean;
+}
+
 export class Segment {
   readonly baseOffset: number;
   readonly indexes: SegmentIndexes;
@@ -76,7 +81,7 @@ export class Segment {
    * Set when the segment is deleted or replaced. Its files can still be read until they are
    * removed.
    */
-  #deletionState: { readonly inode: number | undefined; isRemoved: boolean } | undefined;
+  #deletionState: DeletionState | undefined;
   rollJitterMs = 0;
   #createdMs: number;
   /** Greatest timestamp of the first batch; undefined if not read yet. */
@@ -95,7 +100,8 @@ export class Segment {
   }
 
   pathOf(suffix: string): string {
-    return this.path.slice(0, -LOG_SUFFIX.length - this.#suffix.length) + suffix + this.#suffix;
+    const basePath = this.path.slice(0, -LOG_SUFFIX.length - this.#suffix.length);
+    return basePath + suffix + this.#suffix;
   }
 
   /** The directory was renamed: releases the handles of the old paths. */
@@ -119,6 +125,7 @@ export class Segment {
     for (let attempt = 1; this.listFilePaths().some(isTaken); attempt++) {
       deletedSuffix = `.${attempt}${DELETED_SUFFIX}`;
     }
+
     const existingPaths = this.listFilePaths().filter(
       (path) => this.files.stat(path) !== undefined,
     );
@@ -161,17 +168,12 @@ export class Segment {
   }
 
   /** Opens the file for this reader only: a shared handle would outlive the file. */
-  #openDeletedFile({
-    inode,
-    isRemoved,
-  }: {
-    readonly inode: number | undefined;
-    readonly isRemoved: boolean;
-  }): HeldFile {
+  #openDeletedFile({ inode, isRemoved }: DeletionState): HeldFile {
     // By now, another file may have the same name.
     if (isRemoved || inode === undefined || this.files.stat(this.path)?.inode !== inode) {
       throw new StorageFailure('read', this.path, 'deleted, and file.delete.delay.ms has passed');
     }
+
     const file = this.files.open(this.path, 'read');
     return { file, giveBack: () => file.close() };
   }
@@ -179,12 +181,14 @@ export class Segment {
   /** Renames all files to end with `suffix`, the log file first, unless the segment is deleted. */
   rename(suffix: string): void {
     if (this.#deletionState !== undefined) return;
+
     for (const oldPath of this.listFilePaths()) {
       const newPath = oldPath.slice(0, oldPath.length - this.#suffix.length) + suffix;
       this.handles.closeFile(oldPath);
       this.handles.closeFile(newPath);
       if (this.files.stat(oldPath) !== undefined) this.files.rename(oldPath, newPath);
     }
+
     this.path = this.path.slice(0, this.path.length - this.#suffix.length) + suffix;
     this.#suffix = suffix;
   }
@@ -206,6 +210,7 @@ export class Segment {
       const hasHeader = bytesRead >= Math.min(BATCH_OVERHEAD, readBatchSize(header, 0));
       this.#firstTimestamp = hasHeader ? readMaxTimestamp(header, 0) : -1;
     }
+
     return this.#firstTimestamp ?? -1;
   }
 
@@ -232,6 +237,7 @@ export class Segment {
   indexAppendedBatches(records: Buffer, indexIntervalBytes: number): void {
     let bufferPosition = 0;
     const startPosition = this.size;
+
     while (bufferPosition < records.length) {
       const size = readBatchSize(records, bufferPosition);
       this.indexBatch(
@@ -243,11 +249,12 @@ export class Segment {
       );
       bufferPosition += size;
     }
+
     this.size = startPosition + records.length;
     this.markRangeVerified(startPosition, this.size);
   }
 
-  /** Notes that [from, to) has valid, adjacent batches. */
+  /** Notes that [startPosition, endPosition) has valid, adjacent batches. */
   markRangeVerified(startPosition: number, endPosition: number): void {
     if (startPosition <= this.#verifiedBytes && endPosition > this.#verifiedBytes) {
       this.#verifiedBytes = endPosition;
@@ -296,11 +303,9 @@ export class Segment {
    * batch.
    */
   findBatchBoundaryBefore(position: number, startPosition: number): number {
-    return findEndOfCompleteBatchesInFile(
-      this.handles.getFile(this.path),
-      Math.max(startPosition, this.indexes.findFloorPosition(position)),
-      position,
-    );
+    const file = this.handles.getFile(this.path);
+    const scanStartPosition = Math.max(startPosition, this.indexes.findFloorPosition(position));
+    return findEndOfCompleteBatchesInFile(file, scanStartPosition, position);
   }
 
   /**
@@ -309,14 +314,13 @@ export class Segment {
    */
   findScanStartPosition(offset: number, size: number = this.size): number {
     const entry = this.indexes.lookup(offset);
-    return isValidIndexEntry(this.handles.getFile(this.path), entry, this.baseOffset, size)
-      ? entry.position
-      : 0;
+    const file = this.handles.getFile(this.path);
+    return isValidIndexEntry(file, entry, this.baseOffset, size) ? entry.position : 0;
   }
 
   /**
-   * Position of the first written batch whose last offset is in [offset, below); the size if there
-   * is none. Throws CorruptBatch.
+   * Position of the first written batch whose last offset is in [offset, upperBoundOffset); the
+   * size if there is none. Throws CorruptBatch.
    */
   findPositionOfOffset(
     offset: number,
@@ -327,6 +331,7 @@ export class Segment {
     const startPosition = this.findScanStartPosition(offset, writtenSize);
     const position = findBatchPosition(file, startPosition, writtenSize, offset, upperBoundOffset);
     if (position < writtenSize) return position;
+
     // Either there is no such batch, or it comes after a batch with an invalid length. In the
     // second case, the index may lead to it. (Apache Kafka continues in the next segment.)
     const laterBatchPosition = this.#findBatchViaLaterIndexEntries(
@@ -334,20 +339,17 @@ export class Segment {
       writtenSize,
       upperBoundOffset,
     );
-    if (
-      laterBatchPosition !== undefined &&
-      isValidIndexEntry(
-        file,
-        { offset, position: laterBatchPosition },
-        this.baseOffset,
-        writtenSize,
-      )
-    ) {
-      return laterBatchPosition;
+    if (laterBatchPosition !== undefined) {
+      const entry = { offset, position: laterBatchPosition };
+      if (isValidIndexEntry(file, entry, this.baseOffset, writtenSize)) return laterBatchPosition;
     }
+
+    // If the index knows batches that the scan cannot reach, reporting the end of the segment would
+    // make the reader skip records without noticing.
     const indexedPosition =
       laterBatchPosition ?? this.indexes.lookup(Number.MAX_SAFE_INTEGER).position;
     if (indexedPosition <= startPosition || indexedPosition >= writtenSize) return position;
+
     const validEndPosition = findEndOfCompleteBatchesInFile(file, startPosition, writtenSize);
     if (validEndPosition >= indexedPosition) return position;
     throw new CorruptBatch(
@@ -358,8 +360,8 @@ export class Segment {
   }
 
   /**
-   * Position of a batch whose last offset is in [offset, below), if one of the next index entries
-   * points to such a batch.
+   * Position of a batch whose last offset is in [offset, upperBoundOffset), if one of the next
+   * index entries points to such a batch.
    */
   #findBatchViaLaterIndexEntries(
     offset: number,
@@ -374,6 +376,7 @@ export class Segment {
       }
       entry = this.#findCeilingIndexEntry(entry.offset + 1);
     }
+
     return undefined;
   }
 
@@ -381,12 +384,15 @@ export class Segment {
   #findCeilingIndexEntry(offset: number): OffsetIndexEntry | undefined {
     let ceilingEntry = this.indexes.lookup(Number.MAX_SAFE_INTEGER);
     if (ceilingEntry.position === 0 || ceilingEntry.offset < offset) return undefined;
-    for (let low = offset; low < ceilingEntry.offset; ) {
+
+    let low = offset;
+    while (low < ceilingEntry.offset) {
       const middle = Math.floor((low + ceilingEntry.offset) / 2);
       const entry = this.indexes.lookup(middle);
       if (entry.position > 0 && entry.offset >= offset) ceilingEntry = entry;
       else low = middle + 1;
     }
+
     return ceilingEntry;
   }
 
@@ -394,10 +400,9 @@ export class Segment {
   async sync(shouldSyncIndexes: boolean): Promise<void> {
     const logFileSync = this.handles.withFile(this.path, (file) => file.sync());
     // Concurrent syncs share the file system's journal writes.
-    await Promise.all([
-      logFileSync,
-      shouldSyncIndexes ? this.indexes.sync(this.handles) : undefined,
-    ]);
+    const indexSync = shouldSyncIndexes ? this.indexes.sync(this.handles) : undefined;
+    await Promise.all([logFileSync, indexSync]);
+
     if (!shouldSyncIndexes) await this.indexes.syncTransactionIndex();
   }
 
@@ -414,8 +419,10 @@ export class Segment {
     await handles.withFile(path, (file) =>
       copyFileRange(files, file, 0, file.size(), copyPath, true),
     );
+
     // Retention may have deleted the segment meanwhile.
     if (this.path !== path) return files.remove(copyPath);
+
     handles.closeFile(path);
     files.rename(copyPath, path);
     await files.syncDirectory(path.slice(0, path.lastIndexOf('/')));
@@ -433,9 +440,11 @@ export class Segment {
     this.#truncationCount++;
     this.handles.getFile(this.path).truncate(position);
     this.size = position;
+
     this.indexes.truncateTo(nextOffset);
     this.#firstTimestamp = undefined;
     if (position === 0) this.#createdMs = this.clock.now();
+    // The greatest timestamp may have been removed. Retention would keep the segment too long.
     this.#recomputeMaxTimestamp();
   }
 
@@ -449,34 +458,32 @@ export class Segment {
     let position = this.findScanStartPosition(maxTimestampEntry.offset);
     const file = this.handles.getFile(this.path);
     const header = Buffer.alloc(BATCH_OVERHEAD);
+
     while (this.size - position >= MIN_BATCH_BYTES) {
       const bytesRead = file.read(header, position);
       const size = bytesRead < MIN_BATCH_BYTES ? -1 : readBatchSize(header, 0);
       if (size < 0) break;
+
       const timestamp = readMaxTimestamp(header, 0);
       const offset = readLastOffset(header, 0);
-      if (
+      const isNewMaximum =
         timestamp > maxTimestampEntry.timestamp &&
         offset >= lastEntry.offset &&
-        this.canHoldOffset(offset)
-      ) {
-        maxTimestampEntry = { timestamp, offset };
-      }
+        this.canHoldOffset(offset);
+      if (isNewMaximum) maxTimestampEntry = { timestamp, offset };
       position += size;
     }
+
     this.indexes.setMaxTimestampEntry(maxTimestampEntry);
   }
 
   /** The end of the last batch: its position, and the next offset. */
   findEnd(): SegmentFileEnd {
     if (this.size === 0) return { nextOffset: this.baseOffset, position: 0 };
+
     const file = this.handles.getFile(this.path);
-    const fileEnd = findSegmentFileEnd(
-      file,
-      this.findScanStartPosition(Number.MAX_SAFE_INTEGER),
-      this.size,
-      this.baseOffset,
-    );
+    const lastIndexedPosition = this.findScanStartPosition(Number.MAX_SAFE_INTEGER);
+    const fileEnd = findSegmentFileEnd(file, lastIndexedPosition, this.size, this.baseOffset);
     return fileEnd.position > 0 ? fileEnd : findSegmentFileEnd(file, 0, this.size, this.baseOffset);
   }
 

@@ -43,10 +43,12 @@ export class Segments {
       this.#sortedSegments = [segment];
       return;
     }
+
     if (lastSegment.baseOffset < segment.baseOffset) {
       this.#sortedSegments.push(segment);
       return;
     }
+
     const otherSegments = this.#sortedSegments.filter(
       (otherSegment) => otherSegment.baseOffset !== segment.baseOffset,
     );
@@ -68,6 +70,7 @@ export class Segments {
       if (this.#getByIndex(middle).baseOffset <= offset) low = middle + 1;
       else high = middle;
     }
+
     return low - 1;
   }
 

@@ -63,18 +63,19 @@ export class TailCacheMemory {
     this.budgetBytes = budgetBytes;
   }
 
-  /** Called only by LogTail. */
+  /** Called only by LogTailCache. */
   add(block: CacheBlock): void {
     this.#blocks.add(block);
     this.usedBytes += block.bytes.length;
     if (this.usedBytes <= this.budgetBytes) return;
+
     for (const oldestBlock of this.#blocks) {
       oldestBlock.tail.evictOldestBlock();
       if (this.usedBytes <= this.budgetBytes) return;
     }
   }
 
-  /** Called only by LogTail. */
+  /** Called only by LogTailCache. */
   remove(block: CacheBlock): void {
     this.#blocks.delete(block);
     this.usedBytes -= block.bytes.length;
@@ -106,16 +107,19 @@ export class LogTailCache {
    */
   append(records: Buffer, firstOffset: number, endOffset: number): Buffer {
     if (records.length >= CACHE_BYPASS_THRESHOLD_BYTES || this.#memory.budgetBytes === 0) {
+      // The older blocks have to go, too, or a reader of the cache would skip these records.
       this.#evictAllBlocks();
       retainBuffer(records);
       return records;
     }
+
     let block = this.#blocks[this.#blocks.length - 1];
     if (block === undefined || block.bytes.length - block.usedBytes < records.length) {
       const size = Math.max(this.#nextBlockBytes, records.length);
       const bytes =
         size < MIN_POOLED_BLOCK_BYTES ? Buffer.allocUnsafeSlow(size) : allocatePooledBuffer(size);
       this.#nextBlockBytes = Math.min(MAX_BLOCK_BYTES, this.#nextBlockBytes * 2);
+
       block = { tail: this, bytes, sparseIndex: [], usedBytes: 0, firstOffset, endOffset };
       retainBuffer(bytes);
       this.#blocks.push(block);
@@ -124,11 +128,14 @@ export class LogTailCache {
     } else {
       retainBuffer(block.bytes);
     }
+
     const position = block.usedBytes;
     records.copy(block.bytes, position);
-    if (position - (block.sparseIndex.at(-1)?.position ?? 0) >= INDEX_INTERVAL_BYTES) {
+    const lastIndexedPosition = block.sparseIndex.at(-1)?.position ?? 0;
+    if (position - lastIndexedPosition >= INDEX_INTERVAL_BYTES) {
       block.sparseIndex.push({ offset: firstOffset, position });
     }
+
     block.usedBytes += records.length;
     block.endOffset = endOffset;
     return block.bytes.subarray(position, block.usedBytes);
@@ -169,25 +176,33 @@ export class LogTailCache {
   ): BatchReadResult | undefined {
     const firstCachedOffset = this.firstOffset;
     if (firstCachedOffset === undefined || offset < firstCachedOffset) return undefined;
+
     let index = this.#blocks.length - 1;
     while (index > 0 && (this.#blocks[index]?.firstOffset ?? 0) > offset) index--;
+
     const chunks: Buffer[] = [];
     let totalBytes = 0;
     let nextOffset = offset;
     let limitBytes = maxBytes;
-    for (let block = this.#blocks[index]; block !== undefined; block = this.#blocks[++index]) {
+    for (; ; index++) {
+      const block = this.#blocks[index];
+      if (block === undefined) break;
+
       const startPosition = chunks.length > 0 ? 0 : findPositionInBlock(block, offset);
       if (startPosition === block.usedBytes) continue;
+
       const upperBoundPosition =
         block.endOffset <= upperBoundOffset
           ? block.usedBytes
           : findPositionInBlock(block, upperBoundOffset);
       if (upperBoundPosition <= startPosition) break;
+
       if (chunks.length === 0) {
         const firstBatchSize = readBatchSize(block.bytes, startPosition);
         if (firstBatchSize > limitBytes && !minOneBatch) break;
         limitBytes = Math.max(limitBytes, firstBatchSize);
       }
+
       const remainingBytes = limitBytes - totalBytes;
       const exceedsLimit = upperBoundPosition - startPosition > remainingBytes;
       const completeBatchesEnd = exceedsLimit
@@ -197,6 +212,7 @@ export class LogTailCache {
         exceedsLimit && allowsPartialLastBatch
           ? startPosition + remainingBytes
           : completeBatchesEnd;
+
       if (endPosition > startPosition) {
         chunks.push(retainOrCopyBuffer(block.bytes.subarray(startPosition, endPosition)));
         totalBytes += endPosition - startPosition;
@@ -207,8 +223,10 @@ export class LogTailCache {
               : findNextOffset(block.bytes, startPosition, completeBatchesEnd);
         }
       }
+
       if (endPosition < block.usedBytes) break;
     }
+
     return { chunks, sizeInBytes: totalBytes, nextOffset };
   }
 }
@@ -220,10 +238,12 @@ function findPositionInBlock(
 ): number {
   let index = sparseIndex.length - 1;
   while (index >= 0 && (sparseIndex[index]?.offset ?? 0) > offset) index--;
-  return findPositionOfOffset(bytes, sparseIndex[index]?.position ?? 0, usedBytes, offset);
+
+  const scanStartPosition = sparseIndex[index]?.position ?? 0;
+  return findPositionOfOffset(bytes, scanStartPosition, usedBytes, offset);
 }
 
-/** One past the last offset of the complete batches in [from, to). */
+/** One past the last offset of the complete batches in [startPosition, endPosition). */
 export function findNextOffset(bytes: Buffer, startPosition: number, endPosition: number): number {
   let position = startPosition;
   let nextOffset = -1;

@@ -54,6 +54,7 @@ export class TimeIndex {
         `time index at ${this.baseOffset}: offset ${offset} after ${lastEntry.offset}`,
       );
     }
+
     const entryPosition = this.entries.allocateEntry();
     if (Number.isSafeInteger(timestamp)) writeInt64(this.entries.buffer, timestamp, entryPosition);
     else this.entries.buffer.writeBigInt64BE(BigInt(toWritableInt64(timestamp)), entryPosition);
@@ -86,14 +87,14 @@ export class TimeIndex {
     for (let i = 0; i < this.count; i++) {
       const entry = this.getEntry(i);
       if (entry.offset < this.baseOffset) return false;
-      if (
+
+      const isOutOfOrder =
         previousEntry !== undefined &&
-        (entry.timestamp <= previousEntry.timestamp || entry.offset <= previousEntry.offset)
-      ) {
-        return false;
-      }
+        (entry.timestamp <= previousEntry.timestamp || entry.offset <= previousEntry.offset);
+      if (isOutOfOrder) return false;
       previousEntry = entry;
     }
+
     return true;
   }
 }

@@ -26,8 +26,11 @@ export function parseTransactionIndex(
 ): AbortedTransaction[] | undefined {
   const transactions: AbortedTransaction[] = [];
   const reader = new Reader(bytes);
+
   while (reader.remaining >= TRANSACTION_ENTRY_SIZE) {
-    if (reader.int16() !== 0) return undefined;
+    const version = reader.int16();
+    if (version !== 0) return undefined;
+
     const entry = readAbortedTxn(reader, 0);
     const transaction = {
       producerId: Number(entry.producerId),
@@ -35,6 +38,7 @@ export function parseTransactionIndex(
       lastOffset: Number(entry.lastOffset),
       lastStableOffset: Number(entry.lastStableOffset),
     };
+
     const areFieldsValid = Object.values(transaction).every(
       (value) => Number.isSafeInteger(value) && value >= 0,
     );
@@ -42,6 +46,7 @@ export function parseTransactionIndex(
     if (transaction.lastOffset < baseOffset || !areFieldsValid) return undefined;
     transactions.push(transaction);
   }
+
   return transactions;
 }
 
@@ -68,8 +73,8 @@ export function formatTransactionIndex(transactions: readonly AbortedTransaction
 }
 
 /**
- * Adds the transactions that overlap [from, to) to `transactions`. Returns true if later segments
- * cannot have more.
+ * Adds the transactions that overlap [startOffset, endOffset) to `transactions`. Returns true if
+ * later segments cannot have more.
  */
 export function collectOverlappingAbortedTransactions(
   entries: readonly AbortedTransaction[],
@@ -79,6 +84,7 @@ export function collectOverlappingAbortedTransactions(
 ): boolean {
   for (const entry of entries) {
     if (entry.lastOffset >= startOffset && entry.firstOffset < endOffset) transactions.push(entry);
+    // All transactions that began below this last stable offset had ended by then.
     if (entry.lastStableOffset >= endOffset) return true;
   }
   return false;

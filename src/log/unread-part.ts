@@ -38,22 +38,23 @@ export function findSegmentSlice(
   const segmentSize = position + availableBytes;
   const limitPosition = position + maxBytes;
   if (!segment.isVerifiedUpTo(limitPosition)) return undefined;
+
   const file = segment.handles.getFile(segment.path);
-  if (
-    !areHeadersCached &&
-    !file.isInMemory(position, extendByBatchHeader(maxBytes, availableBytes))
-  ) {
-    return undefined;
-  }
+  const canReadWithoutBlocking =
+    areHeadersCached || file.isInMemory(position, extendByBatchHeader(maxBytes, availableBytes));
+  if (!canReadWithoutBlocking) return undefined;
+
   const header = Buffer.allocUnsafe(BATCH_OVERHEAD);
   file.read(header, position);
   const baseOffset = readBaseOffset(header, 0);
   if (readBatchSize(header, 0) > maxBytes) return undefined;
+
   const endPosition =
     limitPosition === segmentSize
       ? segmentSize
       : segment.findBatchBoundaryBefore(limitPosition, position);
   if (endPosition < segmentSize) file.read(header, endPosition);
+
   return {
     segment,
     position,
@@ -84,9 +85,12 @@ export async function prefetchSliceHeaders(
 ): Promise<void> {
   const { path, handles, indexes } = segment;
   const limitPosition = position + maxBytes;
+
   await handles.withFile(path, async (file) => {
     const bytes = Buffer.allocUnsafe(HEADER_PREFETCH_BYTES);
     await file.readLater(bytes.subarray(0, BATCH_OVERHEAD), position);
-    await file.readLater(bytes, Math.max(position, indexes.findFloorPosition(limitPosition)));
+
+    const lastIndexedPosition = Math.max(position, indexes.findFloorPosition(limitPosition));
+    await file.readLater(bytes, lastIndexedPosition);
   });
 }

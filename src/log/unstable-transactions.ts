@@ -19,11 +19,14 @@ export class UnstableTransactions {
 
   get firstOffset(): number | undefined {
     if (this.isEmpty) return undefined;
+
     let minOffset = Number.MAX_SAFE_INTEGER;
+    // The keys ascend, so the first one is the lowest.
     for (const offset of this.#openProducerIdByFirstOffset.keys()) {
       minOffset = offset;
       break;
     }
+
     for (const offset of this.#markerOffsetByFirstOffset.keys()) {
       if (offset < minOffset) minOffset = offset;
     }
@@ -44,6 +47,8 @@ export class UnstableTransactions {
 
   end({ firstOffset, lastOffset }: CompletedTransaction): void {
     this.#openProducerIdByFirstOffset.delete(firstOffset);
+    // Until the marker is replicated, a change of leader may lose it. So the transaction still
+    // holds back read_committed consumers.
     this.#markerOffsetByFirstOffset.set(firstOffset, lastOffset);
   }
 

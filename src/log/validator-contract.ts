@@ -73,7 +73,7 @@ export interface ValidationOptions {
   readonly decompressedRecords?: Buffer | undefined;
 }
 
-/** Thrown by the validation; `validateRecords` turns it into an `RecordValidationFailure`. */
+/** Thrown by the validation; `validateRecords` turns it into a `RecordValidationFailure`. */
 export class Rejected extends Error {
   readonly error: ErrorCode;
   readonly recordErrors: readonly RecordError[];

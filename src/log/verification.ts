@@ -51,13 +51,16 @@ export class TransactionVerifications {
       };
       this.#verificationByProducerId.set(producerId, verification);
     }
-    if (
-      producerEpoch > verification.epoch ||
-      (producerEpoch === verification.epoch && baseSequence < verification.lowestSequence)
-    ) {
+
+    // Verifications may end in any order. Without the lowest sequence, a later batch of a new
+    // producer could be appended first, and the earlier one would be refused for ever.
+    const isEarlierBatch =
+      producerEpoch === verification.epoch && baseSequence < verification.lowestSequence;
+    if (producerEpoch > verification.epoch || isEarlierBatch) {
       verification.epoch = producerEpoch;
       verification.lowestSequence = baseSequence;
     }
+
     return verification;
   }
 
@@ -68,6 +71,7 @@ export class TransactionVerifications {
   onAppended(batch: RecordBatch): void {
     const verification = this.get(batch.producerId);
     if (verification === undefined) return;
+
     const isPreviousTransactionMarker =
       verification.supportsEpochBump &&
       batch.isControl &&
